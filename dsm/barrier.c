@@ -11,7 +11,7 @@
 #define COMMANDS_MAX 64        /* pathd's limit */
 #define READY_TIMEOUT_MS 30000 /* pathd's limit on retrying BUSY and "becoming ready" */
 #define TRANSITION_POLL_MS 2000
-#define UNDELIVERED_RETRY_MS 1000        /* delay before retrying an undelivered command */
+#define UNDELIVERED_RETRY_MS 1000 /* delay before retrying an undelivered command */
 #define BLOCK_BYTES_DEFAULT 512
 
 /* The first two steps prepare. Any one of the remaining steps confirms the drain. */
@@ -59,8 +59,7 @@ static int send_command(struct dsm_barrier *barrier, struct fault *fault)
 		command->cdb_length = (uint8_t)scsi_cdb_read_10(command->cdb, 0, 1, false);
 		break;
 	default:
-		command->cdb_length =
-			(uint8_t)scsi_cdb_synchronize_cache_10(command->cdb, 0, 1);
+		command->cdb_length = (uint8_t)scsi_cdb_synchronize_cache_10(command->cdb, 0, 1);
 		break;
 	}
 	return DSM_PROBE_SEND;
@@ -115,11 +114,10 @@ static bool is_undelivered(const struct dsm_outcome *outcome)
 }
 
 /* During a controller failover, old writes may still be running. Retry when it has finished. */
-static bool in_transition(const struct dsm_barrier *barrier, const struct probe_command_result *result,
-			  uint64_t now_ms)
+static bool in_transition(const struct dsm_barrier *barrier,
+			  const struct probe_command_result *result, uint64_t now_ms)
 {
-	return result->answer == PROBE_STATUS_INACTIVE &&
-	       result->state == DSM_ALUA_TRANSITIONING &&
+	return result->answer == PROBE_STATUS_INACTIVE && result->state == DSM_ALUA_TRANSITIONING &&
 	       now_ms < barrier->series.begun_ms + DSM_TRANSITION_MS;
 }
 
@@ -140,7 +138,7 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 		return prepares ? prepare(barrier, event, fault) : DSM_PROBE_DONE;
 	if (result.answer == PROBE_STATUS_RETRY)
 		return result.at_ms <= event->now_ms ? send_command(barrier, fault)
-							: series_sleep(&barrier->series, result.at_ms);
+						     : series_sleep(&barrier->series, result.at_ms);
 	if (in_transition(barrier, &result, event->now_ms))
 		return series_sleep(&barrier->series, event->now_ms + TRANSITION_POLL_MS);
 	if (event->outcome.transport != DSM_TRANSPORT_DELIVERED || result.error == -ENODEV ||
@@ -150,7 +148,8 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 		return prepare(barrier, event, fault);
 	/* An old LUN may support only READ (10). If reads are denied, a flush may be allowed. */
 	return go_to(barrier,
-		     result.answer == PROBE_STATUS_REFUSED ? barrier->step + 1 : SYNCHRONIZE, fault);
+		     result.answer == PROBE_STATUS_REFUSED ? barrier->step + 1 : SYNCHRONIZE,
+		     fault);
 }
 
 int dsm_barrier_handle(struct dsm_barrier *barrier, const struct dsm_probe_event *event,

@@ -114,8 +114,8 @@ unsigned int scsi_cdb_report_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE],
 	return 12;
 }
 
-unsigned int scsi_cdb_set_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE], uint8_t data[SCSI_STPG_BYTES],
-					     uint16_t group_id)
+unsigned int scsi_cdb_set_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE],
+					     uint8_t data[SCSI_STPG_BYTES], uint16_t group_id)
 {
 	begin(cdb, SCSI_MAINTENANCE_OUT);
 	cdb[1] = 0x0a;

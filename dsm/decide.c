@@ -18,7 +18,8 @@ static bool is_adjustable(const struct dsm_rule *rule)
 
 static unsigned int retries_of(const struct dsm_rule *rule, const struct dsm_retry_context *context)
 {
-	return is_adjustable(rule) && context->retries.count ? context->retries.count : rule->retries;
+	return is_adjustable(rule) && context->retries.count ? context->retries.count
+							     : rule->retries;
 }
 
 static uint32_t delay_of(const struct dsm_rule *rule, const struct dsm_retry_context *context)
@@ -29,8 +30,8 @@ static uint32_t delay_of(const struct dsm_rule *rule, const struct dsm_retry_con
 
 /* Every retry except one after a path failure is counted here. */
 static struct dsm_step repeat(const struct dsm_rule *rule, enum dsm_step_kind kind,
-			      struct dsm_attempts *attempts, const struct dsm_retry_context *context,
-			      uint32_t delay_ms)
+			      struct dsm_attempts *attempts,
+			      const struct dsm_retry_context *context, uint32_t delay_ms)
 {
 	const uint64_t at_ms = context->now_ms + delay_ms;
 
@@ -42,17 +43,20 @@ static struct dsm_step repeat(const struct dsm_rule *rule, enum dsm_step_kind ki
 	return (struct dsm_step){ .kind = kind, .at_ms = at_ms };
 }
 
-static struct dsm_step retry_on_same_path(const struct dsm_rule *rule, struct dsm_attempts *attempts,
-			    const struct dsm_retry_context *context, uint32_t delay_ms)
+static struct dsm_step retry_on_same_path(const struct dsm_rule *rule,
+					  struct dsm_attempts *attempts,
+					  const struct dsm_retry_context *context,
+					  uint32_t delay_ms)
 {
 	attempts->same++;
 	return repeat(rule, DSM_STEP_SAME, attempts, context, delay_ms);
 }
 
 /* Retry on another path, at most @limit times. Add a delay once every other path has been tried. */
-static struct dsm_step retry_on_other_path(const struct dsm_rule *rule, struct dsm_attempts *attempts,
-			     const struct dsm_retry_context *context, unsigned int limit,
-			     uint32_t delay_ms)
+static struct dsm_step retry_on_other_path(const struct dsm_rule *rule,
+					   struct dsm_attempts *attempts,
+					   const struct dsm_retry_context *context,
+					   unsigned int limit, uint32_t delay_ms)
 {
 	if (attempts->other >= limit)
 		return fail(rule);
@@ -63,7 +67,8 @@ static struct dsm_step retry_on_other_path(const struct dsm_rule *rule, struct d
 }
 
 /* Allow one retry per other path, or one in total if there is no other path. */
-static unsigned int other_path_limit(const struct dsm_rule *rule, const struct dsm_retry_context *context)
+static unsigned int other_path_limit(const struct dsm_rule *rule,
+				     const struct dsm_retry_context *context)
 {
 	const unsigned int most = rule->retries ? rule->retries : DSM_OTHER_MAX;
 	const unsigned int paths = context->other_paths ? context->other_paths : 1;
@@ -87,7 +92,7 @@ static struct dsm_step fail_path(const struct dsm_rule *rule, struct dsm_attempt
 
 /* Apply the fallback action once the retries of the rule are exhausted. */
 static struct dsm_step apply_fallback(const struct dsm_rule *rule, struct dsm_attempts *attempts,
-			    const struct dsm_retry_context *context)
+				      const struct dsm_retry_context *context)
 {
 	if (rule->then == DSM_ACTION_FAIL_PATH)
 		return fail_path(rule, attempts, context, DSM_LOSSES_MAX);
@@ -102,7 +107,7 @@ static uint32_t rule_matched_for_ms(const struct dsm_attempts *attempts, uint64_
 }
 
 static bool retries_exhausted(const struct dsm_rule *rule, const struct dsm_attempts *attempts,
-		    const struct dsm_retry_context *context)
+			      const struct dsm_retry_context *context)
 {
 	if (rule->retries && attempts->same >= retries_of(rule, context))
 		return true;
@@ -125,7 +130,7 @@ static struct dsm_step busy(const struct dsm_rule *rule, struct dsm_attempts *at
 	if (retries_exhausted(rule, attempts, context))
 		return apply_fallback(rule, attempts, context);
 	return retry_on_same_path(rule, attempts, context,
-		    MIN_OF(delay_ms, (uint32_t)DSM_BUSY_DELAY_MAX_MS));
+				  MIN_OF(delay_ms, (uint32_t)DSM_BUSY_DELAY_MAX_MS));
 }
 
 /*
@@ -134,12 +139,14 @@ static struct dsm_step busy(const struct dsm_rule *rule, struct dsm_attempts *at
  * current state.
  */
 static struct dsm_step refresh(const struct dsm_rule *rule, enum dsm_command_class command,
-			       struct dsm_attempts *attempts, const struct dsm_retry_context *context)
+			       struct dsm_attempts *attempts,
+			       const struct dsm_retry_context *context)
 {
-	const uint32_t window_ms =
-		context->transition_ms ? context->transition_ms : DSM_TRANSITION_MS;
+	const uint32_t window_ms = context->transition_ms ? context->transition_ms
+							  : DSM_TRANSITION_MS;
 
-	if (command == DSM_COMMAND_PROBE || rule_matched_for_ms(attempts, context->now_ms) >= window_ms)
+	if (command == DSM_COMMAND_PROBE ||
+	    rule_matched_for_ms(attempts, context->now_ms) >= window_ms)
 		return apply_fallback(rule, attempts, context);
 	if (attempts->other < context->other_paths) {
 		attempts->other++;
@@ -187,7 +194,8 @@ struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class c
 	case DSM_ACTION_RETRY_SAME:
 		return retry_same(rule, attempts, context);
 	case DSM_ACTION_RETRY_OTHER:
-		return retry_on_other_path(rule, attempts, context, other_path_limit(rule, context), delay_of(rule, context));
+		return retry_on_other_path(rule, attempts, context, other_path_limit(rule, context),
+					   delay_of(rule, context));
 	case DSM_ACTION_FAIL_PATH:
 		return fail_path(rule, attempts, context,
 				 rule->retries ? rule->retries : DSM_LOSSES_MAX);

@@ -13,7 +13,8 @@ static bool is_reading(const struct dsm_fence_order_lun *lun, uint64_t waited_ms
 	       waited_ms < (lun->reached ? DSM_FENCE_RESPONSE_MS : DSM_FENCE_NO_PATH_MS);
 }
 
-static bool is_preempting(const struct dsm_fence_order_lun *lun, uint64_t waited_ms, uint64_t timeout_ms)
+static bool is_preempting(const struct dsm_fence_order_lun *lun, uint64_t waited_ms,
+			  uint64_t timeout_ms)
 {
 	return lun->turn == DSM_FENCE_PHASE_PREEMPTING && lun->reached &&
 	       waited_ms < lun->gone_ms + timeout_ms;
@@ -28,10 +29,11 @@ static bool any_lun_hangs(const struct dsm_fence_order_lun *luns, size_t count, 
 	return false;
 }
 
-size_t dsm_fence_order_next(const struct dsm_fence_order_lun *luns, size_t count, uint64_t waited_ms, bool won)
+size_t dsm_fence_order_next(const struct dsm_fence_order_lun *luns, size_t count,
+			    uint64_t waited_ms, bool won)
 {
 	const uint64_t timeout_ms = any_lun_hangs(luns, count, waited_ms) ? DSM_FENCE_NO_PATH_MS
-									: DSM_FENCE_RESPONSE_MS;
+									  : DSM_FENCE_RESPONSE_MS;
 	size_t next = count;
 
 	for (size_t i = count; i-- > 0;) {

@@ -14,7 +14,8 @@ static bool has_prefix(const char *text, const char *prefix)
 static bool matches(const struct dsm_claim_rule *rule, const struct dsm_product *product,
 		    const char *transport)
 {
-	return has_prefix(product->vendor, rule->vendor) && has_prefix(product->product, rule->product) &&
+	return has_prefix(product->vendor, rule->vendor) &&
+	       has_prefix(product->product, rule->product) &&
 	       (!rule->transport[0] || strcasecmp(rule->transport, transport) == 0);
 }
 
@@ -25,7 +26,7 @@ static unsigned int specificity(const struct dsm_claim_rule *rule)
 }
 
 struct dsm_claim dsm_claim_lun(const struct dsm_claim_rule *rules, size_t count,
-				const struct dsm_product *product, const char *transport)
+			       const struct dsm_product *product, const char *transport)
 {
 	struct dsm_claim claim = { 0 };
 	bool including = false;
@@ -73,9 +74,9 @@ enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *ca
 	case DSM_IDENTITY_REFUSED:
 		fault_set(fault, -EUCLEAN, "%s%s%s", dsm_identity_reason_text(reason),
 			  reason == DSM_IDENTITY_REASON_WEAK ? ": " : "",
-			  reason == DSM_IDENTITY_REASON_WEAK ?
-				  dsm_identity_weakness_text(candidate->identity.weakness) :
-				  "");
+			  reason == DSM_IDENTITY_REASON_WEAK
+				  ? dsm_identity_weakness_text(candidate->identity.weakness)
+				  : "");
 		return DSM_JOIN_REFUSED;
 	case DSM_IDENTITY_SAME:
 		break;
@@ -84,7 +85,7 @@ enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *ca
 }
 
 enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct dsm_lun *candidate,
-				       struct fault *fault)
+					 struct fault *fault)
 {
 	struct fault unused;
 
@@ -95,8 +96,9 @@ enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct
 	 */
 	if (map->identity.worldwide || candidate->identity.worldwide)
 		return DSM_JOIN_OTHER;
-	return dsm_group_join(map, candidate, true, &unused) == DSM_JOIN_MEMBER ? DSM_JOIN_DUPLICATE_WWID
-										: DSM_JOIN_OTHER;
+	return dsm_group_join(map, candidate, true, &unused) == DSM_JOIN_MEMBER
+		       ? DSM_JOIN_DUPLICATE_WWID
+		       : DSM_JOIN_OTHER;
 }
 
 int dsm_group_check_new_map(const struct dsm_lun *unit, struct fault *fault)

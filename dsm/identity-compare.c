@@ -16,8 +16,8 @@ static bool same_kind(const struct dsm_identity *a, const struct dsm_designator 
 static bool equal(const struct dsm_identity *a, const struct dsm_designator *x,
 		  const struct dsm_identity *b, const struct dsm_designator *y)
 {
-	return x->length == y->length && memcmp(dsm_designator_bytes(a, x),
-						dsm_designator_bytes(b, y), x->length) == 0;
+	return x->length == y->length &&
+	       memcmp(dsm_designator_bytes(a, x), dsm_designator_bytes(b, y), x->length) == 0;
 }
 
 bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm_identity *b)
@@ -69,8 +69,7 @@ static void compare_one_way(const struct dsm_identity *a, const struct dsm_ident
 
 enum serial_match { SERIALS_UNKNOWN, SERIALS_EQUAL, SERIALS_DIFFER };
 
-static enum serial_match compare_serials(const struct dsm_identity *a,
-					       const struct dsm_identity *b)
+static enum serial_match compare_serials(const struct dsm_identity *a, const struct dsm_identity *b)
 {
 	if (!a->serial[0] || !b->serial[0])
 		return SERIALS_UNKNOWN;
@@ -78,9 +77,8 @@ static enum serial_match compare_serials(const struct dsm_identity *a,
 }
 
 /* No strong designator matches, so the weak designators and serial numbers decide. */
-static enum dsm_identity_match compare_weak(const struct tally *tally,
-					    enum serial_match serials, bool allow_weak,
-					    enum dsm_identity_reason *reason)
+static enum dsm_identity_match compare_weak(const struct tally *tally, enum serial_match serials,
+					    bool allow_weak, enum dsm_identity_reason *reason)
 {
 	if (tally->differ || serials == SERIALS_DIFFER)
 		return DSM_IDENTITY_DIFFERENT;

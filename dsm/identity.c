@@ -176,10 +176,11 @@ bool dsm_designator_worldwide(const struct dsm_identity *identity,
 		if (memcmp(bytes, "iqn.", 4) == 0)
 			return true;
 		if (memcmp(bytes, "eui.", 4) == 0)
-			return is_registered_eui(
-				digits, read_digits(bytes + 4, designator->length - 4U, digits));
-		return is_registered_naa(
-			digits, read_digits(bytes + 4, designator->length - 4U, digits));
+			return is_registered_eui(digits,
+						 read_digits(bytes + 4, designator->length - 4U,
+							     digits));
+		return is_registered_naa(digits,
+					 read_digits(bytes + 4, designator->length - 4U, digits));
 	case DSM_DESIGNATOR_UUID:
 		return true;
 	default: /* T10 IDs are often numbered per host; MD5 hashes vendor and serial number */

@@ -88,23 +88,24 @@ void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *othe
 
 	limits->write_cache = a.write_cache || b->write_cache;
 	limits->fua = a.fua && b->fua;
-	limits->max_transfer_blocks =
-		(uint32_t)smaller_limit(a.max_transfer_blocks, b->max_transfer_blocks);
-	limits->optimal_transfer_blocks = MAX_OF(a.optimal_transfer_blocks, b->optimal_transfer_blocks);
+	limits->max_transfer_blocks = (uint32_t)smaller_limit(a.max_transfer_blocks,
+							      b->max_transfer_blocks);
+	limits->optimal_transfer_blocks = MAX_OF(a.optimal_transfer_blocks,
+						 b->optimal_transfer_blocks);
 	if (limits->max_transfer_blocks != 0)
-		limits->optimal_transfer_blocks =
-			MIN_OF(limits->optimal_transfer_blocks, limits->max_transfer_blocks);
-	limits->optimal_granularity_blocks =
-		MAX_OF(a.optimal_granularity_blocks, b->optimal_granularity_blocks);
+		limits->optimal_transfer_blocks = MIN_OF(limits->optimal_transfer_blocks,
+							 limits->max_transfer_blocks);
+	limits->optimal_granularity_blocks = MAX_OF(a.optimal_granularity_blocks,
+						    b->optimal_granularity_blocks);
 	limits->unmap = a.unmap && b->unmap;
 	limits->max_unmap_blocks = MIN_OF(a.max_unmap_blocks, b->max_unmap_blocks);
 	limits->max_unmap_descriptors = MIN_OF(a.max_unmap_descriptors, b->max_unmap_descriptors);
-	limits->unmap_granularity_blocks =
-		MAX_OF(a.unmap_granularity_blocks, b->unmap_granularity_blocks);
-	limits->max_write_same_blocks =
-		has_write_same(&a) && has_write_same(b)
-			? smaller_limit(a.max_write_same_blocks, b->max_write_same_blocks)
-			: 0;
+	limits->unmap_granularity_blocks = MAX_OF(a.unmap_granularity_blocks,
+						  b->unmap_granularity_blocks);
+	limits->max_write_same_blocks = has_write_same(&a) && has_write_same(b)
+						? smaller_limit(a.max_write_same_blocks,
+								b->max_write_same_blocks)
+						: 0;
 	limits->write_same_non_zero = a.write_same_non_zero || b->write_same_non_zero;
 	limits->unmap_write_same = a.unmap_write_same && b->unmap_write_same;
 	limits->unmap_reads_zero = a.unmap_reads_zero && b->unmap_reads_zero;
@@ -119,14 +120,14 @@ static bool page_has_lun(const uint8_t *page, size_t length)
 }
 
 bool dsm_lun_is_same(const struct dsm_lun *known, const uint8_t *page_83, size_t page_83_length,
-		       const uint8_t *page_80, size_t page_80_length)
+		     const uint8_t *page_80, size_t page_80_length)
 {
 	struct dsm_identity now;
 
 	if (!page_has_lun(page_83, page_83_length) || !page_has_lun(page_80, page_80_length))
 		return false;
-	dsm_identity_decode(page_83, page_83_length, page_80, page_80_length,
-			    known->product.vendor, known->product.product, &now);
+	dsm_identity_decode(page_83, page_83_length, page_80, page_80_length, known->product.vendor,
+			    known->product.product, &now);
 	return (now.count > 0) == (known->identity.count > 0) &&
 	       dsm_identity_compare(&known->identity, &now, true, NULL) == DSM_IDENTITY_SAME;
 }

@@ -113,9 +113,10 @@ void path_set_not_owner(struct dsm_path *path, uint64_t now_ms)
 void path_poll_ownership(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const struct dsm_path_config *config = path->config;
-	const uint64_t at_ms = event->now_ms + (event->other_usable == 0 ? config->transition_poll_ms
-						: config->verify	 ? config->verify_period_ms
-									 : config->retry_max_ms);
+	const uint64_t at_ms = event->now_ms + (event->other_usable == 0
+							? config->transition_poll_ms
+						: config->verify ? config->verify_period_ms
+								 : config->retry_max_ms);
 
 	if (!path->not_owner || path->state != DSM_PATH_STANDBY || path->check_out)
 		return;

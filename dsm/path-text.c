@@ -5,14 +5,10 @@
 const char *dsm_path_state_name(enum dsm_path_state state)
 {
 	static const char *const names[] = {
-		[DSM_PATH_DOWN] = "down",
-		[DSM_PATH_PROBING] = "probing",
-		[DSM_PATH_VERIFYING] = "verifying",
-		[DSM_PATH_USABLE] = "usable",
-		[DSM_PATH_STANDBY] = "standby",
-		[DSM_PATH_MARGINAL] = "marginal",
-		[DSM_PATH_FAILED] = "failed",
-		[DSM_PATH_ADMIN_FAILED] = "admin-failed",
+		[DSM_PATH_DOWN] = "down",           [DSM_PATH_PROBING] = "probing",
+		[DSM_PATH_VERIFYING] = "verifying", [DSM_PATH_USABLE] = "usable",
+		[DSM_PATH_STANDBY] = "standby",     [DSM_PATH_MARGINAL] = "marginal",
+		[DSM_PATH_FAILED] = "failed",       [DSM_PATH_ADMIN_FAILED] = "admin-failed",
 		[DSM_PATH_REMOVED] = "removed",
 	};
 

@@ -52,8 +52,8 @@ void path_timer_arm(struct dsm_path *path)
 	path->wake_ms = UINT64_MAX;
 	for (unsigned int timer = PATH_TIMER_VERIFY; timer <= PATH_TIMER_PROBE; timer <<= 1) {
 		if (path->timers & timer)
-			path->wake_ms =
-				MIN_OF(path->wake_ms, *timer_expiry(path, (enum path_timer)timer));
+			path->wake_ms = MIN_OF(path->wake_ms,
+					       *timer_expiry(path, (enum path_timer)timer));
 	}
 	path->slack_ms = path->timers == PATH_TIMER_VERIFY
 				 ? path->config->verify_period_ms / VERIFY_SLACK

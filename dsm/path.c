@@ -176,8 +176,8 @@ static uint32_t on_group_sense(struct dsm_path *path, uint32_t events, uint64_t 
 		return events & DSM_EVENT_PG_REFRESH ? DSM_PATH_DO_PG_REFRESH : 0;
 	if (!(events & (DSM_EVENT_STANDBY | DSM_EVENT_UNAVAILABLE)) || !path->verified)
 		return 0;
-	path->unit.port.state = events & DSM_EVENT_STANDBY ? DSM_ALUA_STANDBY :
-							     DSM_ALUA_UNAVAILABLE;
+	path->unit.port.state = events & DSM_EVENT_STANDBY ? DSM_ALUA_STANDBY
+							   : DSM_ALUA_UNAVAILABLE;
 	if (path->state != DSM_PATH_PROBING && !path->admin_failed)
 		path_apply_alua_state(path, now_ms);
 	return 0;
@@ -213,9 +213,9 @@ static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event 
 		path_set_not_owner(path, event->now_ms);
 	} else if (path_io_result_fails(event) && dsm_path_in_service(path)) {
 		path_fail(path,
-		     rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE :
-							   DSM_PATH_REASON_IO_FAILED,
-		     event->now_ms);
+			  rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE
+							      : DSM_PATH_REASON_IO_FAILED,
+			  event->now_ms);
 		path->rule = rule;
 	} else if (rule->then == DSM_ACTION_FAIL_PATH && dsm_path_in_service(path)) {
 		path->suspect = true;
@@ -244,9 +244,9 @@ static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rul
 {
 	if (path->unit.port.alua && path->state != DSM_PATH_VERIFYING)
 		return DSM_PATH_DO_PG_REFRESH;
-	path->unit.port.state = rule->events & DSM_EVENT_STANDBY     ? DSM_ALUA_STANDBY :
-				rule->events & DSM_EVENT_UNAVAILABLE ? DSM_ALUA_UNAVAILABLE :
-								       DSM_ALUA_TRANSITIONING;
+	path->unit.port.state = rule->events & DSM_EVENT_STANDBY       ? DSM_ALUA_STANDBY
+				: rule->events & DSM_EVENT_UNAVAILABLE ? DSM_ALUA_UNAVAILABLE
+								       : DSM_ALUA_TRANSITIONING;
 	path_apply_alua_state(path, now_ms);
 	return path->unit.port.alua ? DSM_PATH_DO_PG_REFRESH : 0;
 }
@@ -292,9 +292,9 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 		return 0;
 	}
 	path_fail(path,
-	     rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE :
-						   DSM_PATH_REASON_CHECK_FAILED,
-	     event->now_ms);
+		  rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE
+						      : DSM_PATH_REASON_CHECK_FAILED,
+		  event->now_ms);
 	path->rule = rule;
 	return on_flags(path, rule->events, event->now_ms);
 }

@@ -8,25 +8,25 @@
 #include "pathd/reservation-key.h"
 #include "probe-validate.h"
 
-#define READY_TIMEOUT_MS 10000       /* pathd's limit on retrying BUSY and "becoming ready" */
+#define READY_TIMEOUT_MS 10000 /* pathd's limit on retrying BUSY and "becoming ready" */
 #define READ_TIMEOUT_MS 5000
 #define CHANGE_TIMEOUT_MS 20000 /* the reservation state machine's default */
-#define SEARCHES_MAX 5             /* estimate: reads until the controllers have synchronized */
+#define SEARCHES_MAX 5          /* estimate: reads until the controllers have synchronized */
 #define SEARCH_DELAY_MS 200
 #define REMOVALS_MAX 3
 
 enum {
-	KEYS_KNOWN,       /* READ KEYS on the known path */
-	KEYS_NEW, /* READ KEYS on the new path */
-	STATUS_KNOWN,        /* known path: is this node's key registered on its port? */
-	STATUS_NEW,      /* new path: does it report the same registration? */
+	KEYS_KNOWN,   /* READ KEYS on the known path */
+	KEYS_NEW,     /* READ KEYS on the new path */
+	STATUS_KNOWN, /* known path: is this node's key registered on its port? */
+	STATUS_NEW,   /* new path: does it report the same registration? */
 	REGISTER,
-	REPLACE,    /* replace a stale probe key on this nexus */
-	CONFIRM,    /* check whether an inconclusive REGISTER worked */
-	SWEEP,      /* preempt a stale probe key of an old session */
-	SEARCH,       /* known path: is the probe key visible? */
+	REPLACE, /* replace a stale probe key on this nexus */
+	CONFIRM, /* check whether an inconclusive REGISTER worked */
+	SWEEP,   /* preempt a stale probe key of an old session */
+	SEARCH,  /* known path: is the probe key visible? */
 	REMOVE,
-	CHECK,      /* check that the probe key is gone */
+	CHECK, /* check that the probe key is gone */
 };
 
 static const char reading[] = "PERSISTENT RESERVE IN";
@@ -60,8 +60,8 @@ static void fill_change(struct dsm_probe_key *probe, enum scsi_pr_out action, ui
 					       : SCSI_PR_TYPE_NONE;
 
 	command->path_id = probe->config.fresh;
-	command->cdb_length =
-		(uint8_t)scsi_cdb_pr_out(command->cdb, action, type, SCSI_PR_OUT_BYTES);
+	command->cdb_length = (uint8_t)scsi_cdb_pr_out(command->cdb, action, type,
+						       SCSI_PR_OUT_BYTES);
 	scsi_pr_parameters_encode(command->data_out, &parameters);
 	command->data_out_length = SCSI_PR_OUT_BYTES;
 	command->timeout_ms = CHANGE_TIMEOUT_MS;
@@ -85,10 +85,12 @@ static int send_command(struct dsm_probe_key *probe)
 		fill_change(probe, SCSI_PR_REGISTER, 0, probe->key);
 		break;
 	case REPLACE:
-		fill_change(probe, SCSI_PR_REGISTER, probe->stale_keys[probe->stale_index], probe->key);
+		fill_change(probe, SCSI_PR_REGISTER, probe->stale_keys[probe->stale_index],
+			    probe->key);
 		break;
 	case SWEEP:
-		fill_change(probe, SCSI_PR_PREEMPT, probe->key, probe->stale_keys[probe->stale_index]);
+		fill_change(probe, SCSI_PR_PREEMPT, probe->key,
+			    probe->stale_keys[probe->stale_index]);
 		break;
 	case REMOVE:
 		fill_change(probe, SCSI_PR_REGISTER, probe->key, 0);
@@ -111,8 +113,8 @@ static int go_to(struct dsm_probe_key *probe, uint8_t step)
 
 /** Summary of READ KEYS. */
 struct keys {
-	bool own;    /* this node's key is registered */
-	bool others; /* other keys exist, or the list is truncated */
+	bool own;           /* this node's key is registered */
+	bool others;        /* other keys exist, or the list is truncated */
 	bool has_probe_key; /* the probe key is registered */
 };
 
@@ -138,11 +140,12 @@ static bool add_stale_key(struct dsm_probe_key *probe, uint64_t key)
 static bool is_own_probe_key(const struct dsm_probe_key *probe, uint64_t key)
 {
 	return reservation_key_is_probe(key) &&
-	       reservation_probe_key((uint32_t)(key >> 24), 0) == reservation_probe_key(probe->config.host, 0);
+	       reservation_probe_key((uint32_t)(key >> 24), 0) ==
+		       reservation_probe_key(probe->config.host, 0);
 }
 
-static int read_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct keys *out,
-		     struct fault *fault)
+static int read_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
+		     struct keys *out, struct fault *fault)
 {
 	struct scsi_pr_keys keys;
 
@@ -174,12 +177,14 @@ static uint64_t choose_key(const struct dsm_probe_key *probe)
 
 /* ---- responses ---- */
 
-static int on_initial_keys(struct dsm_probe_key *probe, const struct keys *keys, struct fault *fault)
+static int on_initial_keys(struct dsm_probe_key *probe, const struct keys *keys,
+			   struct fault *fault)
 {
 	if (probe->step == KEYS_KNOWN && keys->own)
 		return go_to(probe, STATUS_KNOWN);
 	if (keys->own || keys->others)
-		return fault_set(fault, -EBUSY, "there are reservation keys, so none can be left as a mark");
+		return fault_set(fault, -EBUSY,
+				 "there are reservation keys, so none can be left as a mark");
 	if (probe->step == KEYS_KNOWN)
 		return go_to(probe, KEYS_NEW);
 	probe->key = choose_key(probe);
@@ -192,7 +197,8 @@ static bool is_full_status_step(const struct dsm_probe_key *probe)
 	return probe->step == STATUS_KNOWN || probe->step == STATUS_NEW;
 }
 
-static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
+static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
+			  struct fault *fault)
 {
 	const struct dsm_probe_key_config *config = &probe->config;
 	struct scsi_pr_registration registration;
@@ -206,7 +212,8 @@ static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_ev
 		if (registration.has_isid && config->initiator[0] &&
 		    strcmp(registration.initiator, config->initiator) == 0 &&
 		    memcmp(registration.isid, config->isid, sizeof(config->isid)) == 0)
-			return probe->step == STATUS_KNOWN ? go_to(probe, STATUS_NEW) : DSM_PROBE_DONE;
+			return probe->step == STATUS_KNOWN ? go_to(probe, STATUS_NEW)
+							   : DSM_PROBE_DONE;
 	}
 	if (probe->step == STATUS_NEW)
 		return fault_set(fault, -EXDEV,
@@ -228,9 +235,10 @@ static int on_search(struct dsm_probe_key *probe, const struct keys *keys, uint6
 	if (!keys->has_probe_key && ++probe->looks < SEARCHES_MAX)
 		return series_sleep(&probe->series, now_ms + SEARCH_DELAY_MS);
 	if (!keys->has_probe_key)
-		fault_set(&probe->found, -EXDEV,
-			  "a reservation key that is registered through it is not seen through the map's "
-			  "path");
+		fault_set(
+			&probe->found, -EXDEV,
+			"a reservation key that is registered through it is not seen through the map's "
+			"path");
 	return go_to(probe, REMOVE);
 }
 
@@ -242,7 +250,8 @@ static int finish(const struct dsm_probe_key *probe, struct fault *fault)
 	return fault_set(fault, probe->found.code, "%s", probe->found.text);
 }
 
-static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
+static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
+		   struct fault *fault)
 {
 	struct keys keys;
 
@@ -250,8 +259,9 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 		return probe->step == SEARCH ? go_to(probe, REMOVE) : -EPROTO;
 	switch (probe->step) {
 	case CONFIRM:
-		return keys.has_probe_key ? sweep(probe, 0)
-				   : fault_set(fault, -EOPNOTSUPP, "the unit takes no reservation key");
+		return keys.has_probe_key
+			       ? sweep(probe, 0)
+			       : fault_set(fault, -EOPNOTSUPP, "the unit takes no reservation key");
 	case SEARCH:
 		return on_search(probe, &keys, event->now_ms);
 	case CHECK:
@@ -259,7 +269,8 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 			return finish(probe, fault);
 		return ++probe->removals < REMOVALS_MAX
 			       ? go_to(probe, REMOVE)
-			       : fault_set(fault, -EIO, "the unit keeps a reservation key that was removed");
+			       : fault_set(fault, -EIO,
+					   "the unit keeps a reservation key that was removed");
 	default:
 		return on_initial_keys(probe, &keys, fault);
 	}
@@ -274,9 +285,10 @@ static int on_change(struct dsm_probe_key *probe, enum probe_status answer, stru
 		if (answer == PROBE_STATUS_GOOD)
 			return sweep(probe, 0);
 		probe->stale_index += probe->step == REPLACE;
-		return go_to(probe, answer == PROBE_STATUS_CONFLICT && probe->stale_index < probe->stale_key_count
-					   ? REPLACE
-					   : CONFIRM);
+		return go_to(probe, answer == PROBE_STATUS_CONFLICT &&
+						    probe->stale_index < probe->stale_key_count
+					    ? REPLACE
+					    : CONFIRM);
 	case SWEEP:
 		return sweep(probe, probe->stale_index + 1);
 	default: /* REMOVE; a conflict means that all keys were already cleared */
@@ -287,7 +299,7 @@ static int on_change(struct dsm_probe_key *probe, enum probe_status answer, stru
 }
 
 static int on_read_failed(struct dsm_probe_key *probe, const struct probe_command_result *result,
-		     const struct dsm_probe_event *event, struct fault *fault)
+			  const struct dsm_probe_event *event, struct fault *fault)
 {
 	if (probe->step == SEARCH) {
 		probe_fault(result, &event->outcome, reading, &probe->found);
@@ -298,27 +310,32 @@ static int on_read_failed(struct dsm_probe_key *probe, const struct probe_comman
 	if (result->answer != PROBE_STATUS_REFUSED)
 		return probe_fault(result, &event->outcome, reading, fault);
 	return fault_set(fault, -EOPNOTSUPP, "%s",
-			 is_full_status_step(probe) ? "the unit does not say whose reservation keys it has"
-					  : "the unit has no persistent reservations");
+			 is_full_status_step(probe)
+				 ? "the unit does not say whose reservation keys it has"
+				 : "the unit has no persistent reservations");
 }
 
-static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
+static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
+		     struct fault *fault)
 {
 	uint32_t events = 0;
-	const struct probe_command_result result = probe_classify(
-		event, probe->series.begun_ms + READY_TIMEOUT_MS, &probe->attempts, &events);
+	const struct probe_command_result result =
+		probe_classify(event, probe->series.begun_ms + READY_TIMEOUT_MS, &probe->attempts,
+			       &events);
 
 	if (result.answer == PROBE_STATUS_RETRY)
 		return result.at_ms <= event->now_ms ? send_command(probe)
-							: series_sleep(&probe->series, result.at_ms);
+						     : series_sleep(&probe->series, result.at_ms);
 	if (probe->command.data_out_length > 0)
 		return on_change(probe, result.answer, fault);
 	if (result.answer != PROBE_STATUS_GOOD)
 		return on_read_failed(probe, &result, event, fault);
-	return is_full_status_step(probe) ? on_full_status(probe, event, fault) : on_keys(probe, event, fault);
+	return is_full_status_step(probe) ? on_full_status(probe, event, fault)
+					  : on_keys(probe, event, fault);
 }
 
-int dsm_probe_key_handle(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
+int dsm_probe_key_handle(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
+			 struct fault *fault)
 {
 	int action = series_on_event(&probe->series, event);
 

@@ -92,8 +92,8 @@ static unsigned int build(enum dsm_probe_step step, uint8_t *cdb, uint32_t *byte
 	case DSM_PROBE_STEP_RTPG_EXTENDED:
 	case DSM_PROBE_STEP_RTPG:
 		*bytes = RTPG_BYTES;
-		return scsi_cdb_report_target_port_groups(
-			cdb, RTPG_BYTES, step == DSM_PROBE_STEP_RTPG_EXTENDED);
+		return scsi_cdb_report_target_port_groups(cdb, RTPG_BYTES,
+							  step == DSM_PROBE_STEP_RTPG_EXTENDED);
 	case DSM_PROBE_STEP_START:
 		return scsi_cdb_start_stop(cdb, true);
 	case DSM_PROBE_STEP_DRAIN:
@@ -167,17 +167,17 @@ static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t 
 {
 	struct dsm_lun *lun = &probe->unit;
 	const bool sixteen = probe->step == DSM_PROBE_STEP_CAPACITY_16;
-	const int result =
-		sixteen ? scsi_capacity_16_decode(data, length, &lun->geometry, &lun->limits) :
-			  scsi_capacity_10_decode(data, length, &lun->geometry);
+	const int result = sixteen ? scsi_capacity_16_decode(data, length, &lun->geometry,
+							     &lun->limits)
+				   : scsi_capacity_10_decode(data, length, &lun->geometry);
 
 	if (result == 0)
 		return PROBE_STEP_ACCEPTED;
 	if (result == -EPROTO && sixteen)
 		return PROBE_STEP_SKIPPED;
 	if (result == -EPROTO)
-		return fault_set(fault, -EPROTO, "%s: %zu bytes are no answer",
-				 names[probe->step], length);
+		return fault_set(fault, -EPROTO, "%s: %zu bytes are no answer", names[probe->step],
+				 length);
 	return fault_set(fault, -ENOTSUP, "%s: a block size or capacity that pathd does not serve",
 			 names[probe->step]);
 }
@@ -185,9 +185,9 @@ static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t 
 static int accept_mode(struct dsm_probe *probe, const uint8_t *data, size_t length)
 {
 	struct scsi_mode mode;
-	const int result = probe->step == DSM_PROBE_STEP_MODE_SENSE ?
-				   scsi_mode_6_decode(data, length, &mode) :
-				   scsi_mode_10_decode(data, length, &mode);
+	const int result = probe->step == DSM_PROBE_STEP_MODE_SENSE
+				   ? scsi_mode_6_decode(data, length, &mode)
+				   : scsi_mode_10_decode(data, length, &mode);
 
 	if (result < 0)
 		return PROBE_STEP_SKIPPED;
@@ -202,8 +202,8 @@ static int accept_port_groups(struct dsm_probe *probe, const uint8_t *data, size
 {
 	struct scsi_port_group groups[PORT_GROUPS_MAX];
 	uint32_t transition_ms;
-	const int count =
-		scsi_rtpg_decode(data, length, groups, ARRAY_SIZE(groups), &transition_ms);
+	const int count = scsi_rtpg_decode(data, length, groups, ARRAY_SIZE(groups),
+					   &transition_ms);
 
 	if (count <= 0)
 		return PROBE_STEP_SKIPPED;
@@ -252,8 +252,8 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	case DSM_PROBE_STEP_VPD_B0:
 	case DSM_PROBE_STEP_VPD_B1:
 	case DSM_PROBE_STEP_VPD_B2:
-		return accept_page(probe, data, length) < 0 ? PROBE_STEP_SKIPPED :
-							      PROBE_STEP_ACCEPTED;
+		return accept_page(probe, data, length) < 0 ? PROBE_STEP_SKIPPED
+							    : PROBE_STEP_ACCEPTED;
 	case DSM_PROBE_STEP_CAPACITY_16:
 	case DSM_PROBE_STEP_CAPACITY_10:
 		return accept_capacity(probe, data, length, fault);

@@ -56,14 +56,16 @@ static int transport_error(enum dsm_transport transport)
 
 static struct probe_command_result fatal(const struct dsm_rule *rule, int error)
 {
-	return (struct probe_command_result){ .answer = PROBE_STATUS_FATAL, .rule = rule,
-					 .error = error };
+	return (struct probe_command_result){ .answer = PROBE_STATUS_FATAL,
+					      .rule = rule,
+					      .error = error };
 }
 
 /* Decide whether the command may be retried. */
 static struct probe_command_result classify_retry(const struct dsm_rule *rule,
-					  const struct dsm_probe_event *event,
-					  uint64_t deadline_ms, struct dsm_attempts *attempts)
+						  const struct dsm_probe_event *event,
+						  uint64_t deadline_ms,
+						  struct dsm_attempts *attempts)
 {
 	const struct dsm_retry_context choices = {
 		.now_ms = event->now_ms,
@@ -74,18 +76,21 @@ static struct probe_command_result classify_retry(const struct dsm_rule *rule,
 	const bool delivered = event->outcome.transport == DSM_TRANSPORT_DELIVERED;
 
 	if (step.kind == DSM_STEP_SAME || step.kind == DSM_STEP_OTHER)
-		return (struct probe_command_result){ .answer = PROBE_STATUS_RETRY, .rule = rule,
-						 .at_ms = step.at_ms };
+		return (struct probe_command_result){ .answer = PROBE_STATUS_RETRY,
+						      .rule = rule,
+						      .at_ms = step.at_ms };
 	if (!delivered)
 		return fatal(rule, transport_error(event->outcome.transport));
 	if (step.kind == DSM_STEP_FAIL_PATH || rule->action != DSM_ACTION_CALLER)
 		return fatal(rule, -EAGAIN);
-	return (struct probe_command_result){ .answer = PROBE_STATUS_REFUSED, .rule = rule,
-					 .error = -EREMOTEIO };
+	return (struct probe_command_result){ .answer = PROBE_STATUS_REFUSED,
+					      .rule = rule,
+					      .error = -EREMOTEIO };
 }
 
-struct probe_command_result probe_classify(const struct dsm_probe_event *event, uint64_t deadline_ms,
-				   struct dsm_attempts *attempts, uint32_t *events)
+struct probe_command_result probe_classify(const struct dsm_probe_event *event,
+					   uint64_t deadline_ms, struct dsm_attempts *attempts,
+					   uint32_t *events)
 {
 	struct dsm_outcome outcome = event->outcome;
 	struct probe_command_result result = { .answer = PROBE_STATUS_GOOD };

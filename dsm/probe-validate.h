@@ -11,9 +11,9 @@ enum probe_status {
 	PROBE_STATUS_RETRY,    /* retry at ->at_ms */
 	PROBE_STATUS_REFUSED,  /* rejected by the LUN; an optional step is skipped */
 	PROBE_STATUS_CONFLICT, /* reservation conflict, so the LUN is responding */
-	PROBE_STATUS_INACTIVE,    /* responding, but the port group is not active: ->state */
+	PROBE_STATUS_INACTIVE, /* responding, but the port group is not active: ->state */
 	PROBE_STATUS_STOPPED,  /* needs START STOP UNIT */
-	PROBE_STATUS_FATAL,   /* fatal: ->error */
+	PROBE_STATUS_FATAL,    /* fatal: ->error */
 };
 
 struct probe_command_result {
@@ -28,8 +28,9 @@ struct probe_command_result {
  * Classify @event, a DSM_PROBE_RESULT. Updates @attempts and adds to @events.
  * @deadline_ms: temporary conditions are retried until this time
  */
-struct probe_command_result probe_classify(const struct dsm_probe_event *event, uint64_t deadline_ms,
-				   struct dsm_attempts *attempts, uint32_t *events);
+struct probe_command_result probe_classify(const struct dsm_probe_event *event,
+					   uint64_t deadline_ms, struct dsm_attempts *attempts,
+					   uint32_t *events);
 
 /** Write "step: response" to @fault and return the result's error. */
 int probe_fault(const struct probe_command_result *judgement, const struct dsm_outcome *outcome,

@@ -75,8 +75,8 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		     struct fault *fault)
 {
 	const uint64_t deadline_ms = probe->series.begun_ms + probe->config.ready_timeout_ms;
-	const struct probe_command_result result =
-		probe_classify(event, deadline_ms, &probe->attempts, &probe->events);
+	const struct probe_command_result result = probe_classify(event, deadline_ms,
+								  &probe->attempts, &probe->events);
 	const char *name = dsm_probe_step_name(probe->step);
 	int error;
 
@@ -114,7 +114,8 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	error = probe_step_accept(probe, event->data, event->data_length, fault);
 	if (error < 0)
 		return error;
-	return go_to(probe, probe_step_after(probe, probe->step, error == PROBE_STEP_ACCEPTED), fault);
+	return go_to(probe, probe_step_after(probe, probe->step, error == PROBE_STEP_ACCEPTED),
+		     fault);
 }
 
 int dsm_probe_handle(struct dsm_probe *probe, const struct dsm_probe_event *event,

@@ -38,8 +38,8 @@ static const struct dsm_quirks families[] = {
 };
 
 /* A short vendor ID is padded with spaces, or by LIO before Linux 5.0 with a NUL byte. */
-static bool designator_has_vendor(const struct dsm_identity *identity, const struct dsm_designator *designator,
-			 const char *vendor)
+static bool designator_has_vendor(const struct dsm_identity *identity,
+				  const struct dsm_designator *designator, const char *vendor)
 {
 	const uint8_t *field = dsm_designator_bytes(identity, designator);
 	const size_t length = strlen(vendor);
@@ -50,7 +50,7 @@ static bool designator_has_vendor(const struct dsm_identity *identity, const str
 }
 
 static bool matches_family(const struct dsm_quirks *family, const struct dsm_identity *identity,
-		  const char *vendor)
+			   const char *vendor)
 {
 	if (family->wwid && strncmp(identity->wwid, family->wwid, strlen(family->wwid)) == 0)
 		return true;

@@ -49,7 +49,7 @@ static bool test_own_port(struct dsm_reservation *pr)
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 {
 	const bool no_key_removed = pr->support.status != SUPPORT_YES ||
-			  (!pr->alarm && reservation_gen_offset(pr) == pr->calm);
+				    (!pr->alarm && reservation_gen_offset(pr) == pr->calm);
 	/*
 	 * The generation offset can look unchanged if another node registers several ports in one
 	 * command.
@@ -58,8 +58,8 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 			      pr->facts.twin && pr->facts.ours == 0;
 
 	*again = false;
-	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_unit || !pr->record.confirmed ||
-	    pr->facts.own + pr->facts.old == 0)
+	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_unit ||
+	    !pr->record.confirmed || pr->facts.own + pr->facts.old == 0)
 		return false;
 	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));

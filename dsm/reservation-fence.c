@@ -4,7 +4,8 @@
 
 #include "reservation-internal.h"
 
-#define ABORT_ATTEMPTS_MAX 4 /* limit on failed resets or flushes; each tries another path if possible */
+#define ABORT_ATTEMPTS_MAX \
+	4 /* limit on failed resets or flushes; each tries another path if possible */
 
 /*
  * The peer key is gone; make sure that the peer's commands have finished too. They have if this
@@ -12,7 +13,8 @@
  * failed before terminating them. With ->checks_at_execution, the remaining commands are in the
  * backing device's queue, and a completed flush shows that this queue is making progress.
  */
-static bool ensure_commands_finished(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
+static bool ensure_commands_finished(struct dsm_reservation *pr,
+				     struct dsm_reservation_nexus *through)
 {
 	const struct dsm_reservation_config *config = pr->config;
 	const struct reservation_request_state *request = &pr->cur_request;
@@ -23,7 +25,7 @@ static bool ensure_commands_finished(struct dsm_reservation *pr, struct dsm_rese
 	if (request->failed_aborts >= ABORT_ATTEMPTS_MAX)
 		reservation_end(pr, -EIO, "its key is gone, but perhaps not its commands: %s",
 				config->checks_at_execution ? "the unit did not flush"
-						    : "the unit refused a reset");
+							    : "the unit refused a reset");
 	else
 		reservation_send_change(pr, config->checks_at_execution ? STEP_FLUSH : STEP_RESET,
 					through);
@@ -32,7 +34,8 @@ static bool ensure_commands_finished(struct dsm_reservation *pr, struct dsm_rese
 
 static enum reservation_step preempt_step(struct dsm_reservation *pr)
 {
-	if (pr->cur_request.order.verb == DSM_RESERVATION_PREEMPT || pr->config->checks_at_execution)
+	if (pr->cur_request.order.verb == DSM_RESERVATION_PREEMPT ||
+	    pr->config->checks_at_execution)
 		return STEP_PREEMPT;
 	if (pr->support.abort != SUPPORT_NO)
 		return STEP_PREEMPT_AND_ABORT;
@@ -86,18 +89,19 @@ static bool ensure_key_removed(struct dsm_reservation *pr, struct dsm_reservatio
 static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 {
 	const struct reservation_request_state *request = &pr->cur_request;
-	const bool certain =
-		request->order.force || request->order.verb == DSM_RESERVATION_PREEMPT;
+	const bool certain = request->order.force || request->order.verb == DSM_RESERVATION_PREEMPT;
 
 	/* The peer may still write with a key from before the cluster ID changed. */
 	if (pr->facts.peer_in_other_cluster && !certain)
 		reservation_end(pr, -ENODATA,
 				"%s has no key, but one with its node id has another cluster id: "
-				"`pathctl pr rekey` on every node", peer);
+				"`pathctl pr rekey` on every node",
+				peer);
 	else if (!certain && reservation_may_hide(pr, request->order.key))
 		reservation_end(pr, -ENODATA,
 				"%s has no key that can be seen, but may have one again when it "
-				"comes back: --force if it is off", peer);
+				"comes back: --force if it is off",
+				peer);
 	else
 		reservation_end(pr, 0, "%s has no key%s", peer, request->met ? " any more" : "");
 }

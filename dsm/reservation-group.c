@@ -47,8 +47,7 @@ static void set_group(struct dsm_reservation *pr, const struct dsm_reservation_n
 	}
 }
 
-void reservation_group_begin(struct dsm_reservation *pr,
-			     const struct dsm_reservation_nexus *reader)
+void reservation_group_begin(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader)
 {
 	const struct reservation_facts *facts = &pr->facts;
 
@@ -67,8 +66,10 @@ bool reservation_group_next(struct dsm_reservation *pr)
 		if (nexus->group >= GROUP_SEEN || !reservation_ready(pr, nexus) ||
 		    (pr->cur_request.running && nexus->mute))
 			continue;
-		reservation_send(pr, nexus->group == GROUP_KEYS ? STEP_GROUP_RESERVATION
-								  : STEP_GROUP_KEYS, nexus);
+		reservation_send(pr,
+				 nexus->group == GROUP_KEYS ? STEP_GROUP_RESERVATION
+							    : STEP_GROUP_KEYS,
+				 nexus);
 		return true;
 	}
 	if (!pr->differs) {
@@ -80,7 +81,7 @@ bool reservation_group_next(struct dsm_reservation *pr)
 
 /* Handle a difference: reread everything, and declare the LUN split if it persists. */
 static void on_difference(struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus,
-		   bool own, bool has_peer_key)
+			  bool own, bool has_peer_key)
 {
 	set_group(pr, nexus, GROUP_SEEN, own, has_peer_key);
 	pr->differs = true;

@@ -37,8 +37,7 @@ bool reservation_is_vacant(const struct dsm_reservation *pr)
 {
 	const struct scsi_pr_reservation *present = &pr->facts.reservation;
 
-	return has_one_holder(present) &&
-	       present->key == reservation_vacant_key(pr->record.key);
+	return has_one_holder(present) && present->key == reservation_vacant_key(pr->record.key);
 }
 
 /* Return the nexus with this number, or NULL if it is gone or in backoff. */
@@ -116,8 +115,8 @@ bool reservation_withdraw(struct dsm_reservation *pr)
 void reservation_on_vacated(struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
 {
 	pr->vacant_on = nexus->path.nexus;
-	pr->vacant_until_ms =
-		pr->now_ms + MIN_OF(2 * pr->config->check_interval_ms + POLL_MS, HANDOVER_MS);
+	pr->vacant_until_ms = pr->now_ms +
+			      MIN_OF(2 * pr->config->check_interval_ms + POLL_MS, HANDOVER_MS);
 }
 
 bool reservation_awaits_holder(struct dsm_reservation *pr)

@@ -67,7 +67,7 @@ static bool confirm(struct dsm_reservation *pr)
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		has_new |= pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
-			!pr->nexuses[i].confirmed && reservation_group_has_key(&pr->nexuses[i]);
+			   !pr->nexuses[i].confirmed && reservation_group_has_key(&pr->nexuses[i]);
 	if (!has_new)
 		return false;
 	/* Store this first. Otherwise, after a crash, a fence would look like a first join. */
@@ -80,9 +80,9 @@ static bool confirm(struct dsm_reservation *pr)
 		return true;
 	}
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		pr->nexuses[i].confirmed =
-			pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
-			(pr->nexuses[i].confirmed || reservation_group_has_key(&pr->nexuses[i]));
+		pr->nexuses[i].confirmed = pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
+					   (pr->nexuses[i].confirmed ||
+					    reservation_group_has_key(&pr->nexuses[i]));
 	reservation_confirm_all(pr);
 	pr->any_key = false;
 	return false;
@@ -109,8 +109,8 @@ static bool withdraw_on_collision(struct dsm_reservation *pr, bool *again)
 	const bool more = pr->facts.status_fresh
 				  ? pr->facts.twin
 				  : pr->facts.own > (pr->support.status == SUPPORT_NO
-							       ? pr->made
-							       : reservation_count_registered(pr));
+							     ? pr->made
+							     : reservation_count_registered(pr));
 
 	*again = false;
 	if (pr->any_unit || (record->confirmed && !reservation_lun_lost_keys(pr)))
@@ -188,8 +188,9 @@ static bool on_joined(struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		confirmed += pr->nexuses[i].confirmed;
 	if (pr->split) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_SPLIT,
-				  "its target port groups show different keys: no fence holds there");
+		reservation_enter(
+			pr, DSM_RESERVATION_STATE_SPLIT,
+			"its target port groups show different keys: no fence holds there");
 		return reservation_on_stable(pr);
 	}
 	if (confirmed == 0) {
@@ -234,7 +235,7 @@ static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 	 * registrations remain.
 	 */
 	const bool may_have_missed_ua = offset_changed && pr->support.status == SUPPORT_NO &&
-			  reservation_count_registered(pr) == 0;
+					reservation_count_registered(pr) == 0;
 
 	*again = false;
 	if ((pr->alarm || reservation_register_pending(pr) ||
@@ -245,8 +246,10 @@ static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 	}
 	if (present < pr->made || reservation_seen_key_missing(pr) ||
 	    reservation_new_key_missing(pr) ||
-	    ((preempt_reported || may_have_missed_ua) && had && reservation_only_pending_keys(pr)) ||
-	    (present == 0 && (had || (preempt_reported && reservation_count_unconfirmed(pr) > 0))) ||
+	    ((preempt_reported || may_have_missed_ua) && had &&
+	     reservation_only_pending_keys(pr)) ||
+	    (present == 0 &&
+	     (had || (preempt_reported && reservation_count_unconfirmed(pr) > 0))) ||
 	    (((pr->alarm && had) || pr->made > 0) && reservation_status_lacks_key(pr))) {
 		reservation_fenced(pr);
 		*again = true;

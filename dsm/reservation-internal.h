@@ -22,25 +22,25 @@ enum reservation_step {
 	STEP_CAPABILITIES,
 	STEP_KEYS,
 	STEP_RESERVATION,
-	STEP_STATUS, /* READ FULL STATUS: which nexus has which key */
+	STEP_STATUS,     /* READ FULL STATUS: which nexus has which key */
 	STEP_GROUP_KEYS, /* keys and reservation through another target port group */
 	STEP_GROUP_RESERVATION,
 	/* Commands that change the registration of one nexus. */
 	STEP_REGISTER,       /* no key -> our key */
 	STEP_REGISTER_SAME,  /* our key -> our key: tests whether the nexus has it */
 	STEP_REGISTER_OLD,   /* ->old_key -> our key */
-	STEP_REGISTER_SPARE,         /* a leftover vacant or probe key -> our key */
+	STEP_REGISTER_SPARE, /* a leftover vacant or probe key -> our key */
 	STEP_REGISTER_ANY,   /* any key -> our key; only for UNFENCE or a forced JOIN */
 	STEP_UNREGISTER,
-	STEP_VACATE,         /* our key -> vacant key */
-	STEP_UNREGISTER_VACANT,        /* vacant key -> no key */
-	STEP_CHECK_OWN_KEY,          /* like SAME: was a PREEMPT conflict caused by our key? */
-	STEP_CHECK_FENCED,        /* like SAME: were all our registrations preempted? */
+	STEP_VACATE,            /* our key -> vacant key */
+	STEP_UNREGISTER_VACANT, /* vacant key -> no key */
+	STEP_CHECK_OWN_KEY,     /* like SAME: was a PREEMPT conflict caused by our key? */
+	STEP_CHECK_FENCED,      /* like SAME: were all our registrations preempted? */
 	/* Commands that change the whole LUN. */
 	STEP_RESERVE,
 	STEP_RELEASE,
 	STEP_MOVE,           /* preempt our key, which moves the reservation to this path */
-	STEP_PREEMPT_VACANT,        /* preempt the vacant key, which acquires the reservation */
+	STEP_PREEMPT_VACANT, /* preempt the vacant key, which acquires the reservation */
 	STEP_SWEEP,          /* preempt our key or old key, to remove stale registrations */
 	STEP_PREEMPT,
 	STEP_PREEMPT_AND_ABORT,
@@ -90,25 +90,25 @@ struct reservation_facts {
 	bool keys_fresh, keys_known;
 	uint32_t generation;
 	uint32_t total;
-	uint32_t own;     /* registrations with the record's key */
-	uint32_t old;     /* with the record's old key */
-	uint32_t victim;  /* with the peer key */
-	bool peer_in_other_cluster;   /* a key has the peer's node ID but another cluster ID */
-	uint32_t peers;   /* with other keys of this cluster */
-	uint32_t vacant;  /* with the vacant key */
-	uint64_t digest;  /* order-independent hash of all keys */
-	uint64_t foreign_key; /* a key from outside this cluster; 0: none */
+	uint32_t own;               /* registrations with the record's key */
+	uint32_t old;               /* with the record's old key */
+	uint32_t victim;            /* with the peer key */
+	bool peer_in_other_cluster; /* a key has the peer's node ID but another cluster ID */
+	uint32_t peers;             /* with other keys of this cluster */
+	uint32_t vacant;            /* with the vacant key */
+	uint64_t digest;            /* order-independent hash of all keys */
+	uint64_t foreign_key;       /* a key from outside this cluster; 0: none */
 	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
 	uint32_t spares;
-	bool cut;         /* the key list was truncated */
+	bool cut; /* the key list was truncated */
 	bool reservation_fresh, reservation_known;
 	struct scsi_pr_reservation reservation;
-	bool status_fresh; /* READ FULL STATUS was read after READ KEYS */
+	bool status_fresh;    /* READ FULL STATUS was read after READ KEYS */
 	bool status_complete; /* not truncated; it holds fewer entries than READ KEYS */
-	uint32_t own_earlier;  /* its entries with our key that predate the unconfirmed ones */
-	uint32_t shown;    /* all its entries with our key or old key */
-	uint32_t ours;     /* those of them under this node's initiator names */
-	bool twin;         /* it lists our key under another initiator's name */
+	uint32_t own_earlier; /* its entries with our key that predate the unconfirmed ones */
+	uint32_t shown;       /* all its entries with our key or old key */
+	uint32_t ours;        /* those of them under this node's initiator names */
+	bool twin;            /* it lists our key under another initiator's name */
 };
 
 struct reservation_lun_support {
@@ -133,10 +133,10 @@ struct reservation_request_state {
 	bool absent;        /* the LUN has confirmed that the peer key is not registered */
 	/* Nexus on which PREEMPT got a conflict. If it has our key, that confirms ->absent. */
 	uint32_t conflict_nexus;
-	bool ended;         /* the peer's outstanding commands have finished */
+	bool ended; /* the peer's outstanding commands have finished */
 	enum dsm_reservation_abort_method ending; /* how that was ensured */
 	unsigned int failed_aborts;
-	uint32_t released;  /* number of paths on which RELEASE succeeded */
+	uint32_t released; /* number of paths on which RELEASE succeeded */
 	int result;
 	char text[160];
 };
@@ -152,36 +152,36 @@ struct dsm_reservation {
 	char reason[96];
 	struct reservation_facts facts;
 	struct reservation_lun_support support;
-	bool unsupported;     /* READ KEYS was rejected */
-	bool reserve_refused; /* the LUN does not support the reservation type */
-	bool any_key;         /* UNFENCE or forced JOIN: replace any key on a nexus */
-	bool any_unit;        /* forced JOIN: ignore foreign keys and duplicate node IDs */
-	bool replaces_node;        /* forced JOIN: preempt another host that uses our key */
-	bool counted_again;   /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
-	bool own_key_verified;      /* the key found at startup or reconnect belongs to this node */
-	bool alone;           /* our key was not registered when the join started */
-	bool restarted;       /* PRGENERATION decreased: the target restarted */
-	bool split;           /* the port groups persistently report different state */
-	bool differs;         /* a port group differed since the keys were read */
+	bool unsupported;         /* READ KEYS was rejected */
+	bool reserve_refused;     /* the LUN does not support the reservation type */
+	bool any_key;             /* UNFENCE or forced JOIN: replace any key on a nexus */
+	bool any_unit;            /* forced JOIN: ignore foreign keys and duplicate node IDs */
+	bool replaces_node;       /* forced JOIN: preempt another host that uses our key */
+	bool counted_again;       /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
+	bool own_key_verified;    /* the key found at startup or reconnect belongs to this node */
+	bool alone;               /* our key was not registered when the join started */
+	bool restarted;           /* PRGENERATION decreased: the target restarted */
+	bool split;               /* the port groups persistently report different state */
+	bool differs;             /* a port group differed since the keys were read */
 	unsigned int differences; /* consecutive reads with a difference */
-	bool moving;          /* only ->mover handles I/O; the other paths will be preempted */
-	uint32_t mover;       /* path ID */
-	uint32_t held_on;     /* nexus that the reservation was moved to; 0: none */
-	uint32_t vacant_on;   /* nexus on which this node left the vacant key; 0: none */
+	bool moving;              /* only ->mover handles I/O; the other paths will be preempted */
+	uint32_t mover;           /* path ID */
+	uint32_t held_on;         /* nexus that the reservation was moved to; 0: none */
+	uint32_t vacant_on;       /* nexus on which this node left the vacant key; 0: none */
 	uint64_t vacant_until_ms;
-	bool swept;           /* stale registrations were already preempted once */
-	bool suspect;         /* I/O is held until the state has been rechecked */
-	bool alarm;           /* keys were preempted: no I/O until our key is verified */
-	bool doubted;         /* the state was invalidated after the current command was sent */
-	bool blocked;         /* dsm_reservation_blocked() as last reported */
+	bool swept;   /* stale registrations were already preempted once */
+	bool suspect; /* I/O is held until the state has been rechecked */
+	bool alarm;   /* keys were preempted: no I/O until our key is verified */
+	bool doubted; /* the state was invalidated after the current command was sent */
+	bool blocked; /* dsm_reservation_blocked() as last reported */
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
-	uint64_t anchor_port;             /* as in the record; its path may not exist now */
-	uint32_t unconfirmed_removed;       /* unconfirmed registrations of removed paths */
+	uint64_t anchor_port;         /* as in the record; its path may not exist now */
+	uint32_t unconfirmed_removed; /* unconfirmed registrations of removed paths */
 	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
-	uint32_t made; /* new registrations that must exist unless they were preempted */
-	uint32_t calm;              /* generation offset when no registration was unconfirmed */
+	uint32_t made;      /* new registrations that must exist unless they were preempted */
+	uint32_t calm;      /* generation offset when no registration was unconfirmed */
 	/* Generation offset expected at the next read, unless another node removes keys. */
 	uint32_t expected_offset;
 	/*
@@ -189,17 +189,17 @@ struct dsm_reservation {
 	 * keys have finished.
 	 */
 	uint64_t key_removal_ms;
-	bool offset_changed;               /* the generation offset changed during this join */
-	bool missed; /* a path that had our key in this join accepted a new REGISTER */
-	uint32_t asked;             /* re-registrations of our key since the keys were read */
+	bool offset_changed; /* the generation offset changed during this join */
+	bool missed;         /* a path that had our key in this join accepted a new REGISTER */
+	uint32_t asked;      /* re-registrations of our key since the keys were read */
 	enum reservation_step step; /* the outstanding command, or STEP_NONE */
 	uint32_t step_nexus;        /* nexus number on which it was sent */
 	struct dsm_reservation_command command;
 	struct reservation_request_state cur_request;
 	uint64_t now_ms;
-	uint64_t read_ms;        /* when the keys were last read */
-	uint64_t heard_ms;       /* time of the LUN's last response */
-	bool silent;             /* the last command got no response */
+	uint64_t read_ms;  /* when the keys were last read */
+	uint64_t heard_ms; /* time of the LUN's last response */
+	bool silent;       /* the last command got no response */
 	/* other nodes' keys seen since the target may have restarted */
 	uint64_t seen[RESERVATION_SEEN_MAX];
 	size_t seen_count;
@@ -257,9 +257,9 @@ struct dsm_reservation_nexus *reservation_group_with_peer(struct dsm_reservation
 /* reservation-next.c */
 /** Take the next step from the observed state towards the intent, if there is one. */
 void reservation_next(struct dsm_reservation *pr);
-__attribute__((format(printf, 3, 4))) void
-reservation_enter(struct dsm_reservation *pr, enum dsm_reservation_state state,
-		  const char *format, ...);
+__attribute__((format(printf, 3, 4))) void reservation_enter(struct dsm_reservation *pr,
+							     enum dsm_reservation_state state,
+							     const char *format, ...);
 /** Record that this node was fenced and must not write any more. */
 void reservation_fenced(struct dsm_reservation *pr);
 /** Stamp the record with the current boot ID and schedule it to be stored. */
@@ -296,8 +296,7 @@ bool reservation_on_lost(struct dsm_reservation *pr);
 
 /* reservation-nexus.c: registrations of individual nexuses */
 struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint32_t path_id);
-bool reservation_ready(const struct dsm_reservation *pr,
-		       const struct dsm_reservation_nexus *nexus);
+bool reservation_ready(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus);
 /**
  * Return a nexus that can send a command now, or NULL. With @registered it must have our key.
  * Nexuses that failed to respond during the current request are chosen last.
@@ -335,7 +334,7 @@ bool reservation_sweep(struct dsm_reservation *pr, uint32_t registrations);
 bool reservation_sweep_stale(struct dsm_reservation *pr);
 /** Send nothing on @nexus for an increasing delay. If @why is set, also mark it REFUSED. */
 void reservation_backoff(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-		      const char *why);
+			 const char *why);
 void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration registration);
 
 /** Whether @generation precedes @other. PRGENERATION wraps at 2^32; only a restart decreases it. */
@@ -360,10 +359,10 @@ void reservation_note_reregister(struct dsm_reservation *pr);
 bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus);
 /** Use the port of @registration, which predates all unconfirmed ones, as the anchor port. */
 void reservation_set_anchor(struct dsm_reservation *pr,
-			   const struct scsi_pr_registration *registration);
+			    const struct scsi_pr_registration *registration);
 /** Whether @registration is on the anchor port, as noted by this daemon or a previous one. */
 bool reservation_is_anchor(const struct dsm_reservation *pr,
-			  const struct scsi_pr_registration *registration);
+			   const struct scsi_pr_registration *registration);
 /** Clear the record's count if no registration is unconfirmed. Returns true if it changed. */
 bool reservation_clear_unconfirmed(struct dsm_reservation *pr);
 /** Count the unconfirmed registrations. */
@@ -436,8 +435,7 @@ bool reservation_withdraw(struct dsm_reservation *pr);
  * Remove the vacant key from a path that was not the holder. Returns true if a command was sent.
  */
 bool reservation_clean_up(struct dsm_reservation *pr);
-void reservation_on_vacated(struct dsm_reservation *pr,
-			    const struct dsm_reservation_nexus *nexus);
+void reservation_on_vacated(struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus);
 /** Whether the vacant key is still waiting for a new holder, or is being unregistered now. */
 bool reservation_awaits_holder(struct dsm_reservation *pr);
 /** Count the registrations of the vacant key if no peer exists to preempt them. */

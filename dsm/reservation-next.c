@@ -9,8 +9,9 @@
 
 #include "reservation-internal.h"
 
-#define ITERATIONS_MAX 8          /* an iteration without a command changes the record; a few suffice */
-#define BURST_COMMANDS_MAX 400     /* commands before a forced delay; 64 paths need about half of this */
+#define ITERATIONS_MAX 8 /* an iteration without a command changes the record; a few suffice */
+#define BURST_COMMANDS_MAX \
+	400 /* commands before a forced delay; 64 paths need about half of this */
 #define BURST_DELAY_MS 1000
 
 void reservation_invalidate(struct dsm_reservation *pr)
@@ -117,8 +118,7 @@ static bool read_next(struct dsm_reservation *pr)
 
 	if (!reader) {
 		if (!facts->keys_known)
-			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN,
-					  "no path answers");
+			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN, "no path answers");
 		return false;
 	}
 	if (!facts->keys_fresh)
@@ -179,7 +179,7 @@ static bool iterate(struct dsm_reservation *pr)
 void reservation_next(struct dsm_reservation *pr)
 {
 	for (unsigned int iteration = 0; iteration < ITERATIONS_MAX; iteration++)
-		if (pr->step != STEP_NONE || pr->storing ||
-		    pr->pause_until_ms > pr->now_ms || !iterate(pr))
+		if (pr->step != STEP_NONE || pr->storing || pr->pause_until_ms > pr->now_ms ||
+		    !iterate(pr))
 			return;
 }

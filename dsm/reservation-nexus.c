@@ -8,7 +8,8 @@
 
 #include "reservation-internal.h"
 
-#define STALE_REGISTRATIONS_MAX 32      /* limit on stale registrations: a LUN lists 1,023 keys for all nodes */
+#define STALE_REGISTRATIONS_MAX \
+	32                 /* limit on stale registrations: a LUN lists 1,023 keys for all nodes */
 #define MOVE_DELAY_MS 1000 /* time for I/O to finish on paths about to be preempted */
 #define BACKOFF_FIRST_MS 200
 #define BACKOFF_MAX_MS 60000 /* pathd's limit on the backoff of a refused nexus */
@@ -21,8 +22,7 @@ struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint
 	return NULL;
 }
 
-bool reservation_ready(const struct dsm_reservation *pr,
-		       const struct dsm_reservation_nexus *nexus)
+bool reservation_ready(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
 {
 	return nexus->path.nexus != 0 && nexus->backoff_until_ms <= pr->now_ms;
 }
@@ -37,8 +37,7 @@ struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr,
 		const bool has_key = nexus->registration == DSM_REGISTRATION_YES && !nexus->old;
 		const unsigned int rank = 2 * (pr->cur_request.running && nexus->mute) + !has_key;
 
-		if (!reservation_ready(pr, nexus) || (registered && !has_key) ||
-		    rank >= best)
+		if (!reservation_ready(pr, nexus) || (registered && !has_key) || rank >= best)
 			continue;
 		found = nexus;
 		best = rank;
@@ -47,10 +46,11 @@ struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr,
 }
 
 void reservation_backoff(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-		      const char *why)
+			 const char *why)
 {
-	nexus->nexus_backoff_ms = nexus->nexus_backoff_ms ? MIN_OF(nexus->nexus_backoff_ms * 2, (uint32_t)BACKOFF_MAX_MS)
-					: BACKOFF_FIRST_MS;
+	nexus->nexus_backoff_ms = nexus->nexus_backoff_ms ? MIN_OF(nexus->nexus_backoff_ms * 2,
+								   (uint32_t)BACKOFF_MAX_MS)
+							  : BACKOFF_FIRST_MS;
 	nexus->backoff_until_ms = pr->now_ms + nexus->nexus_backoff_ms;
 	if (!why)
 		return;
@@ -80,14 +80,14 @@ void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration
 /* ---- registering ---- */
 
 /* Prefer READ FULL STATUS for finding a nexus's key, because it changes nothing. */
-static bool should_read_status(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
+static bool should_read_status(const struct dsm_reservation *pr,
+			       const struct dsm_reservation_nexus *nexus)
 {
 	const struct reservation_facts *facts = &pr->facts;
 
 	return nexus->registration == DSM_REGISTRATION_UNKNOWN && nexus->guess == GUESS_NONE &&
 	       nexus->path.initiator && (facts->cut || facts->own + facts->old > 0) &&
-	       !facts->status_fresh &&
-	       pr->support.status != SUPPORT_NO;
+	       !facts->status_fresh && pr->support.status != SUPPORT_NO;
 }
 
 bool reservation_step_registers(enum reservation_step step)
@@ -134,12 +134,12 @@ bool reservation_register_next(struct dsm_reservation *pr)
 			nexus->registration = DSM_REGISTRATION_UNKNOWN;
 		step = register_step(pr, nexus);
 		if (step == STEP_NONE) {
-			reservation_backoff(pr, nexus,
-					 "it has another key: `pathctl pr unfence` puts ours there");
+			reservation_backoff(
+				pr, nexus,
+				"it has another key: `pathctl pr unfence` puts ours there");
 			continue;
 		}
-		if (!reservation_step_registers(step) ||
-		    !reservation_note_unconfirmed(pr, nexus))
+		if (!reservation_step_registers(step) || !reservation_note_unconfirmed(pr, nexus))
 			reservation_send(pr, step, nexus);
 		return true;
 	}
@@ -155,8 +155,10 @@ bool reservation_unregister_next(struct dsm_reservation *pr, bool only_unconfirm
 		    (only_unconfirmed && !nexus->late &&
 		     nexus->unconfirmed_regs + nexus->carried + pr->inherited == 0))
 			continue;
-		reservation_send(pr, only_unconfirmed && reservation_is_held(pr) ? STEP_VACATE
-									   : STEP_UNREGISTER, nexus);
+		reservation_send(pr,
+				 only_unconfirmed && reservation_is_held(pr) ? STEP_VACATE
+									     : STEP_UNREGISTER,
+				 nexus);
 		return true;
 	}
 	return false;

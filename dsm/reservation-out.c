@@ -28,8 +28,8 @@ bool reservation_on_out(struct dsm_reservation *pr)
 	 * The node was fenced before it unregistered anything. The difference matters: a node that
 	 * left voluntarily may write while the LUN is not reserved, but a fenced node may not.
 	 */
-	if ((pr->record.confirmed || pr->made > 0) && pr->facts.own == 0 &&
-	    !pr->facts.cut && !reservation_lun_lost_keys(pr)) {
+	if ((pr->record.confirmed || pr->made > 0) && pr->facts.own == 0 && !pr->facts.cut &&
+	    !reservation_lun_lost_keys(pr)) {
 		reservation_fenced(pr);
 		return true;
 	}

@@ -48,7 +48,8 @@ uint8_t reservation_guess(const struct reservation_facts *facts, uint64_t key)
 
 static void add_spare_key(struct reservation_facts *facts, uint64_t key)
 {
-	if (reservation_guess(facts, key) == GUESS_OTHER && facts->spares < ARRAY_SIZE(facts->spare))
+	if (reservation_guess(facts, key) == GUESS_OTHER &&
+	    facts->spares < ARRAY_SIZE(facts->spare))
 		facts->spare[facts->spares++] = key;
 }
 
@@ -169,7 +170,7 @@ static bool is_own_initiator(const struct dsm_reservation *pr, const char *initi
  * Whether @registration predates the unconfirmed ones. For an unknown port that may be undecidable.
  */
 static bool is_earlier_registration(const struct dsm_reservation *pr,
-		      const struct scsi_pr_registration *registration)
+				    const struct scsi_pr_registration *registration)
 {
 	uint32_t moved = pr->unconfirmed_removed;
 
@@ -187,11 +188,10 @@ static bool is_earlier_registration(const struct dsm_reservation *pr,
 }
 
 static void process_registration(struct dsm_reservation *pr,
-			     const struct scsi_pr_registration *registration)
+				 const struct scsi_pr_registration *registration)
 {
 	const struct dsm_reservation_record *record = &pr->record;
-	const bool own =
-		registration->key == record->key || registration->key == record->old_key;
+	const bool own = registration->key == record->key || registration->key == record->old_key;
 	const bool earlier = own && is_earlier_registration(pr, registration);
 
 	if (earlier)

@@ -14,9 +14,9 @@
 
 #include "reservation-internal.h"
 
-#define NO_RESPONSE_MS 10000 /* fail a request after this long without a response */
+#define NO_RESPONSE_MS 10000     /* fail a request after this long without a response */
 #define REQUEST_TIMEOUT_MS 25000 /* pathd's limit for a whole request; fence agents wait 30 s */
-#define TRIES_MAX 12    /* per request: commands that change the LUN */
+#define TRIES_MAX 12             /* per request: commands that change the LUN */
 
 void reservation_end(struct dsm_reservation *pr, int result, const char *format, ...)
 {
@@ -41,7 +41,7 @@ bool reservation_request_joins(const struct dsm_reservation *pr)
 	const struct reservation_request_state *request = &pr->cur_request;
 
 	return request->running && (request->order.verb == DSM_RESERVATION_JOIN ||
-				   request->order.verb == DSM_RESERVATION_UNFENCE);
+				    request->order.verb == DSM_RESERVATION_UNFENCE);
 }
 
 bool reservation_request_leaves(const struct dsm_reservation *pr)
@@ -55,7 +55,7 @@ void reservation_describe(const struct dsm_reservation *pr, uint64_t key, char t
 }
 
 void reservation_send_change(struct dsm_reservation *pr, enum reservation_step step,
-			struct dsm_reservation_nexus *through)
+			     struct dsm_reservation_nexus *through)
 {
 	if (++pr->cur_request.tries > TRIES_MAX)
 		reservation_end(pr, -ENODATA, "the unit does not do it: see `pathctl pr status`");
@@ -100,8 +100,7 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 static void begin_leave(struct dsm_reservation *pr)
 {
 	/* With intent NEW, the LUN's ownership is checked first. */
-	if (pr->record.intent != DSM_RESERVATION_IN &&
-	    pr->record.intent != DSM_RESERVATION_OUT &&
+	if (pr->record.intent != DSM_RESERVATION_IN && pr->record.intent != DSM_RESERVATION_OUT &&
 	    pr->record.intent != DSM_RESERVATION_LOST)
 		return;
 	pr->record.intent = DSM_RESERVATION_OUT;
@@ -164,8 +163,7 @@ static bool finish_if_impossible(struct dsm_reservation *pr)
 
 	if (pr->state == DSM_RESERVATION_STATE_LEFT &&
 	    (verb == DSM_RESERVATION_LEAVE || verb == DSM_RESERVATION_VERIFY)) {
-		reservation_end(pr, 0, "not registered%s%s", pr->reason[0] ? ": " : "",
-				pr->reason);
+		reservation_end(pr, 0, "not registered%s%s", pr->reason[0] ? ": " : "", pr->reason);
 		return true;
 	}
 	/* A node that is fenced during its own fence has lost the race. */
@@ -200,7 +198,7 @@ static bool reserve(struct dsm_reservation *pr)
 {
 	const struct scsi_pr_reservation *present = &pr->facts.reservation;
 	const enum scsi_pr_type wanted = pr->cur_request.order.type ? pr->cur_request.order.type
-								 : reservation_type(pr);
+								    : reservation_type(pr);
 	char holder[32];
 
 	if (!pr->cur_request.begun && present->type == SCSI_PR_TYPE_NONE) {
@@ -218,7 +216,8 @@ static bool reserve(struct dsm_reservation *pr)
 		return false;
 	}
 	if (present->type != wanted) {
-		reservation_end(pr, -EBADE, "it is reserved as %s", scsi_pr_type_name(present->type));
+		reservation_end(pr, -EBADE, "it is reserved as %s",
+				scsi_pr_type_name(present->type));
 		return false;
 	}
 	if (pr->record.type != wanted) {

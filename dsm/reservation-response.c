@@ -8,7 +8,7 @@
 
 #include "reservation-internal.h"
 
-#define SETTLE_MS 100 /* estimate: writes queued with a flush finish this soon after it */
+#define SETTLE_MS 100  /* estimate: writes queued with a flush finish this soon after it */
 #define WRITE_MS 60000 /* estimate: the longest that a LUN works on a write */
 
 static enum reservation_status illegal_request(const struct scsi_sense *sense)
@@ -77,7 +77,8 @@ static void on_registered(struct dsm_reservation *pr, struct dsm_reservation_nex
 		nexus->unconfirmed_regs = 1;
 		nexus->late = false;
 	}
-	if (step == STEP_REGISTER_SAME || step == STEP_REGISTER_OLD || step == STEP_REGISTER_SPARE) {
+	if (step == STEP_REGISTER_SAME || step == STEP_REGISTER_OLD ||
+	    step == STEP_REGISTER_SPARE) {
 		pr->calm++; /* PRGENERATION increased without a new registration */
 		pr->expected_offset++;
 	}
@@ -105,11 +106,11 @@ static void on_other_key(struct dsm_reservation *pr, struct dsm_reservation_nexu
 	nexus->registration = DSM_REGISTRATION_UNKNOWN;
 	nexus->confirmed = false;
 	nexus->old = false;
-	nexus->guess = step == STEP_REGISTER	  ? GUESS_OWN
-		       : step == STEP_REGISTER_SAME ? GUESS_OLD
-		       : step == STEP_REGISTER_OLD  ? GUESS_SPARE
-		       : step == STEP_REGISTER_SPARE	    ? MAX_OF(nexus->guess, GUESS_SPARE) + 1
-						    : GUESS_OTHER;
+	nexus->guess = step == STEP_REGISTER         ? GUESS_OWN
+		       : step == STEP_REGISTER_SAME  ? GUESS_OLD
+		       : step == STEP_REGISTER_OLD   ? GUESS_SPARE
+		       : step == STEP_REGISTER_SPARE ? MAX_OF(nexus->guess, GUESS_SPARE) + 1
+						     : GUESS_OTHER;
 	if (step != STEP_REGISTER)
 		pr->facts.keys_fresh = false;
 }
@@ -148,8 +149,7 @@ static void on_register(struct dsm_reservation *pr, struct dsm_reservation_nexus
 		if (reservation_step_registers(step)) {
 			nexus->unconfirmed_regs = 1;
 			/* Session reinstatement has terminated the commands of the old session. */
-			nexus->late = nexus->path.nexus == 0 ||
-				      nexus->path.nexus == pr->step_nexus;
+			nexus->late = nexus->path.nexus == 0 || nexus->path.nexus == pr->step_nexus;
 		}
 		nexus->registration = DSM_REGISTRATION_UNKNOWN;
 		nexus->confirmed = false;
@@ -206,7 +206,7 @@ static void on_vacate(struct dsm_reservation *pr, struct dsm_reservation_nexus *
 }
 
 static void on_check_fenced(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-		       enum reservation_status pr_status)
+			    enum reservation_status pr_status)
 {
 	if (pr_status == PR_STATUS_CONFLICT && nexus->confirmed) {
 		reservation_fenced(pr);
@@ -229,7 +229,7 @@ static void on_check_fenced(struct dsm_reservation *pr, struct dsm_reservation_n
 
 /* A PREEMPT got a conflict. This result shows whether the peer key or our key was missing. */
 static void on_check_own_key(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-		     enum reservation_status pr_status)
+			     enum reservation_status pr_status)
 {
 	struct reservation_request_state *request = &pr->cur_request;
 
@@ -259,12 +259,12 @@ static void on_moved(struct dsm_reservation *pr, struct dsm_reservation_nexus *t
 	 * leaves.
 	 */
 	pr->swept &= pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_CONFLICT ||
-		       pr_status == PR_STATUS_UNSUPPORTED;
+		     pr_status == PR_STATUS_UNSUPPORTED;
 	if (pr_status == PR_STATUS_RETRY || pr_status == PR_STATUS_ATTENTION)
 		return;
 	pr->held_on = pr_status == PR_STATUS_GOOD ? through->path.nexus : 0;
 	reservation_reset_nexuses(pr, pr_status == PR_STATUS_GOOD ? DSM_REGISTRATION_NO
-							       : DSM_REGISTRATION_UNKNOWN);
+								  : DSM_REGISTRATION_UNKNOWN);
 	if (pr_status == PR_STATUS_GOOD) {
 		through->registration = DSM_REGISTRATION_YES;
 		through->confirmed = kept.confirmed;
@@ -302,7 +302,8 @@ static void on_preempt(struct dsm_reservation *pr, enum reservation_step step,
 	request->met |= pr_status == PR_STATUS_GOOD;
 	request->absent = pr_status == PR_STATUS_GOOD;
 	request->conflict_nexus = pr_status == PR_STATUS_CONFLICT ? pr->step_nexus : 0;
-	if (pr_status == PR_STATUS_GOOD) /* one generation increment removed all those registrations */
+	if (pr_status ==
+	    PR_STATUS_GOOD) /* one generation increment removed all those registrations */
 		pr->expected_offset += 1 + pr->facts.victim;
 	/*
 	 * Only a successful PREEMPT AND ABORT terminates the peer's commands. It supersedes an
@@ -310,7 +311,7 @@ static void on_preempt(struct dsm_reservation *pr, enum reservation_step step,
 	 */
 	if (pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_UNKNOWN) {
 		request->ended = step == STEP_PREEMPT_AND_ABORT && pr_status == PR_STATUS_GOOD &&
-				!may_be_writing(pr);
+				 !may_be_writing(pr);
 		request->ending = DSM_ABORT_METHOD_PREEMPT;
 	}
 	if (step != STEP_PREEMPT_AND_ABORT)
@@ -328,17 +329,17 @@ static void on_reserve(struct dsm_reservation *pr, struct dsm_reservation_nexus 
 		reservation_backoff(pr, nexus, NULL);
 	if (pr_status != PR_STATUS_UNSUPPORTED)
 		return;
-	pr->support.types &= (uint16_t)~(1U << pr->record.type);
+	pr->support.types &= (uint16_t) ~(1U << pr->record.type);
 	pr->reserve_refused = true;
 }
 
 /* Handle the result of the reset or flush that terminates the peer's commands. */
 static void on_reset_or_flush(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-		     enum reservation_step step, enum reservation_status pr_status)
+			      enum reservation_step step, enum reservation_status pr_status)
 {
 	pr->cur_request.ended = pr_status == PR_STATUS_GOOD;
 	pr->cur_request.ending = step == STEP_FLUSH ? DSM_ABORT_METHOD_FLUSH
-						 : DSM_ABORT_METHOD_RESET;
+						    : DSM_ABORT_METHOD_RESET;
 	/* the peer may have registered again, unseen in a truncated list */
 	pr->cur_request.absent &= !pr->facts.cut;
 	if (pr_status != PR_STATUS_GOOD) {
@@ -403,7 +404,7 @@ static bool is_preempt_attention(const struct dsm_outcome *outcome)
 
 /* A key that was registered with ALL_TG_PT can only be changed with ALL_TG_PT. */
 static bool retry_with_all_ports(struct dsm_reservation_nexus *nexus, enum reservation_step step,
-			     enum reservation_status pr_status)
+				 enum reservation_status pr_status)
 {
 	if (pr_status != PR_STATUS_UNSUPPORTED || step <= STEP_REGISTER || step > STEP_CHECK_FENCED)
 		return false;

@@ -47,8 +47,7 @@ static const struct out_row {
 	[STEP_PREEMPT_VACANT] = { SCSI_PR_PREEMPT, KEY_OWN, KEY_VACANT, TYPE_PRESENT },
 	[STEP_SWEEP] = { SCSI_PR_PREEMPT, KEY_OWN, KEY_SWEPT, TYPE_PRESENT },
 	[STEP_PREEMPT] = { SCSI_PR_PREEMPT, KEY_OWN, KEY_PEER, TYPE_PRESENT },
-	[STEP_PREEMPT_AND_ABORT] = { SCSI_PR_PREEMPT_AND_ABORT, KEY_OWN, KEY_PEER,
-				     TYPE_PRESENT },
+	[STEP_PREEMPT_AND_ABORT] = { SCSI_PR_PREEMPT_AND_ABORT, KEY_OWN, KEY_PEER, TYPE_PRESENT },
 	[STEP_CLEAR] = { SCSI_PR_CLEAR, KEY_OWN, KEY_NONE, TYPE_IGNORED },
 };
 
@@ -119,8 +118,8 @@ static void fill_out(const struct dsm_reservation *pr, enum reservation_step ste
 		.aptpl = pr->config->aptpl && pr->support.aptpl,
 	};
 
-	command->cdb_length = (uint8_t)scsi_cdb_pr_out(
-		command->cdb, row->action, type_of(pr, row->type), SCSI_PR_OUT_BYTES);
+	command->cdb_length = (uint8_t)scsi_cdb_pr_out(command->cdb, row->action,
+						       type_of(pr, row->type), SCSI_PR_OUT_BYTES);
 	scsi_pr_parameters_encode(command->data_out, &parameters);
 	command->data_out_length = SCSI_PR_OUT_BYTES;
 	command->timeout_ms = pr->config->command_timeout_ms;
@@ -148,8 +147,7 @@ void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 		fill_read(command, SCSI_PR_READ_FULL_STATUS);
 		break;
 	case STEP_FLUSH:
-		command->cdb_length =
-			(uint8_t)scsi_cdb_synchronize_cache_10(command->cdb, 0, 0);
+		command->cdb_length = (uint8_t)scsi_cdb_synchronize_cache_10(command->cdb, 0, 0);
 		command->timeout_ms = pr->config->command_timeout_ms;
 		break;
 	case STEP_RESET:

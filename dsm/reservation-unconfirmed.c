@@ -20,7 +20,7 @@ void reservation_confirm_all(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		nexus->anchor_port |= nexus->unconfirmed_regs + nexus->carried > 0 &&
-				nexus->registration == DSM_REGISTRATION_YES;
+				      nexus->registration == DSM_REGISTRATION_YES;
 		nexus->shown = false;
 		nexus->unconfirmed_regs = 0;
 		nexus->carried = 0;
@@ -89,14 +89,14 @@ static uint64_t find_anchor_port(const struct dsm_reservation *pr, uint64_t exce
 }
 
 void reservation_set_anchor(struct dsm_reservation *pr,
-			   const struct scsi_pr_registration *registration)
+			    const struct scsi_pr_registration *registration)
 {
 	if (registration->has_isid && !registration->all_target_ports)
 		pr->anchor_port = port_number(registration->isid, registration->relative_port);
 }
 
 bool reservation_is_anchor(const struct dsm_reservation *pr,
-			  const struct scsi_pr_registration *registration)
+			   const struct scsi_pr_registration *registration)
 {
 	const uint64_t anchor_port = pr->inherited > 0 ? pr->record.anchor_port : pr->anchor_port;
 
@@ -233,7 +233,8 @@ bool reservation_may_be_fenced(const struct dsm_reservation *pr)
 	const uint32_t unconfirmed = reservation_count_unconfirmed(pr);
 	const uint32_t uncounted = pr->calm - reservation_gen_offset(pr);
 	/* If the list is truncated, a missing reservation shows that the LUN lost all keys. */
-	const bool keys_lost = facts->cut && unconfirmed > 0 && pr->record.type != SCSI_PR_TYPE_NONE &&
+	const bool keys_lost = facts->cut && unconfirmed > 0 &&
+			       pr->record.type != SCSI_PR_TYPE_NONE &&
 			       facts->reservation.type == SCSI_PR_TYPE_NONE;
 	const bool disturbed = pr->restarted || pr->alarm || keys_lost ||
 			       uncounted > (facts->cut || unconfirmed == 0 ? UNCOUNTED_MAX : 0);
@@ -311,8 +312,7 @@ bool reservation_check_fenced(struct dsm_reservation *pr)
 	 * If a key applies to all ports of a node, a new registration makes an old path pass too.
 	 */
 	if (pr->inherited == 0 && !duplicate_id &&
-	    (pr->facts.cut || pr->facts.own + pr->facts.old > pr->made) &&
-	    test_earlier_path(pr))
+	    (pr->facts.cut || pr->facts.own + pr->facts.old > pr->made) && test_earlier_path(pr))
 		return false;
 	held = pr->facts.cut && !pr->facts.status_fresh && reservation_is_held(pr);
 	/*

@@ -9,9 +9,9 @@
 #include "reservation-internal.h"
 
 #define STORE_PAUSE_MS 1000
-#define WAIT_TICK_MS 1000 /* interval for checking a running request's timeouts */
+#define WAIT_TICK_MS 1000     /* interval for checking a running request's timeouts */
 #define UNSUPPORTED_CHECKS 15 /* multiplies the check interval if reservations are unsupported */
-#define CONFLICTS_MAX 2 /* I/O conflicts on a registered nexus before it is marked REFUSED */
+#define CONFLICTS_MAX 2       /* I/O conflicts on a registered nexus before it is marked REFUSED */
 
 size_t dsm_reservation_size(void)
 {
@@ -158,7 +158,8 @@ static bool allows_unregistered_io(const struct dsm_reservation *pr)
 	       pr->facts.reservation.type == SCSI_PR_TYPE_NONE;
 }
 
-static bool may_handle_io(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
+static bool may_handle_io(const struct dsm_reservation *pr,
+			  const struct dsm_reservation_nexus *nexus)
 {
 	if (nexus->path.nexus == 0)
 		return false;
@@ -321,7 +322,7 @@ enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_re
 	if (request->order.await_proceed)
 		return request->ready ? DSM_FENCE_PHASE_WAITING : DSM_FENCE_PHASE_READING;
 	return request->absent && pr->facts.victim == 0 ? DSM_FENCE_PHASE_DONE
-							 : DSM_FENCE_PHASE_PREEMPTING;
+							: DSM_FENCE_PHASE_PREEMPTING;
 }
 
 int dsm_reservation_result(const struct dsm_reservation *pr, const char **text)

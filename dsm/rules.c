@@ -17,8 +17,8 @@
 #include "dsm-internal.h"
 
 #define SECOND 1000
-#define UA_RETRIES 5        /* as the kernel's SD_MAX_RETRIES */
-#define POISON_RETRIES 8    /* pathd's limit on paths that one command fails by invalid responses */
+#define UA_RETRIES 5     /* as the kernel's SD_MAX_RETRIES */
+#define POISON_RETRIES 8 /* pathd's limit on paths that one command fails by invalid responses */
 #define BUSY_WINDOW (180 * SECOND) /* the kernel's (retries + 1) * 30 s */
 
 #define ANY DSM_COMMAND_ANY
@@ -28,10 +28,11 @@
 #define TRANSPORT(transport_, commands_) .transport = (transport_), .commands = (commands_)
 #define STATUS(status_, commands_) \
 	.transport = DSM_TRANSPORT_DELIVERED, .status = (status_), .commands = (commands_)
-#define SENSE(key_, asc0, asc1, ascq0, ascq1, commands_)                                        \
+#define SENSE(key_, asc0, asc1, ascq0, ascq1, commands_)                                         \
 	STATUS(SCSI_CHECK_CONDITION, commands_), .sense = DSM_RULE_CURRENT, .key_first = (key_), \
-		.key_last = (key_), .asc_first = (asc0), .asc_last = (asc1),                     \
-		.ascq_first = (ascq0), .ascq_last = (ascq1)
+						 .key_last = (key_), .asc_first = (asc0),        \
+						 .asc_last = (asc1), .ascq_first = (ascq0),      \
+						 .ascq_last = (ascq1)
 #define CODE(key_, asc, ascq) SENSE(key_, asc, asc, ascq, ascq, ANY)
 #define CODES(key_, asc, ascq0, ascq1) SENSE(key_, asc, asc, ascq0, ascq1, ANY)
 #define ASC(key_, asc) SENSE(key_, asc, asc, 0x00, 0xff, ANY)
@@ -40,27 +41,27 @@
 
 /* Actions of a rule. */
 #define OK .action = DSM_ACTION_OK, .then = DSM_ACTION_OK
-#define CALLER(error_) \
-	.action = DSM_ACTION_CALLER, .then = DSM_ACTION_CALLER, .error = (error_)
+#define CALLER(error_) .action = DSM_ACTION_CALLER, .then = DSM_ACTION_CALLER, .error = (error_)
 #define READ_BACK(error_) \
 	.action = DSM_ACTION_READ_BACK, .then = DSM_ACTION_READ_BACK, .error = (error_)
-#define SAME(times, delay, then_, error_)                                               \
-	.action = DSM_ACTION_RETRY_SAME, .retries = (times), .delay_ms = (delay),       \
+#define SAME(times, delay, then_, error_)                                         \
+	.action = DSM_ACTION_RETRY_SAME, .retries = (times), .delay_ms = (delay), \
 	.then = DSM_ACTION_##then_, .error = (error_)
-#define WAIT(window, delay, then_, error_)                                              \
-	.action = DSM_ACTION_RETRY_SAME, .window_ms = (window), .delay_ms = (delay),    \
+#define WAIT(window, delay, then_, error_)                                           \
+	.action = DSM_ACTION_RETRY_SAME, .window_ms = (window), .delay_ms = (delay), \
 	.then = DSM_ACTION_##then_, .error = (error_)
-#define OTHER(times, error_)                                                            \
+#define OTHER(times, error_)                                                             \
 	.action = DSM_ACTION_RETRY_OTHER, .retries = (times), .then = DSM_ACTION_CALLER, \
 	.error = (error_)
-#define FAIL_PATH(times, error_)                                                        \
-	.action = DSM_ACTION_FAIL_PATH, .retries = (times), .then = DSM_ACTION_CALLER,  \
+#define FAIL_PATH(times, error_)                                                       \
+	.action = DSM_ACTION_FAIL_PATH, .retries = (times), .then = DSM_ACTION_CALLER, \
 	.error = (error_)
 #define UNIT_ATTENTION SAME(UA_RETRIES, 0, RETRY_OTHER, EIO)
 #define REFRESH \
 	.action = DSM_ACTION_PG_REFRESH, .then = DSM_ACTION_CALLER, .delay_ms = SECOND, .error = EIO
-#define BUSY .action = DSM_ACTION_BUSY, .window_ms = BUSY_WINDOW, .delay_ms = 100, \
-	     .then = DSM_ACTION_CALLER, .error = EIO
+#define BUSY                                                                  \
+	.action = DSM_ACTION_BUSY, .window_ms = BUSY_WINDOW, .delay_ms = 100, \
+	.then = DSM_ACTION_CALLER, .error = EIO
 
 #define LOGGED DSM_EVENT_ATTENTION
 #define PATH_ERROR DSM_EVENT_PATH_ERROR
@@ -70,7 +71,8 @@ static const struct dsm_rule rules[] = {
 	{ "no connection", TRANSPORT(DSM_TRANSPORT_NO_CONNECTION, ANY), FAIL_PATH(0, EIO) },
 	{ "login refused", TRANSPORT(DSM_TRANSPORT_LOGIN_REFUSED, ANY), FAIL_PATH(0, EACCES) },
 	{ "target moved", TRANSPORT(DSM_TRANSPORT_TARGET_MOVED, ANY), FAIL_PATH(0, EIO) },
-	{ "connection lost, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOST, STATE), READ_BACK(EIO) },
+	{ "connection lost, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOST, STATE),
+	  READ_BACK(EIO) },
 	{ "connection lost", TRANSPORT(DSM_TRANSPORT_LOST, ANY), FAIL_PATH(0, EIO) },
 	{ "target ended the session, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOGOUT, STATE),
 	  READ_BACK(EIO) },
@@ -85,7 +87,8 @@ static const struct dsm_rule rules[] = {
 	{ "failed by the kernel, outcome unknown", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, STATE),
 	  READ_BACK(EIO) },
 	{ "failed by the kernel", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(0, EIO) },
-	{ "data damaged, outcome unknown", TRANSPORT(DSM_TRANSPORT_CORRUPT, STATE), READ_BACK(EIO) },
+	{ "data damaged, outcome unknown", TRANSPORT(DSM_TRANSPORT_CORRUPT, STATE),
+	  READ_BACK(EIO) },
 	{ "data damaged on the way", TRANSPORT(DSM_TRANSPORT_CORRUPT, ANY),
 	  SAME(1, 0, RETRY_OTHER, EIO), .events = PATH_ERROR },
 	{ "out of memory here", TRANSPORT(DSM_TRANSPORT_NO_MEMORY, ANY), BUSY },

@@ -97,16 +97,15 @@ static int on_result(struct dsm_scan *scan, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
 	const uint64_t deadline_ms = scan->series.begun_ms + scan->config.ready_timeout_ms;
-	const struct probe_command_result result =
-		probe_classify(event, deadline_ms, &scan->attempts, &scan->events);
+	const struct probe_command_result result = probe_classify(event, deadline_ms,
+								  &scan->attempts, &scan->events);
 
 	switch (result.answer) {
 	case PROBE_STATUS_GOOD:
 		return accept(scan, event->data, event->data_length, fault);
 	case PROBE_STATUS_RETRY:
-		return result.at_ms <= event->now_ms
-			       ? send_command(scan, fault)
-			       : series_sleep(&scan->series, result.at_ms);
+		return result.at_ms <= event->now_ms ? send_command(scan, fault)
+						     : series_sleep(&scan->series, result.at_ms);
 	case PROBE_STATUS_REFUSED:
 		return assume_lun_0(scan);
 	case PROBE_STATUS_CONFLICT:
@@ -118,8 +117,7 @@ static int on_result(struct dsm_scan *scan, const struct dsm_probe_event *event,
 	return probe_fault(&result, &event->outcome, "REPORT LUNS", fault);
 }
 
-int dsm_scan_handle(struct dsm_scan *scan, const struct dsm_probe_event *event,
-		    struct fault *fault)
+int dsm_scan_handle(struct dsm_scan *scan, const struct dsm_probe_event *event, struct fault *fault)
 {
 	int action = series_on_event(&scan->series, event);
 

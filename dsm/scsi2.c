@@ -14,7 +14,7 @@ enum {
 	RELEASE_10 = 0x57,
 };
 
-#define UNSUPPORTED_BITS_6 0x1f  /* third party, its ID, extent; the other bits are the SCSI-2 LUN */
+#define UNSUPPORTED_BITS_6 0x1f /* third party, its ID, extent; the other bits are the SCSI-2 LUN */
 #define UNSUPPORTED_BITS_10 0x13 /* third party, long ID, extent */
 
 bool dsm_scsi2_owns(const struct dsm_reservation_view *view)
@@ -66,7 +66,7 @@ static enum dsm_scsi2_action respond_failure(struct dsm_scsi2 *scsi2, int result
 /* ---- reservation requests ---- */
 
 static enum dsm_scsi2_action start_request(struct dsm_scsi2 *scsi2, enum dsm_scsi2_phase phase,
-				   enum dsm_reservation_op verb)
+					   enum dsm_reservation_op verb)
 {
 	scsi2->phase = phase;
 	scsi2->order = (struct dsm_reservation_request){ .verb = verb };
@@ -80,7 +80,7 @@ static enum dsm_scsi2_action leave(struct dsm_scsi2 *scsi2)
 }
 
 static enum dsm_scsi2_action on_read(struct dsm_scsi2 *scsi2, int result,
-				       const struct dsm_reservation_view *view)
+				     const struct dsm_reservation_view *view)
 {
 	/* A real SCSI-2 reservation exists, which blocks even READ KEYS. */
 	if (view->state == DSM_RESERVATION_STATE_BLOCKED)
@@ -163,7 +163,7 @@ static enum dsm_scsi2_action on_left(struct dsm_scsi2 *scsi2, int result)
 }
 
 enum dsm_scsi2_action dsm_scsi2_request_done(struct dsm_scsi2 *scsi2, int result,
-				      const struct dsm_reservation_view *view)
+					     const struct dsm_reservation_view *view)
 {
 	switch (scsi2->phase) {
 	case DSM_SCSI2_READING:
@@ -188,7 +188,8 @@ enum dsm_scsi2_action dsm_scsi2_request_done(struct dsm_scsi2 *scsi2, int result
 
 static bool has_unsupported_bits(const uint8_t *cdb)
 {
-	return cdb[1] & (cdb[0] == RESERVE_6 || cdb[0] == RELEASE_6 ? UNSUPPORTED_BITS_6 : UNSUPPORTED_BITS_10);
+	return cdb[1] & (cdb[0] == RESERVE_6 || cdb[0] == RELEASE_6 ? UNSUPPORTED_BITS_6
+								    : UNSUPPORTED_BITS_10);
 }
 
 static bool reports_unit_attention(uint8_t opcode)
@@ -210,8 +211,9 @@ static enum dsm_scsi2_action on_release(struct dsm_scsi2 *scsi2,
 	if (view->record->intent == DSM_RESERVATION_IN && !view->reservation_known)
 		return respond(scsi2, SCSI_BUSY);
 	/* SPC-2: RELEASE from a non-holder has no effect and is not an error. */
-	return dsm_scsi2_owns(view) ? start_request(scsi2, DSM_SCSI2_RELEASING, DSM_RESERVATION_RELEASE)
-				    : respond(scsi2, SCSI_GOOD);
+	return dsm_scsi2_owns(view)
+		       ? start_request(scsi2, DSM_SCSI2_RELEASING, DSM_RESERVATION_RELEASE)
+		       : respond(scsi2, SCSI_GOOD);
 }
 
 enum dsm_scsi2_action dsm_scsi2_command(struct dsm_scsi2 *scsi2, const uint8_t *cdb,
@@ -231,12 +233,13 @@ enum dsm_scsi2_action dsm_scsi2_command(struct dsm_scsi2 *scsi2, const uint8_t *
 	switch (cdb[0]) {
 	case RESERVE_6:
 	case RESERVE_10:
-		return has_unsupported_bits(cdb) ? refuse(scsi2, SCSI_KEY_ILLEGAL_REQUEST, 0x24)
-					  : start_request(scsi2, DSM_SCSI2_READING, DSM_RESERVATION_VERIFY);
+		return has_unsupported_bits(cdb)
+			       ? refuse(scsi2, SCSI_KEY_ILLEGAL_REQUEST, 0x24)
+			       : start_request(scsi2, DSM_SCSI2_READING, DSM_RESERVATION_VERIFY);
 	case RELEASE_6:
 	case RELEASE_10:
 		return has_unsupported_bits(cdb) ? refuse(scsi2, SCSI_KEY_ILLEGAL_REQUEST, 0x24)
-					  : on_release(scsi2, view);
+						 : on_release(scsi2, view);
 	case SCSI_PERSISTENT_RESERVE_IN:
 	case SCSI_PERSISTENT_RESERVE_OUT:
 		return respond(scsi2, SCSI_RESERVATION_CONFLICT);

@@ -7,10 +7,10 @@
 #include "pathd/scsi-sense.h"
 
 static const char *const keys[16] = {
-	"no sense",        "recovered error", "not ready",       "medium error",
-	"hardware error",  "illegal request", "unit attention",  "data protect",
-	"blank check",     "vendor specific", "copy aborted",    "aborted command",
-	"reserved key",    "volume overflow", "miscompare",      "completed",
+	"no sense",       "recovered error", "not ready",      "medium error",
+	"hardware error", "illegal request", "unit attention", "data protect",
+	"blank check",    "vendor specific", "copy aborted",   "aborted command",
+	"reserved key",   "volume overflow", "miscompare",     "completed",
 };
 
 static const struct {

@@ -77,7 +77,7 @@ static bool is_ready_standby(const struct dsm_switch_path *path)
 }
 
 const struct dsm_switch_path *switch_pick_standby(const struct dsm_switch_view *view,
-					      unsigned int failures)
+						  unsigned int failures)
 {
 	unsigned int count = 0;
 	unsigned int skip;
@@ -93,7 +93,8 @@ const struct dsm_switch_path *switch_pick_standby(const struct dsm_switch_view *
 	return NULL;
 }
 
-const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view *view, uint16_t group_id)
+const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view *view,
+						   uint16_t group_id)
 {
 	const struct dsm_switch_path *found = NULL;
 
@@ -115,7 +116,8 @@ static unsigned int preference_score(const struct dsm_switch_path *path)
 	       (is_ready(path) ? 2U : 0U) + (path->marginal ? 0U : 1U);
 }
 
-const struct dsm_switch_path *dsm_switch_preferred(const struct dsm_switch_path *paths, size_t count)
+const struct dsm_switch_path *dsm_switch_preferred(const struct dsm_switch_path *paths,
+						   size_t count)
 {
 	const struct dsm_switch_path *found = NULL;
 

@@ -17,6 +17,7 @@ bool switch_has_ready(const struct dsm_switch_view *view, enum dsm_alua_state st
 bool switch_has_pending_active(const struct dsm_switch_view *view);
 /** Return the best ready standby path. Each of the @failures rotates to the next best. */
 const struct dsm_switch_path *switch_pick_standby(const struct dsm_switch_view *view,
-					      unsigned int failures);
+						  unsigned int failures);
 /** Return a ready path of the group, preferably not marginal, on which to send the command. */
-const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view *view, uint16_t group_id);
+const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view *view,
+						   uint16_t group_id);

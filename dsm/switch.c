@@ -7,16 +7,16 @@
 #include "pathd/dsm-verdict.h"
 #include "switch-internal.h"
 
-#define POLL_MS 2000       /* an implicit transition is reported only in response to a command */
-#define SOON_MS 250        /* poll interval while I/O waits for an operation in progress */
-#define ATTENTIONS_MAX 8   /* pathd's limit: consecutive unit attentions that fail an attempt */
-#define FAILBACK_DELAYS 5  /* the preferred group must be ready for this many times delay_ms */
-#define FAILBACKS_MAX 3    /* pathd's limit on failback attempts; I/O works without one */
-#define DOUBLINGS_MAX 4U   /* of the delay after a failure */
-#define SERIES_RESET_MS 60000    /* pathd's limit: a switch that works this long resets the series */
+#define POLL_MS 2000          /* an implicit transition is reported only in response to a command */
+#define SOON_MS 250           /* poll interval while I/O waits for an operation in progress */
+#define ATTENTIONS_MAX 8      /* pathd's limit: consecutive unit attentions that fail an attempt */
+#define FAILBACK_DELAYS 5     /* the preferred group must be ready for this many times delay_ms */
+#define FAILBACKS_MAX 3       /* pathd's limit on failback attempts; I/O works without one */
+#define DOUBLINGS_MAX 4U      /* of the delay after a failure */
+#define SERIES_RESET_MS 60000 /* pathd's limit: a switch that works this long resets the series */
 #define BACKOFF_MAX_MS 300000 /* pathd's limit: the other group may have been repaired by then */
-#define SERIES_FREE 2      /* pathd's limit on failovers without a backoff */
-#define SERIES_MAX 14      /* enough for the smallest delay_ms to reach BACKOFF_MAX_MS */
+#define SERIES_FREE 2         /* pathd's limit on failovers without a backoff */
+#define SERIES_MAX 14         /* enough for the smallest delay_ms to reach BACKOFF_MAX_MS */
 
 static void wake_at(struct dsm_switch *machine, uint64_t at_ms)
 {
@@ -49,7 +49,8 @@ static void update_active_path(struct dsm_switch *machine, const struct dsm_swit
 	/*
 	 * Reset only while this node is using the LUN. A node that has yielded does not try again.
 	 */
-	if (past->used && !past->no_active_path && view->now_ms - past->taken_ms >= DSM_SWITCH_QUIET_MS)
+	if (past->used && !past->no_active_path &&
+	    view->now_ms - past->taken_ms >= DSM_SWITCH_QUIET_MS)
 		past->takes = 0;
 	if (active) {
 		past->used = true;
@@ -79,14 +80,19 @@ static void update_standby_path(struct dsm_switch_history *past, const struct ds
 }
 
 /* Do not fail back if the LUN has been moved again since; assume that was deliberate. */
-static void update_preferred_group(struct dsm_switch_history *past, const struct dsm_switch_view *view)
+static void update_preferred_group(struct dsm_switch_history *past,
+				   const struct dsm_switch_view *view)
 {
-	const struct dsm_switch_path *preferred_path = dsm_switch_preferred(view->paths, view->count);
+	const struct dsm_switch_path *preferred_path = dsm_switch_preferred(view->paths,
+									    view->count);
 	const struct dsm_switch_path *there = switch_member(view, past->moved_to);
-	const bool ready = preferred_path && preferred_path->reach == DSM_SWITCH_READY && !preferred_path->marginal &&
-			   (preferred_path->state == DSM_ALUA_STANDBY || preferred_path->state == DSM_ALUA_NON_OPTIMIZED);
+	const bool ready = preferred_path && preferred_path->reach == DSM_SWITCH_READY &&
+			   !preferred_path->marginal &&
+			   (preferred_path->state == DSM_ALUA_STANDBY ||
+			    preferred_path->state == DSM_ALUA_NON_OPTIMIZED);
 
-	if (!there || (there->state != DSM_ALUA_OPTIMIZED && there->state != DSM_ALUA_TRANSITIONING) ||
+	if (!there ||
+	    (there->state != DSM_ALUA_OPTIMIZED && there->state != DSM_ALUA_TRANSITIONING) ||
 	    (preferred_path && preferred_path->state == DSM_ALUA_OPTIMIZED))
 		past->moved = false;
 	if (ready && !past->preferred_ready)
@@ -113,7 +119,7 @@ static uint32_t succeed(struct dsm_switch *machine, uint64_t now_ms)
 	struct dsm_switch_attempt *attempt = &machine->attempt;
 	struct dsm_switch_history *past = &machine->past;
 	const bool caused_by_us = attempt->answer == DSM_SWITCH_RESULT_GOOD ||
-			  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN;
+				  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN;
 
 	attempt->phase = DSM_SWITCH_IDLE;
 	attempt->failures = 0;
@@ -130,7 +136,8 @@ static uint32_t succeed(struct dsm_switch *machine, uint64_t now_ms)
 	past->moved_to = attempt->group_id;
 	past->preferred_ready = false;
 	if (past->moved && attempt->takes) {
-		past->takes = attempt->lost_own_paths ? MAX_OF(past->takes, (uint8_t)1) : past->takes + 1;
+		past->takes = attempt->lost_own_paths ? MAX_OF(past->takes, (uint8_t)1)
+						      : past->takes + 1;
 		past->taken_ms = now_ms;
 	}
 	return DSM_SWITCH_DO_SWITCHED;
@@ -156,10 +163,12 @@ static uint32_t fail(struct dsm_switch *machine, const struct dsm_switch_view *v
 }
 
 /* A command lost with its connection may have been executed. Wait for a path to check that. */
-static bool is_group_unreachable(const struct dsm_switch_attempt *attempt, const struct dsm_switch_view *view)
+static bool is_group_unreachable(const struct dsm_switch_attempt *attempt,
+				 const struct dsm_switch_view *view)
 {
 	return !switch_group_is_ready(view, attempt->group_id) &&
-	       (attempt->answer == DSM_SWITCH_RESULT_REFUSED || !switch_member(view, attempt->group_id) ||
+	       (attempt->answer == DSM_SWITCH_RESULT_REFUSED ||
+		!switch_member(view, attempt->group_id) ||
 		view->now_ms - attempt->answered_ms >= DSM_SWITCH_PENDING_MS);
 }
 
@@ -174,7 +183,8 @@ static uint32_t check_attempt(struct dsm_switch *machine, const struct dsm_switc
 	    (member->state == DSM_ALUA_OPTIMIZED ||
 	     (attempt->reason == DSM_SWITCH_FAILOVER && dsm_alua_state_active(member->state))))
 		return succeed(machine, view->now_ms);
-	if (attempt->answer == DSM_SWITCH_RESULT_ATTENTION && ++attempt->attentions < ATTENTIONS_MAX) {
+	if (attempt->answer == DSM_SWITCH_RESULT_ATTENTION &&
+	    ++attempt->attentions < ATTENTIONS_MAX) {
 		attempt->phase = DSM_SWITCH_IDLE;
 		return 0;
 	}
@@ -182,7 +192,8 @@ static uint32_t check_attempt(struct dsm_switch *machine, const struct dsm_switc
 	    attempt->answer == DSM_SWITCH_RESULT_ATTENTION)
 		return fail(machine, view);
 	if (view->look && !view->look->transition &&
-	    (attempt->answer != DSM_SWITCH_RESULT_GOOD || waited_ms >= 2 * (uint64_t)view->delay_ms))
+	    (attempt->answer != DSM_SWITCH_RESULT_GOOD ||
+	     waited_ms >= 2 * (uint64_t)view->delay_ms))
 		return fail(machine, view);
 	return request_report(machine, view->now_ms, view->now_ms + SOON_MS);
 }
@@ -214,7 +225,8 @@ static uint32_t attempt_at(struct dsm_switch *machine, const struct dsm_switch_v
 	attempt->path_id = path->id;
 	attempt->group_id = path->group_id;
 	attempt->takes = view->look->active;
-	attempt->lost_own_paths = machine->past.used && !switch_group_is_ready(view, machine->past.used_group);
+	attempt->lost_own_paths = machine->past.used &&
+				  !switch_group_is_ready(view, machine->past.used_group);
 	return DSM_SWITCH_DO_SEND;
 }
 
@@ -244,16 +256,18 @@ static uint64_t earliest_ms(const struct dsm_switch *machine, const struct dsm_s
 {
 	const struct dsm_switch_series *series = &machine->series;
 	const uint64_t backoff_ms = series->failovers <= SERIES_FREE
-					 ? 0
-					 : (uint64_t)view->delay_ms << (series->failovers - SERIES_FREE);
-	const uint64_t backoff_end_ms = series->failover_ms + backoffs * MIN_OF(backoff_ms, (uint64_t)BACKOFF_MAX_MS);
+					    ? 0
+					    : (uint64_t)view->delay_ms
+						      << (series->failovers - SERIES_FREE);
+	const uint64_t backoff_end_ms = series->failover_ms +
+					backoffs * MIN_OF(backoff_ms, (uint64_t)BACKOFF_MAX_MS);
 
 	return MAX_OF(backoff_end_ms, machine->attempt.again_ms);
 }
 
 /* Delay a failover: the connection may recover, or the LUN may fail over implicitly. */
-static uint64_t failover_due_ms(const struct dsm_switch *machine, const struct dsm_switch_view *view,
-				bool lost_own_paths)
+static uint64_t failover_due_ms(const struct dsm_switch *machine,
+				const struct dsm_switch_view *view, bool lost_own_paths)
 {
 	const struct dsm_switch_history *past = &machine->past;
 	const unsigned int doublings = MIN_OF(past->takes, (uint8_t)(DSM_SWITCH_TAKEOVERS_MAX - 1));
@@ -288,13 +302,15 @@ static uint32_t fail_over(struct dsm_switch *machine, const struct dsm_switch_vi
 static uint32_t fail_back(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
 	const struct dsm_switch_history *past = &machine->past;
-	const uint64_t due_ms = MAX_OF(past->preferred_since_ms + (uint64_t)view->delay_ms * FAILBACK_DELAYS,
-				       earliest_ms(machine, view, FAILBACK_DELAYS));
+	const uint64_t due_ms =
+		MAX_OF(past->preferred_since_ms + (uint64_t)view->delay_ms * FAILBACK_DELAYS,
+		       earliest_ms(machine, view, FAILBACK_DELAYS));
 
 	if (!view->failback || !past->moved || !past->preferred_ready)
 		return 0;
 	return attempt_at(machine, view, DSM_SWITCH_FAILBACK,
-			  dsm_switch_preferred(view->paths, view->count), past->preferred_since_ms, due_ms);
+			  dsm_switch_preferred(view->paths, view->count), past->preferred_since_ms,
+			  due_ms);
 }
 
 static uint32_t choose_switch(struct dsm_switch *machine, const struct dsm_switch_view *view)
@@ -316,7 +332,8 @@ static bool switch_may_help(const struct dsm_switch *machine, const struct dsm_s
 		return false;
 	return switch_has_ready(view, DSM_ALUA_STANDBY) ||
 	       switch_has_ready(view, DSM_ALUA_TRANSITIONING) ||
-	       (machine->past.no_active_path && machine->attempt.answered_ms != 0 && switch_has_pending_active(view));
+	       (machine->past.no_active_path && machine->attempt.answered_ms != 0 &&
+		switch_has_pending_active(view));
 }
 
 uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_view *view)
@@ -341,7 +358,8 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
 	return todo;
 }
 
-void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer, uint64_t now_ms)
+void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer,
+			  uint64_t now_ms)
 {
 	assert(machine->attempt.phase == DSM_SWITCH_SENT);
 	machine->attempt.phase = DSM_SWITCH_COMPLETED;

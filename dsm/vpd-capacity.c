@@ -14,9 +14,8 @@ static int check_block(uint32_t block_bytes)
 {
 	const bool power = block_bytes && !(block_bytes & (block_bytes - 1));
 
-	return power && block_bytes >= BLOCK_BYTES_MIN && block_bytes <= BLOCK_BYTES_MAX ?
-		       0 :
-		       -ENOTSUP;
+	return power && block_bytes >= BLOCK_BYTES_MIN && block_bytes <= BLOCK_BYTES_MAX ? 0
+											 : -ENOTSUP;
 }
 
 /* SBC-3, "READ CAPACITY (10) parameter data". */

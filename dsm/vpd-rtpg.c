@@ -21,8 +21,8 @@ static enum dsm_alua_state state_of(uint8_t byte)
 	}
 }
 
-int scsi_rtpg_decode(const uint8_t *data, size_t length, struct scsi_port_group *groups,
-		     size_t max, uint32_t *transition_ms)
+int scsi_rtpg_decode(const uint8_t *data, size_t length, struct scsi_port_group *groups, size_t max,
+		     uint32_t *transition_ms)
 {
 	size_t stored = 0;
 	size_t at = 4;

@@ -27,8 +27,8 @@ int scsi_inquiry_decode(const uint8_t *data, size_t length, struct scsi_inquiry 
 		dsm_text_copy(inquiry.product.vendor, sizeof(inquiry.product.vendor), data + 8, 8);
 		dsm_text_copy(inquiry.product.product, sizeof(inquiry.product.product), data + 16,
 			      16);
-		dsm_text_copy(inquiry.product.revision, sizeof(inquiry.product.revision),
-			      data + 32, 4);
+		dsm_text_copy(inquiry.product.revision, sizeof(inquiry.product.revision), data + 32,
+			      4);
 	}
 	*out = inquiry;
 	return 0;

@@ -27,8 +27,8 @@ static int bad_character(char c, const char *where, struct fault *fault)
 {
 	if (c > ' ' && c < 0x7f)
 		return fault_set(fault, -EINVAL, "'%c' is not allowed in %s", c, where);
-	return fault_set(fault, -EINVAL, "%s is not allowed in %s", c == ' ' ? "a blank" : "an unprintable byte",
-			 where);
+	return fault_set(fault, -EINVAL, "%s is not allowed in %s",
+			 c == ' ' ? "a blank" : "an unprintable byte", where);
 }
 
 static int read_host(const char *text, size_t length, bool ipv6, char host[ISCSI_HOST_SIZE],

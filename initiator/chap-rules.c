@@ -78,19 +78,19 @@ static int check_credential(const struct iscsi_chap_credential *credential, unsi
 			    const char *owner, struct fault *fault)
 {
 	if (credential->secret_length > ISCSI_CHAP_SECRET_MAX || credential->secret_length == 0)
-		return fault_set(fault, -EINVAL, "the %s CHAP secret must have 1 to %d bytes", owner,
-				 ISCSI_CHAP_SECRET_MAX);
+		return fault_set(fault, -EINVAL, "the %s CHAP secret must have 1 to %d bytes",
+				 owner, ISCSI_CHAP_SECRET_MAX);
 	if (credential->secret_length < ISCSI_CHAP_SECRET_MIN &&
 	    !(exceptions & ISCSI_CHAP_ALLOW_SHORT_SECRET))
 		return fault_set(fault, -EINVAL,
-				 "the %s CHAP secret has %zu bytes; fewer than %d are unsafe", owner,
-				 credential->secret_length, ISCSI_CHAP_SECRET_MIN);
+				 "the %s CHAP secret has %zu bytes; fewer than %d are unsafe",
+				 owner, credential->secret_length, ISCSI_CHAP_SECRET_MIN);
 	if (credential->secret_length > ISCSI_CHAP_SECRET_COMMON &&
 	    !(exceptions & ISCSI_CHAP_ALLOW_LONG_SECRET))
 		return fault_set(fault, -EINVAL,
 				 "the %s CHAP secret has %zu bytes; not every target takes more "
-				 "than %d", owner, credential->secret_length,
-				 ISCSI_CHAP_SECRET_COMMON);
+				 "than %d",
+				 owner, credential->secret_length, ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
 
@@ -103,8 +103,8 @@ static int check_user(const char *user, const char *owner, struct fault *fault)
 				 ISCSI_CHAP_USER_MAX);
 	for (size_t i = 0; i < length; i++)
 		if ((unsigned char)user[i] < ' ' || user[i] == 0x7f)
-			return fault_set(fault, -EINVAL,
-					 "the %s CHAP user has control characters", owner);
+			return fault_set(fault, -EINVAL, "the %s CHAP user has control characters",
+					 owner);
 	return 0;
 }
 
@@ -117,7 +117,8 @@ static int check_algorithms(const struct iscsi_auth *auth, struct fault *fault)
 		if (!find_digest(auth->algorithms[i]))
 			return fault_set(fault, -EINVAL,
 					 "CHAP algorithm %u is unknown; 5 to 8 are MD5, SHA1, "
-					 "SHA-256, SHA3-256", auth->algorithms[i]);
+					 "SHA-256, SHA3-256",
+					 auth->algorithms[i]);
 		if (memchr(auth->algorithms, auth->algorithms[i], i))
 			return fault_set(fault, -EINVAL, "CHAP algorithm %u is named twice",
 					 auth->algorithms[i]);

@@ -56,8 +56,8 @@ static bool read_octet(const char *text, uint8_t *out)
 	int length = 0;
 
 	text += hex ? 2 : 0;
-	if (!*text || strlen(text) > 3 || strspn(text, hex ? "0123456789abcdefABCDEF" :
-							     "0123456789") != strlen(text))
+	if (!*text || strlen(text) > 3 ||
+	    strspn(text, hex ? "0123456789abcdefABCDEF" : "0123456789") != strlen(text))
 		return false;
 	if (sscanf(text, hex ? "%x%n" : "%u%n", &value, &length) != 1 || value > UINT8_MAX)
 		return false;
@@ -74,7 +74,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 
 	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
-				     "target takes none of the CHAP algorithms offered");
+				       "target takes none of the CHAP algorithms offered");
 	if (!read_octet(text, &algorithm))
 		return fault_set(fault, -EPROTO, "CHAP_A=%s is not a number",
 				 iscsi_text_show(text, strlen(text), shown));
@@ -85,7 +85,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 		}
 	}
 	return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
-			     "target chose CHAP algorithm %u, which was not offered", algorithm);
+			       "target chose CHAP algorithm %u, which was not offered", algorithm);
 }
 
 static int write_binary(struct iscsi_text_writer *writer, const char *key, const uint8_t *bytes,
@@ -132,8 +132,8 @@ static bool is_reflected(const struct iscsi_chap *chap, const uint8_t *challenge
 }
 
 int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
-		      const char *identifier_text, const char *challenge_text,
-		      struct iscsi_text_writer *writer, struct fault *fault)
+		       const char *identifier_text, const char *challenge_text,
+		       struct iscsi_text_writer *writer, struct fault *fault)
 {
 	const struct iscsi_auth *auth = chap->auth;
 	uint8_t challenge[ISCSI_CHAP_CHALLENGE_MAX];
@@ -159,9 +159,9 @@ int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 	chap->our_challenge_length = (uint8_t)iscsi_chap_digest_length(chap->algorithm);
 	if (is_reflected(chap, challenge, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				     "target sent our own CHAP challenge back");
-	result = iscsi_chap_response(chap->algorithm, identifier, &auth->outgoing, challenge, length,
-				     response, fault);
+				       "target sent our own CHAP challenge back");
+	result = iscsi_chap_response(chap->algorithm, identifier, &auth->outgoing, challenge,
+				     length, response, fault);
 	if (result == 0)
 		result = iscsi_text_write(writer, fault, "CHAP_N", "%s", auth->outgoing.user);
 	if (result == 0)
@@ -182,27 +182,29 @@ int iscsi_chap_verify(struct iscsi_chap *chap, const char *user_text, const char
 	size_t length;
 
 	if (!auth->incoming.secret)
-		return user_text || response_text ?
-			       fault_set(fault, -EPROTO, "target answered a CHAP challenge not sent") :
-			       0;
+		return user_text || response_text
+			       ? fault_set(fault, -EPROTO,
+					   "target answered a CHAP challenge not sent")
+			       : 0;
 	if (!user_text || !response_text)
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				     "target did not prove itself: no %s",
-				     user_text ? "CHAP_R" : "CHAP_N");
+				       "target did not prove itself: no %s",
+				       user_text ? "CHAP_R" : "CHAP_N");
 	if (binary_value_parse(response_text, response, sizeof(response), &length) < 0 ||
 	    length != digest_length)
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				     "target's CHAP_R is not a value of %zu bytes", digest_length);
+				       "target's CHAP_R is not a value of %zu bytes",
+				       digest_length);
 	if (memeql_sec(response, chap->mirrored, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				     "target answered with our own secret: a reflection, or the "
-				     "same secret is set for both directions");
+				       "target answered with our own secret: a reflection, or the "
+				       "same secret is set for both directions");
 	if (!memeql_sec(response, chap->expected, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				     "target's CHAP_R is wrong: it does not know the secret for "
-				     "its direction");
+				       "target's CHAP_R is wrong: it does not know the secret for "
+				       "its direction");
 	if (auth->incoming.user && strcmp(auth->incoming.user, user_text) != 0)
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				     "target proved itself under another CHAP_N than configured");
+				       "target proved itself under another CHAP_N than configured");
 	return 0;
 }

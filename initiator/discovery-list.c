@@ -35,16 +35,16 @@ static int add(struct discovery_list *list, uint32_t name, uint32_t address, str
 				 ISCSI_DISCOVERY_ADDRESSES_MAX);
 	if (list->summary.records == list->size) {
 		const size_t size = list->size ? 2 * list->size : 64;
-		struct discovery_entry *entries =
-			reallocarray(list->entries, size, sizeof(*entries));
+		struct discovery_entry *entries = reallocarray(list->entries, size,
+							       sizeof(*entries));
 
 		if (!entries)
 			return fault_set(fault, -ENOMEM, "no memory for the list of targets");
 		list->entries = entries;
 		list->size = size;
 	}
-	list->entries[list->summary.records++] =
-		(struct discovery_entry){ .name = name, .address = address };
+	list->entries[list->summary.records++] = (struct discovery_entry){ .name = name,
+									   .address = address };
 	return 0;
 }
 
@@ -62,7 +62,7 @@ static void drop(struct discovery_list *list, const char *text, const struct fau
 
 /* A target without a TargetAddress is reachable at the discovery portal. */
 static int finish_target(struct discovery_list *list, const struct current *current,
-		      struct fault *fault)
+			 struct fault *fault)
 {
 	if (!current->valid || current->addressed)
 		return 0;
@@ -147,7 +147,8 @@ int discovery_list_read(struct discovery_list *list, const char *text, size_t le
 			result = on_malformed(list, &current, string, &why, fault);
 			reader.offset += strlen(string) + 1;
 		} else if (pair.known && pair.known->id == ISCSI_KEY_TARGET_NAME) {
-			result = on_name(list, &current, text, (uint32_t)(pair.value - text), fault);
+			result = on_name(list, &current, text, (uint32_t)(pair.value - text),
+					 fault);
 		} else if (pair.known && pair.known->id == ISCSI_KEY_TARGET_ADDRESS) {
 			result = on_address(list, &current, text, (uint32_t)(pair.value - text),
 					    fault);

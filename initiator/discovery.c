@@ -10,9 +10,9 @@
 
 #include "discovery-internal.h"
 
-#define TEXT_TASK_TAG   2
+#define TEXT_TASK_TAG 2
 #define LOGOUT_TASK_TAG 3
-#define TIMEOUT_MAX_MS  600000
+#define TIMEOUT_MAX_MS 600000
 #define TEXT_FIRST_SIZE 16384
 
 static const char request_text[] = "SendTargets=All";
@@ -132,8 +132,9 @@ void iscsi_discovery_output(const struct iscsi_discovery *discovery, const uint8
 			    size_t *length)
 {
 	*bytes = discovery->output + discovery->output_sent;
-	*length = discovery->state == DISCOVERY_IDLE ?
-			  0 : discovery->output_length - discovery->output_sent;
+	*length = discovery->state == DISCOVERY_IDLE
+			  ? 0
+			  : discovery->output_length - discovery->output_sent;
 }
 
 void iscsi_discovery_sent(struct iscsi_discovery *discovery, size_t length)
@@ -222,8 +223,9 @@ static int on_text(struct iscsi_discovery *discovery, uint64_t now_ms, struct fa
 	discovery->text_length += response.data_bytes;
 	if (!response.final) {
 		if (response.ttt == ISCSI_TAG_NONE)
-			return fault_set(fault, -EPROTO,
-					 "target's Text Response is neither final nor to be continued");
+			return fault_set(
+				fault, -EPROTO,
+				"target's Text Response is neither final nor to be continued");
 		return send_text(discovery, response.lun, response.ttt, now_ms);
 	}
 	result = discovery_list_read(&discovery->list, discovery->text, discovery->text_length,
@@ -244,14 +246,15 @@ static int on_nop_in(struct iscsi_discovery *discovery, uint64_t now_ms, struct 
 	update_window(&discovery->numbers, ping.exp_cmd_sn, ping.max_cmd_sn);
 	if (ping.ttt == ISCSI_TAG_NONE)
 		return expect_next_pdu(discovery);
-	iscsi_nop_out_encode(discovery->output, &(struct iscsi_nop_out){
-		.immediate = true,
-		.lun = ping.lun,
-		.itt = ISCSI_TAG_NONE,
-		.ttt = ping.ttt,
-		.cmd_sn = discovery->numbers.cmd_sn,
-		.exp_stat_sn = discovery->numbers.exp_stat_sn,
-	});
+	iscsi_nop_out_encode(discovery->output,
+			     &(struct iscsi_nop_out){
+				     .immediate = true,
+				     .lun = ping.lun,
+				     .itt = ISCSI_TAG_NONE,
+				     .ttt = ping.ttt,
+				     .cmd_sn = discovery->numbers.cmd_sn,
+				     .exp_stat_sn = discovery->numbers.exp_stat_sn,
+			     });
 	send_output(discovery, 0, now_ms);
 	/* A ping must not extend the response timeout. */
 	discovery->response_deadline_ms = deadline_ms;
@@ -268,8 +271,8 @@ static int on_async(struct iscsi_discovery *discovery, struct fault *fault)
 	update_window(&discovery->numbers, message.exp_cmd_sn, message.max_cmd_sn);
 	/* 1: log out, 2: connection dropped, 3: session dropped, 4: renegotiate. RFC 7143, 11.9.1 */
 	if (message.event >= 1 && message.event <= 3)
-		return fault_set(fault, -ECONNRESET, "target ended the discovery session (event %u)",
-				 message.event);
+		return fault_set(fault, -ECONNRESET,
+				 "target ended the discovery session (event %u)", message.event);
 	return expect_next_pdu(discovery);
 }
 
@@ -279,8 +282,10 @@ static int on_reject(struct iscsi_discovery *discovery, struct fault *fault)
 
 	if (iscsi_reject_decode(&reject, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
-	return fault_set(fault, -EREMOTEIO, "target rejected the request for its targets "
-					    "(reason 0x%02x)", reject.reason);
+	return fault_set(fault, -EREMOTEIO,
+			 "target rejected the request for its targets "
+			 "(reason 0x%02x)",
+			 reject.reason);
 }
 
 static int on_pdu(struct iscsi_discovery *discovery, uint64_t now_ms, struct fault *fault)
@@ -343,11 +348,11 @@ int iscsi_discovery_tick(struct iscsi_discovery *discovery, bool lost, uint64_t 
 		fault = NULL;
 	if (lost)
 		return handle_result(discovery, fault_set(fault, -ECONNRESET,
-						     "connection lost during discovery"));
+							  "connection lost during discovery"));
 	if (now_ms < iscsi_discovery_deadline_ms(discovery))
 		return ISCSI_DISCOVERY_WAIT;
 	return handle_result(discovery, fault_set(fault, -ETIMEDOUT,
-					     "target did not tell its targets in time"));
+						  "target did not tell its targets in time"));
 }
 
 uint64_t iscsi_discovery_deadline_ms(const struct iscsi_discovery *discovery)
@@ -357,8 +362,8 @@ uint64_t iscsi_discovery_deadline_ms(const struct iscsi_discovery *discovery)
 	return MIN_OF(discovery->response_deadline_ms, discovery->total_deadline_ms);
 }
 
-const struct iscsi_discovery_summary *
-iscsi_discovery_summary(const struct iscsi_discovery *discovery)
+const struct iscsi_discovery_summary *iscsi_discovery_summary(
+	const struct iscsi_discovery *discovery)
 {
 	assert(discovery->complete);
 	return &discovery->list.summary;

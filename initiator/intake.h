@@ -17,13 +17,13 @@ struct intake {
 	size_t total;     /* PDU length with padding; set by intake_expect() */
 	size_t data_from; /* PDU offset of the data segment; the AHS before it is skipped */
 	size_t data_to;
-	uint8_t *data;    /* borrowed; NULL: discard the data */
+	uint8_t *data; /* borrowed; NULL: discard the data */
 };
 
 enum intake_event {
-	INTAKE_MORE,   /* more bytes are needed */
-	INTAKE_HEADER, /* ->bhs is complete: call intake_expect() */
-	INTAKE_COMPLETE,  /* the PDU is complete */
+	INTAKE_MORE,     /* more bytes are needed */
+	INTAKE_HEADER,   /* ->bhs is complete: call intake_expect() */
+	INTAKE_COMPLETE, /* the PDU is complete */
 };
 
 /** Prepare for the next PDU. */

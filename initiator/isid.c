@@ -10,8 +10,8 @@
 #include "pathd/iscsi-name.h"
 
 /* The two top bits of the first byte. */
-#define FORMAT_MASK     0xc0
-#define FORMAT_RANDOM   0x80
+#define FORMAT_MASK 0xc0
+#define FORMAT_RANDOM 0x80
 #define FORMAT_RESERVED 0xc0
 
 struct iscsi_isid iscsi_isid_make(uint32_t random, uint16_t qualifier)

@@ -17,7 +17,7 @@
 
 /* The attributes of one portal that have been read so far. */
 struct portal_attributes {
-	bool matches_target; /* false: a portal group of another node of the entity */
+	bool matches_target;    /* false: a portal group of another node of the entity */
 	const uint8_t *address; /* NULL: none yet */
 	uint32_t port;
 };
@@ -45,7 +45,8 @@ int isns_list_add_name(struct isns_list *list, const char *name, struct fault *f
 	struct fault why = { 0 };
 
 	if (list->count++ == ISNS_TARGETS_MAX)
-		return fault_set(fault, -EFBIG, "server lists more than %d targets", ISNS_TARGETS_MAX);
+		return fault_set(fault, -EFBIG, "server lists more than %d targets",
+				 ISNS_TARGETS_MAX);
 	if (iscsi_target_fold(name, folded, &why) == 0)
 		return isns_buffer_add(&list->names, name, strlen(name) + 1, fault);
 	isns_list_drop(list, name, why.text);
@@ -79,14 +80,16 @@ static bool read_address(const struct portal_attributes *portal, struct iscsi_ad
 	       (get_be16(bytes + 10) == 0xffff || (get_be16(bytes + 10) == 0 && bytes[12] != 0));
 	if (ipv4 ? get_be32(bytes + 12) == 0 : memcmp(bytes, zeros, 16) == 0)
 		return false;
-	inet_ntop(ipv4 ? AF_INET : AF_INET6, ipv4 ? bytes + 12 : bytes, out->host, sizeof(out->host));
+	inet_ntop(ipv4 ? AF_INET : AF_INET6, ipv4 ? bytes + 12 : bytes, out->host,
+		  sizeof(out->host));
 	out->port = (uint16_t)portal->port;
 	return true;
 }
 
 /* Add one portal of a target. *count is the number of portals that the target has so far. */
-static int add_portal(struct isns_list *list, const char *name, const struct portal_attributes *portal,
-		      uint32_t tag, size_t *count, struct fault *fault)
+static int add_portal(struct isns_list *list, const char *name,
+		      const struct portal_attributes *portal, uint32_t tag, size_t *count,
+		      struct fault *fault)
 {
 	struct iscsi_address address = { .has_tag = true, .tag = (uint16_t)tag };
 	char text[ISCSI_ADDRESS_TEXT_SIZE];
@@ -103,8 +106,8 @@ static int add_portal(struct isns_list *list, const char *name, const struct por
 	return add_key(list, "TargetAddress", iscsi_address_format(&address, true, text), fault);
 }
 
-int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_attributes attributes,
-			  bool grouped, struct fault *fault)
+int isns_list_add_portals(struct isns_list *list, const char *name,
+			  struct isns_attributes attributes, bool grouped, struct fault *fault)
 {
 	const uint32_t last_tag = grouped ? ISNS_TAG_GROUP_TAG : ISNS_TAG_PORT;
 	struct portal_attributes portal = { .matches_target = true };
@@ -117,7 +120,8 @@ int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_
 		const bool given = attribute.length > 0;
 
 		if (attribute.tag == ISNS_TAG_GROUP_NAME && grouped)
-			portal.matches_target = given && strcasecmp((const char *)attribute.value, name) == 0;
+			portal.matches_target = given && strcasecmp((const char *)attribute.value,
+								    name) == 0;
 		if (attribute.tag == (grouped ? ISNS_TAG_GROUP_ADDRESS : ISNS_TAG_ADDRESS))
 			portal.address = given ? attribute.value : NULL;
 		if (attribute.tag == (grouped ? ISNS_TAG_GROUP_PORT : ISNS_TAG_PORT))
@@ -130,12 +134,13 @@ int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_
 		 * target. RFC 4171, 6.5.4.
 		 */
 		if (given)
-			code = add_portal(list, name, &portal, grouped ? get_be32(attribute.value) : 1,
-					  &count, fault);
+			code = add_portal(list, name, &portal,
+					  grouped ? get_be32(attribute.value) : 1, &count, fault);
 		portal.address = NULL;
 	}
 	if (listed && count == 0)
-		isns_list_drop(list, name, "none of its portals has a tag, an address and a TCP port");
+		isns_list_drop(list, name,
+			       "none of its portals has a tag, an address and a TCP port");
 	return code < 0 ? code : listed;
 }
 

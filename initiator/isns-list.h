@@ -27,8 +27,8 @@ void isns_list_drop(struct isns_list *list, const char *name, const char *why);
  *
  * Returns 1, 0 if the response lists none for the target, -EFBIG or -ENOMEM.
  */
-int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_attributes attributes,
-			  bool grouped, struct fault *fault);
+int isns_list_add_portals(struct isns_list *list, const char *name,
+			  struct isns_attributes attributes, bool grouped, struct fault *fault);
 
 uint64_t isns_list_fingerprint(const struct isns_list *list);
 

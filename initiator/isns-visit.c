@@ -24,8 +24,8 @@
 
 /* The request that is outstanding. */
 enum step {
-	STEP_SELF,     /* check whether this node is registered */
-	STEP_MOVE,     /* remove this node from an entity that another initiator created for it */
+	STEP_SELF, /* check whether this node is registered */
+	STEP_MOVE, /* remove this node from an entity that another initiator created for it */
 	STEP_REGISTER,
 	STEP_NOTIFY,
 	STEP_NAMES,
@@ -33,7 +33,7 @@ enum step {
 	/* check that the last node still exists: its removal also ends the iteration */
 	STEP_CHECK_LAST_NODE,
 	STEP_GROUPS,
-	STEP_PORTALS,  /* for a target without portal groups */
+	STEP_PORTALS, /* for a target without portal groups */
 	STEP_DEREGISTER,
 };
 
@@ -68,7 +68,8 @@ static struct isns_wire *begin(struct isns_query *query, enum step step, uint16_
 {
 	query->step = step;
 	query->function = function;
-	isns_encode_begin(&query->wire, function, function == ISNS_DEV_ATTR_REG ? ISNS_FLAG_REPLACE : 0,
+	isns_encode_begin(&query->wire, function,
+			  function == ISNS_DEV_ATTR_REG ? ISNS_FLAG_REPLACE : 0,
 			  ++query->transaction);
 	isns_encode_text(&query->wire, ISNS_TAG_NAME, query->config.name);
 	return &query->wire;
@@ -85,7 +86,8 @@ static int request_attributes(struct isns_wire *wire, const uint32_t *tags)
 
 #define TAGS(...) ((const uint32_t[]){ __VA_ARGS__, ISNS_TAG_DELIMITER })
 
-static int query_node(struct isns_query *query, enum step step, const char *name, const uint32_t *tags)
+static int query_node(struct isns_query *query, enum step step, const char *name,
+		      const uint32_t *tags)
 {
 	isns_encode_text(begin(query, step, ISNS_DEV_ATTR_QRY), ISNS_TAG_NAME, name);
 	return request_attributes(&query->wire, tags);
@@ -120,7 +122,8 @@ static int register_node(struct isns_query *query)
 
 static int query_names(struct isns_query *query)
 {
-	isns_encode_number(begin(query, STEP_NAMES, ISNS_DEV_ATTR_QRY), ISNS_TAG_NODE_TYPE, NODE_TARGET);
+	isns_encode_number(begin(query, STEP_NAMES, ISNS_DEV_ATTR_QRY), ISNS_TAG_NODE_TYPE,
+			   NODE_TARGET);
 	return request_attributes(&query->wire, TAGS(ISNS_TAG_NAME));
 }
 
@@ -132,7 +135,8 @@ static int register_for_scn(struct isns_query *query)
 		strcpy(query->summary.refusal, "no port could be opened to hear of changes");
 		return query_names(query);
 	}
-	isns_encode_text(begin(query, STEP_NOTIFY, ISNS_SCN_REG), ISNS_TAG_NAME, query->config.name);
+	isns_encode_text(begin(query, STEP_NOTIFY, ISNS_SCN_REG), ISNS_TAG_NAME,
+			 query->config.name);
 	isns_encode_text(&query->wire, ISNS_TAG_DELIMITER, NULL);
 	isns_encode_number(&query->wire, ISNS_TAG_SCN_BITMAP, SCN_OF_TARGETS);
 	return ISNS_QUERY_SEND;
@@ -151,8 +155,8 @@ static int query_portal_groups(struct isns_query *query, struct fault *fault)
 
 	if (query->name_at < query->list.names.length)
 		return query_node(query, STEP_GROUPS, current_target(query),
-				TAGS(ISNS_TAG_GROUP_NAME, ISNS_TAG_GROUP_ADDRESS, ISNS_TAG_GROUP_PORT,
-				     ISNS_TAG_GROUP_TAG));
+				  TAGS(ISNS_TAG_GROUP_NAME, ISNS_TAG_GROUP_ADDRESS,
+				       ISNS_TAG_GROUP_PORT, ISNS_TAG_GROUP_TAG));
 	query->summary.fingerprint = isns_list_fingerprint(&query->list);
 	code = isns_list_finish(&query->list, &query->found, fault);
 	return code < 0 ? code : ISNS_QUERY_FINISH;
@@ -162,18 +166,22 @@ static int query_portal_groups(struct isns_query *query, struct fault *fault)
 
 static int status_error(const struct isns_query *query, uint32_t status, struct fault *fault)
 {
-	const bool access_denied = status == ISNS_STATUS_SOURCE_UNKNOWN || status == ISNS_STATUS_UNAUTHORIZED;
+	const bool access_denied = status == ISNS_STATUS_SOURCE_UNKNOWN ||
+				   status == ISNS_STATUS_UNAUTHORIZED;
 	char text[64];
 
 	return fault_set(fault,
-			 access_denied ? -EACCES : status == ISNS_STATUS_VERSION ? -EPROTONOSUPPORT : -EREMOTEIO,
+			 access_denied                   ? -EACCES
+			 : status == ISNS_STATUS_VERSION ? -EPROTONOSUPPORT
+							 : -EREMOTEIO,
 			 "server answered with %s%s%s", isns_status_format(status, text),
 			 query->summary.refusal[0] ? "; " : "", query->summary.refusal);
 }
 
 static bool is_valid_result(const struct response *response)
 {
-	return response->status == ISNS_STATUS_GOOD || response->status == ISNS_STATUS_NO_SUCH_ENTRY;
+	return response->status == ISNS_STATUS_GOOD ||
+	       response->status == ISNS_STATUS_NO_SUCH_ENTRY;
 }
 
 static void read_period(struct isns_query *query, const struct response *response)
@@ -188,7 +196,8 @@ static int on_self(struct isns_query *query, const struct response *response)
 {
 	struct isns_attribute attribute;
 
-	query->summary.was_unknown = !isns_attribute_find(response->operating, ISNS_TAG_NAME, &attribute);
+	query->summary.was_unknown = !isns_attribute_find(response->operating, ISNS_TAG_NAME,
+							  &attribute);
 	read_period(query, response);
 	if (query->summary.was_unknown)
 		return register_node(query);
@@ -204,7 +213,8 @@ static int on_registered(struct isns_query *query, const struct response *respon
 	char text[64];
 
 	if (response->status != ISNS_STATUS_GOOD) {
-		snprintf(query->summary.refusal, sizeof(query->summary.refusal), "it does not %s: %s",
+		snprintf(query->summary.refusal, sizeof(query->summary.refusal),
+			 "it does not %s: %s",
 			 query->step == STEP_NOTIFY ? "tell of changes" : "register this node",
 			 isns_status_format(response->status, text));
 		return query_names(query);
@@ -228,20 +238,22 @@ static int on_names(struct isns_query *query, struct response *response, struct 
 		return status_error(query, response->status, fault);
 	while (code == 0 && isns_attribute_next(&response->operating, &attribute))
 		if (attribute.tag == ISNS_TAG_NAME && attribute.length > 0)
-			code = isns_list_add_name(&query->list, (const char *)attribute.value, fault);
+			code = isns_list_add_name(&query->list, (const char *)attribute.value,
+						  fault);
 	return code < 0 ? code : query_portal_groups(query, fault);
 }
 
-static int on_next_node(struct isns_query *query, const struct response *response, struct fault *fault)
+static int on_next_node(struct isns_query *query, const struct response *response,
+			struct fault *fault)
 {
 	struct isns_attribute name;
 	struct isns_attribute type;
 	int code = 0;
 
 	if (response->status == ISNS_STATUS_NO_SUCH_ENTRY)
-		return query->node_count == 0 ?
-			       query_portal_groups(query, fault) :
-			       query_node(query, STEP_CHECK_LAST_NODE, query->last_node, TAGS(ISNS_TAG_NAME));
+		return query->node_count == 0 ? query_portal_groups(query, fault)
+					      : query_node(query, STEP_CHECK_LAST_NODE,
+							   query->last_node, TAGS(ISNS_TAG_NAME));
 	if (response->status != ISNS_STATUS_GOOD)
 		return status_error(query, response->status, fault);
 	if (!isns_attribute_find(response->keys, ISNS_TAG_NAME, &name) ||
@@ -256,7 +268,8 @@ static int on_next_node(struct isns_query *query, const struct response *respons
 	return code < 0 ? code : get_next_node(query);
 }
 
-static int on_last_node_check(struct isns_query *query, const struct response *response, struct fault *fault)
+static int on_last_node_check(struct isns_query *query, const struct response *response,
+			      struct fault *fault)
 {
 	struct isns_attribute name;
 
@@ -264,7 +277,8 @@ static int on_last_node_check(struct isns_query *query, const struct response *r
 	return query_portal_groups(query, fault);
 }
 
-static int on_portals(struct isns_query *query, const struct response *response, struct fault *fault)
+static int on_portals(struct isns_query *query, const struct response *response,
+		      struct fault *fault)
 {
 	const char *name = current_target(query);
 	const bool grouped = query->step == STEP_GROUPS;
@@ -276,11 +290,13 @@ static int on_portals(struct isns_query *query, const struct response *response,
 	} else if (!is_valid_result(response)) {
 		return status_error(query, response->status, fault);
 	} else {
-		listed = isns_list_add_portals(&query->list, name, response->operating, grouped, fault);
+		listed = isns_list_add_portals(&query->list, name, response->operating, grouped,
+					       fault);
 		if (listed < 0)
 			return listed;
 		if (!listed && grouped)
-			return query_node(query, STEP_PORTALS, name, TAGS(ISNS_TAG_ADDRESS, ISNS_TAG_PORT));
+			return query_node(query, STEP_PORTALS, name,
+					  TAGS(ISNS_TAG_ADDRESS, ISNS_TAG_PORT));
 		if (!listed)
 			isns_list_drop(&query->list, name, "it has no portal");
 	}
@@ -326,8 +342,8 @@ int isns_query_receive(struct isns_query *query, const uint8_t *bytes, size_t le
 	    message->transaction != query->transaction)
 		return fault_set(fault, -EPROTO,
 				 "server answered function %u of message %u, not function %u of %u",
-				 message->function & ~ISNS_RESPONSE, message->transaction, query->function,
-				 query->transaction);
+				 message->function & ~ISNS_RESPONSE, message->transaction,
+				 query->function, query->transaction);
 	response.status = get_be32(message->payload.bytes);
 	if (response.status == ISNS_STATUS_GOOD &&
 	    isns_response_decode(&query->wire, &response.keys, &response.operating, fault) < 0)
@@ -349,7 +365,7 @@ struct isns_query *isns_query_new(const struct isns_query_config *config)
 		deregister(query, STEP_DEREGISTER, ISNS_TAG_ENTITY);
 	else
 		query_node(query, STEP_SELF, config->name,
-			 TAGS(ISNS_TAG_ENTITY, ISNS_TAG_PERIOD, ISNS_TAG_NAME));
+			   TAGS(ISNS_TAG_ENTITY, ISNS_TAG_PERIOD, ISNS_TAG_NAME));
 	return query;
 }
 

@@ -27,7 +27,8 @@ int isns_address_parse(const char *text, struct iscsi_address *out, struct fault
 	if (iscsi_address_parse(text, &address, fault) < 0)
 		return -EINVAL;
 	if (address.has_tag)
-		return fault_set(fault, -EINVAL, "an iSNS server is ADDRESS[:PORT], without a group tag");
+		return fault_set(fault, -EINVAL,
+				 "an iSNS server is ADDRESS[:PORT], without a group tag");
 	if (!colon || (text[0] == '[' ? colon[-1] != ']' : colon != strchr(text, ':')))
 		address.port = ISNS_PORT_DEFAULT;
 	*out = address;
@@ -37,12 +38,18 @@ int isns_address_parse(const char *text, struct iscsi_address *out, struct fault
 const char *isns_status_format(uint32_t status, char text[64])
 {
 	static const char *const names[] = {
-		[1] = "unknown error",           [2] = "message format error",
-		[3] = "invalid registration",    [5] = "invalid query",
-		[6] = "source unknown",          [7] = "source absent",
-		[8] = "source unauthorized",     [9] = "no such entry",
-		[10] = "version not supported",  [11] = "internal error",
-		[12] = "busy",                   [15] = "message not supported",
+		[1] = "unknown error",
+		[2] = "message format error",
+		[3] = "invalid registration",
+		[5] = "invalid query",
+		[6] = "source unknown",
+		[7] = "source absent",
+		[8] = "source unauthorized",
+		[9] = "no such entry",
+		[10] = "version not supported",
+		[11] = "internal error",
+		[12] = "busy",
+		[15] = "message not supported",
 		[17] = "SCN registration rejected",
 	};
 
@@ -53,7 +60,8 @@ const char *isns_status_format(uint32_t status, char text[64])
 	return text;
 }
 
-int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length, struct fault *fault)
+int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length,
+		    struct fault *fault)
 {
 	if (length > buffer->size - buffer->length) {
 		const size_t size = 2 * (buffer->length + length);
@@ -91,7 +99,8 @@ static void append_number(struct isns_wire *wire, uint32_t number)
 	append(wire, bytes, sizeof(bytes));
 }
 
-void isns_encode_begin(struct isns_wire *wire, uint16_t function, uint16_t flags, uint16_t transaction)
+void isns_encode_begin(struct isns_wire *wire, uint16_t function, uint16_t flags,
+		       uint16_t transaction)
 {
 	memset(wire->output, 0, ISNS_HEADER_BYTES);
 	put_be16(wire->output, VERSION);
@@ -147,7 +156,8 @@ bool isns_attribute_next(struct isns_attributes *attributes, struct isns_attribu
 	return true;
 }
 
-bool isns_attribute_find(struct isns_attributes attributes, uint32_t tag, struct isns_attribute *out)
+bool isns_attribute_find(struct isns_attributes attributes, uint32_t tag,
+			 struct isns_attribute *out)
 {
 	while (isns_attribute_next(&attributes, out))
 		if (out->tag == tag && out->length > 0)
@@ -161,7 +171,8 @@ static bool is_valid_for_tag(const struct isns_attribute *attribute)
 	case ISNS_TAG_ENTITY:
 	case ISNS_TAG_NAME:
 	case ISNS_TAG_GROUP_NAME:
-		return attribute->length <= 256 && memchr(attribute->value, '\0', attribute->length);
+		return attribute->length <= 256 &&
+		       memchr(attribute->value, '\0', attribute->length);
 	case ISNS_TAG_ADDRESS:
 	case ISNS_TAG_GROUP_ADDRESS:
 		return attribute->length == 16;
@@ -187,8 +198,10 @@ int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *k
 	*keys = left;
 	*operating = (struct isns_attributes){ 0 };
 	while (isns_attribute_next(&left, &attribute)) {
-		if (attribute.length % 4 != 0 || (attribute.length > 0 && !is_valid_for_tag(&attribute)))
-			return fault_set(fault, -EPROTO, "server sent a malformed attribute %u of %u bytes",
+		if (attribute.length % 4 != 0 ||
+		    (attribute.length > 0 && !is_valid_for_tag(&attribute)))
+			return fault_set(fault, -EPROTO,
+					 "server sent a malformed attribute %u of %u bytes",
 					 attribute.tag, attribute.length);
 		if (attribute.tag == ISNS_TAG_DELIMITER && !delimited) {
 			delimited = true;
@@ -207,8 +220,8 @@ size_t isns_wire_want(const struct isns_wire *wire)
 {
 	if (wire->output_sent < wire->output_length)
 		return 0;
-	return wire->header_length < ISNS_HEADER_BYTES ? ISNS_HEADER_BYTES - wire->header_length :
-							 wire->payload_left;
+	return wire->header_length < ISNS_HEADER_BYTES ? ISNS_HEADER_BYTES - wire->header_length
+						       : wire->payload_left;
 }
 
 /* The client and server flags are not checked, because isnsd sets the client flag in its SCNs. */
@@ -221,10 +234,12 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 	const uint16_t sequence = get_be16(wire->header + 10);
 
 	if (get_be16(wire->header) != VERSION)
-		return fault_set(fault, -EPROTONOSUPPORT, "server speaks version %u of iSNS, not %d",
-				 get_be16(wire->header), VERSION);
+		return fault_set(fault, -EPROTONOSUPPORT,
+				 "server speaks version %u of iSNS, not %d", get_be16(wire->header),
+				 VERSION);
 	if (get_be16(wire->header + 6) & FLAG_AUTHENTICATION)
-		return fault_set(fault, -EPROTO, "server signs its messages, which pathd cannot check");
+		return fault_set(fault, -EPROTO,
+				 "server signs its messages, which pathd cannot check");
 	if (message->pdus == 0) {
 		message->function = function;
 		message->transaction = transaction;
@@ -232,11 +247,13 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 	}
 	if (function != message->function || transaction != message->transaction ||
 	    sequence != message->pdus)
-		return fault_set(fault, -EPROTO, "server sent PDU %u of message %u, not PDU %u of %u",
-				 sequence, transaction, message->pdus, message->transaction);
+		return fault_set(fault, -EPROTO,
+				 "server sent PDU %u of message %u, not PDU %u of %u", sequence,
+				 transaction, message->pdus, message->transaction);
 	if (message->pdus++ == ISNS_PDUS_MAX || length > wire->limit - message->payload.length)
-		return fault_set(fault, -EFBIG, "server's message has more than %zu bytes or %d PDUs",
-				 wire->limit, ISNS_PDUS_MAX);
+		return fault_set(fault, -EFBIG,
+				 "server's message has more than %zu bytes or %d PDUs", wire->limit,
+				 ISNS_PDUS_MAX);
 	wire->payload_left = length;
 	return 0;
 }
@@ -253,7 +270,8 @@ static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 	struct isns_attribute first;
 
 	if (wire->notices++ == ISNS_SERVER_REQUESTS_MAX)
-		return fault_set(fault, -EFBIG, "server sent more than %d requests", ISNS_SERVER_REQUESTS_MAX);
+		return fault_set(fault, -EFBIG, "server sent more than %d requests",
+				 ISNS_SERVER_REQUESTS_MAX);
 	isns_encode_begin(wire, message->function | ISNS_RESPONSE, 0, message->transaction);
 	append_number(wire, known ? ISNS_STATUS_GOOD : ISNS_STATUS_NOT_SUPPORTED);
 	if (message->function == ISNS_ESI && attributes.length <= ECHO_MAX)
@@ -266,7 +284,8 @@ static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 	return 0;
 }
 
-int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length, struct fault *fault)
+int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length,
+		      struct fault *fault)
 {
 	int code = 0;
 
@@ -325,5 +344,6 @@ int isns_listener_receive(struct isns_wire *wire, const uint8_t *bytes, size_t l
 {
 	const int code = isns_wire_receive(wire, bytes, length, fault);
 
-	return code > 0 ? fault_set(fault, -EPROTO, "server answered where nobody has asked") : code;
+	return code > 0 ? fault_set(fault, -EPROTO, "server answered where nobody has asked")
+			: code;
 }

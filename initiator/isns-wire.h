@@ -5,7 +5,7 @@
 #include "pathd/isns.h"
 
 #define ISNS_HEADER_BYTES 12
-#define ISNS_OUTPUT_MAX   2048 /* fits the longest message, a registration with four names */
+#define ISNS_OUTPUT_MAX 2048 /* fits the longest message, a registration with four names */
 
 /** RFC 4171, 4.1.3. */
 enum isns_function {
@@ -95,7 +95,8 @@ struct isns_attributes {
 };
 
 /** Append bytes to @buffer. Returns 0 or -ENOMEM. */
-int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length, struct fault *fault);
+int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length,
+		    struct fault *fault);
 
 /**
  * isns_wire_receive - process received bytes, like isns_listener_receive().
@@ -103,7 +104,8 @@ int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length
  * Returns 1 if ->message holds a complete response. The response has at least a status and is valid
  * until the next call.
  */
-int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length, struct fault *fault);
+int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length,
+		      struct fault *fault);
 
 /**
  * Split the response into its key attributes and the operating attributes that follow them. Returns
@@ -116,13 +118,15 @@ int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *k
 bool isns_attribute_next(struct isns_attributes *attributes, struct isns_attribute *out);
 
 /** Find the first attribute with this tag and a non-empty value. */
-bool isns_attribute_find(struct isns_attributes attributes, uint32_t tag, struct isns_attribute *out);
+bool isns_attribute_find(struct isns_attributes attributes, uint32_t tag,
+			 struct isns_attribute *out);
 
 /**
  * isns_encode_begin() starts a single-PDU message in the output buffer, and the other functions
  * append attributes to it. A NULL @text encodes the tag without a value.
  */
-void isns_encode_begin(struct isns_wire *wire, uint16_t function, uint16_t flags, uint16_t transaction);
+void isns_encode_begin(struct isns_wire *wire, uint16_t function, uint16_t flags,
+		       uint16_t transaction);
 void isns_encode_bytes(struct isns_wire *wire, uint32_t tag, const void *value, size_t length);
 void isns_encode_text(struct isns_wire *wire, uint32_t tag, const char *text);
 void isns_encode_number(struct isns_wire *wire, uint32_t tag, uint32_t number);

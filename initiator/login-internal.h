@@ -20,14 +20,14 @@ enum login_auth_step {
 struct login_progress {
 	enum iscsi_stage stage;
 	enum login_auth_step step;
-	bool transit;                /* our last request has the T bit */
-	bool target_authenticated;          /* the target's CHAP_R was correct */
-	bool offer_refused;          /* the target rejected all offered CHAP algorithms */
-	bool answered;               /* a Login Response has set the command window */
-	unsigned int requests;       /* requests sent or being sent */
+	bool transit;              /* our last request has the T bit */
+	bool target_authenticated; /* the target's CHAP_R was correct */
+	bool offer_refused;        /* the target rejected all offered CHAP algorithms */
+	bool answered;             /* a Login Response has set the command window */
+	unsigned int requests;     /* requests sent or being sent */
 	uint64_t response_deadline_ms;
 	uint64_t login_deadline_ms;
-	uint16_t status;             /* class << 8 | detail */
+	uint16_t status;              /* class << 8 | detail */
 	enum iscsi_login_retry retry; /* valid in state FAILED */
 };
 
@@ -47,7 +47,7 @@ struct iscsi_login {
 
 	/* Output: the text of a C-bit sequence, and the PDU being sent. */
 	struct iscsi_text_writer writer;
-	size_t told;          /* bytes of the writer's text already put into PDUs */
+	size_t told; /* bytes of the writer's text already put into PDUs */
 	size_t output_length;
 	size_t output_sent;
 	char answer[ISCSI_LOGIN_TEXT_MAX];

@@ -10,7 +10,7 @@
 
 #define REDIRECT_TEMPORARY 0x0101
 #define REDIRECT_PERMANENT 0x0102
-#define INITIATOR_ERROR       0x0200
+#define INITIATOR_ERROR 0x0200
 #define AUTHENTICATION_FAILED 0x0201
 
 static const struct status_row {
@@ -101,9 +101,9 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 	const uint16_t status = (uint16_t)(response->status_class << 8 | response->status_detail);
 	const struct status_row *row = find_status(status);
 	const bool failed = response->status_class == 3;
-	const enum cause cause = row      ? row->cause :
-				 failed ? CAUSE_LOGIN_TARGET_ERROR :
-					  CAUSE_LOGIN_REFUSED;
+	const enum cause cause = row      ? row->cause
+				 : failed ? CAUSE_LOGIN_TARGET_ERROR
+					  : CAUSE_LOGIN_REFUSED;
 	int code = row ? row->code : failed ? -EREMOTEIO : -ECONNREFUSED;
 
 	login->progress.status = status;
@@ -119,7 +119,7 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 		return code < 0 ? code : ISCSI_LOGIN_REDIRECT;
 	}
 	return fault_set_cause(fault, cause, code, "target answered with login status 0x%04x: %s",
-			     status, iscsi_login_status_text(status));
+			       status, iscsi_login_status_text(status));
 }
 
 /* Return true if the choice of CHAP algorithm may have caused the failure. */
@@ -148,8 +148,9 @@ enum iscsi_login_retry login_classify_failure(const struct iscsi_login *login, i
 	if (code == -ETIMEDOUT)
 		return ISCSI_LOGIN_RETRY_SOON;
 	if (login->progress.status != 0 && code != -EPROTO)
-		return row ? row->retry : code == -EREMOTEIO ? ISCSI_LOGIN_RETRY_SOON :
-							       ISCSI_LOGIN_RETRY_NEVER;
+		return row                  ? row->retry
+		       : code == -EREMOTEIO ? ISCSI_LOGIN_RETRY_SOON
+					    : ISCSI_LOGIN_RETRY_NEVER;
 	/* A target that violates the protocol may still be starting up. */
 	if (code == -EPROTO || code == -ELOOP || code == -EMSGSIZE)
 		return ISCSI_LOGIN_RETRY_LATER;
@@ -174,7 +175,8 @@ int iscsi_redirects_follow(struct iscsi_redirects *redirects,
 	iscsi_address_format(&redirect->address, false, text);
 	for (unsigned int i = 0; i < redirects->count; i++)
 		if (iscsi_address_equal(&redirects->visited[i], &redirect->address))
-			return fault_set(fault, -ELOOP, "target moves in a circle: back to %s", text);
+			return fault_set(fault, -ELOOP, "target moves in a circle: back to %s",
+					 text);
 	if (redirects->count == ARRAY_SIZE(redirects->visited))
 		return fault_set(fault, -ELOOP, "target moved more than %d times, at last to %s",
 				 ISCSI_REDIRECTS_MAX, text);

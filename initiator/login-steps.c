@@ -66,7 +66,8 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 /* ---- parsing a text sequence ---- */
 
 /* A key may appear only once per sequence. Unknown keys are compared with every earlier key. */
-static int check_duplicate(const struct iscsi_login *login, const struct received_keys *received_keys,
+static int check_duplicate(const struct iscsi_login *login,
+			   const struct received_keys *received_keys,
 			   const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
@@ -88,7 +89,7 @@ static int check_duplicate(const struct iscsi_login *login, const struct receive
 }
 
 static int handle_unknown_key(struct iscsi_login *login, struct received_keys *received_keys,
-			const struct iscsi_text_pair *pair, struct fault *fault)
+			      const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	char key[ISCSI_KEY_MAX + 1];
 
@@ -107,7 +108,7 @@ static int handle_unknown_key(struct iscsi_login *login, struct received_keys *r
  * not, or -EPROTO.
  */
 static int handle_text_key(struct iscsi_login *login, struct received_keys *received_keys,
-		     const struct iscsi_text_pair *pair, struct fault *fault)
+			   const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	uint32_t number;
 
@@ -149,10 +150,11 @@ static int handle_text_key(struct iscsi_login *login, struct received_keys *rece
 }
 
 static int handle_pair(struct iscsi_login *login, struct received_keys *received_keys,
-		     const struct iscsi_text_pair *pair, struct fault *fault)
+		       const struct iscsi_text_pair *pair, struct fault *fault)
 {
-	const unsigned int stage = login->progress.stage == ISCSI_STAGE_SECURITY ?
-					   ISCSI_KEY_SECURITY : ISCSI_KEY_OPERATIONAL;
+	const unsigned int stage = login->progress.stage == ISCSI_STAGE_SECURITY
+					   ? ISCSI_KEY_SECURITY
+					   : ISCSI_KEY_OPERATIONAL;
 	const struct iscsi_key *key = pair->known;
 	int result;
 
@@ -164,9 +166,10 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 		received_keys->seen |= BIT(key->id);
 	/* A response such as "InitiatorAlias=NotUnderstood" is valid for an initiator's key. */
 	if (key->uses & ISCSI_KEY_INITIATOR_ONLY)
-		return iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE ? 0 :
-			       fault_set(fault, -EPROTO, "target sent %s, an initiator's key",
-					 key->name);
+		return iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE
+			       ? 0
+			       : fault_set(fault, -EPROTO, "target sent %s, an initiator's key",
+					   key->name);
 	if (!(key->uses & stage))
 		return fault_set(fault, -EPROTO, "target sent %s in the %s stage", key->name,
 				 stage == ISCSI_KEY_SECURITY ? "security" : "operational");
@@ -176,7 +179,8 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 	return negotiation_handle_key(&login->negotiation, pair, &login->writer, fault);
 }
 
-static int read_sequence(struct iscsi_login *login, struct received_keys *received_keys, struct fault *fault)
+static int read_sequence(struct iscsi_login *login, struct received_keys *received_keys,
+			 struct fault *fault)
 {
 	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
 	struct iscsi_text_pair pair;
@@ -212,10 +216,11 @@ static int on_auth_method(struct iscsi_login *login, const struct received_keys 
 	}
 	if (strcmp(received_keys->auth_method, "None") == 0)
 		return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
-				     "target wants no authentication, but CHAP is required");
+				       "target wants no authentication, but CHAP is required");
 	return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
-			     "target chose AuthMethod=%s, which was not offered",
-			     iscsi_text_show(received_keys->auth_method, strlen(received_keys->auth_method), shown));
+			       "target chose AuthMethod=%s, which was not offered",
+			       iscsi_text_show(received_keys->auth_method,
+					       strlen(received_keys->auth_method), shown));
 }
 
 static int on_algorithm(struct iscsi_login *login, const struct received_keys *received_keys,
@@ -225,10 +230,11 @@ static int on_algorithm(struct iscsi_login *login, const struct received_keys *r
 
 	if (!received_keys->chap_a && !received_keys->chap_i && !received_keys->chap_c)
 		return 0;
-	login->progress.offer_refused =
-		received_keys->chap_a && iscsi_answer_kind(received_keys->chap_a) != ISCSI_ANSWER_VALUE;
-	result = iscsi_chap_respond(&login->chap, received_keys->chap_a, received_keys->chap_i, received_keys->chap_c,
-				   &login->writer, fault);
+	login->progress.offer_refused = received_keys->chap_a &&
+					iscsi_answer_kind(received_keys->chap_a) !=
+						ISCSI_ANSWER_VALUE;
+	result = iscsi_chap_respond(&login->chap, received_keys->chap_a, received_keys->chap_i,
+				    received_keys->chap_c, &login->writer, fault);
 	if (result < 0)
 		return result;
 	login->progress.step = LOGIN_AUTH_RESPONSE;
@@ -236,8 +242,8 @@ static int on_algorithm(struct iscsi_login *login, const struct received_keys *r
 	return 0;
 }
 
-static int on_chap_result(struct iscsi_login *login, const struct received_keys *received_keys, bool transit,
-		      struct fault *fault)
+static int on_chap_result(struct iscsi_login *login, const struct received_keys *received_keys,
+			  bool transit, struct fault *fault)
 {
 	int result;
 
@@ -247,7 +253,8 @@ static int on_chap_result(struct iscsi_login *login, const struct received_keys 
 	 */
 	if (!received_keys->chap_n && !received_keys->chap_r && !transit)
 		return 0;
-	result = iscsi_chap_verify(&login->chap, received_keys->chap_n, received_keys->chap_r, fault);
+	result = iscsi_chap_verify(&login->chap, received_keys->chap_n, received_keys->chap_r,
+				   fault);
 	if (result < 0)
 		return result;
 	login->progress.step = LOGIN_AUTH_DONE;
@@ -272,8 +279,8 @@ static int check_step(const struct iscsi_login *login, const struct received_key
 	return stray ? fault_set(fault, -EPROTO, "target sent %s out of order", stray) : 0;
 }
 
-static int on_security(struct iscsi_login *login, const struct received_keys *received_keys, bool transit,
-		       struct fault *fault)
+static int on_security(struct iscsi_login *login, const struct received_keys *received_keys,
+		       bool transit, struct fault *fault)
 {
 	if (check_step(login, received_keys, fault) < 0)
 		return -EPROTO;
@@ -297,8 +304,8 @@ static int check_stage(const struct iscsi_login *login, const struct iscsi_login
 		       struct fault *fault)
 {
 	const enum iscsi_stage stage = login->progress.stage;
-	const enum iscsi_stage next = stage == ISCSI_STAGE_SECURITY ? ISCSI_STAGE_OPERATIONAL :
-								       ISCSI_STAGE_FULL_FEATURE;
+	const enum iscsi_stage next = stage == ISCSI_STAGE_SECURITY ? ISCSI_STAGE_OPERATIONAL
+								    : ISCSI_STAGE_FULL_FEATURE;
 
 	if (response->version_active != 0)
 		return fault_set(fault, -EPROTO, "target speaks iSCSI version %u, pathd 0",
@@ -311,8 +318,9 @@ static int check_stage(const struct iscsi_login *login, const struct iscsi_login
 	if (!login->progress.transit)
 		return fault_set(fault, -EPROTO, "target left login stage %u unasked", stage);
 	if (response->next_stage != next)
-		return fault_set(fault, -EPROTO, "target went from login stage %u to %u, asked was %u",
-				 stage, response->next_stage, next);
+		return fault_set(fault, -EPROTO,
+				 "target went from login stage %u to %u, asked was %u", stage,
+				 response->next_stage, next);
 	return 0;
 }
 
@@ -324,7 +332,8 @@ static int finish(struct iscsi_login *login, const struct iscsi_login_response *
 	if (response->tsih == 0)
 		return fault_set(fault, -EPROTO, "target gave the session the number 0");
 	if (login->config.tsih != 0 && response->tsih != login->config.tsih)
-		return fault_set(fault, -EPROTO, "target answered for session 0x%04x, asked was 0x%04x",
+		return fault_set(fault, -EPROTO,
+				 "target answered for session 0x%04x, asked was 0x%04x",
 				 response->tsih, login->config.tsih);
 	negotiated->tsih = response->tsih;
 	negotiated->chap_algorithm = login->chap.algorithm;
@@ -358,7 +367,8 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 		 * 6.2.
 		 */
 		if (response->data_bytes > 0 || response->transit || response->more)
-			return fault_set(fault, -EPROTO, "target spoke before our text was complete");
+			return fault_set(fault, -EPROTO,
+					 "target spoke before our text was complete");
 		return ISCSI_LOGIN_SEND;
 	}
 	login->writer.length = 0;

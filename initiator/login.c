@@ -61,8 +61,8 @@ static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault
 		.transit = progress->transit && !more,
 		.more = more,
 		.stage = progress->stage,
-		.next_stage = progress->stage == ISCSI_STAGE_SECURITY ? ISCSI_STAGE_OPERATIONAL :
-									ISCSI_STAGE_FULL_FEATURE,
+		.next_stage = progress->stage == ISCSI_STAGE_SECURITY ? ISCSI_STAGE_OPERATIONAL
+								      : ISCSI_STAGE_FULL_FEATURE,
 		.tsih = config->tsih,
 		.itt = LOGIN_TASK_TAG,
 		.cid = config->cid,
@@ -72,7 +72,8 @@ static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault
 	};
 
 	if (progress->requests == ISCSI_LOGIN_REQUESTS_MAX)
-		return fault_set(fault, -ELOOP, "target does not come to an end after %d Login Requests",
+		return fault_set(fault, -ELOOP,
+				 "target does not come to an end after %d Login Requests",
 				 ISCSI_LOGIN_REQUESTS_MAX);
 	progress->requests++;
 	memcpy(request.isid, config->isid.bytes, sizeof(request.isid));
@@ -164,8 +165,9 @@ int iscsi_login_start(struct iscsi_login *login, const struct iscsi_login_config
 void iscsi_login_output(const struct iscsi_login *login, const uint8_t **bytes, size_t *length)
 {
 	*bytes = login->output + login->output_sent;
-	*length = login->state == ISCSI_LOGIN_STATE_SENDING ?
-			  login->output_length - login->output_sent : 0;
+	*length = login->state == ISCSI_LOGIN_STATE_SENDING
+			  ? login->output_length - login->output_sent
+			  : 0;
 }
 
 void iscsi_login_sent(struct iscsi_login *login, size_t length)
@@ -201,7 +203,7 @@ static int on_header(struct iscsi_login *login, struct fault *fault)
 
 /* The ITT and the ISID must be the same in all PDUs of a login. RFC 7143, 11.13. */
 static int check_itt_and_isid(const struct iscsi_login *login,
-			  const struct iscsi_login_response *response, struct fault *fault)
+			      const struct iscsi_login_response *response, struct fault *fault)
 {
 	if (response->itt != LOGIN_TASK_TAG)
 		return fault_set(fault, -EPROTO, "target answered task 0x%08x, asked was 0x%08x",
@@ -212,7 +214,8 @@ static int check_itt_and_isid(const struct iscsi_login *login,
 }
 
 /* ExpCmdSN and MaxCmdSN only increase, and an invalid window is ignored. RFC 7143, 4.2.2.1. */
-static void update_sequence_numbers(struct iscsi_login *login, const struct iscsi_login_response *response)
+static void update_sequence_numbers(struct iscsi_login *login,
+				    const struct iscsi_login_response *response)
 {
 	struct iscsi_numbers *numbers = &login->negotiated.numbers;
 

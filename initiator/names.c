@@ -35,10 +35,12 @@ static int bad_character(char c, size_t position, struct fault *fault)
 	if (c > ' ' && c < 0x7f)
 		return fault_set(fault, -EINVAL,
 				 "character '%c' at %zu is not allowed in a node name "
-				 "(a-z, 0-9, '-', '.', ':')", c, position + 1);
+				 "(a-z, 0-9, '-', '.', ':')",
+				 c, position + 1);
 	return fault_set(fault, -EINVAL,
 			 "byte 0x%02x at %zu is not allowed in a node name "
-			 "(a-z, 0-9, '-', '.', ':')", (unsigned char)c, position + 1);
+			 "(a-z, 0-9, '-', '.', ':')",
+			 (unsigned char)c, position + 1);
 }
 
 /* The type of node that a name belongs to. */
@@ -139,8 +141,9 @@ int iscsi_target_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault 
 static bool is_private_domain(const char *domain)
 {
 	static const char *const names[] = { "localdomain", "local", "internal", "intranet",
-					     "lan", "home", "corp", "private", "arpa", "test",
-					     "example", "invalid", "localhost" };
+					     "lan",         "home",  "corp",     "private",
+					     "arpa",        "test",  "example",  "invalid",
+					     "localhost" };
 	const char *top = strrchr(domain, '.');
 
 	if (!top || strchr("0123456789", top[1]))

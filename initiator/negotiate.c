@@ -94,10 +94,10 @@ void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer
 		       bool discovery, bool leading)
 {
 	/* A discovery session is too short-lived to need digests. */
-	const enum iscsi_digest_offer header =
-		discovery ? ISCSI_DIGEST_OFFER_NONE : offer->header_digest;
-	const enum iscsi_digest_offer data = discovery ? ISCSI_DIGEST_OFFER_NONE :
-							 offer->data_digest;
+	const enum iscsi_digest_offer header = discovery ? ISCSI_DIGEST_OFFER_NONE
+							 : offer->header_digest;
+	const enum iscsi_digest_offer data = discovery ? ISCSI_DIGEST_OFFER_NONE
+						       : offer->data_digest;
 
 	*negotiation = (struct negotiation){
 		.discovery = discovery,
@@ -164,7 +164,7 @@ static bool is_digest(const struct iscsi_key *key)
 }
 
 static int handle_response(struct negotiation *negotiation, const struct iscsi_key *key,
-		       const char *text, struct fault *fault)
+			   const char *text, struct fault *fault)
 {
 	uint32_t value;
 
@@ -175,12 +175,12 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 		return -EPROTO;
 	if (key->type == ISCSI_KEY_LIST) {
 		if (!(supported_values(negotiation, key->id) & 1U << value))
-			return fault_set_cause(fault, is_digest(key) ? CAUSE_DIGEST : CAUSE_OF_CODE, -EPROTO,
-					     "target chose %s=%s, which was not offered", key->name,
-					     key->words[value]);
+			return fault_set_cause(fault, is_digest(key) ? CAUSE_DIGEST : CAUSE_OF_CODE,
+					       -EPROTO, "target chose %s=%s, which was not offered",
+					       key->name, key->words[value]);
 	} else if (!iscsi_key_agrees(key, negotiation->ours[key->id], value)) {
-		return fault_set(fault, -EPROTO, "target answered %s=%u to our %u", key->name, value,
-				 negotiation->ours[key->id]);
+		return fault_set(fault, -EPROTO, "target answered %s=%u to our %u", key->name,
+				 value, negotiation->ours[key->id]);
 	}
 	negotiation->result[key->id] = value;
 	return 0;
@@ -188,7 +188,8 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 
 /* Respond to the target's proposal for a key that we did not offer. */
 static int respond_to_proposal(struct negotiation *negotiation, const struct iscsi_key *key,
-			   const char *text, struct iscsi_text_writer *writer, struct fault *fault)
+			       const char *text, struct iscsi_text_writer *writer,
+			       struct fault *fault)
 {
 	uint32_t value;
 
@@ -211,14 +212,15 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 }
 
 int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
-		     struct iscsi_text_writer *writer, struct fault *fault)
+			   struct iscsi_text_writer *writer, struct fault *fault)
 {
 	const struct iscsi_key *key = pair->known;
 	const bool declared = !key->combine && key->type == ISCSI_KEY_NUMBER;
 
 	if (key->uses & ISCSI_KEY_OBSOLETE)
-		return iscsi_answer_kind(pair->value) == ISCSI_ANSWER_VALUE ?
-			       iscsi_text_write(writer, fault, key->name, "Reject") : 0;
+		return iscsi_answer_kind(pair->value) == ISCSI_ANSWER_VALUE
+			       ? iscsi_text_write(writer, fault, key->name, "Reject")
+			       : 0;
 	if (negotiation->settled & BIT(key->id) && !declared)
 		return fault_set(fault, -EPROTO, "target negotiates %s a second time", key->name);
 	negotiation->settled |= BIT(key->id);
@@ -237,7 +239,7 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 	if (!(negotiation->header_digests & 1U << result[ISCSI_KEY_HEADER_DIGEST]) ||
 	    !(negotiation->data_digests & 1U << result[ISCSI_KEY_DATA_DIGEST]))
 		return fault_set_cause(fault, CAUSE_DIGEST, -EPROTO,
-				     "target does not agree to the digests required");
+				       "target does not agree to the digests required");
 	*out = (struct iscsi_parameters){
 		.header_digest = result[ISCSI_KEY_HEADER_DIGEST] == DIGEST_CRC32C,
 		.data_digest = result[ISCSI_KEY_DATA_DIGEST] == DIGEST_CRC32C,

@@ -12,8 +12,8 @@ struct iscsi_offer;
 struct iscsi_parameters;
 
 struct negotiation {
-	bool discovery;  /* keys for normal sessions are irrelevant */
-	bool leading;    /* false: an additional connection, so session-wide keys are fixed */
+	bool discovery;   /* keys for normal sessions are irrelevant */
+	bool leading;     /* false: an additional connection, so session-wide keys are fixed */
 	uint64_t offered; /* mask of 1 << iscsi_key_id */
 	uint64_t settled; /* mask of the keys that the target has sent */
 	unsigned int header_digests; /* mask of 1 << word that our offer allows */
@@ -46,7 +46,7 @@ int negotiation_write_offer(const struct negotiation *negotiation, struct iscsi_
  * Returns 0, -EPROTO or -EMSGSIZE.
  */
 int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
-		     struct iscsi_text_writer *writer, struct fault *fault);
+			   struct iscsi_text_writer *writer, struct fault *fault);
 
 /**
  * negotiation_finish - get the negotiated parameters.

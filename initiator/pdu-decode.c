@@ -6,14 +6,14 @@
 #include "base/fault.h"
 #include "pathd/iscsi-pdu.h"
 
-#define FINAL	       0x80 /* byte 1; also the T bit */
-#define MORE	       0x40 /* byte 1 of text and login: the C bit */
-#define ACKNOWLEDGE    0x40 /* byte 1 of Data-In */
-#define BIDI_OVERFLOW  0x10
+#define FINAL 0x80       /* byte 1; also the T bit */
+#define MORE 0x40        /* byte 1 of text and login: the C bit */
+#define ACKNOWLEDGE 0x40 /* byte 1 of Data-In */
+#define BIDI_OVERFLOW 0x10
 #define BIDI_UNDERFLOW 0x08
-#define OVERFLOW       0x04
-#define UNDERFLOW      0x02
-#define HAS_STATUS     0x01 /* byte 1 of Data-In */
+#define OVERFLOW 0x04
+#define UNDERFLOW 0x02
+#define HAS_STATUS 0x01 /* byte 1 of Data-In */
 
 static int check_opcode(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)
 {
@@ -34,7 +34,8 @@ int iscsi_nop_in_decode(struct iscsi_nop_in *pdu, const uint8_t *bhs, struct fau
 	/* The reply to a ping must not request another reply. RFC 7143, 11.19. */
 	if (itt != ISCSI_TAG_NONE && ttt != ISCSI_TAG_NONE)
 		return fault_set(fault, -EPROTO,
-				 "target sent a NOP-In with both tags, 0x%08x and 0x%08x", itt, ttt);
+				 "target sent a NOP-In with both tags, 0x%08x and 0x%08x", itt,
+				 ttt);
 	pdu->lun = get_be64(bhs + 8);
 	pdu->itt = itt;
 	pdu->ttt = ttt;
@@ -71,8 +72,8 @@ int iscsi_scsi_response_decode(struct iscsi_scsi_response *pdu, const uint8_t *b
 				 "target sent a SCSI Response with reserved response 0x%02x",
 				 response);
 	if (response == ISCSI_RESPONSE_COMPLETED) {
-		result = decode_residual(&residual, bhs[1], OVERFLOW, UNDERFLOW,
-					 get_be32(bhs + 44), fault);
+		result = decode_residual(&residual, bhs[1], OVERFLOW, UNDERFLOW, get_be32(bhs + 44),
+					 fault);
 		if (result < 0)
 			return result;
 		result = decode_residual(&bidi, bhs[1], BIDI_OVERFLOW, BIDI_UNDERFLOW,
@@ -212,8 +213,8 @@ int iscsi_data_in_decode(struct iscsi_data_in *pdu, const uint8_t *bhs, struct f
 		if (!(flags & FINAL))
 			return fault_set(fault, -EPROTO,
 					 "target sent a Data-In with status that is not the last");
-		result = decode_residual(&residual, flags, OVERFLOW, UNDERFLOW,
-					 get_be32(bhs + 44), fault);
+		result = decode_residual(&residual, flags, OVERFLOW, UNDERFLOW, get_be32(bhs + 44),
+					 fault);
 		if (result < 0)
 			return result;
 	}
@@ -317,7 +318,8 @@ int iscsi_reject_decode(struct iscsi_reject *pdu, const uint8_t *bhs, struct fau
 		return result;
 	if (data_bytes < ISCSI_BHS_BYTES)
 		return fault_set(fault, -EPROTO,
-				 "target sent a Reject with %u bytes of the rejected PDU", data_bytes);
+				 "target sent a Reject with %u bytes of the rejected PDU",
+				 data_bytes);
 	pdu->reason = bhs[2];
 	pdu->stat_sn = get_be32(bhs + 24);
 	pdu->exp_cmd_sn = get_be32(bhs + 28);

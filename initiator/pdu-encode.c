@@ -9,11 +9,11 @@
 #include "pdu-command.h"
 
 #define IMMEDIATE 0x40 /* byte 0 */
-#define FINAL	  0x80 /* byte 1; also the T bit */
-#define MORE	  0x40 /* byte 1: the C bit */
+#define FINAL 0x80     /* byte 1; also the T bit */
+#define MORE 0x40      /* byte 1: the C bit */
 
 #define AHS_EXTENDED_CDB 1
-#define AHS_BIDI_READ	 2
+#define AHS_BIDI_READ 2
 
 /** Zero the BHS and set the fields that all PDUs share: opcode, F bit, data length and ITT. */
 static void begin(uint8_t *bhs, enum iscsi_opcode opcode, bool immediate, uint32_t data_bytes,
@@ -88,8 +88,8 @@ void iscsi_task_request_encode(uint8_t *bhs, const struct iscsi_task_request *pd
 void iscsi_login_request_encode(uint8_t *bhs, const struct iscsi_login_request *pdu)
 {
 	begin(bhs, ISCSI_OPCODE_LOGIN_REQUEST, true, pdu->data_bytes, pdu->itt);
-	bhs[1] = (uint8_t)((pdu->transit ? FINAL : 0) | (pdu->more ? MORE : 0) |
-			   (pdu->stage << 2) | (pdu->transit ? pdu->next_stage : 0));
+	bhs[1] = (uint8_t)((pdu->transit ? FINAL : 0) | (pdu->more ? MORE : 0) | (pdu->stage << 2) |
+			   (pdu->transit ? pdu->next_stage : 0));
 	memcpy(bhs + 8, pdu->isid, sizeof(pdu->isid));
 	put_be16(bhs + 14, pdu->tsih);
 	put_be16(bhs + 20, pdu->cid);

@@ -26,7 +26,8 @@ static inline struct slot *find_task(const struct iscsi_session *session, uint32
 	struct slot *slot = slot_find(session, itt);
 
 	if (UNLIKELY(!slot || (slot->flags & (SLOT_SENT | SLOT_DEFERRED)) != SLOT_SENT)) {
-		fault_set(fault, -EPROTO, "target sent a %s for task 0x%08x that is not outstanding",
+		fault_set(fault, -EPROTO,
+			  "target sent a %s for task 0x%08x that is not outstanding",
 			  iscsi_opcode_name(opcode), itt);
 		return NULL;
 	}
@@ -39,7 +40,8 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 	const struct transfer *transfer = &slot->transfer;
 
 	if (!(slot->flags & SLOT_READ))
-		return fault_set(fault, -EPROTO, "target sent a Data-In for a command that reads none");
+		return fault_set(fault, -EPROTO,
+				 "target sent a Data-In for a command that reads none");
 	if (pdu->data_sn != transfer->data_sn)
 		return fault_set(fault, -EPROTO, "target sent DataSN %u instead of %u",
 				 pdu->data_sn, transfer->data_sn);
@@ -56,7 +58,7 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 }
 
 int session_data_in_error(const struct iscsi_session *session, const uint8_t *bhs,
-			    struct fault *fault)
+			  struct fault *fault)
 {
 	struct numbers numbers = session->numbers;
 	struct iscsi_data_in pdu;
@@ -79,8 +81,9 @@ int session_data_in_error(const struct iscsi_session *session, const uint8_t *bh
 static int check_next_stat_sn(const struct numbers *numbers, uint32_t stat_sn, struct fault *fault)
 {
 	if (serial_less(numbers->exp_stat_sn, stat_sn))
-		return fault_set(fault, -EPROTO, "target's next StatSN is %u, we have seen up to %u",
-				 stat_sn, numbers->exp_stat_sn - 1);
+		return fault_set(fault, -EPROTO,
+				 "target's next StatSN is %u, we have seen up to %u", stat_sn,
+				 numbers->exp_stat_sn - 1);
 	return 0;
 }
 
@@ -177,19 +180,22 @@ static int check_r2t(const struct iscsi_session *session, const struct slot *slo
 	const struct transfer *transfer = &slot->transfer;
 
 	if (!(slot->flags & SLOT_WRITE))
-		return fault_set(fault, -EPROTO, "target sent an R2T for a command that writes none");
+		return fault_set(fault, -EPROTO,
+				 "target sent an R2T for a command that writes none");
 	if (pdu->r2t_sn != transfer->data_sn)
 		return fault_set(fault, -EPROTO, "target sent R2TSN %u instead of %u", pdu->r2t_sn,
 				 transfer->data_sn);
 	if (pdu->length > session->agreed.max_burst_bytes)
-		return fault_set(fault, -EPROTO, "target sent an R2T for %u bytes, MaxBurstLength is %u",
+		return fault_set(fault, -EPROTO,
+				 "target sent an R2T for %u bytes, MaxBurstLength is %u",
 				 pdu->length, session->agreed.max_burst_bytes);
 	if (pdu->offset != transfer->done_bytes)
 		return fault_set(fault, -EPROTO, "target sent an R2T at offset %u instead of %u",
 				 pdu->offset, transfer->done_bytes);
 	if (pdu->length > transfer->expected_bytes - transfer->done_bytes)
-		return fault_set(fault, -EPROTO, "target sent an R2T for %u bytes at offset %u of %u",
-				 pdu->length, pdu->offset, transfer->expected_bytes);
+		return fault_set(fault, -EPROTO,
+				 "target sent an R2T for %u bytes at offset %u of %u", pdu->length,
+				 pdu->offset, transfer->expected_bytes);
 	if (slot->r2ts >= session->agreed.max_r2ts)
 		return fault_set(fault, -EPROTO, "target sent more than %u R2Ts for a task at once",
 				 session->agreed.max_r2ts);
@@ -223,8 +229,7 @@ static int on_r2t(struct iscsi_session *session, struct fault *fault)
 
 /* ---- other PDUs ---- */
 
-static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event,
-		     struct fault *fault)
+static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault)
 {
 	struct iscsi_nop_in pdu;
 	const int result = iscsi_nop_in_decode(&pdu, session->input.header, fault);
@@ -269,7 +274,8 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 	 */
 	if ((pdu.itt & 0xffff) != ITT_MANAGEMENT || is_unsent(&session->ring, pdu.itt))
 		return fault_set(fault, -EPROTO,
-				 "target answered task management 0x%08x that was not sent", pdu.itt);
+				 "target answered task management 0x%08x that was not sent",
+				 pdu.itt);
 	/* Ignore a late response to a request that has already timed out. */
 	if (!request->out || pdu.itt != request->itt)
 		return 0;

@@ -35,7 +35,8 @@ void iscsi_session_ping(struct iscsi_session *session)
 void session_send_ping(struct iscsi_session *session)
 {
 	session->ping_wanted = false;
-	session->ping = (struct control_pdu_request){ .itt = next_itt(session, ITT_PING), .out = true };
+	session->ping = (struct control_pdu_request){ .itt = next_itt(session, ITT_PING),
+						      .out = true };
 	iscsi_nop_out_encode(append_control(session), &(struct iscsi_nop_out){
 							      .immediate = true,
 							      .itt = session->ping.itt,
@@ -46,14 +47,14 @@ void session_send_ping(struct iscsi_session *session)
 }
 
 int session_reply_to_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
-			struct fault *fault)
+			  struct fault *fault)
 {
 	struct ring *ring = &session->ring;
 	struct entry *entry;
 
 	if (ring->entries[ENTRY_PING_REPLY] == PING_REPLIES_MAX)
-		return fault_set(fault, -EPROTO,
-				 "target sent %u pings without reading an answer", PING_REPLIES_MAX);
+		return fault_set(fault, -EPROTO, "target sent %u pings without reading an answer",
+				 PING_REPLIES_MAX);
 	entry = ring_append(ring, ENTRY_PING_REPLY, NO_SLOT, ISCSI_BHS_BYTES);
 	session->counters.pings_from_target++;
 	iscsi_nop_out_encode(entry->header, &(struct iscsi_nop_out){
@@ -154,8 +155,9 @@ void session_start_management(struct iscsi_session *session)
 	const uint32_t ref_cmd_sn = dequeue_management(session, now);
 
 	now->cmd_sn = session->numbers.cmd_sn;
-	managements->request =
-		(struct control_pdu_request){ .itt = next_itt(session, ITT_MANAGEMENT), .out = true };
+	managements->request = (struct control_pdu_request){
+		.itt = next_itt(session, ITT_MANAGEMENT), .out = true
+	};
 	iscsi_task_request_encode(append_control(session), &(struct iscsi_task_request){
 								   .immediate = true,
 								   .function = now->function,
@@ -169,7 +171,7 @@ void session_start_management(struct iscsi_session *session)
 }
 
 static void finish_abort(struct iscsi_session *session, bool aborted,
-		      const struct iscsi_management_result *result, struct iscsi_event *event)
+			 const struct iscsi_management_result *result, struct iscsi_event *event)
 {
 	struct slot *slot = slot_find(session, session->managements.now.task);
 
@@ -188,7 +190,7 @@ static void finish_abort(struct iscsi_session *session, bool aborted,
 }
 
 void session_finish_management(struct iscsi_session *session, bool answered,
-			    enum iscsi_task_answer answer, struct iscsi_event *event)
+			       enum iscsi_task_answer answer, struct iscsi_event *event)
 {
 	struct managements *managements = &session->managements;
 	const struct management *now = &managements->now;
@@ -204,7 +206,7 @@ void session_finish_management(struct iscsi_session *session, bool answered,
 	managements->request.out = false;
 	if (now->function == ISCSI_TASK_ABORT_TASK) {
 		finish_abort(session, complete || (answered && answer == ISCSI_TASK_ANSWER_NO_TASK),
-			  &result, event);
+			     &result, event);
 		return;
 	}
 	if (complete && now->function != ISCSI_TASK_CLEAR_ACA) {
@@ -226,15 +228,16 @@ int iscsi_session_logout(struct iscsi_session *session, enum iscsi_logout_reason
 	if (session->state == SESSION_LOGOUT)
 		return -EALREADY;
 	session->state = SESSION_LOGOUT;
-	session->logout = (struct control_pdu_request){ .itt = next_itt(session, ITT_LOGOUT), .out = true };
+	session->logout = (struct control_pdu_request){ .itt = next_itt(session, ITT_LOGOUT),
+							.out = true };
 	iscsi_logout_request_encode(append_control(session),
 				    &(struct iscsi_logout_request){
 					    .immediate = true,
 					    .reason = reason,
 					    .itt = session->logout.itt,
-					    .cid = reason == ISCSI_LOGOUT_CLOSE_SESSION ?
-							   0 :
-							   session->agreed.cid,
+					    .cid = reason == ISCSI_LOGOUT_CLOSE_SESSION
+							   ? 0
+							   : session->agreed.cid,
 					    .cmd_sn = session->numbers.cmd_sn,
 				    });
 	return 0;

@@ -36,14 +36,15 @@ size_t iscsi_session_direct(const struct iscsi_session *session, struct iovec *i
 }
 
 static void digest_direct_data(struct input *input, const struct task_buffers *buffers,
-			  struct cursor cursor, uint32_t left)
+			       struct cursor cursor, uint32_t left)
 {
 	while (left > 0) {
 		const struct iovec *segment = &buffers->iov[cursor.index];
 		const size_t chunk = MIN_OF(segment->iov_len - cursor.offset, (size_t)left);
 
-		input->running = iscsi_digest_extend(
-			input->running, (uint8_t *)segment->iov_base + cursor.offset, chunk);
+		input->running = iscsi_digest_extend(input->running,
+						     (uint8_t *)segment->iov_base + cursor.offset,
+						     chunk);
 		left -= (uint32_t)chunk;
 		cursor.index++;
 		cursor.offset = 0;

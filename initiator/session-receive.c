@@ -31,14 +31,14 @@ static bool collect(struct stream *stream, uint8_t *buffer, uint32_t *have, uint
 
 /* ---- Data-In: the hot path, which carries nearly all received bytes ---- */
 
-#define FINAL	   0x80 /* byte 1 */
-#define OVERFLOW   0x04
-#define UNDERFLOW  0x02
+#define FINAL 0x80 /* byte 1 */
+#define OVERFLOW 0x04
+#define UNDERFLOW 0x02
 #define HAS_STATUS 0x01
 
 /* Fast validation of a Data-In header. If it fails, session_data_in_error() finds the reason. */
 static inline bool is_valid_data_in(const struct iscsi_session *session, const struct slot *slot,
-			      const uint8_t *bhs, uint32_t bytes)
+				    const uint8_t *bhs, uint32_t bytes)
 {
 	const struct transfer *transfer = &slot->transfer;
 	const unsigned int flags = bhs[1];
@@ -55,8 +55,8 @@ static inline bool is_valid_data_in(const struct iscsi_session *session, const s
 	       get_be32(bhs + 24) == session->numbers.exp_stat_sn;
 }
 
-static inline int begin_data_in(struct iscsi_session *session, const uint8_t *bhs,
-				uint32_t bytes, struct fault *fault)
+static inline int begin_data_in(struct iscsi_session *session, const uint8_t *bhs, uint32_t bytes,
+				struct fault *fault)
 {
 	struct input *input = &session->input;
 	struct slot *slot = slot_find(session, get_be32(bhs + 16));
@@ -73,7 +73,8 @@ static inline int begin_data_in(struct iscsi_session *session, const uint8_t *bh
 	return 0;
 }
 
-static inline void copy_read_data(struct iscsi_session *session, const uint8_t *bytes, uint32_t length)
+static inline void copy_read_data(struct iscsi_session *session, const uint8_t *bytes,
+				  uint32_t length)
 {
 	struct slot *slot = session->input.slot;
 
@@ -95,7 +96,7 @@ static inline bool is_complete_read(const struct input *input, const struct slot
 }
 
 static int set_status_with_residual(const struct input *input, const struct slot *slot,
-			  struct iscsi_event *event, struct fault *fault)
+				    struct iscsi_event *event, struct fault *fault)
 {
 	const struct iscsi_residual residual = {
 		.underflow_bytes = input->flags & UNDERFLOW ? input->residual : 0,
@@ -106,7 +107,7 @@ static int set_status_with_residual(const struct input *input, const struct slot
 }
 
 static inline int finish_data_in(struct iscsi_session *session, struct iscsi_event *event,
-			      struct fault *fault)
+				 struct fault *fault)
 {
 	const struct input *input = &session->input;
 	struct slot *slot = input->slot;
@@ -133,11 +134,11 @@ static inline int finish_data_in(struct iscsi_session *session, struct iscsi_eve
 /* ---- PDUs ---- */
 
 static inline int finish_pdu(struct iscsi_session *session, struct iscsi_event *event,
-			  struct fault *fault)
+			     struct fault *fault)
 {
-	const int result = LIKELY(session->input.slot != NULL) ?
-				   finish_data_in(session, event, fault) :
-				   session_on_pdu(session, event, fault);
+	const int result = LIKELY(session->input.slot != NULL)
+				   ? finish_data_in(session, event, fault)
+				   : session_on_pdu(session, event, fault);
 
 	session->input.phase = INPUT_BETWEEN_PDUS;
 	return UNLIKELY(result < 0) ? result : 1;
@@ -151,9 +152,9 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 {
 	struct input *input = &session->input;
 	const uint32_t bytes = input->frame.data_bytes;
-	const int result = LIKELY(input->frame.opcode == ISCSI_OPCODE_DATA_IN) ?
-				   begin_data_in(session, bhs, bytes, fault) :
-				   session_on_header(session, bhs, fault);
+	const int result = LIKELY(input->frame.opcode == ISCSI_OPCODE_DATA_IN)
+				   ? begin_data_in(session, bhs, bytes, fault)
+				   : session_on_header(session, bhs, fault);
 
 	if (UNLIKELY(result < 0))
 		return result;
@@ -162,8 +163,8 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 		return finish_pdu(session, event, fault);
 	input->phase = INPUT_DATA;
 	input->data_left = bytes;
-	input->trailer_bytes =
-		pad4(bytes) + (session->agreed.data_digest ? ISCSI_DIGEST_BYTES : 0U);
+	input->trailer_bytes = pad4(bytes) +
+			       (session->agreed.data_digest ? ISCSI_DIGEST_BYTES : 0U);
 	input->have_bytes = 0;
 	input->running = ISCSI_DIGEST_BEGIN;
 	return 1;
@@ -195,7 +196,7 @@ static inline int begin_header(struct iscsi_session *session, const uint8_t *bhs
 
 /* Fast path: the whole header is available and has no AHS. */
 static int receive_whole_header(struct iscsi_session *session, struct stream *stream,
-			     struct iscsi_event *event, struct fault *fault)
+				struct iscsi_event *event, struct fault *fault)
 {
 	const uint8_t *bhs = stream->next;
 	int result;
@@ -246,8 +247,8 @@ static int begin_pdu(struct iscsi_session *session, struct stream *stream,
 }
 
 /* Skip the AHS, because none is defined for the PDUs that a target sends. */
-static int skip_ahs(struct iscsi_session *session, struct stream *stream,
-		    struct iscsi_event *event, struct fault *fault)
+static int skip_ahs(struct iscsi_session *session, struct stream *stream, struct iscsi_event *event,
+		    struct fault *fault)
 {
 	struct input *input = &session->input;
 	const size_t now = MIN_OF(available(stream), (size_t)input->ahs_left);
@@ -265,7 +266,7 @@ static int skip_ahs(struct iscsi_session *session, struct stream *stream,
 }
 
 static int receive_header_digest(struct iscsi_session *session, struct stream *stream,
-			      struct iscsi_event *event, struct fault *fault)
+				 struct iscsi_event *event, struct fault *fault)
 {
 	struct input *input = &session->input;
 	int result;
@@ -332,7 +333,7 @@ static int check_data_digest(struct iscsi_session *session, struct fault *fault)
 }
 
 static int receive_trailer(struct iscsi_session *session, struct stream *stream,
-			struct iscsi_event *event, struct fault *fault)
+			   struct iscsi_event *event, struct fault *fault)
 {
 	struct input *input = &session->input;
 
@@ -354,7 +355,8 @@ static int receive_trailer(struct iscsi_session *session, struct stream *stream,
  * step(), but skips the phases. Returns false if the caller must use step().
  */
 static inline bool receive_whole_data_in(struct iscsi_session *session, struct stream *stream,
-				      struct iscsi_event *event, struct fault *fault, int *result)
+					 struct iscsi_event *event, struct fault *fault,
+					 int *result)
 {
 	const struct agreed *agreed = &session->agreed;
 	const uint8_t *bhs = stream->next;

@@ -20,8 +20,7 @@ static void insert_after(struct iscsi_session *session, struct slot_list *list, 
 		session->slots[next].prev = index;
 }
 
-void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list,
-			  struct slot *slot)
+void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list, struct slot *slot)
 {
 	uint16_t after = list->tail;
 
@@ -50,7 +49,7 @@ static void defer(struct iscsi_session *session, struct slot *slot, struct iscsi
 }
 
 void slot_complete_unsent(struct iscsi_session *session, struct slot *slot,
-		      struct iscsi_event *event)
+			  struct iscsi_event *event)
 {
 	if (slot->bursts > 0)
 		bursts_cancel(session, slot);

@@ -25,20 +25,20 @@
 #define LIKELY(condition) __builtin_expect(!!(condition), 1)
 #define UNLIKELY(condition) __builtin_expect(!!(condition), 0)
 
-#define NO_SLOT	 0xffffU
+#define NO_SLOT 0xffffU
 #define NO_BURST 0xffffffffU
 
 /* Low 16 bits of the ITTs of control requests. The high 16 bits are a generation, as for slots. */
-#define ITT_PING       0xfff0U
+#define ITT_PING 0xfff0U
 #define ITT_MANAGEMENT 0xfff1U
-#define ITT_LOGOUT     0xfff2U
+#define ITT_LOGOUT 0xfff2U
 
-#define SENSE_BYTES_MAX	   252 /* SPC-4, "Sense data": additional length 244 at most, plus 8 */
-#define KEPT_BYTES_MAX	   264 /* bytes saved from a non-Data-In segment; fits the sense data */
+#define SENSE_BYTES_MAX 252 /* SPC-4, "Sense data": additional length 244 at most, plus 8 */
+#define KEPT_BYTES_MAX 264  /* bytes saved from a non-Data-In segment; fits the sense data */
 #define MANAGEMENT_QUEUE_MAX 8
-#define PING_REPLIES_MAX	   16 /* our limit: unsent replies to the target's pings */
-#define CONTROL_ENTRIES	   (PING_REPLIES_MAX + 8) /* + ping, logout, timed-out task management */
-#define DATA_ENTRIES	   40 /* minimum ring capacity for Data-Out PDUs */
+#define PING_REPLIES_MAX 16                    /* our limit: unsent replies to the target's pings */
+#define CONTROL_ENTRIES (PING_REPLIES_MAX + 8) /* + ping, logout, timed-out task management */
+#define DATA_ENTRIES 40                        /* minimum ring capacity for Data-Out PDUs */
 
 /** A position in an iovec array. */
 struct cursor {
@@ -60,21 +60,21 @@ struct slot_list {
 
 enum slot_flag {
 	SLOT_BUSY = 1 << 0,
-	SLOT_SENT = 1 << 1,	   /* at least one byte of the command was sent */
-	SLOT_TIMED = 1 << 2,	   /* in the deadline list of its class */
+	SLOT_SENT = 1 << 1,         /* at least one byte of the command was sent */
+	SLOT_TIMED = 1 << 2,        /* in the deadline list of its class */
 	SLOT_ABORT_QUEUED = 1 << 3, /* in session->managements.aborts */
-	SLOT_ABORTING = 1 << 4,	   /* its ABORT TASK is queued or sent */
-	SLOT_DIGEST_ERROR = 1 << 5,	   /* its read data had a digest error */
-	SLOT_WAITS_R2T = 1 << 6,   /* a write that still needs an R2T */
-	SLOT_DEFERRED = 1 << 7,	   /* completed, but a PDU with its data is partly sent */
+	SLOT_ABORTING = 1 << 4,     /* its ABORT TASK is queued or sent */
+	SLOT_DIGEST_ERROR = 1 << 5, /* its read data had a digest error */
+	SLOT_WAITS_R2T = 1 << 6,    /* a write that still needs an R2T */
+	SLOT_DEFERRED = 1 << 7,     /* completed, but a PDU with its data is partly sent */
 	SLOT_READ = 1 << 8,
 	SLOT_WRITE = 1 << 9,
 };
 
 struct transfer {
 	uint32_t expected_bytes;
-	uint32_t done_bytes; /* read: received; write: unsolicited or requested by R2T */
-	uint32_t data_sn;    /* of the next Data-In or R2T */
+	uint32_t done_bytes;  /* read: received; write: unsolicited or requested by R2T */
+	uint32_t data_sn;     /* of the next Data-In or R2T */
 	struct cursor cursor; /* read: the position of done_bytes */
 };
 
@@ -83,10 +83,10 @@ struct slot {
 	uint32_t cmd_sn;
 	uint16_t flags; /* enum slot_flag */
 	uint8_t timeout_class;
-	uint16_t next, prev; /* free list, deadline list or abort queue */
+	uint16_t next, prev;   /* free list, deadline list or abort queue */
 	uint16_t ring_entries; /* ring entries with payload of this task */
 	uint16_t bursts;       /* queued bursts, including unsolicited data */
-	uint16_t r2ts;	       /* queued bursts that an R2T requested */
+	uint16_t r2ts;         /* queued bursts that an R2T requested */
 	void *cookie;
 	uint64_t lun;
 	uint64_t deadline_ms;
@@ -101,20 +101,20 @@ enum entry_kind {
 	ENTRY_DATA,
 	ENTRY_CONTROL,
 	ENTRY_PING_REPLY, /* reply to a target's ping */
-	ENTRY_CANCELLED,   /* skipped when sending */
+	ENTRY_CANCELLED,  /* skipped when sending */
 	ENTRY_KINDS,
 };
 
 /** A PDU in the ring. */
 struct entry {
-	uint32_t wire_bytes;   /* header, payload and trailer; 0 if cancelled */
+	uint32_t wire_bytes; /* header, payload and trailer; 0 if cancelled */
 	uint32_t payload_bytes;
-	uint16_t slot;	       /* NO_SLOT for control PDUs */
+	uint16_t slot;         /* NO_SLOT for control PDUs */
 	uint16_t header_bytes; /* with AHS and digest */
-	uint8_t kind;	       /* enum entry_kind */
+	uint8_t kind;          /* enum entry_kind */
 	uint8_t counted_as;    /* original kind, unchanged by cancellation */
 	uint8_t trailer_bytes; /* padding and digest */
-	bool digested;	       /* trailer holds the data digest */
+	bool digested;         /* trailer holds the data digest */
 	struct cursor cursor;  /* start of the payload */
 	uint8_t trailer[8];
 	uint8_t header[];
@@ -124,8 +124,8 @@ struct ring {
 	uint8_t *memory;
 	size_t stride;
 	uint32_t mask;
-	uint32_t head, tail; /* free running; both 0 when empty */
-	uint32_t head_sent;  /* bytes of the head entry already sent */
+	uint32_t head, tail;           /* free running; both 0 when empty */
+	uint32_t head_sent;            /* bytes of the head entry already sent */
 	uint32_t entries[ENTRY_KINDS]; /* number of entries per counted_as kind */
 	uint32_t data_entries_max;
 	uint32_t header_digest_bytes;
@@ -145,7 +145,7 @@ struct burst {
 struct burst_queue {
 	struct burst *memory;
 	uint32_t head, tail;
-	uint32_t free;	    /* head of the free list */
+	uint32_t free;      /* head of the free list */
 	uint32_t untouched; /* index of the first record that was never used */
 };
 
@@ -169,8 +169,8 @@ struct input {
 	uint32_t running;    /* running digest */
 	uint32_t kept_bytes; /* valid bytes in kept */
 	struct slot *slot;   /* Data-In only: its task */
-	uint8_t flags;	     /* Data-In only: byte 1 */
-	uint8_t status;	     /* Data-In only */
+	uint8_t flags;       /* Data-In only: byte 1 */
+	uint8_t status;      /* Data-In only */
 	uint32_t residual;   /* Data-In only */
 	uint8_t trailer[8];
 	uint8_t header[ISCSI_BHS_BYTES];
@@ -212,7 +212,7 @@ struct management {
 	enum iscsi_task_function function;
 	uint64_t lun;
 	void *cookie;
-	uint32_t task;	 /* ISCSI_TAG_NONE unless ABORT TASK */
+	uint32_t task; /* ISCSI_TAG_NONE unless ABORT TASK */
 	uint32_t timeout_ms;
 	uint32_t cmd_sn; /* affects only tasks with an earlier CmdSN */
 };
@@ -290,12 +290,11 @@ struct iscsi_session {
 /* ---- session-slots.c ---- */
 
 /** Insert @slot into a sorted deadline list that already has later deadlines. */
-void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list,
-			  struct slot *slot);
+void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list, struct slot *slot);
 
 /** Slow path of slot_complete(), for a task that still has write data queued. */
 void slot_complete_unsent(struct iscsi_session *session, struct slot *slot,
-		      struct iscsi_event *event);
+			  struct iscsi_event *event);
 
 /** Get the next sweep or deferred event. Sets the kind to ISCSI_EVENT_NONE if there is none. */
 void session_next_pending(struct iscsi_session *session, struct iscsi_event *event);
@@ -363,7 +362,7 @@ static inline struct slot *slot_find(const struct iscsi_session *session, uint32
 
 /** Account for @bytes of read data that were stored in the task's buffers. */
 static inline void slot_add_read_bytes(struct iscsi_session *session, struct slot *slot,
-			       uint32_t bytes)
+				       uint32_t bytes)
 {
 	slot->transfer.done_bytes += bytes;
 	session->pending_rx_bytes -= bytes;
@@ -390,7 +389,7 @@ static inline void slot_release(struct iscsi_session *session, struct slot *slot
  * its kind is set to ISCSI_EVENT_NONE.
  */
 static inline void slot_complete(struct iscsi_session *session, struct slot *slot,
-			    struct iscsi_event *event)
+				 struct iscsi_event *event)
 {
 	event->kind = ISCSI_EVENT_TASK_DONE;
 	event->task.cookie = slot->cookie;
@@ -398,7 +397,7 @@ static inline void slot_complete(struct iscsi_session *session, struct slot *slo
 		slot_list_remove(session, &session->deadlines[slot->timeout_class], slot);
 	else if (slot->flags & SLOT_ABORT_QUEUED)
 		slot_list_remove(session, &session->managements.aborts, slot);
-	slot->flags &= (uint16_t)~(SLOT_TIMED | SLOT_ABORT_QUEUED);
+	slot->flags &= (uint16_t) ~(SLOT_TIMED | SLOT_ABORT_QUEUED);
 	if (UNLIKELY(slot->bursts > 0 || slot->ring_entries > 0))
 		slot_complete_unsent(session, slot, event);
 	else
@@ -458,14 +457,14 @@ void bursts_to_ring(struct iscsi_session *session);
 /* ---- session-control.c ---- */
 
 int session_reply_to_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
-			struct fault *fault);
+			  struct fault *fault);
 void session_send_ping(struct iscsi_session *session);
 /** Move the next queued task management request to the ring. None may be outstanding. */
 void session_start_management(struct iscsi_session *session);
 bool session_has_management(const struct iscsi_session *session);
 /** Handle the response to, or the timeout of, the outstanding task management request. */
 void session_finish_management(struct iscsi_session *session, bool answered,
-			    enum iscsi_task_answer answer, struct iscsi_event *event);
+			       enum iscsi_task_answer answer, struct iscsi_event *event);
 
 /* ---- session-answers.c ---- */
 
@@ -491,7 +490,7 @@ int session_on_header(struct iscsi_session *session, const uint8_t *bhs, struct 
 int session_on_pdu(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault);
 /** Record in @fault why a Data-In is invalid. Always returns a negative errno. */
 int session_data_in_error(const struct iscsi_session *session, const uint8_t *bhs,
-			    struct fault *fault);
+			  struct fault *fault);
 /** Fill in @event->task from a SCSI status and residual. Call slot_complete() afterwards. */
 int session_set_status(const struct slot *slot, uint8_t status,
 		       const struct iscsi_residual *residual, struct iscsi_event *event,

@@ -50,8 +50,8 @@ static void copy_negotiated(struct agreed *agreed, const struct iscsi_negotiated
 	agreed->first_burst_bytes = parameters->first_burst_length;
 	agreed->max_r2ts = parameters->max_outstanding_r2t;
 	agreed->cid = negotiated->cid;
-	agreed->answer_bytes =
-		ISCSI_BHS_BYTES + (parameters->header_digest ? ISCSI_DIGEST_BYTES : 0U);
+	agreed->answer_bytes = ISCSI_BHS_BYTES +
+			       (parameters->header_digest ? ISCSI_DIGEST_BYTES : 0U);
 }
 
 static uint32_t power_of_two(uint32_t at_least)
@@ -152,7 +152,8 @@ void iscsi_session_freep(struct iscsi_session **session)
 	*session = NULL;
 }
 
-void iscsi_session_set_timers(struct iscsi_session *session, const struct iscsi_session_timers *timers)
+void iscsi_session_set_timers(struct iscsi_session *session,
+			      const struct iscsi_session_timers *timers)
 {
 	assert(timers->path_timeout_ms >= 1 && timers->nop_interval_ms >= 1 &&
 	       timers->management_timeout_ms >= 1);
@@ -248,8 +249,8 @@ static uint32_t queue_unsolicited(struct iscsi_session *session, struct slot *sl
 {
 	const struct agreed *agreed = &session->agreed;
 	const uint32_t first = MIN_OF(slot->transfer.expected_bytes, agreed->first_burst_bytes);
-	const uint32_t immediate =
-		agreed->immediate_data ? MIN_OF(first, agreed->max_send_bytes) : 0;
+	const uint32_t immediate = agreed->immediate_data ? MIN_OF(first, agreed->max_send_bytes)
+							  : 0;
 	const uint32_t unsolicited = agreed->initial_r2t ? immediate : first;
 
 	if (unsolicited > immediate)
@@ -294,8 +295,8 @@ __attribute__((noinline)) static void encode_long(uint8_t *bytes, const struct s
 static inline void encode_command(struct iscsi_session *session, struct slot *slot,
 				  const struct iscsi_command *command, uint32_t immediate)
 {
-	struct entry *entry = ring_append(&session->ring, ENTRY_COMMAND,
-					  slot_index(session, slot), header_bytes(command->cdb_bytes));
+	struct entry *entry = ring_append(&session->ring, ENTRY_COMMAND, slot_index(session, slot),
+					  header_bytes(command->cdb_bytes));
 
 	if (LIKELY(command->cdb_bytes <= 16)) {
 		const struct iscsi_scsi_command pdu = command_pdu(slot, command, immediate);

@@ -28,26 +28,43 @@ static uint32_t either(uint32_t a, uint32_t b)
 	return a | b;
 }
 
-#define LOGIN   (ISCSI_KEY_SECURITY | ISCSI_KEY_OPERATIONAL)
-#define ALL     (LOGIN | ISCSI_KEY_FULL_FEATURE)
+#define LOGIN (ISCSI_KEY_SECURITY | ISCSI_KEY_OPERATIONAL)
+#define ALL (LOGIN | ISCSI_KEY_FULL_FEATURE)
 #define SESSION (ISCSI_KEY_OPERATIONAL | ISCSI_KEY_LEADING)
 #define SECRETS (ISCSI_KEY_SECURITY)
-#define TARGET  ISCSI_KEY_TARGET_ONLY
+#define TARGET ISCSI_KEY_TARGET_ONLY
 #define LENGTH_MAX ((1U << 24) - 1)
 
-#define TEXT(key, text, when, bytes) \
-	[key] = { .id = key, .name = text, .type = ISCSI_KEY_TEXT, .uses = when, .value_max = bytes }
-#define NUMBER(key, text, when, from, to, otherwise, function)                         \
-	[key] = { .id = key, .name = text, .type = ISCSI_KEY_NUMBER, .uses = when,     \
-		  .value_max = ISCSI_VALUE_MAX, .min = from, .max = to,                \
-		  .fallback = otherwise, .combine = function }
-#define BOOLEAN(key, text, when, otherwise, function)                                  \
-	[key] = { .id = key, .name = text, .type = ISCSI_KEY_BOOLEAN, .uses = when,    \
-		  .value_max = ISCSI_VALUE_MAX, .max = 1, .fallback = otherwise,       \
+#define TEXT(key, text, when, bytes)                                                              \
+	[key] = {                                                                                 \
+		.id = key, .name = text, .type = ISCSI_KEY_TEXT, .uses = when, .value_max = bytes \
+	}
+#define NUMBER(key, text, when, from, to, otherwise, function) \
+	[key] = { .id = key,                                   \
+		  .name = text,                                \
+		  .type = ISCSI_KEY_NUMBER,                    \
+		  .uses = when,                                \
+		  .value_max = ISCSI_VALUE_MAX,                \
+		  .min = from,                                 \
+		  .max = to,                                   \
+		  .fallback = otherwise,                       \
 		  .combine = function }
-#define LIST(key, text, when, ...)                                                     \
-	[key] = { .id = key, .name = text, .type = ISCSI_KEY_LIST, .uses = when,       \
-		  .value_max = ISCSI_VALUE_MAX, .max = ISCSI_KEY_WORDS_MAX - 1,        \
+#define BOOLEAN(key, text, when, otherwise, function) \
+	[key] = { .id = key,                          \
+		  .name = text,                       \
+		  .type = ISCSI_KEY_BOOLEAN,          \
+		  .uses = when,                       \
+		  .value_max = ISCSI_VALUE_MAX,       \
+		  .max = 1,                           \
+		  .fallback = otherwise,              \
+		  .combine = function }
+#define LIST(key, text, when, ...)                \
+	[key] = { .id = key,                      \
+		  .name = text,                   \
+		  .type = ISCSI_KEY_LIST,         \
+		  .uses = when,                   \
+		  .value_max = ISCSI_VALUE_MAX,   \
+		  .max = ISCSI_KEY_WORDS_MAX - 1, \
 		  .words = { __VA_ARGS__ } }
 
 /*
@@ -78,8 +95,8 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	/* RFC 7143, 13: the other keys, in the order of the RFC. */
 	LIST(ISCSI_KEY_HEADER_DIGEST, "HeaderDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
 	LIST(ISCSI_KEY_DATA_DIGEST, "DataDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
-	NUMBER(ISCSI_KEY_MAX_CONNECTIONS, "MaxConnections", SESSION | ISCSI_KEY_NORMAL,
-	       1, 65535, 1, smaller),
+	NUMBER(ISCSI_KEY_MAX_CONNECTIONS, "MaxConnections", SESSION | ISCSI_KEY_NORMAL, 1, 65535, 1,
+	       smaller),
 	TEXT(ISCSI_KEY_SEND_TARGETS, "SendTargets",
 	     ISCSI_KEY_FULL_FEATURE | ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
 	TEXT(ISCSI_KEY_TARGET_NAME, "TargetName", ALL | ISCSI_KEY_REPEATS, ISCSI_VALUE_MAX),
@@ -90,29 +107,29 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	     ISCSI_VALUE_MAX),
 	TEXT(ISCSI_KEY_TARGET_ADDRESS, "TargetAddress", ALL | TARGET | ISCSI_KEY_REPEATS,
 	     ISCSI_VALUE_MAX),
-	NUMBER(ISCSI_KEY_TARGET_PORTAL_GROUP_TAG, "TargetPortalGroupTag", LOGIN | TARGET,
-	       0, 65535, 0, NULL),
+	NUMBER(ISCSI_KEY_TARGET_PORTAL_GROUP_TAG, "TargetPortalGroupTag", LOGIN | TARGET, 0, 65535,
+	       0, NULL),
 	BOOLEAN(ISCSI_KEY_INITIAL_R2T, "InitialR2T", SESSION | ISCSI_KEY_NORMAL, 1, either),
 	BOOLEAN(ISCSI_KEY_IMMEDIATE_DATA, "ImmediateData", SESSION | ISCSI_KEY_NORMAL, 1, both),
-	NUMBER(ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH, "MaxRecvDataSegmentLength", ALL,
-	       512, LENGTH_MAX, 8192, NULL),
-	NUMBER(ISCSI_KEY_MAX_BURST_LENGTH, "MaxBurstLength", SESSION | ISCSI_KEY_NORMAL,
-	       512, LENGTH_MAX, 262144, smaller),
-	NUMBER(ISCSI_KEY_FIRST_BURST_LENGTH, "FirstBurstLength", SESSION | ISCSI_KEY_NORMAL,
-	       512, LENGTH_MAX, 65536, smaller),
+	NUMBER(ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH, "MaxRecvDataSegmentLength", ALL, 512,
+	       LENGTH_MAX, 8192, NULL),
+	NUMBER(ISCSI_KEY_MAX_BURST_LENGTH, "MaxBurstLength", SESSION | ISCSI_KEY_NORMAL, 512,
+	       LENGTH_MAX, 262144, smaller),
+	NUMBER(ISCSI_KEY_FIRST_BURST_LENGTH, "FirstBurstLength", SESSION | ISCSI_KEY_NORMAL, 512,
+	       LENGTH_MAX, 65536, smaller),
 	NUMBER(ISCSI_KEY_DEFAULT_TIME2WAIT, "DefaultTime2Wait", SESSION, 0, 3600, 2, larger),
 	NUMBER(ISCSI_KEY_DEFAULT_TIME2RETAIN, "DefaultTime2Retain", SESSION, 0, 3600, 20, smaller),
-	NUMBER(ISCSI_KEY_MAX_OUTSTANDING_R2T, "MaxOutstandingR2T", SESSION | ISCSI_KEY_NORMAL,
-	       1, 65535, 1, smaller),
-	BOOLEAN(ISCSI_KEY_DATA_PDU_IN_ORDER, "DataPDUInOrder", SESSION | ISCSI_KEY_NORMAL,
+	NUMBER(ISCSI_KEY_MAX_OUTSTANDING_R2T, "MaxOutstandingR2T", SESSION | ISCSI_KEY_NORMAL, 1,
+	       65535, 1, smaller),
+	BOOLEAN(ISCSI_KEY_DATA_PDU_IN_ORDER, "DataPDUInOrder", SESSION | ISCSI_KEY_NORMAL, 1,
+		either),
+	BOOLEAN(ISCSI_KEY_DATA_SEQUENCE_IN_ORDER, "DataSequenceInOrder", SESSION | ISCSI_KEY_NORMAL,
 		1, either),
-	BOOLEAN(ISCSI_KEY_DATA_SEQUENCE_IN_ORDER, "DataSequenceInOrder",
-		SESSION | ISCSI_KEY_NORMAL, 1, either),
 	NUMBER(ISCSI_KEY_ERROR_RECOVERY_LEVEL, "ErrorRecoveryLevel", SESSION, 0, 2, 0, smaller),
-	TEXT(ISCSI_KEY_SESSION_TYPE, "SessionType", LOGIN | ISCSI_KEY_LEADING |
-	     ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
-	LIST(ISCSI_KEY_TASK_REPORTING, "TaskReporting", SESSION | ISCSI_KEY_NORMAL,
-	     "RFC3720", "ResponseFence", "FastAbort"),
+	TEXT(ISCSI_KEY_SESSION_TYPE, "SessionType",
+	     LOGIN | ISCSI_KEY_LEADING | ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
+	LIST(ISCSI_KEY_TASK_REPORTING, "TaskReporting", SESSION | ISCSI_KEY_NORMAL, "RFC3720",
+	     "ResponseFence", "FastAbort"),
 	NUMBER(ISCSI_KEY_PROTOCOL_LEVEL, "iSCSIProtocolLevel", SESSION, 0, 31, 1, smaller),
 	TEXT(ISCSI_KEY_NODE_ARCHITECTURE, "X#NodeArchitecture", ALL, ISCSI_VALUE_MAX),
 

@@ -86,7 +86,8 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	pair->known = iscsi_key_find(pair->key, pair->key_length);
 	limit = pair->known ? pair->known->value_max : ISCSI_VALUE_MAX;
 	if (pair->value_length > limit)
-		return fault_set(fault, -EPROTO, "%s has a value of %zu bytes, at most %zu are legal",
+		return fault_set(fault, -EPROTO,
+				 "%s has a value of %zu bytes, at most %zu are legal",
 				 iscsi_text_show(pair->key, pair->key_length, shown),
 				 pair->value_length, limit);
 	reader->offset += length + 1;

@@ -82,7 +82,7 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
 }
 
 int early_import_state(const char *run_dir, struct store *store, const struct secret_key *key,
-		   struct fault *fault)
+		       struct fault *fault)
 {
 	cleanup(secret_key_freep) struct secret_key *early_key = NULL;
 	char dir[EARLY_DIR_SIZE], boot[DSM_RESERVATION_BOOT_SIZE];

@@ -33,4 +33,4 @@ bool early_has_state(const char *run_dir);
  * The early-boot instance must have exited. Blocks.
  */
 int early_import_state(const char *run_dir, struct store *store, const struct secret_key *key,
-		   struct fault *fault);
+		       struct fault *fault);

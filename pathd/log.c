@@ -27,17 +27,17 @@
 #ifndef JOURNAL_SOCKET
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 #endif
-#define WRITER_EXIT_WAIT_S 1  /* our limit: wait for the writer thread at exit */
+#define WRITER_EXIT_WAIT_S 1 /* our limit: wait for the writer thread at exit */
 
 /* The daemon's only global state, because standard error is global too. */
 static struct {
 	atomic_int level;
 	atomic_bool journal;
 	atomic_int socket; /* for lines with fields; -1: not logging to the journal, or no socket */
-	atomic_uint lost; /* dropped lines that have not been reported yet */
-	atomic_int fd;    /* standard error, its reopened copy, or a pipe to the writer thread */
+	atomic_uint lost;  /* dropped lines that have not been reported yet */
+	atomic_int fd;     /* standard error, its reopened copy, or a pipe to the writer thread */
 	atomic_bool has_writer;
-	int written;      /* eventfd that the writer thread signals; valid if ->has_writer */
+	int written; /* eventfd that the writer thread signals; valid if ->has_writer */
 	atomic_bool wait_for_writer;
 	pthread_t writer;
 } output = { .level = LOG_LEVEL_INFO, .fd = STDERR_FILENO, .socket = -1, .wait_for_writer = true };
@@ -242,8 +242,8 @@ void log_line(enum log_level level, const char *format, ...)
 		return;
 	length = format_prefix(line, level);
 	va_start(arguments, format);
-	text_length =
-		vsnprintf(line + length, sizeof(line) - (size_t)length - 1, format, arguments);
+	text_length = vsnprintf(line + length, sizeof(line) - (size_t)length - 1, format,
+				arguments);
 	va_end(arguments);
 	if (text_length < 0)
 		return;
@@ -282,7 +282,8 @@ static size_t add_field(char *bytes, size_t length, const char *name, const char
 static bool send_fields(enum log_level level, const struct log_field *fields, size_t count,
 			const char *text)
 {
-	static const struct sockaddr_un journal = { .sun_family = AF_UNIX, .sun_path = JOURNAL_SOCKET };
+	static const struct sockaddr_un journal = { .sun_family = AF_UNIX,
+						    .sun_path = JOURNAL_SOCKET };
 	const int fd = atomic_load_explicit(&output.socket, memory_order_relaxed);
 	char bytes[DATAGRAM_MAX_BYTES];
 	char priority[4];
@@ -297,8 +298,8 @@ static bool send_fields(enum log_level level, const struct log_field *fields, si
 	for (size_t i = 0; i < count; i++)
 		if (fields[i].value)
 			length = add_field(bytes, length, fields[i].name, fields[i].value);
-	if (sendto(fd, bytes, length, MSG_DONTWAIT | MSG_NOSIGNAL, (const struct sockaddr *)&journal,
-		   sizeof(journal)) >= 0)
+	if (sendto(fd, bytes, length, MSG_DONTWAIT | MSG_NOSIGNAL,
+		   (const struct sockaddr *)&journal, sizeof(journal)) >= 0)
 		return true;
 	if (errno != EAGAIN)
 		return false;

@@ -89,7 +89,7 @@ static void raise_descriptor_limit(void)
 }
 
 static const struct plane_ops *report_plane(struct daemon *daemon, const struct plane_ops *plane,
-					 const char *reason, const char *missing)
+					    const char *reason, const char *missing)
 {
 	snprintf(daemon->plane_reason, sizeof(daemon->plane_reason), "%s%s", reason, missing);
 	log_line(LOG_LEVEL_INFO, "%s plane: %s", plane->name, daemon->plane_reason);
@@ -110,13 +110,15 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 		return NULL;
 	}
 	if (daemon->options.early)
-		return report_plane(daemon, &plane_kernel, "early, until pathd.service takes over: ",
-				 "nothing that is set now is kept");
+		return report_plane(daemon, &plane_kernel,
+				    "early, until pathd.service takes over: ",
+				    "nothing that is set now is kept");
 	if (plane == CONFIG_PLANE_KERNEL)
 		return report_plane(daemon, &plane_kernel, "as configured", "");
 	if (missing)
 		return report_plane(daemon, &plane_engine, "chosen because ", missing);
-	return report_plane(daemon, &plane_kernel, "chosen because the kernel has all it needs", "");
+	return report_plane(daemon, &plane_kernel, "chosen because the kernel has all it needs",
+			    "");
 }
 
 static void check_conflicts(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
@@ -162,8 +164,9 @@ static void run_reload(struct pool_job *job)
 
 	if (options_load_config(&reload->options, &reload->config, &reload->fault) == 0 &&
 	    reload->config->config_objects)
-		config_objects_read_secrets(reload->config->config_objects, reload->daemon->secret_key,
-				    reload->config->chap.exceptions, &reload->fault);
+		config_objects_read_secrets(reload->config->config_objects,
+					    reload->daemon->secret_key,
+					    reload->config->chap.exceptions, &reload->fault);
 	if (reload->fault.code == 0)
 		backup_files(reload->config, reload->backup_dir);
 }
@@ -177,7 +180,8 @@ static void add_change(void *owner, const char *option)
 		 length > 0 ? " " : "", option);
 }
 
-static void apply_config(struct daemon *daemon, struct config *config, struct control_reloaded *outcome)
+static void apply_config(struct daemon *daemon, struct config *config,
+			 struct control_reloaded *outcome)
 {
 	cleanup(config_freep) struct config *old = daemon->config;
 
@@ -214,7 +218,8 @@ static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 	struct reload *reload = calloc(1, sizeof(*reload));
 
 	if (!reload) {
-		done(waiter, NULL, &(struct fault){ .code = -ENOMEM, .text = "no memory for a reload" });
+		done(waiter, NULL,
+		     &(struct fault){ .code = -ENOMEM, .text = "no memory for a reload" });
 		return;
 	}
 	reload->daemon = daemon;
@@ -236,10 +241,12 @@ static void log_change(void *owner, const struct manager_part *part)
 	if (part->fault)
 		log_line(LOG_LEVEL_WARNING, "reload: %s: %s", part->object, part->fault->text);
 	else
-		log_line(LOG_LEVEL_INFO, "reload: %s: %s", part->object, part->detail ? part->detail : "done");
+		log_line(LOG_LEVEL_INFO, "reload: %s: %s", part->object,
+			 part->detail ? part->detail : "done");
 }
 
-static void on_reloaded(void *waiter, const struct control_reloaded *outcome, const struct fault *fault)
+static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
+			const struct fault *fault)
 {
 	const struct manager_reply reply = { .part = log_change };
 	struct daemon *daemon = waiter;
@@ -296,7 +303,8 @@ static void read_declared_secrets(struct daemon *daemon)
 	struct fault fault = { 0 };
 
 	if (config->config_objects &&
-	    config_objects_read_secrets(config->config_objects, daemon->secret_key, config->chap.exceptions, &fault) < 0 &&
+	    config_objects_read_secrets(config->config_objects, daemon->secret_key,
+					config->chap.exceptions, &fault) < 0 &&
 	    daemon->config_error.code == 0)
 		daemon->config_error = fault;
 }
@@ -311,7 +319,8 @@ static int open_state(struct daemon *daemon, struct fault *fault)
 {
 	const char *state_dir = daemon->config->daemon.state_dir;
 
-	if ((daemon->options.early ? early_open_store : store_open)(state_dir, &daemon->store, fault) < 0)
+	if ((daemon->options.early ? early_open_store : store_open)(state_dir, &daemon->store,
+								    fault) < 0)
 		return fault->code;
 	return secret_key_open(state_dir, &daemon->secret_key, fault);
 }
@@ -327,13 +336,17 @@ static int take_over(struct daemon *daemon, struct fault *fault)
 	if (open_state(daemon, fault) < 0 || lock_run_dir(daemon, RUN_LOCK_SUCCESSOR, fault) < 0)
 		return fault->code;
 	/* Continue on error, for example with a full disk: the sessions still need a daemon. */
-	if (early_import_state(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key, &import_error) < 0)
-		log_line(LOG_LEVEL_ERROR, "logins of the boot are not known: %s; sessions that are lost may not "
-			 "come back before the daemon is started again", import_error.text);
+	if (early_import_state(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key,
+			       &import_error) < 0)
+		log_line(LOG_LEVEL_ERROR,
+			 "logins of the boot are not known: %s; sessions that are lost may not "
+			 "come back before the daemon is started again",
+			 import_error.text);
 	return 0;
 }
 
-static int open_directories(struct daemon *daemon, const struct plane_ops *plane, struct fault *fault)
+static int open_directories(struct daemon *daemon, const struct plane_ops *plane,
+			    struct fault *fault)
 {
 	const char *run_dir = daemon->config->daemon.run_dir;
 	const bool early = daemon->options.early;
@@ -369,7 +382,8 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 	}
 	result = sd_event_default(&daemon->event);
 	if (result < 0)
-		return fault_set(fault, result, "cannot make the event loop: %s", strerror(-result));
+		return fault_set(fault, result, "cannot make the event loop: %s",
+				 strerror(-result));
 	if (watch_signals(daemon, fault) < 0 ||
 	    pool_new(daemon->event, POOL_THREADS, true, &daemon->pool, fault) < 0 ||
 	    open_directories(daemon, plane, fault) < 0)
@@ -394,10 +408,12 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 	};
 
 	if (manager_open(&setup, &daemon->manager, fault) < 0 ||
-	    control_open(daemon->event, daemon->manager, daemon->config, &daemon->control, fault) < 0)
+	    control_open(daemon->event, daemon->manager, daemon->config, &daemon->control, fault) <
+		    0)
 		return fault->code;
 	if (daemon->config_error.code < 0)
-		manager_on_config(daemon->manager, &daemon->config_error, "what was right last counts");
+		manager_on_config(daemon->manager, &daemon->config_error,
+				  "what was right last counts");
 	else
 		backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
 	control_on_reload(daemon->control, start_reload, daemon);
@@ -446,7 +462,8 @@ static int run(const struct options *options)
 		daemon_cleanup(&daemon);
 		return EXIT_FAILURE;
 	}
-	log_line(LOG_LEVEL_INFO, "pathd " PATHD_VERSION " is ready in %s", daemon.config->daemon.run_dir);
+	log_line(LOG_LEVEL_INFO, "pathd " PATHD_VERSION " is ready in %s",
+		 daemon.config->daemon.run_dir);
 	notify_start(&daemon.notify);
 	notify_state(&daemon.notify, "READY=1");
 	result = run_loop(&daemon);

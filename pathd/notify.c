@@ -50,8 +50,8 @@ int notify_send(const char *text, int fd, unsigned int timeout_ms)
 	if (fd >= 0)
 		attach_fd(&message, control, sizeof(control), fd);
 	socket_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (socket_fd < 0 || setsockopt(socket_fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
-					sizeof(timeout)) < 0 ||
+	if (socket_fd < 0 ||
+	    setsockopt(socket_fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
 	    sendmsg(socket_fd, &message, MSG_NOSIGNAL | (timeout_ms == 0 ? MSG_DONTWAIT : 0)) < 0)
 		return -errno;
 	return 0;
@@ -88,7 +88,8 @@ uint64_t notify_tick(struct notify *notify)
 
 	if (notify->state)
 		notify_state(notify, notify->state);
-	if (notify->watchdog_period_us != 0 && now >= notify->watchdog_sent_us + notify->watchdog_period_us) {
+	if (notify->watchdog_period_us != 0 &&
+	    now >= notify->watchdog_sent_us + notify->watchdog_period_us) {
 		notify_send("WATCHDOG=1", -1, 0);
 		notify->watchdog_sent_us = now;
 	}

@@ -20,8 +20,8 @@ int notify_send(const char *text, int fd, unsigned int timeout_ms);
 
 /** Notification state of the main loop. */
 struct notify {
-	const char *state; /* state that is still to be sent; NULL: none */
-	uint64_t watchdog_period_us;  /* keep-alive period; 0: the watchdog is disabled */
+	const char *state;           /* state that is still to be sent; NULL: none */
+	uint64_t watchdog_period_us; /* keep-alive period; 0: the watchdog is disabled */
 	uint64_t watchdog_sent_us;
 };
 

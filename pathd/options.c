@@ -17,8 +17,16 @@
 #define DEFAULT_CONFIG "/etc/pathd/pathd.conf"
 
 enum {
-	OPTION_CONFIG = 256, OPTION_PLANE, OPTION_RUN_DIR, OPTION_STATE_DIR, OPTION_LOG_LEVEL,
-	OPTION_CHECK_CONFIG, OPTION_CHECK_SECRET, OPTION_HELP_CONFIG, OPTION_RESTORE_STATE, OPTION_EARLY,
+	OPTION_CONFIG = 256,
+	OPTION_PLANE,
+	OPTION_RUN_DIR,
+	OPTION_STATE_DIR,
+	OPTION_LOG_LEVEL,
+	OPTION_CHECK_CONFIG,
+	OPTION_CHECK_SECRET,
+	OPTION_HELP_CONFIG,
+	OPTION_RESTORE_STATE,
+	OPTION_EARLY,
 };
 
 static const struct option long_options[] = {
@@ -103,7 +111,8 @@ int options_parse(int argc, char **argv, struct options *out, struct fault *faul
 			options.action = OPTIONS_HELP;
 			break;
 		case ':':
-			return fault_set(fault, -EINVAL, "option '%s' needs a value", argv[optind - 1]);
+			return fault_set(fault, -EINVAL, "option '%s' needs a value",
+					 argv[optind - 1]);
 		default:
 			return fault_set(fault, -EINVAL, "unknown option '%s'", argv[optind - 1]);
 		}
@@ -124,7 +133,8 @@ static int copy_directory(const char *what, const char *from, char *to, struct f
 }
 
 /* Validate a command-line value with the same option table as the files. */
-static int parse_daemon_option(const char *key, const char *value, struct config **out, struct fault *fault)
+static int parse_daemon_option(const char *key, const char *value, struct config **out,
+			       struct fault *fault)
 {
 	char text[128];
 
@@ -190,8 +200,8 @@ static int find_locations(const struct options *options, struct locations *out, 
 	return 0;
 }
 
-static int load(const struct options *options, const char *file, const char *dropins, struct config **out,
-		struct fault *fault)
+static int load(const struct options *options, const char *file, const char *dropins,
+		struct config **out, struct fault *fault)
 {
 	cleanup(config_freep) struct config *config = NULL;
 
@@ -217,17 +227,19 @@ const char *options_backup_dir(const struct config *config, char path[OPTIONS_BA
 	return path;
 }
 
-int options_load_fallback(const struct options *options, struct config **out, struct fault *first_error,
-		      struct fault *fault)
+int options_load_fallback(const struct options *options, struct config **out,
+			  struct fault *first_error, struct fault *fault)
 {
 	cleanup(config_freep) struct config *config = NULL;
 	cleanup(config_freep) struct config *base = NULL; /* pathd.conf alone, for state-dir */
 	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
 	struct locations locations;
 
-	if (find_locations(options, &locations, fault) < 0 || load(options, locations.file, NULL, &base, fault) < 0 ||
+	if (find_locations(options, &locations, fault) < 0 ||
+	    load(options, locations.file, NULL, &base, fault) < 0 ||
 	    config_load_fallback(locations.file, options->config != NULL, locations.dropins,
-			     options_backup_dir(base, backup_dir), &config, first_error, fault) < 0 ||
+				 options_backup_dir(base, backup_dir), &config, first_error,
+				 fault) < 0 ||
 	    apply_options(options, config, fault) < 0)
 		return fault->code;
 	*out = take(config);

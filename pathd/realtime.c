@@ -29,7 +29,7 @@
 static bool is_used_library(const char *object)
 {
 	static const char *const unused[] = {
-		"/libgcrypt.", "/libgpg-error.", "/liblz4.",    "/liblzma.",
+		"/libgcrypt.", "/libgpg-error.", "/liblz4.",  "/liblzma.",
 		"/libm.",      "/libpcre2-8.",   "/libzstd.",
 	};
 
@@ -156,6 +156,7 @@ void realtime_enable(void)
 			 "a failover may hang",
 			 strerror(-result));
 	if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0) < 0)
-		log_line(LOG_LEVEL_INFO, "memory for pathd may have to be written to a map first: %s",
+		log_line(LOG_LEVEL_INFO,
+			 "memory for pathd may have to be written to a map first: %s",
 			 strerror(errno));
 }

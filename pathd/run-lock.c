@@ -17,7 +17,7 @@
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 #define EARLY_FORMAT "early %d\n" /* lock file contents while an early-boot instance holds it */
-#define LOCK_RETRY_US 2000 /* short, because no failed path recovers during the handover */
+#define LOCK_RETRY_US 2000        /* short, because no failed path recovers during the handover */
 #define LOCK_RETRIES_MAX 30000
 
 static const char *run_file_path(const char *run_dir, const char *name, char path[PATH_SIZE])
@@ -37,7 +37,8 @@ static int stop_early_instance(int fd)
 	int code = -EWOULDBLOCK;
 	pid_t pid;
 
-	if (pread(fd, text, sizeof(text) - 1, 0) <= 0 || sscanf(text, EARLY_FORMAT, &pid) != 1 || pid <= 1)
+	if (pread(fd, text, sizeof(text) - 1, 0) <= 0 || sscanf(text, EARLY_FORMAT, &pid) != 1 ||
+	    pid <= 1)
 		return code;
 	kill(pid, SIGTERM);
 	for (unsigned int i = 0; i < LOCK_RETRIES_MAX && (code = try_lock(fd)) == -EWOULDBLOCK; i++)
@@ -56,7 +57,8 @@ static int check_start_order(const char *run_dir, enum run_lock_role role, struc
 
 	run_file_path(run_dir, "has-run", path); /* pathd-early.service also checks this file */
 	if (role == RUN_LOCK_EARLY && access(path, F_OK) == 0)
-		return fault_set(fault, -EALREADY, "--early: it is too late, pathd has run since the boot");
+		return fault_set(fault, -EALREADY,
+				 "--early: it is too late, pathd has run since the boot");
 	if (role == RUN_LOCK_EARLY)
 		return 0;
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);

@@ -6,8 +6,8 @@ struct fault;
 
 enum run_lock_role {
 	RUN_LOCK_PLAIN,
-	RUN_LOCK_EARLY, /* early-boot instance; yields to RUN_LOCK_SUCCESSOR */
-	RUN_LOCK_SUCCESSOR,  /* terminates an early-boot instance and waits for its lock */
+	RUN_LOCK_EARLY,     /* early-boot instance; yields to RUN_LOCK_SUCCESSOR */
+	RUN_LOCK_SUCCESSOR, /* terminates an early-boot instance and waits for its lock */
 };
 
 /**

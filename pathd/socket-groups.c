@@ -24,15 +24,17 @@ static void set_control_group(void *owner, const char *name, int code, uint32_t 
 		control_set_group(groups->control, gid);
 	else if (code == -ENOENT)
 		log_line(LOG_LEVEL_NOTICE,
-			 "control: there is no group %s: only root may use the control socket", name);
+			 "control: there is no group %s: only root may use the control socket",
+			 name);
 	else
-		log_line(LOG_LEVEL_WARNING,
-			 "control: cannot look up group %s: %s: only root may use the control socket",
-			 name, strerror(-code));
+		log_line(
+			LOG_LEVEL_WARNING,
+			"control: cannot look up group %s: %s: only root may use the control socket",
+			name, strerror(-code));
 }
 
-static int set_nbd_group(const struct socket_groups *groups, const char *name, int code, uint32_t gid,
-		     struct fault *fault)
+static int set_nbd_group(const struct socket_groups *groups, const char *name, int code,
+			 uint32_t gid, struct fault *fault)
 {
 	if (code == 0)
 		return manager_set_socket_group(groups->manager, gid, fault);
@@ -54,13 +56,14 @@ static void on_late_nbd_group(void *owner, const char *name, int code, uint32_t 
 
 static void log_slow_lookup(const char *option, const char *name)
 {
-	log_line(LOG_LEVEL_WARNING,
-		 "%s=%s: the name service does not answer; until it does only root may use these sockets",
-		 option, name);
+	log_line(
+		LOG_LEVEL_WARNING,
+		"%s=%s: the name service does not answer; until it does only root may use these sockets",
+		option, name);
 }
 
-int socket_groups_apply(struct socket_groups *groups, struct pool *pool, const struct config *config,
-		       struct fault *fault)
+int socket_groups_apply(struct socket_groups *groups, struct pool *pool,
+			const struct config *config, struct fault *fault)
 {
 	const char *name = config->daemon.control_group;
 	uint32_t gid = 0;

@@ -21,5 +21,5 @@ struct socket_groups {
  * only root can use the sockets until it does. Returns 0, or a negative errno in @fault if
  * socket-group does not exist or cannot be applied.
  */
-int socket_groups_apply(struct socket_groups *groups, struct pool *pool, const struct config *config,
-		       struct fault *fault);
+int socket_groups_apply(struct socket_groups *groups, struct pool *pool,
+			const struct config *config, struct fault *fault);

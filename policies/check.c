@@ -51,9 +51,10 @@ static int check_preferred(const struct request *request, struct fault *fault)
 		if (!setting->preferred)
 			continue;
 		if (request->policy != &policy_failover)
-			return fault_set(fault, -EINVAL,
-					 "path %s: policy %s has no preferred path, only failover has",
-					 setting->name, request->policy->name);
+			return fault_set(
+				fault, -EINVAL,
+				"path %s: policy %s has no preferred path, only failover has",
+				setting->name, request->policy->name);
 		if (first)
 			return fault_set(fault, -EINVAL,
 					 "path %s: path %s is preferred already, and one may be",
@@ -73,16 +74,18 @@ static int check_weights(const struct request *request, struct fault *fault)
 		if (setting->weight == 0)
 			continue;
 		if (request->policy != &policy_weighted_paths)
-			return fault_set(fault, -EINVAL,
-					 "path %s: policy %s has no weights, only weighted-paths has",
-					 setting->name, request->policy->name);
+			return fault_set(
+				fault, -EINVAL,
+				"path %s: policy %s has no weights, only weighted-paths has",
+				setting->name, request->policy->name);
 		if (setting->weight == POLICY_WEIGHT_NEVER)
 			never++;
 	}
 	if (never > 0 && never == request->count)
-		return fault_set(fault, -EINVAL,
-				 "path %s: every path has weight %u, which is never used; one must be lower",
-				 request->settings[0].name, POLICY_WEIGHT_NEVER);
+		return fault_set(
+			fault, -EINVAL,
+			"path %s: every path has weight %u, which is never used; one must be lower",
+			request->settings[0].name, POLICY_WEIGHT_NEVER);
 	return 0;
 }
 
@@ -121,9 +124,10 @@ static int check_roles_match_alua(const struct request *request, struct fault *f
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);
 
 	if (asymmetric && request->policy == &policy_round_robin)
-		return fault_set(fault, -EINVAL,
-				 "access to the unit is asymmetric, which round-robin cannot respect; "
-				 "use round-robin-subset");
+		return fault_set(
+			fault, -EINVAL,
+			"access to the unit is asymmetric, which round-robin cannot respect; "
+			"use round-robin-subset");
 	for (size_t i = 0; i < request->setting_count; i++) {
 		const struct policy_path_setting *setting = &request->settings[i];
 		const struct policy_path *path = find_path(request, setting->path_id);
@@ -136,10 +140,11 @@ static int check_roles_match_alua(const struct request *request, struct fault *f
 					 "path %s: policy %s uses all paths, none can be standby",
 					 setting->name, request->policy->name);
 		if (asymmetric && (setting->role == POLICY_ROLE_PRIMARY) != optimized)
-			return fault_set(fault, -EINVAL,
-					 "path %s: the target serves it %s, policy %s cannot change that",
-					 setting->name, optimized ? "as active" : "as not active",
-					 request->policy->name);
+			return fault_set(
+				fault, -EINVAL,
+				"path %s: the target serves it %s, policy %s cannot change that",
+				setting->name, optimized ? "as active" : "as not active",
+				request->policy->name);
 	}
 	return 0;
 }

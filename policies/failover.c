@@ -36,9 +36,9 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 		for (size_t i = 0; i < count; i++) {
 			if (rank(&paths[order[i]], failback) != wanted)
 				continue;
-			groups[order[i]] = paths[order[i]].access == POLICY_ACCESS_UNAVAILABLE ?
-						   POLICY_GROUP_NONE :
-						   next++;
+			groups[order[i]] = paths[order[i]].access == POLICY_ACCESS_UNAVAILABLE
+						   ? POLICY_GROUP_NONE
+						   : next++;
 		}
 	}
 }

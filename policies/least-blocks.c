@@ -46,7 +46,8 @@ static size_t choose(void *memory, const struct policy_candidate *candidates, si
 	 * If the group has changed, the index may refer to another path. Select a new one in that
 	 * case.
 	 */
-	if (last->known && last->index < count && candidates[last->index].path_id == last->path_id &&
+	if (last->known && last->index < count &&
+	    candidates[last->index].path_id == last->path_id &&
 	    stays_on_path(&candidates[last->index], io))
 		return last->index;
 	for (size_t i = 1; i < count; i++) {

@@ -13,7 +13,7 @@
 #include "grouping.h"
 #include "table.h"
 
-#define TIME_BITS 40           /* fits the longest wait; higher bits hold the queue depth */
+#define TIME_BITS 40              /* fits the longest wait; higher bits hold the queue depth */
 #define LATENCY_US_MAX UINT16_MAX /* so that a very slow path is retried within minutes */
 
 /*
@@ -37,7 +37,7 @@ static uint64_t virtual_cost(const struct policy_nexus_load *nexus)
 	const uint64_t latency_us = nexus->latency_ns / 1024;
 
 	return latency_us < LATENCY_US_MAX ? latency_us * latency_us + 1
-					 : (uint64_t)LATENCY_US_MAX * LATENCY_US_MAX;
+					   : (uint64_t)LATENCY_US_MAX * LATENCY_US_MAX;
 }
 
 static size_t choose(void *memory, const struct policy_candidate *candidates, size_t count,

@@ -20,4 +20,4 @@
 	})
 
 /** Return the struct of @type whose @member is at @pointer. */
-#define container_of(pointer, type, member) ((type *)((char *)(pointer) - offsetof(type, member)))
+#define container_of(pointer, type, member) ((type *)((char *)(pointer)-offsetof(type, member)))

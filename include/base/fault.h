@@ -36,8 +36,8 @@ static inline int fault_write(struct fault *fault, int cause, int code, const ch
  *
  * Returns @code, so that callers can write `return fault_set(…)`.
  */
-__attribute__((format(printf, 3, 4))) static inline int
-fault_set(struct fault *fault, int code, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static inline int fault_set(struct fault *fault, int code,
+								  const char *format, ...)
 {
 	va_list arguments;
 
@@ -51,8 +51,9 @@ fault_set(struct fault *fault, int code, const char *format, ...)
  * fault_set_cause - like fault_set(), but also record a @cause, which selects a more specific hint
  * for the user than the errno would.
  */
-__attribute__((format(printf, 4, 5))) static inline int
-fault_set_cause(struct fault *fault, int cause, int code, const char *format, ...)
+__attribute__((format(printf, 4, 5))) static inline int fault_set_cause(struct fault *fault,
+									int cause, int code,
+									const char *format, ...)
 {
 	va_list arguments;
 
@@ -67,8 +68,8 @@ fault_set_cause(struct fault *fault, int cause, int code, const char *format, ..
  *
  * Returns the code already in @fault, or -EIO if @fault is NULL.
  */
-__attribute__((format(printf, 2, 3))) static inline int
-fault_prefix(struct fault *fault, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static inline int fault_prefix(struct fault *fault,
+								     const char *format, ...)
 {
 	char prefix[FAULT_TEXT_MAX - 2];
 	va_list arguments;

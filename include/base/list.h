@@ -65,15 +65,14 @@ static inline void list_splice(struct list *head, struct list *from)
 #define list_entry(node, type, member) container_of(node, type, member)
 #define list_first(head, type, member) list_entry((head)->next, type, member)
 
-#define list_for_each(entry, head, member)                                        \
-	for (entry = list_entry((head)->next, __typeof__(*entry), member);        \
-	     &entry->member != (head);                                            \
+#define list_for_each(entry, head, member)                                 \
+	for (entry = list_entry((head)->next, __typeof__(*entry), member); \
+	     &entry->member != (head);                                     \
 	     entry = list_entry(entry->member.next, __typeof__(*entry), member))
 
 /** Like list_for_each(), but the loop body may remove and free the current entry. */
-#define list_for_each_safe(entry, after, head, member)                            \
-	for (entry = list_entry((head)->next, __typeof__(*entry), member),        \
-	     after = list_entry(entry->member.next, __typeof__(*entry), member);  \
-	     &entry->member != (head);                                            \
-	     entry = after,                                                       \
-	     after = list_entry(entry->member.next, __typeof__(*entry), member))
+#define list_for_each_safe(entry, after, head, member)                          \
+	for (entry = list_entry((head)->next, __typeof__(*entry), member),      \
+	    after = list_entry(entry->member.next, __typeof__(*entry), member); \
+	     &entry->member != (head);                                          \
+	     entry = after, after = list_entry(entry->member.next, __typeof__(*entry), member))

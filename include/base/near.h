@@ -7,8 +7,8 @@
 
 #include "base/array.h"
 
-#define NEAR_NAME_MAX 256 /* bytes including the NUL; longer names never match */
-#define NEAR_DISTANCE_MAX 3    /* our limit: largest distance that is treated as a typo */
+#define NEAR_NAME_MAX 256   /* bytes including the NUL; longer names never match */
+#define NEAR_DISTANCE_MAX 3 /* our limit: largest distance that is treated as a typo */
 
 /**
  * near_edit_distance - return the Levenshtein distance between @a and @b: the number of characters

@@ -34,9 +34,9 @@ enum cause {
 	CAUSE_TARGET_WITHOUT_CHAP,
 	CAUSE_TARGET_AUTH_FAILED,
 	CAUSE_CHAP_ALGORITHMS,
-	CAUSE_NO_INTERFACE,      /* the interface that a session is bound to is missing */
+	CAUSE_NO_INTERFACE,        /* the interface that a session is bound to is missing */
 	CAUSE_INTERFACE_IS_MEMBER, /* the interface is a member of a bond or bridge */
-	CAUSE_NO_USABLE_PORTAL, /* no portal of the target is usable from this host */
+	CAUSE_NO_USABLE_PORTAL,    /* no portal of the target is usable from this host */
 	CAUSE_NO_ADDRESS,
 	CAUSE_DIGEST, /* one side requires a digest that the other does not accept */
 	CAUSE_IPSEC_NO_DAEMON,
@@ -113,9 +113,9 @@ enum cause_status {
 
 struct cause_row {
 	enum cause cause;
-	int code;           /* with CAUSE_OF_CODE: positive errno to match; 0 matches any */
-	const char *name;   /* stable machine-readable name: "login-not-allowed" */
-	const char *error;  /* error name in the Varlink interface org.pathd */
+	int code;          /* with CAUSE_OF_CODE: positive errno to match; 0 matches any */
+	const char *name;  /* stable machine-readable name: "login-not-allowed" */
+	const char *error; /* error name in the Varlink interface org.pathd */
 	enum cause_status status;
 	const char *remedy; /* hint: what the user can do */
 };

@@ -31,11 +31,11 @@ enum conflict_peer {
 struct conflict {
 	enum conflict_peer multipathd;
 	enum conflict_peer iscsid;
-	int multipathd_pid; /* valid while it runs; 0: unknown */
-	int iscsid_pid;     /* likewise */
-	bool replaced;      /* multipathd is pathd's replacement, see pathd-multipath(8) */
-	bool blacklists_iscsi;  /* multipath.conf blacklists iSCSI disks */
-	bool blacklists_all;    /* multipath.conf also blacklists all other SCSI disks */
+	int multipathd_pid;    /* valid while it runs; 0: unknown */
+	int iscsid_pid;        /* likewise */
+	bool replaced;         /* multipathd is pathd's replacement, see pathd-multipath(8) */
+	bool blacklists_iscsi; /* multipath.conf blacklists iSCSI disks */
+	bool blacklists_all;   /* multipath.conf also blacklists all other SCSI disks */
 };
 
 /** pathd's replacement for multipathd holds an fcntl lock on this file while it runs. */

@@ -27,10 +27,10 @@
 
 struct dsm_barrier {
 	uint32_t block_bytes;
-	uint8_t step;                 /* private: the current command */
+	uint8_t step; /* private: the current command */
 	struct dsm_series series;
 	struct dsm_attempts attempts; /* retry counters of the current step */
-	bool ordered;                     /* send ->command as ORDERED; false: SIMPLE */
+	bool ordered;                 /* send ->command as ORDERED; false: SIMPLE */
 	/* ->timeout_ms is 0, because the command waits as long as the old writes take */
 	struct dsm_probe_command command;
 };

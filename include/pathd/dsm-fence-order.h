@@ -28,7 +28,7 @@
 
 struct dsm_fence_order_lun {
 	enum dsm_reservation_fence_phase turn;
-	bool reached; /* a path is in service */
+	bool reached;     /* a path is in service */
 	uint64_t gone_ms; /* time of its PROCEED event, relative to the start of the fence */
 };
 
@@ -40,7 +40,8 @@ struct dsm_fence_order_lun {
  *
  * Returns its index, or @count if no LUN may proceed until a state changes or a timeout expires.
  */
-size_t dsm_fence_order_next(const struct dsm_fence_order_lun *units, size_t count, uint64_t waited_ms, bool won);
+size_t dsm_fence_order_next(const struct dsm_fence_order_lun *units, size_t count,
+			    uint64_t waited_ms, bool won);
 
 /**
  * Result of a fence when some LUNs are missing. Two partitioned nodes may each reach LUNs that are
@@ -48,7 +49,7 @@ size_t dsm_fence_order_next(const struct dsm_fence_order_lun *units, size_t coun
  * more than half of the LUNs that both may use, or with exactly half including the first.
  */
 struct dsm_fence_order_result {
-	size_t fenced;  /* LUNs on which the peer's key was preempted */
+	size_t fenced; /* LUNs on which the peer's key was preempted */
 	size_t missing;
 	char first_fenced[DSM_WWID_SIZE]; /* lowest WWID; "": none */
 	char first_missing[DSM_WWID_SIZE];

@@ -36,12 +36,12 @@ struct dsm_claim {
  * if @rules contains no include rule.
  */
 struct dsm_claim dsm_claim_lun(const struct dsm_claim_rule *rules, size_t count,
-				const struct dsm_product *product, const char *transport);
+			       const struct dsm_product *product, const char *transport);
 
 enum dsm_join {
-	DSM_JOIN_MEMBER,  /* the path belongs to this map */
-	DSM_JOIN_OTHER,   /* a different LUN: try the next map */
-	DSM_JOIN_REFUSED, /* appears to be this map's LUN, but must not join: see @fault */
+	DSM_JOIN_MEMBER,         /* the path belongs to this map */
+	DSM_JOIN_OTHER,          /* a different LUN: try the next map */
+	DSM_JOIN_REFUSED,        /* appears to be this map's LUN, but must not join: see @fault */
 	DSM_JOIN_DUPLICATE_WWID, /* same WWID, but not globally unique: a different LUN */
 };
 
@@ -58,7 +58,7 @@ enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *ca
  * The path is a member only if both have the same globally unique designator.
  */
 enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct dsm_lun *candidate,
-				       struct fault *fault);
+					 struct fault *fault);
 
 /**
  * dsm_group_check_new_map - check whether a new map may be created for a path to @unit.

@@ -32,10 +32,10 @@ enum dsm_designator_type {
 };
 
 struct dsm_designator {
-	uint8_t type;    /* enum dsm_designator_type */
+	uint8_t type;     /* enum dsm_designator_type */
 	uint8_t code_set; /* 1 binary, 2 ASCII, 3 UTF-8 */
-	uint8_t length;  /* bytes, 1 .. 255 */
-	uint16_t offset; /* offset into dsm_identity.bytes */
+	uint8_t length;   /* bytes, 1 .. 255 */
+	uint16_t offset;  /* offset into dsm_identity.bytes */
 };
 
 /** Why a device identifier is too weak to group two paths. */
@@ -83,9 +83,9 @@ enum dsm_identity_match {
 /** Why a comparison was refused. */
 enum dsm_identity_reason {
 	DSM_IDENTITY_REASON_NONE,
-	DSM_IDENTITY_REASON_WEAK,            /* equal, but only in weak identifiers */
-	DSM_IDENTITY_REASON_DESIGNATOR,      /* some designator types match, some differ */
-	DSM_IDENTITY_REASON_SERIAL,          /* designators equal, serial numbers differ */
+	DSM_IDENTITY_REASON_WEAK,       /* equal, but only in weak identifiers */
+	DSM_IDENTITY_REASON_DESIGNATOR, /* some designator types match, some differ */
+	DSM_IDENTITY_REASON_SERIAL,     /* designators equal, serial numbers differ */
 };
 
 /**

@@ -34,10 +34,10 @@ struct dsm_product {
 };
 
 struct dsm_geometry {
-	uint64_t capacity_blocks;       /* 0: not reported (standby port); all fields are then 0 */
-	uint32_t block_bytes;           /* power of two, 512 .. 65536 */
-	uint32_t physical_block_bytes;  /* >= block_bytes */
-	uint32_t first_aligned_block;   /* lowest aligned LBA */
+	uint64_t capacity_blocks;      /* 0: not reported (standby port); all fields are then 0 */
+	uint32_t block_bytes;          /* power of two, 512 .. 65536 */
+	uint32_t physical_block_bytes; /* >= block_bytes */
+	uint32_t first_aligned_block;  /* lowest aligned LBA */
 };
 
 /** From VPD pages B0h, B1h, B2h and MODE SENSE. 0 means no limit, or not reported. */
@@ -50,26 +50,26 @@ struct dsm_limits {
 	uint32_t unmap_granularity_blocks;
 	uint32_t unmap_alignment_block;
 	uint64_t max_write_same_blocks; /* 0: no limit reported */
-	bool write_same_non_zero; /* WSNZ: WRITE SAME of 0 blocks is rejected */
-	bool provisioned;         /* LBPME: thin or resource provisioned */
-	bool unmap;               /* LBPU: UNMAP */
-	bool unmap_write_same;    /* LBPWS: WRITE SAME (16) with UNMAP */
-	bool unmap_reads_zero;    /* LBPRZ */
-	bool rotational;          /* false if non-rotating or not reported */
-	bool write_cache;         /* WCE: needs SYNCHRONIZE CACHE; true if unknown */
-	bool fua;                 /* DPOFUA: FUA bits are honoured */
+	bool write_same_non_zero;       /* WSNZ: WRITE SAME of 0 blocks is rejected */
+	bool provisioned;               /* LBPME: thin or resource provisioned */
+	bool unmap;                     /* LBPU: UNMAP */
+	bool unmap_write_same;          /* LBPWS: WRITE SAME (16) with UNMAP */
+	bool unmap_reads_zero;          /* LBPRZ */
+	bool rotational;                /* false if non-rotating or not reported */
+	bool write_cache;               /* WCE: needs SYNCHRONIZE CACHE; true if unknown */
+	bool fua;                       /* DPOFUA: FUA bits are honoured */
 };
 
 /** The target port of a path, and the state of its target port group. */
 struct dsm_port {
-	bool alua;           /* RTPG listed this group; if false, the state defaults to OPTIMIZED */
+	bool alua; /* RTPG listed this group; if false, the state defaults to OPTIMIZED */
 	enum dsm_alua_state state;
 	bool preferred;
-	uint16_t group_id;       /* valid if has_group */
-	uint16_t relative_id;    /* valid if has_relative */
+	uint16_t group_id;    /* valid if has_group */
+	uint16_t relative_id; /* valid if has_relative */
 	bool has_group;
 	bool has_relative;
-	uint32_t transition_ms;  /* IMPLICIT TRANSITION TIME; 0: not reported */
+	uint32_t transition_ms; /* IMPLICIT TRANSITION TIME; 0: not reported */
 };
 
 struct dsm_lun {
@@ -86,11 +86,11 @@ enum dsm_lun_change {
 	DSM_LUN_IDENTITY = 1 << 0,   /* different LUN, or undecidable: never reinstate */
 	DSM_LUN_BLOCK_SIZE = 1 << 1, /* treated like a different LUN */
 	DSM_LUN_CAPACITY = 1 << 2,
-	DSM_LUN_PRODUCT = 1 << 3,    /* vendor or product string */
+	DSM_LUN_PRODUCT = 1 << 3, /* vendor or product string */
 	DSM_LUN_REVISION = 1 << 4,
 	DSM_LUN_READ_ONLY = 1 << 5,
 	DSM_LUN_LIMITS = 1 << 6,
-	DSM_LUN_PORT = 1 << 7,       /* ALUA state, preference, group */
+	DSM_LUN_PORT = 1 << 7, /* ALUA state, preference, group */
 };
 
 /**
@@ -122,7 +122,7 @@ const char *dsm_device_type_name(uint8_t device_type);
  * Also returns false if that is undecidable. The caller must then probe the LUN again.
  */
 bool dsm_lun_is_same(const struct dsm_lun *known, const uint8_t *page_83, size_t page_83_length,
-		       const uint8_t *page_80, size_t page_80_length);
+		     const uint8_t *page_80, size_t page_80_length);
 
 /** Return "active/optimized", "standby", …; never NULL. */
 const char *dsm_alua_state_name(enum dsm_alua_state state);

@@ -38,7 +38,7 @@ struct dsm_probe_key_config {
 	 * name.
 	 */
 	char initiator[SCSI_PR_INITIATOR_SIZE];
-	uint8_t isid[6];                        /* ISID of that port */
+	uint8_t isid[6]; /* ISID of that port */
 };
 
 struct dsm_probe_key {
@@ -47,7 +47,7 @@ struct dsm_probe_key {
 	struct dsm_attempts attempts; /* retry counters of the current step */
 	uint8_t step;                 /* private, like all below except ->command */
 	uint8_t looks, removals;
-	uint64_t key;                 /* the probe key */
+	uint64_t key; /* the probe key */
 	uint64_t stale_keys[DSM_PROBE_KEY_STALE_MAX];
 	uint8_t stale_key_count, stale_index;
 	struct fault found; /* result to return after the probe key is removed; code 0: same LUN */
@@ -69,4 +69,5 @@ void dsm_probe_key_init(struct dsm_probe_key *mark, const struct dsm_probe_key_c
  *   -EAGAIN      this node has a key on the LUN, but not yet on the known path
  *   any other    a command failed on one of the paths: the result is unknown
  */
-int dsm_probe_key_handle(struct dsm_probe_key *mark, const struct dsm_probe_event *event, struct fault *fault);
+int dsm_probe_key_handle(struct dsm_probe_key *mark, const struct dsm_probe_event *event,
+			 struct fault *fault);

@@ -30,7 +30,7 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-#define DSM_PROBE_DATA_MAX 4096   /* largest data-in length of any step */
+#define DSM_PROBE_DATA_MAX 4096 /* largest data-in length of any step */
 #define DSM_PROBE_PAGE_83_MAX 1024
 #define DSM_PROBE_COMMANDS_MAX 96 /* pathd's limit: about five times a normal probe */
 
@@ -42,8 +42,8 @@ struct dsm_probe_config {
 	 * accept a RESERVATION CONFLICT on READ CAPACITY; the size is read once a key is registered
 	 */
 	bool register_first;
-	bool management_luns;       /* accept management LUNs, see dsm_product_is_management() */
-	bool without_limits;         /* skip VPD pages B0h to B2h */
+	bool management_luns; /* accept management LUNs, see dsm_product_is_management() */
+	bool without_limits;  /* skip VPD pages B0h to B2h */
 };
 
 /** Defaults: command timeout 5000 ms, ready timeout 30000 ms, no START STOP UNIT. */
@@ -79,8 +79,8 @@ struct dsm_probe_command {
 
 /** State shared by all state machines that send one command at a time. */
 struct dsm_series {
-	bool busy;        /* a command is outstanding */
-	bool asleep;      /* wake_ms is valid */
+	bool busy;   /* a command is outstanding */
+	bool asleep; /* wake_ms is valid */
 	bool ended;
 	uint8_t commands; /* number sent so far */
 	uint64_t begun_ms;
@@ -112,13 +112,13 @@ struct dsm_probe {
 	struct dsm_probe_config config;
 	struct dsm_series series;
 	enum dsm_probe_step step;
-	bool start_sent;          /* START STOP UNIT was sent */
-	bool no_pipelining;                /* a command had to be retried: do not pipeline */
+	bool start_sent;              /* START STOP UNIT was sent */
+	bool no_pipelining;           /* a command had to be retried: do not pipeline */
 	struct dsm_attempts attempts; /* retry counters of the current step */
-	uint32_t pages;             /* relevant VPD pages that page 00h lists */
-	uint32_t events;            /* accumulated enum dsm_event_flag, for the manager */
+	uint32_t pages;               /* relevant VPD pages that page 00h lists */
+	uint32_t events;              /* accumulated enum dsm_event_flag, for the manager */
 	struct dsm_probe_command command;
-	uint8_t page_83[DSM_PROBE_PAGE_83_MAX];      /* stored until page 80h is read */
+	uint8_t page_83[DSM_PROBE_PAGE_83_MAX]; /* stored until page 80h is read */
 	uint16_t page_83_length;
 	struct dsm_lun unit;
 };
@@ -159,8 +159,8 @@ size_t dsm_probe_ahead(const struct dsm_probe *probe, struct dsm_probe_command *
 const char *dsm_probe_step_name(enum dsm_probe_step step);
 
 /* LUN scan: REPORT LUNS, with the same events and actions. */
-#define DSM_SCAN_LUNS_INITIAL 500  /* size of the first request; fits DSM_PROBE_DATA_MAX */
-#define DSM_SCAN_LUNS_MAX 16384 /* all of flat space addressing; more are only counted */
+#define DSM_SCAN_LUNS_INITIAL 500 /* size of the first request; fits DSM_PROBE_DATA_MAX */
+#define DSM_SCAN_LUNS_MAX 16384   /* all of flat space addressing; more are only counted */
 #define DSM_SCAN_BYTES(luns) (8 + 8 * (luns)) /* size of the response */
 
 struct dsm_scan {
@@ -173,7 +173,7 @@ struct dsm_scan {
 	uint32_t unknown; /* received LUNs with an unsupported addressing method */
 	uint16_t room;
 	uint16_t count;
-	uint64_t *luns;   /* usable SAM LUNs, without duplicates, in the target's order */
+	uint64_t *luns; /* usable SAM LUNs, without duplicates, in the target's order */
 };
 
 /**

@@ -17,10 +17,10 @@ struct dsm_quirks {
 
 	/* An ORDERED command can hang indefinitely, and block all later commands to the LUN. */
 	bool no_ordered;
-	bool checks_at_execution;  /* see struct dsm_reservation_config */
-	bool hides_aptpl_keys;   /* likewise */
-	bool keeps_sender; /* likewise */
-	enum scsi_pr_type type; /* reservation type that works best; NONE: any */
+	bool checks_at_execution; /* see struct dsm_reservation_config */
+	bool hides_aptpl_keys;    /* likewise */
+	bool keeps_sender;        /* likewise */
+	enum scsi_pr_type type;   /* reservation type that works best; NONE: any */
 };
 
 /**

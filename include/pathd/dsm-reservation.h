@@ -43,23 +43,23 @@ enum dsm_reservation_abort {
 
 /** How a fence ensured that the fenced node's outstanding commands have finished. */
 enum dsm_reservation_abort_method {
-	DSM_ABORT_METHOD_NONE,  /* it did not: ABORT_NONE, or not a fence */
+	DSM_ABORT_METHOD_NONE,    /* it did not: ABORT_NONE, or not a fence */
 	DSM_ABORT_METHOD_PREEMPT, /* PREEMPT AND ABORT */
-	DSM_ABORT_METHOD_RESET, /* LOGICAL UNIT RESET */
-	DSM_ABORT_METHOD_FLUSH, /* SYNCHRONIZE CACHE, see ->checks_at_execution */
+	DSM_ABORT_METHOD_RESET,   /* LOGICAL UNIT RESET */
+	DSM_ABORT_METHOD_FLUSH,   /* SYNCHRONIZE CACHE, see ->checks_at_execution */
 };
 
 struct dsm_reservation_config {
-	uint64_t key;                /* cluster ID and node ID; never 0 */
-	enum scsi_pr_type type;      /* type to maintain; NONE: 7 if supported, otherwise 5 */
+	uint64_t key;           /* cluster ID and node ID; never 0 */
+	enum scsi_pr_type type; /* type to maintain; NONE: 7 if supported, otherwise 5 */
 	/*
 	 * Maintain a reservation. If false, only register keys and leave reserving to other
 	 * software; while the LUN is not reserved, it may then be used without a key.
 	 */
 	bool reserve;
-	bool join;                   /* register on a new LUN; false: wait for a JOIN request */
-	bool rejoin;                 /* register again if the LUN lost all keys (target restart) */
-	bool aptpl;                  /* set APTPL if supported, so that keys survive a power loss */
+	bool join;   /* register on a new LUN; false: wait for a JOIN request */
+	bool rejoin; /* register again if the LUN lost all keys (target restart) */
+	bool aptpl;  /* set APTPL if supported, so that keys survive a power loss */
 	enum dsm_reservation_abort abort;
 	/*
 	 * The LUN checks reservations when it starts to execute a command, not when it receives it.
@@ -95,30 +95,30 @@ enum dsm_reservation_intent {
 /** Persistent state, stored by WWID and written before the step that it describes. Plain data. */
 struct dsm_reservation_record {
 	enum dsm_reservation_intent intent;
-	uint64_t key;          /* registered or about to be; 0: none */
-	uint64_t old_key;      /* previous key that may still be registered; 0: none */
+	uint64_t key;           /* registered or about to be; 0: none */
+	uint64_t old_key;       /* previous key that may still be registered; 0: none */
 	enum scsi_pr_type type; /* reservation type to maintain; NONE: none */
-	bool confirmed;        /* ->key was seen on the LUN since the intent became IN */
-	bool fenced_peer;      /* this node preempted a peer in this boot */
-	uint32_t generation;   /* PRGENERATION at the last confirmation */
+	bool confirmed;         /* ->key was seen on the LUN since the intent became IN */
+	bool fenced_peer;       /* this node preempted a peer in this boot */
+	uint32_t generation;    /* PRGENERATION at the last confirmation */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
 	/* Upper bound on this node's unconfirmed registrations; see dsm/reservation-unconfirmed.c. */
 	uint32_t doubts;
-	uint32_t calm; /* private: see reservation_gen_offset() */
+	uint32_t calm;        /* private: see reservation_gen_offset() */
 	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones; 0: unknown */
 };
 
 /** The current state, as reported to users and programs. */
 enum dsm_reservation_state {
-	DSM_RESERVATION_STATE_UNKNOWN,     /* the keys have not been or cannot be read */
-	DSM_RESERVATION_STATE_LEFT,        /* intentionally unregistered */
-	DSM_RESERVATION_STATE_JOINING,     /* registering */
-	DSM_RESERVATION_STATE_JOINED,      /* registered on all usable paths */
+	DSM_RESERVATION_STATE_UNKNOWN, /* the keys have not been or cannot be read */
+	DSM_RESERVATION_STATE_LEFT,    /* intentionally unregistered */
+	DSM_RESERVATION_STATE_JOINING, /* registering */
+	DSM_RESERVATION_STATE_JOINED,  /* registered on all usable paths */
 	DSM_RESERVATION_STATE_LEAVING,
 	DSM_RESERVATION_STATE_FENCED,
-	DSM_RESERVATION_STATE_FOREIGN,     /* has another cluster's keys; left unchanged */
+	DSM_RESERVATION_STATE_FOREIGN, /* has another cluster's keys; left unchanged */
 	DSM_RESERVATION_STATE_DUPLICATE_ID, /* another node uses this node ID; the LUN is left unchanged */
-	DSM_RESERVATION_STATE_LOST,        /* the LUN lost all keys; waiting for JOIN */
+	DSM_RESERVATION_STATE_LOST,         /* the LUN lost all keys; waiting for JOIN */
 	DSM_RESERVATION_STATE_BLOCKED,     /* a SCSI-2 reservation exists, or too many keys */
 	DSM_RESERVATION_STATE_UNSUPPORTED, /* the LUN has no persistent reservations */
 	DSM_RESERVATION_STATE_SPLIT,       /* target port groups report different keys */
@@ -151,25 +151,26 @@ struct dsm_reservation_path {
 struct dsm_reservation_nexus {
 	struct dsm_reservation_path path;
 	enum dsm_registration registration;
-	bool confirmed;       /* our key was read back since it became YES: ready for I/O */
-	bool admitted;        /* cached result of dsm_reservation_allows_io() */
-	bool old;             /* registered with the record's old key */
-	uint8_t guess;        /* private: the key it may have, enum reservation_guess */
-	uint8_t unconfirmed_regs;       /* private: unconfirmed registrations since its last login */
-	uint8_t carried;      /* private: unconfirmed registrations from earlier logins */
-	bool late;            /* private: a REGISTER got no response and may still execute */
-	bool shown;           /* private: our key was registered or seen on it in this join */
+	bool confirmed;           /* our key was read back since it became YES: ready for I/O */
+	bool admitted;            /* cached result of dsm_reservation_allows_io() */
+	bool old;                 /* registered with the record's old key */
+	uint8_t guess;            /* private: the key it may have, enum reservation_guess */
+	uint8_t unconfirmed_regs; /* private: unconfirmed registrations since its last login */
+	uint8_t carried;          /* private: unconfirmed registrations from earlier logins */
+	bool late;                /* private: a REGISTER got no response and may still execute */
+	bool shown;               /* private: our key was registered or seen on it in this join */
 	bool anchor_port; /* private: its key was seen at the last read; none registered since */
-	uint8_t group;        /* private: progress of comparing its port group */
-	bool group_own, group_has_peer_key; /* private: that group lists our key, the key to preempt */
-	bool mute;            /* private: no response to its last command in this request */
-	bool listed;          /* private: the last READ FULL STATUS lists our key on its port */
-	uint64_t since_ms;    /* private: when it was attached */
-	bool all_ports;       /* private: its key was registered with ALL_TG_PT */
-	uint8_t conflicts;    /* RESERVATION CONFLICTs on I/O although it has our key */
+	uint8_t group;    /* private: progress of comparing its port group */
+	bool group_own,
+		group_has_peer_key; /* private: that group lists our key, the key to preempt */
+	bool mute;                  /* private: no response to its last command in this request */
+	bool listed;       /* private: the last READ FULL STATUS lists our key on its port */
+	uint64_t since_ms; /* private: when it was attached */
+	bool all_ports;    /* private: its key was registered with ALL_TG_PT */
+	uint8_t conflicts; /* RESERVATION CONFLICTs on I/O although it has our key */
 	uint64_t backoff_until_ms; /* private: send nothing on it before this time */
 	uint32_t nexus_backoff_ms;
-	char reason[64];      /* human-readable reason for REFUSED, or "" */
+	char reason[64]; /* human-readable reason for REFUSED, or "" */
 };
 
 /** Requests from the administrator, see pathctl(1). */
@@ -191,28 +192,28 @@ struct dsm_reservation_request {
 	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
-	bool await_proceed;           /* PREEMPT, FENCE: only read until the PROCEED event */
+	bool await_proceed;     /* PREEMPT, FENCE: only read until the PROCEED event */
 };
 
 enum dsm_reservation_event_kind {
 	DSM_RESERVATION_PATH_UP,   /* ->path is verified on this nexus and accepts commands */
 	DSM_RESERVATION_PATH_DOWN, /* ->path.id */
 	DSM_RESERVATION_PATH_GONE, /* ->path.id was removed */
-	DSM_RESERVATION_RESPONSE,    /* the command completed: ->outcome, ->data */
+	DSM_RESERVATION_RESPONSE,  /* the command completed: ->outcome, ->data */
 	DSM_RESERVATION_STORED,    /* the record was written, or ->error is set */
 	/*
 	 * A reservation conflict or unit attention: the observed state may be stale. ->path.id is
 	 * the path, or 0.
 	 */
 	DSM_RESERVATION_SUSPECT,
-	DSM_RESERVATION_REQUEST,     /* ->order; only while no request is running */
+	DSM_RESERVATION_REQUEST, /* ->order; only while no request is running */
 	/*
 	 * Continue a request that has ->await_proceed set, or cancel it with ->error before it
 	 * changes anything. -ENODATA aborts any request, at any stage.
 	 */
 	DSM_RESERVATION_PROCEED,
-	DSM_RESERVATION_CONFIG,    /* the configuration was changed in place */
-	DSM_RESERVATION_TICK,      /* the time from dsm_reservation_wake() was reached */
+	DSM_RESERVATION_CONFIG, /* the configuration was changed in place */
+	DSM_RESERVATION_TICK,   /* the time from dsm_reservation_wake() was reached */
 };
 
 struct dsm_reservation_event {
@@ -222,9 +223,9 @@ struct dsm_reservation_event {
 	struct dsm_outcome outcome; /* ->command is ignored */
 	const uint8_t *data;
 	size_t data_length;
-	int error;                  /* STORED: 0 or a negative errno */
-	bool conflict;              /* SUSPECT: I/O on ->path got RESERVATION CONFLICT */
-	bool preempted;             /* SUSPECT: unit attention 2Ah/03h or 2Ah/05h */
+	int error;      /* STORED: 0 or a negative errno */
+	bool conflict;  /* SUSPECT: I/O on ->path got RESERVATION CONFLICT */
+	bool preempted; /* SUSPECT: unit attention 2Ah/03h or 2Ah/05h */
 	const struct dsm_reservation_request *order;
 };
 
@@ -295,19 +296,19 @@ bool dsm_reservation_blocked(const struct dsm_reservation *pr);
 /** Snapshot of the current state; valid until the next event. */
 struct dsm_reservation_view {
 	enum dsm_reservation_state state;
-	const char *reason;            /* one phrase, or "" */
+	const char *reason; /* one phrase, or "" */
 	const struct dsm_reservation_record *record;
-	bool keys_known;               /* the next three fields hold the last values read */
+	bool keys_known; /* the next three fields hold the last values read */
 	uint32_t generation;
-	uint32_t registrations;        /* of all nodes */
+	uint32_t registrations; /* of all nodes */
 	uint32_t own_registrations;
 	bool reservation_known;
 	struct scsi_pr_reservation reservation;
 	const struct dsm_reservation_nexus *nexuses;
 	size_t nexus_count;
 	uint64_t heard_ms; /* time of the LUN's last response; 0: never */
-	uint32_t checks; /* incremented when the recheck after a SUSPECT event finishes */
-	bool checking;   /* that recheck is in progress */
+	uint32_t checks;   /* incremented when the recheck after a SUSPECT event finishes */
+	bool checking;     /* that recheck is in progress */
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);
 
@@ -320,10 +321,10 @@ bool dsm_reservation_has_request(const struct dsm_reservation *pr);
 
 /** Progress of a fence that was requested with ->await_proceed. */
 enum dsm_reservation_fence_phase {
-	DSM_FENCE_PHASE_READING, /* reading the keys, or unable to */
-	DSM_FENCE_PHASE_WAITING, /* waiting for PROCEED */
+	DSM_FENCE_PHASE_READING,    /* reading the keys, or unable to */
+	DSM_FENCE_PHASE_WAITING,    /* waiting for PROCEED */
 	DSM_FENCE_PHASE_PREEMPTING, /* proceeding; the peer's key may still exist */
-	DSM_FENCE_PHASE_DONE,  /* the key is gone, or no request is running */
+	DSM_FENCE_PHASE_DONE,       /* the key is gone, or no request is running */
 };
 enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_reservation *pr);
 

@@ -31,25 +31,25 @@ enum dsm_scsi2_action {
 /** Progress of the emulated command. */
 enum dsm_scsi2_phase {
 	DSM_SCSI2_IDLE,
-	DSM_SCSI2_READING,   /* reading the current owner */
+	DSM_SCSI2_READING, /* reading the current owner */
 	DSM_SCSI2_JOINING,
-	DSM_SCSI2_RESERVING, /* another node may reserve first */
-	DSM_SCSI2_PREEMPTING,    /* a reset breaks the owner's reservation */
+	DSM_SCSI2_RESERVING,  /* another node may reserve first */
+	DSM_SCSI2_PREEMPTING, /* a reset breaks the owner's reservation */
 	DSM_SCSI2_RELEASING,
-	DSM_SCSI2_LEAVING,   /* unregister before responding, as any registrant has access */
+	DSM_SCSI2_LEAVING, /* unregister before responding, as any registrant has access */
 };
 
 struct dsm_scsi2_response {
-	uint8_t status;        /* enum scsi_status */
+	uint8_t status;         /* enum scsi_status */
 	uint8_t key, asc, ascq; /* valid with CHECK CONDITION */
 };
 
 /** Emulation state; initially zeroed. */
 struct dsm_scsi2 {
 	enum dsm_scsi2_phase phase;
-	bool resetting;  /* emulating a reset, not RESERVE or RELEASE */
-	bool owner;      /* RESERVE returned GOOD, and no RELEASE has followed */
-	bool attention;  /* the next command gets a reset unit attention */
+	bool resetting; /* emulating a reset, not RESERVE or RELEASE */
+	bool owner;     /* RESERVE returned GOOD, and no RELEASE has followed */
+	bool attention; /* the next command gets a reset unit attention */
 	struct dsm_reservation_request order;
 	struct dsm_scsi2_response answer;
 };
@@ -75,4 +75,4 @@ enum dsm_scsi2_action dsm_scsi2_reset(struct dsm_scsi2 *scsi2);
  * @view: the state after the request
  */
 enum dsm_scsi2_action dsm_scsi2_request_done(struct dsm_scsi2 *scsi2, int result,
-				      const struct dsm_reservation_view *view);
+					     const struct dsm_reservation_view *view);

@@ -33,9 +33,9 @@
 #define DSM_SWITCH_TIMEOUT_MS 10000 /* command timeout, as in Microsoft's MPIO */
 
 enum dsm_switch_readiness {
-	DSM_SWITCH_UNUSABLE,   /* down, failed, or disabled by the reservation state */
-	DSM_SWITCH_PENDING, /* connected, but still being probed or registered */
-	DSM_SWITCH_READY,  /* would handle I/O if its group were active */
+	DSM_SWITCH_UNUSABLE, /* down, failed, or disabled by the reservation state */
+	DSM_SWITCH_PENDING,  /* connected, but still being probed or registered */
+	DSM_SWITCH_READY,    /* would handle I/O if its group were active */
 };
 
 struct dsm_switch_path {
@@ -73,7 +73,7 @@ enum dsm_switch_result {
 	DSM_SWITCH_RESULT_GOOD,
 	DSM_SWITCH_RESULT_ATTENTION, /* unit attention: not executed */
 	DSM_SWITCH_RESULT_REFUSED,   /* rejected, or never sent */
-	DSM_SWITCH_RESULT_UNKNOWN,      /* lost or timed out: it may have been executed */
+	DSM_SWITCH_RESULT_UNKNOWN,   /* lost or timed out: it may have been executed */
 };
 
 /** One SET TARGET PORT GROUPS command and its result. */
@@ -82,8 +82,8 @@ struct dsm_switch_attempt {
 	enum dsm_switch_reason reason;
 	uint32_t path_id;
 	uint16_t group_id;
-	bool takes;    /* it takes the LUN from an active group */
-	bool lost_own_paths; /* this node lost its paths to the group that it used */
+	bool takes;                    /* it takes the LUN from an active group */
+	bool lost_own_paths;           /* this node lost its paths to the group that it used */
 	enum dsm_switch_result answer; /* valid from DSM_SWITCH_COMPLETED on */
 	uint64_t answered_ms;
 	uint8_t attentions; /* consecutive unit attentions */
@@ -93,16 +93,16 @@ struct dsm_switch_attempt {
 
 /** This node's history of using and moving the LUN. */
 struct dsm_switch_history {
-	bool used;           /* a path has been active */
-	uint16_t used_group; /* group of the last active path */
-	bool no_active_path;        /* no path is active now */
-	uint64_t no_active_since_ms;    /* since when; restarts when a standby path returns */
-	bool standby_ready;       /* a standby path is ready */
-	uint64_t gone_ms;    /* when the last ready standby path was lost */
-	bool moved;          /* the LUN is still where this node's failover moved it */
+	bool used;                   /* a path has been active */
+	uint16_t used_group;         /* group of the last active path */
+	bool no_active_path;         /* no path is active now */
+	uint64_t no_active_since_ms; /* since when; restarts when a standby path returns */
+	bool standby_ready;          /* a standby path is ready */
+	uint64_t gone_ms;            /* when the last ready standby path was lost */
+	bool moved;                  /* the LUN is still where this node's failover moved it */
 	uint16_t moved_to;
-	bool preferred_ready;     /* the preferred group is ready for a failback */
-	uint64_t preferred_since_ms;    /* since when */
+	bool preferred_ready;        /* the preferred group is ready for a failback */
+	uint64_t preferred_since_ms; /* since when */
 	uint8_t takes;
 	uint64_t taken_ms;
 };
@@ -120,11 +120,11 @@ struct dsm_switch {
 	struct dsm_switch_history past;
 	struct dsm_switch_series series;
 	bool ordered;
-	uint16_t requested_group; /* valid if ordered */
-	uint64_t switch_requested_ms;    /* likewise */
-	uint64_t look_ms;     /* earliest time for the next REPORT TARGET PORT GROUPS */
-	bool yields;          /* no active path, but the LUN is left to another node */
-	bool may_provide_path;         /* a switch may provide a path, so I/O should wait */
+	uint16_t requested_group;     /* valid if ordered */
+	uint64_t switch_requested_ms; /* likewise */
+	uint64_t look_ms;             /* earliest time for the next REPORT TARGET PORT GROUPS */
+	bool yields;                  /* no active path, but the LUN is left to another node */
+	bool may_provide_path;        /* a switch may provide a path, so I/O should wait */
 	bool has_wake;
 	uint64_t wake_ms; /* valid if has_wake */
 };
@@ -147,7 +147,8 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
  * Report that the command has completed. The caller then runs dsm_switch_step(), and discards any
  * REPORT TARGET PORT GROUPS that was started before this call.
  */
-void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer, uint64_t now_ms);
+void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer,
+			  uint64_t now_ms);
 
 /**
  * dsm_switch_request - request one attempt to make @group_id active/optimized.
@@ -164,4 +165,5 @@ void dsm_switch_request(struct dsm_switch *machine, uint16_t group_id, uint64_t 
  * The administrator's preference takes precedence over the target's PREF bit. Among several
  * candidates it prefers a path that is optimized, then ready, then not marginal.
  */
-const struct dsm_switch_path *dsm_switch_preferred(const struct dsm_switch_path *paths, size_t count);
+const struct dsm_switch_path *dsm_switch_preferred(const struct dsm_switch_path *paths,
+						   size_t count);

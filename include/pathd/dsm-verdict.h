@@ -33,18 +33,18 @@ enum dsm_command_class {
 
 /** Transport-level result of a command. */
 enum dsm_transport {
-	DSM_TRANSPORT_DELIVERED,      /* SCSI response received: status and sense are valid */
-	DSM_TRANSPORT_NO_CONNECTION,  /* never sent: no session, refused, no route */
-	DSM_TRANSPORT_LOGIN_REFUSED,  /* never sent: login rejected (authentication…) */
-	DSM_TRANSPORT_TARGET_MOVED,   /* never sent: redirected */
-	DSM_TRANSPORT_LOST,           /* connection failed after sending: outcome unknown */
-	DSM_TRANSPORT_LOGOUT,         /* target dropped the session: outcome unknown */
-	DSM_TRANSPORT_TIMEOUT,        /* no response in time: outcome unknown */
-	DSM_TRANSPORT_REJECTED,       /* iSCSI Reject, or SCSI Response 01h (target failure) */
-	DSM_TRANSPORT_MARGINAL,       /* requeued because its path became marginal */
-	DSM_TRANSPORT_PATH_FAILED,    /* a lower layer failed the path, without details */
-	DSM_TRANSPORT_CORRUPT,        /* data digest error or short transfer */
-	DSM_TRANSPORT_NO_MEMORY,      /* local resource shortage, not a path error */
+	DSM_TRANSPORT_DELIVERED,     /* SCSI response received: status and sense are valid */
+	DSM_TRANSPORT_NO_CONNECTION, /* never sent: no session, refused, no route */
+	DSM_TRANSPORT_LOGIN_REFUSED, /* never sent: login rejected (authentication…) */
+	DSM_TRANSPORT_TARGET_MOVED,  /* never sent: redirected */
+	DSM_TRANSPORT_LOST,          /* connection failed after sending: outcome unknown */
+	DSM_TRANSPORT_LOGOUT,        /* target dropped the session: outcome unknown */
+	DSM_TRANSPORT_TIMEOUT,       /* no response in time: outcome unknown */
+	DSM_TRANSPORT_REJECTED,      /* iSCSI Reject, or SCSI Response 01h (target failure) */
+	DSM_TRANSPORT_MARGINAL,      /* requeued because its path became marginal */
+	DSM_TRANSPORT_PATH_FAILED,   /* a lower layer failed the path, without details */
+	DSM_TRANSPORT_CORRUPT,       /* data digest error or short transfer */
+	DSM_TRANSPORT_NO_MEMORY,     /* local resource shortage, not a path error */
 };
 
 struct dsm_outcome {
@@ -72,22 +72,22 @@ enum dsm_action {
 
 /** Side effects that apply regardless of what happens to the command, as bits. */
 enum dsm_event_flag {
-	DSM_EVENT_IDENT = 1 << 0,       /* reread VPD 83h and 80h soon; I/O continues */
-	DSM_EVENT_IDENT_FIRST = 1 << 1, /* reread them before any more I/O on this path */
-	DSM_EVENT_CAPACITY = 1 << 2,    /* READ CAPACITY */
-	DSM_EVENT_LUNS = 1 << 3,        /* REPORT LUNS on this session */
-	DSM_EVENT_RESV_CHECK = 1 << 4,  /* reread the LUN's keys and reservation */
-	DSM_EVENT_PG_REFRESH = 1 << 5,  /* REPORT TARGET PORT GROUPS, once per LUN */
-	DSM_EVENT_NEXUS_LOSS = 1 << 6,  /* the target reported an I_T nexus loss */
-	DSM_EVENT_RESET = 1 << 7,       /* the LUN or target was reset or powered on */
-	DSM_EVENT_QUEUE_FULL = 1 << 8,  /* shrink the queue depth of this nexus */
-	DSM_EVENT_READ_ONLY = 1 << 9,   /* the LUN is now write protected */
-	DSM_EVENT_MEDIUM = 1 << 10,     /* medium error, or no medium */
-	DSM_EVENT_SPACE = 1 << 11,      /* thin provisioning threshold or exhaustion */
-	DSM_EVENT_HEALTH = 1 << 12,     /* failure prediction, warning or deferred error */
-	DSM_EVENT_PATH_ERROR = 1 << 13, /* adds to the error rate of this path */
-	DSM_EVENT_ATTENTION = 1 << 14,  /* a unit attention that should be logged */
-	DSM_EVENT_STANDBY = 1 << 15,    /* this path's group is standby now */
+	DSM_EVENT_IDENT = 1 << 0,        /* reread VPD 83h and 80h soon; I/O continues */
+	DSM_EVENT_IDENT_FIRST = 1 << 1,  /* reread them before any more I/O on this path */
+	DSM_EVENT_CAPACITY = 1 << 2,     /* READ CAPACITY */
+	DSM_EVENT_LUNS = 1 << 3,         /* REPORT LUNS on this session */
+	DSM_EVENT_RESV_CHECK = 1 << 4,   /* reread the LUN's keys and reservation */
+	DSM_EVENT_PG_REFRESH = 1 << 5,   /* REPORT TARGET PORT GROUPS, once per LUN */
+	DSM_EVENT_NEXUS_LOSS = 1 << 6,   /* the target reported an I_T nexus loss */
+	DSM_EVENT_RESET = 1 << 7,        /* the LUN or target was reset or powered on */
+	DSM_EVENT_QUEUE_FULL = 1 << 8,   /* shrink the queue depth of this nexus */
+	DSM_EVENT_READ_ONLY = 1 << 9,    /* the LUN is now write protected */
+	DSM_EVENT_MEDIUM = 1 << 10,      /* medium error, or no medium */
+	DSM_EVENT_SPACE = 1 << 11,       /* thin provisioning threshold or exhaustion */
+	DSM_EVENT_HEALTH = 1 << 12,      /* failure prediction, warning or deferred error */
+	DSM_EVENT_PATH_ERROR = 1 << 13,  /* adds to the error rate of this path */
+	DSM_EVENT_ATTENTION = 1 << 14,   /* a unit attention that should be logged */
+	DSM_EVENT_STANDBY = 1 << 15,     /* this path's group is standby now */
 	DSM_EVENT_UNAVAILABLE = 1 << 16, /* this path's group is unavailable or offline now */
 	DSM_EVENT_NOT_OWNER = 1 << 17,   /* another controller now owns the LUN */
 };
@@ -96,19 +96,19 @@ enum dsm_event_flag {
 
 /** One rule of the table; constant, with static lifetime. */
 struct dsm_rule {
-	const char *name;     /* human-readable: "not ready: becoming ready" */
-	uint8_t commands;     /* mask of enum dsm_command_class it applies to */
-	uint8_t transport;    /* enum dsm_transport */
-	uint8_t status;       /* enum scsi_status */
+	const char *name;  /* human-readable: "not ready: becoming ready" */
+	uint8_t commands;  /* mask of enum dsm_command_class it applies to */
+	uint8_t transport; /* enum dsm_transport */
+	uint8_t status;    /* enum scsi_status */
 	uint8_t key_first, key_last, asc_first, asc_last, ascq_first, ascq_last; /* inclusive */
-	uint8_t sense;        /* enum dsm_rule_sense */
-	uint8_t action;       /* enum dsm_action */
-	uint8_t then;         /* enum dsm_action once ->retries or ->window_ms is exhausted */
-	uint8_t retries;      /* maximum retries of ->action; 0: only other limits apply */
-	int error;            /* positive errno if the command finally fails; 0 only for OK */
-	uint32_t delay_ms;    /* before each retry */
-	uint32_t window_ms;   /* time limit for consecutive retries; 0: only other limits apply */
-	uint32_t events;      /* mask of enum dsm_event_flag */
+	uint8_t sense;      /* enum dsm_rule_sense */
+	uint8_t action;     /* enum dsm_action */
+	uint8_t then;       /* enum dsm_action once ->retries or ->window_ms is exhausted */
+	uint8_t retries;    /* maximum retries of ->action; 0: only other limits apply */
+	int error;          /* positive errno if the command finally fails; 0 only for OK */
+	uint32_t delay_ms;  /* before each retry */
+	uint32_t window_ms; /* time limit for consecutive retries; 0: only other limits apply */
+	uint32_t events;    /* mask of enum dsm_event_flag */
 };
 
 /** The sense data that a rule matches. */
@@ -148,14 +148,14 @@ const char *dsm_action_name(enum dsm_action action);
 
 /** Retry counters of one command; zeroed when it is first sent. 12 bytes. */
 struct dsm_attempts {
-	uint32_t since_ms;  /* low 32 bits of the monotonic time when ->rule began to match */
-	uint16_t losses;    /* path failures during this command */
-	uint8_t rule;       /* index of the last rule; valid if met */
-	uint8_t same;       /* consecutive retries on the same path for ->rule */
-	uint8_t other;      /* consecutive retries on another path for ->rule */
-	uint8_t total;      /* all retries except those after path failures */
-	uint8_t holds;      /* waits for a reservation check */
-	bool met;           /* ->rule and ->since_ms are valid */
+	uint32_t since_ms; /* low 32 bits of the monotonic time when ->rule began to match */
+	uint16_t losses;   /* path failures during this command */
+	uint8_t rule;      /* index of the last rule; valid if met */
+	uint8_t same;      /* consecutive retries on the same path for ->rule */
+	uint8_t other;     /* consecutive retries on another path for ->rule */
+	uint8_t total;     /* all retries except those after path failures */
+	uint8_t holds;     /* waits for a reservation check */
+	bool met;          /* ->rule and ->since_ms are valid */
 };
 
 /**

@@ -21,14 +21,14 @@ enum iscsi_chap_algorithm {
 	ISCSI_CHAP_SHA3_256 = 8,
 };
 
-#define ISCSI_CHAP_DIGEST_MAX    32   /* bytes of the longest response */
+#define ISCSI_CHAP_DIGEST_MAX 32      /* bytes of the longest response */
 #define ISCSI_CHAP_CHALLENGE_MAX 1024 /* RFC 7143, 12.1.3; istgt sends this much */
-#define ISCSI_CHAP_USER_MAX      223  /* our limit: fits a node name, a common user name */
-#define ISCSI_CHAP_SECRET_MIN    12   /* 96 bits; RFC 7143, 9.2.1 */
+#define ISCSI_CHAP_USER_MAX 223       /* our limit: fits a node name, a common user name */
+#define ISCSI_CHAP_SECRET_MIN 12      /* 96 bits; RFC 7143, 9.2.1 */
 #define ISCSI_CHAP_SECRET_COMMON 16   /* longer needs an opt-in: some targets truncate */
-#define ISCSI_CHAP_SECRET_MAX    255
-#define ISCSI_CHAP_RANDOM_BYTES  (1 + ISCSI_CHAP_DIGEST_MAX) /* identifier and challenge */
-#define ISCSI_CHAP_OFFER_MAX     4
+#define ISCSI_CHAP_SECRET_MAX 255
+#define ISCSI_CHAP_RANDOM_BYTES (1 + ISCSI_CHAP_DIGEST_MAX) /* identifier and challenge */
+#define ISCSI_CHAP_OFFER_MAX 4
 
 /** Bit mask of the authentication methods that a login may use. */
 enum iscsi_auth_method {
@@ -113,10 +113,10 @@ int iscsi_chap_response(uint8_t algorithm, uint8_t identifier,
 
 /** State of the CHAP exchange of one login. Initialized by iscsi_chap_start(). */
 struct iscsi_chap {
-	const struct iscsi_auth *auth; /* borrowed */
-	uint8_t algorithm;             /* chosen by the target; 0 until then */
-	uint8_t our_identifier;        /* the CHAP_I that we send in mutual CHAP */
-	uint8_t our_challenge_length;  /* bytes of auth->random after the identifier */
+	const struct iscsi_auth *auth;           /* borrowed */
+	uint8_t algorithm;                       /* chosen by the target; 0 until then */
+	uint8_t our_identifier;                  /* the CHAP_I that we send in mutual CHAP */
+	uint8_t our_challenge_length;            /* bytes of auth->random after the identifier */
 	uint8_t expected[ISCSI_CHAP_DIGEST_MAX]; /* mutual CHAP: the correct target response */
 	uint8_t mirrored[ISCSI_CHAP_DIGEST_MAX]; /* our own response, to detect reflection */
 };
@@ -145,8 +145,8 @@ int iscsi_chap_write_offer(const struct iscsi_chap *chap, struct iscsi_text_writ
  *   -EPROTO  a key is missing or malformed
  */
 int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
-		      const char *identifier_text, const char *challenge_text,
-		      struct iscsi_text_writer *writer, struct fault *fault);
+		       const char *identifier_text, const char *challenge_text,
+		       struct iscsi_text_writer *writer, struct fault *fault);
 
 /**
  * iscsi_chap_verify - verify the target's final CHAP message.

@@ -24,10 +24,10 @@
 
 struct fault;
 
-#define ISCSI_DISCOVERY_TEXT_MAX    (8U << 20) /* our limit: bytes of the whole response */
-#define ISCSI_DISCOVERY_TARGETS_MAX 65536      /* our limit: targets per discovery portal */
-#define ISCSI_DISCOVERY_ADDRESSES_MAX 65536    /* our limit: portals of all targets in total */
-#define ISCSI_DISCOVERY_PDUS_MAX    16384      /* our limit: PDUs received in one discovery */
+#define ISCSI_DISCOVERY_TEXT_MAX (8U << 20) /* our limit: bytes of the whole response */
+#define ISCSI_DISCOVERY_TARGETS_MAX 65536   /* our limit: targets per discovery portal */
+#define ISCSI_DISCOVERY_ADDRESSES_MAX 65536 /* our limit: portals of all targets in total */
+#define ISCSI_DISCOVERY_PDUS_MAX 16384      /* our limit: PDUs received in one discovery */
 
 struct iscsi_discovery_config {
 	struct iscsi_address portal;  /* discovery portal; used for targets without address */
@@ -44,9 +44,9 @@ struct iscsi_discovery_record {
 
 /** Statistics of a SendTargets response. */
 struct iscsi_discovery_summary {
-	size_t targets;         /* valid targets */
-	size_t records;         /* records that iscsi_discovery_next() returns */
-	size_t dropped;         /* targets or addresses skipped as invalid */
+	size_t targets;          /* valid targets */
+	size_t records;          /* records that iscsi_discovery_next() returns */
+	size_t dropped;          /* targets or addresses skipped as invalid */
 	char first_dropped[160]; /* reason for the first of them; "" if none */
 };
 
@@ -119,8 +119,8 @@ int iscsi_discovery_tick(struct iscsi_discovery *discovery, bool lost, uint64_t 
 uint64_t iscsi_discovery_deadline_ms(const struct iscsi_discovery *discovery);
 
 /** Return the statistics. They are valid from ISCSI_DISCOVERY_FINISH until @discovery is freed. */
-const struct iscsi_discovery_summary *
-iscsi_discovery_summary(const struct iscsi_discovery *discovery);
+const struct iscsi_discovery_summary *iscsi_discovery_summary(
+	const struct iscsi_discovery *discovery);
 
 /**
  * iscsi_discovery_next - get the next record. Call it only after ISCSI_DISCOVERY_FINISH.

@@ -26,10 +26,10 @@
 
 struct fault;
 
-#define ISCSI_LOGIN_REQUESTS_MAX 16    /* our limit: stops a target that loops */
-#define ISCSI_LOGIN_DATA_MAX     8192  /* bytes of text per login PDU; RFC 7143, 13.12 */
-#define ISCSI_LOGIN_TEXT_MAX     16384 /* our limit: bytes per C-bit sequence, each direction */
-#define ISCSI_ALIAS_SIZE         256
+#define ISCSI_LOGIN_REQUESTS_MAX 16 /* our limit: stops a target that loops */
+#define ISCSI_LOGIN_DATA_MAX 8192   /* bytes of text per login PDU; RFC 7143, 13.12 */
+#define ISCSI_LOGIN_TEXT_MAX 16384  /* our limit: bytes per C-bit sequence, each direction */
+#define ISCSI_ALIAS_SIZE 256
 
 /** The values to offer for HeaderDigest or DataDigest, in order of preference. */
 enum iscsi_digest_offer {
@@ -64,7 +64,7 @@ struct iscsi_login_config {
 	struct iscsi_isid isid;      /* reusing an ISID reinstates its session */
 	uint16_t tsih;               /* 0: new session or reinstatement */
 	uint16_t cid;
-	uint32_t cmd_sn;             /* CmdSN of the login; the session continues from it */
+	uint32_t cmd_sn; /* CmdSN of the login; the session continues from it */
 	struct iscsi_auth auth;
 	/**
 	 * Go through the security stage even without authentication. This costs one more round
@@ -80,10 +80,10 @@ struct iscsi_login_config {
 
 /** The operational parameters in effect after the login. */
 struct iscsi_parameters {
-	bool header_digest;                    /* CRC32C on headers, both directions */
-	bool data_digest;                      /* CRC32C on data, both directions */
-	bool initial_r2t;                      /* false: unsolicited Data-Out is allowed */
-	bool immediate_data;                   /* true: the command PDU may carry data */
+	bool header_digest;  /* CRC32C on headers, both directions */
+	bool data_digest;    /* CRC32C on data, both directions */
+	bool initial_r2t;    /* false: unsolicited Data-Out is allowed */
+	bool immediate_data; /* true: the command PDU may carry data */
 	bool data_pdu_in_order;
 	bool data_sequence_in_order;
 	uint32_t max_recv_data_segment_length; /* bytes; our declared receive limit */
@@ -94,7 +94,7 @@ struct iscsi_parameters {
 	uint16_t max_connections;
 	uint16_t time2wait_s;
 	uint16_t time2retain_s;
-	uint8_t error_recovery_level;          /* always 0, the only level that we offer */
+	uint8_t error_recovery_level; /* always 0, the only level that we offer */
 };
 
 /** Initial sequence numbers of the full-feature phase. */
@@ -110,7 +110,7 @@ struct iscsi_negotiated {
 	struct iscsi_parameters parameters;
 	struct iscsi_numbers numbers;
 	struct iscsi_isid isid;
-	uint16_t tsih;          /* never 0 */
+	uint16_t tsih; /* never 0 */
 	uint16_t cid;
 	bool has_portal_group;  /* the target sent TargetPortalGroupTag */
 	uint16_t portal_group;  /* valid if has_portal_group */

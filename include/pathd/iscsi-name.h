@@ -12,7 +12,7 @@
 
 struct fault;
 
-#define ISCSI_NAME_MAX  223 /* bytes without the NUL; RFC 7143, 4.2.7.1 */
+#define ISCSI_NAME_MAX 223 /* bytes without the NUL; RFC 7143, 4.2.7.1 */
 #define ISCSI_NAME_SIZE (ISCSI_NAME_MAX + 1)
 
 /**
@@ -70,7 +70,7 @@ int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
 void iscsi_name_local(uint64_t random, char out[ISCSI_NAME_SIZE]);
 
 #define ISCSI_PORT_DEFAULT 3260
-#define ISCSI_HOST_SIZE    256 /* a DNS name (253) or an address text, and the NUL */
+#define ISCSI_HOST_SIZE 256 /* a DNS name (253) or an address text, and the NUL */
 /** Buffer size for any formatted address, including brackets, ":port", ",tag" and the NUL. */
 #define ISCSI_ADDRESS_TEXT_SIZE (ISCSI_HOST_SIZE + 16)
 
@@ -80,9 +80,9 @@ struct iscsi_address {
 	 * DNS name, IPv4 address, or IPv6 address without brackets. Lower case except for a zone.
 	 */
 	char host[ISCSI_HOST_SIZE];
-	uint16_t port;              /* 1 .. 65535 */
-	bool has_tag;               /* a target portal group tag was given */
-	uint16_t tag;               /* valid if has_tag */
+	uint16_t port; /* 1 .. 65535 */
+	bool has_tag;  /* a target portal group tag was given */
+	uint16_t tag;  /* valid if has_tag */
 };
 
 /**

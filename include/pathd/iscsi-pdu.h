@@ -19,10 +19,10 @@
 struct fault;
 
 #define ISCSI_BHS_BYTES 48
-#define ISCSI_AHS_BYTES_MAX 1020 /* TotalAHSLength: 255 words. RFC 7143, 11.2.1.5 */
+#define ISCSI_AHS_BYTES_MAX 1020       /* TotalAHSLength: 255 words. RFC 7143, 11.2.1.5 */
 #define ISCSI_DATA_BYTES_MAX 0xffffffU /* DataSegmentLength: 24 bits. RFC 7143, 11.2.1.6 */
-#define ISCSI_TAG_NONE 0xffffffffU /* "no tag", as ITT and as TTT. RFC 7143, 11.2.1.8 */
-#define ISCSI_CDB_BYTES_MAX 260 /* the longest CDB of SPC, variable length */
+#define ISCSI_TAG_NONE 0xffffffffU     /* "no tag", as ITT and as TTT. RFC 7143, 11.2.1.8 */
+#define ISCSI_CDB_BYTES_MAX 260        /* the longest CDB of SPC, variable length */
 /* BHS, extended CDB AHS (4 + 244), bidirectional read length AHS (8). */
 #define ISCSI_COMMAND_BYTES_MAX (ISCSI_BHS_BYTES + 4 + (ISCSI_CDB_BYTES_MAX - 16) + 8)
 
@@ -53,8 +53,8 @@ enum iscsi_opcode {
 /** The opcode and segment lengths of a PDU, decoded from its first 8 bytes. */
 struct iscsi_frame {
 	enum iscsi_opcode opcode; /* always a target opcode */
-	uint32_t ahs_bytes;	  /* 0 .. 1020, a multiple of four */
-	uint32_t data_bytes;	  /* 0 .. max_data_bytes, without padding */
+	uint32_t ahs_bytes;       /* 0 .. 1020, a multiple of four */
+	uint32_t data_bytes;      /* 0 .. max_data_bytes, without padding */
 };
 
 /**
@@ -81,9 +81,9 @@ const char *iscsi_opcode_name(unsigned int opcode);
 /** A ping, or the reply to a target's ping. RFC 7143, 11.18. */
 struct iscsi_nop_out {
 	bool immediate;
-	uint64_t lun;	/* in a reply, copied from the NOP-In; otherwise 0 */
-	uint32_t itt;	/* ISCSI_TAG_NONE: no reply is requested */
-	uint32_t ttt;	/* in a reply, copied from the NOP-In; otherwise ISCSI_TAG_NONE */
+	uint64_t lun; /* in a reply, copied from the NOP-In; otherwise 0 */
+	uint32_t itt; /* ISCSI_TAG_NONE: no reply is requested */
+	uint32_t ttt; /* in a reply, copied from the NOP-In; otherwise ISCSI_TAG_NONE */
 	uint32_t cmd_sn;
 	uint32_t exp_stat_sn;
 	uint32_t data_bytes;
@@ -102,19 +102,19 @@ enum iscsi_attribute {
 /** A SCSI Command with its AHS. RFC 7143, 11.3, 11.2.2. */
 struct iscsi_scsi_command {
 	bool immediate;
-	bool final;    /* no unsolicited Data-Out follows */
+	bool final; /* no unsolicited Data-Out follows */
 	bool read;
 	bool write;
 	enum iscsi_attribute attribute;
-	uint64_t lun;  /* the eight bytes of the SAM LUN as one big-endian number */
+	uint64_t lun; /* the eight bytes of the SAM LUN as one big-endian number */
 	uint32_t itt;
 	uint32_t expected_bytes; /* EDTL; the write length if bidirectional */
 	uint32_t cmd_sn;
 	uint32_t exp_stat_sn;
 	const uint8_t *cdb;
-	uint32_t cdb_bytes; /* 1 .. ISCSI_CDB_BYTES_MAX; bytes beyond 16 go in an AHS */
+	uint32_t cdb_bytes;       /* 1 .. ISCSI_CDB_BYTES_MAX; bytes beyond 16 go in an AHS */
 	uint32_t bidi_read_bytes; /* if bidirectional: expected read length, sent in an AHS */
-	uint32_t data_bytes; /* immediate data */
+	uint32_t data_bytes;      /* immediate data */
 };
 /**
  * iscsi_scsi_command_encode - encode the BHS and AHS of a SCSI Command.
@@ -144,9 +144,9 @@ enum iscsi_task_function {
 struct iscsi_task_request {
 	bool immediate;
 	enum iscsi_task_function function;
-	uint64_t lun;	      /* 0 for functions without a LUN */
+	uint64_t lun; /* 0 for functions without a LUN */
 	uint32_t itt;
-	uint32_t ref_itt;     /* ISCSI_TAG_NONE unless the function refers to one task */
+	uint32_t ref_itt; /* ISCSI_TAG_NONE unless the function refers to one task */
 	uint32_t cmd_sn;
 	uint32_t exp_stat_sn;
 	uint32_t ref_cmd_sn;  /* of the task to abort */
@@ -237,7 +237,7 @@ struct iscsi_snack_request {
 	uint32_t itt;
 	uint32_t ttt; /* the SNACK tag for R-Data, the TTT for a DataACK */
 	uint32_t exp_stat_sn;
-	uint32_t begin; /* BegRun */
+	uint32_t begin;  /* BegRun */
 	uint32_t length; /* RunLength; 0: everything starting at begin */
 };
 void iscsi_snack_request_encode(uint8_t *bhs, const struct iscsi_snack_request *pdu);
@@ -275,7 +275,7 @@ struct iscsi_residual {
 /** RFC 7143, 11.4. */
 struct iscsi_scsi_response {
 	uint8_t response; /* ISCSI_RESPONSE_…, or 80h and up */
-	uint8_t status;	  /* SCSI status; valid when response is COMPLETED */
+	uint8_t status;   /* SCSI status; valid when response is COMPLETED */
 	uint32_t itt;
 	uint32_t stat_sn;
 	uint32_t exp_cmd_sn;
@@ -364,13 +364,13 @@ int iscsi_text_response_decode(struct iscsi_text_response *pdu, const uint8_t *b
 /** RFC 7143, 11.7. */
 struct iscsi_data_in {
 	bool final;
-	bool acknowledge;  /* the A bit, error recovery level 1 and up */
-	bool has_status;   /* the S bit; then final is set too */
-	uint8_t status;	   /* SCSI status; valid with has_status */
-	uint64_t lun;	   /* valid with acknowledge */
+	bool acknowledge; /* the A bit, error recovery level 1 and up */
+	bool has_status;  /* the S bit; then final is set too */
+	uint8_t status;   /* SCSI status; valid with has_status */
+	uint64_t lun;     /* valid with acknowledge */
 	uint32_t itt;
-	uint32_t ttt;	   /* valid with acknowledge */
-	uint32_t stat_sn;  /* valid with has_status */
+	uint32_t ttt;     /* valid with acknowledge */
+	uint32_t stat_sn; /* valid with has_status */
 	uint32_t exp_cmd_sn;
 	uint32_t max_cmd_sn;
 	uint32_t data_sn;
@@ -418,12 +418,12 @@ int iscsi_r2t_decode(struct iscsi_r2t *pdu, const uint8_t *bhs, struct fault *fa
 
 /** RFC 7143, 11.9.1. */
 enum iscsi_async_event {
-	ISCSI_ASYNC_SCSI = 0,		   /* sense data in the data segment */
-	ISCSI_ASYNC_LOGOUT_REQUEST = 1,	   /* log out within parameter3 seconds */
-	ISCSI_ASYNC_CONNECTION_DROP = 2,   /* parameter1 CID, 2 Time2Wait, 3 Time2Retain */
-	ISCSI_ASYNC_SESSION_DROP = 3,	   /* parameter2 Time2Wait, 3 Time2Retain */
-	ISCSI_ASYNC_RENEGOTIATE = 4,	   /* within parameter3 seconds */
-	ISCSI_ASYNC_TASKS_TERMINATED = 5,  /* all tasks of the LUN; RFC 7143, 4.2.3.4 */
+	ISCSI_ASYNC_SCSI = 0,             /* sense data in the data segment */
+	ISCSI_ASYNC_LOGOUT_REQUEST = 1,   /* log out within parameter3 seconds */
+	ISCSI_ASYNC_CONNECTION_DROP = 2,  /* parameter1 CID, 2 Time2Wait, 3 Time2Retain */
+	ISCSI_ASYNC_SESSION_DROP = 3,     /* parameter2 Time2Wait, 3 Time2Retain */
+	ISCSI_ASYNC_RENEGOTIATE = 4,      /* within parameter3 seconds */
+	ISCSI_ASYNC_TASKS_TERMINATED = 5, /* all tasks of the LUN; RFC 7143, 4.2.3.4 */
 	ISCSI_ASYNC_VENDOR = 255,
 };
 

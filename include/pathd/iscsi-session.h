@@ -35,7 +35,7 @@ struct iscsi_session;
 
 #define ISCSI_SESSION_SLOTS_MAX 4096
 #define ISCSI_SESSION_R2T_MAX 256 /* our limit for MaxOutstandingR2T; 32 bytes per R2T */
-#define ISCSI_SESSION_IOV_MIN 8	  /* minimum number of iovecs for gather() */
+#define ISCSI_SESSION_IOV_MIN 8   /* minimum number of iovecs for gather() */
 #define ISCSI_TIMEOUT_CLASSES 4
 #define ISCSI_DIRECT_BYTES_MIN 16384 /* from this size, a direct read is faster than a copy */
 
@@ -56,7 +56,7 @@ struct iscsi_session_timers {
 };
 
 struct iscsi_session_config {
-	uint32_t slots;		/* maximum outstanding tasks; 1 .. ISCSI_SESSION_SLOTS_MAX */
+	uint32_t slots;         /* maximum outstanding tasks; 1 .. ISCSI_SESSION_SLOTS_MAX */
 	uint32_t cdb_bytes_max; /* longest CDB; 16 .. ISCSI_CDB_BYTES_MAX */
 	struct iscsi_session_timers timers;
 };
@@ -86,7 +86,8 @@ void iscsi_session_free(struct iscsi_session *session);
 void iscsi_session_freep(struct iscsi_session **session);
 
 /** Change the timeouts, effective from the next tick. The caller must validate the ranges. */
-void iscsi_session_set_timers(struct iscsi_session *session, const struct iscsi_session_timers *timers);
+void iscsi_session_set_timers(struct iscsi_session *session,
+			      const struct iscsi_session_timers *timers);
 
 /* ---- tasks ---- */
 
@@ -115,7 +116,7 @@ struct iscsi_command {
 	 */
 	uint64_t deadline_ms;
 	uint8_t timeout_class; /* 0 .. ISCSI_TIMEOUT_CLASSES - 1 */
-	void *cookie; /* opaque; returned in events */
+	void *cookie;          /* opaque; returned in events */
 };
 
 /**
@@ -155,7 +156,7 @@ uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session);
 
 /** How a task completed. */
 enum iscsi_outcome {
-	ISCSI_OUTCOME_STATUS,	      /* status, residual and sense come from the LUN */
+	ISCSI_OUTCOME_STATUS,         /* status, residual and sense come from the LUN */
 	ISCSI_OUTCOME_TARGET_FAILURE, /* iSCSI response other than "completed"; see response */
 	ISCSI_OUTCOME_DATA_DIGEST,    /* read data digest error; retry. Status is valid */
 	/*
@@ -163,14 +164,14 @@ enum iscsi_outcome {
 	 * The status field is valid.
 	 */
 	ISCSI_OUTCOME_DATA_MISSING,
-	ISCSI_OUTCOME_REJECTED,	      /* the command PDU was rejected; see reject_reason */
-	ISCSI_OUTCOME_ABORTED,	      /* by abort or reset; it may have been executed */
+	ISCSI_OUTCOME_REJECTED, /* the command PDU was rejected; see reject_reason */
+	ISCSI_OUTCOME_ABORTED,  /* by abort or reset; it may have been executed */
 };
 
 struct iscsi_task_result {
 	void *cookie;
 	enum iscsi_outcome outcome;
-	uint8_t status;	       /* SCSI status; valid for STATUS, DATA_DIGEST, DATA_MISSING */
+	uint8_t status;        /* SCSI status; valid for STATUS, DATA_DIGEST, DATA_MISSING */
 	uint8_t response;      /* iSCSI service response; valid for TARGET_FAILURE */
 	uint8_t reject_reason; /* enum iscsi_reject_reason; valid for REJECTED */
 	uint8_t function;      /* enum iscsi_task_function that aborted it; valid for ABORTED */
@@ -180,14 +181,14 @@ struct iscsi_task_result {
 	 */
 	uint32_t transferred_bytes;
 	struct iscsi_residual residual; /* as reported by the target; valid for STATUS */
-	const uint8_t *sense; /* NULL: none; valid until the next call on the session */
-	uint32_t sense_bytes; /* 0 .. 252 */
+	const uint8_t *sense;           /* NULL: none; valid until the next call on the session */
+	uint32_t sense_bytes;           /* 0 .. 252 */
 };
 
 /** The result of a task management function. An abort reports one only if it fails. */
 struct iscsi_management_result {
 	enum iscsi_task_function function;
-	bool answered; /* false: it timed out */
+	bool answered;                 /* false: it timed out */
 	enum iscsi_task_answer answer; /* valid if answered */
 	void *cookie;  /* from iscsi_session_manage(), or the task's for ABORT TASK */
 	uint32_t task; /* the task's handle for ABORT TASK, otherwise ISCSI_TAG_NONE */
@@ -206,9 +207,9 @@ struct iscsi_async_message {
 
 /** A Reject of a PDU other than a command. A rejected command completes as a REJECTED task. */
 struct iscsi_reject_notice {
-	uint8_t reason;	 /* enum iscsi_reject_reason, or another number */
-	uint8_t opcode;	 /* of the rejected PDU */
-	uint32_t itt;	 /* of the rejected PDU */
+	uint8_t reason; /* enum iscsi_reject_reason, or another number */
+	uint8_t opcode; /* of the rejected PDU */
+	uint32_t itt;   /* of the rejected PDU */
 };
 
 struct iscsi_logout_result {
@@ -219,12 +220,12 @@ struct iscsi_logout_result {
 
 enum iscsi_event_kind {
 	ISCSI_EVENT_NONE = 0,
-	ISCSI_EVENT_TASK_DONE,	     /* ->task; the slot and the buffers are free */
+	ISCSI_EVENT_TASK_DONE,       /* ->task; the slot and the buffers are free */
 	ISCSI_EVENT_TASK_TIMEOUT,    /* ->timeout; once per task: abort it, or drop the session */
 	ISCSI_EVENT_MANAGEMENT_DONE, /* ->management */
-	ISCSI_EVENT_ASYNC,	     /* ->async; the session does not act on it */
-	ISCSI_EVENT_PONG,	     /* the target replied to our ping */
-	ISCSI_EVENT_REJECT,	     /* ->reject; for information only */
+	ISCSI_EVENT_ASYNC,           /* ->async; the session does not act on it */
+	ISCSI_EVENT_PONG,            /* the target replied to our ping */
+	ISCSI_EVENT_REJECT,          /* ->reject; for information only */
 	ISCSI_EVENT_LOGOUT_DONE,     /* ->logout; close the connection */
 };
 
@@ -393,13 +394,13 @@ struct iscsi_session_counters {
 	uint64_t bytes_received; /* all bytes of the connection */
 	uint64_t bytes_sent;
 	uint64_t r2ts;
-	uint64_t pings;		/* sent by us */
+	uint64_t pings; /* sent by us */
 	uint64_t pings_answered;
 	uint64_t pings_from_target;
 	uint64_t data_digest_errors;
 	uint64_t rejects;
-	uint64_t timeouts;	/* task timeouts */
-	uint64_t managements;	/* aborts and resets sent */
+	uint64_t timeouts;    /* task timeouts */
+	uint64_t managements; /* aborts and resets sent */
 };
 
 /** Return the counters. They remain valid until the session is freed. */

@@ -13,8 +13,8 @@
 
 struct fault;
 
-#define ISCSI_KEY_MAX        63   /* bytes of a key; RFC 7143, 6.1 */
-#define ISCSI_VALUE_MAX      255  /* default limit for the bytes of a value; RFC 7143, 6.1 */
+#define ISCSI_KEY_MAX 63          /* bytes of a key; RFC 7143, 6.1 */
+#define ISCSI_VALUE_MAX 255       /* default limit for the bytes of a value; RFC 7143, 6.1 */
 #define ISCSI_VALUE_LONG_MAX 8192 /* our limit for longer values: the size of one PDU */
 
 /** The type of a key's value. */
@@ -32,10 +32,10 @@ enum iscsi_key_use {
 	ISCSI_KEY_FULL_FEATURE = 1 << 2, /* Text PDUs */
 	ISCSI_KEY_TARGET_ONLY = 1 << 3,
 	ISCSI_KEY_INITIATOR_ONLY = 1 << 4,
-	ISCSI_KEY_LEADING = 1 << 5,      /* first connection of a session only */
-	ISCSI_KEY_NORMAL = 1 << 6,       /* irrelevant in a discovery session */
-	ISCSI_KEY_REPEATS = 1 << 7,      /* may repeat in one response (SendTargets records) */
-	ISCSI_KEY_OBSOLETE = 1 << 8,     /* we respond with Reject */
+	ISCSI_KEY_LEADING = 1 << 5,  /* first connection of a session only */
+	ISCSI_KEY_NORMAL = 1 << 6,   /* irrelevant in a discovery session */
+	ISCSI_KEY_REPEATS = 1 << 7,  /* may repeat in one response (SendTargets records) */
+	ISCSI_KEY_OBSOLETE = 1 << 8, /* we respond with Reject */
 };
 
 /** Every key of RFC 7143. The values index the key table. */
@@ -98,11 +98,11 @@ struct iscsi_key {
 	enum iscsi_key_id id;
 	const char *name;
 	enum iscsi_key_type type;
-	unsigned int uses;   /* mask of iscsi_key_use */
-	uint16_t value_max;  /* maximum bytes of the value */
-	uint32_t min;        /* for numbers */
-	uint32_t max;        /* for numbers */
-	uint32_t fallback;   /* default value if the key is not negotiated */
+	unsigned int uses;  /* mask of iscsi_key_use */
+	uint16_t value_max; /* maximum bytes of the value */
+	uint32_t min;       /* for numbers */
+	uint32_t max;       /* for numbers */
+	uint32_t fallback;  /* default value if the key is not negotiated */
 	/** Result function that combines both sides' values. NULL for declared keys and lists. */
 	uint32_t (*combine)(uint32_t a, uint32_t b);
 	const char *words[ISCSI_KEY_WORDS_MAX]; /* for lists: the values that pathd knows */
@@ -199,9 +199,9 @@ struct iscsi_text_writer {
  *
  * Returns 0, or -EMSGSIZE with nothing appended.
  */
-__attribute__((format(printf, 4, 5))) int
-iscsi_text_write(struct iscsi_text_writer *writer, struct fault *fault, const char *key,
-		 const char *format, ...);
+__attribute__((format(printf, 4, 5))) int iscsi_text_write(struct iscsi_text_writer *writer,
+							   struct fault *fault, const char *key,
+							   const char *format, ...);
 
 /** iscsi_key_write - like iscsi_text_write(), but format @value according to the key's type. */
 int iscsi_key_write(struct iscsi_text_writer *writer, const struct iscsi_key *key, uint32_t value,

@@ -23,13 +23,13 @@ struct fault;
 struct iscsi_discovery;
 
 #define ISNS_PORT_DEFAULT 3205
-#define ISNS_RESPONSE_BYTES_MAX   (4U << 20)  /* our limit: bytes per message in a query */
-#define ISNS_REQUEST_BYTES_MAX   (64U << 10) /* our limit: bytes per message to a listener */
-#define ISNS_PDUS_MAX     8192        /* our limit: PDUs per message */
-#define ISNS_TARGETS_MAX  16384       /* our limit: targets per server */
-#define ISNS_PORTALS_MAX  64          /* our limit: portals per target; the rest are ignored */
-#define ISNS_NODES_MAX    65536       /* our limit: nodes of any type listed with DevGetNext */
-#define ISNS_SERVER_REQUESTS_MAX  65536       /* our limit: server requests per connection */
+#define ISNS_RESPONSE_BYTES_MAX (4U << 20) /* our limit: bytes per message in a query */
+#define ISNS_REQUEST_BYTES_MAX (64U << 10) /* our limit: bytes per message to a listener */
+#define ISNS_PDUS_MAX 8192                 /* our limit: PDUs per message */
+#define ISNS_TARGETS_MAX 16384             /* our limit: targets per server */
+#define ISNS_PORTALS_MAX 64                /* our limit: portals per target; the rest are ignored */
+#define ISNS_NODES_MAX 65536               /* our limit: nodes of any type listed with DevGetNext */
+#define ISNS_SERVER_REQUESTS_MAX 65536     /* our limit: server requests per connection */
 
 /**
  * isns_address_parse - like iscsi_address_parse(), but the port defaults to 3205, and a portal
@@ -83,7 +83,7 @@ struct isns_query_config {
 
 /** The results of a query, other than the target list. */
 struct isns_query_summary {
-	bool was_unknown;     /* the server did not know this node, and may have lost targets too */
+	bool was_unknown; /* the server did not know this node, and may have lost targets too */
 	bool registered;
 	bool notified;        /* the server will send SCNs */
 	bool partial;         /* the target list may be incomplete */
@@ -94,7 +94,7 @@ struct isns_query_summary {
 
 enum isns_query_action {
 	ISNS_QUERY_WAIT,   /* continue sending and receiving */
-	ISNS_QUERY_SEND,    /* response received, next request queued: restart the timeout */
+	ISNS_QUERY_SEND,   /* response received, next request queued: restart the timeout */
 	ISNS_QUERY_FINISH, /* close the socket */
 };
 

@@ -45,7 +45,7 @@ enum login_option_number {
 #define LOGIN_OPTION_NUMBER(name, number, ...) LOGIN_##name = number,
 	LOGIN_OPTION_ROWS(LOGIN_OPTION_NUMBER)
 #undef LOGIN_OPTION_NUMBER
-	LOGIN_NUMBERS = 32
+		LOGIN_NUMBERS = 32
 };
 
 /** The options from one source. Zeroed means that none is set. */
@@ -97,8 +97,10 @@ static inline void login_set(struct login_values *values, enum login_option_numb
 }
 
 /** Initializer for a struct login_values with one option set. */
-#define LOGIN_ONE(name, value) \
-	{ .given = UINT32_C(1) << LOGIN_##name, .values = { [LOGIN_##name] = (value) } }
+#define LOGIN_ONE(name, value)                                                               \
+	{                                                                                    \
+		.given = UINT32_C(1) << LOGIN_##name, .values = { [LOGIN_##name] = (value) } \
+	}
 
 /** login_value - return the option's value, or @otherwise if it is not set. */
 static inline uint32_t login_value(const struct login_values *values,

@@ -39,7 +39,7 @@ struct sd_event;
 #define PLANE_NAME_MAX 128
 #define PLANE_SENSE_MAX 252
 #define PLANE_CDB_MAX 32
-#define PLANE_SESSIONS_MAX 8192 /* exclusive upper bound of session_id */
+#define PLANE_SESSIONS_MAX 8192   /* exclusive upper bound of session_id */
 #define PLANE_UNACKED_LUNS_MAX 64 /* pathd's limit on LUNs listed by session_unacked_luns() */
 
 /**
@@ -84,12 +84,12 @@ struct plane_session_timers {
 struct plane_session_config {
 	/* set by the manager, stable across reconnects; < PLANE_SESSIONS_MAX */
 	uint32_t session_id;
-	uint32_t nexus;      /* increases with each attach of this session; never 0 */
+	uint32_t nexus;  /* increases with each attach of this session; never 0 */
 	uint32_t target; /* sessions with equal values are revalidated together; 0: not shared */
-	uint32_t slots;      /* maximum outstanding commands; 1 .. 4096 */
-	bool coalesce;       /* accept extra latency for fewer wake-ups at high queue depth */
+	uint32_t slots;  /* maximum outstanding commands; 1 .. 4096 */
+	bool coalesce;   /* accept extra latency for fewer wake-ups at high queue depth */
 	uint32_t coalesce_us; /* maximum extra latency; 50 .. 10000 */
-	bool lun_reset;      /* if an abort fails, reset the LUN before dropping the connection */
+	bool lun_reset;       /* if an abort fails, reset the LUN before dropping the connection */
 	/*
 	 * part of a login burst: a new session may defer probing its LUNs until the burst has
 	 * finished
@@ -129,7 +129,7 @@ struct plane_session_stats {
 	uint64_t aborts;
 	uint64_t digest_errors;
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
-	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
+	uint16_t time2wait_s;       /* reconnect delay from the last Logout Response; 0: none */
 	/* Kernel data plane: a disk that is in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
 	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */
@@ -149,11 +149,11 @@ struct plane_found {
 	char transport[16]; /* "iscsi", "fc", "sas", "virtio", "scsi_debug", … */
 	char name[64];      /* SCSI: target port name, stable across reboots if possible */
 	/* For PLANE_FOUND_ISCSI: */
-	bool ours;    /* created by pathd; if false, ->names has no ISID and no slot */
-	bool running; /* in full-feature phase; if false, it needs a login */
+	bool ours;              /* created by pathd; if false, ->names has no ISID and no slot */
+	bool running;           /* in full-feature phase; if false, it needs a login */
 	bool chap, mutual_chap; /* authentication used; not reported if ->ours is set */
 	struct plane_session_names names;
-	char reached[64]; /* numeric address of the connection; "": unknown */
+	char reached[64];      /* numeric address of the connection; "": unknown */
 	uint16_t reached_port; /* valid with ->reached; a redirect can change both */
 	struct iscsi_negotiated negotiated;
 };
@@ -195,13 +195,13 @@ struct plane_command {
 	uint32_t session_id;
 	uint64_t lun; /* the 8 bytes of the SAM LUN, read as one big-endian number */
 	uint8_t cdb[PLANE_CDB_MAX];
-	uint8_t cdb_length;   /* 6 .. 32; 0 with ->reset */
-	bool reset;           /* send LOGICAL UNIT RESET instead of a CDB; GOOD means success */
-	bool ordered;         /* use the ORDERED task attribute; engine only */
-	bool data_out;        /* direction of the data if data_length > 0 */
-	bool more;            /* another command for this LUN follows; they may be batched */
-	bool bring_up;        /* part of a probe: a LUN change report starts no revalidation */
-	bool no_new_disk;     /* kernel: do not send it if that requires creating the disk */
+	uint8_t cdb_length; /* 6 .. 32; 0 with ->reset */
+	bool reset;         /* send LOGICAL UNIT RESET instead of a CDB; GOOD means success */
+	bool ordered;       /* use the ORDERED task attribute; engine only */
+	bool data_out;      /* direction of the data if data_length > 0 */
+	bool more;          /* another command for this LUN follows; they may be batched */
+	bool bring_up;      /* part of a probe: a LUN change report starts no revalidation */
+	bool no_new_disk;   /* kernel: do not send it if that requires creating the disk */
 	void *data;
 	uint32_t data_length; /* bytes; 0 .. 1 MiB */
 	uint32_t timeout_ms;  /* 100 .. 600000 */
@@ -214,10 +214,10 @@ struct plane_command {
 
 /** What a map does with I/O while it has no usable path. */
 enum plane_no_path {
-	PLANE_NO_PATH_FAIL,    /* fail with EIO immediately */
+	PLANE_NO_PATH_FAIL, /* fail with EIO immediately */
 	/* queue for no_path_timeout_ms after the last path failed, then EIO */
 	PLANE_NO_PATH_TIMEOUT,
-	PLANE_NO_PATH_QUEUE,   /* queue indefinitely */
+	PLANE_NO_PATH_QUEUE, /* queue indefinitely */
 };
 
 /*
@@ -233,11 +233,11 @@ enum plane_no_path {
 struct plane_path {
 	uint32_t path_id; /* set by the manager; never reused for another path */
 	uint32_t session_id;
-	bool usable;    /* may handle I/O; if false, it is kept ready when that costs nothing */
-	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
-	uint32_t nexus; /* see "Nexus numbers" above; 0 while not usable */
+	bool usable;        /* may handle I/O; if false, it is kept ready when that costs nothing */
+	bool mismatched;    /* too small for the map, or write-protected; never with ->usable */
+	uint32_t nexus;     /* see "Nexus numbers" above; 0 while not usable */
 	uint32_t admission; /* increases after a good probe or check; reinstates a failed path */
-	uint64_t doubts; /* last revalidation number before its WWID was read; 0: none */
+	uint64_t doubts;    /* last revalidation number before its WWID was read; 0: none */
 	uint64_t lun;
 	uint32_t group;  /* from policy_ops.plan(); never POLICY_GROUP_NONE here */
 	uint32_t weight; /* for weighted-paths */
@@ -245,10 +245,10 @@ struct plane_path {
 
 /** Properties of the LUN that the map exposes to its users. */
 struct plane_lun {
-	uint32_t block_size;      /* bytes; 512 .. 65536, a power of two */
+	uint32_t block_size; /* bytes; 512 .. 65536, a power of two */
 	uint64_t capacity_blocks;
 	bool read_only;
-	bool write_cache;         /* flushes are needed */
+	bool write_cache; /* flushes are needed */
 	bool fua;
 	uint32_t max_transfer_blocks;     /* 0: no limit reported */
 	uint32_t optimal_transfer_blocks; /* 0: not reported */
@@ -256,8 +256,8 @@ struct plane_lun {
 	uint32_t unmap_max_blocks;        /* 0: no UNMAP */
 	uint32_t unmap_max_descriptors;
 	uint32_t unmap_granularity_blocks;
-	bool write_same_unmap;        /* WRITE SAME(16) with UNMAP reads back zeros */
-	bool write_same;              /* WRITE SAME(16) is supported */
+	bool write_same_unmap;          /* WRITE SAME(16) with UNMAP reads back zeros */
+	bool write_same;                /* WRITE SAME(16) is supported */
 	uint64_t write_same_max_blocks; /* 0: no limit reported */
 	bool unmap_reads_zero;
 };
@@ -265,15 +265,15 @@ struct plane_lun {
 /** The complete desired state of a map. The data plane copies what it needs. */
 struct plane_map_config {
 	uint32_t map_id;
-	const char *name;     /* NBD export name, socket NAME.sock; [a-zA-Z0-9._-], < PLANE_NAME_MAX */
-	const char *alias;    /* second export name, or NULL */
+	const char *name;  /* NBD export name, socket NAME.sock; [a-zA-Z0-9._-], < PLANE_NAME_MAX */
+	const char *alias; /* second export name, or NULL */
 	const char *identity; /* WWID: third export name */
 	struct plane_lun unit;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
-	uint32_t rr_min_io;          /* I/Os on one path before switching to the next; 1 .. 1000 */
-	uint32_t retry_count;        /* engine only; this and the next as in struct dsm_retries */
+	uint32_t rr_min_io;   /* I/Os on one path before switching to the next; 1 .. 1000 */
+	uint32_t retry_count; /* engine only; this and the next as in struct dsm_retries */
 	uint32_t retry_interval_ms;
 	/*
 	 * Persistent reservations. If ->protected is set, I/O that gets a reservation conflict
@@ -298,21 +298,21 @@ struct plane_path_stats {
 	uint64_t others;
 	uint64_t bytes_read;
 	uint64_t bytes_written;
-	uint64_t waited_us; /* total latency of these reads and writes */
-	uint64_t errors;  /* responses other than GOOD, and lost commands */
-	uint64_t retries; /* I/Os requeued from this path */
-	bool has_latency; /* the data plane times individual reads and writes */
+	uint64_t waited_us;     /* total latency of these reads and writes */
+	uint64_t errors;        /* responses other than GOOD, and lost commands */
+	uint64_t retries;       /* I/Os requeued from this path */
+	bool has_latency;       /* the data plane times individual reads and writes */
 	struct latency latency; /* valid if ->has_latency */
 };
 
 struct plane_map_stats {
-	uint32_t clients;     /* NBD connections */
-	uint32_t inflight;    /* uncompleted client I/Os, including queued ones */
-	uint32_t queued;      /* those of them that wait for a path */
+	uint32_t clients;  /* NBD connections */
+	uint32_t inflight; /* uncompleted client I/Os, including queued ones */
+	uint32_t queued;   /* those of them that wait for a path */
 	uint64_t ios;
-	uint64_t errors;      /* I/Os completed with an error */
+	uint64_t errors; /* I/Os completed with an error */
 	uint64_t retries;
-	uint32_t longest_ms;  /* longest I/O since the last call with reset_longest */
+	uint32_t longest_ms; /* longest I/O since the last call with reset_longest */
 };
 
 /* ---- callbacks and operations ---- */
@@ -334,7 +334,7 @@ struct plane_events {
 	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t doubts);
 	/** An I/O result needs the manager's attention: rule->events is set, or the path failed. */
 	void (*path_io_result)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			     const struct dsm_rule *rule);
+			       const struct dsm_rule *rule);
 	/** The map has no usable path left (true), or has one again (false). */
 	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool starved);
 	/** no_path_timeout_ms expired: the map fails I/O until a path recovers. */
@@ -377,21 +377,21 @@ struct plane_events {
 
 /** Settings for serving maps on NBD sockets. */
 struct plane_nbd {
-	uint32_t socket_mode; /* permissions; 0600 .. 0777 */
-	bool structured_replies; /* allow them if a client requests them */
-	bool multi_conn;       /* advertise that multiple connections are consistent */
-	uint32_t max_clients;  /* connections to one map; 1 .. 1024 */
-	uint32_t memory_mib;   /* limit on the I/O buffers of all clients; 128 .. 1048576 */
+	uint32_t socket_mode;          /* permissions; 0600 .. 0777 */
+	bool structured_replies;       /* allow them if a client requests them */
+	bool multi_conn;               /* advertise that multiple connections are consistent */
+	uint32_t max_clients;          /* connections to one map; 1 .. 1024 */
+	uint32_t memory_mib;           /* limit on the I/O buffers of all clients; 128 .. 1048576 */
 	uint32_t handshake_timeout_ms; /* time to choose an export; 100 .. 600000 */
 };
 
 struct plane_config {
 	struct sd_event *event;
-	const char *run_dir; /* NBD sockets are created in RUN_DIR/nbd/ */
-	uint32_t busy_poll_us; /* 0 .. 1000 */
+	const char *run_dir;         /* NBD sockets are created in RUN_DIR/nbd/ */
+	uint32_t busy_poll_us;       /* 0 .. 1000 */
 	const struct plane_nbd *nbd; /* copied; NULL: the defaults of pathd.conf(5) */
-	bool beside_multipathd; /* kernel: start even if multipathd or iscsid is running */
-	bool all_transports;    /* kernel: also manage SCSI disks of non-iSCSI transports */
+	bool beside_multipathd;      /* kernel: start even if multipathd or iscsid is running */
+	bool all_transports;         /* kernel: also manage SCSI disks of non-iSCSI transports */
 	const struct plane_events *events;
 	void *owner;
 };
@@ -468,7 +468,7 @@ struct plane_ops {
 	 * @lun: NULL for all LUNs
 	 */
 	void (*session_drained)(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			       const uint64_t *lun);
+				const uint64_t *lun);
 
 	/**
 	 * Optional: the plane holds lost writes until session_drained(), however long that takes.
@@ -478,7 +478,7 @@ struct plane_ops {
 	 * Of more than that any unit may be one.
 	 */
 	size_t (*session_unacked_luns)(struct plane *plane, uint32_t session_id, uint64_t *luns,
-			       size_t max);
+				       size_t max);
 
 	/**
 	 * Optional. An ORDERED read for a write drain is outstanding on @lun (@out), or has failed.
@@ -575,7 +575,7 @@ struct plane_ops {
 	 * Get the WWID of the map that existed before open() and has this LUN's disk; "" if none.
 	 */
 	void (*lun_map_wwid)(struct plane *plane, uint32_t session_id, uint64_t lun,
-			 char identity[PLANE_NAME_MAX]);
+			     char identity[PLANE_NAME_MAX]);
 	/**
 	 * Is the LUN's disk in a map that cannot send I/O, because each of its paths is failed or belongs
 	 * to a session that is down? Also covers maps that existed before open() and are not published.
@@ -592,8 +592,8 @@ struct plane_ops {
 	 * Returns 0, or in @fault -EBUSY with the name of the user, or -EAGAIN if the result is not
 	 * known yet. Both errors start a new check, so call again.
 	 */
-	int (*check_disks)(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
-			   struct fault *fault);
+	int (*check_disks)(struct plane *plane, uint32_t session_id, const uint64_t *lun,
+			   uint64_t since_ms, struct fault *fault);
 	/**
 	 * Start a login through the data plane. This is required for a session that the data plane
 	 * has preserved.
@@ -629,10 +629,11 @@ struct plane_ops {
 	/** Get the session's number in /sys/class/iscsi_session. False if it has none. */
 	bool (*session_sid)(struct plane *plane, uint32_t session_id, uint32_t *sid);
 	/** Get the path's device name, such as "sdb"; "" if there is none. */
-	void (*lun_device_name)(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32]);
+	void (*lun_device_name)(struct plane *plane, uint32_t session_id, uint64_t lun,
+				char name[32]);
 	/** Get udev's ID_SERIAL for the LUN; "" while it is unknown. */
 	void (*lun_udev_serial)(struct plane *plane, uint32_t session_id, uint64_t lun,
-			      char text[264]);
+				char text[264]);
 	/** Get the map's device name, such as "dm-3"; "" if there is none. */
 	void (*map_device)(struct plane *plane, uint32_t map_id, char name[32]);
 };

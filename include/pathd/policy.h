@@ -22,10 +22,10 @@
 
 /** ALUA access state of a path, simplified for plan(). SPC-5, "Asymmetric logical unit access". */
 enum policy_access {
-	POLICY_ACCESS_OPTIMIZED,     /* also if the LUN does not support ALUA */
+	POLICY_ACCESS_OPTIMIZED, /* also if the LUN does not support ALUA */
 	POLICY_ACCESS_NON_OPTIMIZED,
 	POLICY_ACCESS_STANDBY,
-	POLICY_ACCESS_UNAVAILABLE,   /* also: offline, transitioning */
+	POLICY_ACCESS_UNAVAILABLE, /* also: offline, transitioning */
 };
 
 /** The role that the administrator has assigned to a path. */
@@ -57,7 +57,7 @@ struct policy_path {
 struct policy_nexus_load {
 	uint32_t inflight;       /* commands queued or sent, and not yet completed */
 	uint64_t inflight_bytes; /* data length of these commands */
-	uint64_t latency_ns;      /* moving average of the command latency; 0: no sample yet */
+	uint64_t latency_ns;     /* moving average of the command latency; 0: no sample yet */
 };
 
 /** A path of the active group, as input to choose(). */

@@ -43,7 +43,8 @@ static inline uint16_t reservation_key_node(uint64_t key)
 /** Build a probe key. @host: 24 bits unique to this host; @number distinguishes its probe keys. */
 static inline uint64_t reservation_probe_key(uint32_t host, uint8_t number)
 {
-	return RESERVATION_PROBE_KEY_BITS | (uint64_t)(host & 0xffffff) << 24 | (uint64_t)number << 16;
+	return RESERVATION_PROBE_KEY_BITS | (uint64_t)(host & 0xffffff) << 24 |
+	       (uint64_t)number << 16;
 }
 
 static inline bool reservation_key_is_probe(uint64_t key)

@@ -37,7 +37,7 @@ enum scsi_opcode {
 	SCSI_WRITE_SAME_16 = 0x93,
 	SCSI_SERVICE_ACTION_IN_16 = 0x9e, /* 10h: READ CAPACITY (16) */
 	SCSI_REPORT_LUNS = 0xa0,
-	SCSI_MAINTENANCE_IN = 0xa3, /* 0Ah: REPORT TARGET PORT GROUPS */
+	SCSI_MAINTENANCE_IN = 0xa3,  /* 0Ah: REPORT TARGET PORT GROUPS */
 	SCSI_MAINTENANCE_OUT = 0xa4, /* 0Ah: SET TARGET PORT GROUPS */
 };
 
@@ -114,8 +114,8 @@ unsigned int scsi_cdb_report_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE],
  * SET TARGET PORT GROUPS and its parameter list @data: make @group_id active/optimized. The target
  * chooses the states of the other groups.
  */
-unsigned int scsi_cdb_set_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE], uint8_t data[SCSI_STPG_BYTES],
-					     uint16_t group_id);
+unsigned int scsi_cdb_set_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE],
+					     uint8_t data[SCSI_STPG_BYTES], uint16_t group_id);
 /** START STOP UNIT with START=@start and power condition 0; waits for completion (IMMED=0). */
 unsigned int scsi_cdb_start_stop(uint8_t cdb[SCSI_CDB_SIZE], bool start);
 /** SYNCHRONIZE CACHE of @blocks at @lba; 0 blocks: to the end of the medium. */

@@ -76,7 +76,7 @@ struct scsi_pr_parameters {
 	uint64_t key;         /* RESERVATION KEY: the current key; 0: not registered */
 	uint64_t service_key; /* SERVICE ACTION RESERVATION KEY: new key, or key to preempt */
 	bool all_target_ports;
-	bool aptpl;           /* persist through power loss */
+	bool aptpl; /* persist through power loss */
 };
 
 /** scsi_pr_parameters_encode - encode the basic PERSISTENT RESERVE OUT parameter list. */
@@ -124,11 +124,11 @@ struct scsi_pr_registration {
 	bool holder;
 	enum scsi_pr_type type; /* valid if holder */
 	bool all_target_ports;
-	uint16_t relative_port;  /* valid unless all_target_ports */
-	uint8_t protocol;        /* 5: iSCSI */
+	uint16_t relative_port; /* valid unless all_target_ports */
+	uint8_t protocol;       /* 5: iSCSI */
 	/* iSCSI name; for other protocols the port ID in hex */
 	char initiator[SCSI_PR_INITIATOR_SIZE];
-	bool has_isid;           /* iSCSI format 01b */
+	bool has_isid; /* iSCSI format 01b */
 	uint8_t isid[6];
 };
 

@@ -94,8 +94,8 @@ struct scsi_port_group {
  *
  * Returns the number of groups stored (at most @max), or -EPROTO.
  */
-int scsi_rtpg_decode(const uint8_t *data, size_t length, struct scsi_port_group *groups,
-		     size_t max, uint32_t *transition_ms);
+int scsi_rtpg_decode(const uint8_t *data, size_t length, struct scsi_port_group *groups, size_t max,
+		     uint32_t *transition_ms);
 
 /** Update @port from its group in @groups. Returns false, with @port unchanged, if not listed. */
 bool scsi_rtpg_apply(const struct scsi_port_group *groups, size_t count, uint32_t transition_ms,

@@ -92,5 +92,6 @@ void access_describe_peer(int fd, char text[ACCESS_PEER_TEXT_SIZE])
 	for (char *at = name; *at; at++)
 		if (!isgraph((unsigned char)*at))
 			*at = '?';
-	snprintf(text, ACCESS_PEER_TEXT_SIZE, "%s%suser %u", name, *name ? ", " : "", credentials.uid);
+	snprintf(text, ACCESS_PEER_TEXT_SIZE, "%s%suser %u", name, *name ? ", " : "",
+		 credentials.uid);
 }

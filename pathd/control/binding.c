@@ -33,8 +33,8 @@ static void on_unbind(struct call *call)
 static void on_list(struct call *call)
 {
 	struct fault fault = { 0 };
-	struct json_object *volumes =
-		manager_describe_volumes(call_manager(call), call_text(call, "map"), &fault);
+	struct json_object *volumes = manager_describe_volumes(call_manager(call),
+							       call_text(call, "map"), &fault);
 
 	if (volumes)
 		call_reply_with(call, "volumes", volumes);

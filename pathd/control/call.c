@@ -29,8 +29,8 @@ struct call {
 	const char *list; /* name of the results array in the reply */
 	struct json_object *results;
 	struct json_object *more; /* additional reply members, or NULL */
-	char unchanged[200]; /* why the command changed nothing; "" if it did */
-	bool changed;        /* the first of two chained commands changed something */
+	char unchanged[200];      /* why the command changed nothing; "" if it did */
+	bool changed;             /* the first of two chained commands changed something */
 	void (*then)(struct call *call);
 
 	void (*orphaned)(struct call *call, void *owner);
@@ -117,8 +117,8 @@ struct json_object *call_parameters(const struct call *call)
 
 struct json_object *call_object(const struct call *call, const char *name)
 {
-	return call->request.parameters ? json_object_object_get(call->request.parameters, name) :
-					  NULL;
+	return call->request.parameters ? json_object_object_get(call->request.parameters, name)
+					: NULL;
 }
 
 const char *call_text(const struct call *call, const char *name)
@@ -167,7 +167,7 @@ bool call_texts(struct call *call, const char *name, const char **out, size_t *c
 /* ---- replies ---- */
 
 static void send_reply(struct call *call, struct json_object *parameters, const char *error,
-			bool continues)
+		       bool continues)
 {
 	size_t length = 0;
 	char *bytes;
@@ -229,7 +229,8 @@ void call_service_error(struct call *call, const char *error, struct json_object
 	finish_call(call, parameters, name);
 }
 
-void call_invalid_parameter(struct call *call, const char *parameter, const char *reason, const char *allowed)
+void call_invalid_parameter(struct call *call, const char *parameter, const char *reason,
+			    const char *allowed)
 {
 	struct json_object *parameters = json_object_new_object();
 
@@ -254,7 +255,7 @@ void call_slow_subscriber(struct call *call)
 	if (call->client)
 		client_drop_unsent(call->client);
 	fault_set_cause(&fault, CAUSE_SLOW_SUBSCRIBER, -ENOBUFS,
-		      "the subscriber does not read its events fast enough");
+			"the subscriber does not read its events fast enough");
 	call_fault(call, "events", "subscription", &fault);
 }
 

@@ -98,7 +98,8 @@ bool call_continue_text(struct call *call, const char *message, size_t length);
  * call_invalid_parameter - finish the call with an InvalidParameter error.
  * @allowed: the valid values, separated by ", ", or ""
  */
-void call_invalid_parameter(struct call *call, const char *parameter, const char *reason, const char *allowed);
+void call_invalid_parameter(struct call *call, const char *parameter, const char *reason,
+			    const char *allowed);
 
 /**
  * call_fault - finish the call with the Varlink error that corresponds to @fault.

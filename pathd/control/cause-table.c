@@ -8,8 +8,7 @@
 
 static const struct cause_row rows[] = {
 	/* Errors that have only an errno. */
-	{ CAUSE_OF_CODE, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED,
-	  "check the name" },
+	{ CAUSE_OF_CODE, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED, "check the name" },
 	{ CAUSE_OF_CODE, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
 	  "choose another name, or remove the present one first" },
 	{ CAUSE_OF_CODE, EBUSY, "busy", "Busy", CAUSE_STATUS_FAILED,
@@ -66,12 +65,12 @@ static const struct cause_row rows[] = {
 	/* Login status codes from the target. */
 	{ CAUSE_LOGIN_REFUSED, 0, "login-refused", "Failed", CAUSE_STATUS_FAILED,
 	  "the target says no more than that: its log tells why" },
-	{ CAUSE_LOGIN_UNAUTHENTICATED, 0, "login-unauthenticated",
-	  "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_LOGIN_UNAUTHENTICATED, 0, "login-unauthenticated", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
 	  "user and secret must be those that the target has for this host: `pathctl login` "
 	  "with --user and --secret-file" },
-	{ CAUSE_LOGIN_NOT_ALLOWED, 0, "login-not-allowed",
-	  "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_LOGIN_NOT_ALLOWED, 0, "login-not-allowed", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
 	  "let this host's name in at the target (`pathctl node show` tells it); a password "
 	  "would change nothing" },
 	{ CAUSE_LOGIN_NOT_FOUND, 0, "login-not-found", "NotFound", CAUSE_STATUS_FAILED,
@@ -100,13 +99,14 @@ static const struct cause_row rows[] = {
 	/* Errors that pathd detects before or during a login. */
 	{ CAUSE_SECRET_MISSING, 0, "secret-missing", "AuthenticationFailed", CAUSE_STATUS_FAILED,
 	  "give them with --user and --secret-file, or see `required` in [chap] of pathd.conf" },
-	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing",
-	  "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
 	  "give it with --target-secret-file, or for all targets: `pathctl chap set`" },
-	{ CAUSE_TARGET_WITHOUT_CHAP, 0, "target-without-chap",
-	  "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_TARGET_WITHOUT_CHAP, 0, "target-without-chap", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
 	  "switch CHAP on at the target for this host, or log in without a secret" },
-	{ CAUSE_TARGET_AUTH_FAILED, 0, "target-unproven", "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_TARGET_AUTH_FAILED, 0, "target-unproven", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
 	  "compare the secret that the target proves itself with (--target-user, "
 	  "--target-secret-file); if they are the same, somebody else may answer there" },
 	{ CAUSE_CHAP_ALGORITHMS, 0, "chap-algorithms", "AuthenticationFailed", CAUSE_STATUS_FAILED,
@@ -125,8 +125,8 @@ static const struct cause_row rows[] = {
 	 * The hints mention that the portal or server stays stored, in case its address was
 	 * mistyped.
 	 */
-	{ CAUSE_DISCOVERY_REFUSED, 0, "discovery-refused",
-	  "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_DISCOVERY_REFUSED, 0, "discovery-refused", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
 	  "it must let in this host's name (`pathctl node show`); where it wants a password: "
 	  "`pathctl portal remove`, then add it with --user and --secret-file" },
 	{ CAUSE_DISCOVERY_FAILED, 0, "discovery-failed", "Failed", CAUSE_STATUS_FAILED,
@@ -199,7 +199,8 @@ static const struct cause_row rows[] = {
 	  "`pathctl target list` shows the targets there are; `--help` explains the options" },
 	{ CAUSE_SET_BY_CONFIGURATION, 0, "set-elsewhere", "PermissionDenied", CAUSE_STATUS_FAILED,
 	  "change it where it is set, then `pathctl reload`" },
-	{ CAUSE_CREDENTIALS_NOT_GLOBAL, 0, "given-elsewhere", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
+	{ CAUSE_CREDENTIALS_NOT_GLOBAL, 0, "given-elsewhere", "NotSupported",
+	  CAUSE_STATUS_UNSUPPORTED,
 	  "--user and --secret-file of `pathctl portal add`, `target add` and `login` say who we "
 	  "are" },
 	{ CAUSE_ENGINE_ONLY, 0, "engine-only", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
@@ -225,12 +226,10 @@ static const struct cause_row rows[] = {
 	{ CAUSE_NOT_IN_GROUP, 0, "not-in-group", "PermissionDenied", CAUSE_STATUS_FAILED,
 	  "run it as root or add the user to group pathd; others-read=yes in pathd.conf lets "
 	  "everybody ask, not change" },
-	{ CAUSE_TOO_MANY_CONNECTIONS, 0, "too-many-connections",
-	  "LimitReached", CAUSE_STATUS_FAILED,
-	  "end some of the programs that are connected to it" },
-	{ CAUSE_TOO_MANY_SUBSCRIBERS, 0, "too-many-subscribers",
-	  "LimitReached", CAUSE_STATUS_FAILED,
-	  "end some of the programs that wait for events" },
+	{ CAUSE_TOO_MANY_CONNECTIONS, 0, "too-many-connections", "LimitReached",
+	  CAUSE_STATUS_FAILED, "end some of the programs that are connected to it" },
+	{ CAUSE_TOO_MANY_SUBSCRIBERS, 0, "too-many-subscribers", "LimitReached",
+	  CAUSE_STATUS_FAILED, "end some of the programs that wait for events" },
 	{ CAUSE_SLOW_SUBSCRIBER, 0, "slow-subscriber", "SlowSubscriber", CAUSE_STATUS_FAILED,
 	  "subscribe again with `after` set to the last event read" },
 	{ CAUSE_STORE_FULL, 0, "store-full", "LimitReached", CAUSE_STATUS_FAILED,

@@ -32,10 +32,10 @@ struct client {
 	struct varlink_input input;
 	struct list chunks;
 	size_t unsent;
-	bool again;     /* process buffered input in the next round */
-	bool input_closed;     /* no more input will arrive */
-	bool finishing; /* close once all output is sent */
-	bool broken;    /* close now */
+	bool again;        /* process buffered input in the next round */
+	bool input_closed; /* no more input will arrive */
+	bool finishing;    /* close once all output is sent */
+	bool broken;       /* close now */
 };
 
 static void chunk_free(struct client *client, struct chunk *chunk)
@@ -136,7 +136,8 @@ static void process_client(struct client *client, bool hung_up)
 	blocked = client->unsent >= CONTROL_UNSENT_MAX;
 	flush(client);
 	more = more || (blocked && client->unsent < CONTROL_UNSENT_MAX);
-	if (!more && !client->call && client->unsent == 0 && (client->input_closed || client->finishing))
+	if (!more && !client->call && client->unsent == 0 &&
+	    (client->input_closed || client->finishing))
 		client->broken = true;
 	/*
 	 * After a hangup, close without sending the replies, but first process the calls already

@@ -17,7 +17,8 @@
 #include "service.h"
 #include "varlink-idl.h"
 
-static void reply_service_error(struct call *call, const char *error, const char *name, const char *value)
+static void reply_service_error(struct call *call, const char *error, const char *name,
+				const char *value)
 {
 	struct json_object *parameters = json_object_new_object();
 
@@ -30,7 +31,7 @@ static void deny(struct call *call, const char *method)
 	struct fault fault = { 0 };
 
 	fault_set_cause(&fault, CAUSE_NOT_IN_GROUP, -EPERM,
-		      "permission denied: the caller is neither root nor in the control group");
+			"permission denied: the caller is neither root nor in the control group");
 	call_fault(call, "method", method, &fault);
 }
 
@@ -48,7 +49,7 @@ static bool allowed(const struct client *client, const struct method *method)
 }
 
 static void dispatch_pathd_method(struct control *control, struct client *client, struct call *call,
-		      const struct varlink_call *request)
+				  const struct varlink_call *request)
 {
 	const char *name = varlink_call_name(request);
 	const struct idl_method *description = idl_method_find(control_idl(control), name);
@@ -64,7 +65,8 @@ static void dispatch_pathd_method(struct control *control, struct client *client
 		return;
 	}
 	if (idl_check(&description->in, call_parameters(call), &violation) < 0) {
-		call_invalid_parameter(call, violation.parameter, violation.reason, violation.allowed);
+		call_invalid_parameter(call, violation.parameter, violation.reason,
+				       violation.allowed);
 		return;
 	}
 	if (method->stream && !request->more) {

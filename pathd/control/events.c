@@ -23,8 +23,8 @@ struct subscriber {
 	struct manager_subscription *subscription;
 	const char *nouns[CALL_TEXTS_MAX]; /* object types to report; point into the call */
 	size_t noun_count;
-	bool all; /* no filter was given */
-	sd_event_source *end;      /* deferred unsubscribe, which is not allowed in on_event() */
+	bool all;             /* no filter was given */
+	sd_event_source *end; /* deferred unsubscribe, which is not allowed in on_event() */
 	bool slow;
 };
 
@@ -135,8 +135,8 @@ static int start_subscription(struct subscriber *subscriber, uint64_t after, str
 {
 	struct call *call = subscriber->call;
 	struct control *control = call_control(call);
-	int result =
-		sd_event_add_defer(control_event(control), &subscriber->end, on_slow_subscriber, subscriber);
+	int result = sd_event_add_defer(control_event(control), &subscriber->end,
+					on_slow_subscriber, subscriber);
 
 	if (result >= 0)
 		result = sd_event_source_set_enabled(subscriber->end, SD_EVENT_OFF);
@@ -163,7 +163,7 @@ static void on_subscribe(struct call *call)
 		return;
 	if (subscribers_count(control) >= CONTROL_SUBSCRIBERS_MAX) {
 		fault_set_cause(&fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
-			      "there are %d subscribers already", CONTROL_SUBSCRIBERS_MAX);
+				"there are %d subscribers already", CONTROL_SUBSCRIBERS_MAX);
 		call_fault(call, "events", "subscription", &fault);
 		return;
 	}

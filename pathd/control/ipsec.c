@@ -20,11 +20,13 @@ static bool read_key(struct call *call, struct secret *out)
 
 	if (!text)
 		return true;
-	code = secret_parse(text, strlen(text), SECRET_ALLOW_SHORT | SECRET_ALLOW_LONG, out, &fault);
+	code = secret_parse(text, strlen(text), SECRET_ALLOW_SHORT | SECRET_ALLOW_LONG, out,
+			    &fault);
 	explicit_bzero(text, strlen(text));
 	if (code == 0 && out->length >= KEY_MIN)
 		return true;
-	call_invalid_parameter(call, "key", code < 0 ? fault.text : "is too short", "16 to 255 bytes");
+	call_invalid_parameter(call, "key", code < 0 ? fault.text : "is too short",
+			       "16 to 255 bytes");
 	return false;
 }
 
@@ -38,8 +40,8 @@ static void on_add(struct call *call)
 	if (!read_key(call, &key))
 		return;
 	reply = call_await_parts(call, "portal", portal, "results");
-	if (manager_ipsec_add(call_manager(call), portal, key.length > 0 ? &key : NULL, call_flag(call, "force"),
-			      &reply, &fault) < 0)
+	if (manager_ipsec_add(call_manager(call), portal, key.length > 0 ? &key : NULL,
+			      call_flag(call, "force"), &reply, &fault) < 0)
 		call_fault(call, "portal", portal, &fault);
 }
 
@@ -49,7 +51,8 @@ static void on_remove(struct call *call)
 	const struct manager_reply reply = call_await(call, "portal", portal);
 	struct fault fault = { 0 };
 
-	if (manager_ipsec_remove(call_manager(call), portal, call_flag(call, "force"), &reply, &fault) < 0)
+	if (manager_ipsec_remove(call_manager(call), portal, call_flag(call, "force"), &reply,
+				 &fault) < 0)
 		call_fault(call, "portal", portal, &fault);
 }
 

@@ -15,7 +15,8 @@ static void on_add(struct call *call)
 	const struct manager_reply reply = call_await_parts(call, "discovery", server, "targets");
 	struct fault fault = { 0 };
 
-	if (manager_isns_add(call_manager(call), server, NULL, call_flag(call, "volatile"), &reply, &fault) < 0)
+	if (manager_isns_add(call_manager(call), server, NULL, call_flag(call, "volatile"), &reply,
+			     &fault) < 0)
 		call_fault(call, "isns", server, &fault);
 }
 

@@ -72,14 +72,15 @@ static bool read_auth(struct call *call, struct json_object *options, struct log
 		return reject_parameter(call, "options.secret", "is missing: CHAP needs it");
 	if (!chap && (manager->user || has_secret))
 		return reject_parameter(call, "options.auth",
-			      "is not chap or mutual_chap: user and secret need it");
+					"is not chap or mutual_chap: user and secret need it");
 	if (mutual && !has_target_secret)
-		return reject_parameter(call, "options.target_secret", "is missing: mutual CHAP needs it");
+		return reject_parameter(call, "options.target_secret",
+					"is missing: mutual CHAP needs it");
 	if (manager->one_way && manager->auth != STORE_AUTH_CHAP)
 		return reject_parameter(call, "options.auth", "is not chap: one_way needs it");
 	if (!mutual && (manager->target_user || has_target_secret))
 		return reject_parameter(call, "options.auth",
-			      "is not mutual_chap: target_user and target_secret need it");
+					"is not mutual_chap: target_user and target_secret need it");
 	if (!secret_read(call, options, "secret", "options.secret", &out->secret) ||
 	    !secret_read(call, options, "target_secret", "options.target_secret",
 			 &out->target_secret))

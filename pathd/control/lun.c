@@ -22,7 +22,8 @@ static bool read_lun(struct call *call, const char *name, struct manager_lun *ou
 {
 	int64_t lun = -1;
 
-	*out = (struct manager_lun){ .map = call_text(call, name), .target = call_text(call, "target") };
+	*out = (struct manager_lun){ .map = call_text(call, name),
+				     .target = call_text(call, "target") };
 	if (!call_number(call, "lun", 0, SCSI_LUN_NUMBER_MAX, &lun))
 		return false;
 	if (out->map && (out->target || lun >= 0)) {
@@ -85,7 +86,7 @@ static void on_attach(struct call *call)
 		return;
 	reply = call_await_then(call, "unit", name_of(&lun_spec), reply_map);
 	if (manager_lun_attach(call_manager(call), &lun_spec, (uint32_t)paths, within_ms, &reply,
-				&fault) < 0)
+			       &fault) < 0)
 		call_fault(call, "unit", name_of(&lun_spec), &fault);
 }
 
@@ -97,7 +98,7 @@ static void on_part(void *owner, const struct manager_part *part)
 {
 	if (!part->fault)
 		call_add_text(owner,
-			      part->unneeded	 ? "unchanged"
+			      part->unneeded    ? "unchanged"
 			      : part->object[0] ? "unflushed"
 						: "key_left",
 			      part->detail);
@@ -115,7 +116,7 @@ static void on_detach(struct call *call)
 	reply = call_await(call, "unit", name_of(&lun_spec));
 	reply.part = on_part;
 	if (manager_lun_detach(call_manager(call), &lun_spec, call_flag(call, "force"), within_ms,
-				&reply, &fault) < 0)
+			       &reply, &fault) < 0)
 		call_fault(call, "unit", name_of(&lun_spec), &fault);
 }
 

@@ -67,8 +67,8 @@ static void on_alias(struct call *call)
 	manager_status(call_manager(call), &status);
 	if (alias && strcmp(status.plane, "kernel") == 0)
 		fault_set_cause(&fault, CAUSE_ENGINE_ONLY, -EOPNOTSUPP,
-			      "a device has one name: an alias is for NBD clients, which the "
-			      "engine plane serves; `pathctl map rename` changes the name");
+				"a device has one name: an alias is for NBD clients, which the "
+				"engine plane serves; `pathctl map rename` changes the name");
 	else
 		manager_map_alias(call_manager(call), map, alias, &reply, &fault);
 	if (fault.code < 0)
@@ -87,8 +87,8 @@ bool failback_read(const struct call *call, enum policy_failback *failback)
 	const char *name = call_text(call, "failback");
 
 	if (name)
-		*failback = strcmp(name, "manual") == 0 ? POLICY_FAILBACK_MANUAL :
-							  POLICY_FAILBACK_IMMEDIATE;
+		*failback = strcmp(name, "manual") == 0 ? POLICY_FAILBACK_MANUAL
+							: POLICY_FAILBACK_IMMEDIATE;
 	return name != NULL;
 }
 
@@ -97,7 +97,8 @@ static void on_set(struct call *call)
 	const char *map = call_text(call, "map");
 	const char *no_path_name = call_text(call, "no_path");
 	const bool queueing = call_flag(call, "queueing");
-	struct manager_map_options options = { .queueing = call_object(call, "queueing") ? &queueing : NULL };
+	struct manager_map_options options = { .queueing = call_object(call, "queueing") ? &queueing
+											 : NULL };
 	enum policy_failback failback;
 	enum plane_no_path no_path;
 	struct fault fault = { 0 };
@@ -116,7 +117,7 @@ static void on_set(struct call *call)
 	}
 	if ((no_path_name && strcmp(no_path_name, "timeout") == 0) != (timeout_ms > 0)) {
 		call_invalid_parameter(call, "no_path_timeout_ms",
-			    "goes with no_path=timeout, and only with it", "");
+				       "goes with no_path=timeout, and only with it", "");
 		return;
 	}
 	if (options.queueing && (options.failback || no_path_name)) {

@@ -7,11 +7,10 @@
 #include "server.h"
 
 static const struct method *const tables[] = {
-	methods_portal, methods_target, methods_session, methods_persistent,
-	methods_map,    methods_path,   methods_policy,  methods_node,
-	methods_status, methods_stats,  methods_events,  methods_reservation,
-	methods_scsi,   methods_lun,   methods_binding, methods_isns,
-	methods_ipsec,
+	methods_portal, methods_target,      methods_session, methods_persistent, methods_map,
+	methods_path,   methods_policy,      methods_node,    methods_status,     methods_stats,
+	methods_events, methods_reservation, methods_scsi,    methods_lun,        methods_binding,
+	methods_isns,   methods_ipsec,
 };
 
 const struct method *method_at(size_t index)

@@ -135,7 +135,7 @@ static void on_set_ids(struct call *call)
 		return;
 	if (text && reservation_cluster_parse(text, &cluster_id, NULL) < 0)
 		call_invalid_parameter(call, "cluster_id", "is not a cluster id",
-			    "12 hexadecimal digits, not all 0");
+				       "12 hexadecimal digits, not all 0");
 	else if (!text && node_id == 0)
 		call_invalid_parameter(call, "cluster_id", "is missing, and so is node_id", "");
 	else if (manager_node_set_ids(call_manager(call), cluster_id, (uint16_t)node_id, &reply,

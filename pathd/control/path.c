@@ -54,14 +54,16 @@ static void find_path(void *owner, const struct manager_path_view *view)
 		 length > 0 ? ", " : "", view->name, *view->map ? " of map " : "", view->map);
 }
 
-static int find(struct manager *manager, const char *map, struct lookup *lookup, struct fault *fault)
+static int find(struct manager *manager, const char *map, struct lookup *lookup,
+		struct fault *fault)
 {
 	manager_visit_paths(manager, map, find_path, lookup);
 	if (lookup->count == 0)
-		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %s%s%s", lookup->name,
-				     map ? " of map " : "", map ? map : "");
+		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %s%s%s",
+				       lookup->name, map ? " of map " : "", map ? map : "");
 	if (lookup->count > 1)
-		return fault_set(fault, -EINVAL, "%s means several paths: %s", lookup->name, lookup->found);
+		return fault_set(fault, -EINVAL, "%s means several paths: %s", lookup->name,
+				 lookup->found);
 	return 0;
 }
 
@@ -90,9 +92,9 @@ static void on_list(struct call *call)
 		return;
 	}
 	call_reply_with(call, "paths",
-			call_flag(call, "latency") ?
-				manager_describe_timed_paths(call_manager(call), map, session) :
-				manager_describe_paths(call_manager(call), map, session));
+			call_flag(call, "latency")
+				? manager_describe_timed_paths(call_manager(call), map, session)
+				: manager_describe_paths(call_manager(call), map, session));
 }
 
 static void reply_unchanged(struct call *call, const char *why)
@@ -109,7 +111,8 @@ static void on_fail(struct call *call)
 
 	if (code == 0 && path.state == MANAGER_PATH_ADMIN_FAILED)
 		reply_unchanged(call, "the path was failed already");
-	else if (code < 0 || manager_path_fail(manager, path.id, call_flag(call, "force"), &fault) < 0)
+	else if (code < 0 ||
+		 manager_path_fail(manager, path.id, call_flag(call, "force"), &fault) < 0)
 		call_fault(call, "path", path.name, &fault);
 	else
 		call_reply(call, NULL);
@@ -121,7 +124,8 @@ static void on_reinstate(struct call *call)
 	struct lookup path = { .name = call_text(call, "path") };
 	struct fault fault = { 0 };
 
-	if (find(manager, NULL, &path, &fault) < 0 || manager_path_reinstate(manager, path.id, &fault) < 0)
+	if (find(manager, NULL, &path, &fault) < 0 ||
+	    manager_path_reinstate(manager, path.id, &fault) < 0)
 		call_fault(call, "path", path.name, &fault);
 	else if (path.state == MANAGER_PATH_UP || path.state == MANAGER_PATH_READY)
 		reply_unchanged(call, "the path is usable");

@@ -119,13 +119,12 @@ static void on_set(struct call *call)
 		if (failback_read(call, &failback))
 			set_failback(call);
 		else
-			call_invalid_parameter(call, "policy", "is missing, and so are paths and failback",
-				    "");
+			call_invalid_parameter(call, "policy",
+					       "is missing, and so are paths and failback", "");
 		return;
 	}
-	reply = failback_read(call, &failback) ?
-			call_await_then(call, "policy", map, set_failback) :
-			call_await(call, "policy", map);
+	reply = failback_read(call, &failback) ? call_await_then(call, "policy", map, set_failback)
+					       : call_await(call, "policy", map);
 	if (manager_policy_set(call_manager(call), map, policy, settings, count, &reply, &fault) <
 	    0)
 		call_fault(call, "policy", map, &fault);

@@ -68,7 +68,8 @@ static void on_discover(struct call *call)
 		call_fault(call, "portal", portal, &fault);
 }
 
-static void on_pinged(void *owner, const struct manager_ping_result *answer, const struct fault *fault)
+static void on_pinged(void *owner, const struct manager_ping_result *answer,
+		      const struct fault *fault)
 {
 	struct json_object *parameters;
 
@@ -90,7 +91,8 @@ static void on_ping(struct call *call)
 	const char *portal = call_text(call, "portal");
 	struct fault fault = { 0 };
 
-	if (manager_ping(call_manager(call), portal, call_text(call, "from"), on_pinged, call, &fault) < 0)
+	if (manager_ping(call_manager(call), portal, call_text(call, "from"), on_pinged, call,
+			 &fault) < 0)
 		call_fault(call, "portal", portal, &fault);
 }
 

@@ -77,7 +77,7 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 
 /* Read the key to preempt from `key` or, for a fence only, from `node`. */
 static bool read_key_to_preempt(struct call *call, const struct manager_node_ids *ids,
-			struct dsm_reservation_request *request)
+				struct dsm_reservation_request *request)
 {
 	const bool takes_key = request->verb == DSM_RESERVATION_PREEMPT ||
 			       request->verb == DSM_RESERVATION_FENCE;
@@ -93,7 +93,8 @@ static bool read_key_to_preempt(struct call *call, const struct manager_node_ids
 		return false;
 	}
 	if (text && reservation_key_parse(text, &request->key, &fault) < 0) {
-		call_invalid_parameter(call, "key", "is not a key", "1 to 16 hexadecimal digits, not all 0");
+		call_invalid_parameter(call, "key", "is not a key",
+				       "1 to 16 hexadecimal digits, not all 0");
 		return false;
 	}
 	if (!read_node(call, ids, &request->key))
@@ -103,7 +104,8 @@ static bool read_key_to_preempt(struct call *call, const struct manager_node_ids
 		return false;
 	}
 	if (takes_key && request->key == manager_ids_key(ids)) {
-		call_invalid_parameter(call, text ? "key" : "node", "is this node itself: that is leave", "");
+		call_invalid_parameter(call, text ? "key" : "node",
+				       "is this node itself: that is leave", "");
 		return false;
 	}
 	return true;
@@ -126,8 +128,8 @@ static bool read_type(struct call *call, struct dsm_reservation_request *request
 	if (scsi_pr_type_parse(text, &request->type) == 0 && scsi_pr_type_shared(request->type))
 		return true;
 	call_invalid_parameter(call, "type", "is not a type that several paths can use",
-		    "write-exclusive-registrants, exclusive-access-registrants, "
-		    "write-exclusive-all-registrants, exclusive-access-all-registrants");
+			       "write-exclusive-registrants, exclusive-access-registrants, "
+			       "write-exclusive-all-registrants, exclusive-access-all-registrants");
 	return false;
 }
 
@@ -135,7 +137,7 @@ static bool read_type(struct call *call, struct dsm_reservation_request *request
  * Require force for CLEAR, and for preempting a key that does not belong to a node of this cluster.
  */
 static int check_force_required(const struct manager_node_ids *ids,
-		       const struct dsm_reservation_request *request, struct fault *fault)
+				const struct dsm_reservation_request *request, struct fault *fault)
 {
 	char owner_text[32];
 
@@ -143,14 +145,15 @@ static int check_force_required(const struct manager_node_ids *ids,
 		return 0;
 	if (request->verb == DSM_RESERVATION_CLEAR)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				     "clear takes away the keys of all nodes, and what is "
-				     "reserved");
+				       "clear takes away the keys of all nodes, and what is "
+				       "reserved");
 	if (request->verb != DSM_RESERVATION_PREEMPT ||
 	    reservation_key_owner(request->key, manager_ids_key(ids)) == RESERVATION_KEY_PEER)
 		return 0;
-	reservation_key_describe(request->key, manager_ids_key(ids), owner_text, sizeof(owner_text));
+	reservation_key_describe(request->key, manager_ids_key(ids), owner_text,
+				 sizeof(owner_text));
 	return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			     "the key is not of this cluster, but of: %s", owner_text);
+			       "the key is not of this cluster, but of: %s", owner_text);
 }
 
 static void on_change(struct call *call)

@@ -29,7 +29,8 @@ static void reply_error(struct call *call, const struct fault *fault)
 	struct json_object *parameters = call_parameters(call);
 	char lun_name[32];
 
-	snprintf(lun_name, sizeof(lun_name), "%d:%d", json_object_get_int(json_object_object_get(parameters, "session")),
+	snprintf(lun_name, sizeof(lun_name), "%d:%d",
+		 json_object_get_int(json_object_object_get(parameters, "session")),
 		 json_object_get_int(json_object_object_get(parameters, "lun")));
 	call_fault(call, map ? "map" : "unit", map ? map : lun_name, fault);
 }
@@ -74,8 +75,10 @@ static bool read_lun(struct call *call, struct manager_scsi_command *command)
 	    !call_number(call, "lun", 0, SCSI_LUN_NUMBER_MAX, &lun))
 		return false;
 	if (command->map ? session >= 0 || lun >= 0 : session < 0 || lun < 0) {
-		call_invalid_parameter(call, "map", command->map ? "excludes session and lun" : "is missing, or session and lun",
-			    "");
+		call_invalid_parameter(call, "map",
+				       command->map ? "excludes session and lun"
+						    : "is missing, or session and lun",
+				       "");
 		return false;
 	}
 	command->session_id = command->map ? 0 : (uint32_t)session;

@@ -126,7 +126,8 @@ void control_reload(struct control *control, control_reloaded_fn done, void *wai
 		control->reload(control->reload_owner, done, waiter);
 	else
 		done(waiter, NULL,
-		     &(struct fault){ .code = -EOPNOTSUPP, .text = "the daemon cannot reload its configuration" });
+		     &(struct fault){ .code = -EOPNOTSUPP,
+				      .text = "the daemon cannot reload its configuration" });
 }
 
 void control_schedule_round(struct control *control)
@@ -170,7 +171,7 @@ static void reject_connection(int fd)
 	char *bytes;
 
 	fault_set_cause(&fault, CAUSE_TOO_MANY_CONNECTIONS, -ENOSPC,
-		      "too many connections to the control socket");
+			"too many connections to the control socket");
 	parameters = fault_parameters("daemon", "pathd", &fault);
 	bytes = varlink_reply_format(parameters, CONTROL_INTERFACE ".LimitReached", false, &length);
 	if (bytes && send(fd, bytes, length, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
@@ -213,7 +214,8 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);
 		close(fd);
 	} else if (control_client_count(control) >= CONTROL_CLIENTS_MAX ||
-		   (access != ACCESS_ALL && count_unprivileged(control) >= CONTROL_UNPRIVILEGED_MAX)) {
+		   (access != ACCESS_ALL &&
+		    count_unprivileged(control) >= CONTROL_UNPRIVILEGED_MAX)) {
 		reject_connection(fd);
 	} else if (client_new(control, fd, access, &control->clients, &client, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);

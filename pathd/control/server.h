@@ -24,8 +24,8 @@ struct method;
 struct sd_event;
 struct subscriber;
 
-#define CONTROL_CLIENTS_MAX 128 /* our limit: connections */
-#define CONTROL_UNPRIVILEGED_MAX 32   /* of these, connections without full access */
+#define CONTROL_CLIENTS_MAX 128     /* our limit: connections */
+#define CONTROL_UNPRIVILEGED_MAX 32 /* of these, connections without full access */
 #define CONTROL_SUBSCRIBERS_MAX 32
 #define CONTROL_UNSENT_MAX (1U << 20) /* unsent bytes at which a client is too slow */
 #define CONTROL_CALLS_PER_WAKEUP 16   /* per client, so that other work is not starved */

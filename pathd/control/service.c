@@ -52,9 +52,9 @@ static void get_description(struct call *call)
 	const char *interface = call_text(call, "interface");
 	struct json_object *parameters = json_object_new_object();
 
-	const char *text = strcmp(interface, CONTROL_INTERFACE) == 0 ? interface_text :
-			   strcmp(interface, SERVICE_INTERFACE) == 0 ? interface_service_text :
-								       NULL;
+	const char *text = strcmp(interface, CONTROL_INTERFACE) == 0   ? interface_text
+			   : strcmp(interface, SERVICE_INTERFACE) == 0 ? interface_service_text
+								       : NULL;
 
 	if (!text) {
 		put_text(parameters, "interface", interface);
@@ -79,7 +79,8 @@ void service_handle(struct call *call, const struct varlink_call *request)
 		put_text(parameters, "method", request->method);
 		call_service_error(call, "MethodNotFound", parameters);
 	} else if (idl_check(&description->in, call_parameters(call), &violation) < 0) {
-		call_invalid_parameter(call, violation.parameter, violation.reason, violation.allowed);
+		call_invalid_parameter(call, violation.parameter, violation.reason,
+				       violation.allowed);
 	} else if (strcmp(name, "GetInfo") == 0) {
 		get_info(call);
 	} else {

@@ -34,7 +34,8 @@ static bool has_session(struct call *call, int64_t session, struct json_object *
 static void on_list(struct call *call)
 {
 	call_reply_with(call, "sessions",
-			manager_describe_sessions(call_manager(call), call_text(call, "target"), -1));
+			manager_describe_sessions(call_manager(call), call_text(call, "target"),
+						  -1));
 }
 
 static void on_get(struct call *call)
@@ -114,7 +115,8 @@ static bool read_selector(struct call *call, struct manager_session_selector *se
 	};
 	if (selector->target || selector->portal || selector->has_session || selector->all)
 		return true;
-	call_invalid_parameter(call, "target", "is missing, and so are portal, session and everything", "");
+	call_invalid_parameter(call, "target",
+			       "is missing, and so are portal, session and everything", "");
 	return false;
 }
 
@@ -138,8 +140,8 @@ static void on_logout(struct call *call)
 	const char *what = selector_name(&selector);
 	const struct manager_reply reply = call_await_parts(call, "session", what, "results");
 
-	if (manager_logout(call_manager(call), &selector, call_flag(call, "force"), &reply, &fault) <
-	    0)
+	if (manager_logout(call_manager(call), &selector, call_flag(call, "force"), &reply,
+			   &fault) < 0)
 		call_fault(call, "session", what, &fault);
 }
 

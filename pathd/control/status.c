@@ -50,9 +50,9 @@ static bool has_room(const struct json_object *problems)
 }
 
 /* Append a problem and return it, so that the caller can add more members. */
-__attribute__((format(printf, 5, 6))) static struct json_object *
-add_problem(struct json_object *problems, int code, const char *hint, const char *what,
-	    const char *format, ...)
+__attribute__((format(printf, 5, 6))) static struct json_object *add_problem(
+	struct json_object *problems, int code, const char *hint, const char *what,
+	const char *format, ...)
 {
 	struct json_object *problem;
 	char reason[400];
@@ -118,12 +118,13 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 		put_since(add_problem(problems, code, hint, what, "%s%s", reason, loss),
 			  &view->loss);
 	else
-		add_problem(problems, code,
-			    "if that lasts, move the unit to them with the storage's own "
-			    "tools, or set this host up there as one that uses ALUA or AVT: then the "
-			    "storage moves it by itself",
-			    what, "%s; %zu of %zu paths lead to controllers that do not own the unit",
-			    reason, view->non_owner_count, view->path_count);
+		add_problem(
+			problems, code,
+			"if that lasts, move the unit to them with the storage's own "
+			"tools, or set this host up there as one that uses ALUA or AVT: then the "
+			"storage moves it by itself",
+			what, "%s; %zu of %zu paths lead to controllers that do not own the unit",
+			reason, view->non_owner_count, view->path_count);
 }
 
 /* Report a map that could not be created, usually because the LUN is in use outside the map. */
@@ -147,27 +148,32 @@ static void add_removed(struct json_object *problems, const struct manager_map_v
 	char what[PLANE_NAME_MAX + 8];
 
 	snprintf(what, sizeof(what), "map %s", view->name);
-	add_problem(problems, ENODEV,
-		    "`pathctl rescan --all` brings it back; `use = no` in its section of pathd.conf is for "
-		    "units that are to have none",
-		    what, "removed by command: nobody can use it");
+	add_problem(
+		problems, ENODEV,
+		"`pathctl rescan --all` brings it back; `use = no` in its section of pathd.conf is for "
+		"units that are to have none",
+		what, "removed by command: nobody can use it");
 }
 
 /* Report a map that a persistent reservation makes unusable, regardless of its path states. */
-static void add_reservation_problem(struct json_object *problems, const struct manager_map_view *view)
+static void add_reservation_problem(struct json_object *problems,
+				    const struct manager_map_view *view)
 {
 	static const char *const hints[] = {
 		[DSM_RESERVATION_STATE_LEFT] = "`pathctl pr join` registers this node",
 		[DSM_RESERVATION_STATE_FOREIGN] = "if the unit is yours, the others must leave it; "
 						  "then `pathctl pr join`",
-		[DSM_RESERVATION_STATE_DUPLICATE_ID] = "give one of the two nodes another id (`pathctl node "
-					       "id`); then `pathctl pr join`",
-		[DSM_RESERVATION_STATE_LOST] = "see to it that no fenced node runs; then `pathctl pr "
-					       "join --all` on each of the others",
+		[DSM_RESERVATION_STATE_DUPLICATE_ID] =
+			"give one of the two nodes another id (`pathctl node "
+			"id`); then `pathctl pr join`",
+		[DSM_RESERVATION_STATE_LOST] =
+			"see to it that no fenced node runs; then `pathctl pr "
+			"join --all` on each of the others",
 		[DSM_RESERVATION_STATE_BLOCKED] = "`pathctl pr status` shows what is reserved; see "
 						  "pathd-cluster(7)",
-		[DSM_RESERVATION_STATE_SPLIT] = "stop what uses it, then `pathctl pr leave` on all nodes, and "
-						"`pathctl pr join`; see pathd-cluster(7)",
+		[DSM_RESERVATION_STATE_SPLIT] =
+			"stop what uses it, then `pathctl pr leave` on all nodes, and "
+			"`pathctl pr join`; see pathd-cluster(7)",
 	};
 	char what[PLANE_NAME_MAX + 8];
 
@@ -235,11 +241,11 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 
 	snprintf(what, sizeof(what), "map %s", view->name);
 	if (view->bound)
-		snprintf(hint, sizeof(hint), "if no service needs it any more: `pathctl bind remove %s`",
-			 view->name);
+		snprintf(hint, sizeof(hint),
+			 "if no service needs it any more: `pathctl bind remove %s`", view->name);
 	else
-		snprintf(hint, sizeof(hint), "if its unit will not come back: `pathctl map forget %s`",
-			 view->name);
+		snprintf(hint, sizeof(hint),
+			 "if its unit will not come back: `pathctl map forget %s`", view->name);
 	format_session_loss(&view->loss, loss, sizeof(loss));
 	put_since(add_problem(owner, ENETDOWN, hint, what, "%snot there%s",
 			      view->bound ? "bound, but " : "", loss),
@@ -269,8 +275,8 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	problem = add_problem(owner, ENOTCONN,
 			      view->last_fault ? cause_row(view->last_fault)->remedy : more, what,
 			      "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
-			      *view->from ? " from " : "", view->from, *view->last_error ? ": " : "",
-			      view->last_error);
+			      *view->from ? " from " : "", view->from,
+			      *view->last_error ? ": " : "", view->last_error);
 	put_cause(problem, view->last_fault);
 }
 
@@ -281,12 +287,14 @@ static void unmet_login_problem(void *owner, const struct manager_missing_login_
 	if (!has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "login %s", view->target);
-	add_problem(owner, ENOTCONN,
-		    view->known ? "`pathctl reload` logs in" :
-				  "compare its name with `pathctl target list`; `pathctl portal refresh` asks again",
-		    what, "%s:%u says that there should be one%s%s, but %s", view->file, view->line,
-		    view->portal ? " at " : "", view->portal ? view->portal : "",
-		    view->known ? "there is no session" : "no portal has told of the target");
+	add_problem(
+		owner, ENOTCONN,
+		view->known
+			? "`pathctl reload` logs in"
+			: "compare its name with `pathctl target list`; `pathctl portal refresh` asks again",
+		what, "%s:%u says that there should be one%s%s, but %s", view->file, view->line,
+		view->portal ? " at " : "", view->portal ? view->portal : "",
+		view->known ? "there is no session" : "no portal has told of the target");
 }
 
 static void portal_problem(void *owner, const struct manager_portal_view *view)
@@ -299,8 +307,8 @@ static void portal_problem(void *owner, const struct manager_portal_view *view)
 		return;
 	snprintf(what, sizeof(what), "%s %s", noun, view->name);
 	snprintf(hint, sizeof(hint),
-		 "`pathctl %s refresh` asks it again, `pathctl %s remove %s` forgets it", noun, noun,
-		 view->name);
+		 "`pathctl %s refresh` asks it again, `pathctl %s remove %s` forgets it", noun,
+		 noun, view->name);
 	if (view->state == MANAGER_PORTAL_FAILED)
 		add_problem(owner, ENOTCONN, hint, what, "discovery failed: %s", view->last_error);
 	else
@@ -314,7 +322,8 @@ static void ipsec_problem(void *owner, const char *portal, const struct fault *f
 	if (!fault || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "ipsec %s", portal);
-	put_cause(add_problem(owner, ENOTCONN, cause_row(fault)->remedy, what, "%s", fault->text), fault);
+	put_cause(add_problem(owner, ENOTCONN, cause_row(fault)->remedy, what, "%s", fault->text),
+		  fault);
 }
 
 static void refusal_problem(void *owner, const struct manager_refusal_view *view)
@@ -330,7 +339,8 @@ static void refusal_problem(void *owner, const struct manager_refusal_view *view
 
 static void conflict_problem(void *owner, const char *text)
 {
-	put_event(add_problem(owner, EBUSY, "`pathctl doctor` tells more about others who manage disks",
+	put_event(add_problem(owner, EBUSY,
+			      "`pathctl doctor` tells more about others who manage disks",
 			      "neighbours", "%s", text),
 		  EVENT_CONFLICTING_SERVICE);
 }
@@ -358,7 +368,7 @@ static void add_fence(struct json_object *problems, const struct manager_status 
 }
 
 static const char *overall_state(const struct manager_status *status, size_t absent_maps,
-			   struct json_object *problems)
+				 struct json_object *problems)
 {
 	if (status->maps_no_path > 0 || absent_maps > 0)
 		return "failed";
@@ -376,10 +386,15 @@ static void on_status(struct call *call)
 	manager_status(manager, &status);
 	add_fence(problems, &status);
 	if (status.config_error_text && *status.config_error_text)
-		put_event(add_problem(problems, EINVAL, "mend the file, then `pathctl reload`; until then nothing new in it "
-				      "counts", "configuration", "%s", status.config_error_text),
-			  EVENT_CONFIG_INVALID);
-	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem, problems);
+		put_event(
+			add_problem(
+				problems, EINVAL,
+				"mend the file, then `pathctl reload`; until then nothing new in it "
+				"counts",
+				"configuration", "%s", status.config_error_text),
+			EVENT_CONFIG_INVALID);
+	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem,
+						problems);
 	manager_visit_unhealthy_maps(manager, PROBLEMS_MAX, map_problem, problems);
 	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);
 	manager_visit_sessions(manager, session_problem, problems);
@@ -430,7 +445,8 @@ static void report_changed_options(const struct manager_reply *reply, const char
 }
 
 /* The new configuration is in effect. Now apply the portals, logins and maps that it declares. */
-static void on_reloaded(void *waiter, const struct control_reloaded *outcome, const struct fault *fault)
+static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
+			const struct fault *fault)
 {
 	struct call *call = waiter;
 	struct manager_reply reply;

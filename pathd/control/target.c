@@ -38,7 +38,8 @@ static void on_list(struct call *call)
 		call_fault(call, "target", name, &fault);
 		return;
 	}
-	call_reply_with(call, "targets", name || call_flag(call, "all") ? targets : filter_hidden(targets));
+	call_reply_with(call, "targets",
+			name || call_flag(call, "all") ? targets : filter_hidden(targets));
 }
 
 static void on_add(struct call *call)

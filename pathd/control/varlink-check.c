@@ -9,8 +9,9 @@
 static int check_value(const struct idl_type *type, struct json_object *value,
 		       const char *parameter, struct idl_violation *violation);
 
-__attribute__((format(printf, 3, 4))) static int
-set_violation(struct idl_violation *violation, const char *parameter, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static int set_violation(struct idl_violation *violation,
+							       const char *parameter,
+							       const char *format, ...)
 {
 	va_list arguments;
 
@@ -110,8 +111,8 @@ static int check_element(const struct idl_type *type, struct json_object *value,
 	case IDL_STRUCT:
 		if (!json_object_is_type(value, json_type_object))
 			return set_violation(violation, parameter, "is not an object");
-		return type->kind == IDL_STRUCT ? check_struct(type, value, parameter, violation) :
-						  0;
+		return type->kind == IDL_STRUCT ? check_struct(type, value, parameter, violation)
+						: 0;
 	case IDL_ENUM:
 		return check_enum(type, value, parameter, violation);
 	case IDL_NAMED:

@@ -91,7 +91,7 @@ static void wipe_text(struct json_object *text, void *owner)
 }
 
 static int wipe_on_free(struct json_object *object, int flags, struct json_object *parent,
-		       const char *key, size_t *index, void *owner)
+			const char *key, size_t *index, void *owner)
 {
 	if (json_object_is_type(object, json_type_string))
 		json_object_set_userdata(object, NULL, wipe_text);
@@ -142,8 +142,8 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 	if (error != json_tokener_success) {
 		json_object_put(object);
 		fault_set(fault, -EBADMSG, "message is not JSON: %s at byte %zu",
-			  error == json_tokener_continue ? "it ends too early" :
-							   json_tokener_error_desc(error),
+			  error == json_tokener_continue ? "it ends too early"
+							 : json_tokener_error_desc(error),
 			  json_tokener_get_parse_end(tokener));
 		return NULL;
 	}

@@ -226,8 +226,8 @@ static int read_member(struct parser *parser, const char *keyword)
 	if (strcmp(keyword, "method") == 0)
 		return read_method(parser, name);
 	if (strcmp(keyword, "type") == 0) {
-		struct definition *definition =
-			grow(&idl->definitions, &idl->definition_count, sizeof(*definition));
+		struct definition *definition = grow(&idl->definitions, &idl->definition_count,
+						     sizeof(*definition));
 
 		if (!definition)
 			return no_memory(parser);

@@ -90,7 +90,7 @@ const struct idl_error *idl_error_find(const struct idl *idl, const char *name);
 /** The reason why idl_check() failed. */
 struct idl_violation {
 	char parameter[IDL_PARAMETER_MAX]; /* such as paths[2].weight */
-	char allowed[IDL_ALLOWED_MAX]; /* valid values, separated by ", "; may be "" */
+	char allowed[IDL_ALLOWED_MAX];     /* valid values, separated by ", "; may be "" */
 	char reason[160];
 };
 

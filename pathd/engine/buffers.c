@@ -41,7 +41,7 @@ static void *pop_cached(struct buffers *buffers, unsigned int class)
 /* Free cached buffers, largest first, until at most @bytes remain cached. */
 static void shrink_cache(struct buffers *buffers, size_t bytes)
 {
-	for (unsigned int class = BUFFER_CLASSES; class-- > 0;)
+	for (unsigned int class = BUFFER_CLASSES; class -- > 0;)
 		while (buffers->free[class] && buffers->kept_bytes > bytes)
 			free(pop_cached(buffers, class));
 }

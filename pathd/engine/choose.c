@@ -131,7 +131,8 @@ static bool usable(const struct worker *worker, const struct engine_path *path)
 	const struct link *link = worker->links[path->config.session_id];
 
 	return path->listed && !path->failed && path->config.weight != POLICY_WEIGHT_NEVER &&
-	       link_accepts_io(link, path->config.nexus) && link_path_is_verified(link, &path->config);
+	       link_accepts_io(link, path->config.nexus) &&
+	       link_path_is_verified(link, &path->config);
 }
 
 static void save_positions(struct map_choice *choice)
@@ -197,7 +198,7 @@ static void on_keys_checked(struct worker *worker, struct engine_map *map)
 }
 
 static void apply_reservation(struct worker *worker, struct engine_map *map,
-			       const struct map_reservation *before)
+			      const struct map_reservation *before)
 {
 	const struct map_reservation *now = &map->reservation;
 

@@ -11,8 +11,8 @@
 
 #include "link.h"
 
-#define DEPTH_MIN 8              /* commands; below this depth, latency matters more */
-#define REPLIES_MAX 8            /* wait for at most this many responses */
+#define DEPTH_MIN 8               /* commands; below this depth, latency matters more */
+#define REPLIES_MAX 8             /* wait for at most this many responses */
 #define LOW_WATER_MAX (32u << 10) /* a quarter of a connection's initial receive buffer */
 
 static void set_low_water(struct link *link, uint32_t bytes)

@@ -104,7 +104,8 @@ static void check_sense(struct worker *worker, const struct call *call)
 	if (outcome.sense.deferred)
 		record_deferred_error(worker, command);
 	else if (outcome.sense.key == SCSI_KEY_UNIT_ATTENTION && !command->bring_up)
-		link_on_lun_events(worker, worker->links[command->session_id], dsm_classify(&outcome));
+		link_on_lun_events(worker, worker->links[command->session_id],
+				   dsm_classify(&outcome));
 }
 
 static void on_done(struct worker *worker, struct link_task *task,

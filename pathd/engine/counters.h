@@ -46,8 +46,8 @@ struct session_counters {
 	uint64_t pings;
 	uint64_t aborts;
 	uint64_t digest_errors;
-	uint32_t unacked_lun_count;  /* LUNs with unacknowledged writes from the last connection */
-	uint16_t time2wait_s; /* from the last Logout Response */
+	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
+	uint16_t time2wait_s;       /* from the last Logout Response */
 };
 
 #define counter_get(counter) __atomic_load_n(&(counter), __ATOMIC_RELAXED)

@@ -27,7 +27,7 @@ struct engine_table;
 /** The main loop's state for one session ID. */
 struct session_entry {
 	bool attached;
-	struct link_unacked_luns lost;            /* unacknowledged writes of the last connection */
+	struct link_unacked_luns lost;    /* unacknowledged writes of the last connection */
 	struct session_counters counters; /* written by the I/O thread */
 };
 
@@ -41,11 +41,11 @@ struct plane {
 	struct plane_nbd nbd;
 	bool has_socket_group;
 	uint32_t socket_group; /* GID, if has_socket_group; otherwise the daemon's is used */
-	struct list maps; /* struct engine_map, linked by ->loop_node */
+	struct list maps;      /* struct engine_map, linked by ->loop_node */
 	struct hash maps_by_id;
 	struct session_entry **sessions; /* indexed by session ID; allocated at the first attach */
-	void *reserve; /* see engine_alloc_message() */
-	bool halted; /* the I/O thread has exited */
+	void *reserve;                   /* see engine_alloc_message() */
+	bool halted;                     /* the I/O thread has exited */
 	struct worker worker;
 };
 
@@ -66,14 +66,14 @@ void engine_notify_no_path(struct worker *worker, uint32_t map_id, bool no_path)
 void engine_notify_map_expired(struct worker *worker, uint32_t map_id);
 void engine_notify_map_clients(struct worker *worker, struct engine_map *map);
 void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
-			 const struct dsm_rule *rule);
+			     const struct dsm_rule *rule);
 void engine_notify_luns_suspect(struct worker *worker, struct link *link);
 void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async);
 
 /* sessions.c */
 /** Report to the manager that a session's connection has closed. */
 void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			  const struct link_down_info *end);
+			 const struct link_down_info *end);
 int engine_session_attach(struct plane *plane, const struct plane_session_config *config,
 			  const struct iscsi_negotiated *negotiated, int fd, struct fault *fault);
 void engine_session_retime(struct plane *plane, uint32_t session_id,
@@ -81,9 +81,10 @@ void engine_session_retime(struct plane *plane, uint32_t session_id,
 void engine_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms);
 void engine_session_drop(struct plane *plane, uint32_t session_id);
 void engine_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			   const uint64_t *lun);
+			    const uint64_t *lun);
 void engine_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out);
-size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
+size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
+				   size_t max);
 void engine_session_revalidate(struct plane *plane, uint32_t session_id);
 bool engine_session_stats(struct plane *plane, uint32_t session_id,
 			  struct plane_session_stats *out);

@@ -91,10 +91,11 @@ static enum dsm_transport transport_of(enum iscsi_outcome outcome)
 
 /* Not inlined, so that successful completions do not pay for its registers and stack. */
 __attribute__((noinline)) static void on_error(struct worker *worker, struct io *io,
-						 const struct iscsi_task_result *result,
-						 bool complete)
+					       const struct iscsi_task_result *result,
+					       bool complete)
 {
-	const bool reset = link_aborted_by_reset(worker->links[io->path->config.session_id], result);
+	const bool reset = link_aborted_by_reset(worker->links[io->path->config.session_id],
+						 result);
 	const struct io_response response = {
 		.transport = reset ? DSM_TRANSPORT_DELIVERED : transport_of(result->outcome),
 		.status = reset ? SCSI_TASK_ABORTED : result->status,

@@ -44,7 +44,8 @@ static void count_finish(const struct worker *worker, struct engine_map *map, co
 }
 
 /* Not inlined, so that the common case in io_finish() is a tail call that needs no stack frame. */
-__attribute__((noinline)) static void finish_slow_path(struct worker *worker, struct io *io, int error)
+__attribute__((noinline)) static void finish_slow_path(struct worker *worker, struct io *io,
+						       int error)
 {
 	struct engine_map *map = io->map;
 
@@ -132,8 +133,8 @@ void io_finish_good(struct worker *worker, struct io *io)
 
 void io_on_good(struct worker *worker, struct io *io)
 {
-	TRACE_6(io_good, io->path->config.session_id, io->path->config.lun, io->order.kind, io->order.bytes,
-		io->sent_ns, worker->clock.now_ns);
+	TRACE_6(io_good, io->path->config.session_id, io->path->config.lun, io->order.kind,
+		io->order.bytes, io->sent_ns, worker->clock.now_ns);
 	count_end(io->path->counters, io);
 	count_good(io->path->counters, io, worker->clock.now_ns);
 	io_finish_good(worker, io);

@@ -25,20 +25,20 @@ struct timer;
 enum io_kind {
 	IO_READ,
 	IO_WRITE,
-	IO_FLUSH,      /* SYNCHRONIZE CACHE for the whole LUN */
-	IO_UNMAP,      /* one range */
-	IO_WRITE_SAME, /* repeat one block of zeroes over a range */
+	IO_FLUSH,            /* SYNCHRONIZE CACHE for the whole LUN */
+	IO_UNMAP,            /* one range */
+	IO_WRITE_SAME,       /* repeat one block of zeroes over a range */
 	IO_WRITE_SAME_UNMAP, /* the same, but the LUN may unmap instead */
 };
 
 enum io_state {
-	IO_IDLE,    /* not started, or finished */
-	IO_FRESH,   /* in worker->fresh: gets a path at the end of this pass */
-	IO_WAITING, /* in map->waiting: no usable path, or all paths are full */
-	IO_DELAYED, /* in worker->delayed: waiting for its retry */
+	IO_IDLE,          /* not started, or finished */
+	IO_FRESH,         /* in worker->fresh: gets a path at the end of this pass */
+	IO_WAITING,       /* in map->waiting: no usable path, or all paths are full */
+	IO_DELAYED,       /* in worker->delayed: waiting for its retry */
 	IO_CONFLICT_WAIT, /* in worker->delayed: got RESERVATION CONFLICT; waiting for the key check */
 	IO_HELD, /* only in map->ordered: waiting for a write drain or an earlier overlapping I/O */
-	IO_SENT,    /* submitted to a session */
+	IO_SENT, /* submitted to a session */
 };
 
 /** The write drain that an unacknowledged write must wait for before it is resent. */
@@ -55,8 +55,8 @@ struct io_spec {
 	enum io_kind kind;
 	bool fua;
 	uint64_t lba;
-	uint32_t blocks;  /* 0 for a flush */
-	uint8_t *data;    /* read or write payload; must stay valid until done() */
+	uint32_t blocks; /* 0 for a flush */
+	uint8_t *data;   /* read or write payload; must stay valid until done() */
 	uint32_t bytes;
 };
 
@@ -68,25 +68,25 @@ struct io {
 	/** Completion. @error is 0 or a positive errno. May start @io again. */
 	void (*done)(struct worker *worker, struct io *io, int error);
 
-	const void *owner;       /* for map_cancel(); NULL: never cancelled */
+	const void *owner; /* for map_cancel(); NULL: never cancelled */
 	struct link_task task;
 	struct engine_path *path; /* most recently chosen; NULL before the first choice */
-	uint64_t sequence;       /* increases with each io_start() */
+	uint64_t sequence;        /* increases with each io_start() */
 	uint64_t started_ms;
-	uint64_t sent_ns;        /* time of the most recent send */
-	uint64_t deadline_ms;    /* end of retries; valid if ->retried */
-	uint64_t at_ms;          /* delayed: wake-up time; waiting or held: start time */
+	uint64_t sent_ns;     /* time of the most recent send */
+	uint64_t deadline_ms; /* end of retries; valid if ->retried */
+	uint64_t at_ms;       /* delayed: wake-up time; waiting or held: start time */
 	struct dsm_attempts attempts;
 	bool retried;
-	bool same_path;          /* prefer ->path */
-	bool other_path;         /* avoid ->path */
-	bool ordered;            /* in map->ordered */
+	bool same_path;  /* prefer ->path */
+	bool other_path; /* avoid ->path */
+	bool ordered;    /* in map->ordered */
 	struct list order_node;
 	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
 	uint64_t following_blocks;
 	struct io_drain proof;
-	int given_up;            /* errno to report once the write drain is complete; 0: none */
-	uint8_t parameters[24];  /* UNMAP parameter list */
+	int given_up;           /* errno to report once the write drain is complete; 0: none */
+	uint8_t parameters[24]; /* UNMAP parameter list */
 };
 
 /** The result of a sent I/O. */
@@ -165,7 +165,7 @@ void order_fail(struct worker *worker, struct engine_map *map, int error);
 void order_clear(struct engine_map *map);
 /** Release the unacknowledged writes of @nexus and earlier nexuses. @lun: NULL for all LUNs. */
 void order_drained(struct worker *worker, struct engine_map *map, uint32_t session_id,
-		  uint32_t nexus, const uint64_t *lun);
+		   uint32_t nexus, const uint64_t *lun);
 /** Record whether the write drain's ORDERED read for @lun of this session is outstanding. */
-void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id,
-		   uint64_t lun, bool out);
+void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id, uint64_t lun,
+		   bool out);

@@ -12,12 +12,12 @@
 #include "engine.h"
 #include "link.h"
 
-#define LATENCY_SAMPLES 8           /* samples in the moving average of the response time */
+#define LATENCY_SAMPLES 8 /* samples in the moving average of the response time */
 #define READ_ROUNDS 8     /* per link and pass, for fairness to other sockets */
 #define LARGE_IO_BYTES (64u << 10)
 #define LARGE_IO_STAGING_BYTES (4u << 10) /* a header plus a short response */
 #define DIRECT_IOVECS 16
-#define SEND_IOVECS 1024  /* IOV_MAX */
+#define SEND_IOVECS 1024 /* IOV_MAX */
 
 void link_submit(struct worker *worker, struct link *link, struct link_task *task,
 		 struct iscsi_command *command)
@@ -51,7 +51,8 @@ static void on_timeout(struct worker *worker, struct link *link, uint32_t task)
 
 	if (iscsi_session_abort(link->session, task) >= 0)
 		return;
-	fault_set(&fault, -ETIMEDOUT, "a command was not answered within %u ms and cannot be aborted",
+	fault_set(&fault, -ETIMEDOUT,
+		  "a command was not answered within %u ms and cannot be aborted",
 		  link->timers.command_timeout_ms);
 	link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 }
@@ -61,9 +62,9 @@ static bool reset_lun(struct link *link, const struct iscsi_management_result *a
 {
 	const struct link_task *task = abort->cookie;
 
-	return link->lun_reset && iscsi_session_manage(link->session, ISCSI_TASK_LUN_RESET,
-						       task->lun, link->timers.abort_timeout_ms,
-						       NULL) >= 0;
+	return link->lun_reset &&
+	       iscsi_session_manage(link->session, ISCSI_TASK_LUN_RESET, task->lun,
+				    link->timers.abort_timeout_ms, NULL) >= 0;
 }
 
 /**
@@ -92,7 +93,8 @@ static void on_management_done(struct worker *worker, struct link *link,
 			  "the target does not abort a command that it left unanswered (answer %u)",
 			  (unsigned int)management->answer);
 	else
-		fault_set(&fault, -ETIMEDOUT, "the target left an abort or reset unanswered for %u ms",
+		fault_set(&fault, -ETIMEDOUT,
+			  "the target left an abort or reset unanswered for %u ms",
 			  link->timers.abort_timeout_ms);
 	link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 }
@@ -183,7 +185,8 @@ static void parse(struct worker *worker, struct link *link, const uint8_t *bytes
 	size_t used;
 
 	do {
-		if (iscsi_session_receive(link->session, bytes, length, &used, &event, &fault) < 0) {
+		if (iscsi_session_receive(link->session, bytes, length, &used, &event, &fault) <
+		    0) {
 			link_down(worker, link, PLANE_DOWN_PROTOCOL, &fault);
 			return;
 		}
@@ -289,8 +292,7 @@ static void send_all(struct worker *worker, struct link *link)
 	for (;;) {
 		ssize_t sent;
 
-		message.msg_iovlen =
-			iscsi_session_gather(link->session, iov, SEND_IOVECS, &bytes);
+		message.msg_iovlen = iscsi_session_gather(link->session, iov, SEND_IOVECS, &bytes);
 		if (message.msg_iovlen == 0)
 			break;
 		sent = sendmsg(link->watch.fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -316,8 +318,8 @@ static void tick(struct worker *worker, struct link *link)
 	do {
 		if (iscsi_session_tick(link->session, worker->clock.now_ms, &event, &fault) < 0) {
 			link_down(worker, link,
-				  link->state == LINK_LOGGING_OUT ? PLANE_DOWN_LOGOUT :
-								    PLANE_DOWN_TIMEOUT,
+				  link->state == LINK_LOGGING_OUT ? PLANE_DOWN_LOGOUT
+								  : PLANE_DOWN_TIMEOUT,
 				  &fault);
 			return;
 		}
@@ -343,7 +345,8 @@ static void update_latency(struct link *link, uint64_t now_ns)
 	latency->inflight = load->inflight;
 	if (latency->answered == 0)
 		return;
-	load->latency_ns += latency->waited_ns / latency->answered / LATENCY_SAMPLES - load->latency_ns / LATENCY_SAMPLES;
+	load->latency_ns += latency->waited_ns / latency->answered / LATENCY_SAMPLES -
+			    load->latency_ns / LATENCY_SAMPLES;
 	latency->waited_ns = 0;
 	latency->answered = 0;
 }

@@ -199,8 +199,7 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
 		return;
 	link->state = LINK_DRAINING;
 	maps_on_session(worker, link->session_id);
-	timer_arm(&worker->timers, &link->drain_timer,
-		  worker->clock.now_ns + drain_ms * NS_PER_MS);
+	timer_arm(&worker->timers, &link->drain_timer, worker->clock.now_ns + drain_ms * NS_PER_MS);
 	link_mark_dirty(worker, link);
 }
 
@@ -249,7 +248,7 @@ void link_check_window(struct worker *worker, struct link *link)
 static void close_hard(struct link *link)
 {
 	set_linger(link->watch.fd, link->end.reason != PLANE_DOWN_LOGOUT ||
-					iscsi_session_outstanding(link->session) > 0);
+					   iscsi_session_outstanding(link->session) > 0);
 	close(link->watch.fd);
 	link->watch.fd = -1;
 }

@@ -42,7 +42,7 @@ enum link_state {
 struct link_coalescing {
 	bool allowed;
 	uint32_t bound_us;
-	uint32_t low_water; /* current SO_RCVLOWAT; 1: wake for every byte */
+	uint32_t low_water;  /* current SO_RCVLOWAT; 1: wake for every byte */
 	bool stalled;        /* the guard timer found no data, and none has arrived since */
 	uint64_t stalled_at; /* bytes_received at that time */
 	struct timer guard;
@@ -59,7 +59,7 @@ struct link_unacked_luns {
  * per-command timestamp is needed.
  */
 struct link_latency {
-	uint64_t since_ns;  /* time of the last sample, which recorded ->inflight */
+	uint64_t since_ns; /* time of the last sample, which recorded ->inflight */
 	uint32_t inflight;
 	uint32_t answered;  /* responses since the average was last updated */
 	uint64_t waited_ns; /* total waiting time of all commands since then */
@@ -74,7 +74,7 @@ struct link_down_info {
 /** Bounds the notifications to the main loop, because a target can send any number of events. */
 struct link_notices {
 	struct news doubt;
-	uint64_t doubts;       /* latest revalidation number that this link triggered */
+	uint64_t doubts;         /* latest revalidation number that this link triggered */
 	uint32_t asyncs_posted;  /* written by the I/O thread */
 	uint32_t asyncs_handled; /* written by the main loop */
 };
@@ -89,7 +89,7 @@ struct link_change_limit {
 struct link {
 	struct watch watch;
 	struct deferred_free deferred_free;
-	struct list node; /* in worker->open_links */
+	struct list node;       /* in worker->open_links */
 	struct message message; /* passes the link to the I/O thread, and later back */
 	uint32_t session_id;
 	uint32_t nexus;
@@ -98,7 +98,7 @@ struct link {
 	uint64_t doubts; /* latest LUN revalidation number; see plane.h */
 	struct link_change_limit change_limit;
 	struct link_notices news;
-	bool in_use;     /* a map has selected this link since that revalidation began */
+	bool in_use; /* a map has selected this link since that revalidation began */
 	enum link_state state;
 	bool timers_reserved;
 	bool lun_reset; /* LOGICAL UNIT RESET is allowed after a failed abort */
@@ -115,7 +115,7 @@ struct link {
 	uint64_t window_closed_ms;
 	struct link_coalescing coalescing;
 	struct session_counters *counters; /* owned by the main loop; outlive the link */
-	struct link_down_info end;               /* valid in LINK_DOWN */
+	struct link_down_info end;         /* valid in LINK_DOWN */
 };
 
 /* link.c */
@@ -161,7 +161,8 @@ void link_submit(struct worker *worker, struct link *link, struct link_task *tas
 		 struct iscsi_command *command);
 
 /** Return whether a reset that pathd requested aborted the command. That is no path failure. */
-static inline bool link_aborted_by_reset(const struct link *link, const struct iscsi_task_result *result)
+static inline bool link_aborted_by_reset(const struct link *link,
+					 const struct iscsi_task_result *result)
 {
 	if (result->outcome != ISCSI_OUTCOME_ABORTED)
 		return false;

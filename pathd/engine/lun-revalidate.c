@@ -12,7 +12,7 @@
 #include "link.h"
 #include "map.h"
 
-#define REVALIDATE_BURST 8 /* our limit: revalidations in a burst */
+#define REVALIDATE_BURST 8         /* our limit: revalidations in a burst */
 #define REVALIDATE_INTERVAL_MS 500 /* after the burst, one per this interval */
 
 bool change_limit_allows(struct link_change_limit *change_limit, uint64_t now_ms)

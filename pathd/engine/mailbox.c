@@ -71,7 +71,7 @@ static void discard_coalesced(struct message *message)
 }
 
 void mailbox_post_coalesced(struct mailbox *mailbox, struct news *news,
-		       void (*run)(void *context, struct message *message))
+			    void (*run)(void *context, struct message *message))
 {
 	if (__atomic_exchange_n(&news->posted, true, __ATOMIC_ACQ_REL))
 		return;

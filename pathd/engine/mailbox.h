@@ -42,7 +42,7 @@ void mailbox_post(struct mailbox *mailbox, struct message *message);
 
 /** Post @news unless it is already queued. Write the state that it reports first. */
 void mailbox_post_coalesced(struct mailbox *mailbox, struct news *news,
-		       void (*run)(void *context, struct message *message));
+			    void (*run)(void *context, struct message *message));
 
 /** Allow @news to be posted again. Call it in run(), before reading the reported state. */
 void mailbox_ack_coalesced(struct news *news);

@@ -51,8 +51,9 @@ static void free_tablep(struct engine_table **table)
 static struct engine_table *new_table(struct plane *plane, const struct plane_map_config *config,
 				      struct engine_map *map)
 {
-	cleanup(free_tablep) struct engine_table *table = engine_alloc_message(
-		plane, sizeof(*table) + config->path_count * sizeof(table->paths[0]));
+	cleanup(free_tablep) struct engine_table *table =
+		engine_alloc_message(plane,
+				     sizeof(*table) + config->path_count * sizeof(table->paths[0]));
 
 	table->unit = config->unit;
 	table->policy = config->policy;
@@ -97,9 +98,10 @@ static int check_lun(const struct plane_map_config *config, struct fault *fault)
 static int check_config(const struct plane_map_config *config, struct fault *fault)
 {
 	if (!plane_name_is_valid(config->name))
-		return fault_set(fault, -EINVAL,
-				 "map name %.40s: must be 1 to %d of [a-zA-Z0-9._-], no dot in front",
-				 config->name, PLANE_NAME_MAX - 1);
+		return fault_set(
+			fault, -EINVAL,
+			"map name %.40s: must be 1 to %d of [a-zA-Z0-9._-], no dot in front",
+			config->name, PLANE_NAME_MAX - 1);
 	if (config->path_count > POLICY_PATHS_MAX)
 		return fault_set(fault, -EINVAL, "map %s: %zu paths: at most %d are possible",
 				 config->name, config->path_count, POLICY_PATHS_MAX);
@@ -275,7 +277,7 @@ static void run_remove(void *context, struct message *message)
 
 /* Must not fail: a removed or blocked map must not keep serving I/O because memory is short. */
 static void post_message(struct plane *plane, struct engine_map *map,
-		       void (*run)(void *context, struct message *message))
+			 void (*run)(void *context, struct message *message))
 {
 	struct map_message *request = engine_alloc_message(plane, sizeof(*request));
 
@@ -299,7 +301,8 @@ static int create(struct plane *plane, const struct plane_map_config *config, st
 		return fault->code;
 	list_append(&plane->maps, &map->loop_node);
 	hash_put(&plane->maps_by_id, &map->by_id, hash_number(map->map_id));
-	post_message(plane, take(map), run_add); /* now owned by the I/O thread, and in plane->maps */
+	post_message(plane, take(map),
+		     run_add); /* now owned by the I/O thread, and in plane->maps */
 	return 0;
 }
 

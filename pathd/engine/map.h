@@ -81,14 +81,14 @@ struct engine_table {
 struct engine_path {
 	struct plane_path config;
 	struct path_counters *counters; /* holds a reference */
-	bool listed;       /* in the newest table */
-	bool failed;       /* failed by an I/O error, until a table enables it again */
-	bool had_conflict;    /* got RESERVATION CONFLICT; cleared with ->failed */
-	uint32_t holders;  /* number of I/Os whose ->path points here */
-	uint64_t next_lba; /* saved while the path is not a candidate */
-	const struct dsm_rule *told; /* the last I/O result reported, at ->reported_ms */
+	bool listed;                    /* in the newest table */
+	bool failed;                    /* failed by an I/O error, until a table enables it again */
+	bool had_conflict;              /* got RESERVATION CONFLICT; cleared with ->failed */
+	uint32_t holders;               /* number of I/Os whose ->path points here */
+	uint64_t next_lba;              /* saved while the path is not a candidate */
+	const struct dsm_rule *told;    /* the last I/O result reported, at ->reported_ms */
 	uint64_t reported_ms;
-	struct list node;  /* in map->paths */
+	struct list node; /* in map->paths */
 };
 
 /** A run of consecutive I/Os on one path, for the policies that spread the load. */
@@ -143,7 +143,7 @@ struct engine_map {
 	struct engine_table *table;        /* RCU-protected; written by the main loop */
 	struct path_counters *known_paths; /* includes paths that are currently down */
 	char *socket_path;
-	struct map_names names;     /* as last published */
+	struct map_names names; /* as last published */
 	struct list loop_node;
 	struct hash_node by_id;
 	struct map_counters counters; /* written by the I/O thread */
@@ -153,22 +153,22 @@ struct engine_map {
 	/* Owned by the I/O thread. */
 	struct list node;
 	struct deferred_free deferred_free;
-	struct message message;     /* returns the map to the main loop */
+	struct message message; /* returns the map to the main loop */
 	bool removed;
-	int refusal; /* errno for all I/O if removed or blocked; 0: I/O is accepted */
-	bool deferred_error;        /* the next flush must report an earlier error */
-	bool write_same_refused;    /* the LUN advertises WRITE SAME but rejects it */
+	int refusal;             /* errno for all I/O if removed or blocked; 0: I/O is accepted */
+	bool deferred_error;     /* the next flush must report an earlier error */
+	bool write_same_refused; /* the LUN advertises WRITE SAME but rejects it */
 	struct plane_lun unit;
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;
 	struct map_reservation reservation;
-	struct list waiting;        /* struct io, in FIFO order */
-	struct list waiting_node;   /* in worker->waiting_maps */
-	struct list ordered;        /* struct io, sorted by sequence; see order.c */
-	struct list undrained;      /* struct undrained_write; see order.c */
-	uint32_t held;              /* of ->ordered, not started */
-	bool quiet;                 /* send no I/O: a write drain's ORDERED read is outstanding */
+	struct list waiting;      /* struct io, in FIFO order */
+	struct list waiting_node; /* in worker->waiting_maps */
+	struct list ordered;      /* struct io, sorted by sequence; see order.c */
+	struct list undrained;    /* struct undrained_write; see order.c */
+	uint32_t held;            /* of ->ordered, not started */
+	bool quiet;               /* send no I/O: a write drain's ORDERED read is outstanding */
 	struct map_service service;
 	struct dsm_retries retries;
 };

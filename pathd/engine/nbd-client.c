@@ -10,7 +10,7 @@
 #include "map.h"
 #include "nbd-server.h"
 
-#define READ_ROUNDS 4 /* per client and pass, for fairness to other sockets */
+#define READ_ROUNDS 4                  /* per client and pass, for fairness to other sockets */
 #define TAILS_BYTES ((size_t)32 << 20) /* our limit: unparsed input of all clients together */
 
 void client_drop_tail(struct worker *worker, struct nbd_client *client)
@@ -106,7 +106,7 @@ static void add_to_wait_list(struct worker *worker, struct nbd_client *client)
 
 /** Return whether the request may start now. If not, pause the client until resources are free. */
 static bool may_start(struct worker *worker, struct nbd_client *client,
-		     const struct nbd_request *wire, enum nbd_error error)
+		      const struct nbd_request *wire, enum nbd_error error)
 {
 	/*
 	 * Only one of its own replies can lift this limit, so do not put it on a memory wait list.
@@ -121,8 +121,8 @@ static bool may_start(struct worker *worker, struct nbd_client *client,
 	return !client->paused;
 }
 
-static void reject_request(struct worker *worker, struct nbd_client *client, struct request *request,
-		   enum nbd_error error)
+static void reject_request(struct worker *worker, struct nbd_client *client,
+			   struct request *request, enum nbd_error error)
 {
 	if (request->wire.command == NBD_COMMAND_WRITE)
 		client->input.skip_bytes = request->wire.length;
@@ -175,7 +175,7 @@ static size_t fill(struct worker *worker, struct nbd_client *client, const uint8
 
 /** Parse one step of the transmission phase. Returns the bytes consumed; 0 stops parsing. */
 static size_t parse_request(struct worker *worker, struct nbd_client *client, const uint8_t *in,
-			   size_t length)
+			    size_t length)
 {
 	struct nbd_request wire;
 	enum nbd_error error;
@@ -209,7 +209,7 @@ static size_t parse_request(struct worker *worker, struct nbd_client *client, co
 
 /** Parse one step of the handshake. Returns the bytes consumed; 0 stops parsing. */
 static size_t parse_option(struct worker *worker, struct nbd_client *client, const uint8_t *in,
-			  size_t length)
+			   size_t length)
 {
 	uint8_t out[NBD_OUTPUT_MAX];
 	size_t consumed, out_bytes;
@@ -260,7 +260,7 @@ static bool read_once(struct worker *worker, struct nbd_client *client)
 	struct client_input *input = &client->input;
 	uint8_t *staging = worker->memory.staging;
 	const size_t capacity = MAX_OF(client_share(worker, TAILS_BYTES, WORKER_STAGING_BYTES),
-				   (size_t)2 * CLIENT_TAIL_BYTES);
+				       (size_t)2 * CLIENT_TAIL_BYTES);
 	const size_t tail = unpack_tail(worker, client);
 	struct iovec iov[2];
 	size_t direct = 0, requested;
@@ -274,8 +274,8 @@ static bool read_once(struct worker *worker, struct nbd_client *client)
 		iov[0] = (struct iovec){ NULL, 0 };
 	iov[1] = (struct iovec){ staging + tail, capacity - tail };
 	requested = direct + iov[1].iov_len;
-	got = direct ? readv(client->watch.fd, iov, 2) :
-		       read(client->watch.fd, iov[1].iov_base, iov[1].iov_len);
+	got = direct ? readv(client->watch.fd, iov, 2)
+		     : read(client->watch.fd, iov[1].iov_base, iov[1].iov_len);
 	if (got <= 0) {
 		if (got == 0 || (errno != EAGAIN && errno != EINTR))
 			client_close(worker, client);
@@ -300,8 +300,8 @@ static bool is_reading(const struct nbd_client *client)
 /** Enable or disable EPOLLIN according to the client's state. */
 static void update_interest(struct worker *worker, struct nbd_client *client)
 {
-	const uint32_t events = is_reading(client) ? client->watch.events | EPOLLIN :
-						client->watch.events & ~(uint32_t)EPOLLIN;
+	const uint32_t events = is_reading(client) ? client->watch.events | EPOLLIN
+						   : client->watch.events & ~(uint32_t)EPOLLIN;
 
 	if (client->state != CLIENT_CLOSED && events != client->watch.events)
 		worker_rewatch(worker, &client->watch, events);

@@ -58,8 +58,8 @@ static enum nbd_error check_range(const struct nbd_request *request,
 	return NBD_OK;
 }
 
-enum nbd_error nbd_request_check(const struct nbd_request *request,
-				 const struct nbd_export *export, bool structured)
+enum nbd_error nbd_request_check(const struct nbd_request *request, const struct nbd_export *export,
+				 bool structured)
 {
 	bool writes = false;
 

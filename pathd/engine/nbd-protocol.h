@@ -13,14 +13,14 @@
 #define NBD_HELLO_BYTES 18
 #define NBD_REQUEST_BYTES 28
 #define NBD_SIMPLE_REPLY_BYTES 16
-#define NBD_CHUNK_BYTES 20            /* header of a structured reply chunk */
-#define NBD_CHUNK_OFFSET_BYTES 8      /* offset field before a read chunk's data */
-#define NBD_REPLY_HEADER_MAX 32       /* longest output of the reply encoders */
-#define NBD_PAYLOAD_MAX (32u << 20)   /* the maximum that clients assume by default */
-#define NBD_OPTION_DATA_MAX 8192      /* our limit: names are shorter than 4096 */
+#define NBD_CHUNK_BYTES 20             /* header of a structured reply chunk */
+#define NBD_CHUNK_OFFSET_BYTES 8       /* offset field before a read chunk's data */
+#define NBD_REPLY_HEADER_MAX 32        /* longest output of the reply encoders */
+#define NBD_PAYLOAD_MAX (32u << 20)    /* the maximum that clients assume by default */
+#define NBD_OPTION_DATA_MAX 8192       /* our limit: names are shorter than 4096 */
 #define NBD_OPTION_SKIP_MAX (1u << 20) /* our limit: longer options close the connection */
-#define NBD_OPTIONS_MAX 64            /* our limit: a client that sends more is looping */
-#define NBD_OUTPUT_MAX 2048           /* longest output of one nbd_handshake_feed() */
+#define NBD_OPTIONS_MAX 64             /* our limit: a client that sends more is looping */
+#define NBD_OUTPUT_MAX 2048            /* longest output of one nbd_handshake_feed() */
 #define NBD_NAMES_MAX 3
 
 /** Transmission flags of an export. */
@@ -75,28 +75,28 @@ struct nbd_export {
 	const char *names[NBD_NAMES_MAX]; /* [0] is reported; "" is also accepted */
 	size_t name_count;                /* 1 .. NBD_NAMES_MAX */
 	uint64_t size_bytes;
-	uint16_t flags;                   /* NBD_FLAG_*, without SEND_DF */
-	bool simple_replies;              /* do not support structured replies */
-	uint32_t block_min;               /* bytes; powers of two, min <= preferred <= max */
+	uint16_t flags;      /* NBD_FLAG_*, without SEND_DF */
+	bool simple_replies; /* do not support structured replies */
+	uint32_t block_min;  /* bytes; powers of two, min <= preferred <= max */
 	uint32_t block_preferred;
-	uint32_t block_max;               /* largest payload; <= NBD_PAYLOAD_MAX */
+	uint32_t block_max; /* largest payload; <= NBD_PAYLOAD_MAX */
 };
 
 enum nbd_handshake_state {
 	NBD_HANDSHAKE_CLIENT_FLAGS, /* expecting the client's first 4 bytes */
 	NBD_HANDSHAKE_OPTION,
-	NBD_HANDSHAKE_SKIP,         /* discarding the data of an oversized option */
+	NBD_HANDSHAKE_SKIP, /* discarding the data of an oversized option */
 	NBD_HANDSHAKE_DONE,
 };
 
 /** Handshake state. Zero it before use; there is nothing to free. */
 struct nbd_handshake {
 	enum nbd_handshake_state state;
-	const char *refusal; /* reason to reject the client, under 200 bytes; NULL: accept it */
-	bool no_zeroes;      /* omit the padding after the EXPORT_NAME reply */
-	bool structured;     /* negotiated: read replies use chunks */
+	const char *refusal;  /* reason to reject the client, under 200 bytes; NULL: accept it */
+	bool no_zeroes;       /* omit the padding after the EXPORT_NAME reply */
+	bool structured;      /* negotiated: read replies use chunks */
 	unsigned int options; /* number of options received */
-	uint32_t skip_bytes; /* valid in SKIP */
+	uint32_t skip_bytes;  /* valid in SKIP */
 };
 
 /** What the caller does next. */
@@ -127,8 +127,8 @@ struct nbd_request {
 	uint16_t flags;   /* NBD_COMMAND_* flags */
 	uint16_t command; /* unchecked; unknown commands get NBD_EINVAL */
 	uint64_t cookie;
-	uint64_t offset;  /* bytes */
-	uint32_t length;  /* bytes */
+	uint64_t offset; /* bytes */
+	uint32_t length; /* bytes */
 };
 
 /**
@@ -142,8 +142,8 @@ int nbd_request_decode(const uint8_t in[NBD_REQUEST_BYTES], struct nbd_request *
  *
  * Returns NBD_OK or the error to reply with. A write's payload follows its request in both cases.
  */
-enum nbd_error nbd_request_check(const struct nbd_request *request,
-				 const struct nbd_export *export, bool structured);
+enum nbd_error nbd_request_check(const struct nbd_request *request, const struct nbd_export *export,
+				 bool structured);
 
 /** Convert 0 or a positive errno to an NBD error. Errors without an equivalent become NBD_EIO. */
 enum nbd_error nbd_error_from_errno(int error);

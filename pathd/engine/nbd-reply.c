@@ -24,8 +24,8 @@ static size_t gather(const struct nbd_client *client, struct iovec *iov)
 						       request->header_bytes - skip };
 		skip = skip > request->header_bytes ? skip - request->header_bytes : 0;
 		if (skip < request->data_bytes)
-			iov[count++] =
-				(struct iovec){ request->buffer + skip, request->data_bytes - skip };
+			iov[count++] = (struct iovec){ request->buffer + skip,
+						       request->data_bytes - skip };
 		skip = 0;
 	}
 	return count;
@@ -48,8 +48,8 @@ static void drop_sent(struct worker *worker, struct nbd_client *client, size_t b
 /** Enable or disable EPOLLOUT. */
 static void watch_writable(struct worker *worker, struct nbd_client *client, bool wait)
 {
-	const uint32_t events = wait ? client->watch.events | EPOLLOUT :
-				       client->watch.events & ~(uint32_t)EPOLLOUT;
+	const uint32_t events = wait ? client->watch.events | EPOLLOUT
+				     : client->watch.events & ~(uint32_t)EPOLLOUT;
 
 	if (events != client->watch.events)
 		worker_rewatch(worker, &client->watch, events);
@@ -82,8 +82,8 @@ static void flush(struct worker *worker, struct nbd_client *client)
 static void flush_dirty(struct worker *worker)
 {
 	while (!list_empty(&worker->dirty_clients)) {
-		struct nbd_client *client =
-			list_first(&worker->dirty_clients, struct nbd_client, output.dirty_node);
+		struct nbd_client *client = list_first(&worker->dirty_clients, struct nbd_client,
+						       output.dirty_node);
 
 		list_remove(&client->output.dirty_node);
 		if (client->state != CLIENT_CLOSED)

@@ -10,9 +10,9 @@
 #include "map.h"
 #include "nbd-server.h"
 
-#define IO_BYTES_MAX (4u << 20)      /* our limit for one SCSI command */
-#define ZERO_BLOCKS_MAX (1u << 22)   /* our limit for one WRITE SAME or UNMAP, which can be slow */
-#define FREE_REQUESTS_MAX 8192       /* our limit: requests cached for reuse */
+#define IO_BYTES_MAX (4u << 20)    /* our limit for one SCSI command */
+#define ZERO_BLOCKS_MAX (1u << 22) /* our limit for one WRITE SAME or UNMAP, which can be slow */
+#define FREE_REQUESTS_MAX 8192     /* our limit: requests cached for reuse */
 
 bool request_carries_data(const struct nbd_request *wire)
 {
@@ -98,14 +98,15 @@ void request_finish(struct worker *worker, struct request *request, enum nbd_err
 	if (request->data_bytes == 0)
 		drop_buffer(worker, request);
 	if (!client->handshake.structured || wire->command != NBD_COMMAND_READ)
-		request->header_bytes =
-			(uint32_t)nbd_simple_reply_encode(request->header, wire->cookie, error);
+		request->header_bytes = (uint32_t)nbd_simple_reply_encode(request->header,
+									  wire->cookie, error);
 	else if (error)
-		request->header_bytes =
-			(uint32_t)nbd_error_chunk_encode(request->header, wire->cookie, error);
+		request->header_bytes = (uint32_t)nbd_error_chunk_encode(request->header,
+									 wire->cookie, error);
 	else
-		request->header_bytes = (uint32_t)nbd_read_chunk_encode(
-			request->header, wire->cookie, wire->offset, wire->length);
+		request->header_bytes = (uint32_t)nbd_read_chunk_encode(request->header,
+									wire->cookie, wire->offset,
+									wire->length);
 	list_remove(&request->node);
 	list_append(&client->output.replies, &request->node);
 	if (list_empty(&client->output.dirty_node))
@@ -167,10 +168,8 @@ static void plan_range(struct worker *worker, struct request *request, enum io_k
 		spec->blocks = spec->bytes / lun->block_size;
 		return;
 	}
-	spec->blocks = (uint32_t)MIN_OF(left / lun->block_size,
-					 (uint64_t)range_limit(lun, kind));
-	spec->bytes = kind == IO_UNMAP ? (uint32_t)sizeof(request->io.parameters) :
-					  lun->block_size;
+	spec->blocks = (uint32_t)MIN_OF(left / lun->block_size, (uint64_t)range_limit(lun, kind));
+	spec->bytes = kind == IO_UNMAP ? (uint32_t)sizeof(request->io.parameters) : lun->block_size;
 }
 
 static void plan_transfer(struct request *request, enum io_kind kind)
@@ -196,8 +195,7 @@ static void plan(struct worker *worker, struct request *request)
 {
 	const struct plane_lun *lun = &request->client->map->unit;
 
-	request->io.order.lba =
-		(request->wire.offset + request->done_bytes) / lun->block_size;
+	request->io.order.lba = (request->wire.offset + request->done_bytes) / lun->block_size;
 	switch (request->wire.command) {
 	case NBD_COMMAND_READ:
 		plan_transfer(request, IO_READ);
@@ -206,8 +204,7 @@ static void plan(struct worker *worker, struct request *request)
 		plan_transfer(request, IO_WRITE);
 		break;
 	case NBD_COMMAND_TRIM:
-		plan_range(worker, request,
-			   lun->unmap_max_blocks ? IO_UNMAP : IO_WRITE_SAME_UNMAP);
+		plan_range(worker, request, lun->unmap_max_blocks ? IO_UNMAP : IO_WRITE_SAME_UNMAP);
 		break;
 	case NBD_COMMAND_WRITE_ZEROES:
 		plan_range(worker, request, zero_kind(request));

@@ -80,8 +80,7 @@ void client_close(struct worker *worker, struct nbd_client *client)
 		client->input.filling = NULL;
 	}
 	while (!list_empty(&client->output.replies)) {
-		request_free(worker,
-			     list_first(&client->output.replies, struct request, node));
+		request_free(worker, list_first(&client->output.replies, struct request, node));
 	}
 	if (!client->sent_disconnect)
 		map_cancel(worker, client->map, client);

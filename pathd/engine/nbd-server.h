@@ -19,8 +19,8 @@
 struct map_names;
 struct map_service;
 
-#define CLIENT_REQUESTS_MAX 1024         /* our limit: requests in flight per connection */
-#define CLIENT_BYTES_MAX (64u << 20)     /* our limit: their buffers; one request always fits */
+#define CLIENT_REQUESTS_MAX 1024     /* our limit: requests in flight per connection */
+#define CLIENT_BYTES_MAX (64u << 20) /* our limit: their buffers; one request always fits */
 /* longest message that is parsed in one piece */
 #define CLIENT_TAIL_BYTES (NBD_OPTION_DATA_MAX + 16)
 /*
@@ -33,11 +33,11 @@ struct map_service;
 
 /** A connection's received but unparsed input. */
 struct client_input {
-	uint8_t *tail;          /* unparsed bytes, from a message boundary; NULL: none */
+	uint8_t *tail; /* unparsed bytes, from a message boundary; NULL: none */
 	size_t tail_bytes;
 	struct request *filling; /* the write whose payload is being received, or NULL */
-	uint32_t filled;        /* payload bytes received so far */
-	uint32_t skip_bytes;    /* remaining payload of a rejected write */
+	uint32_t filled;         /* payload bytes received so far */
+	uint32_t skip_bytes;     /* remaining payload of a rejected write */
 };
 
 /** A connection's pending output. */
@@ -62,9 +62,9 @@ struct nbd_client {
 	enum client_state state;
 	struct timer handshake_timer; /* armed in CLIENT_HANDSHAKE */
 	bool sent_disconnect; /* sent NBD_CMD_DISC, so its earlier requests are still executed */
-	bool paused; /* too much in flight: not reading until some of it completes */
+	bool paused;          /* too much in flight: not reading until some of it completes */
 	struct list memory_wait_node; /* in ->line while the client waits for memory */
-	struct list *line;     /* one of the worker's memory_waiters lists */
+	struct list *line;            /* one of the worker's memory_waiters lists */
 	struct nbd_handshake handshake;
 	struct list running;   /* struct request: received, no reply queued yet */
 	uint32_t requests;     /* number of allocated requests */
@@ -80,13 +80,13 @@ struct request {
 	struct nbd_client *client;
 	struct nbd_request wire;
 	struct io io;
-	uint8_t *buffer;       /* payload; NULL: none */
-	uint64_t done_bytes;   /* completed part of wire.length */
-	bool flushing;         /* the I/O is a flush, either requested or to emulate FUA */
-	bool cached;           /* part of the data was written without FUA */
+	uint8_t *buffer;     /* payload; NULL: none */
+	uint64_t done_bytes; /* completed part of wire.length */
+	bool flushing;       /* the I/O is a flush, either requested or to emulate FUA */
+	bool cached;         /* part of the data was written without FUA */
 	enum nbd_error error;
 	uint32_t header_bytes;
-	uint32_t data_bytes;   /* bytes of ->buffer to send after the header */
+	uint32_t data_bytes; /* bytes of ->buffer to send after the header */
 	uint8_t header[NBD_REPLY_HEADER_MAX];
 };
 

@@ -86,7 +86,7 @@ static void on_io_result(void *context, struct message *message)
 	struct plane *plane = context;
 
 	plane->events->path_io_result(plane->owner, notice->object_id, notice->part_id,
-				    notice->nexus, notice->rule);
+				      notice->nexus, notice->rule);
 	free(notice);
 }
 
@@ -97,7 +97,7 @@ static void on_luns_suspect(void *context, struct message *message)
 
 	mailbox_ack_coalesced(&link->news.doubt);
 	plane->events->session_luns_suspect(plane->owner, link->session_id,
-				       counter_get(link->news.doubts));
+					    counter_get(link->news.doubts));
 }
 
 static void on_async(void *context, struct message *message)
@@ -127,7 +127,7 @@ void engine_notify_map_clients(struct worker *worker, struct engine_map *map)
 }
 
 void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
-			 const struct dsm_rule *rule)
+			     const struct dsm_rule *rule)
 {
 	struct notice *notice = new_notice(map_id, path->path_id, on_io_result);
 

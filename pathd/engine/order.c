@@ -135,8 +135,8 @@ static void update_quiet(struct worker *worker, struct engine_map *map)
 		map_wake(worker, map);
 }
 
-void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id,
-		   uint64_t lun, bool out)
+void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id, uint64_t lun,
+		   bool out)
 {
 	struct undrained_write *write;
 	struct io *io;
@@ -183,11 +183,12 @@ void order_run(struct worker *worker, struct engine_map *map)
 static bool is_drained(const struct io_drain *drain, uint32_t session_id, uint32_t nexus,
 		       const uint64_t *lun)
 {
-	return drain->session_id == session_id && drain->nexus <= nexus && (!lun || drain->lun == *lun);
+	return drain->session_id == session_id && drain->nexus <= nexus &&
+	       (!lun || drain->lun == *lun);
 }
 
 void order_drained(struct worker *worker, struct engine_map *map, uint32_t session_id,
-		  uint32_t nexus, const uint64_t *lun)
+		   uint32_t nexus, const uint64_t *lun)
 {
 	struct undrained_write *write, *next;
 	struct io *io;

@@ -12,11 +12,11 @@
 #include "link.h"
 #include "map.h"
 
-#define RETRY_MAX_MS 180000     /* our limit: total retry time of an I/O while it has a path */
+#define RETRY_MAX_MS 180000 /* our limit: total retry time of an I/O while it has a path */
 /* our limit: identical results on a path are reported once per interval */
 #define REPORT_INTERVAL_MS 10
 
-_Static_assert(DSM_RETRIES_MAX * DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
+_Static_assert(DSM_RETRIES_MAX *DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
 	       "after the last repetition there is time for another path");
 
 static enum dsm_command_class class_of(const struct io *io)
@@ -197,8 +197,9 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 
 	io_account_error(io);
 	scsi_sense_decode(response->sense, response->sense_length, &outcome.sense);
-	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->order.kind, io->order.lba,
-		response->status, outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);
+	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->order.kind,
+		io->order.lba, response->status,
+		outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);
 	rule = dsm_classify(&outcome);
 	/*
 	 * The status or sense data indicates success, but data is missing: treat it as a corrupt
@@ -252,7 +253,8 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 	const bool held = sent && io_changes_data(io);
 	struct dsm_step step;
 
-	TRACE_4(io_lost, io->path->config.session_id, io->path->config.lun, io->order.kind, io->order.lba);
+	TRACE_4(io_lost, io->path->config.session_id, io->path->config.lun, io->order.kind,
+		io->order.lba);
 	io_account_error(io);
 	step = decide(worker, io, dsm_classify(&outcome));
 	if (held) {

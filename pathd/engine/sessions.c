@@ -30,7 +30,7 @@ static void discard_operation(struct message *message)
 }
 
 static void post_operation(struct plane *plane, const struct operation *operation,
-		       void (*run)(void *context, struct message *message))
+			   void (*run)(void *context, struct message *message))
 {
 	struct operation *copy = engine_alloc_message(plane, sizeof(*copy));
 
@@ -70,8 +70,8 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 	if (!entry || entry->attached) {
 		link_free(link);
 		return entry ? fault_set(fault, -EBUSY, "session %u is attached already",
-					 config->session_id) :
-			       fault_set(fault, -ENOMEM, "no memory for a session");
+					 config->session_id)
+			     : fault_set(fault, -ENOMEM, "no memory for a session");
 	}
 	entry->attached = true;
 	link->counters = &entry->counters;
@@ -81,7 +81,7 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 }
 
 void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			  const struct link_down_info *end)
+			 const struct link_down_info *end)
 {
 	plane->sessions[session_id]->attached = false;
 	plane->sessions[session_id]->lost = end->lost;
@@ -172,12 +172,12 @@ static void run_drained(void *context, struct message *message)
 
 	list_for_each(map, &worker->maps, node)
 		order_drained(worker, map, operation->session_id, operation->nexus,
-			     operation->one_lun ? &operation->lun : NULL);
+			      operation->one_lun ? &operation->lun : NULL);
 	free(operation);
 }
 
 void engine_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			   const uint64_t *lun)
+			    const uint64_t *lun)
 {
 	const struct operation operation = {
 		.session_id = session_id,
@@ -196,7 +196,8 @@ static void run_barrier(void *context, struct message *message)
 	struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node)
-		order_barrier(worker, map, operation->session_id, operation->lun, operation->barrier_outstanding);
+		order_barrier(worker, map, operation->session_id, operation->lun,
+			      operation->barrier_outstanding);
 	free(operation);
 }
 
@@ -211,7 +212,8 @@ void engine_session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 	post_operation(plane, &operation, run_barrier);
 }
 
-size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
+size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
+				   size_t max)
 {
 	const struct session_entry *entry = plane->sessions[session_id];
 	size_t known;
@@ -223,11 +225,11 @@ size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uin
 	return entry->lost.count;
 }
 
-bool engine_session_stats(struct plane *plane, uint32_t session_id,
-			  struct plane_session_stats *out)
+bool engine_session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
-	const struct session_entry *entry =
-		session_id < PLANE_SESSIONS_MAX ? plane->sessions[session_id] : NULL;
+	const struct session_entry *entry = session_id < PLANE_SESSIONS_MAX
+						    ? plane->sessions[session_id]
+						    : NULL;
 	const struct session_counters *counters;
 
 	if (!entry)

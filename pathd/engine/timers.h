@@ -12,8 +12,8 @@
 
 /** Embedded in its owner. Zero it before use. */
 struct timer {
-	uint64_t at_ns; /* monotonic; valid while armed */
-	size_t place;   /* heap index, from 1; 0: not armed */
+	uint64_t at_ns;                                   /* monotonic; valid while armed */
+	size_t place;                                     /* heap index, from 1; 0: not armed */
 	void (*fire)(void *context, struct timer *timer); /* may rearm the timer */
 };
 

@@ -19,7 +19,7 @@
 
 #define EVENTS_MAX 256
 #define EVENT_ROUNDS (PLANE_SESSIONS_MAX / EVENTS_MAX) /* per pass: enough to serve every session */
-#define ALARM_NS_MIN 10000000 /* our limit: shorter waits use the epoll timeout */
+#define ALARM_NS_MIN 10000000             /* our limit: shorter waits use the epoll timeout */
 #define KEEP_BYTES_MAX ((size_t)64 << 20) /* our limit: cache of free buffers */
 
 static void read_clock(struct worker *worker)

@@ -77,15 +77,15 @@ struct worker {
 	struct watch mail_watch;
 	struct watch alarm_watch; /* timerfd for long timeouts; see worker.c */
 	uint64_t alarm_ns;        /* its expiry time; 0: not armed */
-	struct mailbox mailbox;  /* from the main loop */
-	struct mailbox *outbox;  /* to the main loop */
+	struct mailbox mailbox;   /* from the main loop */
+	struct mailbox *outbox;   /* to the main loop */
 	struct deferred_free *deferred_frees;
-	struct link **links;     /* indexed by session ID; PLANE_SESSIONS_MAX entries */
-	struct list open_links;  /* the same links as a list */
-	uint64_t doubts;         /* number of LUN revalidations started so far */
-	struct list maps;        /* struct engine_map */
-	struct list fresh;       /* struct io: ready for path selection */
-	struct list delayed;     /* struct io: sorted by retry time */
+	struct link **links;    /* indexed by session ID; PLANE_SESSIONS_MAX entries */
+	struct list open_links; /* the same links as a list */
+	uint64_t doubts;        /* number of LUN revalidations started so far */
+	struct list maps;       /* struct engine_map */
+	struct list fresh;      /* struct io: ready for path selection */
+	struct list delayed;    /* struct io: sorted by retry time */
 	struct timer delay_timer;
 	struct list waiting_maps; /* struct engine_map: with I/O that found all paths full */
 	struct list dirty_links;  /* links with output to flush */
@@ -95,11 +95,11 @@ struct worker {
 	struct list memory_waiters_holding;
 	/* waiting clients of maps without a usable path; no memory is reserved for them */
 	struct list memory_waiters_no_path;
-	uint32_t clients;         /* connections to all maps */
-	uint32_t rejected_clients;     /* additional connections that only get a rejection message */
-	struct list full_maps;    /* struct engine_map: maps that are rejecting clients */
-	struct list coalescing;   /* unused */
-	uint64_t sequence;        /* of the most recently started I/O */
+	uint32_t clients;          /* connections to all maps */
+	uint32_t rejected_clients; /* additional connections that only get a rejection message */
+	struct list full_maps;     /* struct engine_map: maps that are rejecting clients */
+	struct list coalescing;    /* unused */
+	uint64_t sequence;         /* of the most recently started I/O */
 };
 
 /**

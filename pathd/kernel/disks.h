@@ -33,11 +33,11 @@ enum disk_state {
 
 struct disk {
 	struct disk_port port;
-	uint64_t lun;           /* same encoding as in struct plane_command */
-	dev_t device;           /* the block device; 0: none (yet) */
+	uint64_t lun;      /* same encoding as in struct plane_command */
+	dev_t device;      /* the block device; 0: none (yet) */
 	uint64_t sequence; /* diskseq, which unlike ->device is never reused; 0: not available */
-	char name[32];          /* "sdb"; "" without a block device */
-	uint64_t size_sectors;  /* 512-byte sectors */
+	char name[32];     /* "sdb"; "" without a block device */
+	uint64_t size_sectors; /* 512-byte sectors */
 	enum disk_state state;
 };
 
@@ -109,8 +109,8 @@ bool disks_identity(const struct disks *disks, const struct disk_port *port, uin
  * Returns the number of disks found, at most @max.
  */
 size_t disks_of_lun(const struct disks *disks, dev_t device,
-		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
-		     size_t max);
+		    bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
+		    size_t max);
 /**
  * Like disks_of_lun(), for all disks that @mark covers. @mark is the name of a claim marker from
  * disks_claim_identity(), and must not be "".
@@ -183,12 +183,12 @@ void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint
  */
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed);
 /** Claims or releases one disk of an unclaimed port. The claim is removed with the device. */
-void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
-		      bool claimed);
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed);
 /**
  * Exempts one disk from its port's claim, or undoes that. The exemption is removed with the device.
  */
-void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted);
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
+		      bool excepted);
 /**
  * disks_claim_identity - claim all current and future disks of the same LUN as @device. The udev
  * rules match them by WWID.

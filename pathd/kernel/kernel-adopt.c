@@ -60,8 +60,7 @@ static void on_session(void *owner, const struct plane_found *session)
 		found_visitor->visit(found_visitor->owner, &entry);
 }
 
-static bool describe(struct plane *plane, const struct disk_target *target,
-		     struct plane_found *out)
+static bool describe(struct plane *plane, const struct disk_target *target, struct plane_found *out)
 {
 	const struct kernel_found found = { .kind = PLANE_FOUND_SCSI, .port = target->port };
 
@@ -118,8 +117,8 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 		       struct fault *fault)
 {
 	struct disk_port port = { 0 };
-	int result =
-		netlink_sessions_adopt(plane->kernel_sessions, config, found->session_key, fault);
+	int result = netlink_sessions_adopt(plane->kernel_sessions, config, found->session_key,
+					    fault);
 
 	if (result < 0)
 		return result;

@@ -26,27 +26,28 @@ static dev_t any_device(const struct kernel_map *map)
 }
 
 static size_t find_foreign(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_FOREIGN_DISKS_MAX])
+			   dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
 	const dev_t device = any_device(map);
 	size_t count;
 
 	if (device == 0)
 		return 0;
-	count = disks_of_lun(plane->disks, device, is_foreign, map, others, KERNEL_FOREIGN_DISKS_MAX);
+	count = disks_of_lun(plane->disks, device, is_foreign, map, others,
+			     KERNEL_FOREIGN_DISKS_MAX);
 	map->other = count > 0 ? others[0] : 0;
 	return count;
 }
 
 size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_FOREIGN_DISKS_MAX])
+				 dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
 	return map->shared ? 0 : find_foreign(plane, map, others);
 }
 
 /* Finds the foreign disks even if the map no longer has any paths. */
 static size_t find_claimable(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_FOREIGN_DISKS_MAX])
+			     dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
 	if (map->mark[0])
 		return disks_of_mark(plane->disks, map->mark, is_foreign, map, others,
@@ -56,7 +57,7 @@ static size_t find_claimable(struct plane *plane, struct kernel_map *map,
 	others[0] = map->other;
 	return map->other == 0 ? 0
 			       : 1 + disks_of_lun(plane->disks, map->other, is_foreign, map,
-						   others + 1, KERNEL_FOREIGN_DISKS_MAX - 1);
+						  others + 1, KERNEL_FOREIGN_DISKS_MAX - 1);
 }
 
 static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)

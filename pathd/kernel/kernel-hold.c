@@ -33,8 +33,8 @@
  */
 #define HOLD_EXTEND_S 16
 #define HOLD_EXTEND_MAX_S 128
-#define HOLD_MARGIN_MS 1500U /* extend this early, so that a busy daemon is still in time */
-#define THROTTLE_AFTER_MS 1000      /* our limit: throttle a LUN if its barrier takes longer */
+#define HOLD_MARGIN_MS 1500U   /* extend this early, so that a busy daemon is still in time */
+#define THROTTLE_AFTER_MS 1000 /* our limit: throttle a LUN if its barrier takes longer */
 
 static uint64_t now_ms(const struct plane *plane)
 {
@@ -55,7 +55,8 @@ void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *sess
 
 void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running)
 {
-	const uint32_t found_s = netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id);
+	const uint32_t found_s = netlink_sessions_recovery_timeout(plane->kernel_sessions,
+								   session->session_id);
 
 	/* A short timeout shows that the previous daemon found no plain disk. */
 	if (found_s <= HOLD_MAPPED_S && session->has_port)
@@ -111,8 +112,8 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
  * For a disk in a map, the map's writes in flight decide. A disk that is used directly may always
  * have unacknowledged writes.
  */
-static bool may_have_unacked_writes(struct plane *plane, const struct kernel_session *session, uint64_t lun,
-			  bool adopted)
+static bool may_have_unacked_writes(struct plane *plane, const struct kernel_session *session,
+				    uint64_t lun, bool adopted)
 {
 	struct disk disk;
 
@@ -139,7 +140,8 @@ static void find_unacked_luns(struct plane *plane, struct kernel_session *sessio
 	if (session->ending) /* after a final logout, the disks are gone and had no I/O left */
 		return;
 	if (!luns) { /* out of memory: assume that all LUNs are affected */
-		session->unacked_count = disks_luns(plane->disks, &session->port, session->lost, PLANE_UNACKED_LUNS_MAX);
+		session->unacked_count = disks_luns(plane->disks, &session->port, session->lost,
+						    PLANE_UNACKED_LUNS_MAX);
 		return;
 	}
 	disks_luns(plane->disks, &session->port, luns, count);
@@ -193,7 +195,8 @@ static void add_barrier(struct plane *plane, struct kernel_session *session, uin
 	if (session->barrier_count == KERNEL_BARRIERS_MAX)
 		return;
 	session->barrier_count++;
-	*barrier = (struct kernel_barrier){ .lun = lun, .late_ms = now_ms(plane) + THROTTLE_AFTER_MS };
+	*barrier = (struct kernel_barrier){ .lun = lun,
+					    .late_ms = now_ms(plane) + THROTTLE_AFTER_MS };
 	timer_set_earlier(plane->hold, barrier->late_ms);
 }
 
@@ -273,12 +276,14 @@ static void extend_hold(struct plane *plane, struct kernel_session *session, uin
 	session->held_until_ms = now + more_s * 1000ULL;
 }
 
-static void report_hold_expired(struct plane *plane, const struct kernel_session *session, uint64_t now)
+static void report_hold_expired(struct plane *plane, const struct kernel_session *session,
+				uint64_t now)
 {
 	const uint64_t late_ms = now - session->held_until_ms + HOLD_MARGIN_MS;
 	struct fault fault;
 
-	fault_set(&fault, -ETIME, "this daemon stood still for %llu ms", (unsigned long long)late_ms);
+	fault_set(&fault, -ETIME, "this daemon stood still for %llu ms",
+		  (unsigned long long)late_ms);
 	kernel_hold_failed(plane, session, &fault);
 }
 
@@ -335,7 +340,8 @@ static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session
 	if (!session->plain.disk[0])
 		return MIN_OF(kernel_s, session->hold_s);
 	if (kernel_s < session->hold_s)
-		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, session->hold_s);
+		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id,
+					  session->hold_s);
 	start_plain_wait(plane, session);
 	return session->hold_s;
 }
@@ -380,7 +386,8 @@ void kernel_hold_end(struct plane *plane, struct kernel_session *session)
 
 /* ---- plane_ops ---- */
 
-size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
+size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
+				   size_t max)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	const size_t count = session ? session->unacked_count : 0;
@@ -396,7 +403,7 @@ size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uin
  * barrier.
  */
 void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			   const uint64_t *lun)
+			    const uint64_t *lun)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 

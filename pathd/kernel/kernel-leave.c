@@ -23,8 +23,8 @@ struct teardown {
 	struct list node; /* in plane->teardowns */
 	enum teardown_kind kind;
 	uint32_t session_id;
-	uint64_t lun;         /* TEARDOWN_LUN only */
-	uint64_t deadline_us; /* monotonic */
+	uint64_t lun;                        /* TEARDOWN_LUN only */
+	uint64_t deadline_us;                /* monotonic */
 	struct plane_command *first_waiting; /* commands to send once the LUN is deleted */
 	struct plane_command **last_waiting;
 };
@@ -67,7 +67,7 @@ static bool in_use(struct plane *plane, const struct teardown *teardown)
 	if (teardown->kind == TEARDOWN_LOGOUT && !session->unwanted)
 		return false;
 	return teardown->kind == TEARDOWN_LUN ? lun_in_use(plane, session, teardown->lun)
-						 : session_in_use(plane, session);
+					      : session_in_use(plane, session);
 }
 
 static void log_out(struct plane *plane, struct kernel_session *session, uint32_t drain_ms)
@@ -214,8 +214,8 @@ int kernel_teardown_on_timer(sd_event_source *source, uint64_t usec, void *owner
  * The teardown runs in the next iteration at the earliest, so that no callback is made from within
  * a call.
  */
-static void add_teardown(struct plane *plane, enum teardown_kind kind, uint32_t session_id, uint64_t lun,
-		uint32_t timeout_ms)
+static void add_teardown(struct plane *plane, enum teardown_kind kind, uint32_t session_id,
+			 uint64_t lun, uint32_t timeout_ms)
 {
 	const struct teardown wanted = {
 		.kind = kind,

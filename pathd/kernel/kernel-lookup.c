@@ -30,11 +30,11 @@ void kernel_map_unindex_paths(struct plane *plane, struct kernel_map *map)
 }
 
 struct kernel_path *kernel_path_of_lun(struct plane *plane, uint32_t session_id, uint64_t lun,
-					const struct kernel_path *before)
+				       const struct kernel_path *before)
 {
-	struct hash_node *node =
-		before ? hash_next(&before->lun_node) :
-			 hash_first(&plane->paths_by_session_lun, lun_hash(session_id, lun));
+	struct hash_node *node = before ? hash_next(&before->lun_node)
+					: hash_first(&plane->paths_by_session_lun,
+						     lun_hash(session_id, lun));
 
 	for (; node; node = hash_next(node)) {
 		struct kernel_path *path = container_of(node, struct kernel_path, lun_node);

@@ -62,8 +62,8 @@ static struct kernel_path *merge_paths(const struct kernel_map *map,
 	struct kernel_path *paths = calloc(config->path_count + 1, sizeof(*paths));
 
 	for (size_t i = 0; paths && i < config->path_count; i++) {
-		const struct kernel_path *before =
-			find_path(map->paths, map->path_count, config->paths[i].path_id);
+		const struct kernel_path *before = find_path(map->paths, map->path_count,
+							     config->paths[i].path_id);
 
 		if (before)
 			paths[i] = *before;
@@ -76,7 +76,8 @@ static struct kernel_path *merge_paths(const struct kernel_map *map,
  * Returns the path's session if its port is not claimed as a whole, for example because it may have
  * the root disk. Otherwise returns NULL.
  */
-static const struct kernel_session *session_if_unclaimed(struct plane *plane, const struct kernel_path *path)
+static const struct kernel_session *session_if_unclaimed(struct plane *plane,
+							 const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
@@ -96,7 +97,8 @@ static void release_claim(struct plane *plane, struct kernel_path *path)
  */
 static void claim(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
 {
-	const struct kernel_session *session = path->listed ? session_if_unclaimed(plane, path) : NULL;
+	const struct kernel_session *session = path->listed ? session_if_unclaimed(plane, path)
+							    : NULL;
 
 	if (session && path->claimed == path->device)
 		return;
@@ -166,7 +168,8 @@ static uint64_t wanted_sectors(const struct kernel_map *map)
 	return map->unit.capacity_blocks * (map->unit.block_size / SECTOR_BYTES);
 }
 
-static void update_path_state(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
+static void update_path_state(struct plane *plane, const struct kernel_map *map,
+			      struct kernel_path *path)
 {
 	struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 	const bool has_port = session && session->has_port;
@@ -229,7 +232,8 @@ void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct disk disk;
 
-	if (!session || !session->has_port || !disks_find(plane->disks, &session->port, lun, &disk) ||
+	if (!session || !session->has_port ||
+	    !disks_find(plane->disks, &session->port, lun, &disk) ||
 	    (disk.device != 0 && dm_maps_found_with(plane->kernel_maps, disk.device)))
 		return;
 	kernel_hold_on_excluded(plane, session);
@@ -240,11 +244,13 @@ void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
  * Removes the exemption only once the loaded table uses the disk. Claiming a mounted disk would get
  * it unmounted.
  */
-static void remove_exemption(struct plane *plane, const struct kernel_map *map, const struct kernel_path *path)
+static void remove_exemption(struct plane *plane, const struct kernel_map *map,
+			     const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
-	if (session && session->has_port && dm_maps_has_device(plane->kernel_maps, map->map_id, path->device)) {
+	if (session && session->has_port &&
+	    dm_maps_has_device(plane->kernel_maps, map->map_id, path->device)) {
 		disks_exempt_lun(plane->disks, &session->port, path->path.lun, false);
 		disks_ignore_writes(plane->disks, path->device);
 	}
@@ -497,7 +503,7 @@ bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t 
 }
 
 void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
-		     char identity[PLANE_NAME_MAX])
+			 char identity[PLANE_NAME_MAX])
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	const char *found = NULL;
@@ -535,8 +541,8 @@ bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 	struct lun_search search = { plane, lun };
 	struct disk disk;
 
-	return session && session->has_port && disks_find(plane->disks, &session->port, lun, &disk) &&
-	       disk.device != 0 &&
+	return session && session->has_port &&
+	       disks_find(plane->disks, &session->port, lun, &disk) && disk.device != 0 &&
 	       dm_maps_stalled(plane->kernel_maps, disk.device, is_on_failed_session, &search);
 }
 
@@ -546,7 +552,7 @@ void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id)
 	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
 
 	dm_maps_refresh_users(plane->kernel_maps, map_id, others,
-		     map ? kernel_foreign_disks_find(plane, map, others) : 0);
+			      map ? kernel_foreign_disks_find(plane, map, others) : 0);
 }
 
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
@@ -569,7 +575,8 @@ void kernel_map_device(struct plane *plane, uint32_t map_id, char name[32])
 /* A LUN responds to pathd's commands before the kernel has created its disk and read the size. */
 static bool awaits_disk(const struct kernel_path *path)
 {
-	return path->path.usable && path->admitted && (path->device == 0 || path->size_sectors == 0);
+	return path->path.usable && path->admitted &&
+	       (path->device == 0 || path->size_sectors == 0);
 }
 
 bool kernel_map_ready(struct plane *plane, uint32_t map_id)

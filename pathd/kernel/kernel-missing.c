@@ -88,8 +88,8 @@ static const char *mapper_missing(void)
 		struct dm_ioctl list;
 		char bytes[TARGETS_BYTES];
 	} buffer = { .list = { .version = { DM_VERSION_MAJOR, 0, 0 },
-			     .data_size = sizeof(buffer),
-			     .data_start = sizeof(struct dm_ioctl) } };
+			       .data_size = sizeof(buffer),
+			       .data_start = sizeof(struct dm_ioctl) } };
 	cleanup(closep) int fd = -1;
 
 	module_load("dm_mod", NULL);

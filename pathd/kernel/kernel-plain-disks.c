@@ -17,7 +17,8 @@
 static bool is_in_use(struct plane *plane, const struct kernel_session *session,
 		      const struct disk *disk, bool probe)
 {
-	const struct kernel_path *path = kernel_path_of_lun(plane, session->session_id, disk->lun, NULL);
+	const struct kernel_path *path = kernel_path_of_lun(plane, session->session_id, disk->lun,
+							    NULL);
 
 	/* The common case needs no system call. */
 	if (path && dm_maps_has_device(plane->kernel_maps, path->map->map_id, disk->device))

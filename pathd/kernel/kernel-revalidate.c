@@ -59,7 +59,7 @@ static bool is_relevant(struct plane *plane, const struct kernel_session *sessio
 }
 
 void kernel_on_unit_attention(struct plane *plane, struct kernel_session *session, uint64_t lun,
-		       uint8_t asc, uint8_t ascq)
+			      uint8_t asc, uint8_t ascq)
 {
 	const struct dsm_rule *rule = dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, asc, ascq);
 

@@ -113,7 +113,7 @@ static uint32_t whole_seconds(uint64_t ms)
 
 /* Error handling gets time for an abort and, if allowed, for a LUN reset. */
 void kernel_session_set_timeouts(struct kernel_session *session,
-				const struct plane_session_timers *timers, bool lun_reset)
+				 const struct plane_session_timers *timers, bool lun_reset)
 {
 	session->lun_reset = lun_reset;
 	session->command_s = whole_seconds(timers->command_timeout_ms);
@@ -283,8 +283,7 @@ void kernel_session_drop(struct plane *plane, uint32_t session_id)
 		kernel_session_logout(plane, session_id, 0);
 }
 
-bool kernel_session_stats(struct plane *plane, uint32_t session_id,
-			  struct plane_session_stats *out)
+bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 

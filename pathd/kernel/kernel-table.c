@@ -118,7 +118,8 @@ bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only)
 
 bool kernel_path_has_switched(struct kernel_path *path)
 {
-	if (!path->switching || !can_handle_io(path) || path->path.admission == path->switch_admission)
+	if (!path->switching || !can_handle_io(path) ||
+	    path->path.admission == path->switch_admission)
 		return false;
 	path->switching = false;
 	return true;

@@ -23,14 +23,18 @@ static int check_disk(struct plane *plane, const struct kernel_session *session,
 		return code;
 	code = disks_check_free(plane->disks, disk.device, since_ms);
 	if (code == -EBUSY)
-		fault_set(fault, code, "%s is held by a program, or mounted in another mount namespace", disk.name);
+		fault_set(fault, code,
+			  "%s is held by a program, or mounted in another mount namespace",
+			  disk.name);
 	else if (code < 0)
-		fault_set(fault, code, "the kernel has not told yet whether somebody uses %s: ask again", disk.name);
+		fault_set(fault, code,
+			  "the kernel has not told yet whether somebody uses %s: ask again",
+			  disk.name);
 	return code;
 }
 
-int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
-		       struct fault *fault)
+int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun,
+		       uint64_t since_ms, struct fault *fault)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	cleanup(freep) uint64_t *luns = NULL;

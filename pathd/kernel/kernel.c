@@ -51,8 +51,8 @@ static void free_plane(struct plane *plane)
 	hash_clear(&plane->maps_by_id);
 	hash_clear(&plane->paths_by_session_lun);
 	while (!list_empty(&plane->session_list))
-		kernel_session_free(plane, list_first(&plane->session_list, struct kernel_session,
-						      node));
+		kernel_session_free(plane,
+				    list_first(&plane->session_list, struct kernel_session, node));
 	free(plane->sessions);
 	free(plane->found);
 	free(plane);
@@ -73,13 +73,15 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 	if (result >= 0)
 		result = sd_event_source_set_enabled(plane->leave, SD_EVENT_OFF);
 	if (result >= 0)
-		result = timer_new(event, kernel_login_burst_on_timer, plane, &plane->crowd.timer, NULL);
+		result = timer_new(event, kernel_login_burst_on_timer, plane, &plane->crowd.timer,
+				   NULL);
 	if (result >= 0)
 		result = timer_new(event, kernel_revalidate_on_timer, plane, &plane->calm, NULL);
 	if (result >= 0)
 		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold, NULL);
 	if (result >= 0)
-		result = timer_new(event, kernel_plain_disks_on_timer, plane, &plane->plain_poll, NULL);
+		result = timer_new(event, kernel_plain_disks_on_timer, plane, &plane->plain_poll,
+				   NULL);
 	if (result < 0)
 		return fault_set(fault, result, "cannot use the event loop: %s", strerror(-result));
 	return 0;
@@ -87,7 +89,7 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 
 /* Two daemons that manage the same map would undo each other's changes. */
 static int check_other_daemons(struct plane *plane, const struct plane_config *config,
-			   struct fault *fault)
+			       struct fault *fault)
 {
 	struct conflict conflict;
 	const char *warning;

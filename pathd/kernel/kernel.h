@@ -31,7 +31,7 @@ struct dsm_rule;
 struct kernel_barrier {
 	uint64_t lun;
 	uint64_t late_ms; /* when to throttle the LUN if the barrier is still outstanding */
-	bool throttling;     /* the LUN's queue depth is now 1 on each path */
+	bool throttling;  /* the LUN's queue depth is now 1 on each path */
 };
 
 enum kernel_session_state {
@@ -42,13 +42,13 @@ enum kernel_session_state {
 
 /** A plain disk is in use without a map. Its I/O cannot fail over, so it must wait for a new login. */
 struct kernel_plain_disks {
-	char disk[32];          /* name of the first one on a session with maps; "": none */
-	uint32_t timeout_s;     /* the long recovery timeout that the session was adopted with; 0: none */
+	char disk[32];      /* name of the first one on a session with maps; "": none */
+	uint32_t timeout_s; /* the long recovery timeout that the session was adopted with; 0: none */
 	uint64_t wait_until_ms; /* in an outage: all I/O of the session waits until then; 0: it does not */
 };
 
 struct kernel_session {
-	struct list node;     /* in plane->session_list */
+	struct list node;       /* in plane->session_list */
 	struct list burst_node; /* in plane->crowd.sessions, or unlinked */
 	uint32_t session_id;
 	enum plane_found_kind kind;
@@ -56,13 +56,13 @@ struct kernel_session {
 	uint32_t nexus;  /* of the last attach */
 	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
 	uint64_t next_revalidate_ms; /* earliest time of the target's next revalidation */
-	bool revalidate_due;  /* a revalidation is needed */
-	bool crowded;   /* it logged in during a login burst */
+	bool revalidate_due;         /* a revalidation is needed */
+	bool crowded;                /* it logged in during a login burst */
 	bool has_port;
 	bool claimed;
-	bool logging_in; /* login PDUs are passing through the kernel */
-	bool unwanted; /* destroy it after logout */
-	bool ending;   /* the kernel session is being destroyed */
+	bool logging_in;       /* login PDUs are passing through the kernel */
+	bool unwanted;         /* destroy it after logout */
+	bool ending;           /* the kernel session is being destroyed */
 	struct disk_port port; /* valid with has_port */
 	bool lun_reset;        /* as configured */
 	uint32_t command_s;    /* command timeout of its disks */
@@ -71,16 +71,16 @@ struct kernel_session {
 	uint32_t hold_s;       /* last value set; valid with hold_set */
 	bool hold_set;
 	struct kernel_plain_disks plain;
-	bool holds;            /* the kernel is holding its I/O until the write drain completes */
+	bool holds;             /* the kernel is holding its I/O until the write drain completes */
 	uint64_t held_until_ms; /* when the hold expires unless it is extended */
 	uint32_t hold_more_s;   /* length of the next extension */
 	struct kernel_barrier barriers[KERNEL_BARRIERS_MAX]; /* outstanding */
 	size_t barrier_count;
-	bool narrow; /* its disks may have queue depth 1, for another session's barrier */
-	uint32_t depth;         /* the normal queue depth */
-	size_t unacked_count;     /* LUNs that may have unacknowledged writes */
+	bool narrow;          /* its disks may have queue depth 1, for another session's barrier */
+	uint32_t depth;       /* the normal queue depth */
+	size_t unacked_count; /* LUNs that may have unacknowledged writes */
 	uint64_t lost[PLANE_UNACKED_LUNS_MAX]; /* the first PLANE_UNACKED_LUNS_MAX of them */
-	struct plane_command *first_waiting; /* commands that wait for the queue to run */
+	struct plane_command *first_waiting;   /* commands that wait for the queue to run */
 	struct plane_command **last_waiting;
 };
 
@@ -90,10 +90,10 @@ struct kernel_map {
 	struct list dirty; /* in plane->dirty_maps; unlinked when clean */
 	struct hash_node by_id;
 	uint32_t map_id;
-	bool removing; /* until dm/ reports the result of the removal */
-	bool never_created;   /* removing, and never created: freed in the next iteration */
-	bool refused;  /* a failure to create it has been reported to the manager */
-	bool marked;   /* all disks of the LUN are claimed through udev rules */
+	bool removing;             /* until dm/ reports the result of the removal */
+	bool never_created;        /* removing, and never created: freed in the next iteration */
+	bool refused;              /* a failure to create it has been reported to the manager */
+	bool marked;               /* all disks of the LUN are claimed through udev rules */
 	char mark[DISK_MARK_SIZE]; /* claim marker for its WWID; "": one marker per disk */
 	dev_t other; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 	char *name;
@@ -102,9 +102,9 @@ struct kernel_map {
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
-	bool protected; /* by a reservation: I/O on a path without a key fails */
-	bool blocked; /* by a reservation: no path is used and no I/O is queued */
-	bool shared;  /* other users may access the LUN's disks directly */
+	bool protected;        /* by a reservation: I/O on a path without a key fails */
+	bool blocked;          /* by a reservation: no path is used and no I/O is queued */
+	bool shared;           /* other users may access the LUN's disks directly */
 	uint64_t size_sectors; /* of the last table; 0: none yet */
 	struct kernel_path *paths;
 	size_t path_count;
@@ -128,18 +128,18 @@ struct kernel_login_burst {
 struct plane {
 	const struct plane_events *events;
 	void *owner;
-	sd_event_source *soon;  /* completes rejected commands, updates dirty maps */
-	sd_event_source *leave; /* timer for pending teardowns */
-	sd_event_source *hold; /* timer for the held I/O of failed sessions */
+	sd_event_source *soon;       /* completes rejected commands, updates dirty maps */
+	sd_event_source *leave;      /* timer for pending teardowns */
+	sd_event_source *hold;       /* timer for the held I/O of failed sessions */
 	sd_event_source *plain_poll; /* checks which disks are in use without a map */
 	struct kernel_login_burst crowd;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;
 	struct dm_maps *kernel_maps;
 	bool all_transports;
-	bool skip_foreign; /* ignore the sessions of a running iscsid */
-	uint64_t doubts;   /* number of revalidations started */
-	sd_event_source *calm; /* timer for the next delayed revalidation */
+	bool skip_foreign;                /* ignore the sessions of a running iscsid */
+	uint64_t doubts;                  /* number of revalidations started */
+	sd_event_source *calm;            /* timer for the next delayed revalidation */
 	struct kernel_session **sessions; /* PLANE_SESSIONS_MAX entries */
 	struct list session_list;
 	struct list maps;
@@ -168,7 +168,7 @@ void kernel_session_set_port(struct plane *plane, struct kernel_session *session
 void kernel_session_drop_port(struct plane *plane, struct kernel_session *session);
 /** Stores the timeouts for the session's disks. They are applied once it has a port. */
 void kernel_session_set_timeouts(struct kernel_session *session,
-				const struct plane_session_timers *timers, bool lun_reset);
+				 const struct plane_session_timers *timers, bool lun_reset);
 /** Marks the session as up when its queue runs, so that commands and I/O can be sent. */
 void kernel_session_up(struct plane *plane, struct kernel_session *session);
 /** Fails the session's paths in all maps in one step, then notifies the manager. */
@@ -209,7 +209,7 @@ int kernel_login_burst_on_timer(sd_event_source *source, uint64_t usec, void *ow
  * refer to different logical units.
  */
 void kernel_on_unit_attention(struct plane *plane, struct kernel_session *session, uint64_t lun,
-		       uint8_t asc, uint8_t ascq);
+			      uint8_t asc, uint8_t ascq);
 void kernel_session_revalidate(struct plane *plane, uint32_t session_id);
 /** Starts the revalidations that are due. */
 void kernel_revalidate_due(struct plane *plane);
@@ -235,9 +235,10 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s);
 /** Releases the held I/O to the maps. */
 void kernel_hold_end(struct plane *plane, struct kernel_session *session);
-size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
+size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
+				   size_t max);
 void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			   const uint64_t *lun);
+			    const uint64_t *lun);
 void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out);
 /** Reports that held I/O was released before the write drain completed. */
 void kernel_hold_failed(struct plane *plane, const struct kernel_session *session,
@@ -299,7 +300,7 @@ struct kernel_map *kernel_map_by_id(struct plane *plane, uint32_t map_id);
  * There may be two paths while a LUN moves from one map to another.
  */
 struct kernel_path *kernel_path_of_lun(struct plane *plane, uint32_t session_id, uint64_t lun,
-					const struct kernel_path *before);
+				       const struct kernel_path *before);
 /**
  * These add the map's paths to plane->paths_by_session_lun and remove them. Remove them before
  * changing ->paths.
@@ -317,7 +318,7 @@ bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port);
 
 /* kernel-foreign-disks.c: foreign disks, which belong to a map's LUN but are not its paths */
 size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_FOREIGN_DISKS_MAX]);
+				 dev_t others[KERNEL_FOREIGN_DISKS_MAX]);
 /** Claims all current and future disks of a mapped LUN, so that it is not used directly. */
 void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map);
 void kernel_foreign_disks_release(struct plane *plane, struct kernel_map *map);
@@ -333,8 +334,8 @@ void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_s
 int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-users.c */
-int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
-		       struct fault *fault);
+int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun,
+		       uint64_t since_ms, struct fault *fault);
 
 /* kernel-maps.c */
 struct kernel_path *kernel_map_path(const struct kernel_map *map, uint32_t path_id);
@@ -354,7 +355,7 @@ bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE
 bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
 			    bool *read_only);
 void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
-		     char identity[PLANE_NAME_MAX]);
+			 char identity[PLANE_NAME_MAX]);
 bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id);

@@ -23,9 +23,9 @@ struct dm_maps;
 /** A path in a dm-multipath table. */
 struct dm_maps_path {
 	uint32_t path_id;
-	dev_t device;  /* never 0 */
+	dev_t device;      /* never 0 */
 	uint64_t sequence; /* diskseq, to detect a reused device number; 0: unknown */
-	bool usable;   /* false: it is failed, if it is in the table */
+	bool usable;       /* false: it is failed, if it is in the table */
 	/*
 	 * The path's session has no connection, so I/O on it can only fail. A new table includes an
 	 * unusable path only if it was in the previous table and has this flag. Paths start as
@@ -33,14 +33,14 @@ struct dm_maps_path {
 	 */
 	bool away;
 	uint32_t admission; /* incremented when the path is verified again: reinstate it */
-	uint32_t group; /* from the policy's plan; lower is preferred */
+	uint32_t group;     /* from the policy's plan; lower is preferred */
 	uint32_t weight;
 };
 
 struct dm_maps_config {
 	uint32_t map_id;
 	const char *name;
-	const char *identity; /* WWID; the dm UUID is "mpath-" followed by it */
+	const char *identity;  /* WWID; the dm UUID is "mpath-" followed by it */
 	uint64_t size_sectors; /* 512-byte sectors */
 	bool read_only;
 	const struct policy_ops *policy;
@@ -154,7 +154,8 @@ bool dm_maps_device_held(const struct dm_maps *maps, dev_t device);
  * - -EBUSY: @fault names the user
  * - -EAGAIN (in @fault): a pre-existing map uses it, and its open count is still being read
  */
-int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault);
+int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms,
+			 struct fault *fault);
 
 /**
  * dm_maps_may_write - check whether a device stacked on @device has writes in flight that may have
@@ -191,7 +192,8 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
  * Reads the map's open count and checks the disks in @others for users. ->users() is always called
  * afterwards, and ->shared() only if the result has changed.
  */
-void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count);
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
+			   size_t other_count);
 
 /** Calls @visit with the name and WWID of each map that existed before this daemon started. */
 void dm_maps_visit_found(const struct dm_maps *maps,

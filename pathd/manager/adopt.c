@@ -15,7 +15,7 @@
 #include "pathd/state/interface.h"
 #include "timer.h"
 
-#define ADOPTION_MS 10000 /* our limit: how long maps wait for sessions that do not come up */
+#define ADOPTION_MS 10000     /* our limit: how long maps wait for sessions that do not come up */
 #define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */
 
 /* Copies of the entries from plane_ops->found(), which are valid only during its callback. */
@@ -31,8 +31,8 @@ static void collect_found(void *owner, const struct plane_found *found)
 
 	if (found_list->count == found_list->capacity) {
 		const size_t capacity = found_list->capacity ? 2 * found_list->capacity : 16;
-		struct plane_found *grown =
-			reallocarray(found_list->all, capacity, sizeof(*found_list->all));
+		struct plane_found *grown = reallocarray(found_list->all, capacity,
+							 sizeof(*found_list->all));
 
 		if (!grown)
 			return; /* the session is left alone until the next start */
@@ -45,7 +45,7 @@ static void collect_found(void *owner, const struct plane_found *found)
 /* ---- sessions ---- */
 
 static int create_session(struct manager *manager, const struct plane_found *found,
-			struct session **out, struct fault *fault)
+			  struct session **out, struct fault *fault)
 {
 	const struct plane_session_names *names = &found->names;
 	char name[ISCSI_NAME_SIZE] = "";
@@ -70,7 +70,8 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 	request.target = target;
 	/* The early-boot instance numbers its slots independently, so look the slot up by ISID. */
 	if (found->ours)
-		isids_find_slot(manager->isids, request.initiator_name, name, &names->isid, &request.slot);
+		isids_find_slot(manager->isids, request.initiator_name, name, &names->isid,
+				&request.slot);
 	if (found->ours && !session_has_slot(manager, target, request.slot))
 		request.isid = &names->isid;
 	else
@@ -110,7 +111,8 @@ static bool is_tied_to_ipsec(struct session *session, const struct plane_found *
 	return found->ours && portal && portal->had_drop_policy;
 }
 
-static void resume_session(struct session *session, const struct plane_found *found, uint32_t number)
+static void resume_session(struct session *session, const struct plane_found *found,
+			   uint32_t number)
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	struct session_link *link = &session->link;
@@ -171,7 +173,8 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	}
 	cache_host_address(manager, found);
 	session_fill_config(session, &names, &config);
-	if (manager->setup.plane_ops->nexus_adopt(manager->plane, &config, found->key, &fault) < 0) {
+	if (manager->setup.plane_ops->nexus_adopt(manager->plane, &config, found->key, &fault) <
+	    0) {
 		log_line(LOG_LEVEL_WARNING, "cannot take over a session to %s at %s: %s",
 			 session->nexus.target, session->nexus.portal, fault.text);
 		session->forgotten = true; /* the data plane never knew this session ID */
@@ -195,16 +198,18 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 
 	iscsi_address_format(&found->names.address, false, portal);
 	if (iscsi_target_fold(found->names.target_name, name, &fault) < 0) {
-		log_line(LOG_LEVEL_WARNING, "a session in the kernel is left alone: %s", fault.text);
+		log_line(LOG_LEVEL_WARNING, "a session in the kernel is left alone: %s",
+			 fault.text);
 		return false;
 	}
 	if (found->ours || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
 	events_report(manager->events, EVENT_SESSION_NOT_ADOPTED,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL, NULL },
-		    "the kernel's session to %s is not pathd's and is left alone; to take such "
-		    "sessions over, end iscsid and set adopt=all in [daemon] of pathd.conf",
-		    found->names.target_name);
+		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL,
+					       NULL },
+		      "the kernel's session to %s is not pathd's and is left alone; to take such "
+		      "sessions over, end iscsid and set adopt=all in [daemon] of pathd.conf",
+		      found->names.target_name);
 	return false;
 }
 

@@ -21,14 +21,14 @@
 static int early_boot_error(struct fault *fault)
 {
 	return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
-			     "only the early daemon runs, which does not know what is bound");
+			       "only the early daemon runs, which does not know what is bound");
 }
 
 /* ---- describing volumes ---- */
 
 /* Returns the reason why a map cannot be opened: a constant, or text formatted in @buffer. */
 static const char *missing_reason(const struct manager *manager, const struct map_record *record,
-				char buffer[REASON_SIZE])
+				  char buffer[REASON_SIZE])
 {
 	const struct map *map = record->map;
 	enum dsm_reservation_state state;
@@ -70,7 +70,9 @@ static struct json_object *describe(const struct manager *manager, const char *n
 	put_flag(out, "bound", record && record->bound);
 	put_enum(out, "state", ready ? "ready" : "missing");
 	put_text(out, "reason",
-		 ready ? "" : record ? missing_reason(manager, record, buffer) : "no map has this name");
+		 ready    ? ""
+		 : record ? missing_reason(manager, record, buffer)
+			  : "no map has this name");
 	return out;
 }
 
@@ -86,7 +88,8 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 	}
 	volumes = json_object_new_array();
 	if (map) {
-		json_object_array_add(volumes, describe(manager, map, map_record_find_by_name(manager, map)));
+		json_object_array_add(volumes, describe(manager, map,
+							map_record_find_by_name(manager, map)));
 		return volumes;
 	}
 	list_for_each(record, &manager->map_records, node)
@@ -121,7 +124,8 @@ static bool lacks_login(const struct manager *manager, const struct map_record *
 		if (path->nexus->kind != NEXUS_ISCSI)
 			return false;
 	list_for_each(login, &manager->login_records, node)
-		if (!login->boot_scoped && !login->former && map_record_has_target(record, login->target->name))
+		if (!login->boot_scoped && !login->former &&
+		    map_record_has_target(record, login->target->name))
 			return false;
 	return true;
 }
@@ -130,8 +134,9 @@ static const char *change_detail(const struct manager *manager, const struct map
 {
 	if (!record->bound)
 		return "not bound any more";
-	return lacks_login(manager, record) ? "bound; but no persistent login brings it at the next boot"
-					    : "bound";
+	return lacks_login(manager, record)
+		       ? "bound; but no persistent login brings it at the next boot"
+		       : "bound";
 }
 
 static void on_stored(void *owner, int code, const struct fault *fault)
@@ -146,8 +151,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		if (!record)
 			continue; /* the record is being purged */
 		record->bound = change->bound;
-		command_part(change->command, record->stored.name, change_detail(change->manager, record),
-			     NULL);
+		command_part(change->command, record->stored.name,
+			     change_detail(change->manager, record), NULL);
 	}
 	command_release(change->command);
 }
@@ -183,7 +188,8 @@ static int store(struct binding_change *change, struct fault *fault)
 	count = 0;
 	for (size_t i = 0; i < change->count; i++) {
 		if (change->bound)
-			count += put_record(map_record_find(change->manager, change->wwids[i]), &changes[count]);
+			count += put_record(map_record_find(change->manager, change->wwids[i]),
+					    &changes[count]);
 		changes[count].kind = change->bound ? STORE_PUT_BINDING : STORE_REMOVE_BINDING;
 		memcpy(changes[count++].binding.wwid, change->wwids[i], STORE_WWID_SIZE);
 	}
@@ -201,7 +207,7 @@ static bool changes(const struct map_record *record, const struct map_record *na
 }
 
 static int handle_unknown_map(struct manager *manager, const char *name, bool bound,
-		       const struct manager_reply *reply, struct fault *fault)
+			      const struct manager_reply *reply, struct fault *fault)
 {
 	struct removed_suggestions others = { 0 };
 	const struct map_record *record;
@@ -212,8 +218,10 @@ static int handle_unknown_map(struct manager *manager, const char *name, bool bo
 	if (!bound && removed_before(manager, "map", name))
 		return command_reply_unchanged(manager, reply, name, "was not bound", fault);
 	return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %.100s%s%s%s", name,
-			     !*others.text ? "" : bound ? "; there are: " : "; bound are: ", others.text,
-			     others.left_out > 0 ? " and more" : "");
+			       !*others.text ? ""
+			       : bound       ? "; there are: "
+					     : "; bound are: ",
+			       others.text, others.left_out > 0 ? " and more" : "");
 }
 
 int manager_bind(struct manager *manager, const char *map, bool bound,
@@ -233,7 +241,8 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 		count += changes(record, named, bound);
 	if (count == 0 && named)
 		return command_reply_unchanged(manager, reply, named->stored.name,
-					bound ? "was bound already" : "was not bound", fault);
+					       bound ? "was bound already" : "was not bound",
+					       fault);
 	change = calloc(1, sizeof(*change) + count * STORE_WWID_SIZE);
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
@@ -241,7 +250,8 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 	change->bound = bound;
 	list_for_each(record, &manager->map_records, node)
 		if (changes(record, named, bound))
-			memcpy(change->wwids[change->count++], record->stored.wwid, STORE_WWID_SIZE);
+			memcpy(change->wwids[change->count++], record->stored.wwid,
+			       STORE_WWID_SIZE);
 	code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
 		return code;

@@ -27,10 +27,10 @@ struct command {
 	unsigned int held;
 	bool awaits_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
-	uint32_t map_id; /* also wait for this map; 0: none */
+	uint32_t map_id;     /* also wait for this map; 0: none */
 	uint64_t give_up_ms; /* deadline for the map devices; 0: not waiting yet */
 	struct list parts;
-	struct fault fault; /* the first error; code 0: none */
+	struct fault fault;  /* the first error; code 0: none */
 	bool worked;         /* a session part has succeeded */
 	struct fault absent; /* becomes the error if no session part succeeded */
 };

@@ -135,7 +135,7 @@ void command_part_session(struct command *command, const char *object, const cha
 }
 
 void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
-			   uint32_t session_id)
+				    uint32_t session_id)
 {
 	const struct manager_part part = {
 		.object = object,
@@ -151,11 +151,12 @@ void command_part_session_unchanged(struct command *command, const char *object,
 void command_part_unchanged(struct command *command, const char *object, const char *why)
 {
 	if (command)
-		add_part(command, &(struct manager_part){ .object = object, .detail = why, .unneeded = true });
+		add_part(command, &(struct manager_part){
+					  .object = object, .detail = why, .unneeded = true });
 }
 
-int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply, const char *object,
-		     const char *why, struct fault *fault)
+int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
+			    const char *object, const char *why, struct fault *fault)
 {
 	struct command *command = NULL;
 	const int code = command_new(manager, reply, &command, fault);

@@ -37,8 +37,8 @@ void command_await_map(struct command *command, uint32_t map_id);
  * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
  * explanation for the user. The reply is delivered as for any other command. Returns 0 or -ENOMEM.
  */
-int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply, const char *object,
-		     const char *why, struct fault *fault);
+int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
+			    const char *object, const char *why, struct fault *fault);
 
 /** Takes a reference for one more operation to wait for. Returns @command. */
 struct command *command_hold(struct command *command);
@@ -65,7 +65,7 @@ void command_part_session(struct command *command, const char *object, const cha
 
 /** Like command_part_session(), for a session that needed no change. */
 void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
-			   uint32_t session_id);
+				    uint32_t session_id);
 /** Reports that an object other than a session needed no change. */
 void command_part_unchanged(struct command *command, const char *object, const char *why);
 

@@ -17,7 +17,7 @@
 #include "timer.h"
 
 #define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
-#define BATCHES 10     /* batches per conflict check: a full cycle takes under a minute */
+#define BATCHES 10             /* batches per conflict check: a full cycle takes under a minute */
 
 /* Owned by the pool job, because reading process information can block the thread. */
 struct check_job {
@@ -52,10 +52,10 @@ static void apply_result(struct neighbours *neighbours, const struct check_job *
 		/* Compare only the codes, because the text may contain a PID. */
 		if (found->code < 0 && neighbours->found[i].code == 0)
 			events_report(neighbours->manager->events, EVENT_CONFLICTING_SERVICE,
-				    &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
-							     "neighbours", NULL, NULL },
-				    "%s (watch-neighbours = no in [daemon] ends this check)",
-				    found->text);
+				      &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
+							       "neighbours", NULL, NULL },
+				      "%s (watch-neighbours = no in [daemon] ends this check)",
+				      found->text);
 		neighbours->found[i] = *found;
 	}
 }
@@ -123,8 +123,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	} else {
 		memset(neighbours->found, 0, sizeof(neighbours->found));
 	}
-	timer_set_with_slack(neighbours->timer, manager_now_ms(neighbours->manager) + CHECK_INTERVAL_MS,
-			CHECK_INTERVAL_MS / 10);
+	timer_set_with_slack(neighbours->timer,
+			     manager_now_ms(neighbours->manager) + CHECK_INTERVAL_MS,
+			     CHECK_INTERVAL_MS / 10);
 	return 0;
 }
 
@@ -156,7 +157,7 @@ void conflict_monitor_free(struct neighbours *neighbours)
 }
 
 void manager_visit_conflicts(const struct manager *manager,
-			      void (*visit)(void *owner, const char *text), void *owner)
+			     void (*visit)(void *owner, const char *text), void *owner)
 {
 	for (size_t i = 0; manager->neighbours && i < MANAGER_CONFLICTS_MAX; i++)
 		if (manager->neighbours->found[i].code < 0)

@@ -50,7 +50,7 @@ enum event {
 
 struct event_row {
 	enum event event;
-	const char *noun;    /* ->noun and ->to are set only for EVENT_STATE_CHANGE */
+	const char *noun; /* ->noun and ->to are set only for EVENT_STATE_CHANGE */
 	const char *to;
 	const char *name;    /* stable name for programs: "map-queueing" */
 	const char *id;      /* MESSAGE_ID: 32 hex digits */

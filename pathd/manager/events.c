@@ -84,11 +84,12 @@ static size_t string_size(const char *text)
 }
 
 static struct stored_event *make_event(const struct event_subject *subject, const char *map,
-				     uint64_t sequence, const char *text)
+				       uint64_t sequence, const char *text)
 {
 	struct stored_event *stored = malloc(sizeof(*stored) + string_size(subject->noun) +
-					 string_size(subject->object) + string_size(subject->from) +
-					 string_size(subject->to) + string_size(map) + string_size(text));
+					     string_size(subject->object) +
+					     string_size(subject->from) + string_size(subject->to) +
+					     string_size(map) + string_size(text));
 	char *at;
 
 	if (!stored)
@@ -118,9 +119,9 @@ static const char *field_of_noun(const char *noun)
 		const char *noun;
 		const char *field;
 	} fields[] = {
-		{ "map", "PATHD_MAP" },         { "reservation", "PATHD_MAP" },
-		{ "path", "PATHD_PATH" },       { "session", "PATHD_SESSION" },
-		{ "target", "PATHD_TARGET" },   { "portal", "PATHD_PORTAL" },
+		{ "map", "PATHD_MAP" },       { "reservation", "PATHD_MAP" },
+		{ "path", "PATHD_PATH" },     { "session", "PATHD_SESSION" },
+		{ "target", "PATHD_TARGET" }, { "portal", "PATHD_PORTAL" },
 		{ "isns", "PATHD_PORTAL" },
 	};
 
@@ -159,9 +160,9 @@ static void log_event(const struct event_subject *subject, const char *map,
 }
 
 __attribute__((format(printf, 5, 0))) static void report(struct events *events, enum event event,
-						       const struct event_subject *subject,
-						       const char *map, const char *format,
-						       va_list arguments)
+							 const struct event_subject *subject,
+							 const char *map, const char *format,
+							 va_list arguments)
 {
 	const struct event_row *row = event_row(event, subject->noun, subject->to);
 	struct manager_subscription *subscription;
@@ -184,7 +185,7 @@ __attribute__((format(printf, 5, 0))) static void report(struct events *events, 
 }
 
 void events_report(struct events *events, enum event event, const struct event_subject *subject,
-		 const char *format, ...)
+		   const char *format, ...)
 {
 	va_list arguments;
 
@@ -193,8 +194,9 @@ void events_report(struct events *events, enum event event, const struct event_s
 	va_end(arguments);
 }
 
-void events_report_path(struct events *events, enum event event, const struct event_subject *subject,
-		      const char *map, const char *format, ...)
+void events_report_path(struct events *events, enum event event,
+			const struct event_subject *subject, const char *map, const char *format,
+			...)
 {
 	va_list arguments;
 
@@ -204,8 +206,8 @@ void events_report_path(struct events *events, enum event event, const struct ev
 }
 
 int manager_subscribe(struct manager *manager, uint64_t after,
-		      void (*on_event)(void *owner, const struct manager_event *event),
-		      void *owner, struct manager_subscription **out, struct fault *fault)
+		      void (*on_event)(void *owner, const struct manager_event *event), void *owner,
+		      struct manager_subscription **out, struct fault *fault)
 {
 	struct events *events = manager->events;
 	struct manager_subscription *subscription = calloc(1, sizeof(*subscription));

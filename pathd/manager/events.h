@@ -32,16 +32,18 @@ struct event_subject {
  * allocation fails, the event is only logged.
  */
 __attribute__((format(printf, 4, 5))) void events_report(struct events *events, enum event event,
-						       const struct event_subject *subject,
-						       const char *format, ...);
+							 const struct event_subject *subject,
+							 const char *format, ...);
 
 /**
  * events_report_path - like events_report(), for a path. @map is the name of the path's map, so
  * that a search for the map also finds the event; NULL if the path has no map.
  */
-__attribute__((format(printf, 5, 6))) void events_report_path(struct events *events, enum event event,
-							    const struct event_subject *subject,
-							    const char *map, const char *format, ...);
+__attribute__((format(printf, 5, 6))) void events_report_path(struct events *events,
+							      enum event event,
+							      const struct event_subject *subject,
+							      const char *map, const char *format,
+							      ...);
 
 /** events_emit - report an event that is identified only by its noun and new state. */
 #define events_emit(events, ...) events_report(events, EVENT_STATE_CHANGE, __VA_ARGS__)

@@ -19,8 +19,8 @@ struct secret;
  *
  * Reports one part, which states whether IPsec now protects the portal.
  */
-int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key, bool force,
-		      const struct manager_reply *reply, struct fault *fault);
+int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key,
+		      bool force, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_ipsec_remove - allow unencrypted traffic to @portal again.
@@ -37,5 +37,6 @@ struct json_object *manager_describe_ipsec(struct manager *manager);
  * argument is the reason why the portal is currently blocked, or NULL if it is not.
  */
 size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal, const struct fault *fault),
+			   void (*visit)(void *owner, const char *portal,
+					 const struct fault *fault),
 			   void *owner);

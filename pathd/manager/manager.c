@@ -56,8 +56,8 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	 * A client expects the maps to exist when its login completes, so delay replies while new
 	 * maps wait for their records or for more paths.
 	 */
-	commands_flush(manager, manager->records_pending == 0 &&
-					list_empty(&manager->gathering.maps));
+	commands_flush(manager,
+		       manager->records_pending == 0 && list_empty(&manager->gathering.maps));
 	while (portal_results_apply_batch(manager))
 		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
@@ -178,8 +178,8 @@ static void load_session_numbers(struct manager *manager, const struct store_ima
 	for (size_t i = 0; i < image->session_number_count; i++)
 		isids_renumber(manager->isids, &image->session_numbers[i]);
 	for (size_t i = 0; i < image->isid_count; i++)
-		nexus_reserve_id(manager,
-				 isids_number(manager->isids, image->isids[i].target_name, image->isids[i].slot));
+		nexus_reserve_id(manager, isids_number(manager->isids, image->isids[i].target_name,
+						       image->isids[i].slot));
 }
 
 static int load(struct manager *manager, struct fault *fault)

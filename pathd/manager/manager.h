@@ -63,24 +63,24 @@ typedef int (*manager_ids_fn)(uint64_t *cluster_id, uint16_t *node_id, struct fa
  * and the fix. The other entries have code 0. May block.
  */
 typedef void (*manager_conflicts_fn)(bool beside_multipathd,
-				      struct fault found[MANAGER_CONFLICTS_MAX]);
+				     struct fault found[MANAGER_CONFLICTS_MAX]);
 
 /** The manager's dependencies. All of them must outlive the manager. */
 struct manager_setup {
 	struct sd_event *event;
 	const struct plane_ops *plane_ops;
-	const char *plane_reason; /* one sentence: why this data plane; or NULL */
+	const char *plane_reason;    /* one sentence: why this data plane; or NULL */
 	const struct config *config; /* timers, defaults, claim rules, run_dir */
 	const struct secret_key *secret_key;
 	struct store *store;
 	struct pool *pool;
 	/* source of the initiator name on first start; NULL: generate one */
 	const char *host_name_file;
-	const char *known_file; /* file that lists the boot maps; NULL: none */
+	const char *known_file;                /* file that lists the boot maps; NULL: none */
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
-	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
+	manager_ids_fn read_cluster_ids;      /* used with ids-from=corosync */
 	manager_conflicts_fn check_conflicts; /* NULL: no conflict check */
 };
 
@@ -126,7 +126,8 @@ struct manager_reply;
  * failed part and retried by the next call. Objects that were created by commands are kept. Reports
  * one part per change.
  */
-int manager_apply_config(struct manager *manager, const struct manager_reply *reply, struct fault *fault);
+int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
+			 struct fault *fault);
 
 /* ---- replies of asynchronous commands ---- */
 
@@ -135,8 +136,8 @@ struct manager_part {
 	const char *object; /* for example "127.0.0.1:3261" or a target name */
 	const char *detail; /* the result, such as "session 3, 2 paths"; or NULL */
 	bool has_session;
-	uint32_t session_id; /* valid if has_session */
-	bool unneeded; /* the object was already in the requested state */
+	uint32_t session_id;       /* valid if has_session */
+	bool unneeded;             /* the object was already in the requested state */
 	const struct fault *fault; /* NULL: success */
 };
 
@@ -178,25 +179,25 @@ struct manager_login_options {
 	struct login_values values;
 	bool has_auth; /* false: use the next source of options */
 	enum store_auth auth;
-	const char *user; /* NULL: the initiator name; 1 .. ISCSI_CHAP_USER_MAX bytes */
-	const struct secret *secret;        /* CHAP and MUTUAL; see pathd/state/secrets.h */
-	const char *target_user;            /* MUTUAL: the name the target must use; NULL: any */
+	const char *user;            /* NULL: the initiator name; 1 .. ISCSI_CHAP_USER_MAX bytes */
+	const struct secret *secret; /* CHAP and MUTUAL; see pathd/state/secrets.h */
+	const char *target_user;     /* MUTUAL: the name the target must use; NULL: any */
 	const struct secret *target_secret; /* MUTUAL: must differ from ->secret */
-	bool one_way;           /* CHAP: stay one-way even if the node has a target secret */
+	bool one_way; /* CHAP: stay one-way even if the node has a target secret */
 	/* for NULL or false fields above, keep the current value of the login, portal or target */
 	bool amend;
-	uint32_t sessions;      /* login: minimum per portal, 0 .. 1024; 0 means 1 */
+	uint32_t sessions; /* login: minimum per portal, 0 .. 1024; 0 means 1 */
 	/* login: outgoing interfaces (name, address or "all"), one session each */
 	const char *const *from;
-	size_t from_count;      /* 0 .. 16; 0: use the routing table */
+	size_t from_count; /* 0 .. 16; 0: use the routing table */
 	/* login, manager_discover(): initiator name; "": the node's; NULL: unchanged */
 	const char *initiator;
-	bool persistent;        /* login: store it first, and repeat it at every start */
-	bool persistent_only;   /* login: only store it, do not log in now */
-	const char *file;       /* configuration file that declares it; NULL: a command */
-	bool unlisted;          /* login: accept portals that are not known for the target */
-	bool found;             /* login: the portals come from discovery, not from the user */
-	bool transient;         /* portal, static target: do not store it */
+	bool persistent;      /* login: store it first, and repeat it at every start */
+	bool persistent_only; /* login: only store it, do not log in now */
+	const char *file;     /* configuration file that declares it; NULL: a command */
+	bool unlisted;        /* login: accept portals that are not known for the target */
+	bool found;           /* login: the portals come from discovery, not from the user */
+	bool transient;       /* portal, static target: do not store it */
 	bool hidden; /* static target: no portals, only options to use once it is discovered */
 };
 
@@ -235,8 +236,8 @@ int manager_portal_refresh(struct manager *manager, const char *portal,
  * Reports one part per target address (object: the target name, detail: ADDRESS:PORT,TAG).
  */
 int manager_discover(struct manager *manager, const char *portal,
-		     const struct manager_login_options *options,
-		     const struct manager_reply *reply, struct fault *fault);
+		     const struct manager_login_options *options, const struct manager_reply *reply,
+		     struct fault *fault);
 
 /* ---- iSNS servers: same syntax as portals, default port 3205 ---- */
 
@@ -255,15 +256,15 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
  * manager_isns_remove - delete a server and the target instances that it discovered. Sessions are
  * kept.
  */
-int manager_isns_remove(struct manager *manager, const char *server, const struct manager_reply *reply,
-			struct fault *fault);
+int manager_isns_remove(struct manager *manager, const char *server,
+			const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_isns_refresh - query @server again, or all servers if it is NULL. Reports one part per
  * discovered target.
  */
-int manager_isns_refresh(struct manager *manager, const char *server, const struct manager_reply *reply,
-			 struct fault *fault);
+int manager_isns_refresh(struct manager *manager, const char *server,
+			 const struct manager_reply *reply, struct fault *fault);
 
 /* ---- targets ---- */
 
@@ -321,8 +322,8 @@ struct manager_session_selector {
  * first check for users, the error is delivered through @reply. When all sessions are selected,
  * only those that such a map needs stay logged in. Reports one part per session.
  */
-int manager_logout(struct manager *manager, const struct manager_session_selector *which, bool force,
-		   const struct manager_reply *reply, struct fault *fault);
+int manager_logout(struct manager *manager, const struct manager_session_selector *which,
+		   bool force, const struct manager_reply *reply, struct fault *fault);
 
 /** manager_rescan - send REPORT LUNS and probe the LUNs again. Reports one part per session. */
 int manager_rescan(struct manager *manager, const struct manager_session_selector *which,
@@ -393,7 +394,7 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
  * reservation key on the LUN, is fenced from it, or has a fence pending there.
  */
 int manager_map_purge(struct manager *manager, const char *map, bool force,
-		       const struct manager_reply *reply, struct fault *fault);
+		      const struct manager_reply *reply, struct fault *fault);
 
 /* ---- individual LUNs ---- */
 
@@ -418,7 +419,7 @@ struct manager_lun {
  * - -EALREADY: the timeout expired while waiting for earlier detaches
  */
 int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
-			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_lun_detach - flush a LUN's cache, remove its map, paths and disks, and ignore the LUN
@@ -431,14 +432,14 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, 
  * - -ENOTCONN: nothing is known about the target
  */
 int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
-			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_lun_map - return the WWID of an attached LUN's map, or NULL if it has none. The string is
  * valid during this event loop iteration.
  */
 const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
-			     struct fault *fault);
+			    struct fault *fault);
 
 /**
  * manager_policy_set - set a map's path selection policy, apply it and store it. Vendor, product
@@ -505,9 +506,9 @@ int manager_node_set_name(struct manager *manager, const char *name,
 
 /** Stored CHAP credentials that apply if a login, portal or target has no credentials. */
 struct manager_chap_default {
-	const char *target; /* for this target only; NULL: for all */
-	bool incoming;      /* false: authenticates the initiator; true: the target */
-	const char *user;   /* NULL: the initiator name (outgoing), any (incoming) */
+	const char *target;          /* for this target only; NULL: for all */
+	bool incoming;               /* false: authenticates the initiator; true: the target */
+	const char *user;            /* NULL: the initiator name (outgoing), any (incoming) */
 	const struct secret *secret; /* NULL: remove the entry */
 };
 

@@ -15,21 +15,21 @@ struct known_writer;
 struct neighbours;
 
 struct manager_node {
-	uint64_t key; /* this node's reservation key; 0: it has no IDs */
+	uint64_t key;                         /* this node's reservation key; 0: it has no IDs */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's boot ID */
-	struct manager_node_ids ids; /* the IDs that form the reservation key */
-	struct corosync_watch *corosync; /* NULL: the IDs are not from corosync */
+	struct manager_node_ids ids;          /* the IDs that form the reservation key */
+	struct corosync_watch *corosync;      /* NULL: the IDs are not from corosync */
 	char name[ISCSI_NAME_SIZE];
 	enum manager_name_source source;
 	struct store_node stored;
-	struct kept_name *names; /* current and former names; see node_intern_name() */
+	struct kept_name *names;   /* current and former names; see node_intern_name() */
 	struct store_node planned; /* ->stored with the pending changes applied */
 	unsigned int changing;     /* number of changes being stored, in order */
 	struct secret_sealed discovery_secret; /* from pathd.conf; length 0: none */
 	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
 	/* ->target_secret of the previous run; set only during startup */
 	struct secret_sealed previous_target_secret;
-	struct secrets_job *reading;           /* rereads both secrets after a reload; or NULL */
+	struct secrets_job *reading; /* rereads both secrets after a reload; or NULL */
 };
 
 /**
@@ -74,11 +74,11 @@ struct manager {
 	unsigned int placed;     /* progress counter: paths added to a map or given their key */
 	sd_event_source *settle; /* reconciles maps and replies to commands */
 	sd_event_source *trim;   /* timer for malloc_trim() */
-	unsigned int inits_since_trim;  /* session initializations since the last trim */
-	sd_event_source *copy;   /* timer for the state database backup */
+	unsigned int inits_since_trim; /* session initializations since the last trim */
+	sd_event_source *copy;         /* timer for the state database backup */
 	struct list commands;
 	struct list portals;
-	struct list answers; /* struct portal_result: discovery results being applied */
+	struct list answers;   /* struct portal_result: discovery results being applied */
 	struct list questions; /* struct question: one-shot discoveries */
 	struct list pings;
 	struct list ipsec_portals;
@@ -87,13 +87,13 @@ struct manager {
 	 * use
 	 */
 	struct pool *ipsec_pool;
-	bool ipsec_changing; /* a command is adding or removing an IPsec portal */
+	bool ipsec_changing;   /* a command is adding or removing an IPsec portal */
 	struct list isns_runs; /* connections to iSNS servers; some outlive their portal */
 	struct list targets;
 	struct hash targets_by_name;
 	struct hash shared_options;
 	struct list login_records;
-	struct list login_changes; /* being written to the state database */
+	struct list login_changes;               /* being written to the state database */
 	uint64_t login_failures[CAUSE_ROWS_MAX]; /* indexed by row of the cause table */
 	struct list nexuses;
 	struct list absent_nexuses;
@@ -135,20 +135,20 @@ struct manager {
 	struct list lun_attaches; /* attach commands in progress */
 	struct list lun_detaches; /* detach commands in progress */
 	struct list ended_luns;
-	struct list logouts; /* logouts that wait for maps to be closed */
-	struct list config_steps; /* commands that apply the configuration files */
+	struct list logouts;                    /* logouts that wait for maps to be closed */
+	struct list config_steps;               /* commands that apply the configuration files */
 	char config_error_text[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */
-	struct list removed; /* recently removed names; see removed.h */
+	struct list removed;                    /* recently removed names; see removed.h */
 	size_t removed_count;
 	struct list write_drains;
 	unsigned int recovery_drains; /* drains for crash recovery, which maps wait for */
 	/* reinstate-timeout for LUNs that crash recovery cannot query; or NULL */
 	sd_event_source *unlisted_luns_timer;
 	struct list tasks;
-	struct list scsi_passthroughs; /* outstanding SCSI passthrough commands */
+	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */
 	struct dsm_path_config path_config; /* for paths that have no map */
-	bool doubted; /* some nexus needs its LUNs revalidated */
-	unsigned int records_pending; /* maps whose record is being stored */
+	bool doubted;                       /* some nexus needs its LUNs revalidated */
+	unsigned int records_pending;       /* maps whose record is being stored */
 	bool closing;
 	uint32_t last_session_id;
 	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* bitmap of session IDs used since startup */

@@ -25,5 +25,5 @@ typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_result *a
  *
  * Returns 0 and calls @done once, later. Otherwise returns -EINVAL or -ENOMEM.
  */
-int manager_ping(struct manager *manager, const char *portal, const char *from, manager_ping_fn done,
-		 void *owner, struct fault *fault);
+int manager_ping(struct manager *manager, const char *portal, const char *from,
+		 manager_ping_fn done, void *owner, struct fault *fault);

@@ -5,9 +5,10 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-#define PORT_SCAN_DELAY_MS 10     /* the LUNs of a port appear and disappear together */
+#define PORT_SCAN_DELAY_MS 10 /* the LUNs of a port appear and disappear together */
 #define SESSION_SCAN_DELAY_MS 1000
-#define CLIENT_LIMIT_EVENT_MS 60000 /* our limit: minimum interval between client limit events of a map */
+#define CLIENT_LIMIT_EVENT_MS \
+	60000 /* our limit: minimum interval between client limit events of a map */
 
 /* ---- sessions ---- */
 
@@ -21,7 +22,7 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 		session_on_down(session, nexus, reason, fault);
 	else if (port && port->number == nexus)
 		scsi_port_remove(container_of(port, struct scsi_port, nexus),
-			      fault ? fault->text : "it has ended");
+				 fault ? fault->text : "it has ended");
 }
 
 static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
@@ -83,7 +84,7 @@ static void on_nexus_luns(void *owner, uint32_t session_id)
 /* ---- paths ---- */
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			    const struct dsm_rule *rule)
+			      const struct dsm_rule *rule)
 {
 	const struct map *map = map_by_id(owner, map_id);
 	struct path *path = map ? map_path(map, path_id) : NULL;
@@ -160,15 +161,17 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 		refusal_clear(&map->full);
 		return;
 	}
-	refusal_set(owner, &map->full, EVENT_MAP_CLIENT_LIMIT, "map", map->record->stored.name, why,
-		     "end clients that nobody needs, or set a greater number there and start pathd anew");
-	if (map->client_limit_event_ms != 0 && now_ms < map->client_limit_event_ms + CLIENT_LIMIT_EVENT_MS)
+	refusal_set(
+		owner, &map->full, EVENT_MAP_CLIENT_LIMIT, "map", map->record->stored.name, why,
+		"end clients that nobody needs, or set a greater number there and start pathd anew");
+	if (map->client_limit_event_ms != 0 &&
+	    now_ms < map->client_limit_event_ms + CLIENT_LIMIT_EVENT_MS)
 		return;
 	map->client_limit_event_ms = now_ms;
 	events_report(map->manager->events, EVENT_MAP_CLIENT_LIMIT,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", map->record->stored.name,
-					     NULL, NULL },
-		    "clients are turned away: %s", why);
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map",
+					       map->record->stored.name, NULL, NULL },
+		      "clients are turned away: %s", why);
 }
 
 static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)

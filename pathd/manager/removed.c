@@ -67,15 +67,15 @@ void removed_suggest(struct removed_suggestions *others, const char *name)
 	const size_t length = strlen(others->text);
 
 	if (length + strlen(name) + 3 < sizeof(others->text))
-		snprintf(others->text + length, sizeof(others->text) - length, "%s%s", length > 0 ? ", " : "",
-			 name);
+		snprintf(others->text + length, sizeof(others->text) - length, "%s%s",
+			 length > 0 ? ", " : "", name);
 	else
 		others->left_out++;
 }
 
 int removed_reply(struct manager *manager, const struct manager_reply *reply, const char *noun,
-		   const char *name, const struct removed_suggestions *others, enum cause cause,
-		   struct fault *fault)
+		  const char *name, const struct removed_suggestions *others, enum cause cause,
+		  struct fault *fault)
 {
 	char more[32] = "";
 
@@ -84,5 +84,6 @@ int removed_reply(struct manager *manager, const struct manager_reply *reply, co
 	if (others->left_out > 0)
 		snprintf(more, sizeof(more), " and %zu more", others->left_out);
 	return fault_set_cause(fault, cause, -ENOENT, "there is no %s %.100s%s%s%s", noun, name,
-			     *others->text ? "; there are: " : ", nor any other", others->text, more);
+			       *others->text ? "; there are: " : ", nor any other", others->text,
+			       more);
 }

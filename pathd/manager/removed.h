@@ -32,5 +32,5 @@ void removed_suggest(struct removed_suggestions *others, const char *name);
  * returns -ENOENT, and @fault lists @others.
  */
 int removed_reply(struct manager *manager, const struct manager_reply *reply, const char *noun,
-		   const char *name, const struct removed_suggestions *others, enum cause cause,
-		   struct fault *fault);
+		  const char *name, const struct removed_suggestions *others, enum cause cause,
+		  struct fault *fault);

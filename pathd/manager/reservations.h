@@ -30,9 +30,9 @@ void manager_node_ids(const struct manager *manager, struct manager_node_ids *ou
 /** Returns the reservation key for @ids, or 0 if either ID is missing. */
 static inline uint64_t manager_ids_key(const struct manager_node_ids *ids)
 {
-	return ids->cluster_id != 0 && ids->node_id != 0 ?
-		       reservation_key(ids->cluster_id, ids->node_id) :
-		       0;
+	return ids->cluster_id != 0 && ids->node_id != 0
+		       ? reservation_key(ids->cluster_id, ids->node_id)
+		       : 0;
 }
 
 /**

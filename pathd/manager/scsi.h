@@ -14,14 +14,14 @@ struct manager_scsi_command {
 	/* name, alias or WWID; NULL: use ->session_id and ->lun, for query commands only */
 	const char *map;
 	uint32_t session_id;
-	uint32_t lun;    /* the LUN number as shown to users */
-	bool reset;      /* send LOGICAL UNIT RESET instead of a CDB */
+	uint32_t lun; /* the LUN number as shown to users */
+	bool reset;   /* send LOGICAL UNIT RESET instead of a CDB */
 	uint8_t cdb[SCSI_CDB_SIZE];
 	size_t cdb_length;
 	const uint8_t *data_out; /* copied */
 	size_t data_out_length;  /* 0 .. MANAGER_SCSI_DATA_MAX; 0: a data-in command */
 	size_t data_in_length;   /* 0 .. MANAGER_SCSI_DATA_MAX */
-	bool force; /* allow commands that may modify the LUN */
+	bool force;              /* allow commands that may modify the LUN */
 };
 
 struct manager_scsi_response {

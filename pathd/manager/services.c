@@ -10,8 +10,8 @@
 #include "pathd/log.h"
 #include "timer.h"
 
-#define TRIM_AFTER_INITS 32  /* session initializations that make a trim worthwhile */
-#define TRIM_QUIET_MS 1000 /* delay after the last of them */
+#define TRIM_AFTER_INITS 32 /* session initializations that make a trim worthwhile */
+#define TRIM_QUIET_MS 1000  /* delay after the last of them */
 /* Our limit. The delay keeps a change that crashes the daemon at every start out of the backup. */
 #define BACKUP_DELAY_MS 600000
 
@@ -38,12 +38,13 @@ void manager_schedule_trim(struct manager *manager)
 
 void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback)
 {
-	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s", error ? error->text : "");
+	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s",
+		 error ? error->text : "");
 	if (error)
 		events_report(manager->events, EVENT_CONFIG_INVALID,
-			    &(struct event_subject){ MANAGER_EVENT_ERROR, "daemon", "configuration", NULL,
-						     NULL },
-			    "%s; %s", error->text, fallback);
+			      &(struct event_subject){ MANAGER_EVENT_ERROR, "daemon",
+						       "configuration", NULL, NULL },
+			      "%s; %s", error->text, fallback);
 }
 
 /* ---- state database ---- */
@@ -63,8 +64,8 @@ static void log_store_error(void *owner, int code, const struct fault *fault)
 int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
 		  store_done_fn done, void *owner, struct fault *fault)
 {
-	int code = store_submit(manager->setup.store, changes, count,
-				done ? done : log_store_error, owner);
+	int code = store_submit(manager->setup.store, changes, count, done ? done : log_store_error,
+				owner);
 
 	if (code < 0)
 		return fault_set(fault, code, "no memory to keep a change");

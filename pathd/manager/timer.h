@@ -68,8 +68,8 @@ static inline void timer_set(sd_event_source *timer, uint64_t at_ms)
  */
 static inline void timer_set_with_slack(sd_event_source *timer, uint64_t at_ms, uint32_t slack_ms)
 {
-	sd_event_source_set_time_accuracy(timer, slack_ms > 0 ? slack_ms * 1000ULL :
-								TIMER_ACCURACY_US);
+	sd_event_source_set_time_accuracy(timer,
+					  slack_ms > 0 ? slack_ms * 1000ULL : TIMER_ACCURACY_US);
 	timer_set(timer, at_ms);
 }
 
@@ -98,7 +98,7 @@ static inline void timer_stop(sd_event_source *timer)
  * *@end_ms stores that deadline between calls.
  */
 static inline void timer_debounce(sd_event_source *timer, uint32_t quiet_ms, uint32_t longest_ms,
-				 uint64_t *end_ms)
+				  uint64_t *end_ms)
 {
 	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(timer));
 	const uint64_t at_ms = now_ms + quiet_ms;

@@ -35,7 +35,8 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 		out->maps_no_path += map_has_no_path(map);
 		out->clients += map->clients;
 		if (reservation_is_fenced(map->reservation)) {
-			const struct store_fence *fence = reservation_fence_by_peer(map->reservation);
+			const struct store_fence *fence =
+				reservation_fence_by_peer(map->reservation);
 
 			out->maps_fenced++;
 			out->fenced_map = map->record->stored.name;
@@ -80,7 +81,7 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.config_error_text = manager->config_error_text,
 	};
 	config_ignored_options(manager->setup.config, out->plane, out->ignored_options,
-		    sizeof(out->ignored_options));
+			       sizeof(out->ignored_options));
 	count_sessions(manager, out);
 	count_maps(manager, out);
 }

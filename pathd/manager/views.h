@@ -18,17 +18,17 @@
 #include "pathd/policy.h"
 
 enum manager_portal_state {
-	MANAGER_PORTAL_NEW,         /* not queried yet */
+	MANAGER_PORTAL_NEW, /* not queried yet */
 	MANAGER_PORTAL_DISCOVERING,
 	MANAGER_PORTAL_OK,
-	MANAGER_PORTAL_FAILED,      /* see last_error */
+	MANAGER_PORTAL_FAILED, /* see last_error */
 };
 
 struct manager_portal_view {
 	const char *name; /* as stored, with port */
 	enum manager_portal_state state;
 	bool unheard; /* it has not responded, and no target of it is known from earlier */
-	bool isns;              /* it is an iSNS server */
+	bool isns;    /* it is an iSNS server */
 	const char *last_error; /* "" when none */
 };
 
@@ -36,9 +36,9 @@ enum manager_session_state {
 	MANAGER_SESSION_CONNECTING, /* resolving, connecting, logging in */
 	MANAGER_SESSION_PROBING,    /* full-feature phase; its paths are being verified */
 	MANAGER_SESSION_UP,
-	MANAGER_SESSION_WAITING,    /* connection lost; waiting for the next attempt */
+	MANAGER_SESSION_WAITING, /* connection lost; waiting for the next attempt */
 	MANAGER_SESSION_LOGGING_OUT,
-	MANAGER_SESSION_FAILED,     /* rejected permanently (authentication, …); retried rarely */
+	MANAGER_SESSION_FAILED, /* rejected permanently (authentication, …); retried rarely */
 };
 
 /** A session that exists or is expected to. */
@@ -50,7 +50,7 @@ struct manager_session_view {
 	enum manager_session_state state;
 	/* false: the portal was never reached, and the target has other sessions up */
 	bool awaited;
-	const char *last_error; /* "" when none */
+	const char *last_error;         /* "" when none */
 	const struct fault *last_fault; /* the same error as a struct; NULL: none */
 };
 
@@ -77,7 +77,7 @@ struct manager_path_view {
 };
 
 enum manager_map_state {
-	MANAGER_MAP_NEW,      /* has not had a usable path yet */
+	MANAGER_MAP_NEW, /* has not had a usable path yet */
 	MANAGER_MAP_OK,
 	MANAGER_MAP_DEGRADED, /* some path is not usable */
 	MANAGER_MAP_QUEUEING, /* no path; I/O is queued */
@@ -111,7 +111,7 @@ struct manager_map_view {
 	size_t non_owner_count;
 	/* why the data plane could not create the map although it has paths; "": it exists */
 	const char *refusal;
-	bool removed;          /* removed by a command: it has paths but cannot be used */
+	bool removed; /* removed by a command: it has paths but cannot be used */
 	/* why persistent reservations exclude this node (may be ""); NULL: they do not */
 	const char *obstacle;
 	enum dsm_reservation_state reservation; /* valid if ->obstacle is not NULL */
@@ -136,13 +136,13 @@ void manager_visit_paths(struct manager *manager, const char *map,
  * counters.
  */
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
-				 void (*visit)(void *owner, const struct manager_map_view *view),
-				 void *owner);
+				  void (*visit)(void *owner, const struct manager_map_view *view),
+				  void *owner);
 /** A standing problem, such as a path that was not allowed to join a map. */
 struct manager_refusal_view {
 	const char *object; /* "path 3:1", "map mpath0" */
 	const char *reason;
-	const char *hint; /* suggested fix */
+	const char *hint;  /* suggested fix */
 	uint64_t since_us; /* CLOCK_REALTIME */
 	enum event event;  /* identifies the condition */
 };
@@ -178,8 +178,9 @@ struct manager_missing_login_view {
 };
 
 void manager_visit_missing_logins(struct manager *manager,
-				void (*visit)(void *owner, const struct manager_missing_login_view *view),
-				void *owner);
+				  void (*visit)(void *owner,
+						const struct manager_missing_login_view *view),
+				  void *owner);
 
 /** Visits up to @max unresolved refusals. */
 void manager_visit_refusals(struct manager *manager, size_t max,
@@ -190,8 +191,8 @@ int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 		     struct fault *fault);
 
 struct manager_status {
-	const char *plane; /* "engine" or "kernel" */
-	const char *plane_reason; /* one sentence, or "" */
+	const char *plane;             /* "engine" or "kernel" */
+	const char *plane_reason;      /* one sentence, or "" */
 	const char *config_error_text; /* error in the configuration files; "": none */
 	char ignored_options[200]; /* options in pathd.conf that this data plane ignores; or "" */
 	const char *node_name;
@@ -203,9 +204,9 @@ struct manager_status {
 	size_t paths;
 	size_t paths_usable;
 	size_t maps;
-	size_t maps_ok;       /* all paths usable */
-	size_t maps_no_path;  /* none usable */
-	size_t maps_fenced;   /* another node has preempted this node's keys */
+	size_t maps_ok;      /* all paths usable */
+	size_t maps_no_path; /* none usable */
+	size_t maps_fenced;  /* another node has preempted this node's keys */
 	/* One of the fenced maps. Valid if ->maps_fenced is not 0, until the next event: */
 	const char *fenced_map; /* its name */
 	const char *fenced_by;  /* "node 2 or node 3"; "": unknown */
@@ -213,14 +214,14 @@ struct manager_status {
 	size_t clients;
 	size_t persistents;
 	uint64_t write_drain_timeouts; /* events of that name since the daemon started */
-	uint64_t last_event; /* sequence number of the newest event; 0: none yet */
+	uint64_t last_event;           /* sequence number of the newest event; 0: none yet */
 };
 
 void manager_status(struct manager *manager, struct manager_status *out);
 
 /** Visits one sentence for each other program that interferes with the maps. */
 void manager_visit_conflicts(const struct manager *manager,
-			      void (*visit)(void *owner, const char *text), void *owner);
+			     void (*visit)(void *owner, const char *text), void *owner);
 
 /** These return static lower-case names for the enums above: "up", "degraded", … */
 const char *manager_portal_state_name(enum manager_portal_state state);
@@ -244,14 +245,14 @@ struct manager_event {
 	uint64_t sequence; /* 1, 2, 3 … since the daemon started */
 	uint64_t time_us;  /* CLOCK_REALTIME */
 	enum manager_event_level level;
-	const char *noun;   /* "portal", "isns", "target", "session", "path", "map", "node", "daemon" */
+	const char *noun; /* "portal", "isns", "target", "session", "path", "map", "node", "daemon" */
 	const char *object; /* its name as commands accept it: "3:0" for a path */
 	const char *from;   /* states, as in the views; NULL when no state changed */
 	const char *to;
-	const char *map;    /* the map of a path; NULL: no map, or not a path event */
-	const char *text;   /* one human-readable sentence */
-	const char *name;   /* name in pathd-events(7); NULL, like ->id, if not listed there */
-	const char *id;     /* MESSAGE_ID of the journal */
+	const char *map;  /* the map of a path; NULL: no map, or not a path event */
+	const char *text; /* one human-readable sentence */
+	const char *name; /* name in pathd-events(7); NULL, like ->id, if not listed there */
+	const char *id;   /* MESSAGE_ID of the journal */
 };
 
 struct manager_subscription;
@@ -266,7 +267,7 @@ struct manager_subscription;
  * Returns 0 and sets *@out, to be freed with manager_unsubscribe(), or -ENOMEM.
  */
 int manager_subscribe(struct manager *manager, uint64_t after,
-		      void (*on_event)(void *owner, const struct manager_event *event),
-		      void *owner, struct manager_subscription **out, struct fault *fault);
+		      void (*on_event)(void *owner, const struct manager_event *event), void *owner,
+		      struct manager_subscription **out, struct fault *fault);
 
 void manager_unsubscribe(struct manager_subscription *subscription);

@@ -3,10 +3,10 @@
 
 #include "base/array.h"
 
-#define DOUBLINGS_MAX 13       /* 100 ms << 13 exceeds any configurable timeout */
-#define CONSECUTIVE_MAX 5              /* our limit: a merely faulty path is marginal by then */
-#define SENDING_MS 10000       /* our limit: time to transfer large writes to a target */
-#define QUIET_MS 60000          /* our limit: quiet period before the timeout decreases */
+#define DOUBLINGS_MAX 13  /* 100 ms << 13 exceeds any configurable timeout */
+#define CONSECUTIVE_MAX 5 /* our limit: a merely faulty path is marginal by then */
+#define SENDING_MS 10000  /* our limit: time to transfer large writes to a target */
+#define QUIET_MS 60000    /* our limit: quiet period before the timeout decreases */
 
 static bool began_at(uint64_t sent_ms, uint32_t timeout_ms, uint32_t later_ms, uint64_t now_ms)
 {
@@ -18,8 +18,8 @@ static bool began_at(uint64_t sent_ms, uint32_t timeout_ms, uint32_t later_ms, u
 /*
  * Did the target stop responding when the previous commands were resent, or up to @later_ms later?
  */
-static bool follows_resend(const struct map_timeout *silence, uint32_t timeout_ms, uint32_t later_ms,
-		    uint64_t now_ms)
+static bool follows_resend(const struct map_timeout *silence, uint32_t timeout_ms,
+			   uint32_t later_ms, uint64_t now_ms)
 {
 	return began_at(silence->again_ms, timeout_ms, later_ms, now_ms) ||
 	       began_at(silence->retried_ms, timeout_ms, later_ms, now_ms);
@@ -37,7 +37,8 @@ bool map_timeout_on_loss(struct map_timeout *silence, uint32_t session_id, bool 
 	const bool moved = session_id != silence->session_id;
 	bool longer;
 
-	silence->row = follows_resend(silence, timeout_ms, SENDING_MS, now_ms) ? silence->row + 1 : 0;
+	silence->row = follows_resend(silence, timeout_ms, SENDING_MS, now_ms) ? silence->row + 1
+									       : 0;
 	longer = silence->row >= CONSECUTIVE_MAX ||
 		 ((alone || moved) && follows_resend(silence, timeout_ms, 0, now_ms));
 	longer = longer && silence->doublings < DOUBLINGS_MAX;
@@ -58,7 +59,8 @@ bool map_timeout_decay(struct map_timeout *silence, uint64_t now_ms)
 	return true;
 }
 
-uint32_t map_timeout_current_ms(const struct map_timeout *silence, uint32_t timeout_ms, uint32_t most_ms)
+uint32_t map_timeout_current_ms(const struct map_timeout *silence, uint32_t timeout_ms,
+				uint32_t most_ms)
 {
 	const uint64_t longer_ms = (uint64_t)timeout_ms << silence->doublings;
 	const uint64_t limit_ms = MAX_OF(timeout_ms, most_ms);

@@ -11,9 +11,9 @@
  * outage, in contrast, does not follow the commands to another path.
  */
 struct map_timeout {
-	uint32_t session_id;    /* the session that timed out last */
-	uint64_t lost_ms;       /* when it timed out */
-	uint64_t again_ms; /* when its writes were resent; 0: not yet, or without a write drain */
+	uint32_t session_id; /* the session that timed out last */
+	uint64_t lost_ms;    /* when it timed out */
+	uint64_t again_ms;   /* when its writes were resent; 0: not yet, or without a write drain */
 	/* when its other commands were resent; 0: no path has responded since */
 	uint64_t retried_ms;
 	bool alone;             /* no other path was usable, so the commands had to wait */
@@ -44,4 +44,5 @@ void map_timeout_on_probe(struct map_timeout *silence, uint64_t now_ms);
 bool map_timeout_decay(struct map_timeout *silence, uint64_t now_ms);
 
 /** Returns the current timeout: at least @timeout_ms, and at most @most_ms if that is greater. */
-uint32_t map_timeout_current_ms(const struct map_timeout *silence, uint32_t timeout_ms, uint32_t most_ms);
+uint32_t map_timeout_current_ms(const struct map_timeout *silence, uint32_t timeout_ms,
+				uint32_t most_ms);

@@ -77,7 +77,8 @@ static char *format(const struct manager *manager)
 	if (!out)
 		return NULL;
 	list_for_each(known, &manager->known, node)
-		fprintf(out, "%s %s%s\n", known->wwid, known->name, known->protected ? " " PROTECTED : "");
+		fprintf(out, "%s %s%s\n", known->wwid, known->name,
+			known->protected ? " " PROTECTED : "");
 	if (fclose(out) != 0)
 		free(take(text));
 	return text;
@@ -90,7 +91,8 @@ static void run_writer(struct pool_job *job)
 
 	snprintf(temp_path, sizeof(temp_path), "%s.new", writer->path);
 	if (*writer->text)
-		writer->code = whole_file_write(AT_FDCWD, temp_path, writer->path, writer->text, 0644);
+		writer->code = whole_file_write(AT_FDCWD, temp_path, writer->path, writer->text,
+						0644);
 	else if (unlink(writer->path) < 0 && errno != ENOENT)
 		writer->code = -errno;
 }
@@ -106,7 +108,8 @@ static void on_written(struct pool_job *job)
 		return;
 	writer->manager->known_writer = NULL;
 	if (writer->code < 0)
-		log_line(LOG_LEVEL_WARNING, "cannot write %s: %s; at the next boot disks may be taken by one path",
+		log_line(LOG_LEVEL_WARNING,
+			 "cannot write %s: %s; at the next boot disks may be taken by one path",
 			 writer->path, strerror(-writer->code));
 	if (writer->outdated)
 		write_file(writer->manager);
@@ -126,7 +129,9 @@ static void write_file(struct manager *manager)
 	writer = calloc(1, sizeof(*writer));
 	if (!writer || !(writer->text = format(manager)))
 		return;
-	writer->job = (struct pool_job){ .run = run_writer, .done = on_written, .lane = POOL_QUEUE_FILES };
+	writer->job = (struct pool_job){ .run = run_writer,
+					 .done = on_written,
+					 .lane = POOL_QUEUE_FILES };
 	writer->manager = manager;
 	snprintf(writer->path, sizeof(writer->path), "%s", manager->setup.known_file);
 	manager->known_writer = take(writer);
@@ -145,7 +150,8 @@ static int read_line(struct manager *manager, const char *line)
 	struct known *known;
 
 	_Static_assert(PLANE_NAME_MAX >= 128, "the format's widths");
-	if (sscanf(line, "%127s %127s %15s", wwid, name, word) < 1 || wwid[0] == '#' || find(manager, wwid))
+	if (sscanf(line, "%127s %127s %15s", wwid, name, word) < 1 || wwid[0] == '#' ||
+	    find(manager, wwid))
 		return 0;
 	known = add(manager, wwid);
 	if (!known)
@@ -162,13 +168,16 @@ static int read_line(struct manager *manager, const char *line)
 
 int boot_maps_load(struct manager *manager, struct fault *fault)
 {
-	cleanup(fclosep) FILE *file = is_list_enabled(manager) ? fopen(manager->setup.known_file, "re") : NULL;
+	cleanup(fclosep) FILE *file = is_list_enabled(manager)
+					      ? fopen(manager->setup.known_file, "re")
+					      : NULL;
 	cleanup(freep) char *line = NULL;
 	size_t room = 0;
 
 	while (file && getline(&line, &room, file) > 0)
 		if (read_line(manager, line) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for %s", manager->setup.known_file);
+			return fault_set(fault, -ENOMEM, "no memory for %s",
+					 manager->setup.known_file);
 	return 0;
 }
 

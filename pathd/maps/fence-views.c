@@ -93,8 +93,8 @@ static struct json_object *describe_keys(const struct store_keys *keys, uint64_t
 	struct json_object *list = json_object_new_array();
 
 	for (uint32_t i = 0; i < keys->count; i++)
-		json_object_array_add(
-			list, reservation_describe_key(keys->keys[i], keys->registrations[i], own));
+		json_object_array_add(list, reservation_describe_key(keys->keys[i],
+								     keys->registrations[i], own));
 	put_number(out, "generation", keys->generation);
 	put(out, "keys", list);
 	return out;

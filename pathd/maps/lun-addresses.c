@@ -10,15 +10,18 @@
 #include "pathd/iscsi-name.h"
 #include "pathd/scsi-cdb.h"
 
-static struct store_lun *find_location(const struct lun_locations *places, const char *target, uint32_t lun)
+static struct store_lun *find_location(const struct lun_locations *places, const char *target,
+				       uint32_t lun)
 {
 	for (size_t i = 0; i < places->count; i++)
-		if (places->places[i].lun == lun && strcmp(places->places[i].target_name, target) == 0)
+		if (places->places[i].lun == lun &&
+		    strcmp(places->places[i].target_name, target) == 0)
 			return &places->places[i];
 	return NULL;
 }
 
-int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun, const char *wwid)
+int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun,
+		      const char *wwid)
 {
 	struct store_lun *location = find_location(places, target, lun);
 	struct store_lun *grown;
@@ -79,7 +82,8 @@ const struct store_lun *lun_location_of(const struct lun_locations *places, cons
 	if (scsi_lun_number(path->lun, &number) < 0)
 		return NULL;
 	for (size_t i = 0; i < places->count; i++)
-		if (places->places[i].lun == number && lun_location_is_on(&places->places[i], path->nexus))
+		if (places->places[i].lun == number &&
+		    lun_location_is_on(&places->places[i], path->nexus))
 			return &places->places[i];
 	return NULL;
 }
@@ -121,7 +125,8 @@ bool lun_locations_await_adoption(struct manager *manager, const struct lun_loca
 		for (size_t i = 0; ops->lun_map_wwid && i < places->count; i++) {
 			if (!lun_location_is_on(&places->places[i], nexus))
 				continue;
-			ops->lun_map_wwid(manager->plane, nexus->id, nexus_lun(nexus, places->places[i].lun), wwid);
+			ops->lun_map_wwid(manager->plane, nexus->id,
+					  nexus_lun(nexus, places->places[i].lun), wwid);
 			if (map_awaits_adoption(manager, wwid))
 				return true;
 		}
@@ -136,7 +141,7 @@ static int add_paths(const struct map *map, struct lun_locations *out)
 	list_for_each(path, &map->paths, in_map)
 		if (path->nexus->kind == NEXUS_ISCSI && scsi_lun_number(path->lun, &number) == 0 &&
 		    lun_locations_add(out, path->nexus->target, number,
-				    path->dsm.unit.identity.wwid) < 0)
+				      path->dsm.unit.identity.wwid) < 0)
 			return -ENOMEM;
 	return 0;
 }
@@ -145,8 +150,8 @@ static int add_paths(const struct map *map, struct lun_locations *out)
  * Adds the locations from the LUN records, such as where the LUN was when it was detached.
  * @known: the record of its map; if NULL, @identity is used as the WWID
  */
-static int add_records(struct manager *manager, const struct map_record *known, const char *identity,
-		       struct lun_locations *out)
+static int add_records(struct manager *manager, const struct map_record *known,
+		       const char *identity, struct lun_locations *out)
 {
 	const struct lun_record *record;
 	char wwid[STORE_WWID_SIZE];
@@ -177,10 +182,10 @@ const struct map_record *lun_find_map_record(const struct manager *manager, cons
 }
 
 int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
-		     struct lun_locations *out, struct fault *fault)
+		       struct lun_locations *out, struct fault *fault)
 {
 	const struct map *map = unit->map ? map_find(manager, unit->map) : NULL;
-	const struct map_record *record = map	       ? map->record
+	const struct map_record *record = map         ? map->record
 					  : unit->map ? lun_find_map_record(manager, unit->map)
 						      : NULL;
 	char target[ISCSI_NAME_SIZE];
@@ -203,6 +208,6 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
 		return fault_set(fault, code, "no memory for a command");
 	if (out->count == 0 && !record)
 		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map or unit %s",
-				     unit->map);
+				       unit->map);
 	return 0;
 }

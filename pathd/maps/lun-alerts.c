@@ -6,18 +6,18 @@
 #include "base/array.h"
 #include "pathd/dsm-verdict.h"
 
-#define QUIET_MS 10000U       /* our limit: error-free time before a write clears an alert */
-#define QUIET_MAX_MS 3600000U /* upper limit of that time, for recurring alerts */
-#define ALERT_LIFETIME_MS 86400000     /* our limit: other alerts last a day after their last report */
+#define QUIET_MS 10000U            /* our limit: error-free time before a write clears an alert */
+#define QUIET_MAX_MS 3600000U      /* upper limit of that time, for recurring alerts */
+#define ALERT_LIFETIME_MS 86400000 /* our limit: other alerts last a day after their last report */
 
 enum lun_alert lun_alert_from_rule(const struct dsm_rule *rule)
 {
 	const bool attention = rule->events & DSM_EVENT_ATTENTION;
 
 	if (rule->events & DSM_EVENT_SPACE)
-		return attention ? LUN_ALERT_SPACE_LOW :
-		       rule->action == DSM_ACTION_CALLER ? LUN_ALERT_OUT_OF_SPACE :
-							   LUN_ALERT_NONE;
+		return attention                           ? LUN_ALERT_SPACE_LOW
+		       : rule->action == DSM_ACTION_CALLER ? LUN_ALERT_OUT_OF_SPACE
+							   : LUN_ALERT_NONE;
 	/* A deferred error means that an acknowledged write has failed later. */
 	if ((rule->events & DSM_EVENT_MEDIUM) || rule->sense == DSM_RULE_DEFERRED)
 		return LUN_ALERT_MEDIUM;
@@ -48,8 +48,8 @@ bool lun_alert_raise(struct lun_alert_state *state, uint64_t writes, uint64_t no
 	return is_new;
 }
 
-bool lun_alert_expire(struct lun_alert_state *state, enum lun_alert alert,
-			    uint64_t writes, uint64_t now_ms)
+bool lun_alert_expire(struct lun_alert_state *state, enum lun_alert alert, uint64_t writes,
+		      uint64_t now_ms)
 {
 	const uint64_t since_ms = now_ms - state->heard_ms;
 	const bool over = lun_alert_fails_writes(alert)
@@ -64,7 +64,7 @@ bool lun_alert_expire(struct lun_alert_state *state, enum lun_alert alert,
 }
 
 uint64_t lun_alert_next_check_ms(const struct lun_alert_state *state, enum lun_alert alert,
-				uint64_t now_ms)
+				 uint64_t now_ms)
 {
 	if (!lun_alert_fails_writes(alert))
 		return state->heard_ms + ALERT_LIFETIME_MS;

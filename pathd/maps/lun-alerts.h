@@ -48,9 +48,9 @@ bool lun_alert_raise(struct lun_alert_state *state, uint64_t writes, uint64_t no
  * Call periodically. An alert that fails writes expires when writes have succeeded for a while.
  * LUNs do not report the end of the other conditions, so those alerts expire after a day.
  */
-bool lun_alert_expire(struct lun_alert_state *state, enum lun_alert alert,
-			    uint64_t writes, uint64_t now_ms);
+bool lun_alert_expire(struct lun_alert_state *state, enum lun_alert alert, uint64_t writes,
+		      uint64_t now_ms);
 
 /** lun_alert_next_check_ms - return when to call lun_alert_expire() again. */
 uint64_t lun_alert_next_check_ms(const struct lun_alert_state *state, enum lun_alert alert,
-				uint64_t now_ms);
+				 uint64_t now_ms);

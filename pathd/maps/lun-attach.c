@@ -31,8 +31,8 @@ struct lun_attach_op {
 	struct command *command;
 	struct lun_locations places;
 	enum attach_stage stage;
-	bool was_detached; /* it was not attached before, so detach it on failure */
-	uint64_t number; /* manager->inquiries: only later WWID checks count */
+	bool was_detached;     /* it was not attached before, so detach it on failure */
+	uint64_t number;       /* manager->inquiries: only later WWID checks count */
 	uint32_t paths_wanted; /* 0: one for each logged-in session */
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
@@ -42,8 +42,8 @@ struct lun_attach_op {
 
 struct progress {
 	const struct path *released; /* a path whose LUN is not claimed, or NULL */
-	unsigned int sessions; /* logged-in sessions */
-	unsigned int paths;    /* paths in service, including standby paths */
+	unsigned int sessions;       /* logged-in sessions */
+	unsigned int paths;          /* paths in service, including standby paths */
 	struct map *map;
 	const struct path *path; /* the last path found */
 };
@@ -74,7 +74,8 @@ bool lun_attach_is_storing(const struct manager *manager, const struct lun_locat
 	const struct lun_attach_op *attach;
 
 	list_for_each(attach, &manager->lun_attaches, node)
-		if (attach->stage == ATTACH_STORING && lun_locations_overlap(&attach->places, places))
+		if (attach->stage == ATTACH_STORING &&
+		    lun_locations_overlap(&attach->places, places))
 			return true;
 	return false;
 }
@@ -103,7 +104,7 @@ static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *p
 }
 
 static void count_location(const struct lun_attach_op *attach, const struct store_lun *location,
-			struct nexus *nexus, struct progress *out)
+			   struct nexus *nexus, struct progress *out)
 {
 	struct path *path;
 
@@ -204,11 +205,12 @@ static bool has_no_logical_unit(const struct path *path)
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
 	return path->nexus->number != 0 && !path->dsm.has_unit && path->dsm.error != 0 &&
-	       path->dsm.error != ETIMEDOUT && ops->lun_is_gone && ops->lun_is_gone(manager->plane, path->nexus->id, path->lun);
+	       path->dsm.error != ETIMEDOUT && ops->lun_is_gone &&
+	       ops->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
 
 static void explain_timeout(const struct lun_attach_op *attach, const struct progress *progress,
-			 struct fault *fault)
+			    struct fault *fault)
 {
 	const struct store_lun *location = &attach->places.places[0];
 	const struct map *map = progress->map;
@@ -217,19 +219,20 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 		fault_set(fault, -ETIMEDOUT, "no session to %.100s is in", location->target_name);
 	else if (!progress->path || (!map && has_no_logical_unit(progress->path)))
 		fault_set_cause(fault, CAUSE_NO_LUN, -ENOENT, "%.100s has no unit at LUN %u",
-			      location->target_name, location->lun);
+				location->target_name, location->lun);
 	else if (lun_location_is_reused(location, progress->path))
-		fault_set(fault, -ENOENT, "LUN %u of %.100s leads to another unit now, %.100s", location->lun,
-			  location->target_name, progress->path->dsm.unit.identity.wwid);
+		fault_set(fault, -ENOENT, "LUN %u of %.100s leads to another unit now, %.100s",
+			  location->lun, location->target_name,
+			  progress->path->dsm.unit.identity.wwid);
 	else if (!map)
 		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s is in no map: %s", location->lun,
 			  location->target_name, progress->path->last_event);
 	else if (!map_can_be_opened(map) && !map->trouble[0] && map_usable(map, NULL) > 0)
 		fault_set_cause(fault, CAUSE_NO_DEVICE, -ETIMEDOUT, "map %s cannot be opened yet",
-			      map->record->stored.name);
+				map->record->stored.name);
 	else if (!map_can_be_opened(map))
-		fault_set(fault, -ETIMEDOUT, "map %s cannot be opened yet%s%s", map->record->stored.name,
-			  map->trouble[0] ? ": " : "", map->trouble);
+		fault_set(fault, -ETIMEDOUT, "map %s cannot be opened yet%s%s",
+			  map->record->stored.name, map->trouble[0] ? ": " : "", map->trouble);
 	else
 		fault_set(fault, -ETIMEDOUT, "map %s has %u of %u paths", map->record->stored.name,
 			  progress->paths, attach->paths_wanted);
@@ -256,8 +259,8 @@ static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path
 	struct fault fault = { 0 };
 
 	hand_over(attach, false);
-	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s", location->lun,
-		  location->target_name, path->last_event);
+	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s",
+		  location->lun, location->target_name, path->last_event);
 	fail(attach, &fault);
 }
 
@@ -266,9 +269,9 @@ static void poll_attach(struct lun_attach_op *attach)
 	const struct progress progress = get_progress(attach);
 	const uint64_t now_ms = manager_now_ms(attach->manager);
 	const bool is_late = now_ms >= attach->deadline_ms;
-	const uint32_t wanted = attach->paths_wanted ? attach->paths_wanted :
-				is_late		     ? 1 :
-						       MAX_OF(progress.sessions, 1U);
+	const uint32_t wanted = attach->paths_wanted ? attach->paths_wanted
+				: is_late            ? 1
+						     : MAX_OF(progress.sessions, 1U);
 
 	if (progress.paths >= wanted && map_can_be_opened(progress.map)) {
 		succeed(attach, &progress);
@@ -307,8 +310,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 
 static bool is_detached(struct manager *manager, const struct store_lun *location)
 {
-	const struct lun_record *record =
-		lun_record_find(manager, location->target_name, location->lun);
+	const struct lun_record *record = lun_record_find(manager, location->target_name,
+							  location->lun);
 	const struct nexus *nexus;
 
 	if (record)
@@ -369,18 +372,19 @@ static int check_sessions(const struct manager *manager, const struct lun_locati
 	const struct nexus *nexus;
 
 	if (places->count == 0)
-		return fault_set_cause(fault, CAUSE_NO_LUN, -ENOENT,
-				     "no iSCSI target is known to have the unit: name its target and LUN");
+		return fault_set_cause(
+			fault, CAUSE_NO_LUN, -ENOENT,
+			"no iSCSI target is known to have the unit: name its target and LUN");
 	list_for_each(nexus, &manager->nexuses, node)
 		for (size_t i = 0; i < places->count; i++)
 			if (lun_location_is_on(&places->places[i], nexus))
 				return 0;
 	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN, "not logged in to %.150s",
-			     places->places[0].target_name);
+			       places->places[0].target_name);
 }
 
 int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
-			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
 	struct lun_attach_op *attach;
@@ -391,7 +395,8 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, 
 	if (code < 0)
 		return code;
 	attach = calloc(1, sizeof(*attach));
-	if (!attach || timer_new(manager->setup.event, on_timer, attach, &attach->timer, NULL) < 0) {
+	if (!attach ||
+	    timer_new(manager->setup.event, on_timer, attach, &attach->timer, NULL) < 0) {
 		free(attach);
 		return fault_set(fault, -ENOMEM, "no memory for a command");
 	}

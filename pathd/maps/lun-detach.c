@@ -24,7 +24,7 @@
 #include "lun-flush.h"
 #include "luns.h"
 
-#define BUSY_MS 5000 /* our limit: udev and others briefly open devices that have changed */
+#define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
 #define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
 #define REMOVAL_MS 5000 /* our limit: grace period for data plane requests at the deadline */
 
@@ -32,27 +32,27 @@ enum detach_stage {
 	DETACH_WAITING,  /* for earlier attaches and detaches of the LUN */
 	DETACH_REMOVING, /* removing its map */
 	DETACH_FLUSHING, /* flushing its cache, then storing the records */
-	DETACH_DELETING,   /* its paths are removed; waiting for the disks to go */
+	DETACH_DELETING, /* its paths are removed; waiting for the disks to go */
 };
 
 struct lun_detach_op {
 	struct list node; /* in manager->lun_detaches */
 	struct manager *manager;
-	struct command *command; /* NULL: no client waits for the result */
-	char name[PLANE_NAME_MAX]; /* the map's name, or "LUN n of TARGET" */
-	uint32_t map_id; /* 0: the LUN has no map */
+	struct command *command;    /* NULL: no client waits for the result */
+	char name[PLANE_NAME_MAX];  /* the map's name, or "LUN n of TARGET" */
+	uint32_t map_id;            /* 0: the LUN has no map */
 	char wwid[STORE_WWID_SIZE]; /* of the map that the command named, or "" */
 	struct lun_locations places;
 	struct lun_removal end;
 	bool force;
 	enum detach_stage stage;
-	bool removing;          /* the map's removal is pending in the data plane */
-	uint64_t busy_ms;       /* wait for users of the map or disks until then; 0: not started */
+	bool removing;    /* the map's removal is pending in the data plane */
+	uint64_t busy_ms; /* wait for users of the map or disks until then; 0: not started */
 	struct lun_flush flush;
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
 	sd_event_source *timer;
-	uint64_t key;           /* this node's key, if it stays registered on the LUN; or 0 */
+	uint64_t key; /* this node's key, if it stays registered on the LUN; or 0 */
 };
 
 static struct map *map_of(const struct lun_detach_op *detach)
@@ -91,7 +91,8 @@ static void report_remaining_key(const struct lun_detach_op *detach, struct comm
 		 (unsigned long long)detach->key, detach->name);
 	command_part(command, "", text, NULL);
 	events_emit(detach->manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "reservation", detach->name, NULL, NULL },
+		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "reservation", detach->name,
+					     NULL, NULL },
 		    "%s", text);
 }
 
@@ -101,7 +102,8 @@ static void propagate_unflushed(const struct lun_detach_op *detach)
 	struct lun_detach_op *other;
 
 	list_for_each(other, &detach->manager->lun_detaches, node)
-		if (other->stage == DETACH_WAITING && lun_locations_overlap(&other->places, &detach->places))
+		if (other->stage == DETACH_WAITING &&
+		    lun_locations_overlap(&other->places, &detach->places))
 			other->flush.has_cache = true;
 }
 
@@ -113,7 +115,8 @@ static void remember_unflushed(const struct lun_detach_op *detach, bool unreport
 {
 	for (size_t i = 0; i < detach->places.count; i++) {
 		const struct store_lun *location = &detach->places.places[i];
-		struct lun_record *record = lun_record_find(detach->manager, location->target_name, location->lun);
+		struct lun_record *record = lun_record_find(detach->manager, location->target_name,
+							    location->lun);
 
 		if (record)
 			record->unflushed = unreported;
@@ -124,7 +127,8 @@ static bool was_left_unflushed(struct manager *manager, const struct lun_locatio
 {
 	for (size_t i = 0; i < places->count; i++) {
 		const struct store_lun *location = &places->places[i];
-		const struct lun_record *record = lun_record_find(manager, location->target_name, location->lun);
+		const struct lun_record *record = lun_record_find(manager, location->target_name,
+								  location->lun);
 
 		if (record && record->unflushed)
 			return true;
@@ -147,8 +151,9 @@ static void finish(struct lun_detach_op *detach, const struct fault *fault)
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
 	if (ended && unflushed[0]) { /* the client may have disconnected */
 		events_report(manager->events, EVENT_CACHE_NOT_FLUSHED,
-			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name, NULL, NULL },
-			    "detached; %s", unflushed);
+			      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name,
+						       NULL, NULL },
+			      "detached; %s", unflushed);
 		propagate_unflushed(detach);
 	}
 	if (ended)
@@ -186,9 +191,10 @@ static void await_disks(struct lun_detach_op *detach)
 		return;
 	}
 	if (disk)
-		fault_set(&fault, -ETIMEDOUT,
-			  "%s is detached, but the kernel has not ended its disk on session %u yet%s%s",
-			  detach->name, disk->nexus_id, unflushed[0] ? "; " : "", unflushed);
+		fault_set(
+			&fault, -ETIMEDOUT,
+			"%s is detached, but the kernel has not ended its disk on session %u yet%s%s",
+			detach->name, disk->nexus_id, unflushed[0] ? "; " : "", unflushed);
 	finish(detach, disk ? &fault : NULL);
 }
 
@@ -256,7 +262,8 @@ static bool is_vacant(struct manager *manager, const struct store_lun *location)
 			continue;
 		if (lun_location_path(location, nexus))
 			return false;
-		told |= nexus->state == MANAGER_SESSION_UP && lun_should_have_path(nexus, nexus_lun(nexus, location->lun));
+		told |= nexus->state == MANAGER_SESSION_UP &&
+			lun_should_have_path(nexus, nexus_lun(nexus, location->lun));
 	}
 	return told;
 }
@@ -266,7 +273,8 @@ static void record_detached(struct manager *manager, const struct store_lun *loc
 	const bool vacant = is_vacant(manager, location);
 
 	if (lun_record_set(manager, location, true) == 0 && vacant)
-		lun_record_set_missing(lun_record_find(manager, location->target_name, location->lun));
+		lun_record_set_missing(
+			lun_record_find(manager, location->target_name, location->lun));
 }
 
 static void on_stored(void *owner, int code, const struct fault *fault)
@@ -280,8 +288,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	}
 	for (size_t i = 0; i < detach->places.count; i++) {
 		const struct store_lun *location = &detach->places.places[i];
-		struct lun_record *record =
-			lun_record_find(manager, location->target_name, location->lun);
+		struct lun_record *record = lun_record_find(manager, location->target_name,
+							    location->lun);
 
 		if (needs_record(manager, location))
 			record_detached(manager, location);
@@ -298,8 +306,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
  */
 static void fill_wwid(struct manager *manager, struct store_lun *location)
 {
-	const struct lun_record *record =
-		lun_record_find(manager, location->target_name, location->lun);
+	const struct lun_record *record = lun_record_find(manager, location->target_name,
+							  location->lun);
 	struct nexus *nexus;
 
 	if (location->wwid[0])
@@ -307,12 +315,13 @@ static void fill_wwid(struct manager *manager, struct store_lun *location)
 	if (record)
 		memcpy(location->wwid, record->stored.wwid, sizeof(location->wwid));
 	list_for_each(nexus, &manager->nexuses, node) {
-		const struct path *path =
-			lun_location_is_on(location, nexus) ? lun_location_path(location, nexus) : NULL;
+		const struct path *path = lun_location_is_on(location, nexus)
+						  ? lun_location_path(location, nexus)
+						  : NULL;
 
 		if (path && path->dsm.has_unit)
-			snprintf(location->wwid, sizeof(location->wwid), "%.*s", STORE_WWID_SIZE - 1,
-				 path->dsm.unit.identity.wwid);
+			snprintf(location->wwid, sizeof(location->wwid), "%.*s",
+				 STORE_WWID_SIZE - 1, path->dsm.unit.identity.wwid);
 	}
 }
 
@@ -330,7 +339,8 @@ static void store(struct lun_detach_op *detach)
 					  : STORE_REMOVE_LUN;
 		changes[i].unit = detach->places.places[i];
 	}
-	if (!changes || manager_store(detach->manager, changes, count, on_stored, detach, &fault) < 0)
+	if (!changes ||
+	    manager_store(detach->manager, changes, count, on_stored, detach, &fault) < 0)
 		finish(detach, &fault);
 }
 
@@ -364,7 +374,8 @@ static void continue_in_background(struct lun_detach_op *detach)
 {
 	struct fault fault = { 0 };
 
-	fault_set(&fault, -ETIMEDOUT, "the kernel has not ended map %s yet; the detach goes on, ask again",
+	fault_set(&fault, -ETIMEDOUT,
+		  "the kernel has not ended map %s yet; the detach goes on, ask again",
 		  detach->name);
 	command_part(detach->command, detach->name, NULL, &fault);
 	command_release(take(detach->command));
@@ -433,8 +444,10 @@ static int remove_map(struct lun_detach_op *detach, const struct map *map, struc
 	const struct manager_reply reply = { .done = on_removed, .owner = detach };
 
 	detach->removing = true;
-	detach->flush.has_cache = lun_has_write_cache(map); /* the map is freed with its last path */
-	timer_set(detach->timer, MAX_OF(detach->deadline_ms, manager_now_ms(detach->manager)) + REMOVAL_MS);
+	detach->flush.has_cache =
+		lun_has_write_cache(map); /* the map is freed with its last path */
+	timer_set(detach->timer,
+		  MAX_OF(detach->deadline_ms, manager_now_ms(detach->manager)) + REMOVAL_MS);
 	return manager_map_remove(detach->manager, map->record->stored.wwid, detach->force, &reply,
 				  fault);
 }
@@ -447,7 +460,8 @@ static struct map *find_map(struct manager *manager, const struct lun_locations 
 	list_for_each(nexus, &manager->nexuses, node)
 		for (size_t i = 0; i < places->count; i++) {
 			const struct path *path = lun_location_is_on(&places->places[i], nexus)
-							  ? lun_location_path(&places->places[i], nexus)
+							  ? lun_location_path(&places->places[i],
+									      nexus)
 							  : NULL;
 
 			if (path && path->map && !lun_location_is_reused(&places->places[i], path))
@@ -484,7 +498,7 @@ bool lun_is_detaching(const struct manager *manager, const struct lun_locations 
 }
 
 const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
-			     struct fault *fault)
+			    struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
 	const struct map *map;
@@ -511,7 +525,8 @@ static int add_map(struct lun_detach_op *detach, struct map *map, struct fault *
 
 static bool is_attached(struct manager *manager, const struct store_lun *location)
 {
-	const struct lun_record *record = lun_record_find(manager, location->target_name, location->lun);
+	const struct lun_record *record = lun_record_find(manager, location->target_name,
+							  location->lun);
 
 	return record ? record->stored.wanted : !all_scan_manually(manager, location);
 }
@@ -522,13 +537,14 @@ static bool is_attached(struct manager *manager, const struct store_lun *locatio
  * no record.
  */
 static bool may_reach_lun(const struct nexus *nexus, const struct lun_locations *places,
-			   const struct map_record *named)
+			  const struct map_record *named)
 {
 	if (places->count == 0)
 		return named && nexus->kind == NEXUS_ISCSI && !nexus->manual_scan &&
 		       map_record_has_target(named, nexus->target);
 	for (size_t i = 0; i < places->count; i++)
-		if (lun_location_is_on(&places->places[i], nexus) && is_attached(nexus->manager, &places->places[i]))
+		if (lun_location_is_on(&places->places[i], nexus) &&
+		    is_attached(nexus->manager, &places->places[i]))
 			return true;
 	return false;
 }
@@ -537,7 +553,9 @@ static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *pl
 {
 	for (size_t i = 0; i < places->count; i++) {
 		const struct store_lun *location = &places->places[i];
-		const struct path *path = lun_location_is_on(location, nexus) ? lun_location_path(location, nexus) : NULL;
+		const struct path *path = lun_location_is_on(location, nexus)
+						  ? lun_location_path(location, nexus)
+						  : NULL;
 
 		if (path && !path->dsm.has_unit && path->dsm.error == ETIMEDOUT)
 			return false;
@@ -549,7 +567,8 @@ static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *pl
  * Returns whether no session has reported on the LUN yet, as after a start. The LUN then has no
  * map, but may exist and have writes in its cache.
  */
-static bool is_presence_unknown(struct manager *manager, const struct lun_locations *places, const char *wwid)
+static bool is_presence_unknown(struct manager *manager, const struct lun_locations *places,
+				const char *wwid)
 {
 	const struct map_record *named = wwid[0] ? lun_find_map_record(manager, wwid) : NULL;
 	struct nexus *nexus;
@@ -594,8 +613,9 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *pl
 		list_for_each(nexus, &manager->nexuses, node)
 			if (lun_location_is_on(location, nexus) &&
 			    (lun_location_path(location, nexus) ||
-			     (ops->lun_is_gone && !ops->lun_is_gone(manager->plane, nexus->id,
-								nexus_lun(nexus, location->lun)))))
+			     (ops->lun_is_gone &&
+			      !ops->lun_is_gone(manager->plane, nexus->id,
+						nexus_lun(nexus, location->lun)))))
 				return true;
 	}
 	return false;
@@ -603,11 +623,12 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *pl
 
 /* Takes ownership of @places on success. */
 static struct lun_detach_op *new_detach(struct manager *manager, struct lun_locations *places,
-				      uint32_t within_ms, struct fault *fault)
+					uint32_t within_ms, struct fault *fault)
 {
 	struct lun_detach_op *detach = calloc(1, sizeof(*detach));
 
-	if (!detach || timer_new(manager->setup.event, on_timer, detach, &detach->timer, NULL) < 0) {
+	if (!detach ||
+	    timer_new(manager->setup.event, on_timer, detach, &detach->timer, NULL) < 0) {
 		free(detach);
 		fault_set(fault, -ENOMEM, "no memory for a command");
 		return NULL;
@@ -619,8 +640,8 @@ static struct lun_detach_op *new_detach(struct manager *manager, struct lun_loca
 	detach->places = *places;
 	*places = (struct lun_locations){ 0 };
 	if (detach->places.count > 0)
-		snprintf(detach->name, sizeof(detach->name), "LUN %u of %.100s", detach->places.places[0].lun,
-			 detach->places.places[0].target_name);
+		snprintf(detach->name, sizeof(detach->name), "LUN %u of %.100s",
+			 detach->places.places[0].lun, detach->places.places[0].target_name);
 	return detach;
 }
 
@@ -645,7 +666,8 @@ static bool awaits_map(const struct lun_detach_op *detach)
 		lun_locations_await_adoption(detach->manager, &detach->places));
 }
 
-static int wait_or_fail(struct lun_detach_op *detach, int code, const char *why, struct fault *fault)
+static int wait_or_fail(struct lun_detach_op *detach, int code, const char *why,
+			struct fault *fault)
 {
 	poll_later(detach);
 	return is_late(detach) ? fault_set(fault, code, "%s", why) : 0;
@@ -653,7 +675,8 @@ static int wait_or_fail(struct lun_detach_op *detach, int code, const char *why,
 
 static uint64_t busy_until_ms(const struct lun_detach_op *detach)
 {
-	const uint64_t wait_ms = MAX_OF((detach->deadline_ms - detach->begun_ms) / BUSY_DIVISOR, (uint64_t)BUSY_MS);
+	const uint64_t wait_ms = MAX_OF((detach->deadline_ms - detach->begun_ms) / BUSY_DIVISOR,
+					(uint64_t)BUSY_MS);
 
 	return MIN_OF(detach->deadline_ms, manager_now_ms(detach->manager) + wait_ms);
 }
@@ -662,14 +685,15 @@ static uint64_t busy_until_ms(const struct lun_detach_op *detach)
  * The data plane refuses to remove a busy map, but would delete a busy disk. @why: from
  * lun_removal_check()
  */
-static int wait_for_disks(struct lun_detach_op *detach, const struct map *map, const struct fault *why,
-			  struct fault *fault)
+static int wait_for_disks(struct lun_detach_op *detach, const struct map *map,
+			  const struct fault *why, struct fault *fault)
 {
-	const uint64_t until_ms = why->code == -EAGAIN ? detach->deadline_ms + REMOVAL_MS : detach->busy_ms;
+	const uint64_t until_ms = why->code == -EAGAIN ? detach->deadline_ms + REMOVAL_MS
+						       : detach->busy_ms;
 
 	if (manager_now_ms(detach->manager) >= until_ms)
 		return fault_set_cause(fault, CAUSE_DISK_IN_USE, -EBUSY, "%s stays: %s",
-				     map ? map->record->stored.name : detach->name, why->text);
+				       map ? map->record->stored.name : detach->name, why->text);
 	poll_later(detach);
 	return 0;
 }
@@ -683,24 +707,30 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	int code;
 
 	if (!is_first_in_queue(detach))
-		return wait_or_fail(detach, -EALREADY, "the unit is still being attached or detached", fault);
+		return wait_or_fail(detach, -EALREADY,
+				    "the unit is still being attached or detached", fault);
 	if (awaits_map(detach))
-		return wait_or_fail(detach, -EBUSY,
-				    "its map was there before the daemon's start, and no path has led to it since", fault);
+		return wait_or_fail(
+			detach, -EBUSY,
+			"its map was there before the daemon's start, and no path has led to it since",
+			fault);
 	if (!map && detach->wwid[0])
 		map = map_find(manager, detach->wwid);
 	if (!map)
 		map = find_map(manager, &detach->places);
 	if (detach->busy_ms == 0)
 		detach->busy_ms = busy_until_ms(detach);
-	if (!detach->force && lun_removal_check(manager, &detach->places, map, detach->begun_ms, &why) < 0)
+	if (!detach->force &&
+	    lun_removal_check(manager, &detach->places, map, detach->begun_ms, &why) < 0)
 		return wait_for_disks(detach, map, &why, fault);
 	lun_attach_cancel(manager, &detach->places, true);
-	if (!map && detach->command && is_presence_unknown(manager, &detach->places, detach->wwid)) {
+	if (!map && detach->command &&
+	    is_presence_unknown(manager, &detach->places, detach->wwid)) {
 		if (!is_late(detach) || detach->places.count == 0)
-			return wait_or_fail(detach, -ETIMEDOUT,
-					    "no session to its target is in, so its LUN is not known: name target and LUN",
-					    fault);
+			return wait_or_fail(
+				detach, -ETIMEDOUT,
+				"no session to its target is in, so its LUN is not known: name target and LUN",
+				fault);
 		detach->flush.has_cache = true;
 	}
 	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
@@ -724,11 +754,12 @@ void lun_detach_in_background(struct manager *manager, struct lun_locations *pla
 	if (detach && try_start(detach, &fault) < 0)
 		free_detach(detach);
 	if (fault.code < 0)
-		log_line(LOG_LEVEL_WARNING, "a unit that was attached in vain stays: %s", fault.text);
+		log_line(LOG_LEVEL_WARNING, "a unit that was attached in vain stays: %s",
+			 fault.text);
 }
 
 int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
-			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
 	const struct map_record *named = unit->map ? lun_find_map_record(manager, unit->map) : NULL;
@@ -742,8 +773,8 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, 
 	/* A mistyped target name must not be reported as a successful detach. */
 	if (!unit->map && !lun_location_is_known(manager, &places.places[0]))
 		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN,
-				     "not logged in to %.150s, and no unit of it is known",
-				     places.places[0].target_name);
+				       "not logged in to %.150s, and no unit of it is known",
+				       places.places[0].target_name);
 	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
 	/*
 	 * Without a LUN number no record can be stored, and the next login would bring the LUN
@@ -751,15 +782,16 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, 
 	 */
 	if (!map && named && places.count == 0 && is_logged_out(manager, named) &&
 	    !map_awaits_adoption(manager, wwid))
-		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN,
-				     "not logged in to the target of %s, so its LUN is not known: name target and LUN",
-				     named->stored.name);
+		return fault_set_cause(
+			fault, CAUSE_NO_SESSION, -ENOTCONN,
+			"not logged in to the target of %s, so its LUN is not known: name target and LUN",
+			named->stored.name);
 	lun_attach_cancel(manager, &places, false);
 	if (!map && !needs_detach(manager, &places) && !lun_is_detaching(manager, &places) &&
 	    !lun_attach_is_storing(manager, &places) && !map_awaits_adoption(manager, wwid) &&
 	    !is_presence_unknown(manager, &places, wwid) && !was_left_unflushed(manager, &places))
 		return command_reply_unchanged(manager, reply, unit->map ? unit->map : unit->target,
-					"it is detached", fault);
+					       "it is detached", fault);
 	detach = new_detach(manager, &places, within_ms, fault);
 	if (!detach)
 		return fault->code;

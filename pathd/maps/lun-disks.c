@@ -34,7 +34,8 @@ static bool list_disks(const struct nexus *nexus, struct disk_list *out)
 	out->luns = calloc(capacity + 1, sizeof(*out->luns));
 	if (!out->luns)
 		return false;
-	out->count = MIN_OF(capacity, ops->nexus_luns(nexus->manager->plane, nexus->id, out->luns, capacity));
+	out->count = MIN_OF(capacity,
+			    ops->nexus_luns(nexus->manager->plane, nexus->id, out->luns, capacity));
 	return true;
 }
 
@@ -129,7 +130,8 @@ static bool is_left_over(struct nexus *nexus, uint64_t lun)
 	struct lun_record *record = nexus->has_old_disks ? record_at(nexus, lun, &number) : NULL;
 
 	return record && !record->stored.wanted && !path_at(nexus, lun) &&
-	       !lun_locations_await_adoption(nexus->manager, &(struct lun_locations){ &record->stored, 1 });
+	       !lun_locations_await_adoption(nexus->manager,
+					     &(struct lun_locations){ &record->stored, 1 });
 }
 
 void luns_sync_disks(struct nexus *nexus)
@@ -137,18 +139,21 @@ void luns_sync_disks(struct nexus *nexus)
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
 	/* Disks that disappear with their session do not indicate a detach. */
-	if (!nexus->manual_scan || nexus->number == 0 || nexus->state == MANAGER_SESSION_LOGGING_OUT ||
-	    !list_disks(nexus, &disks))
+	if (!nexus->manual_scan || nexus->number == 0 ||
+	    nexus->state == MANAGER_SESSION_LOGGING_OUT || !list_disks(nexus, &disks))
 		return;
 	remove_deleted_paths(nexus, &disks);
 	for (size_t i = 0; i < disks.count; i++) {
 		struct store_lun wanted = { .wanted = true };
 
-		if (path_at(nexus, disks.luns[i]) || lun_deletion_is_pending(nexus, disks.luns[i]) ||
-		    scsi_query_is_pending(nexus, disks.luns[i]) || is_left_over(nexus, disks.luns[i]))
+		if (path_at(nexus, disks.luns[i]) ||
+		    lun_deletion_is_pending(nexus, disks.luns[i]) ||
+		    scsi_query_is_pending(nexus, disks.luns[i]) ||
+		    is_left_over(nexus, disks.luns[i]))
 			continue;
 		if (record_at(nexus, disks.luns[i], &wanted.lun))
-			lun_record_delete(nexus->manager, record_at(nexus, disks.luns[i], &wanted.lun));
+			lun_record_delete(nexus->manager,
+					  record_at(nexus, disks.luns[i], &wanted.lun));
 		snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", nexus->target);
 		if (lun_record_set(nexus->manager, &wanted, false) == 0)
 			path_found(nexus, disks.luns[i]);
@@ -210,7 +215,8 @@ void lun_delete_disk(struct nexus *nexus, uint64_t lun)
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
 	if (list_disks(nexus, &disks) && has_lun(&disks, lun))
-		nexus->manager->setup.plane_ops->lun_delete_unused(nexus->manager->plane, nexus->id, lun);
+		nexus->manager->setup.plane_ops->lun_delete_unused(nexus->manager->plane, nexus->id,
+								   lun);
 }
 
 void luns_delete_unwanted(struct nexus *nexus)
@@ -237,7 +243,8 @@ void luns_delete_leftover(struct nexus *nexus)
 	if (nexus->has_old_disks && nexus->manual_scan && list_disks(nexus, &disks))
 		for (size_t i = 0; i < disks.count; i++)
 			if (is_left_over(nexus, disks.luns[i]))
-				ops->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
+				ops->lun_delete_unused(nexus->manager->plane, nexus->id,
+						       disks.luns[i]);
 	nexus->has_old_disks = false;
 }
 
@@ -249,6 +256,7 @@ void luns_delete_queried(struct nexus *nexus, const uint64_t *lun)
 		return;
 	for (size_t i = 0; i < disks.count; i++)
 		if ((!lun || disks.luns[i] == *lun) && !path_at(nexus, disks.luns[i]) &&
-		    !lun_should_have_path(nexus, disks.luns[i]) && !scsi_query_is_pending(nexus, disks.luns[i]))
+		    !lun_should_have_path(nexus, disks.luns[i]) &&
+		    !scsi_query_is_pending(nexus, disks.luns[i]))
 			lun_deletion_schedule(nexus, disks.luns[i], false);
 }

@@ -116,8 +116,8 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
 	flush->task->owner = flush;
 	flush->path_id = path->id;
 	flush->answer_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
-	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0), 0,
-		     (uint32_t)(flush->answer_ms - now_ms));
+	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0),
+		     0, (uint32_t)(flush->answer_ms - now_ms));
 	flush->tried(flush, true);
 }
 
@@ -127,14 +127,17 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
  */
 static bool is_attempt_pending(const struct lun_flush *flush, const struct map *map)
 {
-	return (flush->task || flush->question != 0) && map && is_working(map_path(map, flush->path_id)) &&
+	return (flush->task || flush->question != 0) && map &&
+	       is_working(map_path(map, flush->path_id)) &&
 	       manager_now_ms(flush->manager) < flush->answer_ms;
 }
 
 void lun_flush_try(struct lun_flush *flush)
 {
-	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id) : NULL;
-	struct path *path_to_verify = map && flush->question != 0 ? map_path(map, flush->path_id) : NULL;
+	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id)
+						   : NULL;
+	struct path *path_to_verify = map && flush->question != 0 ? map_path(map, flush->path_id)
+								  : NULL;
 
 	if (path_to_verify && path_to_verify->inquiries >= flush->question) {
 		succeed(flush);

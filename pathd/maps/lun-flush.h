@@ -9,8 +9,8 @@
 /** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->tried. */
 struct lun_flush {
 	struct manager *manager;
-	uint32_t map_id;      /* 0, or the ID of a freed map: the LUN has no path */
-	bool has_cache;       /* used if there is no map; see lun_has_write_cache() */
+	uint32_t map_id; /* 0, or the ID of a freed map: the LUN has no path */
+	bool has_cache;  /* used if there is no map; see lun_has_write_cache() */
 	/* Monotonic. The first attempt, and any that starts before this time, gets at least 1 s. */
 	uint64_t deadline_ms;
 	/**
@@ -18,11 +18,11 @@ struct lun_flush {
 	 * lun_flush_try() later. The callback may free @flush.
 	 */
 	void (*tried)(struct lun_flush *flush, bool again);
-	struct task *task;    /* the running SYNCHRONIZE CACHE, or NULL */
-	uint32_t path_id;     /* path of the last attempt; 0: there was none */
-	uint64_t answer_ms;   /* deadline of the last attempt */
-	uint64_t question;    /* path->inquiries that confirms the WWID after the flush; or 0 */
-	char unflushed[160];  /* human-readable error; "": nothing is left to flush */
+	struct task *task;   /* the running SYNCHRONIZE CACHE, or NULL */
+	uint32_t path_id;    /* path of the last attempt; 0: there was none */
+	uint64_t answer_ms;  /* deadline of the last attempt */
+	uint64_t question;   /* path->inquiries that confirms the WWID after the flush; or 0 */
+	char unflushed[160]; /* human-readable error; "": nothing is left to flush */
 };
 
 /** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */

@@ -16,7 +16,8 @@
 
 uint64_t nexus_lun(const struct nexus *nexus, uint32_t number)
 {
-	return nexus->lun_form == LUN_FORM_PLAIN ? (uint64_t)number << 48 : scsi_lun_from_number(number);
+	return nexus->lun_form == LUN_FORM_PLAIN ? (uint64_t)number << 48
+						 : scsi_lun_from_number(number);
 }
 
 void lun_form_learn(struct nexus *nexus, const uint64_t *luns, size_t count)
@@ -24,9 +25,11 @@ void lun_form_learn(struct nexus *nexus, const uint64_t *luns, size_t count)
 	uint32_t number;
 
 	for (size_t i = 0; i < count; i++) {
-		if (scsi_lun_number(luns[i], &number) < 0 || number < LOW_LUNS || number > SCSI_LUN_NUMBER_MAX)
+		if (scsi_lun_number(luns[i], &number) < 0 || number < LOW_LUNS ||
+		    number > SCSI_LUN_NUMBER_MAX)
 			continue;
-		nexus->lun_form = luns[i] == (uint64_t)number << 48 ? LUN_FORM_PLAIN : LUN_FORM_FLAT;
+		nexus->lun_form = luns[i] == (uint64_t)number << 48 ? LUN_FORM_PLAIN
+								    : LUN_FORM_FLAT;
 		return;
 	}
 }
@@ -53,13 +56,15 @@ void lun_form_on_list(struct nexus *nexus, const uint8_t *data, size_t length)
  * scsi.c has already passed the list to lun_form_on_list(). After a failure, the caller queries
  * again.
  */
-static void on_response(void *owner, const struct manager_scsi_response *answer, const struct fault *fault)
+static void on_response(void *owner, const struct manager_scsi_response *answer,
+			const struct fault *fault)
 {
 }
 
 void lun_form_query(struct nexus *nexus)
 {
-	struct manager_scsi_command command = { .session_id = nexus->id, .data_in_length = 8 + 8 * (LOW_LUNS + 1) };
+	struct manager_scsi_command command = { .session_id = nexus->id,
+						.data_in_length = 8 + 8 * (LOW_LUNS + 1) };
 	struct fault fault = { 0 };
 
 	command.cdb_length = scsi_cdb_report_luns(command.cdb, (uint32_t)command.data_in_length);

@@ -22,11 +22,12 @@ static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[LUN
 }
 
 bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
-		    const struct dsm_identity *identity, void *owner)
+		   const struct dsm_identity *identity, void *owner)
 {
 	uint64_t hashes[LUN_INDEX_KEYS_MAX];
 	const size_t count = hashes_of(identity, hashes);
-	struct lun_index_keys *new_keys = malloc(sizeof(*new_keys) + count * sizeof(new_keys->key[0]));
+	struct lun_index_keys *new_keys =
+		malloc(sizeof(*new_keys) + count * sizeof(new_keys->key[0]));
 
 	lun_index_remove(index, keys);
 	if (!new_keys)
@@ -57,5 +58,6 @@ void *lun_index_next(struct lun_index_iter *walk)
 		walk->node = hash_next(walk->node);
 	while (!walk->node && walk->next < count)
 		walk->node = hash_first(walk->index, hashes[walk->next++]);
-	return walk->node ? container_of(walk->node, struct lun_index_key, node)->keys->owner : NULL;
+	return walk->node ? container_of(walk->node, struct lun_index_key, node)->keys->owner
+			  : NULL;
 }

@@ -30,7 +30,7 @@ struct lun_index_keys {
  * Returns false if out of memory. The LUN is then not in the index.
  */
 bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
-		    const struct dsm_identity *identity, void *owner);
+		   const struct dsm_identity *identity, void *owner);
 /** Removes a LUN from the index. Does nothing if *@keys is NULL. */
 void lun_index_remove(struct hash *index, struct lun_index_keys **keys);
 

@@ -91,8 +91,7 @@ int lun_records_load(struct manager *manager, const struct store_image *image, s
 void lun_records_free(struct manager *manager)
 {
 	while (!list_empty(&manager->lun_records))
-		free_record(manager,
-			    list_first(&manager->lun_records, struct lun_record, node));
+		free_record(manager, list_first(&manager->lun_records, struct lun_record, node));
 	hash_clear(&manager->lun_records_by_lun);
 }
 
@@ -156,9 +155,9 @@ bool lun_may_keep_path(const struct path *path)
 	}
 	path_name(path, name);
 	events_report(manager->events, EVENT_LUN_REASSIGNED,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "path", name, NULL, NULL },
-		    "LUN %u of %s leads to another unit than when it was %s", record->stored.lun,
-		    path->nexus->target, record->stored.wanted ? "attached" : "detached");
+		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "path", name, NULL, NULL },
+		      "LUN %u of %s leads to another unit than when it was %s", record->stored.lun,
+		      path->nexus->target, record->stored.wanted ? "attached" : "detached");
 	lun_record_delete(manager, record);
 	return !path->nexus->manual_scan;
 }

@@ -20,12 +20,13 @@ static void check_disk(struct check *check, const struct nexus *nexus, uint64_t 
 	const struct manager *manager = nexus->manager;
 
 	if (check->code != -EBUSY)
-		check->code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, &lun, check->since_ms,
-								    check->fault) ?: check->code;
+		check->code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, &lun,
+								    check->since_ms, check->fault)
+				      ?: check->code;
 }
 
-static void check_locations(struct check *check, struct nexus *nexus, const struct lun_locations *places,
-			 const struct map *map)
+static void check_locations(struct check *check, struct nexus *nexus,
+			    const struct lun_locations *places, const struct map *map)
 {
 	for (size_t i = 0; i < places->count; i++) {
 		const struct store_lun *location = &places->places[i];
@@ -41,8 +42,8 @@ static void check_locations(struct check *check, struct nexus *nexus, const stru
 	}
 }
 
-int lun_removal_check(struct manager *manager, const struct lun_locations *places, const struct map *map,
-		   uint64_t since_ms, struct fault *fault)
+int lun_removal_check(struct manager *manager, const struct lun_locations *places,
+		      const struct map *map, uint64_t since_ms, struct fault *fault)
 {
 	struct check check = { .since_ms = since_ms, .fault = fault };
 	const struct path *path;
@@ -60,8 +61,8 @@ int lun_removal_check(struct manager *manager, const struct lun_locations *place
 
 static int add_disk(struct lun_removal *removal, const struct nexus *nexus, uint64_t lun)
 {
-	struct pending_disk *grown =
-		reallocarray(removal->disks, removal->disk_count + 1, sizeof(*grown));
+	struct pending_disk *grown = reallocarray(removal->disks, removal->disk_count + 1,
+						  sizeof(*grown));
 
 	if (!grown)
 		return -ENOMEM;
@@ -85,7 +86,8 @@ static void remove_path(struct lun_removal *removal, struct path *path)
 }
 
 /* A disk can lack a path if, for example, its session has not come up since pathd started. */
-static void delete_disks_without_path(struct lun_removal *removal, const struct lun_locations *places, struct nexus *nexus)
+static void delete_disks_without_path(struct lun_removal *removal,
+				      const struct lun_locations *places, struct nexus *nexus)
 {
 	for (size_t i = 0; i < places->count; i++) {
 		const struct store_lun *location = &places->places[i];
@@ -111,8 +113,8 @@ static void keep_reused_lun(struct manager *manager, const struct store_lun *loc
 		lun_record_delete(manager, record);
 }
 
-void lun_removal_start(struct lun_removal *removal, struct manager *manager, const struct lun_locations *places,
-		    const struct map *map)
+void lun_removal_start(struct lun_removal *removal, struct manager *manager,
+		       const struct lun_locations *places, const struct map *map)
 {
 	struct nexus *nexus;
 	struct path *path;
@@ -133,13 +135,14 @@ void lun_removal_start(struct lun_removal *removal, struct manager *manager, con
 		}
 }
 
-const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal, const struct manager *manager)
+const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal,
+						    const struct manager *manager)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
 	for (size_t i = 0; ops->lun_is_gone && i < removal->disk_count; i++)
 		if (!ops->lun_is_gone(manager->plane, removal->disks[i].nexus_id,
-				    removal->disks[i].lun))
+				      removal->disks[i].lun))
 			return &removal->disks[i];
 	return NULL;
 }

@@ -14,13 +14,13 @@
 #include "task.h"
 
 #define POLL_SLACK_DIVISOR 10 /* timer slack is 1/10 of the interval, to poll sessions together */
-#define SCAN_PAUSE_MS 100 /* the WWID checks go first; see lun_revalidate_poll() */
-#define RECHECK_MS 2000     /* our limit: from the last trigger until all LUNs are checked again */
+#define SCAN_PAUSE_MS 100     /* the WWID checks go first; see lun_revalidate_poll() */
+#define RECHECK_MS 2000 /* our limit: from the last trigger until all LUNs are checked again */
 
 static bool revalidate_together(struct nexus *a, struct nexus *b)
 {
-	return a == b ||
-	       (a->target == b->target && a->manager->setup.config->session.revalidate_all_sessions);
+	return a == b || (a->target == b->target &&
+			  a->manager->setup.config->session.revalidate_all_sessions);
 }
 
 static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner);
@@ -36,7 +36,7 @@ static void schedule_poll(struct nexus *nexus, uint32_t pause_ms)
 	    timer_new(manager->setup.event, on_poll_timer, nexus, &nexus->poll_timer, NULL) < 0)
 		return;
 	timer_set_with_slack(nexus->poll_timer, manager_now_ms(manager) + pause_ms - slack_ms,
-			slack_ms);
+			     slack_ms);
 }
 
 void lun_revalidate_repeat(struct nexus *nexus)

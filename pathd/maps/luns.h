@@ -35,21 +35,23 @@ struct lun_locations {
  * lun_locations_add - add a location, or update its WWID. Returns 0 or -ENOMEM. @wwid: "" if
  * unknown
  */
-int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun, const char *wwid);
+int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun,
+		      const char *wwid);
 void lun_locations_clear(struct lun_locations *places);
 /**
  * lun_locations_find - add the locations that a command refers to: those of a map's paths and of
  * its LUN records, or the given target and LUN.
  */
 int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
-		     struct lun_locations *out, struct fault *fault);
+		       struct lun_locations *out, struct fault *fault);
 
 /** Returns whether @nexus is a session to the target of this location. */
 bool lun_location_is_on(const struct store_lun *location, const struct nexus *nexus);
 /** Returns the path to this location on @nexus, or NULL. */
 struct path *lun_location_path(const struct store_lun *location, struct nexus *nexus);
 /** Returns the location of @path, or NULL if it is not in @places. */
-const struct store_lun *lun_location_of(const struct lun_locations *places, const struct path *path);
+const struct store_lun *lun_location_of(const struct lun_locations *places,
+					const struct path *path);
 
 /**
  * Returns whether @path reports a different WWID than @location: the array has reused the LUN

@@ -23,20 +23,20 @@ static const struct {
 	const char *hint;
 } alert_messages[] = {
 	[LUN_ALERT_OUT_OF_SPACE] = { EVENT_LUN_OUT_OF_SPACE, MANAGER_EVENT_ERROR,
-		"its unit has no space left, so writes fail",
-		"add space at the storage, or delete there what nobody needs" },
+				     "its unit has no space left, so writes fail",
+				     "add space at the storage, or delete there what nobody needs" },
 	[LUN_ALERT_RESERVED] = { EVENT_LUN_RESERVATION_CONFLICT, MANAGER_EVENT_ERROR,
-		"its unit is reserved by others, so I/O fails",
-		"`pathctl pr keys` shows whose keys there are; who has reserved it must release it" },
+				 "its unit is reserved by others, so I/O fails",
+				 "`pathctl pr keys` shows whose keys there are; who has reserved it must release it" },
 	[LUN_ALERT_SPACE_LOW] = { EVENT_LUN_SPACE_LOW, MANAGER_EVENT_WARNING,
-		"its unit warns that it will be full soon",
-		"add space at the storage in time; `fstrim` gives back what file systems have freed" },
+				  "its unit warns that it will be full soon",
+				  "add space at the storage in time; `fstrim` gives back what file systems have freed" },
 	[LUN_ALERT_HEALTH] = { EVENT_LUN_FAILURE_PREDICTED, MANAGER_EVENT_WARNING,
-		"its unit predicts that it will fail",
-		"make sure that there is a copy, and look at the disks on the storage" },
+			       "its unit predicts that it will fail",
+			       "make sure that there is a copy, and look at the disks on the storage" },
 	[LUN_ALERT_MEDIUM] = { EVENT_LUN_MEDIUM_ERROR, MANAGER_EVENT_ERROR,
-		"its unit has blocks that cannot be read or written",
-		"look at the disks on the storage, and check what lies on the map" },
+			       "its unit has blocks that cannot be read or written",
+			       "look at the disks on the storage, and check what lies on the map" },
 };
 
 /*
@@ -61,18 +61,19 @@ static uint64_t count_writes(const struct map *map, enum lun_alert alert)
 }
 
 static void emit_event(const struct map *map, enum event event, enum manager_event_level level,
-		 const char *text, const char *hint)
+		       const char *text, const char *hint)
 {
 	events_report(map->manager->events, event,
-		    &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL },
-		    "%s%s%s", text, hint ? "; " : "", hint ? hint : "");
+		      &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL },
+		      "%s%s%s", text, hint ? "; " : "", hint ? hint : "");
 }
 
 static void clear_alert(struct map *map, enum lun_alert alert)
 {
 	refusal_clear(&map->complaints->status_entries[alert]);
 	if (lun_alert_fails_writes(alert))
-		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE, "its unit takes writes again", NULL);
+		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
+			   "its unit takes writes again", NULL);
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -97,8 +98,8 @@ static struct map_alerts *alerts_new(struct map *map)
 {
 	struct map_alerts *complaints = calloc(1, sizeof(*complaints));
 
-	if (!complaints || timer_new(map->manager->setup.event, on_timer, map, &complaints->timer,
-				     NULL) < 0) {
+	if (!complaints ||
+	    timer_new(map->manager->setup.event, on_timer, map, &complaints->timer, NULL) < 0) {
 		free(complaints);
 		return NULL;
 	}
@@ -112,8 +113,7 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	struct lun_alert_state *alert_state;
 
 	/* A map that uses reservations reports conflicts itself, in more detail. */
-	if (alert == LUN_ALERT_NONE ||
-	    (alert == LUN_ALERT_RESERVED && map->reservation))
+	if (alert == LUN_ALERT_NONE || (alert == LUN_ALERT_RESERVED && map->reservation))
 		return;
 	if (!map->complaints)
 		map->complaints = alerts_new(map);
@@ -123,10 +123,11 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
 		return;
 	map_note(map, alert_messages[alert].text);
-	refusal_set(map->manager, &map->complaints->status_entries[alert], alert_messages[alert].event, "map",
-		     map->record->stored.name, alert_messages[alert].text, alert_messages[alert].hint);
-	emit_event(map, alert_messages[alert].event, alert_messages[alert].level, alert_messages[alert].text,
-	     alert_messages[alert].hint);
+	refusal_set(map->manager, &map->complaints->status_entries[alert],
+		    alert_messages[alert].event, "map", map->record->stored.name,
+		    alert_messages[alert].text, alert_messages[alert].hint);
+	emit_event(map, alert_messages[alert].event, alert_messages[alert].level,
+		   alert_messages[alert].text, alert_messages[alert].hint);
 	timer_set_earlier(map->complaints->timer,
 			  lun_alert_next_check_ms(alert_state, alert, now_ms));
 }

@@ -47,7 +47,8 @@ static bool is_counted(const struct path *path)
  */
 static bool awaits_sessions(const struct map *map)
 {
-	return map->inherited && !map->published && map_record_is_awaited(map->manager, map->record);
+	return map->inherited && !map->published &&
+	       map_record_is_awaited(map->manager, map->record);
 }
 
 static enum path_mismatch find_mismatch(const struct map *map, const struct path *path)
@@ -192,16 +193,17 @@ static void report_mismatch(struct path *path)
 			 "not used: it reports %" PRIu64 " blocks, but map %s has %" PRIu64,
 			 blocks_of(path), map_name, map->unit.geometry.capacity_blocks);
 	else
-		snprintf(why, sizeof(why), "not used: it is write-protected, but map %s is writable",
-			 map_name);
+		snprintf(why, sizeof(why),
+			 "not used: it is write-protected, but map %s is writable", map_name);
 	path_name(path, name);
 	refusal_set(map->manager, &path->refusal, EVENT_PATH_MISMATCH, "path", name, why, hint);
 	if (reported)
 		return;
 	path_note(path, why);
 	events_report_path(map->manager->events, EVENT_PATH_MISMATCH,
-			 &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-			 map_name, "%s; %s", why, hint);
+			   &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL,
+						    NULL },
+			   map_name, "%s; %s", why, hint);
 }
 
 static void update_mismatches(struct map *map)
@@ -218,7 +220,8 @@ static void update_mismatches(struct map *map)
 			path_note(path, "matches the size and write protection of its map again");
 		}
 		path->attributes.mismatch = mismatch;
-		map->mismatched += mismatch != PATH_MISMATCH_NONE && dsm_path_in_service(&path->dsm);
+		map->mismatched += mismatch != PATH_MISMATCH_NONE &&
+				   dsm_path_in_service(&path->dsm);
 		if (mismatch == PATH_MISMATCH_NONE || !is_authoritative(path))
 			refusal_clear(&path->refusal);
 		else if (!undecided)
@@ -239,7 +242,8 @@ void map_update_attributes(struct map *map)
 	list_for_each(path, &map->paths, in_map) {
 		if (is_authoritative(path) && blocks_of(path) <= blocks)
 			path->attributes.restores_size = false;
-		if (is_active(path) && !is_authoritative(path) && !dsm_path_probe_pending(&path->dsm))
+		if (is_active(path) && !is_authoritative(path) &&
+		    !dsm_path_probe_pending(&path->dsm))
 			request_probe(path);
 	}
 }
@@ -289,11 +293,13 @@ static void inherit_attributes(struct map *map)
 	bool read_only;
 
 	if (geometry->capacity_blocks == 0 || !ops->map_found_table ||
-	    !ops->map_found_table(manager->plane, map->record->stored.wwid, &size_bytes, &read_only))
+	    !ops->map_found_table(manager->plane, map->record->stored.wwid, &size_bytes,
+				  &read_only))
 		return;
 	map->inherited = true;
 	map->unit.read_only &= read_only;
-	geometry->capacity_blocks = MAX_OF(geometry->capacity_blocks, size_bytes / geometry->block_bytes);
+	geometry->capacity_blocks = MAX_OF(geometry->capacity_blocks,
+					   size_bytes / geometry->block_bytes);
 }
 
 void map_attributes_on_join(struct path *path)

@@ -77,7 +77,8 @@ static void apply_settings(struct map *map)
 }
 
 /* Formats the old name together with the WWID, because another map may get the new name later. */
-static const char *old_name(const char *name, const struct map_record *record, char out[OLD_NAME_SIZE])
+static const char *old_name(const char *name, const struct map_record *record,
+			    char out[OLD_NAME_SIZE])
 {
 	snprintf(out, OLD_NAME_SIZE, "%.*s %s", PLANE_NAME_MAX, name, record->stored.wwid);
 	return out;
@@ -167,14 +168,15 @@ static bool changes_paths(const struct map_change *change)
 {
 	const struct map_record *record = change->record;
 
-	return change->with_paths &&
-	       (change->path_count != record->path_count ||
-		(change->path_count > 0 && memcmp(change->paths, record->paths,
-						  change->path_count * sizeof(*change->paths)) != 0));
+	return change->with_paths && (change->path_count != record->path_count ||
+				      (change->path_count > 0 &&
+				       memcmp(change->paths, record->paths,
+					      change->path_count * sizeof(*change->paths)) != 0));
 }
 
 /* Takes ownership of *@change if it starts a write to the state database. */
-static int submit(struct map_change **change, const struct manager_reply *reply, struct fault *fault)
+static int submit(struct map_change **change, const struct manager_reply *reply,
+		  struct fault *fault)
 {
 	const struct map_record *record = (*change)->record;
 	int code;
@@ -182,7 +184,7 @@ static int submit(struct map_change **change, const struct manager_reply *reply,
 	if (memcmp(&(*change)->stored, &record->stored, sizeof(record->stored)) == 0 &&
 	    !changes_paths(*change))
 		return command_reply_unchanged((*change)->manager, reply, record->stored.name,
-					"the map is so already", fault);
+					       "the map is so already", fault);
 	code = store(*change, reply, fault);
 	if (code == 0)
 		take(*change);
@@ -215,15 +217,17 @@ static int change_new(struct manager *manager, struct map_record *record, const 
 static int check_name(const struct map *map, const char *name, struct fault *fault)
 {
 	if (!plane_name_is_valid(name))
-		return fault_set(fault, -EINVAL,
-				 "'%.40s' is no name for map %s: 1 to %d of a-z A-Z 0-9 . _ - with no dot in front",
-				 name, map->record->stored.name, PLANE_NAME_MAX - 1);
+		return fault_set(
+			fault, -EINVAL,
+			"'%.40s' is no name for map %s: 1 to %d of a-z A-Z 0-9 . _ - with no dot in front",
+			name, map->record->stored.name, PLANE_NAME_MAX - 1);
 	if (map_name_taken(map->manager, name, map->record))
 		return fault_set(fault, -EEXIST, "the name %s is taken", name);
 	return 0;
 }
 
-int map_rename(struct map *map, const char *name, const struct manager_reply *reply, struct fault *fault)
+int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
+	       struct fault *fault)
 {
 	cleanup(free_changep) struct map_change *change = NULL;
 	int code = check_name(map, name, fault);
@@ -362,18 +366,19 @@ static void remove_map(struct map *map, bool force, struct command *command)
 }
 
 /* Replies to the removal of a map that does not exist. Its LUN may be gone. */
-static int reply_to_missing_map(struct manager *manager, const char *name, const struct manager_reply *reply,
-			  struct fault *fault)
+static int reply_to_missing_map(struct manager *manager, const char *name,
+				const struct manager_reply *reply, struct fault *fault)
 {
 	const struct map_record *record = map_record_find_by_name(manager, name);
 	struct removed_suggestions others = { 0 };
 	const struct map *map;
 
 	if (record && map_is_preexisting(manager, record->stored.wwid))
-		return fault_set(fault, -EBUSY,
-				 "map %s was there before the daemon's start, and no path has led to it since: it ends "
-				 "with the logout of its sessions",
-				 record->stored.name);
+		return fault_set(
+			fault, -EBUSY,
+			"map %s was there before the daemon's start, and no path has led to it since: it ends "
+			"with the logout of its sessions",
+			record->stored.name);
 	if (record)
 		return command_reply_unchanged(manager, reply, name, "it is not there", fault);
 	list_for_each(map, &manager->maps, node)
@@ -390,20 +395,22 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	if (!found)
 		return reply_to_missing_map(manager, map, reply, fault);
 	if (found->hidden && !found->removing)
-		return command_reply_unchanged(manager, reply, map, "it was removed already", fault);
+		return command_reply_unchanged(manager, reply, map, "it was removed already",
+					       fault);
 	if (found->removing)
 		return fault_set(fault, -EALREADY, "map %s is being removed",
 				 found->record->stored.name);
 	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
-		return fault_set(fault, -EBUSY,
-				 "map %s was there before the daemon's start, and is not taken over yet: try "
-				 "it again",
-				 found->record->stored.name);
+		return fault_set(
+			fault, -EBUSY,
+			"map %s was there before the daemon's start, and is not taken over yet: try "
+			"it again",
+			found->record->stored.name);
 	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->clients > 0 && !force && !can_refuse(manager))
 		return fault_set_cause(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
-				     found->record->stored.name, found->clients,
-				     found->clients == 1 ? "" : "s");
+				       found->record->stored.name, found->clients,
+				       found->clients == 1 ? "" : "s");
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
 	remove_map(found, force, command);
@@ -429,8 +436,8 @@ static size_t fill_policy_paths(const struct map *map, struct policy_path paths[
 
 /* Stores path settings by target and portal, because path IDs do not survive a restart. */
 static int copy_path_settings(struct map_change *change, const struct map *map,
-			 const struct policy_path_setting *settings, size_t count,
-			 struct fault *fault)
+			      const struct policy_path_setting *settings, size_t count,
+			      struct fault *fault)
 {
 	change->with_paths = true;
 	if (count == 0)
@@ -472,8 +479,8 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 	ops = policy ? policy_find(policy) : found->policy;
 	if (!ops)
 		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
-				     "there is no policy %s; there are %s", policy ? policy : "",
-				     policy_names());
+				       "there is no policy %s; there are %s", policy ? policy : "",
+				       policy_names());
 	code = policy_check(ops, paths, fill_policy_paths(found, paths), settings, setting_count,
 			    fault);
 	if (code < 0 && fault)
@@ -524,10 +531,12 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	struct command *command;
 
 	if (!awaited && record->map->no_queueing == !on)
-		return command_reply_unchanged(manager, reply, name, "the map is so already", fault);
+		return command_reply_unchanged(manager, reply, name, "the map is so already",
+					       fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
-	events_emit(manager->events, &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
+	events_emit(manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
 		    "queueing is %s by command", on ? "restored" : "disabled");
 	if (!awaited) {
 		record->map->no_queueing = !on;
@@ -535,7 +544,8 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	} else if (on) {
 		no_path_set_preexisting(manager, record);
 	} else {
-		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid, PLANE_NO_PATH_FAIL, 0);
+		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid,
+						     PLANE_NO_PATH_FAIL, 0);
 	}
 	command_release(command);
 	return 0;
@@ -544,7 +554,8 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 /*
  * Also finds a pre-existing map that has had no path since pathd started: it may have queued I/O.
  */
-static struct map_record *find_record(struct manager *manager, const char *name, struct fault *fault)
+static struct map_record *find_record(struct manager *manager, const char *name,
+				      struct fault *fault)
 {
 	struct map_record *record = map_record_find_by_name(manager, name);
 	struct map *map;
@@ -580,7 +591,8 @@ int manager_map_set(struct manager *manager, const char *map,
 	code = change_new(manager, record, "settings changed", &change, fault);
 	if (code < 0)
 		return code;
-	if (record->map && record->map->no_queueing && (options->no_path || options->no_path_auto)) {
+	if (record->map && record->map->no_queueing &&
+	    (options->no_path || options->no_path_auto)) {
 		record->map->no_queueing = false;
 		map_touch(record->map);
 	}
@@ -621,9 +633,9 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 	snprintf(map->trouble, sizeof(map->trouble), "%.*s", (int)sizeof(map->trouble) - 1,
 		 fault->text);
 	events_report(map->manager->events, EVENT_MAP_LOAD_FAILED,
-		    &(struct event_subject){ MANAGER_EVENT_ERROR, "map", map->record->stored.name,
-					     NULL, NULL },
-		    "%s", fault->text);
+		      &(struct event_subject){ MANAGER_EVENT_ERROR, "map", map->record->stored.name,
+					       NULL, NULL },
+		      "%s", fault->text);
 }
 
 void map_on_outside_user(struct map *map, const struct fault *fault)
@@ -631,24 +643,28 @@ void map_on_outside_user(struct map *map, const struct fault *fault)
 	static const char hint[] = "end that, and use the map; allow-second-user = yes in [map] of "
 				   "pathd.conf ends this check";
 	const char *name = map->record->stored.name;
-	const struct event_subject subject = {
-		fault->code < 0 ? MANAGER_EVENT_ERROR : MANAGER_EVENT_NOTICE, "map", name, NULL, NULL
-	};
+	const struct event_subject subject = { fault->code < 0 ? MANAGER_EVENT_ERROR
+							       : MANAGER_EVENT_NOTICE,
+					       "map", name, NULL, NULL };
 	char why[FAULT_TEXT_MAX];
 
 	if (fault->code == 0) {
 		refusal_clear(&map->second_user);
-		events_emit(map->manager->events, &subject, "its unit has no user beside it any more");
+		events_emit(map->manager->events, &subject,
+			    "its unit has no user beside it any more");
 		return;
 	}
 	if (map->config->allow_second_user) { /* map_on_load_error() emits the event */
-		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s", fault->text);
-		refusal_set(map->manager, &map->second_user, EVENT_MAP_LOAD_FAILED, "map", name, why,
-			     "it takes that path when this use has ended");
+		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s",
+			 fault->text);
+		refusal_set(map->manager, &map->second_user, EVENT_MAP_LOAD_FAILED, "map", name,
+			    why, "it takes that path when this use has ended");
 		return;
 	}
 	snprintf(why, sizeof(why), "its unit has another user, which destroys data: %.200s",
 		 fault->text);
-	refusal_set(map->manager, &map->second_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why, hint);
-	events_report(map->manager->events, EVENT_LUN_USED_OUTSIDE_MAP, &subject, "%s; %s", why, hint);
+	refusal_set(map->manager, &map->second_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why,
+		    hint);
+	events_report(map->manager->events, EVENT_LUN_USED_OUTSIDE_MAP, &subject, "%s; %s", why,
+		      hint);
 }

@@ -15,7 +15,9 @@ void map_record_link_config(struct manager *manager, struct map_record *record)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
-	record->wish = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP, record->stored.wwid) : NULL;
+	record->wish = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP,
+							    record->stored.wwid)
+				      : NULL;
 }
 
 void map_records_link_config(struct manager *manager)
@@ -30,9 +32,10 @@ void map_records_link_config(struct manager *manager)
 		map_record_settings(record, &before);
 		map_record_link_config(manager, record);
 		map_record_settings(record, &after);
-		record->config_changed |= excluded != map_record_excluded(record) ||
-				    memcmp(&before, &after, sizeof(before)) != 0 ||
-				    !config_object_same_timers(had, record->wish ? &record->wish->map : NULL);
+		record->config_changed |=
+			excluded != map_record_excluded(record) ||
+			memcmp(&before, &after, sizeof(before)) != 0 ||
+			!config_object_same_timers(had, record->wish ? &record->wish->map : NULL);
 	}
 }
 
@@ -44,8 +47,8 @@ void map_record_settings(const struct map_record *record, struct store_map *out)
 	if (!wish)
 		return;
 	if (wish->specified & STORE_MAP_POLICY) {
-		const struct policy_ops *policy =
-			wish->config.policy ? wish->config.policy : policy_default();
+		const struct policy_ops *policy = wish->config.policy ? wish->config.policy
+								      : policy_default();
 
 		snprintf(out->policy, sizeof(out->policy), "%s", policy->name);
 	}
@@ -64,7 +67,8 @@ void map_record_settings(const struct map_record *record, struct store_map *out)
  */
 static const char *name_at(const struct path *path)
 {
-	const struct config_objects *config_objects = path->nexus->manager->setup.config->config_objects;
+	const struct config_objects *config_objects =
+		path->nexus->manager->setup.config->config_objects;
 	const struct config_object *wish = NULL;
 	uint32_t lun;
 
@@ -76,8 +80,8 @@ static const char *name_at(const struct path *path)
 bool map_record_use_config_name(const struct path *path, struct map_record *record)
 {
 	struct manager *manager = path->nexus->manager;
-	const char *name =
-		record->wish && record->wish->map.name[0] ? record->wish->map.name : name_at(path);
+	const char *name = record->wish && record->wish->map.name[0] ? record->wish->map.name
+								     : name_at(path);
 
 	if (!*name || map_name_taken(manager, name, record))
 		return false;
@@ -116,15 +120,17 @@ bool map_config_excludes(const struct path *path)
 
 static int set_in_file(const struct map_record *record, const char *what, struct fault *fault)
 {
-	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "the %s of map %s is set in %s:%u", what,
-			     record->stored.name, record->wish->file, record->wish->line);
+	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+			       "the %s of map %s is set in %s:%u", what, record->stored.name,
+			       record->wish->file, record->wish->line);
 }
 
 int map_record_may_name(const struct map_record *record, const char *name, struct fault *fault)
 {
 	const char *configured = record->wish ? record->wish->map.name : "";
 
-	return *configured && strcmp(configured, name) != 0 ? set_in_file(record, "name", fault) : 0;
+	return *configured && strcmp(configured, name) != 0 ? set_in_file(record, "name", fault)
+							    : 0;
 }
 
 int map_record_may_set(const struct map_record *record, unsigned int fields, const char *what,

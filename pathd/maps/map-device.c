@@ -42,8 +42,7 @@ const struct map *map_without_device(struct manager *manager,
 	struct map *after;
 
 	list_for_each_safe(map, after, &manager->awaited_maps, awaited) {
-		if (!map->published ||
-		    manager->setup.plane_ops->map_ready(manager->plane, map->id))
+		if (!map->published || manager->setup.plane_ops->map_ready(manager->plane, map->id))
 			list_remove(&map->awaited);
 		else if (expects_device(map) && counts(owner, map))
 			return map;

@@ -65,7 +65,8 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 }
 
 /* Returns the reservation state that would be lost if the LUN returned after a purge, or NULL. */
-static const char *find_purge_blocker(const struct manager *manager, const struct map_record *record)
+static const char *find_purge_blocker(const struct manager *manager,
+				      const struct map_record *record)
 {
 	switch (record->reservation.intent) {
 	case DSM_RESERVATION_IN:
@@ -90,20 +91,21 @@ static int check(const struct manager *manager, const struct map_record *record,
 	const char *blocker;
 
 	if (record->map)
-		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY, "the unit of map %s is there",
-				     record->stored.name);
+		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY,
+				       "the unit of map %s is there", record->stored.name);
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "map %s is being changed", record->stored.name);
 	blocker = force ? NULL : find_purge_blocker(manager, record);
 	if (blocker)
-		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				     "%s on the unit of map %s; if that is gone for good, force it",
-				     blocker, record->stored.name);
+		return fault_set_cause(
+			fault, CAUSE_NEEDS_FORCE, -EBUSY,
+			"%s on the unit of map %s; if that is gone for good, force it", blocker,
+			record->stored.name);
 	return 0;
 }
 
-static int reply_to_unknown_map(struct manager *manager, const char *name, const struct manager_reply *reply,
-		  struct fault *fault)
+static int reply_to_unknown_map(struct manager *manager, const char *name,
+				const struct manager_reply *reply, struct fault *fault)
 {
 	struct removed_suggestions others = { 0 };
 	const struct map_record *record;
@@ -115,7 +117,7 @@ static int reply_to_unknown_map(struct manager *manager, const char *name, const
 }
 
 int manager_map_purge(struct manager *manager, const char *map, bool force,
-		       const struct manager_reply *reply, struct fault *fault)
+		      const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(freep) struct purge *purge = calloc(1, sizeof(*purge));
 	struct map_record *record = map_record_find_by_name(manager, map);

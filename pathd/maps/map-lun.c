@@ -35,7 +35,8 @@ static struct store_map_lun *find_stored(const struct map_record *record, const 
 
 struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun)
 {
-	struct store_map_lun *grown = reallocarray(record->luns, record->lun_count + 1, sizeof(*grown));
+	struct store_map_lun *grown = reallocarray(record->luns, record->lun_count + 1,
+						   sizeof(*grown));
 
 	if (!grown)
 		return NULL;
@@ -135,7 +136,8 @@ static bool is_in_kernel_map(const struct path *path)
 	char wwid[PLANE_NAME_MAX] = "";
 
 	if (manager->setup.plane_ops->lun_map_wwid)
-		manager->setup.plane_ops->lun_map_wwid(manager->plane, path->nexus->id, path->lun, wwid);
+		manager->setup.plane_ops->lun_map_wwid(manager->plane, path->nexus->id, path->lun,
+						       wwid);
 	return wwid[0] != '\0';
 }
 
@@ -230,8 +232,9 @@ static enum lun_choice refuse(struct map *map, const struct map_record *record, 
 	if (map && map->path_count > 0 && map->config->join == CONFIG_JOIN_VERIFIED)
 		return LUN_VERIFY;
 	scsi_lun_number(map_lun, &number);
-	snprintf(why, sizeof(why), "it has the same WWID as LUN %u%s%s on this target, and may be a clone",
-		 number, record ? " of map " : "", record ? record->stored.name : "");
+	snprintf(why, sizeof(why),
+		 "it has the same WWID as LUN %u%s%s on this target, and may be a clone", number,
+		 record ? " of map " : "", record ? record->stored.name : "");
 	map_refuse_path(path, why, hint);
 	return LUN_SKIP;
 }
@@ -247,7 +250,8 @@ static enum lun_choice choose(struct map *map, const struct map_record *record, 
 		return LUN_USE;
 	if (original && is_being_probed(original))
 		return LUN_SKIP;
-	if (original && stored && stored->lun == path->lun && is_in_use(map, path->nexus, path->lun)) {
+	if (original && stored && stored->lun == path->lun &&
+	    is_in_use(map, path->nexus, path->lun)) {
 		/*
 		 * The session joined with another LUN number, and now presents the one that the
 		 * other sessions use.
@@ -357,9 +361,11 @@ void nexus_clear_duplicates(struct nexus *nexus)
 	const struct path *path;
 
 	list_for_each(path, &nexus->paths, node) {
-		struct store_map_lun *stored = path->map ? find_stored(path->map->record, nexus) : NULL;
+		struct store_map_lun *stored = path->map ? find_stored(path->map->record, nexus)
+							 : NULL;
 
-		if (stored && stored->duplicated && path->dsm.verified && !may_have_duplicate(path)) {
+		if (stored && stored->duplicated && path->dsm.verified &&
+		    !may_have_duplicate(path)) {
 			stored->duplicated = false;
 			save(nexus->manager, stored);
 		}

@@ -21,7 +21,7 @@ void map_refuse_path(struct path *path, const char *why, const char *hint)
 	path_name(path, name);
 	if (hint)
 		refusal_set(path->nexus->manager, &path->refusal, EVENT_LUN_SKIPPED, "path", name,
-			     why, hint);
+			    why, hint);
 	else
 		refusal_clear(&path->refusal);
 	if (path->unplaced && strncmp(path->last_event, why, sizeof(path->last_event) - 1) == 0)
@@ -29,8 +29,8 @@ void map_refuse_path(struct path *path, const char *why, const char *hint)
 	path->unplaced = true;
 	path_note(path, why);
 	events_report(path->nexus->manager->events, EVENT_LUN_SKIPPED,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-		    "in no map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
+		      "in no map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
 }
 
 static void read_setting(struct path *path)
@@ -83,30 +83,35 @@ static void leave_unused(struct path *path, const char *why)
 	path_note(path, why);
 }
 
-static void describe_duplicate(const struct map *lookalike, const struct path *path, char why[FAULT_TEXT_MAX])
+static void describe_duplicate(const struct map *lookalike, const struct path *path,
+			       char why[FAULT_TEXT_MAX])
 {
 	snprintf(why, FAULT_TEXT_MAX,
 		 "not joined with map %s: %.100s shows the same identity, but none that is unique in "
-		 "the world", lookalike->record->stored.name, path->nexus->target);
+		 "the world",
+		 lookalike->record->stored.name, path->nexus->target);
 }
 
 /* @another: the result of find_second_path(); @lookalike: a map with a duplicate WWID, or NULL */
-static void wait_for_second_path(struct path *path, enum dsm_join another, const struct map *lookalike)
+static void wait_for_second_path(struct path *path, enum dsm_join another,
+				 const struct map *lookalike)
 {
 	struct manager *manager = path->nexus->manager;
 	char why[FAULT_TEXT_MAX];
 	char name[32];
 
-	leave_unused(path, another == DSM_JOIN_DUPLICATE_WWID
-			    ? "left alone: another disk shows the same identity, but none that is "
-			      "unique in the world: see same-storage"
-			    : "left alone: its unit has no other path");
+	leave_unused(path,
+		     another == DSM_JOIN_DUPLICATE_WWID
+			     ? "left alone: another disk shows the same identity, but none that is "
+			       "unique in the world: see same-storage"
+			     : "left alone: its unit has no other path");
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
 	if (!lookalike)
 		return;
 	path_name(path, name);
 	describe_duplicate(lookalike, path, why);
-	refusal_set(manager, &path->refusal, EVENT_LUN_DUPLICATE_WWID, "path", name, why, duplicate_wwid_hint);
+	refusal_set(manager, &path->refusal, EVENT_LUN_DUPLICATE_WWID, "path", name, why,
+		    duplicate_wwid_hint);
 }
 
 static const struct config_map *config_of(const struct path *path)
@@ -117,11 +122,11 @@ static const struct config_map *config_of(const struct path *path)
 			      product->product);
 }
 
-static enum dsm_join compare(const struct dsm_lun *unit, const struct path *path,
-			     bool same_array, bool allow_weak_id, struct fault *fault)
+static enum dsm_join compare(const struct dsm_lun *unit, const struct path *path, bool same_array,
+			     bool allow_weak_id, struct fault *fault)
 {
 	return same_array ? dsm_group_join(unit, &path->dsm.unit, allow_weak_id, fault)
-			    : dsm_group_join_other_array(unit, &path->dsm.unit, fault);
+			  : dsm_group_join_other_array(unit, &path->dsm.unit, fault);
 }
 
 /*
@@ -169,7 +174,8 @@ void map_place_waiting(const struct map *map)
 
 /* ---- finding or creating the map ---- */
 
-static bool is_better_match(const struct map *map, const struct map *than, const struct nexus *nexus)
+static bool is_better_match(const struct map *map, const struct map *than,
+			    const struct nexus *nexus)
 {
 	const bool has = map_has_target(map, nexus->target);
 
@@ -249,10 +255,11 @@ static void report_duplicate_wwid(struct map *map, const struct map *other, cons
 
 	describe_duplicate(other, path, why);
 	map->lookalike = other->id;
-	refusal_set(manager, &map->refusal, EVENT_LUN_DUPLICATE_WWID, "map", name, why, duplicate_wwid_hint);
+	refusal_set(manager, &map->refusal, EVENT_LUN_DUPLICATE_WWID, "map", name, why,
+		    duplicate_wwid_hint);
 	events_report(manager->events, EVENT_LUN_DUPLICATE_WWID,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
-		    "%s; %s", why, duplicate_wwid_hint);
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
+		      "%s; %s", why, duplicate_wwid_hint);
 }
 
 void map_clear_duplicate_warnings(const struct map *map)
@@ -282,10 +289,11 @@ static int check_new_map(struct path *path, struct fault *fault)
 	if (!map_record_must_verify(record, config_of(path), path))
 		return 0;
 	lun_index_put(&path->nexus->manager->waiting_by_lun, &path->waiting,
-		       &path->dsm.unit.identity, path);
-	return fault_set(fault, -EXDEV,
-			 "%.100s is new to map %s, and none of its paths is there to compare it with",
-			 path->nexus->target, record->stored.name);
+		      &path->dsm.unit.identity, path);
+	return fault_set(
+		fault, -EXDEV,
+		"%.100s is new to map %s, and none of its paths is there to compare it with",
+		path->nexus->target, record->stored.name);
 }
 
 static void create_map(struct path *path, const struct map *lookalike)
@@ -398,7 +406,8 @@ void map_place_path(struct path *path)
 	} else if (found.map && found.map->path_count == POLICY_PATHS_MAX) {
 		map_refuse_path(path, "its map has the most paths a map can have",
 				"log out from the target where other sessions reach the same unit");
-	} else if (found.map && map_record_must_verify(found.map->record, found.map->config, path)) {
+	} else if (found.map &&
+		   map_record_must_verify(found.map->record, found.map->config, path)) {
 		map_verify_lun_begin(found.map, path);
 	} else if (found.map) {
 		join(found.map, path);
@@ -421,7 +430,8 @@ static void leave_map(struct path *path)
 void map_evict_path(struct path *path)
 {
 	leave_map(path);
-	map_refuse_path(path, "another LUN of this target has the same WWID; this one may be a clone",
+	map_refuse_path(path,
+			"another LUN of this target has the same WWID; this one may be a clone",
 			duplicate_lun_hint);
 	list_append(&path->nexus->skipped, &path->skipped);
 }

@@ -14,8 +14,8 @@
 
 #define ROUND_ROBIN_NUMBER 2
 #define REVALIDATE_HOLD_MS 2000 /* our limit: how long I/O is queued while paths are revalidated */
-#define SWITCH_MS 30000U /* our limit: how long I/O is queued for a port group switch */
-#define SWITCH_WORK_MS 20000U /* the part of that for the switch itself, without alua-delay */
+#define SWITCH_MS 30000U        /* our limit: how long I/O is queued for a port group switch */
+#define SWITCH_WORK_MS 20000U   /* the part of that for the switch itself, without alua-delay */
 #define UNMAPPED_HOLD_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
 
 bool map_asymmetric(const struct map *map)
@@ -60,8 +60,8 @@ static void restrict_to_failover(struct map *map)
 		 missing);
 	refusal_set(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
 	events_report(map->manager->events, EVENT_MAP_UNPROTECTED,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
-		    "%s; %s", why, hint);
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
+		      "%s; %s", why, hint);
 }
 
 void map_choose_policy(struct map *map)
@@ -258,8 +258,7 @@ static uint32_t switch_hold_ms(const struct map *map)
 
 static void fill_no_path(const struct map *map, struct map_table *table)
 {
-	const struct map_no_path no_path =
-		no_path_of(map->manager, map->config, map->record);
+	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
 
 	if (is_logged_out(map)) {
 		table->no_path = PLANE_NO_PATH_FAIL;
@@ -271,7 +270,8 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 	 * The target has unmapped the LUN on a working session. This is not an outage, so fail
 	 * sooner.
 	 */
-	if (map->path_count == 0 && map->unmapped_by_target && table->no_path == PLANE_NO_PATH_TIMEOUT)
+	if (map->path_count == 0 && map->unmapped_by_target &&
+	    table->no_path == PLANE_NO_PATH_TIMEOUT)
 		table->no_path_timeout_ms = MIN_OF(table->no_path_timeout_ms, UNMAPPED_HOLD_MS);
 	/*
 	 * Queue I/O if a switch can provide a path. The data plane needs this before its last path
@@ -282,7 +282,8 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 	     (table->no_path == PLANE_NO_PATH_TIMEOUT && !map->reservation &&
 	      table->no_path_timeout_ms < switch_hold_ms(map)))) {
 		table->no_path = PLANE_NO_PATH_TIMEOUT;
-		table->no_path_timeout_ms = map->reservation ? PLANE_HOLD_PROTECTED_MS : switch_hold_ms(map);
+		table->no_path_timeout_ms = map->reservation ? PLANE_HOLD_PROTECTED_MS
+							     : switch_hold_ms(map);
 	}
 	if (table->no_path == PLANE_NO_PATH_FAIL && awaits_revalidation(map)) {
 		table->no_path = PLANE_NO_PATH_TIMEOUT;
@@ -316,8 +317,7 @@ static struct map_table *build_table(const struct map *map)
 
 static bool same_table(const struct map_table *a, const struct map_table *b)
 {
-	return a && a->path_count == b->path_count &&
-	       memcmp(a, b, table_bytes(b->path_count)) == 0;
+	return a && a->path_count == b->path_count && memcmp(a, b, table_bytes(b->path_count)) == 0;
 }
 
 static int publish_table(struct map *map, const struct map_table *table, struct fault *fault)

@@ -22,13 +22,14 @@ struct map_record *map_record_find(struct manager *manager, const char *wwid)
 	return NULL;
 }
 
-static bool is_name(const struct manager *manager, const char *name, const struct map_record *except)
+static bool is_name(const struct manager *manager, const char *name,
+		    const struct map_record *except)
 {
 	const struct hash_node *node = hash_first(&manager->records_by_name, hash_text(name));
 
 	for (; node; node = hash_next(node)) {
-		const struct map_record *record =
-			container_of(node, const struct map_record, by_name);
+		const struct map_record *record = container_of(node, const struct map_record,
+							       by_name);
 
 		if (record != except && strcmp(record->stored.name, name) == 0)
 			return true;
@@ -36,13 +37,14 @@ static bool is_name(const struct manager *manager, const char *name, const struc
 	return false;
 }
 
-static bool is_alias(const struct manager *manager, const char *name, const struct map_record *except)
+static bool is_alias(const struct manager *manager, const char *name,
+		     const struct map_record *except)
 {
 	const struct hash_node *node = hash_first(&manager->records_by_alias, hash_text(name));
 
 	for (; node; node = hash_next(node)) {
-		const struct map_record *record =
-			container_of(node, const struct map_record, by_alias);
+		const struct map_record *record = container_of(node, const struct map_record,
+							       by_alias);
 
 		if (record != except && strcmp(record->stored.alias, name) == 0)
 			return true;
@@ -182,14 +184,15 @@ static void choose_name(struct manager *manager, struct map_record *record,
 	snprintf(numbers->prefix, sizeof(numbers->prefix), "%s", prefix);
 	do
 		snprintf(name, PLANE_NAME_MAX, "%s%u", prefix, numbers->next++);
-	while (map_name_taken(manager, name, record) || (config_objects && config_objects_has_map_name(config_objects, name)));
+	while (map_name_taken(manager, name, record) ||
+	       (config_objects && config_objects_has_map_name(config_objects, name)));
 }
 
 static struct store_map_target *add_target(struct map_record *record,
 					   const struct store_map_target *stored)
 {
-	struct store_map_target *grown =
-		reallocarray(record->targets, record->target_count + 1, sizeof(*grown));
+	struct store_map_target *grown = reallocarray(record->targets, record->target_count + 1,
+						      sizeof(*grown));
 
 	if (!grown)
 		return NULL;
@@ -236,8 +239,7 @@ static bool is_for(const struct store_path *stored, const struct nexus *nexus)
 	       iscsi_address_equal(&stored->address, nexus->address);
 }
 
-const struct store_path *map_record_path(const struct map_record *record,
-					 const struct nexus *nexus)
+const struct store_path *map_record_path(const struct map_record *record, const struct nexus *nexus)
 {
 	for (size_t i = 0; i < record->path_count; i++)
 		if (is_for(&record->paths[i], nexus))
@@ -247,8 +249,8 @@ const struct store_path *map_record_path(const struct map_record *record,
 
 static int add_path(struct map_record *record, const struct store_path *stored)
 {
-	struct store_path *grown =
-		reallocarray(record->paths, record->path_count + 1, sizeof(*grown));
+	struct store_path *grown = reallocarray(record->paths, record->path_count + 1,
+						sizeof(*grown));
 
 	if (!grown)
 		return -ENOMEM;
@@ -257,8 +259,7 @@ static int add_path(struct map_record *record, const struct store_path *stored)
 	return 0;
 }
 
-int map_records_load(struct manager *manager, const struct store_image *image,
-		     struct fault *fault)
+int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
 	for (size_t i = 0; i < image->map_count; i++) {
 		struct map_record *record = calloc(1, sizeof(*record));
@@ -278,13 +279,15 @@ int map_records_load(struct manager *manager, const struct store_image *image,
 		struct map_record *record = map_record_find(manager, image->map_targets[i].wwid);
 
 		if (record && !add_target(record, &image->map_targets[i]))
-			return fault_set(fault, -ENOMEM, "no memory for the stored targets of maps");
+			return fault_set(fault, -ENOMEM,
+					 "no memory for the stored targets of maps");
 	}
 	for (size_t i = 0; i < image->map_lun_count; i++) {
 		struct map_record *record = map_record_find(manager, image->map_luns[i].wwid);
 
 		if (record && !map_record_add_lun(record, &image->map_luns[i]))
-			return fault_set(fault, -ENOMEM, "cannot load the LUNs of maps: out of memory");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the LUNs of maps: out of memory");
 	}
 	for (size_t i = 0; i < image->binding_count; i++) {
 		struct map_record *record = map_record_find(manager, image->bindings[i].wwid);

@@ -32,7 +32,7 @@ bool nexus_same_array(const struct nexus *nexus, const struct nexus *other)
 {
 	return strcmp(nexus->target, other->target) == 0 ||
 	       config_same_array(nexus->manager->setup.config, nexus_array_name(nexus),
-				   nexus_array_name(other));
+				 nexus_array_name(other));
 }
 
 bool map_is_on_array(const struct map *map, const struct nexus *nexus)
@@ -61,7 +61,8 @@ static bool is_suffix(const char *text)
 static bool is_suffix_of(const char *text, const char *array_name)
 {
 	return is_suffix(text) &&
-	       (uint32_t)strtoul(text + 1, NULL, 16) - (uint32_t)hash_text(array_name) < SUFFIXES_MAX;
+	       (uint32_t)strtoul(text + 1, NULL, 16) - (uint32_t)hash_text(array_name) <
+		       SUFFIXES_MAX;
 }
 
 /* Returns the length of the WWID without its suffix, or 0 if it has no suffix. */
@@ -116,7 +117,8 @@ static bool has_suffixed_duplicate(const struct manager *manager, const char *ww
 	struct hash_node *node = hash_first(&manager->records_by_shown, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
-		const struct map_record *record = container_of(node, struct map_record, by_reported_wwid);
+		const struct map_record *record = container_of(node, struct map_record,
+							       by_reported_wwid);
 
 		if (strncmp(record->stored.wwid, wwid, unsuffixed_length(record)) == 0 &&
 		    wwid[unsuffixed_length(record)] == '\0')
@@ -126,10 +128,11 @@ static bool has_suffixed_duplicate(const struct manager *manager, const char *ww
 }
 
 bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
-			 const char *identity)
+				 const char *identity)
 {
 	const char *wwid = record->stored.wwid;
-	const size_t length = unsuffixed_length(record) > 0 ? unsuffixed_length(record) : strlen(wwid);
+	const size_t length = unsuffixed_length(record) > 0 ? unsuffixed_length(record)
+							    : strlen(wwid);
 
 	if (strncmp(identity, wwid, length) != 0)
 		return false;
@@ -144,8 +147,8 @@ bool map_record_has_cluster_wwid(const struct manager *manager, const struct map
 static bool may_use(const struct manager *manager, const struct map_record *record,
 		    const struct path *path)
 {
-	return !record->map && (path->dsm.unit.identity.worldwide ||
-				is_record_of(manager, record, path->nexus));
+	return !record->map &&
+	       (path->dsm.unit.identity.worldwide || is_record_of(manager, record, path->nexus));
 }
 
 struct map_record *map_record_for(struct manager *manager, const struct path *path)
@@ -170,8 +173,8 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
  * WWID, the right one contains this LUN's disk, on any session to the target. The other holds
  * different data.
  */
-static bool find_preexisting_wwid(const struct manager *manager, const struct path *path, const char *reported,
-		      char wwid[STORE_WWID_SIZE])
+static bool find_preexisting_wwid(const struct manager *manager, const struct path *path,
+				  const char *reported, char wwid[STORE_WWID_SIZE])
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	const size_t length = strlen(reported);

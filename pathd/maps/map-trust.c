@@ -78,7 +78,8 @@ static bool has_stronger(const struct map *map, const struct nexus *nexus)
 }
 
 int map_record_check_auth(const struct map_record *record, const struct map *map,
-		      const struct config_map *config, const struct path *path, struct fault *fault)
+			  const struct config_map *config, const struct path *path,
+			  struct fault *fault)
 {
 	const struct store_map_target *known = find_target(record, path->nexus->target);
 	const enum store_auth auth = path->nexus->auth.now;
@@ -88,15 +89,17 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 	    !find_strongest(record, &strongest))
 		return 0;
 	if (known && auth < known->auth && has_stronger(map, path->nexus))
-		return fault_set(fault, -EACCES,
-				 "%.100s is logged in to %s, and was %s when it showed map %s before",
-				 path->nexus->target, auth_text(auth), auth_text(known->auth),
-				 record->stored.name);
+		return fault_set(
+			fault, -EACCES,
+			"%.100s is logged in to %s, and was %s when it showed map %s before",
+			path->nexus->target, auth_text(auth), auth_text(known->auth),
+			record->stored.name);
 	/*
 	 * If the first target had no CHAP, a later one with CHAP may be the genuine one. Do not mix
 	 * them.
 	 */
-	if (!known && (auth < strongest || (auth != STORE_AUTH_NONE && strongest == STORE_AUTH_NONE)))
+	if (!known &&
+	    (auth < strongest || (auth != STORE_AUTH_NONE && strongest == STORE_AUTH_NONE)))
 		return fault_set(fault, -EACCES,
 				 "%.100s is logged in to %s, the other targets of map %s are %s",
 				 path->nexus->target, auth_text(auth), record->stored.name,
@@ -106,7 +109,7 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 
 /* Ports of other transports are not verified, because an attacker cannot simply create one. */
 bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
-		       const struct path *path)
+			    const struct path *path)
 {
 	const struct nexus *nexus = path->nexus;
 
@@ -115,7 +118,7 @@ bool map_record_must_verify(const struct map_record *record, const struct config
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
 		if (config_same_array(nexus->manager->setup.config, record->targets[i].target_name,
-					nexus->target))
+				      nexus->target))
 			return false; /* the administrator has declared them one array */
 	return true;
 }
@@ -133,10 +136,10 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 			return;
 	nexus->told = true;
 	events_report(map->manager->events, EVENT_TARGET_SHARES_LUNS,
-		    &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
-					     NULL },
-		    "shows units that other targets show, too; the first is map %s",
-		    map->record->stored.name);
+		      &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
+					       NULL },
+		      "shows units that other targets show, too; the first is map %s",
+		      map->record->stored.name);
 }
 
 /*

@@ -12,7 +12,7 @@
 #include "pathd/dsm-probe-key.h"
 #include "task.h"
 
-#define RETRY_MS 2000   /* our limit: retry delay if a path did not respond */
+#define RETRY_MS 2000       /* our limit: retry delay if a path did not respond */
 #define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */
 
 const char verify_lun_hint[] =
@@ -26,7 +26,8 @@ struct mark {
 	uint32_t map_id;
 	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
 	struct task *task;
-	struct dsm_probe_key machine; /* after a failure, the path waits for a retry or its next login */
+	struct dsm_probe_key
+		machine; /* after a failure, the path waits for a retry or its next login */
 };
 
 static bool is_up(const struct path *path)
@@ -158,7 +159,8 @@ static const struct task_ops verification_ops = {
 
 /* ---- starting and stopping ---- */
 
-static void read_config(const struct map *map, const struct path *path, struct dsm_probe_key_config *out)
+static void read_config(const struct map *map, const struct path *path,
+			struct dsm_probe_key_config *out)
 {
 	const struct manager *manager = map->manager;
 	const struct path *known = choose_reference_path(map);
@@ -215,7 +217,7 @@ void map_verify_lun_begin(struct map *map, struct path *path)
 		return;
 	map->marked = path;
 	step(path->mark, &(struct dsm_probe_event){ .kind = DSM_PROBE_START,
-						     .now_ms = manager_now_ms(manager) });
+						    .now_ms = manager_now_ms(manager) });
 }
 
 void map_verify_lun_end(struct path *path)

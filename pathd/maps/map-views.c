@@ -228,8 +228,8 @@ bool map_is_removed(const struct map *map)
 
 bool map_has_no_path(const struct map *map)
 {
-	return (map->state == MANAGER_MAP_NEW && !map->refused) || map->state == MANAGER_MAP_QUEUEING ||
-	       map->state == MANAGER_MAP_FAILING;
+	return (map->state == MANAGER_MAP_NEW && !map->refused) ||
+	       map->state == MANAGER_MAP_QUEUEING || map->state == MANAGER_MAP_FAILING;
 }
 
 static bool has_problem(const struct map *map)
@@ -237,12 +237,13 @@ static bool has_problem(const struct map *map)
 	enum dsm_reservation_state state;
 
 	return map->refused || map_is_removed(map) || reservation_why_denied(map, &state) ||
-	       (map->state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0 : map->state != MANAGER_MAP_OK);
+	       (map->state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0
+					      : map->state != MANAGER_MAP_OK);
 }
 
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
-				 void (*visit)(void *owner, const struct manager_map_view *view),
-				 void *owner)
+				  void (*visit)(void *owner, const struct manager_map_view *view),
+				  void *owner)
 {
 	size_t count = 0;
 
@@ -251,7 +252,8 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 		const struct map *map;
 
 		list_for_each(map, &manager->maps, node)
-			if (map_has_no_path(map) == without_path && has_problem(map) && count++ < max)
+			if (map_has_no_path(map) == without_path && has_problem(map) &&
+			    count++ < max)
 				visit_map(map, visit, owner);
 	}
 }

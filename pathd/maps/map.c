@@ -19,8 +19,8 @@
 
 void map_note(struct map *map, const char *text)
 {
-	snprintf(map->last_event, sizeof(map->last_event), "%.*s",
-		 (int)sizeof(map->last_event) - 1, text);
+	snprintf(map->last_event, sizeof(map->last_event), "%.*s", (int)sizeof(map->last_event) - 1,
+		 text);
 	map->last_event_us = wall_clock_us();
 }
 
@@ -110,8 +110,8 @@ void path_config_from(const struct config_map *config, struct dsm_path_config *o
 		out->verify_period_ms = config->verify_interval_ms;
 	out->marginal = config->marginal.failures > 0;
 	if (out->marginal) {
-		out->marginal_failures =
-			(uint8_t)MIN_OF(config->marginal.failures, (uint32_t)DSM_PATH_FAILURES_MAX);
+		out->marginal_failures = (uint8_t)MIN_OF(config->marginal.failures,
+							 (uint32_t)DSM_PATH_FAILURES_MAX);
 		out->marginal_window_ms = config->marginal.window_ms;
 		out->marginal_hold_ms = config->marginal.hold_ms;
 	}
@@ -328,7 +328,8 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 				       map->published->no_path == PLANE_NO_PATH_FAIL
 			       ? MANAGER_MAP_FAILING
 			       : MANAGER_MAP_QUEUEING;
-	return all_paths_healthy(map) && map->absent_count == 0 ? MANAGER_MAP_OK : MANAGER_MAP_DEGRADED;
+	return all_paths_healthy(map) && map->absent_count == 0 ? MANAGER_MAP_OK
+								: MANAGER_MAP_DEGRADED;
 }
 
 static const char *count_paths(struct map *map, size_t usable, char text[64])
@@ -344,7 +345,8 @@ static void update_path_counts(struct map *map, size_t usable)
 {
 	char text[64];
 
-	if (usable > 0 && (usable != map->counted_usable || map->path_count + map->absent_count != map->counted))
+	if (usable > 0 &&
+	    (usable != map->counted_usable || map->path_count + map->absent_count != map->counted))
 		map_note(map, count_paths(map, usable, text));
 }
 
@@ -426,8 +428,8 @@ void map_reconcile(struct map *map, bool may_open)
 	port_switch_reconcile(map);
 	if (map_usable(map, NULL) > 0)
 		map->no_path_extra_ms = 0;
-	if (map->recorded && !map->hidden && !map->removing &&
-	    (map->published || may_open) && !map_settle_delays(map))
+	if (map->recorded && !map->hidden && !map->removing && (map->published || may_open) &&
+	    !map_settle_delays(map))
 		map_publish(map);
 	update_state(map);
 	boot_maps_update(map);

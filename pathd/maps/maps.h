@@ -170,8 +170,8 @@ void lun_deletions_free(struct manager *manager);
  * zeroed except for its names. Returns -ENOSPC if there are too many sessions.
  * @wanted_id: the preferred session ID, or 0 for any
  */
-int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind, uint32_t wanted_id,
-	       struct fault *fault);
+int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind,
+	       uint32_t wanted_id, struct fault *fault);
 /** Frees the paths and tasks of @nexus, and removes it from the manager. */
 void nexus_clear(struct nexus *nexus);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
@@ -253,8 +253,8 @@ void scsi_port_remove(struct scsi_port *port, const char *why);
 struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
 
 /* task.c: SCSI commands that pathd itself sends */
-#define PROBES_PER_NEXUS 8 /* our limit: a target's command window starts small */
-#define CHECKS_PER_NEXUS 32 /* our limit: their commands fit a command window of 128 */
+#define PROBES_PER_NEXUS 8      /* our limit: a target's command window starts small */
+#define CHECKS_PER_NEXUS 32     /* our limit: their commands fit a command window of 128 */
 #define CHECKS_PER_SLOW_NEXUS 8 /* our limit: their commands fit a command window of 32 */
 void task_scan(struct nexus *nexus);
 void task_probe(struct path *path);
@@ -411,7 +411,8 @@ bool map_knows_lun(const struct map *map, const struct path *path);
 /** Returns whether a skipped path waits for @member, a path in a map, to report its WWID again. */
 bool map_has_unconfirmed_duplicate(const struct path *member);
 /** Adds an entry in memory only. Returns NULL if out of memory. */
-struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun);
+struct store_map_lun *map_record_add_lun(struct map_record *record,
+					 const struct store_map_lun *lun);
 /** Places the skipped paths again. Call when a probe or scan has finished. */
 void nexus_place_skipped(struct nexus *nexus);
 /** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
@@ -458,7 +459,7 @@ int map_identity_new(struct manager *manager, const struct path *path, char wwid
  * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.
  */
 bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
-			 const char *identity);
+				 const char *identity);
 /** Compares the LUNs of two maps like strcmp(), in an order that is the same on all hosts. */
 int map_compare_luns(const struct map *map, const struct map *other);
 
@@ -469,11 +470,11 @@ int map_compare_luns(const struct map *map, const struct map *other);
  * @map: the map of @record, or NULL if it does not exist
  */
 int map_record_check_auth(const struct map_record *record, const struct map *map,
-		      const struct config_map *config, const struct path *path,
-		      struct fault *fault);
+			  const struct config_map *config, const struct path *path,
+			  struct fault *fault);
 /** Returns whether the path's target must be verified with a probe key before the path may join. */
 bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
-		       const struct path *path);
+			    const struct path *path);
 /**
  * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
  */
@@ -487,7 +488,7 @@ bool map_record_has_target(const struct map_record *record, const char *target_n
  * @event: identifies the condition; must not be EVENT_STATE_CHANGE
  */
 void refusal_set(struct manager *manager, struct refusal **refusal, enum event event,
-		  const char *noun, const char *name, const char *reason, const char *hint);
+		 const char *noun, const char *name, const char *reason, const char *hint);
 /** Changes the name of the object that the entry refers to. @refusal may be NULL. */
 void refusal_rename(struct refusal *refusal, const char *noun, const char *name);
 /** Removes the entry from the status and frees it. Does nothing if *@refusal is NULL. */
@@ -562,7 +563,8 @@ void map_remove_for_logout(struct map *map);
 /** Callbacks for a map removal: the data plane has refused it, or has completed it. */
 void map_on_remove_failed(struct map *map, struct fault *fault); /* prefixes @fault with the name */
 /** Like manager_map_rename(), but also if a configuration file sets the name. */
-int map_rename(struct map *map, const char *name, const struct manager_reply *reply, struct fault *fault);
+int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
+	       struct fault *fault);
 void map_on_removed(struct map *map);
 /** The data plane cannot load the published table; or it now has, if @fault->code is 0. */
 void map_on_load_error(struct map *map, const struct fault *fault);
@@ -660,8 +662,7 @@ const struct store_fence *reservation_fence_by_peer(const struct reservation *re
 /* map-record.c */
 /** Returns whether the running system depends on the map; see state/system-maps.h. */
 bool map_record_is_system(const struct manager *manager, const struct map_record *record);
-int map_records_load(struct manager *manager, const struct store_image *image,
-		     struct fault *fault);
+int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 void map_records_free(struct manager *manager);
 /** Adds the record to the manager's list and hash tables. */
 void map_record_register(struct manager *manager, struct map_record *record);

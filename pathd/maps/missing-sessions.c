@@ -96,7 +96,8 @@ static bool has_path_of(const struct map *map, const struct nexus *nexus)
 
 static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
-	return nexus->awaited && should_provide_path(nexus, map->record) && !has_path_of(map, nexus);
+	return nexus->awaited && should_provide_path(nexus, map->record) &&
+	       !has_path_of(map, nexus);
 }
 
 size_t map_count_missing_paths(const struct map *map)

@@ -50,7 +50,8 @@ static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, str
 	for (uint32_t tried = 0; tried < 2 * PLANE_SESSIONS_MAX; tried++) {
 		const uint32_t next = (manager->last_session_id + 1) % PLANE_SESSIONS_MAX;
 		const bool avoid = tried < PLANE_SESSIONS_MAX &&
-				   (id_is_set(manager->ids_reserved, next) || id_is_set(manager->ids_used, next));
+				   (id_is_set(manager->ids_reserved, next) ||
+				    id_is_set(manager->ids_used, next));
 
 		manager->last_session_id = next;
 		if (next != 0 && !manager->by_id[next] && !avoid) {
@@ -64,8 +65,8 @@ static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, str
 
 /* ---- creation, destruction and state ---- */
 
-int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind, uint32_t wanted_id,
-	       struct fault *fault)
+int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind,
+	       uint32_t wanted_id, struct fault *fault)
 {
 	nexus->manager = manager;
 	nexus->kind = kind;
@@ -240,8 +241,9 @@ void nexus_bring_up(struct nexus *nexus)
 
 static void complete_rescan(struct nexus *nexus, const char *text, const struct fault *fault)
 {
-	command_part_session(nexus->rescan_command, nexus->portal[0] ? nexus->portal : nexus->target,
-			     text, nexus->id, fault);
+	command_part_session(nexus->rescan_command,
+			     nexus->portal[0] ? nexus->portal : nexus->target, text, nexus->id,
+			     fault);
 	command_release(take(nexus->rescan_command));
 }
 
@@ -274,7 +276,8 @@ void nexus_take_down(struct nexus *nexus)
 	nexus->probes_running = 0;
 	nexus->checks.out = nexus->checks.unanswered = 0;
 	nexus->rechecks.out = nexus->rechecks.unanswered = 0;
-	complete_rescan(nexus, NULL, &(struct fault){ .code = -ENOTCONN, .text = "the connection has ended" });
+	complete_rescan(nexus, NULL,
+			&(struct fault){ .code = -ENOTCONN, .text = "the connection has ended" });
 }
 
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])
@@ -294,8 +297,8 @@ void nexus_settle(struct nexus *nexus)
 	char text[NEXUS_SUMMARY_SIZE];
 
 	nexus_place_skipped(nexus);
-	if (nexus->number == 0 || nexus->scan || !nexus->scanned ||
-	    nexus->probes_running > 0 || nexus->left_out.looks > 0 || !list_empty(&nexus->waiting))
+	if (nexus->number == 0 || nexus->scan || !nexus->scanned || nexus->probes_running > 0 ||
+	    nexus->left_out.looks > 0 || !list_empty(&nexus->waiting))
 		return;
 	nexus_summarize(nexus, text);
 	nexus_clear_duplicates(nexus);

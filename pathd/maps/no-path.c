@@ -36,7 +36,8 @@ void no_path_set_preexisting(struct manager *manager, const struct map_record *r
 	const struct map_no_path no_path = no_path_of(manager, &manager->setup.config->map, record);
 
 	if (ops->map_expect && !(record->map && record->map->published))
-		ops->map_expect(manager->plane, record->stored.wwid, no_path.action, no_path.timeout_ms);
+		ops->map_expect(manager->plane, record->stored.wwid, no_path.action,
+				no_path.timeout_ms);
 }
 
 void no_path_restart_timeout(struct map *map)
@@ -49,9 +50,10 @@ void no_path_restart_timeout(struct map *map)
 		return;
 	if (table->no_path == PLANE_NO_PATH_QUEUE ||
 	    table->no_path_timeout_ms > now.timeout_ms + map->no_path_extra_ms)
-		map->no_path_extra_ms = now_us > map->since_us ?
-					 (uint32_t)MIN_OF((now_us - map->since_us) / 1000, EXTRA_MAX_MS) :
-					 0;
+		map->no_path_extra_ms = now_us > map->since_us
+						? (uint32_t)MIN_OF((now_us - map->since_us) / 1000,
+								   EXTRA_MAX_MS)
+						: 0;
 }
 
 uint64_t no_path_until_us(const struct map *map)

@@ -43,11 +43,11 @@ enum nexus_kind {
 
 /** LUNs that the target of a nexus reports, but that have no path. */
 struct left_out {
-	struct list units;   /* LUNs that are not usable disks; see skipped-luns.c */
-	unsigned int looks;  /* INQUIRY commands outstanding to those LUNs */
-	uint32_t unwanted;   /* LUNs that are not attached, or were detached */
-	uint32_t beyond;     /* LUNs beyond the limit for one session */
-	uint32_t unknown;    /* LUNs with an unknown addressing method */
+	struct list units;  /* LUNs that are not usable disks; see skipped-luns.c */
+	unsigned int looks; /* INQUIRY commands outstanding to those LUNs */
+	uint32_t unwanted;  /* LUNs that are not attached, or were detached */
+	uint32_t beyond;    /* LUNs beyond the limit for one session */
+	uint32_t unknown;   /* LUNs with an unknown addressing method */
 };
 
 /** The authentication method of a nexus. */
@@ -59,9 +59,10 @@ struct nexus_auth {
 
 /** Limits the number of concurrent path checks on a nexus; see task-check.c. */
 struct check_line {
-	struct list waiting;     /* struct task */
-	unsigned int out;        /* checks whose commands are outstanding */
-	unsigned int limit_reduction;   /* lowers the limit: +1 for a slow response, -1 for a fast one */
+	struct list waiting; /* struct task */
+	unsigned int out;    /* checks whose commands are outstanding */
+	unsigned int
+		limit_reduction; /* lowers the limit: +1 for a slow response, -1 for a fast one */
 	/*
 	 * Consecutive timeouts. They raise the limit, or checking all paths of an unresponsive port
 	 * would take minutes.
@@ -74,12 +75,12 @@ struct nexus {
 	struct list node; /* in manager->nexuses */
 	struct manager *manager;
 	enum nexus_kind kind;
-	uint32_t id;            /* session ID, for users and the data plane */
-	uint32_t number;        /* attachment number, see plane.h; 0: not connected */
-	const char *transport;  /* "iscsi", … */
-	const char *target;     /* target or port name; its nexuses share the pointer */
-	const char *portal;     /* as requested; "" if there is none */
-	const char *interface;  /* outgoing network interface; "": none or unknown */
+	uint32_t id;           /* session ID, for users and the data plane */
+	uint32_t number;       /* attachment number, see plane.h; 0: not connected */
+	const char *transport; /* "iscsi", … */
+	const char *target;    /* target or port name; its nexuses share the pointer */
+	const char *portal;    /* as requested; "" if there is none */
+	const char *interface; /* outgoing network interface; "": none or unknown */
 	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
 	const char *initiator;               /* NULL, like ->isid, if the transport has none */
 	const struct iscsi_isid *isid;
@@ -90,7 +91,7 @@ struct nexus {
 	bool refused;       /* valid with ->lost_us: the target responds, but rejects the login */
 	bool known;         /* its LUNs have been scanned and probed at least once */
 	struct list absent; /* in manager->absent_nexuses while it is down and not ->known */
-	bool wanted;   /* false: it is to be logged out */
+	bool wanted;        /* false: it is to be logged out */
 	bool awaited;  /* it has worked before or was named explicitly: report it if it is down */
 	bool reached;  /* it has been connected, by this daemon or before it started */
 	bool told;     /* it was logged that its target shares LUNs with other targets */
@@ -104,22 +105,22 @@ struct nexus {
 	unsigned int probes_running;
 	struct check_line checks;
 	struct check_line rechecks; /* for paths that have failed with a timeout */
-	uint64_t doubts; /* latest revalidation generation of its target; see plane.h */
-	bool doubted;    /* revalidate its paths at the end of this loop iteration */
-	bool ask_again;  /* check all its paths again when ->poll_timer fires */
-	bool mute;       /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
-	uint32_t asked;  /* ID of the path that was last polled instead of LUN 0 */
+	uint64_t doubts;            /* latest revalidation generation of its target; see plane.h */
+	bool doubted;               /* revalidate its paths at the end of this loop iteration */
+	bool ask_again;             /* check all its paths again when ->poll_timer fires */
+	bool mute;      /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
+	uint32_t asked; /* ID of the path that was last polled instead of LUN 0 */
 	sd_event_source *poll_timer; /* created on first use */
-	bool scanned;        /* a LUN scan has finished on this connection, perhaps with an error */
-	bool listed;         /* a LUN scan has succeeded on this connection */
-	bool manual_scan;    /* manual scan mode: only attached LUNs get paths */
-	bool has_old_disks;  /* it was adopted, and has not finished probing since */
+	bool scanned;       /* a LUN scan has finished on this connection, perhaps with an error */
+	bool listed;        /* a LUN scan has succeeded on this connection */
+	bool manual_scan;   /* manual scan mode: only attached LUNs get paths */
+	bool has_old_disks; /* it was adopted, and has not finished probing since */
 	bool scan_again;
 	enum lun_form lun_form;
 	struct left_out left_out;
-	uint16_t lun_list_capacity;   /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
-	uint32_t search_ms;  /* delay of the next scan for a vanished LUN; 0: none has vanished */
-	struct task *scan;   /* the running scan, or NULL */
+	uint16_t lun_list_capacity; /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
+	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
+	struct task *scan;  /* the running scan, or NULL */
 	sd_event_source *rescan_timer; /* created on first use */
 	struct command *rescan_command;
 };
@@ -162,12 +163,12 @@ struct path_attributes {
 };
 
 struct path {
-	struct list node;   /* in nexus->paths */
+	struct list node; /* in nexus->paths */
 	struct hash_node by_lun;
 	struct list in_line; /* in nexus->waiting, or unlinked */
-	struct list in_map; /* in map->paths; unlinked if ->map is NULL */
+	struct list in_map;  /* in map->paths; unlinked if ->map is NULL */
 	struct list skipped; /* in nexus->skipped, or unlinked */
-	struct list probed; /* in manager->probed_paths: probed in this loop iteration */
+	struct list probed;  /* in manager->probed_paths: probed in this loop iteration */
 	struct nexus *nexus;
 	struct map *map; /* NULL: not yet probed, not claimed or refused */
 	uint32_t id;
@@ -185,19 +186,20 @@ struct path {
 	sd_event_source *timer;
 	struct task *probe; /* the running probe, or NULL */
 	struct task *check;
-	bool on_target;   /* the last REPORT LUNS listed it */
+	bool on_target; /* the last REPORT LUNS listed it */
 	/* the last REPORT LUNS omitted it, unlike the previous one on this connection */
 	bool unmapped_by_target;
-	bool has_disk;    /* the kernel has had a disk for it on this connection */
-	bool in_use;      /* in the active path group */
-	bool unplaced;    /* probed, but in no map; ->last_event has the reason */
-	struct refusal *refusal; /* its problem entry in the status, or NULL */
-	bool wwid_mismatch_logged;    /* it was logged that the kernel has a different WWID for it */
-	bool released;    /* iSCSI only: not claimed, so its disk was released to the host */
-	bool left_alone;  /* pathd does not use it, and sends it no path checks */
-	struct lun_index_keys *waiting; /* in manager->waiting_by_lun: for a second path, or its map */
+	bool has_disk;             /* the kernel has had a disk for it on this connection */
+	bool in_use;               /* in the active path group */
+	bool unplaced;             /* probed, but in no map; ->last_event has the reason */
+	struct refusal *refusal;   /* its problem entry in the status, or NULL */
+	bool wwid_mismatch_logged; /* it was logged that the kernel has a different WWID for it */
+	bool released;   /* iSCSI only: not claimed, so its disk was released to the host */
+	bool left_alone; /* pathd does not use it, and sends it no path checks */
+	struct lun_index_keys
+		*waiting;  /* in manager->waiting_by_lun: for a second path, or its map */
 	struct mark *mark; /* running or failed verification, see map-verify-lun.c; or NULL */
-	uint32_t group;   /* from plan(), or POLICY_GROUP_NONE */
+	uint32_t group;    /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
 	struct latency check_latency; /* of the TEST UNIT READY commands of its checks */
 	uint64_t since_us;
@@ -210,7 +212,7 @@ struct path {
  */
 enum map_crash_recovery {
 	MAP_RECOVERY_NONE,
-	MAP_RECOVERY_DUE,     /* there may be some, and the map has not been opened since */
+	MAP_RECOVERY_DUE,      /* there may be some, and the map has not been opened since */
 	MAP_RECOVERY_UNLISTED, /* also, a session of that daemon no longer presents the LUN */
 };
 
@@ -220,7 +222,8 @@ struct map_record {
 	struct hash_node by_wwid;
 	struct hash_node by_name;
 	struct hash_node by_alias; /* hashed only if it has an alias */
-	struct hash_node by_reported_wwid; /* hashed only if its WWID has a suffix; see map-storage.c */
+	struct hash_node
+		by_reported_wwid; /* hashed only if its WWID has a suffix; see map-storage.c */
 	struct store_map stored;
 	struct store_path *paths; /* owned */
 	size_t path_count;
@@ -228,11 +231,11 @@ struct map_record {
 	size_t target_count;
 	struct store_map_lun *luns; /* at most one for each target; owned */
 	size_t lun_count;
-	struct map *map; /* the map that uses it now, or NULL */
+	struct map *map;                  /* the map that uses it now, or NULL */
 	const struct config_object *wish; /* its configuration section, not owned; or NULL */
 	bool config_changed; /* a reload has changed its settings, and this is not reported yet */
 	struct dsm_reservation_record reservation; /* intent NEW: none is stored */
-	struct store_fence *fences; /* one for each fenced key; owned */
+	struct store_fence *fences;                /* one for each fenced key; owned */
 	size_t fence_count;
 	bool changing; /* new settings are being written to the state database */
 	bool bound;    /* required by services: awaited at boot, and reported if missing */
@@ -270,27 +273,27 @@ struct map_table {
 };
 
 struct map {
-	struct list node;  /* in manager->maps */
+	struct list node; /* in manager->maps */
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
-	struct list dirty; /* in manager->dirty_maps, or unlinked */
-	struct list gathered; /* in manager->gathering.maps, or unlinked */
+	struct list dirty;           /* in manager->dirty_maps, or unlinked */
+	struct list gathered;        /* in manager->gathering.maps, or unlinked */
 	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
-	bool late;     /* the wait for more paths has timed out; see map-settle.c */
-	bool served;   /* a table with a usable path has been published */
+	bool late;           /* the wait for more paths has timed out; see map-settle.c */
+	bool served;         /* a table with a usable path has been published */
 	struct manager *manager;
 	uint32_t id;
 	struct map_record *record;
-	bool recorded; /* the record is stored, so the map may be published */
-	bool hidden;   /* removed by a command, until a path is probed again */
+	bool recorded;               /* the record is stored, so the map may be published */
+	bool hidden;                 /* removed by a command, until a path is probed again */
 	struct logout_wait *leaving; /* the logout that waits for its removal, or NULL */
-	struct command *removal; /* the command that waits for its removal, or NULL */
-	bool detaching; /* a detach is running: a new path must not restore the map */
-	bool removing; /* a removal is pending in the data plane */
-	bool kept;     /* its removal failed; not retried until its users or paths change */
-	bool last_path_logged_out;   /* the most recently removed path was logged out */
-	bool unmapped_by_target; /* the most recently removed path was unmapped by the target */
-	bool renamed;  /* its name or alias differs from the published one */
+	struct command *removal;     /* the command that waits for its removal, or NULL */
+	bool detaching;              /* a detach is running: a new path must not restore the map */
+	bool removing;               /* a removal is pending in the data plane */
+	bool kept; /* its removal failed; not retried until its users or paths change */
+	bool last_path_logged_out; /* the most recently removed path was logged out */
+	bool unmapped_by_target;   /* the most recently removed path was unmapped by the target */
+	bool renamed;              /* its name or alias differs from the published one */
 	bool inherited; /* its first size and write protection came from an existing kernel table */
 	bool allow_weak_id;
 	const struct config_map *config; /* options for its product, or &->own_config */
@@ -299,24 +302,24 @@ struct map {
 	struct dsm_lun unit;
 	struct list paths;
 	size_t path_count;
-	size_t in_service; /* paths for which dsm_path_in_service() is true */
-	size_t mismatched; /* paths in service that handle no I/O; see map-attributes.c */
-	size_t absent_count; /* expected paths that it lacks; see missing-sessions.c */
+	size_t in_service;           /* paths for which dsm_path_in_service() is true */
+	size_t mismatched;           /* paths in service that handle no I/O; see map-attributes.c */
+	size_t absent_count;         /* expected paths that it lacks; see missing-sessions.c */
 	struct map_table *published; /* NULL: the map does not exist in the data plane */
 	const struct policy_ops *policy;
 	enum manager_policy_source policy_source;
 	struct reservation *reservation; /* NULL: it does not use persistent reservations */
 	struct refusal *refusal; /* status entry: map ->lookalike has the same WWID; or NULL */
 	uint32_t lookalike;
-	struct refusal *second_user; /* status entry: the LUN is used outside the map; or NULL */
-	struct refusal *full;        /* status entry: the client limit is reached; or NULL */
-	uint64_t client_limit_event_ms;       /* time of the last client limit event */
-	struct map_alerts *complaints; /* alerts of its LUN; NULL: none so far */
-	struct refusal *unprotected; /* status entry: reservations are unavailable; or NULL */
+	struct refusal *second_user;    /* status entry: the LUN is used outside the map; or NULL */
+	struct refusal *full;           /* status entry: the client limit is reached; or NULL */
+	uint64_t client_limit_event_ms; /* time of the last client limit event */
+	struct map_alerts *complaints;  /* alerts of its LUN; NULL: none so far */
+	struct refusal *unprotected;    /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
 	bool starved;
-	bool awaits_drain; /* no path may be enabled; see sessions/write-drain-outage.c */
+	bool awaits_drain;         /* no path may be enabled; see sessions/write-drain-outage.c */
 	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
 	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */
 	bool expired;
@@ -324,15 +327,15 @@ struct map {
 	uint32_t clients;
 	uint32_t failovers; /* how often an active path failed and another one took over */
 	struct map_timeout silence;
-	bool looking; /* a refresh of ->clients is pending in the data plane */
-	struct path *marked; /* the path that is being verified against it, or NULL */
+	bool looking;             /* a refresh of ->clients is pending in the data plane */
+	struct path *marked;      /* the path that is being verified against it, or NULL */
 	struct task *port_groups; /* the running REPORT TARGET PORT GROUPS, or NULL */
 	bool port_groups_again;
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
-	char trouble[FAULT_TEXT_MAX]; /* the last reported error in loading its table */
-	bool refused;      /* because of that error, the map has no device at all */
-	size_t counted_usable; /* number of usable paths, as last reported */
-	size_t counted;        /* number of all paths, as last reported */
+	char trouble[FAULT_TEXT_MAX];    /* the last reported error in loading its table */
+	bool refused;                    /* because of that error, the map has no device at all */
+	size_t counted_usable;           /* number of usable paths, as last reported */
+	size_t counted;                  /* number of all paths, as last reported */
 	char last_event[160];
 	uint64_t last_event_us;
 };

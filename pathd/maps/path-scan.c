@@ -55,7 +55,8 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	struct path *after;
 
 	list_for_each(path, &nexus->paths, node) {
-		path->unmapped_by_target = path->on_target && nexus->scanned && nexus->kind == NEXUS_ISCSI;
+		path->unmapped_by_target = path->on_target && nexus->scanned &&
+					   nexus->kind == NEXUS_ISCSI;
 		path->on_target = false;
 	}
 	lun_form_learn(nexus, luns, count);

@@ -28,8 +28,8 @@ static void put_device(struct json_object *out, const struct path *path)
 	char name[32] = "";
 
 	if (manager->setup.plane_ops->lun_device_name)
-		manager->setup.plane_ops->lun_device_name(manager->plane, path->nexus->id, path->lun,
-						      name);
+		manager->setup.plane_ops->lun_device_name(manager->plane, path->nexus->id,
+							  path->lun, name);
 	put_text(out, "device", name);
 }
 

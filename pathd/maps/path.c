@@ -20,8 +20,7 @@ void path_name(const struct path *path, char text[32])
 	if (scsi_lun_number(path->lun, &number) == 0)
 		snprintf(text, 32, "%u:%u", path->nexus->id, number);
 	else
-		snprintf(text, 32, "%u:0x%016llx", path->nexus->id,
-			 (unsigned long long)path->lun);
+		snprintf(text, 32, "%u:0x%016llx", path->nexus->id, (unsigned long long)path->lun);
 }
 
 void path_note(struct path *path, const char *text)
@@ -134,19 +133,20 @@ static void log_change(struct path *path, enum dsm_path_state before)
 	/* Emit no events for the intermediate states, only for the state that they lead to. */
 	if (now == DSM_PATH_PROBING || now == DSM_PATH_VERIFYING)
 		return;
-	events_report_path(manager->events, replaced ? EVENT_LUN_WWID_CHANGED : EVENT_STATE_CHANGE,
-		    &(struct event_subject){
-			    .level = replaced || now == DSM_PATH_FAILED || now == DSM_PATH_MARGINAL ||
-						     (now == DSM_PATH_DOWN && path->nexus->wanted)
-					     ? MANAGER_EVENT_WARNING
-					     : MANAGER_EVENT_INFO,
-			    .noun = "path",
-			    .object = name,
-			    .from = manager_path_state_name(state_of(before, true)),
-			    .to = manager_path_state_name(state_of(now, true)),
-		    },
-		    map, "%s%s%s: %s", map ? map : "", map ? " through " : "",
-		    path->nexus->portal[0] ? path->nexus->portal : path->nexus->target, why);
+	events_report_path(
+		manager->events, replaced ? EVENT_LUN_WWID_CHANGED : EVENT_STATE_CHANGE,
+		&(struct event_subject){
+			.level = replaced || now == DSM_PATH_FAILED || now == DSM_PATH_MARGINAL ||
+						 (now == DSM_PATH_DOWN && path->nexus->wanted)
+					 ? MANAGER_EVENT_WARNING
+					 : MANAGER_EVENT_INFO,
+			.noun = "path",
+			.object = name,
+			.from = manager_path_state_name(state_of(before, true)),
+			.to = manager_path_state_name(state_of(now, true)),
+		},
+		map, "%s%s%s: %s", map ? map : "", map ? " through " : "",
+		path->nexus->portal[0] ? path->nexus->portal : path->nexus->target, why);
 }
 
 static void arm_timer(struct path *path)
@@ -350,8 +350,8 @@ static void compare_identity(struct path *path)
 	path->wwid_mismatch_logged = true;
 	path_name(path, name);
 	events_report(manager->events, EVENT_WWID_MISMATCH,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-		    "the unit says that it is %s, the kernel takes it for %s", wwid, text);
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
+		      "the unit says that it is %s, the kernel takes it for %s", wwid, text);
 }
 
 void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *unit, uint32_t events,
@@ -360,7 +360,8 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *uni
 	struct nexus *nexus = path->nexus;
 	const uint64_t old_blocks = path->dsm.unit.geometry.capacity_blocks;
 	const bool was_read_only = path->dsm.unit.read_only;
-	const bool was_verified = path->dsm.verified && path->attributes.source == PATH_PROBED_ACTIVE;
+	const bool was_verified = path->dsm.verified &&
+				  path->attributes.source == PATH_PROBED_ACTIVE;
 	struct dsm_path_event event = { .nexus = number };
 
 	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV)) {
@@ -415,14 +416,16 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *uni
  * itself, because it must stop I/O immediately. Every session detects a vanished LUN separately,
  * but only the first needs to start the revalidation.
  */
-static bool triggers_revalidation(const struct path *path, const struct dsm_rule *rule, bool different_lun)
+static bool triggers_revalidation(const struct path *path, const struct dsm_rule *rule,
+				  bool different_lun)
 {
-	return different_lun || (rule && (rule->events & DSM_EVENTS_REVALIDATE) &&
-			      !(rule->events & DSM_EVENT_ATTENTION) &&
-			      path->doubts >= path->nexus->doubts);
+	return different_lun ||
+	       (rule && (rule->events & DSM_EVENTS_REVALIDATE) &&
+		!(rule->events & DSM_EVENT_ATTENTION) && path->doubts >= path->nexus->doubts);
 }
 
-void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule, bool different_lun)
+void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule,
+		   bool different_lun)
 {
 	const struct manager *manager = path->nexus->manager;
 	struct dsm_path_event event = {
@@ -483,15 +486,16 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	const struct map *map;
 
 	if (!path)
-		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
+		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u",
+				       path_id);
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_usable(map, path) == 0 &&
 	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_refresh_clients)))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
-				     "it is the last usable path of map %s, which %s users",
-				     map->record->stored.name,
-				     map->clients > 0 ? "has" : "may have");
+				       "it is the last usable path of map %s, which %s users",
+				       map->record->stored.name,
+				       map->clients > 0 ? "has" : "may have");
 	path_event(path, &event);
 	return 0;
 }
@@ -502,7 +506,8 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	struct dsm_path_event event = { .kind = DSM_PATH_ADMIN_REINSTATE };
 
 	if (!path)
-		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
+		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u",
+				       path_id);
 	path_event(path, &event);
 	return 0;
 }

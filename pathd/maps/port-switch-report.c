@@ -13,11 +13,12 @@ static const char *const reasons[] = {
 	[DSM_SWITCH_MANUAL] = "by command",
 };
 
-static void emit(struct map *map, enum event event, enum manager_event_level level, const char *text)
+static void emit(struct map *map, enum event event, enum manager_event_level level,
+		 const char *text)
 {
 	events_report(map->manager->events, event,
-		    &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL }, "%s",
-		    text);
+		      &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL },
+		      "%s", text);
 }
 
 static void complete_request(struct port_switch *port_switch, const struct fault *fault)
@@ -47,27 +48,30 @@ static void report_failed(struct map *map)
 
 	fault_set(&fault, -EREMOTEIO, "cannot switch to port group %u: %s%s", attempt->group_id,
 		  port_switch->answer,
-		  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN ? "; the unit may do it all the same" : "");
+		  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN ? "; the unit may do it all the same"
+							       : "");
 	if (attempt->reason == DSM_SWITCH_MANUAL)
 		complete_request(port_switch, &fault);
 	else if (attempt->failures == 1) /* it is retried, so log only the first failure */
 		emit(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, fault.text);
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
 		refusal_set(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
-			     "map", map->record->stored.name, fault.text,
-			     "pathd asks again; bring back a path to the active group, or have the "
-			     "storage move the unit");
+			    "map", map->record->stored.name, fault.text,
+			    "pathd asks again; bring back a path to the active group, or have the "
+			    "storage move the unit");
 }
 
 static void report_yielded(struct map *map)
 {
-	static const char why[] = "its unit is switched away again and again: another host needs it in "
-				  "a port group that this one has no path to, and keeps it now";
+	static const char why[] =
+		"its unit is switched away again and again: another host needs it in "
+		"a port group that this one has no path to, and keeps it now";
 
 	emit(map, EVENT_PORT_GROUP_CONTENDED, MANAGER_EVENT_ERROR, why);
-	refusal_set(map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
-		     map->record->stored.name, why,
-		     "give all hosts paths to the same port groups; `pathctl map switch` takes the unit");
+	refusal_set(
+		map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
+		map->record->stored.name, why,
+		"give all hosts paths to the same port groups; `pathctl map switch` takes the unit");
 }
 
 static void report_abandoned(struct map *map)
@@ -111,10 +115,12 @@ void port_switch_report(struct map *map, uint32_t todo)
  * Without @path_id, chooses the preferred group, or any standby group if the map has no usable
  * path.
  */
-static const struct dsm_switch_path *choose(const struct map *map, const struct dsm_switch_path *paths,
-					    size_t count, const uint32_t *path_id)
+static const struct dsm_switch_path *choose(const struct map *map,
+					    const struct dsm_switch_path *paths, size_t count,
+					    const uint32_t *path_id)
 {
-	const struct dsm_switch_path *preferred_path = path_id ? NULL : dsm_switch_preferred(paths, count);
+	const struct dsm_switch_path *preferred_path = path_id ? NULL
+							       : dsm_switch_preferred(paths, count);
 	const bool no_active_path = map_usable(map, NULL) == 0;
 
 	if (preferred_path && (preferred_path->reach == DSM_SWITCH_READY || !no_active_path))
@@ -134,13 +140,15 @@ static int check_map(const struct map *map, struct fault *fault)
 	const char *obstacle = reservation_why_denied(map, &state);
 
 	if (!map->port_switch)
-		return fault_set(fault, -EOPNOTSUPP,
-				 "the unit of map %s has no port groups that can be switched (explicit ALUA)",
-				 name);
+		return fault_set(
+			fault, -EOPNOTSUPP,
+			"the unit of map %s has no port groups that can be switched (explicit ALUA)",
+			name);
 	if (map->port_switch->order)
 		return fault_set(fault, -EALREADY, "map %s is being switched", name);
 	if (obstacle)
-		return fault_set(fault, -EACCES, "this node may not switch map %s: %s", name, obstacle);
+		return fault_set(fault, -EACCES, "this node may not switch map %s: %s", name,
+				 obstacle);
 	return 0;
 }
 
@@ -164,9 +172,10 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 					 : "map %s has no preferred port group: name a path",
 				 name);
 	if (path->reach != DSM_SWITCH_READY)
-		return fault_set(fault, -ENOTCONN,
-				 "the path to port group %u of map %s is down, failed or without its key",
-				 path->group_id, name);
+		return fault_set(
+			fault, -ENOTCONN,
+			"the path to port group %u of map %s is down, failed or without its key",
+			path->group_id, name);
 	code = command_new(manager, reply, &map->port_switch->order, fault);
 	if (code < 0)
 		return code;

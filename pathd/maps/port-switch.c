@@ -30,10 +30,9 @@ static enum dsm_switch_readiness readiness_of(const struct path *path)
 	if (dsm->state == DSM_PATH_PROBING && dsm->reason != DSM_PATH_REASON_PROBE_FAILED &&
 	    dsm->reason != DSM_PATH_REASON_LUN_GONE)
 		return DSM_SWITCH_PENDING;
-	if (!dsm->verified ||
-	    !(dsm_path_in_service(dsm) || dsm->state == DSM_PATH_MARGINAL ||
-	      dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION ||
-	      dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE))
+	if (!dsm->verified || !(dsm_path_in_service(dsm) || dsm->state == DSM_PATH_MARGINAL ||
+				dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION ||
+				dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE))
 		return DSM_SWITCH_UNUSABLE;
 	/* A node that is fenced, or has not joined, has no registered path and so cannot switch. */
 	return !map->reservation || path->registered ? DSM_SWITCH_READY : DSM_SWITCH_PENDING;
@@ -55,7 +54,8 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 			.state = port->state,
 			.reach = readiness_of(path),
 			.marginal = path->dsm.state == DSM_PATH_MARGINAL,
-			.wanted = path->setting.preferred || path->setting.role == POLICY_ROLE_PRIMARY,
+			.wanted = path->setting.preferred ||
+				  path->setting.role == POLICY_ROLE_PRIMARY,
 			.preferred = port->preferred,
 		};
 	}
@@ -142,7 +142,7 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 /* ---- SET TARGET PORT GROUPS ---- */
 
 static enum dsm_switch_result classify_result(const struct plane_result *result,
-					const struct dsm_outcome *outcome)
+					      const struct dsm_outcome *outcome)
 {
 	if (result->outcome == PLANE_OUTCOME_NOT_SENT)
 		return DSM_SWITCH_RESULT_REFUSED;
@@ -160,7 +160,8 @@ static void save_result_text(struct port_switch *port_switch, const struct dsm_o
 	const char *text = dsm_classify(outcome)->name;
 
 	if (outcome->transport == DSM_TRANSPORT_DELIVERED && outcome->sense.valid) {
-		scsi_sense_format(&outcome->sense, port_switch->answer, sizeof(port_switch->answer));
+		scsi_sense_format(&outcome->sense, port_switch->answer,
+				  sizeof(port_switch->answer));
 		return;
 	}
 	if (outcome->transport == DSM_TRANSPORT_DELIVERED && outcome->status == SCSI_GOOD)
@@ -189,7 +190,8 @@ static void on_response(struct task *task, const struct plane_result *result)
 	port_switch->looked = false;
 	port_switch->stale = map->port_groups != NULL;
 	map_touch(map);
-	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_RESERVATION_CONFLICT)
+	if (result->outcome == PLANE_OUTCOME_RESPONSE &&
+	    result->status == SCSI_RESERVATION_CONFLICT)
 		reservation_suspect(map);
 	else if (answer == DSM_SWITCH_RESULT_ATTENTION && path) /* it is reported only once */
 		path_on_rule(path, number, dsm_classify(&outcome), false);
@@ -207,9 +209,10 @@ static void send_command(struct map *map)
 	unsigned int length;
 
 	if (!task) {
-		snprintf(port_switch->answer, sizeof(port_switch->answer), "no memory for a command");
+		snprintf(port_switch->answer, sizeof(port_switch->answer),
+			 "no memory for a command");
 		dsm_switch_completed(&port_switch->machine, DSM_SWITCH_RESULT_REFUSED,
-				    manager_now_ms(map->manager));
+				     manager_now_ms(map->manager));
 		map_touch(map);
 		return;
 	}

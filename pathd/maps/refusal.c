@@ -25,7 +25,7 @@ void refusal_rename(struct refusal *refusal, const char *noun, const char *name)
 }
 
 void refusal_set(struct manager *manager, struct refusal **refusal, enum event event,
-		  const char *noun, const char *name, const char *reason, const char *hint)
+		 const char *noun, const char *name, const char *reason, const char *hint)
 {
 	if (!*refusal) {
 		*refusal = calloc(1, sizeof(**refusal));

@@ -57,8 +57,8 @@ static void run_deletion(struct manager *manager, const struct lun_deletion *del
 void lun_deletions_run(struct manager *manager)
 {
 	while (!list_empty(&manager->ended_luns)) {
-		struct lun_deletion *deletion =
-			list_first(&manager->ended_luns, struct lun_deletion, node);
+		struct lun_deletion *deletion = list_first(&manager->ended_luns,
+							   struct lun_deletion, node);
 
 		list_remove(&deletion->node);
 		run_deletion(manager, deletion);
@@ -69,8 +69,8 @@ void lun_deletions_run(struct manager *manager)
 void lun_deletions_free(struct manager *manager)
 {
 	while (!list_empty(&manager->ended_luns)) {
-		struct lun_deletion *deletion =
-			list_first(&manager->ended_luns, struct lun_deletion, node);
+		struct lun_deletion *deletion = list_first(&manager->ended_luns,
+							   struct lun_deletion, node);
 
 		list_remove(&deletion->node);
 		free(deletion);

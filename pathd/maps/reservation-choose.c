@@ -30,7 +30,7 @@ bool reservation_has_key(const struct reservation *reservation, uint64_t key)
 }
 
 bool reservation_is_exempt(const struct reservation *reservation,
-			  const struct dsm_reservation_request *order)
+			   const struct dsm_reservation_request *order)
 {
 	enum dsm_reservation_intent intent;
 	struct dsm_reservation_view view;
@@ -41,7 +41,8 @@ bool reservation_is_exempt(const struct reservation *reservation,
 	 * A forced join replaces a host on all its LUNs. reservation_must_be_named() protects
 	 * foreign LUNs.
 	 */
-	if (intent == DSM_RESERVATION_DUPLICATE_ID && order->verb == DSM_RESERVATION_JOIN && order->force)
+	if (intent == DSM_RESERVATION_DUPLICATE_ID && order->verb == DSM_RESERVATION_JOIN &&
+	    order->force)
 		return false;
 	if (intent == DSM_RESERVATION_FOREIGN || intent == DSM_RESERVATION_DUPLICATE_ID)
 		return order->verb != DSM_RESERVATION_VERIFY;
@@ -78,12 +79,13 @@ bool reservation_must_be_named(const struct reservation *reservation,
 	const uint64_t own = reservation->config.key;
 	struct dsm_reservation_view view;
 
-	if (!order->force || reservation_is_fence(order) ||
-	    order->verb == DSM_RESERVATION_REKEY || order->verb == DSM_RESERVATION_LEAVE)
+	if (!order->force || reservation_is_fence(order) || order->verb == DSM_RESERVATION_REKEY ||
+	    order->verb == DSM_RESERVATION_LEAVE)
 		return false;
 	dsm_reservation_view(reservation->unit, &view);
 	for (size_t i = 0; i < reservation->key_count; i++)
-		if (reservation_key_owner(reservation->keys[i].key, own) >= RESERVATION_KEY_FOREIGN &&
+		if (reservation_key_owner(reservation->keys[i].key, own) >=
+			    RESERVATION_KEY_FOREIGN &&
 		    !reservation_key_is_probe(reservation->keys[i].key))
 			return true;
 	return !view.keys_known;
@@ -116,12 +118,12 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 
 	if (!map)
 		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
-				     order->map);
+				       order->map);
 	missing = reservation_why_unavailable(map);
 	if (!accepts_request(map, &order->order))
 		return fault_set_cause(fault, CAUSE_NO_RESERVATIONS, -EOPNOTSUPP,
-				     "it is not protected%s%s", missing ? ": " : "",
-				     missing ? missing : "");
+				       "it is not protected%s%s", missing ? ": " : "",
+				       missing ? missing : "");
 	*out = map;
 	return reservation_may_begin(map->reservation, fault);
 }
@@ -155,8 +157,8 @@ int reservation_choose(struct manager *manager, const struct manager_reservation
 		return choose_one(manager, order, *out, fault);
 	*count = choose_all(manager, order, *out);
 	if (*count == 0)
-		return fault_set(fault, manager->setup.config->reservation.use ? -ENOENT
-									       : -EOPNOTSUPP,
+		return fault_set(fault,
+				 manager->setup.config->reservation.use ? -ENOENT : -EOPNOTSUPP,
 				 manager->setup.config->reservation.use
 					 ? "no map is protected"
 					 : "reservations are not in use: see [reservation] in "

@@ -90,7 +90,8 @@ bool reservation_awaits_required(const struct reservation *reservation)
 	const struct map_record *record;
 	bool expected = false;
 
-	if (!reservation->returns || manager_now_ms(manager) >= reservation->back_ms + REQUIRED_LUN_WAIT_MS)
+	if (!reservation->returns ||
+	    manager_now_ms(manager) >= reservation->back_ms + REQUIRED_LUN_WAIT_MS)
 		return false;
 	list_for_each(record, &manager->map_records, node) {
 		if (record->map && shows_fence_state(record->map))
@@ -145,12 +146,14 @@ static void log_fenced_peer(struct reservation *reservation)
 		return;
 	reservation->outcast = outcast;
 	reservation_key_describe(outcast, reservation->config.key, owner_text, sizeof(owner_text));
-	events_report(reservation->map->manager->events, EVENT_FENCED_NODE_REGISTERED,
-		    &(struct event_subject){ .level = MANAGER_EVENT_WARNING,
-					     .noun = "reservation",
-					     .object = reservation->map->record->stored.name },
-		    "it is back, and not used yet: %s has a key there, and on no unit that decides "
-		    "fences", owner_text);
+	events_report(
+		reservation->map->manager->events, EVENT_FENCED_NODE_REGISTERED,
+		&(struct event_subject){ .level = MANAGER_EVENT_WARNING,
+					 .noun = "reservation",
+					 .object = reservation->map->record->stored.name },
+		"it is back, and not used yet: %s has a key there, and on no unit that decides "
+		"fences",
+		owner_text);
 }
 
 void reservation_recheck_returned(const struct reservation *read)

@@ -54,8 +54,9 @@ int map_record_add_fence(struct map_record *record, const struct store_fence *st
 }
 
 /* Saves @fence in memory and in the state database. @done: as for manager_store() */
-static int save_fence(struct manager *manager, struct map_record *record, const struct store_fence *fence,
-		store_done_fn done, void *owner, struct fault *fault)
+static int save_fence(struct manager *manager, struct map_record *record,
+		      const struct store_fence *fence, store_done_fn done, void *owner,
+		      struct fault *fault)
 {
 	struct store_change put = { .kind = STORE_PUT_FENCE, .fence = *fence };
 
@@ -81,7 +82,7 @@ static void copy_keys(const struct reservation *reservation, struct store_keys *
 }
 
 static void cancel_fence(struct manager *manager, struct map_record *record,
-		    const struct store_fence *pending, const char *why)
+			 const struct store_fence *pending, const char *why)
 {
 	struct store_fence fence = *pending;
 
@@ -93,8 +94,8 @@ static void cancel_fence(struct manager *manager, struct map_record *record,
 		reservation_update_paths(record->map->reservation);
 }
 
-static void log_cancelled_fence(struct manager *manager, const struct map_record *record, uint64_t victim,
-			  const char *why)
+static void log_cancelled_fence(struct manager *manager, const struct map_record *record,
+				uint64_t victim, const char *why)
 {
 	char owner_text[32];
 
@@ -117,7 +118,8 @@ static void cancel_pending_fences_of(struct manager *manager, const struct store
 	list_for_each(record, &manager->map_records, node) {
 		const struct store_fence *pending = find(record, victim);
 
-		if (!pending || pending->state != STORE_FENCE_PENDING || pending->requested_us > requested_us)
+		if (!pending || pending->state != STORE_FENCE_PENDING ||
+		    pending->requested_us > requested_us)
 			continue;
 		cancel_fence(manager, record, pending, why);
 		log_cancelled_fence(manager, record, victim, why);
@@ -172,7 +174,7 @@ void reservation_note_keys(struct reservation *reservation)
 }
 
 void reservation_store_fence(struct reservation *reservation, const struct reservation_fence *done,
-			 const char *text)
+			     const char *text)
 {
 	const struct store_fence *last = find(reservation->map->record, done->victim);
 	struct store_fence fence = {
@@ -210,7 +212,8 @@ bool map_record_is_optional(const struct manager *manager, const struct map_reco
 	    map_record_has_cluster_wwid(manager, record, wwid))
 		return true;
 	for (size_t i = 0; i < record->target_count; i++)
-		if (!config_optional_for_fence(manager->setup.config, record->targets[i].target_name))
+		if (!config_optional_for_fence(manager->setup.config,
+					       record->targets[i].target_name))
 			return false;
 	return record->target_count > 0;
 }
@@ -221,8 +224,8 @@ bool reservation_is_missing(const struct map *map)
 }
 
 int reservation_defer_fence(struct manager *manager, struct map_record *record,
-			   const struct reservation_fence *order, store_done_fn done, void *owner,
-			   struct fault *fault)
+			    const struct reservation_fence *order, store_done_fn done, void *owner,
+			    struct fault *fault)
 {
 	const struct store_fence *last = find(record, order->victim);
 	struct store_fence fence = {
@@ -245,7 +248,7 @@ int reservation_defer_fence(struct manager *manager, struct map_record *record,
 }
 
 const struct store_fence *reservation_pending_fence(const struct manager *manager,
-						 const struct map_record *record)
+						    const struct map_record *record)
 {
 	for (size_t i = 0; i < record->fence_count; i++)
 		if (record->fences[i].state == STORE_FENCE_PENDING &&
@@ -276,7 +279,8 @@ void reservation_retry_fence(struct reservation *reservation)
 	};
 	const uint64_t now_ms = manager_now_ms(map->manager);
 
-	if (!pending || reservation->ends || reservation->run || now_ms < reservation->fence_retry_ms ||
+	if (!pending || reservation->ends || reservation->run ||
+	    now_ms < reservation->fence_retry_ms ||
 	    dsm_reservation_has_request(reservation->unit) || !has_key_now(reservation))
 		return;
 	reservation->fence_retry_ms =
@@ -294,7 +298,8 @@ void reservation_cancel_deferred(struct manager *manager, const struct reservati
 	list_for_each(record, &manager->map_records, node) {
 		const struct store_fence *pending = find(record, order->victim);
 
-		if (pending && pending->state == STORE_FENCE_PENDING && pending->requested_us == order->requested_us)
+		if (pending && pending->state == STORE_FENCE_PENDING &&
+		    pending->requested_us == order->requested_us)
 			cancel_fence(manager, record, pending, "the whole fence was incomplete");
 	}
 }

@@ -20,17 +20,17 @@ struct reservation_run {
 	struct manager *manager;
 	struct command *command;
 	struct dsm_reservation_request order;
-	bool all;     /* for all maps with reservations, not for one named map */
-	bool busy;    /* reentrancy guard: advance() is deferred while this is set */
-	bool counted; /* it has finished on at least one map that it applies to */
-	bool won;     /* the key was preempted on the arbiter */
-	bool failed;  /* on at least one map */
-	bool deferred_fence; /* the fence was stored as pending on a missing optional LUN */
+	bool all;                /* for all maps with reservations, not for one named map */
+	bool busy;               /* reentrancy guard: advance() is deferred while this is set */
+	bool counted;            /* it has finished on at least one map that it applies to */
+	bool won;                /* the key was preempted on the arbiter */
+	bool failed;             /* on at least one map */
+	bool deferred_fence;     /* the fence was stored as pending on a missing optional LUN */
 	bool fenced_on_required; /* the node was fenced on a required LUN that it uses */
 	struct dsm_fence_order_result result; /* over all LUNs that the node uses, or may use */
-	bool is_retry; /* this is an automatic retry of a pending fence */
-	bool repeated_error;   /* it failed like the previous retry, so emit no event */
-	bool delay_preempt;   /* the arbiter or an optional LUN is missing: delay the first preempt */
+	bool is_retry;                        /* this is an automatic retry of a pending fence */
+	bool repeated_error; /* it failed like the previous retry, so emit no event */
+	bool delay_preempt; /* the arbiter or an optional LUN is missing: delay the first preempt */
 	uint64_t requested_us;
 	uint64_t begun_ms;
 	sd_event_source *timer; /* expires when the wait for unreachable LUNs ends */
@@ -56,7 +56,8 @@ static void format_request(const struct reservation_run *run, char text[64])
 	char owner_text[32];
 
 	if (reservation_is_fence(order)) {
-		reservation_key_describe(order->key, run->manager->node.key, owner_text, sizeof(owner_text));
+		reservation_key_describe(order->key, run->manager->node.key, owner_text,
+					 sizeof(owner_text));
 		snprintf(text, 64, "%s of %s", names[order->verb], owner_text);
 	} else {
 		snprintf(text, 64, "%s%s", order->force ? "forced " : "", names[order->verb]);
@@ -66,7 +67,8 @@ static void format_request(const struct reservation_run *run, char text[64])
 /* Returns whether to log the request and its requester for auditing. */
 static bool needs_audit_event(const struct dsm_reservation_request *order)
 {
-	return reservation_is_fence(order) || order->force || order->verb == DSM_RESERVATION_UNFENCE;
+	return reservation_is_fence(order) || order->force ||
+	       order->verb == DSM_RESERVATION_UNFENCE;
 }
 
 /* Reports the result for one map or target. */
@@ -80,13 +82,13 @@ static void report_result(struct reservation_run *run, enum event event, const c
 	format_request(run, order);
 	if (needs_audit_event(&run->order) && !run->repeated_error)
 		events_report(run->manager->events, event,
-			    &(struct event_subject){
-				    .level = fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_NOTICE,
-				    .noun = "reservation",
-				    .object = object,
-			    },
-			    "%s by %s: %s%s", order, run->who, fault ? "failed: " : "",
-			    fault ? fault->text : text);
+			      &(struct event_subject){
+				      .level = fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_NOTICE,
+				      .noun = "reservation",
+				      .object = object,
+			      },
+			      "%s by %s: %s%s", order, run->who, fault ? "failed: " : "",
+			      fault ? fault->text : text);
 }
 
 static void tell(struct reservation_run *run, const char *object, const char *text,
@@ -120,9 +122,11 @@ static void complete_run(struct reservation_run *run)
 		fault_set(&fault, -ENODATA,
 			  "units are missing, and no other one that both nodes use has decided");
 	else if (run->deferred_fence && !dsm_fence_order_won(&run->result))
-		fault_set(&fault, -ENODATA,
-			  "%zu units are missing, and the other node may do without the %zu that are "
-			  "left", run->result.missing, run->result.fenced);
+		fault_set(
+			&fault, -ENODATA,
+			"%zu units are missing, and the other node may do without the %zu that are "
+			"left",
+			run->result.missing, run->result.fenced);
 	else if (run->all && !run->counted && reservation_is_fence(&run->order))
 		fault_set(&fault, -ENOKEY, "this node is in on no unit, so nobody was fenced");
 	else if (run->all && !run->counted)
@@ -196,8 +200,8 @@ static void defer_fence(struct reservation_run *run, struct map_record *record)
 		context->run = run;
 		memcpy(context->map, record->stored.name, sizeof(context->map));
 		run->running++;
-		if (reservation_defer_fence(run->manager, record, &fence, on_fence_deferred, context,
-					   &fault) == 0)
+		if (reservation_defer_fence(run->manager, record, &fence, on_fence_deferred,
+					    context, &fault) == 0)
 			return;
 		run->running--;
 		free(context);
@@ -285,7 +289,7 @@ static void begin_map(struct reservation_run *run, struct map *map)
 		return;
 	if (run->all && reservation_must_be_named(map->reservation, &run->order))
 		fault_set_cause(&fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			      "others have keys there, or may have: name this map to force it");
+				"others have keys there, or may have: name this map to force it");
 	else
 		reservation_may_begin(map->reservation, &fault);
 	if (fault.code < 0) {
@@ -345,7 +349,7 @@ static struct reservation *choose_next(const struct reservation_run *run)
 	for (size_t i = 0; i < run->count; i++) {
 		const struct reservation *reservation = find_running(run, i);
 
-		run->units[i].turn = reservation      ? dsm_reservation_fence_phase(reservation->unit)
+		run->units[i].turn = reservation ? dsm_reservation_fence_phase(reservation->unit)
 				     : is_next(run, i) ? DSM_FENCE_PHASE_READING
 						       : DSM_FENCE_PHASE_DONE;
 		run->units[i].reached = is_next(run, i) ||
@@ -371,7 +375,8 @@ static void abandon_missing_luns(struct reservation_run *run)
 		struct reservation *reservation = find_running(run, i);
 		uint64_t at_ms;
 
-		if (!reservation || !may_skip_missing(run) || !reservation_is_missing(reservation->map))
+		if (!reservation || !may_skip_missing(run) ||
+		    !reservation_is_missing(reservation->map))
 			continue;
 		dsm_reservation_view(reservation->unit, &view);
 		at_ms = MAX_OF(view.heard_ms, run->begun_ms) + DSM_FENCE_NO_PATH_MS;
@@ -415,7 +420,8 @@ static void begin(struct reservation_run *run)
 			begin_map(run, map);
 		else
 			tell(run, "a map", NULL,
-			     &(struct fault){ .code = -ENOENT, .text = "it ended before its turn" });
+			     &(struct fault){ .code = -ENOENT,
+					      .text = "it ended before its turn" });
 	}
 	run->busy = false;
 	advance(run);
@@ -430,7 +436,8 @@ void reservation_advance_fence(struct reservation *reservation)
 /* This node has lost the race and is fenced itself. Cancel the request on the remaining LUNs. */
 static void cancel_remaining(struct reservation_run *run)
 {
-	struct dsm_reservation_event cancel_event = { .kind = DSM_RESERVATION_PROCEED, .error = -ECANCELED };
+	struct dsm_reservation_event cancel_event = { .kind = DSM_RESERVATION_PROCEED,
+						      .error = -ECANCELED };
 	const bool busy = run->busy;
 
 	run->busy = true;
@@ -482,20 +489,22 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 		tell(run, reservation->map->record->stored.name, text, fault);
 		run->counted = true;
 	}
-	run->won |= dsm_reservation_won(reservation->unit) && reservation_is_arbiter(reservation->map);
+	run->won |= dsm_reservation_won(reservation->unit) &&
+		    reservation_is_arbiter(reservation->map);
 	if (reservation->ends)
 		map_touch(reservation->map);
 	run->running--;
-	if (reservation_is_fence(&run->order) && fault && !untouched && reservation_is_fenced(reservation))
+	if (reservation_is_fence(&run->order) && fault && !untouched &&
+	    reservation_is_fenced(reservation))
 		cancel_remaining(run);
 	advance(run);
 }
 
 static enum cause cause_of(int result)
 {
-	return result == -EBUSY      ? CAUSE_NEEDS_FORCE :
-	       result == -EOPNOTSUPP ? CAUSE_NO_RESERVATIONS :
-				       CAUSE_OF_CODE;
+	return result == -EBUSY        ? CAUSE_NEEDS_FORCE
+	       : result == -EOPNOTSUPP ? CAUSE_NO_RESERVATIONS
+				       : CAUSE_OF_CODE;
 }
 
 void reservation_on_done(struct reservation *reservation)
@@ -594,8 +603,10 @@ static bool is_first_of_target(const struct nexus *nexus)
  */
 static void report_unreached(struct reservation_run *run)
 {
-	const struct fault fault = { .code = -ENODATA,
-				     .text = "not logged in since the start, so its units are not known" };
+	const struct fault fault = {
+		.code = -ENODATA,
+		.text = "not logged in since the start, so its units are not known"
+	};
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &run->manager->nexuses, node)
@@ -652,8 +663,9 @@ static int new_run(struct manager *manager, size_t count, const struct manager_r
 	run->begun_ms = manager_now_ms(manager);
 	run->count = count;
 	run->units = calloc(count, sizeof(*run->units));
-	code = run->units ? timer_new(manager->setup.event, on_wait_expired, run, &run->timer, fault)
-			  : fault_set(fault, -ENOMEM, "no memory for a command");
+	code = run->units
+		       ? timer_new(manager->setup.event, on_wait_expired, run, &run->timer, fault)
+		       : fault_set(fault, -ENOMEM, "no memory for a command");
 	if (code == 0)
 		code = command_new(manager, reply, &run->command, fault);
 	if (code < 0)

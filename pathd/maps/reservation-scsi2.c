@@ -68,7 +68,8 @@ void reservation_on_translated(struct reservation *reservation)
 	if (!reservation->above.done)
 		return;
 	dsm_reservation_view(reservation->unit, &view);
-	execute_action(reservation, dsm_scsi2_request_done(&reservation->above.scsi2, result, &view));
+	execute_action(reservation,
+		       dsm_scsi2_request_done(&reservation->above.scsi2, result, &view));
 }
 
 bool reservation_translate(struct reservation *reservation,

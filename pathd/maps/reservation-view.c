@@ -209,13 +209,14 @@ static void describe_pending_fence(const struct map *map, char text[160])
 	text[0] = '\0';
 	if ((!pending && outcast == 0) || map->reservation->ends)
 		return;
-	reservation_key_describe(pending ? pending->victim : outcast, map->manager->node.key, owner_text,
-				 sizeof(owner_text));
+	reservation_key_describe(pending ? pending->victim : outcast, map->manager->node.key,
+				 owner_text, sizeof(owner_text));
 	if (pending)
 		snprintf(text, 160, "not used before %s is fenced there, as %s ordered", owner_text,
 			 pending->who);
 	else
-		snprintf(text, 160, "not used before %s is in elsewhere, too, or has no key here", owner_text);
+		snprintf(text, 160, "not used before %s is in elsewhere, too, or has no key here",
+			 owner_text);
 }
 
 static bool all_are_down(const struct map *map, const struct dsm_reservation_view *unit)
@@ -258,9 +259,10 @@ static void put_lists(struct json_object *out, const struct map *map,
 	const struct path *path;
 
 	for (size_t i = 0; i < reservation->key_count; i++)
-		json_object_array_add(
-			keys, reservation_describe_key(reservation->keys[i].key,
-						       reservation->keys[i].registrations, own));
+		json_object_array_add(keys,
+				      reservation_describe_key(reservation->keys[i].key,
+							       reservation->keys[i].registrations,
+							       own));
 	list_for_each(path, &map->paths, in_map)
 		json_object_array_add(paths, describe_path(path, find(unit, path->id)));
 	put(out, "keys", keys);

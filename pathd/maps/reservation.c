@@ -66,7 +66,8 @@ static void format_peers(const struct reservation *reservation, uint64_t own, ch
 
 	text[0] = '\0';
 	for (size_t i = 0; i < reservation->key_count && length < 60; i++) {
-		reservation_key_describe(reservation->keys[i].key, own, owner_text, sizeof(owner_text));
+		reservation_key_describe(reservation->keys[i].key, own, owner_text,
+					 sizeof(owner_text));
 		length += (size_t)snprintf(text + length, 100 - length, "%s%s", before, owner_text);
 		before = " or ";
 	}
@@ -97,7 +98,8 @@ static void log_state(struct reservation *reservation)
 			    .from = dsm_reservation_state_name(reservation->logged),
 			    .to = dsm_reservation_state_name(view.state),
 		    },
-		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers, hint_for(map, view.state));
+		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers,
+		    hint_for(map, view.state));
 	reservation->logged = view.state;
 	if (view.state != DSM_RESERVATION_STATE_LOST)
 		reservation->lost_ms = 0;
@@ -123,9 +125,9 @@ static void update_path_access(struct reservation *reservation)
 	reservation->lets_write = reservation_allows_writes(reservation);
 	list_for_each(path, &reservation->map->paths, in_map) {
 		const bool allowed = reservation->ends ||
-				    (reservation->lets_write &&
-				     dsm_reservation_allows_io(reservation->unit, path->id,
-							    path->nexus->number));
+				     (reservation->lets_write &&
+				      dsm_reservation_allows_io(reservation->unit, path->id,
+								path->nexus->number));
 
 		if (allowed && !path->registered) {
 			path->admission++;
@@ -266,7 +268,8 @@ bool reservation_wanted(const struct manager *manager, const struct config_map *
 			const struct map_record *record)
 {
 	return manager->setup.config->reservation.use &&
-	       config->reservation != CONFIG_PROTECTION_NO && !map_record_is_system(manager, record);
+	       config->reservation != CONFIG_PROTECTION_NO &&
+	       !map_record_is_system(manager, record);
 }
 
 static bool is_wanted(const struct map *map)
@@ -297,8 +300,7 @@ static bool may_rejoin(const struct map *map)
 static void read_config(const struct map *map, struct dsm_reservation_config *out)
 {
 	const struct config_reservation *config = &map->manager->setup.config->reservation;
-	const struct dsm_quirks *quirks =
-		dsm_quirks(&map->unit.identity, map->unit.product.vendor);
+	const struct dsm_quirks *quirks = dsm_quirks(&map->unit.identity, map->unit.product.vendor);
 
 	memset(out, 0, sizeof(*out));
 	out->key = map->manager->node.key;
@@ -345,7 +347,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 	if (!reservation->ends)
 		update_config(reservation);
-	reservation_feed(reservation, &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_TICK });
+	reservation_feed(reservation,
+			 &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_TICK });
 	return 0;
 }
 
@@ -372,9 +375,8 @@ static struct reservation *reservation_new(struct map *map)
 		return NULL;
 	reservation->map = map;
 	reservation->unit = calloc(1, dsm_reservation_size());
-	if (!reservation->unit ||
-	    timer_new(map->manager->setup.event, on_timer, reservation, &reservation->timer,
-		      NULL) < 0) {
+	if (!reservation->unit || timer_new(map->manager->setup.event, on_timer, reservation,
+					    &reservation->timer, NULL) < 0) {
 		reservation_free(reservation);
 		return NULL;
 	}

@@ -38,17 +38,17 @@ struct reservation {
 	struct dsm_reservation_config config;
 	struct dsm_reservation *unit; /* the state machine; owned */
 	sd_event_source *timer;
-	struct task *task;           /* the outstanding command, or NULL */
-	struct reservation_run *run;       /* the running request, or NULL */
-	struct reservation_run *next_run;  /* the request queued after it, or NULL */
+	struct task *task;                    /* the outstanding command, or NULL */
+	struct reservation_run *run;          /* the running request, or NULL */
+	struct reservation_run *next_run;     /* the request queued after it, or NULL */
 	struct manager_reservation_key *keys; /* as last read; owned */
 	size_t key_count;
-	uint64_t keys_ms; /* when ->keys was read */
-	struct store_keys before; /* the keys when the last request began */
-	bool noted;               /* ->before is valid for that request */
-	uint64_t fence_retry_ms;     /* earliest time to retry a pending fence */
+	uint64_t keys_ms;                       /* when ->keys was read */
+	struct store_keys before;               /* the keys when the last request began */
+	bool noted;                             /* ->before is valid for that request */
+	uint64_t fence_retry_ms;                /* earliest time to retry a pending fence */
 	char fence_retry_error[FAULT_TEXT_MAX]; /* error of the last retry, or "" */
-	bool may_be_missing; /* cached result of map_record_is_optional() */
+	bool may_be_missing;                    /* cached result of map_record_is_optional() */
 	bool returns;     /* the LUN is optional, and has not been used since it was missing */
 	uint64_t back_ms; /* when the missing LUN reappeared; 0: it is still missing */
 	uint64_t outcast; /* last logged result of reservation_find_fenced_peer() */
@@ -56,8 +56,8 @@ struct reservation {
 	uint64_t lost_ms; /* when the LUN was found to have lost all keys; 0: it has not */
 	struct reservation_scsi2_state above;
 	bool lets_write; /* reservation_allows_writes(), as last applied to the paths */
-	bool settled; /* it is known whether the paths may be used */
-	bool ends; /* no longer configured: it only unregisters keys, and blocks no I/O */
+	bool settled;    /* it is known whether the paths may be used */
+	bool ends;       /* no longer configured: it only unregisters keys, and blocks no I/O */
 };
 
 /* reservation.c */
@@ -103,7 +103,7 @@ struct reservation_fence {
 void reservation_note_keys(struct reservation *reservation);
 /** Stores that the last request, the fence @done, has completed with the result @text. */
 void reservation_store_fence(struct reservation *reservation, const struct reservation_fence *done,
-			 const char *text);
+			     const char *text);
 /**
  * Returns whether this node preempted @victim on the LUN, and the key has not been registered
  * since. If so, the fenced node also used the LUN.
@@ -120,8 +120,8 @@ bool reservation_is_missing(const struct map *map);
  * Stores a fence as pending. The LUN is not used until it completes. @done: as for manager_store()
  */
 int reservation_defer_fence(struct manager *manager, struct map_record *record,
-			   const struct reservation_fence *order, store_done_fn done, void *owner,
-			   struct fault *fault);
+			    const struct reservation_fence *order, store_done_fn done, void *owner,
+			    struct fault *fault);
 /**
  * Cancels the pending fences of a request that failed as a whole, and so was not reported as
  * complete.
@@ -129,7 +129,7 @@ int reservation_defer_fence(struct manager *manager, struct map_record *record,
 void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *order);
 /** Returns a pending fence, or NULL. The pointer is valid until a fence is added to @record. */
 const struct store_fence *reservation_pending_fence(const struct manager *manager,
-						 const struct map_record *record);
+						    const struct map_record *record);
 /** Executes a pending fence, if that is possible now. */
 void reservation_retry_fence(struct reservation *reservation);
 /** Cancels the LUN's pending fences, because the administrator @who has forced a join. */
@@ -193,7 +193,7 @@ bool reservation_has_key(const struct reservation *reservation, uint64_t key);
  * and a fence also skips LUNs on which this node is not registered.
  */
 bool reservation_is_exempt(const struct reservation *reservation,
-			  const struct dsm_reservation_request *order);
+			   const struct dsm_reservation_request *order);
 /**
  * Returns whether a forced request must name this map explicitly, because hosts outside the cluster
  * use the LUN or may use it.

@@ -21,8 +21,8 @@ struct scsi_pass {
 	struct plane_command command;
 	struct manager *manager;
 	uint32_t number; /* nexus->number when it was sent */
-	bool is_query;  /* sent to a session and LUN, not a map: the kernel may create a disk */
-	bool all_luns; /* REPORT LUNS without any disk: the kernel may create all disks */
+	bool is_query;   /* sent to a session and LUN, not a map: the kernel may create a disk */
+	bool all_luns;   /* REPORT LUNS without any disk: the kernel may create all disks */
 	manager_scsi_fn done;
 	void *owner;
 	uint8_t data[];
@@ -82,8 +82,9 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 	if (result->outcome == PLANE_OUTCOME_RESPONSE)
 		forward_unit_attention(pass, result);
 	if (result->outcome == PLANE_OUTCOME_NOT_SENT && pass->is_query)
-		fault_set_cause(&fault, CAUSE_NO_LUN, -ENOENT,
-			      "the command was not sent: no unit is there, or the session was lost");
+		fault_set_cause(
+			&fault, CAUSE_NO_LUN, -ENOENT,
+			"the command was not sent: no unit is there, or the session was lost");
 	else if (result->outcome == PLANE_OUTCOME_NOT_SENT)
 		fault_set(&fault, -ENOTCONN, "the path was lost before the command was sent");
 	else if (result->outcome != PLANE_OUTCOME_RESPONSE)
@@ -94,7 +95,8 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 void scsi_passes_free(struct manager *manager)
 {
 	while (!list_empty(&manager->scsi_passthroughs)) {
-		struct scsi_pass *pass = list_first(&manager->scsi_passthroughs, struct scsi_pass, node);
+		struct scsi_pass *pass = list_first(&manager->scsi_passthroughs, struct scsi_pass,
+						    node);
 
 		list_remove(&pass->node);
 		free(pass);
@@ -120,8 +122,9 @@ static bool is_without_disks(const struct nexus *nexus)
 	return ops->nexus_luns && ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) == 0;
 }
 
-static int send_command(const struct nexus *nexus, uint64_t lun, const struct manager_scsi_command *from,
-		   manager_scsi_fn done, void *owner, struct fault *fault)
+static int send_command(const struct nexus *nexus, uint64_t lun,
+			const struct manager_scsi_command *from, manager_scsi_fn done, void *owner,
+			struct fault *fault)
 {
 	const size_t length = from->data_out_length ? from->data_out_length : from->data_in_length;
 	struct manager *manager = nexus->manager;
@@ -132,7 +135,8 @@ static int send_command(const struct nexus *nexus, uint64_t lun, const struct ma
 	pass->manager = manager;
 	pass->number = nexus->number;
 	pass->is_query = !from->map;
-	pass->all_luns = pass->is_query && from->cdb[0] == SCSI_REPORT_LUNS && is_without_disks(nexus);
+	pass->all_luns = pass->is_query && from->cdb[0] == SCSI_REPORT_LUNS &&
+			 is_without_disks(nexus);
 	pass->done = done;
 	pass->owner = owner;
 	pass->command = (struct plane_command){
@@ -194,8 +198,9 @@ static int check(const struct manager_scsi_command *command, struct fault *fault
 {
 	if (!command->reset &&
 	    (command->cdb_length == 0 || command->cdb_length != cdb_length_for(command->cdb[0])))
-		return fault_set(fault, -EINVAL, "a command block has 6, 10, 12 or 16 bytes, as its "
-						 "first byte says");
+		return fault_set(fault, -EINVAL,
+				 "a command block has 6, 10, 12 or 16 bytes, as its "
+				 "first byte says");
 	if (command->data_out_length > MANAGER_SCSI_DATA_MAX ||
 	    command->data_in_length > MANAGER_SCSI_DATA_MAX)
 		return fault_set(fault, -EINVAL, "at most %d bytes of data", MANAGER_SCSI_DATA_MAX);
@@ -231,7 +236,7 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 
 	if (!map)
 		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
-				     command->map);
+				       command->map);
 	if (code < 0)
 		return code;
 	if (map->reservation && reservation_translate(map->reservation, command, done, owner))
@@ -242,7 +247,7 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	}
 	if (!only_reads(command) && !command->force)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				     "this does not only read; --force sends it");
+				       "this does not only read; --force sends it");
 	path = choose_path(map);
 	if (!path)
 		return fault_set(fault, -ENOTCONN, "the map has no path now");
@@ -277,12 +282,13 @@ static int send_to_lun(struct manager *manager, const struct manager_scsi_comman
 
 	if (!nexus)
 		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
-				     command->session_id);
+				       command->session_id);
 	if (code < 0)
 		return code;
 	if (!is_harmless_query(command))
-		return fault_set(fault, -EINVAL, "a LUN of a session takes only ready, inquiry, capacity and "
-						 "luns; all else goes to its map");
+		return fault_set(fault, -EINVAL,
+				 "a LUN of a session takes only ready, inquiry, capacity and "
+				 "luns; all else goes to its map");
 	if (nexus->number == 0)
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in now", nexus->id);
 	luns_sync_disks(nexus); /* disks that exist before this query count as attached */

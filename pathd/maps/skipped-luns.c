@@ -22,7 +22,7 @@
 struct skipped_lun {
 	struct list node; /* in nexus->left_out.units */
 	uint64_t lun;
-	bool listed;       /* by the last REPORT LUNS */
+	bool listed;               /* by the last REPORT LUNS */
 	struct task *inquiry_task; /* the running INQUIRY, or NULL */
 	char why[96];
 };
@@ -53,7 +53,7 @@ static void emit_event(const struct nexus *nexus, enum manager_event_level level
 
 	snprintf(name, sizeof(name), "%u", nexus->id);
 	events_report(nexus->manager->events, EVENT_LUN_UNSUPPORTED,
-		    &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
+		      &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
 }
 
 /* ---- adding and removing ---- */
@@ -62,7 +62,8 @@ static void emit_event(const struct nexus *nexus, enum manager_event_level level
  * Common cases are logged only at debug level: most targets have a controller or nothing at LUN 0,
  * most hosts have local drives, and a LUN that is being unmapped stays listed briefly.
  */
-static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun *entry, bool is_management, bool gone)
+static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun *entry,
+			    bool is_management, bool gone)
 {
 	uint32_t number = 0;
 	char text[200];
@@ -77,7 +78,7 @@ static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun 
 }
 
 void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
-		  const struct fault *fault)
+		      const struct fault *fault)
 {
 	const bool is_management = dsm_product_is_management(product);
 	struct skipped_lun *entry = find(nexus, lun);
@@ -141,7 +142,8 @@ static void on_inquiry_done(struct task *task, const struct plane_result *result
 	nexus_settle(nexus);
 }
 
-static const struct task_ops inquiry_ops = { .data_bytes = SCSI_INQUIRY_BYTES, .step = on_inquiry_done };
+static const struct task_ops inquiry_ops = { .data_bytes = SCSI_INQUIRY_BYTES,
+					     .step = on_inquiry_done };
 
 bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
 {
@@ -192,9 +194,10 @@ void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unkn
 		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
 	if (unknown > 0 && left->unknown == 0) {
-		snprintf(text, sizeof(text),
-			 "%u LUNs are left out: they are addressed in a way that pathd does not know",
-			 unknown);
+		snprintf(
+			text, sizeof(text),
+			"%u LUNs are left out: they are addressed in a way that pathd does not know",
+			unknown);
 		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
 	left->beyond = beyond;

@@ -12,7 +12,7 @@
  * once.
  */
 void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
-		  const struct fault *fault);
+		      const struct fault *fault);
 /** Removes @lun from the skipped LUNs, if it is one of them. */
 void skipped_luns_remove(struct nexus *nexus, uint64_t lun);
 

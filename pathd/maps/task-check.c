@@ -28,8 +28,8 @@ struct check_command {
 struct questions {
 	struct check_command ready;
 	struct check_command page_83, page_80; /* sent only if the LUN provided them before */
-	size_t out;                       /* outstanding commands */
-	bool is_recheck;                  /* queued in nexus->rechecks, not ->checks */
+	size_t out;                            /* outstanding commands */
+	bool is_recheck;                       /* queued in nexus->rechecks, not ->checks */
 	uint64_t sent_us;
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
 	uint8_t data_80[SERIAL_BYTES];
@@ -65,7 +65,8 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 		on_all_completed(task);
 }
 
-static void prepare(struct task *task, struct check_command *check_command, void *data, uint32_t data_length)
+static void prepare(struct task *task, struct check_command *check_command, void *data,
+		    uint32_t data_length)
 {
 	*check_command = (struct check_command){
 		.requested = true,
@@ -82,8 +83,8 @@ static void prepare(struct task *task, struct check_command *check_command, void
 	task->questions->out++;
 }
 
-static void prepare_page(struct task *task, struct check_command *check_command, uint8_t page, void *data,
-			 uint16_t data_length)
+static void prepare_page(struct task *task, struct check_command *check_command, uint8_t page,
+			 void *data, uint16_t data_length)
 {
 	prepare(task, check_command, data, data_length);
 	check_command->command.cdb_length =
@@ -128,7 +129,8 @@ static void send_commands(struct task *task)
 			     sizeof(questions->data_80));
 	task->busy = true;
 	questions->sent_us = loop_now_us(task->manager->setup.event);
-	submit(task, &questions->ready, questions->page_83.requested || questions->page_80.requested);
+	submit(task, &questions->ready,
+	       questions->page_83.requested || questions->page_80.requested);
 	submit(task, &questions->page_83, questions->page_80.requested);
 	submit(task, &questions->page_80, false);
 }
@@ -213,7 +215,8 @@ static void finish_check(struct task *task, const struct dsm_rule *rule, bool di
 
 static bool was_lost(const struct check_command *check_command)
 {
-	return check_command->requested && check_command->outcome.transport != DSM_TRANSPORT_DELIVERED;
+	return check_command->requested &&
+	       check_command->outcome.transport != DSM_TRANSPORT_DELIVERED;
 }
 
 /* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
@@ -229,8 +232,8 @@ static bool is_same_lun(const struct task *task)
 	    (page_80->requested && page_80->outcome.status != SCSI_GOOD))
 		return false;
 	return dsm_lun_is_same(&task->path->dsm.unit, questions->data_83,
-				 page_83->requested ? page_83->transferred : 0, questions->data_80,
-				 page_80->requested ? page_80->transferred : 0);
+			       page_83->requested ? page_83->transferred : 0, questions->data_80,
+			       page_80->requested ? page_80->transferred : 0);
 }
 
 /* A LUN that responds can confirm its WWID, even if it accepts no I/O at the moment. */
@@ -238,8 +241,8 @@ static void evaluate_check(struct task *task, const struct dsm_rule *rule)
 {
 	const struct questions *questions = task->questions;
 
-	if (rule && (rule->transport != DSM_TRANSPORT_DELIVERED ||
-		     rule->action == DSM_ACTION_LUN_GONE)) {
+	if (rule &&
+	    (rule->transport != DSM_TRANSPORT_DELIVERED || rule->action == DSM_ACTION_LUN_GONE)) {
 		finish_check(task, rule, false);
 	} else if (was_lost(&questions->page_83)) {
 		finish_check(task, dsm_classify(&questions->page_83.outcome), false);
@@ -277,11 +280,12 @@ static bool wants_read(const struct path *path)
 	const struct dsm_geometry *geometry = &path->dsm.unit.geometry;
 	const enum policy_access access = path_access(path);
 
-	if (!path->map || geometry->capacity_blocks == 0 || geometry->block_bytes > DSM_PROBE_DATA_MAX)
+	if (!path->map || geometry->capacity_blocks == 0 ||
+	    geometry->block_bytes > DSM_PROBE_DATA_MAX)
 		return false;
 	return may_be_non_owner(&path->dsm) ||
 	       (path->map->config->verify_with == CONFIG_VERIFY_READ &&
-	       (access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED));
+		(access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED));
 }
 
 static void send_read(struct task *task)
@@ -328,7 +332,8 @@ static void on_read(struct task *task, const struct plane_result *result)
 /* A status such as BUSY or TASK SET FULL neither confirms nor contradicts the WWID. */
 static bool was_busy(const struct check_command *check_command)
 {
-	return check_command->requested && check_command->outcome.transport == DSM_TRANSPORT_DELIVERED &&
+	return check_command->requested &&
+	       check_command->outcome.transport == DSM_TRANSPORT_DELIVERED &&
 	       check_command->outcome.status != SCSI_GOOD &&
 	       check_command->outcome.status != SCSI_CHECK_CONDITION;
 }
@@ -338,7 +343,7 @@ static const struct dsm_outcome *decisive_outcome(const struct questions *questi
 	if (was_busy(&questions->page_83))
 		return &questions->page_83.outcome;
 	return was_busy(&questions->page_80) ? &questions->page_80.outcome
-						: &questions->ready.outcome;
+					     : &questions->ready.outcome;
 }
 
 static void on_all_completed(struct task *task)
@@ -362,14 +367,14 @@ static void on_all_completed(struct task *task)
 	rule = dsm_classify(outcome);
 	if (needs_revalidation(task) && (rule->events & DSM_EVENT_ATTENTION) &&
 	    (rule->events & DSM_EVENTS_REVALIDATE) == DSM_EVENT_LUNS) {
-		evaluate_check(task, NULL); /* the LUN change is known, and the VPD pages were read */
+		evaluate_check(task,
+			       NULL); /* the LUN change is known, and the VPD pages were read */
 		return;
 	}
 	step = dsm_decide(rule, DSM_COMMAND_PROBE, &task->attempts, &retry_context);
 	if (step.kind == DSM_STEP_DONE)
 		evaluate_check(task, NULL);
-	else if (step.kind != DSM_STEP_SAME ||
-		 (rule->events != 0 && apply_rule(task, rule)))
+	else if (step.kind != DSM_STEP_SAME || (rule->events != 0 && apply_rule(task, rule)))
 		evaluate_check(task, rule);
 	else if (step.at_ms <= retry_context.now_ms)
 		enqueue_check(task);

@@ -34,7 +34,7 @@ static void finish_probe(struct task *task, const struct fault *fault)
 /* ---- batches ---- */
 
 static void add_to_batch(struct probe_batch *probe_batch, const struct task *task,
-		 const struct dsm_probe_command *command, size_t *used)
+			 const struct dsm_probe_command *command, size_t *used)
 {
 	struct batch_entry *batch_entry = &probe_batch->batch_entries[probe_batch->count];
 
@@ -133,8 +133,10 @@ static void process_results(struct task *task)
 {
 	struct probe_batch *probe_batch = &task->room->probe_batch;
 
-	while (probe_batch->next < probe_batch->count && probe_batch->batch_entries[probe_batch->next].done) {
-		const struct batch_entry *batch_entry = &probe_batch->batch_entries[probe_batch->next++];
+	while (probe_batch->next < probe_batch->count &&
+	       probe_batch->batch_entries[probe_batch->next].done) {
+		const struct batch_entry *batch_entry =
+			&probe_batch->batch_entries[probe_batch->next++];
 		const struct dsm_probe_event event = {
 			.kind = DSM_PROBE_RESULT,
 			.now_ms = manager_now_ms(task->manager),

@@ -16,7 +16,7 @@
 #include "task.h"
 #include "manager/timer.h"
 
-#define SCAN_RETRY_MS 5000   /* retry delay after a failed scan */
+#define SCAN_RETRY_MS 5000 /* retry delay after a failed scan */
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
@@ -146,8 +146,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 bool task_sleep_until(struct task *task, uint64_t at_ms)
 {
-	if (!task->timer && timer_new(task->manager->setup.event, on_timer, task, &task->timer,
-				      NULL) < 0)
+	if (!task->timer &&
+	    timer_new(task->manager->setup.event, on_timer, task, &task->timer, NULL) < 0)
 		return false;
 	timer_set(task->timer, at_ms);
 	return true;
@@ -177,13 +177,14 @@ static void finish_scan(struct task *task, const struct fault *fault)
 	nexus->scan_again = false;
 	if (fault) {
 		events_report(nexus->manager->events, EVENT_LUN_SCAN_FAILED,
-			    &(struct event_subject){ MANAGER_EVENT_WARNING, "session",
-						     nexus->portal, NULL, NULL },
-			    "cannot list the units of %s: %s", nexus->target, fault->text);
+			      &(struct event_subject){ MANAGER_EVENT_WARNING, "session",
+						       nexus->portal, NULL, NULL },
+			      "cannot list the units of %s: %s", nexus->target, fault->text);
 		nexus_scan_later(nexus, SCAN_RETRY_MS);
 		nexus->scanned = true;
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */
-		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->room) - scan->room, scan->unknown);
+		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->room) - scan->room,
+					scan->unknown);
 		path_on_scan(nexus, scan->luns, scan->count);
 		nexus_schedule_periodic_scan(nexus);
 	}
@@ -206,8 +207,10 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 		finish_scan(task, &fault);
 	else if (action == DSM_PROBE_DONE)
 		finish_scan(task, NULL);
-	else if (action == DSM_PROBE_SLEEP && !task_sleep_until(task, task->room->scan.series.wake_ms))
-		finish_scan(task, &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
+	else if (action == DSM_PROBE_SLEEP &&
+		 !task_sleep_until(task, task->room->scan.series.wake_ms))
+		finish_scan(task,
+			    &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
 }
 
 static void on_scan_command(struct task *task, const struct plane_result *result)
@@ -281,8 +284,7 @@ void task_scan(struct nexus *nexus)
 static void send_port_groups(struct task *task, uint64_t lun)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
-	const unsigned int length =
-		scsi_cdb_report_target_port_groups(cdb, GROUPS_BYTES, false);
+	const unsigned int length = scsi_cdb_report_target_port_groups(cdb, GROUPS_BYTES, false);
 
 	task_execute(task, lun, cdb, (uint8_t)length, GROUPS_BYTES, CHECK_TIMEOUT_MS);
 }

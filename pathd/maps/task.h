@@ -34,9 +34,9 @@ struct task_ops {
  */
 struct probe_batch {
 	size_t count;
-	size_t next;  /* the first command whose result has not been consumed */
-	size_t out;   /* outstanding commands, including those that are no longer needed */
-	bool wanted;  /* send another batch when no command is outstanding */
+	size_t next; /* the first command whose result has not been consumed */
+	size_t out;  /* outstanding commands, including those that are no longer needed */
+	bool wanted; /* send another batch when no command is outstanding */
 	struct batch_entry {
 		struct plane_command command;
 		struct dsm_outcome outcome; /* valid when done */
@@ -63,14 +63,14 @@ struct task {
 	struct manager *manager;
 	const struct task_ops *ops;
 	bool orphan;
-	bool busy; /* commands are outstanding, and the data plane owns them */
-	struct nexus *nexus; /* valid while not an orphan */
-	struct path *path;   /* for a probe or a check */
-	void *owner;         /* for all other tasks: the object that uses the result */
-	uint32_t number; /* nexus->number when the task was created */
-	uint64_t doubts; /* for a probe or a check: nexus->doubts before the WWID was read */
-	uint64_t inquiries; /* likewise, manager->inquiries */
-	sd_event_source *timer;  /* created on first use */
+	bool busy;              /* commands are outstanding, and the data plane owns them */
+	struct nexus *nexus;    /* valid while not an orphan */
+	struct path *path;      /* for a probe or a check */
+	void *owner;            /* for all other tasks: the object that uses the result */
+	uint32_t number;        /* nexus->number when the task was created */
+	uint64_t doubts;        /* for a probe or a check: nexus->doubts before the WWID was read */
+	uint64_t inquiries;     /* likewise, manager->inquiries */
+	sd_event_source *timer; /* created on first use */
 	struct dsm_attempts attempts;
 	unsigned int rounds;         /* for a check: repetitions due to further LUN changes */
 	struct questions *questions; /* for a check: its commands */

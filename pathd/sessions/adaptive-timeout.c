@@ -30,12 +30,12 @@ static void warn_timeout_extended(struct map *map, uint32_t timeout_ms)
 		 timeout_ms);
 	map_note(map, text);
 	events_report(map->manager->events, EVENT_PATH_TIMEOUT_EXTENDED,
-		    &(struct event_subject){
-			    .level = MANAGER_EVENT_WARNING,
-			    .noun = "map",
-			    .object = map->record->stored.name,
-		    },
-		    "%s", text);
+		      &(struct event_subject){
+			      .level = MANAGER_EVENT_WARNING,
+			      .noun = "map",
+			      .object = map->record->stored.name,
+		      },
+		      "%s", text);
 }
 
 static void update_all_timeouts(struct manager *manager)
@@ -68,7 +68,7 @@ static int on_decay_timer(sd_event_source *source, uint64_t usec, void *owner)
 static void schedule_decay(struct manager *manager)
 {
 	if (!manager->quiet_timer && timer_new(manager->setup.event, on_decay_timer, manager,
-					      &manager->quiet_timer, NULL) < 0)
+					       &manager->quiet_timer, NULL) < 0)
 		return;
 	timer_set(manager->quiet_timer, manager_now_ms(manager) + DECAY_INTERVAL_MS);
 }
@@ -82,11 +82,13 @@ void adaptive_timeout_on_expiry(struct session *session)
 
 	/* All maps, because the kernel does not show which LUN has a flush in flight. */
 	list_for_each(path, &session->nexus.paths, node) {
-		const struct write_drain_lun *entry = session->drain ? write_drain_find_lun(session->drain, path->lun) : NULL;
+		const struct write_drain_lun *entry =
+			session->drain ? write_drain_find_lun(session->drain, path->lun) : NULL;
 		struct map *map = path->map;
 
-		if (!map || !map_timeout_on_loss(&map->silence, session->nexus.id, map->in_service == 0,
-						 timeout_ms, manager_now_ms(map->manager)))
+		if (!map ||
+		    !map_timeout_on_loss(&map->silence, session->nexus.id, map->in_service == 0,
+					 timeout_ms, manager_now_ms(map->manager)))
 			continue;
 		if (!first)
 			first = map;
@@ -114,7 +116,8 @@ void adaptive_timeout_on_drained(const struct session *session, struct map *map)
 		map->silence.again_ms = manager_now_ms(map->manager);
 }
 
-uint32_t adaptive_timeout_ms(const struct session *session, const struct plane_session_timers *timers)
+uint32_t adaptive_timeout_ms(const struct session *session,
+			     const struct plane_session_timers *timers)
 {
 	uint32_t most_ms = timers->path_timeout_ms;
 	const struct path *path;
@@ -122,8 +125,9 @@ uint32_t adaptive_timeout_ms(const struct session *session, const struct plane_s
 	/* command-timeout is the upper limit, because a command that takes longer is aborted. */
 	list_for_each(path, &session->nexus.paths, node)
 		if (path->map)
-			most_ms = MAX_OF(most_ms, map_timeout_current_ms(&path->map->silence,
-								 timers->path_timeout_ms,
-								 timers->command_timeout_ms));
+			most_ms = MAX_OF(most_ms,
+					 map_timeout_current_ms(&path->map->silence,
+								timers->path_timeout_ms,
+								timers->command_timeout_ms));
 	return most_ms;
 }

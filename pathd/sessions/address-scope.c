@@ -50,8 +50,8 @@ static bool is_remote_loopback(const struct target *target, const struct iscsi_a
 	return true;
 }
 
-const char *address_unusable_reason(const struct target *target, const struct iscsi_address *address,
-			     bool bound)
+const char *address_unusable_reason(const struct target *target,
+				    const struct iscsi_address *address, bool bound)
 {
 	if (!bound && !strchr(address->host, '%') && is_link_local(address))
 		return "link-local, and nothing tells on which interface";

@@ -17,5 +17,5 @@ void address_localize(struct iscsi_address *address, const struct iscsi_address 
  * address_unusable_reason - return why this host cannot use @address, or NULL if it may be usable.
  * @bound: the login specifies an interface, so a link-local address needs no zone
  */
-const char *address_unusable_reason(const struct target *target, const struct iscsi_address *address,
-			     bool bound);
+const char *address_unusable_reason(const struct target *target,
+				    const struct iscsi_address *address, bool bound);

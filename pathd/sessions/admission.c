@@ -31,14 +31,15 @@ void admission_request_init(struct admission_request *request, unsigned int *tar
 	list_init(&request->node);
 }
 
-static bool is_within_limits(const struct admission *admission, const struct admission_request *request)
+static bool is_within_limits(const struct admission *admission,
+			     const struct admission_request *request)
 {
 	return admission->running < admission->limit &&
 	       (!request->target_running || *request->target_running < admission->target_limit);
 }
 
 static struct admission_request *next_grantable(const struct admission *admission,
-					 const struct list *queue)
+						const struct list *queue)
 {
 	struct admission_request *request;
 

@@ -18,9 +18,9 @@
 #include "pathd/iscsi-session.h"
 #include "manager/timer.h"
 
-#define SLOTS_MAX 32          /* our limit: LUNs with an outstanding command */
+#define SLOTS_MAX 32 /* our limit: LUNs with an outstanding command */
 #define STAGING_BYTES 8192
-#define MANAGEMENT_MS 1000    /* unused, because no command is aborted here */
+#define MANAGEMENT_MS 1000 /* unused, because no command is aborted here */
 
 /** The progress of one LUN. */
 enum lun_state { LUN_READY_TO_SEND, LUN_OUTSTANDING, LUN_RETRY_WAIT, LUN_REPORTED };
@@ -89,8 +89,7 @@ static int send_all(struct barrier *barrier, struct fault *fault)
 
 /* ---- per-LUN commands ---- */
 
-static void report_lun(struct barrier *barrier, struct lun_job *lun_job,
-		      const struct fault *fault)
+static void report_lun(struct barrier *barrier, struct lun_job *lun_job, const struct fault *fault)
 {
 	lun_job->lun_state = LUN_REPORTED;
 	barrier->left--;
@@ -114,7 +113,7 @@ static void send_command(struct barrier *barrier, struct lun_job *lun_job)
 		.cdb_bytes = from->cdb_length,
 		.direction = from->data_in_length > 0 ? ISCSI_DIRECTION_READ : ISCSI_DIRECTION_NONE,
 		.attribute = lun_job->machine.ordered ? ISCSI_ATTRIBUTE_ORDERED
-						       : ISCSI_ATTRIBUTE_SIMPLE,
+						      : ISCSI_ATTRIBUTE_SIMPLE,
 		.expected_bytes = from->data_in_length,
 		.data = &data,
 		.data_count = from->data_in_length > 0,
@@ -154,7 +153,8 @@ static void on_response(struct barrier *barrier, const struct iscsi_task_result 
 	struct lun_job *lun_job = result->cookie;
 	const bool answered = result->outcome == ISCSI_OUTCOME_STATUS ||
 			      result->outcome == ISCSI_OUTCOME_DATA_MISSING ||
-			      (result->outcome == ISCSI_OUTCOME_DATA_DIGEST && reads_block(lun_job));
+			      (result->outcome == ISCSI_OUTCOME_DATA_DIGEST &&
+			       reads_block(lun_job));
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = now_ms(barrier),
@@ -186,7 +186,8 @@ static uint64_t send_due_commands(struct barrier *barrier)
 			step(barrier, lun_job, &tick);
 		if (lun_job->lun_state == LUN_RETRY_WAIT)
 			next_ms = MIN_OF(next_ms, lun_job->machine.series.wake_ms);
-		if (lun_job->lun_state == LUN_READY_TO_SEND && iscsi_session_room(barrier->session) > 0)
+		if (lun_job->lun_state == LUN_READY_TO_SEND &&
+		    iscsi_session_room(barrier->session) > 0)
 			send_command(barrier, lun_job);
 	}
 	return next_ms;
@@ -201,7 +202,7 @@ static void on_event(struct barrier *barrier, const struct iscsi_event *event)
 }
 
 static int process_input(struct barrier *barrier, const uint8_t *bytes, size_t length,
-		   struct fault *fault)
+			 struct fault *fault)
 {
 	struct iscsi_event event = { .kind = ISCSI_EVENT_PONG };
 	size_t used;
@@ -303,8 +304,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 /* ---- setup ---- */
 
-static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *units,
-			      size_t count, uint64_t at_ms)
+static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *units, size_t count,
+			  uint64_t at_ms)
 {
 	const struct dsm_probe_event start = { .kind = DSM_PROBE_START, .now_ms = at_ms };
 

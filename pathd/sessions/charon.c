@@ -16,8 +16,8 @@
 
 /* time for three IKE attempts; restarting is faster than its growing backoff */
 #define EXCHANGE_MS "14000"
-#define TOTAL_TIMEOUT_MS 20000       /* EXCHANGE_MS plus time for the other steps */
-#define RESPONSE_MAX 16384    /* our limit; the longest packet is a log line */
+#define TOTAL_TIMEOUT_MS 20000 /* EXCHANGE_MS plus time for the other steps */
+#define RESPONSE_MAX 16384     /* our limit; the longest packet is a log line */
 #define NAME_SIZE (2 * INET6_ADDRSTRLEN + 16)
 
 enum step {
@@ -41,7 +41,7 @@ struct charon_exchange {
 	enum step step;
 	struct xfrm_sources sources; /* the last entry is the current one */
 	union resolve_address portal;
-	struct secret key; /* length 0: unload everything */
+	struct secret key;             /* length 0: unload everything */
 	const struct refusal *refusal; /* cause found in charon's log, or NULL */
 	struct fault fault;
 	struct vici_packet request;
@@ -58,11 +58,14 @@ static const struct refusal {
 	enum cause cause;
 	const char *text;
 } refusals[] = {
-	{ "AUTHENTICATION_FAILED", CAUSE_IPSEC_KEY, "the portal does not take the IPsec key from this address" },
+	{ "AUTHENTICATION_FAILED", CAUSE_IPSEC_KEY,
+	  "the portal does not take the IPsec key from this address" },
 	{ "MAC mismatched", CAUSE_IPSEC_KEY, "the portal has another IPsec key" },
-	{ "NO_PROPOSAL_CHOSEN", CAUSE_IPSEC_FAILED, "the portal has no IPsec for this host, or other algorithms" },
+	{ "NO_PROPOSAL_CHOSEN", CAUSE_IPSEC_FAILED,
+	  "the portal has no IPsec for this host, or other algorithms" },
 	{ "TS_UNACCEPTABLE", CAUSE_IPSEC_FAILED, "the portal has no IPsec for TCP to this port" },
-	{ "unable to install", CAUSE_IPSEC_KERNEL, "the kernel does not take the keys that were agreed on" },
+	{ "unable to install", CAUSE_IPSEC_KERNEL,
+	  "the kernel does not take the keys that were agreed on" },
 };
 
 /* ---- requests ---- */
@@ -72,7 +75,8 @@ static const char *host_text(const union resolve_address *address, char text[INE
 	const bool ipv6 = address->any.sa_family == AF_INET6;
 
 	return inet_ntop(address->any.sa_family,
-			 ipv6 ? (const void *)&address->in6.sin6_addr : (const void *)&address->in.sin_addr,
+			 ipv6 ? (const void *)&address->in6.sin6_addr
+			      : (const void *)&address->in.sin_addr,
 			 text, INET6_ADDRSTRLEN);
 }
 
@@ -97,9 +101,11 @@ static void put_side(struct vici_packet *request, const char *side, const char *
 	vici_close_section(request);
 }
 
-static void put_child(struct vici_packet *request, const char *name, const union resolve_address *portal)
+static void put_child(struct vici_packet *request, const char *name,
+		      const union resolve_address *portal)
 {
-	const uint16_t port = portal->any.sa_family == AF_INET6 ? portal->in6.sin6_port : portal->in.sin_port;
+	const uint16_t port = portal->any.sa_family == AF_INET6 ? portal->in6.sin6_port
+								: portal->in.sin_port;
 	char text[32];
 
 	vici_open_section(request, "children");
@@ -174,9 +180,11 @@ static void encode_step(struct charon_exchange *exchange)
 
 static int fail_no_daemon(struct fault *fault, int error)
 {
-	return fault_set_cause(fault, CAUSE_IPSEC_NO_DAEMON, -ENOLINK,
-			     "IPsec needs strongSwan's key daemon, which does not answer at " CHARON_SOCKET ": %s",
-			     strerror(error));
+	return fault_set_cause(
+		fault, CAUSE_IPSEC_NO_DAEMON, -ENOLINK,
+		"IPsec needs strongSwan's key daemon, which does not answer at " CHARON_SOCKET
+		": %s",
+		strerror(error));
 }
 
 /* Only one small request is outstanding at a time, so it always fits into the socket buffer. */
@@ -184,7 +192,8 @@ static int send_request(struct charon_exchange *exchange, enum step step, struct
 {
 	exchange->step = step;
 	encode_step(exchange);
-	if (send(exchange->fd, exchange->request.bytes, exchange->request.size, MSG_NOSIGNAL) != (ssize_t)exchange->request.size)
+	if (send(exchange->fd, exchange->request.bytes, exchange->request.size, MSG_NOSIGNAL) !=
+	    (ssize_t)exchange->request.size)
 		return fail_no_daemon(fault, errno);
 	return 0;
 }
@@ -196,22 +205,26 @@ static void note_failure(struct charon_exchange *exchange, const uint8_t *bytes,
 	static const char late[] = "not established after";
 
 	if (exchange->refusal)
-		fault_set_cause(&exchange->fault, exchange->refusal->cause, -EPROTO, "%s", exchange->refusal->text);
+		fault_set_cause(&exchange->fault, exchange->refusal->cause, -EPROTO, "%s",
+				exchange->refusal->text);
 	else if (exchange->step != STEP_INITIATE)
-		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO, "strongSwan does not take the %s",
-			      exchange->step == STEP_LOAD_KEY ? "key" : "connection");
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO,
+				"strongSwan does not take the %s",
+				exchange->step == STEP_LOAD_KEY ? "key" : "connection");
 	else if (memmem(bytes, size, late, sizeof(late) - 1))
 		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
-			      "the portal's key daemon does not answer");
+				"the portal's key daemon does not answer");
 	else
-		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO, "no IPsec keys were agreed on");
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO,
+				"no IPsec keys were agreed on");
 }
 
 /*
  * Selects the next step, or returns false if there is none. Errors from terminating or unloading
  * are ignored, because the object may not exist.
  */
-static bool choose_next(struct charon_exchange *exchange, const uint8_t *bytes, size_t size, enum step *next)
+static bool choose_next(struct charon_exchange *exchange, const uint8_t *bytes, size_t size,
+			enum step *next)
 {
 	*next = exchange->step + 1;
 	switch (exchange->step) {
@@ -243,7 +256,8 @@ static bool handle_packet(struct charon_exchange *exchange, const uint8_t *bytes
 	enum step next;
 
 	if (size == 0 || bytes[0] != VICI_EVENT)
-		return choose_next(exchange, bytes, size, &next) && send_request(exchange, next, &exchange->fault) == 0;
+		return choose_next(exchange, bytes, size, &next) &&
+		       send_request(exchange, next, &exchange->fault) == 0;
 	for (size_t i = 0; i < ARRAY_SIZE(refusals) && !exchange->refusal; i++)
 		if (memmem(bytes, size, refusals[i].logged, strlen(refusals[i].logged)))
 			exchange->refusal = &refusals[i];
@@ -265,7 +279,8 @@ static bool handle_packets(struct charon_exchange *exchange)
 		if (!handle_packet(exchange, exchange->response + VICI_LENGTH_BYTES, size))
 			return false;
 		exchange->received -= VICI_LENGTH_BYTES + size;
-		memmove(exchange->response, exchange->response + VICI_LENGTH_BYTES + size, exchange->received);
+		memmove(exchange->response, exchange->response + VICI_LENGTH_BYTES + size,
+			exchange->received);
 	}
 	return true;
 }
@@ -279,7 +294,8 @@ static void finish(struct charon_exchange *exchange)
 static int on_readable(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
 	struct charon_exchange *exchange = owner;
-	const ssize_t got = recv(fd, exchange->response + exchange->received, sizeof(exchange->response) - exchange->received, 0);
+	const ssize_t got = recv(fd, exchange->response + exchange->received,
+				 sizeof(exchange->response) - exchange->received, 0);
 
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
 		return 0;
@@ -323,14 +339,19 @@ static bool is_absence(int error)
 	return error == ENOENT || error == ECONNREFUSED || error == EACCES;
 }
 
-static int connect_socket(struct sd_event *event, struct charon_exchange *exchange, struct fault *fault)
+static int connect_socket(struct sd_event *event, struct charon_exchange *exchange,
+			  struct fault *fault)
 {
 	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = CHARON_SOCKET };
 
 	exchange->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (exchange->fd < 0 || connect(exchange->fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return exchange->key.length == 0 && is_absence(errno) ? CHARON_ABSENT : fail_no_daemon(fault, errno);
-	if (sd_event_add_io(event, &exchange->io, exchange->fd, EPOLLIN, on_readable, exchange) < 0 ||
+	if (exchange->fd < 0 ||
+	    connect(exchange->fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
+		return exchange->key.length == 0 && is_absence(errno)
+			       ? CHARON_ABSENT
+			       : fail_no_daemon(fault, errno);
+	if (sd_event_add_io(event, &exchange->io, exchange->fd, EPOLLIN, on_readable, exchange) <
+		    0 ||
 	    timer_new(event, on_timer, exchange, &exchange->timer, NULL) < 0)
 		return fault_set(fault, -ENOMEM, "no memory to ask the key daemon");
 	timer_set(exchange->timer, loop_now_ms(event) + TOTAL_TIMEOUT_MS);
@@ -341,7 +362,9 @@ static int start(struct sd_event *event, const struct xfrm_sources *sources,
 		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
 		 void *owner, struct charon_exchange **out, struct fault *fault)
 {
-	const enum step first = key ? STEP_TERMINATE_OLD : sources->count > 0 ? STEP_TERMINATE : STEP_UNLOAD_KEY;
+	const enum step first = key                  ? STEP_TERMINATE_OLD
+				: sources->count > 0 ? STEP_TERMINATE
+						     : STEP_UNLOAD_KEY;
 	struct charon_exchange *exchange = secret_memory_new(sizeof(*exchange));
 	int code;
 
@@ -365,8 +388,9 @@ static int start(struct sd_event *event, const struct xfrm_sources *sources,
 }
 
 int charon_negotiate(struct sd_event *event, const union resolve_address *source,
-		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
-		 void *owner, struct charon_exchange **out, struct fault *fault)
+		     const union resolve_address *portal, const struct secret *key,
+		     charon_done_fn done, void *owner, struct charon_exchange **out,
+		     struct fault *fault)
 {
 	const struct xfrm_sources sources = { .count = 1, .all = { *source } };
 

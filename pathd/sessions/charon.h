@@ -32,8 +32,9 @@ typedef void (*charon_done_fn)(void *owner, const struct fault *fault);
  * negative errno in @fault.
  */
 int charon_negotiate(struct sd_event *event, const union resolve_address *source,
-		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
-		 void *owner, struct charon_exchange **out, struct fault *fault);
+		     const union resolve_address *portal, const struct secret *key,
+		     charon_done_fn done, void *owner, struct charon_exchange **out,
+		     struct fault *fault);
 
 /**
  * charon_unload - terminate and unload the connections from @sources to @portal, and unload the

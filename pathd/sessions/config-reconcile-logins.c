@@ -23,14 +23,15 @@ void reconcile_report_unknown(struct manager *manager, struct command *whole)
 			return;
 	for (size_t i = 0; whole && config_objects && i < config_objects->count; i++) {
 		const struct config_object *wish = &config_objects->all[i];
-		const struct target *target =
-			wish->kind == CONFIG_OBJECT_LOGIN ? target_find(manager, wish->name) : NULL;
+		const struct target *target = wish->kind == CONFIG_OBJECT_LOGIN
+						      ? target_find(manager, wish->name)
+						      : NULL;
 
 		if (wish->kind != CONFIG_OBJECT_LOGIN ||
 		    (target && (target_is_reported(target) || !list_empty(&target->sessions))))
 			continue;
-		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no portal has told of it, %s:%u", wish->file,
-			      wish->line);
+		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no portal has told of it, %s:%u",
+				wish->file, wish->line);
 		command_part(whole, wish->name, NULL, &fault);
 	}
 }
@@ -56,7 +57,8 @@ static bool is_logged_out(const struct login_record *record)
 }
 
 static void visit_logged_out(const struct target *target, struct manager_missing_login_view view,
-			     void (*visit)(void *owner, const struct manager_missing_login_view *view),
+			     void (*visit)(void *owner,
+					   const struct manager_missing_login_view *view),
 			     void *owner)
 {
 	const struct login_record *record;
@@ -70,15 +72,17 @@ static void visit_logged_out(const struct target *target, struct manager_missing
 }
 
 void manager_visit_missing_logins(struct manager *manager,
-				void (*visit)(void *owner, const struct manager_missing_login_view *view),
-				void *owner)
+				  void (*visit)(void *owner,
+						const struct manager_missing_login_view *view),
+				  void *owner)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
 	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
 		const struct config_object *wish = &config_objects->all[i];
-		const struct target *target =
-			wish->kind == CONFIG_OBJECT_LOGIN ? target_find(manager, wish->name) : NULL;
+		const struct target *target = wish->kind == CONFIG_OBJECT_LOGIN
+						      ? target_find(manager, wish->name)
+						      : NULL;
 		const struct manager_missing_login_view view = {
 			.target = wish->name,
 			.file = wish->file,
@@ -98,13 +102,14 @@ void manager_visit_missing_logins(struct manager *manager,
  * @login_id: record to log out, in which case logouts of other records do not conflict; 0: every
  *   step conflicts
  */
-static bool has_pending_step(const struct manager *manager, const char *target_name, const char *portal,
-			 uint64_t login_id)
+static bool has_pending_step(const struct manager *manager, const char *target_name,
+			     const char *portal, uint64_t login_id)
 {
 	const struct reconcile_step *step;
 
 	list_for_each(step, &manager->config_steps, node)
-		if (strcmp(step->target_name, target_name) == 0 && strcmp(step->portal, portal) == 0 &&
+		if (strcmp(step->target_name, target_name) == 0 &&
+		    strcmp(step->portal, portal) == 0 &&
 		    (login_id == 0 || step->login_id == 0 || step->login_id == login_id))
 			return true;
 	return false;
@@ -117,7 +122,8 @@ static bool has_pending_step(const struct manager *manager, const char *target_n
  * counts all.
  */
 static size_t count_logins(struct manager *manager, const struct target *target,
-			   const struct iscsi_address *address, const struct config_object *wish, const char *from)
+			   const struct iscsi_address *address, const struct config_object *wish,
+			   const char *from)
 {
 	const struct login_record *record;
 	const struct session *session;
@@ -133,8 +139,8 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 	return count;
 }
 
-static void log_in(struct manager *manager, const struct config_object *wish, const struct iscsi_address *address,
-		   struct command *whole)
+static void log_in(struct manager *manager, const struct config_object *wish,
+		   const struct iscsi_address *address, struct command *whole)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
 	struct reconcile_step *step = reconcile_step_new(manager, whole, "logged in");
@@ -146,12 +152,14 @@ static void log_in(struct manager *manager, const struct config_object *wish, co
 	if (!step)
 		return;
 	portal = iscsi_address_format(address, false, step->portal);
-	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1, wish->name);
+	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1,
+		 wish->name);
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name, portal);
 	reply = reconcile_step_reply(step);
 	code = reconcile_options_read(manager, wish, &declared, &fault);
 	if (code == 0)
-		code = manager_login(manager, step->target_name, &portal, 1, &declared.options, &reply, &fault);
+		code = manager_login(manager, step->target_name, &portal, 1, &declared.options,
+				     &reply, &fault);
 	reconcile_step_started(step, code, &fault);
 }
 
@@ -173,15 +181,17 @@ static void add_declared_portals(struct target *target, const struct config_obje
 
 /* Targets report all their addresses, including some that this host cannot use. */
 static bool is_usable_portal(const struct target *target, const struct config_object_login *login,
-		      const struct iscsi_address *address)
+			     const struct iscsi_address *address)
 {
 	const char *from[LOGIN_INTERFACES_MAX];
 	const struct manager_login_options ways = reconcile_interfaces(login, from);
 
-	return login->portal_count > 0 || !address_unusable_reason(target, address, login_interfaces_explicit(&ways));
+	return login->portal_count > 0 ||
+	       !address_unusable_reason(target, address, login_interfaces_explicit(&ways));
 }
 
-static bool is_portal_selected(const struct config_object_login *login, const struct iscsi_address *address)
+static bool is_portal_selected(const struct config_object_login *login,
+			       const struct iscsi_address *address)
 {
 	for (size_t i = 0; i < login->portal_count; i++)
 		if (iscsi_address_equal(&login->portals[i], address))
@@ -202,10 +212,12 @@ static bool has_logins(struct manager *manager, const struct target *target,
 	struct login_interfaces ways;
 
 	if (requested.from_count == 0)
-		return count_logins(manager, target, address, wish, NULL) >= declared_sessions(wish);
+		return count_logins(manager, target, address, wish, NULL) >=
+		       declared_sessions(wish);
 	login_interfaces_find(target, address, &requested, &ways);
 	for (size_t i = 0; i < ways.count; i++)
-		if (count_logins(manager, target, address, wish, ways.from[i]) < declared_sessions(wish))
+		if (count_logins(manager, target, address, wish, ways.from[i]) <
+		    declared_sessions(wish))
 			return false;
 	return true;
 }
@@ -226,7 +238,8 @@ static struct target *declared_target(struct manager *manager, const struct conf
 	return target;
 }
 
-static void log_in_all_portals(struct manager *manager, const struct config_object *wish, struct command *whole)
+static void log_in_all_portals(struct manager *manager, const struct config_object *wish,
+			       struct command *whole)
 {
 	struct target *target = declared_target(manager, wish);
 	const struct target_instance *instance;
@@ -240,7 +253,8 @@ static void log_in_all_portals(struct manager *manager, const struct config_obje
 			char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
 			iscsi_address_format(address, false, portal);
-			if (target_address(target, address) == address && is_portal_selected(&wish->login, address) &&
+			if (target_address(target, address) == address &&
+			    is_portal_selected(&wish->login, address) &&
 			    is_usable_portal(target, &wish->login, address) &&
 			    !has_pending_step(manager, wish->name, portal, 0) &&
 			    !has_logins(manager, target, address, wish))
@@ -268,7 +282,8 @@ static size_t index_on_interface(const struct login_record *record)
 	list_for_each(other, &record->target->login_records, of_target) {
 		if (other == record)
 			break;
-		number += other->file[0] && iscsi_address_equal(&other->address, &record->address) &&
+		number += other->file[0] &&
+			  iscsi_address_equal(&other->address, &record->address) &&
 			  strcmp(other->from, record->from) == 0;
 	}
 	return number;
@@ -277,8 +292,11 @@ static size_t index_on_interface(const struct login_record *record)
 static bool is_declared(const struct manager *manager, const struct login_record *record)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
-	const struct config_object *wish =
-		config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_LOGIN, record->target->name) : NULL;
+	const struct config_object *wish = config_objects
+						   ? config_objects_find(config_objects,
+									 CONFIG_OBJECT_LOGIN,
+									 record->target->name)
+						   : NULL;
 	const char *from[LOGIN_INTERFACES_MAX];
 	struct manager_login_options ways;
 
@@ -329,12 +347,14 @@ static void delete_login(struct reconcile_step *step)
  * Logs out only the record's own session, because commands may have created others at the same
  * portal.
  */
-static void log_out(struct manager *manager, const struct login_record *record, struct command *whole)
+static void log_out(struct manager *manager, const struct login_record *record,
+		    struct command *whole)
 {
 	const struct session *session = session_of(record);
-	struct reconcile_step *step = reconcile_step_new(manager, whole,
-					  session ? "logged out: no file says it any more"
-						  : "forgotten: no file says it any more");
+	struct reconcile_step *step =
+		reconcile_step_new(manager, whole,
+				   session ? "logged out: no file says it any more"
+					   : "forgotten: no file says it any more");
 	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
 	struct manager_reply reply;
 	struct fault fault = { 0 };
@@ -343,7 +363,8 @@ static void log_out(struct manager *manager, const struct login_record *record, 
 		return;
 	iscsi_address_format(&record->address, false, step->portal);
 	memcpy(step->target_name, record->target->name, sizeof(step->target_name));
-	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name, step->portal);
+	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name,
+		 step->portal);
 	step->login_id = record->id;
 	step->then = delete_login;
 	if (!session) {
@@ -352,7 +373,8 @@ static void log_out(struct manager *manager, const struct login_record *record, 
 	}
 	which.session_id = session->nexus.id;
 	reply = reconcile_step_reply(step);
-	reconcile_step_started(step, manager_logout(manager, &which, false, &reply, &fault), &fault);
+	reconcile_step_started(step, manager_logout(manager, &which, false, &reply, &fault),
+			       &fault);
 }
 
 /* The users of maps are unknown until adoption and crash recovery have finished. */
@@ -376,9 +398,11 @@ void reconcile_remove_logins(struct manager *manager, struct command *whole)
 		if (map_users_known(manager))
 			log_out(manager, record, whole);
 		else
-			command_part(whole, record->target->name, NULL,
-				     &(struct fault){ .code = -EBUSY,
-						      .text = "no file says this login any more, but it is "
-							      "not known yet who uses its maps: reload again" });
+			command_part(
+				whole, record->target->name, NULL,
+				&(struct fault){
+					.code = -EBUSY,
+					.text = "no file says this login any more, but it is "
+						"not known yet who uses its maps: reload again" });
 	}
 }

@@ -9,13 +9,14 @@
 
 /* ---- steps ---- */
 
-struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole, const char *detail)
+struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole,
+					  const char *detail)
 {
 	struct reconcile_step *step = calloc(1, sizeof(*step));
 
 	if (!step) {
 		command_fail(whole, &(struct fault){ .code = -ENOMEM,
-							     .text = "no memory for what the files say" });
+						     .text = "no memory for what the files say" });
 		return NULL;
 	}
 	step->manager = manager;
@@ -34,7 +35,8 @@ void reconcile_step_free(struct reconcile_step *step)
 void reconcile_free_steps(struct manager *manager)
 {
 	while (!list_empty(&manager->config_steps))
-		reconcile_step_free(list_first(&manager->config_steps, struct reconcile_step, node));
+		reconcile_step_free(
+			list_first(&manager->config_steps, struct reconcile_step, node));
 }
 
 void reconcile_continue(struct manager *manager, struct command *whole, bool is_map_step)
@@ -84,9 +86,11 @@ void reconcile_step_started(struct reconcile_step *step, int code, const struct 
 
 /* ---- options ---- */
 
-struct manager_login_options reconcile_interfaces(const struct config_object_login *login, const char *from[LOGIN_INTERFACES_MAX])
+struct manager_login_options reconcile_interfaces(const struct config_object_login *login,
+						  const char *from[LOGIN_INTERFACES_MAX])
 {
-	_Static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX, "a file says as many as a command");
+	_Static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX,
+		       "a file says as many as a command");
 	for (size_t i = 0; i < login->from_count; i++)
 		from[i] = login->from[i];
 	return (struct manager_login_options){ .from = from, .from_count = login->from_count };
@@ -104,7 +108,7 @@ static bool is_mutual(const struct config_object_login *login)
 }
 
 int reconcile_options_read(const struct manager *manager, const struct config_object *wish,
-		      struct reconcile_options *out, struct fault *fault)
+			   struct reconcile_options *out, struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
 	const struct config_object_login *login = &wish->login;
@@ -130,7 +134,7 @@ int reconcile_options_read(const struct manager *manager, const struct config_ob
 }
 
 bool reconcile_options_match(struct manager *manager, const struct store_options *options,
-		       const struct config_object *wish)
+			     const struct config_object *wish)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
 	struct store_options requested;
@@ -145,7 +149,8 @@ bool reconcile_options_match(struct manager *manager, const struct store_options
 	if (!is_mutual(&wish->login) && !wish->login.one_way &&
 	    options->credentials.auth != STORE_AUTH_NONE)
 		requested.credentials.auth = options->credentials.auth;
-	return options_omitted(options, &requested) == 0 && options_contain(manager, options, &requested);
+	return options_omitted(options, &requested) == 0 &&
+	       options_contain(manager, options, &requested);
 }
 
 bool reconcile_has_secrets(const struct config_object *wish)

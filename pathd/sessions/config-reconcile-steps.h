@@ -17,16 +17,17 @@ struct reconcile_step {
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	uint64_t login_id; /* record that a logout deletes; 0: not a logout */
 	char object[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 16];
-	const char *detail; /* result text on success */
+	const char *detail;                        /* result text on success */
 	void (*then)(struct reconcile_step *step); /* called on success; or NULL */
-	bool always;                          /* call ->then on failure too */
-	bool is_map_step;                          /* map steps run last, as logins may create maps */
+	bool always;                               /* call ->then on failure too */
+	bool is_map_step; /* map steps run last, as logins may create maps */
 };
 
 /**
  * Creates a step with the success text @detail. If out of memory, fails @whole and returns NULL.
  */
-struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole, const char *detail);
+struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole,
+					  const char *detail);
 void reconcile_step_free(struct reconcile_step *step);
 /** Returns the reply to pass to the step's command, which completes the step. */
 struct manager_reply reconcile_step_reply(struct reconcile_step *step);
@@ -55,13 +56,14 @@ struct reconcile_options {
 };
 
 /** Returns options that hold only the outgoing interfaces of @login. They point into @from. */
-struct manager_login_options reconcile_interfaces(const struct config_object_login *login, const char *from[LOGIN_INTERFACES_MAX]);
+struct manager_login_options reconcile_interfaces(const struct config_object_login *login,
+						  const char *from[LOGIN_INTERFACES_MAX]);
 void reconcile_options_wipe(struct reconcile_options *wished);
-int reconcile_options_read(const struct manager *manager, const struct config_object *wish, struct reconcile_options *out,
-		      struct fault *fault);
+int reconcile_options_read(const struct manager *manager, const struct config_object *wish,
+			   struct reconcile_options *out, struct fault *fault);
 /** Returns true if @options already match what the configuration file declares in @wish. */
 bool reconcile_options_match(struct manager *manager, const struct store_options *options,
-		       const struct config_object *wish);
+			     const struct config_object *wish);
 /** Returns true if @wish needs no secret, or its secret file was read successfully. */
 bool reconcile_has_secrets(const struct config_object *wish);
 

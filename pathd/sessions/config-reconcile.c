@@ -30,7 +30,8 @@ static void log_in_after_discovery(struct reconcile_step *step)
  * Returns true if this reload is already adding @portal. Steps of other reloads are ignored,
  * because they may have different options.
  */
-static bool is_being_added(const struct manager *manager, const struct command *whole, const char *portal)
+static bool is_being_added(const struct manager *manager, const struct command *whole,
+			   const char *portal)
 {
 	const struct reconcile_step *step;
 
@@ -41,10 +42,12 @@ static bool is_being_added(const struct manager *manager, const struct command *
 	return false;
 }
 
-static void add_portal(struct manager *manager, const struct config_object *wish, struct command *whole)
+static void add_portal(struct manager *manager, const struct config_object *wish,
+		       struct command *whole)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
-	struct reconcile_step *step = reconcile_step_new(manager, whole, "is asked for its targets");
+	struct reconcile_step *step = reconcile_step_new(manager, whole,
+							 "is asked for its targets");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	int code;
@@ -74,8 +77,9 @@ static bool add_portals(struct manager *manager, struct command *whole)
 		const struct portal *portal;
 		struct iscsi_address address;
 
-		if ((wish->kind != CONFIG_OBJECT_PORTAL && wish->kind != CONFIG_OBJECT_ISNS) || !reconcile_has_secrets(wish) ||
-		    is_being_added(manager, whole, wish->name) || iscsi_address_parse(wish->name, &address, NULL) < 0)
+		if ((wish->kind != CONFIG_OBJECT_PORTAL && wish->kind != CONFIG_OBJECT_ISNS) ||
+		    !reconcile_has_secrets(wish) || is_being_added(manager, whole, wish->name) ||
+		    iscsi_address_parse(wish->name, &address, NULL) < 0)
 			continue;
 		portal = portal_find(manager, &address);
 		if (!portal || strcmp(portal->file, wish->file) != 0 ||
@@ -105,7 +109,10 @@ static void remove_undeclared_portals(struct manager *manager, struct command *w
 		struct fault fault = { 0 };
 
 		if (!portal->file[0] ||
-		    (config_objects && config_objects_find(config_objects, portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL, portal->name)))
+		    (config_objects &&
+		     config_objects_find(config_objects,
+					 portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL,
+					 portal->name)))
 			continue;
 		step = reconcile_step_new(manager, whole, "forgotten: no file says it any more");
 		if (!step)
@@ -119,8 +126,8 @@ static void remove_undeclared_portals(struct manager *manager, struct command *w
 
 /* ---- maps ---- */
 
-static struct reconcile_step *map_step(struct manager *manager, const char *name, struct command *whole,
-				  const char *detail)
+static struct reconcile_step *map_step(struct manager *manager, const char *name,
+				       struct command *whole, const char *detail)
 {
 	struct reconcile_step *step = reconcile_step_new(manager, whole, detail);
 
@@ -134,7 +141,8 @@ static struct reconcile_step *map_step(struct manager *manager, const char *name
 /* Returns true if the configuration specifies a different name than the map has. */
 static bool is_misnamed(const struct map_record *record)
 {
-	return record->map && record->wish && !map_record_excluded(record) && record->wish->map.name[0] &&
+	return record->map && record->wish && !map_record_excluded(record) &&
+	       record->wish->map.name[0] &&
 	       strcmp(record->wish->map.name, record->stored.name) != 0;
 }
 
@@ -160,7 +168,8 @@ static void rename_others(struct reconcile_step *step)
 static void rename_map(struct manager *manager, const struct map_record *record, const char *name,
 		       struct command *whole)
 {
-	struct reconcile_step *step = map_step(manager, record->stored.name, whole, "has another name");
+	struct reconcile_step *step = map_step(manager, record->stored.name, whole,
+					       "has another name");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
@@ -198,15 +207,20 @@ static void rename_maps(struct manager *manager, struct command *whole)
 	rename_map(manager, waits, name, whole);
 }
 
-static void exclude_map(struct manager *manager, const struct map_record *record, struct command *whole)
+static void exclude_map(struct manager *manager, const struct map_record *record,
+			struct command *whole)
 {
-	struct reconcile_step *step = map_step(manager, record->stored.name, whole, "ended: it is not to be used");
-	const struct manager_reply reply = step ? reconcile_step_reply(step) : (struct manager_reply){ 0 };
+	struct reconcile_step *step = map_step(manager, record->stored.name, whole,
+					       "ended: it is not to be used");
+	const struct manager_reply reply = step ? reconcile_step_reply(step)
+						: (struct manager_reply){ 0 };
 	struct fault fault = { 0 };
 
 	if (step)
-		reconcile_step_started(step, manager_map_remove(manager, record->stored.name, false, &reply, &fault),
-			   &fault);
+		reconcile_step_started(step,
+				       manager_map_remove(manager, record->stored.name, false,
+							  &reply, &fault),
+				       &fault);
 }
 
 /*
@@ -244,7 +258,8 @@ void reconcile_at_startup(struct manager *manager)
 	reconcile_add_logins(manager, NULL);
 }
 
-int manager_apply_config(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
+int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
+			 struct fault *fault)
 {
 	struct command *whole = NULL;
 	struct reconcile_step *all; /* placeholder step, pending until all other steps have started */
@@ -274,5 +289,6 @@ int reconcile_check_not_declared(const char *file, const char *what, struct faul
 {
 	if (!file[0])
 		return 0;
-	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "%s is set in %s", what, file);
+	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "%s is set in %s", what,
+			       file);
 }

@@ -38,8 +38,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static void restart_timer(struct manager *manager)
 {
-	if (!manager->unlisted_luns_timer &&
-	    timer_new(manager->setup.event, on_timer, manager, &manager->unlisted_luns_timer, NULL) < 0) {
+	if (!manager->unlisted_luns_timer && timer_new(manager->setup.event, on_timer, manager,
+						       &manager->unlisted_luns_timer, NULL) < 0) {
 		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
 		return;
 	}
@@ -66,7 +66,8 @@ void unlisted_luns_free(struct manager *manager)
  * Assumes that a target presents a logical unit at the same LUN on all sessions, unless the drain's
  * own session has a different map at that LUN.
  */
-const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain, const struct path *path)
+const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain,
+							 const struct path *path)
 {
 	const struct path *own = drain->session ? path_at(&drain->session->nexus, path->lun) : NULL;
 
@@ -119,9 +120,11 @@ bool unlisted_luns_block_target(const struct manager *manager, const char *targe
 void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record)
 {
 	if (record->recall == MAP_RECOVERY_UNLISTED)
-		events_report(manager->events, EVENT_WRITE_DRAIN_TIMEOUT,
-			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", record->stored.name, NULL, NULL },
-			    "opening the map although writes of the previous daemon may not have finished: "
-			    "a session to its target did not list the LUN (reinstate-timeout)");
+		events_report(
+			manager->events, EVENT_WRITE_DRAIN_TIMEOUT,
+			&(struct event_subject){ MANAGER_EVENT_WARNING, "map", record->stored.name,
+						 NULL, NULL },
+			"opening the map although writes of the previous daemon may not have finished: "
+			"a session to its target did not list the LUN (reinstate-timeout)");
 	record->recall = MAP_RECOVERY_NONE;
 }

@@ -69,7 +69,8 @@ static bool holds_record_of(const struct write_drain *drain, const struct sessio
 static uint32_t group_with_writes(const struct session *session)
 {
 	const struct manager *manager = session->nexus.manager;
-	uint32_t group = session->link.negotiated ? session_portal_group(session) : STORE_GROUP_UNKNOWN;
+	uint32_t group = session->link.negotiated ? session_portal_group(session)
+						  : STORE_GROUP_UNKNOWN;
 	const struct write_drain *drain;
 
 	list_for_each(drain, &manager->write_drains, node)
@@ -180,7 +181,8 @@ void crash_recovery_shutdown(struct manager *manager)
 
 void crash_recovery_start(struct manager *manager, const struct store_image *image)
 {
-	if (manager->setup.plane_ops->login_open || manager->setup.config->session.reinstate_timeout_ms == 0 ||
+	if (manager->setup.plane_ops->login_open ||
+	    manager->setup.config->session.reinstate_timeout_ms == 0 ||
 	    image->open_nexus_count == 0)
 		return;
 	unlisted_luns_init(manager);

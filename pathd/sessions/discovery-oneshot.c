@@ -80,7 +80,7 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 static int start_discovery(struct oneshot *oneshot, struct fault *fault)
 {
 	const struct discovery_params params = { &oneshot->portal, &oneshot->options,
-					       oneshot->number, oneshot->auth_attempt };
+						 oneshot->number, oneshot->auth_attempt };
 	struct manager *manager = oneshot->manager;
 	struct login_plan plan;
 	int code = portal_plan(manager, &params, &plan, fault);
@@ -93,8 +93,8 @@ static int start_discovery(struct oneshot *oneshot, struct fault *fault)
 }
 
 int manager_discover(struct manager *manager, const char *portal,
-		     const struct manager_login_options *options,
-		     const struct manager_reply *reply, struct fault *fault)
+		     const struct manager_login_options *options, const struct manager_reply *reply,
+		     struct fault *fault)
 {
 	struct oneshot *oneshot = calloc(1, sizeof(*oneshot));
 	int code;

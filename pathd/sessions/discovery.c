@@ -43,7 +43,7 @@ void discovery_run_cancel(struct discovery_run *run)
 }
 
 static void finish(struct discovery_run *run, const struct fault *fault,
-		     enum iscsi_login_retry retry)
+		   enum iscsi_login_retry retry)
 {
 	run->done(run->owner, fault ? NULL : take(run->machine), retry, fault);
 	free_run(run);
@@ -67,8 +67,8 @@ static bool handle_action(struct discovery_run *run, int action, const struct fa
 static void on_disconnect(struct discovery_run *run)
 {
 	struct fault fault = { 0 };
-	const int action =
-		iscsi_discovery_tick(run->machine, true, loop_now_ms(run->event), &fault);
+	const int action = iscsi_discovery_tick(run->machine, true, loop_now_ms(run->event),
+						&fault);
 
 	handle_action(run, action, &fault);
 }
@@ -139,16 +139,15 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct discovery_run *run = owner;
 	struct fault fault = { 0 };
-	const int action =
-		iscsi_discovery_tick(run->machine, false, loop_now_ms(run->event), &fault);
+	const int action = iscsi_discovery_tick(run->machine, false, loop_now_ms(run->event),
+						&fault);
 
 	if (handle_action(run, action, &fault))
 		timer_set(run->timer, iscsi_discovery_deadline_ms(run->machine));
 	return 0;
 }
 
-static int begin(struct discovery_run *run, const struct login_result *result,
-		 struct fault *fault)
+static int begin(struct discovery_run *run, const struct login_result *result, struct fault *fault)
 {
 	const struct iscsi_discovery_config config = {
 		.portal = result->address,

@@ -31,10 +31,12 @@ static int read_address(const char *text, struct iscsi_address *out, union resol
 		return -EINVAL;
 	if (resolve_numeric(out->host, out->port, numeric) < 0 || strchr(out->host, '%') ||
 	    (numeric->any.sa_family == AF_INET6 &&
-	     (IN6_IS_ADDR_V4MAPPED(&numeric->in6.sin6_addr) || IN6_IS_ADDR_LINKLOCAL(&numeric->in6.sin6_addr))))
-		return fault_set(fault, -EINVAL,
-				 "%.100s: IPsec is for an IPv4 or IPv6 address; no name, no link-local or mapped one",
-				 text);
+	     (IN6_IS_ADDR_V4MAPPED(&numeric->in6.sin6_addr) ||
+	      IN6_IS_ADDR_LINKLOCAL(&numeric->in6.sin6_addr))))
+		return fault_set(
+			fault, -EINVAL,
+			"%.100s: IPsec is for an IPv4 or IPv6 address; no name, no link-local or mapped one",
+			text);
 	out->has_tag = false;
 	return 0;
 }
@@ -43,7 +45,7 @@ static int check_can_change(const struct manager *manager, struct fault *fault)
 {
 	if (manager->setup.early)
 		return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
-				     "only the early daemon runs, which knows nothing of IPsec");
+				       "only the early daemon runs, which knows nothing of IPsec");
 	if (manager->ipsec_changing)
 		return fault_set(fault, -EALREADY, "another command changes IPsec at this moment");
 	return 0;
@@ -59,9 +61,11 @@ static int check_sessions(const struct ipsec_portal *portal, const char *then, s
 
 	list_for_each(session, &portal->manager->sessions, node)
 		if (session->nexus.number != 0 && ipsec_applies_to(portal, session))
-			return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-					     "session %u is logged in there: it would be cut, and stay out until the "
-					     "portal %s", session->nexus.id, then);
+			return fault_set_cause(
+				fault, CAUSE_NEEDS_FORCE, -EBUSY,
+				"session %u is logged in there: it would be cut, and stay out until the "
+				"portal %s",
+				session->nexus.id, then);
 	return 0;
 }
 
@@ -79,8 +83,9 @@ static void on_protection(struct ipsec_wait *wait, const struct xfrm_protection 
 		prefixed = *fault;
 		fault_prefix(&prefixed, "nothing goes there until this is mended");
 	} else if (!protection->own) {
-		detail = change->stored.key.length > 0 ? "protected by others already: the key is kept, but not used" :
-							 "protected by others";
+		detail = change->stored.key.length > 0
+				 ? "protected by others already: the key is kept, but not used"
+				 : "protected by others";
 	}
 	command_part(change->command, iscsi_address_format(&change->stored.address, false, name),
 		     fault ? NULL : detail, fault ? &prefixed : NULL);
@@ -89,10 +94,12 @@ static void on_protection(struct ipsec_wait *wait, const struct xfrm_protection 
 
 static void on_added(void *owner, int code, const struct fault *fault)
 {
-	static const struct fault no_memory = { .code = -ENOMEM, .text = "no memory for the portal" };
+	static const struct fault no_memory = { .code = -ENOMEM,
+						.text = "no memory for the portal" };
 	cleanup(freep) struct ipsec_change *change = owner;
 	struct manager *manager = change->manager;
-	struct ipsec_portal *portal = code < 0 ? NULL : ipsec_find_named(manager, &change->stored.address);
+	struct ipsec_portal *portal = code < 0 ? NULL
+					       : ipsec_find_named(manager, &change->stored.address);
 
 	manager->ipsec_changing = false;
 	if (code == 0 && !portal)
@@ -124,9 +131,10 @@ static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
 		list_for_each(path, &session->nexus.paths, node)
 			if (path->map && map_record_is_system(wanted->manager, path->map->record) &&
 			    ipsec_applies_to(wanted, session))
-				return fault_set(fault, -EINVAL,
-						 "the system itself is on map %s there: IPsec is for other portals",
-						 path->map->record->stored.name);
+				return fault_set(
+					fault, -EINVAL,
+					"the system itself is on map %s there: IPsec is for other portals",
+					path->map->record->stored.name);
 	return 0;
 }
 
@@ -140,7 +148,8 @@ static int check_new(const struct ipsec_portal *wanted, bool force, struct fault
 
 		other.port = portal->stored.address.port;
 		if (ipsec_find_named(wanted->manager, &other) == portal)
-			return fault_set(fault, -EEXIST, "%s has IPsec already, and only one port of an address can",
+			return fault_set(fault, -EEXIST,
+					 "%s has IPsec already, and only one port of an address can",
 					 portal->name);
 	}
 	if (check_system(wanted, fault) < 0)
@@ -148,8 +157,8 @@ static int check_new(const struct ipsec_portal *wanted, bool force, struct fault
 	return force ? 0 : check_sessions(wanted, "speaks IPsec", fault);
 }
 
-int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key, bool force,
-		      const struct manager_reply *reply, struct fault *fault)
+int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key,
+		      bool force, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(freep) struct ipsec_change *change = calloc(1, sizeof(*change));
 	struct store_change put = { .kind = STORE_PUT_IPSEC };
@@ -158,7 +167,8 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
-	if (check_can_change(manager, fault) < 0 || read_address(portal, &wanted.stored.address, &wanted.address, fault) < 0)
+	if (check_can_change(manager, fault) < 0 ||
+	    read_address(portal, &wanted.stored.address, &wanted.address, fault) < 0)
 		return fault->code;
 	found = ipsec_find(manager, &wanted.address);
 	put.ipsec.address = found ? found->stored.address : wanted.stored.address;
@@ -217,7 +227,8 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 static void on_left(void *owner, const struct fault *fault)
 {
 	struct ipsec_change *change = owner;
-	const struct store_change remove = { .kind = STORE_REMOVE_IPSEC, .ipsec = change->portal->stored };
+	const struct store_change remove = { .kind = STORE_REMOVE_IPSEC,
+					     .ipsec = change->portal->stored };
 	struct fault own;
 
 	if (fault && fault->code != -EPERM && fault->code != -EPROTONOSUPPORT)
@@ -227,7 +238,7 @@ static void on_left(void *owner, const struct fault *fault)
 }
 
 static int reply_not_found(struct manager *manager, const struct iscsi_address *address,
-			  const struct manager_reply *reply, struct fault *fault)
+			   const struct manager_reply *reply, struct fault *fault)
 {
 	struct removed_suggestions others = { 0 };
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
@@ -235,8 +246,8 @@ static int reply_not_found(struct manager *manager, const struct iscsi_address *
 
 	list_for_each(portal, &manager->ipsec_portals, node)
 		removed_suggest(&others, portal->name);
-	return removed_reply(manager, reply, NOUN, iscsi_address_format(address, false, name), &others,
-			      CAUSE_OF_CODE, fault);
+	return removed_reply(manager, reply, NOUN, iscsi_address_format(address, false, name),
+			     &others, CAUSE_OF_CODE, fault);
 }
 
 int manager_ipsec_remove(struct manager *manager, const char *portal, bool force,
@@ -248,7 +259,8 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
-	if (check_can_change(manager, fault) < 0 || read_address(portal, &address, &numeric, fault) < 0)
+	if (check_can_change(manager, fault) < 0 ||
+	    read_address(portal, &address, &numeric, fault) < 0)
 		return fault->code;
 	change->manager = manager;
 	change->portal = ipsec_find(manager, &numeric);

@@ -50,7 +50,8 @@ static int find_source(struct ipsec_check *look)
 		return look->fault.code;
 	if (fd < 0 || connect(fd, &look->address.any, sizeof(look->address)) < 0 ||
 	    getsockname(fd, &look->source.any, &length) < 0)
-		return fault_set(&look->fault, -errno, "no way leads to the portal: %s", strerror(errno));
+		return fault_set(&look->fault, -errno, "no way leads to the portal: %s",
+				 strerror(errno));
 	interface_of(fd, look->interface);
 	return 0;
 }
@@ -79,7 +80,8 @@ static void remove_policies(struct pool_job *job)
 		xfrm_set_drop_policy(&look->address, false, &look->fault);
 }
 
-static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *), void (*done)(struct pool_job *))
+static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
+		  void (*done)(struct pool_job *))
 {
 	struct ipsec_check *look = calloc(1, sizeof(*look));
 
@@ -125,9 +127,10 @@ static void on_unloaded(void *owner, const struct fault *fault)
 
 	portal->run.talk = NULL;
 	if (fault && portal->stored.key.length > 0) {
-		fault_set(&error, -EAGAIN,
-			  "IPsec stays: strongSwan does not answer, and may have the key still; restart or end it, "
-			  "and try again");
+		fault_set(
+			&error, -EAGAIN,
+			"IPsec stays: strongSwan does not answer, and may have the key still; restart or end it, "
+			"and try again");
 		portal->on_left(portal->teardown_owner, &error);
 	} else if (submit(portal, remove_policies, on_policies_removed) < 0) {
 		portal->on_left(portal->teardown_owner, &no_memory);
@@ -148,20 +151,21 @@ static void on_sources_found(struct pool_job *job)
 		portal->on_left(portal->teardown_owner, &look->fault);
 		return;
 	}
-	code = charon_unload(portal->manager->setup.event, &look->sources, &portal->address, on_unloaded, portal,
-			     &portal->run.talk, &fault);
+	code = charon_unload(portal->manager->setup.event, &look->sources, &portal->address,
+			     on_unloaded, portal, &portal->run.talk, &fault);
 	if (code != 0)
 		on_unloaded(portal, code == CHARON_ABSENT ? NULL : &fault);
 }
 
-int ipsec_teardown(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
-		void *owner)
+int ipsec_teardown(struct ipsec_portal *portal,
+		   void (*on_left)(void *owner, const struct fault *fault), void *owner)
 {
 	/*
 	 * A pending request could reinstall the drop policy or the keys, so the teardown starts
 	 * after it.
 	 */
-	if (!portal->run.look && !portal->run.talk && submit(portal, find_sources, on_sources_found) < 0)
+	if (!portal->run.look && !portal->run.talk &&
+	    submit(portal, find_sources, on_sources_found) < 0)
 		return -ENOMEM;
 	portal->on_left = on_left;
 	portal->teardown_owner = owner;
@@ -181,17 +185,20 @@ static int begin_run(struct ipsec_portal *portal, const char *from)
 	return submit(portal, find_protection, on_policy_checked);
 }
 
-static void set_state(struct ipsec_portal *portal, enum ipsec_state state, const struct fault *fault)
+static void set_state(struct ipsec_portal *portal, enum ipsec_state state,
+		      const struct fault *fault)
 {
-	const bool changed = state != portal->state || (fault && fault->cause != portal->fault.cause);
-	const struct event_subject subject = { fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO, "portal",
-					       portal->name, NULL, NULL };
+	const bool changed = state != portal->state ||
+			     (fault && fault->cause != portal->fault.cause);
+	const struct event_subject subject = { fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
+					       "portal", portal->name, NULL, NULL };
 
 	portal->state = state;
 	if (fault)
 		portal->fault = *fault;
 	if (changed && fault)
-		events_emit(portal->manager->events, &subject, "nothing goes there: %s", fault->text);
+		events_emit(portal->manager->events, &subject, "nothing goes there: %s",
+			    fault->text);
 	else if (changed)
 		events_emit(portal->manager->events, &subject, "protected by IPsec%s",
 			    state == IPSEC_EXTERNAL ? " that others have set up" : "");
@@ -202,7 +209,7 @@ static void set_state(struct ipsec_portal *portal, enum ipsec_state state, const
  * again.
  */
 static void complete_waiters(struct ipsec_portal *portal, const struct xfrm_protection *protection,
-		   const struct fault *fault)
+			     const struct fault *fault)
 {
 	struct ipsec_wait *wait, *after;
 	struct list matching;
@@ -235,7 +242,11 @@ static void start_next_request(struct ipsec_portal *portal)
 static void end_run(struct ipsec_portal *portal, const struct xfrm_protection *protection,
 		    const struct fault *fault)
 {
-	set_state(portal, fault ? IPSEC_FAILED : protection->own ? IPSEC_OWN : IPSEC_EXTERNAL, fault);
+	set_state(portal,
+		  fault             ? IPSEC_FAILED
+		  : protection->own ? IPSEC_OWN
+				    : IPSEC_EXTERNAL,
+		  fault);
 	complete_waiters(portal, protection, fault);
 	start_next_request(portal);
 }
@@ -252,21 +263,25 @@ static void on_negotiated(void *owner, const struct fault *fault)
 		end_run(portal, NULL, fault ? fault : &no_memory);
 }
 
-static int negotiate_keys(struct ipsec_portal *portal, const union resolve_address *source, struct fault *fault)
+static int negotiate_keys(struct ipsec_portal *portal, const union resolve_address *source,
+			  struct fault *fault)
 {
 	const struct manager_setup *setup = &portal->manager->setup;
 	cleanup(secret_wipe) struct secret key = { 0 };
 
 	if (portal->stored.key.length == 0)
-		return fault_set_cause(fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
-				     "no IPsec policy protects the portal, and pathd has no key for it");
+		return fault_set_cause(
+			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
+			"no IPsec policy protects the portal, and pathd has no key for it");
 	if (portal->run.agreed)
-		return fault_set_cause(fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
-				     "IPsec keys were agreed on, but a policy that does not encrypt comes first");
+		return fault_set_cause(
+			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
+			"IPsec keys were agreed on, but a policy that does not encrypt comes first");
 	if (secret_unseal(setup->secret_key, &portal->stored.key, &key, fault) < 0)
-		return fault_set_cause(fault, CAUSE_IPSEC_KEY, -EBADMSG, "the stored IPsec key cannot be read");
-	return charon_negotiate(setup->event, source, &portal->address, &key, on_negotiated, portal, &portal->run.talk,
-			    fault);
+		return fault_set_cause(fault, CAUSE_IPSEC_KEY, -EBADMSG,
+				       "the stored IPsec key cannot be read");
+	return charon_negotiate(setup->event, source, &portal->address, &key, on_negotiated, portal,
+				&portal->run.talk, fault);
 }
 
 /* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
@@ -342,7 +357,8 @@ void ipsec_wait_stop(struct ipsec_wait *wait)
 int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault)
 {
 	if (wait->portal->state != IPSEC_FAILED)
-		return fault_set_cause(fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT, "no IPsec keys were agreed on in time");
+		return fault_set_cause(fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
+				       "no IPsec keys were agreed on in time");
 	*fault = wait->portal->fault;
 	return fault->code;
 }
@@ -353,5 +369,6 @@ void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began
 		portal->silent_since_ms = 0;
 	else if (portal->silent_since_ms == 0)
 		portal->silent_since_ms = began_ms;
-	portal->doubted = !answered && manager_now_ms(portal->manager) - portal->silent_since_ms >= STALE_KEYS_MS;
+	portal->doubted = !answered && manager_now_ms(portal->manager) - portal->silent_since_ms >=
+					       STALE_KEYS_MS;
 }

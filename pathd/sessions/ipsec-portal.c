@@ -16,7 +16,8 @@
 /* Converts an IPv4-mapped address, because packets to ::ffff:192.0.2.1 are sent to 192.0.2.1. */
 static union resolve_address unmapped(const union resolve_address *address)
 {
-	union resolve_address plain = { .in = { .sin_family = AF_INET, .sin_port = address->in6.sin6_port } };
+	union resolve_address plain = { .in = { .sin_family = AF_INET,
+						.sin_port = address->in6.sin6_port } };
 
 	if (address->any.sa_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&address->in6.sin6_addr))
 		return *address;
@@ -29,8 +30,10 @@ static bool is_same(const union resolve_address *a, const union resolve_address 
 	if (a->any.sa_family != b->any.sa_family)
 		return false;
 	if (a->any.sa_family == AF_INET)
-		return a->in.sin_port == b->in.sin_port && a->in.sin_addr.s_addr == b->in.sin_addr.s_addr;
-	return a->in6.sin6_port == b->in6.sin6_port && IN6_ARE_ADDR_EQUAL(&a->in6.sin6_addr, &b->in6.sin6_addr);
+		return a->in.sin_port == b->in.sin_port &&
+		       a->in.sin_addr.s_addr == b->in.sin_addr.s_addr;
+	return a->in6.sin6_port == b->in6.sin6_port &&
+	       IN6_ARE_ADDR_EQUAL(&a->in6.sin6_addr, &b->in6.sin6_addr);
 }
 
 static bool has_address(const struct ipsec_portal *portal, const union resolve_address *address)
@@ -87,7 +90,8 @@ bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *s
 	struct iscsi_address reached;
 
 	return is_at(portal, &session->identity.address) || ipsec_is_peer_of(portal, session) ||
-	       (session->link.redirected && iscsi_address_parse(session->link.address, &reached, NULL) == 0 &&
+	       (session->link.redirected &&
+		iscsi_address_parse(session->link.address, &reached, NULL) == 0 &&
 		is_at(portal, &reached));
 }
 
@@ -116,7 +120,8 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 
 	if (resolve_numeric(stored->address.host, stored->address.port, &address) < 0)
 		return NULL;
-	if (!manager->ipsec_pool && pool_new(manager->setup.event, 1, false, &manager->ipsec_pool, NULL) < 0)
+	if (!manager->ipsec_pool &&
+	    pool_new(manager->setup.event, 1, false, &manager->ipsec_pool, NULL) < 0)
 		return NULL;
 	portal = calloc(1, sizeof(*portal));
 	if (!portal)
@@ -132,7 +137,8 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 
 void ipsec_portal_free(struct ipsec_portal *portal)
 {
-	static const struct fault gone = { .code = -ECANCELED, .text = "IPsec was taken from it meanwhile" };
+	static const struct fault gone = { .code = -ECANCELED,
+					   .text = "IPsec was taken from it meanwhile" };
 
 	ipsec_run_stop(portal);
 	list_remove(&portal->node);
@@ -166,7 +172,8 @@ int ipsec_load(struct manager *manager, const struct store_image *image, struct 
 void ipsec_free(struct manager *manager)
 {
 	while (!list_empty(&manager->ipsec_portals)) {
-		struct ipsec_portal *portal = list_first(&manager->ipsec_portals, struct ipsec_portal, node);
+		struct ipsec_portal *portal = list_first(&manager->ipsec_portals,
+							 struct ipsec_portal, node);
 
 		free(portal->teardown_owner);
 		ipsec_portal_free(portal);
@@ -194,11 +201,15 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 	list_for_each(portal, &manager->ipsec_portals, node) {
 		const bool failed = portal->state == IPSEC_FAILED;
 		const bool has_key = portal->stored.key.length > 0;
-		const bool own = portal->state == IPSEC_OWN || (has_key && portal->state != IPSEC_EXTERNAL);
+		const bool own = portal->state == IPSEC_OWN ||
+				 (has_key && portal->state != IPSEC_EXTERNAL);
 		struct json_object *out = json_object_new_object();
 
 		put_text(out, "name", portal->name);
-		put_enum(out, "state", failed ? "failed" : portal->state == IPSEC_IDLE ? "idle" : "protected");
+		put_enum(out, "state",
+			 failed                        ? "failed"
+			 : portal->state == IPSEC_IDLE ? "idle"
+						       : "protected");
 		put_enum(out, "keys", own ? "pathd" : "others");
 		put_flag(out, "has_key", has_key);
 		put_number(out, "sessions", count_sessions(portal));
@@ -209,7 +220,8 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 }
 
 size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal, const struct fault *fault),
+			   void (*visit)(void *owner, const char *portal,
+					 const struct fault *fault),
 			   void *owner)
 {
 	const struct ipsec_portal *portal;

@@ -62,7 +62,7 @@ struct ipsec_portal {
 	struct ipsec_run run;
 	uint64_t silent_since_ms; /* since when connects get no response; 0: the last one got one */
 	bool doubted;             /* the portal may have lost our keys */
-	bool had_drop_policy;         /* the drop policy existed when the daemon started */
+	bool had_drop_policy;     /* the drop policy existed when the daemon started */
 	void (*on_left)(void *owner, const struct fault *fault); /* NULL: no removal in progress */
 	void *teardown_owner;
 };
@@ -142,8 +142,8 @@ void ipsec_check(struct ipsec_portal *portal);
  *
  * No connection to the portal is made until @portal->on_left is NULL again. Returns 0 or -ENOMEM.
  */
-int ipsec_teardown(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
-		void *owner);
+int ipsec_teardown(struct ipsec_portal *portal,
+		   void (*on_left)(void *owner, const struct fault *fault), void *owner);
 
 /** ipsec_run_stop - abandon the pending request; its result is ignored. */
 void ipsec_run_stop(struct ipsec_portal *portal);

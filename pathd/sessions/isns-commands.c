@@ -51,7 +51,8 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a server");
 	if (manager->setup.early)
-		return fault_set(fault, -EPERM, "the early daemon asks no iSNS server; the one after it does");
+		return fault_set(fault, -EPERM,
+				 "the early daemon asks no iSNS server; the one after it does");
 	if (isns_address_parse(server, &put.portal.address, fault) < 0 ||
 	    iscsi_address_check(&put.portal.address, fault) < 0)
 		return -EINVAL;
@@ -61,7 +62,10 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
 		return code;
-	snprintf(put.portal.file, sizeof(put.portal.file), "%s", file ? file : found ? found->file : "");
+	snprintf(put.portal.file, sizeof(put.portal.file), "%s",
+		 file    ? file
+		 : found ? found->file
+			 : "");
 	change->manager = manager;
 	change->stored = put.portal;
 	change->transient = transient && (!found || found->transient);
@@ -79,8 +83,8 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 	return code;
 }
 
-int manager_isns_remove(struct manager *manager, const char *server, const struct manager_reply *reply,
-			struct fault *fault)
+int manager_isns_remove(struct manager *manager, const char *server,
+			const struct manager_reply *reply, struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	struct removed_suggestions others = { 0 };
@@ -97,12 +101,13 @@ int manager_isns_remove(struct manager *manager, const char *server, const struc
 	list_for_each(portal, &manager->portals, node)
 		if (portal->isns)
 			removed_suggest(&others, portal->name);
-	return removed_reply(manager, reply, "iSNS server", iscsi_address_format(&address, false, name),
-			      &others, CAUSE_NO_ISNS_SERVER, fault);
+	return removed_reply(manager, reply, "iSNS server",
+			     iscsi_address_format(&address, false, name), &others,
+			     CAUSE_NO_ISNS_SERVER, fault);
 }
 
-int manager_isns_refresh(struct manager *manager, const char *server, const struct manager_reply *reply,
-			 struct fault *fault)
+int manager_isns_refresh(struct manager *manager, const char *server,
+			 const struct manager_reply *reply, struct fault *fault)
 {
 	struct iscsi_address address = { 0 };
 	struct command *command;
@@ -112,7 +117,8 @@ int manager_isns_refresh(struct manager *manager, const char *server, const stru
 	if (server && isns_address_parse(server, &address, fault) < 0)
 		return -EINVAL;
 	if (server && !find_server(manager, &address))
-		return fault_set_cause(fault, CAUSE_NO_ISNS_SERVER, -ENOENT, "there is no iSNS server %s", server);
+		return fault_set_cause(fault, CAUSE_NO_ISNS_SERVER, -ENOENT,
+				       "there is no iSNS server %s", server);
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;

@@ -44,7 +44,8 @@ int isns_send(sd_event_source *source, struct isns_wire *wire)
 	return sd_event_source_set_io_events(source, isns_wire_want(wire) > 0 ? EPOLLIN : EPOLLOUT);
 }
 
-ssize_t isns_read(sd_event_source *source, const struct isns_wire *wire, uint8_t *bytes, size_t size)
+ssize_t isns_read(sd_event_source *source, const struct isns_wire *wire, uint8_t *bytes,
+		  size_t size)
 {
 	const size_t want = MIN_OF(isns_wire_want(wire), size);
 	ssize_t length;
@@ -111,9 +112,12 @@ static int transfer(struct isns_run *run, struct fault *fault)
 		int action;
 
 		if (length >= 0)
-			length = reads < ISNS_READS_MAX ? isns_read(run->socket, wire, bytes, sizeof(bytes)) : 0;
+			length = reads < ISNS_READS_MAX
+					 ? isns_read(run->socket, wire, bytes, sizeof(bytes))
+					 : 0;
 		if (length < 0)
-			return fault_set(fault, (int)length, "the connection ended: %s", strerror((int)-length));
+			return fault_set(fault, (int)length, "the connection ended: %s",
+					 strerror((int)-length));
 		if (length == 0)
 			return ISNS_QUERY_WAIT;
 		action = isns_query_receive(run->query, bytes, (size_t)length, fault);
@@ -134,7 +138,8 @@ static int start_connect(struct isns_run *run, union resolve_address *address)
 {
 	const bool ipv6 = address->any.sa_family == AF_INET6;
 	const char *zone = strchr(run->plan.server.host, '%');
-	cleanup(closep) int fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd = socket(address->any.sa_family,
+					SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int code;
 
 	if (fd < 0)

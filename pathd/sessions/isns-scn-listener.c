@@ -10,7 +10,8 @@
 #include "base/cleanup.h"
 #include "isns-sockets.h"
 
-#define CONNECTIONS_MAX 8 /* our limit; isnsd opens a connection for each change, and leaves it open */
+#define CONNECTIONS_MAX \
+	8 /* our limit; isnsd opens a connection for each change, and leaves it open */
 
 struct scn_connection {
 	struct isns_scn_listener *scn;
@@ -51,7 +52,8 @@ static int on_connection_io(sd_event_source *source, int fd, uint32_t events, vo
 
 	for (unsigned int reads = 0; reads < ISNS_READS_MAX && length > 0; reads++) {
 		length = isns_read(source, connection->wire, bytes, sizeof(bytes));
-		if (length > 0 && isns_listener_receive(connection->wire, bytes, (size_t)length, NULL) < 0)
+		if (length > 0 &&
+		    isns_listener_receive(connection->wire, bytes, (size_t)length, NULL) < 0)
 			length = -EPROTO;
 		if (length >= 0 && isns_send(source, connection->wire) < 0)
 			length = -ECONNRESET;
@@ -69,7 +71,8 @@ static int on_accept(sd_event_source *source, int listener, uint32_t events, voi
 	struct scn_connection *connection = &scn->connections[scn->oldest];
 	union resolve_address peer = { 0 };
 	socklen_t length = sizeof(peer);
-	cleanup(closep) int fd = accept4(listener, &peer.any, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	cleanup(closep) int fd = accept4(listener, &peer.any, &length,
+					 SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	/*
 	 * The socket would stay readable and make the event loop spin. The next query opens a new
@@ -86,23 +89,29 @@ static int on_accept(sd_event_source *source, int listener, uint32_t events, voi
 	connection->scn = scn;
 	connection->wire = isns_listener_new();
 	if (!connection->wire ||
-	    sd_event_add_io(sd_event_source_get_event(source), &connection->socket, fd, EPOLLIN, on_connection_io, connection) < 0)
+	    sd_event_add_io(sd_event_source_get_event(source), &connection->socket, fd, EPOLLIN,
+			    on_connection_io, connection) < 0)
 		return 0;
 	sd_event_source_set_io_fd_own(connection->socket, true);
 	take_fd(&fd);
 	return 0;
 }
 
-struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event, const union resolve_address *local,
-			      const union resolve_address *server, void (*on_change)(void *owner), void *owner)
+struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event,
+						const union resolve_address *local,
+						const union resolve_address *server,
+						void (*on_change)(void *owner), void *owner)
 {
 	cleanup(freep) struct isns_scn_listener *scn = calloc(1, sizeof(*scn));
-	cleanup(closep) int fd = socket(local->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd = socket(local->any.sa_family,
+					SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	socklen_t length = sizeof(*local);
 
 	if (!scn || fd < 0)
 		return NULL;
-	*scn = (struct isns_scn_listener){ .local = *local, .server = *server, .on_change = on_change, .owner = owner };
+	*scn = (struct isns_scn_listener){
+		.local = *local, .server = *server, .on_change = on_change, .owner = owner
+	};
 	scn->local.in.sin_port = 0; /* sin6_port has the same offset */
 	if (bind(fd, &scn->local.any, length) < 0 || listen(fd, SOMAXCONN) < 0 ||
 	    getsockname(fd, &scn->local.any, &length) < 0 ||
@@ -128,8 +137,10 @@ uint16_t isns_scn_listener_port(const struct isns_scn_listener *scn)
 	return ntohs(scn->local.in.sin_port);
 }
 
-bool isns_scn_listener_matches(const struct isns_scn_listener *scn, const union resolve_address *local,
-		   const union resolve_address *server)
+bool isns_scn_listener_matches(const struct isns_scn_listener *scn,
+			       const union resolve_address *local,
+			       const union resolve_address *server)
 {
-	return scn->socket && is_same_host(&scn->local, local) && is_same_host(&scn->server, server);
+	return scn->socket && is_same_host(&scn->local, local) &&
+	       is_same_host(&scn->server, server);
 }

@@ -16,22 +16,22 @@
 #include "sessions.h"
 
 /* Our limits. */
-#define SCN_COALESCE_MS 1000      /* a starting array causes one notification per target */
-#define PERIOD_MIN_S 4      /* bounds for the registration period that the server reports */
+#define SCN_COALESCE_MS 1000 /* a starting array causes one notification per target */
+#define PERIOD_MIN_S 4       /* bounds for the registration period that the server reports */
 #define PERIOD_MAX_S 3600
-#define PERIOD_DEFAULT_S 900  /* if the server reports none; RFC 4171, 2.4 */
+#define PERIOD_DEFAULT_S 900 /* if the server reports none; RFC 4171, 2.4 */
 #define QUERY_INTERVAL_MAX_MS 300000U
 
 struct isns_server {
-	struct isns_run *run;       /* or NULL */
-	struct isns_scn_listener *listener;       /* or NULL */
-	char name[ISCSI_NAME_SIZE]; /* initiator name at the last query; "": no query yet */
-	struct isns_query_summary last; /* of the last completed query */
-	bool registered;            /* believed to be registered with that name and listener */
-	bool change_pending;                  /* a change was reported since the last query began */
-	bool lost_registration; /* the server lost our registration; no list was received since */
-	uint32_t grace_result;           /* number of the last result before that loss */
-	uint64_t grace_until_ms;  /* its targets are kept until then; 0: none are */
+	struct isns_run *run;               /* or NULL */
+	struct isns_scn_listener *listener; /* or NULL */
+	char name[ISCSI_NAME_SIZE];         /* initiator name at the last query; "": no query yet */
+	struct isns_query_summary last;     /* of the last completed query */
+	bool registered;         /* believed to be registered with that name and listener */
+	bool change_pending;     /* a change was reported since the last query began */
+	bool lost_registration;  /* the server lost our registration; no list was received since */
+	uint32_t grace_result;   /* number of the last result before that loss */
+	uint64_t grace_until_ms; /* its targets are kept until then; 0: none are */
 };
 
 struct isns_server *isns_server_new(void)
@@ -61,7 +61,8 @@ void isns_server_cancel(struct isns_server *server)
 
 static uint32_t period_ms(const struct isns_server *server)
 {
-	const uint32_t reported_s = server->last.period_s ? server->last.period_s : PERIOD_DEFAULT_S;
+	const uint32_t reported_s = server->last.period_s ? server->last.period_s
+							  : PERIOD_DEFAULT_S;
 	const uint32_t period_s = MIN_OF(reported_s, (uint32_t)PERIOD_MAX_S);
 
 	return 1000 * MAX_OF(period_s, (uint32_t)PERIOD_MIN_S);
@@ -107,8 +108,8 @@ static int start_run(struct portal *portal, const struct isns_run_ops *ops, bool
 	};
 
 	memcpy(plan.config.name, portal->isns->name, sizeof(plan.config.name));
-	return isns_run_start(manager->setup.event, manager->setup.pool, &plan, &manager->isns_runs, out,
-			      fault);
+	return isns_run_start(manager->setup.event, manager->setup.pool, &plan, &manager->isns_runs,
+			      out, fault);
 }
 
 /*
@@ -131,7 +132,8 @@ static void on_connected(void *owner, const union resolve_address *local,
 
 	if (!server->listener || !isns_scn_listener_matches(server->listener, local, remote)) {
 		isns_scn_listener_free(server->listener);
-		server->listener = isns_scn_listener_new(portal->manager->setup.event, local, remote, on_change, portal);
+		server->listener = isns_scn_listener_new(portal->manager->setup.event, local,
+							 remote, on_change, portal);
 		server->registered = false;
 	}
 	isns_host_encode(local, config->address);
@@ -156,9 +158,9 @@ static void update_grace_period(struct portal *portal)
 	server->lost_registration = false;
 	if (now_ms >= server->grace_until_ms || !list_empty(&portal->commands))
 		server->grace_until_ms = 0;
-	portal->keep_targets_below = server->last.partial	? portal->answers + 1 :
-			       server->grace_until_ms ? server->grace_result + 1 :
-							  0;
+	portal->keep_targets_below = server->last.partial     ? portal->answers + 1
+				     : server->grace_until_ms ? server->grace_result + 1
+							      : 0;
 }
 
 static void apply_result(struct portal *portal, struct isns_query *query)
@@ -166,11 +168,13 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 	struct isns_server *server = portal->isns;
 	const struct isns_query_summary *summary = isns_query_summary(query);
 	const uint32_t kept_before = portal->keep_targets_below;
-	const bool same = portal->state == MANAGER_PORTAL_OK && summary->fingerprint == server->last.fingerprint;
+	const bool same = portal->state == MANAGER_PORTAL_OK &&
+			  summary->fingerprint == server->last.fingerprint;
 
 	if (summary->refusal[0] && strcmp(summary->refusal, server->last.refusal) != 0)
 		events_emit(portal->manager->events,
-			    &(struct event_subject){ MANAGER_EVENT_WARNING, "isns", portal->name, NULL, NULL },
+			    &(struct event_subject){ MANAGER_EVENT_WARNING, "isns", portal->name,
+						     NULL, NULL },
 			    "changes are found late: %s", summary->refusal);
 	server->last = *summary;
 	server->registered = summary->registered;
@@ -181,7 +185,8 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 		portal->discovered_us = wall_clock_us();
 		isns_server_schedule_query(portal);
 	} else if (portal_result_begin(portal, isns_query_take_targets(query)) < 0) {
-		portal_fail(portal, &(struct fault){ .code = -ENOMEM, .text = "no memory for its targets" });
+		portal_fail(portal, &(struct fault){ .code = -ENOMEM,
+						     .text = "no memory for its targets" });
 	}
 }
 
@@ -201,7 +206,8 @@ static void on_done(void *owner, struct isns_query *query, const struct fault *f
 	struct isns_server *server = portal->isns;
 
 	server->run = NULL;
-	if (query && isns_query_summary(query)->was_unknown && isns_query_summary(query)->registered)
+	if (query && isns_query_summary(query)->was_unknown &&
+	    isns_query_summary(query)->registered)
 		server->lost_registration = true;
 	if (fault)
 		fail(portal, fault);

@@ -23,7 +23,8 @@ int isns_send(sd_event_source *source, struct isns_wire *wire);
  * isns_read - read at most the number of bytes that @wire expects. Returns the number read, 0 if
  * none can be read now, or a negative errno (-ECONNRESET at end of file).
  */
-ssize_t isns_read(sd_event_source *source, const struct isns_wire *wire, uint8_t *bytes, size_t size);
+ssize_t isns_read(sd_event_source *source, const struct isns_wire *wire, uint8_t *bytes,
+		  size_t size);
 
 /** Encodes @address in iSNS format, where IPv4 is ::ffff:a.b.c.d. */
 void isns_host_encode(const union resolve_address *address, uint8_t out[16]);
@@ -79,11 +80,14 @@ struct isns_scn_listener;
  *
  * Returns NULL if no port or no memory is available.
  */
-struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event, const union resolve_address *local,
-			      const union resolve_address *server, void (*news)(void *owner), void *owner);
+struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event,
+						const union resolve_address *local,
+						const union resolve_address *server,
+						void (*news)(void *owner), void *owner);
 /** NULL is allowed. */
 void isns_scn_listener_free(struct isns_scn_listener *ear);
 uint16_t isns_scn_listener_port(const struct isns_scn_listener *ear);
 /** Returns true if the listener still works and was created for these two hosts. */
-bool isns_scn_listener_matches(const struct isns_scn_listener *ear, const union resolve_address *local,
-		   const union resolve_address *server);
+bool isns_scn_listener_matches(const struct isns_scn_listener *ear,
+			       const union resolve_address *local,
+			       const union resolve_address *server);

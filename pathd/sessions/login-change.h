@@ -27,7 +27,7 @@ struct login_change {
 	struct manager *manager;
 	char target_name[ISCSI_NAME_SIZE];
 	char spelling[ISCSI_NAME_SIZE]; /* target name as the caller wrote it */
-	struct iscsi_address *portals; /* empty: all portals of the target */
+	struct iscsi_address *portals;  /* empty: all portals of the target */
 	size_t portal_count;
 	struct manager_login_options ways; /* only its list of outgoing interfaces is set */
 	const char *from[LOGIN_INTERFACES_MAX];
@@ -36,8 +36,8 @@ struct login_change {
 	struct store_options said;
 	bool sets_initiator; /* an initiator name was given, even if it selects the node's name */
 	struct credentials_omitted stays;
-	bool named; /* the user listed the portals explicitly */
-	bool unlisted; /* the portals need not be known from discovery */
+	bool named;                 /* the user listed the portals explicitly */
+	bool unlisted;              /* the portals need not be known from discovery */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares the login; "": none */
 	bool persistent;
 	bool only_store;

@@ -113,7 +113,8 @@ static void finish(struct login_change *change, int code, const struct fault *fa
 		else if (change->modifies_records)
 			command_part(change->command, change->target_name, "stored", NULL);
 		else
-			command_part_unchanged(change->command, change->target_name, "stored already; nothing changed");
+			command_part_unchanged(change->command, change->target_name,
+					       "stored already; nothing changed");
 	}
 	command_release(change->command);
 	free_change(change);
@@ -157,19 +158,19 @@ static int store_logins(struct login_change *change, const struct target *target
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "no memory for the login");
 	for (size_t i = 0; i < change->count; i++) {
-		const struct session *session =
-			session_by_id(change->manager, change->wanted[i].session_id);
+		const struct session *session = session_by_id(change->manager,
+							      change->wanted[i].session_id);
 		struct store_login *login = &changes[count].login;
 
 		if (!change->wanted[i].stored)
 			continue;
 		changes[count++].kind = STORE_PUT_LOGIN;
-		change->wanted[i].login_id =
-			choose_login_id(change->manager, target, change->wanted[i].slot);
+		change->wanted[i].login_id = choose_login_id(change->manager, target,
+							     change->wanted[i].slot);
 		login->id = change->wanted[i].login_id;
 		snprintf(login->initiator_name, sizeof(login->initiator_name), "%s",
-			 session ? previous_name_or_current(session) :
-				   options_initiator(change->manager, &change->wanted[i].options));
+			 session ? previous_name_or_current(session)
+				 : options_initiator(change->manager, &change->wanted[i].options));
 		memcpy(login->target_name, change->target_name, ISCSI_NAME_SIZE);
 		login->address = change->wanted[i].address;
 		login->slot = change->wanted[i].slot;
@@ -181,7 +182,8 @@ static int store_logins(struct login_change *change, const struct target *target
 	return manager_store(change->manager, changes, count, on_login_stored, change, fault);
 }
 
-static bool is_portal_selected(const struct login_change *change, const struct iscsi_address *address)
+static bool is_portal_selected(const struct login_change *change,
+			       const struct iscsi_address *address)
 {
 	for (size_t i = 0; i < change->portal_count; i++)
 		if (iscsi_address_equal(&change->portals[i], address))
@@ -189,7 +191,8 @@ static bool is_portal_selected(const struct login_change *change, const struct i
 	return change->portal_count == 0;
 }
 
-static int check_files(const struct login_change *change, const struct target *target, struct fault *fault)
+static int check_files(const struct login_change *change, const struct target *target,
+		       struct fault *fault)
 {
 	const struct login_record *record;
 
@@ -223,15 +226,18 @@ static int check_initiator(const struct login_change *change, const struct targe
 			return fault_set(fault, -EOPNOTSUPP,
 					 "session %u to %s is that of %.100s, and a portal has one "
 					 "initiator name for each interface: log out first",
-					 session->nexus.id, identity->portal, identity->initiator_name);
+					 session->nexus.id, identity->portal,
+					 identity->initiator_name);
 	}
 	return 0;
 }
 
-static bool equals_target_secret(const struct login_change *change, const struct iscsi_address *address,
-			     const struct store_options *current)
+static bool equals_target_secret(const struct login_change *change,
+				 const struct iscsi_address *address,
+				 const struct store_options *current)
 {
-	return is_portal_selected(change, address) && current->credentials.target_secret.length > 0 &&
+	return is_portal_selected(change, address) &&
+	       current->credentials.target_secret.length > 0 &&
 	       secret_same(change->manager->setup.secret_key, &change->said.credentials.secret,
 			   &current->credentials.target_secret);
 }
@@ -240,7 +246,8 @@ static bool equals_target_secret(const struct login_change *change, const struct
  * Checks, before anything is changed, that the new initiator secret differs from a target secret
  * that is kept.
  */
-static int check_secrets(const struct login_change *change, const struct target *target, struct fault *fault)
+static int check_secrets(const struct login_change *change, const struct target *target,
+			 struct fault *fault)
 {
 	const struct login_record *record;
 	const struct session *session;
@@ -252,7 +259,9 @@ static int check_secrets(const struct login_change *change, const struct target 
 		same |= equals_target_secret(change, &record->address, record->options);
 	list_for_each(session, &target->sessions, of_target)
 		same |= equals_target_secret(change, &session->identity.address, session->options);
-	return same ? fault_set(fault, -EINVAL, "the target's secret is the same as ours: both must differ") : 0;
+	return same ? fault_set(fault, -EINVAL,
+				"the target's secret is the same as ours: both must differ")
+		    : 0;
 }
 
 /*
@@ -271,15 +280,17 @@ static bool has_known_spelling(const struct target *target)
 /* Executes @change. Returns 0 if it is waiting for the database, or has finished and was freed. */
 static int begin(struct login_change *change, struct fault *fault)
 {
-	struct target *target = change->unlisted ?
-					target_get(change->manager, change->target_name) :
-					target_find(change->manager, change->target_name);
+	struct target *target = change->unlisted
+					? target_get(change->manager, change->target_name)
+					: target_find(change->manager, change->target_name);
 	int code;
 
-	if (!target || (!target_is_reported(target) && list_empty(&target->sessions) && !change->unlisted))
-		return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
-				     "%s is not known; add a portal that reports it, or the target",
-				     change->target_name);
+	if (!target ||
+	    (!target_is_reported(target) && list_empty(&target->sessions) && !change->unlisted))
+		return fault_set_cause(
+			fault, CAUSE_NO_TARGET, -ENOENT,
+			"%s is not known; add a portal that reports it, or the target",
+			change->target_name);
 	code = check_files(change, target, fault);
 	if (code == 0)
 		code = check_initiator(change, target, fault);
@@ -340,12 +351,13 @@ static int read_portals(struct login_change *change, const char *const *portals,
 }
 
 static int read_interfaces(struct login_change *change, const struct manager_login_options *options,
-		     struct fault *fault)
+			   struct fault *fault)
 {
 	const int code = login_interfaces_check(options, fault);
 
 	for (size_t i = 0; code == 0 && options && i < options->from_count; i++) {
-		snprintf(change->from_texts[i], sizeof(change->from_texts[i]), "%s", options->from[i]);
+		snprintf(change->from_texts[i], sizeof(change->from_texts[i]), "%s",
+			 options->from[i]);
 		change->from[i] = change->from_texts[i];
 		change->ways.from_count++;
 	}
@@ -357,9 +369,9 @@ static int read_target(struct login_change *change, const char *target, struct f
 {
 	if (scsi_port_find(change->manager, target))
 		return fault_set_cause(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
-				     "%s is a port of another transport than iSCSI: the kernel "
-				     "owns it",
-				     target);
+				       "%s is a port of another transport than iSCSI: the kernel "
+				       "owns it",
+				       target);
 	if (iscsi_target_fold(target, change->target_name, fault) < 0)
 		return fault ? fault->code : -EINVAL;
 	snprintf(change->spelling, sizeof(change->spelling), "%s", target);

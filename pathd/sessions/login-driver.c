@@ -119,7 +119,8 @@ static void cache_host_address(struct login_driver *driver)
  */
 static bool is_no_response(int code)
 {
-	return code == -ETIMEDOUT || code == -EHOSTUNREACH || code == -ENETUNREACH || code == -ENOENT;
+	return code == -ETIMEDOUT || code == -EHOSTUNREACH || code == -ENETUNREACH ||
+	       code == -ENOENT;
 }
 
 static void report(struct login_driver *driver)
@@ -136,9 +137,9 @@ static void report(struct login_driver *driver)
 	const login_done_fn done = driver->done;
 	void *owner = driver->owner;
 
-	TRACE_6(login_end, &driver->plan.target_name[0], &driver->address.host[0], driver->address.port,
-		driver->deadline_ms - driver->plan.login_timeout_ms, -driver->fault.code,
-		&driver->fault.text[0]);
+	TRACE_6(login_end, &driver->plan.target_name[0], &driver->address.host[0],
+		driver->address.port, driver->deadline_ms - driver->plan.login_timeout_ms,
+		-driver->fault.code, &driver->fault.text[0]);
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
 		result.absent = !driver->heard && is_no_response(driver->fault.code);
@@ -313,7 +314,7 @@ static const char *outgoing_interface(const struct login_driver *driver)
  * addresses are not worth trying. @protection may be NULL.
  */
 static int start_connect(struct login_driver *driver, const union resolve_address *address,
-		const struct xfrm_protection *protection)
+			 const struct xfrm_protection *protection)
 {
 	const char *from = outgoing_interface(driver);
 	const socklen_t length = address->any.sa_family == AF_INET6 ? sizeof(address->in6)
@@ -321,14 +322,15 @@ static int start_connect(struct login_driver *driver, const union resolve_addres
 	const int on = 1;
 	int result;
 
-	driver->link.fd =
-		socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	driver->link.fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
+				 0);
 	if (driver->link.fd < 0)
 		return errno;
 	setsockopt(driver->link.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	if (*from && interface_bind(driver->link.fd, from, &driver->fault) < 0)
 		return -driver->fault.code;
-	if (protection && xfrm_pin(driver->link.fd, address->any.sa_family, protection, &driver->fault) < 0)
+	if (protection &&
+	    xfrm_pin(driver->link.fd, address->any.sa_family, protection, &driver->fault) < 0)
 		return -driver->fault.code;
 	driver->link.ipsec_pinned_ms = protection ? loop_now_ms(driver->event) : 0;
 	if (connect(driver->link.fd, &address->any, length) < 0 && errno != EINPROGRESS)
@@ -344,8 +346,9 @@ static int start_connect(struct login_driver *driver, const union resolve_addres
 static uint64_t connect_share_ms(const struct login_driver *driver, uint64_t now_ms, size_t left)
 {
 	const uint32_t most_ms = driver->plan.connect_timeout_ms;
-	const uint64_t share_ms =
-		driver->deadline_ms > now_ms ? (driver->deadline_ms - now_ms) / left : 0;
+	const uint64_t share_ms = driver->deadline_ms > now_ms
+					  ? (driver->deadline_ms - now_ms) / left
+					  : 0;
 
 	return most_ms > 0 ? MIN_OF(share_ms, (uint64_t)most_ms) : share_ms;
 }
@@ -367,8 +370,9 @@ static int connect_current(struct login_driver *driver, const struct xfrm_protec
 	if (error != 0)
 		return error;
 	driver->phase = LOGIN_PHASE_CONNECTING;
-	link->step_deadline_ms =
-		now_ms + connect_share_ms(driver, now_ms, link->address_count - link->address_next + 1);
+	link->step_deadline_ms = now_ms +
+				 connect_share_ms(driver, now_ms,
+						  link->address_count - link->address_next + 1);
 	login_arm_timer(driver);
 	return 0;
 }
@@ -426,8 +430,8 @@ static void reject_redirect(struct login_driver *driver)
 	char where[ISCSI_ADDRESS_TEXT_SIZE];
 
 	fault_set_cause(&driver->fault, CAUSE_IPSEC_REDIRECT, -ENOLINK,
-		      "a portal with IPsec sends the login to %s, which has none",
-		      iscsi_address_format(&driver->address, false, where));
+			"a portal with IPsec sends the login to %s, which has none",
+			iscsi_address_format(&driver->address, false, where));
 	login_end(driver, ISCSI_LOGIN_RETRY_LATER);
 }
 
@@ -441,8 +445,8 @@ static void connect_next(struct login_driver *driver)
 		return;
 	}
 	while (has_next(driver)) {
-		struct ipsec_portal *portal =
-			ipsec_find(driver->plan.manager, &link->addresses[link->address_next++]);
+		struct ipsec_portal *portal = ipsec_find(driver->plan.manager,
+							 &link->addresses[link->address_next++]);
 
 		if (!portal && driver->ipsec_only)
 			continue;
@@ -459,9 +463,8 @@ static bool connect_cached(struct login_driver *driver)
 {
 	struct login_link *link = &driver->link;
 
-	if (!driver->plan.hosts ||
-	    !known_hosts_get(driver->plan.hosts, driver->address.host, driver->address.port,
-			     &link->addresses[0]))
+	if (!driver->plan.hosts || !known_hosts_get(driver->plan.hosts, driver->address.host,
+						    driver->address.port, &link->addresses[0]))
 		return false;
 	link->address_count = 1;
 	/*
@@ -470,8 +473,9 @@ static bool connect_cached(struct login_driver *driver)
 	 */
 	if (!ipsec_find(driver->plan.manager, &link->addresses[0]) &&
 	    ipsec_find_named(driver->plan.manager, &driver->address))
-		link->address_count = known_hosts_get_resolved(driver->plan.hosts, driver->address.host,
-							     driver->address.port, link->addresses);
+		link->address_count =
+			known_hosts_get_resolved(driver->plan.hosts, driver->address.host,
+						 driver->address.port, link->addresses);
 	link->address_next = 0;
 	connect_next(driver);
 	return true;
@@ -487,11 +491,12 @@ static void on_resolved(void *owner, const struct resolve_result *result)
 	if (result->code < 0) {
 		driver->fault = *result->fault;
 		login_end(driver, result->code == -ENOENT ? ISCSI_LOGIN_RETRY_LATER
-							 : ISCSI_LOGIN_RETRY_SOON);
+							  : ISCSI_LOGIN_RETRY_SOON);
 		return;
 	}
 	if (driver->plan.hosts)
-		known_hosts_put_resolved(driver->plan.hosts, driver->address.host, result->addresses, result->count);
+		known_hosts_put_resolved(driver->plan.hosts, driver->address.host,
+					 result->addresses, result->count);
 	memcpy(driver->link.addresses, result->addresses,
 	       result->count * sizeof(result->addresses[0]));
 	driver->link.address_count = result->count;
@@ -536,7 +541,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	if (unanswered) {
-		neighbour_reset_incomplete(driver->pool, current_address(driver), interface_bound(driver->link.fd));
+		neighbour_reset_incomplete(driver->pool, current_address(driver),
+					   interface_bound(driver->link.fd));
 		report_connect_to_ipsec(driver, false);
 	}
 	if (driver->phase == LOGIN_PHASE_KEYING && now_ms >= driver->deadline_ms) {
@@ -547,8 +553,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	driver->slow = driver->phase == LOGIN_PHASE_LOGGING_IN;
 	if (now_ms >= driver->deadline_ms) {
 		login_fail(driver, ETIMEDOUT,
-				driver->phase == LOGIN_PHASE_LOGGING_IN ? "login at"
-									: "cannot connect to");
+			   driver->phase == LOGIN_PHASE_LOGGING_IN ? "login at"
+								   : "cannot connect to");
 		return 0;
 	}
 	if (driver->phase == LOGIN_PHASE_RESOLVING) {

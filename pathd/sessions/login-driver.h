@@ -55,8 +55,8 @@ struct login_plan {
 	struct iscsi_offer offer;
 	uint32_t response_timeout_ms;
 	uint32_t connect_timeout_ms; /* for each address; 0: its share of login_timeout_ms */
-	uint32_t login_timeout_ms; /* connecting included */
-	unsigned int auth_methods; /* mask of iscsi_auth_method */
+	uint32_t login_timeout_ms;   /* connecting included */
+	unsigned int auth_methods;   /* mask of iscsi_auth_method */
 	unsigned int auth_exceptions;
 	uint8_t algorithms[ISCSI_CHAP_OFFER_MAX];
 	size_t algorithm_count;
@@ -76,15 +76,15 @@ struct login_result {
 	const struct fault *fault;                 /* NULL on success */
 	enum iscsi_login_retry retry;              /* valid on failure */
 	bool absent; /* failed because no host responded, not even with a TCP reset */
-	bool slow; /* connected, but then timed out or got a target error (status class 3) */
-	struct iscsi_address address;              /* final address, after redirects */
-	union resolve_address peer;                /* the same, numeric; zeroed on failure */
+	bool slow;   /* connected, but then timed out or got a target error (status class 3) */
+	struct iscsi_address address; /* final address, after redirects */
+	union resolve_address peer;   /* the same, numeric; zeroed on failure */
 	bool redirected;
 	bool ipsec; /* the socket is pinned to IPsec */
 	bool moved; /* permanent redirect (status 0102): use moved_to next time */
 	struct iscsi_address moved_to; /* valid if moved; a temporary redirect may follow it */
-	char local[LOGIN_LOCAL_SIZE];              /* local address and port; "" on failure */
-	char interface[IF_NAMESIZE]; /* outgoing interface; "" on failure or if unknown */
+	char local[LOGIN_LOCAL_SIZE];  /* local address and port; "" on failure */
+	char interface[IF_NAMESIZE];   /* outgoing interface; "" on failure or if unknown */
 };
 
 /**

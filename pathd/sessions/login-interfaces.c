@@ -60,7 +60,7 @@ static void add(struct login_interfaces *interfaces, const char *from)
  * router, and routing chooses the interface.
  */
 static void add_on_link(struct login_interfaces *interfaces, struct manager *manager,
-		      const struct iscsi_address *address)
+			const struct iscsi_address *address)
 {
 	cleanup(fclosep) FILE *routes = NULL;
 	union resolve_address to;
@@ -69,7 +69,8 @@ static void add_on_link(struct login_interfaces *interfaces, struct manager *man
 	if (resolve_numeric(address->host, address->port, &to) == 0 ||
 	    known_hosts_get(&manager->hosts, address->host, address->port, &to))
 		routes = fopen(to.any.sa_family == AF_INET6 ? "/proc/net/ipv6_route"
-							    : "/proc/net/route", "re");
+							    : "/proc/net/route",
+			       "re");
 	while (routes && interface_next(routes, &to, name))
 		add(interfaces, name);
 	if (interfaces->count == 0)
@@ -83,7 +84,7 @@ static bool is_at(const struct session *session, const struct iscsi_address *add
 }
 
 static void add_existing(struct login_interfaces *interfaces, const struct target *target,
-			const struct iscsi_address *address)
+			 const struct iscsi_address *address)
 {
 	const struct login_record *record;
 	const struct session *session;
@@ -114,7 +115,8 @@ static void restrict_to_zone(struct login_interfaces *interfaces, const char *zo
 }
 
 void login_interfaces_find(const struct target *target, const struct iscsi_address *address,
-		     const struct manager_login_options *options, struct login_interfaces *out)
+			   const struct manager_login_options *options,
+			   struct login_interfaces *out)
 {
 	const char *zone = strchr(address->host, '%');
 
@@ -145,12 +147,14 @@ static bool is_usable_for(const struct session *session, const char *from)
 {
 	if (is_bound_to(session, from))
 		return false;
-	return !*from || (!*session->identity.from &&
-			  (session->nexus.number == 0 || interface_same(session->link.interface, from)));
+	return !*from ||
+	       (!*session->identity.from &&
+		(session->nexus.number == 0 || interface_same(session->link.interface, from)));
 }
 
-struct session *login_interfaces_session(const struct target *target, const struct iscsi_address *address,
-				   const char *from, size_t index, bool include_usable)
+struct session *login_interfaces_session(const struct target *target,
+					 const struct iscsi_address *address, const char *from,
+					 size_t index, bool include_usable)
 {
 	struct session *session;
 

@@ -41,7 +41,8 @@ bool login_interfaces_include(const struct manager_login_options *options, const
  * those of the stored logins and existing sessions are used.
  */
 void login_interfaces_find(const struct target *target, const struct iscsi_address *address,
-		     const struct manager_login_options *options, struct login_interfaces *out);
+			   const struct manager_login_options *options,
+			   struct login_interfaces *out);
 
 /**
  * login_interfaces_session - return the session number @index (from 0) among those to @address that
@@ -49,5 +50,6 @@ void login_interfaces_find(const struct target *target, const struct iscsi_addre
  * @include_usable: continue counting with sessions that can be bound to @from or can substitute for
  *   such a session
  */
-struct session *login_interfaces_session(const struct target *target, const struct iscsi_address *address,
-				   const char *from, size_t index, bool include_usable);
+struct session *login_interfaces_session(const struct target *target,
+					 const struct iscsi_address *address, const char *from,
+					 size_t index, bool include_usable);

@@ -27,7 +27,7 @@ struct login_link {
 	uint64_t step_deadline_ms; /* for the current lookup or connect; valid until connected */
 	struct ipsec_wait keys;
 	uint64_t ipsec_pinned_ms; /* when the socket was pinned to IPsec; 0: not pinned */
-	bool named; /* the current hop has a host name, not a numeric address */
+	bool named;               /* the current hop has a host name, not a numeric address */
 	bool carried; /* the data plane transfers the PDUs; login_close() must be called */
 };
 
@@ -45,14 +45,14 @@ struct login_driver {
 	struct iscsi_redirects redirects;
 	struct iscsi_address address; /* of the current hop */
 	bool moved;                   /* the first redirect was permanent */
-	bool had_temporary_redirect;                /* a temporary redirect occurred, so ->moved_to is final */
+	bool had_temporary_redirect;  /* a temporary redirect occurred, so ->moved_to is final */
 	struct iscsi_address moved_to;
-	struct fault fault;           /* valid when code < 0 */
+	struct fault fault; /* valid when code < 0 */
 	enum iscsi_login_retry retry;
 	/* an address of this or an earlier hop needs IPsec, so all later ones do */
 	bool ipsec_only;
 	bool heard; /* a TCP connection was established at some hop */
-	bool slow; /* a timer expired after the connection was established */
+	bool slow;  /* a timer expired after the connection was established */
 };
 
 /* login-driver.c */

@@ -27,17 +27,18 @@ static void join_or_report_login(struct session *session, bool changed, struct c
 	}
 	if (is_up) {
 		command_part_session_unchanged(command, session->identity.name, "logged in already",
-				      session->nexus.id);
+					       session->nexus.id);
 		return;
 	}
 	command_join(&session->login_commands, command);
-	if (session->nexus.state == MANAGER_SESSION_WAITING || session->nexus.state == MANAGER_SESSION_FAILED)
+	if (session->nexus.state == MANAGER_SESSION_WAITING ||
+	    session->nexus.state == MANAGER_SESSION_FAILED)
 		session_connect(session, true);
 }
 
 /* Returns the entry of the oldest pending command that claims @slot, or NULL. */
-static const struct wanted_session *find_pending_slot(struct manager *manager, const struct target *target,
-					      uint16_t slot)
+static const struct wanted_session *find_pending_slot(struct manager *manager,
+						      const struct target *target, uint16_t slot)
 {
 	const struct login_change *change;
 
@@ -70,8 +71,8 @@ uint16_t session_free_slot(struct manager *manager, const struct target *target,
 		    (!from || strcmp(record->from, from) == 0) &&
 		    !session_has_slot(manager, target, record->slot))
 			return record->slot;
-	while (slot < UINT16_MAX && (session_has_slot(manager, target, slot) ||
-				     login_record_at(target, slot)))
+	while (slot < UINT16_MAX &&
+	       (session_has_slot(manager, target, slot) || login_record_at(target, slot)))
 		slot++;
 	return slot;
 }
@@ -82,8 +83,7 @@ static struct wanted_session *alloc_entry(struct login_change *change)
 
 	if (change->count == change->room) {
 		const size_t room = change->room ? 2 * change->room : 8;
-		struct wanted_session *grown =
-			reallocarray(change->wanted, room, sizeof(*grown));
+		struct wanted_session *grown = reallocarray(change->wanted, room, sizeof(*grown));
 
 		if (!grown)
 			return NULL;
@@ -100,7 +100,7 @@ static struct wanted_session *alloc_entry(struct login_change *change)
  * or target apply.
  */
 static void resolve_credentials(const struct target *target, const struct iscsi_address *address,
-		const struct store_options *from, struct store_options *requested)
+				const struct store_options *from, struct store_options *requested)
 {
 	struct store_options inherited = { 0 };
 
@@ -117,7 +117,8 @@ static void resolve_credentials(const struct target *target, const struct iscsi_
  * Returns the mask of options to reset. A command keeps the options that it omits, but a
  * configuration file specifies all of them.
  */
-static uint32_t options_to_reset(const struct login_change *change, const struct store_options *options)
+static uint32_t options_to_reset(const struct login_change *change,
+				 const struct store_options *options)
 {
 	return change->file[0] ? options_omitted(options, &change->said) : 0;
 }
@@ -133,8 +134,8 @@ static void amend_record(const struct login_change *change, const struct login_r
 
 /* Plans a new session. Options in its stored record that the command omits are kept. */
 static int plan_new_session(struct login_change *change, struct target *target,
-		    const struct iscsi_address *address, const char *from,
-		    const struct store_options *options)
+			    const struct iscsi_address *address, const char *from,
+			    const struct store_options *options)
 {
 	struct wanted_session *wanted = alloc_entry(change);
 	const struct login_record *record;
@@ -152,10 +153,12 @@ static int plan_new_session(struct login_change *change, struct target *target,
 		resolve_credentials(target, address, options, &requested);
 		amend_record(change, record, &requested.credentials);
 		memcpy(&wanted->options, record->options, sizeof(*options));
-		options_drop(&wanted->options, options_to_reset(change, record->options), target, address);
-		change->modifies_records |= !options_contain(change->manager, &wanted->options, &requested) ||
-				       wanted->awaited != record->awaited ||
-				       strcmp(wanted->from, record->from) != 0;
+		options_drop(&wanted->options, options_to_reset(change, record->options), target,
+			     address);
+		change->modifies_records |= !options_contain(change->manager, &wanted->options,
+							     &requested) ||
+					    wanted->awaited != record->awaited ||
+					    strcmp(wanted->from, record->from) != 0;
 		options_change(&wanted->options, &requested);
 		wanted->login_id = record->id;
 	} else {
@@ -165,9 +168,9 @@ static int plan_new_session(struct login_change *change, struct target *target,
 	}
 	if (change->sets_initiator)
 		memcpy(wanted->options.own_name, options->own_name, sizeof(options->own_name));
-	wanted->stored = change->persistent ||
-			 (record && (has_any_option(options) ||
-				     strcmp(record->options->own_name, wanted->options.own_name) != 0));
+	wanted->stored = change->persistent || (record && (has_any_option(options) ||
+							   strcmp(record->options->own_name,
+								  wanted->options.own_name) != 0));
 	change->count++;
 	return 0;
 }
@@ -191,8 +194,8 @@ static int plan_record_update(struct login_change *change, const struct session 
 	return 0;
 }
 
-static int update_existing_session(struct login_change *change, struct session *session, const char *from,
-		      const struct store_options *options)
+static int update_existing_session(struct login_change *change, struct session *session,
+				   const char *from, const struct store_options *options)
 {
 	const bool binds = *from && !*session->identity.from;
 	const bool becomes_awaited = change->named && !session->nexus.awaited;
@@ -213,8 +216,9 @@ static int update_existing_session(struct login_change *change, struct session *
 		code = session_change_options(session, &requested, dropped);
 	if (code == 0 && binds && session->kept_for_boot)
 		login_keep_for_boot(session);
-	if (code == 0 && (session->login_id != 0 ? changes || binds || becomes_awaited || change->file[0]
-						 : change->persistent))
+	if (code == 0 &&
+	    (session->login_id != 0 ? changes || binds || becomes_awaited || change->file[0]
+				    : change->persistent))
 		code = plan_record_update(change, session);
 	if (code == 0 && !change->only_store)
 		join_or_report_login(session, changes || binds, change->command);
@@ -227,20 +231,20 @@ static int update_existing_session(struct login_change *change, struct session *
  * declares.
  */
 static int plan_interface(struct login_change *change, struct target *target,
-		    const struct iscsi_address *address, const char *from)
+			  const struct iscsi_address *address, const char *from)
 {
 	const bool has_interfaces = change->ways.from_count > 0;
 	int code = 0;
 
 	for (uint32_t i = 0; code == 0; i++) {
 		const bool more = i >= change->sessions;
-		struct session *existing =
-			login_interfaces_session(target, address, from, i, has_interfaces && !more);
+		struct session *existing = login_interfaces_session(target, address, from, i,
+								    has_interfaces && !more);
 
 		if (more && (!existing || change->file[0]))
 			break;
 		code = existing ? update_existing_session(change, existing, from, &change->said)
-			     : plan_new_session(change, target, address, from, &change->said);
+				: plan_new_session(change, target, address, from, &change->said);
 	}
 	return code;
 }
@@ -278,10 +282,10 @@ static bool seen_before(const struct target *target, const struct target_instanc
  * Portals that the user specifies explicitly do not go through this check.
  */
 static bool skip_unusable_portal(struct login_change *change, const struct target *target,
-		      const struct iscsi_address *address)
+				 const struct iscsi_address *address)
 {
-	const char *reason =
-		address_unusable_reason(target, address, login_interfaces_explicit(&change->ways));
+	const char *reason = address_unusable_reason(target, address,
+						     login_interfaces_explicit(&change->ways));
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	char detail[100];
 
@@ -311,9 +315,10 @@ static int plan_all_portals(struct login_change *change, struct target *target, 
 				return fault_set(fault, -ENOMEM, "no memory for the login");
 		}
 	if (portals == 0)
-		return fault_set_cause(fault, skipped > 0 ? CAUSE_NO_USABLE_PORTAL : CAUSE_NO_TARGET,
-				     -ENOENT, "no portal of %s is %s", target->name,
-				     skipped > 0 ? "meant for this host" : "known");
+		return fault_set_cause(fault,
+				       skipped > 0 ? CAUSE_NO_USABLE_PORTAL : CAUSE_NO_TARGET,
+				       -ENOENT, "no portal of %s is %s", target->name,
+				       skipped > 0 ? "meant for this host" : "known");
 	return 0;
 }
 
@@ -322,7 +327,7 @@ static int plan_all_portals(struct login_change *change, struct target *target, 
  * reported.
  */
 static const struct iscsi_address *find_session_address(const struct target *target,
-						   const struct iscsi_address *address)
+							const struct iscsi_address *address)
 {
 	const struct session *session;
 
@@ -333,7 +338,8 @@ static const struct iscsi_address *find_session_address(const struct target *tar
 }
 
 /* For a target that no discovery has reported, applies the command to the existing sessions. */
-static int plan_session_portals(struct login_change *change, const struct target *target, struct fault *fault)
+static int plan_session_portals(struct login_change *change, const struct target *target,
+				struct fault *fault)
 {
 	struct session *session;
 
@@ -347,7 +353,8 @@ static int plan_session_portals(struct login_change *change, const struct target
 	return 0;
 }
 
-static int plan_listed_portals(struct login_change *change, struct target *target, struct fault *fault)
+static int plan_listed_portals(struct login_change *change, struct target *target,
+			       struct fault *fault)
 {
 	for (size_t i = 0; i < change->portal_count; i++) {
 		const struct iscsi_address *known = target_address(target, &change->portals[i]);
@@ -358,10 +365,11 @@ static int plan_listed_portals(struct login_change *change, struct target *targe
 		if (!known && change->unlisted)
 			known = &change->portals[i];
 		if (!known)
-			return fault_set_cause(
-				fault, CAUSE_NO_TARGET, -ENOENT, "%s is no portal of %s",
-				iscsi_address_format(&change->portals[i], false, portal),
-				target->name);
+			return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
+					       "%s is no portal of %s",
+					       iscsi_address_format(&change->portals[i], false,
+								    portal),
+					       target->name);
 		if (plan_portal(change, target, known) < 0)
 			return fault_set(fault, -ENOMEM, "no memory for the login");
 	}
@@ -372,5 +380,6 @@ int login_select_sessions(struct login_change *change, struct target *target, st
 {
 	if (change->portal_count > 0)
 		return plan_listed_portals(change, target, fault);
-	return target_is_reported(target) ? plan_all_portals(change, target, fault) : plan_session_portals(change, target, fault);
+	return target_is_reported(target) ? plan_all_portals(change, target, fault)
+					  : plan_session_portals(change, target, fault);
 }

@@ -37,7 +37,8 @@ struct logout_wait {
 	struct list node; /* in manager->logouts */
 	struct manager *manager;
 	struct command *command;
-	struct manager_session_selector which; /* its strings are ->target and ->portal, which are owned */
+	struct manager_session_selector
+		which; /* its strings are ->target and ->portal, which are owned */
 	char *target;
 	char *portal;
 	sd_event_source *timer;
@@ -65,7 +66,8 @@ static int check_logout(struct manager *manager, const struct manager_session_se
 			return 0;
 		port = nexus;
 	}
-	return port && !which->all ? nexus_error_unmanaged(port, fault) : nexus_error_not_found(fault);
+	return port && !which->all ? nexus_error_unmanaged(port, fault)
+				   : nexus_error_not_found(fault);
 }
 
 static bool will_log_out(const struct nexus *nexus, const struct manager_session_selector *which)
@@ -82,7 +84,8 @@ static bool is_missing_from_table(const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 
 	return path->map->second_user &&
-	       manager->setup.plane_ops->check_disks(manager->plane, path->nexus->id, &path->lun, 1, NULL) == -EBUSY;
+	       manager->setup.plane_ops->check_disks(manager->plane, path->nexus->id, &path->lun, 1,
+						     NULL) == -EBUSY;
 }
 
 static bool loses_last_path(const struct map *map, const struct manager_session_selector *which)
@@ -122,20 +125,23 @@ static int fail_path_in_use(const struct map *map, struct fault *fault)
 	const char *name = map->record->stored.name;
 
 	if (map->looking || map->clients == 0)
-		return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-				     "map %s has a path through it, and it is not known yet whether "
-				     "somebody uses it",
-				     name);
-	return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY, "map %s has %u user%s and a path through it",
-			     name, map->clients, map->clients == 1 ? "" : "s");
+		return fault_set_cause(
+			fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+			"map %s has a path through it, and it is not known yet whether "
+			"somebody uses it",
+			name);
+	return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+			       "map %s has %u user%s and a path through it", name, map->clients,
+			       map->clients == 1 ? "" : "s");
 }
 
 /*
  * A session whose LUNs have not been scanned since the daemon started may provide a path to a map
  * from before the start, which may have users waiting for it.
  */
-static int check_unscanned_sessions(const struct manager *manager, const struct manager_session_selector *which,
-			 struct fault *fault)
+static int check_unscanned_sessions(const struct manager *manager,
+				    const struct manager_session_selector *which,
+				    struct fault *fault)
 {
 	const struct map_record *record;
 	const struct nexus *nexus;
@@ -145,9 +151,10 @@ static int check_unscanned_sessions(const struct manager *manager, const struct 
 			continue;
 		list_for_each(record, &manager->map_records, node)
 			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
-				return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-						     "map %s may come back through it, and have users",
-						     record->stored.name);
+				return fault_set_cause(
+					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+					"map %s may come back through it, and have users",
+					record->stored.name);
 	}
 	return 0;
 }
@@ -156,12 +163,13 @@ static int fail_last_path(const struct map *map, struct fault *fault)
 {
 	if (map->looking || map->clients == 0)
 		return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
-				     "map %s would lose its last path, and it is not known yet "
-				     "whether somebody uses it",
-				     map->record->stored.name);
+				       "map %s would lose its last path, and it is not known yet "
+				       "whether somebody uses it",
+				       map->record->stored.name);
 	return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
-			     "map %s has %u user%s and would lose its last path",
-			     map->record->stored.name, map->clients, map->clients == 1 ? "" : "s");
+			       "map %s has %u user%s and would lose its last path",
+			       map->record->stored.name, map->clients,
+			       map->clients == 1 ? "" : "s");
 }
 
 /* Returns -EBUSY if a map in use would lose its last path, or with ->keep_used_paths any path. */
@@ -172,7 +180,8 @@ static int check_users(struct manager *manager, const struct manager_session_sel
 
 	list_for_each(map, &manager->maps, node)
 		if ((map->clients > 0 || map->looking) && affects_users(map, which))
-			return which->keep_used_paths ? fail_path_in_use(map, fault) : fail_last_path(map, fault);
+			return which->keep_used_paths ? fail_path_in_use(map, fault)
+						      : fail_last_path(map, fault);
 	return 0;
 }
 
@@ -190,8 +199,8 @@ static void clear_needed(struct manager *manager)
  * @ended: unused maps have already been removed, so every published map is in use
  * @command: receives the sessions that are skipped; may be NULL
  */
-static void find_needed(struct manager *manager, const struct manager_session_selector *which, bool ended,
-			struct command *command)
+static void find_needed(struct manager *manager, const struct manager_session_selector *which,
+			bool ended, struct command *command)
 {
 	const struct map *map;
 	struct path *path;
@@ -216,8 +225,8 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 }
 
 /* With @force, sessions do not wait for their write drain. */
-static void log_out(struct manager *manager, const struct manager_session_selector *which, bool force,
-		    struct command *command)
+static void log_out(struct manager *manager, const struct manager_session_selector *which,
+		    bool force, struct command *command)
 {
 	struct session *session;
 	struct session *after;
@@ -272,7 +281,8 @@ void logouts_free(struct manager *manager)
  * @again: only for maps that had users, because a large number of maps would never all reply within
  *   one interval
  */
-static bool poll_open_counts(struct manager *manager, const struct manager_session_selector *which, bool again)
+static bool poll_open_counts(struct manager *manager, const struct manager_session_selector *which,
+			     bool again)
 {
 	struct map *map;
 	char device[32];
@@ -280,7 +290,8 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 
 	/* A map that has no kernel device cannot be open. */
 	list_for_each(map, &manager->maps, node)
-		if ((!again || map->clients > 0 || map->looking) && *map_device(map, device) && affects_users(map, which)) {
+		if ((!again || map->clients > 0 || map->looking) && *map_device(map, device) &&
+		    affects_users(map, which)) {
 			map->looking = true;
 			manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
 			any = true;
@@ -296,18 +307,20 @@ static void refuse(struct logout_wait *wait, const struct fault *fault)
 }
 
 /* Calls plane_ops.check_disks() for @nexus if it would be logged out, and returns the result. */
-static int check_session(const struct nexus *nexus, const struct manager_session_selector *which, uint64_t since_ms,
-			 struct fault *fault)
+static int check_session(const struct nexus *nexus, const struct manager_session_selector *which,
+			 uint64_t since_ms, struct fault *fault)
 {
 	const struct manager *manager = nexus->manager;
 	struct fault why = { 0 };
 	int code = 0;
 
 	if (nexus->wanted && will_log_out(nexus, which))
-		code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, NULL, since_ms, &why);
+		code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, NULL,
+							     since_ms, &why);
 	if (code < 0)
-		fault_set_cause(fault, which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE, -EBUSY,
-			      "session %u stays: %s", nexus->id, why.text);
+		fault_set_cause(fault,
+				which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE,
+				-EBUSY, "session %u stays: %s", nexus->id, why.text);
 	return code;
 }
 
@@ -315,8 +328,8 @@ static int check_session(const struct nexus *nexus, const struct manager_session
  * Checks the disks of all selected sessions. Returns -EAGAIN while any result is pending, otherwise
  * -EBUSY or 0. @fault describes a user if one is known.
  */
-static int check_disks(struct manager *manager, const struct manager_session_selector *which, uint64_t since_ms,
-		       struct fault *fault)
+static int check_disks(struct manager *manager, const struct manager_session_selector *which,
+		       uint64_t since_ms, struct fault *fault)
 {
 	const struct nexus *nexus;
 	bool unknown = false;
@@ -366,7 +379,8 @@ static void mark_skipped_needed(const struct logout_wait *wait, struct command *
 		if (!nexus)
 			continue;
 		nexus->needed = true;
-		command_part_session(command, nexus->portal, NULL, nexus->id, &wait->skipped[i].why);
+		command_part_session(command, nexus->portal, NULL, nexus->id,
+				     &wait->skipped[i].why);
 	}
 }
 
@@ -504,8 +518,9 @@ static int check_name(struct manager *manager, const char *name, struct fault *f
 	if (target_find(manager, folded) || isids_has_target(manager->isids, folded))
 		return 0;
 	near = closest_target_name(manager, folded);
-	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "this host has never logged in to %s%s%s",
-			     folded, near ? "; did you mean " : "", near ? near : "");
+	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT,
+			       "this host has never logged in to %s%s%s", folded,
+			       near ? "; did you mean " : "", near ? near : "");
 }
 
 static bool knows_portal(const struct manager *manager, const struct iscsi_address *address)
@@ -519,8 +534,9 @@ static bool knows_portal(const struct manager *manager, const struct iscsi_addre
 }
 
 /* Replies to a logout from a portal that has no session. */
-static int reply_no_portal_session(struct manager *manager, const struct manager_session_selector *which,
-			 const struct manager_reply *reply, struct fault *fault)
+static int reply_no_portal_session(struct manager *manager,
+				   const struct manager_session_selector *which,
+				   const struct manager_reply *reply, struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	struct removed_suggestions others = { 0 };
@@ -537,8 +553,8 @@ static int reply_no_portal_session(struct manager *manager, const struct manager
 	return removed_reply(manager, reply, "session at", name, &others, CAUSE_NO_SESSION, fault);
 }
 
-int manager_logout(struct manager *manager, const struct manager_session_selector *which, bool force,
-		   const struct manager_reply *reply, struct fault *fault)
+int manager_logout(struct manager *manager, const struct manager_session_selector *which,
+		   bool force, const struct manager_reply *reply, struct fault *fault)
 {
 	const bool must_poll = !force && manager->setup.plane_ops->map_refresh_clients;
 	struct command *command;
@@ -553,7 +569,8 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 	if (code == -ENOENT && which->portal)
 		return reply_no_portal_session(manager, which, reply, fault);
 	if (code == -ENOENT)
-		return command_reply_unchanged(manager, reply, selector_name(which), "not logged in", fault);
+		return command_reply_unchanged(manager, reply, selector_name(which),
+					       "not logged in", fault);
 	if (code == 0 && which->keep_used_paths)
 		code = check_unscanned_sessions(manager, which, fault);
 	if (code < 0)
@@ -563,7 +580,8 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	if (must_poll && (poll_open_counts(manager, which, false) || check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
+	if (must_poll && (poll_open_counts(manager, which, false) ||
+			  check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
 		code = wait_for_users(manager, which, command, fault);
 		if (code < 0)
 			command_drop(command);

@@ -49,10 +49,10 @@ static void warn_key_changed(struct manager *manager, uint64_t before)
 	reservation_key_format(before, old_key);
 	reservation_key_format(manager->node.key, new_key);
 	events_report(manager->events, EVENT_RESERVATION_KEY_CHANGED,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
-					     old_key, new_key },
-		    "another reservation key; %zu maps keep theirs until `pathctl pr rekey`",
-		    registered);
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
+					       old_key, new_key },
+		      "another reservation key; %zu maps keep theirs until `pathctl pr rekey`",
+		      registered);
 }
 
 void node_ids_read(struct manager *manager)
@@ -76,8 +76,9 @@ void node_ids_read(struct manager *manager)
 void node_ids_load(struct manager *manager)
 {
 	if (!machine_read_boot(manager->node.boot, sizeof(manager->node.boot)))
-		log_line(LOG_LEVEL_WARNING, "cannot read the kernel's boot_id: a fenced node is known as "
-					    "such after a reboot, too");
+		log_line(LOG_LEVEL_WARNING,
+			 "cannot read the kernel's boot_id: a fenced node is known as "
+			 "such after a reboot, too");
 	node_ids_read(manager);
 }
 
@@ -89,10 +90,10 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 
 	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				     "pathd.conf sets it; change it there");
+				       "pathd.conf sets it; change it there");
 	if (manager->node.corosync)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				     "it comes from corosync: see ids-from in pathd.conf");
+				       "it comes from corosync: see ids-from in pathd.conf");
 	if (cluster_id)
 		node.cluster_id = cluster_id;
 	if (node_id)

@@ -24,8 +24,7 @@ static void select_name(struct manager *manager)
 	const struct config *config = manager->setup.config;
 
 	node->source = config->initiator.name[0] ? MANAGER_NAME_CONFIGURED : MANAGER_NAME_STORED;
-	memcpy(node->name,
-	       config->initiator.name[0] ? config->initiator.name : node->stored.name,
+	memcpy(node->name, config->initiator.name[0] ? config->initiator.name : node->stored.name,
 	       sizeof(node->name));
 }
 
@@ -70,7 +69,7 @@ static int find_name(const struct manager *manager, const struct store_image *im
  * by this name.
  */
 static int store_first_name(struct manager *manager, const struct store_image *image,
-			   struct fault *fault)
+			    struct fault *fault)
 {
 	struct store_change put = { .kind = STORE_PUT_NODE, .node = image->node };
 
@@ -127,7 +126,7 @@ static void store_file_secret(struct manager *manager, const struct secret_seale
 }
 
 static int apply_secrets(struct manager *manager, const struct file_secrets *secrets,
-			struct fault *fault)
+			 struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
 	struct manager_node *node = &manager->node;
@@ -138,7 +137,8 @@ static int apply_secrets(struct manager *manager, const struct file_secrets *sec
 		code = secret_seal(key, &secrets->target, &target, fault);
 	if (code < 0)
 		return code;
-	previous_secret_on_change(manager, choose_target_secret(&node->stored.target_secret, &target));
+	previous_secret_on_change(manager,
+				  choose_target_secret(&node->stored.target_secret, &target));
 	store_file_secret(manager, &target);
 	node->target_secret = target;
 	return 0;
@@ -149,12 +149,13 @@ static int apply_secrets(struct manager *manager, const struct file_secrets *sec
  */
 static void warn_state_copied(struct manager *manager)
 {
-	events_emit(manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name, NULL,
-					     NULL },
-		    "the state folder comes from another machine, or /etc/machine-id was made anew (see "
-		    "NOTES in pathd(8)): new ISIDs from now on; if another machine has this name, too, give "
-		    "this one another (`pathctl node set-name`), and another node id, and log in anew");
+	events_emit(
+		manager->events,
+		&(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name, NULL,
+					 NULL },
+		"the state folder comes from another machine, or /etc/machine-id was made anew (see "
+		"NOTES in pathd(8)): new ISIDs from now on; if another machine has this name, too, give "
+		"this one another (`pathctl node set-name`), and another node id, and log in anew");
 }
 
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault)
@@ -306,8 +307,9 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		if (manager->node.changing == 0)
 			manager->node.planned = manager->node.stored;
 	} else {
-		previous_secret_on_change(manager, choose_target_secret(&change->node.target_secret,
-								      &manager->node.target_secret));
+		previous_secret_on_change(manager,
+					  choose_target_secret(&change->node.target_secret,
+							       &manager->node.target_secret));
 		manager->node.stored = change->node;
 		select_name(manager);
 		node_ids_read(manager);
@@ -355,11 +357,12 @@ static bool is_stored(const struct manager *manager, const struct store_node *no
 	       secret_same(manager->setup.secret_key, &node->target_secret, &stored->target_secret);
 }
 
-int node_set(struct manager *manager, const struct store_node *node, const struct manager_reply *reply,
-	     struct fault *fault)
+int node_set(struct manager *manager, const struct store_node *node,
+	     const struct manager_reply *reply, struct fault *fault)
 {
 	if (is_stored(manager, node))
-		return command_reply_unchanged(manager, reply, "node", "the node is so already", fault);
+		return command_reply_unchanged(manager, reply, "node", "the node is so already",
+					       fault);
 	return node_store(manager, node, reply, fault);
 }
 
@@ -371,7 +374,7 @@ int manager_node_set_name(struct manager *manager, const char *name,
 
 	if (manager->node.source == MANAGER_NAME_CONFIGURED)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				     "pathd.conf sets the name; change it there");
+				       "pathd.conf sets the name; change it there");
 	code = iscsi_name_fold(name, node.name, fault);
 	if (code < 0)
 		return code;
@@ -397,11 +400,11 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 			  const struct manager_reply *reply, struct fault *fault)
 {
 	if (chap->target)
-		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
-				     "give the credentials of one target with target add or login");
+		return fault_set_cause(
+			fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
+			"give the credentials of one target with target add or login");
 	if (!chap->incoming)
 		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
-				     "give our user and secret with the portal, target or login");
+				       "give our user and secret with the portal, target or login");
 	return set_target_secret(manager, chap, reply, fault);
 }
-

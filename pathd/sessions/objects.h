@@ -26,19 +26,19 @@ struct portal {
 	enum manager_portal_state state;
 	struct fault last_fault; /* code 0: none */
 	uint64_t discovered_us;
-	unsigned int auth_attempt; /* of the running discovery, for iscsi_chap_offer() */
-	struct discovery_run *run; /* the running SendTargets discovery, or NULL */
-	struct portal_result *answer; /* discovery result that is being applied, or NULL */
-	struct portal_result_writer *kept;  /* last result, while it is being stored; or NULL */
-	sd_event_source *ask_again; /* timer for the next discovery; created on first use */
-	uint32_t pause_ms;          /* current retry delay; 0: the last discovery succeeded */
-	struct list commands;      /* commands that wait for the discovery */
-	struct list instances;     /* struct target_instance: the targets it reported */
+	unsigned int auth_attempt;         /* of the running discovery, for iscsi_chap_offer() */
+	struct discovery_run *run;         /* the running SendTargets discovery, or NULL */
+	struct portal_result *answer;      /* discovery result that is being applied, or NULL */
+	struct portal_result_writer *kept; /* last result, while it is being stored; or NULL */
+	sd_event_source *ask_again;        /* timer for the next discovery; created on first use */
+	uint32_t pause_ms;     /* current retry delay; 0: the last discovery succeeded */
+	struct list commands;  /* commands that wait for the discovery */
+	struct list instances; /* struct target_instance: the targets it reported */
 	size_t instance_count;
-	uint32_t answers;          /* number of discovery results so far */
+	uint32_t answers; /* number of discovery results so far */
 	/* targets last seen in a result numbered below this are kept if missing */
 	uint32_t keep_targets_below;
-	struct isns_server *isns;  /* owned; NULL: SendTargets */
+	struct isns_server *isns; /* owned; NULL: SendTargets */
 };
 
 /**
@@ -73,7 +73,7 @@ struct target {
 	struct list login_records;   /* struct login_record */
 	unsigned int logins_running; /* for login throttling (admission.h) */
 	size_t session_count;
-	uint8_t best_chap_algorithm;    /* strongest CHAP algorithm it accepted; 0: none */
+	uint8_t best_chap_algorithm; /* strongest CHAP algorithm it accepted; 0: none */
 	uint32_t number;             /* ID for the data plane; never reused */
 };
 
@@ -82,11 +82,11 @@ struct target {
 struct session_identity {
 	uint16_t slot;
 	struct iscsi_isid isid;
-	bool isid_stored;      /* the ISID is in the state database and may be used */
-	bool isid_pending;     /* the ISID is being written */
-	bool open;             /* an open-nexus record exists (see crash-recovery.c) */
-	uint32_t open_group;   /* portal group in that record */
-	const char *initiator_name; /* interned by node_intern_name() */
+	bool isid_stored;             /* the ISID is in the state database and may be used */
+	bool isid_pending;            /* the ISID is being written */
+	bool open;                    /* an open-nexus record exists (see crash-recovery.c) */
+	uint32_t open_group;          /* portal group in that record */
+	const char *initiator_name;   /* interned by node_intern_name() */
 	struct iscsi_address address; /* the configured portal, with its group tag */
 	char *portal;                 /* ->address as text; owned */
 	char from[PLANE_FROM_SIZE];   /* outgoing interface as specified; "": any */
@@ -96,7 +96,7 @@ struct session_identity {
 /** The current connection of a session, or the previous one while the session is down. */
 struct session_link {
 	struct login_driver *driver;
-	bool drain_only; /* the running login serves only the write drain */
+	bool drain_only;                     /* the running login serves only the write drain */
 	struct iscsi_negotiated *negotiated; /* of the last login; NULL: never logged in */
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
 	union resolve_address peer; /* valid while logged in; zeroed: unknown */
@@ -106,9 +106,9 @@ struct session_link {
 	bool ipsec;
 	/* permanent redirect; owned; NULL: use the configured portal */
 	struct iscsi_address *moved_to;
-	uint64_t began_ms;   /* start of the running login */
-	uint64_t up_ms;      /* completion time of the last successful login */
-	uint32_t login_ms;   /* duration of the last successful login */
+	uint64_t began_ms;    /* start of the running login */
+	uint64_t up_ms;       /* completion time of the last successful login */
+	uint32_t login_ms;    /* duration of the last successful login */
 	enum store_auth auth; /* of the last successful login, even if another program made it */
 };
 
@@ -123,40 +123,40 @@ struct session_retry {
 	struct backoff_flap_state flap_state;
 	unsigned int auth_attempt; /* for iscsi_chap_offer() */
 	bool absent;               /* no host responded to the last attempt */
-	bool other_portal_done;          /* do not drain through another portal again in this outage */
+	bool other_portal_done;    /* do not drain through another portal again in this outage */
 	bool drain_deadline_passed; /* a slow login is interrupted for the drain only once per outage */
-	struct fault fault;     /* why the last attempt failed; code 0: none */
+	struct fault fault;         /* why the last attempt failed; code 0: none */
 };
 
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */
 struct session_previous {
 	const struct store_options *options; /* previous credentials; shared; NULL: none */
-	uint64_t login_id; /* ID of their record in the state database */
-	const char *name;  /* previous initiator name; NULL: none */
+	uint64_t login_id;                   /* ID of their record in the state database */
+	const char *name;                    /* previous initiator name; NULL: none */
 	/* mask of the previous settings that the current or next login uses; see previous-credentials.c */
 	unsigned int way;
-	bool told;         /* the fallback to the previous settings was reported */
+	bool told; /* the fallback to the previous settings was reported */
 };
 
 struct session {
 	struct nexus nexus;
-	struct list node; /* in manager->sessions */
+	struct list node;      /* in manager->sessions */
 	struct list of_target; /* in target->sessions */
 	struct target *target;
 	struct session_identity identity;
 	const struct store_options *options; /* merged; shared */
-	uint64_t login_id;            /* persistent record; 0: none */
-	uint64_t boot_login_id;       /* ID of the record that lasts until the host reboots */
-	bool kept_for_boot;           /* that record exists */
+	uint64_t login_id;                   /* persistent record; 0: none */
+	uint64_t boot_login_id; /* ID of the record that lasts until the host reboots */
+	bool kept_for_boot;     /* that record exists */
 	struct session_previous former;
 	uint32_t path_timeout_ms; /* value last passed to the data plane */
-	bool told;      /* the error of this outage was logged */
-	bool forgotten; /* plane_ops.session_discard() was already called */
+	bool told;                /* the error of this outage was logged */
+	bool forgotten;           /* plane_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;
 	struct write_drain *drain; /* write drain for its unacknowledged writes, or NULL */
-	bool foreign_login; /* adopted from another program, which performed the login */
+	bool foreign_login;        /* adopted from another program, which performed the login */
 	uint32_t logins;
 	uint32_t drops;
 	struct list login_commands; /* commands that wait for its login */
@@ -165,7 +165,7 @@ struct session {
 
 /** The in-memory copy of a stored login. */
 struct login_record {
-	struct list node; /* in manager->login_records */
+	struct list node;      /* in manager->login_records */
 	struct list of_target; /* in target->login_records */
 	uint64_t id;
 	struct target *target;
@@ -175,7 +175,7 @@ struct login_record {
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
 	bool boot_scoped;
-	bool former;  /* holds previous credentials; in memory only until its session exists */
+	bool former; /* holds previous credentials; in memory only until its session exists */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */
 };

@@ -82,9 +82,9 @@ static int seal_auth(struct manager *manager, const struct manager_login_options
 	if (from->auth == STORE_AUTH_NONE)
 		return 0;
 	to->auth = from->auth == STORE_AUTH_MUTUAL ||
-				   (!from->one_way && node_target_secret(manager)->length > 0) ?
-			   STORE_AUTH_MUTUAL :
-			   STORE_AUTH_CHAP;
+				   (!from->one_way && node_target_secret(manager)->length > 0)
+			   ? STORE_AUTH_MUTUAL
+			   : STORE_AUTH_CHAP;
 	to->one_way = from->one_way && !from->file;
 	code = copy_user("the CHAP user", from->user, to->user, fault);
 	if (code == 0)
@@ -109,12 +109,13 @@ int options_from_login(struct manager *manager, const struct manager_login_optio
 		const uint32_t value = login_value(&from->values, option->number, option->least);
 
 		if (value < option->least || value > option->most)
-			return fault_set(fault, -EINVAL, "%s %u: must be %u to %u", option->option, value,
-					 option->least, option->most);
+			return fault_set(fault, -EINVAL, "%s %u: must be %u to %u", option->option,
+					 value, option->least, option->most);
 	}
 	if (from->initiator && *from->initiator &&
 	    iscsi_name_fold(from->initiator, to->own_name, fault) < 0)
-		return fault_set(fault, -EINVAL, "initiator '%.100s': is no iSCSI name", from->initiator);
+		return fault_set(fault, -EINVAL, "initiator '%.100s': is no iSCSI name",
+				 from->initiator);
 	to->values = from->values;
 	if (!from->has_auth)
 		return 0;
@@ -145,7 +146,8 @@ void options_merge(struct store_options *over, const struct store_options *under
 
 void options_change(struct store_options *options, const struct store_options *requested)
 {
-	const uint32_t others = ~(requested->values.given | (requested->has_auth ? STORE_FROM_AUTH : 0));
+	const uint32_t others = ~(requested->values.given |
+				  (requested->has_auth ? STORE_FROM_AUTH : 0));
 
 	options->from_portal = (options->from_portal & others) | requested->from_portal;
 	options->from_target = (options->from_target & others) | requested->from_target;
@@ -180,12 +182,14 @@ void options_amend(struct store_credentials *requested, struct credentials_omitt
 	if (omitted.user)
 		memcpy(requested->user, current->user, sizeof(requested->user));
 	if (omitted.target_user)
-		memcpy(requested->target_user, current->target_user, sizeof(requested->target_user));
+		memcpy(requested->target_user, current->target_user,
+		       sizeof(requested->target_user));
 	/*
 	 * Credentials without their own mutual CHAP setting follow the default target secret, so
 	 * nothing is copied.
 	 */
-	if (omitted.mutual && (current->one_way || current->target_secret.length > 0 || current->target_user[0])) {
+	if (omitted.mutual &&
+	    (current->one_way || current->target_secret.length > 0 || current->target_user[0])) {
 		requested->auth = current->auth;
 		requested->one_way = current->one_way;
 		requested->target_secret = current->target_secret;
@@ -193,17 +197,18 @@ void options_amend(struct store_credentials *requested, struct credentials_omitt
 }
 
 void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
-			 const struct store_options *current)
+			  const struct store_options *current)
 {
 	struct store_options kept = *current;
 
-	options_amend(&requested->credentials, options_credentials_omitted(from), &current->credentials);
+	options_amend(&requested->credentials, options_credentials_omitted(from),
+		      &current->credentials);
 	options_change(&kept, requested);
 	*requested = kept;
 }
 
 bool options_contain(const struct manager *manager, const struct store_options *options,
-		  const struct store_options *requested)
+		     const struct store_options *requested)
 {
 	const struct secret_key *key = manager->setup.secret_key;
 	const struct store_credentials *a = &options->credentials;
@@ -218,15 +223,17 @@ bool options_contain(const struct manager *manager, const struct store_options *
 			return false;
 	}
 	return !requested->has_auth ||
-	       (a->auth == b->auth && (a->one_way || !b->one_way) && strcmp(a->user, b->user) == 0 &&
-		strcmp(a->target_user, b->target_user) == 0 &&
+	       (a->auth == b->auth && (a->one_way || !b->one_way) &&
+		strcmp(a->user, b->user) == 0 && strcmp(a->target_user, b->target_user) == 0 &&
 		secret_same(key, &a->secret, &b->secret) &&
 		secret_same(key, &a->target_secret, &b->target_secret));
 }
 
-bool options_same(const struct manager *manager, const struct store_options *a, const struct store_options *b)
+bool options_same(const struct manager *manager, const struct store_options *a,
+		  const struct store_options *b)
 {
-	return a->has_auth == b->has_auth && options_contain(manager, a, b) && options_contain(manager, b, a);
+	return a->has_auth == b->has_auth && options_contain(manager, a, b) &&
+	       options_contain(manager, b, a);
 }
 
 uint32_t options_omitted(const struct store_options *options, const struct store_options *requested)
@@ -270,8 +277,9 @@ static int unseal(struct manager *manager, const struct store_credentials *crede
 	if (credentials->target_secret.length > 0)
 		return secret_unseal(key, &credentials->target_secret, &plan->target_secret, fault);
 	if (node_target_secret(manager)->length == 0)
-		return fault_set_cause(fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
-				     "mutual CHAP is asked for, but no secret of the target is known");
+		return fault_set_cause(
+			fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
+			"mutual CHAP is asked for, but no secret of the target is known");
 	return secret_unseal(key, node_target_secret(manager), &plan->target_secret, fault);
 }
 
@@ -284,9 +292,10 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 
 	if (options->credentials.auth == STORE_AUTH_NONE) {
 		if (chap->required)
-			return fault_set_cause(fault, CAUSE_SECRET_MISSING, -EACCES,
-					     "pathd.conf requires CHAP, but no secret is known for "
-					     "it");
+			return fault_set_cause(
+				fault, CAUSE_SECRET_MISSING, -EACCES,
+				"pathd.conf requires CHAP, but no secret is known for "
+				"it");
 		plan->auth_methods = ISCSI_AUTH_NONE;
 		return 0;
 	}
@@ -299,7 +308,7 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 						 auth_attempt, plan->algorithms);
 	if (plan->algorithm_count == 0)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
-				     "the target refuses every CHAP algorithm allowed");
+				       "the target refuses every CHAP algorithm allowed");
 	code = unseal(manager, &options->credentials, plan, fault);
 	if (code < 0)
 		login_plan_wipe(plan);
@@ -348,7 +357,8 @@ int options_plan(struct manager *manager, const struct store_options *options,
 
 	memset(plan, 0, sizeof(*plan));
 	memcpy(plan->initiator_alias, config->initiator.alias, sizeof(plan->initiator_alias));
-	memcpy(plan->initiator_name, options_initiator(manager, options), sizeof(plan->initiator_name));
+	memcpy(plan->initiator_name, options_initiator(manager, options),
+	       sizeof(plan->initiator_name));
 	plan->offer = config->session.offer;
 	plan->offer.header_digest = options_value(manager, options, LOGIN_HEADER_DIGEST);
 	plan->offer.data_digest = options_value(manager, options, LOGIN_DATA_DIGEST);
@@ -360,4 +370,3 @@ int options_plan(struct manager *manager, const struct store_options *options,
 	plan->manager = manager;
 	return plan_auth(manager, options, target, auth_attempt, plan, fault);
 }
-

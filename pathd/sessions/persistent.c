@@ -63,7 +63,8 @@ static struct login_record *record_of(const struct session *session)
 void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);
-	const struct store_change change = { .kind = STORE_AWAIT_LOGIN, .login.id = session->login_id };
+	const struct store_change change = { .kind = STORE_AWAIT_LOGIN,
+					     .login.id = session->login_id };
 
 	if (session->nexus.awaited)
 		return;
@@ -96,7 +97,8 @@ void login_put_row(const struct session *session, uint64_t id, const struct stor
 
 	login->id = id;
 	login->former = former;
-	snprintf(login->initiator_name, sizeof(login->initiator_name), "%s", previous_name_or_current(session));
+	snprintf(login->initiator_name, sizeof(login->initiator_name), "%s",
+		 previous_name_or_current(session));
 	memcpy(login->target_name, session->target->name, sizeof(login->target_name));
 	if (session->login_id == 0)
 		memcpy(login->boot, manager->node.boot, sizeof(login->boot));
@@ -167,7 +169,8 @@ void login_claim_records(struct session *session)
 	struct login_record *after;
 
 	list_for_each_safe(record, after, &session->target->login_records, of_target)
-		if (record->slot == session->identity.slot && (record->boot_scoped || record->former))
+		if (record->slot == session->identity.slot &&
+		    (record->boot_scoped || record->former))
 			claim(session, record);
 }
 
@@ -297,7 +300,8 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 			return code;
 		/* A login that cannot be created must not prevent the others. */
 		if (code < 0)
-			log_line(LOG_LEVEL_ERROR, "no login to %s: %s", stored->target_name, fault->text);
+			log_line(LOG_LEVEL_ERROR, "no login to %s: %s", stored->target_name,
+				 fault->text);
 	}
 	drop_unclaimed(manager);
 	return 0;
@@ -319,7 +323,8 @@ struct removal {
 static bool matches(const struct removal *removal, const struct login_record *record)
 {
 	return strcmp(record->target->name, removal->target_name) == 0 &&
-	       (!removal->has_address || iscsi_address_equal(&record->address, &removal->address)) &&
+	       (!removal->has_address ||
+		iscsi_address_equal(&record->address, &removal->address)) &&
 	       (!removal->has_from || login_interfaces_same(record->from, removal->from));
 }
 
@@ -381,11 +386,12 @@ static int submit(struct removal *removal, size_t count, struct fault *fault)
 }
 
 static int reply_not_found(const struct removal *removal, const struct manager_reply *reply,
-			  struct fault *fault)
+			   struct fault *fault)
 {
 	struct manager *manager = removal->manager;
 	const struct target *target = target_find(manager, removal->target_name);
-	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8], portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
+	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8],
+		portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
 	struct removed_suggestions others = { 0 };
 	const struct login_record *record;
 
@@ -395,12 +401,14 @@ static int reply_not_found(const struct removal *removal, const struct manager_r
 	/* It is not an error if a known target or portal has no stored login. */
 	if (removal->has_address ? target && target_address(target, &removal->address)
 				 : target || isids_has_target(manager->isids, removal->target_name))
-		return command_reply_unchanged(manager, reply, name, "there is no stored login", fault);
+		return command_reply_unchanged(manager, reply, name, "there is no stored login",
+					       fault);
 	list_for_each(record, &manager->login_records, node) {
 		iscsi_address_format(&record->address, false, portal);
 		removed_suggest(&others, removal->has_address ? portal : record->target->name);
 	}
-	return removed_reply(manager, reply, "stored login to", name, &others, CAUSE_NO_TARGET, fault);
+	return removed_reply(manager, reply, "stored login to", name, &others, CAUSE_NO_TARGET,
+			     fault);
 }
 
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,

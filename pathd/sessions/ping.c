@@ -85,7 +85,8 @@ static int make_plan(struct manager *manager, const char *portal, const char *fr
 		.auth_methods = ISCSI_AUTH_NONE,
 	};
 	if (iscsi_address_parse(portal, &plan->address, fault) < 0 ||
-	    iscsi_address_check(&plan->address, fault) < 0 || (from && interface_check(from, fault) < 0))
+	    iscsi_address_check(&plan->address, fault) < 0 ||
+	    (from && interface_check(from, fault) < 0))
 		return fault->code;
 	plan->offer.header_digest = ISCSI_DIGEST_OFFER_NONE;
 	plan->offer.data_digest = ISCSI_DIGEST_OFFER_NONE;
@@ -94,8 +95,8 @@ static int make_plan(struct manager *manager, const char *portal, const char *fr
 	return 0;
 }
 
-int manager_ping(struct manager *manager, const char *portal, const char *from, manager_ping_fn done,
-		 void *owner, struct fault *fault)
+int manager_ping(struct manager *manager, const char *portal, const char *from,
+		 manager_ping_fn done, void *owner, struct fault *fault)
 {
 	cleanup(freep) struct ping *ping = calloc(1, sizeof(*ping));
 	struct login_plan plan;

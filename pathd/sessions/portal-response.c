@@ -14,7 +14,7 @@
 #include "sessions.h"
 #include "pathd/log.h"
 
-#define BATCH_TARGETS 64       /* targets per event loop iteration */
+#define BATCH_TARGETS 64  /* targets per event loop iteration */
 #define BATCH_RECORDS 512 /* records per database write */
 
 struct portal_result {
@@ -123,11 +123,13 @@ static void store_result(struct portal *portal, struct iscsi_discovery *found)
  * Warns about two target names that differ only in case. iSCSI treats them as equal, so only one
  * target can be used.
  */
-static void warn_duplicate_name(const struct portal *portal, const struct target *target, const char *spelling)
+static void warn_duplicate_name(const struct portal *portal, const struct target *target,
+				const char *spelling)
 {
 	events_emit(portal->manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, portal->isns ? "isns" : "portal",
-					     portal->name, NULL, NULL },
+		    &(struct event_subject){ MANAGER_EVENT_WARNING,
+					     portal->isns ? "isns" : "portal", portal->name, NULL,
+					     NULL },
 		    "%s is left out: %s has the same name but for capital letters", spelling,
 		    target_spelling(target));
 }
@@ -140,7 +142,8 @@ static void apply_record(struct portal_result *answer, const struct iscsi_discov
 
 	if (!instance)
 		return; /* out of memory: the next refresh finds it */
-	if (instance->answer == portal->answers && strcmp(record->spelling, answer->spelling) != 0 &&
+	if (instance->answer == portal->answers &&
+	    strcmp(record->spelling, answer->spelling) != 0 &&
 	    strcmp(record->spelling, target_spelling(target)) != 0) {
 		warn_duplicate_name(portal, target, record->spelling);
 		return;
@@ -182,8 +185,8 @@ static bool drop_stale(struct portal_result *answer)
 	struct list *stale = &answer->portal->instances;
 
 	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(stale); i++) {
-		struct target_instance *instance =
-			list_first(stale, struct target_instance, of_portal);
+		struct target_instance *instance = list_first(stale, struct target_instance,
+							      of_portal);
 		struct target *target = instance->target;
 
 		if (instance->answer < answer->portal->keep_targets_below) {
@@ -207,8 +210,8 @@ static const char *count_portals(const struct target_instance *instance, char te
 static bool report_targets(struct portal_result *answer)
 {
 	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(&answer->applied); i++) {
-		struct target_instance *instance =
-			list_first(&answer->applied, struct target_instance, of_portal);
+		struct target_instance *instance = list_first(&answer->applied,
+							      struct target_instance, of_portal);
 		char text[32];
 
 		list_remove(&instance->of_portal);

@@ -17,7 +17,7 @@
 
 /* first retry delay, then doubled; an array may start after its hosts */
 #define RETRY_FIRST_MS 1000U
-#define RETRY_MAX_MS 300000U /* our limit for the retry delay */
+#define RETRY_MAX_MS 300000U  /* our limit for the retry delay */
 #define DISCOVERY_SLOTS 16384 /* the highest ISID slots; sessions start at the lowest */
 
 static void emit(struct portal *portal, enum manager_portal_state from, const char *text)
@@ -48,8 +48,9 @@ int portal_check_kind(const struct portal *portal, bool isns, struct fault *faul
 {
 	if (!portal || (portal->isns != NULL) == isns)
 		return 0;
-	return fault_set(fault, -EEXIST, "%s is there as %s; `pathctl %s remove` forgets that", portal->name,
-			 isns ? "a discovery portal" : "an iSNS server", isns ? "portal" : "isns");
+	return fault_set(fault, -EEXIST, "%s is there as %s; `pathctl %s remove` forgets that",
+			 portal->name, isns ? "a discovery portal" : "an iSNS server",
+			 isns ? "portal" : "isns");
 }
 
 struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns)
@@ -77,8 +78,8 @@ struct portal *portal_new(struct manager *manager, const struct store_portal *st
 static void drop_instances(struct portal *portal)
 {
 	while (!list_empty(&portal->instances)) {
-		struct target_instance *instance =
-			list_first(&portal->instances, struct target_instance, of_portal);
+		struct target_instance *instance = list_first(&portal->instances,
+							      struct target_instance, of_portal);
 		struct target *target = instance->target;
 
 		target_instance_free(instance);
@@ -102,7 +103,8 @@ void portal_free(struct portal *portal)
 
 static bool is_discovering(const struct portal *portal)
 {
-	return portal->run || portal->answer || (portal->isns && isns_server_query_running(portal->isns));
+	return portal->run || portal->answer ||
+	       (portal->isns && isns_server_query_running(portal->isns));
 }
 
 static void end_discovery(struct portal *portal)
@@ -158,8 +160,8 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms)
  */
 static void schedule_retry(struct portal *portal)
 {
-	portal->pause_ms = portal->pause_ms == 0 ? RETRY_FIRST_MS :
-						   MIN_OF(2 * portal->pause_ms, RETRY_MAX_MS);
+	portal->pause_ms = portal->pause_ms == 0 ? RETRY_FIRST_MS
+						 : MIN_OF(2 * portal->pause_ms, RETRY_MAX_MS);
 	if (portal->ask_again)
 		timer_stop(portal->ask_again);
 	portal_schedule_discovery(portal, portal->pause_ms);
@@ -204,12 +206,14 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 		struct fault told = *fault;
 
 		fault_prefix(&told, "cannot ask %s for its targets", portal->name);
-		told.cause = told.code == -EACCES ? CAUSE_DISCOVERY_REFUSED : CAUSE_DISCOVERY_FAILED;
+		told.cause = told.code == -EACCES ? CAUSE_DISCOVERY_REFUSED
+						  : CAUSE_DISCOVERY_FAILED;
 		portal_fail(portal, &told);
 		return;
 	}
 	if (portal_result_begin(portal, found) < 0)
-		portal_fail(portal, &(struct fault){ .code = -ENOMEM, .text = "no memory for its targets" });
+		portal_fail(portal, &(struct fault){ .code = -ENOMEM,
+						     .text = "no memory for its targets" });
 }
 
 /*
@@ -226,8 +230,7 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 		struct login_plan *plan, struct fault *fault)
 {
 	const struct config_chap *chap = &manager->setup.config->chap;
-	int code = options_plan(manager, params->options, NULL, params->auth_attempt, plan,
-				fault);
+	int code = options_plan(manager, params->options, NULL, params->auth_attempt, plan, fault);
 
 	if (code < 0)
 		return code;
@@ -262,8 +265,8 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 static void start_send_targets(struct portal *portal)
 {
 	struct manager *manager = portal->manager;
-	const struct discovery_params params = { &portal->address, &portal->options,
-						  portal->number, portal->auth_attempt };
+	const struct discovery_params params = { &portal->address, &portal->options, portal->number,
+						 portal->auth_attempt };
 	struct login_plan plan;
 	struct fault fault = { 0 };
 	int code = portal_plan(manager, &params, &plan, &fault);
@@ -354,7 +357,8 @@ static void on_added(void *owner, int code, const struct fault *fault)
 	if (code < 0) {
 		command_fail(change->command, fault);
 	} else if (!portal) {
-		command_fail(change->command, &(struct fault){ .code = -ENOMEM, .text = "no memory" });
+		command_fail(change->command,
+			     &(struct fault){ .code = -ENOMEM, .text = "no memory" });
 	} else {
 		portal->transient = change->transient;
 		portal_rediscover(portal, change->command);
@@ -368,15 +372,17 @@ static void on_added(void *owner, int code, const struct fault *fault)
  * only those that change. Returns true if the portal must be stored again.
  */
 static bool prepare_update(struct portal *portal, const struct manager_login_options *given,
-		      struct portal_change *change)
+			   struct portal_change *change)
 {
 	const bool by_file = change->stored.file[0];
 	bool changes;
 
 	if (!by_file)
 		options_keep_omitted(&change->stored.options, given, &portal->options);
-	changes = by_file || !options_same(portal->manager, &change->stored.options, &portal->options);
-	command_part(change->command, portal->name, changes ? "has new options" : "there already", NULL);
+	changes = by_file ||
+		  !options_same(portal->manager, &change->stored.options, &portal->options);
+	command_part(change->command, portal->name, changes ? "has new options" : "there already",
+		     NULL);
 	if (!by_file)
 		memcpy(change->stored.file, portal->file, sizeof(portal->file));
 	change->transient = change->transient && portal->transient;
@@ -439,7 +445,8 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	if (code < 0) {
 		command_fail(change->command, fault);
 	} else if (portal) {
-		removed_note(change->manager, portal->isns ? "iSNS server" : "portal", portal->name);
+		removed_note(change->manager, portal->isns ? "iSNS server" : "portal",
+			     portal->name);
 		if (portal->isns)
 			isns_server_deregister(portal);
 		portal_free(portal);
@@ -462,7 +469,8 @@ static struct portal *find_by_text(struct manager *manager, const char *text, st
 	return NULL;
 }
 
-int portal_remove(const struct portal *portal, const struct manager_reply *reply, struct fault *fault)
+int portal_remove(const struct portal *portal, const struct manager_reply *reply,
+		  struct fault *fault)
 {
 	struct manager *manager = portal->manager;
 	struct store_change removal = { .kind = STORE_REMOVE_PORTAL };
@@ -486,8 +494,8 @@ int portal_remove(const struct portal *portal, const struct manager_reply *reply
 }
 
 /* Replies to the removal of a portal that does not exist. */
-static int reply_not_found(struct manager *manager, const char *text, const struct manager_reply *reply,
-			  struct fault *fault)
+static int reply_not_found(struct manager *manager, const char *text,
+			   const struct manager_reply *reply, struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	struct removed_suggestions others = { 0 };
@@ -499,8 +507,8 @@ static int reply_not_found(struct manager *manager, const char *text, const stru
 	list_for_each(portal, &manager->portals, node)
 		if (!portal->isns)
 			removed_suggest(&others, portal->name);
-	return removed_reply(manager, reply, "portal", iscsi_address_format(&address, false, name), &others,
-			      CAUSE_NO_PORTAL, fault);
+	return removed_reply(manager, reply, "portal", iscsi_address_format(&address, false, name),
+			     &others, CAUSE_NO_PORTAL, fault);
 }
 
 int manager_portal_remove(struct manager *manager, const char *portal,

@@ -117,8 +117,8 @@ void previous_secret_restore(struct session *session)
 enum store_auth previous_credentials_auth(const struct session *session)
 {
 	const struct session_previous *former = &session->former;
-	const struct store_options *options =
-		former->way & USE_OLD_CREDENTIALS ? former->options : session->options;
+	const struct store_options *options = former->way & USE_OLD_CREDENTIALS ? former->options
+										: session->options;
 
 	return options->credentials.auth;
 }
@@ -159,8 +159,9 @@ int previous_name_select(struct session *session, struct fault *fault)
 {
 	struct session_previous *former = &session->former;
 	const char *now = session->identity.initiator_name;
-	const char *name = former->way & USE_OLD_NAME ? former->name :
-						options_initiator(session->nexus.manager, session->options);
+	const char *name = former->way & USE_OLD_NAME
+				   ? former->name
+				   : options_initiator(session->nexus.manager, session->options);
 
 	/*
 	 * Do not rename during a drain or with registered keys: the target associates both with the
@@ -205,10 +206,12 @@ bool previous_name_on_settled(struct session *session)
 		return true;
 	}
 	former->way = USE_OLD_NAME;
-	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-			former->told ? NULL :
-				       "it shows no units to the new name of this node, which logs in by the "
-				       "one of before: change it there, too");
+	nexus_set_state(
+		&session->nexus, MANAGER_SESSION_LOGGING_OUT,
+		former->told
+			? NULL
+			: "it shows no units to the new name of this node, which logs in by the "
+			  "one of before: change it there, too");
 	former->told = true;
 	session_log_out(session, manager->setup.config->session.logout_drain_ms);
 	return false;
@@ -224,7 +227,8 @@ static bool can_use_combination(const struct session *session, unsigned int way)
 	       (!(way & USE_OLD_NAME) || (former->name && !session->drain));
 }
 
-bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry, const struct fault *fault)
+bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry,
+				   const struct fault *fault)
 {
 	struct session_previous *former = &session->former;
 	const unsigned int refused = former->way;
@@ -250,19 +254,20 @@ bool previous_credentials_try_next(struct session *session, enum iscsi_login_ret
 static void warn_fallback(struct session *session)
 {
 	struct session_previous *former = &session->former;
-	const char *what = former->way == USE_OLD_CREDENTIALS ? "credentials" :
-			   former->way == USE_OLD_NAME	      ? "name of this node" :
-							"name of this node, and new credentials";
+	const char *what = former->way == USE_OLD_CREDENTIALS ? "credentials"
+			   : former->way == USE_OLD_NAME      ? "name of this node"
+							 : "name of this node, and new credentials";
 	char name[16];
 
 	if (former->way == 0 || former->told)
 		return;
 	former->told = true;
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_report(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
-		    "%s at %s refuses the new %s, and takes what was there before: change it there, too",
-		    session->target->name, session->identity.portal, what);
+	events_report(
+		session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
+		&(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
+		"%s at %s refuses the new %s, and takes what was there before: change it there, too",
+		session->target->name, session->identity.portal, what);
 }
 
 void previous_credentials_on_login(struct session *session)

@@ -3,13 +3,13 @@
 
 #include "base/array.h"
 
-#define EARLY_DELAY_MS 80      /* maximum delay until the outage has lasted 60 times this */
+#define EARLY_DELAY_MS 80            /* maximum delay until the outage has lasted 60 times this */
 #define EARLY_LOGIN_TIMEOUT_MS 400   /* login timeout early in an outage */
-#define EARLY_CONNECT_TIMEOUT_MS 150   /* connect timeout early in an outage */
-#define FIRST_ATTEMPT_MS 2000  /* both timeouts while the target's login time is unknown */
-#define REFUSED_PAUSE_MS 1000  /* minimum delay after a permanent rejection */
-#define REFUSED_PAUSE_MAX_MS 60000 /* maximum delay after a permanent rejection */
-#define LATER_PAUSE_MS 150     /* target not found: it may still be starting */
+#define EARLY_CONNECT_TIMEOUT_MS 150 /* connect timeout early in an outage */
+#define FIRST_ATTEMPT_MS 2000        /* both timeouts while the target's login time is unknown */
+#define REFUSED_PAUSE_MS 1000        /* minimum delay after a permanent rejection */
+#define REFUSED_PAUSE_MAX_MS 60000   /* maximum delay after a permanent rejection */
+#define LATER_PAUSE_MS 150           /* target not found: it may still be starting */
 /* our limit: a session that lasts less than this plus four delays has flapped */
 #define FLAP_THRESHOLD_MS 5000
 
@@ -67,14 +67,15 @@ uint32_t backoff_connect_timeout_ms(const struct pace *pace, uint32_t most_ms)
  * The threshold grows with the delay. When two hosts displace each other's session, each session
  * lasts as long as the other host's delay.
  */
-uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t life_ms, uint32_t pause_min_ms,
-		       uint32_t pause_max_ms)
+uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t life_ms,
+			       uint32_t pause_min_ms, uint32_t pause_max_ms)
 {
 	if (life_ms >= FLAP_THRESHOLD_MS + 4 * (uint64_t)flap_state->pause_ms) {
 		*flap_state = (struct backoff_flap_state){ 0 };
 		return 0;
 	}
 	if (++flap_state->short_lived_count > BACKOFF_FLAPS_TOLERATED)
-		flap_state->pause_ms = clamp(2 * (uint64_t)flap_state->pause_ms, pause_min_ms, pause_max_ms);
+		flap_state->pause_ms = clamp(2 * (uint64_t)flap_state->pause_ms, pause_min_ms,
+					     pause_max_ms);
 	return flap_state->pause_ms;
 }

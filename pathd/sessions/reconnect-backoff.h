@@ -14,10 +14,10 @@
 /** The state of an outage: the input of the backoff calculation. */
 struct pace {
 	uint64_t age_ms;
-	uint32_t login_ms;       /* duration of the last successful login; 0: none yet */
-	uint32_t pause_ms;       /* last delay for ISCSI_LOGIN_RETRY_SOON, before jitter; 0: none */
-	uint32_t pause_min_ms;   /* reconnect-min */
-	uint32_t pause_max_ms;   /* reconnect-max, >= pause_min_ms */
+	uint32_t login_ms;     /* duration of the last successful login; 0: none yet */
+	uint32_t pause_ms;     /* last delay for ISCSI_LOGIN_RETRY_SOON, before jitter; 0: none */
+	uint32_t pause_min_ms; /* reconnect-min */
+	uint32_t pause_max_ms; /* reconnect-max, >= pause_min_ms */
 };
 
 /** Returns the delay before the next attempt, without jitter, after a failure of class @retry. */
@@ -38,7 +38,7 @@ uint32_t backoff_connect_timeout_ms(const struct pace *pace, uint32_t most_ms);
 /** Tracks flapping: a session that is repeatedly disconnected soon after its login. */
 struct backoff_flap_state {
 	unsigned int short_lived_count; /* consecutive flaps */
-	uint32_t pause_ms;   /* delay after the last flap, before jitter */
+	uint32_t pause_ms;              /* delay after the last flap, before jitter */
 };
 
 /**
@@ -48,5 +48,5 @@ struct backoff_flap_state {
  *
  * Returns the delay before the next login, without jitter; 0 means immediately.
  */
-uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t life_ms, uint32_t pause_min_ms,
-		       uint32_t pause_max_ms);
+uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t life_ms,
+			       uint32_t pause_min_ms, uint32_t pause_max_ms);

@@ -32,10 +32,11 @@ int nexus_error_not_found(struct fault *fault)
 
 int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
 {
-	return fault_set_cause(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
-			     "session %u is the port %s of transport %s: the kernel owns it, pathd "
-			     "did not log in there",
-			     nexus->id, nexus->target, nexus->transport);
+	return fault_set_cause(
+		fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
+		"session %u is the port %s of transport %s: the kernel owns it, pathd "
+		"did not log in there",
+		nexus->id, nexus->target, nexus->transport);
 }
 
 static void rescan(struct nexus *nexus, struct command *command)
@@ -50,7 +51,8 @@ static void rescan(struct nexus *nexus, struct command *command)
 		return;
 	}
 	if (nexus->rescan_command) /* the scan restarts and serves both commands */
-		command_part_session(command, name, "another command looks there, too", nexus->id, NULL);
+		command_part_session(command, name, "another command looks there, too", nexus->id,
+				     NULL);
 	else
 		nexus->rescan_command = command_hold(command);
 	list_for_each_safe(path, after, &nexus->paths, node) {
@@ -96,7 +98,7 @@ int manager_session_drop(struct manager *manager, uint32_t session_id, struct fa
 
 	if (!nexus)
 		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
-				     session_id);
+				       session_id);
 	if (nexus->kind != NEXUS_ISCSI)
 		return nexus_error_unmanaged(nexus, fault);
 	if (nexus->number == 0)

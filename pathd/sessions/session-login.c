@@ -14,10 +14,10 @@
 #include "sessions.h"
 #include "manager/timer.h"
 
-#define LOGIN_BURST_THRESHOLD 8                /* more concurrent logins than this are a login burst */
+#define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
 #define UNKNOWN_CONNECT_MS 3500
-#define DRAIN_DELAY_MIN_MS 5    /* if the login takes longer, drain through another portal */
+#define DRAIN_DELAY_MIN_MS 5 /* if the login takes longer, drain through another portal */
 #define DRAIN_DELAY_MAX_MS 15
 
 /* ---- the login ---- */
@@ -38,8 +38,8 @@ static struct iscsi_address choose_address(const struct session *session)
 	const struct iscsi_address *moved_to = session->link.moved_to;
 	struct manager *manager = session->nexus.manager;
 
-	if (!moved_to ||
-	    (ipsec_find_named(manager, &session->identity.address) && !ipsec_find_named(manager, moved_to)))
+	if (!moved_to || (ipsec_find_named(manager, &session->identity.address) &&
+			  !ipsec_find_named(manager, moved_to)))
 		return session->identity.address;
 	return *moved_to;
 }
@@ -79,9 +79,10 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 
 		session_backoff_state(session, &pace);
 		plan->login_timeout_ms = backoff_login_timeout_ms(&pace, plan->login_timeout_ms);
-		plan->connect_timeout_ms = backoff_connect_timeout_ms(&pace, plan->login_timeout_ms);
-		plan->response_timeout_ms =
-			MIN_OF(plan->response_timeout_ms, plan->login_timeout_ms);
+		plan->connect_timeout_ms = backoff_connect_timeout_ms(&pace,
+								      plan->login_timeout_ms);
+		plan->response_timeout_ms = MIN_OF(plan->response_timeout_ms,
+						   plan->login_timeout_ms);
 	}
 	return 0;
 }
@@ -103,8 +104,9 @@ struct plane_session_timers session_timers(const struct session *session)
 
 static void apply_scan_mode(struct session *session)
 {
-	nexus_set_manual_scan(&session->nexus, options_value(session->nexus.manager, session->options,
-						       LOGIN_SCAN) == LOGIN_SCANS_WANTED);
+	nexus_set_manual_scan(&session->nexus,
+			      options_value(session->nexus.manager, session->options, LOGIN_SCAN) ==
+				      LOGIN_SCANS_WANTED);
 }
 
 void session_retime(struct session *session)
@@ -165,8 +167,8 @@ static int attach(struct session *session, const struct login_result *result, st
 	int code;
 
 	session_fill_config(session, &names, &config);
-	code = manager->setup.plane_ops->session_attach(manager->plane, &config,
-							result->negotiated, result->fd, fault);
+	code = manager->setup.plane_ops->session_attach(manager->plane, &config, result->negotiated,
+							result->fd, fault);
 	if (code == 0)
 		session->nexus.number = config.nexus;
 	return code;
@@ -286,7 +288,7 @@ static bool algorithms_left(struct session *session)
 }
 
 void session_on_failure(struct session *session, const struct fault *fault,
-		       enum iscsi_login_retry retry)
+			enum iscsi_login_retry retry)
 {
 	const bool awaited = !list_empty(&session->login_commands);
 	struct fault prefixed = *fault;
@@ -333,7 +335,8 @@ static bool lacks_required_ipsec(const struct session *session, const struct log
 
 static void reject_unencrypted(struct session *session, const struct login_result *result)
 {
-	static const struct fault fault = { .code = -ECANCELED, .text = "the portal needs IPsec now" };
+	static const struct fault fault = { .code = -ECANCELED,
+					    .text = "the portal needs IPsec now" };
 
 	close(result->fd);
 	write_drain_on_login_failure(session, false);
@@ -418,7 +421,7 @@ void session_connect(struct session *session, bool urgent)
 	if (previous_name_select(session, &fault) < 0) {
 		fail_later(session, &fault);
 	} else if (!session->identity.isid_stored ||
-	    (!session->identity.open && session_needs_crash_recovery(session))) {
+		   (!session->identity.open && session_needs_crash_recovery(session))) {
 		if (session_store_isid(session, &fault) < 0)
 			fail_later(session, &fault);
 	} else if (session->admission.state == ADMISSION_IDLE) {

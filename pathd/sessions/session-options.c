@@ -53,7 +53,8 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * be corrected. A session that is logged in stays connected: its timers change now, and the other
  * options apply at its next login.
  */
-int session_change_options(struct session *session, const struct store_options *requested, uint32_t dropped)
+int session_change_options(struct session *session, const struct store_options *requested,
+			   uint32_t dropped)
 {
 	const struct store_options auth = {
 		.has_auth = requested->has_auth,

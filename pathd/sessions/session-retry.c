@@ -70,7 +70,7 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 	timer_set(session->retry.timer, session->retry.at_ms);
 	session->nexus.refused = refused || is_login_status(&session->retry.fault);
 	nexus_set_state(&session->nexus, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_WAITING,
-			  session->told ? NULL : session->retry.fault.text);
+			session->told ? NULL : session->retry.fault.text);
 	session->told = true;
 	nexus_adoption_end(&session->nexus); /* maps stop waiting for an adopted session */
 }
@@ -149,8 +149,8 @@ static uint64_t wait_ms(uint32_t time2wait_s, uint32_t most_s)
  */
 static uint64_t time2wait_ms(const struct session *session)
 {
-	const uint32_t offered_s =
-		options_value(session->nexus.manager, session->options, LOGIN_TIME2WAIT);
+	const uint32_t offered_s = options_value(session->nexus.manager, session->options,
+						 LOGIN_TIME2WAIT);
 
 	if (offered_s == 0 || !session->link.negotiated)
 		return 0;
@@ -174,14 +174,15 @@ static uint64_t logout_wait_ms(const struct session *session)
  * terminates a session when another login uses its name and ISID (RFC 7143, 6.3.5).
  */
 static void log_session_flapping(const struct session *session, enum plane_down reason,
-		       const struct fault *fault)
+				 const struct fault *fault)
 {
 	const bool by_target = reason == PLANE_DOWN_RESET || reason == PLANE_DOWN_TARGET;
 	const uint8_t *isid = session->identity.isid.bytes;
 	char name[16];
 	char why[400];
 
-	if (session->retry.flap_state.short_lived_count != BACKOFF_FLAPS_TOLERATED + 1 || reason == PLANE_DOWN_DROPPED)
+	if (session->retry.flap_state.short_lived_count != BACKOFF_FLAPS_TOLERATED + 1 ||
+	    reason == PLANE_DOWN_DROPPED)
 		return;
 	if (by_target)
 		snprintf(why, sizeof(why),
@@ -193,16 +194,16 @@ static void log_session_flapping(const struct session *session, enum plane_down 
 		snprintf(why, sizeof(why), "%s", fault ? fault->text : "connection ended");
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
 	events_report(session->nexus.manager->events,
-		    by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
-		    &(struct event_subject){
-			    .level = MANAGER_EVENT_WARNING,
-			    .noun = "session",
-			    .object = name,
-		    },
-		    "%s at %s: lost %u times in a row soon after its login, tried with growing "
-		    "pauses: %s",
-		    session->target->name, session->identity.name, session->retry.flap_state.short_lived_count,
-		    why);
+		      by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
+		      &(struct event_subject){
+			      .level = MANAGER_EVENT_WARNING,
+			      .noun = "session",
+			      .object = name,
+		      },
+		      "%s at %s: lost %u times in a row soon after its login, tried with growing "
+		      "pauses: %s",
+		      session->target->name, session->identity.name,
+		      session->retry.flap_state.short_lived_count, why);
 }
 
 /*
@@ -222,11 +223,13 @@ static bool has_map_without_path(const struct session *session)
 static uint32_t flapping_delay_ms(struct session *session, uint64_t now_ms)
 {
 	const struct config_session *config = &session->nexus.manager->setup.config->session;
-	const uint32_t pause_ms = backoff_on_disconnect(&session->retry.flap_state, now_ms - session->link.up_ms,
-						config->reconnect_min_ms, config->reconnect_max_ms);
+	const uint32_t pause_ms =
+		backoff_on_disconnect(&session->retry.flap_state, now_ms - session->link.up_ms,
+				      config->reconnect_min_ms, config->reconnect_max_ms);
 
-	return jitter(has_map_without_path(session) ? MIN_OF(pause_ms, (uint32_t)LAST_PATH_DELAY_MAX_MS)
-					 : pause_ms);
+	return jitter(has_map_without_path(session)
+			      ? MIN_OF(pause_ms, (uint32_t)LAST_PATH_DELAY_MAX_MS)
+			      : pause_ms);
 }
 
 /* Reconnects immediately, unless the session is flapping or Time2Wait applies. */
@@ -279,12 +282,13 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	else
 		session->drops++;
 	session->retry.down_since_ms = now_ms;
-	session->retry.other_portal_done = logged_out; /* after a logout, the next login follows immediately */
+	session->retry.other_portal_done =
+		logged_out; /* after a logout, the next login follows immediately */
 	session->retry.drain_deadline_passed = logged_out;
 	session->retry.fault.code = 0;
 	session->nexus.refused = false;
 	nexus_set_state(&session->nexus, MANAGER_SESSION_WAITING,
-			  fault && fault->code < 0 ? fault->text : "connection ended");
+			fault && fault->code < 0 ? fault->text : "connection ended");
 	reconnect(session, reason, now_ms);
 	log_session_flapping(session, reason, fault);
 }
@@ -302,9 +306,8 @@ void session_on_async(struct session *session, const struct plane_async *async)
 		break;
 	case 2: /* the target drops the connection */
 	case 3: /* the target drops the session; reconnect after Time2Wait */
-		session->retry.not_before_ms =
-			manager_now_ms(session->nexus.manager) +
-			wait_ms(async->parameter2, TIME2WAIT_MAX_S);
+		session->retry.not_before_ms = manager_now_ms(session->nexus.manager) +
+					       wait_ms(async->parameter2, TIME2WAIT_MAX_S);
 		break;
 	case 0: /* SCSI event: the LUNs may have changed */
 		task_scan(&session->nexus);

@@ -31,9 +31,9 @@ static const char *last_error(const struct session *session)
 {
 	if (session->retry.fault.code < 0)
 		return session->retry.fault.text;
-	return session->former.told ?
-		       "the target refuses what is new, and takes name and credentials of before" :
-		       "";
+	return session->former.told
+		       ? "the target refuses what is new, and takes name and credentials of before"
+		       : "";
 }
 
 /* ---- negotiated parameters ---- */
@@ -43,8 +43,8 @@ static const struct iscsi_negotiated *negotiated_of(const struct session *sessio
 {
 	static const struct iscsi_negotiated nothing;
 
-	return session->link.negotiated && session->nexus.number != 0 ? session->link.negotiated :
-									&nothing;
+	return session->link.negotiated && session->nexus.number != 0 ? session->link.negotiated
+								      : &nothing;
 }
 
 static struct json_object *describe_negotiated(const struct iscsi_parameters *agreed)
@@ -72,9 +72,9 @@ static const char *source_of(const struct store_options *options, uint32_t bit, 
 {
 	if (!given)
 		return "configuration";
-	return options->from_portal & bit ? "portal" :
-	       options->from_target & bit ? "target" :
-					    "login";
+	return options->from_portal & bit   ? "portal"
+	       : options->from_target & bit ? "target"
+					    : "login";
 }
 
 static struct json_object *describe_option(const struct session *session,
@@ -122,16 +122,17 @@ static const char *auth_of(const struct session *session, const struct store_opt
 	    (session->foreign_login || (chap->allow_none && !chap->required)))
 		return "unknown";
 	if (options->credentials.auth != STORE_AUTH_NONE &&
-	    (session->logins == 0 ? link->auth == STORE_AUTH_NONE :
-				    link->negotiated && link->negotiated->chap_algorithm == 0))
+	    (session->logins == 0 ? link->auth == STORE_AUTH_NONE
+				  : link->negotiated && link->negotiated->chap_algorithm == 0))
 		return "none";
 	return options_auth_name(options);
 }
 
 static void put_auth(struct json_object *out, const struct session *session)
 {
-	const struct store_options *options =
-		uses_previous_credentials(session) ? session->former.options : session->options;
+	const struct store_options *options = uses_previous_credentials(session)
+						      ? session->former.options
+						      : session->options;
 
 	put_text(out, "initiator", session->identity.initiator_name);
 	put_text_if(out, "own_initiator", options ? options->own_name : NULL);

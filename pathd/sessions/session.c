@@ -72,7 +72,7 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 }
 
 static void fill_isid_record(const struct session *session, const struct iscsi_isid *isid,
-		      struct store_isid *out)
+			     struct store_isid *out)
 {
 	session_nexus_key(session, out);
 	out->isid = *isid;
@@ -94,8 +94,9 @@ int session_store_isid(struct session *session, struct fault *fault)
 	fill_isid_record(session, &session->identity.isid, &change->isid);
 	puts[0].isid = change->isid;
 	session_open_nexus(session, &puts[1].open_nexus);
-	code = manager_store(session->nexus.manager, puts, session_needs_crash_recovery(session) ? 2 : 1,
-			     on_isid_stored, change, fault);
+	code = manager_store(session->nexus.manager, puts,
+			     session_needs_crash_recovery(session) ? 2 : 1, on_isid_stored, change,
+			     fault);
 	if (code < 0)
 		return code;
 	session->identity.isid_pending = true;
@@ -229,9 +230,9 @@ int session_new(struct manager *manager, const struct session_request *request,
 	code = nexus_init(manager, &session->nexus, NEXUS_ISCSI,
 			  isids_number(manager->isids, request->target->name, request->slot),
 			  fault);
-	if (code == 0 && (!session->options || !session->identity.portal ||
-			  !session->identity.initiator_name ||
-			  session_set_interface(session, request->from ? request->from : "") < 0))
+	if (code == 0 &&
+	    (!session->options || !session->identity.portal || !session->identity.initiator_name ||
+	     session_set_interface(session, request->from ? request->from : "") < 0))
 		code = fault_set(fault, -ENOMEM, "no memory for a session");
 	if (code == 0)
 		code = timer_new(manager->setup.event, session_on_timer, session,
@@ -286,7 +287,8 @@ static void abandon_maps(const struct nexus *ending)
 	if (!manager->setup.plane_ops->map_abandon || ending->wanted || !ending->reached)
 		return;
 	list_for_each(record, &manager->map_records, node)
-		if (map_record_has_target(record, nexus_array_name(ending)) && !has_other_nexus(record, ending))
+		if (map_record_has_target(record, nexus_array_name(ending)) &&
+		    !has_other_nexus(record, ending))
 			manager->setup.plane_ops->map_abandon(manager->plane, record->stored.wwid);
 }
 
@@ -332,7 +334,7 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 	struct path *after;
 
 	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-			  session->nexus.wanted ? "as the target asks" : "logging out");
+			session->nexus.wanted ? "as the target asks" : "logging out");
 	list_for_each_safe(path, after, &session->nexus.paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 
@@ -353,8 +355,9 @@ static void report_logged_out(struct session *session)
 			     session->login_id ? "logged out, until the next start (persistent)"
 					       : "logged out",
 			     session->nexus.id, NULL);
-	session_reply_to_logins(session, NULL, &(struct fault){ .code = -ECANCELED,
-							 .text = "logged out meanwhile" });
+	session_reply_to_logins(session, NULL,
+				&(struct fault){ .code = -ECANCELED,
+						 .text = "logged out meanwhile" });
 }
 
 void session_remove(struct session *session)
@@ -410,7 +413,8 @@ void session_cancel_removal(struct session *session)
 	login_keep_for_boot(session);
 	command_part_session(session->logout_command, session->identity.name, NULL,
 			     session->nexus.id,
-			     &(struct fault){ .code = -ECANCELED, .text = "logged in again meanwhile" });
+			     &(struct fault){ .code = -ECANCELED,
+					      .text = "logged in again meanwhile" });
 	command_release(take(session->logout_command));
 	list_for_each(path, &session->nexus.paths, node)
 		map_touch(path->map);

@@ -60,8 +60,8 @@ int node_store(struct manager *manager, const struct store_node *node,
  * Like node_store(), for a command that sets the name, IDs or secret. Reports if nothing would
  * change.
  */
-int node_set(struct manager *manager, const struct store_node *node, const struct manager_reply *reply,
-	     struct fault *fault);
+int node_set(struct manager *manager, const struct store_node *node,
+	     const struct manager_reply *reply, struct fault *fault);
 
 /* options.c */
 int options_from_login(struct manager *manager, const struct manager_login_options *from,
@@ -86,7 +86,8 @@ void options_change(struct store_options *options, const struct store_options *r
  * Returns the mask of the options that are set on the login itself (not inherited) and absent from
  * @requested.
  */
-uint32_t options_omitted(const struct store_options *options, const struct store_options *requested);
+uint32_t options_omitted(const struct store_options *options,
+			 const struct store_options *requested);
 /** Resets the options in the mask @numbers to what the portal, target or configuration provides. */
 void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
 		  const struct iscsi_address *address);
@@ -105,11 +106,12 @@ void options_amend(struct store_credentials *requested, struct credentials_omitt
  * Used when a portal or static target is added again.
  */
 void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
-			 const struct store_options *current);
-bool options_same(const struct manager *manager, const struct store_options *a, const struct store_options *b);
+			  const struct store_options *current);
+bool options_same(const struct manager *manager, const struct store_options *a,
+		  const struct store_options *b);
 /** Returns true if applying @requested to @options would change nothing. */
 bool options_contain(const struct manager *manager, const struct store_options *options,
-		  const struct store_options *requested);
+		     const struct store_options *requested);
 /**
  * Returns the initiator name for a login with @options: its own if it has one, otherwise the
  * node's.
@@ -139,7 +141,8 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * -ENOMEM.
  * @dropped: mask of options to reset, see options_drop()
  */
-int session_change_options(struct session *session, const struct store_options *requested, uint32_t dropped);
+int session_change_options(struct session *session, const struct store_options *requested,
+			   uint32_t dropped);
 /**
  * Updates the inherited options of all sessions after the options of a portal or target have
  * changed.
@@ -180,7 +183,8 @@ void portal_fail(struct portal *portal, const struct fault *fault);
 /** Finds a SendTargets portal or an iSNS server. An address cannot be both. */
 struct portal *portal_find(struct manager *manager, const struct iscsi_address *address);
 /** Like manager_portal_remove(), but also removes a portal that a configuration file declares. */
-int portal_remove(const struct portal *portal, const struct manager_reply *reply, struct fault *fault);
+int portal_remove(const struct portal *portal, const struct manager_reply *reply,
+		  struct fault *fault);
 void portal_free(struct portal *portal);
 /** Called when a discovery result has been applied completely. */
 void portal_on_result_applied(struct portal *portal, const struct iscsi_discovery_summary *summary);
@@ -274,7 +278,7 @@ struct session_request {
 	const char *from; /* outgoing interface; NULL or "": any */
 	uint16_t slot;
 	uint64_t login_id;
-	bool awaited; /* see nexus.awaited */
+	bool awaited;                  /* see nexus.awaited */
 	const struct iscsi_isid *isid; /* ISID of an existing session; NULL: choose by slot */
 };
 int session_new(struct manager *manager, const struct session_request *request,
@@ -301,7 +305,8 @@ int session_store_isid(struct session *session, struct fault *fault);
 struct session *nexus_session(struct nexus *nexus);
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
 /** Reports the result to the commands that wait for the session's login, and releases them. */
-void session_reply_to_logins(struct session *session, const char *detail, const struct fault *fault);
+void session_reply_to_logins(struct session *session, const char *detail,
+			     const struct fault *fault);
 /** Removes the session: immediately if it is down, otherwise after its logout. */
 void session_remove(struct session *session);
 /** Like session_remove(), but a session that is down first completes its write drain. */
@@ -379,7 +384,8 @@ void adaptive_timeout_on_expiry(struct session *session);
  */
 void adaptive_timeout_on_drained(const struct session *session, struct map *map);
 /** Returns the effective path-timeout of the session. @timers holds the configured values. */
-uint32_t adaptive_timeout_ms(const struct session *session, const struct plane_session_timers *timers);
+uint32_t adaptive_timeout_ms(const struct session *session,
+			     const struct plane_session_timers *timers);
 
 /* write-drain.c */
 /** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
@@ -468,7 +474,8 @@ bool write_drain_other_portal(struct session *session);
  * Runs the drain on a connection to the session's own portal that was logged in for this purpose.
  * Consumes @fd.
  */
-void write_drain_own_portal(struct session *session, int fd, const struct iscsi_negotiated *negotiated);
+void write_drain_own_portal(struct session *session, int fd,
+			    const struct iscsi_negotiated *negotiated);
 
 /* persistent.c */
 /** Returns the stored login with this @slot, or NULL. */
@@ -539,7 +546,8 @@ int previous_name_select(struct session *session, struct fault *fault);
  * After a failed login, selects the next mix of new and previous settings. Returns true to retry
  * immediately.
  */
-bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry, const struct fault *fault);
+bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry,
+				   const struct fault *fault);
 /**
  * Called after a successful login. Discards the previous credentials if the new ones were accepted.
  */

@@ -23,14 +23,15 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 			  struct fault *fault)
 {
 	if (change->stored.hidden && count > 0)
-		return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
-				     "a hidden target has only options: its portals come from discovery");
+		return fault_set_cause(
+			fault, CAUSE_BAD_TARGET, -EINVAL,
+			"a hidden target has only options: its portals come from discovery");
 	if (change->stored.hidden)
 		return 0;
 	if (count == 0 || count > INSTANCE_PORTALS_MAX)
 		return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
-				     "a static target has 1 to %d portals, not %zu", INSTANCE_PORTALS_MAX,
-				     count);
+				       "a static target has 1 to %d portals, not %zu",
+				       INSTANCE_PORTALS_MAX, count);
 	for (size_t i = 0; i < count; i++) {
 		struct iscsi_address *address = &change->addresses[i];
 		int code = iscsi_address_parse(portals[i], address, fault);
@@ -46,7 +47,7 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 		for (size_t j = 0; j < i; j++)
 			if (iscsi_address_equal(&change->addresses[j], address))
 				return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
-						     "portal %.100s is given twice", portals[i]);
+						       "portal %.100s is given twice", portals[i]);
 	}
 	change->address_count = count;
 	change->stored.has_address = true;
@@ -64,7 +65,8 @@ static void apply(struct target_change *change)
 	if (!instance || !options) {
 		options_unshare(options);
 		command_fail(change->command,
-			     &(struct fault){ .code = -ENOMEM, .text = "no memory for the target" });
+			     &(struct fault){ .code = -ENOMEM,
+					      .text = "no memory for the target" });
 		return;
 	}
 	options_unshare(instance->options);
@@ -184,7 +186,8 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	if (code == 0)
 		merge_existing(change, options);
 	if (code == 0 && is_unchanged(change))
-		return command_reply_unchanged(manager, reply, change->stored.name, "it was added so already", fault);
+		return command_reply_unchanged(manager, reply, change->stored.name,
+					       "it was added so already", fault);
 	if (code == 0)
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
@@ -219,17 +222,17 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 }
 
 /* Replies to the removal of a target that has no static entry. */
-static int reply_not_found(struct manager *manager, const char *name, const struct manager_reply *reply,
-			  struct fault *fault)
+static int reply_not_found(struct manager *manager, const char *name,
+			   const struct manager_reply *reply, struct fault *fault)
 {
 	struct removed_suggestions others = { 0 };
 	struct target *target = target_find(manager, name);
 
 	if (target && !target_is_hidden(target) && !removed_before(manager, "target", name))
 		return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
-				     "%s was found by discovery, not added by hand; remove its "
-				     "portal or iSNS server",
-				     name);
+				       "%s was found by discovery, not added by hand; remove its "
+				       "portal or iSNS server",
+				       name);
 	list_for_each(target, &manager->targets, node)
 		if (static_instance(target))
 			removed_suggest(&others, target->name);

@@ -117,7 +117,8 @@ static void put_portals(struct json_object *out, const struct target *target)
 
 	list_for_each(instance, &target->instances, node) {
 		json_object_array_add(mechanisms,
-				      json_object_new_string(instance->hidden ? "hidden" : instance->mechanism));
+				      json_object_new_string(
+					      instance->hidden ? "hidden" : instance->mechanism));
 		for (size_t i = 0; i < instance->address_count; i++)
 			add_address(portals, instance, &instance->addresses[i]);
 	}
@@ -133,7 +134,8 @@ static void find_options(const struct target *target, struct store_options *opti
 	if (list_empty(&target->instances))
 		return;
 	first = list_first(&target->instances, struct target_instance, node);
-	target_options(target, first->address_count > 0 ? first->addresses : &(struct iscsi_address){ 0 },
+	target_options(target,
+		       first->address_count > 0 ? first->addresses : &(struct iscsi_address){ 0 },
 		       options);
 }
 
@@ -212,7 +214,8 @@ static struct json_object *describe_login(const struct login_record *record)
 	put_text(out, "portal", iscsi_address_format(&record->address, false, portal));
 	put_text(out, "from", record->from);
 	put_text(out, "auth", options_auth_name(options));
-	put_text(out, "chap_user", options_user(options, options_initiator(record->target->manager, options)));
+	put_text(out, "chap_user",
+		 options_user(options, options_initiator(record->target->manager, options)));
 	put_text_if(out, "own_initiator", options->own_name);
 	put_values(out, &options->values);
 	put_number(out, "sessions", count_sessions(record));

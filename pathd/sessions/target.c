@@ -63,7 +63,8 @@ static enum rank rank_of(const struct portal *portal)
 bool target_prefers_spelling(const struct target_instance *instance, const char *spelling)
 {
 	const struct target *target = instance->target;
-	const struct target_instance *first = list_first(&target->instances, struct target_instance, node);
+	const struct target_instance *first = list_first(&target->instances, struct target_instance,
+							 node);
 
 	if (rank_of(first->portal) == RANK_ISNS)
 		return strcmp(spelling, target->name) != 0;
@@ -292,8 +293,7 @@ int targets_load(struct manager *manager, const struct store_image *image, struc
 	for (size_t i = 0; i < image->discovered_count && code != -ENOMEM; i++)
 		code = load_discovered(manager, &image->discovered[i]);
 	for (size_t i = 0; i < image->chap_memory_count && code != -ENOMEM; i++) {
-		struct target *target =
-			target_get(manager, image->chap_memory[i].target_name);
+		struct target *target = target_get(manager, image->chap_memory[i].target_name);
 
 		if (target)
 			target->best_chap_algorithm = image->chap_memory[i].algorithm;

@@ -22,8 +22,8 @@ static struct write_drain_lun *lun_of_task(const struct task *task)
  * Forwards a unit attention that the barrier received to the path, which may be removed as a
  * result.
  */
-static void forward_unit_attention(const struct plane_result *result, struct manager *manager, uint32_t path_id,
-		      uint32_t number)
+static void forward_unit_attention(const struct plane_result *result, struct manager *manager,
+				   uint32_t path_id, uint32_t number)
 {
 	struct path *path = path_find(manager, path_id);
 	const struct dsm_rule *rule;
@@ -71,7 +71,8 @@ static void step(struct task *task, const struct dsm_probe_event *event)
 	else if (action < 0)
 		finish_barrier(task, &fault);
 	else if (action == DSM_PROBE_SLEEP && !task_sleep_until(task, barrier->series.wake_ms))
-		finish_barrier(task, &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
+		finish_barrier(task,
+			       &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
 }
 
 static void tick(struct task *task)

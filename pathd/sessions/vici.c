@@ -88,5 +88,6 @@ bool vici_is_success(const uint8_t *bytes, size_t size)
 {
 	static const char success[] = "\3\7success\0\3yes";
 
-	return size > 0 && bytes[0] == VICI_RESPONSE && memmem(bytes, size, success, sizeof(success) - 1);
+	return size > 0 && bytes[0] == VICI_RESPONSE &&
+	       memmem(bytes, size, success, sizeof(success) - 1);
 }

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VICI_LENGTH_BYTES 4 /* length prefix of a packet, not included in the length */
+#define VICI_LENGTH_BYTES 4   /* length prefix of a packet, not included in the length */
 #define VICI_REQUEST_MAX 1024 /* pathd's requests have at most 500 bytes */
 
 enum vici_packet_type {

@@ -29,15 +29,17 @@
  */
 static bool is_failed_group(const struct write_drain *drain, uint32_t portal_group)
 {
-	const uint32_t failed = drain->portal_group != STORE_GROUP_UNKNOWN ? drain->portal_group :
-									   session_portal_group(drain->session);
+	const uint32_t failed = drain->portal_group != STORE_GROUP_UNKNOWN
+					? drain->portal_group
+					: session_portal_group(drain->session);
 
 	return portal_group == failed && failed != STORE_GROUP_UNKNOWN;
 }
 
 static bool same_group(const struct write_drain *drain, const struct session *other)
 {
-	return other->target == drain->session->target && is_failed_group(drain, session_portal_group(other));
+	return other->target == drain->session->target &&
+	       is_failed_group(drain, session_portal_group(other));
 }
 
 static struct write_drain_route route_of(const struct session *session)
@@ -53,7 +55,8 @@ static bool same_route(const struct write_drain_route *a, const struct write_dra
 	return iscsi_address_equal(&a->address, &b->address) && strcmp(a->from, b->from) == 0;
 }
 
-static bool listed(const struct write_drain_other_portal *elsewhere, const struct write_drain_route *route)
+static bool listed(const struct write_drain_other_portal *elsewhere,
+		   const struct write_drain_route *route)
 {
 	for (size_t i = 0; i < elsewhere->count; i++)
 		if (same_route(&elsewhere->ways[i], route))
@@ -76,7 +79,8 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 	const struct path *path;
 
 	list_for_each(path, &other->nexus.paths, node)
-		if (write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes, 0) < 0)
+		if (write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes, 0) <
+		    0)
 			return;
 	drain->complete = true;
 }
@@ -151,7 +155,8 @@ static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
 	else
 		write_drain_finish_lun(drain, entry, true);
 	if (fault)
-		log_line(LOG_LEVEL_INFO, "session %u: %s cannot tell whether lost writes are over: %s",
+		log_line(LOG_LEVEL_INFO,
+			 "session %u: %s cannot tell whether lost writes are over: %s",
 			 drain->session_id, portal_name(drain), fault->text);
 }
 
@@ -170,9 +175,9 @@ static void on_barrier(void *owner, const struct fault *fault)
 	}
 	snprintf(name, sizeof(name), "%u", drain->session_id);
 	events_report(drain->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
-		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
-		    "%s gave up nexus %u, told through %s", session->target->name, drain->nexus,
-		    portal_name(drain));
+		      &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
+		      "%s gave up nexus %u, told through %s", session->target->name, drain->nexus,
+		      portal_name(drain));
 	session->retry.other_portal_done = true;
 	write_drain_check_done(drain);
 	session_on_drain_attempt(session);
@@ -188,7 +193,8 @@ static const struct barrier_events barrier_events = {
  * Consumes @fd. If the login created a different I_T nexus, it did not reinstate the failed
  * session, so it is only logged out.
  */
-static int start_barriers(struct write_drain *drain, int fd, const struct iscsi_negotiated *negotiated)
+static int start_barriers(struct write_drain *drain, int fd,
+			  const struct iscsi_negotiated *negotiated)
 {
 	const struct plane_session_timers timers = session_timers(drain->session);
 	cleanup(freep) struct barrier_lun *units = calloc(drain->count + 1, sizeof(*units));
@@ -212,12 +218,13 @@ static int start_barriers(struct write_drain *drain, int fd, const struct iscsi_
 
 /* ---- the logins ---- */
 
-static void drain_on_connection(struct write_drain *drain, int fd, const struct iscsi_negotiated *negotiated)
+static void drain_on_connection(struct write_drain *drain, int fd,
+				const struct iscsi_negotiated *negotiated)
 {
 	drain->elsewhere.parts = 0;
 	/* The portal may have changed its group, or redirected the login to another group. */
-	drain->elsewhere.same_nexus =
-		negotiated->has_portal_group && is_failed_group(drain, negotiated->portal_group);
+	drain->elsewhere.same_nexus = negotiated->has_portal_group &&
+				      is_failed_group(drain, negotiated->portal_group);
 	if (start_barriers(drain, fd, negotiated) < 0)
 		try_next(drain);
 }
@@ -237,7 +244,8 @@ static void on_login(void *owner, const struct login_result *result)
 	drain_on_connection(drain, result->fd, result->negotiated);
 }
 
-void write_drain_own_portal(struct session *session, int fd, const struct iscsi_negotiated *negotiated)
+void write_drain_own_portal(struct session *session, int fd,
+			    const struct iscsi_negotiated *negotiated)
 {
 	struct write_drain_other_portal *elsewhere = &session->drain->elsewhere;
 
@@ -290,7 +298,8 @@ bool write_drain_other_portal(struct session *session)
 {
 	struct write_drain *drain = session->drain;
 
-	if (!drain || write_drain_group_changed(drain) || write_drain_login_running(drain) || session->retry.other_portal_done)
+	if (!drain || write_drain_group_changed(drain) || write_drain_login_running(drain) ||
+	    session->retry.other_portal_done)
 		return false;
 	collect_routes(drain);
 	return log_in_next(drain);

@@ -59,17 +59,20 @@ static bool target_has_usable_map(const struct write_drain *drain)
 	const struct map *map;
 
 	list_for_each(map, &drain->manager->maps, node)
-		if (map_record_has_target(map->record, drain->row.target_name) && has_usable_path(map))
+		if (map_record_has_target(map->record, drain->row.target_name) &&
+		    has_usable_path(map))
 			return true;
 	return false;
 }
 
-static bool is_stalled_in_kernel(const struct write_drain *drain, const struct write_drain_lun *entry)
+static bool is_stalled_in_kernel(const struct write_drain *drain,
+				 const struct write_drain_lun *entry)
 {
 	const struct manager *manager = drain->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	return ops->unit_stalled && ops->unit_stalled(manager->plane, drain->session_id, entry->lun);
+	return ops->unit_stalled &&
+	       ops->unit_stalled(manager->plane, drain->session_id, entry->lun);
 }
 
 /* ---- the timeout ---- */
@@ -107,7 +110,8 @@ void drain_check_paths(const struct write_drain *drain, const struct write_drain
 /* After a long outage, the backoff and the connect timeout can each exceed reinstate-timeout. */
 void drain_reconnect(struct session *session)
 {
-	if (session->nexus.number != 0 || !session->nexus.wanted || write_drain_login_running(session->drain) ||
+	if (session->nexus.number != 0 || !session->nexus.wanted ||
+	    write_drain_login_running(session->drain) ||
 	    login_driver_is_connected(session->link.driver) ||
 	    manager_now_ms(session->nexus.manager) < session->retry.not_before_ms)
 		return;
@@ -158,10 +162,12 @@ void drain_on_adoption(struct session *session)
 		block_stalled_maps(session->drain);
 }
 
-static const struct write_drain_lun *undrained_lun(const struct write_drain *drain, const struct map *map)
+static const struct write_drain_lun *undrained_lun(const struct write_drain *drain,
+						   const struct map *map)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->units[i].over && strcmp(drain->units[i].wwid, map->record->stored.wwid) == 0)
+		if (!drain->units[i].over &&
+		    strcmp(drain->units[i].wwid, map->record->stored.wwid) == 0)
 			return &drain->units[i];
 	return NULL;
 }

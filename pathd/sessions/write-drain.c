@@ -61,7 +61,7 @@ static void release_writes(const struct write_drain *drain, const uint64_t *lun)
 	const struct manager *manager = drain->manager;
 
 	manager->setup.plane_ops->session_drained(manager->plane, drain->session_id, drain->nexus,
-						 lun);
+						  lun);
 }
 
 void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *entry, bool out)
@@ -75,9 +75,11 @@ void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *
 	ops->session_barrier(drain->manager->plane, drain->session_id, entry->lun, out);
 }
 
-void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry, bool confirmed)
+void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry,
+			    bool confirmed)
 {
-	const struct path *path = drain->session ? path_at(&drain->session->nexus, entry->lun) : NULL;
+	const struct path *path = drain->session ? path_at(&drain->session->nexus, entry->lun)
+						 : NULL;
 
 	entry->over = true;
 	entry->barrier_ms = 0;
@@ -111,7 +113,8 @@ static void free_drain(struct write_drain *drain)
 	sd_event_source_disable_unref(drain->timer);
 	list_remove(&drain->node);
 	if (drain->recalled)
-		crash_recovery_on_drain_freed(drain); /* first, because an unlisted LUN keeps the record */
+		crash_recovery_on_drain_freed(
+			drain); /* first, because an unlisted LUN keeps the record */
 	write_drain_release_record(drain);
 	free(drain->units);
 	free(drain);
@@ -187,12 +190,12 @@ static void emit(const struct write_drain *drain, enum event event, const char *
 
 	snprintf(name, sizeof(name), "%u", drain->session_id);
 	events_report(drain->manager->events, event,
-		    &(struct event_subject){
-			    .level = MANAGER_EVENT_WARNING,
-			    .noun = has_session ? "session" : "target",
-			    .object = has_session ? name : drain->row.target_name,
-		    },
-		    "%s", text);
+		      &(struct event_subject){
+			      .level = MANAGER_EVENT_WARNING,
+			      .noun = has_session ? "session" : "target",
+			      .object = has_session ? name : drain->row.target_name,
+		      },
+		      "%s", text);
 }
 
 static void warn_timed_out(const struct write_drain *drain, bool late)
@@ -202,15 +205,16 @@ static void warn_timed_out(const struct write_drain *drain, bool late)
 	char text[320];
 
 	if (late)
-		snprintf(why, sizeof(why), "the target responds, but did not confirm it within %u s",
+		snprintf(why, sizeof(why),
+			 "the target responds, but did not confirm it within %u s",
 			 limit_ms(manager) / 1000);
 	else
 		snprintf(why, sizeof(why),
 			 "no confirmation from the portal group for %u ms (reinstate-timeout)",
 			 timeout_ms(manager));
 	snprintf(text, sizeof(text), "%s may not have finished: %s",
-		 drain->recalled ? "opening maps although writes of the previous daemon" :
-				   "resuming writes although unacknowledged writes",
+		 drain->recalled ? "opening maps although writes of the previous daemon"
+				 : "resuming writes although unacknowledged writes",
 		 why);
 	emit(drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
@@ -336,7 +340,8 @@ struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, ui
 	return NULL;
 }
 
-int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes, uint32_t path_id)
+int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
+			uint32_t path_id)
 {
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 	const bool waits = entry && !entry->over;
@@ -344,7 +349,7 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 
 	if (!entry) {
 		struct write_drain_lun *units = reallocarray(drain->units, drain->count + 1,
-							sizeof(*units));
+							     sizeof(*units));
 
 		if (!units)
 			return -ENOMEM;
@@ -366,8 +371,9 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 	const struct manager *manager = drain->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	const struct path *path = path_at(&drain->session->nexus, lun);
-	const int code = write_drain_add_lun(drain, lun, path ? path->dsm.unit.geometry.block_bytes : 0,
-					path ? path->id : 0);
+	const int code = write_drain_add_lun(drain, lun,
+					     path ? path->dsm.unit.geometry.block_bytes : 0,
+					     path ? path->id : 0);
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 
 	if (code < 0)
@@ -386,7 +392,8 @@ static int add_adopted_luns(struct write_drain *drain)
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	const size_t max = ops->nexus_luns(manager->plane, drain->session_id, NULL, 0);
 	cleanup(freep) uint64_t *luns = calloc(max + 1, sizeof(*luns));
-	const size_t count = luns ? ops->nexus_luns(manager->plane, drain->session_id, luns, max) : 0;
+	const size_t count = luns ? ops->nexus_luns(manager->plane, drain->session_id, luns, max)
+				  : 0;
 	int code = luns ? 0 : -ENOMEM;
 
 	for (size_t i = 0; i < MIN_OF(count, max) && code == 0; i++)
@@ -442,8 +449,9 @@ int crash_recovery_add_drain(struct manager *manager, const struct store_open_ne
 
 static struct write_drain *get_or_create_drain(struct session *session)
 {
-	struct write_drain *drain = session->drain ? session->drain :
-					       drain_new(session->nexus.manager, session_portal_group(session));
+	struct write_drain *drain = session->drain ? session->drain
+						   : drain_new(session->nexus.manager,
+							       session_portal_group(session));
 
 	if (!drain)
 		return NULL;
@@ -459,9 +467,10 @@ void write_drain_begin(struct session *session, uint32_t nexus)
 	struct manager *manager = session->nexus.manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	uint64_t luns[PLANE_UNACKED_LUNS_MAX];
-	const size_t count = ops->session_unacked_luns ? ops->session_unacked_luns(manager->plane, session->nexus.id,
-								   luns, PLANE_UNACKED_LUNS_MAX)
-					       : 0;
+	const size_t count = ops->session_unacked_luns
+				     ? ops->session_unacked_luns(manager->plane, session->nexus.id,
+								 luns, PLANE_UNACKED_LUNS_MAX)
+				     : 0;
 
 	if (session->drain)
 		cancel_barriers(session->drain);
@@ -473,7 +482,8 @@ void write_drain_begin(struct session *session, uint32_t nexus)
 	}
 	session->drain->nexus = nexus;
 	if (add_unacked_luns(session->drain, luns, count) < 0)
-		log_line(LOG_LEVEL_ERROR, "session %u: no memory to ask all units about lost writes",
+		log_line(LOG_LEVEL_ERROR,
+			 "session %u: no memory to ask all units about lost writes",
 			 session->nexus.id);
 }
 
@@ -493,7 +503,8 @@ void write_drain_on_hold_failed(const struct session *session, const struct faul
 	if (!session->drain)
 		return;
 	snprintf(text, sizeof(text),
-		 "resuming writes although unacknowledged writes may not have finished: %s", fault->text);
+		 "resuming writes although unacknowledged writes may not have finished: %s",
+		 fault->text);
 	emit(session->drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
 
@@ -521,7 +532,8 @@ void write_drain_on_login(struct session *session)
 	if (!drain)
 		return;
 	cancel_barriers(drain);
-	drain->portal_group = write_drain_merge_groups(drain->portal_group, session_portal_group(session));
+	drain->portal_group = write_drain_merge_groups(drain->portal_group,
+						       session_portal_group(session));
 	drain->reinstated = !write_drain_group_changed(drain);
 }
 
@@ -543,7 +555,8 @@ void write_drain_on_path_probed(struct path *path)
 		return;
 	/* In crash recovery, any LUN of the session may have been written to. */
 	if (!drain->complete && !write_drain_find_lun(drain, path->lun))
-		write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes, path->id);
+		write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes,
+				    path->id);
 	entry = write_drain_find_lun(drain, path->lun);
 	if (entry && drain->nexus == 0)
 		entry->path_id = path->id;

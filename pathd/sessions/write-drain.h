@@ -22,14 +22,14 @@ struct write_drain_lun {
 	uint32_t block_bytes; /* 0: unknown */
 	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
 	uint32_t path_id;
-	struct task *task;    /* barrier on the session itself, or NULL */
-	bool over;            /* drained or timed out; the data plane was notified */
-	uint64_t since_ms;    /* start of the wait */
+	struct task *task; /* barrier on the session itself, or NULL */
+	bool over;         /* drained or timed out; the data plane was notified */
+	uint64_t since_ms; /* start of the wait */
 	/* since when the data plane pauses the LUN for a barrier; 0: not paused */
 	uint64_t barrier_ms;
-	unsigned int silent;  /* consecutive timer ticks without a response from the portal group */
-	bool paused;          /* at the last tick, no path could have taken a write */
-	bool blocks_map;      /* kernel data plane: the map's paths stay disabled until ->over */
+	unsigned int silent; /* consecutive timer ticks without a response from the portal group */
+	bool paused;         /* at the last tick, no path could have taken a write */
+	bool blocks_map;     /* kernel data plane: the map's paths stay disabled until ->over */
 	char wwid[STORE_WWID_SIZE]; /* of the LUN's map; "": none, or not known */
 };
 
@@ -43,7 +43,7 @@ struct write_drain_route {
 struct write_drain_other_portal {
 	struct login_driver *driver;
 	struct barrier *barrier;
-	bool same_nexus; /* the login reached the portal group of the failed nexus */
+	bool same_nexus;    /* the login reached the portal group of the failed nexus */
 	unsigned int parts; /* timer ticks since the barriers were started */
 	struct write_drain_route ways[WRITE_DRAIN_ROUTES_MAX];
 	size_t count;
@@ -56,11 +56,11 @@ struct write_drain {
 	struct session *session; /* NULL: no session, so the drain can only time out */
 	uint32_t session_id;
 	uint32_t nexus; /* failed nexus, including all earlier ones; 0: only a previous daemon's */
-	uint32_t portal_group;   /* where the writes were sent: a tag or STORE_GROUP_* */
-	bool reinstated;         /* the session has logged in again as the same I_T nexus */
-	bool slow; /* the last failed login did reach the target (login_result.slow) */
-	bool logged_in;          /* the last login at its own portal succeeded, to send the barriers only */
-	bool released;           /* kernel data plane: the held I/O was returned to the blocked maps */
+	uint32_t portal_group; /* where the writes were sent: a tag or STORE_GROUP_* */
+	bool reinstated;       /* the session has logged in again as the same I_T nexus */
+	bool slow;             /* the last failed login did reach the target (login_result.slow) */
+	bool logged_in; /* the last login at its own portal succeeded, to send the barriers only */
+	bool released;  /* kernel data plane: the held I/O was returned to the blocked maps */
 	uint64_t since_ms;
 	bool told;               /* the warning about a long drain was emitted */
 	bool recalled;           /* crash recovery: the writes are from a previous daemon */
@@ -68,7 +68,7 @@ struct write_drain {
 	bool complete;           /* ->units is complete; crash recovery must first list the LUNs */
 	unsigned int silent;     /* as in struct write_drain_lun, until ->complete */
 	bool paused;             /* likewise */
-	bool lun_list_timed_out;       /* listing the LUNs timed out, and an event reported it */
+	bool lun_list_timed_out; /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
 	struct write_drain_other_portal elsewhere;
 	struct write_drain_lun *units;
@@ -104,7 +104,8 @@ void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *
  * Marks @entry as finished and lets the data plane release its writes.
  * @confirmed: true if the old writes are known to have finished, false after a timeout
  */
-void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry, bool confirmed);
+void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry,
+			    bool confirmed);
 /** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
 bool write_drain_check_done(struct write_drain *drain);
 
@@ -112,7 +113,8 @@ bool write_drain_check_done(struct write_drain *drain);
  * Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. Returns 0 or
  * -ENOMEM.
  */
-int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
+int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
+			uint32_t path_id);
 /**
  * Creates a crash recovery drain for a nexus that a previous daemon left open. Returns 0 or
  * -ENOMEM.
@@ -164,7 +166,8 @@ void unlisted_luns_free(struct manager *manager);
  * Returns the LUN of a crash recovery drain that @path, which may belong to any session, reaches;
  * or NULL.
  */
-const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain, const struct path *path);
+const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain,
+							 const struct path *path);
 /**
  * Called once a crash recovery drain has its LUN list. If the LUN of @record is not on it, no
  * barrier can be sent, and the map has to wait for reinstate-timeout.

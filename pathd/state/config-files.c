@@ -42,7 +42,8 @@ void config_drop_files(struct config *config)
 	config->file_count = 0;
 }
 
-static int read_text(const char *path, bool must_exist, struct config_file *out, struct fault *fault)
+static int read_text(const char *path, bool must_exist, struct config_file *out,
+		     struct fault *fault)
 {
 	cleanup(fclosep) FILE *file = fopen(path, "re");
 	cleanup(freep) char *text = NULL;
@@ -112,7 +113,8 @@ static int read_dropins(const char *directory, struct files *files, struct fault
 	if (count < 0)
 		return fault_set(fault, -errno, "cannot read %s: %s", directory, strerror(errno));
 	for (int i = 0; i < count; i++) {
-		struct config_file *file = add_file(files, base_name(directory), entries[i]->d_name);
+		struct config_file *file = add_file(files, base_name(directory),
+						    entries[i]->d_name);
 		struct fault own = { 0 };
 		char path[4096];
 
@@ -215,8 +217,9 @@ static bool revert_one_file(struct files *files, const char *backup_dir, bool *r
 	return false;
 }
 
-int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir, const char *backup_dir,
-		     struct config **out, struct fault *first_error, struct fault *fault)
+int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir,
+			 const char *backup_dir, struct config **out, struct fault *first_error,
+			 struct fault *fault)
 {
 	cleanup(drop_files) struct files files = { 0 };
 	cleanup(freep) bool *reverted = NULL;
@@ -262,7 +265,8 @@ static bool has_text(const char *path, const struct config_file *file)
 	bool same;
 
 	read_text(path, false, &existing, NULL);
-	same = existing.text && existing.length == file->length && memcmp(existing.text, file->text, file->length) == 0;
+	same = existing.text && existing.length == file->length &&
+	       memcmp(existing.text, file->text, file->length) == 0;
 	free(existing.text);
 	return same;
 }

@@ -19,10 +19,8 @@ static const struct {
 	const char *prefix;
 	enum config_object_kind kind;
 } sections[] = {
-	{ "portal ", CONFIG_OBJECT_PORTAL },
-	{ "isns ", CONFIG_OBJECT_ISNS },
-	{ "login ", CONFIG_OBJECT_LOGIN },
-	{ "map ", CONFIG_OBJECT_MAP },
+	{ "portal ", CONFIG_OBJECT_PORTAL }, { "isns ", CONFIG_OBJECT_ISNS },
+	{ "login ", CONFIG_OBJECT_LOGIN },   { "map ", CONFIG_OBJECT_MAP },
 	{ "unit ", CONFIG_OBJECT_LUN },
 };
 
@@ -53,10 +51,12 @@ bool config_object_is_section(const char *section)
 
 /* ---- the list ---- */
 
-const struct config_object *config_objects_find(const struct config_objects *config_objects, enum config_object_kind kind, const char *name)
+const struct config_object *config_objects_find(const struct config_objects *config_objects,
+						enum config_object_kind kind, const char *name)
 {
 	for (size_t i = 0; i < config_objects->count; i++)
-		if (config_objects->all[i].kind == kind && strcmp(config_objects->all[i].name, name) == 0)
+		if (config_objects->all[i].kind == kind &&
+		    strcmp(config_objects->all[i].name, name) == 0)
 			return &config_objects->all[i];
 	return NULL;
 }
@@ -66,7 +66,8 @@ static void format_lun_name(const char *target, uint32_t lun, char name[CONFIG_O
 	snprintf(name, CONFIG_OBJECT_NAME_SIZE, "%s %u", target, lun);
 }
 
-const struct config_object *config_objects_find_lun(const struct config_objects *config_objects, const char *target, uint32_t lun)
+const struct config_object *config_objects_find_lun(const struct config_objects *config_objects,
+						    const char *target, uint32_t lun)
 {
 	char name[CONFIG_OBJECT_NAME_SIZE];
 
@@ -110,7 +111,8 @@ void config_objects_free(struct config_objects *config_objects)
 
 /* ---- names ---- */
 
-static int parse_portal_name(const char *text, bool isns, char out[CONFIG_OBJECT_NAME_SIZE], struct fault *fault)
+static int parse_portal_name(const char *text, bool isns, char out[CONFIG_OBJECT_NAME_SIZE],
+			     struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	struct iscsi_address address;
@@ -135,7 +137,8 @@ static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], s
 	char spelling[CONFIG_OBJECT_NAME_SIZE], target[ISCSI_NAME_SIZE];
 
 	if (!*digits || digits[strspn(digits, "0123456789")] || lun > SCSI_LUN_NUMBER_MAX)
-		return fault_set(fault, -EINVAL, "must be a target and a LUN, 0 to %d", SCSI_LUN_NUMBER_MAX);
+		return fault_set(fault, -EINVAL, "must be a target and a LUN, 0 to %d",
+				 SCSI_LUN_NUMBER_MAX);
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
 	if (iscsi_target_fold(spelling, target, fault) < 0)
 		return fault->code;
@@ -170,7 +173,8 @@ static int parse_name(struct config_object *wish, const char *text, struct fault
 		return parse_lun_name(text, wish->name, fault);
 	case CONFIG_OBJECT_MAP:
 		if (strlen(text) >= STORE_WWID_SIZE || text[strcspn(text, " \t\"")])
-			return fault_set(fault, -EINVAL, "must be the identity that `pathctl map show` shows");
+			return fault_set(fault, -EINVAL,
+					 "must be the identity that `pathctl map show` shows");
 		strcpy(wish->name, text);
 		if (is_hex_wwid(text))
 			for (char *c = wish->name; *c; c++)
@@ -180,8 +184,8 @@ static int parse_name(struct config_object *wish, const char *text, struct fault
 	return 0;
 }
 
-int config_objects_add(struct config_objects *config_objects, const char *section, const char *file, unsigned int line,
-	       struct fault *fault)
+int config_objects_add(struct config_objects *config_objects, const char *section, const char *file,
+		       unsigned int line, struct fault *fault)
 {
 	const struct config_object *other;
 	struct config_object *grown;
@@ -189,7 +193,8 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 	size_t i = 0;
 
 	if (config_objects->count == CONFIG_OBJECTS_MAX)
-		return fault_set(fault, -EINVAL, "more than %d portals, logins and maps", CONFIG_OBJECTS_MAX);
+		return fault_set(fault, -EINVAL, "more than %d portals, logins and maps",
+				 CONFIG_OBJECTS_MAX);
 	grown = reallocarray(config_objects->all, config_objects->count + 1, sizeof(*grown));
 	if (!grown)
 		return fault_set(fault, -ENOMEM, "out of memory");
@@ -207,8 +212,8 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 		return fault_prefix(fault, "[%s %.60s]", kind_name(wish->kind), section);
 	other = config_objects_find(config_objects, wish->kind, wish->name);
 	if (other)
-		return fault_set(fault, -EEXIST, "[%s %s]: stands in %s:%u, too", kind_name(wish->kind),
-				 wish->name, other->file, other->line);
+		return fault_set(fault, -EEXIST, "[%s %s]: stands in %s:%u, too",
+				 kind_name(wish->kind), wish->name, other->file, other->line);
 	config_objects->count++;
 	return 0;
 }
@@ -220,12 +225,12 @@ static void list_words(const struct login_option *option, char *text, size_t siz
 	size_t length = 0;
 
 	for (uint32_t i = option->least; i <= option->most && length < size; i++)
-		length += (size_t)snprintf(text + length, size - length, "%s%s", i > option->least ? ", " : "",
-					   option->words[i]);
+		length += (size_t)snprintf(text + length, size - length, "%s%s",
+					   i > option->least ? ", " : "", option->words[i]);
 }
 
-static int set_value(struct login_values *values, const struct login_option *option, const char *text,
-		     struct fault *fault)
+static int set_value(struct login_values *values, const struct login_option *option,
+		     const char *text, struct fault *fault)
 {
 	char allowed[120];
 
@@ -250,11 +255,12 @@ static int set_value(struct login_values *values, const struct login_option *opt
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->option, text, allowed);
 }
 
-static int set_text(const char *key, const char *value, char *field, size_t size, struct fault *fault)
+static int set_text(const char *key, const char *value, char *field, size_t size,
+		    struct fault *fault)
 {
 	if (strlen(value) >= size)
-		return fault_set(fault, -EINVAL, "%s=%.60s: must be text of at most %zu bytes", key, value,
-				 size - 1);
+		return fault_set(fault, -EINVAL, "%s=%.60s: must be text of at most %zu bytes", key,
+				 value, size - 1);
 	strcpy(field, value);
 	return 0;
 }
@@ -264,7 +270,8 @@ static int add_portal(struct config_object_login *login, const char *value, stru
 	struct iscsi_address *grown;
 	struct iscsi_address address;
 
-	if (iscsi_address_parse(value, &address, fault) < 0 || iscsi_address_check(&address, fault) < 0)
+	if (iscsi_address_parse(value, &address, fault) < 0 ||
+	    iscsi_address_check(&address, fault) < 0)
 		return fault_prefix(fault, "portal=%.60s", value);
 	grown = reallocarray(login->portals, login->portal_count + 1, sizeof(*grown));
 	if (!grown)
@@ -281,7 +288,8 @@ static int add_from(struct config_object_login *login, const char *value, struct
 	if (strcmp(value, "all") != 0 && interface_check(value, fault) < 0)
 		return fault_prefix(fault, "from");
 	if (login->from_count == CONFIG_OBJECT_FROM_MAX)
-		return fault_set(fault, -EINVAL, "from=%s: more than %d interfaces", value, CONFIG_OBJECT_FROM_MAX);
+		return fault_set(fault, -EINVAL, "from=%s: more than %d interfaces", value,
+				 CONFIG_OBJECT_FROM_MAX);
 	grown = reallocarray(login->from, login->from_count + 1, sizeof(*grown));
 	if (!grown)
 		return fault_set(fault, -ENOMEM, "out of memory");
@@ -308,12 +316,16 @@ static int unknown_option(const struct config_object *wish, const char *key, str
 			 "%s: unknown option of [%s %.60s]; there are %suser, secret-file, one-way, "
 			 "target-user, target-secret-file%s",
 			 key, kind_name(wish->kind), wish->name,
-			 wish->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "", others);
+			 wish->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "",
+			 others);
 }
 
-static int set_login(struct config_object *wish, const char *key, const char *value, struct fault *fault)
+static int set_login(struct config_object *wish, const char *key, const char *value,
+		     struct fault *fault)
 {
-	static const struct login_option sessions = { .option = "sessions", .least = 1, .most = 1024 };
+	static const struct login_option sessions = { .option = "sessions",
+						      .least = 1,
+						      .most = 1024 };
 	struct config_object_login *login = &wish->login;
 	const bool absolute = value[0] == '/';
 	struct login_values count = { 0 };
@@ -325,13 +337,14 @@ static int set_login(struct config_object *wish, const char *key, const char *va
 		return set_text(key, value, login->user, sizeof(login->user), fault);
 	if (strcmp(key, "target-user") == 0)
 		return set_text(key, value, login->target_user, sizeof(login->target_user), fault);
-	if ((strcmp(key, "secret-file") == 0 || strcmp(key, "target-secret-file") == 0) && !absolute)
+	if ((strcmp(key, "secret-file") == 0 || strcmp(key, "target-secret-file") == 0) &&
+	    !absolute)
 		return fault_set(fault, -EINVAL, "%s=%.60s: must be an absolute path", key, value);
 	if (strcmp(key, "secret-file") == 0)
 		return set_text(key, value, login->secret_file, sizeof(login->secret_file), fault);
 	if (strcmp(key, "target-secret-file") == 0)
-		return set_text(key, value, login->target_secret_file, sizeof(login->target_secret_file),
-				fault);
+		return set_text(key, value, login->target_secret_file,
+				sizeof(login->target_secret_file), fault);
 	if (strcmp(key, "one-way") == 0)
 		return set_flag(key, value, &login->one_way, fault);
 	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
@@ -351,7 +364,10 @@ static int set_login(struct config_object *wish, const char *key, const char *va
 
 /* Options of [map] that no command can set. Each has a bit in config_object_map.timers. */
 static const char *const timer_keys[] = {
-	"verify-interval", "recovery-interval", "retry-count", "retry-interval",
+	"verify-interval",
+	"recovery-interval",
+	"retry-count",
+	"retry-interval",
 };
 
 void config_object_apply_timers(const struct config_object_map *map, struct config_map *config)
@@ -378,7 +394,8 @@ bool config_object_same_timers(const struct config_object_map *a, const struct c
 	return a->timers == b->timers && memcmp(&of_a, &of_b, sizeof(of_a)) == 0;
 }
 
-static int set_map_option(struct config_object_map *map, const char *key, const char *value, struct fault *fault)
+static int set_map_option(struct config_object_map *map, const char *key, const char *value,
+			  struct fault *fault)
 {
 	struct config scratch = { .map = map->config };
 
@@ -388,7 +405,8 @@ static int set_map_option(struct config_object_map *map, const char *key, const 
 	return 0;
 }
 
-static int set_map(struct config_object *wish, const char *key, const char *value, struct fault *fault)
+static int set_map(struct config_object *wish, const char *key, const char *value,
+		   struct fault *fault)
 {
 	static const struct {
 		const char *key;
@@ -403,9 +421,10 @@ static int set_map(struct config_object *wish, const char *key, const char *valu
 
 	if (strcmp(key, "name") == 0) {
 		if (!plane_name_is_valid(value))
-			return fault_set(fault, -EINVAL,
-					 "name=%.60s: must be 1 to %zu of a-z A-Z 0-9 . _ - with no dot in front",
-					 value, sizeof(map->name) - 1);
+			return fault_set(
+				fault, -EINVAL,
+				"name=%.60s: must be 1 to %zu of a-z A-Z 0-9 . _ - with no dot in front",
+				value, sizeof(map->name) - 1);
 		return set_text(key, value, map->name, sizeof(map->name), fault);
 	}
 	if (strcmp(key, "use") == 0) {
@@ -426,13 +445,15 @@ static int set_map(struct config_object *wish, const char *key, const char *valu
 			map->timers |= 1U << i;
 			return set_map_option(map, key, value, fault);
 		}
-	return fault_set(fault, -EINVAL,
-			 "%s: unknown option of [map %s]; there are name, use, policy, failback, no-path, "
-			 "no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval",
-			 key, wish->name);
+	return fault_set(
+		fault, -EINVAL,
+		"%s: unknown option of [map %s]; there are name, use, policy, failback, no-path, "
+		"no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval",
+		key, wish->name);
 }
 
-int config_objects_set(struct config_objects *config_objects, const char *key, const char *value, struct fault *fault)
+int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
+		       struct fault *fault)
 {
 	struct config_object *wish = &config_objects->all[config_objects->count - 1];
 
@@ -441,10 +462,12 @@ int config_objects_set(struct config_objects *config_objects, const char *key, c
 	case CONFIG_OBJECT_LOGIN:
 		return set_login(wish, key, value, fault);
 	case CONFIG_OBJECT_ISNS:
-		return fault_set(fault, -EINVAL, "%s: [isns %.60s] has no options", key, wish->name);
+		return fault_set(fault, -EINVAL, "%s: [isns %.60s] has no options", key,
+				 wish->name);
 	case CONFIG_OBJECT_LUN:
 		if (strcmp(key, "name") != 0)
-			return fault_set(fault, -EINVAL, "%s: unknown option of [unit %.60s]; there is only name",
+			return fault_set(fault, -EINVAL,
+					 "%s: unknown option of [unit %.60s]; there is only name",
 					 key, wish->name);
 		break;
 	case CONFIG_OBJECT_MAP:
@@ -459,8 +482,8 @@ static int fail(const struct config_object *wish, struct fault *fault)
 {
 	struct fault original = *fault;
 
-	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(wish->kind), wish->name,
-			 original.text, wish->file, wish->line);
+	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(wish->kind),
+			 wish->name, original.text, wish->file, wish->line);
 }
 
 int config_objects_check(const struct config_objects *config_objects, struct fault *fault)
@@ -482,7 +505,8 @@ int config_objects_check(const struct config_objects *config_objects, struct fau
 		for (size_t j = 0; j < i && wish->map.name[0]; j++)
 			if (strcmp(wish->map.name, config_objects->all[j].map.name) == 0) {
 				fault_set(fault, -EINVAL, "name=%s: %s:%u gives it to another map",
-					  wish->map.name, config_objects->all[j].file, config_objects->all[j].line);
+					  wish->map.name, config_objects->all[j].file,
+					  config_objects->all[j].line);
 				return fail(wish, fault);
 			}
 	}
@@ -501,8 +525,8 @@ static int read_secret(const char *path, const struct secret_key *key, unsigned 
 	return secret_seal(key, &secret, out, fault);
 }
 
-int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key, unsigned int exceptions,
-			struct fault *fault)
+int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key,
+				unsigned int exceptions, struct fault *fault)
 {
 	int first = 0;
 

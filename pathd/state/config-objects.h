@@ -18,7 +18,7 @@
 
 #define CONFIG_OBJECT_NAME_SIZE 256
 #define CONFIG_OBJECT_FILE_SIZE 64
-#define CONFIG_OBJECTS_MAX 4096 /* our limit */
+#define CONFIG_OBJECTS_MAX 4096   /* our limit */
 #define CONFIG_OBJECT_FROM_MAX 16 /* our limit: interfaces per login */
 
 enum config_object_kind {
@@ -26,7 +26,7 @@ enum config_object_kind {
 	CONFIG_OBJECT_ISNS,   /* discover targets through an iSNS server */
 	CONFIG_OBJECT_LOGIN,  /* log in to a target */
 	CONFIG_OBJECT_MAP,    /* settings for a map */
-	CONFIG_OBJECT_LUN,   /* map name for a LUN that first appears at this target and LUN */
+	CONFIG_OBJECT_LUN,    /* map name for a LUN that first appears at this target and LUN */
 };
 
 /** Options of a [portal] or [login] section. */
@@ -79,11 +79,12 @@ bool config_object_is_section(const char *section);
  *
  * Returns 0, -EINVAL if its name is invalid, or -EEXIST if it has already been declared.
  */
-int config_objects_add(struct config_objects *config_objects, const char *section, const char *file, unsigned int line,
-	       struct fault *fault);
+int config_objects_add(struct config_objects *config_objects, const char *section, const char *file,
+		       unsigned int line, struct fault *fault);
 
 /** config_objects_set - set an option of the most recently added object. */
-int config_objects_set(struct config_objects *config_objects, const char *key, const char *value, struct fault *fault);
+int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
+		       struct fault *fault);
 
 /**
  * config_objects_check - validate combinations of options. The message in @fault names the file.
@@ -96,18 +97,20 @@ int config_objects_check(const struct config_objects *config_objects, struct fau
  *
  * Returns 0 or the first error. After an error it still reads the remaining files.
  */
-int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key, unsigned int exceptions,
-			struct fault *fault);
+int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key,
+				unsigned int exceptions, struct fault *fault);
 
 /** config_objects_find - look up an object by kind and name. NULL: not found. */
-const struct config_object *config_objects_find(const struct config_objects *config_objects, enum config_object_kind kind, const char *name);
+const struct config_object *config_objects_find(const struct config_objects *config_objects,
+						enum config_object_kind kind, const char *name);
 
 /**
  * config_objects_find_lun - look up a [unit TARGET LUN] section. NULL: not found.
  * @target: normalized name
  * @lun: plain LUN number, not SAM-encoded
  */
-const struct config_object *config_objects_find_lun(const struct config_objects *config_objects, const char *target, uint32_t lun);
+const struct config_object *config_objects_find_lun(const struct config_objects *config_objects,
+						    const char *target, uint32_t lun);
 
 /** config_objects_has_map_name - return whether a [map] or [unit] section assigns @name. */
 bool config_objects_has_map_name(const struct config_objects *config_objects, const char *name);
@@ -116,7 +119,8 @@ bool config_objects_has_map_name(const struct config_objects *config_objects, co
 void config_object_apply_timers(const struct config_object_map *map, struct config_map *config);
 
 /** config_object_same_timers - return whether both specify the same timers. NULL specifies none. */
-bool config_object_same_timers(const struct config_object_map *a, const struct config_object_map *b);
+bool config_object_same_timers(const struct config_object_map *a,
+			       const struct config_object_map *b);
 
 /** config_objects_keep_only - remove all objects that are not of @kind. */
 void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind);

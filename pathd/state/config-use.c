@@ -50,10 +50,10 @@ static bool is_excluded(const struct config_claim *claim, const struct claim_can
 
 /* An include pattern that names a transport claims its LUNs even if they have only one path. */
 static enum config_claim_result include(const struct config_claim *claim,
-				   const struct claim_candidate *lun)
+					const struct claim_candidate *lun)
 {
-	enum config_claim_result result =
-		claim->include_count == 0 ? CONFIG_CLAIM_IF_MULTIPATH : CONFIG_CLAIM_NO;
+	enum config_claim_result result = claim->include_count == 0 ? CONFIG_CLAIM_IF_MULTIPATH
+								    : CONFIG_CLAIM_NO;
 
 	for (size_t i = 0; i < claim->include_count; i++)
 		if (matches_pattern(&claim->include[i], lun)) {
@@ -67,7 +67,8 @@ static enum config_claim_result include(const struct config_claim *claim,
 /* If pathd coexists with multipathd, "auto" leaves the non-iSCSI disks to multipathd. */
 static enum config_transports transports_of(const struct config *config)
 {
-	return config->claim.transports == CONFIG_TRANSPORTS_AUTO && config->daemon.beside_multipathd
+	return config->claim.transports == CONFIG_TRANSPORTS_AUTO &&
+			       config->daemon.beside_multipathd
 		       ? CONFIG_TRANSPORTS_ISCSI
 		       : config->claim.transports;
 }
@@ -94,7 +95,7 @@ static bool is_local(const char *transport)
 }
 
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
-				  const char *product, const char *transport)
+				       const char *product, const char *transport)
 {
 	const struct config_claim *claim = &config->claim;
 	const struct claim_candidate lun = { vendor, product, transport };
@@ -250,10 +251,11 @@ void config_print_help(FILE *out)
 	struct config_option_info info;
 	const char *section = "";
 
-	fprintf(out, "# All options of pathd.conf with their defaults. See pathd.conf(5).\n"
-		     "# [device \"VENDOR/PRODUCT\"] takes the options of [map] for such units.\n"
-		     "# [portal ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and [unit TARGET LUN] say what\n"
-		     "# there should be.\n");
+	fprintf(out,
+		"# All options of pathd.conf with their defaults. See pathd.conf(5).\n"
+		"# [device \"VENDOR/PRODUCT\"] takes the options of [map] for such units.\n"
+		"# [portal ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and [unit TARGET LUN] say what\n"
+		"# there should be.\n");
 	for (size_t i = 0; config_option_at(i, &info); i++) {
 		if (strcmp(section, info.section) != 0)
 			fprintf(out, "\n[%s]\n", info.section);

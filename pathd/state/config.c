@@ -39,7 +39,7 @@ struct parser {
 	const char *name; /* file name for error messages */
 	const char *text; /* unparsed rest of the file */
 	unsigned int line;
-	bool in_object; /* in a section that declares an object; see config-objects.h */
+	bool in_object;      /* in a section that declares an object; see config-objects.h */
 	struct fault *fault; /* code < 0 stops parsing; only the first error is reported */
 };
 
@@ -152,13 +152,15 @@ static int add_object(struct parser *parser, const char *section)
 		config->config_objects = calloc(1, sizeof(*config->config_objects));
 	if (!config->config_objects)
 		return fault_set(parser->fault, -ENOMEM, "out of memory");
-	return config_objects_add(config->config_objects, section, parser->name, parser->line, parser->fault);
+	return config_objects_add(config->config_objects, section, parser->name, parser->line,
+				  parser->fault);
 }
 
 /* Return the length up to the closing bracket, skipping the brackets of an IPv6 address. */
 static size_t section_length(const char *section)
 {
-	const bool ipv6 = strncmp(section, "portal [", 8) == 0 || strncmp(section, "isns [", 6) == 0;
+	const bool ipv6 = strncmp(section, "portal [", 8) == 0 ||
+			  strncmp(section, "isns [", 6) == 0;
 	size_t host = ipv6 ? strcspn(section, "]") : 0;
 
 	host += section[host] == ']' && host > 0;
@@ -254,12 +256,12 @@ static int unknown_key(struct parser *parser, const char *section, const char *s
 		return fault_set(parser->fault, -EINVAL,
 				 "%s: unknown option of [%s]; did you mean %s", key, shown, near);
 	return fault_set(parser->fault, -EINVAL,
-			 "%s: unknown option of [%s]; pathd --help-config shows them all", key, shown);
+			 "%s: unknown option of [%s]; pathd --help-config shows them all", key,
+			 shown);
 }
 
 /* Validate the value now, while its line number is known. finish() applies it. */
-static int defer_device_value(struct parser *parser, const struct option *option,
-			     const char *value)
+static int defer_device_value(struct parser *parser, const struct option *option, const char *value)
 {
 	struct config scratch = { 0 };
 	struct device_value *grown;
@@ -295,7 +297,8 @@ static int on_value(void *user, const char *section, const char *key, const char
 		result = fault_set(parser->fault, -EINVAL, "%s: option before the first section",
 				   key);
 	else if (parser->in_object)
-		result = config_objects_set(parser->config->config_objects, key, value, parser->fault);
+		result = config_objects_set(parser->config->config_objects, key, value,
+					    parser->fault);
 	else if (!option)
 		result = unknown_key(parser, device ? "map" : section, section, key);
 	else if (device)
@@ -333,8 +336,10 @@ static int check_relations(const struct config *config, struct fault *fault)
 	const struct config_session *session = &config->session;
 
 	if (session->offer.first_burst_length > session->offer.max_burst_length)
-		return fault_set(fault, -EINVAL, "first-burst=%u: must be at most max-burst, which is %u",
-				 session->offer.first_burst_length, session->offer.max_burst_length);
+		return fault_set(fault, -EINVAL,
+				 "first-burst=%u: must be at most max-burst, which is %u",
+				 session->offer.first_burst_length,
+				 session->offer.max_burst_length);
 	if (session->reconnect_min_ms > session->reconnect_max_ms)
 		return fault_set(fault, -EINVAL,
 				 "reconnect-min=%u: must be at most reconnect-max, which is %u",
@@ -360,7 +365,8 @@ static int finish(struct parser *parser)
 			return parser->fault->code;
 		config->devices[value->device].map = scratch.map;
 	}
-	if (config->config_objects && config_objects_check(config->config_objects, parser->fault) < 0)
+	if (config->config_objects &&
+	    config_objects_check(config->config_objects, parser->fault) < 0)
 		return parser->fault->code;
 	return check_relations(config, parser->fault);
 }
@@ -382,8 +388,8 @@ static void parser_cleanup(struct parser *parser)
 	config_free(parser->config);
 }
 
-int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *bad_index,
-		      struct fault *fault)
+int config_load_files(const struct config_file *files, size_t count, struct config **out,
+		      size_t *bad_index, struct fault *fault)
 {
 	cleanup(parser_cleanup) struct parser parser = { 0 };
 	struct fault ignored;

@@ -56,8 +56,8 @@ struct config_daemon {
 	uint32_t busy_poll_us; /* 0 .. 1000 */
 	char run_dir[CONFIG_PATH_MAX];
 	char state_dir[CONFIG_PATH_MAX];
-	char control_group[64]; /* its members may use the control socket */
-	bool unprivileged_status;       /* any user may query, but not change, the state */
+	char control_group[64];   /* its members may use the control socket */
+	bool unprivileged_status; /* any user may query, but not change, the state */
 };
 
 /** [initiator] */
@@ -73,18 +73,18 @@ struct config_initiator {
 struct config_session {
 	struct plane_session_timers timers;
 	uint32_t reinstate_timeout_ms; /* limit for a write drain while no portal responds */
-	struct iscsi_offer offer;            /* ->data_digest overrides its data digest */
-	unsigned int data_digest; /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
-	uint32_t login_timeout_ms;        /* for connect() plus the whole login */
-	uint32_t response_timeout_ms;     /* for each login response */
-	uint32_t reconnect_min_ms;        /* first delay after a failed login; then doubles */
-	uint32_t reconnect_max_ms;        /* upper limit of that delay */
-	uint32_t logout_drain_ms;         /* time for in-flight commands to finish at logout */
-	uint32_t scan_interval_ms;        /* REPORT LUNS period; 0: only on a reported change */
+	struct iscsi_offer offer;      /* ->data_digest overrides its data digest */
+	unsigned int data_digest;      /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
+	uint32_t login_timeout_ms;     /* for connect() plus the whole login */
+	uint32_t response_timeout_ms;  /* for each login response */
+	uint32_t reconnect_min_ms;     /* first delay after a failed login; then doubles */
+	uint32_t reconnect_max_ms;     /* upper limit of that delay */
+	uint32_t logout_drain_ms;      /* time for in-flight commands to finish at logout */
+	uint32_t scan_interval_ms;     /* REPORT LUNS period; 0: only on a reported change */
 	enum login_scan_which scan;
-	uint32_t queue_depth;             /* commands outstanding on one session; 1 .. 4096 */
-	uint32_t login_concurrency;       /* concurrent logins, all targets together */
-	uint32_t max_logins_per_target;   /* concurrent logins to one target */
+	uint32_t queue_depth;           /* commands outstanding on one session; 1 .. 4096 */
+	uint32_t login_concurrency;     /* concurrent logins, all targets together */
+	uint32_t max_logins_per_target; /* concurrent logins to one target */
 	bool coalesce;
 	uint32_t coalesce_us;
 	bool lun_reset; /* after a failed abort, reset the LUN before dropping the connection */
@@ -94,10 +94,10 @@ struct config_session {
 
 /** [chap] */
 struct config_chap {
-	bool required;               /* reject sessions without CHAP */
-	bool allow_none;             /* skip one-way CHAP if the target does not require it */
-	unsigned int algorithms;     /* mask of 1 << iscsi_chap_algorithm */
-	unsigned int exceptions;     /* mask of iscsi_chap_exception and secret_exception */
+	bool required;           /* reject sessions without CHAP */
+	bool allow_none;         /* skip one-way CHAP if the target does not require it */
+	unsigned int algorithms; /* mask of 1 << iscsi_chap_algorithm */
+	unsigned int exceptions; /* mask of iscsi_chap_exception and secret_exception */
 	/* "": discovery uses no CHAP, unless the portal has its own credentials */
 	char discovery_user[ISCSI_CHAP_USER_MAX + 1];
 	char discovery_secret_file[CONFIG_TEXT_MAX];
@@ -107,9 +107,9 @@ struct config_chap {
 
 /** When a flapping path becomes marginal. */
 struct config_marginal {
-	uint32_t failures;  /* failures within the window; 0: never marginal */
+	uint32_t failures; /* failures within the window; 0: never marginal */
 	uint32_t window_ms;
-	uint32_t hold_ms;   /* how long the path stays marginal */
+	uint32_t hold_ms; /* how long the path stays marginal */
 };
 
 /** How a path is tested. */
@@ -154,7 +154,7 @@ struct config_map {
 	enum config_join join;
 	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
 	bool allow_second_user; /* allow the LUN's disks to be used directly, bypassing the map */
-	char name_prefix[32]; /* maps are named prefix + number; "": named by WWID */
+	char name_prefix[32];   /* maps are named prefix + number; "": named by WWID */
 	bool read_only;
 	enum config_protection reservation;
 };
@@ -176,7 +176,7 @@ struct config_pattern {
 
 /** Which transports pathd creates maps for. */
 enum config_transports {
-	CONFIG_TRANSPORTS_AUTO,  /* iSCSI, and other LUNs that have two paths or had a map before */
+	CONFIG_TRANSPORTS_AUTO, /* iSCSI, and other LUNs that have two paths or had a map before */
 	/* iSCSI, and other LUNs whose transport an include pattern names */
 	CONFIG_TRANSPORTS_ISCSI,
 	CONFIG_TRANSPORTS_NONE,
@@ -215,10 +215,10 @@ struct config_reservation {
 	uint16_t node_id;    /* 0: not set */
 	enum config_ids_source ids_from;
 	enum scsi_pr_type type; /* NONE: the best type that the LUN supports */
-	bool reserve;        /* hold a reservation; false: only register keys */
-	bool join;           /* register when a LUN appears; false: wait for `pathctl pr join` */
-	bool rejoin;         /* register again after the LUN has lost all keys */
-	bool aptpl;          /* request that keys persist through a power loss */
+	bool reserve;           /* hold a reservation; false: only register keys */
+	bool join;              /* register when a LUN appears; false: wait for `pathctl pr join` */
+	bool rejoin;            /* register again after the LUN has lost all keys */
+	bool aptpl;             /* request that keys persist through a power loss */
 	enum dsm_reservation_abort abort;
 	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that is fenced first; "": none */
 	/* targets or WWIDs that a fence may skip while they are unavailable */
@@ -234,7 +234,7 @@ struct config_nbd {
 	char socket_group[64];    /* "": the daemon's group */
 	bool structured_replies;
 	bool multi_conn;
-	uint32_t max_clients;     /* per map */
+	uint32_t max_clients; /* per map */
 	uint32_t memory_mib;
 	uint32_t handshake_timeout_ms;
 };
@@ -260,7 +260,8 @@ struct config {
 	struct config_nbd nbd;
 	struct config_device *devices; /* in file order; the last match wins */
 	size_t device_count;
-	struct config_objects *config_objects; /* declared objects, see config-objects.h; NULL: none */
+	struct config_objects
+		*config_objects; /* declared objects, see config-objects.h; NULL: none */
 	/* The source files, pathd.conf first. Freed by config_backup_files(). */
 	struct config_file *files;
 	size_t file_count;
@@ -291,8 +292,9 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
  * For startup, which such a file must not prevent. An invalid file is replaced by its backup from
  * the last valid configuration, or is ignored if it has no backup.
  */
-int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir, const char *backup_dir,
-		     struct config **out, struct fault *first_error, struct fault *fault);
+int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir,
+			 const char *backup_dir, struct config **out, struct fault *first_error,
+			 struct fault *fault);
 
 /**
  * config_backup_files - copy the conf.d/ files of a valid configuration to @backup_dir.
@@ -308,12 +310,11 @@ void config_drop_files(struct config *config);
  * @bad_index: on error, the index of the invalid file, or @count if only their combination is
  *   invalid
  */
-int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *bad_index,
-		      struct fault *fault);
+int config_load_files(const struct config_file *files, size_t count, struct config **out,
+		      size_t *bad_index, struct fault *fault);
 
 /** config_load_text - parse one file from memory. @name is used in error messages. */
-int config_load_text(const char *name, const char *text, struct config **out,
-		     struct fault *fault);
+int config_load_text(const char *name, const char *text, struct config **out, struct fault *fault);
 
 /**
  * config_keep_fixed - on reload, copy the startup-only options from @old to @new.
@@ -340,9 +341,9 @@ const struct config_map *config_map_for(const struct config *config, const char 
 					const char *product);
 
 enum config_claim_result {
-	CONFIG_CLAIM_NO,      /* do not create a map */
+	CONFIG_CLAIM_NO,           /* do not create a map */
 	CONFIG_CLAIM_IF_MULTIPATH, /* create a map if the LUN has a second path or had a map before */
-	CONFIG_CLAIM_YES,       /* create a map */
+	CONFIG_CLAIM_YES,          /* create a map */
 };
 
 /** config_claims_others - return whether LUNs of non-iSCSI transports can get maps. */
@@ -350,7 +351,7 @@ bool config_claims_others(const struct config *config);
 
 /** config_claims - decide whether a LUN gets a map. @transport is "iscsi", "fc", … */
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
-				  const char *product, const char *transport);
+				       const char *product, const char *transport);
 
 /** config_same_array - return whether same-storage lists both targets as one array. */
 bool config_same_array(const struct config *config, const char *target, const char *other);
@@ -365,10 +366,10 @@ bool config_optional_for_fence(const struct config *config, const char *name);
 struct config_option_info {
 	const char *section;
 	const char *key;
-	char values[192];        /* "100 to 600000 milliseconds", "yes or no", "none, crc32c, …" */
+	char values[192]; /* "100 to 600000 milliseconds", "yes or no", "none, crc32c, …" */
 	char default_value[CONFIG_TEXT_MAX]; /* as it would be written in the file */
-	const char *help;        /* one line */
-	bool live;               /* applied by a reload */
+	const char *help;                    /* one line */
+	bool live;                           /* applied by a reload */
 	const char *plane; /* "engine" or "kernel" if only that data plane uses it, else NULL */
 };
 
@@ -380,7 +381,8 @@ bool config_option_at(size_t index, struct config_option_info *out);
  *
  * Writes a list such as "coalesce, rr-min-io" to @text. Allocates temporary memory.
  */
-void config_ignored_options(const struct config *config, const char *plane, char *text, size_t size);
+void config_ignored_options(const struct config *config, const char *plane, char *text,
+			    size_t size);
 
 /** config_print_help - print all options as a commented file, for `pathd --help-config`. */
 void config_print_help(FILE *out);

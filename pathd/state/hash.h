@@ -43,8 +43,8 @@ uint64_t hash_text(const char *text);
 uint64_t hash_number(uint64_t number);
 
 /** Return the struct that embeds @node as @member, or NULL if @node is NULL. */
-#define hash_entry(node, type, member)                                          \
-	({                                                                      \
-		struct hash_node *node_ = (node);                               \
-		node_ ? container_of(node_, type, member) : NULL;               \
+#define hash_entry(node, type, member)                            \
+	({                                                        \
+		struct hash_node *node_ = (node);                 \
+		node_ ? container_of(node_, type, member) : NULL; \
 	})

@@ -40,14 +40,16 @@ static struct store_change *add_change(struct transfer *transfer, enum store_cha
  * Return whether @own is a current login to the target. Logins of earlier boots expire at this
  * start.
  */
-static bool is_current_login(const struct transfer *transfer, const struct store_login *own, const char *target_name)
+static bool is_current_login(const struct transfer *transfer, const struct store_login *own,
+			     const char *target_name)
 {
 	return strcmp(own->target_name, target_name) == 0 &&
 	       (!*own->boot || strcmp(own->boot, transfer->boot) == 0);
 }
 
 /* Return whether @slot has already been assigned to another early login. */
-static bool is_slot_assigned(const struct transfer *transfer, const char *target_name, uint16_t slot)
+static bool is_slot_assigned(const struct transfer *transfer, const char *target_name,
+			     uint16_t slot)
 {
 	for (size_t i = 0; i < transfer->count; i++) {
 		const struct store_change *change = &transfer->changes[i];
@@ -59,26 +61,29 @@ static bool is_slot_assigned(const struct transfer *transfer, const char *target
 	return false;
 }
 
-static const struct store_login *find_own_login(const struct transfer *transfer, const char *target_name,
-					uint16_t slot, bool former)
+static const struct store_login *find_own_login(const struct transfer *transfer,
+						const char *target_name, uint16_t slot, bool former)
 {
 	for (size_t i = 0; i < transfer->own.login_count; i++) {
 		const struct store_login *own = &transfer->own.logins[i];
 
-		if (is_current_login(transfer, own, target_name) && own->slot == slot && own->former == former)
+		if (is_current_login(transfer, own, target_name) && own->slot == slot &&
+		    own->former == former)
 			return own;
 	}
 	return NULL;
 }
 
-static const struct store_login *find_matching_login(const struct transfer *transfer, const struct store_login *login)
+static const struct store_login *find_matching_login(const struct transfer *transfer,
+						     const struct store_login *login)
 {
 	for (size_t i = 0; i < transfer->own.login_count; i++) {
 		const struct store_login *own = &transfer->own.logins[i];
 
 		if (is_current_login(transfer, own, login->target_name) && !own->former &&
 		    iscsi_address_equal(&own->address, &login->address) &&
-		    strcmp(own->from, login->from) == 0 && !is_slot_assigned(transfer, own->target_name, own->slot))
+		    strcmp(own->from, login->from) == 0 &&
+		    !is_slot_assigned(transfer, own->target_name, own->slot))
 			return own;
 	}
 	return NULL;
@@ -88,14 +93,16 @@ static uint16_t find_free_slot(const struct transfer *transfer, const char *targ
 {
 	uint16_t slot = 0;
 
-	while (find_own_login(transfer, target_name, slot, false) || is_slot_assigned(transfer, target_name, slot))
+	while (find_own_login(transfer, target_name, slot, false) ||
+	       is_slot_assigned(transfer, target_name, slot))
 		slot++;
 	return slot;
 }
 
 /* ---- logins ---- */
 
-static int reseal(const struct transfer *transfer, struct secret_sealed *sealed, struct fault *fault)
+static int reseal(const struct transfer *transfer, struct secret_sealed *sealed,
+		  struct fault *fault)
 {
 	cleanup(secret_wipe) struct secret secret = { 0 };
 
@@ -107,14 +114,17 @@ static int reseal(const struct transfer *transfer, struct secret_sealed *sealed,
 }
 
 /* Returns NULL if the login was never attempted. */
-static const struct store_isid *find_isid(const struct transfer *transfer, const struct store_login *login)
+static const struct store_isid *find_isid(const struct transfer *transfer,
+					  const struct store_login *login)
 {
-	const char *name = *login->initiator_name ? login->initiator_name : transfer->early_image.node.name;
+	const char *name = *login->initiator_name ? login->initiator_name
+						  : transfer->early_image.node.name;
 
 	for (size_t i = 0; i < transfer->early_image.isid_count; i++) {
 		const struct store_isid *isid = &transfer->early_image.isids[i];
 
-		if (isid->slot == login->slot && strcmp(isid->target_name, login->target_name) == 0 &&
+		if (isid->slot == login->slot &&
+		    strcmp(isid->target_name, login->target_name) == 0 &&
 		    strcmp(isid->initiator_name, name) == 0)
 			return isid;
 	}
@@ -126,18 +136,20 @@ static const struct store_isid *find_isid(const struct transfer *transfer, const
  * be older than the firmware's, and they cannot be fixed while the disk is unreachable.
  */
 static bool needs_early_credentials(const struct transfer *transfer, const struct store_login *own,
-			 const struct store_credentials *early)
+				    const struct store_credentials *early)
 {
 	const struct store_credentials *stored = &own->options.credentials;
 
-	if (find_own_login(transfer, own->target_name, own->slot, true) || early->auth < stored->auth)
+	if (find_own_login(transfer, own->target_name, own->slot, true) ||
+	    early->auth < stored->auth)
 		return false;
 	return stored->auth != early->auth || strcmp(stored->user, early->user) != 0 ||
 	       !secret_same(transfer->heir->key, &stored->secret, &early->secret) ||
 	       !secret_same(transfer->heir->key, &stored->target_secret, &early->target_secret);
 }
 
-static int inherit_login(struct transfer *transfer, const struct store_login *early, struct fault *fault)
+static int inherit_login(struct transfer *transfer, const struct store_login *early,
+			 struct fault *fault)
 {
 	const struct store_isid *isid = find_isid(transfer, early);
 	const struct store_login *own = find_matching_login(transfer, early);
@@ -176,16 +188,20 @@ static void inherit_name(struct transfer *transfer)
 	memcpy(node->name, transfer->early_image.node.name, sizeof(node->name));
 }
 
-int inherit_logins(const struct inherit_side *early, const struct inherit_side *heir, const char *boot,
-		   struct fault *fault)
+int inherit_logins(const struct inherit_side *early, const struct inherit_side *heir,
+		   const char *boot, struct fault *fault)
 {
-	cleanup(transfer_cleanup) struct transfer transfer = { .early = early, .heir = heir, .boot = boot };
+	cleanup(transfer_cleanup) struct transfer transfer = { .early = early,
+							       .heir = heir,
+							       .boot = boot };
 	const struct store_image *early_image = &transfer.early_image;
 
-	if (store_load(early->store, &transfer.early_image, fault) < 0 || store_load(heir->store, &transfer.own, fault) < 0)
+	if (store_load(early->store, &transfer.early_image, fault) < 0 ||
+	    store_load(heir->store, &transfer.own, fault) < 0)
 		return fault->code;
-	transfer.changes = calloc(early_image->login_count * CHANGES_PER_LOGIN + early_image->spelling_count + 1,
-				sizeof(*transfer.changes));
+	transfer.changes = calloc(early_image->login_count * CHANGES_PER_LOGIN +
+					  early_image->spelling_count + 1,
+				  sizeof(*transfer.changes));
 	if (!transfer.changes)
 		return fault_set(fault, -ENOMEM, "no memory for the early logins");
 	for (size_t i = 0; i < early_image->login_count; i++)
@@ -194,5 +210,7 @@ int inherit_logins(const struct inherit_side *early, const struct inherit_side *
 	inherit_name(&transfer);
 	for (size_t i = 0; i < early_image->spelling_count; i++)
 		add_change(&transfer, STORE_PUT_SPELLING)->spelling = early_image->spellings[i];
-	return transfer.count > 0 ? store_apply(heir->store, transfer.changes, transfer.count, fault) : 0;
+	return transfer.count > 0
+		       ? store_apply(heir->store, transfer.changes, transfer.count, fault)
+		       : 0;
 }

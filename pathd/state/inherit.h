@@ -24,5 +24,5 @@ struct inherit_side {
  * early ISID, and the early credentials are stored as its previous credentials. The call is
  * idempotent. Returns 0, or a negative errno in @fault. Blocks.
  */
-int inherit_logins(const struct inherit_side *early, const struct inherit_side *successor, const char *boot,
-		   struct fault *fault);
+int inherit_logins(const struct inherit_side *early, const struct inherit_side *successor,
+		   const char *boot, struct fault *fault);

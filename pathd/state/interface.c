@@ -32,8 +32,8 @@ int interface_check(const char *from, struct fault *fault)
 	if (is_name(from) || resolve_numeric(from, 0, &address) == 0)
 		return 0;
 	return fault_set(fault, -EINVAL,
-			 "'%s' is neither the name of an interface (1 to %d bytes) nor an address", from,
-			 PLANE_FROM_SIZE - 1);
+			 "'%s' is neither the name of an interface (1 to %d bytes) nor an address",
+			 from, PLANE_FROM_SIZE - 1);
 }
 
 /* Reject a member of a bond or bridge. It can send, but replies arrive on the master device. */
@@ -51,15 +51,15 @@ static int reject_member(const char *name, struct fault *fault)
 		if (readlink(path, whole, sizeof(whole) - 1) < 0)
 			return 0;
 		return fault_set_cause(fault, CAUSE_INTERFACE_IS_MEMBER, -ENOTUNIQ,
-				     "interface %s is a part of %s, which has the addresses", name,
-				     strrchr(whole, '/') ? strrchr(whole, '/') + 1 : whole);
+				       "interface %s is a part of %s, which has the addresses",
+				       name, strrchr(whole, '/') ? strrchr(whole, '/') + 1 : whole);
 	}
 	return 0;
 }
 
 /* Find the interface that has @address. */
-static int find_owner(const char *from, const union resolve_address *address, char name[IF_NAMESIZE],
-		      struct fault *fault)
+static int find_owner(const char *from, const union resolve_address *address,
+		      char name[IF_NAMESIZE], struct fault *fault)
 {
 	const struct route_host host = route_host_of(address);
 	cleanup(closep) int fd = route_open();
@@ -67,7 +67,7 @@ static int find_owner(const char *from, const union resolve_address *address, ch
 
 	if (interface == 0 || !if_indextoname((unsigned int)interface, name))
 		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
-				     "no interface has the address %s", from);
+				       "no interface has the address %s", from);
 	return 0;
 }
 
@@ -82,7 +82,8 @@ static int find_named(const char *from, char name[IF_NAMESIZE], struct fault *fa
 	}
 	fd = route_open();
 	if (fd < 0 || !if_indextoname((unsigned int)route_find_altname(fd, from), name))
-		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV, "interface %s is not there", from);
+		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
+				       "interface %s is not there", from);
 	return 0;
 }
 
@@ -105,11 +106,12 @@ int interface_bind(int fd, const char *from, struct fault *fault)
 	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, (socklen_t)strlen(name)) < 0) {
 		if (errno == ENODEV)
 			return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
-					     "interface %s is not there", name);
+					       "interface %s is not there", name);
 		if (errno == EPERM)
-			return fault_set(fault, -EPERM,
-					 "to leave by interface %s needs Linux 5.7, or the right CAP_NET_RAW",
-					 name);
+			return fault_set(
+				fault, -EPERM,
+				"to leave by interface %s needs Linux 5.7, or the right CAP_NET_RAW",
+				name);
 		return fault_set(fault, -errno, "cannot leave by interface %s: %s", name,
 				 strerror(errno));
 	}
@@ -122,7 +124,8 @@ int interface_bound(int fd)
 	int interface = 0;
 	socklen_t length = sizeof(interface);
 
-	return getsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &interface, &length) < 0 ? 0 : interface;
+	return getsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &interface, &length) < 0 ? 0
+										     : interface;
 }
 
 int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault)
@@ -133,7 +136,8 @@ int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault
 		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
 	if (interface_bind(fd, from, fault) < 0)
 		return fault->code;
-	return read_bound(fd, name) < 0 ? fault_set(fault, -errno, "cannot ask for an interface") : 0;
+	return read_bound(fd, name) < 0 ? fault_set(fault, -errno, "cannot ask for an interface")
+					: 0;
 }
 
 bool interface_same(const char *a, const char *b)
@@ -142,8 +146,9 @@ bool interface_same(const char *a, const char *b)
 	char first[IF_NAMESIZE];
 	char second[IF_NAMESIZE];
 
-	return strcmp(a, b) == 0 || (interface_find(a, first, &fault) == 0 &&
-				     interface_find(b, second, &fault) == 0 && strcmp(first, second) == 0);
+	return strcmp(a, b) == 0 ||
+	       (interface_find(a, first, &fault) == 0 && interface_find(b, second, &fault) == 0 &&
+		strcmp(first, second) == 0);
 }
 
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE])
@@ -187,7 +192,8 @@ static bool on_link4(const char *line, const struct sockaddr_in *to, char name[I
 {
 	unsigned int net, gateway, flags, mask;
 
-	return sscanf(line, "%15s %8x %8x %4x %*s %*s %*s %8x", name, &net, &gateway, &flags, &mask) == 5 &&
+	return sscanf(line, "%15s %8x %8x %4x %*s %*s %*s %8x", name, &net, &gateway, &flags,
+		      &mask) == 5 &&
 	       (flags & (ROUTE_UP | ROUTE_GATEWAY)) == ROUTE_UP && mask != 0 &&
 	       (to->sin_addr.s_addr & mask) == net;
 }
@@ -202,9 +208,11 @@ static bool on_link6(const char *line, const struct sockaddr_in6 *to, char name[
 	struct in6_addr net;
 	char digits[33];
 
-	if (sscanf(line, "%32s %2x %*s %*s %*s %*s %*s %*s %8x %15s", digits, &bits, &flags, name) != 4 ||
+	if (sscanf(line, "%32s %2x %*s %*s %*s %*s %*s %*s %8x %15s", digits, &bits, &flags,
+		   name) != 4 ||
 	    strlen(digits) != 32 || bits == 0 || bits > 128 ||
-	    (flags & (ROUTE_UP | ROUTE_GATEWAY | ROUTE_LOCAL)) != ROUTE_UP || strcmp(name, "lo") == 0)
+	    (flags & (ROUTE_UP | ROUTE_GATEWAY | ROUTE_LOCAL)) != ROUTE_UP ||
+	    strcmp(name, "lo") == 0)
 		return false;
 	for (size_t i = 0; i < sizeof(net.s6_addr); i++)
 		if (sscanf(digits + 2 * i, "%2hhx", &net.s6_addr[i]) != 1)

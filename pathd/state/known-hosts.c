@@ -103,7 +103,7 @@ bool known_hosts_get(const struct known_hosts *known, const char *name, uint16_t
 }
 
 void known_hosts_put_resolved(struct known_hosts *known, const char *name,
-			    const union resolve_address *addresses, size_t count)
+			      const union resolve_address *addresses, size_t count)
 {
 	struct known_host *host = touch_host(known, name);
 
@@ -114,7 +114,7 @@ void known_hosts_put_resolved(struct known_hosts *known, const char *name,
 }
 
 size_t known_hosts_get_resolved(const struct known_hosts *known, const char *name, uint16_t port,
-			      union resolve_address out[RESOLVE_ADDRESSES_MAX])
+				union resolve_address out[RESOLVE_ADDRESSES_MAX])
 {
 	const struct known_host *host = find(known, name);
 	const size_t count = host ? host->resolved_count : 0;

@@ -30,7 +30,7 @@ void known_hosts_put(struct known_hosts *known, const char *host,
  * @count: 1 .. RESOLVE_ADDRESSES_MAX
  */
 void known_hosts_put_resolved(struct known_hosts *known, const char *host,
-			    const union resolve_address *addresses, size_t count);
+			      const union resolve_address *addresses, size_t count);
 
 /**
  * known_hosts_get_resolved - get the last resolver result for @host, with the port set to @port.
@@ -38,7 +38,7 @@ void known_hosts_put_resolved(struct known_hosts *known, const char *host,
  * Returns the number of addresses, or 0 if none is cached.
  */
 size_t known_hosts_get_resolved(const struct known_hosts *known, const char *host, uint16_t port,
-			      union resolve_address out[RESOLVE_ADDRESSES_MAX]);
+				union resolve_address out[RESOLVE_ADDRESSES_MAX]);
 
 /**
  * known_hosts_get - get the address at which @host was last reached, with the port set to @port.

@@ -40,8 +40,15 @@ static bool read_value(const char *root, const char *name, char value[VALUE_SIZE
 static bool is_serial(const char *value)
 {
 	static const char *const defaults[] = {
-		"Not ", "To ", "Default", "None", "System Serial", "03000200-0400-0500-0006",
-		"00020003-0004-0005-0006", "12345678", "0123456789",
+		"Not ",
+		"To ",
+		"Default",
+		"None",
+		"System Serial",
+		"03000200-0400-0500-0006",
+		"00020003-0004-0005-0006",
+		"12345678",
+		"0123456789",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++)
@@ -85,8 +92,8 @@ static void read_host(const char *root, const char *state_dir, char text[MACHINE
 
 static void read_id(char text[MACHINE_TEXT_SIZE])
 {
-	static const sd_id128_t pathd = SD_ID128_MAKE(6f, 0c, 5d, 1e, 8b, 7a, 4e, 55, 9d, 21, 3a, 70,
-						      c4, 1b, e2, 98);
+	static const sd_id128_t pathd = SD_ID128_MAKE(6f, 0c, 5d, 1e, 8b, 7a, 4e, 55, 9d, 21, 3a,
+						      70, c4, 1b, e2, 98);
 	sd_id128_t machine;
 
 	_Static_assert(MACHINE_TEXT_SIZE >= SD_ID128_STRING_MAX, "an id has room");

@@ -14,7 +14,7 @@
 
 /** Hashes that reveal neither the machine ID nor the serial numbers. "": unknown. */
 struct machine {
-	char id[MACHINE_TEXT_SIZE];   /* hash of /etc/machine-id */
+	char id[MACHINE_TEXT_SIZE]; /* hash of /etc/machine-id */
 	/*
 	 * Hash of the serial numbers (readable only by root), host name and state directory path.
 	 */

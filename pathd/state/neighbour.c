@@ -15,7 +15,7 @@ struct neighbour {
 };
 
 static struct route_message neighbour_request(unsigned short type, unsigned short flags,
-				  const struct route *route)
+					      const struct route *route)
 {
 	struct route_message message = {
 		.header = {
@@ -56,7 +56,8 @@ static void on_done(struct pool_job *job)
 	free(container_of(job, struct neighbour, job));
 }
 
-void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address, int interface)
+void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address,
+				int interface)
 {
 	struct neighbour *neighbour = calloc(1, sizeof(*neighbour));
 

@@ -18,4 +18,5 @@ struct pool;
  * that the next attempt sends a new request immediately. Has no effect without CAP_NET_ADMIN or
  * before Linux 5.0. Never blocks: the work runs in @pool. Main loop thread only.
  */
-void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address, int interface);
+void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address,
+				int interface);

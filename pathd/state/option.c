@@ -24,7 +24,8 @@ static const struct option_alias {
 static const char *current_name(const char *section, const char *key)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(option_aliases); i++)
-		if (strcmp(option_aliases[i].section, section) == 0 && strcmp(option_aliases[i].old_key, key) == 0)
+		if (strcmp(option_aliases[i].section, section) == 0 &&
+		    strcmp(option_aliases[i].old_key, key) == 0)
 			return option_aliases[i].new_key;
 	return key;
 }
@@ -166,8 +167,9 @@ static const struct option_word *find_word(const struct option_word *words, cons
 
 static bool set_number(const struct option *option, void *field, const char *value)
 {
-	const struct option_word *word =
-		option->words ? find_word(option->words, value, strlen(value)) : NULL;
+	const struct option_word *word = option->words
+						 ? find_word(option->words, value, strlen(value))
+						 : NULL;
 	uint32_t number;
 
 	if (word)
@@ -250,11 +252,12 @@ static bool parse_target_list(const char *value, struct config_array *out)
  * Append @parsed (@size bytes) to a list option. An empty @value clears the list. The element count
  * must be the struct member that follows the array.
  */
-static bool add_line(const struct option *option, void *field, const char *value, const void *parsed,
-		     size_t size, struct fault *fault)
+static bool add_line(const struct option *option, void *field, const char *value,
+		     const void *parsed, size_t size, struct fault *fault)
 {
 	const uintptr_t end = (uintptr_t)field + option->size;
-	size_t *count = (size_t *)(end + (_Alignof(size_t) - end % _Alignof(size_t)) % _Alignof(size_t));
+	size_t *count =
+		(size_t *)(end + (_Alignof(size_t) - end % _Alignof(size_t)) % _Alignof(size_t));
 
 	if (!*value) {
 		*count = 0;
@@ -341,11 +344,13 @@ static bool set_field(const struct option *option, void *field, const char *valu
 	case OPTION_NODE_ID:
 		return set_node_id(field, value);
 	case OPTION_PATTERN:
-		return add_line(option, field, value, parse_pattern(value, &pattern) ? &pattern : NULL,
-				sizeof(pattern), fault);
+		return add_line(option, field, value,
+				parse_pattern(value, &pattern) ? &pattern : NULL, sizeof(pattern),
+				fault);
 	case OPTION_TARGET_LIST:
-		return add_line(option, field, value, parse_target_list(value, &list) ? &list : NULL,
-				sizeof(list), fault);
+		return add_line(option, field, value,
+				parse_target_list(value, &list) ? &list : NULL, sizeof(list),
+				fault);
 	}
 	return false;
 }

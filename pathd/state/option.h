@@ -5,21 +5,21 @@
 #include "config.h"
 
 enum option_type {
-	OPTION_BOOL,       /* bool */
-	OPTION_NUMBER,     /* uint32_t or uint16_t, depending on ->size; has a range */
-	OPTION_OCTAL,      /* unsigned int; has a range */
-	OPTION_WORD,       /* enum: one of ->words */
-	OPTION_WORDS,      /* unsigned int: mask of 1 << value for each listed keyword */
-	OPTION_TEXT,       /* char array */
-	OPTION_PATH,       /* char array: absolute path */
-	OPTION_GROUP,      /* char array: name of a Unix group */
-	OPTION_NODE_NAME,  /* char array: normalized iSCSI name */
-	OPTION_POLICY,     /* const struct policy_ops * */
-	OPTION_EXCEPTION,  /* yes or no, stored as bit mask ->low in an unsigned int */
-	OPTION_CLUSTER_ID, /* uint64_t, 0: not set */
-	OPTION_NODE_ID,    /* uint16_t, 0: not set */
-	OPTION_PATTERN,    /* struct config_pattern array: each line adds one */
-	OPTION_TARGET_LIST,    /* struct config_array array: each line adds one */
+	OPTION_BOOL,        /* bool */
+	OPTION_NUMBER,      /* uint32_t or uint16_t, depending on ->size; has a range */
+	OPTION_OCTAL,       /* unsigned int; has a range */
+	OPTION_WORD,        /* enum: one of ->words */
+	OPTION_WORDS,       /* unsigned int: mask of 1 << value for each listed keyword */
+	OPTION_TEXT,        /* char array */
+	OPTION_PATH,        /* char array: absolute path */
+	OPTION_GROUP,       /* char array: name of a Unix group */
+	OPTION_NODE_NAME,   /* char array: normalized iSCSI name */
+	OPTION_POLICY,      /* const struct policy_ops * */
+	OPTION_EXCEPTION,   /* yes or no, stored as bit mask ->low in an unsigned int */
+	OPTION_CLUSTER_ID,  /* uint64_t, 0: not set */
+	OPTION_NODE_ID,     /* uint16_t, 0: not set */
+	OPTION_PATTERN,     /* struct config_pattern array: each line adds one */
+	OPTION_TARGET_LIST, /* struct config_array array: each line adds one */
 };
 
 struct option_word {

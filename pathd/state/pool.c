@@ -21,15 +21,15 @@
 
 struct pool {
 	pthread_mutex_t lock;
-	pthread_cond_t work;  /* a job may be runnable, or the pool is stopping */
+	pthread_cond_t work;          /* a job may be runnable, or the pool is stopping */
 	pthread_cond_t thread_exited; /* a thread has exited */
 	struct list waiting[POOL_QUEUES];
-	struct list finished;  /* jobs whose done() is still to be called */
+	struct list finished; /* jobs whose done() is still to be called */
 	unsigned int running[POOL_QUEUES];
 	unsigned int shared_max; /* limit on concurrent ANY and FILES jobs */
 	bool stopping;
-	unsigned int alive;    /* threads that have not exited */
-	unsigned int references;  /* the threads and the owner; the last one frees the pool */
+	unsigned int alive;      /* threads that have not exited */
+	unsigned int references; /* the threads and the owner; the last one frees the pool */
 
 	/* Main loop thread only. */
 	unsigned int pending;
@@ -43,8 +43,7 @@ struct pool {
 /* The caller holds the lock. */
 static bool may_run(const struct pool *pool, enum pool_queue queue)
 {
-	const unsigned int shared =
-		pool->running[POOL_QUEUE_ANY] + pool->running[POOL_QUEUE_FILES];
+	const unsigned int shared = pool->running[POOL_QUEUE_ANY] + pool->running[POOL_QUEUE_FILES];
 
 	if (list_empty(&pool->waiting[queue]))
 		return false;
@@ -55,7 +54,8 @@ static bool may_run(const struct pool *pool, enum pool_queue queue)
 /* Dequeue the next job that may run now, or return NULL. The caller holds the lock. */
 static struct pool_job *next_job(struct pool *pool)
 {
-	static const enum pool_queue order[] = { POOL_QUEUE_STORE, POOL_QUEUE_FILES, POOL_QUEUE_ANY };
+	static const enum pool_queue order[] = { POOL_QUEUE_STORE, POOL_QUEUE_FILES,
+						 POOL_QUEUE_ANY };
 	struct pool_job *job;
 
 	for (size_t i = 0; i < ARRAY_SIZE(order); i++) {

@@ -24,7 +24,7 @@ struct resolve {
 	struct fault fault;
 	union resolve_address addresses[RESOLVE_ADDRESSES_MAX];
 	size_t count;
-	resolve_done_fn done; /* NULL: cancelled; main loop thread only */
+	resolve_done_fn done;  /* NULL: cancelled; main loop thread only */
 	atomic_bool abandoned; /* cancelled; lets the pool thread skip the lookup */
 	void *owner;
 };
@@ -96,8 +96,8 @@ static void run(struct pool_job *job)
 			&resolve->count);
 	if (error)
 		resolve->code = fault_set_cause(&resolve->fault, CAUSE_NO_ADDRESS, code_of(error),
-					      "cannot resolve %s: %s", resolve->host,
-					      gai_strerror(error));
+						"cannot resolve %s: %s", resolve->host,
+						gai_strerror(error));
 }
 
 static void on_done(struct pool_job *job)
@@ -106,8 +106,8 @@ static void on_done(struct pool_job *job)
 	struct resolve_result result;
 
 	if (job->cancelled)
-		resolve->code = fault_set(&resolve->fault, -ECANCELED, "cannot resolve %s: pathd is ending",
-					  resolve->host);
+		resolve->code = fault_set(&resolve->fault, -ECANCELED,
+					  "cannot resolve %s: pathd is ending", resolve->host);
 	result = (struct resolve_result){
 		.code = resolve->code,
 		.fault = &resolve->fault,

@@ -33,8 +33,8 @@ static void add_attribute(struct route_message *message, unsigned short type, co
 	attribute->rta_type = type;
 	attribute->rta_len = RTA_LENGTH(length);
 	memcpy(RTA_DATA(attribute), data, length);
-	message->header.nlmsg_len =
-		NLMSG_ALIGN(message->header.nlmsg_len) + RTA_ALIGN(attribute->rta_len);
+	message->header.nlmsg_len = NLMSG_ALIGN(message->header.nlmsg_len) +
+				    RTA_ALIGN(attribute->rta_len);
 }
 
 void route_add_host(struct route_message *message, unsigned short type,
@@ -60,7 +60,7 @@ int route_transact(int fd, struct route_message *message)
 
 /* Send RTM_GETROUTE. Returns the route type, or RTN_UNSPEC if there is no route. */
 static int get_route(int fd, const struct route_host *to, unsigned int flags, int interface,
-	       struct route *out)
+		     struct route *out)
 {
 	struct route_message message = {
 		.header = {
@@ -126,7 +126,7 @@ int route_find_altname(int fd, const char *name)
 	/* The reply may be truncated; only its ifinfomsg header is needed. */
 	got = recv(fd, &message, sizeof(message), MSG_DONTWAIT);
 	return got >= (ssize_t)NLMSG_LENGTH(sizeof(struct ifinfomsg)) &&
-			       message.header.nlmsg_type == RTM_NEWLINK ?
-		       message.body.link.ifi_index :
-		       0;
+			       message.header.nlmsg_type == RTM_NEWLINK
+		       ? message.body.link.ifi_index
+		       : 0;
 }

@@ -58,8 +58,7 @@ static int parse_text(const char *text, size_t length, struct secret *out, struc
 	if (length > SECRET_MAX)
 		return fault_set(fault, -EINVAL, "is longer than %u bytes", SECRET_MAX);
 	if (memchr(text, '\0', length) || memchr(text, '\n', length))
-		return fault_set(fault, -EINVAL,
-				 "must be one line of text, or hex after 0x");
+		return fault_set(fault, -EINVAL, "must be one line of text, or hex after 0x");
 	memcpy(out->bytes, text, length);
 	out->length = (uint8_t)length;
 	return 0;
@@ -128,7 +127,8 @@ int secret_read_fd(int fd, unsigned int exceptions, struct secret *out, struct f
 
 	secret_wipe(out);
 	if (length < 0)
-		result = fault_set(fault, (int)length, "cannot be read: %s", strerror((int)-length));
+		result = fault_set(fault, (int)length, "cannot be read: %s",
+				   strerror((int)-length));
 	else
 		result = secret_parse(text, (size_t)length, exceptions, out, fault);
 	explicit_bzero(text, sizeof(text));
@@ -157,8 +157,7 @@ int secret_read_file(const char *path, unsigned int exceptions, struct secret *o
 
 void *secret_memory_new(size_t size)
 {
-	void *memory =
-		mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	if (memory == MAP_FAILED)
 		return NULL;
@@ -199,8 +198,10 @@ static int load_key(int fd, const char *path, struct secret_key *key, struct fau
 				 status.st_mode & 07777);
 	if (read_all(fd, (char *)key->bytes, KEY_BYTES) != KEY_BYTES ||
 	    read_all(fd, (char *)&surplus, 1) != 0)
-		return fault_set(fault, -EUCLEAN, "%s: must hold %u bytes; restore it, or move it "
-				 "away and set the secrets again", path, KEY_BYTES);
+		return fault_set(fault, -EUCLEAN,
+				 "%s: must hold %u bytes; restore it, or move it "
+				 "away and set the secrets again",
+				 path, KEY_BYTES);
 	return 0;
 }
 
@@ -225,8 +226,8 @@ static int make_key(int directory, const char *path, struct secret_key *key, str
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot make %s: %s", path, strerror(errno));
 	result = fchmod(fd, 0600) < 0 ? -errno : write_key(fd, key);
-	if (result == 0 && (renameat(directory, temporary, directory, "secret.key") < 0 ||
-			    fsync(directory) < 0))
+	if (result == 0 &&
+	    (renameat(directory, temporary, directory, "secret.key") < 0 || fsync(directory) < 0))
 		result = -errno;
 	if (result < 0)
 		return fault_set(fault, result, "cannot write %s: %s", path, strerror(-result));
@@ -312,6 +313,6 @@ bool secret_same(const struct secret_key *key, const struct secret_sealed *a,
 	cleanup(secret_wipe) struct secret first = { 0 };
 	cleanup(secret_wipe) struct secret second = { 0 };
 
-	return secret_unseal(key, a, &first, NULL) == 0 && secret_unseal(key, b, &second, NULL) == 0 &&
-	       secret_equal(&first, &second);
+	return secret_unseal(key, a, &first, NULL) == 0 &&
+	       secret_unseal(key, b, &second, NULL) == 0 && secret_equal(&first, &second);
 }

@@ -10,8 +10,8 @@
 #include "store-table.h"
 
 /* @text: a DELETE with host and port as parameters. */
-static int remove_by_address(sqlite3 *database, const char *text, const struct iscsi_address *address,
-			     struct fault *fault)
+static int remove_by_address(sqlite3 *database, const char *text,
+			     const struct iscsi_address *address, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
@@ -24,12 +24,12 @@ static int remove_by_address(sqlite3 *database, const char *text, const struct i
 static int clear_discovered(sqlite3 *database, const struct iscsi_address *portal,
 			    struct fault *fault)
 {
-	return remove_by_address(database, "DELETE FROM discovered WHERE portal_host = ? AND portal_port = ?",
+	return remove_by_address(database,
+				 "DELETE FROM discovered WHERE portal_host = ? AND portal_port = ?",
 				 portal, fault);
 }
 
-static int remove_portal(sqlite3 *database, const struct store_portal *portal,
-			 struct fault *fault)
+static int remove_portal(sqlite3 *database, const struct store_portal *portal, struct fault *fault)
 {
 	if (clear_discovered(database, &portal->address, fault) < 0 ||
 	    remove_by_address(database, "DELETE FROM isns_servers WHERE host = ? AND port = ?",
@@ -82,9 +82,10 @@ static int check_same_isid(sqlite3 *database, const struct store_isid *isid, str
 	sql_put_bytes(&sql, isid->isid.bytes, sizeof(isid->isid.bytes));
 	if (sqlite3_step(sql.statement) == SQLITE_ROW)
 		return 0;
-	return fault_set(fault, -EEXIST, "state database: slot %u of %.100s has another ISID, or "
-			 "its ISID another slot; an ISID never changes", isid->slot,
-			 isid->target_name);
+	return fault_set(fault, -EEXIST,
+			 "state database: slot %u of %.100s has another ISID, or "
+			 "its ISID another slot; an ISID never changes",
+			 isid->slot, isid->target_name);
 }
 
 static int put_isid(sqlite3 *database, const struct store_isid *isid, struct fault *fault)
@@ -112,9 +113,10 @@ static int close_nexus(sqlite3 *database, const struct store_isid *nexus, struct
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
-	if (sql_prepare(database,
-			"DELETE FROM open_nexuses WHERE initiator_name = ? AND target_name = ? AND slot = ?",
-			&sql, fault) < 0)
+	if (sql_prepare(
+		    database,
+		    "DELETE FROM open_nexuses WHERE initiator_name = ? AND target_name = ? AND slot = ?",
+		    &sql, fault) < 0)
 		return fault->code;
 	put_isid_key(&sql, nexus);
 	return sql_run(&sql, fault);
@@ -124,7 +126,8 @@ static int remove_lun(sqlite3 *database, const struct store_lun *unit, struct fa
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
-	if (sql_prepare(database, "DELETE FROM units WHERE target_name = ? AND lun = ?", &sql, fault) < 0)
+	if (sql_prepare(database, "DELETE FROM units WHERE target_name = ? AND lun = ?", &sql,
+			fault) < 0)
 		return fault->code;
 	sql_put_text(&sql, unit->target_name);
 	sql_put_number(&sql, unit->lun);
@@ -146,7 +149,8 @@ static int put_node(sqlite3 *database, const struct store_node *node, struct fau
 	return sql_run(&sql, fault);
 }
 
-static int put_file_secret(sqlite3 *database, const struct secret_sealed *secret, struct fault *fault)
+static int put_file_secret(sqlite3 *database, const struct secret_sealed *secret,
+			   struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
@@ -157,8 +161,7 @@ static int put_file_secret(sqlite3 *database, const struct secret_sealed *secret
 }
 
 /* @text: a DELETE with one parameter. */
-static int remove_by_text(sqlite3 *database, const char *text, const char *key,
-			  struct fault *fault)
+static int remove_by_text(sqlite3 *database, const char *text, const char *key, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
@@ -181,8 +184,8 @@ static int change_login(sqlite3 *database, const char *text, uint64_t id, struct
 
 static int put_target(sqlite3 *database, const struct store_target *target, struct fault *fault)
 {
-	if (remove_by_text(database, "DELETE FROM target_portals WHERE target_name = ?", target->name,
-			   fault) < 0)
+	if (remove_by_text(database, "DELETE FROM target_portals WHERE target_name = ?",
+			   target->name, fault) < 0)
 		return fault->code;
 	return store_table_put(database, &store_targets, target, fault);
 }
@@ -197,7 +200,8 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_PUT_IPSEC:
 		return store_table_put(database, &store_ipsecs, &change->ipsec, fault);
 	case STORE_REMOVE_IPSEC:
-		return remove_by_address(database, "DELETE FROM ipsec_portals WHERE host = ? AND port = ?",
+		return remove_by_address(database,
+					 "DELETE FROM ipsec_portals WHERE host = ? AND port = ?",
 					 &change->ipsec.address, fault);
 	case STORE_PUT_ISNS_SERVER:
 		return store_table_put(database, &store_isns_servers, &change->portal, fault);
@@ -207,7 +211,8 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 		return remove_by_text(database, "DELETE FROM targets WHERE name = ?",
 				      change->target.name, fault);
 	case STORE_PUT_TARGET_PORTAL:
-		return store_table_put(database, &store_target_portals, &change->target_portal, fault);
+		return store_table_put(database, &store_target_portals, &change->target_portal,
+				       fault);
 	case STORE_PUT_DISCOVERED:
 		return store_table_put(database, &store_discovered, &change->discovered, fault);
 	case STORE_CLEAR_DISCOVERED:
@@ -254,7 +259,8 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_PUT_CHAP_MEMORY:
 		return store_table_put(database, &store_chap_memory, &change->chap_memory, fault);
 	case STORE_PUT_SESSION_NUMBER:
-		return store_table_put(database, &store_session_numbers, &change->session_number, fault);
+		return store_table_put(database, &store_session_numbers, &change->session_number,
+				       fault);
 	case STORE_PUT_SPELLING:
 		return store_table_put(database, &store_spellings, &change->spelling, fault);
 	case STORE_PUT_RESERVATION:

@@ -191,8 +191,7 @@ static int restore(const struct names *names, struct fault *fault)
 	cleanup(close_database) sqlite3 *temp = NULL;
 
 	if (access(names->copy, F_OK) < 0)
-		return fault_set(fault, -ENOENT, "there is no copy (%s)",
-				 strerror(errno));
+		return fault_set(fault, -ENOENT, "there is no copy (%s)", strerror(errno));
 	if (sqlite3_open_v2(names->copy, &copy, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
 		return sql_fault(copy, fault);
 	if (write_temp(copy, names, fault) < 0 || open_temp(names, &temp, fault) < 0)

@@ -24,7 +24,8 @@ static int invalid_row(const char *table, const struct sql *sql, struct fault *f
 	for (char *c = text; *c; c++)
 		if (*c < ' ' || *c > '~')
 			*c = '?';
-	return fault_set(fault, -EUCLEAN, "state database: row %lld of %s (%s '%s') is not as pathd writes them",
+	return fault_set(fault, -EUCLEAN,
+			 "state database: row %lld of %s (%s '%s') is not as pathd writes them",
 			 (long long)sqlite3_column_int64(sql->statement, last), table,
 			 sqlite3_column_name(sql->statement, 0), text);
 }
@@ -34,9 +35,10 @@ static int read_node(sqlite3 *database, struct store_node *node, struct fault *f
 	cleanup(sql_end) struct sql sql = { 0 };
 	int code;
 
-	if (sql_prepare(database,
-			"SELECT name, host_random, target_secret, file_secret, cluster_id, node_id, rowid FROM node",
-			&sql, fault) < 0)
+	if (sql_prepare(
+		    database,
+		    "SELECT name, host_random, target_secret, file_secret, cluster_id, node_id, rowid FROM node",
+		    &sql, fault) < 0)
 		return fault->code;
 	code = sqlite3_step(sql.statement);
 	if (code == SQLITE_DONE)
@@ -75,7 +77,8 @@ static void *next_record(const struct table_load *table_load, size_t *capacity)
 	char *record;
 
 	if (*table_load->count == *capacity) {
-		void *grown = reallocarray(*table_load->records, *capacity ? 2 * *capacity : 8, size);
+		void *grown = reallocarray(*table_load->records, *capacity ? 2 * *capacity : 8,
+					   size);
 
 		if (!grown)
 			return NULL;
@@ -130,7 +133,8 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
 		{ &store_luns, (void **)&out->units, &out->unit_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
-		{ &store_session_numbers, (void **)&out->session_numbers, &out->session_number_count },
+		{ &store_session_numbers, (void **)&out->session_numbers,
+		  &out->session_number_count },
 		{ &store_spellings, (void **)&out->spellings, &out->spelling_count },
 		{ &store_reservations, (void **)&out->reservations, &out->reservation_count },
 		{ &store_fences, (void **)&out->fences, &out->fence_count },

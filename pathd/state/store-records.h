@@ -26,7 +26,7 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
  * @fault already holds.
  */
 int store_repair(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
-	       struct fault *fault);
+		 struct fault *fault);
 
 /** store_backup_write - replace the backup, pathd.db.copy. Blocks. */
 int store_backup_write(sqlite3 *database, const char *state_dir, struct fault *fault);

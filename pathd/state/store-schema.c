@@ -20,7 +20,7 @@
 
 #define APPLICATION_ID 0x70617468 /* "path" */
 
-#define OPTION_COLUMNS                                                                       \
+#define OPTION_COLUMNS                                                                         \
 	"specified INTEGER NOT NULL, flags INTEGER NOT NULL, header_digest INTEGER NOT NULL, " \
 	"data_digest INTEGER NOT NULL, max_connections INTEGER NOT NULL, "                     \
 	"time2wait_s INTEGER NOT NULL, time2retain_s INTEGER NOT NULL, "                       \
@@ -31,8 +31,8 @@
 /* A cache: the next discovery fills it again. */
 #define DISCOVERED_TABLE                                                                     \
 	"CREATE TABLE discovered (portal_host TEXT NOT NULL, portal_port INTEGER NOT NULL, " \
-	"	target_name TEXT NOT NULL, host TEXT NOT NULL, port INTEGER NOT NULL, "     \
-	"	tag INTEGER, found_s INTEGER NOT NULL, "                                    \
+	"	target_name TEXT NOT NULL, host TEXT NOT NULL, port INTEGER NOT NULL, "            \
+	"	tag INTEGER, found_s INTEGER NOT NULL, "                                           \
 	"	PRIMARY KEY (portal_host, portal_port, target_name, host, port));"
 
 /* The columns maps.rr_min_io and paths.admin_failed are unused and always 0. */
@@ -44,8 +44,7 @@ static const char version_1[] =
 	",	PRIMARY KEY (host, port));"
 	"CREATE TABLE targets (name TEXT NOT NULL PRIMARY KEY, alias TEXT NOT NULL, "
 	"	hidden INTEGER NOT NULL, has_address INTEGER NOT NULL, host TEXT NOT NULL, "
-	"	port INTEGER NOT NULL, tag INTEGER, " OPTION_COLUMNS ");"
-	DISCOVERED_TABLE
+	"	port INTEGER NOT NULL, tag INTEGER, " OPTION_COLUMNS ");" DISCOVERED_TABLE
 	"CREATE TABLE logins (id INTEGER PRIMARY KEY, initiator_name TEXT NOT NULL, "
 	"	target_name TEXT NOT NULL, host TEXT NOT NULL, port INTEGER NOT NULL, tag INTEGER, "
 	"	slot INTEGER NOT NULL, informational INTEGER NOT NULL, " OPTION_COLUMNS ");"
@@ -104,7 +103,8 @@ static const char version_8[] = "ALTER TABLE node ADD COLUMN host TEXT NOT NULL 
 /* The outgoing interface of a login. */
 static const char version_9[] = "ALTER TABLE logins ADD COLUMN interface TEXT NOT NULL DEFAULT '';";
 
-static const char version_10[] = "ALTER TABLE logins ADD COLUMN awaited INTEGER NOT NULL DEFAULT 1;";
+static const char version_10[] =
+	"ALTER TABLE logins ADD COLUMN awaited INTEGER NOT NULL DEFAULT 1;";
 
 /* The boot ID, for logins that are valid during one boot only. */
 static const char version_11[] = "ALTER TABLE logins ADD COLUMN boot TEXT NOT NULL DEFAULT '';";
@@ -114,32 +114,21 @@ static const char version_12[] = "ALTER TABLE logins RENAME COLUMN informational
 static const char version_13[] =
 	"CREATE TABLE spellings (target_name TEXT NOT NULL PRIMARY KEY, spelling TEXT NOT NULL);";
 
-#define FROM_COLUMNS(table)                                                  \
-	"ALTER TABLE " table " RENAME COLUMN flags TO from_portal;"          \
+#define FROM_COLUMNS(table)                                         \
+	"ALTER TABLE " table " RENAME COLUMN flags TO from_portal;" \
 	"ALTER TABLE " table " RENAME COLUMN max_connections TO from_target;"
 
-static const char version_14[] = FROM_COLUMNS("portals") FROM_COLUMNS("targets") FROM_COLUMNS("logins");
+static const char version_14[] = FROM_COLUMNS("portals") FROM_COLUMNS("targets")
+	FROM_COLUMNS("logins");
 
 /* A fixed initiator name, which does not change with the node's name. */
 static const char version_15[] = "ALTER TABLE logins ADD COLUMN own_name TEXT NOT NULL DEFAULT '';";
 
 /* versions[n] upgrades the schema from version n to n + 1. */
 static const char *const versions[] = {
-	version_1,
-	version_2,
-	version_3,
-	version_4,
-	version_5,
-	version_6,
-	version_7,
-	version_8,
-	version_9,
-	version_10,
-	version_11,
-	version_12,
-	version_13,
-	version_14,
-	version_15,
+	version_1,  version_2,  version_3,  version_4,  version_5,
+	version_6,  version_7,  version_8,  version_9,  version_10,
+	version_11, version_12, version_13, version_14, version_15,
 };
 
 static int make_node(sqlite3 *database, const struct machine *machine, struct fault *fault)
@@ -149,9 +138,10 @@ static int make_node(sqlite3 *database, const struct machine *machine, struct fa
 
 	if (machine_isid_random(machine, &host_random) < 0)
 		return fault_set(fault, -EIO, "state database: no random bytes");
-	if (sql_prepare(database,
-			"INSERT INTO node (id, name, host_random, next_login_id) VALUES (1, '', ?, 1)",
-			&sql, fault) < 0)
+	if (sql_prepare(
+		    database,
+		    "INSERT INTO node (id, name, host_random, next_login_id) VALUES (1, '', ?, 1)",
+		    &sql, fault) < 0)
 		return fault->code;
 	sql_put_number(&sql, host_random);
 	return sql_run(&sql, fault);
@@ -175,11 +165,12 @@ static int upgrade(sqlite3 *database, int64_t version, const struct machine *mac
 }
 
 int store_repair(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
-	       struct fault *fault)
+		 struct fault *fault)
 {
 	struct fault again = { 0 };
 
-	if (sql_execute(database, "BEGIN IMMEDIATE; DROP TABLE discovered; " DISCOVERED_TABLE "REINDEX",
+	if (sql_execute(database,
+			"BEGIN IMMEDIATE; DROP TABLE discovered; " DISCOVERED_TABLE "REINDEX",
 			NULL) == 0 &&
 	    check(database, &again) == 0 && sql_execute(database, "COMMIT", NULL) == 0)
 		return 0;
@@ -235,8 +226,8 @@ static int add_column(sqlite3 *database, const char *table, const char *column, 
 	int64_t count;
 	char sql[160];
 
-	snprintf(sql, sizeof(sql), "SELECT count(*) FROM pragma_table_info('%s') WHERE name = '%s'", table,
-		 column);
+	snprintf(sql, sizeof(sql), "SELECT count(*) FROM pragma_table_info('%s') WHERE name = '%s'",
+		 table, column);
 	if (sql_number(database, sql, &count, fault) < 0)
 		return fault->code;
 	snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table, column, type);
@@ -246,8 +237,8 @@ static int add_column(sqlite3 *database, const char *table, const char *column, 
 static int add_option_columns(sqlite3 *database, const char *table, struct fault *fault)
 {
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++)
-		if (add_column(database, table, login_option_table[i].column, "INTEGER NOT NULL DEFAULT 0",
-			       fault) < 0)
+		if (add_column(database, table, login_option_table[i].column,
+			       "INTEGER NOT NULL DEFAULT 0", fault) < 0)
 			return fault->code;
 	return 0;
 }
@@ -294,7 +285,8 @@ int store_check_version(const char *state_dir, struct fault *fault)
 	snprintf(path, sizeof(path), "%s/pathd.db", state_dir);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 || read(fd, header, sizeof(header)) != sizeof(header) ||
-	    get_be32(header + 68) != APPLICATION_ID || get_be32(header + 60) <= ARRAY_SIZE(versions))
+	    get_be32(header + 68) != APPLICATION_ID ||
+	    get_be32(header + 60) <= ARRAY_SIZE(versions))
 		return 0;
 	return refuse_version(get_be32(header + 60), fault);
 }

@@ -64,14 +64,14 @@ int sql_fault(sqlite3 *database, struct fault *fault)
 	const int error = sqlite3_extended_errcode(database);
 
 	return fault_set_cause(fault, cause_of(error), errno_of(error), "state database: %s",
-			     sqlite3_errmsg(database));
+			       sqlite3_errmsg(database));
 }
 
 int sql_execute(sqlite3 *database, const char *sql, struct fault *fault)
 {
-	return sqlite3_exec(database, sql, NULL, NULL, NULL) == SQLITE_OK ?
-		       0 :
-		       sql_fault(database, fault);
+	return sqlite3_exec(database, sql, NULL, NULL, NULL) == SQLITE_OK
+		       ? 0
+		       : sql_fault(database, fault);
 }
 
 int sql_number(sqlite3 *database, const char *text, int64_t *out, struct fault *fault)

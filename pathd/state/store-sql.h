@@ -23,7 +23,7 @@ int sql_number(sqlite3 *database, const char *sql, int64_t *out, struct fault *f
 /** A statement whose parameters are bound, or columns read, from left to right. Starts zeroed. */
 struct sql {
 	sqlite3_stmt *statement;
-	int index;   /* number of parameters bound or columns read so far */
+	int index; /* number of parameters bound or columns read so far */
 	/* binding: out of memory; reading: a value that pathd would not have written */
 	bool failed;
 };
@@ -59,16 +59,16 @@ void sql_get_options(struct sql *sql, struct store_options *out);
 /** The columns of struct store_options, in the order of sql_put_options() and sql_get_options(). */
 #define SQL_OPTION_COLUMN(name, number, option, member, column, ...) column ", "
 #define SQL_OPTION_PARAMETER(...) "?, "
-#define SQL_OPTIONS                                                                  \
-	"specified, from_portal, from_target, " LOGIN_OPTION_ROWS(SQL_OPTION_COLUMN) \
-		"auth, user, secret, target_user, target_secret"
-#define SQL_OPTIONS_PARAMETERS \
-	"?, ?, ?, " LOGIN_OPTION_ROWS(SQL_OPTION_PARAMETER) "?, ?, ?, ?, ?"
+#define SQL_OPTIONS                                                \
+	"specified, from_portal, from_target, " LOGIN_OPTION_ROWS( \
+		SQL_OPTION_COLUMN) "auth, user, secret, target_user, target_secret"
+#define SQL_OPTIONS_PARAMETERS "?, ?, ?, " LOGIN_OPTION_ROWS(SQL_OPTION_PARAMETER) "?, ?, ?, ?, ?"
 
 /** Assignments to those columns, for ON CONFLICT DO UPDATE SET. */
-#define SQL_OPTION_CHANGE(name, number, option, member, column, ...) column " = excluded." column ", "
-#define SQL_OPTIONS_CHANGES                                                              \
-	"specified = excluded.specified, from_portal = excluded.from_portal, "           \
-	"from_target = excluded.from_target, " LOGIN_OPTION_ROWS(SQL_OPTION_CHANGE)      \
-		"auth = excluded.auth, user = excluded.user, secret = excluded.secret, " \
-		"target_user = excluded.target_user, target_secret = excluded.target_secret"
+#define SQL_OPTION_CHANGE(name, number, option, member, column, ...) \
+	column " = excluded." column ", "
+#define SQL_OPTIONS_CHANGES                                                                                 \
+	"specified = excluded.specified, from_portal = excluded.from_portal, "                              \
+	"from_target = excluded.from_target, " LOGIN_OPTION_ROWS(                                           \
+		SQL_OPTION_CHANGE) "auth = excluded.auth, user = excluded.user, secret = excluded.secret, " \
+				   "target_user = excluded.target_user, target_secret = excluded.target_secret"

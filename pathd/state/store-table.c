@@ -14,19 +14,46 @@
 #define SQL_MAX 3000
 
 #define AT(record, member) offsetof(struct record, member), sizeof(((struct record *)0)->member)
-#define NUMBER(name, record, member, highest) { name, STORE_NUMBER, AT(record, member), highest, false }
+#define NUMBER(name, record, member, highest)                          \
+	{                                                              \
+		name, STORE_NUMBER, AT(record, member), highest, false \
+	}
 #define FLAG(name, record, member) NUMBER(name, record, member, 1)
-#define TEXT(name, record, member) { name, STORE_TEXT, AT(record, member), 0, false }
-#define OF(type, name, record, member) { name, type, AT(record, member), 0, false }
-#define KEY_NUMBER(name, record, member, highest) { name, STORE_NUMBER, AT(record, member), highest, true }
-#define KEY_TEXT(name, record, member) { name, STORE_TEXT, AT(record, member), 0, true }
-#define UNUSED(name) { name, STORE_UNUSED, 0, 0, 0, false }
-#define OPTIONS(record) { SQL_OPTIONS, STORE_OPTIONS, AT(record, options), 0, false }
+#define TEXT(name, record, member)                             \
+	{                                                      \
+		name, STORE_TEXT, AT(record, member), 0, false \
+	}
+#define OF(type, name, record, member)                   \
+	{                                                \
+		name, type, AT(record, member), 0, false \
+	}
+#define KEY_NUMBER(name, record, member, highest)                     \
+	{                                                             \
+		name, STORE_NUMBER, AT(record, member), highest, true \
+	}
+#define KEY_TEXT(name, record, member)                        \
+	{                                                     \
+		name, STORE_TEXT, AT(record, member), 0, true \
+	}
+#define UNUSED(name)                               \
+	{                                          \
+		name, STORE_UNUSED, 0, 0, 0, false \
+	}
+#define OPTIONS(record)                                                   \
+	{                                                                 \
+		SQL_OPTIONS, STORE_OPTIONS, AT(record, options), 0, false \
+	}
 /* explicit in each table, so that the compiler rejects a column list with no space for it */
-#define END { 0 }
+#define END       \
+	{         \
+		0 \
+	}
 
 const struct store_table store_portals = {
-	"portals", sizeof(struct store_portal), STORE_UPDATE, false,
+	"portals",
+	sizeof(struct store_portal),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("host", store_portal, address.host),
 		KEY_NUMBER("port", store_portal, address.port, UINT16_MAX),
@@ -37,7 +64,10 @@ const struct store_table store_portals = {
 };
 
 const struct store_table store_isns_servers = {
-	"isns_servers", sizeof(struct store_portal), STORE_UPDATE, false,
+	"isns_servers",
+	sizeof(struct store_portal),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("host", store_portal, address.host),
 		KEY_NUMBER("port", store_portal, address.port, UINT16_MAX),
@@ -47,7 +77,10 @@ const struct store_table store_isns_servers = {
 };
 
 const struct store_table store_ipsecs = {
-	"ipsec_portals", sizeof(struct store_ipsec), STORE_UPDATE, false,
+	"ipsec_portals",
+	sizeof(struct store_ipsec),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("host", store_ipsec, address.host),
 		KEY_NUMBER("port", store_ipsec, address.port, UINT16_MAX),
@@ -57,7 +90,10 @@ const struct store_table store_ipsecs = {
 };
 
 const struct store_table store_targets = {
-	"targets", sizeof(struct store_target), STORE_UPDATE, false,
+	"targets",
+	sizeof(struct store_target),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("name", store_target, name),
 		TEXT("alias", store_target, alias),
@@ -72,7 +108,10 @@ const struct store_table store_targets = {
 };
 
 const struct store_table store_target_portals = {
-	"target_portals", sizeof(struct store_target_portal), STORE_UPDATE, false,
+	"target_portals",
+	sizeof(struct store_target_portal),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("target_name", store_target_portal, target_name),
 		KEY_TEXT("host", store_target_portal, address.host),
@@ -83,7 +122,10 @@ const struct store_table store_target_portals = {
 };
 
 const struct store_table store_discovered = {
-	"discovered", sizeof(struct store_discovered), STORE_UPDATE, true,
+	"discovered",
+	sizeof(struct store_discovered),
+	STORE_UPDATE,
+	true,
 	{
 		KEY_TEXT("portal_host", store_discovered, portal.host),
 		KEY_NUMBER("portal_port", store_discovered, portal.port, UINT16_MAX),
@@ -97,7 +139,10 @@ const struct store_table store_discovered = {
 };
 
 const struct store_table store_logins = {
-	"logins", sizeof(struct store_login), STORE_UPDATE, false,
+	"logins",
+	sizeof(struct store_login),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_NUMBER("id", store_login, id, INT64_MAX),
 		TEXT("initiator_name", store_login, initiator_name),
@@ -118,7 +163,10 @@ const struct store_table store_logins = {
 };
 
 const struct store_table store_isids = {
-	"isids", sizeof(struct store_isid), STORE_IGNORE, false,
+	"isids",
+	sizeof(struct store_isid),
+	STORE_IGNORE,
+	false,
 	{
 		KEY_TEXT("initiator_name", store_isid, initiator_name),
 		KEY_TEXT("target_name", store_isid, target_name),
@@ -129,7 +177,10 @@ const struct store_table store_isids = {
 };
 
 const struct store_table store_open_nexuses = {
-	"open_nexuses", sizeof(struct store_open_nexus), STORE_UPDATE, false,
+	"open_nexuses",
+	sizeof(struct store_open_nexus),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("initiator_name", store_open_nexus, key.initiator_name),
 		KEY_TEXT("target_name", store_open_nexus, key.target_name),
@@ -140,7 +191,10 @@ const struct store_table store_open_nexuses = {
 };
 
 const struct store_table store_maps = {
-	"maps", sizeof(struct store_map), STORE_UPDATE, false,
+	"maps",
+	sizeof(struct store_map),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("wwid", store_map, wwid),
 		TEXT("name", store_map, name),
@@ -156,7 +210,10 @@ const struct store_table store_maps = {
 };
 
 const struct store_table store_paths = {
-	"paths", sizeof(struct store_path), STORE_UPDATE, false,
+	"paths",
+	sizeof(struct store_path),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("wwid", store_path, wwid),
 		KEY_TEXT("target_name", store_path, target_name),
@@ -172,7 +229,10 @@ const struct store_table store_paths = {
 };
 
 const struct store_table store_map_targets = {
-	"map_targets", sizeof(struct store_map_target), STORE_UPDATE, false,
+	"map_targets",
+	sizeof(struct store_map_target),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("wwid", store_map_target, wwid),
 		KEY_TEXT("target_name", store_map_target, target_name),
@@ -182,7 +242,10 @@ const struct store_table store_map_targets = {
 };
 
 const struct store_table store_map_luns = {
-	"map_luns", sizeof(struct store_map_lun), STORE_UPDATE, false,
+	"map_luns",
+	sizeof(struct store_map_lun),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("wwid", store_map_lun, wwid),
 		KEY_TEXT("target_name", store_map_lun, target_name),
@@ -193,7 +256,10 @@ const struct store_table store_map_luns = {
 };
 
 const struct store_table store_bindings = {
-	"bindings", sizeof(struct store_binding), STORE_IGNORE, false,
+	"bindings",
+	sizeof(struct store_binding),
+	STORE_IGNORE,
+	false,
 	{
 		KEY_TEXT("wwid", store_binding, wwid),
 		END,
@@ -201,7 +267,10 @@ const struct store_table store_bindings = {
 };
 
 const struct store_table store_luns = {
-	"units", sizeof(struct store_lun), STORE_UPDATE, false,
+	"units",
+	sizeof(struct store_lun),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("target_name", store_lun, target_name),
 		KEY_NUMBER("lun", store_lun, lun, UINT32_MAX),
@@ -212,7 +281,10 @@ const struct store_table store_luns = {
 };
 
 const struct store_table store_chap_memory = {
-	"chap_memory", sizeof(struct store_chap_memory), STORE_UPDATE, true,
+	"chap_memory",
+	sizeof(struct store_chap_memory),
+	STORE_UPDATE,
+	true,
 	{
 		KEY_TEXT("target_name", store_chap_memory, target_name),
 		NUMBER("algorithm", store_chap_memory, algorithm, UINT8_MAX),
@@ -221,7 +293,10 @@ const struct store_table store_chap_memory = {
 };
 
 const struct store_table store_session_numbers = {
-	"session_numbers", sizeof(struct store_session_number), STORE_UPDATE, true,
+	"session_numbers",
+	sizeof(struct store_session_number),
+	STORE_UPDATE,
+	true,
 	{
 		KEY_TEXT("target_name", store_session_number, target_name),
 		KEY_NUMBER("slot", store_session_number, slot, UINT16_MAX),
@@ -231,7 +306,10 @@ const struct store_table store_session_numbers = {
 };
 
 const struct store_table store_spellings = {
-	"spellings", sizeof(struct store_spelling), STORE_UPDATE, false,
+	"spellings",
+	sizeof(struct store_spelling),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("target_name", store_spelling, target_name),
 		TEXT("spelling", store_spelling, spelling),
@@ -240,7 +318,10 @@ const struct store_table store_spellings = {
 };
 
 const struct store_table store_reservations = {
-	"reservations", sizeof(struct store_reservation), STORE_UPDATE, false,
+	"reservations",
+	sizeof(struct store_reservation),
+	STORE_UPDATE,
+	false,
 	{
 		KEY_TEXT("wwid", store_reservation, wwid),
 		NUMBER("intent", store_reservation, record.intent, DSM_RESERVATION_LOST),
@@ -260,7 +341,10 @@ const struct store_table store_reservations = {
 };
 
 const struct store_table store_fences = {
-	"fences", sizeof(struct store_fence), STORE_REPLACE, false,
+	"fences",
+	sizeof(struct store_fence),
+	STORE_REPLACE,
+	false,
 	{
 		KEY_TEXT("wwid", store_fence, wwid),
 		{ "victim", STORE_KEY, AT(store_fence, victim), 0, true },
@@ -305,9 +389,9 @@ static void add_parameters(char sql[SQL_MAX], const struct store_table *table)
 {
 	for (const struct store_column *column = table->columns; column->name; column++)
 		add(sql, "%s%s", column == table->columns ? "" : ", ",
-		    column->type == STORE_UNUSED  ? "0" :
-		    column->type == STORE_OPTIONS ? SQL_OPTIONS_PARAMETERS :
-						    "?");
+		    column->type == STORE_UNUSED    ? "0"
+		    : column->type == STORE_OPTIONS ? SQL_OPTIONS_PARAMETERS
+						    : "?");
 }
 
 static void add_changes(char sql[SQL_MAX], const struct store_table *table)

@@ -31,7 +31,7 @@ struct store_column {
 enum store_conflict {
 	STORE_UPDATE,  /* update it in place, keeping its position */
 	STORE_REPLACE, /* replace it, so that it becomes the newest record */
-	STORE_IGNORE,   /* keep the existing record */
+	STORE_IGNORE,  /* keep the existing record */
 };
 
 #define STORE_COLUMNS_MAX 16

@@ -81,7 +81,7 @@ static int check_integrity(sqlite3 *database, struct fault *fault)
 	snprintf(text, sizeof(text), "%s", (const char *)sqlite3_column_text(sql.statement, 0));
 	if (strcmp(text, "ok") != 0)
 		return fault_set_cause(fault, CAUSE_STORE_DAMAGED, -EUCLEAN,
-				     "state database: is damaged: %s", text);
+				       "state database: is damaged: %s", text);
 	return 0;
 }
 
@@ -138,7 +138,8 @@ static int disown_keys(sqlite3 *database, struct fault *fault)
 		 "UPDATE reservations SET intent = %d WHERE intent IN (%d, %d); "
 		 "UPDATE reservations SET key = zeroblob(8), confirmed = 0 WHERE intent = %d; "
 		 "UPDATE reservations SET old_key = zeroblob(8)",
-		 DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_IN, DSM_RESERVATION_LOST, DSM_RESERVATION_OUT);
+		 DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_IN, DSM_RESERVATION_LOST,
+		 DSM_RESERVATION_OUT);
 	return sql_execute(database, text, fault);
 }
 
@@ -156,7 +157,8 @@ static int change_machine(sqlite3 *database, const struct machine *here, bool wa
 {
 	if (sql_execute(database, "BEGIN IMMEDIATE", fault) < 0)
 		return fault->code;
-	if ((was_copied && (discard_sessions(database, here, fault) < 0 || disown_keys(database, fault) < 0)) ||
+	if ((was_copied &&
+	     (discard_sessions(database, here, fault) < 0 || disown_keys(database, fault) < 0)) ||
 	    save_machine(database, here, fault) < 0) {
 		sql_execute(database, "ROLLBACK", NULL);
 		return fault->code;
@@ -235,10 +237,11 @@ static int open_database(const char *state_dir, const struct machine *machine, s
 	snprintf(store->state_dir, sizeof(store->state_dir), "%s", state_dir);
 	/* A new, empty database would readmit a fenced node and soon overwrite the backup. */
 	if (store_backup_is_orphaned(state_dir))
-		return fault_set(fault, -EUCLEAN,
-				 "%s: is gone or empty, but its copy is there; who wants to begin anew "
-				 "removes pathd.db.copy, too",
-				 path);
+		return fault_set(
+			fault, -EUCLEAN,
+			"%s: is gone or empty, but its copy is there; who wants to begin anew "
+			"removes pathd.db.copy, too",
+			path);
 	store->keep_old_backup = store_backup_is_stale(state_dir);
 	if (make_file(state_dir, path, fault) < 0)
 		return fault->code;
@@ -382,7 +385,7 @@ static void run_batch(struct pool_job *job)
 	 */
 	if (sqlite3_get_autocommit(store->database)) {
 		fault_set_cause(&fault, CAUSE_STORE_FAILED, -EIO,
-			      "state database: the disk is full or failed");
+				"state database: the disk is full or failed");
 		fail_batch(store, &fault);
 	} else if (commit(store->database, &fault) < 0) {
 		fail_batch(store, &fault);

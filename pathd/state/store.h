@@ -64,8 +64,8 @@ struct store_options {
 	 * For a login: masks of the options that it inherited. They use the bits of ->values.given,
 	 * plus STORE_FROM_AUTH.
 	 */
-	uint32_t from_portal; /* inherited from the portal that discovered the target */
-	uint32_t from_target; /* inherited from the manually added target */
+	uint32_t from_portal;           /* inherited from the portal that discovered the target */
+	uint32_t from_target;           /* inherited from the manually added target */
 	char own_name[ISCSI_NAME_SIZE]; /* for a login: fixed initiator name; "": use the node's */
 };
 
@@ -101,7 +101,7 @@ struct store_target_portal {
 
 /** A target portal that discovery found. Key: portal, target name, address host and port. */
 struct store_discovered {
-	struct iscsi_address portal;  /* the discovery portal; no tag */
+	struct iscsi_address portal; /* the discovery portal; no tag */
 	char target_name[ISCSI_NAME_SIZE];
 	struct iscsi_address address; /* of the target, with its tag */
 	uint64_t found_s;             /* seconds since the Unix epoch */
@@ -120,8 +120,8 @@ struct store_login {
 	 * while it is down
 	 */
 	bool awaited;
-	char file[STORE_FILE_SIZE];   /* declaring file; "": created by a command */
-	struct store_options options; /* merged; independent of portal and target records */
+	char file[STORE_FILE_SIZE];           /* declaring file; "": created by a command */
+	struct store_options options;         /* merged; independent of portal and target records */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* valid only for this boot ID; "": always valid */
 	/* not a login to perform: holds the previous credentials of the login in this slot */
 	bool former;
@@ -244,10 +244,10 @@ struct store_keys {
 };
 
 enum store_fence_state {
-	STORE_FENCE_PENDING,     /* must be executed before the LUN is used again */
+	STORE_FENCE_PENDING, /* must be executed before the LUN is used again */
 	STORE_FENCE_DONE,
-	STORE_FENCE_BY_PEER, /* this node was fenced by another node */
-	STORE_FENCE_LIFTED,     /* the fenced node has been readmitted */
+	STORE_FENCE_BY_PEER,   /* this node was fenced by another node */
+	STORE_FENCE_LIFTED,    /* the fenced node has been readmitted */
 	STORE_FENCE_CANCELLED, /* an administrator withdrew a pending fence */
 };
 
@@ -256,12 +256,12 @@ struct store_fence {
 	char wwid[STORE_WWID_SIZE];
 	uint64_t victim; /* key of the node being fenced */
 	enum store_fence_state state;
-	char who[64];        /* requester; BY_PEER: the nodes registered at that time */
+	char who[64];          /* requester; BY_PEER: the nodes registered at that time */
 	uint64_t requested_us; /* Unix time; BY_PEER: when it was detected */
-	uint64_t ended_us;   /* 0: not finished yet */
-	bool met;            /* the fenced node's key was registered */
+	uint64_t ended_us;     /* 0: not finished yet */
+	bool met;              /* the fenced node's key was registered */
 	enum dsm_reservation_abort_method ending; /* how its commands were aborted */
-	char result[160];    /* human-readable */
+	char result[160];                         /* human-readable */
 	struct store_keys before;
 	struct store_keys after;
 };
@@ -273,9 +273,9 @@ struct store_node {
 	/* 24 bits of the ISIDs; chosen when the database was created or copied to this host */
 	uint32_t host_random;
 	struct secret_sealed target_secret; /* mutual CHAP: default secret for all targets */
-	struct secret_sealed file_secret; /* the same, as last read from target-secret-file */
-	uint64_t cluster_id; /* for reservation keys; 0: not set */
-	uint16_t node_id;    /* 0: not set */
+	struct secret_sealed file_secret;   /* the same, as last read from target-secret-file */
+	uint64_t cluster_id;                /* for reservation keys; 0: not set */
+	uint16_t node_id;                   /* 0: not set */
 };
 
 /* ---- open and read ---- */
@@ -398,43 +398,43 @@ uint64_t store_next_login_id(struct store *store);
 /* ---- changes ---- */
 
 enum store_change_kind {
-	STORE_PUT_PORTAL,          /* insert or replace, like all PUTs */
+	STORE_PUT_PORTAL, /* insert or replace, like all PUTs */
 	/* .portal.address; also for an iSNS server; removes its discovery results */
 	STORE_REMOVE_PORTAL,
-	STORE_PUT_ISNS_SERVER,     /* .portal */
+	STORE_PUT_ISNS_SERVER, /* .portal */
 	STORE_PUT_IPSEC,
-	STORE_REMOVE_IPSEC,        /* .ipsec.address */
-	STORE_PUT_TARGET,          /* also removes the target's additional portals */
-	STORE_REMOVE_TARGET,       /* .target.name */
-	STORE_PUT_TARGET_PORTAL,   /* -ENOENT if there is no such target */
+	STORE_REMOVE_IPSEC,      /* .ipsec.address */
+	STORE_PUT_TARGET,        /* also removes the target's additional portals */
+	STORE_REMOVE_TARGET,     /* .target.name */
+	STORE_PUT_TARGET_PORTAL, /* -ENOENT if there is no such target */
 	STORE_PUT_DISCOVERED,
-	STORE_CLEAR_DISCOVERED,    /* all results of .discovered.portal */
+	STORE_CLEAR_DISCOVERED, /* all results of .discovered.portal */
 	STORE_PUT_LOGIN,
-	STORE_REMOVE_LOGIN,        /* .login.id */
-	STORE_AWAIT_LOGIN,         /* .login.id: set ->awaited if the login still exists */
-	STORE_PUT_ISID,            /* -EEXIST if the key has another ISID, or the ISID another key */
+	STORE_REMOVE_LOGIN, /* .login.id */
+	STORE_AWAIT_LOGIN,  /* .login.id: set ->awaited if the login still exists */
+	STORE_PUT_ISID,     /* -EEXIST if the key has another ISID, or the ISID another key */
 	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
 	STORE_REPLACE_ISID,
-	STORE_OPEN_NEXUS,          /* the nexus may now have writes, or its portal group changed */
-	STORE_CLOSE_NEXUS,         /* .open_nexus.key: closed, with no writes in flight */
+	STORE_OPEN_NEXUS,  /* the nexus may now have writes, or its portal group changed */
+	STORE_CLOSE_NEXUS, /* .open_nexus.key: closed, with no writes in flight */
 	STORE_PUT_MAP,
-	STORE_REMOVE_MAP,          /* .map.wwid; also removes its paths, targets and binding */
-	STORE_PUT_PATH,            /* -ENOENT if there is no such map */
-	STORE_REMOVE_PATHS,        /* all paths of .path.wwid */
-	STORE_PUT_MAP_TARGET,      /* -ENOENT as above */
-	STORE_PUT_MAP_LUN,         /* -ENOENT as above */
-	STORE_PUT_BINDING,         /* -ENOENT as above */
+	STORE_REMOVE_MAP,     /* .map.wwid; also removes its paths, targets and binding */
+	STORE_PUT_PATH,       /* -ENOENT if there is no such map */
+	STORE_REMOVE_PATHS,   /* all paths of .path.wwid */
+	STORE_PUT_MAP_TARGET, /* -ENOENT as above */
+	STORE_PUT_MAP_LUN,    /* -ENOENT as above */
+	STORE_PUT_BINDING,    /* -ENOENT as above */
 	STORE_REMOVE_BINDING,
 	STORE_PUT_LUN,
-	STORE_REMOVE_LUN,         /* key fields of .unit */
+	STORE_REMOVE_LUN, /* key fields of .unit */
 	STORE_PUT_CHAP_MEMORY,
 	STORE_PUT_SESSION_NUMBER,
 	STORE_PUT_SPELLING,
 	STORE_PUT_RESERVATION,
-	STORE_REMOVE_RESERVATION,  /* .reservation.wwid */
-	STORE_PUT_FENCE,           /* -ENOENT if there is no such map */
-	STORE_PUT_NODE,            /* does not change host_random and file_secret */
-	STORE_PUT_FILE_SECRET,     /* .node.file_secret */
+	STORE_REMOVE_RESERVATION, /* .reservation.wwid */
+	STORE_PUT_FENCE,          /* -ENOENT if there is no such map */
+	STORE_PUT_NODE,           /* does not change host_random and file_secret */
+	STORE_PUT_FILE_SECRET,    /* .node.file_secret */
 };
 
 struct store_change {

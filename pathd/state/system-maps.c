@@ -56,7 +56,8 @@ static void add_below(const char *device, unsigned int layer, struct system_maps
 			strcpy(maps->wwids[maps->count++], wwid);
 		return;
 	}
-	if (snprintf(pattern, sizeof(pattern), "%s%s/slaves/*", device, partition ? "/.." : "") >= PATH_MAX)
+	if (snprintf(pattern, sizeof(pattern), "%s%s/slaves/*", device, partition ? "/.." : "") >=
+	    PATH_MAX)
 		return;
 	if (layer == LAYERS_MAX || glob(pattern, 0, NULL, &below) != 0)
 		return;
@@ -77,14 +78,16 @@ static bool is_within(const char *dir, const char *mount_point)
  * Find the sysfs directory of a mount's device. btrfs reports an anonymous device number (major 0),
  * so use the mount source instead.
  */
-static void device_sysfs_dir(const char *root, const char *numbers, const char *line, char device[PATH_MAX])
+static void device_sysfs_dir(const char *root, const char *numbers, const char *line,
+			     char device[PATH_MAX])
 {
 	const char *rest = strstr(line, " - ");
 	cleanup(freep) char *node = NULL;
 	char source[256], path[PATH_MAX];
 
 	snprintf(device, PATH_MAX, "%s/sys/dev/block/%s", root, numbers);
-	if (strncmp(numbers, "0:", 2) != 0 || !rest || sscanf(rest, " - %*s /dev/%255s", source) != 1)
+	if (strncmp(numbers, "0:", 2) != 0 || !rest ||
+	    sscanf(rest, " - %*s /dev/%255s", source) != 1)
 		return;
 	snprintf(path, sizeof(path), "%s/dev/%s", root, source);
 	node = realpath(path, NULL);

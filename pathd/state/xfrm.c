@@ -38,7 +38,8 @@ typedef void (*policy_fn)(void *owner, const struct policy *policy);
 
 static int set_error(struct fault *fault, int code, const char *what)
 {
-	return fault_set_cause(fault, CAUSE_IPSEC_KERNEL, code, "cannot %s: %s", what, strerror(-code));
+	return fault_set_cause(fault, CAUSE_IPSEC_KERNEL, code, "cannot %s: %s", what,
+			       strerror(-code));
 }
 
 static xfrm_address_t host_of(const union resolve_address *address)
@@ -77,7 +78,8 @@ static void decode_policy(const struct nlmsghdr *message, struct policy *out)
 	memset(out, 0, sizeof(*out));
 	memcpy(&out->info, NLMSG_DATA(message), sizeof(out->info));
 	out->partial = out->info.sel.ifindex != 0 ||
-		       (out->info.dir == XFRM_POLICY_OUT ? out->info.sel.sport_mask : out->info.sel.dport_mask) != 0;
+		       (out->info.dir == XFRM_POLICY_OUT ? out->info.sel.sport_mask
+							 : out->info.sel.dport_mask) != 0;
 	for (; RTA_OK(attribute, left); attribute = RTA_NEXT(attribute, left)) {
 		if (attribute->rta_type == XFRMA_TMPL && out->info.action == XFRM_POLICY_ALLOW)
 			decode_templates(attribute, &out->templates);
@@ -131,8 +133,8 @@ static int transact(uint16_t type, const void *body, size_t size, policy_fn visi
 	};
 
 	memcpy(request.body, body, size);
-	if (fd < 0 || sendto(fd, &request, request.header.nlmsg_len, 0, (const struct sockaddr *)&kernel,
-			     sizeof(kernel)) < 0)
+	if (fd < 0 || sendto(fd, &request, request.header.nlmsg_len, 0,
+			     (const struct sockaddr *)&kernel, sizeof(kernel)) < 0)
 		return -errno;
 	return receive(fd, visit, owner);
 }
@@ -175,8 +177,8 @@ static int set_drop_policy(const union resolve_address *portal, uint8_t directio
 	memset(&id, 0, sizeof(id));
 	memcpy(&id.sel, &info.sel, sizeof(id.sel));
 	id.dir = direction;
-	code = wanted ? transact(XFRM_MSG_NEWPOLICY, &info, sizeof(info), NULL, NULL) :
-			transact(XFRM_MSG_DELPOLICY, &id, sizeof(id), NULL, NULL);
+	code = wanted ? transact(XFRM_MSG_NEWPOLICY, &info, sizeof(info), NULL, NULL)
+		      : transact(XFRM_MSG_DELPOLICY, &id, sizeof(id), NULL, NULL);
 	if (code == 0)
 		return 1;
 	return code == (wanted ? -EEXIST : -ENOENT) ? 0 : code;
@@ -189,13 +191,15 @@ int xfrm_set_drop_policy(const union resolve_address *portal, bool wanted, struc
 
 	if (code < 0)
 		return set_error(fault, code,
-			      wanted ? "have the kernel drop plain text" : "have the kernel pass plain text");
+				 wanted ? "have the kernel drop plain text"
+					: "have the kernel pass plain text");
 	return out > 0 || code > 0;
 }
 
 /* ---- finding the effective policy ---- */
 
-static bool is_within(const union resolve_address *address, const xfrm_address_t *network, unsigned int bits)
+static bool is_within(const union resolve_address *address, const xfrm_address_t *network,
+		      unsigned int bits)
 {
 	const xfrm_address_t host = host_of(address);
 	const uint8_t *a = (const uint8_t *)&host;
@@ -244,12 +248,14 @@ static void keep_best(void *owner, const struct policy *policy)
 	const struct xfrm_selector *selector = &policy->info.sel;
 	struct search *search = owner;
 
-	if (matches_outbound(policy, search->portal) && policy->info.priority < search->out_priority &&
+	if (matches_outbound(policy, search->portal) &&
+	    policy->info.priority < search->out_priority &&
 	    is_within(search->source, &selector->saddr, selector->prefixlen_s)) {
 		search->out_priority = policy->info.priority;
 		search->best->out = policy->templates;
 	}
-	if (matches_inbound(policy, search->portal) && policy->info.priority < search->in_priority &&
+	if (matches_inbound(policy, search->portal) &&
+	    policy->info.priority < search->in_priority &&
 	    is_within(search->source, &selector->daddr, selector->prefixlen_d)) {
 		search->in_priority = policy->info.priority;
 		search->best->in = policy->templates;
@@ -268,7 +274,11 @@ int xfrm_find(const union resolve_address *source, const union resolve_address *
 	      struct xfrm_protection *out, struct fault *fault)
 {
 	struct search search = {
-		.source = source, .portal = portal, .out_priority = UINT64_MAX, .in_priority = UINT64_MAX, .best = out,
+		.source = source,
+		.portal = portal,
+		.out_priority = UINT64_MAX,
+		.in_priority = UINT64_MAX,
+		.best = out,
 	};
 	int code;
 
@@ -284,17 +294,20 @@ static void collect_source(void *owner, const struct policy *policy)
 	struct search *search = owner;
 	union resolve_address source = { .any.sa_family = policy->info.sel.family };
 
-	if (!matches_outbound(policy, search->portal) || policy->info.priority != XFRM_OWN_PRIORITY ||
+	if (!matches_outbound(policy, search->portal) ||
+	    policy->info.priority != XFRM_OWN_PRIORITY ||
 	    search->sources->count == XFRM_SOURCES_MAX)
 		return;
 	if (source.any.sa_family == AF_INET6)
-		memcpy(&source.in6.sin6_addr, policy->info.sel.saddr.a6, sizeof(source.in6.sin6_addr));
+		memcpy(&source.in6.sin6_addr, policy->info.sel.saddr.a6,
+		       sizeof(source.in6.sin6_addr));
 	else
 		source.in.sin_addr.s_addr = policy->info.sel.saddr.a4;
 	search->sources->all[search->sources->count++] = source;
 }
 
-int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out, struct fault *fault)
+int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out,
+		     struct fault *fault)
 {
 	struct search search = { .portal = portal, .sources = out };
 
@@ -315,8 +328,8 @@ static bool is_own(const struct policy *policy, const union resolve_address *por
 	const struct xfrm_selector *selector = &policy->info.sel;
 	const unsigned int bits = portal->any.sa_family == AF_INET6 ? 128 : 32;
 
-	if (policy->info.priority != XFRM_OWN_PRIORITY || selector->family != portal->any.sa_family ||
-	    selector->proto != IPPROTO_TCP)
+	if (policy->info.priority != XFRM_OWN_PRIORITY ||
+	    selector->family != portal->any.sa_family || selector->proto != IPPROTO_TCP)
 		return false;
 	if (policy->info.dir == XFRM_POLICY_OUT)
 		return selector->prefixlen_d == bits && is_within(portal, &selector->daddr, bits) &&
@@ -327,7 +340,8 @@ static bool is_own(const struct policy *policy, const union resolve_address *por
 
 static void remove_if_own(void *owner, const struct policy *policy)
 {
-	const struct xfrm_userpolicy_id id = { .index = policy->info.index, .dir = policy->info.dir };
+	const struct xfrm_userpolicy_id id = { .index = policy->info.index,
+					       .dir = policy->info.dir };
 	struct sweep *sweep = owner;
 	int code;
 
@@ -343,7 +357,8 @@ int xfrm_remove_own(const union resolve_address *portal, struct fault *fault)
 	struct sweep sweep = { .portal = portal };
 	const int code = visit_policies(remove_if_own, &sweep, fault);
 
-	return sweep.code < 0 ? set_error(fault, sweep.code, "have the kernel pass plain text") : code;
+	return sweep.code < 0 ? set_error(fault, sweep.code, "have the kernel pass plain text")
+			      : code;
 }
 
 /* ---- per-socket policies ---- */

@@ -16,8 +16,8 @@
 
 /* priority of the policies that the IKE daemon installs for pathd; the lowest number wins */
 #define XFRM_OWN_PRIORITY 3260
-#define XFRM_TEMPLATES_MAX 6   /* the kernel's XFRM_MAX_DEPTH */
-#define XFRM_SOURCES_MAX 16    /* our limit: equals the limit on interfaces per login */
+#define XFRM_TEMPLATES_MAX 6 /* the kernel's XFRM_MAX_DEPTH */
+#define XFRM_SOURCES_MAX 16  /* our limit: equals the limit on interfaces per login */
 
 /** The transforms that a policy applies to outgoing packets or requires of incoming ones. */
 struct xfrm_templates {
@@ -32,7 +32,7 @@ struct xfrm_protection {
 	 * the other members are not valid
 	 */
 	bool encrypts;
-	bool own;      /* the outbound policy was installed for pathd */
+	bool own; /* the outbound policy was installed for pathd */
 	struct xfrm_templates out;
 	struct xfrm_templates in;
 };
@@ -63,7 +63,8 @@ int xfrm_find(const union resolve_address *source, const union resolve_address *
 	      struct xfrm_protection *out, struct fault *fault);
 
 /** xfrm_own_sources - list the source addresses of pathd's policies for @portal. 0 on success. */
-int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out, struct fault *fault);
+int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out,
+		     struct fault *fault);
 
 /**
  * xfrm_remove_own - delete pathd's policies to and from @portal. 0 on success.

@@ -234,17 +234,23 @@ static void log_in(const struct load_options *options, struct iscsi_login *login
 static void attach(struct plane *plane, const struct load_options *options, uint32_t path)
 {
 	const struct plane_session_config config = {
-		.session_id = path, .nexus = path + 1, .slots = 256, .coalesce = options->coalesce,
+		.session_id = path,
+		.nexus = path + 1,
+		.slots = 256,
+		.coalesce = options->coalesce,
 		.coalesce_us = 500,
-		.timers = { .path_timeout_ms = 1000, .nop_interval_ms = 500,
-			    .command_timeout_ms = 30000, .abort_timeout_ms = 5000 },
+		.timers = { .path_timeout_ms = 1000,
+			    .nop_interval_ms = 500,
+			    .command_timeout_ms = 30000,
+			    .abort_timeout_ms = 5000 },
 	};
 	struct iscsi_login *login = iscsi_login_new();
 	struct fault fault = { 0 };
 	const int fd = connect_to_portal(options->portals[path]);
 
 	log_in(options, login, fd, path);
-	if (plane_engine.session_attach(plane, &config, iscsi_login_negotiated(login), fd, &fault) < 0)
+	if (plane_engine.session_attach(plane, &config, iscsi_login_negotiated(login), fd, &fault) <
+	    0)
 		die("attach", &fault);
 	iscsi_login_free(login);
 }
@@ -253,12 +259,18 @@ static void publish(struct plane *plane, const struct load_options *options)
 {
 	struct plane_path paths[LOAD_PORTALS_MAX];
 	const struct plane_map_config config = {
-		.map_id = 1, .name = "load", .identity = "load",
-		.unit = { .block_size = 512, .capacity_blocks = options->size_bytes / 512,
-			  .write_cache = true, .physical_block_size = 512 },
+		.map_id = 1,
+		.name = "load",
+		.identity = "load",
+		.unit = { .block_size = 512,
+			  .capacity_blocks = options->size_bytes / 512,
+			  .write_cache = true,
+			  .physical_block_size = 512 },
 		.policy = policy_find(options->policy),
-		.no_path = PLANE_NO_PATH_FAIL, .rr_min_io = 1,
-		.paths = paths, .path_count = options->portal_count,
+		.no_path = PLANE_NO_PATH_FAIL,
+		.rr_min_io = 1,
+		.paths = paths,
+		.path_count = options->portal_count,
 	};
 	struct fault fault = { 0 };
 
@@ -268,9 +280,12 @@ static void publish(struct plane *plane, const struct load_options *options)
 		exit(2);
 	}
 	for (uint32_t i = 0; i < options->portal_count; i++)
-		paths[i] = (struct plane_path){ .path_id = i + 1, .session_id = i, .usable = true,
+		paths[i] = (struct plane_path){ .path_id = i + 1,
+						.session_id = i,
+						.usable = true,
 						.nexus = i + 1,
-						.lun = (uint64_t)options->lun << 48, .weight = 1 };
+						.lun = (uint64_t)options->lun << 48,
+						.weight = 1 };
 	if (plane_engine.map_publish(plane, &config, &fault) < 0)
 		die("publish", &fault);
 }
@@ -278,7 +293,8 @@ static void publish(struct plane *plane, const struct load_options *options)
 static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 			    enum plane_down reason, const struct fault *fault)
 {
-	fprintf(stderr, "engine-load: session %u ended: %s\n", session_id, fault ? fault->text : "");
+	fprintf(stderr, "engine-load: session %u ended: %s\n", session_id,
+		fault ? fault->text : "");
 }
 
 static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
@@ -291,7 +307,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			    const struct dsm_rule *rule)
+			      const struct dsm_rule *rule)
 {
 	/*
 	 * This is usually a unit attention on a new I_T nexus. Real errors are reported to

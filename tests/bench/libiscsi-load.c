@@ -87,7 +87,8 @@ static void run_until(struct load *load, double until_s)
 			.events = (short)iscsi_which_events(load->iscsi),
 		};
 
-		if (poll(&poll_for, 1, 1000) < 0 || iscsi_service(load->iscsi, poll_for.revents) < 0) {
+		if (poll(&poll_for, 1, 1000) < 0 ||
+		    iscsi_service(load->iscsi, poll_for.revents) < 0) {
 			fprintf(stderr, "libiscsi-load: %s\n", iscsi_get_error(load->iscsi));
 			exit(1);
 		}
@@ -99,9 +100,11 @@ static void log_in(struct load *load)
 	load->iscsi = iscsi_create_context("iqn.2026-01.org.example:libiscsi-load");
 	iscsi_set_targetname(load->iscsi, load->options.target);
 	iscsi_set_session_type(load->iscsi, ISCSI_SESSION_NORMAL);
-	iscsi_set_header_digest(load->iscsi, load->options.header_digest ? ISCSI_HEADER_DIGEST_CRC32C
-								    : ISCSI_HEADER_DIGEST_NONE);
-	if (iscsi_full_connect_sync(load->iscsi, load->options.portals[0], (int)load->options.lun)) {
+	iscsi_set_header_digest(load->iscsi, load->options.header_digest
+						     ? ISCSI_HEADER_DIGEST_CRC32C
+						     : ISCSI_HEADER_DIGEST_NONE);
+	if (iscsi_full_connect_sync(load->iscsi, load->options.portals[0],
+				    (int)load->options.lun)) {
 		fprintf(stderr, "libiscsi-load: %s\n", iscsi_get_error(load->iscsi));
 		exit(1);
 	}

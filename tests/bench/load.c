@@ -17,8 +17,26 @@ static const char usage[] =
 	"  --policy NAME --coalesce --header-digest --data-digest --busy-poll US\n"
 	"  --cpu-of PID                                  whose CPU time is measured\n";
 
-enum { PORTAL = 1, TARGET, LUN, SOCKET, EXPORT, BLOCK, DEPTH, WRITE, SEQUENTIAL, SIZE, SECONDS,
-       COUNT, POLICY, COALESCE, HEADER_DIGEST, DATA_DIGEST, BUSY, CPU };
+enum {
+	PORTAL = 1,
+	TARGET,
+	LUN,
+	SOCKET,
+	EXPORT,
+	BLOCK,
+	DEPTH,
+	WRITE,
+	SEQUENTIAL,
+	SIZE,
+	SECONDS,
+	COUNT,
+	POLICY,
+	COALESCE,
+	HEADER_DIGEST,
+	DATA_DIGEST,
+	BUSY,
+	CPU
+};
 
 static void parse_option(struct load_options *options, int option, const char *value)
 {
@@ -27,23 +45,57 @@ static void parse_option(struct load_options *options, int option, const char *v
 		if (options->portal_count < LOAD_PORTALS_MAX)
 			options->portals[options->portal_count++] = value;
 		break;
-	case TARGET: options->target = value; break;
-	case LUN: options->lun = (uint32_t)strtoul(value, NULL, 0); break;
-	case SOCKET: options->socket = value; break;
-	case EXPORT: options->export = value; break;
-	case BLOCK: options->block_bytes = (uint32_t)strtoul(value, NULL, 0); break;
-	case DEPTH: options->depth = (uint32_t)strtoul(value, NULL, 0); break;
-	case WRITE: options->write = true; break;
-	case SEQUENTIAL: options->sequential = true; break;
-	case SIZE: options->size_bytes = strtoull(value, NULL, 0); break;
-	case SECONDS: options->seconds = strtod(value, NULL); break;
-	case COUNT: options->count = strtoull(value, NULL, 0); break;
-	case POLICY: options->policy = value; break;
-	case COALESCE: options->coalesce = true; break;
-	case HEADER_DIGEST: options->header_digest = true; break;
-	case DATA_DIGEST: options->data_digest = true; break;
-	case BUSY: options->busy_poll_us = (uint32_t)strtoul(value, NULL, 0); break;
-	case CPU: options->cpu_of = atoi(value); break;
+	case TARGET:
+		options->target = value;
+		break;
+	case LUN:
+		options->lun = (uint32_t)strtoul(value, NULL, 0);
+		break;
+	case SOCKET:
+		options->socket = value;
+		break;
+	case EXPORT:
+		options->export = value;
+		break;
+	case BLOCK:
+		options->block_bytes = (uint32_t)strtoul(value, NULL, 0);
+		break;
+	case DEPTH:
+		options->depth = (uint32_t)strtoul(value, NULL, 0);
+		break;
+	case WRITE:
+		options->write = true;
+		break;
+	case SEQUENTIAL:
+		options->sequential = true;
+		break;
+	case SIZE:
+		options->size_bytes = strtoull(value, NULL, 0);
+		break;
+	case SECONDS:
+		options->seconds = strtod(value, NULL);
+		break;
+	case COUNT:
+		options->count = strtoull(value, NULL, 0);
+		break;
+	case POLICY:
+		options->policy = value;
+		break;
+	case COALESCE:
+		options->coalesce = true;
+		break;
+	case HEADER_DIGEST:
+		options->header_digest = true;
+		break;
+	case DATA_DIGEST:
+		options->data_digest = true;
+		break;
+	case BUSY:
+		options->busy_poll_us = (uint32_t)strtoul(value, NULL, 0);
+		break;
+	case CPU:
+		options->cpu_of = atoi(value);
+		break;
 	default:
 		fputs(usage, stderr);
 		exit(2);
@@ -53,22 +105,36 @@ static void parse_option(struct load_options *options, int option, const char *v
 void load_options_read(struct load_options *options, int argc, char **argv)
 {
 	static const struct option names[] = {
-		{ "portal", 1, NULL, PORTAL }, { "target", 1, NULL, TARGET },
-		{ "lun", 1, NULL, LUN }, { "socket", 1, NULL, SOCKET },
-		{ "export", 1, NULL, EXPORT }, { "block", 1, NULL, BLOCK },
-		{ "depth", 1, NULL, DEPTH }, { "write", 0, NULL, WRITE },
-		{ "sequential", 0, NULL, SEQUENTIAL }, { "size", 1, NULL, SIZE },
-		{ "seconds", 1, NULL, SECONDS }, { "count", 1, NULL, COUNT },
-		{ "policy", 1, NULL, POLICY }, { "coalesce", 0, NULL, COALESCE },
+		{ "portal", 1, NULL, PORTAL },
+		{ "target", 1, NULL, TARGET },
+		{ "lun", 1, NULL, LUN },
+		{ "socket", 1, NULL, SOCKET },
+		{ "export", 1, NULL, EXPORT },
+		{ "block", 1, NULL, BLOCK },
+		{ "depth", 1, NULL, DEPTH },
+		{ "write", 0, NULL, WRITE },
+		{ "sequential", 0, NULL, SEQUENTIAL },
+		{ "size", 1, NULL, SIZE },
+		{ "seconds", 1, NULL, SECONDS },
+		{ "count", 1, NULL, COUNT },
+		{ "policy", 1, NULL, POLICY },
+		{ "coalesce", 0, NULL, COALESCE },
 		{ "header-digest", 0, NULL, HEADER_DIGEST },
-		{ "data-digest", 0, NULL, DATA_DIGEST }, { "busy-poll", 1, NULL, BUSY },
-		{ "cpu-of", 1, NULL, CPU }, { 0 },
+		{ "data-digest", 0, NULL, DATA_DIGEST },
+		{ "busy-poll", 1, NULL, BUSY },
+		{ "cpu-of", 1, NULL, CPU },
+		{ 0 },
 	};
 	int option;
 
 	*options = (struct load_options){
-		.target = "iqn.2026-01.org.example:null", .export = "", .policy = "least-queue-depth",
-		.size_bytes = 1ull << 30, .block_bytes = 4096, .depth = 32, .seconds = 1.0,
+		.target = "iqn.2026-01.org.example:null",
+		.export = "",
+		.policy = "least-queue-depth",
+		.size_bytes = 1ull << 30,
+		.block_bytes = 4096,
+		.depth = 32,
+		.seconds = 1.0,
 	};
 	while ((option = getopt_long(argc, argv, "", names, NULL)) != -1)
 		parse_option(options, option, optarg);

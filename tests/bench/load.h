@@ -27,15 +27,15 @@ struct load_options {
 	bool coalesce;
 	bool header_digest, data_digest;
 	uint32_t busy_poll_us;
-	double seconds;   /* measurement time; an extra fifth of it is run first as warm-up */
-	uint64_t count;   /* if not 0: run exactly this many I/Os, without warm-up */
-	int cpu_of;       /* PID whose CPU time is measured; 0: this process */
+	double seconds; /* measurement time; an extra fifth of it is run first as warm-up */
+	uint64_t count; /* if not 0: run exactly this many I/Os, without warm-up */
+	int cpu_of;     /* PID whose CPU time is measured; 0: this process */
 };
 
 /** Counters for the measurement interval. */
 struct load_window {
 	uint64_t ios;
-	double started_s, ended_s;         /* CLOCK_MONOTONIC */
+	double started_s, ended_s;           /* CLOCK_MONOTONIC */
 	double cpu_started_us, cpu_ended_us; /* CPU time of the measured process */
 };
 

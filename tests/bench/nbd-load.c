@@ -31,8 +31,8 @@ struct load {
 	uint64_t started;
 	uint8_t *send_buffer; /* requests, each write followed by its data */
 	uint8_t *receive_buffer;
-	size_t held;        /* bytes of an incomplete reply in receive_buffer */
-	size_t skip;        /* bytes of read data that are still to be discarded */
+	size_t held; /* bytes of an incomplete reply in receive_buffer */
+	size_t skip; /* bytes of read data that are still to be discarded */
 };
 
 static void fail(const char *what)
@@ -184,8 +184,8 @@ static void disconnect(struct load *load)
 	uint8_t *at = message;
 
 	while (load->outstanding || load->skip) {
-		const ssize_t got =
-			recv(load->fd, load->receive_buffer + load->held, RECEIVE_BYTES - load->held, 0);
+		const ssize_t got = recv(load->fd, load->receive_buffer + load->held,
+					 RECEIVE_BYTES - load->held, 0);
 
 		if (got <= 0)
 			return;
@@ -208,7 +208,8 @@ static void run_until(struct load *load, double until_s)
 		send_requests(load, true);
 		if (!load->outstanding && !load->skip)
 			return;
-		got = recv(load->fd, load->receive_buffer + load->held, RECEIVE_BYTES - load->held, 0);
+		got = recv(load->fd, load->receive_buffer + load->held, RECEIVE_BYTES - load->held,
+			   0);
 		if (got <= 0)
 			fail("receive");
 		parse_replies(load, load->held + (size_t)got);

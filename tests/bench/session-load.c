@@ -12,7 +12,7 @@
 
 #include "../unit/initiator/peer.h"
 
-#define IO_BYTES  4096
+#define IO_BYTES 4096
 #define DEPTH_MAX 128
 #define PDU_BYTES (ISCSI_BHS_BYTES + 4 + IO_BYTES + 4)
 
@@ -103,7 +103,8 @@ void measured_receive(struct load *load)
 void measured_copy(struct load *load)
 {
 	for (unsigned int i = 0; i < load->depth; i++)
-		memcpy(load->buffers[i].iov_base, load->responses + (size_t)i * PDU_BYTES, IO_BYTES);
+		memcpy(load->buffers[i].iov_base, load->responses + (size_t)i * PDU_BYTES,
+		       IO_BYTES);
 	load->done += load->depth;
 }
 
@@ -160,7 +161,8 @@ static void round_trip(struct load *load)
 	measured_submit(load);
 	load->response_bytes = 0;
 	for (unsigned int i = 0; i < load->depth; i++)
-		load->response_bytes += build_response(load, load->responses + load->response_bytes, i);
+		load->response_bytes += build_response(load, load->responses + load->response_bytes,
+						       i);
 	measured_receive(load);
 }
 
@@ -173,8 +175,8 @@ int main(int argc, char **argv)
 	if (argc != 5)
 		return 2;
 	copy = strcmp(argv[1], "copy") == 0;
-	load.direction = strcmp(argv[1], "write") == 0 ? ISCSI_DIRECTION_WRITE :
-							 ISCSI_DIRECTION_READ;
+	load.direction = strcmp(argv[1], "write") == 0 ? ISCSI_DIRECTION_WRITE
+						       : ISCSI_DIRECTION_READ;
 	load.depth = (unsigned int)strtoul(argv[2], NULL, 10);
 	rounds = strtoul(argv[3], NULL, 10);
 	load.digests = argv[4][0] == '1';

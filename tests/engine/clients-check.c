@@ -27,7 +27,7 @@
 #include "rig.h"
 
 #define TIMEOUT_MS 20000 /* generous, because the host may be under heavy load */
-#define NO_REPLY_MS 300    /* how long to wait before concluding that no reply will arrive */
+#define NO_REPLY_MS 300  /* how long to wait before concluding that no reply will arrive */
 #define BLOCK 512
 #define MUTE_BYTE (2048 * BLOCK) /* the target never completes I/O that starts here */
 
@@ -410,7 +410,8 @@ static void accept_does_not_spin_when_out_of_descriptors(void **state)
 	struct rlimit before, none;
 	uint64_t start_ms;
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s/nbd/rig.sock", rig.options.run_dir);
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/nbd/rig.sock",
+		 rig.options.run_dir);
 	getrlimit(RLIMIT_NOFILE, &before);
 	none = (struct rlimit){ 0, before.rlim_max };
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
@@ -543,11 +544,16 @@ int main(void)
 						set_up_little_memory, tear_down),
 		cmocka_unit_test_setup_teardown(blocked_sender_resumes_when_memory_is_freed,
 						set_up_little_memory, tear_down),
-		cmocka_unit_test_setup_teardown(flush_reports_write_error_seen_by_path_check, set_up_faulty, tear_down),
-		cmocka_unit_test_setup_teardown(flush_reports_write_error_seen_on_unusable_path, set_up_faulty, tear_down),
-		cmocka_unit_test_setup_teardown(stale_path_table_does_not_end_lun_revalidation, set_up_faulty, tear_down),
-		cmocka_unit_test_setup_teardown(lun_change_on_one_session_pauses_all_sessions, set_up_faulty_pair, tear_down),
-		cmocka_unit_test_setup_teardown(read_with_residual_overflow_fails_with_eio, set_up_4k_blocks, tear_down),
+		cmocka_unit_test_setup_teardown(flush_reports_write_error_seen_by_path_check,
+						set_up_faulty, tear_down),
+		cmocka_unit_test_setup_teardown(flush_reports_write_error_seen_on_unusable_path,
+						set_up_faulty, tear_down),
+		cmocka_unit_test_setup_teardown(stale_path_table_does_not_end_lun_revalidation,
+						set_up_faulty, tear_down),
+		cmocka_unit_test_setup_teardown(lun_change_on_one_session_pauses_all_sessions,
+						set_up_faulty_pair, tear_down),
+		cmocka_unit_test_setup_teardown(read_with_residual_overflow_fails_with_eio,
+						set_up_4k_blocks, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("clients", tests, NULL, NULL);

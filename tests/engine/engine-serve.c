@@ -17,20 +17,47 @@ static const char usage[] =
 	"  --rr-min-io N --no-proof --stay-down --claim N[M]\n"
 	"Prints \"ready DIR/nbd/rig.sock\", then events; SIGUSR1: statistics.\n";
 
-enum { TARGET = 1, PORTAL, RUN, POLICY, PATH_TIMEOUT, NO_PATH, REINSTATE, COALESCE, SLOTS, READ_ONLY,
-       QUIET, WRITE_SAME, RR_MIN_IO, UNMAP, MAX_TRANSFER, NO_PROOF, STAY_DOWN,
-       CLAIM };
+enum {
+	TARGET = 1,
+	PORTAL,
+	RUN,
+	POLICY,
+	PATH_TIMEOUT,
+	NO_PATH,
+	REINSTATE,
+	COALESCE,
+	SLOTS,
+	READ_ONLY,
+	QUIET,
+	WRITE_SAME,
+	RR_MIN_IO,
+	UNMAP,
+	MAX_TRANSFER,
+	NO_PROOF,
+	STAY_DOWN,
+	CLAIM
+};
 
 static const struct option options[] = {
-	{ "target", 1, NULL, TARGET }, { "portal", 1, NULL, PORTAL }, { "run", 1, NULL, RUN },
-	{ "policy", 1, NULL, POLICY }, { "path-timeout", 1, NULL, PATH_TIMEOUT },
-	{ "no-path-timeout", 1, NULL, NO_PATH }, { "reinstate-timeout", 1, NULL, REINSTATE },
-	{ "coalesce", 0, NULL, COALESCE }, { "slots", 1, NULL, SLOTS },
-	{ "read-only", 0, NULL, READ_ONLY }, { "quiet", 0, NULL, QUIET },
-	{ "write-same", 0, NULL, WRITE_SAME }, { "rr-min-io", 1, NULL, RR_MIN_IO },
-	{ "unmap", 0, NULL, UNMAP }, { "max-transfer", 1, NULL, MAX_TRANSFER },
-	{ "no-proof", 0, NULL, NO_PROOF }, { "stay-down", 0, NULL, STAY_DOWN },
-	{ "claim", 1, NULL, CLAIM }, { 0 },
+	{ "target", 1, NULL, TARGET },
+	{ "portal", 1, NULL, PORTAL },
+	{ "run", 1, NULL, RUN },
+	{ "policy", 1, NULL, POLICY },
+	{ "path-timeout", 1, NULL, PATH_TIMEOUT },
+	{ "no-path-timeout", 1, NULL, NO_PATH },
+	{ "reinstate-timeout", 1, NULL, REINSTATE },
+	{ "coalesce", 0, NULL, COALESCE },
+	{ "slots", 1, NULL, SLOTS },
+	{ "read-only", 0, NULL, READ_ONLY },
+	{ "quiet", 0, NULL, QUIET },
+	{ "write-same", 0, NULL, WRITE_SAME },
+	{ "rr-min-io", 1, NULL, RR_MIN_IO },
+	{ "unmap", 0, NULL, UNMAP },
+	{ "max-transfer", 1, NULL, MAX_TRANSFER },
+	{ "no-proof", 0, NULL, NO_PROOF },
+	{ "stay-down", 0, NULL, STAY_DOWN },
+	{ "claim", 1, NULL, CLAIM },
+	{ 0 },
 };
 
 static void set_no_path(struct rig_options *out, const char *value)
@@ -136,7 +163,8 @@ static int on_sigusr1(sd_event_source *source, const struct signalfd_siginfo *in
 
 int main(int argc, char **argv)
 {
-	struct rig rig = { .options = { .verbose = true, .no_path = PLANE_NO_PATH_TIMEOUT,
+	struct rig rig = { .options = { .verbose = true,
+					.no_path = PLANE_NO_PATH_TIMEOUT,
 					.no_path_timeout_ms = 30000 } };
 	sigset_t signals;
 	int result;

@@ -76,10 +76,14 @@ static void writes_of_all_sizes_are_read_back(void **state)
 	static const struct {
 		uint64_t offset;
 		size_t length;
-	} cases[] = { { 0, 512 },	       { 512, 1024 },	      { 4096, 4096 },
-		     { MIB - 512, 64 * KIB },  { 8 * MIB, 64 * KIB + 512 },
-		     { 16 * MIB, MIB },	       { 20 * MIB, 3 * MIB + 512 },
-		     { 32 * MIB, 32 * MIB } };
+	} cases[] = { { 0, 512 },
+		      { 512, 1024 },
+		      { 4096, 4096 },
+		      { MIB - 512, 64 * KIB },
+		      { 8 * MIB, 64 * KIB + 512 },
+		      { 16 * MIB, MIB },
+		      { 20 * MIB, 3 * MIB + 512 },
+		      { 32 * MIB, 32 * MIB } };
 	struct nbd_handle *nbd = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -27,7 +27,7 @@ struct io_test {
 	uint64_t start_ms;
 	int64_t cookies[COUNT];
 	uint64_t done_ms[COUNT]; /* relative to start_ms; 0: not complete yet */
-	int position[COUNT];        /* position in completion order, from 1 */
+	int position[COUNT];     /* position in completion order, from 1 */
 	int completed;
 	uint8_t data[COUNT][BLOCK];
 };
@@ -55,7 +55,8 @@ static void run_until(struct io_test *io_test, int wanted, uint64_t until_ms)
 
 			if (io_test->cookies[i] <= 0 || io_test->done_ms[i])
 				continue;
-			completed = nbd_aio_command_completed(io_test->nbd, (uint64_t)io_test->cookies[i]);
+			completed = nbd_aio_command_completed(io_test->nbd,
+							      (uint64_t)io_test->cookies[i]);
 			assert_int_not_equal(completed, -1);
 			if (!completed)
 				continue;
@@ -78,18 +79,18 @@ static void overlapping_io_waits_for_unacked_write(void **state)
 	memset(io_test->data[LATER_WRITE], 'b', BLOCK);
 	memset(io_test->data[OTHER_WRITE], 'c', BLOCK);
 	io_test->start_ms = now_ms();
-	io_test->cookies[UNACKED_WRITE] =
-		nbd_aio_pwrite(io_test->nbd, io_test->data[UNACKED_WRITE], BLOCK, 0, NBD_NULL_COMPLETION, 0);
+	io_test->cookies[UNACKED_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[UNACKED_WRITE],
+							 BLOCK, 0, NBD_NULL_COMPLETION, 0);
 	run_until(io_test, COUNT, PATH_TIMEOUT_MS + 200); /* the path has failed by then */
 	assert_int_equal(io_test->done_ms[UNACKED_WRITE], 0);
 
 	/* These two overlap only half of the first write, which is enough to delay them. */
-	io_test->cookies[LATER_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[LATER_WRITE], BLOCK,
-						     BLOCK / 2, NBD_NULL_COMPLETION, 0);
+	io_test->cookies[LATER_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[LATER_WRITE],
+						       BLOCK, BLOCK / 2, NBD_NULL_COMPLETION, 0);
 	io_test->cookies[LATER_READ] = nbd_aio_pread(io_test->nbd, io_test->data[LATER_READ], BLOCK,
-						   BLOCK / 2, NBD_NULL_COMPLETION, 0);
-	io_test->cookies[OTHER_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[OTHER_WRITE], BLOCK,
-						     BLOCK * 2, NBD_NULL_COMPLETION, 0);
+						     BLOCK / 2, NBD_NULL_COMPLETION, 0);
+	io_test->cookies[OTHER_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[OTHER_WRITE],
+						       BLOCK, BLOCK * 2, NBD_NULL_COMPLETION, 0);
 	run_until(io_test, OTHER_WRITE, PATH_TIMEOUT_MS + REINSTATE_TIMEOUT_MS - 500);
 	assert_int_not_equal(io_test->done_ms[OTHER_WRITE], 0); /* this write does not overlap */
 	assert_int_equal(io_test->done_ms[UNACKED_WRITE], 0);
@@ -127,7 +128,8 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(overlapping_io_waits_for_unacked_write, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(overlapping_io_waits_for_unacked_write, set_up,
+						tear_down),
 	};
 
 	return cmocka_run_group_tests_name("order", tests, NULL, NULL);

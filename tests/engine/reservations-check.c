@@ -21,8 +21,8 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define TIMEOUT_MS 20000 /* generous, because the host may be under heavy load */
-#define NO_REPLY_MS 300    /* how long to wait before concluding that no reply will arrive */
+#define TIMEOUT_MS 20000       /* generous, because the host may be under heavy load */
+#define NO_REPLY_MS 300        /* how long to wait before concluding that no reply will arrive */
 #define MUTE_BYTE (2048 * 512) /* the target never completes I/O that starts here */
 
 #define PEER 0
@@ -65,7 +65,8 @@ static uint8_t persistent_reserve_out(uint32_t session_id, enum action action, u
 
 static struct plane_result reset_lun(uint32_t session_id)
 {
-	struct plane_command command = { .session_id = session_id, .reset = true,
+	struct plane_command command = { .session_id = session_id,
+					 .reset = true,
 					 .timeout_ms = TIMEOUT_MS };
 
 	return rig_execute(&rig, &command);
@@ -96,8 +97,11 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
 	struct plane_command clear = {
-		.cdb = { 0x5f, 6, [8] = 24 }, .cdb_length = 10, .data_out = true,
-		.data = (uint8_t[24]){ [15] = PEER_KEY }, .data_length = 24,
+		.cdb = { 0x5f, 6, [8] = 24 },
+		.cdb_length = 10,
+		.data_out = true,
+		.data = (uint8_t[24]){ [15] = PEER_KEY },
+		.data_length = 24,
 		.timeout_ms = TIMEOUT_MS,
 	};
 
@@ -184,8 +188,12 @@ static void reserve_in_and_out_commands_are_executed(void **state)
 {
 	uint8_t keys[64];
 	struct plane_command read_keys = {
-		.session_id = OURS, .cdb = { 0x5e, [8] = sizeof(keys) }, .cdb_length = 10,
-		.data = keys, .data_length = sizeof(keys), .timeout_ms = TIMEOUT_MS,
+		.session_id = OURS,
+		.cdb = { 0x5e, [8] = sizeof(keys) },
+		.cdb_length = 10,
+		.data = keys,
+		.data_length = sizeof(keys),
+		.timeout_ms = TIMEOUT_MS,
 	};
 	struct plane_result result;
 
@@ -204,8 +212,8 @@ static bool both_were_retried(void *owner)
 	struct plane_path_stats peer, ours;
 
 	return plane_engine.path_stats(rig.plane, RIG_MAP, 100 + PEER, &peer) &&
-	       plane_engine.path_stats(rig.plane, RIG_MAP, 100 + OURS, &ours) &&
-	       peer.retries > 0 && ours.retries > 0;
+	       plane_engine.path_stats(rig.plane, RIG_MAP, 100 + OURS, &ours) && peer.retries > 0 &&
+	       ours.retries > 0;
 }
 
 static bool two_are_in_flight(void *owner)

@@ -30,7 +30,8 @@ uint64_t rig_now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static void log_event(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void log_event(struct rig *rig, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 static void log_event(struct rig *rig, const char *format, ...)
 {
 	char line[512];
@@ -165,7 +166,7 @@ static int on_reinstate_timeout(sd_event_source *source, uint64_t now_us, void *
 	const struct rig_path *path = userdata;
 
 	plane_engine.session_drained(path->rig->plane, (uint32_t)(path - path->rig->paths),
-				    path->lost_nexus, NULL);
+				     path->lost_nexus, NULL);
 	return 0;
 }
 
@@ -175,7 +176,8 @@ static void start_reinstate_timer(struct rig *rig, size_t index)
 
 	path->proof = sd_event_source_disable_unref(path->proof);
 	sd_event_add_time_relative(rig->event, &path->proof, CLOCK_MONOTONIC,
-				   rig->options.reinstate_ms * 1000ULL, 1000, on_reinstate_timeout, path);
+				   rig->options.reinstate_ms * 1000ULL, 1000, on_reinstate_timeout,
+				   path);
 }
 
 static void retry_soon(struct rig *rig, size_t index)
@@ -196,7 +198,8 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 	rig->paths[session_id].lost_nexus = nexus;
 	rig->seen.downs++;
 	rig->seen.last_reason = reason;
-	log_event(rig, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason, fault->text);
+	log_event(rig, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason,
+		  fault->text);
 	start_reinstate_timer(rig, session_id);
 	if (!rig->options.stay_down)
 		retry_soon(rig, session_id);
@@ -216,7 +219,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			    const struct dsm_rule *rule)
+			      const struct dsm_rule *rule)
 {
 	struct rig *rig = owner;
 
@@ -322,7 +325,8 @@ static bool read_capacity(struct rig *rig)
 
 	/* The first commands on a new I_T nexus may return unit attentions, so retry. */
 	for (int attempt = 0; attempt < 5; attempt++) {
-		struct plane_command command = { .data = data, .data_length = sizeof(data),
+		struct plane_command command = { .data = data,
+						 .data_length = sizeof(data),
 						 .timeout_ms = 5000 };
 		struct plane_result result;
 

@@ -29,12 +29,12 @@ struct rig_options {
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
 	uint32_t rr_min_io;
-	uint64_t claim_bytes; /* capacity to publish; 0: the real capacity of the LUN */
-	bool stay_down;   /* do not reconnect a failed session */
-	uint32_t reinstate_ms; /* longest hold of unacknowledged writes; default 3000 */
-	bool no_drain_on_login;         /* a reconnect does not release unacknowledged writes */
+	uint64_t claim_bytes;        /* capacity to publish; 0: the real capacity of the LUN */
+	bool stay_down;              /* do not reconnect a failed session */
+	uint32_t reinstate_ms;       /* longest hold of unacknowledged writes; default 3000 */
+	bool no_drain_on_login;      /* a reconnect does not release unacknowledged writes */
 	const struct plane_nbd *nbd; /* NULL: the engine's defaults */
-	bool verbose;     /* print each event to stdout */
+	bool verbose;                /* print each event to stdout */
 	void (*on_event)(void *owner, const char *line);
 	void *owner;
 };

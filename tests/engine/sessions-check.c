@@ -87,7 +87,8 @@ static void commands_return_status_data_and_sense(void **state)
 	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	assert_int_equal(result.status, SCSI_GOOD);
 
-	command = (struct plane_command){ .data = data, .data_length = sizeof(data),
+	command = (struct plane_command){ .data = data,
+					  .data_length = sizeof(data),
 					  .timeout_ms = TIMEOUT_MS };
 	command.cdb_length = (uint8_t)scsi_cdb_inquiry(command.cdb, sizeof(data));
 	result = rig_execute(&rig, &command);
@@ -317,21 +318,32 @@ static void closing_with_commands_outstanding_is_safe(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(commands_return_status_data_and_sense, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(commands_without_a_session_are_not_sent, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(attaching_an_attached_session_fails, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(logout_closes_session_with_reason_logout, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(commands_return_status_data_and_sense, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(commands_without_a_session_are_not_sent, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(attaching_an_attached_session_fails, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(logout_closes_session_with_reason_logout, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(drop_closes_session_immediately, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(path_with_stale_nexus_is_not_used, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(path_with_stale_nexus_is_not_used, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(unusable_path_is_not_used, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(invalid_map_config_is_rejected, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(map_remove_deletes_socket_and_statistics, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(new_client_sees_size_of_resized_map, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(clients_of_a_removed_map_are_disconnected, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(map_remove_deletes_socket_and_statistics, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(new_client_sees_size_of_resized_map, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(clients_of_a_removed_map_are_disconnected, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(nbd_socket_has_mode_0660, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(statistics_exist_only_for_known_objects, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(sockets_discard_unsent_data_on_close, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(closing_with_commands_outstanding_is_safe, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(statistics_exist_only_for_known_objects, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(sockets_discard_unsent_data_on_close, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(closing_with_commands_outstanding_is_safe, set_up,
+						tear_down),
 	};
 
 	return cmocka_run_group_tests_name("sessions", tests, NULL, NULL);

@@ -27,9 +27,9 @@
 #include "game/virtual.h"
 
 #define PORTALS 3
-#define PATHS 32 /* administrator commands use path IDs 1 .. PATHS */
+#define PATHS 32             /* administrator commands use path IDs 1 .. PATHS */
 #define SIMULATION_MS 300000 /* less than the long reinstate-timeout */
-#define OUTAGE_MS 7000 /* more than the default one */
+#define OUTAGE_MS 7000       /* more than the default one */
 
 struct daemon {
 	struct pool *pool;
@@ -66,7 +66,8 @@ static void on_event(void *owner, const struct manager_event *event)
 	struct harness *harness = owner;
 	struct manager_status status;
 
-	if (!harness->default_timeout || !event->name || strcmp(event->name, "write-drain-timeout") != 0)
+	if (!harness->default_timeout || !event->name ||
+	    strcmp(event->name, "write-drain-timeout") != 0)
 		return;
 	manager_status(harness->daemon.manager, &status);
 	if (status.paths_usable == 0 && !harness->logged_out && !harness->play.target.hostile) {
@@ -93,7 +94,9 @@ static void start_daemon(struct harness *harness)
 	setup.pool = daemon->pool;
 	setup.store = daemon->store;
 	check(manager_open(&setup, &daemon->manager, &fault), &fault);
-	check(manager_subscribe(daemon->manager, 0, on_event, harness, &daemon->subscription, &fault), &fault);
+	check(manager_subscribe(daemon->manager, 0, on_event, harness, &daemon->subscription,
+				&fault),
+	      &fault);
 }
 
 static void stop_daemon(struct harness *harness)
@@ -147,7 +150,8 @@ static void log_in(struct harness *harness, const struct manager_reply *reply)
 	struct manager *manager = harness->daemon.manager;
 	struct fault fault = { 0 };
 
-	check(manager_target_add(manager, TARGET_NAME, portals, PORTALS, &transient, &ignore_reply, &fault),
+	check(manager_target_add(manager, TARGET_NAME, portals, PORTALS, &transient, &ignore_reply,
+				 &fault),
 	      &fault);
 	check(manager_login(manager, TARGET_NAME, NULL, 0, &persistent, reply, &fault), &fault);
 }
@@ -157,7 +161,8 @@ static void run_admin_command(struct harness *harness, uint32_t what)
 {
 	static const char *const policies[] = { "failover", "round-robin", "least-queue-depth" };
 	const struct manager_reply ignore_reply = { .done = on_done_ignore };
-	const struct manager_session_selector which = { .has_session = true, .session_id = 1 + what % PORTALS };
+	const struct manager_session_selector which = { .has_session = true,
+							.session_id = 1 + what % PORTALS };
 	struct manager *manager = harness->daemon.manager;
 	struct fault fault = { 0 };
 
@@ -166,12 +171,14 @@ static void run_admin_command(struct harness *harness, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		manager_path_fail(manager, 1 + input_byte(&harness->play.input) % PATHS, true, &fault);
+		manager_path_fail(manager, 1 + input_byte(&harness->play.input) % PATHS, true,
+				  &fault);
 		break;
 	case 4:
 	case 5:
 	case 6:
-		manager_path_reinstate(manager, 1 + input_byte(&harness->play.input) % PATHS, &fault);
+		manager_path_reinstate(manager, 1 + input_byte(&harness->play.input) % PATHS,
+				       &fault);
 		break;
 	case 7:
 	case 8:
@@ -187,8 +194,8 @@ static void run_admin_command(struct harness *harness, uint32_t what)
 		manager_rescan(manager, &which, &ignore_reply, &fault);
 		break;
 	default:
-		manager_policy_set(manager, "mpath0", policies[what % ARRAY_SIZE(policies)], NULL, 0,
-				   &ignore_reply, &fault);
+		manager_policy_set(manager, "mpath0", policies[what % ARRAY_SIZE(policies)], NULL,
+				   0, &ignore_reply, &fault);
 		break;
 	}
 }
@@ -282,7 +289,8 @@ static void open_harness(struct harness *harness)
 
 	assert(config);
 	harness->config = config;
-	snprintf(config->daemon.run_dir, sizeof(config->daemon.run_dir), "%s", simulation_directory());
+	snprintf(config->daemon.run_dir, sizeof(config->daemon.run_dir), "%s",
+		 simulation_directory());
 	strcpy(config->initiator.name, "iqn.2026-01.org.example:player");
 	harness->default_timeout = rules & 4;
 	if (!harness->default_timeout)
@@ -348,7 +356,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	simulation_open(&harness.play, data, size, maps, ARRAY_SIZE(maps));
 	open_harness(&harness);
 	end_ms = virtual_now_ms() + SIMULATION_MS;
-	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.play.input.left > 0 && virtual_now_ms() < end_ms; i++)
+	for (int i = 0;
+	     i < SIMULATION_STEPS_MAX && harness.play.input.left > 0 && virtual_now_ms() < end_ms;
+	     i++)
 		run_step(&harness);
 	if (!harness.play.target.hostile)
 		recover_and_verify(&harness);

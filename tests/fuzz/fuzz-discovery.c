@@ -39,8 +39,8 @@ static void consume_request(struct iscsi_discovery *discovery, uint8_t header[IS
 	iscsi_discovery_sent(discovery, length);
 }
 
-static int feed_response(struct iscsi_discovery *discovery, const uint8_t *bytes, size_t size, size_t chunk_bytes,
-		struct fault *fault)
+static int feed_response(struct iscsi_discovery *discovery, const uint8_t *bytes, size_t size,
+			 size_t chunk_bytes, struct fault *fault)
 {
 	size_t done = 0;
 	int result = ISCSI_DISCOVERY_WAIT;
@@ -117,8 +117,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			pdu[data[4] % ISCSI_BHS_BYTES] ^= data[4];
 		memcpy(pdu + ISCSI_BHS_BYTES, data + PDU_HEADER, length);
 		memset(pdu + ISCSI_BHS_BYTES + length, 0, 4);
-		result = feed_response(discovery, pdu, ISCSI_BHS_BYTES + length + pad4((uint32_t)length), chunk_bytes,
-			      &fault);
+		result = feed_response(discovery, pdu,
+				       ISCSI_BHS_BYTES + length + pad4((uint32_t)length),
+				       chunk_bytes, &fault);
 		data += PDU_HEADER + length;
 		size -= PDU_HEADER + length;
 	}

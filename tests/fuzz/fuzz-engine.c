@@ -46,13 +46,12 @@ struct harness {
 	struct plane *plane;
 	struct sim_session sessions[SESSIONS];
 	uint32_t config_bits; /* input bits that select the configuration */
-	bool split_io;    /* limit the transfer length, so that I/O is split */
-	bool protected; /* hold I/O after a reservation conflict until the keys are checked */
+	bool split_io;        /* limit the transfer length, so that I/O is split */
+	bool protected;       /* hold I/O after a reservation conflict until the keys are checked */
 	uint32_t checks[TARGET_LUNS];
 };
 
 static const char *const maps[TARGET_LUNS] = { "game", "other-game" };
-
 
 /* ---- the manager ---- */
 
@@ -201,7 +200,8 @@ static void log_in(struct harness *harness, uint32_t id)
 		return;
 	assert(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0);
 	target_attach(&harness->play.target, id, ends[1]);
-	assert(plane_engine.session_attach(harness->plane, &config, &negotiated, ends[0], &fault) == 0);
+	assert(plane_engine.session_attach(harness->plane, &config, &negotiated, ends[0], &fault) ==
+	       0);
 	session->nexus++;
 	session->up = true;
 	publish_all(harness);
@@ -235,7 +235,7 @@ static void on_luns_suspect(void *owner, uint32_t id, uint64_t doubts)
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-		       const struct dsm_rule *rule)
+			      const struct dsm_rule *rule)
 {
 	struct harness *harness = owner;
 	const uint32_t unit = map_id - MAP;
@@ -369,7 +369,8 @@ static void open_harness(struct harness *harness)
 
 		session->harness = harness;
 		for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
-			session->paths[unit] = (struct sim_path){ .session = session, .unit = unit };
+			session->paths[unit] = (struct sim_path){ .session = session,
+								  .unit = unit };
 	}
 	log_in_all(harness);
 }

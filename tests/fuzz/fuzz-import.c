@@ -35,7 +35,7 @@ static void remove_root(void)
 static void make_root(void)
 {
 	static const char *const directories[] = { "", "/etc", "/etc/iscsi", "/etc/iscsi/nodes",
-					       "/etc/iscsi/nodes/t" };
+						   "/etc/iscsi/nodes/t" };
 	char path[128];
 
 	snprintf(root, sizeof(root), "/dev/shm/fuzz-import-%d", (int)getpid());

@@ -40,8 +40,8 @@ static void check_list(struct iscsi_discovery *found)
 		struct iscsi_address again;
 
 		assert(iscsi_target_fold(record.spelling, folded, NULL) == 0);
-		assert(iscsi_address_parse(iscsi_address_format(&record.address, true, text), &again,
-					   NULL) == 0);
+		assert(iscsi_address_parse(iscsi_address_format(&record.address, true, text),
+					   &again, NULL) == 0);
 		assert(again.has_tag && iscsi_address_equal(&again, &record.address));
 		count++;
 	}
@@ -64,12 +64,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct fault fault = { 0 };
 	int result = 0;
 
-	for (size_t at = 1, length; at < size && result >= 0 && result != ISNS_QUERY_FINISH; at += length) {
+	for (size_t at = 1, length; at < size && result >= 0 && result != ISNS_QUERY_FINISH;
+	     at += length) {
 		send_output(wire);
 		length = MIN_OF(size - at, chunk_bytes);
 		length = MIN_OF(length, isns_wire_want(wire));
-		result = query ? isns_query_receive(query, data + at, length, &fault) :
-				 isns_listener_receive(wire, data + at, length, &fault);
+		result = query ? isns_query_receive(query, data + at, length, &fault)
+			       : isns_listener_receive(wire, data + at, length, &fault);
 	}
 	assert(fault.code == (result < 0 ? result : 0));
 	if (result == ISNS_QUERY_FINISH)

@@ -45,8 +45,8 @@ static struct iscsi_login_config config_of(uint8_t choice)
 	config.auth.methods = choice & 0x03;
 	config.auth.outgoing = (struct iscsi_chap_credential){ "alice", SECRET("secretsecret1") };
 	if (choice & 0x10 && config.auth.methods == ISCSI_AUTH_CHAP) {
-		config.auth.incoming =
-			(struct iscsi_chap_credential){ NULL, SECRET("targetsecret2") };
+		config.auth.incoming = (struct iscsi_chap_credential){ NULL,
+								       SECRET("targetsecret2") };
 		config.auth.random[0] = 1;
 	}
 	config.offer.header_digest = choice >> 5 & 3;
@@ -72,8 +72,8 @@ static void consume_request(struct iscsi_login *login, uint8_t header[ISCSI_BHS_
 	MUST(iscsi_login_want(login) == ISCSI_BHS_BYTES);
 }
 
-static int feed_response(struct iscsi_login *login, const uint8_t *bytes, size_t size, size_t chunk_bytes,
-		struct fault *fault)
+static int feed_response(struct iscsi_login *login, const uint8_t *bytes, size_t size,
+			 size_t chunk_bytes, struct fault *fault)
 {
 	size_t done = 0;
 	int result = ISCSI_LOGIN_WAIT;
@@ -151,8 +151,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			pdu[data[5] % ISCSI_BHS_BYTES] ^= data[5];
 		memcpy(pdu + ISCSI_BHS_BYTES, data + REPLY_HEADER, length);
 		memset(pdu + ISCSI_BHS_BYTES + length, 0, 4);
-		result = feed_response(login, pdu, ISCSI_BHS_BYTES + length + pad4((uint32_t)length), chunk_bytes,
-			      &fault);
+		result = feed_response(login, pdu,
+				       ISCSI_BHS_BYTES + length + pad4((uint32_t)length),
+				       chunk_bytes, &fault);
 		data += REPLY_HEADER + length;
 		size -= REPLY_HEADER + length;
 	}

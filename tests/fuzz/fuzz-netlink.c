@@ -38,8 +38,8 @@ static void check_event(const uint8_t *bytes, size_t length)
 static void check_replies(const uint8_t *bytes, size_t length)
 {
 	static const enum netlink_command commands[] = {
-		NETLINK_CREATE_SESSION, NETLINK_BIND,	  NETLINK_SET_PARAMETER,
-		NETLINK_START,		NETLINK_SEND_PDU, NETLINK_DESTROY_SESSION,
+		NETLINK_CREATE_SESSION, NETLINK_BIND,     NETLINK_SET_PARAMETER,
+		NETLINK_START,          NETLINK_SEND_PDU, NETLINK_DESTROY_SESSION,
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {

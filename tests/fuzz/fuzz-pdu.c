@@ -36,7 +36,8 @@ static void check_task_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct
 		assert(r2t.ttt != ISCSI_TAG_NONE);
 	}
 	if (iscsi_task_response_decode(&task, bhs, fault) == 0)
-		assert(opcode == ISCSI_OPCODE_TASK_RESPONSE && (task.answer <= 7 || task.answer == 255));
+		assert(opcode == ISCSI_OPCODE_TASK_RESPONSE &&
+		       (task.answer <= 7 || task.answer == 255));
 }
 
 static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)

@@ -32,7 +32,8 @@ static void next_response(struct script *script, struct dsm_probe_event *event)
 	event->data = length ? script->data + 2 : NULL;
 	event->data_length = (uint32_t)length;
 	if (kind >= 0xc0) {
-		event->outcome.transport = (enum dsm_transport)(kind % (DSM_TRANSPORT_NO_MEMORY + 1));
+		event->outcome.transport =
+			(enum dsm_transport)(kind % (DSM_TRANSPORT_NO_MEMORY + 1));
 	} else if (kind >= 0x80) {
 		event->outcome.status = kind & 0x7e;
 	} else if (kind >= 0x40) {
@@ -60,7 +61,8 @@ static int run(struct script *script, struct dsm_probe *probe)
 		} else {
 			assert(++commands <= DSM_PROBE_COMMANDS_MAX);
 			assert(probe->command.data_in_length <= DSM_PROBE_DATA_MAX);
-			assert(dsm_probe_ahead(probe, ahead, ARRAY_SIZE(ahead)) < ARRAY_SIZE(ahead));
+			assert(dsm_probe_ahead(probe, ahead, ARRAY_SIZE(ahead)) <
+			       ARRAY_SIZE(ahead));
 			event.kind = DSM_PROBE_RESULT;
 			next_response(script, &event);
 		}

@@ -7,13 +7,13 @@
  * - A task never reports more transferred bytes than it requested.
  * - The session sends only complete PDUs.
  */
-#define PEER_BYTES_MAX	(512U << 10)
+#define PEER_BYTES_MAX (512U << 10)
 #define PEER_EVENTS_MAX 64
 #include "../unit/initiator/peer.h"
 
-#define TASKS_MAX    64
+#define TASKS_MAX 64
 #define BUFFER_BYTES 40000
-#define GUARD	     0xa5
+#define GUARD 0xa5
 
 struct harness {
 	struct peer *peer;
@@ -87,9 +87,9 @@ static void submit(struct harness *harness)
 	if (index == TASKS_MAX || iscsi_session_room(harness->peer->session) == 0)
 		return;
 	command.cdb_bytes += what & 16;
-	command.direction = bytes == 0 ? ISCSI_DIRECTION_NONE :
-			    what & 2   ? ISCSI_DIRECTION_READ :
-					 ISCSI_DIRECTION_WRITE;
+	command.direction = bytes == 0 ? ISCSI_DIRECTION_NONE
+			    : what & 2 ? ISCSI_DIRECTION_READ
+				       : ISCSI_DIRECTION_WRITE;
 	command.expected_bytes = bytes;
 	harness->buffers[index] = malloc(bytes + 8U);
 	assert(harness->buffers[index]);
@@ -126,7 +126,8 @@ static void queue_target_pdu(struct harness *harness, enum iscsi_opcode opcode)
 	bhs[3] = (uint8_t)(odd & 16 ? 2 : 0);
 	if (odd & 32)
 		put_be32(bhs + 20, next_byte(harness));
-	put_be32(bhs + 36, opcode == ISCSI_OPCODE_ASYNC ? next_byte(harness) << 24 : next_byte(harness));
+	put_be32(bhs + 36,
+		 opcode == ISCSI_OPCODE_ASYNC ? next_byte(harness) << 24 : next_byte(harness));
 	put_be32(bhs + 40, next_u16(harness));
 	put_be32(bhs + 44, next_u16(harness));
 	if (opcode == ISCSI_OPCODE_REJECT) {
@@ -151,8 +152,8 @@ static void queue_target_pdu(struct harness *harness, enum iscsi_opcode opcode)
 static void run_step(struct harness *harness)
 {
 	static const enum iscsi_opcode opcodes[] = {
-		ISCSI_OPCODE_DATA_IN,	     ISCSI_OPCODE_SCSI_RESPONSE,  ISCSI_OPCODE_R2T,
-		ISCSI_OPCODE_NOP_IN,	     ISCSI_OPCODE_TASK_RESPONSE, ISCSI_OPCODE_ASYNC,
+		ISCSI_OPCODE_DATA_IN,         ISCSI_OPCODE_SCSI_RESPONSE, ISCSI_OPCODE_R2T,
+		ISCSI_OPCODE_NOP_IN,          ISCSI_OPCODE_TASK_RESPONSE, ISCSI_OPCODE_ASYNC,
 		ISCSI_OPCODE_LOGOUT_RESPONSE, ISCSI_OPCODE_REJECT,
 	};
 	struct iscsi_session *session = harness->peer->session;
@@ -168,7 +169,8 @@ static void run_step(struct harness *harness)
 			peer_take(harness->peer, 8 + (what >> 4), next_u16(harness));
 		break;
 	case 3:
-		handle_events(harness, peer_deliver_as(harness->peer, 1 + next_u16(harness), what & 16));
+		handle_events(harness,
+			      peer_deliver_as(harness->peer, 1 + next_u16(harness), what & 16));
 		break;
 	case 4:
 		harness->now_ms += next_byte(harness);
@@ -179,7 +181,8 @@ static void run_step(struct harness *harness)
 		break;
 	case 6:
 		iscsi_session_manage(session,
-				     what & 16 ? ISCSI_TASK_LUN_RESET : ISCSI_TASK_TARGET_WARM_RESET,
+				     what & 16 ? ISCSI_TASK_LUN_RESET
+					       : ISCSI_TASK_TARGET_WARM_RESET,
 				     what >> 5, 1000, NULL);
 		break;
 	case 7:

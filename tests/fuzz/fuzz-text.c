@@ -51,8 +51,8 @@ static void check_names(const char *value)
 
 	if (iscsi_address_parse(value, &address, NULL) == 0) {
 		MUST(address.port > 0);
-		MUST(iscsi_address_parse(iscsi_address_format(&address, true, text), &again, NULL) ==
-		     0);
+		MUST(iscsi_address_parse(iscsi_address_format(&address, true, text), &again,
+					 NULL) == 0);
 		MUST(iscsi_address_equal(&address, &again));
 		MUST(address.has_tag == again.has_tag && address.tag == again.tag);
 	}

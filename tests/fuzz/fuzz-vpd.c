@@ -51,8 +51,8 @@ static void check_capacity(const uint8_t *data, size_t size)
 	struct dsm_limits limits = { 0 };
 
 	for (int sixteen = 0; sixteen < 2; sixteen++) {
-		if ((sixteen ? scsi_capacity_16_decode(data, size, &geometry, &limits) :
-			       scsi_capacity_10_decode(data, size, &geometry)) < 0)
+		if ((sixteen ? scsi_capacity_16_decode(data, size, &geometry, &limits)
+			     : scsi_capacity_10_decode(data, size, &geometry)) < 0)
 			continue;
 		assert(geometry.capacity_blocks > 0);
 		assert(geometry.block_bytes >= 512 && geometry.block_bytes <= 65536);

@@ -143,7 +143,8 @@ static void finish_run(struct run *run)
 	getrusage(RUSAGE_SELF, &usage);
 	printf("ran %" PRIu32 ":%" PRIu32 ":%" PRIu32 " %" PRIu64 " good %" PRIu64 " in %" PRIu64
 	       " ms, CPU so far %ld ms\n",
-	       run->port.host, run->port.channel, run->port.target, run->ended, run->good, now_ms() - run->start_ms,
+	       run->port.host, run->port.channel, run->port.target, run->ended, run->good,
+	       now_ms() - run->start_ms,
 	       (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1000 +
 		       (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1000);
 	free(run);
@@ -151,18 +152,20 @@ static void finish_run(struct run *run)
 
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
-	static const char *const outcomes[] = { "answered", "not-sent", "lost", "timeout", "digest" };
+	static const char *const outcomes[] = { "answered", "not-sent", "lost", "timeout",
+						"digest" };
 	struct request *request = container_of(command, struct request, command);
 	struct run *run = request->run;
 
 	if (!run) {
-		printf("done %s %s %02x %" PRIu32 " sense", request->name, outcomes[result->outcome],
-		       result->status, result->transferred);
+		printf("done %s %s %02x %" PRIu32 " sense", request->name,
+		       outcomes[result->outcome], result->status, result->transferred);
 		if (result->sense_length >= 14)
 			printf(" %02x/%02x/%02x", result->sense[2] & 0xf, result->sense[12],
 			       result->sense[13]);
 		printf(" ms %" PRIu64 " data ", now_ms() - request->start_ms);
-		for (uint32_t i = 0; i < MIN_OF(result->transferred, 24U) && !command->data_out; i++)
+		for (uint32_t i = 0; i < MIN_OF(result->transferred, 24U) && !command->data_out;
+		     i++)
 			printf("%02x", request->data[i]);
 		printf("\n");
 		free(request);
@@ -318,7 +321,8 @@ static void do_forget(struct drive *drive, const struct disk_port *port, const c
  * forget-and-ask PORT NAME LUN: call disks_delete() and then send INQUIRY, in the same event loop
  * iteration.
  */
-static void do_forget_then_inquiry(struct drive *drive, const struct disk_port *port, const char *rest)
+static void do_forget_then_inquiry(struct drive *drive, const struct disk_port *port,
+				   const char *rest)
 {
 	char name[32], text[96];
 	uint64_t lun;
@@ -334,7 +338,8 @@ static void do_forget_then_inquiry(struct drive *drive, const struct disk_port *
  * ask-and-forget PORT NAME LUN: send INQUIRY and then call disks_delete(), in the same event loop
  * iteration.
  */
-static void do_inquiry_then_forget(struct drive *drive, const struct disk_port *port, const char *rest)
+static void do_inquiry_then_forget(struct drive *drive, const struct disk_port *port,
+				   const char *rest)
 {
 	char name[32], text[96];
 	uint64_t lun;
@@ -408,16 +413,23 @@ static void do_line(struct drive *drive, const char *line)
 		const char *word;
 		void (*act)(struct drive *drive, const struct disk_port *port, const char *rest);
 	} words[] = {
-		{ "execute", do_execute }, { "run", do_run },
-		{ "find", do_find },       { "luns", do_luns },
-		{ "rescan", do_rescan },   { "forget", do_forget },
+		{ "execute", do_execute },
+		{ "run", do_run },
+		{ "find", do_find },
+		{ "luns", do_luns },
+		{ "rescan", do_rescan },
+		{ "forget", do_forget },
 		{ "forget-and-ask", do_forget_then_inquiry },
 		{ "ask-and-forget", do_inquiry_then_forget },
-		{ "revive", do_revive },   { "claim", do_claim },
+		{ "revive", do_revive },
+		{ "claim", do_claim },
 		{ "claim-unit", do_claim_lun },
-		{ "targets", do_targets }, { "counts", do_counts },
-		{ "quiet", do_quiet },     { "timeouts", do_timeouts },
-		{ "reset", do_reset },     { "depth", do_depth },
+		{ "targets", do_targets },
+		{ "counts", do_counts },
+		{ "quiet", do_quiet },
+		{ "timeouts", do_timeouts },
+		{ "reset", do_reset },
+		{ "depth", do_depth },
 	};
 	struct disk_port port = { 0 };
 	char word[32] = "";
@@ -434,8 +446,8 @@ static void do_line(struct drive *drive, const char *line)
 static int on_input(sd_event_source *source, int fd, uint32_t revents, void *userdata)
 {
 	struct drive *drive = userdata;
-	const ssize_t got =
-		read(fd, drive->line + drive->length, sizeof(drive->line) - drive->length - 1);
+	const ssize_t got = read(fd, drive->line + drive->length,
+				 sizeof(drive->line) - drive->length - 1);
 	char *end;
 
 	if (got <= 0)

@@ -202,9 +202,9 @@ static void do_stats(struct drive *drive, char **words, size_t count)
 	if (!dm_maps_stats(drive->maps, (uint32_t)strtoul(words[1], NULL, 10), &stats))
 		print_line("no such map");
 	else
-		print_line("stats users %" PRIu32 " inflight %" PRIu32 " queued %" PRIu32 " ios %" PRIu64
-		    " retries %" PRIu64,
-		    stats.clients, stats.inflight, stats.queued, stats.ios, stats.retries);
+		print_line("stats users %" PRIu32 " inflight %" PRIu32 " queued %" PRIu32
+			   " ios %" PRIu64 " retries %" PRIu64,
+			   stats.clients, stats.inflight, stats.queued, stats.ios, stats.retries);
 }
 
 static void do_path_stats(struct drive *drive, char **words, size_t count)
@@ -216,7 +216,7 @@ static void do_path_stats(struct drive *drive, char **words, size_t count)
 		print_line("no such path");
 	else
 		print_line("path reads %" PRIu64 " writes %" PRIu64 " errors %" PRIu64, stats.reads,
-		    stats.writes, stats.errors);
+			   stats.writes, stats.errors);
 }
 
 static void do_device(struct drive *drive, char **words, size_t count)
@@ -278,8 +278,8 @@ static void do_line(struct drive *drive, char *line)
 static int on_input(sd_event_source *source, int fd, uint32_t revents, void *userdata)
 {
 	struct drive *drive = userdata;
-	const ssize_t got =
-		read(fd, drive->line + drive->length, sizeof(drive->line) - drive->length - 1);
+	const ssize_t got = read(fd, drive->line + drive->length,
+				 sizeof(drive->line) - drive->length - 1);
 	char *line = drive->line, *end;
 
 	if (got <= 0)

@@ -44,7 +44,7 @@ struct attempt {
 	unsigned int path; /* K in the address 10.0.K.2; 0: the session was never used */
 	bool keep;
 	int fd;
-	struct iscsi_login *login; /* NULL: no login in progress */
+	struct iscsi_login *login;        /* NULL: no login in progress */
 	struct plane_session_names names; /* ->login points to these names */
 	sd_event_source *retry;
 };
@@ -81,7 +81,8 @@ __attribute__((format(printf, 1, 2))) static void print_line(const char *format,
 	fflush(stdout);
 }
 
-static struct plane_session_names names_of(const struct drive *drive, uint32_t id, unsigned int path)
+static struct plane_session_names names_of(const struct drive *drive, uint32_t id,
+					   unsigned int path)
 {
 	struct plane_session_names names = {
 		.initiator_name = "iqn.2026-01.org.example:drive",
@@ -381,11 +382,11 @@ static void show_found(void *owner, const struct plane_found *found)
 	char isid[ISCSI_ISID_TEXT_SIZE];
 
 	print_line("found %u %s %s %s:%u %s slot %u recv %u digests %d%d", found->key,
-	    found->ours ? "ours" : "foreign", found->running ? "running" : "waiting",
-	    names->address.host, names->address.port, iscsi_isid_format(&names->isid, isid),
-	    names->slot, found->negotiated.parameters.max_recv_data_segment_length,
-	    found->negotiated.parameters.header_digest,
-	    found->negotiated.parameters.data_digest);
+		   found->ours ? "ours" : "foreign", found->running ? "running" : "waiting",
+		   names->address.host, names->address.port, iscsi_isid_format(&names->isid, isid),
+		   names->slot, found->negotiated.parameters.max_recv_data_segment_length,
+		   found->negotiated.parameters.header_digest,
+		   found->negotiated.parameters.data_digest);
 }
 
 static void adopt(struct drive *drive, uint32_t id, uint32_t key)
@@ -398,7 +399,7 @@ static void adopt(struct drive *drive, uint32_t id, uint32_t key)
 
 	drive->attempts[id].path = id;
 	print_line("adopt %u %s host %u", id, result < 0 ? fault.text : "ok",
-	    netlink_sessions_host(drive->sessions, id, &host) ? host : 9999);
+		   netlink_sessions_host(drive->sessions, id, &host) ? host : 9999);
 }
 
 static void show_stats(struct drive *drive, uint32_t id)
@@ -411,9 +412,9 @@ static void show_stats(struct drive *drive, uint32_t id)
 		print_line("stats %u none", id);
 	else
 		print_line("stats %u nexus %u inflight %u in %" PRIu64 " out %" PRIu64
-		    " pings %" PRIu64 " switches %ld",
-		    id, stats.nexus, stats.inflight, stats.bytes_in, stats.bytes_out, stats.pings,
-		    usage.ru_nvcsw);
+			   " pings %" PRIu64 " switches %ld",
+			   id, stats.nexus, stats.inflight, stats.bytes_in, stats.bytes_out,
+			   stats.pings, usage.ru_nvcsw);
 }
 
 static void run_line(struct drive *drive, const char *line)
@@ -493,7 +494,8 @@ static int run(struct drive *drive, struct fault *fault)
 	int result = sd_event_default(&drive->event);
 
 	if (result >= 0)
-		result = sd_event_add_io(drive->event, NULL, STDIN_FILENO, EPOLLIN, on_input, drive);
+		result = sd_event_add_io(drive->event, NULL, STDIN_FILENO, EPOLLIN, on_input,
+					 drive);
 	for (uint32_t i = 0; result >= 0 && i < SESSIONS_MAX; i++) {
 		drive->attempts[i] = (struct attempt){ .drive = drive, .id = i, .fd = -1 };
 		result = sd_event_add_time(drive->event, &drive->attempts[i].retry, CLOCK_MONOTONIC,

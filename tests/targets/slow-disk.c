@@ -50,7 +50,8 @@ ssize_t pwrite64(int fd, const void *data, size_t length, off64_t at)
 		*(void **)&real = dlsym(RTLD_NEXT, "pwrite64");
 	if (length >= PREFIX_BYTES)
 		memcpy(prefix, data, PREFIX_BYTES);
-	if (sscanf(prefix, "slow %5u;", &ms) == 1 && !atomic_exchange(&seen[hash_write(prefix, at)], true))
+	if (sscanf(prefix, "slow %5u;", &ms) == 1 &&
+	    !atomic_exchange(&seen[hash_write(prefix, at)], true))
 		sleep_ms(ms);
 	return real(fd, data, length, at);
 }

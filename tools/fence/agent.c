@@ -94,8 +94,8 @@ struct survey {
 	int (*inspect)(struct survey *survey, struct json_object *reservation, struct fault *fault);
 	size_t lun_count; /* counted by ->inspect */
 	uint16_t node;
-	uint64_t key;       /* this node's key, from its current IDs */
-	bool seen;          /* at least one LUN has the key of ->node */
+	uint64_t key;             /* this node's key, from its current IDs */
+	bool seen;                /* at least one LUN has the key of ->node */
 	struct fault uncertainty; /* why ->node might be able to write without a visible key */
 };
 
@@ -112,7 +112,7 @@ static int survey_one(struct agent *agent, const char *map, void *owner, struct 
 
 	json_add_text(parameters, "map", map);
 	if (pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent),
-		      &reply, fault) < 0)
+		       &reply, fault) < 0)
 		return fault->code;
 	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
 		struct json_object *reservation = element_of(reply, "reservations", i);
@@ -209,7 +209,7 @@ static struct json_object *query_reservation(struct agent *agent, const char *ma
 
 	json_add_text(parameters, "map", map);
 	pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent), &reply,
-		  &fault);
+		   &fault);
 	return reply;
 }
 
@@ -310,8 +310,7 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 		return 0;
 	survey->lun_count++;
 	survey->seen |= seen;
-	if (is_state(reservation, "unknown") ||
-	    !has(reservation, "generation") || !*type)
+	if (is_state(reservation, "unknown") || !has(reservation, "generation") || !*type)
 		fault_set(&survey->uncertainty, -ENODATA, "map %s: it cannot be read now", map);
 	/* Without a reservation, every initiator can write, whether it is registered or not. */
 	else if (strcmp(type, "none") == 0)
@@ -348,7 +347,8 @@ static int report_status(struct agent *agent, enum fence_status *status, struct 
 /* Checks that this node could fence another node, either now or after the "on" action. */
 static int check_health(struct survey *survey, struct json_object *reservation, struct fault *fault)
 {
-	static const char *const healthy_states[] = { "left", "joining", "joined", "leaving", "lost" };
+	static const char *const healthy_states[] = { "left", "joining", "joined", "leaving",
+						      "lost" };
 	const char *state = text_of(reservation, "state");
 	const char *reason = text_of(reservation, "reason");
 	uint64_t key;
@@ -360,7 +360,8 @@ static int check_health(struct survey *survey, struct json_object *reservation, 
 	 */
 	if (reservation_key_parse(text_of(reservation, "key"), &key, fault) == 0 &&
 	    key != survey->key)
-		return fault_set(fault, -EIO, "its key is not of this node's ids: `pathctl pr rekey`");
+		return fault_set(fault, -EIO,
+				 "its key is not of this node's ids: `pathctl pr rekey`");
 	for (size_t i = 0; i < ARRAY_SIZE(healthy_states); i++)
 		if (strcmp(state, healthy_states[i]) == 0)
 			return 0;

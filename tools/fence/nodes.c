@@ -90,7 +90,8 @@ static int read_corosync(FILE *stream, struct nodes *out, struct fault *fault)
  * Rejects a name with two IDs and an ID with two names. Otherwise the agent could fence the wrong
  * node and report success for the intended one.
  */
-static int check_unique(const struct node *a, const struct node *b, const char *path, struct fault *fault)
+static int check_unique(const struct node *a, const struct node *b, const char *path,
+			struct fault *fault)
 {
 	const bool same_name = strcmp(a->name, b->name) == 0;
 	uint16_t first = 0;

@@ -17,7 +17,7 @@ struct parameter {
 	char letter;
 	/* placeholder in the help; NULL for a deprecated name that has no option */
 	const char *value;
-	const char *type;  /* type in the metadata */
+	const char *type; /* type in the metadata */
 	const char *default_value;
 	const char *text;
 	size_t offset;
@@ -171,8 +171,8 @@ int fence_options_parse(int argc, char **argv, struct fence_options *out, struct
 		if (!parameters[i].value)
 			continue;
 		write_option(&parameters[i], names[i]);
-		options[count++] =
-			(struct option){ names[i], required_argument, NULL, parameters[i].letter };
+		options[count++] = (struct option){ names[i], required_argument, NULL,
+						    parameters[i].letter };
 		strcat(letters, (const char[]){ parameters[i].letter, ':', '\0' });
 	}
 	options[count++] = (struct option){ "help", no_argument, NULL, 'h' };

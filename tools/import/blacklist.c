@@ -21,7 +21,8 @@
 
 #define REGEX_CHARS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */
 #define EXCEPTIONS "blacklist_exceptions"
-#define OTHER_TRANSPORTS "write `exclude = TRANSPORT:*/*` to [claim], as `pathctl session list` names it"
+#define OTHER_TRANSPORTS \
+	"write `exclude = TRANSPORT:*/*` to [claim], as `pathctl session list` names it"
 
 /** The attributes of a disk that entries are matched against. */
 struct disk {
@@ -64,12 +65,13 @@ static bool is_device(const struct conf_entry *entry)
 }
 
 static const struct conf_entry *get_sibling(const struct conf *conf, const struct conf_entry *entry,
-				       const char *key)
+					    const char *key)
 {
 	return conf_get(conf, entry->section, entry->block, key);
 }
 
-static bool matches_disk(const struct conf *conf, const struct conf_entry *entry, const struct disk *disk)
+static bool matches_disk(const struct conf *conf, const struct conf_entry *entry,
+			 const struct disk *disk)
 {
 	if (is_device(entry))
 		return regex_matches(get_sibling(conf, entry, "vendor"), disk->vendor) &&
@@ -168,8 +170,9 @@ static bool has_map(const char *maps, const char *disk, const char *wwid)
 }
 
 /* Excludes the existing LUNs that match @entry. Returns whether there were any. */
-static bool exclude_matching_luns(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			    const char *root, const char *what)
+static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
+				  const struct conf_entry *entry, const char *root,
+				  const char *what)
 {
 	cleanup(freep) char *maps = machine_maps(root);
 	glob_t disks = machine_find("%s/sys/block/*", root);
@@ -189,9 +192,10 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf, co
 		if (wwid)
 			exclude_wwid(plan, what, wwid);
 		else
-			plan_report(plan, PLAN_NOT_IMPORTED, what,
-				  "%s has no number for an identity: write `exclude = %s/%s` to [claim]",
-				  disk.name, vendor, product);
+			plan_report(
+				plan, PLAN_NOT_IMPORTED, what,
+				"%s has no number for an identity: write `exclude = %s/%s` to [claim]",
+				disk.name, vendor, product);
 		any = true;
 	}
 	free_identities(identities);
@@ -202,13 +206,14 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf, co
 /* ---- entries ---- */
 
 static void import_wwid(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-		      const char *root, const char *what)
+			const char *root, const char *what)
 {
 	exclude_matching_luns(plan, conf, entry, root, what);
 	if (entry->value[strcspn(entry->value, REGEX_CHARS)])
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			  "pathd takes single identities: [map WWID] use = no for each that comes, or "
-			  "exclude in [claim]");
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"pathd takes single identities: [map WWID] use = no for each that comes, or "
+			"exclude in [claim]");
 	else if (is_excepted(conf, entry, &(struct disk){ .wwid = entry->value }))
 		plan_report(plan, PLAN_NOT_NEEDED, what, "an exception takes it back");
 	else
@@ -216,18 +221,19 @@ static void import_wwid(struct plan *plan, const struct conf *conf, const struct
 }
 
 /* Nothing overrides an exclude rule, so importing "all except these" as one would leave no maps. */
-static void import_device(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			const char *root, const char *what)
+static void import_device(struct plan *plan, const struct conf *conf,
+			  const struct conf_entry *entry, const char *root, const char *what)
 {
-	cleanup(freep) char *pattern =
-		import_device_pattern(get_sibling(conf, entry, "vendor"), get_sibling(conf, entry, "product"));
+	cleanup(freep) char *pattern = import_device_pattern(get_sibling(conf, entry, "vendor"),
+							     get_sibling(conf, entry, "product"));
 	struct fault fault = { 0 };
 
 	if (!pattern || is_excepted(conf, entry, NULL)) {
 		exclude_matching_luns(plan, conf, entry, root, what);
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			  "for units that come: write it to exclude of [claim], as VENDOR/PRODUCT, or "
-			  "its exceptions to include");
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"for units that come: write it to exclude of [claim], as VENDOR/PRODUCT, or "
+			"its exceptions to include");
 	} else if (plan_add(plan, "claim", "exclude", pattern, &fault) < 0) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	} else {
@@ -235,15 +241,16 @@ static void import_device(struct plan *plan, const struct conf *conf, const stru
 	}
 }
 
-static void import_protocol(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			  const char *what)
+static void import_protocol(struct plan *plan, const struct conf *conf,
+			    const struct conf_entry *entry, const char *what)
 {
 	static const struct {
 		const char *protocol;
 		const char *exclude; /* NULL: see ->why */
 		const char *why;
 	} rows[] = {
-		{ "scsi:iscsi", NULL, "pathd is for iSCSI: transports = none in [claim] ends all maps" },
+		{ "scsi:iscsi", NULL,
+		  "pathd is for iSCSI: transports = none in [claim] ends all maps" },
 		{ "scsi:fcp", "fc:*/*", NULL },
 		{ "scsi:sas", "sas:*/*", NULL },
 		{ "scsi:srp", NULL, OTHER_TRANSPORTS },
@@ -257,25 +264,30 @@ static void import_protocol(struct plan *plan, const struct conf *conf, const st
 		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
 			continue;
 		any = true;
-		if (rows[i].exclude && plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
-			plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s", rows[i].exclude);
+		if (rows[i].exclude &&
+		    plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
+			plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s",
+				    rows[i].exclude);
 		else
-			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", rows[i].why ?: OTHER_TRANSPORTS);
+			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s",
+				    rows[i].why ?: OTHER_TRANSPORTS);
 	}
 	if (!any)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "it leaves out nothing that pathd makes maps of");
+		plan_report(plan, PLAN_NOT_NEEDED, what,
+			    "it leaves out nothing that pathd makes maps of");
 }
 
 /* Device names change between boots, so exclude the LUNs that currently have a matching name. */
-static void import_devnode(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-		      const char *root, const char *what)
+static void import_devnode(struct plan *plan, const struct conf *conf,
+			   const struct conf_entry *entry, const char *root, const char *what)
 {
 	if (!exclude_matching_luns(plan, conf, entry, root, what))
-		plan_report(plan, PLAN_NOT_NEEDED, what, "no disk that would get a map is left alone for its name");
+		plan_report(plan, PLAN_NOT_NEEDED, what,
+			    "no disk that would get a map is left alone for its name");
 }
 
 static void import_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-		       const char *root, const char *what)
+			 const char *root, const char *what)
 {
 	if (is_device(entry)) {
 		if (strcmp(entry->key, "vendor") == 0 ||
@@ -298,7 +310,8 @@ static void import_entry(struct plan *plan, const struct conf *conf, const struc
  * Reports an invalid regular expression, for which the intended disks are unknown. Returns true if
  * it did.
  */
-static bool report_invalid_regex(struct plan *plan, const struct conf_entry *entry, const char *what)
+static bool report_invalid_regex(struct plan *plan, const struct conf_entry *entry,
+				 const char *what)
 {
 	static const char *const keys[] = { "devnode", "wwid", "vendor", "product", "protocol" };
 	size_t key = 0;
@@ -316,9 +329,10 @@ static bool report_invalid_regex(struct plan *plan, const struct conf_entry *ent
 		return false;
 	}
 	regerror(code, &regex, reason, sizeof(reason));
-	plan_report(plan, PLAN_NOT_IMPORTED, what,
-		  "is no regular expression (%s), and counts for no disk: mend it, and import again",
-		  reason);
+	plan_report(
+		plan, PLAN_NOT_IMPORTED, what,
+		"is no regular expression (%s), and counts for no disk: mend it, and import again",
+		reason);
 	return true;
 }
 
@@ -326,8 +340,9 @@ void import_blacklist(struct plan *plan, const struct conf *conf, const char *ro
 {
 	for (size_t i = 0; i < conf->count; i++) {
 		const struct conf_entry *entry = &conf->entries[i];
-		cleanup(freep) char *what = plan_format("%s: %s %s (%s:%u)", entry->section, entry->key,
-							entry->value, entry->file, entry->line);
+		cleanup(freep) char *what = plan_format("%s: %s %s (%s:%u)", entry->section,
+							entry->key, entry->value, entry->file,
+							entry->line);
 		const bool listed = strcmp(entry->section, "blacklist") == 0;
 
 		if ((!listed && strcmp(entry->section, EXCEPTIONS) != 0) ||
@@ -336,6 +351,7 @@ void import_blacklist(struct plan *plan, const struct conf *conf, const char *ro
 		if (listed)
 			import_entry(plan, conf, entry, root, what);
 		else if (strcmp(entry->key, "wwid") != 0)
-			plan_report(plan, PLAN_NOT_NEEDED, what, "what is not left out becomes a map");
+			plan_report(plan, PLAN_NOT_NEEDED, what,
+				    "what is not left out becomes a map");
 	}
 }

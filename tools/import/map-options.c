@@ -43,10 +43,10 @@ static const struct conf_entry *get(const struct scope *scope, const char *key)
 }
 
 static void report(const struct scope *scope, enum plan_outcome outcome,
-		 const struct conf_entry *entry, const char *how)
+		   const struct conf_entry *entry, const char *how)
 {
-	cleanup(freep) char *what =
-		plan_format("%s %s (%s:%u)", entry->key, entry->value, entry->file, entry->line);
+	cleanup(freep) char *what = plan_format("%s %s (%s:%u)", entry->key, entry->value,
+						entry->file, entry->line);
 
 	plan_report(scope->plan, outcome, what, "%s", how);
 }
@@ -58,7 +58,8 @@ static void set(const struct scope *scope, const struct conf_entry *entry, const
 	cleanup(freep) char *how = plan_format("[%s] %s = %s", scope->section, option, value);
 
 	if (plan_set(scope->plan, scope->section, option, value, &fault) < 0) {
-		report(scope, fault.code == -EEXIST ? PLAN_NOT_NEEDED : PLAN_NOT_IMPORTED, entry, fault.text);
+		report(scope, fault.code == -EEXIST ? PLAN_NOT_NEEDED : PLAN_NOT_IMPORTED, entry,
+		       fault.text);
 		return;
 	}
 	report(scope, PLAN_IMPORTED, entry, how);
@@ -90,13 +91,14 @@ static void import_policy(const struct scope *scope)
 	};
 	const struct conf_entry *grouping = get(scope, "path_grouping_policy");
 	const struct conf_entry *selector = get(scope, "path_selector");
-	const char *policy =
-		selector ? look_up(selectors, ARRAY_SIZE(selectors), selector->value) : NULL;
+	const char *policy = selector ? look_up(selectors, ARRAY_SIZE(selectors), selector->value)
+				      : NULL;
 
 	if (grouping && strcmp(grouping->value, "failover") == 0) {
 		set(scope, grouping, "policy", "failover");
 		if (selector)
-			report(scope, PLAN_NOT_NEEDED, selector, "failover uses one path at a time");
+			report(scope, PLAN_NOT_NEEDED, selector,
+			       "failover uses one path at a time");
 		return;
 	}
 	if (policy)
@@ -107,7 +109,7 @@ static void import_policy(const struct scope *scope)
 		set(scope, grouping, "policy", "round-robin");
 	else if (grouping)
 		report(scope, PLAN_NOT_NEEDED, grouping,
-		     "each policy uses the paths of the best access state");
+		       "each policy uses the paths of the best access state");
 }
 
 static uint64_t polling_s(const struct scope *scope)
@@ -136,7 +138,8 @@ static void import_no_path(const struct scope *scope)
 	if (strcmp(value, "queue") == 0 || strcmp(value, "fail") == 0) {
 		set(scope, retry, "no-path", value);
 	} else if (*end || !*value || count > NO_PATH_MAX_MS / 1000 / polling_s(scope)) {
-		report(scope, PLAN_NOT_IMPORTED, retry, "must be fail, queue or a number, a day at most");
+		report(scope, PLAN_NOT_IMPORTED, retry,
+		       "must be fail, queue or a number, a day at most");
 	} else if (count == 0) {
 		set(scope, retry, "no-path", "fail");
 	} else {
@@ -157,7 +160,8 @@ static void import_failback(const struct scope *scope)
 		return;
 	}
 	set(scope, entry, "failback", "immediate");
-	report(scope, PLAN_NOT_IMPORTED, entry, "pathd knows immediate and manual only: immediate is taken");
+	report(scope, PLAN_NOT_IMPORTED, entry,
+	       "pathd knows immediate and manual only: immediate is taken");
 }
 
 /* ---- independent options ---- */
@@ -175,7 +179,8 @@ static void import_checker(const struct scope *scope)
 	if (checker)
 		set(scope, entry, "verify-with", checker);
 	else if (entry)
-		report(scope, PLAN_NOT_NEEDED, entry, "pathd knows such arrays by what they answer");
+		report(scope, PLAN_NOT_NEEDED, entry,
+		       "pathd knows such arrays by what they answer");
 }
 
 static void import_polling(const struct scope *scope)
@@ -199,7 +204,8 @@ static const struct {
 } other_options[] = {
 	{ "prio", PLAN_NOT_NEEDED, "pathd asks the unit which of its ports are best" },
 	{ "prio_callout", PLAN_NOT_NEEDED, "pathd asks the unit which of its ports are best" },
-	{ "prio_args", PLAN_NOT_IMPORTED, "`pathctl policy set MAP --preferred PATH` prefers a path" },
+	{ "prio_args", PLAN_NOT_IMPORTED,
+	  "`pathctl policy set MAP --preferred PATH` prefers a path" },
 	{ "hardware_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
 	{ "retain_attached_hw_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
 	{ "find_multipaths", PLAN_NOT_NEEDED,
@@ -263,13 +269,15 @@ static void report_other_option(const struct scope *scope, const struct conf_ent
 	for (size_t i = 0; i < ARRAY_SIZE(other_options); i++)
 		if (strcmp(other_options[i].key, entry->key) == 0) {
 			if (other_options[i].why)
-				report(scope, other_options[i].outcome, entry, other_options[i].why);
+				report(scope, other_options[i].outcome, entry,
+				       other_options[i].why);
 			return;
 		}
 	for (size_t i = 0; i < ARRAY_SIZE(handled_options); i++)
 		if (strcmp(handled_options[i], entry->key) == 0) {
 			if (scope->single && i >= 5)
-				report(scope, PLAN_NOT_IMPORTED, entry, "pathd has this for all maps only");
+				report(scope, PLAN_NOT_IMPORTED, entry,
+				       "pathd has this for all maps only");
 			return;
 		}
 	report(scope, PLAN_NOT_NEEDED, entry, "pathd has no such option");
@@ -340,8 +348,8 @@ char *import_device_pattern(const struct conf_entry *vendor, const struct conf_e
 /* pathd writes hexadecimal WWIDs in lower case, but multipath.conf may have them in upper case. */
 char *import_map_section(const char *wwid)
 {
-	const bool number =
-		(*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
+	const bool number = (*wwid == '2' || *wwid == '3') &&
+			    !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
 	char *section;
 
 	if (!*wwid || wwid[strcspn(wwid, " \t\"];")] || strlen(wwid) > WWID_MAX_BYTES)

@@ -27,7 +27,8 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 	struct fault fault = { 0 };
 
 	if (!section || !plane_name_is_valid(name))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "a map's name has letters, digits and . _ - only");
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "a map's name has letters, digits and . _ - only");
 	else if (plan_uses(plan, "name", name, section))
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "another map has this name");
 	else if (plan_set(plan, section, "name", name, &fault) == 0)
@@ -48,8 +49,8 @@ static void import_single_map(struct plan *plan, const struct conf *conf, unsign
 	cleanup(freep) char *section = wwid ? import_map_section(wwid->value) : NULL;
 
 	if (wwid && alias) {
-		cleanup(freep) char *what =
-			plan_format("alias %s (%s:%u)", alias->value, alias->file, alias->line);
+		cleanup(freep) char *what = plan_format("alias %s (%s:%u)", alias->value,
+							alias->file, alias->line);
 
 		name_map(plan, what, wwid->value, alias->value);
 	}
@@ -76,8 +77,8 @@ static void import_device(struct plan *plan, const struct conf *conf, unsigned i
 				    product ? product->value : "", shown->file, shown->line);
 
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			  "write a section [device \"VENDOR/PRODUCT\"]: there are no regular "
-			  "expressions");
+			    "write a section [device \"VENDOR/PRODUCT\"]: there are no regular "
+			    "expressions");
 	}
 }
 
@@ -126,7 +127,8 @@ static bool has_friendly_names(const struct conf *conf)
  * A line remains in the bindings file even if its map now has a different name. @running is the
  * result of machine_maps().
  */
-static bool is_stale(const struct conf *conf, const char *running, const char *name, const char *wwid)
+static bool is_stale(const struct conf *conf, const char *running, const char *name,
+		     const char *wwid)
 {
 	cleanup(freep) char *same = plan_format("\n%s %s\n", wwid, name);
 
@@ -143,8 +145,8 @@ static void import_bindings(struct plan *plan, const struct conf *conf, const ch
 	char line[600], name[256], wwid[256];
 
 	while (file && fgets(line, sizeof(line), file)) {
-		cleanup(freep) char *what =
-			plan_format("%s: %.*s", from, (int)strcspn(line, "\n"), line);
+		cleanup(freep) char *what = plan_format("%s: %.*s", from, (int)strcspn(line, "\n"),
+							line);
 
 		if (sscanf(line, "%255s %255s", name, wwid) != 2 || name[0] == '#')
 			continue;
@@ -192,9 +194,11 @@ static void report_fc_timeouts(struct plan *plan, const char *disk)
 	cleanup(freep) char *real = realpath(disk, NULL);
 
 	if (real && strstr(real, "/rport-"))
-		plan_report(plan, PLAN_NOT_IMPORTED, "fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
-			  "pathd does not set them, so the driver's count from the next boot on: a "
-			  "rule of udev for fc_remote_ports sets others");
+		plan_report(
+			plan, PLAN_NOT_IMPORTED,
+			"fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
+			"pathd does not set them, so the driver's count from the next boot on: a "
+			"rule of udev for fc_remote_ports sets others");
 }
 
 /* @map is the map's sysfs path. */

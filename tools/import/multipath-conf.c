@@ -66,8 +66,8 @@ static const char *next_word(const char **rest, char **buffer)
 	if (!quoted && (*from == '{' || *from == '}'))
 		*to++ = *from++;
 	else
-		while (*from && (quoted ? *from != '"' || from[1] == '"' :
-					  !strchr(" \t\r\n\"#!{}", *from))) {
+		while (*from && (quoted ? *from != '"' || from[1] == '"'
+					: !strchr(" \t\r\n\"#!{}", *from))) {
 			from += quoted && *from == '"';
 			*to++ = *from++;
 		}
@@ -104,7 +104,8 @@ static bool opens_section(const struct parser *parser, const char *first, const 
 {
 	if (second)
 		return strcmp(second, "{") == 0;
-	return parser->depth == 0 || strcmp(first, "device") == 0 || strcmp(first, "multipath") == 0;
+	return parser->depth == 0 || strcmp(first, "device") == 0 ||
+	       strcmp(first, "multipath") == 0;
 }
 
 static int parse_line(struct parser *parser, const char *line)
@@ -206,7 +207,8 @@ static int merge_duplicate_blocks(struct conf *conf, struct fault *fault)
 static int read_drop_ins(struct conf *conf, const char *root, struct fault *fault)
 {
 	const struct conf_entry *directory = conf_get(conf, "defaults", 0, "config_dir");
-	glob_t files = machine_find("%s%s/*.conf", root, directory ? directory->value : "/etc/multipath/conf.d");
+	glob_t files = machine_find("%s%s/*.conf", root,
+				    directory ? directory->value : "/etc/multipath/conf.d");
 	int code = 0;
 
 	for (size_t i = 0; code == 0 && i < files.gl_pathc; i++)

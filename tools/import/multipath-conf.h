@@ -12,8 +12,7 @@
 
 struct conf_entry {
 	const char *section; /* "defaults", "blacklist", "devices", "overrides", "multipaths", … */
-	unsigned int
-		block; /* number of its block (`device {`) across all files; 0: not in a block */
+	unsigned int block; /* number of its block (`device {`) across all files; 0: not in a block */
 	const char *block_name; /* "device", "multipath", "protocol"; "": not in a block */
 	char *key;
 	char *value;      /* without quotes */

@@ -60,8 +60,9 @@ static bool is_valid_from(const char *interface)
 	struct in6_addr address;
 
 	return inet_pton(AF_INET6, interface, &address) == 1 ||
-	       (interface[0] && interface[0] != '.' && strlen(interface) < IF_NAMESIZE && !strpbrk(interface, "/:; \t") &&
-		strcmp(interface, "all") != 0 && strcmp(interface, "default") != 0);
+	       (interface[0] && interface[0] != '.' && strlen(interface) < IF_NAMESIZE &&
+		!strpbrk(interface, "/:; \t") && strcmp(interface, "all") != 0 &&
+		strcmp(interface, "default") != 0);
 }
 
 static bool same_value(const struct record *a, const struct record *b, const char *key)
@@ -84,7 +85,8 @@ static bool same_pair(const struct record *a, const struct record *b)
 	return same_portal(a, b) && same_interface(a, b);
 }
 
-bool node_binding_is_duplicate(const struct node_binding *bindings, size_t count, const struct record *record)
+bool node_binding_is_duplicate(const struct node_binding *bindings, size_t count,
+			       const struct record *record)
 {
 	for (size_t i = 0; i < count && bindings[i].record != record; i++)
 		if (same_value(bindings[i].record, record, "node.name") &&
@@ -108,7 +110,8 @@ static size_t count_different(const struct record *const *records, size_t count,
 	return different;
 }
 
-bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t count, const char *target)
+bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t count,
+				 const char *target)
 {
 	cleanup(freep) const struct record **own = calloc(count + 1, sizeof(*own));
 	size_t own_count = 0;
@@ -127,8 +130,8 @@ bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t cou
 			min_interfaces = 1;
 	}
 	interfaces = count_different(own, own_count, same_interface);
-	return (running == 0 || running == own_count || interfaces == 1) && interfaces >= min_interfaces &&
-	       interfaces <= FROM_LINES_MAX &&
+	return (running == 0 || running == own_count || interfaces == 1) &&
+	       interfaces >= min_interfaces && interfaces <= FROM_LINES_MAX &&
 	       count_different(own, own_count, same_pair) ==
 		       interfaces * count_different(own, own_count, same_portal);
 }

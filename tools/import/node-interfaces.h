@@ -32,7 +32,8 @@ void node_binding_resolve(const char *root, struct record *record);
  * node_binding_is_duplicate - return whether an entry of @bindings before @record has the same
  * target, portal and interface.
  */
-bool node_binding_is_duplicate(const struct node_binding *bindings, size_t count, const struct record *record);
+bool node_binding_is_duplicate(const struct node_binding *bindings, size_t count,
+			       const struct record *record);
 
 /**
  * node_bindings_are_full_mesh - return whether @target has a login from each of several interfaces
@@ -44,4 +45,5 @@ bool node_binding_is_duplicate(const struct node_binding *bindings, size_t count
  * a session. A single interface is enough if a portal is link-local, because routing cannot select
  * the interface then.
  */
-bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t count, const char *target);
+bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t count,
+				 const char *target);

@@ -15,17 +15,16 @@
 
 /** How an option is imported. */
 enum mapping {
-	MAPPING_LOGIN,  /* a number, set per login */
-	MAPPING_SHARED, /* a number, set in [session] for all sessions */
-	MAPPING_YES_NO, /* yes or no, set in [session] */
-	MAPPING_KEYWORD,   /* a keyword that is translated, set per login */
-	MAPPING_NONE,   /* not needed; ->option holds the reason */
+	MAPPING_LOGIN,   /* a number, set per login */
+	MAPPING_SHARED,  /* a number, set in [session] for all sessions */
+	MAPPING_YES_NO,  /* yes or no, set in [session] */
+	MAPPING_KEYWORD, /* a keyword that is translated, set per login */
+	MAPPING_NONE,    /* not needed; ->option holds the reason */
 };
 
 struct row {
 	const char *key;
-	const char
-		*defaults; /* default values: built in, or from a packaged iscsid.conf */
+	const char *defaults; /* default values: built in, or from a packaged iscsid.conf */
 	enum mapping mapping;
 	const char *option;
 	uint64_t factor; /* 1000 converts seconds to milliseconds */
@@ -53,19 +52,21 @@ static const struct row rows[] = {
 	  600000 },
 	{ "node.session.err_timeo.abort_timeout", "15", MAPPING_SHARED, "abort-timeout", 1000, 100,
 	  600000 },
-	{ "node.conn[0].timeo.logout_timeout", "15", MAPPING_SHARED, "logout-drain", 1000, 0, 600000 },
+	{ "node.conn[0].timeo.logout_timeout", "15", MAPPING_SHARED, "logout-drain", 1000, 0,
+	  600000 },
 	{ "node.session.iscsi.InitialR2T", "No", MAPPING_YES_NO, "initial-r2t", 0, 0, 0 },
 	{ "node.session.iscsi.ImmediateData", "Yes", MAPPING_YES_NO, "immediate-data", 0, 0, 0 },
 	{ "node.session.iscsi.MaxOutstandingR2T", "1", MAPPING_SHARED, "max-outstanding-r2t", 1, 1,
 	  65535 },
-	{ "node.conn[0].iscsi.MaxRecvDataSegmentLength", "262144", MAPPING_SHARED, "max-recv-segment",
-	  1, 512, 16777215 },
+	{ "node.conn[0].iscsi.MaxRecvDataSegmentLength", "262144", MAPPING_SHARED,
+	  "max-recv-segment", 1, 512, 16777215 },
 	{ "node.session.timeo.replacement_timeout", "120", MAPPING_NONE,
 	  "how long I/O waits without a path is said for the map: no-path", 0, 0, 0 },
 	{ "node.session.initial_login_retry_max", "4 8", MAPPING_NONE, RETRIES, 0, 0, 0 },
 	{ "node.session.reopen_max", "0", MAPPING_NONE, RETRIES, 0, 0, 0 },
 	{ "node.leading_login", "No", MAPPING_NONE, "all portals are logged in to", 0, 0, 0 },
-	{ "node.session.queue_depth", "32", MAPPING_NONE, "the session's queue-depth counts", 0, 0, 0 },
+	{ "node.session.queue_depth", "32", MAPPING_NONE, "the session's queue-depth counts", 0, 0,
+	  0 },
 	{ "node.session.xmit_thread_priority", "-20", MAPPING_NONE,
 	  "the kernel has no such thread today", 0, 0, 0 },
 	{ "node.session.iscsi.FastAbort", "Yes", MAPPING_NONE, RESETS, 0, 0, 0 },
@@ -121,9 +122,9 @@ static int translate(const struct row *row, const char *value, char *out, size_t
 
 	if (row->mapping == MAPPING_KEYWORD || row->mapping == MAPPING_YES_NO) {
 		if (row->mapping == MAPPING_YES_NO)
-			word = strcmp(value, "Yes") == 0 ? "yes" :
-			       strcmp(value, "No") == 0  ? "no" :
-							   NULL;
+			word = strcmp(value, "Yes") == 0  ? "yes"
+			       : strcmp(value, "No") == 0 ? "no"
+							  : NULL;
 		snprintf(out, size, "%s", word ? word : "");
 		return word ? 0 : fault_set(fault, -EINVAL, "is no value of open-iscsi's");
 	}
@@ -136,7 +137,7 @@ static int translate(const struct row *row, const char *value, char *out, size_t
 }
 
 static void import_option(struct plan *plan, const struct row *row, const char *what,
-			const char *value, const char *section)
+			  const char *value, const char *section)
 {
 	struct fault fault = { 0 };
 	char translated[64];
@@ -151,14 +152,15 @@ static void import_option(struct plan *plan, const struct row *row, const char *
 	    plan_set(plan, section, row->option, translated, &fault) < 0)
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	else
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] %s = %s", section, row->option, translated);
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] %s = %s", section, row->option,
+			    translated);
 }
 
 static void import_value(struct plan *plan, const struct row *row, const struct record *record,
-		       const char *value, const char *section)
+			 const char *value, const char *section)
 {
-	cleanup(freep) char *what =
-		plan_format("%s: %s = %s", record_get(record, "node.name"), row->key, value);
+	cleanup(freep) char *what = plan_format("%s: %s = %s", record_get(record, "node.name"),
+						row->key, value);
 
 	import_option(plan, row, what, value, section);
 }

@@ -55,7 +55,8 @@ static char *read_initiator(const char *root, const char *key)
 	return plan_format("%s", "");
 }
 
-static void import_initiator_value(struct plan *plan, const char *root, const char *key, const char *option)
+static void import_initiator_value(struct plan *plan, const char *root, const char *key,
+				   const char *option)
 {
 	cleanup(freep) char *value = read_initiator(root, key);
 	cleanup(freep) char *what = plan_format("%s=%s", key, value);
@@ -93,15 +94,15 @@ static const struct auth_keys discovery_auth = {
 /* Allows a secret whose length pathd would otherwise reject. The option applies to all secrets. */
 static void allow_length(struct plan *plan, const char *what, const char *secret)
 {
-	const char *option = strlen(secret) < SECRET_MIN_BYTES ? "allow-short-secret" :
-			     strlen(secret) > SECRET_MAX_BYTES  ? "allow-long-secret" :
-							     NULL;
+	const char *option = strlen(secret) < SECRET_MIN_BYTES   ? "allow-short-secret"
+			     : strlen(secret) > SECRET_MAX_BYTES ? "allow-long-secret"
+								 : NULL;
 
 	if (!option)
 		return;
 	plan_set(plan, "chap", option, "yes", NULL);
-	plan_report(plan, PLAN_IMPORTED, what, "[chap] %s = yes, as the secret has not 12 to 16 bytes",
-		  option);
+	plan_report(plan, PLAN_IMPORTED, what,
+		    "[chap] %s = yes, as the secret has not 12 to 16 bytes", option);
 }
 
 static int set_direction(struct plan *plan, const char *section, bool target, const char *name,
@@ -116,7 +117,7 @@ static int set_direction(struct plan *plan, const char *section, bool target, co
 }
 
 static void import_mutual_chap(struct plan *plan, const struct record *record,
-			const struct auth_keys *keys, const char *section, const char *name)
+			       const struct auth_keys *keys, const char *section, const char *name)
 {
 	cleanup(freep) char *what = plan_format("%s: mutual CHAP", name);
 	const char *secret = record_get(record, keys->password_in);
@@ -124,7 +125,7 @@ static void import_mutual_chap(struct plan *plan, const struct record *record,
 
 	if (strcmp(secret, record_get(record, keys->password)) == 0) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			  "both directions have the same secret, which proves nothing");
+			    "both directions have the same secret, which proves nothing");
 		return;
 	}
 	if (set_direction(plan, section, true, name, record_get(record, keys->user_in), secret,
@@ -138,8 +139,8 @@ static void import_mutual_chap(struct plan *plan, const struct record *record,
 }
 
 /* open-iscsi authenticates whenever a user name is set, regardless of authmethod. */
-static void import_chap(struct plan *plan, const struct record *record, const struct auth_keys *keys,
-		      const char *section, const char *name)
+static void import_chap(struct plan *plan, const struct record *record,
+			const struct auth_keys *keys, const char *section, const char *name)
 {
 	cleanup(freep) char *what = plan_format("%s: CHAP", name);
 	const char *user = record_get(record, keys->user);
@@ -155,9 +156,11 @@ static void import_chap(struct plan *plan, const struct record *record, const st
 	}
 	plan_report(plan, PLAN_IMPORTED, what, "[%s] user and secret-file", section);
 	allow_length(plan, what, secret);
-	if (keys == &node_auth && !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
-		plan_report(plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
-			  "pathd offers it last: algorithms in [chap] says which, for all targets");
+	if (keys == &node_auth &&
+	    !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
+			"pathd offers it last: algorithms in [chap] says which, for all targets");
 	if (record_get(record, keys->password_in)[0]) {
 		import_mutual_chap(plan, record, keys, section, name);
 	} else if (keys == &node_auth) {
@@ -166,7 +169,8 @@ static void import_chap(struct plan *plan, const struct record *record, const st
 		 * targets require them.
 		 */
 		plan_set(plan, "chap", "allow-none", "yes", NULL);
-		plan_report(plan, PLAN_IMPORTED, "targets need not ask for CHAP", "[chap] allow-none = yes");
+		plan_report(plan, PLAN_IMPORTED, "targets need not ask for CHAP",
+			    "[chap] allow-none = yes");
 	}
 }
 
@@ -204,9 +208,10 @@ static void import_discovery_portal(struct plan *plan, const struct record *reco
 	}
 	plan_report(plan, PLAN_IMPORTED, what, "[%s]", section);
 	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			  "use_discoveryd: pathd does not log in to targets that come; `pathctl login "
-			  "--persistent` does");
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"use_discoveryd: pathd does not log in to targets that come; `pathctl login "
+			"--persistent` does");
 	import_chap(plan, record, &discovery_auth, section, name);
 }
 
@@ -230,26 +235,28 @@ static const char *unsupported_reason(const struct record *record, const char *h
 /* open-iscsi logs in at boot if either startup option is not manual. */
 static bool is_needed(const struct node_binding *binding)
 {
-	return binding->in_use || strcmp(record_get(binding->record, "node.startup"), "manual") != 0 ||
+	return binding->in_use ||
+	       strcmp(record_get(binding->record, "node.startup"), "manual") != 0 ||
 	       strcmp(record_get(binding->record, "node.conn[0].startup"), "manual") != 0;
 }
 
 /* @bound is the result of node_bindings_are_full_mesh(). */
-static void report_imported_login(struct plan *plan, const char *what, const char *section, const char *portal,
-		       const char *binding, bool bound)
+static void report_imported_login(struct plan *plan, const char *what, const char *section,
+				  const char *portal, const char *binding, bool bound)
 {
 	if (bound && plan_add(plan, section, "from", binding, NULL) == 0)
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s, from = %s", section, portal, binding);
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s, from = %s", section,
+			    portal, binding);
 	else
 		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s%s", section, portal,
-			  binding[0] ? ", by the interface that the routes say" : "");
+			    binding[0] ? ", by the interface that the routes say" : "");
 }
 
 /*
  * @duplicate means that an earlier record has the same portal and interface, with a different tag.
  */
-static void import_node(struct plan *plan, const struct node_binding *binding, const char *host, bool bound,
-		      bool duplicate)
+static void import_node(struct plan *plan, const struct node_binding *binding, const char *host,
+			bool bound, bool duplicate)
 {
 	const struct record *record = binding->record;
 	const char *target = record_get(record, "node.name");
@@ -259,27 +266,29 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 	cleanup(freep) char *portal = format_portal(record_get(record, "node.conn[0].address"),
 						    record_get(record, "node.conn[0].port"));
 	cleanup(freep) char *section = plan_format("login %s", target);
-	cleanup(freep) char *what = plan_format("%s at %s%s%s", target, portal, default_iface ? "" : " by ",
+	cleanup(freep) char *what = plan_format("%s at %s%s%s", target, portal,
+						default_iface ? "" : " by ",
 						default_iface ? "" : iface);
 	char name[ISCSI_NAME_SIZE];
 	struct fault fault = { 0 };
 
 	if (!is_needed(binding)) {
 		plan_report(plan, PLAN_NOT_NEEDED, what,
-			  "nobody is logged in, nor will be at the next boot; when it is needed: "
-			  "`pathctl target add %s %s`, `pathctl login %s`",
-			  target, portal, target);
+			    "nobody is logged in, nor will be at the next boot; when it is needed: "
+			    "`pathctl target add %s %s`, `pathctl login %s`",
+			    target, portal, target);
 		return;
 	}
 	if (!reason &&
 	    (iscsi_target_fold(target, name, &fault) < 0 || check_portal(portal, &fault) < 0))
 		reason = fault.text;
 	if (!reason && !bound && !duplicate && plan_has(plan, section, "portal", portal)) {
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			  "not each interface leads to each portal, so one is taken for this one: "
-			  "if it has more, give `pathctl login %s --portal %s --persistent` a --from "
-			  "for each",
-			  target, portal);
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"not each interface leads to each portal, so one is taken for this one: "
+			"if it has more, give `pathctl login %s --portal %s --persistent` a --from "
+			"for each",
+			target, portal);
 		import_chap(plan, record, &node_auth, section, target);
 		return;
 	}
@@ -300,7 +309,8 @@ static void import_node_list(struct plan *plan, const char *root, struct record_
 {
 	cleanup(freep) char *host = read_initiator(root, "InitiatorName");
 	cleanup(freep) struct node_binding *bindings = running_match(root, list);
-	cleanup(freep) struct node_binding *selected = plan_check_alloc(calloc(list->count + 1, sizeof(*selected)));
+	cleanup(freep) struct node_binding *selected =
+		plan_check_alloc(calloc(list->count + 1, sizeof(*selected)));
 	size_t count = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
@@ -310,8 +320,10 @@ static void import_node_list(struct plan *plan, const char *root, struct record_
 	}
 	for (size_t i = 0; i < list->count; i++)
 		import_node(plan, &bindings[i], host,
-			  node_bindings_are_full_mesh(selected, count, record_get(bindings[i].record, "node.name")),
-			  node_binding_is_duplicate(selected, count, bindings[i].record));
+			    node_bindings_are_full_mesh(selected, count,
+							record_get(bindings[i].record,
+								   "node.name")),
+			    node_binding_is_duplicate(selected, count, bindings[i].record));
 }
 
 /* ---- entry point ---- */
@@ -341,22 +353,24 @@ static void report_isns(struct plan *plan, const char *directory)
 
 	for (size_t i = 0; i < servers.gl_pathc; i++)
 		plan_report(plan, PLAN_NOT_IMPORTED, servers.gl_pathv[i],
-			  "iSNS servers are not taken along: `pathctl isns add` adds one");
+			    "iSNS servers are not taken along: `pathctl isns add` adds one");
 	globfree(&servers);
 }
 
 /* An initramfs that is rebuilt without open-iscsi would not find an iSCSI root file system. */
 static void report_boot(struct plan *plan, const char *root)
 {
-	static const char *const signs[] = { "/etc/iscsi/iscsi.initramfs", "/sys/firmware/ibft/target0" };
+	static const char *const signs[] = { "/etc/iscsi/iscsi.initramfs",
+					     "/sys/firmware/ibft/target0" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(signs); i++) {
 		cleanup(freep) char *path = plan_format("%s%s", root, signs[i]);
 
 		if (access(path, F_OK) == 0)
-			plan_report(plan, PLAN_NOT_IMPORTED, signs[i],
-				  "the initramfs is not changed over: where this host boots by iSCSI, keep "
-				  "open-iscsi installed, or see pathd-boot(7)");
+			plan_report(
+				plan, PLAN_NOT_IMPORTED, signs[i],
+				"the initramfs is not changed over: where this host boots by iSCSI, keep "
+				"open-iscsi installed, or see pathd-boot(7)");
 	}
 }
 

@@ -111,22 +111,26 @@ static enum disk_use disk_use(const char *root, const char *disk, const char *op
 static void report_disk(struct plan *plan, const char *session, const char *disk, enum disk_use use)
 {
 	const char *name = strrchr(disk, '/') + 1;
-	cleanup(freep) char *what = plan_format("fast failover on %s, where %s is in use without a map",
-						strrchr(session, '/') + 1, name);
+	cleanup(freep) char *what =
+		plan_format("fast failover on %s, where %s is in use without a map",
+			    strrchr(session, '/') + 1, name);
 
-	plan_report(plan, PLAN_NOT_IMPORTED, what,
-		  "the session keeps its long recovery timeout, so its maps fail over more slowly; "
-		  "to avoid that, use the LUN through a map or move it to a separate target%s",
-		  use == DISK_OPEN ? ". A program has the disk open without O_EXCL, which does not prevent "
-				     "a map: to keep using the disk directly, set use = no in [map WWID]" :
-				     "");
+	plan_report(
+		plan, PLAN_NOT_IMPORTED, what,
+		"the session keeps its long recovery timeout, so its maps fail over more slowly; "
+		"to avoid that, use the LUN through a map or move it to a separate target%s",
+		use == DISK_OPEN
+			? ". A program has the disk open without O_EXCL, which does not prevent "
+			  "a map: to keep using the disk directly, set use = no in [map WWID]"
+			: "");
 }
 
 static void report_session(struct plan *plan, const char *root, const char *session,
 			   const char *open_devices)
 {
 	glob_t disks = machine_find("%s/device/target*/*/block/sd*", session);
-	cleanup(freep) enum disk_use *uses = plan_check_alloc(calloc(disks.gl_pathc + 1, sizeof(*uses)));
+	cleanup(freep) enum disk_use *uses =
+		plan_check_alloc(calloc(disks.gl_pathc + 1, sizeof(*uses)));
 	bool can_have_maps = false;
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {

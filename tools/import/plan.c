@@ -75,7 +75,7 @@ char *plan_format(const char *format, ...)
 /* ---- report ---- */
 
 void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what, const char *format,
-	       ...)
+		 ...)
 {
 	cleanup(freep) char *how = NULL;
 	va_list arguments;
@@ -211,12 +211,12 @@ int plan_set_secret(struct plan *plan, const char *section, const char *key, con
 		return fault ? fault->code : -EINVAL;
 	for (size_t i = 0; i < plan->secret_count; i++)
 		if (strcmp(plan->secrets[i].path, path) == 0)
-			return strcmp(plan->secrets[i].text, text) == 0 ?
-				       0 :
-				       fault_set(fault, -EEXIST, "differs from one taken before");
+			return strcmp(plan->secrets[i].text, text) == 0
+				       ? 0
+				       : fault_set(fault, -EEXIST, "differs from one taken before");
 	plan->secrets = grow(plan->secrets, plan->secret_count, sizeof(*plan->secrets));
-	plan->secrets[plan->secret_count++] =
-		(struct plan_secret){ .path = take(path), .text = take(text) };
+	plan->secrets[plan->secret_count++] = (struct plan_secret){ .path = take(path),
+								    .text = take(text) };
 	return 0;
 }
 

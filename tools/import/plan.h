@@ -58,7 +58,7 @@ char *plan_format_list(const char *format, va_list arguments);
  * @format: how the item was imported, or why it was not; must never contain a secret
  */
 void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what, const char *format,
-	       ...) __attribute__((format(printf, 4, 5)));
+		 ...) __attribute__((format(printf, 4, 5)));
 
 /**
  * plan_set - set `key = value` in [section].

@@ -87,7 +87,8 @@ static bool same_value(const struct record *a, const struct record *b, const cha
  */
 static int match_score(const struct record *record, const struct record *session)
 {
-	if (!same_value(record, session, "node.name") || !same_value(record, session, "node.conn[0].address") ||
+	if (!same_value(record, session, "node.name") ||
+	    !same_value(record, session, "node.conn[0].address") ||
 	    !same_value(record, session, "node.conn[0].port"))
 		return 0;
 	return 1 + 2 * same_value(record, session, "iface.iscsi_ifacename") +
@@ -126,7 +127,8 @@ static bool mark_records(struct record_list *list, struct node_binding *bindings
 
 static bool needs_record(const struct record *session)
 {
-	return strncmp(record_get(session, "iface.iscsi_ifacename"), PATHD_IFACE_PREFIX, strlen(PATHD_IFACE_PREFIX)) != 0 &&
+	return strncmp(record_get(session, "iface.iscsi_ifacename"), PATHD_IFACE_PREFIX,
+		       strlen(PATHD_IFACE_PREFIX)) != 0 &&
 	       strcmp(record_get(session, "iface.transport_name"), "tcp") == 0 &&
 	       record_get(session, "node.name")[0];
 }
@@ -137,7 +139,8 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 	const size_t capacity = list->count + connections.gl_pathc + 1;
 	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
 
-	list->records = plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));
+	list->records =
+		plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));
 	for (size_t i = 0; i < connections.gl_pathc; i++) {
 		cleanup(record_freep) struct record *session =
 			read_session(root, connections.gl_pathv[i]);

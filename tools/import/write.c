@@ -18,7 +18,8 @@ static int write_file(const char *root, const char *file, const char *text, mode
 		      struct fault *fault)
 {
 	cleanup(freep) char *path = plan_format("%s%s", root, file);
-	cleanup(freep) char *temp_path = plan_format("%s.new", path); /* the daemon reads *.conf only */
+	cleanup(freep) char *temp_path = plan_format("%s.new",
+						     path); /* the daemon reads *.conf only */
 	const int code = whole_file_write(AT_FDCWD, temp_path, path, text, mode);
 
 	return code < 0 ? fault_set(fault, code, "%s: %s", path, strerror(-code)) : 0;

@@ -12,9 +12,9 @@
 #include "options.h"
 #include "status.h"
 
-#define ADM_VERSION "2.1.8" /* the open-iscsi version whose formats are imitated */
-#define ADM_QUERY_TIMEOUT_MS 10000    /* for calls that do not involve a target */
-#define ADM_TARGET_TIMEOUT_MS 120000  /* for calls that wait for a target */
+#define ADM_VERSION "2.1.8"          /* the open-iscsi version whose formats are imitated */
+#define ADM_QUERY_TIMEOUT_MS 10000   /* for calls that do not involve a target */
+#define ADM_TARGET_TIMEOUT_MS 120000 /* for calls that wait for a target */
 
 struct adm {
 	const struct adm_options *options;

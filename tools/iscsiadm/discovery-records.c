@@ -34,7 +34,7 @@ static struct record *find(const struct record_list *sources, const struct adm_p
 }
 
 static struct record *new_source(const struct adm *adm, const struct adm_portal *portal,
-			   struct fault *fault)
+				 struct fault *fault)
 {
 	cleanup(record_freep) struct record *source = record_new(RECORD_SENDTARGETS);
 	char port[8];
@@ -120,9 +120,9 @@ static enum adm_status save(const struct adm *adm, struct record *source)
 {
 	struct fault fault = { 0 };
 
-	return record_save(adm->folder, source, &fault) == 0 ?
-		       ADM_DONE :
-		       adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
+	return record_save(adm->folder, source, &fault) == 0
+		       ? ADM_DONE
+		       : adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 }
 
 static enum adm_status update(const struct adm *adm, struct record *source)
@@ -138,7 +138,7 @@ static enum adm_status update(const struct adm *adm, struct record *source)
 
 /* Also deletes the nodes that this portal discovered, except those that have a session. */
 static enum adm_status delete_source(const struct adm *adm, const struct record *source,
-			      const struct adm_portal *portal)
+				     const struct adm_portal *portal)
 {
 	cleanup(record_list_free) struct record_list nodes = { 0 };
 	struct record_list found = { 0 };
@@ -161,8 +161,8 @@ static enum adm_status delete_source(const struct adm *adm, const struct record 
 }
 
 /* `-m discovery` always starts from the defaults in iscsid.conf, even if a record exists. */
-static enum adm_status save_and_discover(const struct adm *adm, struct record *existing, struct record *fresh,
-			   const struct adm_portal *portal)
+static enum adm_status save_and_discover(const struct adm *adm, struct record *existing,
+					 struct record *fresh, const struct adm_portal *portal)
 {
 	struct record *source = adm->options->mode == ADM_DISCOVERY || !existing ? fresh : existing;
 	enum adm_status status = ADM_DONE;
@@ -171,8 +171,8 @@ static enum adm_status save_and_discover(const struct adm *adm, struct record *e
 		struct fault fault = { 0 };
 		cleanup(closep) const int lock = record_lock(adm->folder, &fault);
 
-		status = lock < 0 ? adm_error(adm, ADM_NO_RECORD, "%s", fault.text) :
-				    save(adm, source);
+		status = lock < 0 ? adm_error(adm, ADM_NO_RECORD, "%s", fault.text)
+				  : save(adm, source);
 	}
 	return status == ADM_DONE ? adm_discover(adm, source, portal) : status;
 }
@@ -182,8 +182,8 @@ static bool runs_discovery(const struct adm_options *options)
 	return options->discover || (options->mode == ADM_DISCOVERY && options->type);
 }
 
-static enum adm_status run_operation(const struct adm *adm, struct record *existing, struct record *fresh,
-			       const struct adm_portal *portal)
+static enum adm_status run_operation(const struct adm *adm, struct record *existing,
+				     struct record *fresh, const struct adm_portal *portal)
 {
 	const unsigned int operations = adm->options->operations;
 
@@ -198,7 +198,7 @@ static enum adm_status run_operation(const struct adm *adm, struct record *exist
 	}
 	if (!existing)
 		return adm_error(adm, ADM_NO_RECORD, "Discovery record [%s,%u] not found.",
-				    portal->address, portal->port);
+				 portal->address, portal->port);
 	if (operations & ADM_UPDATE)
 		return update(adm, existing);
 	if (operations & ADM_DELETE)
@@ -212,12 +212,12 @@ static enum adm_status check_type(const struct adm *adm, const char *type)
 		return ADM_DONE;
 	if (strcmp(type, "fw") == 0)
 		return adm_error(adm, ADM_NOTHING_FOUND,
-				    "Could not get list of targets from firmware.");
+				 "Could not get list of targets from firmware.");
 	return adm_error(adm,
-			    strcmp(type, "isns") == 0 || strcmp(type, "slp") == 0 ?
-				    ADM_NOT_SUPPORTED :
-				    ADM_INVALID,
-			    "type %s: this command has sendtargets only; see `pathctl isns` for iSNS", type);
+			 strcmp(type, "isns") == 0 || strcmp(type, "slp") == 0 ? ADM_NOT_SUPPORTED
+									       : ADM_INVALID,
+			 "type %s: this command has sendtargets only; see `pathctl isns` for iSNS",
+			 type);
 }
 
 enum adm_status adm_discovery(struct adm *adm)
@@ -240,12 +240,11 @@ enum adm_status adm_discovery(struct adm *adm)
 	if (!options->type && !options->portal)
 		return list(adm, &sources);
 	if (!options->portal)
-		return adm_error(adm, ADM_INVALID,
-				    "Please specify portal as <ipaddr>[:<ipport>]");
+		return adm_error(adm, ADM_INVALID, "Please specify portal as <ipaddr>[:<ipport>]");
 	if (!options->type && options->mode == ADM_DISCOVERYDB)
 		return adm_error(adm, ADM_INVALID,
-				    "Invalid command. Portal not needed or Possibly missing "
-				    "discovery --type.");
+				 "Invalid command. Portal not needed or Possibly missing "
+				 "discovery --type.");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
 		return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	fresh = new_source(adm, &portal, &fault);

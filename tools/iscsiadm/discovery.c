@@ -22,8 +22,8 @@
 
 static const char *interface_at(const struct adm *adm, size_t index)
 {
-	return adm->options->interface_count > 0 ? adm->options->interfaces[index] :
-						   ADM_DEFAULT_IFACE;
+	return adm->options->interface_count > 0 ? adm->options->interfaces[index]
+						 : ADM_DEFAULT_IFACE;
 }
 
 static size_t interface_count(const struct adm *adm)
@@ -54,8 +54,8 @@ static void free_result(struct result *result)
  * Uses the initiator name of the first iface, because a target lists only what that initiator may
  * access.
  */
-static int send_targets(const struct adm *adm, const struct record *source, const struct adm_portal *portal,
-	       struct result *result, struct fault *fault)
+static int send_targets(const struct adm *adm, const struct record *source,
+			const struct adm_portal *portal, struct result *result, struct fault *fault)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct json_object *options = json_object_new_object();
@@ -63,7 +63,8 @@ static int send_targets(const struct adm *adm, const struct record *source, cons
 	struct adm_call call;
 	struct adm_binding binding;
 
-	if (adm_iface_binding_by_name(adm, interface_at(adm, 0), &binding, &(struct fault){ 0 }) == 0 &&
+	if (adm_iface_binding_by_name(adm, interface_at(adm, 0), &binding, &(struct fault){ 0 }) ==
+		    0 &&
 	    *binding.initiator)
 		json_add_text(parameters, "initiator", binding.initiator);
 	adm_auth_add(options, source, "discovery.sendtargets.auth");
@@ -90,7 +91,8 @@ static int send_targets(const struct adm *adm, const struct record *source, cons
 
 /* ---- node records for the result ---- */
 
-static bool node_matches(const struct record *node, const struct found *found, const char *interface)
+static bool node_matches(const struct record *node, const struct found *found,
+			 const char *interface)
 {
 	struct adm_portal portal;
 
@@ -115,14 +117,15 @@ static bool is_same(const struct record *existing, const struct record *record)
 	cleanup(freep) char *old = record_format(existing, RECORD_FILE);
 	cleanup(freep) char *new = record_format(record, RECORD_FILE);
 
-	return old && new && strcmp(old, new) == 0;
+	return old && new &&strcmp(old, new) == 0;
 }
 
 static int save_node(const struct adm *adm, const struct adm_portal *discovery_portal,
-		    const struct found *found, const char *interface, const struct record *existing,
-		    struct fault *fault)
+		     const struct found *found, const char *interface,
+		     const struct record *existing, struct fault *fault)
 {
-	const struct adm_node_spec spec = { found->target, &found->portal, interface, discovery_portal };
+	const struct adm_node_spec spec = { found->target, &found->portal, interface,
+					    discovery_portal };
 	cleanup(record_freep) struct record *record = NULL;
 	const bool was_persistent = existing && adm_login_is_persistent(existing);
 
@@ -141,25 +144,27 @@ static int save_node(const struct adm *adm, const struct adm_portal *discovery_p
 
 /* Collects the nodes that this portal reported earlier but no longer reports. */
 static void collect_stale(const struct adm_portal *discovery_portal, const struct result *result,
-			 const struct record_list *nodes, struct record_list *stale)
+			  const struct record_list *nodes, struct record_list *stale)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct record *node = nodes->records[i];
 		bool reported = false;
 
-		if (strcmp(record_get(node, "node.discovery_address"), discovery_portal->address) != 0 ||
+		if (strcmp(record_get(node, "node.discovery_address"), discovery_portal->address) !=
+			    0 ||
 		    atoi(record_get(node, "node.discovery_port")) != discovery_portal->port)
 			continue;
 		for (size_t j = 0; j < result->count && !reported; j++)
 			reported = node_matches(node, &result->items[j],
-				     record_get(node, "iface.iscsi_ifacename"));
+						record_get(node, "iface.iscsi_ifacename"));
 		if (!reported)
 			stale->records[stale->count++] = node;
 	}
 }
 
-static enum adm_status update_records(const struct adm *adm, const struct adm_portal *discovery_portal,
-			    const struct result *result, unsigned int operations)
+static enum adm_status update_records(const struct adm *adm,
+				      const struct adm_portal *discovery_portal,
+				      const struct result *result, unsigned int operations)
 {
 	cleanup(record_list_free) struct record_list nodes = { 0 };
 	cleanup(closep) int lock = -1;
@@ -223,7 +228,7 @@ static enum adm_status log_in(const struct adm *adm, const struct adm_portal *di
 		const struct found *found = &result->items[i / interface_count(adm)];
 		const char *interface = interface_at(adm, i % interface_count(adm));
 		const struct adm_node_spec spec = { found->target, &found->portal, interface,
-						      discovery_portal };
+						    discovery_portal };
 
 		chosen[i] = record_of(&nodes, found, interface);
 		if (!chosen[i] && adm_node_fill(adm, &spec, &chosen[i], &fault) == 0)
@@ -249,7 +254,7 @@ enum adm_status adm_discover(const struct adm *adm, const struct record *source,
 		status = adm_status_of(&fault);
 		adm_error(adm, status, "%s", fault.text);
 		return adm_error(adm, status, "Could not perform SendTargets discovery: %s",
-				    adm_status_text(status));
+				 adm_status_text(status));
 	}
 	if (result.count == 0)
 		return adm_error(adm, ADM_NOTHING_FOUND, "No portals found");

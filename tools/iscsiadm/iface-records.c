@@ -25,8 +25,9 @@ static bool is_builtin(const char *name)
 static void print_line(const struct adm *adm, const struct record *iface)
 {
 	fprintf(adm->out, "%s %s,%s,%s,%s,%s\n", record_get(iface, "iface.iscsi_ifacename"),
-		display_value(iface, "iface.transport_name"), display_value(iface, "iface.hwaddress"),
-		display_value(iface, "iface.ipaddress"), display_value(iface, "iface.net_ifacename"),
+		display_value(iface, "iface.transport_name"),
+		display_value(iface, "iface.hwaddress"), display_value(iface, "iface.ipaddress"),
+		display_value(iface, "iface.net_ifacename"),
 		display_value(iface, "iface.initiatorname"));
 }
 
@@ -60,7 +61,7 @@ static enum adm_status list(const struct adm *adm, const struct record_list *ifa
 
 	if (adm->options->print > 1)
 		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 1.",
-				    adm->options->print);
+				 adm->options->print);
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; i < ifaces->count; i++) {
@@ -111,7 +112,8 @@ static enum adm_status create_iface(const struct adm *adm, const char *name)
 	 * sessions.
 	 */
 	if (has_sessions(adm))
-		return adm_error(adm, ADM_SESSION_EXISTS, "Could not create new interface %s.", name);
+		return adm_error(adm, ADM_SESSION_EXISTS, "Could not create new interface %s.",
+				 name);
 	if (!iface || record_set(iface, "iface.iscsi_ifacename", name, &fault) < 0 ||
 	    record_set(iface, "iface.transport_name", "tcp", &fault) < 0)
 		return adm_error(adm, ADM_NO_MEMORY, "%s", fault.text);
@@ -151,8 +153,7 @@ static enum adm_status update(const struct adm *adm, const char *name, struct re
 		return adm_error(adm, ADM_INVALID, "Update requires name, value, and iface.");
 	if (is_builtin(name))
 		return adm_error(adm, ADM_INVALID,
-				    "iface %s is a special interface and cannot be modified.",
-				    name);
+				 "iface %s is a special interface and cannot be modified.", name);
 	status = adm_record_update(adm, iface);
 	/* Report unsupported settings now, instead of failing at every login. */
 	if (status == ADM_DONE && adm_iface_binding(iface, &binding, &fault) < 0)
@@ -170,10 +171,10 @@ static enum adm_status unbind(const struct adm *adm, const char *name, const str
 
 	if (is_builtin(name))
 		adm_error(adm, ADM_INVALID,
-			     "iface %s is a special interface and cannot be deleted.", name);
+			  "iface %s is a special interface and cannot be deleted.", name);
 	if (is_builtin(name) || !iface)
 		return adm_error(adm, ADM_INVALID, "Could not delete iface %s: %s", name,
-				    adm_status_text(ADM_INVALID));
+				 adm_status_text(ADM_INVALID));
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (adm_nodes_select(adm, &nodes) == ADM_DONE && nodes.count > 0)
@@ -205,8 +206,8 @@ static enum adm_status run_operation(const struct adm *adm, const char *name, st
 static int add_builtin(const struct adm *adm, struct record_list *ifaces, struct fault *fault)
 {
 	const char *const names[] = { ADM_DEFAULT_IFACE, "iser" };
-	struct record **grown =
-		reallocarray(ifaces->records, ifaces->count + 2, sizeof(struct record *));
+	struct record **grown = reallocarray(ifaces->records, ifaces->count + 2,
+					     sizeof(struct record *));
 
 	if (!grown)
 		return fault_set(fault, -ENOMEM, "no memory for the interfaces");

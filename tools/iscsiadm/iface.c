@@ -81,8 +81,11 @@ int adm_iface_binding(const struct record *record, struct adm_binding *binding, 
 				 transport);
 	snprintf(binding->initiator, sizeof(binding->initiator), "%.255s",
 		 *initiator && !is_host_initiator(initiator) ? initiator : "");
-	snprintf(binding->interface, sizeof(binding->interface), "%.63s", *device ? device : address);
-	return *binding->interface || !*hardware ? 0 : find_by_hardware(hardware, binding->interface, fault);
+	snprintf(binding->interface, sizeof(binding->interface), "%.63s",
+		 *device ? device : address);
+	return *binding->interface || !*hardware
+		       ? 0
+		       : find_by_hardware(hardware, binding->interface, fault);
 }
 
 struct record *adm_iface_builtin(const char *name)
@@ -118,7 +121,7 @@ static const struct record *find(const struct adm *adm, const char *name, struct
 }
 
 int adm_iface_binding_by_name(const struct adm *adm, const char *name, struct adm_binding *binding,
-			struct fault *fault)
+			      struct fault *fault)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 	cleanup(record_freep) struct record *made = NULL;
@@ -166,8 +169,8 @@ void adm_iface_name(const struct adm *adm, const char *interface, const char *in
 		return;
 	for (size_t i = 0; i < list.count; i++)
 		if (uses_interface(list.records[i], interface) &&
-		    (!*initiator ||
-		     strcasecmp(iface_value(list.records[i], "iface.initiatorname"), initiator) == 0))
+		    (!*initiator || strcasecmp(iface_value(list.records[i], "iface.initiatorname"),
+					       initiator) == 0))
 			snprintf(name, 65, "%.64s",
 				 record_get(list.records[i], "iface.iscsi_ifacename"));
 }

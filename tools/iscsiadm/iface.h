@@ -19,13 +19,14 @@ struct adm_binding {
  *
  * Returns 0, or -EINVAL if pathd cannot apply the record's settings.
  */
-int adm_iface_binding(const struct record *record, struct adm_binding *binding, struct fault *fault);
+int adm_iface_binding(const struct record *record, struct adm_binding *binding,
+		      struct fault *fault);
 
 /**
  * adm_iface_binding_by_name - the same for the iface record @name; -ENOENT if it does not exist.
  */
 int adm_iface_binding_by_name(const struct adm *adm, const char *name, struct adm_binding *binding,
-			struct fault *fault);
+			      struct fault *fault);
 
 /**
  * adm_iface_builtin - create the record of the built-in iface "default" or "iser".

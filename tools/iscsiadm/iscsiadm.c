@@ -65,12 +65,12 @@ static enum adm_status run(struct adm *adm)
 		return adm_iface(adm);
 	case ADM_FIRMWARE:
 		return adm_error(adm, ADM_NOTHING_FOUND,
-				    "Could not get list of targets from firmware.");
+				 "Could not get list of targets from firmware.");
 	case ADM_HOST:
 		break;
 	}
 	return adm_error(adm, ADM_NOT_SUPPORTED, "host mode: %s",
-			    adm_status_text(ADM_NOT_SUPPORTED));
+			 adm_status_text(ADM_NOT_SUPPORTED));
 }
 
 int adm_main(int argc, char **argv, FILE *out, FILE *errors)

@@ -66,7 +66,7 @@ static struct json_object *options_of(const struct record *node)
 
 /* Builds the parameters of pathd's Login method from a node record. */
 static int build_parameters(const struct record *node, bool persist_only, struct json_object **out,
-		 struct fault *fault)
+			    struct fault *fault)
 {
 	struct adm_portal portal;
 	char text[ADM_ADDRESS_SIZE + 16];
@@ -140,9 +140,9 @@ struct attempt {
 };
 
 #define NODE_FORMAT "[iface: %s, target: %s, portal: %s,%u]"
-#define NODE_ARGS(attempt)                                                                          \
-	record_get((attempt)->node, "iface.iscsi_ifacename"),                                      \
-		record_get((attempt)->node, "node.name"), (attempt)->portal.address,               \
+#define NODE_ARGS(attempt)                                                           \
+	record_get((attempt)->node, "iface.iscsi_ifacename"),                        \
+		record_get((attempt)->node, "node.name"), (attempt)->portal.address, \
 		(attempt)->portal.port
 
 /* A login with the engine data plane creates no disk, and callers would keep waiting for one. */
@@ -154,17 +154,16 @@ static enum adm_status check_plane(const struct adm *adm)
 	adm_call_begin(&call, "GetVersion", NULL);
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
 	    strcmp(text_of(call.answer, "plane"), "engine") == 0 && !adm_allows_engine(adm))
-		status = adm_error(
-			adm, ADM_NO_DRIVER,
-			"pathd runs without the kernel's iSCSI: a login gives no disk. "
-			"`pathd.engine_logins = Yes` in %s allows it",
-			adm->settings);
+		status = adm_error(adm, ADM_NO_DRIVER,
+				   "pathd runs without the kernel's iSCSI: a login gives no disk. "
+				   "`pathd.engine_logins = Yes` in %s allows it",
+				   adm->settings);
 	adm_call_free(&call);
 	return status;
 }
 
 static void start_login(const struct adm *adm, const struct adm_sessions *sessions,
-		  struct attempt *attempt)
+			struct attempt *attempt)
 {
 	const struct record *node = attempt->node;
 	struct json_object *parameters = NULL;
@@ -175,8 +174,8 @@ static void start_login(const struct adm *adm, const struct adm_sessions *sessio
 	    adm_sessions_find(sessions, record_get(node, "node.name"), &attempt->portal,
 			      &binding)) {
 		attempt->status = adm_error(adm, ADM_SESSION_EXISTS,
-					       "%s: 1 session requested, but 1 already present.",
-					       record_get(node, "iface.iscsi_ifacename"));
+					    "%s: 1 session requested, but 1 already present.",
+					    record_get(node, "iface.iscsi_ifacename"));
 		return;
 	}
 	fprintf(adm->out, "Logging in to " NODE_FORMAT "\n", NODE_ARGS(attempt));
@@ -215,7 +214,7 @@ static void report_login(const struct adm *adm, const struct attempt *attempt)
 	}
 	adm_error(adm, status, "Could not login to " NODE_FORMAT ".", NODE_ARGS(attempt));
 	adm_error(adm, status, "initiator reported error (%d - %s)", status,
-		     adm_status_text(status));
+		  adm_status_text(status));
 	if (attempt->call.fault.code < 0)
 		adm_error(adm, status, "%s", attempt->call.fault.text);
 }
@@ -268,8 +267,8 @@ static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t
 		adm_fault_read(member_of(result, "fault"), &call->fault);
 	else if (member_of(call->answer, "fault"))
 		adm_fault_read(member_of(call->answer, "fault"), &call->fault);
-	attempt->status =
-		flag_of(result, "unchanged") ? ADM_SESSION_EXISTS : adm_status_of(&call->fault);
+	attempt->status = flag_of(result, "unchanged") ? ADM_SESSION_EXISTS
+						       : adm_status_of(&call->fault);
 	report_login(adm, attempt);
 	adm_call_free(call);
 }

@@ -92,7 +92,8 @@ static const struct record *find_node(const struct record_list *list,
 	for (size_t i = 0; i < list->count; i++) {
 		const struct record *record = list->records[i];
 
-		if (node_matches(record, spec) && (atoi(record_get(record, "node.tpgt")) >= 0) == tagged &&
+		if (node_matches(record, spec) &&
+		    (atoi(record_get(record, "node.tpgt")) >= 0) == tagged &&
 		    (tagged || uses_iface(record, spec->interface)))
 			return record;
 	}
@@ -106,7 +107,8 @@ bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *s
 	if (record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
 		return false;
 	for (size_t i = 0; i < list.count; i++)
-		if (node_matches(list.records[i], spec) && uses_iface(list.records[i], spec->interface) &&
+		if (node_matches(list.records[i], spec) &&
+		    uses_iface(list.records[i], spec->interface) &&
 		    adm_login_is_persistent(list.records[i]))
 			return true;
 	return false;
@@ -177,13 +179,13 @@ static int replace_untagged(const struct adm *adm, const struct adm_node_spec *s
 	if (record_list_read(adm->folder, RECORD_NODE, &list, fault) < 0)
 		return fault->code;
 	before = find_node(&list, spec, false);
-	return before && record_supersede(record, before) < 0 ?
-		       fault_set(fault, -ENOMEM, "no memory for a record") :
-		       0;
+	return before && record_supersede(record, before) < 0
+		       ? fault_set(fault, -ENOMEM, "no memory for a record")
+		       : 0;
 }
 
 int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
-		  struct fault *fault)
+		    struct fault *fault)
 {
 	cleanup(record_freep) struct record *record = NULL;
 
@@ -227,13 +229,13 @@ static enum adm_status delete_one(const struct adm *adm, const struct adm_sessio
 
 	if (is_used(sessions, record))
 		return adm_error(adm, ADM_SESSION_EXISTS,
-				    "This command will remove the record [iface: %s, target: %s, "
-				    "portal: %s,%s], but a session is using it. Logout session "
-				    "then rerun command to remove record.",
-				    record_get(record, "iface.iscsi_ifacename"),
-				    record_get(record, "node.name"),
-				    record_get(record, "node.conn[0].address"),
-				    record_get(record, "node.conn[0].port"));
+				 "This command will remove the record [iface: %s, target: %s, "
+				 "portal: %s,%s], but a session is using it. Logout session "
+				 "then rerun command to remove record.",
+				 record_get(record, "iface.iscsi_ifacename"),
+				 record_get(record, "node.name"),
+				 record_get(record, "node.conn[0].address"),
+				 record_get(record, "node.conn[0].port"));
 	if (delete_record(adm, record, &fault) < 0 && fault.code != -ENOENT)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	return ADM_DONE;
@@ -254,7 +256,7 @@ enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list
 	}
 	if (first != ADM_DONE)
 		adm_error(adm, first, "Could not execute operation on all records: %s",
-			     adm_status_text(first));
+			  adm_status_text(first));
 	return first;
 }
 

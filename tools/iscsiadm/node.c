@@ -19,13 +19,13 @@ static enum adm_status no_records(const struct adm *adm)
 static enum adm_status report_failure(const struct adm *adm, enum adm_status status)
 {
 	return adm_error(adm, status, "Could not execute operation on all records: %s",
-			    adm_status_text(status));
+			 adm_status_text(status));
 }
 
 /* ---- records ---- */
 
 static enum adm_status sync_persistent_login(const struct adm *adm, const struct record *node,
-				      bool was_persistent)
+					     bool was_persistent)
 {
 	struct fault fault = { 0 };
 
@@ -33,8 +33,7 @@ static enum adm_status sync_persistent_login(const struct adm *adm, const struct
 		adm_login_persist(node, &fault);
 	else if (was_persistent)
 		adm_login_unpersist(node, &fault);
-	return fault.code == 0 ? ADM_DONE :
-				 adm_error(adm, adm_status_of(&fault), "%s", fault.text);
+	return fault.code == 0 ? ADM_DONE : adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 }
 
 static enum adm_status create_node(const struct adm *adm)
@@ -45,15 +44,15 @@ static enum adm_status create_node(const struct adm *adm)
 	const struct adm_node_spec spec = {
 		.target = options->target,
 		.portal = &portal,
-		.interface =
-			options->interface_count > 0 ? options->interfaces[0] : ADM_DEFAULT_IFACE,
+		.interface = options->interface_count > 0 ? options->interfaces[0]
+							  : ADM_DEFAULT_IFACE,
 	};
 	struct fault fault = { 0 };
 	bool was_persistent;
 
 	if (!options->target || !options->portal)
 		return adm_error(adm, ADM_INVALID,
-				    "Error while adding record: it needs a target and a portal");
+				 "Error while adding record: it needs a target and a portal");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
 		return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	/* The new record replaces any old one, so pathd must not keep the old persistent login. */
@@ -107,7 +106,7 @@ static enum adm_status show(const struct adm *adm, const struct record_list *nod
 
 	if (options->print > 1)
 		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 or 1.",
-				    options->print);
+				 options->print);
 	for (size_t i = 0; i < nodes->count; i++) {
 		const struct record *node = nodes->records[i];
 		struct adm_portal portal;
@@ -198,7 +197,7 @@ static enum adm_status login_or_logout_all(const struct adm *adm, struct record_
 
 	if (!is_startup(startup))
 		return adm_error(adm, ADM_INVALID, "Invalid %s option %s.",
-				    in ? "loginall" : "logoutall", startup);
+				 in ? "loginall" : "logoutall", startup);
 	filter_by_startup(nodes, startup);
 	if (!in)
 		return log_out_all(adm, nodes);

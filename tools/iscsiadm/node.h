@@ -32,7 +32,7 @@ int adm_node_fill(const struct adm *adm, const struct adm_node_spec *spec, struc
 
 /** adm_node_create - like adm_node_fill(), but also save the record, replacing an existing one. */
 int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
-		  struct fault *fault);
+		    struct fault *fault);
 
 /** adm_node_is_persistent - whether a record for @spec, with any tag, has a persistent login. */
 bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *spec);

@@ -88,7 +88,8 @@ static int read_operation(const char *text, struct adm_options *out, struct faul
 /* -n and -v come in pairs, in either order. */
 static int read_setting(int letter, const char *text, struct adm_options *out, struct fault *fault)
 {
-	struct adm_setting *last = out->setting_count > 0 ? &out->settings[out->setting_count - 1] : NULL;
+	struct adm_setting *last = out->setting_count > 0 ? &out->settings[out->setting_count - 1]
+							  : NULL;
 	const char **half;
 
 	if (!last || (last->name && last->value)) {

@@ -28,7 +28,8 @@ static bool is_allowed_value(const char *key, const char *value)
 	for (size_t i = 0; i < ARRAY_SIZE(allowed_values); i++) {
 		if (strcmp(allowed_values[i].key, key) != 0)
 			continue;
-		for (size_t j = 0; j < ARRAY_SIZE(allowed_values[i].values) && allowed_values[i].values[j]; j++)
+		for (size_t j = 0;
+		     j < ARRAY_SIZE(allowed_values[i].values) && allowed_values[i].values[j]; j++)
 			if (strcmp(allowed_values[i].values[j], value) == 0)
 				return true;
 		return false;
@@ -42,8 +43,8 @@ static bool is_allowed_value(const char *key, const char *value)
  */
 static bool is_identifying_key(const char *key)
 {
-	static const char *const keys[] = { "node.name", "node.conn[0].address", "node.conn[0].port",
-					    "iface.iscsi_ifacename" };
+	static const char *const keys[] = { "node.name", "node.conn[0].address",
+					    "node.conn[0].port", "iface.iscsi_ifacename" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(keys[i], key) == 0)
@@ -69,16 +70,17 @@ enum adm_status adm_record_update(const struct adm *adm, struct record *record)
 		struct fault fault = { 0 };
 
 		if (!record_is_valid_key(record_kind(record), setting->name))
-			return adm_error(adm, ADM_INVALID,
-					    "Cannot modify %s. Invalid param name.", setting->name);
+			return adm_error(adm, ADM_INVALID, "Cannot modify %s. Invalid param name.",
+					 setting->name);
 		if (is_identifying_key(setting->name))
-			return adm_error(adm, ADM_INVALID,
-					    "Cannot modify %s. It is used to look up the record and cannot be changed.",
-					    setting->name);
+			return adm_error(
+				adm, ADM_INVALID,
+				"Cannot modify %s. It is used to look up the record and cannot be changed.",
+				setting->name);
 		if (!is_allowed_value(setting->name, setting->value))
 			return adm_error(adm, ADM_INVALID,
-					    "unknown value format '%s' for parameter name '%s'",
-					    setting->value, setting->name);
+					 "unknown value format '%s' for parameter name '%s'",
+					 setting->value, setting->name);
 		if (record_set(record, setting->name, setting->value, &fault) < 0)
 			return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	}

@@ -21,7 +21,8 @@ static bool is_visible_session(struct json_object *session)
 {
 	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
 	       strcmp(text_of(session, "state"), "logging_out") != 0 &&
-	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 || has(session, "sid"));
+	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 ||
+		has(session, "sid"));
 }
 
 static void add_item(struct adm_sessions *sessions, struct json_object *json)
@@ -33,7 +34,8 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 		.sid = number_of(json, has(json, "sid") ? "sid" : "id"),
 		.target = text_of(json, has(json, "spelling") ? "spelling" : "target"),
 	};
-	if (!is_visible_session(json) || adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
+	if (!is_visible_session(json) ||
+	    adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
 		return;
 	item->portal.tag = (int)number_of(json, "tag");
 	sessions->count++;
@@ -132,7 +134,7 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 		selection.sid = read_sid(options->session);
 		if (selection.sid < 0)
 			return adm_error(adm, ADM_FAILED, "%s is an invalid session ID or path",
-					    options->session);
+					 options->session);
 	}
 	if (options->portal) {
 		if (adm_portal_parse(options->portal, &portal, &fault) < 0)
@@ -153,8 +155,8 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 			sessions->items[kept++] = sessions->items[i];
 	sessions->count = kept;
 	if (selection.sid >= 0 && kept == 0)
-		return adm_error(adm, ADM_NO_SUCH_SESSION,
-				    "Could not get session info for sid %s", options->session);
+		return adm_error(adm, ADM_NO_SUCH_SESSION, "Could not get session info for sid %s",
+				 options->session);
 	return ADM_DONE;
 }
 

@@ -58,7 +58,7 @@ static void print_interface(const struct adm *adm, const struct adm_session_item
 {
 	const char *from = text_of(item->json, "from");
 	const bool logged_in = strcmp(text_of(item->json, "state"), "up") == 0 ||
-			strcmp(text_of(item->json, "state"), "probing") == 0;
+			       strcmp(text_of(item->json, "state"), "probing") == 0;
 	char name[65];
 	FILE *out = adm->out;
 

@@ -14,7 +14,7 @@
 #include "session.h"
 
 #define SESSION_FORMAT "[sid: %lld, target: %s, portal: %s,%u]"
-#define SESSION_ARGS(item)                                                                             \
+#define SESSION_ARGS(item) \
 	(long long)(item)->sid, (item)->target, (item)->portal.address, (item)->portal.port
 
 /* Waits for a call that concerns one session, and returns its single result. */
@@ -68,11 +68,13 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 		if (status == ADM_NOTHING_FOUND) /* already gone, which is the desired result */
 			status = ADM_DONE;
 		if (status == ADM_DONE) {
-			fprintf(adm->out, "Logout of " SESSION_FORMAT " successful.\n", SESSION_ARGS(item));
+			fprintf(adm->out, "Logout of " SESSION_FORMAT " successful.\n",
+				SESSION_ARGS(item));
 		} else {
-			adm_error(adm, status, "Could not logout of " SESSION_FORMAT ".", SESSION_ARGS(item));
+			adm_error(adm, status, "Could not logout of " SESSION_FORMAT ".",
+				  SESSION_ARGS(item));
 			adm_error(adm, status, "initiator reported error (%d - %s)", status,
-				     adm_status_text(status));
+				  adm_status_text(status));
 			adm_error(adm, status, "%s", calls[i].fault.text);
 		}
 		first = first == ADM_DONE ? status : first;
@@ -137,8 +139,8 @@ static void read_sizes(const struct adm_session_item *item)
 	char pattern[PATH_MAX];
 	glob_t found = { 0 };
 
-	snprintf(pattern, sizeof(pattern), "%s/class/scsi_host/%s/device/session*/target*/*:*/rescan",
-		 sysfs(), host);
+	snprintf(pattern, sizeof(pattern),
+		 "%s/class/scsi_host/%s/device/session*/target*/*:*/rescan", sysfs(), host);
 	if (*host && glob(pattern, 0, NULL, &found) == 0)
 		for (size_t i = 0; i < found.gl_pathc; i++)
 			write_sysfs(found.gl_pathv[i], "1\n");
@@ -153,7 +155,8 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 	if (sessions->count == 0)
 		return adm_error(adm, ADM_NOTHING_FOUND, "No session found.");
 	for (size_t i = 0; i < sessions->count; i++)
-		fprintf(adm->out, "Rescanning session " SESSION_FORMAT "\n", SESSION_ARGS(&sessions->items[i]));
+		fprintf(adm->out, "Rescanning session " SESSION_FORMAT "\n",
+			SESSION_ARGS(&sessions->items[i]));
 	fflush(adm->out);
 	for (size_t i = 0; i < sessions->count; i++)
 		scan_host(&sessions->items[i]);
@@ -170,7 +173,7 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 			read_sizes(&sessions->items[i]);
 		if (status != ADM_DONE)
 			adm_error(adm, status, "Could not rescan session sid %lld: %s",
-				     (long long)sessions->items[i].sid, calls[i].fault.text);
+				  (long long)sessions->items[i].sid, calls[i].fault.text);
 		first = first == ADM_DONE ? status : first;
 		adm_call_free(&calls[i]);
 	}
@@ -183,7 +186,7 @@ static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
 
 	if (options->operations & ~(unsigned int)ADM_SHOW)
 		return adm_error(adm, ADM_NOT_SUPPORTED,
-				    "session mode: pathd can only show, rescan and log out");
+				 "session mode: pathd can only show, rescan and log out");
 	if (options->logout)
 		return adm_sessions_log_out(adm, sessions);
 	if (options->rescan)

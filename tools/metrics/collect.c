@@ -12,7 +12,7 @@
 
 /* Sources that share a method are adjacent in the enum, so they can share one reply. */
 static int fetch_source(enum metric_source source, const struct metrics_request *request,
-		   int64_t until_ms, struct metric_replies *out, struct fault *fault)
+			int64_t until_ms, struct metric_replies *out, struct fault *fault)
 {
 	const char *method = metric_source_row_of(source)->method;
 	const char *previous = source > 0 ? metric_source_row_of(source - 1)->method : NULL;

@@ -63,7 +63,7 @@ struct source {
 
 /* Formats an object's labels and makes them unique. @seen counts the uses of each label set. */
 static char *format_unique_labels(const struct metric_source_row *row, struct json_object *object,
-			 struct json_object *seen)
+				  struct json_object *seen)
 {
 	struct json_object *times;
 	char *text = NULL;
@@ -182,8 +182,9 @@ static void print_metric(FILE *out, const struct metric *metric, const struct so
 
 	for (size_t i = 0; i < source->count; i++) {
 		const struct series *series = &source->series[i];
-		struct json_object *value =
-			metric->member ? member_at(series->object, metric->member) : NULL;
+		struct json_object *value = metric->member
+						    ? member_at(series->object, metric->member)
+						    : NULL;
 
 		if (metric->member && !value)
 			continue;

@@ -129,7 +129,8 @@ static const char *reason_of(int status)
 	}
 }
 
-static int send_response(int connection, int status, const char *body, bool head_only, int64_t until_ms)
+static int send_response(int connection, int status, const char *body, bool head_only,
+			 int64_t until_ms)
 {
 	char head[300];
 	int code;
@@ -160,5 +161,6 @@ int http_serve(int connection, int timeout_ms, char *(*make_body)(void *owner), 
 		status = text ? 200 : 503;
 	}
 	return send_response(connection, status, text ? text : "pathd's metrics are at " PATH "\n",
-		      begins_with(head, (size_t)length, "HEAD") > 0, deadline_in(timeout_ms));
+			     begins_with(head, (size_t)length, "HEAD") > 0,
+			     deadline_in(timeout_ms));
 }

@@ -101,7 +101,8 @@ static int write_file(const char *path, const char *text, struct fault *fault)
 	 * The PID suffix avoids conflicts with a concurrent run, and hides the temporary file from
 	 * node_exporter, which reads only names that end in .prom.
 	 */
-	if (snprintf(temporary, sizeof(temporary), "%s.%d", path, (int)getpid()) < (int)sizeof(temporary))
+	if (snprintf(temporary, sizeof(temporary), "%s.%d", path, (int)getpid()) <
+	    (int)sizeof(temporary))
 		code = whole_file_write(AT_FDCWD, temporary, path, text, 0644);
 	return code < 0 ? fault_set(fault, code, "cannot write %s: %s", path, strerror(-code)) : 0;
 }

@@ -35,17 +35,50 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 				   { { "map", "/map" }, { "victim", "/victim" } } },
 };
 
-#define GAUGE(name, source, member, help) \
-	{ name, METRIC_GAUGE, METRIC_SOURCE_##source, member, 0, help, { { 0 } } }
-#define COUNTER(name, source, member, help) \
-	{ name, METRIC_COUNTER, METRIC_SOURCE_##source, member, 0, help, { { 0 } } }
-#define SECONDS(name, source, member, parts, help) \
-	{ name, METRIC_GAUGE, METRIC_SOURCE_##source, member, parts, help, { { 0 } } }
-#define HISTOGRAM(name, source, member, help) \
-	{ name, METRIC_HISTOGRAM, METRIC_SOURCE_##source, member, SECOND_US, help, { { 0 } } }
+#define GAUGE(name, source, member, help)                                    \
+	{                                                                    \
+		name, METRIC_GAUGE, METRIC_SOURCE_##source, member, 0, help, \
+		{                                                            \
+			{                                                    \
+				0                                            \
+			}                                                    \
+		}                                                            \
+	}
+#define COUNTER(name, source, member, help)                                    \
+	{                                                                      \
+		name, METRIC_COUNTER, METRIC_SOURCE_##source, member, 0, help, \
+		{                                                              \
+			{                                                      \
+				0                                              \
+			}                                                      \
+		}                                                              \
+	}
+#define SECONDS(name, source, member, parts, help)                               \
+	{                                                                        \
+		name, METRIC_GAUGE, METRIC_SOURCE_##source, member, parts, help, \
+		{                                                                \
+			{                                                        \
+				0                                                \
+			}                                                        \
+		}                                                                \
+	}
+#define HISTOGRAM(name, source, member, help)                                            \
+	{                                                                                \
+		name, METRIC_HISTOGRAM, METRIC_SOURCE_##source, member, SECOND_US, help, \
+		{                                                                        \
+			{                                                                \
+				0                                                        \
+			}                                                                \
+		}                                                                        \
+	}
 /* An info metric: its value is always 1, and the labels carry the data. */
-#define INFO(name, source, help, ...) \
-	{ name, METRIC_GAUGE, METRIC_SOURCE_##source, NULL, 0, help, { __VA_ARGS__ } }
+#define INFO(name, source, help, ...)                                      \
+	{                                                                  \
+		name, METRIC_GAUGE, METRIC_SOURCE_##source, NULL, 0, help, \
+		{                                                          \
+			__VA_ARGS__                                        \
+		}                                                          \
+	}
 #define STATE(name, source, help) INFO(name, source, help, { "state", "/state" })
 
 static const struct metric metrics[] = {
@@ -97,8 +130,12 @@ static const struct metric metrics[] = {
 	STATE("pathd_path_state", PATHS,
 	      "1 for the state of the path, as pathctl path list has it."),
 	GAUGE("pathd_path_usable", PATHS, "/usable", "1 for a path that can be used."),
-	{ "pathd_path_wait_seconds_total", METRIC_COUNTER, METRIC_SOURCE_PATHS, "/stats/waited_us",
-	  SECOND_US, "How long reads and writes took, added up: divided by their number, the latency.",
+	{ "pathd_path_wait_seconds_total",
+	  METRIC_COUNTER,
+	  METRIC_SOURCE_PATHS,
+	  "/stats/waited_us",
+	  SECOND_US,
+	  "How long reads and writes took, added up: divided by their number, the latency.",
 	  { { 0 } } },
 	COUNTER("pathd_path_writes_total", PATHS, "/stats/writes", "Writes."),
 	COUNTER("pathd_path_written_bytes_total", PATHS, "/stats/bytes_written", "Bytes written."),

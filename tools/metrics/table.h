@@ -32,8 +32,7 @@ struct metric_label {
 
 struct metric_source_row {
 	const char *method; /* method of org.pathd, or NULL */
-	const char
-		*list; /* JSON pointer into the reply; "" if the reply is the only object */
+	const char *list;   /* JSON pointer into the reply; "" if the reply is the only object */
 	struct metric_label labels[METRIC_LABELS_MAX]; /* must be stable across restarts */
 };
 

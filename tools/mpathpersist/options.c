@@ -77,7 +77,7 @@ static int parse_hex(const char *option, const char *text, uint64_t max, uint64_
 
 /* Checks the combination of options after parsing, and sets the service action. */
 static int validate(bool in, const struct service *const *chosen, size_t count,
-		 struct persist_options *out, struct fault *fault)
+		    struct persist_options *out, struct fault *fault)
 {
 	if (in == out->out)
 		return fault_set(fault, -EINVAL, "choose either '--in' or '--out'");

@@ -15,7 +15,8 @@
 
 #define TIMEOUT_MS 60000 /* PERSISTENT RESERVE OUT may take 20 s on each of several paths */
 
-static int execute_pr_out(const struct persist_options *options, const char *map, struct fault *fault)
+static int execute_pr_out(const struct persist_options *options, const char *map,
+			  struct fault *fault)
 {
 	struct reservation_change change = { .map = map };
 	uint64_t own;
@@ -45,7 +46,7 @@ static int read_directly(const struct persist_options *options, FILE *out, struc
 }
 
 static int execute_pr_in(const struct persist_options *options, const char *map, FILE *out,
-		     struct fault *fault)
+			 struct fault *fault)
 {
 	struct json_object *reservation;
 

@@ -94,17 +94,21 @@ int print_capabilities(FILE *out, const uint8_t *data, size_t length)
 	fputs("Report capabilities response:\n", out);
 	fprintf(out, "  Compatible Reservation Handling(CRH): %d\n",
 		capabilities.compatible_reservation_handling);
-	fprintf(out, "  Specify Initiator Ports Capable(SIP_C): %d\n", capabilities.specify_initiator_ports);
+	fprintf(out, "  Specify Initiator Ports Capable(SIP_C): %d\n",
+		capabilities.specify_initiator_ports);
 	fprintf(out, "  All Target Ports Capable(ATP_C): %d\n", capabilities.all_target_ports);
-	fprintf(out, "  Persist Through Power Loss Capable(PTPL_C): %d\n", capabilities.aptpl_capable);
+	fprintf(out, "  Persist Through Power Loss Capable(PTPL_C): %d\n",
+		capabilities.aptpl_capable);
 	fprintf(out, "  Type Mask Valid(TMV): %d\n", capabilities.type_mask_valid);
 	fprintf(out, "  Allow Commands: %d\n", data[3] >> 4 & 7);
-	fprintf(out, "  Persist Through Power Loss Active(PTPL_A): %d\n", capabilities.aptpl_active);
+	fprintf(out, "  Persist Through Power Loss Active(PTPL_A): %d\n",
+		capabilities.aptpl_active);
 	if (!capabilities.type_mask_valid)
 		return 0;
 	fputs("    Support indicated in Type mask:\n", out);
 	for (size_t i = 0; i < ARRAY_SIZE(order); i++)
-		fprintf(out, "      %s: %d\n", type_text(order[i]), capabilities.types >> order[i] & 1);
+		fprintf(out, "      %s: %d\n", type_text(order[i]),
+			capabilities.types >> order[i] & 1);
 	return 0;
 }
 

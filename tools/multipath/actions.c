@@ -20,7 +20,7 @@
 
 /* Calls a method. Returns the error of the call itself, or that of the first object that failed. */
 static int call_daemon(const char *socket, const char *method, struct json_object *parameters,
-	       struct fault *fault)
+		       struct fault *fault)
 {
 	struct json_object *reply = NULL;
 	struct json_object *failure;
@@ -181,9 +181,9 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 
 	/* If the disk still existed, `del path` only failed the path, so reinstate it. */
 	if (path && path->map)
-		return strcmp(text_of(path->path, "state"), "admin_failed") == 0 ?
-			       action_reinstate_path(socket, view, disk, fault) :
-			       0;
+		return strcmp(text_of(path->path, "state"), "admin_failed") == 0
+			       ? action_reinstate_path(socket, view, disk, fault)
+			       : 0;
 	multipath_kernel_name(disk, name, sizeof(name));
 	multipath_disk_address(view, name, address, sizeof(address));
 	session = session_of(view, address);
@@ -197,8 +197,8 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 	return call_daemon(socket, "AttachUnit", parameters, fault);
 }
 
-static int call_path_method(const char *socket, const struct multipath_view *view, const char *method,
-		 const char *disk, struct fault *fault)
+static int call_path_method(const char *socket, const struct multipath_view *view,
+			    const char *method, const char *disk, struct fault *fault)
 {
 	const struct multipath_path *path = multipath_find_path(view, disk);
 	struct json_object *parameters;

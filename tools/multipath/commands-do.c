@@ -49,9 +49,9 @@ static int reinstate_path(const struct command_call *call, struct fault *fault)
 
 static int add_map(const struct command_call *call, struct fault *fault)
 {
-	return multipath_find_map(call->view, call->arguments[0]) ?
-		       0 :
-		       action_rescan(call->socket, call->view, fault);
+	return multipath_find_map(call->view, call->arguments[0])
+		       ? 0
+		       : action_rescan(call->socket, call->view, fault);
 }
 
 static int del_map(const struct command_call *call, struct fault *fault)

@@ -46,7 +46,8 @@ static int show_status(const struct command_call *call, struct fault *fault)
 
 	for (size_t i = 0; i < view->path_count; i++)
 		for (size_t k = 0; k < ARRAY_SIZE(rows); k++)
-			counts[k] += strcmp(multipath_checker_state(&view->paths[i]), rows[k].word) == 0;
+			counts[k] += strcmp(multipath_checker_state(&view->paths[i]),
+					    rows[k].word) == 0;
 	fputs("path checker states:\n", call->out);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (counts[i] > 0)
@@ -72,8 +73,8 @@ static int show_wildcards(const struct command_call *call, struct fault *fault)
 
 static const char *format_of(const struct command_call *call)
 {
-	return call->command->format ? call->command->format :
-				       call->arguments[call->arguments[1] != NULL];
+	return call->command->format ? call->command->format
+				     : call->arguments[call->arguments[1] != NULL];
 }
 
 static bool is_raw(const struct command_call *call)

@@ -18,7 +18,7 @@
 struct options {
 	bool foreground;
 	bool help;
-	bool client_mode;        /* -k was given */
+	bool client_mode; /* -k was given */
 	const char *line; /* the LINE of -kLINE; NULL to read standard input */
 };
 
@@ -136,5 +136,6 @@ int multipathd_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors)
 		fprintf(errors, "%s\n", fault.text);
 		return 1;
 	}
-	return *line ? run_command(connection, line, out, errors) : run_interactive(connection, in, out, errors);
+	return *line ? run_command(connection, line, out, errors)
+		     : run_interactive(connection, in, out, errors);
 }

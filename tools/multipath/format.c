@@ -57,15 +57,15 @@ static void measure(const char *format, const struct multipath_wildcard *table,
 
 static struct multipath_item item_at(const struct multipath_view *view, bool paths, size_t index)
 {
-	return paths ? (struct multipath_item){ view->paths[index].map, &view->paths[index] } :
-		       (struct multipath_item){ &view->maps[index], NULL };
+	return paths ? (struct multipath_item){ view->paths[index].map, &view->paths[index] }
+		     : (struct multipath_item){ &view->maps[index], NULL };
 }
 
 static void write_lines(FILE *out, const char *format, bool raw, const struct multipath_view *view,
 			bool paths)
 {
-	const struct multipath_wildcard *table =
-		paths ? multipath_path_wildcards : multipath_map_wildcards;
+	const struct multipath_wildcard *table = paths ? multipath_path_wildcards
+						       : multipath_map_wildcards;
 	const size_t count = paths ? view->path_count : view->map_count;
 	widths width = { 0 };
 

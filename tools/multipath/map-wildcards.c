@@ -69,7 +69,8 @@ static void write_size(const struct multipath_item *item, char *field)
 
 static void write_features(const struct multipath_item *item, char *field)
 {
-	const bool queues = !member_equals(item, "no_path", "fail") && !member_equals(item, "state", "failing");
+	const bool queues = !member_equals(item, "no_path", "fail") &&
+			    !member_equals(item, "state", "failing");
 
 	multipath_put(field, queues ? "1 queue_if_no_path" : "0");
 }
@@ -107,7 +108,8 @@ static const char *text_or_placeholder(const struct multipath_item *item, const 
 
 static void write_product(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s,%s", text_or_placeholder(item, "vendor"), text_or_placeholder(item, "product"));
+	multipath_put(field, "%s,%s", text_or_placeholder(item, "vendor"),
+		      text_or_placeholder(item, "product"));
 }
 
 static void write_foreign(const struct multipath_item *item, char *field)
@@ -163,9 +165,9 @@ const struct multipath_wildcard multipath_map_wildcards[] = {
 /* Maps the policy to the kernel's path selector. All other policies use round-robin. */
 static void write_selector(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, member_equals(item, "policy", "least-queue-depth") ? "queue-length 0" :
-			     member_equals(item, "policy", "least-blocks")      ? "service-time 0" :
-									 "round-robin 0");
+	multipath_put(field, member_equals(item, "policy", "least-queue-depth") ? "queue-length 0"
+			     : member_equals(item, "policy", "least-blocks")    ? "service-time 0"
+										: "round-robin 0");
 }
 
 /* The mean priority of the group's usable paths, which is what multipathd orders groups by. */
@@ -199,9 +201,9 @@ static void write_group_state(const struct multipath_item *item, char *field)
 
 static void write_group_marginal(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, strcmp(text_of(item->path->path, "state"), "marginal") == 0 ?
-				     "marginal" :
-				     "normal");
+	multipath_put(field, strcmp(text_of(item->path->path, "state"), "marginal") == 0
+				     ? "marginal"
+				     : "normal");
 }
 
 const struct multipath_wildcard multipath_group_wildcards[] = {

@@ -55,9 +55,9 @@ void multipath_field(const struct multipath_wildcard *wildcard, const struct mul
 	if (wildcard->write)
 		wildcard->write(item, field);
 	else
-		multipath_put(
-			field, "%s",
-			text_of(item->path ? item->path->path : item->map->map, wildcard->member));
+		multipath_put(field, "%s",
+			      text_of(item->path ? item->path->path : item->map->map,
+				      wildcard->member));
 }
 
 int64_t multipath_group_of(const struct multipath_path *path)
@@ -153,9 +153,9 @@ static void write_protocol(const struct multipath_item *item, char *field)
 	const char *transport = text_of(item->path->session, "transport");
 
 	multipath_put(field, "scsi:%s",
-		      strcmp(transport, "fc") == 0 ? "fcp" :
-		      *transport                   ? transport :
-						     "unspec");
+		      strcmp(transport, "fc") == 0 ? "fcp"
+		      : *transport                 ? transport
+						   : "unspec");
 }
 
 /* For iSCSI, the host adapter is the local address without the port. */
@@ -202,8 +202,8 @@ static const char *text_or_placeholder(const struct multipath_item *item, const 
 
 static void write_product(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s,%s,%s", text_or_placeholder(item, "vendor"), text_or_placeholder(item, "product"),
-		      text_or_placeholder(item, "revision"));
+	multipath_put(field, "%s,%s,%s", text_or_placeholder(item, "vendor"),
+		      text_or_placeholder(item, "product"), text_or_placeholder(item, "revision"));
 }
 
 static void write_size(const struct multipath_item *item, char *field)
@@ -225,9 +225,9 @@ static void write_max_sectors(const struct multipath_item *item, char *field)
 
 static void write_state(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, !item->map                          ? "undef" :
-			     flag_of(item->path->path, "usable") ? "active" :
-								   "failed");
+	multipath_put(field, !item->map                            ? "undef"
+			     : flag_of(item->path->path, "usable") ? "active"
+								   : "failed");
 }
 
 static void write_device_state(const struct multipath_item *item, char *field)
@@ -235,9 +235,9 @@ static void write_device_state(const struct multipath_item *item, char *field)
 	char state[32];
 
 	multipath_disk_text(item->path->view, disk(item), "device/state", state, sizeof(state));
-	multipath_put(field, !item->map               ? "unknown" :
-			     strstr(state, "offline") ? "offline" :
-							"running");
+	multipath_put(field, !item->map                 ? "unknown"
+			     : strstr(state, "offline") ? "offline"
+							: "running");
 }
 
 const char *multipath_checker_state(const struct multipath_path *path)

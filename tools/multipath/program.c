@@ -33,9 +33,11 @@ struct run {
 /* Returns the map that the device argument names, or that it is a path of, or NULL. */
 static const struct multipath_map *selected_map(const struct run *run)
 {
-	const struct multipath_map *map = run->device ? multipath_find_map(run->view, run->device) : NULL;
-	const struct multipath_path *path =
-		run->device && !map ? multipath_find_path(run->view, run->device) : NULL;
+	const struct multipath_map *map = run->device ? multipath_find_map(run->view, run->device)
+						      : NULL;
+	const struct multipath_path *path = run->device && !map
+						    ? multipath_find_path(run->view, run->device)
+						    : NULL;
 
 	return path ? path->map : map;
 }
@@ -119,8 +121,9 @@ static int reload(const struct run *run, struct fault *fault)
 	const struct multipath_map *map = selected_map(run);
 	const int result = create_maps(run, fault);
 
-	return result == 0 && map ? action_resize_map(run->socket, run->view, text_of(map->map, "name"), fault) :
-				    result;
+	return result == 0 && map
+		       ? action_resize_map(run->socket, run->view, text_of(map->map, "name"), fault)
+		       : result;
 }
 
 /* ---- the list of WWIDs ---- */
@@ -188,8 +191,8 @@ static int udev_map(const struct run *run, struct fault *fault)
 struct mode {
 	int letter;
 	int (*run)(const struct run *run, struct fault *fault);
-	bool standalone;  /* does not contact the daemon */
-	bool device; /* requires a device argument */
+	bool standalone; /* does not contact the daemon */
+	bool device;     /* requires a device argument */
 };
 
 static const struct mode modes[] = {

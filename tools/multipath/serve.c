@@ -31,7 +31,7 @@
  */
 #define CONNECTIONS_MAX 300
 #define UNPRIVILEGED_CONNECTIONS_MAX 200 /* so that unprivileged clients cannot lock root out */
-#define SEND_TIMEOUT_S 60        /* for clients that do not read their reply */
+#define SEND_TIMEOUT_S 60                /* for clients that do not read their reply */
 #define SOCKETS_MAX 4
 
 static atomic_int connections;
@@ -78,7 +78,8 @@ static void start_connection_thread(int connection)
 	pthread_attr_init(&attributes);
 	pthread_attr_setstacksize(&attributes, STACK_BYTES);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	if (pthread_create(&thread, &attributes, connection_thread, (void *)(intptr_t)connection) != 0) {
+	if (pthread_create(&thread, &attributes, connection_thread, (void *)(intptr_t)connection) !=
+	    0) {
 		close(connection);
 		atomic_fetch_sub(&connections, 1);
 	}
@@ -110,8 +111,8 @@ static int hold_lock(struct fault *fault)
 
 	if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0)
 		return fault_set(fault, -errno, "%s: %s", CONFLICT_OWN_LOCK,
-				 errno == EAGAIN || errno == EACCES ? "another one runs" :
-								      strerror(errno));
+				 errno == EAGAIN || errno == EACCES ? "another one runs"
+								    : strerror(errno));
 	return 0;
 }
 

@@ -56,8 +56,8 @@ static void add_maps(struct multipath_view *view)
 		struct json_object *map = element_of(reply, "maps", i);
 
 		if (strcmp(text_of(map, "state"), "new") != 0)
-			view->maps[view->map_count++] =
-				(struct multipath_map){ .view = view, .map = map };
+			view->maps[view->map_count++] = (struct multipath_map){ .view = view,
+										.map = map };
 	}
 }
 

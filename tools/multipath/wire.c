@@ -87,8 +87,8 @@ int wire_listen(const char *name, struct fault *fault)
 static int send_all(int connection, const void *bytes, size_t length)
 {
 	for (size_t done = 0; done < length;) {
-		const ssize_t count =
-			send(connection, (const char *)bytes + done, length - done, MSG_NOSIGNAL);
+		const ssize_t count = send(connection, (const char *)bytes + done, length - done,
+					   MSG_NOSIGNAL);
 
 		if (count < 0 && errno != EINTR)
 			return -errno;

@@ -14,7 +14,7 @@
 #define WIRE_SOCKET "@/org/kernel/linux/storage/multipathd"
 /** multipath-tools 0.12 and later also use this socket, for containers. */
 #define WIRE_SOCKET_FILE "/run/multipathd.socket"
-#define WIRE_COMMAND_MAX 4096       /* our own limit; multipathd's is 512 */
+#define WIRE_COMMAND_MAX 4096      /* our own limit; multipathd's is 512 */
 #define WIRE_REPLY_MAX (32U << 20) /* the same as multipathd's limit */
 
 /** wire_test_socket - return $MULTIPATHD_SOCKET, which replaces both sockets in tests, or NULL. */

@@ -19,9 +19,9 @@
 
 #define WWIDS_DIR "/etc/multipath"
 #define NAME "wwids"
-#define HEADING                                                                                    \
-	"# Multipath wwids, Version : 1.0\n"                                                       \
-	"# NOTE: This file is automatically maintained by multipath.\n#\n"                         \
+#define HEADING                                                            \
+	"# Multipath wwids, Version : 1.0\n"                               \
+	"# NOTE: This file is automatically maintained by multipath.\n#\n" \
 	"# Valid WWIDs:\n"
 
 /* Opens the directory and locks it until it is closed, because commands can run concurrently. */

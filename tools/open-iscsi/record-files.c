@@ -182,8 +182,7 @@ static void make_link(int at, const char *dir, const struct record *record)
 	cleanup(freep) char *to = NULL;
 	const char *end = strrchr(record->path, '/');
 
-	if (!path ||
-	    asprintf(&to, "%s/%.*s", dir, (int)(end - record->path), record->path) < 0 ||
+	if (!path || asprintf(&to, "%s/%.*s", dir, (int)(end - record->path), record->path) < 0 ||
 	    make_parent_dirs(at, path, false) < 0)
 		return;
 	unlinkat(at, path, 0);
@@ -234,9 +233,9 @@ static void remove_links(int at, const char *path)
 {
 	const char *name = strrchr(path, '/');
 	cleanup(freep) char *parent = strndup(path, (size_t)(name - path));
-	const int fd = parent && strcmp(name, "/st_config") == 0 ?
-			       openat(at, parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC) :
-			       -1;
+	const int fd = parent && strcmp(name, "/st_config") == 0
+			       ? openat(at, parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+			       : -1;
 	DIR *links = fd < 0 ? NULL : fdopendir(fd);
 	const struct dirent *entry;
 
@@ -249,8 +248,8 @@ static void remove_links(int at, const char *path)
 
 int record_delete(const char *dir, const struct record *record, struct fault *fault)
 {
-	cleanup(freep) char *path =
-		record->path ? strdup(record->path) : record_path(record, fault);
+	cleanup(freep) char *path = record->path ? strdup(record->path)
+						 : record_path(record, fault);
 	cleanup(freep) char *link = link_path(record);
 	cleanup(closep) int at = path ? open_dir(dir, fault) : -1;
 	int code;

@@ -45,8 +45,8 @@ void record_list_free(struct record_list *list)
 
 static int add_record(struct record_list *list, struct record *record)
 {
-	struct record **records =
-		reallocarray(list->records, list->count + 1, sizeof(*list->records));
+	struct record **records = reallocarray(list->records, list->count + 1,
+					       sizeof(*list->records));
 
 	if (!records)
 		return -ENOMEM;
@@ -57,8 +57,8 @@ static int add_record(struct record_list *list, struct record *record)
 
 static int add_error(struct record_list *list, const char *path, const char *text)
 {
-	char **complaints =
-		reallocarray(list->complaints, list->complaint_count + 1, sizeof(*complaints));
+	char **complaints = reallocarray(list->complaints, list->complaint_count + 1,
+					 sizeof(*complaints));
 
 	if (!complaints)
 		return -ENOMEM;
@@ -115,7 +115,7 @@ static int read_record(int at, const char *path, enum record_kind kind, struct r
 }
 
 static int read_directory(int at, const char *path, enum record_kind kind, unsigned int depth,
-		      struct record_list *list);
+			  struct record_list *list);
 
 static int read_entry(int at, const char *dir, const char *name, enum record_kind kind,
 		      unsigned int depth, struct record_list *list)
@@ -150,7 +150,7 @@ static int is_visible(const struct dirent *entry)
 }
 
 static int read_directory(int at, const char *path, enum record_kind kind, unsigned int depth,
-		      struct record_list *list)
+			  struct record_list *list)
 {
 	struct dirent **entries = NULL;
 	const int count = scandirat(at, path, &entries, is_visible, alphasort);
@@ -174,8 +174,7 @@ int record_list_read(const char *dir, enum record_kind kind, struct record_list 
 	if (code == 0)
 		code = read_directory(at, layouts[kind].dir, kind, layouts[kind].depth, out);
 	if (code < 0 && code != -ENOENT)
-		return fault_set(fault, code, "%s/%s: %s", dir, layouts[kind].dir,
-				 strerror(-code));
+		return fault_set(fault, code, "%s/%s: %s", dir, layouts[kind].dir, strerror(-code));
 	return 0;
 }
 

@@ -104,8 +104,8 @@ static size_t insert_position(const struct record *record, const char *key)
 
 static int insert_line(struct record *record, size_t at, const char *key, char *value)
 {
-	struct record_line *lines =
-		reallocarray(record->lines, record->count + 1, sizeof(*record->lines));
+	struct record_line *lines = reallocarray(record->lines, record->count + 1,
+						 sizeof(*record->lines));
 	char *name = strdup(key);
 
 	if (lines)
@@ -157,7 +157,8 @@ static int put_value(struct record *record, const char *key, const char *value, 
 		line->value = take(copy);
 		return 0;
 	}
-	code = insert_line(record, append ? record->count : insert_position(record, key), key, copy);
+	code = insert_line(record, append ? record->count : insert_position(record, key), key,
+			   copy);
 	if (code == 0)
 		(void)take(copy);
 	return code;

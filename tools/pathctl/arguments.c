@@ -41,7 +41,7 @@ static const struct option_spec *find_in(const struct option_spec *options, cons
 }
 
 static enum status reject_argument(const struct noun *noun, const struct verb *verb, FILE *errors,
-			  const char *subject, const char *reason)
+				   const char *subject, const char *reason)
 {
 	fprintf(errors, "pathctl: %s: %s\n", subject, reason);
 	fprintf(errors, "hint: pathctl %s%s%s --help shows what it takes\n", noun->name,

@@ -26,8 +26,8 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListVolumes", NULL, &volume_table);
 }
 
-static enum status change(struct context *context, const struct arguments *arguments, const char *method,
-			  const char *unchanged)
+static enum status change(struct context *context, const struct arguments *arguments,
+			  const char *method, const char *unchanged)
 {
 	const char *map = arguments_word(arguments, 0);
 	const bool all = arguments_flag(arguments, "all");
@@ -45,7 +45,8 @@ static enum status change(struct context *context, const struct arguments *argum
 
 static enum status run_add(struct context *context, const struct arguments *arguments)
 {
-	return change(context, arguments, "BindMaps", "nothing changed: no map is there that is not bound");
+	return change(context, arguments, "BindMaps",
+		      "nothing changed: no map is there that is not bound");
 }
 
 static enum status run_remove(struct context *context, const struct arguments *arguments)
@@ -77,8 +78,8 @@ static const struct verb verbs[] = {
 	{ "remove", "[MAP]", 0, 1, "Do not wait for a map any more", "The map stays as it is.",
 	  remove_options, run_remove },
 	{ "wait", "", 0, 0, "Wait until all bound maps can be opened",
-	  "The daemon need not be there yet. After --timeout it fails, and says which are missing.", NULL,
-	  run_wait },
+	  "The daemon need not be there yet. After --timeout it fails, and says which are missing.",
+	  NULL, run_wait },
 	{ 0 },
 };
 

@@ -24,10 +24,10 @@ enum status {
 	 * Statuses of `pathctl pr`. It exits with STATUS_UNKNOWN instead of STATUS_NO_DAEMON, so
 	 * that a missing daemon is never mistaken for "fenced" or for success.
 	 */
-	STATUS_FENCED = 3,      /* this node is fenced */
-	STATUS_LOST = 4,        /* lost a fencing race, or this node's keys are gone */
-	STATUS_UNKNOWN = 5,     /* the state cannot be determined now */
-	STATUS_FOREIGN = 6,     /* LUN of another cluster, or duplicate node ID */
+	STATUS_FENCED = 3,  /* this node is fenced */
+	STATUS_LOST = 4,    /* lost a fencing race, or this node's keys are gone */
+	STATUS_UNKNOWN = 5, /* the state cannot be determined now */
+	STATUS_FOREIGN = 6, /* LUN of another cluster, or duplicate node ID */
 	STATUS_UNSUPPORTED = 7,
 	STATUS_CONFLICT = 8,
 

@@ -48,7 +48,7 @@ enum status ask(struct context *context, const char *method, struct json_object 
  */
 enum status follow(struct context *context, const char *method, struct json_object *parameters,
 		   bool (*on_reply)(struct context *context, struct json_object *reply,
-				     void *owner),
+				    void *owner),
 		   void *owner);
 
 /**
@@ -85,7 +85,7 @@ enum status report_connection_error(struct context *context, const struct fault 
 
 /** report_daemon_error - print the Varlink @error as ask() does; returns STATUS_FAILED. */
 enum status report_daemon_error(struct context *context, const char *error,
-				 struct json_object *parameters);
+				struct json_object *parameters);
 
 /** usage_error - like complain(), but returns STATUS_USAGE. */
 enum status usage_error(struct context *context, const char *hint, const char *format, ...)

@@ -18,7 +18,8 @@
 #define SERVICE "org.varlink.service."
 #define LIVENESS_TIMEOUT_S 3u /* our own limit for a reply that involves no target or disk */
 
-static void print_error(struct context *context, const char *hint, const char *format, va_list arguments)
+static void print_error(struct context *context, const char *hint, const char *format,
+			va_list arguments)
 {
 	char text[1024];
 
@@ -80,12 +81,14 @@ static enum status report_invalid_parameter(struct context *context, struct json
 	char hint[300];
 
 	snprintf(hint, sizeof(hint), "allowed: %s", allowed);
-	return complain(context, *allowed ? hint : "the same command with --help tells what it takes", "%s %s",
-			point ? point + 1 : parameter, *reason ? reason : "is not accepted");
+	return complain(context,
+			*allowed ? hint : "the same command with --help tells what it takes",
+			"%s %s", point ? point + 1 : parameter,
+			*reason ? reason : "is not accepted");
 }
 
 enum status report_daemon_error(struct context *context, const char *error,
-				 struct json_object *parameters)
+				struct json_object *parameters)
 {
 	const char *what = text_of(parameters, "what");
 	const char *reason = text_of(parameters, "reason");
@@ -121,8 +124,8 @@ static bool daemon_is_responsive(const struct context *context)
 	struct fault fault = { 0 };
 	const int timeout_ms = (int)MIN_OF(context->timeout_s, LIVENESS_TIMEOUT_S) * 1000;
 	const bool responds = client_open(context->socket_path, timeout_ms, &client, &fault) == 0 &&
-			     client_send(client, SERVICE "GetInfo", NULL, false, &fault) == 0 &&
-			     client_receive(client, timeout_ms, &reply, &fault) == 0;
+			      client_send(client, SERVICE "GetInfo", NULL, false, &fault) == 0 &&
+			      client_receive(client, timeout_ms, &reply, &fault) == 0;
 
 	json_object_put(reply);
 	client_close(client);
@@ -139,8 +142,10 @@ static enum status report_no_reply(struct context *context, const struct fault *
 	if (fault->code != -ETIMEDOUT || !daemon_is_responsive(context))
 		return report_connection_error(context, fault);
 	context->error = ETIMEDOUT;
-	return complain(context, "`pathctl status` shows how far it is; --timeout SECONDS waits longer",
-			"pathd is still at it after %u seconds, and may yet do it", context->timeout_s);
+	return complain(context,
+			"`pathctl status` shows how far it is; --timeout SECONDS waits longer",
+			"pathd is still at it after %u seconds, and may yet do it",
+			context->timeout_s);
 }
 
 /* Receives one reply. The caller releases *parameters. */
@@ -170,7 +175,7 @@ static enum status receive(struct context *context, int timeout_ms, struct json_
 }
 
 static enum status send_call(struct context *context, const char *method,
-			 struct json_object *parameters, bool more)
+			     struct json_object *parameters, bool more)
 {
 	struct fault fault = { 0 };
 	enum status status = connect_once(context);
@@ -199,7 +204,7 @@ enum status ask(struct context *context, const char *method, struct json_object 
 
 enum status follow(struct context *context, const char *method, struct json_object *parameters,
 		   bool (*on_reply)(struct context *context, struct json_object *reply,
-				     void *owner),
+				    void *owner),
 		   void *owner)
 {
 	enum status status = send_call(context, method, parameters, true);

@@ -26,8 +26,8 @@
 /*
  * Reads the first line that starts with @prefix from the daemon's /proc/PID/@name, if there is one.
  */
-static bool read_proc_line(const struct doctor *doctor, const char *name, const char *prefix, char *out,
-			 size_t size)
+static bool read_proc_line(const struct doctor *doctor, const char *name, const char *prefix,
+			   char *out, size_t size)
 {
 	char path[64];
 	FILE *file;
@@ -35,8 +35,8 @@ static bool read_proc_line(const struct doctor *doctor, const char *name, const 
 
 	if (!doctor->status)
 		return false;
-	snprintf(path, sizeof(path), "/proc/%lld/%s",
-		 (long long)number_of(doctor->status, "pid"), name);
+	snprintf(path, sizeof(path), "/proc/%lld/%s", (long long)number_of(doctor->status, "pid"),
+		 name);
 	file = machine_open(doctor, path);
 	while (file && !matched && fgets(out, (int)size, file))
 		matched = strncmp(out, prefix, strlen(prefix)) == 0;
@@ -241,12 +241,6 @@ static void check_clock(struct doctor *doctor)
 }
 
 const struct check host_checks[] = {
-	{ check_limits },
-	{ check_capabilities },
-	{ check_group },
-	{ check_directories },
-	{ check_state_device },
-	{ check_permissions },
-	{ check_clock },
-	{ 0 },
+	{ check_limits },       { check_capabilities }, { check_group }, { check_directories },
+	{ check_state_device }, { check_permissions },  { check_clock }, { 0 },
 };

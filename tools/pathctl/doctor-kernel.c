@@ -26,9 +26,9 @@
 struct feature {
 	const char *what;
 	const char *sysfs_path; /* exists while the feature is loaded */
-	const char *module;   /* module name, with underscores */
-	bool needed;          /* the kernel data plane cannot run without it */
-	const char *use;      /* what does not work without it */
+	const char *module;     /* module name, with underscores */
+	bool needed;            /* the kernel data plane cannot run without it */
+	const char *use;        /* what does not work without it */
 };
 
 static const struct feature features[] = {
@@ -68,7 +68,7 @@ static bool list_has(const struct doctor *doctor, const char *list, const char *
 			if (*c == '-')
 				*c = '_';
 		matched = strncmp(name, module, length) == 0 &&
-			strncmp(name + length, ".ko", 3) == 0;
+			  strncmp(name + length, ".ko", 3) == 0;
 	}
 	if (file)
 		fclose(file);
@@ -120,7 +120,8 @@ static void check_data_plane(struct doctor *doctor)
 		found(doctor, LEVEL_OK, "plane", NULL,
 		      "plane = %s: pathd, when started, runs the %s plane%s%s", configured,
 		      doctor->kernel_plane ? "kernel" : "engine",
-		      missing && strcmp(configured, "auto") == 0 ? ", because this kernel has no " : "",
+		      missing && strcmp(configured, "auto") == 0 ? ", because this kernel has no "
+								 : "",
 		      missing && strcmp(configured, "auto") == 0 ? missing : "");
 }
 
@@ -133,9 +134,9 @@ static void check_features(struct doctor *doctor)
 	found(doctor, LEVEL_OK, "kernel", NULL, "Linux %s", release);
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
 		const struct feature *feature = &features[i];
-		const enum level level = !doctor->kernel_plane ? LEVEL_NOTE :
-					 feature->needed       ? LEVEL_PROBLEM :
-								 LEVEL_WARNING;
+		const enum level level = !doctor->kernel_plane ? LEVEL_NOTE
+					 : feature->needed     ? LEVEL_PROBLEM
+							       : LEVEL_WARNING;
 
 		snprintf(modprobe, sizeof(modprobe), "`modprobe %s`, or another kernel",
 			 feature->module);
@@ -162,8 +163,9 @@ static void check_netlink(struct doctor *doctor)
 	if (!live(doctor) || !machine_has(doctor, "/sys/class/iscsi_transport"))
 		return;
 	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ISCSI);
-	if (fd >= 0 && sendto(fd, &nothing, sizeof(nothing), 0, (struct sockaddr *)&kernel,
-			      sizeof(kernel)) < 0 &&
+	if (fd >= 0 &&
+	    sendto(fd, &nothing, sizeof(nothing), 0, (struct sockaddr *)&kernel, sizeof(kernel)) <
+		    0 &&
 	    errno == ECONNREFUSED)
 		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "NETLINK_ISCSI",
 		      "run pathd in the first network namespace (containers: host network), or "
@@ -217,10 +219,6 @@ static void check_uevents(struct doctor *doctor)
 }
 
 const struct check kernel_checks[] = {
-	{ check_data_plane },
-	{ check_features },
-	{ check_netlink },
-	{ check_device_mapper },
-	{ check_uevents },
-	{ 0 },
+	{ check_data_plane },    { check_features }, { check_netlink },
+	{ check_device_mapper }, { check_uevents },  { 0 },
 };

@@ -11,7 +11,7 @@
 #include "doctor.h"
 #include "json.h"
 
-#define DEPTH_MAX 4 /* a VLAN on a bridge on a VLAN of a bond */
+#define DEPTH_MAX 4       /* a VLAN on a bridge on a VLAN of a bond */
 #define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY in linux/route.h */
 
 /* ---- the NICs underneath an interface ---- */
@@ -105,9 +105,10 @@ static void check_nic_redundancy(struct doctor *doctor)
 	}
 	if (*maps)
 		found(doctor, has_other_nics ? LEVEL_WARNING : LEVEL_NOTE, single,
-		      has_other_nics ? "`pathctl login TARGET --from all` uses each interface that has the "
-			       "portals on its link"
-			     : NULL,
+		      has_other_nics
+			      ? "`pathctl login TARGET --from all` uses each interface that has the "
+				"portals on its link"
+			      : NULL,
 		      "all paths leave by it%s: when it fails, nothing takes over: %s",
 		      has_other_nics ? "" : ", the only one of this host", maps);
 }
@@ -126,15 +127,16 @@ static bool read_link(FILE *routes, struct link *link)
 	char line[256];
 
 	while (fgets(line, sizeof(line), routes))
-		if (sscanf(line, "%15s %8x %8x %4x %*s %*s %*s %8x", link->name, &link->net, &gateway,
-			   &flags, &link->mask) == 5 &&
+		if (sscanf(line, "%15s %8x %8x %4x %*s %*s %*s %8x", link->name, &link->net,
+			   &gateway, &flags, &link->mask) == 5 &&
 		    !(flags & ROUTE_GATEWAY) && link->mask != 0)
 			return true;
 	return false;
 }
 
 /* Finds another interface that is in one of the subnets of @interface. */
-static bool find_same_subnet(const struct doctor *doctor, const char *interface, char other[IF_NAMESIZE])
+static bool find_same_subnet(const struct doctor *doctor, const char *interface,
+			     char other[IF_NAMESIZE])
 {
 	FILE *own = machine_open(doctor, "/proc/net/route");
 	struct link link;
@@ -142,12 +144,13 @@ static bool find_same_subnet(const struct doctor *doctor, const char *interface,
 	bool matched = false;
 
 	while (own && !matched && read_link(own, &link)) {
-		FILE *all = strcmp(link.name, interface) == 0 ? machine_open(doctor, "/proc/net/route")
-							      : NULL;
+		FILE *all = strcmp(link.name, interface) == 0
+				    ? machine_open(doctor, "/proc/net/route")
+				    : NULL;
 
 		while (all && !matched && read_link(all, &next))
 			matched = next.net == link.net && next.mask == link.mask &&
-				strcmp(next.name, interface) != 0;
+				  strcmp(next.name, interface) != 0;
 		if (all)
 			fclose(all);
 	}
@@ -159,10 +162,12 @@ static bool find_same_subnet(const struct doctor *doctor, const char *interface,
 }
 
 /* The kernel applies the larger of the "all" value and the per-interface value. */
-static int64_t read_ipv4_sysctl(const struct doctor *doctor, const char *interface, const char *name)
+static int64_t read_ipv4_sysctl(const struct doctor *doctor, const char *interface,
+				const char *name)
 {
 	const int64_t all = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/all/%s", name);
-	const int64_t own = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/%s/%s", interface, name);
+	const int64_t own = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/%s/%s", interface,
+					   name);
 
 	return all > own ? all : own;
 }
@@ -175,15 +180,16 @@ static void check_interface(struct doctor *doctor, const char *interface)
 	if (!find_same_subnet(doctor, interface, other))
 		return;
 	if (read_ipv4_sysctl(doctor, other, "arp_ignore") == 0)
-		found(doctor, LEVEL_WARNING, interface, "`sysctl -w net.ipv4.conf.all.arp_ignore=1`, and in "
-							"/etc/sysctl.d",
+		found(doctor, LEVEL_WARNING, interface,
+		      "`sysctl -w net.ipv4.conf.all.arp_ignore=1`, and in "
+		      "/etc/sysctl.d",
 		      "%s is in the same subnet and answers for its address, too: what comes in there "
 		      "does not reach a session that is bound to %s",
 		      other, interface);
 	if (read_ipv4_sysctl(doctor, interface, "rp_filter") != 1)
 		return;
-	snprintf(remedy, sizeof(remedy), "`sysctl -w net/ipv4/conf/%s/rp_filter=2`, and in /etc/sysctl.d",
-		 interface);
+	snprintf(remedy, sizeof(remedy),
+		 "`sysctl -w net/ipv4/conf/%s/rp_filter=2`, and in /etc/sysctl.d", interface);
 	found(doctor, LEVEL_WARNING, interface, remedy,
 	      "%s is in the same subnet, and rp_filter drops what comes in here but would be answered "
 	      "there",

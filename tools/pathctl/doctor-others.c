@@ -25,7 +25,7 @@ static void add_map(struct doctor *doctor, const char *path, void *owner)
 }
 
 static void report_multipathd(struct doctor *doctor, enum level level, const char *remedy,
-			    const char *consequence)
+			      const char *consequence)
 {
 	char maps[200] = "";
 	char pid[32] = "";
@@ -48,12 +48,12 @@ static void check_multipathd(struct doctor *doctor)
 		      conflict->replaced ? "pathd's own is in its place" : "it does not run");
 	else if (!doctor->kernel_plane)
 		report_multipathd(doctor, LEVEL_NOTE, NULL,
-				", which does not touch the engine plane");
+				  ", which does not touch the engine plane");
 	else if (!doctor->settings.beside_multipathd)
-		report_multipathd(doctor, LEVEL_PROBLEM,
-				MASK_MULTIPATHD ", or beside-multipathd = yes",
-				", which takes over or removes pathd's maps: the kernel plane does "
-				"not start beside it");
+		report_multipathd(
+			doctor, LEVEL_PROBLEM, MASK_MULTIPATHD ", or beside-multipathd = yes",
+			", which takes over or removes pathd's maps: the kernel plane does "
+			"not start beside it");
 	else if (danger)
 		found(doctor, LEVEL_WARNING, "multipathd", NULL, "%s", danger);
 	else
@@ -80,14 +80,14 @@ static void check_iscsid(struct doctor *doctor)
 		found(doctor, LEVEL_WARNING, "iscsid", MASK_ISCSID,
 		      "it %s; when it is started it logs in anew what it once made itself, although "
 		      "pathd has it now: %s",
-		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs" :
-								 "is started by its socket",
+		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs"
+							       : "is started by its socket",
 		      at_risk);
 	else
 		found(doctor, LEVEL_NOTE, "iscsid", NULL,
 		      "it %s; it keeps to its own sessions, as pathd does",
-		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs" :
-								 "is started by its socket");
+		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs"
+							       : "is started by its socket");
 }
 
 static void check_open_iscsi(struct doctor *doctor)
@@ -106,7 +106,8 @@ static void add_unless_masked(struct doctor *doctor, const char *path, void *own
 	ssize_t length;
 
 	/* systemd masks a unit with a symlink to /dev/null under the unit's name. */
-	if (!machine_path(doctor, masked, sizeof(masked), "/etc/systemd/system/%s", last_component(path)))
+	if (!machine_path(doctor, masked, sizeof(masked), "/etc/systemd/system/%s",
+			  last_component(path)))
 		return;
 	length = readlink(masked, target, sizeof(target) - 1);
 	if (length > 0) {
@@ -122,7 +123,8 @@ static void check_next_boot(struct doctor *doctor)
 	char names[200] = "";
 
 	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
-	if (*names && !doctor->conflict.replaced && doctor->kernel_plane && !doctor->settings.beside_multipathd)
+	if (*names && !doctor->conflict.replaced && doctor->kernel_plane &&
+	    !doctor->settings.beside_multipathd)
 		found(doctor, LEVEL_WARNING, "next start", MASK_MULTIPATHD,
 		      "%s: enabled: after the next boot the kernel plane does not start beside it",
 		      names);
@@ -153,10 +155,6 @@ static void check_foreign_sessions(struct doctor *doctor)
 }
 
 const struct check conflict_checks[] = {
-	{ check_multipathd },
-	{ check_iscsid },
-	{ check_open_iscsi },
-	{ check_next_boot },
-	{ check_foreign_sessions },
-	{ 0 },
+	{ check_multipathd }, { check_iscsid },           { check_open_iscsi },
+	{ check_next_boot },  { check_foreign_sessions }, { 0 },
 };

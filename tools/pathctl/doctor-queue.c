@@ -13,7 +13,8 @@
 
 #define HUNG_TASK_DEFAULT_S 120
 
-static void discard_dm_log(int level, const char *file, int line, int dm_errno, const char *format, ...)
+static void discard_dm_log(int level, const char *file, int line, int dm_errno, const char *format,
+			   ...)
 {
 }
 
@@ -80,7 +81,8 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 		return;
 	snprintf(what, sizeof(what), "map %s", name);
 	snprintf(remedy, sizeof(remedy),
-		 "start pathd, or `dmsetup message %s 0 fail_if_no_path` to let its I/O fail", name);
+		 "start pathd, or `dmsetup message %s 0 fail_if_no_path` to let its I/O fail",
+		 name);
 	if (!daemon_map(doctor, name) && doctor->conflict.multipathd != CONFLICT_RUNS)
 		found(doctor, LEVEL_WARNING, what, remedy,
 		      "it queues I/O while it has no path, and nobody is there to end that");
@@ -175,10 +177,6 @@ static void check_data_digests(struct doctor *doctor)
 }
 
 const struct check queue_checks[] = {
-	{ check_unmanaged_maps },
-	{ check_indefinite_queueing },
-	{ check_kernel_timer },
-	{ check_hung_task_panic },
-	{ check_data_digests },
-	{ 0 },
+	{ check_unmanaged_maps },  { check_indefinite_queueing }, { check_kernel_timer },
+	{ check_hung_task_panic }, { check_data_digests },        { 0 },
 };

@@ -11,12 +11,12 @@
 /* The minimum delay before Linux retransmits a lost TCP segment (TCP_RTO_MIN). */
 #define TCP_RTO_MIN_MS 200
 
-#define PATHD_RECOVERY_TMO_S 6            /* set by pathd; see HOLD_MAPPED_S in pathd/kernel/kernel-hold.c */
+#define PATHD_RECOVERY_TMO_S 6 /* set by pathd; see HOLD_MAPPED_S in pathd/kernel/kernel-hold.c */
 #define MULTIPATHD_RECOVERY_TMO_S 5 /* set by multipathd by default */
 
 /* Unexpected timeout settings, collected over all sessions of pathd. */
 struct mismatches {
-	char sessions[300];  /* sessions with an unexpected recovery_tmo */
+	char sessions[300]; /* sessions with an unexpected recovery_tmo */
 	char timeouts[300]; /* disks with an unexpected command timeout */
 	char hosts[300];    /* SCSI hosts without an eh_deadline */
 	bool by_multipathd;
@@ -55,7 +55,8 @@ static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, in
 		snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/%s", session,
 			 text_of(entry, "disk"));
 		if (machine_each(doctor, pattern, NULL, NULL) > 0)
-			return !has(entry, "timeout_s") || number_of(entry, "timeout_s") == recovery_s;
+			return !has(entry, "timeout_s") ||
+			       number_of(entry, "timeout_s") == recovery_s;
 	}
 	return false;
 }
@@ -65,9 +66,11 @@ static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, in
  * and pathd changes recovery_tmo while the session is down. Once any process has written the sysfs
  * file, the kernel ignores the values that pathd sets.
  */
-static void check_recovery_tmo(struct doctor *doctor, const char *session, struct mismatches *mismatches)
+static void check_recovery_tmo(struct doctor *doctor, const char *session,
+			       struct mismatches *mismatches)
 {
-	const int64_t recovery_s = machine_number(doctor, PATHD_RECOVERY_TMO_S, "%s/recovery_tmo", session);
+	const int64_t recovery_s = machine_number(doctor, PATHD_RECOVERY_TMO_S, "%s/recovery_tmo",
+						  session);
 	char pattern[512];
 	char state[32];
 	char text[80];
@@ -75,16 +78,19 @@ static void check_recovery_tmo(struct doctor *doctor, const char *session, struc
 	mismatches->shared = false;
 	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
 	machine_each(doctor, pattern, check_holder, mismatches);
-	if (recovery_s == PATHD_RECOVERY_TMO_S || !mismatches->shared || is_set_for_plain_disk(doctor, session, recovery_s) ||
+	if (recovery_s == PATHD_RECOVERY_TMO_S || !mismatches->shared ||
+	    is_set_for_plain_disk(doctor, session, recovery_s) ||
 	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
 	    strcmp(state, "LOGGED_IN") != 0)
 		return;
 	snprintf(text, sizeof(text), "%s %lld s", last_component(session), (long long)recovery_s);
 	list_add(mismatches->sessions, sizeof(mismatches->sessions), text);
-	mismatches->by_multipathd = mismatches->by_multipathd || recovery_s == MULTIPATHD_RECOVERY_TMO_S;
+	mismatches->by_multipathd = mismatches->by_multipathd ||
+				    recovery_s == MULTIPATHD_RECOVERY_TMO_S;
 }
 
-static void check_eh_deadline(struct doctor *doctor, const char *session, struct mismatches *mismatches)
+static void check_eh_deadline(struct doctor *doctor, const char *session,
+			      struct mismatches *mismatches)
 {
 	char path[PATH_MAX];
 	char dir[PATH_MAX];
@@ -117,9 +123,9 @@ static void check_sessions(struct doctor *doctor)
 	machine_each(doctor, "/sys/class/iscsi_session/session*", check_session, &mismatches);
 	if (*mismatches.sessions)
 		found(doctor, LEVEL_WARNING, "recovery_tmo",
-		      mismatches.by_multipathd ?
-			      "keep multipathd from these disks, then log out and in again" :
-			      "log out and in again",
+		      mismatches.by_multipathd
+			      ? "keep multipathd from these disks, then log out and in again"
+			      : "log out and in again",
 		      "somebody wrote it, and pathd cannot say any more how long the kernel holds the "
 		      "I/O of a lost path: %s%s",
 		      mismatches.sessions,
@@ -145,7 +151,8 @@ static void check_settings(struct doctor *doctor)
 	const int64_t queue_ms = settings_queue_ms(settings);
 
 	if (settings->command_timeout_ms < settings->path_timeout_ms)
-		found(doctor, LEVEL_WARNING, "command-timeout", "command-timeout above path-timeout",
+		found(doctor, LEVEL_WARNING, "command-timeout",
+		      "command-timeout above path-timeout",
 		      "%lld ms are less than path-timeout, %lld ms: commands are aborted before a "
 		      "silent path is given up",
 		      (long long)settings->command_timeout_ms,

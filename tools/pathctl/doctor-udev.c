@@ -12,11 +12,8 @@
 
 /* udev's search path. A file overrides files of the same name in later directories; see udev(7). */
 static const char *const rules_dirs[] = {
-	"/etc/udev/rules.d",
-	"/run/udev/rules.d",
-	"/usr/local/lib/udev/rules.d",
-	"/usr/lib/udev/rules.d",
-	"/lib/udev/rules.d",
+	"/etc/udev/rules.d",     "/run/udev/rules.d", "/usr/local/lib/udev/rules.d",
+	"/usr/lib/udev/rules.d", "/lib/udev/rules.d",
 };
 
 /*
@@ -30,9 +27,9 @@ static const char *find_rules_dir(const struct doctor *doctor, const char *name)
 	for (size_t i = 0; i < ARRAY_SIZE(rules_dirs); i++)
 		if (machine_has(doctor, "%s/%s", rules_dirs[i], name))
 			return machine_read(doctor, line, sizeof(line), "%s/%s", rules_dirs[i],
-					    name) ?
-				       rules_dirs[i] :
-				       NULL;
+					    name)
+				       ? rules_dirs[i]
+				       : NULL;
 	return NULL;
 }
 
@@ -136,9 +133,5 @@ static void check_kpartx_rules(struct doctor *doctor)
 }
 
 const struct check udev_checks[] = {
-	{ check_udev },
-	{ check_rules },
-	{ check_multipath_rules },
-	{ check_kpartx_rules },
-	{ 0 },
+	{ check_udev }, { check_rules }, { check_multipath_rules }, { check_kpartx_rules }, { 0 },
 };

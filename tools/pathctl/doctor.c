@@ -27,7 +27,7 @@ static const char *const level_names[] = {
 
 static const struct check *const check_groups[] = {
 	daemon_checks, kernel_checks, conflict_checks, udev_checks,
-	queue_checks,  timer_checks,  network_checks, host_checks,
+	queue_checks,  timer_checks,  network_checks,  host_checks,
 };
 
 void found(struct doctor *doctor, enum level level, const char *what, const char *remedy,
@@ -115,7 +115,8 @@ static void detect_run_dir(struct doctor *doctor)
 	char path[PATH_MAX];
 
 	if (realpath(doctor->context->socket_path, path))
-		snprintf(doctor->settings.run_dir, sizeof(doctor->settings.run_dir), "%s", dirname(path));
+		snprintf(doctor->settings.run_dir, sizeof(doctor->settings.run_dir), "%s",
+			 dirname(path));
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)

@@ -48,7 +48,7 @@ struct doctor {
 	struct json_object *findings;
 	enum level worst;
 	struct settings settings;
-	char settings_error[200]; /* "" if pathd.conf has no syntax error */
+	char settings_error[200];   /* "" if pathd.conf has no syntax error */
 	struct json_object *status; /* GetStatus reply; NULL if the daemon does not respond */
 	struct json_object *maps;   /* ListMaps reply, or NULL */
 	struct json_object *sessions;
@@ -62,14 +62,14 @@ struct check {
 };
 
 /* One table per group of checks, in the order of the report. */
-extern const struct check daemon_checks[]; /* daemon: reachability, version, reported problems */
-extern const struct check kernel_checks[]; /* kernel features and the data plane */
-extern const struct check conflict_checks[];  /* iscsid, multipathd, their sessions and maps */
-extern const struct check udev_checks[];   /* udev and its rules */
-extern const struct check queue_checks[];  /* queueing of I/O while no path is usable */
-extern const struct check timer_checks[];  /* conflicting timeouts */
-extern const struct check network_checks[]; /* the interfaces that sessions use */
-extern const struct check host_checks[];   /* limits, permissions, directories, clock */
+extern const struct check daemon_checks[];   /* daemon: reachability, version, reported problems */
+extern const struct check kernel_checks[];   /* kernel features and the data plane */
+extern const struct check conflict_checks[]; /* iscsid, multipathd, their sessions and maps */
+extern const struct check udev_checks[];     /* udev and its rules */
+extern const struct check queue_checks[];    /* queueing of I/O while no path is usable */
+extern const struct check timer_checks[];    /* conflicting timeouts */
+extern const struct check network_checks[];  /* the interfaces that sessions use */
+extern const struct check host_checks[];     /* limits, permissions, directories, clock */
 
 /**
  * found - add a finding to the report.

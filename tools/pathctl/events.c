@@ -38,8 +38,9 @@ static bool on_reply(struct context *context, struct json_object *reply, void *o
 		return !follow_options->only_past;
 	if (context->json)
 		fprintf(context->screen.out, "%s\n",
-			json_object_to_json_string_ext(
-				event, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+			json_object_to_json_string_ext(event,
+						       JSON_C_TO_STRING_PLAIN |
+							       JSON_C_TO_STRING_NOSLASHESCAPE));
 	else
 		event_print(&context->screen, event);
 	return fflush(context->screen.out) == 0;
@@ -75,7 +76,9 @@ static enum status run(struct context *context, const struct arguments *argument
 static const struct option_spec options[] = {
 	{ "after", "N", "first those kept with a number above N; 0: all that are kept", false },
 	{ "past", NULL, "only those that are kept, do not follow", false },
-	{ "noun", "NOUN", "only about portal, isns, target, session, path, map, reservation, node or daemon", true },
+	{ "noun", "NOUN",
+	  "only about portal, isns, target, session, path, map, reservation, node or daemon",
+	  true },
 	{ 0 },
 };
 

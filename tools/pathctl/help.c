@@ -6,14 +6,14 @@
 #define COLUMN 34
 
 const struct noun *const nouns[] = {
-	&noun_status,  &noun_portal,  &noun_isns,   &noun_ipsec,      &noun_instance,
-	&noun_target, &noun_login,      &noun_logout,
-	&noun_rescan,  &noun_session, &noun_connection, &noun_persistent, &noun_lun,
-	&noun_bind,    &noun_wait,    &noun_ping,
-	&noun_map,     &noun_path,    &noun_policy, &noun_pr,         &noun_scsi,
-	&noun_node,    &noun_chap,    &noun_stats,  &noun_events,     &noun_reload,
-	&noun_doctor,  &noun_what_if, &noun_import, &noun_leave,      &noun_support,
-	NULL,
+	&noun_status,   &noun_portal,  &noun_isns,       &noun_ipsec,
+	&noun_instance, &noun_target,  &noun_login,      &noun_logout,
+	&noun_rescan,   &noun_session, &noun_connection, &noun_persistent,
+	&noun_lun,      &noun_bind,    &noun_wait,       &noun_ping,
+	&noun_map,      &noun_path,    &noun_policy,     &noun_pr,
+	&noun_scsi,     &noun_node,    &noun_chap,       &noun_stats,
+	&noun_events,   &noun_reload,  &noun_doctor,     &noun_what_if,
+	&noun_import,   &noun_leave,   &noun_support,    NULL,
 };
 
 const struct noun *noun_find(const char *name)
@@ -77,7 +77,8 @@ void help_all(FILE *out)
 	print_options(out, global_options);
 	print_pair(out, "--version", "the version of this command");
 	fputs("\nExit status: 0 done, 1 failed, 2 usage, 3 the daemon does not run.\n"
-	      "The verbs of pr have their own: see pathctl(1).\n", out);
+	      "The verbs of pr have their own: see pathctl(1).\n",
+	      out);
 }
 
 void help_noun(FILE *out, const struct noun *noun)

@@ -80,11 +80,13 @@ static enum status run(struct context *context, const struct arguments *argument
 				"nothing was changed: a login that this host needs is lost, or its "
 				"credentials are");
 	if (!forced && migrates && plan.lacks_map)
-		return complain(context, "--files-only leaves the maps to multipathd",
-				"nothing was changed: this host has a map that pathd does not drive");
+		return complain(
+			context, "--files-only leaves the maps to multipathd",
+			"nothing was changed: this host has a map that pathd does not drive");
 	if (!forced && import_drops_logins(&plan, root))
 		return complain(context, "--force does without",
-				"nothing was changed: " IMPORT_FILE " has logins that open-iscsi has "
+				"nothing was changed: " IMPORT_FILE
+				" has logins that open-iscsi has "
 				"no more");
 	if (import_write(&plan, root, &fault) < 0)
 		return complain(context, NULL, "%s", fault.text);

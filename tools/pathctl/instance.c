@@ -91,16 +91,18 @@ static void add_instances(struct doctor *machine, struct json_object *rows)
 	machine_each(machine, "/sys/class/iscsi_host/host*", add_host, rows);
 }
 
-static void add_portal(const struct doctor *machine, struct json_object *row, const char *connection)
+static void add_portal(const struct doctor *machine, struct json_object *row,
+		       const char *connection)
 {
 	const int64_t port = machine_number(machine, 0, "%s/port", connection);
 	char address[64];
 	char portal[96];
 
-	if (port > 0 && machine_read(machine, address, sizeof(address), "%s/ipaddress", connection) &&
+	if (port > 0 &&
+	    machine_read(machine, address, sizeof(address), "%s/ipaddress", connection) &&
 	    has_value(address)) {
-		snprintf(portal, sizeof(portal), strchr(address, ':') ? "[%s]:%u" : "%s:%u", address,
-			 (unsigned int)port);
+		snprintf(portal, sizeof(portal), strchr(address, ':') ? "[%s]:%u" : "%s:%u",
+			 address, (unsigned int)port);
 		json_add_text(row, "portal", portal);
 	}
 }
@@ -118,7 +120,8 @@ static void add_entry(struct doctor *machine, const char *session, void *rows)
 	char text[256];
 
 	if (sscanf(last_component(session), "flashnode_sess-%u:%u", &host, &entry) != 2 ||
-	    !machine_read(machine, text, sizeof(text), "%s/targetname", session) || !has_value(text))
+	    !machine_read(machine, text, sizeof(text), "%s/targetname", session) ||
+	    !has_value(text))
 		return;
 	row = json_object_new_object();
 	json_object_array_add(rows, row);
@@ -177,8 +180,8 @@ static const struct option_spec options[] = {
 
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "Show the software initiator and offload cards",
-	  "All logins of pathd are those of sw0; it makes none through a card. Needs no daemon.", options,
-	  run_list },
+	  "All logins of pathd are those of sw0; it makes none through a card. Needs no daemon.",
+	  options, run_list },
 	{ "targets", "", 0, 0, "Show the targets that offload cards keep in their flash memory",
 	  "The card logs in to them, not pathd. `pathctl target add` makes one known to sw0. Needs no daemon.",
 	  options, run_targets },

@@ -29,7 +29,8 @@ static void name_of_address(const struct sockaddr *address, char name[IF_NAMESIZ
 		return;
 	for (const struct ifaddrs *one = all; one && !name[0]; one = one->ifa_next)
 		if (one->ifa_addr && one->ifa_addr->sa_family == address->sa_family &&
-		    memcmp((const char *)one->ifa_addr + at, (const char *)address + at, length) == 0)
+		    memcmp((const char *)one->ifa_addr + at, (const char *)address + at, length) ==
+			    0)
 			snprintf(name, IF_NAMESIZE, "%s", one->ifa_name);
 	freeifaddrs(all);
 }

@@ -73,8 +73,9 @@ static const struct verb verbs[] = {
 	  "asked for what is needed, unless IPsec that others have set up protects the portal already.\n"
 	  "This is kept, also when it does not work now.",
 	  add_options, run_add },
-	{ "remove", "ADDRESS[:PORT]", 1, 1, "Allow plain text to a portal again, and forget its key", NULL,
-	  remove_options, run_remove },
+	{ "remove", "ADDRESS[:PORT]", 1, 1,
+	  "Allow plain text to a portal again, and forget its key", NULL, remove_options,
+	  run_remove },
 	{ 0 },
 };
 

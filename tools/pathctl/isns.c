@@ -57,8 +57,9 @@ static enum status run_add(struct context *context, const struct arguments *argu
 	struct json_object *parameters = name_server(arguments);
 
 	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
-	return show_results(context, "AddIsnsServer", parameters, "targets",
-			    "added; it reports no targets: is this host in a discovery domain with some?");
+	return show_results(
+		context, "AddIsnsServer", parameters, "targets",
+		"added; it reports no targets: is this host in a discovery domain with some?");
 }
 
 static enum status run_remove(struct context *context, const struct arguments *arguments)
@@ -68,7 +69,8 @@ static enum status run_remove(struct context *context, const struct arguments *a
 
 static enum status run_refresh(struct context *context, const struct arguments *arguments)
 {
-	return show_results(context, "RefreshIsnsServers", name_server(arguments), "targets", "no targets");
+	return show_results(context, "RefreshIsnsServers", name_server(arguments), "targets",
+			    "no targets");
 }
 
 static const struct option_spec add_options[] = {
@@ -85,7 +87,8 @@ static const struct verb verbs[] = {
 	  add_options, run_add },
 	{ "remove", "SERVER", 1, 1, "Forget a server and what only it reported",
 	  "This host's registration there ends. Sessions are not touched.", NULL, run_remove },
-	{ "refresh", "[SERVER]", 0, 1, "Ask a server, or all, for targets again", NULL, NULL, run_refresh },
+	{ "refresh", "[SERVER]", 0, 1, "Ask a server, or all, for targets again", NULL, NULL,
+	  run_refresh },
 	{ 0 },
 };
 

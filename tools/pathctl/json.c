@@ -5,9 +5,8 @@
 
 struct json_object *member_of(struct json_object *object, const char *name)
 {
-	return json_object_is_type(object, json_type_object) ?
-		       json_object_object_get(object, name) :
-		       NULL;
+	return json_object_is_type(object, json_type_object) ? json_object_object_get(object, name)
+							     : NULL;
 }
 
 const char *text_of(struct json_object *object, const char *name)
@@ -41,9 +40,9 @@ size_t length_of(struct json_object *object, const char *name)
 
 struct json_object *element_of(struct json_object *object, const char *name, size_t index)
 {
-	return index < length_of(object, name) ?
-		       json_object_array_get_idx(member_of(object, name), index) :
-		       NULL;
+	return index < length_of(object, name)
+		       ? json_object_array_get_idx(member_of(object, name), index)
+		       : NULL;
 }
 
 void json_add_text(struct json_object *object, const char *name, const char *value)

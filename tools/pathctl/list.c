@@ -23,8 +23,8 @@ static void print_names(const struct screen *screen, const struct table *table,
 	}
 }
 
-void print_list(struct context *context, const struct arguments *arguments, const struct table *table,
-		struct json_object *reply)
+void print_list(struct context *context, const struct arguments *arguments,
+		const struct table *table, struct json_object *reply)
 {
 	if (context->json)
 		print_json(context->screen.out, reply);
@@ -35,8 +35,7 @@ void print_list(struct context *context, const struct arguments *arguments, cons
 }
 
 enum status show_list(struct context *context, const struct arguments *arguments,
-		      const char *method, struct json_object *parameters,
-		      const struct table *table)
+		      const char *method, struct json_object *parameters, const struct table *table)
 {
 	struct json_object *reply = NULL;
 	enum status status = table_choose(context, arguments, table);

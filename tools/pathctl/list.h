@@ -30,8 +30,8 @@ enum status show_list(struct context *context, const struct arguments *arguments
  *
  * Call table_choose() first.
  */
-void print_list(struct context *context, const struct arguments *arguments, const struct table *table,
-		struct json_object *reply);
+void print_list(struct context *context, const struct arguments *arguments,
+		const struct table *table, struct json_object *reply);
 
 /** format_ago - format the age of a timestamp, such as "3 s ago", or "never" if @time_us is 0. */
 void format_ago(const struct screen *screen, int64_t time_us, char *out, size_t size);

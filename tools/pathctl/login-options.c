@@ -78,7 +78,7 @@ enum status secret_load(struct context *context, const char *path, struct json_o
 }
 
 static enum status add_enum_option(struct context *context, const struct login_option *option,
-			     const char *value, struct json_object *options)
+				   const char *value, struct json_object *options)
 {
 	char allowed[120] = "allowed:";
 	char word[32];
@@ -96,7 +96,7 @@ static enum status add_enum_option(struct context *context, const struct login_o
 }
 
 static enum status add_option(struct context *context, const struct arguments *arguments,
-			       const struct login_option *option, struct json_object *options)
+			      const struct login_option *option, struct json_object *options)
 {
 	const char *value = arguments_value(arguments, option->option);
 	long long number;
@@ -114,7 +114,7 @@ static enum status add_option(struct context *context, const struct arguments *a
 }
 
 static enum status add_auth(struct context *context, const struct arguments *arguments,
-			     struct json_object *options)
+			    struct json_object *options)
 {
 	const char *secret = arguments_value(arguments, "secret-file");
 	const char *mutual = arguments_value(arguments, "target-secret-file");
@@ -130,13 +130,14 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 	if (!secret) {
 		if (user || mutual || arguments_flag(arguments, "target-user") ||
 		    arguments_flag(arguments, "one-way"))
-			return usage_error(context, "the secret comes from a file or standard input (-)",
-				      "--secret-file is missing");
+			return usage_error(context,
+					   "the secret comes from a file or standard input (-)",
+					   "--secret-file is missing");
 		return STATUS_DONE;
 	}
 	if (mutual && strcmp(secret, "-") == 0 && strcmp(mutual, "-") == 0)
 		return usage_error(context, "put one of them into a file",
-			      "both secrets cannot come from standard input");
+				   "both secrets cannot come from standard input");
 	if (!mutual && arguments_flag(arguments, "target-user"))
 		return usage_error(context, NULL, "--target-user needs --target-secret-file");
 	if (mutual && arguments_flag(arguments, "one-way"))
@@ -157,7 +158,7 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 }
 
 enum status add_login_options(struct context *context, const struct arguments *arguments,
-			       struct json_object *parameters)
+			      struct json_object *parameters)
 {
 	struct json_object *options = json_object_new_object();
 	const char *sessions = arguments_value(arguments, "sessions");

@@ -28,7 +28,7 @@ struct json_object;
  * Adds nothing if none was given. Returns STATUS_DONE, or another status after printing the error.
  */
 enum status add_login_options(struct context *context, const struct arguments *arguments,
-			       struct json_object *parameters);
+			      struct json_object *parameters);
 
 /**
  * secret_load - read a secret from a file, or from standard input if @path is "-".
@@ -40,5 +40,5 @@ enum status secret_load(struct context *context, const char *path, struct json_o
  * number_parse - parse a decimal number in the range @min to @max.
  * @name: names the argument in the error message, for example "--count"
  */
-enum status number_parse(struct context *context, const char *name, const char *text,
-			 long long min, long long max, long long *out);
+enum status number_parse(struct context *context, const char *name, const char *text, long long min,
+			 long long max, long long *out);

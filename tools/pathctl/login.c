@@ -10,7 +10,7 @@
 
 /* Adds all values of a repeatable option to @parameters as an array. */
 static void add_option_values(struct json_object *parameters, const char *member,
-		       const struct arguments *arguments, const char *option)
+			      const struct arguments *arguments, const char *option)
 {
 	struct json_object *texts = json_object_new_array();
 
@@ -69,7 +69,8 @@ static enum status run_rescan(struct context *context, const struct arguments *a
 
 static const struct option_spec login_options[] = {
 	{ "portal", "ADDRESS", "only this portal of the target", true },
-	{ "unlisted", NULL, "no discovery need have told of the target and of these portals", false },
+	{ "unlisted", NULL, "no discovery need have told of the target and of these portals",
+	  false },
 	{ "from", "INTERFACE", "leave by this interface: its name or address, or all", true },
 	{ "persistent", NULL, "keep the login: it comes back at each start", false },
 	{ "persistent-only", NULL, "only keep it, do not log in now", false },

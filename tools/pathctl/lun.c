@@ -17,7 +17,7 @@
 
 /* Parses --within, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
 static enum status add_wait_time(struct context *context, const struct arguments *arguments,
-			       struct json_object *parameters)
+				 struct json_object *parameters)
 {
 	static const struct {
 		const char *unit;
@@ -30,11 +30,13 @@ static enum status add_wait_time(struct context *context, const struct arguments
 	for (size_t i = 0; text && i < ARRAY_SIZE(units); i++) {
 		const long long number = strtoll(text, &end, 10);
 
-		if (end != text && strcmp(end, units[i].unit) == 0 && number > 0 && number <= WITHIN_MAX_MS)
+		if (end != text && strcmp(end, units[i].unit) == 0 && number > 0 &&
+		    number <= WITHIN_MAX_MS)
 			ms = number * units[i].ms;
 	}
 	if (ms < 100 || ms > WITHIN_MAX_MS)
-		return usage_error(context, "allowed: 100ms to 10m, as 10s", "--within %s: not accepted", text);
+		return usage_error(context, "allowed: 100ms to 10m, as 10s",
+				   "--within %s: not accepted", text);
 	if (text)
 		json_add_number(parameters, "within_ms", ms);
 	/*
@@ -47,7 +49,7 @@ static enum status add_wait_time(struct context *context, const struct arguments
 
 /* A single positional argument is added as the parameter @name. Two are a target and a LUN. */
 static enum status add_lun_arguments(struct context *context, const struct arguments *arguments,
-			     const char *name, struct json_object *parameters)
+				     const char *name, struct json_object *parameters)
 {
 	long long lun;
 
@@ -55,7 +57,8 @@ static enum status add_lun_arguments(struct context *context, const struct argum
 		json_add_text(parameters, name, arguments_word(arguments, 0));
 		return STATUS_DONE;
 	}
-	if (number_parse(context, "LUN", arguments_word(arguments, 1), 0, LUN_MAX, &lun) != STATUS_DONE)
+	if (number_parse(context, "LUN", arguments_word(arguments, 1), 0, LUN_MAX, &lun) !=
+	    STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	json_add_number(parameters, "lun", lun);
@@ -124,7 +127,9 @@ static enum status run_detach(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec attach_options[] = {
-	{ "paths", "N", "so many must work; else one on each session, or those that there are in the end", false },
+	{ "paths", "N",
+	  "so many must work; else one on each session, or those that there are in the end",
+	  false },
 	{ "within", "TIME", "how long to wait: 10s, 500ms, 2m; 30s when left out", false },
 	{ 0 },
 };
@@ -136,13 +141,15 @@ static const struct option_spec detach_options[] = {
 };
 
 static const struct verb verbs[] = {
-	{ "attach", "TARGET LUN | WWID", 1, 2, "Bring one unit, and print what its map is opened by",
+	{ "attach", "TARGET LUN | WWID", 1, 2,
+	  "Bring one unit, and print what its map is opened by",
 	  "The target must be logged in to. WWID is the identity of a unit that was detached. What does not come\n"
 	  "in time is an error, and detached again if it was before.",
 	  attach_options, run_attach },
-	{ "detach", "MAP | WWID | TARGET LUN", 1, 2, "Flush a unit, and end its map, partitions and disks",
-	  "No scan brings it back: only `unit attach` does, or another unit at its LUN.", detach_options,
-	  run_detach },
+	{ "detach", "MAP | WWID | TARGET LUN", 1, 2,
+	  "Flush a unit, and end its map, partitions and disks",
+	  "No scan brings it back: only `unit attach` does, or another unit at its LUN.",
+	  detach_options, run_detach },
 	{ 0 },
 };
 

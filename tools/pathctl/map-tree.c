@@ -68,9 +68,11 @@ static void print_timers_note(const struct screen *screen, struct json_object *m
 
 	for (size_t i = 0; i < ARRAY_SIZE(timers); i++)
 		if (has(map, timers[i].field))
-			length += (size_t)snprintf(text + length, sizeof(text) - length, "%s%s %lld%s",
-						   length > 0 ? ", " : "", timers[i].option,
-						   (long long)number_of(map, timers[i].field), timers[i].unit);
+			length += (size_t)snprintf(text + length, sizeof(text) - length,
+						   "%s%s %lld%s", length > 0 ? ", " : "",
+						   timers[i].option,
+						   (long long)number_of(map, timers[i].field),
+						   timers[i].unit);
 	if (length > 0)
 		tree_note(screen, "", "timers", text);
 }

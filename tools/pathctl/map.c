@@ -96,7 +96,7 @@ static enum status run_remove(struct context *context, const struct arguments *a
 
 /* Parses the value of --no-path: auto, fail, queue, or a timeout in milliseconds. */
 static enum status add_no_path(struct context *context, const char *text,
-				struct json_object *parameters)
+			       struct json_object *parameters)
 {
 	long long timeout_ms;
 
@@ -105,8 +105,9 @@ static enum status add_no_path(struct context *context, const char *text,
 		return STATUS_DONE;
 	}
 	if (text[0] < '0' || text[0] > '9')
-		return usage_error(context, "allowed: auto, fail, queue, or 1 to 86400000 milliseconds",
-			      "--no-path %s: not accepted", text);
+		return usage_error(context,
+				   "allowed: auto, fail, queue, or 1 to 86400000 milliseconds",
+				   "--no-path %s: not accepted", text);
 	if (number_parse(context, "--no-path", text, 1, NO_PATH_MAX_MS, &timeout_ms) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_text(parameters, "no_path", "timeout");

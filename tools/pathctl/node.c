@@ -92,7 +92,8 @@ static const struct option_spec set_name_options[] = {
 };
 
 static const struct verb node_verbs[] = {
-	{ "show", "", 0, 0, "Show the initiator name of this node, and its ids", NULL, NULL, run_show },
+	{ "show", "", 0, 0, "Show the initiator name of this node, and its ids", NULL, NULL,
+	  run_show },
 	{ "set-name", "NAME", 1, 1, "Change the initiator name",
 	  "Targets know this node by its name: access lists there must have it. Sessions stay, and take\n"
 	  "it with their next login. A target that refuses it then gets the old name, so the lists may\n"
@@ -108,7 +109,8 @@ static const struct verb node_verbs[] = {
 	{ 0 },
 };
 
-const struct noun noun_node = { "node", "This node's iSCSI name, and its ids in the cluster", node_verbs };
+const struct noun noun_node = { "node", "This node's iSCSI name, and its ids in the cluster",
+				node_verbs };
 
 static enum status run_chap_set(struct context *context, const struct arguments *arguments)
 {
@@ -119,7 +121,7 @@ static enum status run_chap_set(struct context *context, const struct arguments 
 
 	if (!file)
 		return usage_error(context, "the secret comes from a file or standard input (-)",
-			      "--secret-file is missing");
+				   "--secret-file is missing");
 	status = secret_load(context, file, &secret);
 	if (status != STATUS_DONE)
 		return status;

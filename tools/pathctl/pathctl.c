@@ -70,8 +70,8 @@ static void detect_terminal(struct screen *screen)
 
 	if (fd < 0 || !isatty(fd))
 		return;
-	screen->width = ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col :
-									       WIDTH_DEFAULT;
+	screen->width = ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
+									     : WIDTH_DEFAULT;
 	screen->colour = !(no_color && *no_color) && terminal && strcmp(terminal, "dumb") != 0;
 }
 
@@ -98,8 +98,8 @@ static enum status set_up(struct context *context, const struct arguments *argum
 
 		if (*end || timeout[0] < '0' || timeout[0] > '9' || seconds < 1 ||
 		    seconds > TIMEOUT_MAX_S)
-			return usage_error(context, "allowed: 1 to 86400", "--timeout %s: not accepted",
-				      timeout);
+			return usage_error(context, "allowed: 1 to 86400",
+					   "--timeout %s: not accepted", timeout);
 		context->timeout_s = (unsigned int)seconds;
 	}
 	return STATUS_DONE;

@@ -87,7 +87,7 @@ static struct json_object *setting_of(struct json_object *settings, const char *
 }
 
 static enum status add_weight(struct context *context, const char *text,
-			       struct json_object *settings)
+			      struct json_object *settings)
 {
 	const char *equals = strchr(text, '=');
 	cleanup(freep) char *path = equals ? strndup(text, (size_t)(equals - text)) : NULL;
@@ -95,7 +95,7 @@ static enum status add_weight(struct context *context, const char *text,
 
 	if (!path || !*path)
 		return usage_error(context, "write it as PATH=N, like 0:1=10",
-			      "--weight %s: not accepted", text);
+				   "--weight %s: not accepted", text);
 	if (number_parse(context, text, equals + 1, 0, WEIGHT_MAX, &weight) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_number(setting_of(settings, path, "weight"), "weight", weight);
@@ -104,7 +104,7 @@ static enum status add_weight(struct context *context, const char *text,
 
 /* Handles one option whose value is a comma-separated list of paths. */
 static enum status add_option(struct context *context, const char *name, const char *value,
-			       struct json_object *settings)
+			      struct json_object *settings)
 {
 	cleanup(freep) char *copy = strdup(value);
 	enum status status = STATUS_DONE;
@@ -130,7 +130,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 
 	for (size_t i = 0; i < arguments->option_count && status == STATUS_DONE; i++)
 		status = add_option(context, arguments->options[i].spec->name,
-				     arguments->options[i].value, settings);
+				    arguments->options[i].value, settings);
 	if (json_object_array_length(settings) > 0)
 		json_object_object_add(parameters, "paths", json_object_get(settings));
 	json_object_put(settings);

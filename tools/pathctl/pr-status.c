@@ -42,14 +42,10 @@ enum status pr_status_of_state(const char *state, bool named)
 		const char *state;
 		enum status status;
 	} statuses[] = {
-		{ "joined", STATUS_DONE },
-		{ "fenced", STATUS_FENCED },
-		{ "lost", STATUS_LOST },
-		{ "foreign", STATUS_FOREIGN },
-		{ "twin", STATUS_FOREIGN },
-		{ "unsupported", STATUS_UNSUPPORTED },
-		{ "split", STATUS_UNSUPPORTED },
-		{ "blocked", STATUS_CONFLICT },
+		{ "joined", STATUS_DONE },       { "fenced", STATUS_FENCED },
+		{ "lost", STATUS_LOST },         { "foreign", STATUS_FOREIGN },
+		{ "twin", STATUS_FOREIGN },      { "unsupported", STATUS_UNSUPPORTED },
+		{ "split", STATUS_UNSUPPORTED }, { "blocked", STATUS_CONFLICT },
 	};
 
 	if (strcmp(state, "off") == 0)

@@ -180,7 +180,8 @@ static struct json_object *key_row(struct json_object *reservation, struct json_
 		return row;
 	json_add_text(row, "whose", text_of(key, "whose"));
 	json_add_number(row, "registrations", number_of(key, "registrations"));
-	json_add_text(row, "holds", holds_reservation(reservation, text) ? text_of(reservation, "type") : "");
+	json_add_text(row, "holds",
+		      holds_reservation(reservation, text) ? text_of(reservation, "type") : "");
 	return row;
 }
 

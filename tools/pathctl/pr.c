@@ -15,7 +15,7 @@
 
 /* Like ask(), but maps a failure to the exit statuses of `pathctl pr`. */
 static enum status call_daemon(struct context *context, const char *method,
-			      struct json_object *parameters, struct json_object **reply)
+			       struct json_object *parameters, struct json_object **reply)
 {
 	const enum status status = ask(context, method, parameters, reply);
 
@@ -137,7 +137,7 @@ static enum status run_key(struct context *context, const struct arguments *argu
 
 /* The user must either name a map or give --all; there is no default. */
 static enum status add_map_argument(struct context *context, const struct arguments *arguments,
-			    size_t word, struct json_object *parameters)
+				    size_t word, struct json_object *parameters)
 {
 	const char *map = arguments_word(arguments, word);
 	const bool all = arguments_flag(arguments, "all");
@@ -147,7 +147,7 @@ static enum status add_map_argument(struct context *context, const struct argume
 		return usage_error(context, NULL, "%s and --all exclude each other", map);
 	if (!map && !all)
 		return usage_error(context, "name a map, or give --all for all that are protected",
-			      "which map?");
+				   "which map?");
 	return STATUS_DONE;
 }
 
@@ -229,8 +229,15 @@ static enum status run_verify(struct context *context, const struct arguments *a
 
 /* ---- subcommands ---- */
 
-#define ALL { "all", NULL, "all protected maps", false }
-#define FORCE { "force", NULL, "do what is refused otherwise; the refusal says what that is", false }
+#define ALL                                              \
+	{                                                \
+		"all", NULL, "all protected maps", false \
+	}
+#define FORCE                                                                                 \
+	{                                                                                     \
+		"force", NULL, "do what is refused otherwise; the refusal says what that is", \
+			false                                                                 \
+	}
 
 static const struct option_spec keys_options[] = {
 	TABLE_OPTIONS,
@@ -281,8 +288,8 @@ static const struct verb verbs[] = {
 	  change_options, run_change },
 	{ "reserve", "MAP|--all", 0, 1, "Reserve the unit for all registered nodes", NULL,
 	  reserve_options, run_with_type },
-	{ "release", "MAP|--all", 0, 1, "Give the reservation up; keys stay", NULL,
-	  release_options, run_with_type },
+	{ "release", "MAP|--all", 0, 1, "Give the reservation up; keys stay", NULL, release_options,
+	  run_with_type },
 	{ "preempt", "KEY MAP|--all", 1, 2, "Take a key away",
 	  "Its commands in the unit are not ended: use fence for a node that may still be writing. A\n"
 	  "key of another cluster or of other software needs --force.",

@@ -42,8 +42,8 @@ static void print_inquiry(FILE *out, const uint8_t *data, size_t length)
 static void print_capacity(FILE *out, const uint8_t *data, size_t length)
 {
 	if (length >= 12)
-		fprintf(out, "%llu blocks of %u bytes\n",
-			(unsigned long long)get_be64(data) + 1, get_be32(data + 8));
+		fprintf(out, "%llu blocks of %u bytes\n", (unsigned long long)get_be64(data) + 1,
+			get_be32(data + 8));
 }
 
 /* SPC-4, "REPORT LUNS parameter data format". */
@@ -129,7 +129,7 @@ static enum status check_scsi_status(struct context *context, struct json_object
 }
 
 static enum status print_response(struct context *context, const struct request *request,
-				struct json_object *reply)
+				  struct json_object *reply)
 {
 	uint8_t data[DATA_MAX];
 	const ssize_t length = hex_parse(text_of(reply, "data"), data, sizeof(data));
@@ -142,7 +142,8 @@ static enum status print_response(struct context *context, const struct request 
 }
 
 /* Parses MAP or SESSION:LUN. No map name or WWID has the form SESSION:LUN. */
-static enum status add_lun_argument(struct context *context, const char *text, struct json_object *parameters)
+static enum status add_lun_argument(struct context *context, const char *text,
+				    struct json_object *parameters)
 {
 	const size_t digits = strspn(text, "0123456789");
 	char session[16];
@@ -153,7 +154,8 @@ static enum status add_lun_argument(struct context *context, const char *text, s
 		return STATUS_DONE;
 	}
 	snprintf(session, sizeof(session), "%.*s", (int)digits, text);
-	if (number_parse(context, "LUN", text + digits + 1, 0, SCSI_LUN_NUMBER_MAX, &lun) != STATUS_DONE)
+	if (number_parse(context, "LUN", text + digits + 1, 0, SCSI_LUN_NUMBER_MAX, &lun) !=
+	    STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_number(parameters, "lun", lun);
 	return session_selector_add_id(context, session, parameters);
@@ -167,7 +169,8 @@ static enum status send_command(struct context *context, struct json_object *par
 				struct json_object **reply)
 {
 	for (int i = 0;; i++) {
-		const enum status status = ask(context, "ScsiCommand", json_object_get(parameters), reply);
+		const enum status status = ask(context, "ScsiCommand", json_object_get(parameters),
+					       reply);
 
 		if (status != STATUS_DONE || has(parameters, "map") || i == ATTENTIONS_MAX ||
 		    sense_of(*reply).key != SCSI_KEY_UNIT_ATTENTION)
@@ -186,10 +189,13 @@ static enum status run(struct context *context, const struct arguments *argument
 	enum status status;
 
 	if (!request)
-		return usage_error(context, "ready, inquiry, capacity, luns, reserve, release, reset or cdb HEX",
-			      "'%s' is no command", arguments_word(arguments, 1));
+		return usage_error(
+			context,
+			"ready, inquiry, capacity, luns, reserve, release, reset or cdb HEX",
+			"'%s' is no command", arguments_word(arguments, 1));
 	if ((block != NULL) != (strcmp(request->name, "cdb") == 0))
-		return usage_error(context, NULL, "a command block goes with cdb, and only with it");
+		return usage_error(context, NULL,
+				   "a command block goes with cdb, and only with it");
 	parameters = json_object_new_object();
 	status = add_lun_argument(context, arguments_word(arguments, 0), parameters);
 	json_add_text(parameters, "cdb", block ? block : request->cdb);

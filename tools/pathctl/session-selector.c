@@ -6,7 +6,8 @@
 
 #define SESSION_LAST 8191
 
-enum status session_selector_add_id(struct context *context, const char *text, struct json_object *parameters)
+enum status session_selector_add_id(struct context *context, const char *text,
+				    struct json_object *parameters)
 {
 	long long session;
 
@@ -19,7 +20,7 @@ enum status session_selector_add_id(struct context *context, const char *text, s
 }
 
 enum status session_selector_add(struct context *context, const struct arguments *arguments,
-		       struct json_object *parameters)
+				 struct json_object *parameters)
 {
 	const char *target = arguments_word(arguments, 0);
 	const char *portal = arguments_value(arguments, "portal");
@@ -28,7 +29,7 @@ enum status session_selector_add(struct context *context, const struct arguments
 
 	if (!target && !portal && !session && !all)
 		return usage_error(context, "name a TARGET, --portal, --session, or --all",
-			      "which sessions?");
+				   "which sessions?");
 	if (all && (target || portal || session))
 		return usage_error(context, NULL, "--all excludes everything else");
 	json_add_text(parameters, "target", target);

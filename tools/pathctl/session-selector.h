@@ -7,7 +7,7 @@
 struct context;
 struct json_object;
 
-#define SESSION_SELECTOR_OPTIONS                                                        \
+#define SESSION_SELECTOR_OPTIONS                                             \
 	{ "portal", "ADDRESS", "only the session over this portal", false }, \
 		{ "session", "N", "only this session", false },              \
 	{                                                                    \
@@ -20,7 +20,8 @@ struct json_object;
  * It is a usage error if none of them was given.
  */
 enum status session_selector_add(struct context *context, const struct arguments *arguments,
-		       struct json_object *parameters);
+				 struct json_object *parameters);
 
 /** session_selector_add_id - parse @text and add it as "session". Does nothing if @text is NULL. */
-enum status session_selector_add_id(struct context *context, const char *text, struct json_object *parameters);
+enum status session_selector_add_id(struct context *context, const char *text,
+				    struct json_object *parameters);

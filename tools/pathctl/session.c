@@ -135,9 +135,9 @@ static const char *auth_remark(struct json_object *session)
 		return ", of before: what was given since has not let it in yet";
 	if (strcmp(auth, "unknown") == 0)
 		return ": it was taken over, and the target need not have asked for the secret";
-	return strcmp(auth, "none") == 0 && *text_of(session, "chap_user") ?
-		       ": it came in without its secret" :
-		       "";
+	return strcmp(auth, "none") == 0 && *text_of(session, "chap_user")
+		       ? ": it came in without its secret"
+		       : "";
 }
 
 static void print_auth(const struct screen *screen, struct json_object *session)
@@ -180,8 +180,8 @@ static void print_login(const struct screen *screen, struct json_object *session
 		 flag_of(session, "redirected") ? ", redirected to " : "",
 		 flag_of(session, "redirected") ? text_of(session, "address") : "",
 		 *text_of(session, "local") ? ", from " : "");
-	snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s%s", text_of(session, "local"),
-		 flag_of(session, "ipsec") ? ", with IPsec" : "");
+	snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s%s",
+		 text_of(session, "local"), flag_of(session, "ipsec") ? ", with IPsec" : "");
 	tree_note(screen, "", "portal", text);
 	snprintf(text, sizeof(text), "%s%s%s%s",
 		 *text_of(session, "interface") ? text_of(session, "interface") : "none",
@@ -206,8 +206,8 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 	char text[400];
 
 	format_ago(screen, number_of(session, "since_us"), ago, sizeof(ago));
-	fprintf(screen->out, "session %lld  %s, changed %s%s\n", (long long)number_of(session, "id"),
-		text_of(session, "state"), ago,
+	fprintf(screen->out, "session %lld  %s, changed %s%s\n",
+		(long long)number_of(session, "id"), text_of(session, "state"), ago,
 		flag_of(session, "persistent") ? ", persistent" : "");
 	tree_note(screen, "", "target", text_of(session, "target"));
 	if (*text_of(session, "portal"))
@@ -239,12 +239,14 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListSessions", parameters, &session_table);
 }
 
-static enum status
-with_session(struct context *context, const struct arguments *arguments, const char *method,
-	     void (*print)(const struct screen *screen, struct json_object *reply))
+static enum status with_session(struct context *context, const struct arguments *arguments,
+				const char *method,
+				void (*print)(const struct screen *screen,
+					      struct json_object *reply))
 {
 	struct json_object *parameters = json_object_new_object();
-	const enum status status = session_selector_add_id(context, arguments_word(arguments, 0), parameters);
+	const enum status status = session_selector_add_id(context, arguments_word(arguments, 0),
+							   parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
@@ -280,10 +282,10 @@ static void format_digests(struct cell *cell)
 	const bool data = flag_of(cell->row, "data_digest");
 
 	snprintf(cell->text, sizeof(cell->text), "%s",
-		 header && data ? "header, data" :
-		 header         ? "header" :
-		 data           ? "data" :
-				  "none");
+		 header && data ? "header, data"
+		 : header       ? "header"
+		 : data         ? "data"
+				: "none");
 }
 
 static const struct table connection_table = {
@@ -304,7 +306,8 @@ static const struct table connection_table = {
 static enum status run_connections(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	const enum status status = session_selector_add_id(context, arguments_word(arguments, 0), parameters);
+	const enum status status = session_selector_add_id(context, arguments_word(arguments, 0),
+							   parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);

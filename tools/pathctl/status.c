@@ -91,14 +91,16 @@ static void print_slow_failover(const struct screen *screen, struct json_object 
 
 		fprintf(screen->out, "  session %lld: ", (long long)number_of(entry, "session"));
 		print_safe(screen->out, text_of(entry, "disk"), screen->utf8);
-		fputs(" is in use without a map, so I/O in flight on the session's maps ", screen->out);
+		fputs(" is in use without a map, so I/O in flight on the session's maps ",
+		      screen->out);
 		if (has(entry, "timeout_s"))
 			fprintf(screen->out, "waits up to %lld s before it fails over\n",
 				(long long)number_of(entry, "timeout_s"));
 		else
 			fputs("waits until the session recovers\n", screen->out);
 	}
-	fputs("    hint: use such a LUN through a map, or move it to a separate target\n", screen->out);
+	fputs("    hint: use such a LUN through a map, or move it to a separate target\n",
+	      screen->out);
 }
 
 void status_print(const struct screen *screen, struct json_object *reply)
@@ -108,8 +110,7 @@ void status_print(const struct screen *screen, struct json_object *reply)
 	print_fence(screen, element_of(reply, "problems", 0));
 	format_duration((int64_t)screen->now_us - number_of(reply, "started_us"), uptime,
 			sizeof(uptime));
-	fprintf(screen->out, "pathd %s  %s\n", text_of(reply, "version"),
-		text_of(reply, "state"));
+	fprintf(screen->out, "pathd %s  %s\n", text_of(reply, "version"), text_of(reply, "state"));
 	fprintf(screen->out, "daemon    %s plane", text_of(reply, "plane"));
 	if (*text_of(reply, "plane_reason")) {
 		fputs(" (", screen->out);
@@ -208,8 +209,8 @@ static enum status run_status(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec status_options[] = {
-	{ "check", NULL, "one line for monitoring; exit status 0 ok, 1 degraded, 2 failed, 3 unknown",
-	  false },
+	{ "check", NULL,
+	  "one line for monitoring; exit status 0 ok, 1 degraded, 2 failed, 3 unknown", false },
 	{ 0 },
 };
 
@@ -237,8 +238,8 @@ static const struct verb status_verbs[] = {
 
 static const struct verb reload_verbs[] = {
 	{ "", "", 0, 0, "Read the configuration files again, and do what they say",
-	  "Portals, logins and maps become as the files say. Nothing changes when one of them is wrong.", NULL,
-	  run_reload },
+	  "Portals, logins and maps become as the files say. Nothing changes when one of them is wrong.",
+	  NULL, run_reload },
 	{ 0 },
 };
 

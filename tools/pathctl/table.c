@@ -148,8 +148,8 @@ enum status table_choose(struct context *context, const struct arguments *argume
 	if (choice.count == ARRAY_SIZE(choice.columns))
 		return usage_error(context, NULL, "--output: more than %d columns", CHOSEN_MAX);
 	return usage_error(context, allowed,
-		      "--output: there is no column '%.*s', nor such a field in --json",
-		      (int)strcspn(wrong, ","), wrong);
+			   "--output: there is no column '%.*s', nor such a field in --json",
+			   (int)strcspn(wrong, ","), wrong);
 }
 
 static void choose_all(const struct table *table, struct choice *choice)
@@ -335,14 +335,15 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 			choice->widths[i] = strlen(column->heading);
 			flags |= column->room == COLUMN_WRAPPED ? SCOLS_FL_WRAP : 0;
 		}
-		check_alloc(scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
+		check_alloc(
+			scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
 	}
 	scols_table_enable_noheadings(lines, !headings);
 	scols_table_enable_noencoding(lines, true); /* format_cell() has sanitized the cells */
 	scols_table_enable_colors(lines, screen->colour);
 	scols_table_set_column_separator(lines, SEPARATOR);
-	scols_table_set_termforce(lines, headings && max_width ? SCOLS_TERMFORCE_ALWAYS :
-							    SCOLS_TERMFORCE_NEVER);
+	scols_table_set_termforce(lines, headings && max_width ? SCOLS_TERMFORCE_ALWAYS
+							       : SCOLS_TERMFORCE_NEVER);
 	scols_table_set_termwidth(lines, max_width);
 	return lines;
 }

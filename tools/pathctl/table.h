@@ -21,8 +21,8 @@ struct screen;
 /** What happens to a column if the terminal is too narrow. */
 enum column_overflow {
 	COLUMN_REQUIRED,
-	COLUMN_WRAPPED, /* wrapped over several lines */
-	COLUMN_OPTIONAL,  /* omitted, starting with the rightmost */
+	COLUMN_WRAPPED,  /* wrapped over several lines */
+	COLUMN_OPTIONAL, /* omitted, starting with the rightmost */
 };
 
 /** A cell that is being formatted. */
@@ -55,7 +55,10 @@ struct table {
 };
 
 /** The option --output, for every subcommand that calls table_print(). */
-#define TABLE_OPTIONS { "output", "COLUMN,...", "only these columns, or fields of --json", false }
+#define TABLE_OPTIONS                                                                    \
+	{                                                                                \
+		"output", "COLUMN,...", "only these columns, or fields of --json", false \
+	}
 
 /**
  * table_choose - validate --output and select its columns. Call this before contacting the daemon.
@@ -66,8 +69,7 @@ enum status table_choose(struct context *context, const struct arguments *argume
 			 const struct table *table);
 
 /** table_print - print the headings and the rows of @reply. */
-void table_print(const struct table *table, const struct screen *screen,
-		 struct json_object *reply);
+void table_print(const struct table *table, const struct screen *screen, struct json_object *reply);
 
 /**
  * table_rows - format the rows of @reply for a tree: one line each, in order, without headings.

@@ -17,10 +17,10 @@ static void format_found_by(struct cell *cell)
 	size_t length = 0;
 
 	for (size_t i = 0; i < count && length < sizeof(cell->text) - 80; i++)
-		length += (size_t)snprintf(
-			cell->text + length, sizeof(cell->text) - length, "%s%.70s",
-			i > 0 ? ", " : "",
-			json_object_get_string(element_of(cell->row, "mechanisms", i)));
+		length += (size_t)snprintf(cell->text + length, sizeof(cell->text) - length,
+					   "%s%.70s", i > 0 ? ", " : "",
+					   json_object_get_string(
+						   element_of(cell->row, "mechanisms", i)));
 }
 
 static const struct table target_table = {
@@ -48,9 +48,9 @@ static void format_logged_in(struct cell *cell)
 	const char *obstacle = text_of(cell->row, "obstacle");
 
 	snprintf(cell->text, sizeof(cell->text), "%s%s",
-		 flag_of(cell->row, "logged_in") ? "logged in" :
-		 *obstacle			 ? "not for this host: " :
-						   "not logged in",
+		 flag_of(cell->row, "logged_in") ? "logged in"
+		 : *obstacle                     ? "not for this host: "
+						 : "not logged in",
 		 obstacle);
 }
 
@@ -80,7 +80,8 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
-	struct json_object *parameters = arguments_flag(arguments, "all") ? json_object_new_object() : NULL;
+	struct json_object *parameters = arguments_flag(arguments, "all") ? json_object_new_object()
+									  : NULL;
 
 	if (parameters)
 		json_add_flag(parameters, "all", true);
@@ -103,8 +104,10 @@ static enum status run_add(struct context *context, const struct arguments *argu
 	enum status status;
 
 	if (hidden != (arguments->word_count == 1))
-		return usage_error(context, "a hidden target has only options: its portals come from discovery",
-			      "target add needs either ADDRESS or --hidden");
+		return usage_error(
+			context,
+			"a hidden target has only options: its portals come from discovery",
+			"target add needs either ADDRESS or --hidden");
 	parameters = json_object_new_object();
 	portals = json_object_new_array();
 	status = add_login_options(context, arguments, parameters);
@@ -149,7 +152,8 @@ static const struct verb verbs[] = {
 	  run_list },
 	{ "show", "TARGET", 1, 1, "Show the portals of a target and who reported them", NULL, NULL,
 	  run_show },
-	{ "add", "TARGET [ADDRESS[:PORT][,TAG]]...", 1, 65, "Add a target by hand, without discovery",
+	{ "add", "TARGET [ADDRESS[:PORT][,TAG]]...", 1, 65,
+	  "Add a target by hand, without discovery",
 	  "Up to 64 portals, in the place of those that were added by hand before; options that are not\n"
 	  "given stay. TAG is the target portal group tag, 1 when left out.",
 	  add_options, run_add },

@@ -43,7 +43,7 @@ static enum cause cause_of(int error)
 static int timeout_error(int timeout_ms, struct fault *fault)
 {
 	return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ETIMEDOUT,
-			     "pathd did not answer within %d seconds", timeout_ms / 1000);
+			       "pathd did not answer within %d seconds", timeout_ms / 1000);
 }
 
 /* SO_SNDTIMEO limits send(), and also connect() while the daemon's listen backlog is full. */
@@ -64,8 +64,8 @@ int client_open(const char *path, int timeout_ms, struct client **out, struct fa
 
 	if (strlen(path) >= sizeof(address.sun_path))
 		return fault_set_cause(fault, CAUSE_BAD_SOCKET, -ENAMETOOLONG,
-				     "%s: longer than %zu bytes", path,
-				     sizeof(address.sun_path) - 1);
+				       "%s: longer than %zu bytes", path,
+				       sizeof(address.sun_path) - 1);
 	strcpy(address.sun_path, path);
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0)
@@ -73,8 +73,8 @@ int client_open(const char *path, int timeout_ms, struct client **out, struct fa
 	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
 		if (errno == EAGAIN)
 			return timeout_error(timeout_ms, fault);
-		return fault_set_cause(fault, cause_of(errno), -errno, "cannot reach pathd at %s: %s",
-				     path, strerror(errno));
+		return fault_set_cause(fault, cause_of(errno), -errno,
+				       "cannot reach pathd at %s: %s", path, strerror(errno));
 	}
 	client = calloc(1, sizeof(*client));
 	if (!client)
@@ -110,8 +110,8 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		json_object_object_add(call, "more", json_object_new_boolean(true));
 	text = json_object_to_json_string_length(call, JSON_C_TO_STRING_PLAIN, &length);
 	while (text && sent < length + 1) {
-		const ssize_t count =
-			send(client->fd, text + sent, length + 1 - sent, MSG_NOSIGNAL);
+		const ssize_t count = send(client->fd, text + sent, length + 1 - sent,
+					   MSG_NOSIGNAL);
 
 		if (count < 0 && errno == EINTR)
 			continue;
@@ -127,7 +127,7 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		}
 		if (count < 0) {
 			result = fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
-					       "cannot ask pathd: %s", strerror(errno));
+						 "cannot ask pathd: %s", strerror(errno));
 			break;
 		}
 		sent += (size_t)count;
@@ -149,7 +149,7 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 			free(bytes);
 			client->bytes = NULL;
 			return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ENOMEM,
-					     "the answer is too large");
+					       "the answer is too large");
 		}
 		client->bytes = bytes;
 		client->capacity = client->capacity * 2 + READ_STEP;
@@ -163,10 +163,10 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 		     0);
 	if (count == 0)
 		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ECONNRESET,
-				     "pathd closed the connection");
+				       "pathd closed the connection");
 	if (count < 0 && errno != EINTR)
 		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
-				     "cannot read pathd's answer: %s", strerror(errno));
+				       "cannot read pathd's answer: %s", strerror(errno));
 	client->length += count > 0 ? (size_t)count : 0;
 	return 0;
 }
@@ -194,10 +194,10 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **r
 	char *end;
 	size_t length;
 
-	while (!(end = client->length > client->scanned ?
-			       memchr(client->bytes + client->scanned, '\0',
-				      client->length - client->scanned) :
-			       NULL)) {
+	while (!(end = client->length > client->scanned
+			       ? memchr(client->bytes + client->scanned, '\0',
+					client->length - client->scanned)
+			       : NULL)) {
 		client->scanned = client->length;
 		if (read_some(client, timeout_ms, fault) < 0)
 			return fault->code;
@@ -209,6 +209,6 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **r
 	client->scanned = 0;
 	if (!*reply)
 		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -EPROTO,
-				     "pathd's answer is not Varlink");
+				       "pathd's answer is not Varlink");
 	return 0;
 }

@@ -22,7 +22,8 @@
  * missing
  */
 #define REPLY_TIMEOUT_MIN_MS 10000
-#define DENIED_GRACE_MS 5000 /* a starting daemon needs a moment to give its group access to the socket */
+#define DENIED_GRACE_MS \
+	5000 /* a starting daemon needs a moment to give its group access to the socket */
 
 static int64_t now_ms(void)
 {
@@ -37,12 +38,13 @@ static int64_t now_ms(void)
  * the reason in @fault.
  */
 static struct json_object *query_volumes(struct context *context, const char *map, int timeout_ms,
-				struct fault *fault)
+					 struct fault *fault)
 {
 	struct json_object *parameters;
 	struct json_object *reply = NULL;
 
-	if (!context->client && client_open(context->socket_path, timeout_ms, &context->client, fault) < 0)
+	if (!context->client &&
+	    client_open(context->socket_path, timeout_ms, &context->client, fault) < 0)
 		return NULL;
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", map);
@@ -67,14 +69,16 @@ static bool is_final(struct json_object *reply)
 	const char *cause = text_of(parameters, "cause");
 
 	if (has(reply, "error"))
-		return strcmp(cause, "early-daemon") != 0 && strcmp(cause, "too-many-connections") != 0;
+		return strcmp(cause, "early-daemon") != 0 &&
+		       strcmp(cause, "too-many-connections") != 0;
 	for (size_t i = 0; i < length_of(parameters, "volumes"); i++)
 		if (!is_ready(element_of(parameters, "volumes", i)))
 			return false;
 	return true;
 }
 
-static enum status report_volumes(struct context *context, struct json_object *parameters, const char *map)
+static enum status report_volumes(struct context *context, struct json_object *parameters,
+				  const char *map)
 {
 	const size_t count = length_of(parameters, "volumes");
 	size_t missing = 0;
@@ -91,7 +95,8 @@ static enum status report_volumes(struct context *context, struct json_object *p
 			 context->timeout_s, text_of(volume, "reason"));
 	}
 	if (missing > 0) {
-		fprintf(context->errors, "hint: `pathctl status` tells what is not as it should be%s\n",
+		fprintf(context->errors,
+			"hint: `pathctl status` tells what is not as it should be%s\n",
 			map ? "" : "; `pathctl bind remove MAP` if no service needs it any more");
 		return STATUS_FAILED;
 	}
@@ -119,7 +124,9 @@ enum status wait_for_volumes(struct context *context, const char *map)
 	for (;;) {
 		const int64_t left_ms = deadline_ms - now_ms();
 		struct fault fault = { 0 };
-		struct json_object *reply = query_volumes(context, map, (int)MAX_OF(left_ms, (int64_t)REPLY_TIMEOUT_MIN_MS), &fault);
+		struct json_object *reply =
+			query_volumes(context, map,
+				      (int)MAX_OF(left_ms, (int64_t)REPLY_TIMEOUT_MIN_MS), &fault);
 		const bool late = now_ms() >= deadline_ms;
 
 		if (reply && (late || is_final(reply))) {
@@ -130,7 +137,8 @@ enum status wait_for_volumes(struct context *context, const char *map)
 		}
 		if (fault.cause != CAUSE_NOT_IN_GROUP)
 			not_denied_ms = now_ms();
-		if (!reply && (late || fault.cause == CAUSE_BAD_SOCKET || now_ms() - not_denied_ms > DENIED_GRACE_MS))
+		if (!reply && (late || fault.cause == CAUSE_BAD_SOCKET ||
+			       now_ms() - not_denied_ms > DENIED_GRACE_MS))
 			return report_connection_error(context, &fault);
 		json_object_put(reply);
 		nanosleep(&(struct timespec){ .tv_nsec = POLL_INTERVAL_MS * 1000000L }, NULL);
@@ -144,8 +152,8 @@ static enum status run(struct context *context, const struct arguments *argument
 
 static const struct verb verbs[] = {
 	{ "", "MAP", 1, 1, "Wait until a map can be opened",
-	  "Neither the map nor the daemon need be there yet. After --timeout it fails, and says why.", NULL,
-	  run },
+	  "Neither the map nor the daemon need be there yet. After --timeout it fails, and says why.",
+	  NULL, run },
 	{ 0 },
 };
 

@@ -36,8 +36,8 @@ static const char *endpoint_of(struct json_object *path)
 
 /* Evaluates the map whose paths start at @first. Returns the index after its last path. */
 static size_t evaluate_map(struct json_object *reply, size_t first,
-			bool (*is_lost)(const void *owner, struct json_object *path),
-			const void *owner, struct json_object *maps)
+			   bool (*is_lost)(const void *owner, struct json_object *path),
+			   const void *owner, struct json_object *maps)
 {
 	const char *map = text_of(element_of(reply, "paths", first), "map");
 	const char *any = NULL;
@@ -80,8 +80,8 @@ static size_t evaluate_map(struct json_object *reply, size_t first,
 }
 
 struct json_object *what_if_evaluate(struct json_object *paths,
-				  bool (*is_lost)(const void *owner, struct json_object *path),
-				  const void *owner)
+				     bool (*is_lost)(const void *owner, struct json_object *path),
+				     const void *owner)
 {
 	struct json_object *reply = json_object_new_object();
 	struct json_object *maps = json_object_new_array();
@@ -133,8 +133,9 @@ void what_if_print(const struct screen *screen, struct json_object *reply)
 	if (maps == 0)
 		fputs("no map would lose a path\n", screen->out);
 	else if (still_redundant > 0)
-		fprintf(screen->out, "%zu %smap%s would lose paths and stay redundant\n", still_redundant,
-			still_redundant < maps ? "more " : "", still_redundant == 1 ? "" : "s");
+		fprintf(screen->out, "%zu %smap%s would lose paths and stay redundant\n",
+			still_redundant, still_redundant < maps ? "more " : "",
+			still_redundant == 1 ? "" : "s");
 }
 
 /* ---- session selection ---- */
@@ -146,7 +147,8 @@ static bool is_host_of(const char *host, const char *portal)
 	const bool bracketed = *portal == '[';
 	const size_t length = colon ? (size_t)(colon - portal) - 2 * bracketed : 0;
 
-	return colon && strlen(host) == length && strncasecmp(host, portal + bracketed, length) == 0;
+	return colon && strlen(host) == length &&
+	       strncasecmp(host, portal + bracketed, length) == 0;
 }
 
 static bool matches_portal(struct json_object *session, const char *name)
@@ -254,8 +256,8 @@ static enum status run_host(struct context *context, const struct arguments *arg
 }
 
 static const struct verb verbs[] = {
-	{ "portal", "ADDRESS", 1, 1, "Maps that would lose redundancy or all paths without a portal",
-	  NULL, NULL, run_portal },
+	{ "portal", "ADDRESS", 1, 1,
+	  "Maps that would lose redundancy or all paths without a portal", NULL, NULL, run_portal },
 	{ "nic", "INTERFACE", 1, 1, "The same without a network interface of this host",
 	  "Also of a VLAN or bridge on it; a bond ends with its last interface.", NULL, run_nic },
 	{ "host", "NAME", 1, 1, "The same without a storage host",

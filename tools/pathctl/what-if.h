@@ -16,7 +16,7 @@ struct screen;
  * "paths_left".
  */
 struct json_object *what_if_evaluate(struct json_object *paths,
-				  bool (*is_lost)(const void *owner, struct json_object *path),
-				  const void *owner);
+				     bool (*is_lost)(const void *owner, struct json_object *path),
+				     const void *owner);
 
 void what_if_print(const struct screen *screen, struct json_object *reply);

@@ -133,7 +133,8 @@ void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size
 	finish(reply, length, alloc_length);
 }
 
-void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length)
+void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation,
+			  size_t alloc_length)
 {
 	enum scsi_pr_type type = SCSI_PR_TYPE_NONE;
 	const size_t length = scsi_pr_type_parse(text_of(reservation, "type"), &type) == 0 ? 24 : 8;
@@ -146,7 +147,8 @@ void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservatio
 	finish(reply, length, alloc_length);
 }
 
-void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length, size_t alloc_length)
+void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length,
+			   size_t alloc_length)
 {
 	struct scsi_pr_capabilities capabilities;
 

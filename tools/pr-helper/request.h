@@ -52,6 +52,8 @@ int pr_out_decode(const uint8_t cdb[PR_CDB_BYTES], const uint8_t *parameters, si
 
 /** @reservation is an entry of a ListReservations reply. */
 void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length);
-void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length);
+void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation,
+			  size_t alloc_length);
 /** @data is the LUN's response. Capabilities that pathd does not pass through are cleared. */
-void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length, size_t alloc_length);
+void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length,
+			   size_t alloc_length);

@@ -101,15 +101,15 @@ static int write_all(int connection, const void *bytes, size_t length)
 /* ---- commands ---- */
 
 static int execute_pr_in(const struct request *request, const char *map, struct pr_reply *reply,
-		     struct fault *fault)
+			 struct fault *fault)
 {
 	const uint8_t action = request->cdb[1] & 0x1f;
 	struct json_object *reservation;
 
 	if (action == SCSI_PR_REPORT_CAPABILITIES) {
 		uint8_t data[SCSI_PR_IN_MAX];
-		const int length =
-			ask_unit(request->device, SCSI_PR_REPORT_CAPABILITIES, data, fault);
+		const int length = ask_unit(request->device, SCSI_PR_REPORT_CAPABILITIES, data,
+					    fault);
 
 		if (length >= 0)
 			pr_reply_capabilities(reply, data, (size_t)length, request->length);
@@ -128,7 +128,7 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
 }
 
 static int execute_pr_out(const struct request *request, const char *map, struct pr_reply *reply,
-		       struct fault *fault)
+			  struct fault *fault)
 {
 	struct reservation_change change = { .map = map };
 	struct pr_out out;

@@ -53,7 +53,7 @@ static int error_code(const char *error, struct json_object *parameters)
 }
 
 int pathd_call(const char *socket, const char *method, struct json_object *parameters,
-	      int timeout_ms, struct json_object **reply, struct fault *fault)
+	       int timeout_ms, struct json_object **reply, struct fault *fault)
 {
 	cleanup(client_closep) struct client *client = NULL;
 	cleanup(json_putp) struct json_object *message = NULL;
@@ -152,15 +152,15 @@ int reservation_change(const char *socket, const struct reservation_change *chan
 	int worst = 0;
 
 	if (pathd_call(socket, "ChangeReservation", change_parameters(change), timeout_ms, &reply,
-		      fault) < 0)
+		       fault) < 0)
 		return fault->code;
 	count = length_of(reply, "results");
 	for (size_t i = 0; i < count; i++) {
 		struct json_object *result = element_of(reply, "results", i);
 		struct fault failure = { 0 };
 
-		if (flag_of(result, "ok") ||
-		    severity_of(fault_of(member_of(result, "fault"), &failure)) <= severity_of(worst))
+		if (flag_of(result, "ok") || severity_of(fault_of(member_of(result, "fault"),
+								  &failure)) <= severity_of(worst))
 			continue;
 		worst = failure.code;
 		first = i;

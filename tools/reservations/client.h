@@ -28,7 +28,7 @@ const char *pathd_socket(void);
  * negative errno in @fault, from the daemon's reply or from the connection.
  */
 int pathd_call(const char *socket, const char *method, struct json_object *parameters,
-	      int timeout_ms, struct json_object **reply, struct fault *fault);
+	       int timeout_ms, struct json_object **reply, struct fault *fault);
 
 struct reservation_change {
 	const char *action; /* an action of ChangeReservation */

@@ -148,12 +148,12 @@ int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *
 {
 	if (conflict->multipathd == CONFLICT_ABSENT || beside)
 		return 0;
-	return fault_set(fault, -EBUSY,
-			 "multipathd %s, which would take over or remove pathd's maps: `systemctl "
-			 "mask --now multipathd.socket multipathd.service` (its maps stay as they are), "
-			 "or set beside-multipathd = yes, or plane = engine",
-			 conflict->multipathd == CONFLICT_RUNS ? "runs" :
-								 "is started by its socket");
+	return fault_set(
+		fault, -EBUSY,
+		"multipathd %s, which would take over or remove pathd's maps: `systemctl "
+		"mask --now multipathd.socket multipathd.service` (its maps stay as they are), "
+		"or set beside-multipathd = yes, or plane = engine",
+		conflict->multipathd == CONFLICT_RUNS ? "runs" : "is started by its socket");
 }
 
 const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports)
@@ -196,9 +196,10 @@ void conflict_check_services(const char *root, bool beside, struct fault found[C
 	conflict_detect(root, &conflict);
 	conflict_refuse(&conflict, beside, &found[0]);
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
-		fault_set(&found[1], -EBUSY,
-			  "open-iscsi.service is started: its stop unmounts what is on pathd's maps and "
-			  "removes them; write `[Service]` and `ExecStop=` to %s, then `systemctl "
-			  "daemon-reload`",
-			  OPEN_ISCSI_REMEDY);
+		fault_set(
+			&found[1], -EBUSY,
+			"open-iscsi.service is started: its stop unmounts what is on pathd's maps and "
+			"removes them; write `[Service]` and `ExecStop=` to %s, then `systemctl "
+			"daemon-reload`",
+			OPEN_ISCSI_REMEDY);
 }

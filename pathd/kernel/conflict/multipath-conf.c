@@ -23,7 +23,7 @@ static const char *const wwids[] = { "36001405abd1000000000000000000000", "0QEMU
 
 /* What is known of one keyword. */
 struct kind {
-	bool iscsi;    /* the blacklist has it */
+	bool iscsi; /* the blacklist has it */
 	bool all;
 	bool excepted; /* and blacklist_exceptions something of it */
 };
@@ -109,10 +109,10 @@ static void take_line(struct blacklist *list, char *line)
 		return;
 	if (strcmp(second, "{") == 0) {
 		if (list->depth++ == 0)
-			list->section = strcmp(first, "blacklist") == 0 ? SECTION_BLACKLIST :
-					strcmp(first, "blacklist_exceptions") == 0 ?
-									  SECTION_EXCEPTIONS :
-									  SECTION_OTHER;
+			list->section = strcmp(first, "blacklist") == 0 ? SECTION_BLACKLIST
+					: strcmp(first, "blacklist_exceptions") == 0
+						? SECTION_EXCEPTIONS
+						: SECTION_OTHER;
 		return;
 	}
 	if (list->depth == 1 && list->section != SECTION_OTHER)

@@ -21,7 +21,8 @@ void callbacks_schedule(struct dm_map *map)
 /*
  * The callback may publish the map, which replaces the paths, so restart the scan after each call.
  */
-static void report_failed_paths(struct dm_map *map, const struct dm_maps_events *events, void *owner)
+static void report_failed_paths(struct dm_map *map, const struct dm_maps_events *events,
+				void *owner)
 {
 	size_t i = 0;
 

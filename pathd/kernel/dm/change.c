@@ -9,8 +9,8 @@
 /*
  * Find the group of @have that has the same paths as @group of @want. Returns false if none does.
  */
-static bool find_matching_group(const struct dm_table *want, uint32_t group, const struct dm_table *have,
-			uint32_t *out)
+static bool find_matching_group(const struct dm_table *want, uint32_t group,
+				const struct dm_table *have, uint32_t *out)
 {
 	const struct dm_table_path *match = NULL;
 	size_t wanted = 0, had = 0;
@@ -83,7 +83,8 @@ static void add_paths(struct dm_change *change, const struct dm_table *want,
 		const struct dm_table_path *match = dm_table_find(have, path->device);
 
 		if (match && path->active == active && match->active != active)
-			add(change, active ? DM_MESSAGE_REINSTATE : DM_MESSAGE_FAIL, path->device, 0);
+			add(change, active ? DM_MESSAGE_REINSTATE : DM_MESSAGE_FAIL, path->device,
+			    0);
 	}
 }
 

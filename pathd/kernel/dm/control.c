@@ -51,7 +51,8 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 	} request = { 0 };
 
 	dm_control_prepare(&request.header, sizeof(request), uuid);
-	snprintf(request.bytes + sizeof(struct dm_ioctl) + sizeof(uint64_t), MESSAGE_MAX, "%s", text);
+	snprintf(request.bytes + sizeof(struct dm_ioctl) + sizeof(uint64_t), MESSAGE_MAX, "%s",
+		 text);
 	return dm_control_run(fd, DM_TARGET_MSG, &request.header);
 }
 
@@ -85,7 +86,7 @@ static void read_header(const struct dm_ioctl *reply, struct device *out)
 }
 
 static int query_device(int fd, unsigned long command, struct dm_ioctl *request, struct device *out,
-	       struct fault *fault)
+			struct fault *fault)
 {
 	*out = (struct device){ 0 };
 	if (ioctl(fd, command, request) < 0) {
@@ -98,7 +99,7 @@ static int query_device(int fd, unsigned long command, struct dm_ioctl *request,
 }
 
 int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
-		    struct fault *fault)
+		      struct fault *fault)
 {
 	struct dm_ioctl request;
 
@@ -159,7 +160,8 @@ int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault)
 		dm_control_prepare(request, size, NULL);
 		request->flags = DM_UUID_FLAG; /* include UUIDs (since Linux 5.13) */
 		if (ioctl(fd, DM_LIST_DEVICES, buffer) < 0)
-			return fault_set(fault, -errno, "cannot list the device-mapper's devices: %s",
+			return fault_set(fault, -errno,
+					 "cannot list the device-mapper's devices: %s",
 					 strerror(errno));
 		if (request->flags & DM_BUFFER_FULL_FLAG)
 			continue;

@@ -62,7 +62,7 @@ struct device {
  * returns 0 with ->exists false.
  */
 int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
-		    struct fault *fault);
+		      struct fault *fault);
 
 /** The multipath target of a device. */
 struct dm_control_target {
@@ -89,8 +89,8 @@ struct dm_control_device {
 	dev_t device;
 	uint32_t event_nr;
 	const char *name;
-	const char *uuid; /* "" if it has none or none was reported */
-	bool uuid_reported;   /* false with kernels before 5.13 */
+	const char *uuid;   /* "" if it has none or none was reported */
+	bool uuid_reported; /* false with kernels before 5.13 */
 };
 
 int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault);

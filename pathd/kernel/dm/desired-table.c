@@ -35,7 +35,7 @@ struct dm_map_path *dm_map_desired_path(struct dm_map *map, dev_t device)
  * Merge a published path with its previous state. A failure persists until the path is reverified.
  */
 static struct dm_map_path merge_path(const struct dm_map_desired *before,
-				    const struct dm_maps_path *published, bool *changed)
+				     const struct dm_maps_path *published, bool *changed)
 {
 	const struct dm_map_path *old = path_by_id(before, published->path_id);
 	struct dm_map_path path = { .published = *published };
@@ -67,10 +67,9 @@ int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, 
 	if (!paths || !name || (config->other_count > 0 && !others))
 		return -ENOMEM;
 	*changed = config->path_count != desired->path_count || config->policy != desired->policy ||
-		config->size_sectors != desired->size_sectors ||
-		config->read_only != desired->read_only || config->shared != desired->shared ||
-		!desired->name ||
-		strcmp(name, desired->name) != 0;
+		   config->size_sectors != desired->size_sectors ||
+		   config->read_only != desired->read_only || config->shared != desired->shared ||
+		   !desired->name || strcmp(name, desired->name) != 0;
 	for (size_t i = 0; i < config->path_count; i++)
 		paths[i] = merge_path(desired, &config->paths[i], changed);
 	free(desired->name);

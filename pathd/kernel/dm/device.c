@@ -16,9 +16,8 @@
 /* ---- device nodes without udev ---- */
 
 /* Discard libdevmapper's messages, which it would print. The callers report errors themselves. */
-__attribute__((format(printf, 5, 6))) static void discard_log(int level, const char *file,
-							      int line, int number,
-							      const char *format, ...)
+__attribute__((format(printf, 5, 6))) static void discard_log(int level, const char *file, int line,
+							      int number, const char *format, ...)
 {
 }
 

@@ -67,8 +67,10 @@ static void describe_holder(const char *name, const char *holder, char *text, si
 
 	if (!read_dm_attribute(holder, "name", map))
 		snprintf(text, size, "%s is used by %s", name, holder);
-	else if (strncmp(name, "dm-", 3) != 0 && read_dm_attribute(holder, "uuid", uuid) && strncmp(uuid, "LVM-", 4) == 0)
-		snprintf(text, size, "%s is used by %s (%s), which `vgchange -an --devices /dev/%s` ends", name,
+	else if (strncmp(name, "dm-", 3) != 0 && read_dm_attribute(holder, "uuid", uuid) &&
+		 strncmp(uuid, "LVM-", 4) == 0)
+		snprintf(text, size,
+			 "%s is used by %s (%s), which `vgchange -an --devices /dev/%s` ends", name,
 			 holder, map, name);
 	else
 		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);
@@ -120,7 +122,8 @@ static int open_device(dev_t device, char name[NAME_MAX + 1])
 	char directory[64], link_target[PATH_MAX];
 	ssize_t length;
 
-	snprintf(directory, sizeof(directory), "/sys/dev/block/%u:%u", major(device), minor(device));
+	snprintf(directory, sizeof(directory), "/sys/dev/block/%u:%u", major(device),
+		 minor(device));
 	length = readlink(directory, link_target, sizeof(link_target) - 1);
 	if (length <= 0)
 		return -1;
@@ -158,7 +161,8 @@ bool holder_is_exclusive(dev_t device, char *text, size_t size)
 	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
 	if (fd >= 0 || errno != EBUSY)
 		return false;
-	snprintf(text, size, "%s is held by a program, or mounted in another mount namespace", name);
+	snprintf(text, size, "%s is held by a program, or mounted in another mount namespace",
+		 name);
 	return true;
 }
 
@@ -207,8 +211,8 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
 		visit(owner, uuid);
 }
 
-bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner, char *text,
-		     size_t size)
+bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner,
+		     char *text, size_t size)
 {
 	cleanup(dir_closep) DIR *holders = open_holders(device);
 	char uuid[MAP_TEXT_SIZE], name[NAME_MAX + 1];

@@ -45,5 +45,5 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
  * holder_find_map - find the first device-mapper holder of @device whose UUID @matches accepts.
  * @text: as in holder_find(); unchanged if no holder matches
  */
-bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner, char *text,
-		     size_t size);
+bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner,
+		     char *text, size_t size);

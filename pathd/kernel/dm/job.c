@@ -133,7 +133,8 @@ static bool is_other_disk(const struct dm_table_path *path, char *why, size_t si
  * @present (the map's current table, or NULL) are always kept. Returns true if any was removed.
  */
 static bool skip_paths(struct job *job, const struct dm_table *present,
-		      bool (*should_skip)(const struct dm_table_path *path, char *why, size_t size))
+		       bool (*should_skip)(const struct dm_table_path *path, char *why,
+					   size_t size))
 {
 	struct dm_table *table = job->request.table;
 	const size_t count = table->path_count;
@@ -229,7 +230,8 @@ static const char *second_user_hint(dev_t device)
 		       : "allow-second-user = yes in [map] ends this check";
 }
 
-static int refuse_second_user(struct job *job, const char *user, const char *detail, const char *second_user_hint)
+static int refuse_second_user(struct job *job, const char *user, const char *detail,
+			      const char *second_user_hint)
 {
 	return fault_set(&job->result.fault, -EBUSY, "map %s is not made: %s%s (%s)",
 			 job->request.name, user, detail, second_user_hint);
@@ -245,13 +247,15 @@ static bool is_foreign_holder(void *owner, const char *uuid)
  * The kernel rejects a disk that is in use, but not if LVM or LUKS uses the whole disk, because it
  * treats all device-mapper devices as a single holder.
  */
-static bool new_path_has_foreign_holder(const struct dm_table *table, const struct dm_table *present)
+static bool new_path_has_foreign_holder(const struct dm_table *table,
+					const struct dm_table *present)
 {
 	char why[256];
 
 	for (size_t i = 0; i < table->path_count; i++)
 		if (!table_has_device(present, table->paths[i].device) &&
-		    holder_find_map(table->paths[i].device, is_foreign_holder, NULL, why, sizeof(why)))
+		    holder_find_map(table->paths[i].device, is_foreign_holder, NULL, why,
+				    sizeof(why)))
 			return true;
 	return false;
 }
@@ -309,7 +313,8 @@ static int find_other_users(struct job *job, const struct dm_table *present)
 		fault_set(&result->shared, -EBUSY, "%s", why);
 	}
 	for (size_t i = 0; present && !job->request.shared && i < present->path_count; i++)
-		if (holder_find_map(present->paths[i].device, is_foreign_holder, NULL, why, sizeof(why)))
+		if (holder_find_map(present->paths[i].device, is_foreign_holder, NULL, why,
+				    sizeof(why)))
 			fault_set(&result->shared, -EBUSY, "%s", why);
 	result->shared_valid = true;
 	return 0;
@@ -342,7 +347,8 @@ static int load(struct job *job, const struct dm_table *present)
 	wanted = table->path_count;
 	if (present)
 		skip_paths(job, NULL, is_other_disk);
-	if ((job->request.skip_held_first || new_path_has_foreign_holder(table, present)) && skip_held_paths(job, present) < 0)
+	if ((job->request.skip_held_first || new_path_has_foreign_holder(table, present)) &&
+	    skip_held_paths(job, present) < 0)
 		return result->fault.code;
 	/* Without the skipped paths, the table may equal the current one. */
 	dm_change_find(table, present, &change);
@@ -378,8 +384,8 @@ static int prepare(struct job *job, struct dm_table **present)
 {
 	struct job_result *result = &job->result;
 
-	if (dm_read(job->control_fd, job->request.uuid, &result->device, present,
-		    &result->fault) < 0)
+	if (dm_read(job->control_fd, job->request.uuid, &result->device, present, &result->fault) <
+	    0)
 		return result->fault.code;
 	if (*present)
 		job->request.table->bio_mode = (*present)->bio_mode;
@@ -401,8 +407,8 @@ static void run_apply(struct job *job)
 	if (result->device.suspended)
 		device_resume(job->control_fd, job->request.uuid, NULL);
 	if (result->device.exists && strcmp(result->device.name, job->request.name) != 0 &&
-	    device_rename(job->control_fd, result->device.name, job->request.name,
-			  &result->fault) < 0)
+	    device_rename(job->control_fd, result->device.name, job->request.name, &result->fault) <
+		    0)
 		goto read;
 	dm_change_find(job->request.table, present, &change);
 	if (change.load != DM_LOAD_NONE && load(job, present) < 0)
@@ -463,8 +469,8 @@ static int force_remove(struct job *job)
 	result = device_load(job->control_fd, job->request.uuid, empty, false, NULL,
 			     &job->result.fault);
 	free(empty);
-	return result < 0 ? result :
-			    device_remove(job->control_fd, job->request.uuid, true,
+	return result < 0 ? result
+			  : device_remove(job->control_fd, job->request.uuid, true,
 					  &job->result.fault);
 }
 

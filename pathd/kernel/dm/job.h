@@ -30,25 +30,25 @@ struct job_request {
 	size_t other_count;
 	bool shared;            /* create the map even if such disks are in use */
 	bool force;             /* REMOVE */
-	bool skip_held_first;          /* APPLY: skip disks held by other users before loading */
+	bool skip_held_first;   /* APPLY: skip disks held by other users before loading */
 	bool with_stats;        /* STATUS: also read the I/O counters */
-	bool check_other_users;       /* STATUS: also check for users that bypass the map */
-	bool had_other_user;          /* STATUS: the previous check found such a user */
+	bool check_other_users; /* STATUS: also check for users that bypass the map */
+	bool had_other_user;    /* STATUS: the previous check found such a user */
 };
 
 /** Output of a job. */
 struct job_result {
-	struct fault fault;        /* ->code 0: success, possibly with skipped paths */
-	struct device device;      /* state after the job */
-	struct dm_table *table;    /* including its status; NULL if none is readable */
-	uint32_t users;            /* open count, with each partition replaced by its users */
-	bool loaded;               /* APPLY: a table was created or loaded */
-	bool created;              /* APPLY: the device was newly created */
-	size_t skipped_count;           /* APPLY: number of paths skipped as in use or gone */
-	struct fault trouble;      /* APPLY: the reason for one of the skipped paths */
-	struct fault shared;       /* user of the LUN that bypasses the map; ->code 0: none */
-	bool shared_valid;               /* ->shared is valid */
-	struct dm_control_list list;  /* LIST */
+	struct fault fault;          /* ->code 0: success, possibly with skipped paths */
+	struct device device;        /* state after the job */
+	struct dm_table *table;      /* including its status; NULL if none is readable */
+	uint32_t users;              /* open count, with each partition replaced by its users */
+	bool loaded;                 /* APPLY: a table was created or loaded */
+	bool created;                /* APPLY: the device was newly created */
+	size_t skipped_count;        /* APPLY: number of paths skipped as in use or gone */
+	struct fault trouble;        /* APPLY: the reason for one of the skipped paths */
+	struct fault shared;         /* user of the LUN that bypasses the map; ->code 0: none */
+	bool shared_valid;           /* ->shared is valid */
+	struct dm_control_list list; /* LIST */
 	/* Set with with_stats: the counters of the map, and of each path of ->table. */
 	struct block_stats stats;
 	struct block_stats *path_stats;
@@ -57,10 +57,10 @@ struct job_result {
 struct job {
 	struct pool_job pool; /* the loop sets pool.done and ->owner */
 	void *owner;
-	uint32_t handle;      /* handle of the map */
+	uint32_t handle; /* handle of the map */
 	bool reports_users;
-	uint32_t messages;    /* messages sent to the map when the job was created */
-	bool quiet;           /* all of those messages had completed by then */
+	uint32_t messages; /* messages sent to the map when the job was created */
+	bool quiet;        /* all of those messages had completed by then */
 	enum job_kind kind;
 	int control_fd;
 	struct job_request request;

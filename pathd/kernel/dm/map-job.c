@@ -12,7 +12,7 @@
 /* Our own limit: how often to recheck a disk that another user holds. */
 #define RETRY_MAX_MS UINT64_C(10000)
 
-#define REMOVE_RETRY_MS 50   /* retry of a removal: udev briefly opens new devices */
+#define REMOVE_RETRY_MS 50 /* retry of a removal: udev briefly opens new devices */
 #define REMOVE_TIMEOUT_MS 1000
 
 /* ---- processing the state read from the kernel ---- */
@@ -25,7 +25,8 @@ static void note_failures(struct dm_map *map, const struct dm_table *before,
 		const struct dm_table_path *old = dm_table_find(before, path->device);
 		struct dm_map_path *map_path = dm_map_desired_path(map, path->device);
 
-		if (path->active || !old || !old->active || !map_path || !dm_map_path_is_active(map_path))
+		if (path->active || !old || !old->active || !map_path ||
+		    !dm_map_path_is_active(map_path))
 			continue;
 		map_path->failed = true;
 		map_path->tell = true;
@@ -88,8 +89,8 @@ static void note_other_user(struct dm_map *map, const struct job_result *result)
 {
 	struct fault *shared = &map->kernel.shared;
 
-	if (!result->shared_valid || (shared->code == result->shared.code &&
-				strcmp(shared->text, result->shared.text) == 0))
+	if (!result->shared_valid ||
+	    (shared->code == result->shared.code && strcmp(shared->text, result->shared.text) == 0))
 		return;
 	*shared = result->shared;
 	map->callbacks.shared = true;

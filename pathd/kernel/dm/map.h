@@ -51,36 +51,36 @@ struct dm_map_desired {
 /** The state in the kernel as last read, updated for the messages that were sent since. */
 struct dm_map_kernel {
 	struct device device;
-	struct dm_table *table; /* NULL if there is no map or its table is unreadable */
+	struct dm_table *table;   /* NULL if there is no map or its table is unreadable */
 	uint64_t create_start_ms; /* when pathd began to create the device; 0 if pre-existing */
 	uint32_t users;
 	struct fault shared; /* user of the LUN that bypasses the map; ->code 0: none */
 	bool locked;         /* pre-existing: no table changes while dm_maps_hold() applies */
 	bool given_up;       /* its sessions were logged out before it was published */
 	char found_name[DM_NAME_MAX]; /* name at startup; "" if this daemon created it */
-	bool listed; /* present in the latest list of all devices */
+	bool listed;                  /* present in the latest list of all devices */
 	struct block_stats stats;
 	uint64_t stats_at_ms;
 };
 
 /** Operations that are in flight or pending. */
 struct dm_map_work {
-	struct job *job;      /* job in flight, or NULL */
+	struct job *job;          /* job in flight, or NULL */
 	struct dm_table *loading; /* table that the job is loading, or NULL */
 	sd_event_source *timer;
 	uint32_t messages;    /* number of messages sent */
-	uint32_t completions;     /* number of messages completed */
+	uint32_t completions; /* number of messages completed */
 	uint32_t switched_to; /* last group sent in switch_group; 0 if none since the last change */
 	uint64_t first_ms;    /* when a table load became necessary; 0 if none is pending */
 	uint64_t last_ms;     /* when the last change was published */
 	uint64_t retry_ms;    /* earliest time for the next load */
 	unsigned int failures;
-	bool urgent;          /* load without waiting for further changes */
-	bool stale;           /* the status must be read again */
-	bool reread;          /* the table must be read again as well */
-	bool report_users;      /* call users() after the next status read */
+	bool urgent;       /* load without waiting for further changes */
+	bool stale;        /* the status must be read again */
+	bool reread;       /* the table must be read again as well */
+	bool report_users; /* call users() after the next status read */
 	bool want_stats;
-	bool want_user_check;     /* check for users of the LUN that bypass the map */
+	bool want_user_check; /* check for users of the LUN that bypass the map */
 };
 
 /** State of a period without a usable path. */
@@ -95,7 +95,7 @@ struct dm_map_outage {
 struct dm_map_removal {
 	bool wanted;
 	bool force;
-	bool superseded; /* a new map with the same WWID was published */
+	bool superseded;     /* a new map with the same WWID was published */
 	uint64_t retry_ms;   /* earliest time for the next attempt */
 	uint64_t give_up_ms; /* if the map is still open at this time, it is in use */
 };

@@ -23,7 +23,7 @@
 /* ---- pre-existing maps ---- */
 
 static int add_preexisting_map(struct dm_maps *maps, const struct dm_control_device *device,
-		    struct fault *fault)
+			       struct fault *fault)
 {
 	struct dm_map *map = dm_map_new(maps, device->uuid);
 	struct device found;
@@ -51,8 +51,8 @@ static int add_preexisting_maps(struct dm_maps *maps, struct fault *fault)
 		return result;
 	buffer = list.buffer;
 	while (result == 0 && dm_control_list_next(&list, &device)) {
-		if (!device.uuid_reported &&
-		    dm_control_status(maps->control_fd, NULL, device.name, &shared_valid, NULL) == 0)
+		if (!device.uuid_reported && dm_control_status(maps->control_fd, NULL, device.name,
+							       &shared_valid, NULL) == 0)
 			device.uuid = shared_valid.uuid;
 		if (dm_uuid_wwid(device.uuid))
 			result = add_preexisting_map(maps, &device, fault);
@@ -67,7 +67,8 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if (map->kernel.found_name[0] && (map->desired.name || (map->kernel.device.exists && !map->removal.wanted)))
+		if (map->kernel.found_name[0] &&
+		    (map->desired.name || (map->kernel.device.exists && !map->removal.wanted)))
 			visit(owner, map->kernel.found_name, dm_uuid_wwid(map->uuid));
 }
 
@@ -193,8 +194,8 @@ static int check_config(const struct dm_maps_config *config, struct fault *fault
 	return 0;
 }
 
-static int create_map(struct dm_maps *maps, const struct dm_maps_config *config, struct dm_map **out,
-		    struct fault *fault)
+static int create_map(struct dm_maps *maps, const struct dm_maps_config *config,
+		      struct dm_map **out, struct fault *fault)
 {
 	struct dm_map *map = dm_map_find_preexisting(maps, config->identity), *other;
 	char uuid[DM_UUID_MAX];
@@ -288,7 +289,8 @@ static void set_other_disks(struct dm_map *map, const dev_t *others, size_t coun
 	map->work.want_user_check = true;
 }
 
-void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count)
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
+			   size_t other_count)
 {
 	struct dm_map *map = dm_map_by_id(maps, map_id);
 
@@ -459,7 +461,8 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 	return false;
 }
 
-bool dm_maps_have(const struct dm_maps *maps, bool (*matches)(void *owner, dev_t device), void *owner)
+bool dm_maps_have(const struct dm_maps *maps, bool (*matches)(void *owner, dev_t device),
+		  void *owner)
 {
 	const struct dm_map *map;
 
@@ -498,7 +501,8 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 		if (!table_has_device(table, device))
 			continue;
 		for (size_t i = 0; i < table->path_count; i++)
-			if (table->paths[i].active && !(is_down && is_down(owner, table->paths[i].device)))
+			if (table->paths[i].active &&
+			    !(is_down && is_down(owner, table->paths[i].device)))
 				return false;
 		return true;
 	}
@@ -556,7 +560,8 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 	char why[256];
 
 	if (holder_find_map(device, is_user, &search, why, sizeof(why)))
-		return search.unknown ? fault_set(fault, -EAGAIN, "%s, and its users are not known yet", why)
+		return search.unknown ? fault_set(fault, -EAGAIN,
+						  "%s, and its users are not known yet", why)
 				      : fault_set(fault, -EBUSY, "%s", why);
 	if (search.mapped || holder_is_gone(device))
 		return 0;
@@ -564,7 +569,8 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 	 * The holder may be one of our maps that is being loaded right now. A retry will recognize
 	 * it.
 	 */
-	return holder_find(device, why, sizeof(why)) ? fault_set(fault, -EBUSY, "%s", why) : -ENOENT;
+	return holder_find(device, why, sizeof(why)) ? fault_set(fault, -EBUSY, "%s", why)
+						     : -ENOENT;
 }
 
 /* ---- counters ---- */

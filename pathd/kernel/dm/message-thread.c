@@ -40,8 +40,8 @@ struct lane {
 
 	pthread_mutex_t lock; /* protects all fields below */
 	pthread_cond_t changed;
-	struct list waiting;  /* in the order posted */
-	struct list paused;   /* messages for suspended maps, in the order posted */
+	struct list waiting; /* in the order posted */
+	struct list paused;  /* messages for suspended maps, in the order posted */
 	struct list finished;
 	bool stopping;
 };
@@ -57,7 +57,8 @@ static uint64_t now_ms(void)
 /*
  * Return the first paused message for the same map, or NULL. Its retry time applies to all of them.
  */
-static struct queued_msg *first_paused_for_map(struct lane *lane, const struct queued_msg *queued_msg)
+static struct queued_msg *first_paused_for_map(struct lane *lane,
+					       const struct queued_msg *queued_msg)
 {
 	struct queued_msg *other;
 
@@ -198,7 +199,8 @@ static int on_finished(sd_event_source *source, int fd, uint32_t events, void *u
 
 	eventfd_read(fd, &count);
 	while ((queued_msg = take_finished(lane))) {
-		lane->done(lane->owner, queued_msg->handle, &queued_msg->message, queued_msg->result);
+		lane->done(lane->owner, queued_msg->handle, &queued_msg->message,
+			   queued_msg->result);
 		free(queued_msg);
 		if (time_slice_expired(sd_event_source_get_event(source)))
 			return eventfd_write(fd, 1);
@@ -207,7 +209,7 @@ static int on_finished(sd_event_source *source, int fd, uint32_t events, void *u
 }
 
 int message_thread_post(struct lane *lane, uint32_t handle, const char *uuid,
-	      const struct dm_message *message)
+			const struct dm_message *message)
 {
 	struct queued_msg *queued_msg = calloc(1, sizeof(*queued_msg));
 
@@ -282,8 +284,8 @@ static struct lane *new_lane(message_thread_done done, void *owner)
 	return lane;
 }
 
-int message_thread_new(struct sd_event *event, message_thread_done done, void *owner, struct lane **out,
-	     struct fault *fault)
+int message_thread_new(struct sd_event *event, message_thread_done done, void *owner,
+		       struct lane **out, struct fault *fault)
 {
 	cleanup(lane_freep) struct lane *lane = new_lane(done, owner);
 	int result;

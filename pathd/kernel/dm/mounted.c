@@ -96,7 +96,8 @@ static bool find_loop(dev_t device, char *text, size_t size)
 	for (size_t i = 0; i < all.gl_pathc && !found; i++) {
 		const char *name = all.gl_pathv[i] + strlen(directory);
 
-		found = text_file_line(AT_FDCWD, all.gl_pathv[i], node, sizeof(node)) > 0 && is_node(node, device);
+		found = text_file_line(AT_FDCWD, all.gl_pathv[i], node, sizeof(node)) > 0 &&
+			is_node(node, device);
 		snprintf(text, size, "used by %.*s", (int)strcspn(name, "/"), name);
 	}
 	globfree(&all);

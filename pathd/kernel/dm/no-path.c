@@ -17,10 +17,10 @@
 
 enum alarm_state {
 	ALARM_OFF,
-	ALARM_SET,     /* in ->set */
-	ALARM_FIRING, /* the thread is sending fail_if_no_path, without the lock */
+	ALARM_SET,       /* in ->set */
+	ALARM_FIRING,    /* the thread is sending fail_if_no_path, without the lock */
 	ALARM_CANCELLED, /* stopped or reset while firing; the thread undoes the message */
-	ALARM_FIRED,    /* in ->fired, waiting for the event loop */
+	ALARM_FIRED,     /* in ->fired, waiting for the event loop */
 };
 
 struct no_path_alarm {
@@ -182,8 +182,7 @@ static int on_fired(sd_event_source *source, int fd, uint32_t events, void *user
 	return 0;
 }
 
-struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle,
-					const char *uuid)
+struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle, const char *uuid)
 {
 	struct no_path_alarm *alarm = calloc(1, sizeof(*alarm));
 
@@ -288,8 +287,8 @@ static struct no_path *new_no_path(no_path_expired expired, void *owner)
 	return no_path;
 }
 
-int no_path_new(struct sd_event *event, no_path_expired expired, void *owner,
-		struct no_path **out, struct fault *fault)
+int no_path_new(struct sd_event *event, no_path_expired expired, void *owner, struct no_path **out,
+		struct fault *fault)
 {
 	cleanup(no_path_freep) struct no_path *no_path = new_no_path(expired, owner);
 	int result;

@@ -21,14 +21,13 @@ struct sd_event;
  */
 typedef void (*no_path_expired)(void *owner, uint32_t handle);
 
-int no_path_new(struct sd_event *event, no_path_expired expired, void *owner,
-		struct no_path **out, struct fault *fault);
+int no_path_new(struct sd_event *event, no_path_expired expired, void *owner, struct no_path **out,
+		struct fault *fault);
 /** Stop the thread and free it. The caller must free all alarms first. Accepts NULL. */
 void no_path_free(struct no_path *no_path);
 
 /** Allocate an alarm for a map. Returns NULL if out of memory. */
-struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle,
-					const char *uuid);
+struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle, const char *uuid);
 /** Free an alarm. The queueing state that was last requested still takes effect. Accepts NULL. */
 void no_path_alarm_free(struct no_path *no_path, struct no_path_alarm *alarm);
 

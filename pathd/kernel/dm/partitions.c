@@ -43,7 +43,8 @@ uint32_t partitions_count_users(int control_fd, const char *map_uuid, const stru
 
 	partitions_find(&partitions, map_uuid, device);
 	for (size_t i = 0; i < partitions.count; i++) {
-		if (dm_control_status(control_fd, partitions.uuids[i], NULL, &partition, NULL) < 0 ||
+		if (dm_control_status(control_fd, partitions.uuids[i], NULL, &partition, NULL) <
+			    0 ||
 		    !partition.exists)
 			continue;
 		users -= users > 0;
@@ -58,7 +59,8 @@ bool partitions_in_use(const struct partitions *partitions, int control_fd, stru
 	char why[256];
 
 	for (size_t i = 0; i < partitions->count; i++) {
-		if (dm_control_status(control_fd, partitions->uuids[i], NULL, &partition, NULL) < 0 ||
+		if (dm_control_status(control_fd, partitions->uuids[i], NULL, &partition, NULL) <
+			    0 ||
 		    partition.open_count == 0)
 			continue;
 		if (holder_find(partition.device, why, sizeof(why)))

@@ -24,16 +24,16 @@ static int read_status(struct reader *reader, struct dm_table *table, bool *matc
 					     reader->device, target, reader->fault);
 
 	*matches = result == 0 && target->is_multipath &&
-		target->size_sectors == table->size_sectors &&
-		dm_status_apply(table, target->text, NULL) == 0;
+		   target->size_sectors == table->size_sectors &&
+		   dm_status_apply(table, target->text, NULL) == 0;
 	return result;
 }
 
 static int read_table(struct reader *reader, struct dm_table **table)
 {
 	struct dm_control_target *target = reader->target;
-	const int result = dm_control_target(reader->control_fd, reader->uuid, true,
-					     reader->device, target, reader->fault);
+	const int result = dm_control_target(reader->control_fd, reader->uuid, true, reader->device,
+					     target, reader->fault);
 
 	free(take(*table));
 	/* Ignore parse errors: an unreadable table will be replaced by the desired one. */

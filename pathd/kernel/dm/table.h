@@ -28,7 +28,7 @@ struct dm_table_path {
 	uint32_t fail_count; /* read: times the kernel failed it since the table was loaded */
 	uint64_t load;       /* read: the selector's count of I/Os or bytes; 0 if it has none */
 	bool active;         /* desired: may handle I/O; read: not failed */
-	bool unverified;       /* desired: unverified, so it must be omitted from any load */
+	bool unverified;     /* desired: unverified, so it must be omitted from any load */
 };
 
 struct dm_table {

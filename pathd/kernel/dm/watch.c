@@ -28,11 +28,11 @@ struct dm_watch {
 	sd_event_source *uevents;
 	int control_fd;
 	int uevent_fd;
-	struct job *job; /* the list job in flight */
+	struct job *job;               /* the list job in flight */
 	sd_event_source *check_source; /* enabled while maps must be checked after a list */
-	size_t left;           /* number of maps to check, from the head of maps->all */
-	sd_event_source *timer; /* enabled while a list is scheduled */
-	uint64_t next_ms;       /* earliest time for the next list */
+	size_t left;                   /* number of maps to check, from the head of maps->all */
+	sd_event_source *timer;        /* enabled while a list is scheduled */
+	uint64_t next_ms;              /* earliest time for the next list */
 };
 
 /* ---- the list ---- */

@@ -168,7 +168,8 @@ int adopt_open(struct netlink_sessions *all, struct fault *fault)
 		if (all->found_count > 0)
 			qsort(all->found, all->found_count, sizeof(*all->found), by_number);
 		if (scan.result < 0)
-			result = fault_set(fault, scan.result, "no memory for the kernel's sessions");
+			result = fault_set(fault, scan.result,
+					   "no memory for the kernel's sessions");
 	}
 	close_stored(&stored);
 	return result;

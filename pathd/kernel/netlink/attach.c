@@ -69,8 +69,7 @@ static int create(struct netlink_session_job *job, struct netlink_batch *batch,
 {
 	batch->length = 0;
 	batch->count = 0;
-	netlink_create_session(batch, job->cmd_sn, job->depth.commands_max,
-			       job->depth.queue_depth);
+	netlink_create_session(batch, job->cmd_sn, job->depth.commands_max, job->depth.queue_depth);
 	return command_run(job->all->command, batch, reply, &job->fault);
 }
 
@@ -85,7 +84,8 @@ static void run_create(struct netlink_session_job *job)
 	}
 	job->result = create(job, batch, &reply);
 	/* The transport handle changes when its module is reloaded. */
-	if (job->result == 0 && reply.result == -EINVAL && command_refresh_transport(job->all->command))
+	if (job->result == 0 && reply.result == -EINVAL &&
+	    command_refresh_transport(job->all->command))
 		job->result = create(job, batch, &reply);
 	if (job->result == 0 && reply.result < 0)
 		job->result = fault_set(&job->fault, reply.result,

@@ -146,8 +146,7 @@ int carrier_open(struct netlink_sessions *all, struct fault *fault)
 	const int size = LINK_BUFFER_BYTES;
 	int result;
 
-	all->route_fd =
-		socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+	all->route_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
 	if (all->route_fd < 0 ||
 	    bind(all->route_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
 		return fault_set(fault, -errno, "cannot listen to the kernel's link events: %s",

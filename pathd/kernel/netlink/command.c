@@ -105,8 +105,8 @@ static ssize_t receive(const struct command_socket *command, uint8_t *bytes, siz
 	ssize_t got;
 
 	do
-		got = recvfrom(command->fd, bytes, size, MSG_DONTWAIT,
-			       (struct sockaddr *)&sender, &length);
+		got = recvfrom(command->fd, bytes, size, MSG_DONTWAIT, (struct sockaddr *)&sender,
+			       &length);
 	while (got >= 0 && sender.nl_pid != 0);
 	return got;
 }
@@ -125,7 +125,8 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 		const ssize_t got = receive(command, bytes, sizeof(bytes));
 
 		if (got < 0)
-			result = fault_set(fault, -errno, "the kernel did not answer command %u: %s",
+			result = fault_set(fault, -errno,
+					   "the kernel did not answer command %u: %s",
 					   batch->commands[i], strerror(errno));
 		else
 			result = netlink_reply_decode(bytes, (size_t)got, batch->commands[i],

@@ -5,8 +5,14 @@
 
 #include "base/array.h"
 
-#define RESET(number_, text_) { .number = (number_), .reason = PLANE_DOWN_RESET, .text = (text_) }
-#define PROTOCOL(number_, text_) { .number = (number_), .reason = PLANE_DOWN_PROTOCOL, .text = (text_) }
+#define RESET(number_, text_)                                                    \
+	{                                                                        \
+		.number = (number_), .reason = PLANE_DOWN_RESET, .text = (text_) \
+	}
+#define PROTOCOL(number_, text_)                                                    \
+	{                                                                           \
+		.number = (number_), .reason = PLANE_DOWN_PROTOCOL, .text = (text_) \
+	}
 
 static const struct netlink_error errors[] = {
 	PROTOCOL(1001, "the target sent data out of sequence"),

@@ -19,7 +19,8 @@ static void run_restart_timer(struct netlink_session_job *job)
 	cleanup(closep) int unconnected = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (unconnected < 0) {
-		job->result = fault_set(&job->fault, -errno, "cannot make a socket: %s", strerror(errno));
+		job->result = fault_set(&job->fault, -errno, "cannot make a socket: %s",
+					strerror(errno));
 		return;
 	}
 	netlink_stop(&job->batch, job->sid, NETLINK_STOP_RECOVER);
@@ -57,7 +58,8 @@ static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_
 
 void hold_apply(struct netlink_session *session, bool shorter)
 {
-	set_recovery_timeout(session, session->hold_s, shorter && session->state == NETLINK_SESSION_WAITING);
+	set_recovery_timeout(session, session->hold_s,
+			     shorter && session->state == NETLINK_SESSION_WAITING);
 }
 
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s)

@@ -63,9 +63,9 @@ static void on_pdu(struct netlink_session *session, const struct netlink_event *
 static void on_error(struct netlink_session *session, uint32_t number)
 {
 	const struct netlink_error *error = netlink_error_find(number);
-	const int code = error->reason == PLANE_DOWN_PROTOCOL  ? -EPROTO
-			 : error->reason == PLANE_DOWN_RESET   ? -ECONNRESET
-							       : -ETIMEDOUT;
+	const int code = error->reason == PLANE_DOWN_PROTOCOL ? -EPROTO
+			 : error->reason == PLANE_DOWN_RESET  ? -ECONNRESET
+							      : -ETIMEDOUT;
 	struct fault fault;
 
 	session->counters.digest_errors += error->digest;
@@ -77,7 +77,8 @@ static void on_error(struct netlink_session *session, uint32_t number)
 
 static void remember_early_error(struct netlink_sessions *all, const struct netlink_event *event)
 {
-	all->early_errors[all->early_error_next] = (struct netlink_early_error){ event->sid, event->error };
+	all->early_errors[all->early_error_next] = (struct netlink_early_error){ event->sid,
+										 event->error };
 	all->early_error_next = (all->early_error_next + 1) % NETLINK_EARLY_ERRORS_MAX;
 }
 

@@ -22,8 +22,8 @@ void login_discard(struct netlink_session *session)
 
 	login->events = NULL;
 	while (!list_empty(&login->requests)) {
-		struct netlink_session_job *job =
-			list_first(&login->requests, struct netlink_session_job, node);
+		struct netlink_session_job *job = list_first(&login->requests,
+							     struct netlink_session_job, node);
 
 		list_remove(&job->node);
 		job_free(job);
@@ -59,8 +59,8 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 	}
 	session->state = NETLINK_SESSION_LOGIN;
 	while (!list_empty(&login->requests)) {
-		struct netlink_session_job *request =
-			list_first(&login->requests, struct netlink_session_job, node);
+		struct netlink_session_job *request = list_first(&login->requests,
+								 struct netlink_session_job, node);
 
 		list_remove(&request->node);
 		job_submit(request);
@@ -79,9 +79,9 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 		return fault_set(fault, -ENOENT, "the kernel has no session %u", session_id);
 	if (session->state != NETLINK_SESSION_WAITING || session->ending)
 		return fault_set(fault, -EBUSY, "the kernel's session %u is %s", session_id,
-				 session->ending || session->state == NETLINK_SESSION_DESTROYING ?
-					 "ending" :
-					 "in use");
+				 session->ending || session->state == NETLINK_SESSION_DESTROYING
+					 ? "ending"
+					 : "in use");
 	job = job_new(sessions, session, on_opened);
 	copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
 	if (!job || copy < 0) {

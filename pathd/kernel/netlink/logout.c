@@ -20,7 +20,7 @@
  * Our own limit: the poll interval for outstanding commands, and the delay after updating the maps.
  */
 #define DRAIN_POLL_MS 5
-#define UNBIND_MAX_MS 5000  /* our own limit; the disks flush their caches */
+#define UNBIND_MAX_MS 5000 /* our own limit; the disks flush their caches */
 #define LOGOUT_MIN_MS 1000U
 #define LOGOUT_MAX_MS 15000U /* iscsid's timeout for the Logout Response */
 #define DESTROY_POLL_MS 1000 /* poll interval, in case the destroy event is lost */
@@ -66,7 +66,8 @@ void netlink_session_gone(struct netlink_session *session)
 	session->state = NETLINK_SESSION_DESTROYING;
 	session->ending = true;
 	login_report_failure(session, &fault);
-	netlink_session_report_down(session, requested ? PLANE_DOWN_LOGOUT : PLANE_DOWN_RESET, &fault);
+	netlink_session_report_down(session, requested ? PLANE_DOWN_LOGOUT : PLANE_DOWN_RESET,
+				    &fault);
 	netlink_session_release(session);
 	all->events->gone(all->owner, session_id);
 }
@@ -113,8 +114,8 @@ static void send_logout(struct netlink_session *session)
 		return;
 	}
 	session->state = NETLINK_SESSION_LOGGING_OUT;
-	netlink_session_set_timer(session,
-			     netlink_session_now_ms(session->all) + logout_timeout_ms(&session->timers));
+	netlink_session_set_timer(session, netlink_session_now_ms(session->all) +
+						   logout_timeout_ms(&session->timers));
 	iscsi_logout_request_encode(pdu, &request);
 	netlink_send_pdu(&job->batch, session->sid, pdu, sizeof(pdu));
 	job_submit(job);
@@ -141,7 +142,8 @@ static void drain(struct netlink_session *session)
 	if (busy > 0 && now_ms < session->deadline_ms) {
 		netlink_session_set_timer(session, now_ms + DRAIN_POLL_MS);
 	} else if (busy > 0 && !session->ending) {
-		fault_set(&fault, -ETIME, "%u commands had not ended when it was to be logged out", busy);
+		fault_set(&fault, -ETIME, "%u commands had not ended when it was to be logged out",
+			  busy);
 		netlink_session_lost(session, PLANE_DOWN_DROPPED, &fault);
 	} else if (session->ending || session->destroy_on_logout) {
 		session->ending = true;

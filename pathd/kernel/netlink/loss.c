@@ -78,7 +78,7 @@ void netlink_session_stop(struct netlink_session *session,
 }
 
 void netlink_session_report_down(struct netlink_session *session, enum plane_down reason,
-			       const struct fault *fault)
+				 const struct fault *fault)
 {
 	struct netlink_sessions *all = session->all;
 	const uint32_t nexus = session->nexus;
@@ -91,7 +91,7 @@ void netlink_session_report_down(struct netlink_session *session, enum plane_dow
 
 /* Refine the cause with SO_ERROR. The kernel initiator reports every TCP failure as "closed". */
 static void refine_reason(const struct netlink_session *session, enum plane_down *reason,
-		    struct fault *fault)
+			  struct fault *fault)
 {
 	socklen_t length = sizeof(int);
 	int error = 0;
@@ -199,8 +199,7 @@ static bool take_sample(const struct netlink_session *session, struct watch_samp
 	socklen_t length = sizeof(info);
 
 	*closed = false;
-	if (session->fd < 0 ||
-	    getsockopt(session->fd, IPPROTO_TCP, TCP_INFO, &info, &length) < 0)
+	if (session->fd < 0 || getsockopt(session->fd, IPPROTO_TCP, TCP_INFO, &info, &length) < 0)
 		return false;
 	*closed = info.tcpi_state != TCP_STATE_ESTABLISHED;
 	*sample = (struct watch_sample){
@@ -283,7 +282,8 @@ static bool fail_if_window_closed(struct netlink_session *session)
 	session->overdue_ms = 0;
 	if (waited_ms == 0 || session->busy_fd < 0 || sysfs_read_busy(session->busy_fd) > 0)
 		return false;
-	fault_set(&fault, -ETIMEDOUT, "the target's command window stayed closed for %u ms", waited_ms);
+	fault_set(&fault, -ETIMEDOUT, "the target's command window stayed closed for %u ms",
+		  waited_ms);
 	netlink_session_lost(session, PLANE_DOWN_RECOVERY, &fault);
 	return true;
 }
@@ -304,7 +304,7 @@ void netlink_session_check(struct netlink_session *session)
 	}
 	needs_busy = watch_add_sample(&session->watch, &sample);
 	switch (watch_next_action(&session->watch, sample.now_ms,
-			    needs_busy && sysfs_read_busy(session->busy_fd) > 0, &next_ms)) {
+				  needs_busy && sysfs_read_busy(session->busy_fd) > 0, &next_ms)) {
 	case WATCH_ALIVE:
 		netlink_session_set_timer(session, next_ms);
 		break;

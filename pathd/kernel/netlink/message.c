@@ -21,7 +21,7 @@
 #define AT_IF_ERROR (HEADER_BYTES + 4)
 #define AT_TRANSPORT (HEADER_BYTES + 8)
 #define AT_REQUEST (HEADER_BYTES + 16) /* union u: 24 bytes */
-#define AT_REPLY (HEADER_BYTES + 40) /* union r: 16 bytes */
+#define AT_REPLY (HEADER_BYTES + 40)   /* union r: 16 bytes */
 #define AT_PAYLOAD (HEADER_BYTES + UEVENT_BYTES)
 
 /* Values of the kernel's enum iscsi_uevent_e. */
@@ -125,8 +125,8 @@ void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_pa
 	memcpy(at + AT_PAYLOAD, value, length);
 }
 
-void netlink_set_number(struct netlink_batch *batch, uint32_t sid,
-			enum netlink_parameter parameter, uint32_t value)
+void netlink_set_number(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
+			uint32_t value)
 {
 	char text[16];
 
@@ -220,8 +220,7 @@ int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_comma
 		status = (int)get_u32(bytes + AT_IF_ERROR);
 	else if (event != (uint32_t)command)
 		return fault_set(fault, -EBADMSG, "netlink reply %u to command %u", event, command);
-	else if (command == NETLINK_BIND || command == NETLINK_START ||
-		 command == NETLINK_SEND_PDU)
+	else if (command == NETLINK_BIND || command == NETLINK_START || command == NETLINK_SEND_PDU)
 		status = (int)get_u32(bytes + AT_REPLY);
 	/* Report an error that has no valid errno as -EIO. */
 	if (status > 0 || (event == EVENT_IF_ERROR && status == 0))
@@ -242,7 +241,8 @@ static int decode_pdu(const uint8_t *bytes, struct netlink_event *out, struct fa
 	size_t data;
 
 	if (available < ISCSI_BHS_BYTES)
-		return fault_set(fault, -EBADMSG, "netlink message with a PDU of %zu bytes", available);
+		return fault_set(fault, -EBADMSG, "netlink message with a PDU of %zu bytes",
+				 available);
 	data = get_be24(pdu + 5);
 	if (data > available - ISCSI_BHS_BYTES)
 		return fault_set(fault, -EBADMSG, "netlink message with %zu of %zu bytes of a PDU",

@@ -17,9 +17,9 @@ struct fault;
 
 /* Our own limit: about twice the size of an 8 KiB Login PDU or of all parameters. */
 #define NETLINK_BATCH_BYTES 16384
-#define NETLINK_BATCH_MESSAGES 64   /* our own limit; the kernel buffers about 270 replies */
-#define NETLINK_MESSAGE_MAX 16384   /* our own limit per event; a PDU has 8 KiB of data */
-#define NETLINK_PDU_DATA_MAX 8192   /* bytes; the limit of iscsi_alloc_mgmt_task() */
+#define NETLINK_BATCH_MESSAGES 64 /* our own limit; the kernel buffers about 270 replies */
+#define NETLINK_MESSAGE_MAX 16384 /* our own limit per event; a PDU has 8 KiB of data */
+#define NETLINK_PDU_DATA_MAX 8192 /* bytes; the limit of iscsi_alloc_mgmt_task() */
 
 /** Command codes. The reply to a command, and its nlmsg_type, use the same code. */
 enum netlink_command {
@@ -86,13 +86,12 @@ void netlink_bind(struct netlink_batch *batch, uint32_t sid, int fd);
 /** Set a parameter. @value must be printable and shorter than 1024 bytes. */
 void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
 		      const char *value);
-void netlink_set_number(struct netlink_batch *batch, uint32_t sid,
-			enum netlink_parameter parameter, uint32_t value);
+void netlink_set_number(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
+			uint32_t value);
 void netlink_start(struct netlink_batch *batch, uint32_t sid);
 void netlink_stop(struct netlink_batch *batch, uint32_t sid, enum netlink_stop how);
 /** Send a PDU. @pdu is the BHS and the padded data, 48 .. 48 + NETLINK_PDU_DATA_MAX bytes. */
-void netlink_send_pdu(struct netlink_batch *batch, uint32_t sid, const uint8_t *pdu,
-		      size_t length);
+void netlink_send_pdu(struct netlink_batch *batch, uint32_t sid, const uint8_t *pdu, size_t length);
 void netlink_unbind_session(struct netlink_batch *batch, uint32_t sid);
 void netlink_destroy_connection(struct netlink_batch *batch, uint32_t sid);
 void netlink_destroy_session(struct netlink_batch *batch, uint32_t sid);
@@ -108,9 +107,9 @@ void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid);
 
 /** The reply to one command. */
 struct netlink_reply {
-	int result;         /* 0, or the kernel's negative errno */
-	uint32_t sid;       /* valid after CREATE_SESSION */
-	uint32_t host;      /* valid after CREATE_SESSION */
+	int result;    /* 0, or the kernel's negative errno */
+	uint32_t sid;  /* valid after CREATE_SESSION */
+	uint32_t host; /* valid after CREATE_SESSION */
 };
 
 /** netlink_reply_decode - decode a message from the command socket. Returns 0 or -EBADMSG. */

@@ -9,8 +9,8 @@
 #include "kernel/sessions.h"
 
 #define MARK "pathd:"
-#define KERNEL_COMMANDS_MAX 4096 /* ISCSI_TOTAL_CMDS_MAX in the kernel's libiscsi */
-#define KERNEL_COMMANDS_RESERVED 15  /* ISCSI_MGMT_CMDS_MAX: not available for SCSI */
+#define KERNEL_COMMANDS_MAX 4096    /* ISCSI_TOTAL_CMDS_MAX in the kernel's libiscsi */
+#define KERNEL_COMMANDS_RESERVED 15 /* ISCSI_MGMT_CMDS_MAX: not available for SCSI */
 
 char *netlink_session_mark_format(const struct netlink_session_mark *mark,
 				  char text[NETLINK_SESSION_MARK_SIZE])
@@ -124,8 +124,7 @@ void parameters_add_negotiated(struct netlink_batch *batch, uint32_t sid,
 	netlink_set_number(batch, sid, NETLINK_HEADER_DIGEST, agreed->header_digest);
 	netlink_set_number(batch, sid, NETLINK_DATA_DIGEST, agreed->data_digest);
 	netlink_set_number(batch, sid, NETLINK_INITIAL_R2T, agreed->initial_r2t);
-	netlink_set_number(batch, sid, NETLINK_MAX_R2T,
-			   power_of_two(agreed->max_outstanding_r2t));
+	netlink_set_number(batch, sid, NETLINK_MAX_R2T, power_of_two(agreed->max_outstanding_r2t));
 	netlink_set_number(batch, sid, NETLINK_IMMEDIATE_DATA, agreed->immediate_data);
 	netlink_set_number(batch, sid, NETLINK_FIRST_BURST, agreed->first_burst_length);
 	netlink_set_number(batch, sid, NETLINK_MAX_BURST, agreed->max_burst_length);

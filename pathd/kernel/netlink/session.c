@@ -168,8 +168,9 @@ void job_run_batch(struct netlink_session_job *job)
 		if (result == 0 || parameters_optional(&job->batch, i, result))
 			continue;
 		job->result = fault_set(&job->fault, result,
-					"the kernel refused command %u of %zu (%u): %s", (unsigned int)i + 1,
-					job->batch.count, job->batch.commands[i], strerror(-result));
+					"the kernel refused command %u of %zu (%u): %s",
+					(unsigned int)i + 1, job->batch.count,
+					job->batch.commands[i], strerror(-result));
 	}
 }
 

@@ -21,13 +21,13 @@
 enum netlink_session_state {
 	NETLINK_SESSION_STARTING, /* the executor is creating it or starting its connection */
 	NETLINK_SESSION_UP,
-	NETLINK_SESSION_DRAINING,  /* logout: waiting for commands to complete */
-	NETLINK_SESSION_UNBINDING, /* logout: removing the disks */
-	NETLINK_SESSION_LOGGING_OUT,   /* logout: waiting for the Logout Response */
-	NETLINK_SESSION_WAITING,   /* no connection; waiting for login_open() */
-	NETLINK_SESSION_OPENING,   /* binding a socket for a login */
-	NETLINK_SESSION_LOGIN,     /* exchanging Login PDUs */
-	NETLINK_SESSION_DESTROYING,    /* destroying the kernel session */
+	NETLINK_SESSION_DRAINING,    /* logout: waiting for commands to complete */
+	NETLINK_SESSION_UNBINDING,   /* logout: removing the disks */
+	NETLINK_SESSION_LOGGING_OUT, /* logout: waiting for the Logout Response */
+	NETLINK_SESSION_WAITING,     /* no connection; waiting for login_open() */
+	NETLINK_SESSION_OPENING,     /* binding a socket for a login */
+	NETLINK_SESSION_LOGIN,       /* exchanging Login PDUs */
+	NETLINK_SESSION_DESTROYING,  /* destroying the kernel session */
 };
 
 /** A connection failure whose handling is deferred until the running job has finished. */
@@ -53,24 +53,24 @@ struct netlink_session {
 	uint32_t host; /* SCSI host number; valid if ->known */
 	bool known;
 	enum netlink_session_state state;
-	uint32_t nexus;    /* nexus number given at attach; 0 if not attached */
-	bool ending;       /* destroy the session as soon as possible */
-	bool destroy_on_logout;     /* destroy it when the logout has drained its commands */
-	bool released;     /* removed from the tables; freed after its last job */
-	unsigned int jobs; /* executor jobs in flight */
+	uint32_t nexus;         /* nexus number given at attach; 0 if not attached */
+	bool ending;            /* destroy the session as soon as possible */
+	bool destroy_on_logout; /* destroy it when the logout has drained its commands */
+	bool released;          /* removed from the tables; freed after its last job */
+	unsigned int jobs;      /* executor jobs in flight */
 	struct plane_session_names names;
 	struct plane_session_timers timers;
 	uint32_t hold_s;
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
-	int fd;      /* our duplicate of the kernel's socket; -1 if adopted without it */
-	int busy_fd; /* sysfs host_busy (commands outstanding), or -1 */
+	int fd;                 /* our duplicate of the kernel's socket; -1 if adopted without it */
+	int busy_fd;            /* sysfs host_busy (commands outstanding), or -1 */
 	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct silence_watch watch;
-	uint64_t up_ms;      /* when ->state became UP */
-	uint32_t overdue_ms; /* wait time of an overdue command to check; 0 if none */
-	sd_event_source *timer;  /* its purpose depends on ->state */
-	uint64_t deadline_ms;    /* DRAINING: when to stop waiting */
+	uint64_t up_ms;         /* when ->state became UP */
+	uint32_t overdue_ms;    /* wait time of an overdue command to check; 0 if none */
+	sd_event_source *timer; /* its purpose depends on ->state */
+	uint64_t deadline_ms;   /* DRAINING: when to stop waiting */
 	struct {
 		uint64_t bytes_in; /* totals of closed connections */
 		uint64_t bytes_out;
@@ -86,7 +86,7 @@ struct netlink_session_job {
 	struct pool_job job;
 	struct netlink_sessions *all;
 	struct netlink_session *session; /* may be NULL */
-	struct list node;        /* in login.requests until the socket is bound */
+	struct list node;                /* in login.requests until the socket is bound */
 	/** Runs in the executor thread. */
 	void (*run)(struct netlink_session_job *job);
 	/** Runs in the loop thread; the job is freed afterwards. May be NULL. */
@@ -211,7 +211,7 @@ void netlink_session_stop(struct netlink_session *session,
 			  void (*done)(struct netlink_session *session,
 				       struct netlink_session_job *job));
 void netlink_session_report_down(struct netlink_session *session, enum plane_down reason,
-			       const struct fault *fault);
+				 const struct fault *fault);
 void netlink_session_watch(struct netlink_session *session);
 void netlink_session_check(struct netlink_session *session);
 

@@ -118,7 +118,8 @@ void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session
 		return;
 	if (session->fd >= 0) {
 		connection_prepare(session->fd, timers);
-		watch_set_timeouts(&session->watch, timers->path_timeout_ms, timers->nop_interval_ms);
+		watch_set_timeouts(&session->watch, timers->path_timeout_ms,
+				   timers->nop_interval_ms);
 		netlink_session_set_timer(session, netlink_session_now_ms(sessions));
 	}
 	job = job_new(sessions, session, NULL);
@@ -139,7 +140,8 @@ bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t ses
 	return true;
 }
 
-bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t session_id, uint32_t *sid)
+bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t session_id,
+			  uint32_t *sid)
 {
 	const struct netlink_session *session = netlink_session_find(sessions, session_id);
 

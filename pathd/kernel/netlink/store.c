@@ -22,7 +22,8 @@ void store_name(uint32_t sid, char name[32])
  */
 static void notify_manager(struct netlink_sessions *all, const char *text, int fd)
 {
-	all->store_hangs = notify_send(text, fd, all->store_hangs ? 0 : NOTIFY_TIMEOUT_MS) == -EAGAIN;
+	all->store_hangs = notify_send(text, fd, all->store_hangs ? 0 : NOTIFY_TIMEOUT_MS) ==
+			   -EAGAIN;
 }
 
 void store_put(struct netlink_sessions *all, const char *name, int fd)

@@ -142,9 +142,8 @@ static bool has_text(uint32_t sid, const char *name)
  */
 static struct iscsi_isid open_iscsi_isid(uint32_t sid)
 {
-	return (struct iscsi_isid){
-		{ 0x00, 0x02, 0x3d, (uint8_t)(sid >> 16), (uint8_t)(sid >> 8), (uint8_t)sid }
-	};
+	return (struct iscsi_isid){ { 0x00, 0x02, 0x3d, (uint8_t)(sid >> 16), (uint8_t)(sid >> 8),
+				      (uint8_t)sid } };
 }
 
 /*

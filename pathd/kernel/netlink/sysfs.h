@@ -14,11 +14,11 @@
 #define SYSFS_PEER_SIZE 64
 
 enum sysfs_session {
-	SYSFS_SESSION_NONE,      /* the session does not exist */
-	SYSFS_SESSION_LOGGED_IN, /* its connection is up */
-	SYSFS_SESSION_WAITING,   /* FAILED or FREE, or its connection is not up */
-	SYSFS_SESSION_NO_CONNECTION,      /* it has no connection object */
-	SYSFS_SESSION_ENDING,    /* its SCSI target is being removed, or has been */
+	SYSFS_SESSION_NONE,          /* the session does not exist */
+	SYSFS_SESSION_LOGGED_IN,     /* its connection is up */
+	SYSFS_SESSION_WAITING,       /* FAILED or FREE, or its connection is not up */
+	SYSFS_SESSION_NO_CONNECTION, /* it has no connection object */
+	SYSFS_SESSION_ENDING,        /* its SCSI target is being removed, or has been */
 };
 
 enum sysfs_session sysfs_session_state(uint32_t sid);
@@ -29,9 +29,9 @@ void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 /** The sysfs attributes of a session. */
 struct sysfs_details {
 	uint32_t host;
-	uint16_t local_port;  /* 0 if not reported */
-	uint32_t hold_s;      /* recovery_tmo; UINT32_MAX: no timeout */
-	bool orphan;          /* the process that created it has exited */
+	uint16_t local_port;        /* 0 if not reported */
+	uint32_t hold_s;            /* recovery_tmo; UINT32_MAX: no timeout */
+	bool orphan;                /* the process that created it has exited */
 	char peer[SYSFS_PEER_SIZE]; /* numeric address of the peer, or "" */
 	struct plane_found found;
 };

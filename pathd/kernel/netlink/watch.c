@@ -29,7 +29,8 @@ void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t
 	note_counters(watch, sample);
 }
 
-void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms)
+void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms,
+			uint32_t nop_interval_ms)
 {
 	watch->path_timeout_ms = path_timeout_ms;
 	watch->nop_interval_ms = nop_interval_ms;
@@ -87,7 +88,8 @@ bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sa
 	const bool progressed = has_progress(watch, sample);
 
 	if (progressed) {
-		watch->life_ms = MAX_OF(watch->life_ms, ago(sample->now_ms, sample->received_ms_ago));
+		watch->life_ms = MAX_OF(watch->life_ms,
+					ago(sample->now_ms, sample->received_ms_ago));
 		watch->awaits = false;
 	}
 	/*
@@ -114,7 +116,7 @@ static uint64_t next_sample_ms(const struct silence_watch *watch, uint64_t now_m
 
 /* Decide the action while data or a ping is in flight. */
 static enum watch_action action_while_waiting(const struct silence_watch *watch, uint64_t now_ms,
-					 uint64_t *next_ms)
+					      uint64_t *next_ms)
 {
 	uint64_t dead_ms = silent_since(watch) + watch->path_timeout_ms;
 
@@ -137,8 +139,8 @@ static enum watch_action action_while_waiting(const struct silence_watch *watch,
  * Request a ping. Silence is measured from @since_ms: the last sign of life, or the time of the
  * ping.
  */
-static enum watch_action request_ping(struct silence_watch *watch, uint64_t since_ms, uint64_t now_ms,
-			      uint64_t *next_ms)
+static enum watch_action request_ping(struct silence_watch *watch, uint64_t since_ms,
+				      uint64_t now_ms, uint64_t *next_ms)
 {
 	watch->awaits = true;
 	watch->awaited_ms = since_ms;
@@ -160,8 +162,8 @@ static bool grant_grace(struct silence_watch *watch, uint64_t now_ms)
 	return grant_grace;
 }
 
-static enum watch_action choose_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
-				uint64_t *next_ms)
+static enum watch_action choose_action(struct silence_watch *watch, uint64_t now_ms,
+				       bool outstanding, uint64_t *next_ms)
 {
 	const uint64_t quarter_at_ms = watch->life_ms + quarter_ms(watch);
 	const uint64_t nop_at_ms = watch->life_ms + watch->nop_interval_ms;
@@ -183,7 +185,7 @@ static enum watch_action choose_action(struct silence_watch *watch, uint64_t now
 }
 
 enum watch_action watch_next_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
-			       uint64_t *next_ms)
+				    uint64_t *next_ms)
 {
 	enum watch_action action = choose_action(watch, now_ms, outstanding, next_ms);
 

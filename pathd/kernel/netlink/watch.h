@@ -20,16 +20,16 @@ struct watch_sample {
 	uint64_t now_ms;
 	uint64_t received_bytes;     /* tcpi_bytes_received */
 	uint64_t acknowledged_bytes; /* tcpi_bytes_acked */
-	uint64_t busy_us;      /* tcpi_busy_time: total time with our data in flight */
-	uint32_t received_ms_ago; /* the smaller of tcpi_last_data_recv and tcpi_last_ack_recv */
-	uint32_t sent_ms_ago;  /* tcpi_last_data_sent */
-	bool sending;          /* some of our data is unsent or unacknowledged */
+	uint64_t busy_us;            /* tcpi_busy_time: total time with our data in flight */
+	uint32_t received_ms_ago;    /* the smaller of tcpi_last_data_recv and tcpi_last_ack_recv */
+	uint32_t sent_ms_ago;        /* tcpi_last_data_sent */
+	bool sending;                /* some of our data is unsent or unacknowledged */
 };
 
 enum watch_ping {
 	WATCH_PING_NONE,
 	WATCH_PING_REQUESTED, /* requested, but not yet passed to the kernel */
-	WATCH_PING_SENT,   /* waiting for the response */
+	WATCH_PING_SENT,      /* waiting for the response */
 };
 
 struct silence_watch {
@@ -60,7 +60,8 @@ void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t
 		 const struct watch_sample *sample);
 
 /** Change the timeouts. */
-void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms);
+void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms,
+			uint32_t nop_interval_ms);
 
 /**
  * watch_add_sample - record a sample. Call watch_next_action() afterwards.
@@ -76,7 +77,7 @@ bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sa
  * @next_ms: receives the monotonic time of the next sample; not set for WATCH_DEAD
  */
 enum watch_action watch_next_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
-			       uint64_t *next_ms);
+				    uint64_t *next_ms);
 
 /** Report that the requested ping was sent or, if @sent is false, that it could not be sent. */
 void watch_pinged(struct silence_watch *watch, uint64_t now_ms, bool sent);

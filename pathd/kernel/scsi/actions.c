@@ -131,8 +131,8 @@ static void on_action_done(struct worker_job *worker_job, bool ended)
 	free(job);
 }
 
-static struct action_job *new_job(struct disks *disks, const struct port *port,
-				  enum action action, size_t count)
+static struct action_job *new_job(struct disks *disks, const struct port *port, enum action action,
+				  size_t count)
 {
 	struct action_job *job = calloc(1, sizeof(*job) + count * sizeof(job->addresses[0]));
 

@@ -87,10 +87,8 @@ enum disk_state disk_state_parse(const char *word)
 		const char *word;
 		enum disk_state state;
 	} words[] = {
-		{ "running", DISK_RUNNING },
-		{ "created", DISK_RUNNING },
-		{ "blocked", DISK_BLOCKED },
-		{ "created-blocked", DISK_BLOCKED },
+		{ "running", DISK_RUNNING }, { "created", DISK_RUNNING },
+		{ "blocked", DISK_BLOCKED }, { "created-blocked", DISK_BLOCKED },
 		{ "quiesce", DISK_BLOCKED },
 		/*
 		 * cancel, deleted, offline, transport-offline and future states are DISK_OFFLINE.
@@ -154,7 +152,8 @@ bool disk_wwid_format(const char *identity, char *out, size_t size)
 		return false;
 	for (size_t i = 0; i < ARRAY_SIZE(wwid_forms); i++)
 		if (identity[0] == wwid_forms[i].type && identity[1] != '\0')
-			return (size_t)snprintf(out, size, "%s%s", wwid_forms[i].prefix, identity + 1) < size;
+			return (size_t)snprintf(out, size, "%s%s", wwid_forms[i].prefix,
+						identity + 1) < size;
 	return false;
 }
 

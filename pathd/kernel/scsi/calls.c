@@ -182,8 +182,9 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 	}
 	if (command->data_out && command->data_length > 0)
 		memcpy(call->copy.data, command->data, command->data_length);
-	if (sd_event_add_time_relative(disks->event, &call->deadline, CLOCK_MONOTONIC, wait_us(command),
-				       wait_us(command) / 20, on_deadline, call) < 0)
+	if (sd_event_add_time_relative(disks->event, &call->deadline, CLOCK_MONOTONIC,
+				       wait_us(command), wait_us(command) / 20, on_deadline,
+				       call) < 0)
 		return NULL;
 	return take(call);
 }

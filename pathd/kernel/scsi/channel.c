@@ -29,12 +29,12 @@ struct sg_channel {
 	struct list waiting;
 	struct list sent;
 	size_t sent_count;
-	size_t abandoned;  /* sent commands that have already timed out */
+	size_t abandoned; /* sent commands that have already timed out */
 	uint64_t used_us;
-	uint64_t running_us; /* when the device was last seen running */
+	uint64_t running_us;     /* when the device was last seen running */
 	struct sg_send_job *job; /* the job in flight, or NULL */
 	bool parked;
-	bool broken;       /* the descriptor is unusable */
+	bool broken; /* the descriptor is unusable */
 };
 
 static void send_waiting(struct sg_channel *channel);
@@ -100,7 +100,7 @@ static void refresh_state(struct sg_channel *channel)
  * because this LUN no longer exists either (ASC 25h).
  */
 static bool rejects_report_luns(const struct sdev *sdev, const struct disk_call *call,
-			  const struct plane_result *result)
+				const struct plane_result *result)
 {
 	struct scsi_sense sense;
 
@@ -376,9 +376,10 @@ static void start_idle_timer(struct disks *disks)
 	int enabled = SD_EVENT_OFF;
 
 	if (!disks->idle_timer)
-		sd_event_add_time_relative(disks->event, &disks->idle_timer, CLOCK_MONOTONIC, IDLE_US,
-					   1000000, on_idle_timer, disks);
-	else if (sd_event_source_get_enabled(disks->idle_timer, &enabled) == 0 && enabled == SD_EVENT_OFF) {
+		sd_event_add_time_relative(disks->event, &disks->idle_timer, CLOCK_MONOTONIC,
+					   IDLE_US, 1000000, on_idle_timer, disks);
+	else if (sd_event_source_get_enabled(disks->idle_timer, &enabled) == 0 &&
+		 enabled == SD_EVENT_OFF) {
 		sd_event_source_set_time_relative(disks->idle_timer, IDLE_US);
 		sd_event_source_set_enabled(disks->idle_timer, SD_EVENT_ONESHOT);
 	}

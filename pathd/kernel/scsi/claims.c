@@ -36,7 +36,8 @@
 #define CLAIM_QUIET_MS 1000
 #define CLAIM_MAX_MS 10000 /* maximum delay after the first claim */
 
-static void port_marker_path(const struct disks *disks, const struct port *port, char out[MARK_SIZE])
+static void port_marker_path(const struct disks *disks, const struct port *port,
+			     char out[MARK_SIZE])
 {
 	const struct disk_port *address = &port->address;
 	char session[32];
@@ -48,7 +49,8 @@ static void port_marker_path(const struct disks *disks, const struct port *port,
 			 disks->run_dir, address->host, address->channel, address->target);
 }
 
-static void sdev_marker_path(const struct disks *disks, const struct sdev *sdev, const char *prefix, char out[MARK_SIZE])
+static void sdev_marker_path(const struct disks *disks, const struct sdev *sdev, const char *prefix,
+			     char out[MARK_SIZE])
 {
 	const struct disk_address address = sdev_address(sdev);
 	char text[DISK_ADDRESS_SIZE];
@@ -155,10 +157,11 @@ static void on_triggered(struct worker_job *worker_job, bool ended)
 }
 
 /* Trigger a uevent for the device @only or, if it is NULL, for all disks of the port. */
-static void trigger(struct disks *disks, struct port *port, const struct sdev *only, const char *action)
+static void trigger(struct disks *disks, struct port *port, const struct sdev *only,
+		    const char *action)
 {
-	struct trigger_job *job =
-		calloc(1, sizeof(*job) + port->sdev_count * sizeof(job->names[0]));
+	struct trigger_job *job = calloc(1,
+					 sizeof(*job) + port->sdev_count * sizeof(job->names[0]));
 	const struct sdev *sdev;
 
 	if (!job)
@@ -234,15 +237,13 @@ void claims_close(struct disks *disks)
 /* Start or extend the delay. Returns false if the timer cannot be allocated. */
 static bool wait_for_quiet(struct disks *disks)
 {
-	if (!disks->claim &&
-	    timer_new(disks->event, on_quiet, disks, &disks->claim, NULL) < 0)
+	if (!disks->claim && timer_new(disks->event, on_quiet, disks, &disks->claim, NULL) < 0)
 		return false;
 	timer_debounce(disks->claim, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_deadline_ms);
 	return true;
 }
 
-void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
-		      bool claimed)
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed)
 {
 	struct sdev *sdev = disk_table_find(&disks->table,
 					    &(struct disk_address){ .port = *port, .lun = lun });
@@ -255,7 +256,8 @@ void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t
 }
 
 /* An exempted disk gets an "add" uevent, because LVM scans only new disks. */
-void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
+		      bool excepted)
 {
 	struct sdev *sdev = disk_table_find(&disks->table,
 					    &(struct disk_address){ .port = *port, .lun = lun });

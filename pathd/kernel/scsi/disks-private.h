@@ -52,20 +52,20 @@ struct disks {
 	struct disk_port renewed; /* the port whose requests are being reallocated */
 	unsigned int renewing;    /* number of its disks in progress */
 
-	struct list refused;  /* struct disk_call; to be completed as NOT_SENT */
+	struct list refused;                  /* struct disk_call; to be completed as NOT_SENT */
 	struct plane_command *nomem_commands; /* commands whose disk_call could not be allocated */
-	struct list channels; /* struct sg_channel, least recently used first */
-	struct list parked;   /* struct sg_channel; waiting for a descriptor */
-	struct list resets;   /* struct disk_call; resets submitted to a worker */
+	struct list channels;                 /* struct sg_channel, least recently used first */
+	struct list parked;                   /* struct sg_channel; waiting for a descriptor */
+	struct list resets;                   /* struct disk_call; resets submitted to a worker */
 	size_t open_channels;
 	uint32_t lists; /* REPORT LUNS commands so far; used as their ID */
 
-	sd_event_source *later; /* runs deferred completions and callbacks */
-	sd_event_source *idle_timer;  /* closes idle channels */
-	sd_event_source *poll_timer;  /* polls device states */
-	sd_event_source *claim; /* writes the pending claim markers */
-	uint64_t claim_deadline_ms;   /* deadline for ->claim */
-	struct hash wwid_index;           /* all disks by WWID; see same-lun.c */
+	sd_event_source *later;      /* runs deferred completions and callbacks */
+	sd_event_source *idle_timer; /* closes idle channels */
+	sd_event_source *poll_timer; /* polls device states */
+	sd_event_source *claim;      /* writes the pending claim markers */
+	uint64_t claim_deadline_ms;  /* deadline for ->claim */
+	struct hash wwid_index;      /* all disks by WWID; see same-lun.c */
 	struct hash wwids_by_device; /* the same entries by device number */
 	unsigned int poll_count;
 	bool host_gone; /* stale ports and claim markers must be removed */
@@ -108,8 +108,8 @@ struct disk_call {
 	struct plane_command *command; /* NULL if already completed as timed out */
 	struct sg_channel *channel;    /* set while SENDING or SENT through sg */
 	enum call_stage stage;
-	struct plane_command copy;     /* passed to the kernel; owns its ->data */
-	sd_event_source *deadline;     /* the caller's timeout, then the port's command timeout */
+	struct plane_command copy; /* passed to the kernel; owns its ->data */
+	sd_event_source *deadline; /* the caller's timeout, then the port's command timeout */
 	uint64_t begun_us;
 	struct disk_port port;
 	struct sg_io_hdr header;

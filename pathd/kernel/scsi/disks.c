@@ -44,7 +44,8 @@ static int load_sg(struct fault *fault)
 	if (access("/sys/class/scsi_generic", F_OK) != 0)
 		module_load("sg", NULL);
 	if (access("/sys/class/scsi_generic", F_OK) != 0)
-		return fault_set(fault, -ENOTSUP, "this kernel has no SCSI generic driver (module sg)");
+		return fault_set(fault, -ENOTSUP,
+				 "this kernel has no SCSI generic driver (module sg)");
 	return 0;
 }
 
@@ -182,7 +183,8 @@ bool disks_have(const struct disks *disks, const struct disk_port *address, uint
 {
 	const struct port *port = disk_table_find_port(&disks->table, address);
 
-	return disk_table_find(&disks->table, &(struct disk_address){ .port = *address, .lun = lun }) ||
+	return disk_table_find(&disks->table,
+			       &(struct disk_address){ .port = *address, .lun = lun }) ||
 	       (port && scan_is_cancelled(port, lun));
 }
 

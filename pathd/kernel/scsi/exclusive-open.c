@@ -43,7 +43,8 @@ static void run_open(struct worker_job *worker_job)
 
 static void on_opened(struct worker_job *worker_job, bool ended)
 {
-	cleanup(freep) struct exclusive_open_job *job = container_of(worker_job, struct exclusive_open_job, job);
+	cleanup(freep) struct exclusive_open_job *job =
+		container_of(worker_job, struct exclusive_open_job, job);
 	struct sdev *sdev = ended ? NULL : disk_table_find(&job->disks->table, &job->address);
 
 	if (!sdev || !sdev->opening) /* another disk may have reused the address */

@@ -18,8 +18,8 @@
 #include "disks-private.h"
 #include "uevent.h"
 
-#define KERNEL_GROUP 1            /* NETLINK_KOBJECT_UEVENT group of the kernel */
-#define BUFFER_BYTES (128 << 20)  /* same as udevd; memory is allocated on demand */
+#define KERNEL_GROUP 1           /* NETLINK_KOBJECT_UEVENT group of the kernel */
+#define BUFFER_BYTES (128 << 20) /* same as udevd; memory is allocated on demand */
 
 struct listen {
 	int kernel_fd;
@@ -132,10 +132,11 @@ static bool receive_uevent(struct disks *disks)
 	char bytes[UEVENT_SIZE_MAX];
 	struct sockaddr_nl from = { 0 };
 	struct iovec vector = { .iov_base = bytes, .iov_len = sizeof(bytes) };
-	struct msghdr message = { .msg_name = &from, .msg_namelen = sizeof(from),
-				  .msg_iov = &vector, .msg_iovlen = 1 };
-	const ssize_t length =
-		recvmsg(disks->listen->kernel_fd, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+	struct msghdr message = {
+		.msg_name = &from, .msg_namelen = sizeof(from), .msg_iov = &vector, .msg_iovlen = 1
+	};
+	const ssize_t length = recvmsg(disks->listen->kernel_fd, &message,
+				       MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
 	struct uevent uevent;
 
 	if (length < 0) {
@@ -173,11 +174,13 @@ static int open_kernel(struct disks *disks, struct fault *fault)
 	if (setsockopt(listen->kernel_fd, SOL_SOCKET, SO_RCVBUFFORCE, &buffer, sizeof(buffer)) < 0)
 		setsockopt(listen->kernel_fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof(buffer));
 	if (bind(listen->kernel_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return fault_set(fault, -errno, "cannot listen to kernel events: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot listen to kernel events: %s",
+				 strerror(errno));
 	result = sd_event_add_io(disks->event, &listen->kernel_source, listen->kernel_fd, EPOLLIN,
 				 on_kernel, disks);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch kernel events: %s", strerror(-result));
+		return fault_set(fault, result, "cannot watch kernel events: %s",
+				 strerror(-result));
 	return 0;
 }
 
@@ -210,7 +213,8 @@ static int on_udev(sd_event_source *source, int fd, uint32_t events, void *userd
 	struct disks *disks = userdata;
 
 	/* Process the kernel's event for a device before udev's. */
-	while ((receive_uevent(disks) || receive_udev_event(disks)) && !time_slice_expired(disks->event))
+	while ((receive_uevent(disks) || receive_udev_event(disks)) &&
+	       !time_slice_expired(disks->event))
 		;
 	return 0;
 }

@@ -30,14 +30,14 @@
 struct realloc_job {
 	struct worker_job job;
 	struct worker_queue queue; /* a separate queue, because the disk may be removed */
-	struct list node;      /* in disks->reallocs until its session's turn */
+	struct list node;          /* in disks->reallocs until its session's turn */
 	struct timespec due;
 	struct disks *disks;
 	struct disk_address address;
 	char file[64];
 	char depth_file[64]; /* nr_requests, which a scheduler change resets */
 	char name[32];       /* name of the block device */
-	bool temp_scheduler;           /* copy of the device's flag */
+	bool temp_scheduler; /* copy of the device's flag */
 };
 
 /*
@@ -58,8 +58,8 @@ static bool read_scheduler(const struct realloc_job *realloc_job, char name[32])
 static void replace_scheduler(const struct realloc_job *realloc_job, const char *name)
 {
 	char depth[16];
-	const bool has_depth =
-		sysfs_read_attribute(&realloc_job->address, realloc_job->depth_file, depth, sizeof(depth));
+	const bool has_depth = sysfs_read_attribute(&realloc_job->address, realloc_job->depth_file,
+						    depth, sizeof(depth));
 
 	sysfs_write_attribute(&realloc_job->address, realloc_job->file, "none");
 	sysfs_write_attribute(&realloc_job->address, realloc_job->file, name);
@@ -83,7 +83,8 @@ static void run_realloc(struct worker_job *job)
 	 * Removing a scheduler waits uninterruptibly for all commands, so skip a blocked disk. Its
 	 * session has failed again, and that failure schedules another reallocation.
 	 */
-	if (sysfs_read_state(&realloc_job->address) == DISK_BLOCKED || !read_scheduler(realloc_job, name))
+	if (sysfs_read_state(&realloc_job->address) == DISK_BLOCKED ||
+	    !read_scheduler(realloc_job, name))
 		return;
 	mapped = sysfs_is_mapped(&realloc_job->address, realloc_job->name);
 	has_none = strcmp(name, "none") == 0;
@@ -101,7 +102,8 @@ static void run_realloc(struct worker_job *job)
 static void start_due(struct disks *disks)
 {
 	while (!list_empty(&disks->reallocs)) {
-		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job, node);
+		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job,
+							     node);
 
 		if (disks->renewing > 0 && !port_equal(&disks->renewed, &realloc_job->address.port))
 			return;
@@ -151,9 +153,10 @@ static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 	realloc_job->disks = disks;
 	realloc_job->address = sdev_address(sdev);
 	realloc_job->temp_scheduler = sdev->temp_scheduler;
-	snprintf(realloc_job->file, sizeof(realloc_job->file), "block/%s/queue/scheduler", sdev->block_name);
-	snprintf(realloc_job->depth_file, sizeof(realloc_job->depth_file), "block/%s/queue/nr_requests",
+	snprintf(realloc_job->file, sizeof(realloc_job->file), "block/%s/queue/scheduler",
 		 sdev->block_name);
+	snprintf(realloc_job->depth_file, sizeof(realloc_job->depth_file),
+		 "block/%s/queue/nr_requests", sdev->block_name);
 	snprintf(realloc_job->name, sizeof(realloc_job->name), "%s", sdev->block_name);
 	clock_gettime(CLOCK_MONOTONIC, &realloc_job->due);
 	realloc_job->due.tv_sec += DELAY_S;
@@ -196,7 +199,8 @@ void realloc_requests_close(struct disks *disks)
 		return;
 	worker_pool_free(disks->realloc_pool, CLOSE_WAIT_MS);
 	while (!list_empty(&disks->reallocs)) {
-		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job, node);
+		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job,
+							     node);
 
 		list_remove(&realloc_job->node);
 		free(realloc_job);

@@ -139,7 +139,8 @@ static size_t find_disks(const struct disks *disks, const char *wwid, dev_t devi
 
 	for (node = hash_first(&disks->wwid_index, hash_text(wwid)); node && count < max;
 	     node = hash_next(node)) {
-		const struct wwid_index *wwid_index = container_of(node, struct wwid_index, by_wwid);
+		const struct wwid_index *wwid_index = container_of(node, struct wwid_index,
+								   by_wwid);
 
 		if (wwid_index->device != device && filter(owner, wwid_index->device) &&
 		    is_same_lun(device, wwid, wwid_index->device))
@@ -149,14 +150,13 @@ static size_t find_disks(const struct disks *disks, const char *wwid, dev_t devi
 }
 
 size_t disks_of_lun(const struct disks *disks, dev_t device,
-		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
-		     size_t max)
+		    bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
+		    size_t max)
 {
 	char wwid[WWID_SIZE];
 
-	return read_wwid(device, wwid)
-		       ? find_disks(disks, wwid, device, filter, owner, others, max)
-		       : 0;
+	return read_wwid(device, wwid) ? find_disks(disks, wwid, device, filter, owner, others, max)
+				       : 0;
 }
 
 size_t disks_of_mark(const struct disks *disks, const char *mark,

@@ -23,7 +23,7 @@ struct scan {
 	struct list node;    /* in port->scans */
 	struct list waiting; /* struct disk_call */
 	uint64_t lun;
-	bool all_luns; /* scan all LUNs of the port if LUN 0 gets no device */
+	bool all_luns;  /* scan all LUNs of the port if LUN 0 gets no device */
 	bool cancelled; /* delete the resulting device, unless a later scan wants it */
 };
 
@@ -111,7 +111,7 @@ static void complete_empty_list(struct disk_call *call)
 	if (length > 0)
 		memcpy(call->copy.data, empty, length);
 	disk_call_finish(call, &(struct plane_result){ .outcome = PLANE_OUTCOME_RESPONSE,
-						  .transferred = length });
+						       .transferred = length });
 }
 
 /* Return a device of the port that has not rejected this REPORT LUNS yet, or NULL. */
@@ -125,7 +125,8 @@ static struct sdev *any_sdev(const struct port *port, const struct disk_call *ca
 	return NULL;
 }
 
-static void send_after_scan(struct disks *disks, struct port *port, struct disk_call *call, bool listed)
+static void send_after_scan(struct disks *disks, struct port *port, struct disk_call *call,
+			    bool listed)
 {
 	const struct disk_address address = { .port = port->address, .lun = call->copy.lun };
 	struct sdev *sdev = disk_table_find(&disks->table, &address);
@@ -212,8 +213,12 @@ static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t 
 	list_init(&scan->waiting);
 	list_append(&port->scans, &scan->node);
 	*job = (struct scan_job){ .job = { .run = run_scan, .done = on_scanned },
-				  .disks = disks, .port = port, .scan = scan,
-				  .address = port->address, .lun = lun, .all_luns = all_luns,
+				  .disks = disks,
+				  .port = port,
+				  .scan = scan,
+				  .address = port->address,
+				  .lun = lun,
+				  .all_luns = all_luns,
 				  .iscsi = port->iscsi };
 	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 	return take(scan);

@@ -84,7 +84,8 @@ void disks_free_stale_ports(struct disks *disks)
 	list_for_each_safe(port, after, &disks->table.ports, node)
 		if (port->gone && port->sdev_count == 0 && list_empty(&port->scans) &&
 		    !port->luns_changed && worker_queue_is_idle(disks->worker_pool, &port->send) &&
-		    worker_queue_is_idle(disks->worker_pool, &port->work) && worker_queue_is_idle(disks->worker_pool, &port->open))
+		    worker_queue_is_idle(disks->worker_pool, &port->work) &&
+		    worker_queue_is_idle(disks->worker_pool, &port->open))
 			disk_table_remove_port(port);
 }
 
@@ -314,12 +315,14 @@ static void on_block_event(struct disks *disks, struct sdev *sdev, const struct 
 
 	switch (uevent->action) {
 	case UEVENT_ADD:
-		if (set_block(disks, sdev, uevent->device, uevent->name) && !await_udev(disks, sdev))
+		if (set_block(disks, sdev, uevent->device, uevent->name) &&
+		    !await_udev(disks, sdev))
 			publish_block_now(disks, sdev);
 		break;
 	case UEVENT_REMOVE:
 		address = sdev_address(sdev);
-		if (sdev->block == uevent->device && !sysfs_exists(&address, "block/", uevent->name))
+		if (sdev->block == uevent->device &&
+		    !sysfs_exists(&address, "block/", uevent->name))
 			drop_block(disks, sdev);
 		break;
 	case UEVENT_CHANGE:

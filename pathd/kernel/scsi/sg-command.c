@@ -21,8 +21,9 @@ void sg_command_encode(const struct plane_command *command, void *data, uint8_t 
 {
 	*out = (struct sg_io_hdr){
 		.interface_id = 'S',
-		.dxfer_direction = command->data_length == 0 ? SG_DXFER_NONE :
-				   command->data_out ? SG_DXFER_TO_DEV : SG_DXFER_FROM_DEV,
+		.dxfer_direction = command->data_length == 0 ? SG_DXFER_NONE
+				   : command->data_out       ? SG_DXFER_TO_DEV
+							     : SG_DXFER_FROM_DEV,
 		.cmd_len = command->cdb_length,
 		.mx_sb_len = SG_SENSE_MAX,
 		.dxfer_len = command->data_length,
@@ -36,7 +37,8 @@ void sg_command_encode(const struct plane_command *command, void *data, uint8_t 
 
 static enum plane_outcome outcome_of(const struct sg_io_hdr *header)
 {
-	if (header->host_status == HOST_TIME_OUT || (header->driver_status & 0x0f) == DRIVER_TIMEOUT)
+	if (header->host_status == HOST_TIME_OUT ||
+	    (header->driver_status & 0x0f) == DRIVER_TIMEOUT)
 		return PLANE_OUTCOME_TIMEOUT;
 	if (header->host_status == HOST_PARITY)
 		return PLANE_OUTCOME_DIGEST;

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SG_MAJOR 21 /* SCSI_GENERIC_MAJOR */
+#define SG_MAJOR 21         /* SCSI_GENERIC_MAJOR */
 #define BLOCKED_WAIT_MS 250 /* a logged-in session unblocks its devices within this time */
 #define BLOCKED_STEP_MS 5
 #define CHECK_WAIT_MS 2 /* kept short, because it delays the port's next command */
@@ -69,8 +69,8 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 	if (state == DISK_RUNNING || !iscsi ||
 	    !sysfs_host_session(address->port.host, session, sizeof(session)))
 		return state;
-	for (unsigned int waited = 0; waited < BLOCKED_WAIT_MS && state != DISK_RUNNING &&
-				      sysfs_session_logged_in(session);
+	for (unsigned int waited = 0;
+	     waited < BLOCKED_WAIT_MS && state != DISK_RUNNING && sysfs_session_logged_in(session);
 	     waited += BLOCKED_STEP_MS) {
 		nanosleep(&(struct timespec){ .tv_nsec = BLOCKED_STEP_MS * 1000000L }, NULL);
 		state = sysfs_read_state(address);

@@ -18,10 +18,10 @@ struct sg_send_job {
 	unsigned int sg_minor;
 	char run_dir[128];
 	bool iscsi;
-	bool fresh; /* the device is known to be running; skip the state check */
-	bool opens; /* opens the descriptor; already counted in open_channels */
-	bool check; /* a lone TEST UNIT READY; a fast response finishes it in the job */
-	int fd;     /* -1 if not open, or closed again */
+	bool fresh;            /* the device is known to be running; skip the state check */
+	bool opens;            /* opens the descriptor; already counted in open_channels */
+	bool check;            /* a lone TEST UNIT READY; a fast response finishes it in the job */
+	int fd;                /* -1 if not open, or closed again */
 	enum disk_state state; /* the device state that the job found */
 	size_t count;
 	struct disk_call *calls[SG_SENT_MAX];

@@ -12,8 +12,8 @@
 
 #include "disks-private.h"
 
-#define POLL_US 250000    /* our own limit: stop using an offline host within 1 s */
-#define SWEEP_US 1000     /* delay between the batches of a sweep */
+#define POLL_US 250000 /* our own limit: stop using an offline host within 1 s */
+#define SWEEP_US 1000  /* delay between the batches of a sweep */
 /* Minimum batch size, because the time slice ends too early on a busy host. */
 #define SWEEP_BATCH_MIN 32
 /* Poll iSCSI ports only every 8th time, because session events cover most of their failures. */
@@ -74,7 +74,8 @@ static int on_poll(sd_event_source *source, uint64_t now, void *userdata)
 		has_non_iscsi |= port->managed && !port->iscsi;
 	}
 	if (!sweeping) {
-		disks->poll_count = has_non_iscsi ? (disks->poll_count + 1) % ISCSI_POLL_DIVISOR : 0;
+		disks->poll_count = has_non_iscsi ? (disks->poll_count + 1) % ISCSI_POLL_DIVISOR
+						  : 0;
 		list_for_each(port, &disks->table.ports, node)
 			sample(disks, port);
 	}
@@ -84,9 +85,9 @@ static int on_poll(sd_event_source *source, uint64_t now, void *userdata)
 		sweeping |= port->sweep_left > 0;
 	}
 	sd_event_source_set_time_accuracy(source, sweeping ? SWEEP_US : POLL_US / 5);
-	sd_event_source_set_time_relative(source, sweeping ? SWEEP_US :
-						  has_non_iscsi   ? POLL_US :
-							     POLL_US * ISCSI_POLL_DIVISOR);
+	sd_event_source_set_time_relative(source, sweeping        ? SWEEP_US
+						  : has_non_iscsi ? POLL_US
+								  : POLL_US * ISCSI_POLL_DIVISOR);
 	return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
@@ -99,8 +100,9 @@ void states_sweep(struct disks *disks, struct port *port)
 
 int states_open(struct disks *disks, struct fault *fault)
 {
-	const int result = sd_event_add_time_relative(disks->event, &disks->poll_timer, CLOCK_MONOTONIC,
-						      POLL_US, POLL_US / 5, on_poll, disks);
+	const int result = sd_event_add_time_relative(disks->event, &disks->poll_timer,
+						      CLOCK_MONOTONIC, POLL_US, POLL_US / 5,
+						      on_poll, disks);
 
 	if (result < 0)
 		return fault_set(fault, result, "cannot set a timer: %s", strerror(-result));

@@ -63,7 +63,8 @@ static void device_path(const struct disk_address *address, const char *file, ch
 	snprintf(out, PATH_SIZE, "/sys/bus/scsi/devices/%s/%s", text, file);
 }
 
-bool sysfs_exists(const struct disk_address *address, const char *directory_prefix, const char *name)
+bool sysfs_exists(const struct disk_address *address, const char *directory_prefix,
+		  const char *name)
 {
 	char path[PATH_SIZE], file[64];
 
@@ -190,16 +191,14 @@ int sysfs_read_device(const struct disk_address *address, struct sysfs_device *o
 	if (at < 0 || text_file_line(at, "type", word, sizeof(word)) <= 0)
 		return -ENOENT;
 	*out = (struct sysfs_device){ .address = *address, .is_disk = strcmp(word, "0") == 0 };
-	out->state = text_file_line(at, "state", word, sizeof(word)) > 0 ?
-			     disk_state_parse(word) :
-			     DISK_OFFLINE;
+	out->state = text_file_line(at, "state", word, sizeof(word)) > 0 ? disk_state_parse(word)
+									 : DISK_OFFLINE;
 	read_sg(at, out);
 	read_block(at, out);
 	return 0;
 }
 
-int sysfs_visit_devices(void (*visit)(void *owner, const struct disk_address *address),
-			void *owner)
+int sysfs_visit_devices(void (*visit)(void *owner, const struct disk_address *address), void *owner)
 {
 	cleanup(closedirp) DIR *directory = opendir("/sys/class/scsi_device");
 	const struct dirent *entry;

@@ -80,8 +80,7 @@ __attribute__((format(printf, 3, 4))) bool sysfs_read_class(char *out, size_t si
 /* The following functions block. They return 0 or a negative errno. */
 
 /** Write a device attribute, such as "delete", "rescan" or "state". */
-int sysfs_write_attribute(const struct disk_address *address, const char *file,
-			  const char *value);
+int sysfs_write_attribute(const struct disk_address *address, const char *file, const char *value);
 /** Write a host attribute, such as "eh_deadline". */
 int sysfs_write_host(uint32_t host, const char *file, const char *value);
 /** Scan the port for one LUN or, if @lun is NULL, for all LUNs that it reports. */

@@ -25,19 +25,19 @@ struct port {
 	struct list node; /* in table->ports */
 	struct list sdevs;
 	size_t sdev_count;
-	bool iscsi;  /* the port of an iscsi_tcp session */
-	bool managed;   /* pathd manages it and reports its devices */
-	bool gone;   /* its SCSI host was removed */
+	bool iscsi;         /* the port of an iscsi_tcp session */
+	bool managed;       /* pathd manages it and reports its devices */
+	bool gone;          /* its SCSI host was removed */
 	uint32_t command_s; /* see disks_timeouts(); 0 keeps the kernel's default */
 	uint32_t recover_s;
-	bool target_reported;  /* reported to the owner as having disks */
-	bool luns_changed; /* the luns() callback is pending */
+	bool target_reported;     /* reported to the owner as having disks */
+	bool luns_changed;        /* the luns() callback is pending */
 	struct worker_queue send; /* sg commands and test reads */
 	struct worker_queue work; /* scans, deletions, writes to sysfs */
 	struct worker_queue open; /* O_EXCL opens that detect users of a disk */
-	struct list scans;     /* struct scan; scans in flight */
-	size_t sweep_left;     /* devices whose state must still be read; see states.c */
-	bool sweep_again;      /* a state has changed since the last sweep began */
+	struct list scans;        /* struct scan; scans in flight */
+	size_t sweep_left;        /* devices whose state must still be read; see states.c */
+	bool sweep_again;         /* a state has changed since the last sweep began */
 };
 
 /** A SCSI device. */
@@ -50,16 +50,16 @@ struct sdev {
 	bool is_disk; /* peripheral device type 0 */
 	bool has_sg;
 	unsigned int sg_minor;
-	bool ending;   /* its deletion was requested */
-	bool test_read_busy;  /* a test read is in flight on its block device */
-	bool renewing; /* its requests are being reallocated; see realloc-requests.c */
-	bool realloc_again; /* they must be reallocated once more afterwards */
-	bool temp_scheduler;     /* it had no I/O scheduler; pathd set one while it is in a map */
+	bool ending;              /* its deletion was requested */
+	bool test_read_busy;      /* a test read is in flight on its block device */
+	bool renewing;            /* its requests are being reallocated; see realloc-requests.c */
+	bool realloc_again;       /* they must be reallocated once more afterwards */
+	bool temp_scheduler;      /* it had no I/O scheduler; pathd set one while it is in a map */
 	uint32_t declined_report; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
-	bool claim_pending; /* its claim marker is not written yet; see claims.c */
-	bool opening;  /* an O_EXCL open is in flight; see exclusive-open.c */
-	bool held;     /* the last such open found an exclusive user */
-	uint64_t held_ms; /* when that open was requested; 0 if never */
+	bool claim_pending;       /* its claim marker is not written yet; see claims.c */
+	bool opening;             /* an O_EXCL open is in flight; see exclusive-open.c */
+	bool held;                /* the last such open found an exclusive user */
+	uint64_t held_ms;         /* when that open was requested; 0 if never */
 	struct disk_usage usage;
 	/* The block device in the kernel. It is copied to ->disk when udev has processed it. */
 	dev_t block;

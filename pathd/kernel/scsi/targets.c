@@ -58,9 +58,11 @@ static bool stable_name(const struct port *port, const char *transport, char *ou
 	struct disk_address address = { .port = port->address };
 
 	if (strcmp(transport, "fc") == 0)
-		return sysfs_read_class(out, size, "fc_transport/target%" PRIu32 ":%" PRIu32 ":%" PRIu32
-				       "/port_name", port->address.host, port->address.channel,
-				       port->address.target);
+		return sysfs_read_class(out, size,
+					"fc_transport/target%" PRIu32 ":%" PRIu32 ":%" PRIu32
+					"/port_name",
+					port->address.host, port->address.channel,
+					port->address.target);
 	if (strcmp(transport, "sas") != 0 || list_empty(&port->sdevs))
 		return false;
 	address = sdev_address(list_first(&port->sdevs, struct sdev, node));

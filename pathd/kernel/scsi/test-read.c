@@ -25,8 +25,8 @@
 #include "disks-private.h"
 #include "sg-send.h"
 
-#define READS_MAX 256   /* concurrent reads; the kernel reserves memory for each */
-#define ALIGNMENT 4096  /* suffices for any block size in use */
+#define READS_MAX 256  /* concurrent reads; the kernel reserves memory for each */
+#define ALIGNMENT 4096 /* suffices for any block size in use */
 
 struct test_reads {
 	io_context_t context;
@@ -54,10 +54,10 @@ struct test_read {
 	uint64_t offset;
 	bool iscsi;
 	enum disk_state state; /* the device state that the job found */
-	int error;      /* result of submitting: 0 or a negative errno */
-	bool submitted; /* the loop has processed the completion of the submit job */
+	int error;             /* result of submitting: 0 or a negative errno */
+	bool submitted;        /* the loop has processed the completion of the submit job */
 	bool ended;
-	long result;    /* bytes read, or a negative errno */
+	long result; /* bytes read, or a negative errno */
 };
 
 /* ---- selecting commands ---- */
@@ -120,7 +120,8 @@ static int open_block(const struct test_read *test_read)
 	if (fd < 0)
 		return -errno;
 	/* Another device may have reused the name. */
-	if (fstat(fd, &status) < 0 || !S_ISBLK(status.st_mode) || status.st_rdev != test_read->device) {
+	if (fstat(fd, &status) < 0 || !S_ISBLK(status.st_mode) ||
+	    status.st_rdev != test_read->device) {
 		close(fd);
 		return -ENODEV;
 	}
@@ -143,8 +144,8 @@ static void submit(struct worker_job *job)
 		test_read->error = test_read->fd;
 		return;
 	}
-	io_prep_pread(&test_read->iocb, test_read->fd, test_read->buffer, test_read->call->copy.data_length,
-		      (long long)test_read->offset);
+	io_prep_pread(&test_read->iocb, test_read->fd, test_read->buffer,
+		      test_read->call->copy.data_length, (long long)test_read->offset);
 	io_set_eventfd(&test_read->iocb, test_read->notify_fd);
 	test_read->iocb.data = test_read;
 	result = io_submit(test_read->context, 1, list);
@@ -297,7 +298,7 @@ static int on_reads_completed(sd_event_source *source, int fd, uint32_t revents,
 }
 
 static struct test_read *new_test_read(struct disks *disks, const struct sdev *sdev,
-			       struct disk_call *call)
+				       struct disk_call *call)
 {
 	cleanup(test_read_freep) struct test_read *test_read = calloc(1, sizeof(*test_read));
 	struct extent extent;
@@ -325,7 +326,8 @@ static struct test_read *new_test_read(struct disks *disks, const struct sdev *s
 
 void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 {
-	struct test_read *test_read = sdev->test_read_busy ? NULL : new_test_read(disks, sdev, call);
+	struct test_read *test_read = sdev->test_read_busy ? NULL
+							   : new_test_read(disks, sdev, call);
 
 	if (!test_read) {
 		disk_call_refuse(call);
@@ -376,7 +378,8 @@ int test_reads_open(struct disks *disks, struct fault *fault)
 	if (test_reads->fd < 0)
 		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
 	setup_aio(test_reads);
-	result = sd_event_add_io(disks->event, &test_reads->source, test_reads->fd, EPOLLIN, on_reads_completed, disks);
+	result = sd_event_add_io(disks->event, &test_reads->source, test_reads->fd, EPOLLIN,
+				 on_reads_completed, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch reads: %s", strerror(-result));
 	return 0;

@@ -61,9 +61,9 @@ static void read_property(const char *property, struct properties *out)
 		const char *key;
 		const char **value;
 	} keys[] = {
-		{ "SUBSYSTEM=", &out->subsystem }, { "DEVTYPE=", &out->devtype },
-		{ "MODALIAS=", &out->modalias },   { "SDEV_UA=", &out->attention },
-		{ "MAJOR=", &out->major },         { "MINOR=", &out->minor },
+		{ "SUBSYSTEM=", &out->subsystem },   { "DEVTYPE=", &out->devtype },
+		{ "MODALIAS=", &out->modalias },     { "SDEV_UA=", &out->attention },
+		{ "MAJOR=", &out->major },           { "MINOR=", &out->minor },
 		{ "SYNTH_UUID=", &out->synth_uuid },
 	};
 

@@ -22,15 +22,15 @@
 
 struct worker_pool {
 	pthread_mutex_t lock;
-	pthread_cond_t work;  /* signals a ready queue, or shutdown */
+	pthread_cond_t work;     /* signals a ready queue, or shutdown */
 	pthread_cond_t progress; /* signals that a job finished or a thread exited */
-	struct list ready;    /* queues with a job to start */
+	struct list ready;       /* queues with a job to start */
 	unsigned int ready_count;
 	struct list finished; /* jobs that wait for done() in the loop */
 	unsigned int threads_max;
-	unsigned int thread_count;   /* number of threads */
-	unsigned int busy;    /* threads that are running a job */
-	unsigned int references; /* references: the threads and the owner */
+	unsigned int thread_count; /* number of threads */
+	unsigned int busy;         /* threads that are running a job */
+	unsigned int references;   /* references: the threads and the owner */
 	bool stopping;
 	bool abandoned; /* the owner no longer waits for running jobs */
 	int fd;         /* eventfd; signals finished jobs */
@@ -154,7 +154,8 @@ static int add_thread_if_needed(struct worker_pool *worker_pool)
 	pthread_t thread;
 	int error;
 
-	if (worker_pool->ready_count <= worker_pool->thread_count - worker_pool->busy && worker_pool->thread_count > 0)
+	if (worker_pool->ready_count <= worker_pool->thread_count - worker_pool->busy &&
+	    worker_pool->thread_count > 0)
 		return 0;
 	if (worker_pool->thread_count >= worker_pool->threads_max)
 		return 0;
@@ -203,7 +204,7 @@ static void worker_pool_freep(struct worker_pool **worker_pool)
 }
 
 int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct worker_pool **out,
-	     struct fault *fault)
+		    struct fault *fault)
 {
 	cleanup(worker_pool_freep) struct worker_pool *worker_pool = NULL;
 	pthread_condattr_t monotonic;
@@ -226,7 +227,8 @@ int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct wor
 	worker_pool->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (worker_pool->fd < 0)
 		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
-	result = sd_event_add_io(event, &worker_pool->source, worker_pool->fd, EPOLLIN, on_finished, worker_pool);
+	result = sd_event_add_io(event, &worker_pool->source, worker_pool->fd, EPOLLIN, on_finished,
+				 worker_pool);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch the crew: %s", strerror(-result));
 	/*
@@ -259,7 +261,8 @@ bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *
 	return idle;
 }
 
-void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane, struct worker_job *job)
+void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane,
+			struct worker_job *job)
 {
 	bool more;
 
@@ -279,7 +282,8 @@ void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *la
 static void drop_waiting_jobs(struct worker_pool *worker_pool)
 {
 	while (!list_empty(&worker_pool->ready)) {
-		struct worker_queue *lane = list_first(&worker_pool->ready, struct worker_queue, ready);
+		struct worker_queue *lane = list_first(&worker_pool->ready, struct worker_queue,
+						       ready);
 
 		list_remove(&lane->ready);
 		worker_pool->ready_count--;
@@ -300,7 +304,8 @@ static void await_threads(struct worker_pool *worker_pool, unsigned int wait_ms)
 		until.tv_nsec -= 1000000000;
 	}
 	while (worker_pool->thread_count > 0) {
-		if (pthread_cond_timedwait(&worker_pool->progress, &worker_pool->lock, &until) == ETIMEDOUT)
+		if (pthread_cond_timedwait(&worker_pool->progress, &worker_pool->lock, &until) ==
+		    ETIMEDOUT)
 			break;
 		/* A job that finished has made its queue ready again. */
 		drop_waiting_jobs(worker_pool);

@@ -30,7 +30,7 @@ struct worker_queue {
  * memory that the job points to.
  */
 struct worker_job {
-	void (*run)(struct worker_job *job);  /* runs in a worker thread */
+	void (*run)(struct worker_job *job); /* runs in a worker thread */
 	/**
 	 * Runs once, in the loop thread. @ended is true if the pool is being freed. It is never
 	 * called for a job that is still running at that point, or that is queued behind such a
@@ -47,7 +47,7 @@ struct worker_job {
  * Returns 0 and the pool in *out, or the negative errno recorded in @fault.
  */
 int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct worker_pool **out,
-	     struct fault *fault);
+		    struct fault *fault);
 
 void worker_queue_init(struct worker_queue *lane);
 
@@ -55,7 +55,8 @@ void worker_queue_init(struct worker_queue *lane);
 bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *lane);
 
 /** worker_pool_submit - append a job to a queue. Never blocks. Loop thread only. */
-void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane, struct worker_job *job);
+void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane,
+			struct worker_job *job);
 
 /**
  * worker_pool_free - stop the pool. Accepts NULL.

@@ -19,8 +19,8 @@ static void report_and_clean_up(void)
 {
 	char command[100];
 
-	fprintf(stderr, "%lu games: %lu reads, %lu writes, %lu errors, %lu late writes\n", totals.simulations,
-		totals.reads, totals.writes, totals.errors, totals.late);
+	fprintf(stderr, "%lu games: %lu reads, %lu writes, %lu errors, %lu late writes\n",
+		totals.simulations, totals.reads, totals.writes, totals.errors, totals.late);
 	snprintf(command, sizeof(command), "rm -rf %s", totals.directory);
 	if (system(command) != 0)
 		fprintf(stderr, "cannot remove %s\n", totals.directory);
@@ -37,7 +37,7 @@ const char *simulation_directory(void)
 }
 
 void simulation_open(struct play *play, const uint8_t *data, size_t size, const char *const *maps,
-	       uint32_t units)
+		     uint32_t units)
 {
 	char socket[100];
 

@@ -36,7 +36,7 @@ const char *simulation_directory(void);
  * @maps: the names of the @units maps, which determine their socket paths
  */
 void simulation_open(struct play *play, const uint8_t *data, size_t size, const char *const *maps,
-	       uint32_t units);
+		     uint32_t units);
 /** simulation_close - free the simulation. Call it after the daemon has stopped. */
 void simulation_close(struct play *play);
 

@@ -91,6 +91,7 @@ void pool_free(struct pool *pool, uint32_t wait_ms)
 }
 
 /* Stub: simulated connections do not use the neighbour table of the host. */
-void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address, int interface)
+void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address,
+				int interface)
 {
 }

@@ -84,8 +84,8 @@ static void respond_to_non_io(struct target *target, const struct task *task)
 	const uint32_t length = MIN_OF(lun_build_response(task->cdb, data, &refusal), task->bytes);
 
 	if (refusal.key != 0 || length == 0) {
-		target_respond(target, task, refusal.key ? SCSI_CHECK_CONDITION : SCSI_GOOD, refusal.key,
-			refusal.asc);
+		target_respond(target, task, refusal.key ? SCSI_CHECK_CONDITION : SCSI_GOOD,
+			       refusal.key, refusal.asc);
 		return;
 	}
 	if (!task->link)

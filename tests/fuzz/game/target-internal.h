@@ -38,12 +38,12 @@ struct target_link *target_find_link(struct target *target, uint32_t which);
 /* ---- sending PDUs; delivery is not guaranteed ---- */
 
 /** target_send_pdu - fill in the data length and the sequence numbers of @bhs, and send the PDU. */
-void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
-		uint32_t bytes);
+void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs,
+		     const void *data, uint32_t bytes);
 
 /** target_send_empty_response - send a response that contains only the task tag of the request. */
-void target_send_empty_response(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
-		   uint32_t itt);
+void target_send_empty_response(struct target *target, struct target_link *link,
+				enum iscsi_opcode opcode, uint32_t itt);
 
 /**
  * target_respond - complete a command with a SCSI Response.

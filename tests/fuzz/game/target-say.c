@@ -23,8 +23,8 @@ static void corrupt_header(struct target *target, uint8_t *bhs)
 		bhs[at] = (uint8_t)how;
 }
 
-void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
-		uint32_t bytes)
+void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs,
+		     const void *data, uint32_t bytes)
 {
 	uint8_t pdu[ISCSI_BHS_BYTES + TARGET_BLOCKS * TARGET_BLOCK_BYTES] = { 0 };
 
@@ -41,12 +41,13 @@ void target_send_pdu(struct target *target, struct target_link *link, uint8_t *b
 	if (target->hostile && input_byte(target->input) >= 0xf0)
 		corrupt_header(target, pdu);
 	/* Drop the PDU if the socket is closed or full. The initiator has to detect that. */
-	if (send(link->fd, pdu, ISCSI_BHS_BYTES + bytes + pad4(bytes), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+	if (send(link->fd, pdu, ISCSI_BHS_BYTES + bytes + pad4(bytes),
+		 MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		return;
 }
 
-void target_send_empty_response(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
-		   uint32_t itt)
+void target_send_empty_response(struct target *target, struct target_link *link,
+				enum iscsi_opcode opcode, uint32_t itt)
 {
 	uint8_t bhs[ISCSI_BHS_BYTES] = { (uint8_t)opcode, 0x80 };
 
@@ -66,7 +67,8 @@ void target_respond(struct target *target, const struct task *task, uint8_t stat
 		return;
 	put_be16(data + 14, asc);
 	put_be32(bhs + 16, task->itt);
-	target_send_pdu(target, task->link, bhs, data, status == SCSI_CHECK_CONDITION ? sizeof(data) : 0);
+	target_send_pdu(target, task->link, bhs, data,
+			status == SCSI_CHECK_CONDITION ? sizeof(data) : 0);
 	task->link->stat_sn++;
 }
 
@@ -116,8 +118,8 @@ void target_open_window(struct target *target)
 void target_send_junk(struct target *target, uint32_t which)
 {
 	static const enum iscsi_opcode opcodes[] = {
-		ISCSI_OPCODE_DATA_IN,	      ISCSI_OPCODE_SCSI_RESPONSE, ISCSI_OPCODE_R2T,
-		ISCSI_OPCODE_NOP_IN,	      ISCSI_OPCODE_TASK_RESPONSE, ISCSI_OPCODE_ASYNC,
+		ISCSI_OPCODE_DATA_IN,         ISCSI_OPCODE_SCSI_RESPONSE, ISCSI_OPCODE_R2T,
+		ISCSI_OPCODE_NOP_IN,          ISCSI_OPCODE_TASK_RESPONSE, ISCSI_OPCODE_ASYNC,
 		ISCSI_OPCODE_LOGOUT_RESPONSE, ISCSI_OPCODE_REJECT,
 	};
 	struct target_link *link = target_find_link(target, which);
@@ -134,12 +136,13 @@ void target_send_junk(struct target *target, uint32_t which)
 		if (task->link == link)
 			put_be32(bhs + 16, task->itt);
 	put_be32(bhs + 20, odd & 2 ? ISCSI_TAG_NONE : 5);
-	put_be32(bhs + 36, opcodes[what % ARRAY_SIZE(opcodes)] == ISCSI_OPCODE_ASYNC ?
-				   input_byte(target->input) << 24 :
-				   odd >> 6);
+	put_be32(bhs + 36, opcodes[what % ARRAY_SIZE(opcodes)] == ISCSI_OPCODE_ASYNC
+				   ? input_byte(target->input) << 24
+				   : odd >> 6);
 	put_be32(bhs + 40, odd & 4 ? input_byte(target->input) * 64 : 0);
 	put_be32(bhs + 44, odd & 8 ? input_byte(target->input) * 64 : TARGET_BLOCK_BYTES);
 	memcpy(data, bhs, ISCSI_BHS_BYTES);
-	target_send_pdu(target, link, bhs, data, odd & 16 ? input_byte(target->input) % sizeof(data) : 0);
+	target_send_pdu(target, link, bhs, data,
+			odd & 16 ? input_byte(target->input) % sizeof(data) : 0);
 	link->stat_sn += odd >> 5 & 1;
 }

@@ -203,7 +203,8 @@ static void on_data(struct target *target, struct target_link *link, const uint8
 		target_send_r2t(target, task);
 }
 
-static bool is_aborted_by(const struct task *task, const struct target_link *link, const uint8_t *bhs)
+static bool is_aborted_by(const struct task *task, const struct target_link *link,
+			  const uint8_t *bhs)
 {
 	const enum iscsi_task_function function = bhs[1] & 0x7f;
 

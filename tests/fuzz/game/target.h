@@ -44,9 +44,9 @@ struct target_link {
 struct target {
 	struct input *input;
 	bool hostile;
-	bool passes_ordered; /* newer commands may overtake an ORDERED command */
-	bool delay_orphaned_tasks;        /* do not execute the commands of closed connections yet */
-	bool shut;           /* do not advance MaxCmdSN */
+	bool passes_ordered;       /* newer commands may overtake an ORDERED command */
+	bool delay_orphaned_tasks; /* do not execute the commands of closed connections yet */
+	bool shut;                 /* do not advance MaxCmdSN */
 	struct list links;
 	struct list tasks; /* in order of arrival */
 	uint32_t late;     /* writes executed after their connection closed */

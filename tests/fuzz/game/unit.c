@@ -50,7 +50,7 @@ static uint32_t vpd_page(uint8_t page, uint8_t *data, struct lun_rejection *refu
 }
 
 uint32_t lun_build_response(const uint8_t *cdb, uint8_t data[LUN_RESPONSE_BYTES],
-		     struct lun_rejection *refusal)
+			    struct lun_rejection *refusal)
 {
 	switch (cdb[0]) {
 	case SCSI_TEST_UNIT_READY:

@@ -10,7 +10,7 @@
 #define LUN_RESPONSE_BYTES 64
 
 struct lun_rejection {
-	uint8_t key; /* sense key; 0: the command succeeded */
+	uint8_t key;  /* sense key; 0: the command succeeded */
 	uint16_t asc; /* additional sense code and qualifier */
 };
 
@@ -21,4 +21,4 @@ struct lun_rejection {
  * Returns the length of the response in @data.
  */
 uint32_t lun_build_response(const uint8_t *cdb, uint8_t data[LUN_RESPONSE_BYTES],
-		     struct lun_rejection *refusal);
+			    struct lun_rejection *refusal);

@@ -119,7 +119,8 @@ static size_t fill_write(struct users *users, struct user_request *request, uint
 		if (request->type == TYPE_ZEROES)
 			block->zeroed = block->issued;
 		else
-			fill(data + (size_t)i * TARGET_BLOCK_BYTES, request->lba + i, block->issued);
+			fill(data + (size_t)i * TARGET_BLOCK_BYTES, request->lba + i,
+			     block->issued);
 	}
 	users->writes++;
 	return request->type == TYPE_ZEROES ? 0 : (size_t)request->blocks * TARGET_BLOCK_BYTES;
@@ -155,7 +156,9 @@ static void submit_request(struct users *users, struct user *user, struct input 
 		return;
 	*request = (struct user_request){
 		.open = true,
-		.type = !writes ? TYPE_READ : (what & 15) == 13 ? TYPE_ZEROES : TYPE_WRITE,
+		.type = !writes             ? TYPE_READ
+			: (what & 15) == 13 ? TYPE_ZEROES
+					    : TYPE_WRITE,
 		.cookie = ++users->cookie,
 		.lba = lba,
 		.blocks = blocks,
@@ -222,7 +225,8 @@ static void on_success(struct users *users, const struct user_request *request, 
 }
 
 /* Process one reply. Returns its length, or 0 if it is still incomplete. */
-static size_t parse_reply(struct users *users, struct user *user, const uint8_t *reply, size_t bytes)
+static size_t parse_reply(struct users *users, struct user *user, const uint8_t *reply,
+			  size_t bytes)
 {
 	const uint32_t error = get_be32(reply + 4);
 	struct user_request *request = find_request(user, true, get_be64(reply + 8));
@@ -293,8 +297,8 @@ uint32_t users_outstanding(const struct users *users)
 void users_check_disk(const struct users *users, const uint8_t *disk)
 {
 	for (uint32_t i = 0; i < TARGET_BLOCKS; i++) {
-		const uint32_t version =
-			version_of(&users->blocks[i], disk + (size_t)i * TARGET_BLOCK_BYTES);
+		const uint32_t version = version_of(&users->blocks[i],
+						    disk + (size_t)i * TARGET_BLOCK_BYTES);
 
 		if (version < users->blocks[i].oldest) {
 			fprintf(stderr, "LOST WRITE: block %u has version %u, not %u to %u\n", i,

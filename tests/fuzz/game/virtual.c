@@ -113,8 +113,8 @@ int __wrap_epoll_wait(int fd, struct epoll_event *events, int max, int timeout_m
 	if (!virtual_state.on || timeout_ms == 0)
 		return __real_epoll_wait(fd, events, max, timeout_ms);
 	return wait_until(fd, events, max,
-			  timeout_ms < 0 ? UINT64_MAX :
-					   virtual_state.now_ns + (uint64_t)timeout_ms * NS_PER_MS);
+			  timeout_ms < 0 ? UINT64_MAX
+					 : virtual_state.now_ns + (uint64_t)timeout_ms * NS_PER_MS);
 }
 
 int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struct timespec *timeout,
@@ -128,8 +128,10 @@ int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struc
 }
 
 /* Fail, so that the I/O thread passes a timeout to each wait instead of using a timerfd. */
-int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itimerspec *before);
-int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itimerspec *before)
+int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at,
+			   struct itimerspec *before);
+int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at,
+			   struct itimerspec *before)
 {
 	errno = ENOSYS;
 	return -1;
@@ -143,7 +145,8 @@ ssize_t __wrap_getrandom(void *bytes, size_t length, unsigned int flags)
 	if (!virtual_state.on)
 		return __real_getrandom(bytes, length, flags);
 	for (size_t i = 0; i < length; i++) {
-		virtual_state.random = virtual_state.random * 6364136223846793005 + 1442695040888963407;
+		virtual_state.random = virtual_state.random * 6364136223846793005 +
+				       1442695040888963407;
 		((uint8_t *)bytes)[i] = (uint8_t)(virtual_state.random >> 56);
 	}
 	return (ssize_t)length;

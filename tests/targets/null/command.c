@@ -40,7 +40,7 @@ void send_status(struct target *target, struct connection *connection, const uin
 
 /* Return the data for a read. It is valid at least until the connection's output is flushed. */
 static const uint8_t *read_source(struct target *target, const struct unit *unit, uint64_t offset,
-			     uint32_t bytes, bool *stable)
+				  uint32_t bytes, bool *stable)
 {
 	uint8_t *made;
 
@@ -84,7 +84,7 @@ static void send_data_in(struct target *target, struct connection *connection,
 		put32(bhs + 40, at);
 		if (at + part == moved) {
 			bhs[AT_FLAGS] = (uint8_t)(FLAG_FINAL | 0x01 |
-				residual(bhs, transfer, get32(request + 20)));
+						  residual(bhs, transfer, get32(request + 20)));
 			set_sequence_numbers(target, connection, bhs, true);
 		} else {
 			if (burst == parameters->max_burst) {
@@ -136,8 +136,8 @@ static void on_scsi_command(struct target *target, struct connection *connection
 		if (moved)
 			return send_data_in(target, connection, bhs,
 					    scsi_find_lun(target, connection, lun),
-					    extent.block * target->options.block_bytes, NULL,
-					    moved, transfer);
+					    extent.block * target->options.block_bytes, NULL, moved,
+					    transfer);
 		return send_status(target, connection, bhs, &result, transfer, 0);
 	}
 	scsi_execute(target, connection, lun, cdb, &result);
@@ -178,8 +178,7 @@ static void on_task_request(struct target *target, struct connection *connection
 		connection->leaving = true;
 }
 
-static void on_logout(struct target *target, struct connection *connection,
-		      const uint8_t *request)
+static void on_logout(struct target *target, struct connection *connection, const uint8_t *request)
 {
 	uint8_t *bhs = answer(target, connection, LOGOUT_RESPONSE, request);
 
@@ -216,8 +215,8 @@ static bool in_sequence(struct target *target, struct connection *connection, co
 	if ((bhs[0] & 0x3f) == DATA_OUT)
 		return true;
 	if (cmd_sn != connection->exp_cmd_sn) {
-		violation(target, connection, "CmdSN %u of opcode %02x, expected %u", cmd_sn, bhs[0],
-			  connection->exp_cmd_sn);
+		violation(target, connection, "CmdSN %u of opcode %02x, expected %u", cmd_sn,
+			  bhs[0], connection->exp_cmd_sn);
 		return false;
 	}
 	connection->exp_cmd_sn += !(bhs[0] & FLAG_IMMEDIATE);

@@ -51,8 +51,12 @@ void connection_accept(struct target *target, struct listener *listener)
 	connection->listener = listener;
 	connection->stat_sn = target->options.first_stat_sn;
 	connection->parameters = (struct parameters){
-		.initiator_max_recv = 8192, .first_burst = 65536, .max_burst = 262144,
-		.max_r2t = 1, .immediate_data = true, .initial_r2t = true,
+		.initiator_max_recv = 8192,
+		.first_burst = 65536,
+		.max_burst = 262144,
+		.max_r2t = 1,
+		.immediate_data = true,
+		.initial_r2t = true,
 	};
 	strcpy(connection->initiator_name, "(before login)");
 	connection->next = target->connections;
@@ -93,7 +97,7 @@ void connection_close(struct target *target, struct connection *connection)
  * @takes_stat_sn: the response consumes a StatSN
  */
 void set_sequence_numbers(struct target *target, struct connection *connection, uint8_t *bhs,
-		     bool takes_stat_sn)
+			  bool takes_stat_sn)
 {
 	put32(bhs + AT_STAT_SN, connection->stat_sn);
 	connection->stat_sn += takes_stat_sn;
@@ -146,7 +150,7 @@ static void header_complete(struct target *target, struct connection *connection
 }
 
 static size_t consume_header(struct target *target, struct connection *connection,
-			  const uint8_t *bytes, size_t count)
+			     const uint8_t *bytes, size_t count)
 {
 	struct arrival *arrival = &connection->arrival;
 	const bool digest = connection->stage == STAGE_FULL && connection->parameters.header_digest;

@@ -9,11 +9,15 @@
 
 /* RFC 7143, 11.13.5: class and detail. */
 enum login_status {
-	LOGIN_OK = 0x0000, LOGIN_INITIATOR_ERROR = 0x0200, LOGIN_NOT_FOUND = 0x0203,
-	LOGIN_MISSING_PARAMETER = 0x0207, LOGIN_NO_SUCH_SESSION = 0x020a,
+	LOGIN_OK = 0x0000,
+	LOGIN_INITIATOR_ERROR = 0x0200,
+	LOGIN_NOT_FOUND = 0x0203,
+	LOGIN_MISSING_PARAMETER = 0x0207,
+	LOGIN_NO_SUCH_SESSION = 0x020a,
 };
 
-static void append_key(struct text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void append_key(struct text *text, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 /* Append one NUL-terminated key=value pair to the response text. */
 static void append_key(struct text *text, const char *format, ...)
@@ -52,7 +56,8 @@ static bool listed(const char *list, const char *word)
 	return false;
 }
 
-static bool negotiate_digest(struct text *text, const char *key, const char *offer, enum digest_mode mode)
+static bool negotiate_digest(struct text *text, const char *key, const char *offer,
+			     enum digest_mode mode)
 {
 	const bool crc = listed(offer, "CRC32C");
 	const bool none = listed(offer, "None");
@@ -71,7 +76,8 @@ static bool negotiate_digest(struct text *text, const char *key, const char *off
 	return use;
 }
 
-static uint32_t negotiate_minimum(struct text *text, const char *key, const char *offer, uint32_t ours)
+static uint32_t negotiate_minimum(struct text *text, const char *key, const char *offer,
+				  uint32_t ours)
 {
 	const uint32_t theirs = (uint32_t)strtoul(offer, NULL, 0);
 	const uint32_t result = theirs < ours ? theirs : ours;
@@ -101,7 +107,7 @@ static bool is_declaration(const char *key)
 }
 
 static void negotiate_key(const struct options *options, struct connection *connection,
-		       const char *key, const char *value)
+			  const char *key, const char *value)
 {
 	struct text *text = &connection->text;
 	struct parameters *parameters = &connection->parameters;
@@ -112,7 +118,8 @@ static void negotiate_key(const struct options *options, struct connection *conn
 	if (!strcmp(key, "AuthMethod"))
 		append_key(text, "AuthMethod=%s", listed(value, "None") ? "None" : "Reject");
 	else if (!strcmp(key, "HeaderDigest"))
-		parameters->header_digest = negotiate_digest(text, key, value, options->header_digest);
+		parameters->header_digest = negotiate_digest(text, key, value,
+							     options->header_digest);
 	else if (!strcmp(key, "DataDigest"))
 		parameters->data_digest = negotiate_digest(text, key, value, options->data_digest);
 	else if (!strcmp(key, "MaxRecvDataSegmentLength"))
@@ -128,7 +135,8 @@ static void negotiate_key(const struct options *options, struct connection *conn
 	else if (!strcmp(key, "InitialR2T"))
 		parameters->initial_r2t = respond_boolean(text, key, yes || options->initial_r2t);
 	else if (!strcmp(key, "ImmediateData"))
-		parameters->immediate_data = respond_boolean(text, key, yes && options->immediate_data);
+		parameters->immediate_data = respond_boolean(text, key,
+							     yes && options->immediate_data);
 	else if (!strcmp(key, "DataPDUInOrder") || !strcmp(key, "DataSequenceInOrder"))
 		append_key(text, "%s=Yes", key);
 	else if (!strcmp(key, "DefaultTime2Wait"))
@@ -179,7 +187,7 @@ static bool find_target(const struct options *options, const char *name, uint32_
 }
 
 static enum login_status identify_session(struct target *target, struct connection *connection,
-			     const uint8_t *bhs)
+					  const uint8_t *bhs)
 {
 	const struct text *text = &connection->text;
 	const char *initiator = value_of(text, "InitiatorName");
@@ -232,7 +240,7 @@ static void logged_in(struct target *target, struct connection *connection)
 }
 
 static uint8_t *login_response(struct target *target, struct connection *connection,
-			     const uint8_t *request, enum login_status status)
+			       const uint8_t *request, enum login_status status)
 {
 	uint8_t *bhs = answer(target, connection, LOGIN_RESPONSE, request);
 
@@ -243,8 +251,8 @@ static uint8_t *login_response(struct target *target, struct connection *connect
 	return bhs;
 }
 
-static void reject_login(struct target *target, struct connection *connection, const uint8_t *request,
-		   enum login_status status)
+static void reject_login(struct target *target, struct connection *connection,
+			 const uint8_t *request, enum login_status status)
 {
 	uint8_t *bhs = login_response(target, connection, request, status);
 
@@ -296,7 +304,7 @@ void on_login(struct target *target, struct connection *connection, const uint8_
 		logged_in(target, connection);
 	response_bhs = login_response(target, connection, bhs, LOGIN_OK);
 	response_bhs[AT_FLAGS] = (uint8_t)((flags & FLAG_FINAL) | current << 2 |
-					 (flags & FLAG_FINAL ? next : 0));
+					   (flags & FLAG_FINAL ? next : 0));
 	output_data(target, connection, response_bhs, text->out, (uint32_t)text->out_bytes, false);
 	text->out_bytes = 0;
 	text->in_bytes = 0;
@@ -322,8 +330,8 @@ static void list_targets(struct target *target, struct connection *connection, c
 			const struct listener *listener = &target->listeners[l];
 
 			append_key(&connection->text, "TargetAddress=%s:%u,%u",
-			    inet_ntoa(listener->address.sin_addr),
-			    ntohs(listener->address.sin_port), listener->tpgt);
+				   inet_ntoa(listener->address.sin_addr),
+				   ntohs(listener->address.sin_port), listener->tpgt);
 		}
 	}
 }

@@ -44,23 +44,64 @@ static const char usage[] =
 	"  --die-with-parent      end when the process that started this one ends\n";
 
 enum {
-	LISTEN = 1, NAME, TARGETS, DISTINCT, LUNS, SIZE, BLOCK, SERIAL, MEMORY, PATTERN, READ_ONLY,
-	ATTENTION, TPGT, HEADER, DATA, IMMEDIATE, INITIAL, MAX_RECV, FIRST, BURST, R2T, WINDOW, STAT_SN,
-	LENIENT, DIE, MUTE, HELP,
+	LISTEN = 1,
+	NAME,
+	TARGETS,
+	DISTINCT,
+	LUNS,
+	SIZE,
+	BLOCK,
+	SERIAL,
+	MEMORY,
+	PATTERN,
+	READ_ONLY,
+	ATTENTION,
+	TPGT,
+	HEADER,
+	DATA,
+	IMMEDIATE,
+	INITIAL,
+	MAX_RECV,
+	FIRST,
+	BURST,
+	R2T,
+	WINDOW,
+	STAT_SN,
+	LENIENT,
+	DIE,
+	MUTE,
+	HELP,
 };
 
 static const struct option long_options[] = {
-	{ "listen", 1, NULL, LISTEN }, { "name", 1, NULL, NAME }, { "targets", 1, NULL, TARGETS },
-	{ "distinct", 0, NULL, DISTINCT }, { "luns", 1, NULL, LUNS }, { "size", 1, NULL, SIZE },
-	{ "block", 1, NULL, BLOCK }, { "serial", 1, NULL, SERIAL }, { "memory", 0, NULL, MEMORY },
-	{ "pattern", 1, NULL, PATTERN }, { "read-only", 0, NULL, READ_ONLY },
-	{ "unit-attention", 0, NULL, ATTENTION }, { "tpgt-per-portal", 0, NULL, TPGT },
-	{ "header-digest", 1, NULL, HEADER }, { "data-digest", 1, NULL, DATA },
-	{ "immediate", 1, NULL, IMMEDIATE }, { "initial-r2t", 1, NULL, INITIAL },
-	{ "max-recv", 1, NULL, MAX_RECV }, { "first-burst", 1, NULL, FIRST },
-	{ "max-burst", 1, NULL, BURST }, { "max-r2t", 1, NULL, R2T }, { "window", 1, NULL, WINDOW },
-	{ "first-stat-sn", 1, NULL, STAT_SN }, { "lenient", 0, NULL, LENIENT },
-	{ "die-with-parent", 0, NULL, DIE }, { "mute", 1, NULL, MUTE }, { "help", 0, NULL, HELP }, { 0 },
+	{ "listen", 1, NULL, LISTEN },
+	{ "name", 1, NULL, NAME },
+	{ "targets", 1, NULL, TARGETS },
+	{ "distinct", 0, NULL, DISTINCT },
+	{ "luns", 1, NULL, LUNS },
+	{ "size", 1, NULL, SIZE },
+	{ "block", 1, NULL, BLOCK },
+	{ "serial", 1, NULL, SERIAL },
+	{ "memory", 0, NULL, MEMORY },
+	{ "pattern", 1, NULL, PATTERN },
+	{ "read-only", 0, NULL, READ_ONLY },
+	{ "unit-attention", 0, NULL, ATTENTION },
+	{ "tpgt-per-portal", 0, NULL, TPGT },
+	{ "header-digest", 1, NULL, HEADER },
+	{ "data-digest", 1, NULL, DATA },
+	{ "immediate", 1, NULL, IMMEDIATE },
+	{ "initial-r2t", 1, NULL, INITIAL },
+	{ "max-recv", 1, NULL, MAX_RECV },
+	{ "first-burst", 1, NULL, FIRST },
+	{ "max-burst", 1, NULL, BURST },
+	{ "max-r2t", 1, NULL, R2T },
+	{ "window", 1, NULL, WINDOW },
+	{ "first-stat-sn", 1, NULL, STAT_SN },
+	{ "lenient", 0, NULL, LENIENT },
+	{ "die-with-parent", 0, NULL, DIE },
+	{ "mute", 1, NULL, MUTE },
+	{ "help", 0, NULL, HELP },
+	{ 0 },
 };
 
 static void die(const char *what, const char *value)
@@ -106,36 +147,88 @@ static void read_option(struct options *options, int option, const char *value)
 			die("too many portals", value);
 		options->listen[options->listen_count++] = value;
 		break;
-	case NAME: options->target_name = value; break;
-	case TARGETS: options->targets = (uint32_t)parse_number(value, 1, 100000); break;
-	case DISTINCT: options->distinct = true; break;
-	case LUNS: options->luns = (uint32_t)parse_number(value, 1, 16384); break;
-	case SIZE: options->size_bytes = parse_number(value, 4096, 1ull << 50); break;
-	case BLOCK: options->block_bytes = (uint32_t)parse_number(value, 512, 4096); break;
-	case SERIAL: options->serial = value; break;
-	case MEMORY: options->memory = true; break;
-	case PATTERN: options->pattern = parse_keyword(value, patterns); break;
-	case READ_ONLY: options->read_only = true; break;
-	case ATTENTION: options->unit_attention = true; break;
-	case TPGT: options->tpgt_per_portal = true; break;
-	case HEADER: options->header_digest = parse_keyword(value, modes); break;
-	case DATA: options->data_digest = parse_keyword(value, modes); break;
-	case IMMEDIATE: options->immediate_data = parse_keyword(value, answers); break;
-	case INITIAL: options->initial_r2t = parse_keyword(value, answers); break;
-	case MAX_RECV: options->max_recv = (uint32_t)parse_number(value, 512, 0xffffff); break;
-	case FIRST: options->first_burst = (uint32_t)parse_number(value, 512, 0xffffff); break;
-	case BURST: options->max_burst = (uint32_t)parse_number(value, 512, 0xffffff); break;
-	case R2T: options->max_r2t = (uint32_t)parse_number(value, 1, 65535); break;
-	case WINDOW: options->window = (uint32_t)parse_number(value, 1, 65536); break;
-	case STAT_SN: options->first_stat_sn = (uint32_t)parse_number(value, 0, UINT32_MAX); break;
-	case LENIENT: options->lenient = true; break;
-	case DIE: options->die_with_parent = true; break;
+	case NAME:
+		options->target_name = value;
+		break;
+	case TARGETS:
+		options->targets = (uint32_t)parse_number(value, 1, 100000);
+		break;
+	case DISTINCT:
+		options->distinct = true;
+		break;
+	case LUNS:
+		options->luns = (uint32_t)parse_number(value, 1, 16384);
+		break;
+	case SIZE:
+		options->size_bytes = parse_number(value, 4096, 1ull << 50);
+		break;
+	case BLOCK:
+		options->block_bytes = (uint32_t)parse_number(value, 512, 4096);
+		break;
+	case SERIAL:
+		options->serial = value;
+		break;
+	case MEMORY:
+		options->memory = true;
+		break;
+	case PATTERN:
+		options->pattern = parse_keyword(value, patterns);
+		break;
+	case READ_ONLY:
+		options->read_only = true;
+		break;
+	case ATTENTION:
+		options->unit_attention = true;
+		break;
+	case TPGT:
+		options->tpgt_per_portal = true;
+		break;
+	case HEADER:
+		options->header_digest = parse_keyword(value, modes);
+		break;
+	case DATA:
+		options->data_digest = parse_keyword(value, modes);
+		break;
+	case IMMEDIATE:
+		options->immediate_data = parse_keyword(value, answers);
+		break;
+	case INITIAL:
+		options->initial_r2t = parse_keyword(value, answers);
+		break;
+	case MAX_RECV:
+		options->max_recv = (uint32_t)parse_number(value, 512, 0xffffff);
+		break;
+	case FIRST:
+		options->first_burst = (uint32_t)parse_number(value, 512, 0xffffff);
+		break;
+	case BURST:
+		options->max_burst = (uint32_t)parse_number(value, 512, 0xffffff);
+		break;
+	case R2T:
+		options->max_r2t = (uint32_t)parse_number(value, 1, 65535);
+		break;
+	case WINDOW:
+		options->window = (uint32_t)parse_number(value, 1, 65536);
+		break;
+	case STAT_SN:
+		options->first_stat_sn = (uint32_t)parse_number(value, 0, UINT32_MAX);
+		break;
+	case LENIENT:
+		options->lenient = true;
+		break;
+	case DIE:
+		options->die_with_parent = true;
+		break;
 	case MUTE:
 		options->has_mute = true;
 		options->mute_block = parse_number(value, 0, 1ull << 50);
 		break;
-	case HELP: fputs(usage, stdout); exit(0);
-	default: fputs(usage, stderr); exit(2);
+	case HELP:
+		fputs(usage, stdout);
+		exit(0);
+	default:
+		fputs(usage, stderr);
+		exit(2);
 	}
 }
 
@@ -153,7 +246,8 @@ static void open_listener(struct target *target, const char *text)
 	listener->address = (struct sockaddr_in){ .sin_family = AF_INET,
 						  .sin_port = htons((uint16_t)port) };
 	inet_pton(AF_INET, address, &listener->address.sin_addr);
-	listener->tpgt = target->options.tpgt_per_portal ? (uint16_t)(target->listener_count + 1) : 1;
+	listener->tpgt = target->options.tpgt_per_portal ? (uint16_t)(target->listener_count + 1)
+							 : 1;
 	listener->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	setsockopt(listener->fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(listener->fd, (struct sockaddr *)&listener->address, bytes) ||
@@ -232,12 +326,22 @@ static void report(const struct target *target)
 int main(int argc, char **argv)
 {
 	static struct target target = { .options = {
-		.target_name = "iqn.2026-01.org.example:null", .targets = 1, .luns = 1,
-		.size_bytes = 1ull << 30, .block_bytes = 512, .serial = "null",
-		.header_digest = DIGEST_ACCEPT, .data_digest = DIGEST_ACCEPT,
-		.immediate_data = true, .max_recv = 262144, .first_burst = 65536,
-		.max_burst = 1048576, .max_r2t = 8, .window = 1024, .first_stat_sn = 1,
-	} };
+						.target_name = "iqn.2026-01.org.example:null",
+						.targets = 1,
+						.luns = 1,
+						.size_bytes = 1ull << 30,
+						.block_bytes = 512,
+						.serial = "null",
+						.header_digest = DIGEST_ACCEPT,
+						.data_digest = DIGEST_ACCEPT,
+						.immediate_data = true,
+						.max_recv = 262144,
+						.first_burst = 65536,
+						.max_burst = 1048576,
+						.max_r2t = 8,
+						.window = 1024,
+						.first_stat_sn = 1,
+					} };
 	const struct rlimit files = { 65536, 65536 };
 	sigset_t signals;
 	int option;

@@ -122,8 +122,8 @@ static void wait_for_writable(struct target *target, struct connection *connecti
  * Send as much as the socket accepts. Returns the number of entries sent completely, and advances
  * the next entry to its first unsent byte.
  */
-static size_t send_vector(struct target *target, struct connection *connection,
-			  struct iovec *iov, size_t count)
+static size_t send_vector(struct target *target, struct connection *connection, struct iovec *iov,
+			  size_t count)
 {
 	size_t at = 0;
 
@@ -194,7 +194,8 @@ void output_flush(struct target *target, struct connection *connection)
 
 	if (connection->pending) {
 		connection->pending_at +=
-			send_vector(target, connection, connection->pending + connection->pending_at,
+			send_vector(target, connection,
+				    connection->pending + connection->pending_at,
 				    connection->pending_count - connection->pending_at);
 		if (connection->dead || connection->pending_at < connection->pending_count)
 			return;
@@ -206,7 +207,8 @@ void output_flush(struct target *target, struct connection *connection)
 		return;
 	}
 	if (output->count && !connection->dead) {
-		const size_t sent_count = send_vector(target, connection, output->iov, output->count);
+		const size_t sent_count = send_vector(target, connection, output->iov,
+						      output->count);
 
 		if (sent_count < output->count && !connection->dead)
 			save_unsent(target, connection, sent_count);

@@ -11,7 +11,15 @@
 #define ILLEGAL_REQUEST 0x05
 #define KEYS_MAX 256 /* our limit */
 
-enum service_out { REGISTER, RESERVE, RELEASE, CLEAR, PREEMPT, PREEMPT_AND_ABORT, REGISTER_AND_IGNORE };
+enum service_out {
+	REGISTER,
+	RESERVE,
+	RELEASE,
+	CLEAR,
+	PREEMPT,
+	PREEMPT_AND_ABORT,
+	REGISTER_AND_IGNORE
+};
 enum service_in { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
 
 /** An I_T nexus: an initiator port and a target portal group. It persists across connections. */
@@ -29,7 +37,7 @@ struct registration {
 
 struct reservations {
 	uint32_t generation;
-	uint8_t type; /* reservation type; 0: no reservation */
+	uint8_t type;    /* reservation type; 0: no reservation */
 	uint32_t holder; /* index into registrations; unused for all-registrants types */
 	uint32_t count;
 	struct registration registrations[KEYS_MAX];
@@ -72,7 +80,8 @@ static bool holds(const struct reservations *all, const struct registration *reg
 	       (is_all_registrants(all->type) || &all->registrations[all->holder] == registration);
 }
 
-bool reserve_allows_access(const struct unit *unit, const struct connection *connection, bool changes)
+bool reserve_allows_access(const struct unit *unit, const struct connection *connection,
+			   bool changes)
 {
 	struct reservations *all = unit->reservations;
 	const struct registration *own;
@@ -108,8 +117,8 @@ static uint8_t set_key(struct reservations *all, const struct connection *connec
 	else if (key && all->count == KEYS_MAX)
 		return RESERVATION_CONFLICT;
 	else if (key)
-		all->registrations[all->count++] =
-			(struct registration){ nexus_of(connection), key };
+		all->registrations[all->count++] = (struct registration){ nexus_of(connection),
+									  key };
 	return 0;
 }
 
@@ -138,10 +147,12 @@ static void notify_preempted(struct target *target, const struct nexus *victim, 
  * If @key identifies the reservation holder, the caller acquires the reservation.
  */
 static void preempt(struct target *target, struct reservations *all,
-		    const struct connection *connection, uint64_t key, uint8_t type, uint32_t number)
+		    const struct connection *connection, uint64_t key, uint8_t type,
+		    uint32_t number)
 {
-	const bool takes = all->type && (is_all_registrants(all->type) ? key == 0 :
-					 all->registrations[all->holder].key == key);
+	const bool takes = all->type && (is_all_registrants(all->type)
+						 ? key == 0
+						 : all->registrations[all->holder].key == key);
 	const struct nexus self = nexus_of(connection);
 
 	all->generation++;

@@ -15,12 +15,33 @@
 #define RESERVATION_CONFLICT 0x18
 
 enum operation {
-	TEST_UNIT_READY = 0x00, REQUEST_SENSE = 0x03, INQUIRY = 0x12, MODE_SENSE_6 = 0x1a,
-	READ_CAPACITY_10 = 0x25, READ_6 = 0x08, READ_10 = 0x28, READ_12 = 0xa8, READ_16 = 0x88,
-	WRITE_6 = 0x0a, WRITE_10 = 0x2a, WRITE_12 = 0xaa, WRITE_16 = 0x8a, WRITE_VERIFY_10 = 0x2e,
-	WRITE_VERIFY_16 = 0x8e, VERIFY_10 = 0x2f, VERIFY_16 = 0x8f, SYNCHRONIZE_10 = 0x35,
-	SYNCHRONIZE_16 = 0x91, UNMAP = 0x42, WRITE_SAME_10 = 0x41, WRITE_SAME_16 = 0x93,
-	PERSISTENT_RESERVE_IN = 0x5e, PERSISTENT_RESERVE_OUT = 0x5f, MODE_SENSE_10 = 0x5a, SERVICE_ACTION_IN = 0x9e, REPORT_LUNS = 0xa0,
+	TEST_UNIT_READY = 0x00,
+	REQUEST_SENSE = 0x03,
+	INQUIRY = 0x12,
+	MODE_SENSE_6 = 0x1a,
+	READ_CAPACITY_10 = 0x25,
+	READ_6 = 0x08,
+	READ_10 = 0x28,
+	READ_12 = 0xa8,
+	READ_16 = 0x88,
+	WRITE_6 = 0x0a,
+	WRITE_10 = 0x2a,
+	WRITE_12 = 0xaa,
+	WRITE_16 = 0x8a,
+	WRITE_VERIFY_10 = 0x2e,
+	WRITE_VERIFY_16 = 0x8e,
+	VERIFY_10 = 0x2f,
+	VERIFY_16 = 0x8f,
+	SYNCHRONIZE_10 = 0x35,
+	SYNCHRONIZE_16 = 0x91,
+	UNMAP = 0x42,
+	WRITE_SAME_10 = 0x41,
+	WRITE_SAME_16 = 0x93,
+	PERSISTENT_RESERVE_IN = 0x5e,
+	PERSISTENT_RESERVE_OUT = 0x5f,
+	MODE_SENSE_10 = 0x5a,
+	SERVICE_ACTION_IN = 0x9e,
+	REPORT_LUNS = 0xa0,
 };
 
 void scsi_sense(struct scsi_reply *out, uint8_t key, uint8_t asc, uint8_t ascq)
@@ -43,28 +64,36 @@ static uint64_t capacity_blocks(const struct target *target)
 struct unit *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun)
 {
 	const uint32_t number = (uint32_t)(lun >> 48 & 0x3fff);
-	const uint32_t first =
-		target->options.distinct ? connection->target_index * target->options.luns : 0;
+	const uint32_t first = target->options.distinct
+				       ? connection->target_index * target->options.luns
+				       : 0;
 
-	return number < target->options.luns && !(lun << 16) ? &target->units[first + number] : NULL;
+	return number < target->options.luns && !(lun << 16) ? &target->units[first + number]
+							     : NULL;
 }
 
 bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out)
 {
 	switch (cdb[0]) {
-	case READ_10: case WRITE_10: case WRITE_VERIFY_10:
+	case READ_10:
+	case WRITE_10:
+	case WRITE_VERIFY_10:
 		out->block = get32(cdb + 2);
 		out->blocks = get16(cdb + 7);
 		break;
-	case READ_16: case WRITE_16: case WRITE_VERIFY_16:
+	case READ_16:
+	case WRITE_16:
+	case WRITE_VERIFY_16:
 		out->block = get64(cdb + 2);
 		out->blocks = get32(cdb + 10);
 		break;
-	case READ_12: case WRITE_12:
+	case READ_12:
+	case WRITE_12:
 		out->block = get32(cdb + 2);
 		out->blocks = get32(cdb + 6);
 		break;
-	case READ_6: case WRITE_6:
+	case READ_6:
+	case WRITE_6:
 		out->block = get24(cdb + 1) & 0x1fffff;
 		out->blocks = cdb[4] ? cdb[4] : 256;
 		break;
@@ -101,7 +130,7 @@ static bool touches_blocks(const uint8_t *cdb)
 }
 
 bool scsi_precheck(struct target *target, const struct connection *connection, uint64_t lun,
-		const uint8_t *cdb, struct scsi_reply *out)
+		   const uint8_t *cdb, struct scsi_reply *out)
 {
 	const uint32_t number = (uint32_t)(lun >> 48 & 0x3fff);
 	struct scsi_extent extent;
@@ -115,7 +144,8 @@ bool scsi_precheck(struct target *target, const struct connection *connection, u
 	else if (number < 64 && connection->preempted >> number & 1)
 		scsi_sense(out, UNIT_ATTENTION, 0x2a, 0x05);
 	else if (touches_blocks(cdb) &&
-		 !reserve_allows_access(scsi_find_lun(target, connection, lun), connection, modifies_data(cdb)))
+		 !reserve_allows_access(scsi_find_lun(target, connection, lun), connection,
+					modifies_data(cdb)))
 		out->status = RESERVATION_CONFLICT;
 	else if (target->options.read_only && modifies_data(cdb))
 		scsi_sense(out, DATA_PROTECT, 0x27, 0x00);
@@ -180,7 +210,7 @@ static uint32_t page_83(struct target *target, struct connection *connection, ui
 }
 
 static uint32_t vpd_page(struct target *target, struct connection *connection, uint8_t page,
-			   uint8_t *data, const struct unit *unit)
+			 uint8_t *data, const struct unit *unit)
 {
 	static const uint8_t pages[] = { 0x00, 0x80, 0x83, 0xb0, 0xb1, 0xb2 };
 	uint32_t bytes;
@@ -199,12 +229,12 @@ static uint32_t vpd_page(struct target *target, struct connection *connection, u
 		bytes = page_83(target, connection, data, unit);
 		break;
 	case 0xb0:
-		put16(data + 6, 8);                  /* optimal granularity */
-		put32(data + 8, 32768);              /* maximum transfer, blocks */
-		put32(data + 12, 2048);              /* optimal transfer */
-		put32(data + 20, 0xffffffff);        /* UNMAP: LBA count */
-		put32(data + 24, 256);               /* UNMAP: descriptors */
-		put64(data + 36, 0x100000);          /* WRITE SAME, blocks */
+		put16(data + 6, 8);           /* optimal granularity */
+		put32(data + 8, 32768);       /* maximum transfer, blocks */
+		put32(data + 12, 2048);       /* optimal transfer */
+		put32(data + 20, 0xffffffff); /* UNMAP: LBA count */
+		put32(data + 24, 256);        /* UNMAP: descriptors */
+		put64(data + 36, 0x100000);   /* WRITE SAME, blocks */
 		bytes = 64;
 		break;
 	case 0xb1:
@@ -306,12 +336,20 @@ static void report_luns(struct target *target, struct scsi_reply *out)
 static uint32_t allocation_length(const uint8_t *cdb)
 {
 	switch (cdb[0]) {
-	case INQUIRY: return get16(cdb + 3);
-	case REPORT_LUNS: return get32(cdb + 6);
-	case MODE_SENSE_6: case REQUEST_SENSE: return cdb[4];
-	case MODE_SENSE_10: case PERSISTENT_RESERVE_IN: return get16(cdb + 7);
-	case SERVICE_ACTION_IN: return get32(cdb + 10);
-	default: return UINT32_MAX;
+	case INQUIRY:
+		return get16(cdb + 3);
+	case REPORT_LUNS:
+		return get32(cdb + 6);
+	case MODE_SENSE_6:
+	case REQUEST_SENSE:
+		return cdb[4];
+	case MODE_SENSE_10:
+	case PERSISTENT_RESERVE_IN:
+		return get16(cdb + 7);
+	case SERVICE_ACTION_IN:
+		return get32(cdb + 10);
+	default:
+		return UINT32_MAX;
 	}
 }
 
@@ -324,8 +362,14 @@ void scsi_execute(struct target *target, struct connection *connection, uint64_t
 	*out = (struct scsi_reply){ .data = output_scratch(target, most) };
 	memset(out->data, 0, most);
 	switch (cdb[0]) {
-	case TEST_UNIT_READY: case SYNCHRONIZE_10: case SYNCHRONIZE_16: case VERIFY_10:
-	case VERIFY_16: case UNMAP: case WRITE_SAME_10: case WRITE_SAME_16:
+	case TEST_UNIT_READY:
+	case SYNCHRONIZE_10:
+	case SYNCHRONIZE_16:
+	case VERIFY_10:
+	case VERIFY_16:
+	case UNMAP:
+	case WRITE_SAME_10:
+	case WRITE_SAME_16:
 		break;
 	case REQUEST_SENSE:
 		out->data[0] = 0x70;
@@ -335,10 +379,12 @@ void scsi_execute(struct target *target, struct connection *connection, uint64_t
 	case INQUIRY:
 		inquiry(target, connection, cdb, unit, out);
 		break;
-	case MODE_SENSE_6: case MODE_SENSE_10:
+	case MODE_SENSE_6:
+	case MODE_SENSE_10:
 		mode_sense(target, cdb, out);
 		break;
-	case READ_CAPACITY_10: case SERVICE_ACTION_IN:
+	case READ_CAPACITY_10:
+	case SERVICE_ACTION_IN:
 		read_capacity(target, cdb, out);
 		break;
 	case PERSISTENT_RESERVE_IN:
@@ -368,7 +414,8 @@ void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, co
 	if (!unit || !unit->data)
 		return;
 	if (cdb[0] == UNMAP) {
-		for (uint32_t at = 8; at + 16 <= bytes && at + 16 <= 8u + get16(data + 2); at += 16) {
+		for (uint32_t at = 8; at + 16 <= bytes && at + 16 <= 8u + get16(data + 2);
+		     at += 16) {
 			block = get64(data + at);
 			blocks = get32(data + at + 8);
 			if (in_range(target, block, blocks))

@@ -17,9 +17,9 @@
 #define LISTENERS_MAX 64
 #define STAGING_BYTES (512u << 10) /* receive buffer for one recv() */
 #define HEADER_MAX (BHS_BYTES + 255 * 4 + 4)
-#define TEXT_MAX (64u << 10) /* limit for a login or text request, including continuations */
+#define TEXT_MAX (64u << 10)   /* limit for a login or text request, including continuations */
 #define DATA_IN_MAX (1u << 20) /* limit for one Data-In PDU; the initiator may set a lower one */
-#define WRITES_MAX 4096      /* incomplete writes per connection */
+#define WRITES_MAX 4096        /* incomplete writes per connection */
 
 enum pattern { PATTERN_CONSTANT, PATTERN_OFFSET };
 
@@ -31,9 +31,9 @@ struct options {
 	const char *listen[LISTENERS_MAX]; /* ADDRESS:PORT, port 0 = any */
 	size_t listen_count;
 	const char *target_name;
-	uint32_t targets;     /* if more than one, they are named NAME:0 .. NAME:N-1 */
-	uint32_t luns;        /* LUNs per target; all targets share them unless ->distinct */
-	bool distinct;        /* each target has separate logical units */
+	uint32_t targets; /* if more than one, they are named NAME:0 .. NAME:N-1 */
+	uint32_t luns;    /* LUNs per target; all targets share them unless ->distinct */
+	bool distinct;    /* each target has separate logical units */
 	uint64_t size_bytes;
 	uint32_t block_bytes; /* 512 or 4096 */
 	const char *serial;
@@ -61,7 +61,7 @@ struct listener {
 
 /** Data and reservations of one logical unit. */
 struct unit {
-	uint8_t *data; /* size_bytes long; NULL: writes are discarded */
+	uint8_t *data;                     /* size_bytes long; NULL: writes are discarded */
 	struct reservations *reservations; /* NULL until the first PERSISTENT RESERVE OUT */
 };
 
@@ -105,16 +105,16 @@ struct write_task {
 	bool unsolicited; /* unsolicited Data-Out (TTT ffffffffh) is expected */
 	uint32_t itt;
 	uint64_t lun;
-	uint64_t offset;        /* byte offset in the LUN */
-	uint32_t length;        /* bytes the command writes */
-	uint32_t received;      /* bytes received, in order */
-	uint32_t requested;     /* bytes requested by R2T or sent unsolicited */
+	uint64_t offset;    /* byte offset in the LUN */
+	uint32_t length;    /* bytes the command writes */
+	uint32_t received;  /* bytes received, in order */
+	uint32_t requested; /* bytes requested by R2T or sent unsolicited */
 	uint32_t r2t_sn, r2t_outstanding;
 	uint32_t data_sn;       /* next DataSN in the current burst */
 	uint32_t expected_data; /* Expected Data Transfer Length, for the residual */
 	uint32_t burst_end;     /* end offset of the current burst */
 	uint8_t cdb[16];
-	uint8_t *parameters;    /* parameter list, such as for UNMAP; NULL for block data */
+	uint8_t *parameters; /* parameter list, such as for UNMAP; NULL for block data */
 };
 
 /** Text of a login or text exchange, which may span several PDUs. */
@@ -129,8 +129,8 @@ struct text {
 struct arrival {
 	bool active;
 	uint8_t header[HEADER_MAX];
-	size_t header_bytes;  /* header bytes received so far */
-	uint32_t data_left;   /* remaining bytes of data, padding and digest */
+	size_t header_bytes; /* header bytes received so far */
+	uint32_t data_left;  /* remaining bytes of data, padding and digest */
 	uint32_t data_bytes, seen;
 	uint32_t crc;
 	uint8_t crc_wire[4];
@@ -180,7 +180,7 @@ void connection_close(struct target *target, struct connection *connection);
 void violation(struct target *target, struct connection *connection, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void set_sequence_numbers(struct target *target, struct connection *connection, uint8_t *bhs,
-		     bool takes_stat_sn);
+			  bool takes_stat_sn);
 uint8_t *answer(struct target *target, struct connection *connection, enum opcode opcode,
 		const uint8_t *request);
 
@@ -221,7 +221,8 @@ struct scsi_extent {
  * LUN.
  * @changes: the command modifies data
  */
-bool reserve_allows_access(const struct unit *unit, const struct connection *connection, bool changes);
+bool reserve_allows_access(const struct unit *unit, const struct connection *connection,
+			   bool changes);
 /** reserve_out - execute PERSISTENT RESERVE OUT with the parameter list @data. */
 void reserve_out(struct target *target, struct connection *connection, uint64_t lun,
 		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_reply *out);
@@ -229,7 +230,8 @@ void reserve_out(struct target *target, struct connection *connection, uint64_t 
 void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_reply *out);
 
 void scsi_sense(struct scsi_reply *out, uint8_t key, uint8_t asc, uint8_t ascq);
-struct unit *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun);
+struct unit *scsi_find_lun(struct target *target, const struct connection *connection,
+			   uint64_t lun);
 /** scsi_extent - decode a READ or WRITE CDB of any length. Returns false for other commands. */
 bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out);
 /**
@@ -242,7 +244,7 @@ bool scsi_takes_parameters(const uint8_t *cdb);
  * false. Changes no target state.
  */
 bool scsi_precheck(struct target *target, const struct connection *connection, uint64_t lun,
-		const uint8_t *cdb, struct scsi_reply *out);
+		   const uint8_t *cdb, struct scsi_reply *out);
 /** scsi_execute - execute a command that has no data-out and does not read blocks. */
 void scsi_execute(struct target *target, struct connection *connection, uint64_t lun,
 		  const uint8_t *cdb, struct scsi_reply *out);

@@ -88,8 +88,11 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 		return NULL;
 	arrival->has_task = true;
 	*task = (struct write_task){
-		.used = true, .unsolicited = !(bhs[AT_FLAGS] & FLAG_FINAL),
-		.itt = get32(bhs + AT_ITT), .lun = get64(bhs + AT_LUN), .expected_data = expected,
+		.used = true,
+		.unsolicited = !(bhs[AT_FLAGS] & FLAG_FINAL),
+		.itt = get32(bhs + AT_ITT),
+		.lun = get64(bhs + AT_LUN),
+		.expected_data = expected,
 		.offset = extent.block * target->options.block_bytes,
 		.length = blocks ? extent.blocks * target->options.block_bytes : expected,
 		.burst_end = parameters->first_burst,
@@ -105,7 +108,7 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 	if (task->burst_end > task->length)
 		task->burst_end = task->length;
 	arrival->sink = arrival->data_bytes <= task->length ? sink(target, connection, task, 0)
-							     : NULL;
+							    : NULL;
 	return task;
 }
 
@@ -209,8 +212,9 @@ void write_begin_data_out(struct target *target, struct connection *connection)
 		return;
 	}
 	if (unsolicited != task->unsolicited)
-		return violation(target, connection, "Data-Out %s", unsolicited
-				 ? "unasked, but the command was final" : "before the first burst ended");
+		return violation(target, connection, "Data-Out %s",
+				 unsolicited ? "unasked, but the command was final"
+					     : "before the first burst ended");
 	if (!unsolicited && !task->data_sn) {
 		task->burst_end = task->received + connection->parameters.max_burst;
 		if (task->burst_end > task->requested)
@@ -220,10 +224,11 @@ void write_begin_data_out(struct target *target, struct connection *connection)
 		return violation(target, connection, "DataSN %u, expected %u", get32(bhs + 36),
 				 task->data_sn);
 	if (offset != task->received || offset + arrival->data_bytes > task->burst_end)
-		return violation(target, connection, "Data-Out of %u bytes at %u, expected %u to %u",
+		return violation(target, connection,
+				 "Data-Out of %u bytes at %u, expected %u to %u",
 				 arrival->data_bytes, offset, task->received, task->burst_end);
-	if (!unsolicited && !(bhs[AT_FLAGS] & FLAG_FINAL) !=
-				    (offset + arrival->data_bytes < task->burst_end))
+	if (!unsolicited &&
+	    !(bhs[AT_FLAGS] & FLAG_FINAL) != (offset + arrival->data_bytes < task->burst_end))
 		return violation(target, connection, "F bit at %u of a burst to %u",
 				 offset + arrival->data_bytes, task->burst_end);
 	arrival->has_task = true;

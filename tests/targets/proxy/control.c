@@ -48,7 +48,7 @@ static void path_refuse(struct path *path)
 enum ending { BY_RESET, BY_FIN };
 
 static unsigned int close_pairs(struct proxy *proxy, struct path *path, enum ending ending,
-			      unsigned int limit)
+				unsigned int limit)
 {
 	unsigned int count = 0;
 	struct pair *next;
@@ -139,8 +139,8 @@ static int run_command(struct proxy *proxy, struct path *path, char **words, uns
 	else if (!strcmp(command, "blackhole"))
 		path->plan[0].stopped = path->plan[1].stopped = true;
 	else if (!strcmp(command, "delay") && words[1])
-		path->plan[0].delay_ms = path->plan[1].delay_ms =
-			(uint32_t)strtoul(words[1], NULL, 0);
+		path->plan[0].delay_ms = path->plan[1].delay_ms = (uint32_t)strtoul(words[1], NULL,
+										    0);
 	else if (!strcmp(command, "cut") && words[1]) {
 		path->cutting = true;
 		path->cut_after = strtoull(words[1], NULL, 0);

@@ -10,8 +10,8 @@
  *
  * Returns the new number of bytes.
  */
-size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
-		  size_t bytes)
+size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction,
+		     uint8_t *data, size_t bytes)
 {
 	struct fault_plan *plan = &path->plan[direction];
 

@@ -169,9 +169,15 @@ static void serve(struct proxy *proxy)
 int main(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "control", 1, NULL, 'c' }, { "path", 1, NULL, 'p' }, { "rewrite", 0, NULL, 'r' },
-		{ "log", 1, NULL, 'l' }, { "seed", 1, NULL, 's' }, { "send", 1, NULL, 'x' },
-		{ "die-with-parent", 0, NULL, 'd' }, { "help", 0, NULL, 'h' }, { 0 },
+		{ "control", 1, NULL, 'c' },
+		{ "path", 1, NULL, 'p' },
+		{ "rewrite", 0, NULL, 'r' },
+		{ "log", 1, NULL, 'l' },
+		{ "seed", 1, NULL, 's' },
+		{ "send", 1, NULL, 'x' },
+		{ "die-with-parent", 0, NULL, 'd' },
+		{ "help", 0, NULL, 'h' },
+		{ 0 },
 	};
 	const struct rlimit files = { 65536, 65536 };
 	static struct proxy proxy = { .random_state = 88172645463325252ull };
@@ -180,15 +186,32 @@ int main(int argc, char **argv)
 
 	while ((option = getopt_long(argc, argv, "+", options, NULL)) != -1) {
 		switch (option) {
-		case 'c': proxy.control_path = optarg; break;
-		case 'p': bad |= add_path(&proxy, optarg); break;
-		case 'r': proxy.rewrite = true; break;
-		case 'l': proxy.log = fopen(optarg, "ae"); break;
-		case 's': proxy.random_state ^= strtoull(optarg, NULL, 0) << 20; break;
-		case 'x': send_to = optarg; break;
-		case 'd': prctl(PR_SET_PDEATHSIG, SIGTERM); break;
-		case 'h': fputs(usage, stdout); return 0;
-		default: bad = 1;
+		case 'c':
+			proxy.control_path = optarg;
+			break;
+		case 'p':
+			bad |= add_path(&proxy, optarg);
+			break;
+		case 'r':
+			proxy.rewrite = true;
+			break;
+		case 'l':
+			proxy.log = fopen(optarg, "ae");
+			break;
+		case 's':
+			proxy.random_state ^= strtoull(optarg, NULL, 0) << 20;
+			break;
+		case 'x':
+			send_to = optarg;
+			break;
+		case 'd':
+			prctl(PR_SET_PDEATHSIG, SIGTERM);
+			break;
+		case 'h':
+			fputs(usage, stdout);
+			return 0;
+		default:
+			bad = 1;
 		}
 	}
 	if (!bad && send_to && optind < argc)

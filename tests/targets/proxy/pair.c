@@ -16,7 +16,8 @@ static int connect_to(const struct sockaddr_in *address)
 	const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) && errno != EINPROGRESS) {
+	if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) &&
+	    errno != EINPROGRESS) {
 		close(fd);
 		return -1;
 	}
@@ -50,9 +51,8 @@ void pair_accept(struct proxy *proxy, struct path *path)
 	pair->silent = path->silent;
 	pair->connecting = !path->silent;
 	pair->side[TO_INITIATOR] = (struct side){ .pair = pair, .fd = fd };
-	pair->side[TO_TARGET] = (struct side){
-		.pair = pair, .fd = path->silent ? -1 : connect_to(&path->target)
-	};
+	pair->side[TO_TARGET] =
+		(struct side){ .pair = pair, .fd = path->silent ? -1 : connect_to(&path->target) };
 	for (int i = 0; i < 2; i++) {
 		struct epoll_event event = { .data.ptr = &pair->side[i] };
 
@@ -139,7 +139,7 @@ void pair_update(struct proxy *proxy, struct pair *pair)
 	for (int i = 0; i < 2 && !pair->dead; i++) {
 		struct side *side = &pair->side[i];
 		const enum direction outbound = (enum direction)i;
-		const enum direction inbound = (enum direction)!i;
+		const enum direction inbound = (enum direction) !i;
 		const struct flow *flow = &pair->flow[inbound];
 		struct epoll_event event = { .data.ptr = side };
 
@@ -306,7 +306,7 @@ void pair_on_ready(struct proxy *proxy, struct side *side, uint32_t events)
 			return;
 		}
 	} else if (events & (EPOLLIN | EPOLLERR | EPOLLHUP)) {
-		receive(proxy, pair, (enum direction)!outbound);
+		receive(proxy, pair, (enum direction) !outbound);
 	}
 	if (!pair->dead && (events & EPOLLOUT))
 		send_queued(proxy, pair, outbound);

@@ -21,9 +21,9 @@ enum direction { TO_TARGET, TO_INITIATOR };
 
 /** Failure settings for one direction of a path. */
 struct fault_plan {
-	bool stopped;          /* nothing is read or sent */
-	bool dropped;          /* data is read, and so acknowledged, but discarded */
-	uint32_t drip_bytes;   /* rate limit in bytes per tick; 0: no limit */
+	bool stopped;        /* nothing is read or sent */
+	bool dropped;        /* data is read, and so acknowledged, but discarded */
+	uint32_t drip_bytes; /* rate limit in bytes per tick; 0: no limit */
 	uint32_t delay_ms;
 	uint32_t garbage_each; /* overwrite one byte in this many; 0: none */
 	uint32_t inject_bytes; /* insert this many random bytes, once */
@@ -97,8 +97,8 @@ void pair_tick(struct proxy *proxy);
 void pair_free_closed(struct proxy *proxy);
 
 /* harm.c */
-size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
-		  size_t bytes);
+size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction,
+		     uint8_t *data, size_t bytes);
 void rewrite_addresses(const struct proxy *proxy, uint8_t *data, size_t bytes);
 void watch_login(struct proxy *proxy, struct pair *pair, enum direction direction,
 		 const uint8_t *data, size_t bytes);

@@ -8,8 +8,8 @@
 #include "model-events.h"
 
 #define FOREIGN_KEY 0x1122334455660003
-#define KINDS_MAX 2  /* rare event kinds per run */
-#define FILLER_KEYS 1100   /* more keys than fit into a READ KEYS response */
+#define KINDS_MAX 2      /* rare event kinds per run */
+#define FILLER_KEYS 1100 /* more keys than fit into a READ KEYS response */
 
 static uint32_t choose(struct rig *rig, uint32_t count)
 {
@@ -38,9 +38,9 @@ static const char *new_boot_id(void)
 static bool choose_request(struct rig *rig, size_t node, struct dsm_reservation_request *out)
 {
 	static const enum dsm_reservation_op verbs[] = {
-		DSM_RESERVATION_FENCE,	 DSM_RESERVATION_FENCE,	  DSM_RESERVATION_FENCE,
-		DSM_RESERVATION_JOIN,	 DSM_RESERVATION_UNFENCE, DSM_RESERVATION_UNFENCE,
-		DSM_RESERVATION_LEAVE,	 DSM_RESERVATION_VERIFY,  DSM_RESERVATION_REKEY,
+		DSM_RESERVATION_FENCE,   DSM_RESERVATION_FENCE,   DSM_RESERVATION_FENCE,
+		DSM_RESERVATION_JOIN,    DSM_RESERVATION_UNFENCE, DSM_RESERVATION_UNFENCE,
+		DSM_RESERVATION_LEAVE,   DSM_RESERVATION_VERIFY,  DSM_RESERVATION_REKEY,
 		DSM_RESERVATION_RESERVE,
 	};
 	struct dsm_reservation_request order = {
@@ -318,8 +318,10 @@ static void change_pr_out_mode(struct rig *rig, size_t node)
 {
 	const size_t path = choose(rig, (uint32_t)rig->nodes[node].path_count);
 
-	rig->nodes[node].paths[path].pr_out_mode = (enum rig_pr_out_mode)choose(rig, RIG_SILENT + 1);
-	rig_trace(rig, node, "path %zu has temper %d", path + 1, rig->nodes[node].paths[path].pr_out_mode);
+	rig->nodes[node].paths[path].pr_out_mode = (enum rig_pr_out_mode)choose(rig,
+										RIG_SILENT + 1);
+	rig_trace(rig, node, "path %zu has temper %d", path + 1,
+		  rig->nodes[node].paths[path].pr_out_mode);
 }
 
 /*
@@ -337,14 +339,14 @@ static void leave_probe_key(struct rig *rig, size_t node)
 	/* The first attempt receives the unit attention of the login. */
 	for (int i = 0; i < 2 && path->nexus != 0; i++)
 		sim_lun_pr_out(&rig->unit, path->nexus, SCSI_PR_REGISTER, 0, 0,
-				reservation_probe_key((uint32_t)node, (uint8_t)choose(rig, 3)));
+			       reservation_probe_key((uint32_t)node, (uint8_t)choose(rig, 3)));
 	rig_trace(rig, node, "path %zu has the key %016llx", index + 1,
-		(unsigned long long)sim_lun_key(&rig->unit, path->nexus));
+		  (unsigned long long)sim_lun_key(&rig->unit, path->nexus));
 }
 
 static const struct kind {
 	const char *name;
-	void (*prepare)(struct rig *rig);             /* optional */
+	void (*prepare)(struct rig *rig); /* optional */
 	/* optional; used for about one event in five */
 	void (*happen)(struct rig *rig, size_t node);
 } kinds[] = {

@@ -149,7 +149,7 @@ void rig_feed(struct rig *rig, struct rig_node *node, struct dsm_reservation_eve
 	dsm_reservation_view(node->machine, &view);
 	if (todo & DSM_RESERVATION_DO_LOG) {
 		rig_trace(rig, (size_t)(node - rig->nodes), "is %s: %s",
-			dsm_reservation_state_name(view.state), view.reason);
+			  dsm_reservation_state_name(view.state), view.reason);
 		rig_check_state(rig, node);
 	}
 	rig_check_io_permission(rig, node, todo & DSM_RESERVATION_DO_GATE);
@@ -157,8 +157,10 @@ void rig_feed(struct rig *rig, struct rig_node *node, struct dsm_reservation_eve
 		if (node->storing)
 			rig_report_violation(rig, node, "two records at once are to be stored");
 		node->store = *view.record;
-		rig_trace(rig, (size_t)(node - rig->nodes), "stores intent %d%s, %u doubts, generation %u", view.record->intent,
-			view.record->confirmed ? ", confirmed" : "", view.record->doubts, view.record->generation);
+		rig_trace(rig, (size_t)(node - rig->nodes),
+			  "stores intent %d%s, %u doubts, generation %u", view.record->intent,
+			  view.record->confirmed ? ", confirmed" : "", view.record->doubts,
+			  view.record->generation);
 		node->storing = true;
 		node->stored_at_ms = rig_choose_due_ms(rig) + node->disk_ms;
 	}
@@ -392,7 +394,7 @@ struct next {
 };
 
 static void keep_earliest(struct next *next, uint64_t at_ms, enum due due, struct rig_node *node,
-		   void *what)
+			  void *what)
 {
 	if (at_ms < next->at_ms)
 		*next = (struct next){ at_ms, due, node, what };
@@ -405,14 +407,14 @@ static struct next find_next(struct rig *rig, uint64_t until_ms)
 	for (size_t i = 0; i < ARRAY_SIZE(rig->late_commands); i++)
 		if (rig->late_commands[i].at_ms != 0)
 			keep_earliest(&next, rig->late_commands[i].at_ms, DUE_LATE_COMMAND, NULL,
-			       &rig->late_commands[i]);
+				      &rig->late_commands[i]);
 	for (size_t i = 0; i < rig->node_count; i++) {
 		struct rig_node *node = &rig->nodes[i];
 
 		for (size_t k = 0; k < RIG_WRITES_MAX; k++) {
 			if (node->writes[k].phase != RIG_FREE)
 				keep_earliest(&next, node->writes[k].at_ms, DUE_WRITE, node,
-				       &node->writes[k]);
+					      &node->writes[k]);
 		}
 		if (!node->running)
 			continue;

@@ -83,15 +83,15 @@ struct rig_write {
 	uint64_t at_ms;
 	uint32_t path_id;
 	uint32_t nexus;
-	uint32_t aborts;  /* abort count of the nexus when the write was accepted */
+	uint32_t aborts; /* abort count of the nexus when the write was accepted */
 };
 
 struct rig_node {
 	struct dsm_reservation *machine;
 	struct dsm_reservation_config config;
-	bool running; /* the daemon is running */
+	bool running;     /* the daemon is running */
 	uint64_t wake_ms; /* time of the next tick; UINT64_MAX: none */
-	bool blocked; /* I/O fails immediately, as the state machine last reported */
+	bool blocked;     /* I/O fails immediately, as the state machine last reported */
 	struct rig_path paths[RIG_PATHS_MAX];
 	size_t path_count;
 	bool storing;
@@ -99,31 +99,31 @@ struct rig_node {
 	struct dsm_reservation_record store; /* being written to ->disk */
 	struct dsm_reservation_record disk;
 	bool has_disk;
-	int disk_error;  /* result of all further stores; 0: success */
+	int disk_error;   /* result of all further stores; 0: success */
 	uint32_t disk_ms; /* minimum duration of a store */
 	struct rig_write writes[RIG_WRITES_MAX];
-	bool joined;     /* last reported state, ignoring JOINING and UNKNOWN */
-	bool robbed;     /* another node or the LUN removed a key of this node */
-	bool was_absent;    /* the node or its key was temporarily absent */
-	bool keys_uncertain;     /* it cannot know which of its registrations exist */
-	bool preempted;  /* its last key was preempted, and it has not been readmitted */
+	bool joined;         /* last reported state, ignoring JOINING and UNKNOWN */
+	bool robbed;         /* another node or the LUN removed a key of this node */
+	bool was_absent;     /* the node or its key was temporarily absent */
+	bool keys_uncertain; /* it cannot know which of its registrations exist */
+	bool preempted;      /* its last key was preempted, and it has not been readmitted */
 	uint64_t preempted_ms;
-	bool fenced;     /* preempted, and a fence request has reported success */
-	bool preempt_notified;     /* preempted, and the LUN has notified it */
-	bool forgotten;  /* preempted, and then the LUN lost all keys */
-	bool maybe_made_holder;   /* another program on it may have made it the holder */
+	bool fenced;            /* preempted, and a fence request has reported success */
+	bool preempt_notified;  /* preempted, and the LUN has notified it */
+	bool forgotten;         /* preempted, and then the LUN lost all keys */
+	bool maybe_made_holder; /* another program on it may have made it the holder */
 	struct dsm_reservation_request order;
 	struct dsm_reservation_request next_request; /* starts when ->order completes */
 	bool has_next;
-	bool absent;     /* not powered on yet */
-	bool outdated;   /* ->disk was restored from an old backup */
+	bool absent;         /* not powered on yet */
+	bool outdated;       /* ->disk was restored from an old backup */
 	uint32_t steps_left; /* events of this node until its daemon crashes; 0: no crash */
-	bool done;       /* the last request has completed with ->result */
+	bool done;           /* the last request has completed with ->result */
 	int result;
 	uint32_t commands, changes; /* commands sent; PERSISTENT RESERVE OUT among them */
-	uint32_t blocks; /* blocks written to the medium */
-	uint64_t read_keys_ms; /* time of its last READ KEYS */
-	uint64_t first_key_ms;   /* when it last went from no registration to one */
+	uint32_t blocks;            /* blocks written to the medium */
+	uint64_t read_keys_ms;      /* time of its last READ KEYS */
+	uint64_t first_key_ms;      /* when it last went from no registration to one */
 	struct rig_flight flight;
 };
 
@@ -133,20 +133,20 @@ struct rig {
 	struct rig_node nodes[RIG_NODES_MAX];
 	size_t node_count;
 	struct rig_plan plans[RIG_PLANS_MAX];
-	bool group_per_port;   /* each target port is a separate port group */
+	bool group_per_port; /* each target port is a separate port group */
 	struct rig_late_command late_commands[RIG_LATE_COMMANDS_MAX];
-	bool trouble; /* ->choose() may also lose commands or fail them */
+	bool trouble;        /* ->choose() may also lose commands or fail them */
 	bool keys_ambiguous; /* keys are ambiguous: duplicate IDs, truncated lists, old records, APTPL */
-	bool crowded; /* the key list was truncated at times, which hides a missing key */
-	bool late;    /* a command lost with its connection may be executed later */
-	bool slow;    /* a command that times out may be executed long after it was sent */
-	bool deaf;    /* writers see no unit attentions, as above the kernel's SCSI layer */
-	bool trace;   /* print all events to stdout */
+	bool crowded;        /* the key list was truncated at times, which hides a missing key */
+	bool late;           /* a command lost with its connection may be executed later */
+	bool slow;           /* a command that times out may be executed long after it was sent */
+	bool deaf;           /* writers see no unit attentions, as above the kernel's SCSI layer */
+	bool trace;          /* print all events to stdout */
 	/** Return one of @count alternatives; 0 is the one without failures. */
 	uint32_t (*choose)(void *owner, uint32_t count);
 	void *owner;
 	const char *broken; /* the violated invariant; NULL: none so far */
-	size_t failed_node;     /* index of the node that violated it */
+	size_t failed_node; /* index of the node that violated it */
 };
 
 /** Allocate the fixture and its state machines. It can be reused with rig_start(). */
@@ -183,7 +183,7 @@ void rig_run(struct rig *rig, uint64_t ms);
 
 /** Print a line if ->trace is set. */
 __attribute__((format(printf, 3, 4))) void rig_trace(const struct rig *rig, size_t node,
-						   const char *format, ...);
+						     const char *format, ...);
 
 /** Simulate another program that preempts @victim through a registered path of @node. */
 void rig_preempt(struct rig *rig, size_t node, size_t victim);

@@ -26,12 +26,13 @@ static void trace_command(const struct rig *rig, const struct rig_node *node, co
 
 	if (rig->trace)
 		rig_trace(rig, (size_t)(node - rig->nodes),
-			"%s%s %02x/%02x %016" PRIx64 " %016" PRIx64
-			" on path %u: %u/%02x %x/%02x/%02x",
-			what, flight->command.reset ? " reset" : "", cdb[0], cdb[1], get_be64(data),
-			get_be64(data + 8), flight->command.path_id, flight->outcome.transport,
-			flight->outcome.status, flight->outcome.sense.key,
-			flight->outcome.sense.asc, flight->outcome.sense.ascq);
+			  "%s%s %02x/%02x %016" PRIx64 " %016" PRIx64
+			  " on path %u: %u/%02x %x/%02x/%02x",
+			  what, flight->command.reset ? " reset" : "", cdb[0], cdb[1],
+			  get_be64(data), get_be64(data + 8), flight->command.path_id,
+			  flight->outcome.transport, flight->outcome.status,
+			  flight->outcome.sense.key, flight->outcome.sense.asc,
+			  flight->outcome.sense.ascq);
 }
 
 static struct rig_plan *find_plan(struct rig *rig, const struct dsm_reservation_command *command)
@@ -39,8 +40,8 @@ static struct rig_plan *find_plan(struct rig *rig, const struct dsm_reservation_
 	for (size_t i = 0; i < RIG_PLANS_MAX; i++) {
 		struct rig_plan *plan = &rig->plans[i];
 
-		if (plan->times > 0 && plan->reset == command->reset && plan->opcode == command->cdb[0] &&
-		    plan->action == command->cdb[1] &&
+		if (plan->times > 0 && plan->reset == command->reset &&
+		    plan->opcode == command->cdb[0] && plan->action == command->cdb[1] &&
 		    (plan->path_id == 0 || plan->path_id == command->path_id))
 			return plan;
 	}
@@ -91,11 +92,13 @@ static void choose_transient_error(struct rig *rig, struct rig_flight *flight)
 static void refuse(struct rig_flight *flight, enum rig_pr_out_mode pr_out_mode)
 {
 	flight->fate = pr_out_mode == RIG_SILENT ? RIG_LOST : RIG_INJECTED;
-	set_outcome(flight, &(struct sim_response){
-				    .status = pr_out_mode == RIG_BUSY ? SCSI_BUSY : SCSI_TASK_SET_FULL });
+	set_outcome(flight, &(struct sim_response){ .status = pr_out_mode == RIG_BUSY
+								      ? SCSI_BUSY
+								      : SCSI_TASK_SET_FULL });
 }
 
-static void choose_fate(struct rig *rig, struct rig_flight *flight, enum rig_pr_out_mode pr_out_mode)
+static void choose_fate(struct rig *rig, struct rig_flight *flight,
+			enum rig_pr_out_mode pr_out_mode)
 {
 	struct rig_plan *plan = find_plan(rig, &flight->command);
 
@@ -120,7 +123,8 @@ void rig_send(struct rig *rig, struct rig_node *node)
 	struct rig_flight *flight = &node->flight;
 
 	if (flight->phase != RIG_IDLE || !path) {
-		rig_report_violation(rig, node, "a second command, or one for a path that is not there");
+		rig_report_violation(rig, node,
+				     "a second command, or one for a path that is not there");
 		return;
 	}
 	node->commands++;
@@ -162,7 +166,8 @@ static bool execute(struct rig *rig, struct rig_node *node)
 	}
 	if (command.data_out_length > 0)
 		rig_check_removed_keys(rig, node, &before);
-	else if (command.cdb[0] == SCSI_PERSISTENT_RESERVE_IN && command.cdb[1] == SCSI_PR_READ_KEYS)
+	else if (command.cdb[0] == SCSI_PERSISTENT_RESERVE_IN &&
+		 command.cdb[1] == SCSI_PR_READ_KEYS)
 		node->read_keys_ms = rig->now_ms;
 	set_outcome(flight, &answer);
 	flight->data_length = answer.data_length;
@@ -259,13 +264,14 @@ void rig_on_late_command(struct rig *rig, struct rig_late_command *late_command)
 	}
 	if (command->data_out_length == 0 ||
 	    !sim_lun_execute(&rig->unit, late_command->nexus,
-			      &(struct sim_command){ command->cdb, command->data_out,
-						     command->data_out_length, data },
-			      &answer))
+			     &(struct sim_command){ command->cdb, command->data_out,
+						    command->data_out_length, data },
+			     &answer))
 		return;
-	rig_trace(rig, late_command->node, "late comes %02x/%02x %016" PRIx64 " %016" PRIx64 ": %02x",
-		command->cdb[0], command->cdb[1], get_be64(command->data_out),
-		get_be64(command->data_out + 8), answer.status);
+	rig_trace(rig, late_command->node,
+		  "late comes %02x/%02x %016" PRIx64 " %016" PRIx64 ": %02x", command->cdb[0],
+		  command->cdb[1], get_be64(command->data_out), get_be64(command->data_out + 8),
+		  answer.status);
 	rig_note_late_command(rig, node, late_command->nexus, &before);
 	rig_check_removed_keys(rig, node, &before);
 }
@@ -305,7 +311,9 @@ void rig_preempt(struct rig *rig, size_t by, size_t victim)
 		node->maybe_made_holder = true;
 		/* Retry after a unit attention. */
 		while (sim_lun_pr_out(&rig->unit, node->paths[i].nexus, SCSI_PR_PREEMPT,
-				       rig->unit.type, own, key) >> 16 == SCSI_KEY_UNIT_ATTENTION)
+				      rig->unit.type, own, key) >>
+			       16 ==
+		       SCSI_KEY_UNIT_ATTENTION)
 			;
 		rig_check_removed_keys(rig, node, &before);
 		return;

@@ -17,7 +17,7 @@ enum node { A, B };
 #define KEY_A2 rig_key(A, true)
 #define KEY_B rig_key(B, false)
 
-#define SETTLE_MS 3000 /* enough for all work that starts without a delay */
+#define SETTLE_MS 3000  /* enough for all work that starts without a delay */
 #define ORDER_MS 130000 /* upper bound on the duration of a request */
 
 /** Advance the time by @ms, and fail the test if an invariant is violated. */
@@ -58,15 +58,15 @@ static inline int tell_with(struct rig *rig, enum node node,
 	return rig->nodes[node].result;
 }
 
-static inline int tell(struct rig *rig, enum node node, enum dsm_reservation_op verb,
-		       uint64_t key)
+static inline int tell(struct rig *rig, enum node node, enum dsm_reservation_op verb, uint64_t key)
 {
 	return tell_with(rig, node, &(struct dsm_reservation_request){ .verb = verb, .key = key });
 }
 
 static inline int tell_force(struct rig *rig, enum node node, enum dsm_reservation_op verb)
 {
-	return tell_with(rig, node, &(struct dsm_reservation_request){ .verb = verb, .force = true });
+	return tell_with(rig, node,
+			 &(struct dsm_reservation_request){ .verb = verb, .force = true });
 }
 
 /** Try @count writes in sequence, and return the number that reached the medium. */

@@ -26,13 +26,11 @@ struct page {
 	bool simple; /* the LUN must not receive an ORDERED command */
 };
 
-static const struct page plain = {
-	{ 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 0, 0, 0, 0, 0, 0, 1 }, false
-};
-static const struct page lio = {
-	{ 0, 0x83, 0, 20, 1, 3, 0, 16, 0x60, 0x01, 0x40, 0x5a, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 },
-	true
-};
+static const struct page plain = { { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 0, 0, 0, 0, 0, 0, 1 },
+				   false };
+static const struct page lio = { { 0, 0x83, 0, 20, 1, 3, 0, 16, 0x60, 0x01, 0x40, 0x5a,
+				   1, 2,    3, 4,  5, 6, 7, 8,  9,    10,   11,   12 },
+				 true };
 static const struct page lio_vendor = {
 	{ 0, 0x83, 0, 14, 2, 1, 0, 10, 'L', 'I', 'O', '-', 'O', 'R', 'G', ' ', '4', '2' }, true
 };
@@ -41,48 +39,128 @@ struct row {
 	const char *name;
 	struct response answers[RESPONSES_MAX]; /* the last one is repeated */
 	size_t answer_count;
-	int end;                     /* PROVEN or a negative errno */
+	int end; /* PROVEN or a negative errno */
 	uint8_t last_opcode;
 	unsigned int commands;
 	const struct page *page; /* NULL: the LUN has no page 83h */
 };
 
-#define CHECK(key, asc, ascq) { SCSI_CHECK_CONDITION, key, asc, ascq, DSM_TRANSPORT_DELIVERED }
-#define CONFLICT { SCSI_RESERVATION_CONFLICT, 0, 0, 0, DSM_TRANSPORT_DELIVERED }
-#define GOOD { SCSI_GOOD, 0, 0, 0, DSM_TRANSPORT_DELIVERED }
-#define BUSY { SCSI_BUSY, 0, 0, 0, DSM_TRANSPORT_DELIVERED }
-#define REJECTED { 0, 0, 0, 0, DSM_TRANSPORT_REJECTED }
+#define CHECK(key, asc, ascq)                                                 \
+	{                                                                     \
+		SCSI_CHECK_CONDITION, key, asc, ascq, DSM_TRANSPORT_DELIVERED \
+	}
+#define CONFLICT                                                            \
+	{                                                                   \
+		SCSI_RESERVATION_CONFLICT, 0, 0, 0, DSM_TRANSPORT_DELIVERED \
+	}
+#define GOOD                                                \
+	{                                                   \
+		SCSI_GOOD, 0, 0, 0, DSM_TRANSPORT_DELIVERED \
+	}
+#define BUSY                                                \
+	{                                                   \
+		SCSI_BUSY, 0, 0, 0, DSM_TRANSPORT_DELIVERED \
+	}
+#define REJECTED                                   \
+	{                                          \
+		0, 0, 0, 0, DSM_TRANSPORT_REJECTED \
+	}
 
 static const struct row rows[] = {
 	{ "a read that was carried out proves it", { GOOD }, 1, PROVEN, SCSI_READ_16, 1, NULL },
-	{ "unit attentions are in the way only", { CHECK(6, 0x29, 0), CHECK(6, 0x3f, 0x0e), GOOD },
-	  3, PROVEN, SCSI_READ_16, 3, NULL },
-	{ "a medium error was met in its turn", { CHECK(3, 0x11, 0) }, 1, PROVEN, SCSI_READ_16, 1,
+	{ "unit attentions are in the way only",
+	  { CHECK(6, 0x29, 0), CHECK(6, 0x3f, 0x0e), GOOD },
+	  3,
+	  PROVEN,
+	  SCSI_READ_16,
+	  3,
 	  NULL },
-	{ "busy proves nothing, and is waited out", { BUSY, GOOD }, 2, PROVEN,
-	  SCSI_READ_16, 2, NULL },
-	{ "a controller that takes over is waited for", { CHECK(2, 0x04, 0x0a), GOOD }, 2, PROVEN,
-	  SCSI_READ_16, 2, NULL },
-	{ "but not for ever", { CHECK(2, 0x04, 0x0a) }, 1, -EAGAIN, SCSI_SYNCHRONIZE_CACHE_10, 32,
+	{ "a medium error was met in its turn",
+	  { CHECK(3, 0x11, 0) },
+	  1,
+	  PROVEN,
+	  SCSI_READ_16,
+	  1,
 	  NULL },
-	{ "an old unit knows the short read only", { CHECK(5, 0x20, 0), GOOD }, 2, PROVEN,
-	  SCSI_READ_10, 2, NULL },
-	{ "whom a reservation keeps from reading flushes", { CONFLICT, GOOD }, 2, PROVEN,
-	  SCSI_SYNCHRONIZE_CACHE_10, 2, NULL },
-	{ "so does a standby port", { CHECK(2, 0x04, 0x0b), GOOD }, 2, PROVEN,
-	  SCSI_SYNCHRONIZE_CACHE_10, 2, NULL },
-	{ "a reservation that keeps all out leaves it open", { CONFLICT }, 1, -EBADE,
-	  SCSI_SYNCHRONIZE_CACHE_10, 2, NULL },
-	{ "a unit that is gone has no word for it", { CHECK(5, 0x25, 0) }, 1, -ENODEV, SCSI_READ_16,
-	  1, NULL },
-	{ "what the target rejected is asked again", { REJECTED, GOOD }, 2, PROVEN, SCSI_READ_16, 2,
+	{ "busy proves nothing, and is waited out",
+	  { BUSY, GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_READ_16,
+	  2,
+	  NULL },
+	{ "a controller that takes over is waited for",
+	  { CHECK(2, 0x04, 0x0a), GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_READ_16,
+	  2,
+	  NULL },
+	{ "but not for ever",
+	  { CHECK(2, 0x04, 0x0a) },
+	  1,
+	  -EAGAIN,
+	  SCSI_SYNCHRONIZE_CACHE_10,
+	  32,
+	  NULL },
+	{ "an old unit knows the short read only",
+	  { CHECK(5, 0x20, 0), GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_READ_10,
+	  2,
+	  NULL },
+	{ "whom a reservation keeps from reading flushes",
+	  { CONFLICT, GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_SYNCHRONIZE_CACHE_10,
+	  2,
+	  NULL },
+	{ "so does a standby port",
+	  { CHECK(2, 0x04, 0x0b), GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_SYNCHRONIZE_CACHE_10,
+	  2,
+	  NULL },
+	{ "a reservation that keeps all out leaves it open",
+	  { CONFLICT },
+	  1,
+	  -EBADE,
+	  SCSI_SYNCHRONIZE_CACHE_10,
+	  2,
+	  NULL },
+	{ "a unit that is gone has no word for it",
+	  { CHECK(5, 0x25, 0) },
+	  1,
+	  -ENODEV,
+	  SCSI_READ_16,
+	  1,
+	  NULL },
+	{ "what the target rejected is asked again",
+	  { REJECTED, GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_READ_16,
+	  2,
 	  NULL },
 	{ "but not for ever, either", { REJECTED }, 1, -EREMOTEIO, SCSI_READ_16, 31, NULL },
 	{ "a unit that says who it is gets the same", { GOOD }, 1, PROVEN, SCSI_READ_16, 1, &plain },
-	{ "LIO gets no ordered command", { CHECK(6, 0x29, 0), GOOD }, 2, PROVEN, SCSI_READ_16, 2,
+	{ "LIO gets no ordered command",
+	  { CHECK(6, 0x29, 0), GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_READ_16,
+	  2,
 	  &lio },
-	{ "nor does it with another company's number", { CONFLICT, GOOD }, 2, PROVEN,
-	  SCSI_SYNCHRONIZE_CACHE_10, 2, &lio_vendor },
+	{ "nor does it with another company's number",
+	  { CONFLICT, GOOD },
+	  2,
+	  PROVEN,
+	  SCSI_SYNCHRONIZE_CACHE_10,
+	  2,
+	  &lio_vendor },
 };
 
 static void fill_event(const struct response *response, struct dsm_probe_event *event)
@@ -146,8 +224,9 @@ static void check_row(void **state)
 		} else {
 			assert_int_not_equal(row->answers[next].key, SCSI_KEY_UNIT_ATTENTION);
 			assert_int_equal(barrier.command.data_in_length,
-					 barrier.command.cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 ? 0
-											    : 4096);
+					 barrier.command.cdb[0] == SCSI_SYNCHRONIZE_CACHE_10
+						 ? 0
+						 : 4096);
 			assert_int_equal(barrier.ordered, !row->page || !row->page->simple);
 			commands++;
 			fill_event(&row->answers[next], &event);

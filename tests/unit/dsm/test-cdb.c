@@ -42,9 +42,11 @@ static const struct row rows[] = {
 	{ "STOP", 6, { 0x1b } },
 	{ "SYNCHRONIZE CACHE (10)", 10, { 0x35, 0, 0, 0, 0, 1, 0, 0, 2 } },
 	{ "SYNCHRONIZE CACHE (16)", 16, { 0x91, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
-	{ "WRITE SAME (16), zeroes by unmapping", 16,
+	{ "WRITE SAME (16), zeroes by unmapping",
+	  16,
 	  { 0x93, 0x09, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
-	{ "WRITE SAME (16), other bits are not passed on", 16,
+	{ "WRITE SAME (16), other bits are not passed on",
+	  16,
 	  { 0x93, 0x01, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
 	{ "UNMAP", 10, { 0x42, 0, 0, 0, 0, 0, 0, 0, 24 } },
 };
@@ -52,33 +54,57 @@ static const struct row rows[] = {
 static unsigned int build(size_t index, uint8_t *cdb)
 {
 	switch (index) {
-	case 0: return scsi_cdb_read_16(cdb, 0x0102030405060708, 256, false);
-	case 1: return scsi_cdb_read_16(cdb, 1, 8, true);
-	case 2: return scsi_cdb_write_16(cdb, 0x100000000, UINT32_MAX, false);
-	case 3: return scsi_cdb_write_16(cdb, 2, 1, true);
-	case 4: return scsi_cdb_read_10(cdb, 0x12345678, 0x9abc, false);
-	case 5: return scsi_cdb_write_10(cdb, UINT32_MAX, UINT16_MAX, true);
-	case 6: return scsi_cdb_test_unit_ready(cdb);
-	case 7: return scsi_cdb_request_sense(cdb, 252, false);
-	case 8: return scsi_cdb_request_sense(cdb, 18, true);
-	case 9: return scsi_cdb_inquiry(cdb, 96);
-	case 10: return scsi_cdb_inquiry_vpd(cdb, 0x83, 1024);
-	case 11: return scsi_cdb_read_capacity_10(cdb);
-	case 12: return scsi_cdb_read_capacity_16(cdb, 32);
-	case 13: return scsi_cdb_report_luns(cdb, 4096);
-	case 14: return scsi_cdb_mode_sense_6(cdb, 0x08, 192);
-	case 15: return scsi_cdb_mode_sense_10(cdb, 0x3f, 256);
-	case 16: return scsi_cdb_report_target_port_groups(cdb, 1024, false);
-	case 17: return scsi_cdb_report_target_port_groups(cdb, 1024, true);
-	case 18: return scsi_cdb_start_stop(cdb, true);
-	case 19: return scsi_cdb_start_stop(cdb, false);
-	case 20: return scsi_cdb_synchronize_cache_10(cdb, 1, 2);
-	case 21: return scsi_cdb_synchronize_cache_16(cdb, 1, 2);
+	case 0:
+		return scsi_cdb_read_16(cdb, 0x0102030405060708, 256, false);
+	case 1:
+		return scsi_cdb_read_16(cdb, 1, 8, true);
+	case 2:
+		return scsi_cdb_write_16(cdb, 0x100000000, UINT32_MAX, false);
+	case 3:
+		return scsi_cdb_write_16(cdb, 2, 1, true);
+	case 4:
+		return scsi_cdb_read_10(cdb, 0x12345678, 0x9abc, false);
+	case 5:
+		return scsi_cdb_write_10(cdb, UINT32_MAX, UINT16_MAX, true);
+	case 6:
+		return scsi_cdb_test_unit_ready(cdb);
+	case 7:
+		return scsi_cdb_request_sense(cdb, 252, false);
+	case 8:
+		return scsi_cdb_request_sense(cdb, 18, true);
+	case 9:
+		return scsi_cdb_inquiry(cdb, 96);
+	case 10:
+		return scsi_cdb_inquiry_vpd(cdb, 0x83, 1024);
+	case 11:
+		return scsi_cdb_read_capacity_10(cdb);
+	case 12:
+		return scsi_cdb_read_capacity_16(cdb, 32);
+	case 13:
+		return scsi_cdb_report_luns(cdb, 4096);
+	case 14:
+		return scsi_cdb_mode_sense_6(cdb, 0x08, 192);
+	case 15:
+		return scsi_cdb_mode_sense_10(cdb, 0x3f, 256);
+	case 16:
+		return scsi_cdb_report_target_port_groups(cdb, 1024, false);
+	case 17:
+		return scsi_cdb_report_target_port_groups(cdb, 1024, true);
+	case 18:
+		return scsi_cdb_start_stop(cdb, true);
+	case 19:
+		return scsi_cdb_start_stop(cdb, false);
+	case 20:
+		return scsi_cdb_synchronize_cache_10(cdb, 1, 2);
+	case 21:
+		return scsi_cdb_synchronize_cache_16(cdb, 1, 2);
 	case 22:
 		return scsi_cdb_write_same_16(cdb, 1, 2,
 					      SCSI_WRITE_SAME_NDOB | SCSI_WRITE_SAME_UNMAP);
-	case 23: return scsi_cdb_write_same_16(cdb, 1, 2, 0xe0 | SCSI_WRITE_SAME_NDOB);
-	default: return scsi_cdb_unmap(cdb, 24);
+	case 23:
+		return scsi_cdb_write_same_16(cdb, 1, 2, 0xe0 | SCSI_WRITE_SAME_NDOB);
+	default:
+		return scsi_cdb_unmap(cdb, 24);
 	}
 }
 
@@ -95,7 +121,7 @@ static void check_row(void **state)
 static void unmap_list_is_encoded_within_limits(void **state)
 {
 	static const uint8_t expected[] = {
-		0, 38, 0, 32, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1,    0, 0,    0,    2,
+		0, 38, 0, 32, 0, 0, 0, 0, 0, 0, 0, 0, 0,    0,    0,    1,    0, 0, 0, 2,
 		0, 0,  0, 0,  1, 2, 3, 4, 5, 6, 7, 8, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0,
 	};
 	const struct scsi_unmap_range ranges[] = {
@@ -125,15 +151,15 @@ static void lun_numbers_convert_both_ways(void **state)
 		{ 0x00ff000000000000, 0, 255 },
 		{ 0x4100000000000000, 0, 256 },
 		{ 0x7fff000000000000, 0, 16383 },
-		{ 0x4001000000000000, 0, 1 },         /* flat addressing of a small number */
+		{ 0x4001000000000000, 0, 1 },   /* flat addressing of a small number */
 		{ 0x0100000000000000, 0, 256 }, /* LIO's format: two bytes, no address method */
 		{ 0x012c000000000000, 0, 300 },
-		{ 0xd200000500000000, 0, 5 },         /* extended flat space */
+		{ 0xd200000500000000, 0, 5 }, /* extended flat space */
 		{ 0xd201000000000000, 0, 65536 },
 		{ 0xd201000000000001, -EINVAL, 0 },
-		{ 0x0001000100000000, -EINVAL, 0 },   /* two levels */
-		{ 0xc101000000000000, -EINVAL, 0 },   /* REPORT LUNS well-known LUN */
-		{ 0x8001000000000000, -EINVAL, 0 },   /* logical unit addressing */
+		{ 0x0001000100000000, -EINVAL, 0 }, /* two levels */
+		{ 0xc101000000000000, -EINVAL, 0 }, /* REPORT LUNS well-known LUN */
+		{ 0x8001000000000000, -EINVAL, 0 }, /* logical unit addressing */
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(luns); i++) {
@@ -160,7 +186,9 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(unmap_list_is_encoded_within_limits);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(lun_numbers_convert_both_ways);
+	tests[ARRAY_SIZE(rows)] =
+		(struct CMUnitTest)cmocka_unit_test(unmap_list_is_encoded_within_limits);
+	tests[ARRAY_SIZE(rows) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(lun_numbers_convert_both_ways);
 	return cmocka_run_group_tests_name("scsi cdb", tests, NULL, NULL);
 }

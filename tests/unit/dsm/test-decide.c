@@ -27,9 +27,15 @@ struct row {
 };
 
 #define READ DSM_COMMAND_READ
-#define SENSE(command_, key_, asc_, ascq_)                                       \
-	{ .command = (command_), .status = SCSI_CHECK_CONDITION,                \
-	  .sense = { .valid = true, .key = (key_), .asc = (asc_), .ascq = (ascq_) } }
+#define SENSE(command_, key_, asc_, ascq_)                                        \
+	{                                                                         \
+		.command = (command_), .status = SCSI_CHECK_CONDITION, .sense = { \
+			.valid = true,                                            \
+			.key = (key_),                                            \
+			.asc = (asc_),                                            \
+			.ascq = (ascq_)                                           \
+		}                                                                 \
+	}
 
 static const struct row rows[] = {
 	{ "good is done", { .command = READ }, 3, 0, false, DSM_STEP_DONE, 0, 0, 0, 0, 0, 0 },
@@ -43,45 +49,132 @@ static const struct row rows[] = {
 	  DSM_STEP_FAIL, EREMOTEIO, 0, 1, 0, 0, 0 },
 	{ "implicit transition failed: every other path once", SENSE(READ, 6, 0x2a, 7), 3, 0, false,
 	  DSM_STEP_FAIL, EIO, 0, 3, 0, 0, 0 },
-	{ "implicit transition failed on 20 paths: 8 of them", SENSE(READ, 6, 0x2a, 7), 20, 0, false,
-	  DSM_STEP_FAIL, EIO, 0, 8, 0, 0, 0 },
+	{ "implicit transition failed on 20 paths: 8 of them", SENSE(READ, 6, 0x2a, 7), 20, 0,
+	  false, DSM_STEP_FAIL, EIO, 0, 8, 0, 0, 0 },
 	{ "implicit transition failed, one path: once more", SENSE(READ, 6, 0x2a, 7), 0, 0, false,
 	  DSM_STEP_FAIL, EIO, 0, 1, 0, 0, 100 },
-	{ "becoming ready: 30 s, then the path fails, until it is poison",
-	  SENSE(READ, 2, 4, 1), 3, 0, false, DSM_STEP_FAIL, EIO, 30, 0, 256, 0, 30000 },
+	{ "becoming ready: 30 s, then the path fails, until it is poison", SENSE(READ, 2, 4, 1), 3,
+	  0, false, DSM_STEP_FAIL, EIO, 30, 0, 256, 0, 30000 },
 	{ "becoming ready, deadline before", SENSE(READ, 2, 4, 1), 3, 4500, false, DSM_STEP_FAIL,
 	  EIO, 4, 0, 0, 0, 4000 },
-	{ "busy backs off to 2 s and ends after 180 s", { .command = READ, .status = SCSI_BUSY }, 3,
-	  0, false, DSM_STEP_FAIL, EIO, 94, 0, 0, 0, 181100 },
-	{ "busy, deadline before", { .command = READ, .status = SCSI_BUSY }, 3, 1000, false,
-	  DSM_STEP_FAIL, EIO, 3, 0, 0, 0, 700 },
-	{ "busy, deadline exactly at a repetition", { .command = READ, .status = SCSI_BUSY }, 3, 700,
-	  false, DSM_STEP_FAIL, EIO, 3, 0, 0, 0, 700 },
-	{ "busy, deadline 1 ms before a repetition", { .command = READ, .status = SCSI_BUSY }, 3,
-	  699, false, DSM_STEP_FAIL, EIO, 2, 0, 0, 0, 300 },
+	{ "busy backs off to 2 s and ends after 180 s",
+	  { .command = READ, .status = SCSI_BUSY },
+	  3,
+	  0,
+	  false,
+	  DSM_STEP_FAIL,
+	  EIO,
+	  94,
+	  0,
+	  0,
+	  0,
+	  181100 },
+	{ "busy, deadline before",
+	  { .command = READ, .status = SCSI_BUSY },
+	  3,
+	  1000,
+	  false,
+	  DSM_STEP_FAIL,
+	  EIO,
+	  3,
+	  0,
+	  0,
+	  0,
+	  700 },
+	{ "busy, deadline exactly at a repetition",
+	  { .command = READ, .status = SCSI_BUSY },
+	  3,
+	  700,
+	  false,
+	  DSM_STEP_FAIL,
+	  EIO,
+	  3,
+	  0,
+	  0,
+	  0,
+	  700 },
+	{ "busy, deadline 1 ms before a repetition",
+	  { .command = READ, .status = SCSI_BUSY },
+	  3,
+	  699,
+	  false,
+	  DSM_STEP_FAIL,
+	  EIO,
+	  2,
+	  0,
+	  0,
+	  0,
+	  300 },
 	{ "a lost connection fails its path, whatever the deadline",
-	  { .command = READ, .transport = DSM_TRANSPORT_LOST }, 3, 10, false, DSM_STEP_FAIL, EIO, 0,
-	  0, 256, 0, 0 },
+	  { .command = READ, .transport = DSM_TRANSPORT_LOST },
+	  3,
+	  10,
+	  false,
+	  DSM_STEP_FAIL,
+	  EIO,
+	  0,
+	  0,
+	  256,
+	  0,
+	  0 },
 	{ "an answer that breaks paths breaks 8",
-	  { .command = READ, .transport = DSM_TRANSPORT_REJECTED }, 3, 0, false, DSM_STEP_FAIL, EIO,
-	  0, 0, 8, 0, 0 },
+	  { .command = READ, .transport = DSM_TRANSPORT_REJECTED },
+	  3,
+	  0,
+	  false,
+	  DSM_STEP_FAIL,
+	  EIO,
+	  0,
+	  0,
+	  8,
+	  0,
+	  0 },
 	{ "standby everywhere: other groups at once, then once a second for 60 s",
 	  SENSE(READ, 2, 4, 0x0b), 3, 0, false, DSM_STEP_FAIL, EIO, 0, 63, 0, 0, 60000 },
 	{ "transition, one path: waits there", SENSE(READ, 2, 4, 0x0a), 0, 0, false, DSM_STEP_FAIL,
 	  EIO, 60, 0, 0, 0, 60000 },
 	{ "standby is news for a check, at once", SENSE(DSM_COMMAND_PROBE, 2, 4, 0x0b), 3, 0, false,
 	  DSM_STEP_FAIL, EIO, 0, 0, 0, 0, 0 },
-	{ "a conflict nobody looks at goes up", { .command = READ,
-	  .status = SCSI_RESERVATION_CONFLICT }, 3, 0, false, DSM_STEP_FAIL, EBADE, 0, 0, 0, 0, 0 },
-	{ "a conflict is held four times, then goes up", { .command = READ,
-	  .status = SCSI_RESERVATION_CONFLICT }, 3, 0, true, DSM_STEP_FAIL, EBADE, 0, 0, 0, 4, 0 },
+	{ "a conflict nobody looks at goes up",
+	  { .command = READ, .status = SCSI_RESERVATION_CONFLICT },
+	  3,
+	  0,
+	  false,
+	  DSM_STEP_FAIL,
+	  EBADE,
+	  0,
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "a conflict is held four times, then goes up",
+	  { .command = READ, .status = SCSI_RESERVATION_CONFLICT },
+	  3,
+	  0,
+	  true,
+	  DSM_STEP_FAIL,
+	  EBADE,
+	  0,
+	  0,
+	  0,
+	  4,
+	  0 },
 	{ "preempted is held four times, then repeated", SENSE(READ, 6, 0x2a, 5), 0, 0, true,
 	  DSM_STEP_FAIL, EIO, 5, 8, 0, 4, 800 },
 	{ "a stopped unit fails the path of I/O", SENSE(READ, 2, 4, 2), 3, 0, false, DSM_STEP_FAIL,
 	  EIO, 0, 0, 256, 0, 0 },
 	{ "unknown outcome of a state change is read back",
-	  { .command = DSM_COMMAND_STATE, .transport = DSM_TRANSPORT_LOST }, 3, 0, false,
-	  DSM_STEP_READ_BACK, EIO, 0, 0, 0, 0, 0 },
+	  { .command = DSM_COMMAND_STATE, .transport = DSM_TRANSPORT_LOST },
+	  3,
+	  0,
+	  false,
+	  DSM_STEP_READ_BACK,
+	  EIO,
+	  0,
+	  0,
+	  0,
+	  0,
+	  0 },
 	{ "a unit attention to a state change is repeated: it was not carried out",
 	  SENSE(DSM_COMMAND_STATE, 6, 0x29, 0), 0, 250, false, DSM_STEP_FAIL, EIO, 5, 2, 0, 0,
 	  200 },
@@ -91,23 +184,40 @@ static const struct adjusted_row {
 	struct dsm_retries retries;
 	struct row row;
 } adjusted_rows[] = {
-	{ { 7, 0 }, { "retry-count: not ready so often, a second apart, then the path fails",
-	  SENSE(READ, 2, 4, 0), 3, 0, false, DSM_STEP_FAIL, EIO, 7, 0, 256, 0, 7000 } },
-	{ { 0, 20 }, { "retry-interval: not ready three times, so far apart",
-	  SENSE(READ, 2, 4, 0), 3, 0, false, DSM_STEP_FAIL, EIO, 3, 0, 256, 0, 60 } },
-	{ { 6, 2000 }, { "both: a hardware error, on other paths, more often than there are some",
-	  SENSE(READ, 4, 0x44, 0), 1, 0, false, DSM_STEP_FAIL, EREMOTEIO, 0, 6, 0, 0, 12000 } },
-	{ { DSM_RETRIES_MAX, DSM_RETRY_INTERVAL_MAX_MS }, { "the most of both leave time for other paths",
-	  SENSE(READ, 0xb, 0, 0), 1, 180000, false, DSM_STEP_FAIL, EIO, 30, 8, 0, 0, 150700 } },
-	{ { 1, 5000 }, { "neither counts for a unit attention",
-	  SENSE(READ, 6, 0x29, 0), 3, 0, false, DSM_STEP_FAIL, EIO, 5, 8, 0, 0, 500 } },
-	{ { 1, 5000 }, { "nor for a unit that is becoming ready",
-	  SENSE(READ, 2, 4, 1), 3, 0, false, DSM_STEP_FAIL, EIO, 30, 0, 256, 0, 30000 } },
-	{ { 9, 5000 }, { "nor for an unreadable block",
-	  SENSE(READ, 3, 0x11, 0), 3, 0, false, DSM_STEP_FAIL, ENODATA, 0, 0, 0, 0, 0 } },
-	{ { 30, 5000 }, { "nor for an answer that breaks paths",
-	  { .command = READ, .transport = DSM_TRANSPORT_REJECTED }, 3, 0, false, DSM_STEP_FAIL, EIO,
-	  0, 0, 8, 0, 0 } },
+	{ { 7, 0 },
+	  { "retry-count: not ready so often, a second apart, then the path fails",
+	    SENSE(READ, 2, 4, 0), 3, 0, false, DSM_STEP_FAIL, EIO, 7, 0, 256, 0, 7000 } },
+	{ { 0, 20 },
+	  { "retry-interval: not ready three times, so far apart", SENSE(READ, 2, 4, 0), 3, 0,
+	    false, DSM_STEP_FAIL, EIO, 3, 0, 256, 0, 60 } },
+	{ { 6, 2000 },
+	  { "both: a hardware error, on other paths, more often than there are some",
+	    SENSE(READ, 4, 0x44, 0), 1, 0, false, DSM_STEP_FAIL, EREMOTEIO, 0, 6, 0, 0, 12000 } },
+	{ { DSM_RETRIES_MAX, DSM_RETRY_INTERVAL_MAX_MS },
+	  { "the most of both leave time for other paths", SENSE(READ, 0xb, 0, 0), 1, 180000, false,
+	    DSM_STEP_FAIL, EIO, 30, 8, 0, 0, 150700 } },
+	{ { 1, 5000 },
+	  { "neither counts for a unit attention", SENSE(READ, 6, 0x29, 0), 3, 0, false,
+	    DSM_STEP_FAIL, EIO, 5, 8, 0, 0, 500 } },
+	{ { 1, 5000 },
+	  { "nor for a unit that is becoming ready", SENSE(READ, 2, 4, 1), 3, 0, false,
+	    DSM_STEP_FAIL, EIO, 30, 0, 256, 0, 30000 } },
+	{ { 9, 5000 },
+	  { "nor for an unreadable block", SENSE(READ, 3, 0x11, 0), 3, 0, false, DSM_STEP_FAIL,
+	    ENODATA, 0, 0, 0, 0, 0 } },
+	{ { 30, 5000 },
+	  { "nor for an answer that breaks paths",
+	    { .command = READ, .transport = DSM_TRANSPORT_REJECTED },
+	    3,
+	    0,
+	    false,
+	    DSM_STEP_FAIL,
+	    EIO,
+	    0,
+	    0,
+	    8,
+	    0,
+	    0 } },
 };
 
 static void run_case(const struct row *row, struct dsm_retries retries)
@@ -203,7 +313,9 @@ static void timeout_fails_path_until_deadline_then_io(void **state)
 {
 	const struct dsm_outcome outcome = { .command = READ, .transport = DSM_TRANSPORT_TIMEOUT };
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_retry_context choices = { .now_ms = 5, .deadline_ms = 60000, .has_deadline = true };
+	struct dsm_retry_context choices = { .now_ms = 5,
+					     .deadline_ms = 60000,
+					     .has_deadline = true };
 	const struct dsm_rule *rule = dsm_classify(&outcome);
 
 	assert_int_equal(dsm_decide(rule, READ, &attempts, &choices).kind, DSM_STEP_FAIL_PATH);
@@ -217,11 +329,11 @@ static void timeout_fails_path_until_deadline_then_io(void **state)
 
 static void conflict_holds_io_only_until_deadline(void **state)
 {
-	const struct dsm_outcome outcome = { .command = READ,
-					     .status = SCSI_RESERVATION_CONFLICT };
+	const struct dsm_outcome outcome = { .command = READ, .status = SCSI_RESERVATION_CONFLICT };
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_retry_context choices = { .now_ms = 60000, .deadline_ms = 60000, .has_deadline = true,
-				       .can_check_resv = true };
+	struct dsm_retry_context choices = {
+		.now_ms = 60000, .deadline_ms = 60000, .has_deadline = true, .can_check_resv = true
+	};
 	const struct dsm_rule *rule = dsm_classify(&outcome);
 
 	assert_int_equal(dsm_decide(rule, READ, &attempts, &choices).kind, DSM_STEP_HOLD);
@@ -238,13 +350,20 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(alternating_errors_stop_at_attempt_limit);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(alua_transition_fails_after_transition_time);
-	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(timeout_fails_path_until_deadline_then_io);
-	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(conflict_holds_io_only_until_deadline);
-	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(retried_unit_attention_rules_are_flagged);
+	tests[ARRAY_SIZE(rows)] =
+		(struct CMUnitTest)cmocka_unit_test(alternating_errors_stop_at_attempt_limit);
+	tests[ARRAY_SIZE(rows) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(alua_transition_fails_after_transition_time);
+	tests[ARRAY_SIZE(rows) + 2] =
+		(struct CMUnitTest)cmocka_unit_test(timeout_fails_path_until_deadline_then_io);
+	tests[ARRAY_SIZE(rows) + 3] =
+		(struct CMUnitTest)cmocka_unit_test(conflict_holds_io_only_until_deadline);
+	tests[ARRAY_SIZE(rows) + 4] =
+		(struct CMUnitTest)cmocka_unit_test(retried_unit_attention_rules_are_flagged);
 	for (size_t i = 0; i < ARRAY_SIZE(adjusted_rows); i++)
-		tests[ARRAY_SIZE(rows) + 5 + i] = (struct CMUnitTest){ .name = adjusted_rows[i].row.name,
-			.test_func = check_adjusted_row, .initial_state = (void *)&adjusted_rows[i] };
+		tests[ARRAY_SIZE(rows) + 5 + i] =
+			(struct CMUnitTest){ .name = adjusted_rows[i].row.name,
+					     .test_func = check_adjusted_row,
+					     .initial_state = (void *)&adjusted_rows[i] };
 	return cmocka_run_group_tests_name("dsm decide", tests, NULL, NULL);
 }

@@ -17,7 +17,8 @@ static struct dsm_lun sample(void)
 {
 	struct dsm_lun unit = {
 		.product = { .vendor = "IET", .product = "VIRTUAL-DISK", .revision = "0001" },
-		.geometry = { .capacity_blocks = 1000, .block_bytes = 512,
+		.geometry = { .capacity_blocks = 1000,
+			      .block_bytes = 512,
 			      .physical_block_bytes = 512 },
 	};
 	static const uint8_t page[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };
@@ -131,10 +132,12 @@ static const struct other_array_case other_array_cases[] = {
 	{ "NAA 6 of a company, without a number, as LIO has it without a serial number",
 	  ONLY(UNIT "\x10\x60\x01\x40\x50\0\0\0\0\0\0\0\0\0\0\0\0"), DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 5", ONLY(UNIT "\x08\x50\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "NAA 5 without a company", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
+	{ "NAA 5 without a company", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"),
+	  DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 3", ONLY(UNIT "\x08\x30\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 2", ONLY(UNIT "\x08\x20\0\0\x14\x05\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "NAA 2 without a company", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
+	{ "NAA 2 without a company", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"),
+	  DSM_JOIN_DUPLICATE_WWID },
 	{ "EUI-64", ONLY("\x01\x02\0\x08\0\x14\x05\0\0\0\0\x01"), DSM_JOIN_MEMBER },
 	{ "EUI-64 without a company", ONLY("\x01\x02\0\x08\0\0\0\0\0\0\0\x01"),
 	  DSM_JOIN_DUPLICATE_WWID },
@@ -142,14 +145,29 @@ static const struct other_array_case other_array_cases[] = {
 	  DSM_JOIN_MEMBER },
 	{ "EUI-64 of 16 bytes without a company",
 	  ONLY("\x01\x02\0\x10\0\x14\x05\0\0\0\0\x01\0\0\0\0\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
-	{ "a name that holds an NAA", ONLY("\x03\x08\0\x14" "naa.5001405C00000001"),
+	{ "a name that holds an NAA",
+	  ONLY("\x03\x08\0\x14"
+	       "naa.5001405C00000001"),
 	  DSM_JOIN_MEMBER },
 	{ "a name that holds an NAA without a company",
-	  ONLY("\x03\x08\0\x14" "naa.5000000C00000001"), DSM_JOIN_DUPLICATE_WWID },
-	{ "a name that holds no number", ONLY("\x03\x08\0\x08" "naa.5xyz"), DSM_JOIN_DUPLICATE_WWID },
-	{ "an iSCSI name", ONLY("\x03\x08\0\x10" "iqn.2026-01.x:1\0"), DSM_JOIN_MEMBER },
-	{ "a UUID", ONLY("\x01\x0a\0\x12\x10\0" "0123456789abcdef"), DSM_JOIN_MEMBER },
-	{ "a vendor and a serial number", ONLY("\x02\x01\0\x10" "FreeBSD 10000001"),
+	  ONLY("\x03\x08\0\x14"
+	       "naa.5000000C00000001"),
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "a name that holds no number",
+	  ONLY("\x03\x08\0\x08"
+	       "naa.5xyz"),
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "an iSCSI name",
+	  ONLY("\x03\x08\0\x10"
+	       "iqn.2026-01.x:1\0"),
+	  DSM_JOIN_MEMBER },
+	{ "a UUID",
+	  ONLY("\x01\x0a\0\x12\x10\0"
+	       "0123456789abcdef"),
+	  DSM_JOIN_MEMBER },
+	{ "a vendor and a serial number",
+	  ONLY("\x02\x01\0\x10"
+	       "FreeBSD 10000001"),
 	  DSM_JOIN_DUPLICATE_WWID },
 	{ "a serial number", NULL, 0, DSM_JOIN_DUPLICATE_WWID },
 };
@@ -170,7 +188,8 @@ static void check_other_array_case(void **state)
 	candidate = weak_sample();
 	strcpy(map.identity.serial, candidate.identity.serial);
 	if (row->verdict == DSM_JOIN_MEMBER)
-		assert_int_equal(dsm_group_join_other_array(&map, &candidate, &fault), DSM_JOIN_OTHER);
+		assert_int_equal(dsm_group_join_other_array(&map, &candidate, &fault),
+				 DSM_JOIN_OTHER);
 	candidate = map;
 	assert_int_equal(map.identity.worldwide, row->verdict == DSM_JOIN_MEMBER);
 	assert_int_equal(dsm_group_join_other_array(&map, &candidate, &fault), row->verdict);
@@ -183,8 +202,14 @@ static void check_other_array_case(void **state)
 			 row->verdict == DSM_JOIN_MEMBER ? DSM_JOIN_REFUSED : DSM_JOIN_OTHER);
 }
 
-#define INCLUDE(vendor, product, transport) { vendor, product, transport, false, false }
-#define EXCLUDE(vendor, product, transport) { vendor, product, transport, true, false }
+#define INCLUDE(vendor, product, transport)              \
+	{                                                \
+		vendor, product, transport, false, false \
+	}
+#define EXCLUDE(vendor, product, transport)             \
+	{                                               \
+		vendor, product, transport, true, false \
+	}
 
 struct row {
 	const char *name;
@@ -197,25 +222,64 @@ struct row {
 
 static const struct row rows[] = {
 	{ "no rules: all are taken", { { "", "", "", false, false } }, 0, "IET", "X", true, -1 },
-	{ "including rules only: others are left alone", { INCLUDE("ACME", "", "") }, 1, "IET", "X",
-	  false, -1 },
-	{ "excluding rules only: others are taken", { EXCLUDE("ACME", "", "") }, 1, "IET", "X",
-	  true, -1 },
-	{ "prefix, without regard to case", { INCLUDE("ie", "virtual", "ISCSI") }, 1, "IET",
-	  "VIRTUAL-DISK", true, 0 },
-	{ "a rule longer than the text does not match", { INCLUDE("IETX", "", "") }, 1, "IET", "X",
-	  false, -1 },
-	{ "an underscore is no blank", { INCLUDE("", "iSCSI_DISK", "") }, 1, "FreeBSD",
-	  "iSCSI DISK", false, -1 },
+	{ "including rules only: others are left alone",
+	  { INCLUDE("ACME", "", "") },
+	  1,
+	  "IET",
+	  "X",
+	  false,
+	  -1 },
+	{ "excluding rules only: others are taken",
+	  { EXCLUDE("ACME", "", "") },
+	  1,
+	  "IET",
+	  "X",
+	  true,
+	  -1 },
+	{ "prefix, without regard to case",
+	  { INCLUDE("ie", "virtual", "ISCSI") },
+	  1,
+	  "IET",
+	  "VIRTUAL-DISK",
+	  true,
+	  0 },
+	{ "a rule longer than the text does not match",
+	  { INCLUDE("IETX", "", "") },
+	  1,
+	  "IET",
+	  "X",
+	  false,
+	  -1 },
+	{ "an underscore is no blank",
+	  { INCLUDE("", "iSCSI_DISK", "") },
+	  1,
+	  "FreeBSD",
+	  "iSCSI DISK",
+	  false,
+	  -1 },
 	{ "another transport", { INCLUDE("", "", "fc") }, 1, "IET", "X", false, -1 },
 	{ "transport is a whole word", { INCLUDE("", "", "iscs") }, 1, "IET", "X", false, -1 },
 	{ "product counts more than vendor",
-	  { INCLUDE("IET", "", ""), EXCLUDE("", "Contr", ""), INCLUDE("IET", "", "iscsi") }, 3,
-	  "IET", "Controller", false, 1 },
-	{ "vendor counts more than transport", { EXCLUDE("IET", "", ""), INCLUDE("", "", "iscsi") },
-	  2, "IET", "X", false, 0 },
-	{ "among equals the later rule", { EXCLUDE("IET", "", ""), INCLUDE("IE", "", "") }, 2,
-	  "IET", "X", true, 1 },
+	  { INCLUDE("IET", "", ""), EXCLUDE("", "Contr", ""), INCLUDE("IET", "", "iscsi") },
+	  3,
+	  "IET",
+	  "Controller",
+	  false,
+	  1 },
+	{ "vendor counts more than transport",
+	  { EXCLUDE("IET", "", ""), INCLUDE("", "", "iscsi") },
+	  2,
+	  "IET",
+	  "X",
+	  false,
+	  0 },
+	{ "among equals the later rule",
+	  { EXCLUDE("IET", "", ""), INCLUDE("IE", "", "") },
+	  2,
+	  "IET",
+	  "X",
+	  true,
+	  1 },
 };
 
 static void check_row(void **state)
@@ -246,14 +310,22 @@ static void most_specific_rule_sets_allow_weak_id(void **state)
 static void combined_limits_are_safe_on_both_paths(void **state)
 {
 	const struct dsm_limits large = {
-		.max_transfer_blocks = 8192, .optimal_transfer_blocks = 4096,
-		.unmap = true, .max_unmap_blocks = UINT32_MAX, .max_unmap_descriptors = 1,
-		.unmap_write_same = true, .unmap_reads_zero = true, .fua = true,
+		.max_transfer_blocks = 8192,
+		.optimal_transfer_blocks = 4096,
+		.unmap = true,
+		.max_unmap_blocks = UINT32_MAX,
+		.max_unmap_descriptors = 1,
+		.unmap_write_same = true,
+		.unmap_reads_zero = true,
+		.fua = true,
 	};
 	const struct dsm_limits small = {
 		.max_transfer_blocks = 256,
-		.unmap = true, .max_unmap_blocks = 1024, .max_unmap_descriptors = 8,
-		.max_write_same_blocks = 512, .write_cache = true,
+		.unmap = true,
+		.max_unmap_blocks = 1024,
+		.max_unmap_descriptors = 8,
+		.max_write_same_blocks = 512,
+		.write_cache = true,
 	};
 
 	for (int order = 0; order < 2; order++) {

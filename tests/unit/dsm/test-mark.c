@@ -22,7 +22,8 @@
 #define KEY_A 0xaabbccccbbaa0001
 #define KEY_B 0xaabbccccbbaa0002
 
-static const uint32_t kinds[] = { 0, SIM_TGT, SIM_LIO, SIM_LIO | SIM_NO_METADATA, SIM_NO_FULL_STATUS };
+static const uint32_t kinds[] = { 0, SIM_TGT, SIM_LIO, SIM_LIO | SIM_NO_METADATA,
+				  SIM_NO_FULL_STATUS };
 
 /** A host with a known path to one LUN, and a new path to the same or another LUN. */
 struct host {
@@ -45,7 +46,9 @@ static void log_in(struct host *host)
 
 static void begin(struct host *host, uint32_t number, uint64_t key)
 {
-	struct dsm_probe_key_config config = { .host = number, .known = KNOWN, .fresh = FRESH, .key = key };
+	struct dsm_probe_key_config config = {
+		.host = number, .known = KNOWN, .fresh = FRESH, .key = key
+	};
 
 	strcpy(config.initiator, host->ports[0].initiator);
 	config.isid[5] = (uint8_t)host->ports[0].isid;
@@ -58,7 +61,8 @@ static void begin(struct host *host, uint32_t number, uint64_t key)
 
 static void connect_host(struct host *host, struct sim_lun *lun, struct sim_lun *other)
 {
-	static const char *const names[] = { "iqn.2026-01.org.example:a", "iqn.2026-01.org.example:b" };
+	static const char *const names[] = { "iqn.2026-01.org.example:a",
+					     "iqn.2026-01.org.example:b" };
 	const bool second = lun->nexus_count > 0;
 
 	memset(host, 0, sizeof(*host));
@@ -101,7 +105,7 @@ static void execute(struct host *host)
 
 	check_harmless(command);
 	assert_true(sim_lun_execute(fresh ? host->other : host->lun, host->logins[fresh], &order,
-				     &answer));
+				    &answer));
 	host->event.kind = DSM_PROBE_RESULT;
 	host->event.outcome = (struct dsm_outcome){
 		.transport = DSM_TRANSPORT_DELIVERED,
@@ -337,7 +341,8 @@ static void probe_key_is_removed_if_known_path_fails(void **state)
 			step(&host);
 			continue;
 		}
-		host.event.outcome = (struct dsm_outcome){ .transport = DSM_TRANSPORT_NO_CONNECTION };
+		host.event.outcome =
+			(struct dsm_outcome){ .transport = DSM_TRANSPORT_NO_CONNECTION };
 		host.action = dsm_probe_key_handle(&host.mark, &host.event, &host.fault);
 	}
 	assert_int_equal(host.action, -ENOTCONN);

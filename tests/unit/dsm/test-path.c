@@ -18,27 +18,27 @@
 
 /* The event of a step. Its parameter is step.number. */
 enum feed {
-	NEXUS_UP,     /* number: nexus */
+	NEXUS_UP, /* number: nexus */
 	NEXUS_DOWN,
 	PROBE_DONE,   /* number: enum sample */
 	PROBE_FAILED, /* number: errno */
 	CHECK_GOOD,
-	CHECK,        /* number: SENSE() */
-	CHECK_OTHER,  /* the check did not confirm the same LUN */
+	CHECK,       /* number: SENSE() */
+	CHECK_OTHER, /* the check did not confirm the same LUN */
 	CHECK_NOW,
-	IO_RESULT,      /* number: SENSE() */
-	IO_LOST, /* a command lost with its connection */
+	IO_RESULT, /* number: SENSE() */
+	IO_LOST,   /* a command lost with its connection */
 	IO_TIMEOUT,
 	IO_KERNEL_FAIL, /* the kernel failed the path without details */
-	ALUA,         /* number: state */
-	HINT,         /* number: 1 to verify before any further I/O */
+	ALUA,           /* number: state */
+	HINT,           /* number: 1 to verify before any further I/O */
 	ADMIN_FAIL,
 	ADMIN_REINSTATE,
-	OTHERS,       /* number: other usable paths from now on */
+	OTHERS, /* number: other usable paths from now on */
 	TICK,
 	TICK_AT_WAKE, /* number: expected milliseconds until ->wake_ms */
 	REMOVE,
-	STALE_PROBE,   /* PROBE_DONE for an old nexus; number: that nexus */
+	STALE_PROBE, /* PROBE_DONE for an old nexus; number: that nexus */
 };
 
 enum sample {
@@ -75,88 +75,103 @@ struct row {
 #define Y(what) DSM_PATH_REASON_##what
 
 /* A normal start: nexus 1 connects, is probed and is enabled. */
-#define START                                                                               \
-	{ 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },                  \
-	{ 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) }
+#define START                                                               \
+	{ 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },  \
+	{                                                                   \
+		5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) \
+	}
 /* One flap in ten seconds: the connection fails and recovers. */
-#define FLAP(back_todo, back_state, back_reason)                                            \
-	{ 5000, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },            \
-	{ 5000, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },               \
-	{ 0, PROBE_DONE, LUN, back_todo, back_state, back_reason }
+#define FLAP(back_todo, back_state, back_reason)                                      \
+	{ 5000, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },      \
+		{ 5000, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) }, \
+	{                                                                             \
+		0, PROBE_DONE, LUN, back_todo, back_state, back_reason                \
+	}
 #define FLAP_BACK FLAP(DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE))
 
 static const struct row rows[] = {
-	{ "comes up, goes, comes back on a new nexus", 1,
+	{ "comes up, goes, comes back on a new nexus",
+	  1,
 	  { START,
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_DOWN, 0, 0, S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 1, STALE_PROBE, 1, 0, S(PROBING), Y(CONNECTED) },
 	    { 1, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "a new nexus without the end of the old one withdraws first", 1,
+	{ "a new nexus without the end of the old one withdraws first",
+	  1,
 	  { START,
 	    { 10, NEXUS_UP, 2, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) } } },
-	{ "another unit at the same place ends the path, for ever", 1,
+	{ "another unit at the same place ends the path, for ever",
+	  1,
 	  { START,
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 1, PROBE_DONE, LUN_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) },
 	    { 1, NEXUS_UP, 3, 0, S(REMOVED), Y(IDENTITY_CHANGED) },
 	    { 1, ADMIN_REINSTATE, 0, 0, S(REMOVED), Y(IDENTITY_CHANGED) } } },
-	{ "another block size is another unit", 1,
+	{ "another block size is another unit",
+	  1,
 	  { START,
 	    { 10, HINT, 1, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_DONE, LUN_4K, DO(END) | DO(LOG), S(REMOVED), Y(BLOCK_SIZE_CHANGED) } } },
-	{ "a hint gates the path until the unit proved to be the same", 1,
+	{ "a hint gates the path until the unit proved to be the same",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(6, 0x3f, 5), DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
 	      Y(IDENTITY_CHECK) },
 	    { 1, IO_RESULT, SENSE(6, 0x3f, 5), 0, S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_DONE, LUN, DO(PROBE), S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "a capacity hint asks in the background, the map is told", 1,
+	{ "a capacity hint asks in the background, the map is told",
+	  1,
 	  { START,
 	    { 2000, IO_RESULT, SENSE(6, 0x2a, 9), DO(PROBE), S(USABLE), Y(NONE) },
 	    { 1, PROBE_DONE, LUN_BIGGER, DO(RESIZE) | DO(UPDATE), S(USABLE), Y(NONE) } } },
-	{ "background probes come at most once a second", 1,
+	{ "background probes come at most once a second",
+	  1,
 	  { START,
 	    { 2000, IO_RESULT, SENSE(5, 0x21, 0), DO(PROBE), S(USABLE), Y(NONE) },
 	    { 1, PROBE_DONE, LUN, 0, S(USABLE), Y(NONE) },
 	    { 1, IO_RESULT, SENSE(5, 0x21, 0), 0, S(USABLE), Y(NONE) },
 	    { 1, IO_RESULT, SENSE(5, 0x21, 0), 0, S(USABLE), Y(NONE) },
 	    { 0, TICK_AT_WAKE, 997, DO(PROBE), S(USABLE), Y(NONE) } } },
-	{ "bigger after an outage", 1,
+	{ "bigger after an outage",
+	  1,
 	  { START,
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 1, PROBE_DONE, LUN_BIGGER, DO(ADMIT) | DO(RESIZE) | DO(LOG), S(USABLE),
-	      Y(NONE) } } },
-	{ "a suspect that is busy is checked again soon", 1,
+	    { 1, PROBE_DONE, LUN_BIGGER, DO(ADMIT) | DO(RESIZE) | DO(LOG), S(USABLE), Y(NONE) } } },
+	{ "a suspect that is busy is checked again soon",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(2, 4, 0), DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, CHECK, SENSE(0xff, 0, 0), 0, S(USABLE), Y(NONE) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, CHECK_GOOD, 0, DO(UPDATE), S(USABLE), Y(NONE) } } },
-	{ "LUNs changed: they are listed, and a unit that is still the same is no news", 1,
+	{ "LUNs changed: they are listed, and a unit that is still the same is no news",
+	  1,
 	  { START,
 	    { 2000, IO_RESULT, SENSE(6, 0x3f, 0x0e), DO(SCAN), S(USABLE), Y(NONE) },
 	    { 0, CHECK_NOW, 0, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, CHECK_NOW, 0, 0, S(USABLE), Y(NONE) },
 	    { 1, CHECK_GOOD, 0, 0, S(USABLE), Y(NONE) } } },
-	{ "a check finds another unit: out at once, and read anew", 1,
+	{ "a check finds another unit: out at once, and read anew",
+	  1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
-	    { 1, CHECK_OTHER, 0, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
-	      Y(IDENTITY_CHECK) },
+	    { 1, CHECK_OTHER, 0, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_DONE, LUN_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) } } },
-	{ "a path that failed comes back only as the same unit", 1,
+	{ "a path that failed comes back only as the same unit",
+	  1,
 	  { START,
 	    { 10, IO_KERNEL_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 1, CHECK_NOW, 0, 0, S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 249, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 1, CHECK_OTHER, 0, DO(PROBE) | DO(LOG), S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_DONE, LUN_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) } } },
-	{ "bring-up fails: tried again with back-off, told once", 1,
+	{ "bring-up fails: tried again with back-off, told once",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_FAILED, EAGAIN, DO(LOG), S(FAILED), Y(PROBE_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(PROBE), S(PROBING), Y(PROBE_FAILED) },
@@ -165,22 +180,26 @@ static const struct row rows[] = {
 	    { 5, PROBE_FAILED, EAGAIN, 0, S(FAILED), Y(PROBE_FAILED) },
 	    { 0, TICK_AT_WAKE, 1000, DO(PROBE), S(PROBING), Y(PROBE_FAILED) },
 	    { 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "the LUN is not there", 1,
+	{ "the LUN is not there",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_FAILED, ENODEV, DO(SCAN) | DO(LOG), S(FAILED), Y(LUN_GONE) },
 	    { 0, TICK_AT_WAKE, 250, DO(PROBE), S(PROBING), Y(LUN_GONE) },
 	    { 5, PROBE_FAILED, ENODEV, 0, S(FAILED), Y(LUN_GONE) } } },
-	{ "5/25/00 in I/O: gone until it proves its identity", 1,
+	{ "5/25/00 in I/O: gone until it proves its identity",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(5, 0x25, 0), DO(WITHDRAW) | DO(SCAN) | DO(PROBE) | DO(LOG),
 	      S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_FAILED, ENODEV, DO(SCAN) | DO(LOG), S(FAILED), Y(LUN_GONE) } } },
-	{ "I/O fails the path: a check brings it back", 1,
+	{ "I/O fails the path: a check brings it back",
+	  1,
 	  { START,
 	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 3, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "another controller owns the unit: the path stands by until a read is answered", 1,
+	{ "another controller owns the unit: the path stands by until a read is answered",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(5, 0x94, 1), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 1, IO_RESULT, SENSE(5, 0x94, 1), 0, S(STANDBY), Y(NOT_OWNER) },
@@ -190,7 +209,8 @@ static const struct row rows[] = {
 	    { 2, CHECK, SENSE(6, 0x29, 0), 0, S(STANDBY), Y(NOT_OWNER) },
 	    { 0, TICK_AT_WAKE, 4998, DO(CHECK), S(STANDBY), Y(NOT_OWNER) },
 	    { 2, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "no other path is left: it is looked soon whether the unit has come over", 1,
+	{ "no other path is left: it is looked soon whether the unit has come over",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(2, 4, 3), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 100, OTHERS, 0, DO(CHECK), S(STANDBY), Y(NOT_OWNER) },
@@ -198,19 +218,22 @@ static const struct row rows[] = {
 	    { 1, OTHERS, 0, 0, S(STANDBY), Y(NOT_OWNER) },
 	    { 0, TICK_AT_WAKE, 1999, DO(CHECK), S(STANDBY), Y(NOT_OWNER) },
 	    { 2, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "whose the unit is, is asked again after an outage, before any I/O", 1,
+	{ "whose the unit is, is asked again after an outage, before any I/O",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(5, 0x94, 1), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 1, PROBE_DONE, LUN, DO(ADMIT) | DO(CHECK) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 1, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "the kernel fails the path: a check brings it back", 1,
+	{ "the kernel fails the path: a check brings it back",
+	  1,
 	  { START,
 	    { 10, IO_KERNEL_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 3, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "I/O fails the path, and the check fails: back-off", 1,
+	{ "I/O fails the path, and the check fails: back-off",
+	  1,
 	  { START,
 	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
@@ -218,37 +241,44 @@ static const struct row rows[] = {
 	    { 0, TICK_AT_WAKE, 500, DO(CHECK), S(VERIFYING), Y(CHECK_FAILED) },
 	    { 3, CHECK, SENSE(2, 4, 0), 0, S(FAILED), Y(CHECK_FAILED) },
 	    { 0, TICK_AT_WAKE, 1000, DO(CHECK), S(VERIFYING), Y(CHECK_FAILED) } } },
-	{ "a lost command waits for the news of the nexus", 1,
+	{ "a lost command waits for the news of the nexus",
+	  1,
 	  { START,
 	    { 10, IO_LOST, 0, 0, S(USABLE), Y(NONE) },
 	    { 0, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) } } },
-	{ "trouble that may end in failure is checked at once, then published anew", 1,
+	{ "trouble that may end in failure is checked at once, then published anew",
+	  1,
 	  { START,
 	    { 10, IO_RESULT, SENSE(2, 8, 0), DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, IO_RESULT, SENSE(2, 8, 0), 0, S(USABLE), Y(NONE) },
 	    { 1, CHECK_GOOD, 0, DO(UPDATE), S(USABLE), Y(NONE) } } },
-	{ "a medium error is not the path's fault", 1,
+	{ "a medium error is not the path's fault",
+	  1,
 	  { START, { 10, IO_RESULT, SENSE(3, 0x11, 0), 0, S(USABLE), Y(NONE) } } },
-	{ "periodic check, good and bad", 1,
+	{ "periodic check, good and bad",
+	  1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 2, CHECK_GOOD, 0, 0, S(USABLE), Y(NONE) },
 	    { 0, TICK_AT_WAKE, 4998, DO(CHECK), S(USABLE), Y(NONE) },
-	    { 2, CHECK, SENSE(4, 0x44, 0), DO(WITHDRAW) | DO(LOG), S(FAILED),
-	      Y(CHECK_FAILED) } } },
-	{ "a check that is still out is not doubled", 1,
+	    { 2, CHECK, SENSE(4, 0x44, 0), DO(WITHDRAW) | DO(LOG), S(FAILED), Y(CHECK_FAILED) } } },
+	{ "a check that is still out is not doubled",
+	  1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 0, TICK_AT_WAKE, 5000, 0, S(USABLE), Y(NONE) } } },
-	{ "an attention on a check is a unit that is there", 1,
+	{ "an attention on a check is a unit that is there",
+	  1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 2, CHECK, SENSE(6, 0x29, 0), 0, S(USABLE), Y(NONE) } } },
-	{ "a busy unit is there", 1,
+	{ "a busy unit is there",
+	  1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 2, CHECK, SENSE(0xff, 0, 0), 0, S(USABLE), Y(NONE) } } },
-	{ "the administrator's word survives reconnects", 1,
+	{ "the administrator's word survives reconnects",
+	  1,
 	  { START,
 	    { 5, ADMIN_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, NEXUS_DOWN, 0, 0, S(ADMIN_FAILED), Y(ADMIN) },
@@ -257,51 +287,59 @@ static const struct row rows[] = {
 	    { 5, HINT, 1, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, ADMIN_REINSTATE, 0, DO(PROBE), S(PROBING), Y(ADMIN) },
 	    { 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "reinstated while down", 1,
+	{ "reinstated while down",
+	  1,
 	  { START,
 	    { 5, ADMIN_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, NEXUS_DOWN, 0, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, ADMIN_REINSTATE, 0, DO(LOG), S(DOWN), Y(NEXUS_LOST) } } },
-	{ "failed by the administrator during bring-up", 1,
+	{ "failed by the administrator during bring-up",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, ADMIN_FAIL, 0, DO(LOG), S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, PROBE_DONE, LUN, 0, S(ADMIN_FAILED), Y(ADMIN) } } },
-	{ "removed", 1,
-	  { START, { 5, REMOVE, 0, DO(WITHDRAW) | DO(END) | DO(LOG), S(REMOVED),
-		     Y(SESSION_REMOVED) },
+	{ "removed",
+	  1,
+	  { START,
+	    { 5, REMOVE, 0, DO(WITHDRAW) | DO(END) | DO(LOG), S(REMOVED), Y(SESSION_REMOVED) },
 	    { 5, TICK, 0, 0, S(REMOVED), Y(SESSION_REMOVED) } } },
 
 	/* ALUA. */
-	{ "standby is in service as ghost, and becomes usable", 1,
+	{ "standby is in service as ghost, and becomes usable",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, LUN_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
-	      Y(GROUP_STANDBY) },
+	    { 5, PROBE_DONE, LUN_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 5, ALUA, DSM_ALUA_STANDBY, 0, S(STANDBY), Y(GROUP_STANDBY) },
 	    { 5, ALUA, DSM_ALUA_OPTIMIZED, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) },
 	    { 5, ALUA, DSM_ALUA_NON_OPTIMIZED, DO(UPDATE), S(USABLE), Y(NONE) } } },
-	{ "standby answer to I/O asks for RTPG where there is ALUA", 1,
+	{ "standby answer to I/O asks for RTPG where there is ALUA",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
 	    { 5, IO_RESULT, SENSE(2, 4, 0x0b), DO(PG_REFRESH), S(USABLE), Y(NONE) },
 	    { 5, ALUA, DSM_ALUA_STANDBY, DO(UPDATE) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) } } },
-	{ "standby answer to I/O counts where there is no ALUA; a good check ends it", 1,
+	{ "standby answer to I/O counts where there is no ALUA; a good check ends it",
+	  1,
 	  { START,
 	    { 5, IO_RESULT, SENSE(2, 4, 0x0b), DO(UPDATE) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 0, TICK_AT_WAKE, 4995, DO(CHECK), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 2, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "unavailable is out of service, asked by RTPG until it is back", 1,
+	{ "unavailable is out of service, asked by RTPG until it is back",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_DONE, LUN_UNAVAILABLE, DO(LOG), S(FAILED), Y(GROUP_UNAVAILABLE) },
 	    { 0, TICK_AT_WAKE, 250, DO(PG_REFRESH), S(FAILED), Y(GROUP_UNAVAILABLE) },
 	    { 5, ALUA, DSM_ALUA_TRANSITIONING, DO(LOG), S(FAILED), Y(GROUP_TRANSITION) },
 	    { 0, TICK_AT_WAKE, 2000, DO(PG_REFRESH), S(FAILED), Y(GROUP_TRANSITION) },
 	    { 5, ALUA, DSM_ALUA_OPTIMIZED, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "RTPG does not bring back what I/O failed", 1,
+	{ "RTPG does not bring back what I/O failed",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
 	    { 5, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 5, ALUA, DSM_ALUA_NON_OPTIMIZED, 0, S(FAILED), Y(IO_FAILED) } } },
-	{ "failed in active, standby when it is checked: a ghost again, not failed for ever", 1,
+	{ "failed in active, standby when it is checked: a ghost again, not failed for ever",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
 	    { 5, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
@@ -309,22 +347,23 @@ static const struct row rows[] = {
 	    { 3, CHECK, SENSE(2, 4, 0x0b), DO(ADMIT) | DO(PG_REFRESH) | DO(LOG), S(STANDBY),
 	      Y(GROUP_STANDBY) },
 	    { 3, ALUA, DSM_ALUA_OPTIMIZED, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "a check of a standby path asks for RTPG once", 1,
+	{ "a check of a standby path asks for RTPG once",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, LUN_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
-	      Y(GROUP_STANDBY) },
+	    { 5, PROBE_DONE, LUN_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 3, CHECK, SENSE(2, 4, 0x0b), DO(PG_REFRESH), S(STANDBY), Y(GROUP_STANDBY) } } },
-	{ "a check finds a transition where there is no ALUA", 1,
+	{ "a check finds a transition where there is no ALUA",
+	  1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
-	    { 0, CHECK, SENSE(2, 4, 0x0a), DO(WITHDRAW) | DO(LOG), S(FAILED),
-	      Y(GROUP_TRANSITION) },
+	    { 0, CHECK, SENSE(2, 4, 0x0a), DO(WITHDRAW) | DO(LOG), S(FAILED), Y(GROUP_TRANSITION) },
 	    { 0, TICK_AT_WAKE, 2000, DO(CHECK), S(VERIFYING), Y(GROUP_TRANSITION) },
 	    { 1, CHECK, SENSE(0xff, 0, 0), 0, S(FAILED), Y(GROUP_TRANSITION) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(GROUP_TRANSITION) },
 	    { 1, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "a standby port that kept its size to itself is probed before it carries I/O", 1,
+	{ "a standby port that kept its size to itself is probed before it carries I/O",
+	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_DONE, LUN_STANDBY_NO_SIZE, DO(ADMIT) | DO(LOG), S(STANDBY),
 	      Y(GROUP_STANDBY) },
@@ -333,24 +372,43 @@ static const struct row rows[] = {
 	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 
 	/* Flapping. */
-	{ "five failures in a minute: held back for a minute", 1,
-	  { START, FLAP_BACK, FLAP_BACK, FLAP_BACK, FLAP_BACK,
+	{ "five failures in a minute: held back for a minute",
+	  1,
+	  { START,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
 	    FLAP(DO(LOG), S(MARGINAL), Y(FLAPPING)),
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(MARGINAL), Y(FLAPPING) },
 	    { 1, CHECK_GOOD, 0, 0, S(MARGINAL), Y(FLAPPING) },
 	    { 54999, TICK, 0, DO(ADMIT) | DO(LOG) | DO(CHECK), S(USABLE), Y(NONE) } } },
-	{ "four failures in a minute, and one long before: not held", 1,
-	  { START, FLAP_BACK,
+	{ "four failures in a minute, and one long before: not held",
+	  1,
+	  { START,
+	    FLAP_BACK,
 	    { 30000, TICK, 0, DO(CHECK), S(USABLE), Y(NONE) },
-	    FLAP_BACK, FLAP_BACK, FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
 	    FLAP(DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE)) } },
-	{ "the last path is never held", 0,
-	  { START, FLAP_BACK, FLAP_BACK, FLAP_BACK, FLAP_BACK,
+	{ "the last path is never held",
+	  0,
+	  { START,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
 	    FLAP(DO(ADMIT) | DO(LOG), S(MARGINAL), Y(FLAPPING)),
 	    { 10, OTHERS, 1, DO(WITHDRAW), S(MARGINAL), Y(FLAPPING) },
 	    { 10, OTHERS, 0, DO(ADMIT), S(MARGINAL), Y(FLAPPING) } } },
-	{ "the administrator releases it", 1,
-	  { START, FLAP_BACK, FLAP_BACK, FLAP_BACK, FLAP_BACK,
+	{ "the administrator releases it",
+	  1,
+	  { START,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
+	    FLAP_BACK,
 	    FLAP(DO(LOG), S(MARGINAL), Y(FLAPPING)),
 	    { 10, ADMIN_REINSTATE, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
 	    FLAP_BACK } },
@@ -361,7 +419,8 @@ static struct dsm_lun sample_lun(enum sample sample)
 	static const uint8_t page[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };
 	static const uint8_t other[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 8 };
 	struct dsm_lun unit = {
-		.geometry = { .capacity_blocks = 1000, .block_bytes = 512,
+		.geometry = { .capacity_blocks = 1000,
+			      .block_bytes = 512,
 			      .physical_block_bytes = 512 },
 	};
 
@@ -386,13 +445,15 @@ static const struct dsm_rule *rule_of(enum feed feed, int number)
 {
 	struct dsm_outcome outcome = {
 		.command = feed == CHECK ? DSM_COMMAND_PROBE : DSM_COMMAND_READ,
-		.transport = feed == IO_LOST    ? DSM_TRANSPORT_LOST :
-			     feed == IO_TIMEOUT ? DSM_TRANSPORT_TIMEOUT :
-			     feed == IO_KERNEL_FAIL  ? DSM_TRANSPORT_PATH_FAILED :
-						       DSM_TRANSPORT_DELIVERED,
+		.transport = feed == IO_LOST          ? DSM_TRANSPORT_LOST
+			     : feed == IO_TIMEOUT     ? DSM_TRANSPORT_TIMEOUT
+			     : feed == IO_KERNEL_FAIL ? DSM_TRANSPORT_PATH_FAILED
+						      : DSM_TRANSPORT_DELIVERED,
 		.status = number >> 16 == 0xff ? SCSI_BUSY : SCSI_CHECK_CONDITION,
-		.sense = { .valid = true, .key = (uint8_t)(number >> 16),
-			   .asc = (uint8_t)(number >> 8), .ascq = (uint8_t)number },
+		.sense = { .valid = true,
+			   .key = (uint8_t)(number >> 16),
+			   .asc = (uint8_t)(number >> 8),
+			   .ascq = (uint8_t)number },
 	};
 
 	return dsm_classify(&outcome);
@@ -431,16 +492,15 @@ struct fixture {
 static uint32_t feed(struct fixture *fixture, const struct step *step)
 {
 	const bool has_rule = step->feed == CHECK || step->feed == IO_RESULT ||
-			   step->feed == IO_LOST || step->feed == IO_TIMEOUT ||
-			   step->feed == IO_KERNEL_FAIL;
+			      step->feed == IO_LOST || step->feed == IO_TIMEOUT ||
+			      step->feed == IO_KERNEL_FAIL;
 	const struct dsm_lun unit = sample_lun((enum sample)step->number);
-	const struct dsm_port port = { .alua = true,
-				       .state = (enum dsm_alua_state)step->number };
+	const struct dsm_port port = { .alua = true, .state = (enum dsm_alua_state)step->number };
 	struct dsm_path_event event = {
 		.kind = kinds[step->feed],
-		.nexus = step->feed == NEXUS_UP	  ? (uint32_t)step->number :
-			 step->feed == STALE_PROBE ? (uint32_t)step->number :
-						    fixture->path.nexus,
+		.nexus = step->feed == NEXUS_UP      ? (uint32_t)step->number
+			 : step->feed == STALE_PROBE ? (uint32_t)step->number
+						     : fixture->path.nexus,
 		.unit = &unit,
 		.port = &port,
 		.rule = has_rule ? rule_of(step->feed, step->number) : NULL,
@@ -464,8 +524,8 @@ static uint32_t feed(struct fixture *fixture, const struct step *step)
 
 static bool is_last(const struct step *step, size_t index)
 {
-	return index == STEPS_MAX || (index > 0 && !step->after_ms && step->feed == NEXUS_UP &&
-				      step->number == 0);
+	return index == STEPS_MAX ||
+	       (index > 0 && !step->after_ms && step->feed == NEXUS_UP && step->number == 0);
 }
 
 static void check_row(void **state)
@@ -577,7 +637,8 @@ static void config_change_reschedules_checks(void **state)
 	config.verify = true;
 	dsm_path_retime(&fixture.path, fixture.now_ms);
 	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 5000);
-	dsm_path_retime(&fixture.path, fixture.now_ms + 1000); /* a reload must not postpone a check */
+	dsm_path_retime(&fixture.path,
+			fixture.now_ms + 1000); /* a reload must not postpone a check */
 	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 5000);
 	config.verify_period_ms = 700;
 	dsm_path_retime(&fixture.path, fixture.now_ms);
@@ -605,9 +666,13 @@ int main(void)
 		tests[i] = (struct CMUnitTest){ .name = rows[i].name,
 						.test_func = check_row,
 						.initial_state = (void *)&rows[i] };
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(high_error_rate_makes_path_marginal);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(standby_without_capacity_keeps_known_capacity);
-	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(only_working_path_has_timer_slack);
-	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(config_change_reschedules_checks);
+	tests[ARRAY_SIZE(rows)] =
+		(struct CMUnitTest)cmocka_unit_test(high_error_rate_makes_path_marginal);
+	tests[ARRAY_SIZE(rows) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(standby_without_capacity_keeps_known_capacity);
+	tests[ARRAY_SIZE(rows) + 2] =
+		(struct CMUnitTest)cmocka_unit_test(only_working_path_has_timer_slack);
+	tests[ARRAY_SIZE(rows) + 3] =
+		(struct CMUnitTest)cmocka_unit_test(config_change_reschedules_checks);
 	return cmocka_run_group_tests_name("dsm path", tests, NULL, NULL);
 }

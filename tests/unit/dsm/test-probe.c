@@ -22,12 +22,15 @@
 
 struct response {
 	uint8_t opcode;
-	uint8_t page;  /* VPD page (0xff: standard INQUIRY), or MAINTENANCE IN service action */
+	uint8_t page; /* VPD page (0xff: standard INQUIRY), or MAINTENANCE IN service action */
 	const uint8_t *data;
 	size_t length;
 };
 
-#define RESPONSE(opcode, page, array) { opcode, page, array, sizeof(array) }
+#define RESPONSE(opcode, page, array)              \
+	{                                          \
+		opcode, page, array, sizeof(array) \
+	}
 #define VPD(page, array) RESPONSE(SCSI_INQUIRY, page, array)
 
 /* Unlisted commands fail with 5/20/00, except TEST UNIT READY and START STOP UNIT. */
@@ -137,9 +140,15 @@ struct injection {
 };
 
 #define NEVER 1000 /* more commands than a probe sends */
-#define SENSE(key_, asc_, ascq_)                                                 \
-	{ .status = SCSI_CHECK_CONDITION,                                       \
-	  .sense = { .valid = true, .key = (key_), .asc = (asc_), .ascq = (ascq_) } }
+#define SENSE(key_, asc_, ascq_)                           \
+	{                                                  \
+		.status = SCSI_CHECK_CONDITION, .sense = { \
+			.valid = true,                     \
+			.key = (key_),                     \
+			.asc = (asc_),                     \
+			.ascq = (ascq_)                    \
+		}                                          \
+	}
 
 struct target {
 	const struct response *responses;
@@ -239,8 +248,8 @@ struct batch {
 static void send_batch(struct batch *batch, const struct dsm_probe *probe, struct target *target)
 {
 	batch->commands[0] = probe->command;
-	batch->count = 1 + dsm_probe_ahead(probe, batch->commands + 1,
-					    ARRAY_SIZE(batch->commands) - 1);
+	batch->count = 1 +
+		       dsm_probe_ahead(probe, batch->commands + 1, ARRAY_SIZE(batch->commands) - 1);
 	batch->next = 0;
 	batch->sent++;
 	for (size_t i = 0; i < batch->count; i++) {
@@ -251,7 +260,7 @@ static void send_batch(struct batch *batch, const struct dsm_probe *probe, struc
 }
 
 static const struct target *next_response(struct batch *batch, const struct dsm_probe *probe,
-				struct target *target)
+					  struct target *target)
 {
 	if (batch->next == batch->count ||
 	    memcmp(batch->commands[batch->next].cdb, probe->command.cdb, SCSI_CDB_SIZE) != 0)
@@ -301,8 +310,8 @@ struct row {
 	uint32_t events;
 };
 
-#define RESET_EVENTS (DSM_EVENT_ATTENTION | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | \
-		      DSM_EVENT_RESV_CHECK)
+#define RESET_EVENTS \
+	(DSM_EVENT_ATTENTION | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK)
 #define TGT_WWID "360000000000000000e00000000010001"
 #define ISTGT_WWID "1FreeBSD_iSCSI_DISK_10000001"
 #define LIO_WWID "360014055cafe00112233445566778899"
@@ -311,79 +320,250 @@ static const struct row rows[] = {
 	{ "tgt", { .responses = tgt }, DSM_PROBE_DONE, 11, TGT_WWID, 131072, 512, 0, 0 },
 	{ "tgt, with its power on attention",
 	  { .responses = tgt, .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(6, 0x29, 0) } } },
-	  DSM_PROBE_DONE, 12, TGT_WWID, 131072, 512, 0, RESET_EVENTS },
-	{ "tgt's controller is no disk", { .responses = tgt_controller }, -ENOTSUP, 2,
-	  "INQUIRY: device type 0ch is no disk", 0, 0, 0, 0 },
-	{ "istgt has no page B2h", { .responses = istgt }, DSM_PROBE_DONE, 10, ISTGT_WWID, 131072,
-	  512, 0, 0 },
-	{ "LIO, with its port group", { .responses = lio }, DSM_PROBE_DONE, 12, LIO_WWID, 262144,
-	  4096, DSM_ALUA_OPTIMIZED, 0 },
-	{ "LIO, short form of RTPG, MODE SENSE (10) only, no B pages", { .responses = lio_short },
-	  DSM_PROBE_DONE, 14, LIO_WWID, 262144, 4096, DSM_ALUA_OPTIMIZED, 0 },
-	{ "as little as there can be", { .responses = bare }, DSM_PROBE_DONE, 10, "", 131072, 512, 0,
+	  DSM_PROBE_DONE,
+	  12,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  RESET_EVENTS },
+	{ "tgt's controller is no disk",
+	  { .responses = tgt_controller },
+	  -ENOTSUP,
+	  2,
+	  "INQUIRY: device type 0ch is no disk",
+	  0,
+	  0,
+	  0,
 	  0 },
-	{ "one that ignores EVPD and sends short answers", { .responses = ignores_evpd }, DSM_PROBE_DONE, 9,
-	  "", 131072, 512, 0, 0 },
-	{ "one that answers nothing", { .responses = empty_inquiry }, -EPROTO, 2,
-	  "INQUIRY: 0 bytes are no answer", 0, 0, 0, 0 },
-	{ "no such LUN", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(5, 0x25, 0) } } }, -ENODEV, 1,
-	  "TEST UNIT READY: sense 5/25/00 logical unit not supported", 0, 0, 0,
+	{ "istgt has no page B2h",
+	  { .responses = istgt },
+	  DSM_PROBE_DONE,
+	  10,
+	  ISTGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  0 },
+	{ "LIO, with its port group",
+	  { .responses = lio },
+	  DSM_PROBE_DONE,
+	  12,
+	  LIO_WWID,
+	  262144,
+	  4096,
+	  DSM_ALUA_OPTIMIZED,
+	  0 },
+	{ "LIO, short form of RTPG, MODE SENSE (10) only, no B pages",
+	  { .responses = lio_short },
+	  DSM_PROBE_DONE,
+	  14,
+	  LIO_WWID,
+	  262144,
+	  4096,
+	  DSM_ALUA_OPTIMIZED,
+	  0 },
+	{ "as little as there can be",
+	  { .responses = bare },
+	  DSM_PROBE_DONE,
+	  10,
+	  "",
+	  131072,
+	  512,
+	  0,
+	  0 },
+	{ "one that ignores EVPD and sends short answers",
+	  { .responses = ignores_evpd },
+	  DSM_PROBE_DONE,
+	  9,
+	  "",
+	  131072,
+	  512,
+	  0,
+	  0 },
+	{ "one that answers nothing",
+	  { .responses = empty_inquiry },
+	  -EPROTO,
+	  2,
+	  "INQUIRY: 0 bytes are no answer",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "no such LUN",
+	  { .responses = tgt,
+	    .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(5, 0x25, 0) } } },
+	  -ENODEV,
+	  1,
+	  "TEST UNIT READY: sense 5/25/00 logical unit not supported",
+	  0,
+	  0,
+	  0,
 	  DSM_EVENT_IDENT_FIRST | DSM_EVENT_LUNS },
-	{ "no medium", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 0x3a, 0) } } }, -ENOMEDIUM, 1,
-	  "TEST UNIT READY: sense 2/3a/00 medium not present", 0, 0, 0, DSM_EVENT_MEDIUM },
-	{ "becoming ready for three seconds", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, 3, SENSE(2, 4, 1) } } }, DSM_PROBE_DONE, 14,
-	  TGT_WWID, 131072, 512, 0, 0 },
-	{ "never ready", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 1) } } }, -EAGAIN, 30,
-	  "TEST UNIT READY: sense 2/04/01 becoming ready", 0, 0, 0, 0 },
-	{ "an attention that never ends", { .responses = tgt,
-	  .injections = { { 0xff, NEVER, SENSE(6, 0x3f, 0) } } }, -EAGAIN, 14,
-	  "TEST UNIT READY: sense 6/3f/00 unit attention", 0, 0, 0, DSM_EVENT_ATTENTION },
-	{ "an attention in the middle is no refusal", { .responses = tgt,
-	  .injections = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x2a, 9) } } }, DSM_PROBE_DONE, 12,
-	  TGT_WWID, 131072, 512, 0, DSM_EVENT_ATTENTION | DSM_EVENT_CAPACITY },
-	{ "another unit may answer in the middle: from the beginning", { .responses = tgt,
-	  .injections = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x3f, 5) } } }, DSM_PROBE_DONE, 21,
-	  TGT_WWID, 131072, 512, 0, DSM_EVENT_ATTENTION | DSM_EVENT_IDENT_FIRST },
-	{ "stopped, and START is not allowed", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } }, -EAGAIN, 1,
-	  "TEST UNIT READY: sense 2/04/02 initializing command required", 0, 0, 0, 0 },
-	{ "standby port of a unit without ALUA", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 0x0b) } } }, DSM_PROBE_DONE, 11,
-	  TGT_WWID, 131072, 512, DSM_ALUA_STANDBY, DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
-	{ "standby port that does not tell its size", { .responses = tgt,
-	  .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, SENSE(2, 4, 0x0b) },
-			{ SCSI_READ_CAPACITY_10, NEVER, SENSE(2, 4, 0x0b) } } }, DSM_PROBE_DONE, 12,
-	  TGT_WWID, 0, 0, DSM_ALUA_OPTIMIZED, DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
-	{ "reserved by another node: up", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
-			{ SCSI_MODE_SENSE_6, 1, { .status = SCSI_RESERVATION_CONFLICT } } } },
-	  DSM_PROBE_DONE, 12, TGT_WWID, 131072, 512, 0, DSM_EVENT_RESV_CHECK },
-	{ "reserved so that the size is not told", { .responses = tgt,
-	  .injections = { { SCSI_SERVICE_ACTION_IN_16, 1, { .status = SCSI_RESERVATION_CONFLICT } },
-			{ SCSI_READ_CAPACITY_10, 1, { .status = SCSI_RESERVATION_CONFLICT } } } },
-	  -EBADE, 10, "READ CAPACITY (10): reservation conflict on a check", 0, 0, 0,
+	{ "no medium",
+	  { .responses = tgt,
+	    .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 0x3a, 0) } } },
+	  -ENOMEDIUM,
+	  1,
+	  "TEST UNIT READY: sense 2/3a/00 medium not present",
+	  0,
+	  0,
+	  0,
+	  DSM_EVENT_MEDIUM },
+	{ "becoming ready for three seconds",
+	  { .responses = tgt, .injections = { { SCSI_TEST_UNIT_READY, 3, SENSE(2, 4, 1) } } },
+	  DSM_PROBE_DONE,
+	  14,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  0 },
+	{ "never ready",
+	  { .responses = tgt, .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 1) } } },
+	  -EAGAIN,
+	  30,
+	  "TEST UNIT READY: sense 2/04/01 becoming ready",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "an attention that never ends",
+	  { .responses = tgt, .injections = { { 0xff, NEVER, SENSE(6, 0x3f, 0) } } },
+	  -EAGAIN,
+	  14,
+	  "TEST UNIT READY: sense 6/3f/00 unit attention",
+	  0,
+	  0,
+	  0,
+	  DSM_EVENT_ATTENTION },
+	{ "an attention in the middle is no refusal",
+	  { .responses = tgt, .injections = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x2a, 9) } } },
+	  DSM_PROBE_DONE,
+	  12,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  DSM_EVENT_ATTENTION | DSM_EVENT_CAPACITY },
+	{ "another unit may answer in the middle: from the beginning",
+	  { .responses = tgt, .injections = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x3f, 5) } } },
+	  DSM_PROBE_DONE,
+	  21,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  DSM_EVENT_ATTENTION | DSM_EVENT_IDENT_FIRST },
+	{ "stopped, and START is not allowed",
+	  { .responses = tgt, .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } },
+	  -EAGAIN,
+	  1,
+	  "TEST UNIT READY: sense 2/04/02 initializing command required",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "standby port of a unit without ALUA",
+	  { .responses = tgt,
+	    .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 0x0b) } } },
+	  DSM_PROBE_DONE,
+	  11,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  DSM_ALUA_STANDBY,
+	  DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
+	{ "standby port that does not tell its size",
+	  { .responses = tgt,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, SENSE(2, 4, 0x0b) },
+			    { SCSI_READ_CAPACITY_10, NEVER, SENSE(2, 4, 0x0b) } } },
+	  DSM_PROBE_DONE,
+	  12,
+	  TGT_WWID,
+	  0,
+	  0,
+	  DSM_ALUA_OPTIMIZED,
+	  DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
+	{ "reserved by another node: up",
+	  { .responses = tgt,
+	    .injections = { { SCSI_TEST_UNIT_READY, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
+			    { SCSI_MODE_SENSE_6, 1, { .status = SCSI_RESERVATION_CONFLICT } } } },
+	  DSM_PROBE_DONE,
+	  12,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
 	  DSM_EVENT_RESV_CHECK },
-	{ "the connection goes", { .responses = tgt,
-	  .injections = { { SCSI_MODE_SENSE_6, 1, { .transport = DSM_TRANSPORT_LOST } } } },
-	  -ENOTCONN, 10, "MODE SENSE (6): connection lost", 0, 0, 0, 0 },
-	{ "no answer", { .responses = tgt,
-	  .injections = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_TIMEOUT } } } },
-	  -ETIMEDOUT, 2, "INQUIRY: no answer in time", 0, 0, 0, 0 },
-	{ "an answer damaged once", { .responses = tgt,
-	  .injections = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_CORRUPT } } } },
-	  DSM_PROBE_DONE, 12, TGT_WWID, 131072, 512, 0, DSM_EVENT_PATH_ERROR },
-	{ "TEST UNIT READY unknown", { .responses = tgt,
-	  .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(5, 0x20, 0) } } }, -EREMOTEIO, 1,
-	  "TEST UNIT READY: sense 5/20/00 invalid command operation code", 0, 0, 0, 0 },
-	{ "a block size of 520", { .responses = (const struct response[]){
-	  RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
-	  { SCSI_SERVICE_ACTION_IN_16, 0, (const uint8_t[]){ 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 2, 8 },
-	    12 }, { 0 } } }, -ENOTSUP, 6,
-	  "READ CAPACITY (16): a block size or capacity that pathd does not serve", 0, 0, 0, 0 },
+	{ "reserved so that the size is not told",
+	  { .responses = tgt,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16,
+			      1,
+			      { .status = SCSI_RESERVATION_CONFLICT } },
+			    { SCSI_READ_CAPACITY_10,
+			      1,
+			      { .status = SCSI_RESERVATION_CONFLICT } } } },
+	  -EBADE,
+	  10,
+	  "READ CAPACITY (10): reservation conflict on a check",
+	  0,
+	  0,
+	  0,
+	  DSM_EVENT_RESV_CHECK },
+	{ "the connection goes",
+	  { .responses = tgt,
+	    .injections = { { SCSI_MODE_SENSE_6, 1, { .transport = DSM_TRANSPORT_LOST } } } },
+	  -ENOTCONN,
+	  10,
+	  "MODE SENSE (6): connection lost",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "no answer",
+	  { .responses = tgt,
+	    .injections = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_TIMEOUT } } } },
+	  -ETIMEDOUT,
+	  2,
+	  "INQUIRY: no answer in time",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "an answer damaged once",
+	  { .responses = tgt,
+	    .injections = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_CORRUPT } } } },
+	  DSM_PROBE_DONE,
+	  12,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  DSM_EVENT_PATH_ERROR },
+	{ "TEST UNIT READY unknown",
+	  { .responses = tgt, .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(5, 0x20, 0) } } },
+	  -EREMOTEIO,
+	  1,
+	  "TEST UNIT READY: sense 5/20/00 invalid command operation code",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "a block size of 520",
+	  { .responses =
+		    (const struct response[]){
+			    RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
+			    { SCSI_SERVICE_ACTION_IN_16, 0,
+			      (const uint8_t[]){ 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 2, 8 }, 12 },
+			    { 0 } } },
+	  -ENOTSUP,
+	  6,
+	  "READ CAPACITY (16): a block size or capacity that pathd does not serve",
+	  0,
+	  0,
+	  0,
+	  0 },
 };
 
 static void check_row(void **state)
@@ -428,10 +608,12 @@ static void check_row_pipelined(void **state)
 static void pipelining_needs_expected_number_of_batches(void **state)
 {
 	struct target healthy[] = { { .responses = tgt }, { .responses = lio } };
-	struct target fresh = { .responses = lio, .injections = {
-		{ SCSI_TEST_UNIT_READY, 1, SENSE(6, 0x29, 0) } } };
-	struct target small_queue = { .responses = tgt, .injections = {
-		{ SCSI_INQUIRY, 1, { .status = SCSI_TASK_SET_FULL } } } };
+	struct target fresh = { .responses = lio,
+				.injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(6, 0x29, 0) } } };
+	struct target small_queue = {
+		.responses = tgt,
+		.injections = { { SCSI_INQUIRY, 1, { .status = SCSI_TASK_SET_FULL } } }
+	};
 	struct dsm_probe probe;
 	unsigned int batches;
 
@@ -451,9 +633,9 @@ static void pipelining_needs_expected_number_of_batches(void **state)
 
 static void probe_decodes_limits_of_each_target(void **state)
 {
-	struct target targets[] = { { .responses = tgt }, { .responses = tgt_thin }, { .responses = lio },
-				    { .responses = istgt }, { .responses = bare },
-				    { .responses = old_thin } };
+	struct target targets[] = { { .responses = tgt },  { .responses = tgt_thin },
+				    { .responses = lio },  { .responses = istgt },
+				    { .responses = bare }, { .responses = old_thin } };
 	struct dsm_probe probes[ARRAY_SIZE(targets)];
 	struct run run = { 0 };
 
@@ -478,11 +660,12 @@ static void probe_decodes_limits_of_each_target(void **state)
 static void stopped_lun_is_started_once(void **state)
 {
 	const struct dsm_probe_config config = { .command_timeout_ms = 100,
-						 .ready_timeout_ms = 10000, .allow_start = true };
-	struct target target = { .responses = tgt, .injections = {
-		{ SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } };
-	struct target stuck = { .responses = tgt, .injections = {
-		{ SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 2) } } };
+						 .ready_timeout_ms = 10000,
+						 .allow_start = true };
+	struct target target = { .responses = tgt,
+				 .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } };
+	struct target stuck = { .responses = tgt,
+				.injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 2) } } };
 	struct dsm_probe probe;
 	struct run run = { 0 };
 
@@ -499,9 +682,13 @@ static void stopped_lun_is_started_once(void **state)
 static void reserved_capacity_is_deferred_if_register_first(void **state)
 {
 	struct dsm_probe_config config = dsm_probe_defaults;
-	struct target target = { .responses = lio, .injections = {
-		{ SCSI_SERVICE_ACTION_IN_16, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
-		{ SCSI_READ_CAPACITY_10, NEVER, { .status = SCSI_RESERVATION_CONFLICT } } } };
+	struct target target = { .responses = lio,
+				 .injections = { { SCSI_SERVICE_ACTION_IN_16,
+						   NEVER,
+						   { .status = SCSI_RESERVATION_CONFLICT } },
+						 { SCSI_READ_CAPACITY_10,
+						   NEVER,
+						   { .status = SCSI_RESERVATION_CONFLICT } } } };
 	struct dsm_probe probe;
 	struct run run = { 0 };
 
@@ -582,8 +769,10 @@ static int scan_once(struct dsm_scan *scan, const struct dsm_outcome *outcome, c
 	dsm_scan_init(scan, NULL, found_luns, DSM_SCAN_LUNS_INITIAL);
 	assert_int_equal(dsm_scan_handle(scan, &event, fault), DSM_PROBE_SEND);
 	assert_int_equal(scan->command.cdb[0], SCSI_REPORT_LUNS);
-	event = (struct dsm_probe_event){ .kind = DSM_PROBE_RESULT, .now_ms = 6,
-					  .outcome = *outcome, .data = data,
+	event = (struct dsm_probe_event){ .kind = DSM_PROBE_RESULT,
+					  .now_ms = 6,
+					  .outcome = *outcome,
+					  .data = data,
 					  .data_length = (uint32_t)length };
 	return dsm_scan_handle(scan, &event, fault);
 }
@@ -623,14 +812,21 @@ static void scan_handles_errors_and_duplicate_luns(void **state)
 static void scan_uses_first_encoding_of_each_lun(void **state)
 {
 	static const uint64_t reported[] = {
-		0x0001000000000000, 0x00ff000000000000, 0x0100000000000000, 0x412c000000000000,
+		0x0001000000000000,
+		0x00ff000000000000,
+		0x0100000000000000,
+		0x412c000000000000,
 		/* the first and the third, encoded differently */
-		0x4001000000000000, 0x4100000000000000,
-		0xd201000000000000, 0x8001000000000000, 0x0001000100000000, 0xc101000000000000,
+		0x4001000000000000,
+		0x4100000000000000,
+		0xd201000000000000,
+		0x8001000000000000,
+		0x0001000100000000,
+		0xc101000000000000,
 	};
 	static const uint64_t accepted[] = {
-		0x0001000000000000, 0x00ff000000000000, 0x0100000000000000, 0x412c000000000000,
-		0xd201000000000000,
+		0x0001000000000000, 0x00ff000000000000, 0x0100000000000000,
+		0x412c000000000000, 0xd201000000000000,
 	};
 	const struct dsm_outcome good = { 0 };
 	uint8_t response[DSM_SCAN_BYTES(ARRAY_SIZE(reported))] = { 0 };
@@ -640,7 +836,8 @@ static void scan_uses_first_encoding_of_each_lun(void **state)
 	put_be32(response, sizeof(reported));
 	for (size_t i = 0; i < ARRAY_SIZE(reported); i++)
 		put_be64(response + 8 + 8 * i, reported[i]);
-	assert_int_equal(scan_once(&scan, &good, response, sizeof(response), &fault), DSM_PROBE_DONE);
+	assert_int_equal(scan_once(&scan, &good, response, sizeof(response), &fault),
+			 DSM_PROBE_DONE);
 	assert_int_equal(scan.count, ARRAY_SIZE(accepted));
 	assert_memory_equal(scan.luns, accepted, sizeof(accepted));
 	assert_int_equal(scan.unknown, 2);
@@ -649,10 +846,13 @@ static void scan_uses_first_encoding_of_each_lun(void **state)
 int main(void)
 {
 	const struct CMUnitTest others[] = {
-		cmocka_unit_test(probe_decodes_limits_of_each_target),  cmocka_unit_test(stopped_lun_is_started_once),
-		cmocka_unit_test(reserved_capacity_is_deferred_if_register_first), cmocka_unit_test(without_limits_skips_limit_pages),
+		cmocka_unit_test(probe_decodes_limits_of_each_target),
+		cmocka_unit_test(stopped_lun_is_started_once),
+		cmocka_unit_test(reserved_capacity_is_deferred_if_register_first),
+		cmocka_unit_test(without_limits_skips_limit_pages),
 		cmocka_unit_test(alternating_errors_stop_at_command_limit),
-		cmocka_unit_test(unexpected_events_are_ignored),  cmocka_unit_test(scan_handles_errors_and_duplicate_luns),
+		cmocka_unit_test(unexpected_events_are_ignored),
+		cmocka_unit_test(scan_handles_errors_and_duplicate_luns),
 		cmocka_unit_test(scan_uses_first_encoding_of_each_lun),
 		cmocka_unit_test(pipelining_needs_expected_number_of_batches),
 	};

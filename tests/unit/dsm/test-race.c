@@ -18,7 +18,7 @@
 /** How a node uses a LUN. */
 enum use {
 	NONE,
-	STALE_KEY, /* only its key remains from earlier use */
+	STALE_KEY,  /* only its key remains from earlier use */
 	PATHS_DOWN, /* it uses the LUN, but all paths are down */
 	USES,
 };
@@ -76,7 +76,8 @@ static size_t choose_next(const struct cluster *cluster, enum node node)
 
 	for (size_t i = 0; i < LUNS; i++) {
 		units[i].turn = takes_part(cluster, i, node)
-					? dsm_reservation_fence_phase(cluster->units[i]->nodes[node].machine)
+					? dsm_reservation_fence_phase(
+						  cluster->units[i]->nodes[node].machine)
 					: DSM_FENCE_PHASE_DONE;
 		units[i].reached = cluster->uses[i][node] == USES;
 		units[i].gone_ms = cluster->gone_ms[i][node];
@@ -133,7 +134,8 @@ static void set_uses(struct cluster *cluster, uint32_t quirks)
 		for (int node = A; node <= B; node++) {
 			if (cluster->uses[i][node] == STALE_KEY)
 				rig_crash(rig, (size_t)node, false);
-			for (size_t path = 0; path < 2 && cluster->uses[i][node] == PATHS_DOWN; path++)
+			for (size_t path = 0; path < 2 && cluster->uses[i][node] == PATHS_DOWN;
+			     path++)
 				rig_down(rig, (size_t)node, path);
 		}
 	}
@@ -219,9 +221,18 @@ static void fence_skips_unreachable_lun(void **state)
 #define WAITING DSM_FENCE_PHASE_WAITING
 #define PREEMPTING DSM_FENCE_PHASE_PREEMPTING
 #define DONE DSM_FENCE_PHASE_DONE
-#define UP(turn) { turn, true, 0 }
-#define STARTED(at_ms) { PREEMPTING, true, at_ms }
-#define DOWN(turn) { turn, false, 0 }
+#define UP(turn)              \
+	{                     \
+		turn, true, 0 \
+	}
+#define STARTED(at_ms)                  \
+	{                               \
+		PREEMPTING, true, at_ms \
+	}
+#define DOWN(turn)             \
+	{                      \
+		turn, false, 0 \
+	}
 #define NO_LUN 3
 
 static const struct row {
@@ -233,16 +244,44 @@ static const struct row {
 } rows[] = {
 	{ "the first comes first", { UP(WAITING), UP(WAITING), UP(WAITING) }, 0, false, 0 },
 	{ "one after the other", { UP(PREEMPTING), UP(WAITING), UP(WAITING) }, 0, false, NO_LUN },
-	{ "a key that is gone is in nobody's way", { UP(DONE), UP(WAITING), UP(WAITING) }, 0, false, 1 },
-	{ "who won the arbiter takes all at once", { UP(DONE), UP(PREEMPTING), UP(WAITING) }, 0, true, 2 },
-	{ "all are looked at before", { UP(WAITING), UP(WAITING), UP(READING) }, 4999, false, NO_LUN },
+	{ "a key that is gone is in nobody's way",
+	  { UP(DONE), UP(WAITING), UP(WAITING) },
+	  0,
+	  false,
+	  1 },
+	{ "who won the arbiter takes all at once",
+	  { UP(DONE), UP(PREEMPTING), UP(WAITING) },
+	  0,
+	  true,
+	  2 },
+	{ "all are looked at before",
+	  { UP(WAITING), UP(WAITING), UP(READING) },
+	  4999,
+	  false,
+	  NO_LUN },
 	{ "but not for ever", { UP(WAITING), UP(WAITING), UP(READING) }, 5000, false, 0 },
-	{ "one without a path is waited for", { DOWN(READING), UP(WAITING), UP(DONE) }, 499, false, NO_LUN },
+	{ "one without a path is waited for",
+	  { DOWN(READING), UP(WAITING), UP(DONE) },
+	  499,
+	  false,
+	  NO_LUN },
 	{ "and then passed by", { DOWN(READING), UP(WAITING), UP(DONE) }, 500, false, 1 },
-	{ "one that lost its paths holds up no other", { DOWN(PREEMPTING), UP(WAITING), UP(DONE) }, 0, false, 1 },
-	{ "one that may only be slow does", { STARTED(9), UP(WAITING), UP(WAITING) }, 5008, false, NO_LUN },
+	{ "one that lost its paths holds up no other",
+	  { DOWN(PREEMPTING), UP(WAITING), UP(DONE) },
+	  0,
+	  false,
+	  1 },
+	{ "one that may only be slow does",
+	  { STARTED(9), UP(WAITING), UP(WAITING) },
+	  5008,
+	  false,
+	  NO_LUN },
 	{ "one that hangs is passed by", { STARTED(9), UP(WAITING), UP(WAITING) }, 5009, false, 1 },
-	{ "the next is given a moment", { STARTED(0), STARTED(5000), UP(WAITING) }, 5499, false, NO_LUN },
+	{ "the next is given a moment",
+	  { STARTED(0), STARTED(5000), UP(WAITING) },
+	  5499,
+	  false,
+	  NO_LUN },
 	{ "but not so long", { STARTED(0), STARTED(5000), UP(WAITING) }, 5500, false, 2 },
 };
 
@@ -282,7 +321,8 @@ static void nodes_without_common_lun_never_both_win(void **state)
 			const struct dsm_fence_order_result two = count_luns(other);
 
 			if ((seen & other) == 0)
-				assert_false(dsm_fence_order_won(&one) && dsm_fence_order_won(&two));
+				assert_false(dsm_fence_order_won(&one) &&
+					     dsm_fence_order_won(&two));
 		}
 	}
 	assert_int_equal(won, 1U << (SHARED - 1)); /* exactly one of two complementary sets wins */

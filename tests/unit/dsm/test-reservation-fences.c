@@ -69,7 +69,8 @@ static void scenario_38_no_preempt_and_abort_follows_abort_option(void **state)
 /* A write that the LUN has accepted must not reach the medium after the fence completes. */
 static void scenario_39_accepted_write_never_commits_after_fence(void **state)
 {
-	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false, false };
+	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false,
+						       false };
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
@@ -184,7 +185,8 @@ static void no_reset_if_preempt_and_abort_is_supported(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
 		join_both(rig, quirks[i]);
-		rig_plan(rig, &(struct rig_plan){ .times = 1, .fate = RIG_DELIVERED, .reset = true });
+		rig_plan(rig,
+			 &(struct rig_plan){ .times = 1, .fate = RIG_DELIVERED, .reset = true });
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 		assert_int_equal(rig->plans[0].times, 1);
 	}
@@ -210,7 +212,8 @@ static void request_times_out_on_unresponsive_lun(void **state)
 		assert_true(rig_request(rig, B, &orders[i]));
 		while (rig->nodes[B].flight.command.data_out_length == 0)
 			pass(rig, 1);
-		for (uint8_t action = SCSI_PR_READ_KEYS; action <= SCSI_PR_READ_FULL_STATUS; action++)
+		for (uint8_t action = SCSI_PR_READ_KEYS; action <= SCSI_PR_READ_FULL_STATUS;
+		     action++)
 			rig_plan(rig, &(struct rig_plan){
 					      .times = 1000,
 					      .fate = RIG_LOST,
@@ -266,7 +269,8 @@ static void fence_ignores_keys_of_other_cluster(void **state)
 	struct rig *rig = *state;
 
 	join_both(rig, SIM_LIO);
-	sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0, 0x1122334455660009);
+	sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0,
+		       0x1122334455660009);
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 	assert_int_equal(sim_lun_count(&rig->unit, 0x1122334455660009), 1);
 }
@@ -401,7 +405,8 @@ static void unlisted_key_is_preempted(void **state)
 /* After a restart LIO hides an APTPL key until its node logs in, so it cannot be preempted. */
 static void fence_of_hidden_aptpl_key_needs_force(void **state)
 {
-	const struct dsm_reservation_request force = { DSM_RESERVATION_FENCE, KEY_A, 0, true, false };
+	const struct dsm_reservation_request force = { DSM_RESERVATION_FENCE, KEY_A, 0, true,
+						       false };
 	struct rig *rig = *state;
 
 	rig_start(rig, SIM_LIO, 2, 2);
@@ -450,7 +455,8 @@ static void preempt_key(struct rig *rig, uint32_t login, uint64_t own, uint64_t 
 /* The fenced node registers again and writes. A third node preempts that key without aborting. */
 static void fence_aborts_writes_of_reregistered_key(void **state)
 {
-	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false, false };
+	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false,
+						       false };
 	const uint64_t key_c = rig_key(2, false);
 	struct rig *rig = *state;
 	uint8_t write[SCSI_CDB_SIZE];
@@ -599,7 +605,7 @@ static void fence_without_notice(struct rig *rig)
 	for (size_t i = 0; i < rig->nodes[A].path_count; i++)
 		for (int k = 0; k < SIM_ATTENTIONS_MAX; k++)
 			sim_lun_try(&rig->unit, rig->nodes[A].paths[i].nexus,
-				     &(struct sim_command){ .cdb = ready });
+				    &(struct sim_command){ .cdb = ready });
 	rig->nodes[A].robbed = true;
 }
 
@@ -622,7 +628,8 @@ static void fence_is_detected_with_truncated_key_list(void **state)
 		pass(rig, 20000);
 		/* Preempting a third node's key must not affect A. */
 		assert_int_equal(sim_lun_pr_out(&rig->unit, log_in(rig, "iqn.third"),
-						 SCSI_PR_REGISTER, 0, 0, key_c), 0);
+						SCSI_PR_REGISTER, 0, 0, key_c),
+				 0);
 		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
 		pass(rig, 20000);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
@@ -832,7 +839,9 @@ static void node_id_change_does_not_undo_fence(void **state)
 			fence_without_notice(rig);
 		}
 		rig->nodes[A].robbed = true;
-		assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, FOREIGN_KEY, 0), 0);
+		assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, FOREIGN_KEY,
+						0),
+				 0);
 		change_node_id(rig);
 		check_fenced(rig);
 	}
@@ -859,7 +868,8 @@ static void old_key_is_removed_after_node_id_change(void **state)
 
 static bool has_preempted(const struct rig_node *node)
 {
-	return node->flight.phase == RIG_RESPONDING && node->flight.command.cdb[1] == SCSI_PR_PREEMPT;
+	return node->flight.phase == RIG_RESPONDING &&
+	       node->flight.command.cdb[1] == SCSI_PR_PREEMPT;
 }
 
 /*
@@ -1284,7 +1294,8 @@ static void fence_during_join_with_stale_key_is_detected(void **state)
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
 		login = log_in(rig, rig->nodes[A].paths[0].port.initiator);
-		assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
+		assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A),
+				 0);
 		rig->nodes[A].config.key = KEY_A2;
 		bring_up(rig, A);
 		pass(rig, ms);
@@ -1321,7 +1332,8 @@ static void unconfirmed_register_with_old_key_is_not_a_fence(void **state)
 		rig_up(rig, A, 1);
 		wait_for_register(rig, 2);
 		assert_int_equal(sim_lun_pr_out(&rig->unit, log_in(rig, "iqn.third"),
-						 SCSI_PR_REGISTER, 0, 0, key_c), 0);
+						SCSI_PR_REGISTER, 0, 0, key_c),
+				 0);
 		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
 		rig_crash(rig, A, false);
 		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);

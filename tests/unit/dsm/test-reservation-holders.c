@@ -57,7 +57,7 @@ static void scenario_19_release_succeeds_if_reserved_again(void **state)
 	assert_false(rig->nodes[A].done);
 	for (int i = 0; i < 2; i++) /* the first gets the unit attention of the release */
 		status = sim_lun_pr_out(&rig->unit, other, SCSI_PR_RESERVE,
-					 SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, KEY_B, 0);
+					SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, KEY_B, 0);
 	assert_int_equal(status, 0);
 	pass(rig, SETTLE_MS);
 	assert_true(rig->nodes[A].done);
@@ -285,7 +285,7 @@ static void holder_leave_after_probe_key_keeps_lun_reserved(void **state)
 	rig->nodes[A].config.command_timeout_ms = 1000;
 	rig_up(rig, A, 0);
 	assert_int_equal(sim_lun_pr_out(&rig->unit, rig->nodes[A].paths[0].nexus, SCSI_PR_REGISTER,
-					 0, 0, reservation_probe_key(1, 0)),
+					0, 0, reservation_probe_key(1, 0)),
 			 0);
 	pass(rig, SETTLE_MS);
 	bring_up(rig, B);
@@ -318,7 +318,7 @@ static void holder_leave_with_late_register_keeps_lun_reserved(void **state)
 			pass(rig, 1);
 		for (size_t k = 0; k < 2 && sim_lun_count(&rig->unit, KEY_A) < 2; k++)
 			while (sim_lun_pr_out(&rig->unit, rig->nodes[A].paths[k].nexus,
-					       SCSI_PR_REGISTER, 0, 0, KEY_A) > SIM_CONFLICT)
+					      SCSI_PR_REGISTER, 0, 0, KEY_A) > SIM_CONFLICT)
 				; /* retry after the unit attention of the PREEMPT */
 		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 		while (!rig->nodes[A].done) {
@@ -505,14 +505,16 @@ static void holder_with_truncated_list_stays_joined(void **state)
 			pass(rig, SETTLE_MS);
 		}
 		third = login_other_initiator(rig);
-		assert_int_equal(sim_lun_pr_out(&rig->unit, third, SCSI_PR_REGISTER, 0, 0, key_c), 0);
+		assert_int_equal(sim_lun_pr_out(&rig->unit, third, SCSI_PR_REGISTER, 0, 0, key_c),
+				 0);
 		rig->unit.crowd = 2000;
 		rig->unit.generation += 2000;
 		pass(rig, 2 * SETTLE_MS);
 		rig_up(rig, A, 1);
 		pass(rig, ms);
 		assert_int_equal(sim_lun_pr_out(&rig->unit, third, SCSI_PR_PREEMPT, rig->unit.type,
-						 key_c, key_c), 0);
+						key_c, key_c),
+				 0);
 		rig_down(rig, A, 0);
 		pass(rig, 2 * SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
@@ -645,8 +647,9 @@ static void holder_backing_off_with_new_id_keeps_lun_reserved(void **state)
 	for (int i = 0; i < SETTLE_MS && sim_lun_count(&rig->unit, KEY_A2) == 0; i++)
 		pass(rig, 1);
 	assert_int_equal(sim_lun_count(&rig->unit, KEY_A2), 1);
-	assert_int_equal(
-		sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, 0, 0x1122334455660003), 0);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, 0,
+					0x1122334455660003),
+			 0);
 	pass(rig, 2 * SETTLE_MS);
 	assert_int_equal(rig->unit.type, SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS);
 	assert_int_equal(write_blocks(rig, B, 10), 10);
@@ -738,7 +741,8 @@ static void scenario_31_crash_during_rekey_leaves_no_mixed_keys(void **state)
 		pass(rig, 2 * SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 		assert_int_equal(sim_lun_count(&rig->unit, KEY_A) +
-					 sim_lun_count(&rig->unit, KEY_A2), 2);
+					 sim_lun_count(&rig->unit, KEY_A2),
+				 2);
 		assert_true(sim_lun_count(&rig->unit, KEY_A) != 1);
 		assert_int_equal(write_blocks(rig, A, 5), 5);
 	}

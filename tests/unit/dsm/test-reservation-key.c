@@ -125,19 +125,11 @@ static const struct row clusters[] = {
 };
 
 static const struct row nodes[] = {
-	{ "1", 1 },
-	{ "10", 10 }, /* decimal, as corosync writes it */
-	{ "0x10", 16 },
-	{ "0xFFFF", 65535 },
-	{ "65535", 65535 },
-	{ "65536", 0 },
-	{ "0x10000", 0 },
-	{ "18446744073709551617", 0 },
-	{ "0", 0 },
-	{ "0x0", 0 },
-	{ "1a", 0 },
-	{ "-1", 0 },
-	{ "", 0 },
+	{ "1", 1 },     { "10", 10 }, /* decimal, as corosync writes it */
+	{ "0x10", 16 }, { "0xFFFF", 65535 }, { "65535", 65535 },
+	{ "65536", 0 }, { "0x10000", 0 },    { "18446744073709551617", 0 },
+	{ "0", 0 },     { "0x0", 0 },        { "1a", 0 },
+	{ "-1", 0 },    { "", 0 },
 };
 
 static int parse_node(const char *text, uint64_t *value, struct fault *fault)
@@ -156,8 +148,7 @@ static void check_rows(const struct row *rows, size_t count,
 		struct fault fault = { 0 };
 		uint64_t value = 7;
 
-		assert_int_equal(parse(rows[i].text, &value, &fault),
-				 rows[i].value ? 0 : -EINVAL);
+		assert_int_equal(parse(rows[i].text, &value, &fault), rows[i].value ? 0 : -EINVAL);
 		assert_true(value == (rows[i].value ? rows[i].value : 7));
 		assert_int_equal(fault.text[0] == '\0', rows[i].value != 0);
 	}

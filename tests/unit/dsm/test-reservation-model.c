@@ -15,11 +15,11 @@
 #include "model-events.h"
 
 #define RUNS 100000
-#define EVENTS 24           /* per run */
-#define CONVERGE_MS 260000      /* time to reach a steady state; a nexus backs off up to 60 s */
-#define QUIET_MS 120000     /* how long the steady state is observed */
+#define EVENTS 24          /* per run */
+#define CONVERGE_MS 260000 /* time to reach a steady state; a nexus backs off up to 60 s */
+#define QUIET_MS 120000    /* how long the steady state is observed */
 #define QUIET_CHECK_MS 30000
-#define QUIET_COMMANDS 40   /* limit per node in that time; each port group is polled */
+#define QUIET_COMMANDS 40 /* limit per node in that time; each port group is polled */
 
 /* SplitMix64 by Sebastiano Vigna, public domain. It has no weak seeds. */
 static uint32_t choose_random(void *owner, uint32_t count)
@@ -62,8 +62,9 @@ static void choose_types(struct rig *rig)
 	const enum scsi_pr_type type = types[choose(rig, ARRAY_SIZE(types))];
 
 	for (size_t i = 0; i < rig->node_count; i++)
-		rig->nodes[i].config.type =
-			choose(rig, 4) == 1 ? types[choose(rig, ARRAY_SIZE(types))] : type;
+		rig->nodes[i].config.type = choose(rig, 4) == 1
+						    ? types[choose(rig, ARRAY_SIZE(types))]
+						    : type;
 }
 
 static void write_all(struct rig *rig)
@@ -136,7 +137,7 @@ static void run(struct rig *rig, uint64_t seed, bool trace)
 	model_prepare(rig);
 	rig->trace = trace;
 	rig_trace(rig, 0, "and %zu more, %zu paths each, the unit has quirks %#x; %s",
-		rig->node_count - 1, rig->nodes[0].path_count, rig->unit.quirks, model_kinds());
+		  rig->node_count - 1, rig->nodes[0].path_count, rig->unit.quirks, model_kinds());
 	bring_up(rig);
 	rig_run(rig, 2000);
 	for (int i = 0; i < EVENTS && !rig->broken; i++) {
@@ -172,13 +173,15 @@ int main(int argc, char **argv)
 	struct rig *rig = rig_new();
 	uint64_t broken = 0;
 	const char *seed = getenv("PATHD_TEST_SEED");
-	const uint32_t first = (uint32_t)read_number(argc, argv, 2, seed ? strtoull(seed, NULL, 0) : 0);
+	const uint32_t first = (uint32_t)read_number(argc, argv, 2,
+						     seed ? strtoull(seed, NULL, 0) : 0);
 
 	for (uint64_t i = 0; i < runs; i++)
 		broken += !run_seed(rig, first + i, one);
 	rig_free(rig);
 	printf("%s 1 - clusters in which everything happens at every moment: %llu runs from seed %u, "
-	       "%llu broken\n", broken == 0 ? "ok" : "not ok", (unsigned long long)runs, first,
+	       "%llu broken\n",
+	       broken == 0 ? "ok" : "not ok", (unsigned long long)runs, first,
 	       (unsigned long long)broken);
 	return broken == 0 ? 0 : 1;
 }

@@ -91,7 +91,8 @@ static void late_register_does_not_hide_duplicate_id(void **state)
 	rig_restart(rig, A, "");
 	wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
 	assert_int_equal(sim_lun_pr_out(&rig->unit, rig->nodes[A].paths[0].nexus, SCSI_PR_REGISTER,
-					 0, 0, KEY_A), 0);
+					0, 0, KEY_A),
+			 0);
 	pass(rig, 20000);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
 	assert_int_equal(write_blocks(rig, A, 10), 0);
@@ -214,7 +215,8 @@ static void fence_without_notice(struct rig *rig, size_t by)
 
 	rig_preempt(rig, by, A);
 	assert_int_equal(rig_registrations(rig, A), 0);
-	sim_lun_try(&rig->unit, rig->nodes[A].paths[0].nexus, &(struct sim_command){ .cdb = ready });
+	sim_lun_try(&rig->unit, rig->nodes[A].paths[0].nexus,
+		    &(struct sim_command){ .cdb = ready });
 }
 
 /* Register three ports with one command, so that PRGENERATION and the key count mask a fence. */
@@ -286,8 +288,9 @@ static void reboot_with_duplicate_key_does_not_join(void **state)
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);
 		rig_crash(rig, A, false);
-		assert_int_equal(sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0,
-						 KEY_A), 0);
+		assert_int_equal(sim_lun_pr_out(&rig->unit, login_other_initiator(rig),
+						SCSI_PR_REGISTER, 0, 0, KEY_A),
+				 0);
 		rig_restart(rig, A, boots ? "boot 2" : "");
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);

@@ -143,16 +143,17 @@ static void own_key_replaces_stale_probe_keys(void **state)
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		const uint32_t *logins[] = { &rig->nodes[A].paths[0].nexus, &rig->nodes[A].paths[1].nexus };
+		const uint32_t *logins[] = { &rig->nodes[A].paths[0].nexus,
+					     &rig->nodes[A].paths[1].nexus };
 
 		rig_start(rig, quirks[i], 2, 2);
 		sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0,
-				reservation_probe_key(0xa1b2c3, 0));
+			       reservation_probe_key(0xa1b2c3, 0));
 		bring_up(rig, A);
 		for (uint8_t k = 0; k < 2; k++)
 			while (sim_lun_count(&rig->unit, reservation_probe_key(7, k)) == 0)
 				sim_lun_pr_out(&rig->unit, *logins[k], SCSI_PR_REGISTER, 0, 0,
-						reservation_probe_key(7, k));
+					       reservation_probe_key(7, k));
 		pass(rig, 2 * SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
@@ -636,7 +637,7 @@ static void scenario_67_join_survives_any_register_error(void **state)
 		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2900 }, /* reset */
 		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a03 },
 		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a04 },
-		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x3f0e }, /* LUNs changed */
+		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x3f0e },   /* LUNs changed */
 		{ .status = SCSI_CHECK_CONDITION, .key = 0xb, .code = 0x4700 }, /* aborted */
 		{ .status = SCSI_CHECK_CONDITION, .key = 0, .code = 0 },
 	};
@@ -665,13 +666,14 @@ static void scenario_68_node_survives_unit_attention_storm(void **state)
 
 	join_both(rig, 0);
 	commands = rig->nodes[A].commands;
-	rig_plan(rig, &(struct rig_plan){
-			      .times = 20,
-			      .fate = RIG_INJECTED,
-			      .opcode = SCSI_PERSISTENT_RESERVE_IN,
-			      .action = SCSI_PR_READ_KEYS,
-			      .answer = { .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a03 },
-		      });
+	rig_plan(rig,
+		 &(struct rig_plan){
+			 .times = 20,
+			 .fate = RIG_INJECTED,
+			 .opcode = SCSI_PERSISTENT_RESERVE_IN,
+			 .action = SCSI_PR_READ_KEYS,
+			 .answer = { .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a03 },
+		 });
 	pass(rig, 60000);
 	assert_int_equal(rig->plans[0].times, 0);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);

@@ -51,7 +51,8 @@ static void complete_request(struct cluster *cluster, enum node node, int result
 static void step(struct cluster *cluster, enum node node)
 {
 	assert_int_equal(cluster->action[node], DSM_SCSI2_REQUEST);
-	complete_request(cluster, node, tell_with(cluster->rig, node, &cluster->emulation[node].order));
+	complete_request(cluster, node,
+			 tell_with(cluster->rig, node, &cluster->emulation[node].order));
 }
 
 /** Return the SCSI status, or sense key, ASC and ASCQ. */
@@ -247,13 +248,10 @@ static void unsupported_commands_change_no_keys(void **state)
 	} rows[] = {
 		{ { 0x16, 0x10 }, 0x052400 }, /* third-party reservation */
 		{ { 0x16, 0x01 }, 0x052400 }, /* extent reservation */
-		{ { 0x17, 0x10 }, 0x052400 },
-		{ { 0x56, 0x10 }, 0x052400 },
+		{ { 0x17, 0x10 }, 0x052400 }, { { 0x56, 0x10 }, 0x052400 },
 		{ { 0x56, 0x02 }, 0x052400 }, /* long ID */
-		{ { 0x57, 0x10 }, 0x052400 },
-		{ { 0x57 }, SCSI_GOOD },
-		{ { 0x5e }, CONFLICT },
-		{ { 0x5f, 0x06 }, CONFLICT },
+		{ { 0x57, 0x10 }, 0x052400 }, { { 0x57 }, SCSI_GOOD },
+		{ { 0x5e }, CONFLICT },       { { 0x5f, 0x06 }, CONFLICT },
 		{ { SCSI_READ_10 }, PASSED },
 	};
 	struct cluster cluster;
@@ -289,7 +287,8 @@ static void real_scsi2_reservation_causes_conflict(void **state)
 
 	start(&cluster, rig, 0);
 	login = login_other_initiator(rig);
-	assert_int_equal(sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }), 0);
+	assert_int_equal(sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }),
+			 0);
 	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
 	sim_lun_logout(&rig->unit, login);
 	pass(rig, 10000);

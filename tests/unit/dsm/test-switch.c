@@ -53,114 +53,173 @@ struct row {
 	const char *yields; /* the nodes that have yielded at the end */
 	/* manual request results: s switched, f failed, u unneeded, g abandoned */
 	const char *results;
-	int preferred;      /* group with the PREF bit, plus 1; 0: none */
-	uint32_t until_ms;  /* duration; 0: one day */
+	int preferred;     /* group with the PREF bit, plus 1; 0: none */
+	uint32_t until_ms; /* duration; 0: one day */
 	bool implicit, manual, no_failback, awaited;
 };
 
 #define PREF(group) .preferred = (group) + 1
-#define AT(ms, ...) { .at_ms = (ms), __VA_ARGS__ }
+#define AT(ms, ...)                        \
+	{                                  \
+		.at_ms = (ms), __VA_ARGS__ \
+	}
 #define START(reach, states) AT(0, { reach }, states)
 
 static const struct row rows[] = {
 	{ .name = "an active path: nothing", { START("rr-", "oss") }, "", PREF(1) },
 	{ .name = "a non-optimized path will do", { START("rr-", "ons"), AT(1000, { "-r-" }) }, "" },
-	{ .name = "only a standby path is left", { START("rr-", "oss"), AT(1000, { "-r-" }) }, "3000:a>1" },
+	{ .name = "only a standby path is left",
+	  { START("rr-", "oss"), AT(1000, { "-r-" }) },
+	  "3000:a>1" },
 	{ .name = "a connection that is back in time",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(2999, { "rr-" }) }, "" },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(2999, { "rr-" }) },
+	  "" },
 	{ .name = "a unit that can move by itself has twice the time",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }) }, "5000:a>1", .implicit = true },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }) },
+	  "5000:a>1",
+	  .implicit = true },
 	{ .name = "and uses it without a word",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(4999, .unit = "sos") }, "", .implicit = true },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(4999, .unit = "sos") },
+	  "",
+	  .implicit = true },
 	{ .name = "not by itself where that is off", { START("-r-", "oss") }, "", .manual = true },
 	{ .name = "no group is active", { START("rr-", "sss") }, "2000:a>1", PREF(1) },
-	{ .name = "the administrator's group before the target's", { START("wr-", "sss") }, "2000:a>0", PREF(1) },
+	{ .name = "the administrator's group before the target's",
+	  { START("wr-", "sss") },
+	  "2000:a>0",
+	  PREF(1) },
 	{ .name = "a marginal path last", { START("mr-", "sss") }, "2000:a>1", PREF(0) },
 	{ .name = "never a group that is unavailable", { START("-r-", "ous") }, "" },
 	{ .name = "not without a key, as when fenced", { START("cc-", "sss") }, "" },
 	{ .name = "an active path that is being probed is waited for",
-	  { START("rr-", "oss"), AT(1000, { "cr-" }), AT(15999, { "rr-" }) }, "" },
+	  { START("rr-", "oss"), AT(1000, { "cr-" }), AT(15999, { "rr-" }) },
+	  "" },
 	{ .name = "but not for ever", { START("rr-", "oss"), AT(1000, { "cr-" }) }, "16000:a>1" },
-	{ .name = "at a start the standby path comes first", { START("-r-", "oss"), AT(14999, { "rr-" }) }, "",
+	{ .name = "at a start the standby path comes first",
+	  { START("-r-", "oss"), AT(14999, { "rr-" }) },
+	  "",
 	  .awaited = true },
 	{ .name = "and the other never", { START("-r-", "oss") }, "15000:a>1", .awaited = true },
 	{ .name = "after an outage of all paths the standby one is back first",
-	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "-r-" }), AT(91999, { "rr-" }) }, "" },
+	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "-r-" }), AT(91999, { "rr-" }) },
+	  "" },
 	{ .name = "and the other is being probed",
-	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "cr-" }), AT(104999, { "rr-" }) }, "" },
+	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "cr-" }), AT(104999, { "rr-" }) },
+	  "" },
 	{ .name = "and the unit is in transition",
-	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "-r-" }, "tss"), AT(120000, { "rr-" }, "oss") },
+	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "-r-" }, "tss"),
+	    AT(120000, { "rr-" }, "oss") },
 	  "" },
 	{ .name = "and stays the only one",
-	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "-r-" }) }, "92000:a>1" },
+	  { START("rr-", "oss"), AT(1000, { "---" }), AT(90000, { "-r-" }) },
+	  "92000:a>1" },
 	{ .name = "a node that is let in again has its key on the standby path first",
-	  { START("cc-", "oss"), AT(90000, { "cr-" }), AT(91000, { "rr-" }) }, "" },
+	  { START("cc-", "oss"), AT(90000, { "cr-" }), AT(91000, { "rr-" }) },
+	  "" },
 	{ .name = "a standby path that is asked again who it is puts nothing off",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(2000, { "-c-" }), AT(2500, { "-r-" }) }, "3000:a>1" },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(2000, { "-c-" }), AT(2500, { "-r-" }) },
+	  "3000:a>1" },
 	{ .name = "not before lost writes are over",
 	  { START("rr-", "oss"), AT(1000, { "-r-" }, .hold = true), AT(90000, .release = true) },
 	  "90000:a>1" },
-	{ .name = "a transition is waited out", { START("rr-", "tst"), AT(59000, .unit = "oss") }, "" },
-	{ .name = "one that never ends is not", { START("-r-", "tss") }, "60000:a>1", .until_ms = 61000 },
+	{ .name = "a transition is waited out",
+	  { START("rr-", "tst"), AT(59000, .unit = "oss") },
+	  "" },
+	{ .name = "one that never ends is not",
+	  { START("-r-", "tss") },
+	  "60000:a>1",
+	  .until_ms = 61000 },
 
 	{ .name = "good before it is done", { AT(0, { "-rr" }, "oss", "l") }, "2000:a>1" },
 	{ .name = "good, and never done", { AT(0, { "-r-" }, "oss", "i") }, "2000:a>1 8000:a>1" },
-	{ .name = "a unit attention: again at once", { AT(0, { "-rr" }, "oss", "aa") },
+	{ .name = "a unit attention: again at once",
+	  { AT(0, { "-rr" }, "oss", "aa") },
 	  "2000:a>1 2000:a>1 2000:a>1" },
-	{ .name = "unit attentions without end are a refusal", { AT(0, { "-r-" }, "oss", "aaaaaaaa") },
+	{ .name = "unit attentions without end are a refusal",
+	  { AT(0, { "-r-" }, "oss", "aaaaaaaa") },
 	  "2000:a>1 2000:a>1 2000:a>1 2000:a>1 2000:a>1 2000:a>1 2000:a>1 2000:a>1 4000:a>1" },
 	{ .name = "refused: the next group", { AT(0, { "-rr" }, "oss", "r") }, "2000:a>1 4000:a>2" },
-	{ .name = "refused again and again: pauses grow to a limit", { AT(0, { "-r-" }, "oss", "rrrrrr") },
+	{ .name = "refused again and again: pauses grow to a limit",
+	  { AT(0, { "-r-" }, "oss", "rrrrrr") },
 	  "2000:a>1 4000:a>1 8000:a>1 16000:a>1 32000:a>1 64000:a>1 96000:a>1" },
 	{ .name = "lost: again", { AT(0, { "-r-" }, "oss", "x") }, "2000:a>1 4000:a>1" },
 	{ .name = "lost, but carried out: not again", { AT(0, { "-rr" }, "oss", "y") }, "2000:a>1" },
 
-	{ .name = "failback to the target's group", { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) },
-	  "3000:a>1 19000:a>0", PREF(0) },
-	{ .name = "failback to the administrator's", { START("wr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "wr-" }) },
+	{ .name = "failback to the target's group",
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) },
+	  "3000:a>1 19000:a>0",
+	  PREF(0) },
+	{ .name = "failback to the administrator's",
+	  { START("wr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "wr-" }) },
 	  "3000:a>1 19000:a>0" },
 	{ .name = "failback of a failover that was lost with its connection",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }, .responses = "z"), AT(4000, { "-r-" }), AT(9000, { "rr-" }) },
-	  "3000:a>1 19000:a>0", PREF(0) },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }, .responses = "z"), AT(4000, { "-r-" }),
+	    AT(9000, { "rr-" }) },
+	  "3000:a>1 19000:a>0",
+	  PREF(0) },
 	{ .name = "none where no group is preferred",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) }, "3000:a>1" },
-	{ .name = "none where it is manual", { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) },
-	  "3000:a>1", PREF(0), .no_failback = true },
-	{ .name = "none to a marginal path", { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "mr-" }) },
-	  "3000:a>1", PREF(0) },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) },
+	  "3000:a>1" },
+	{ .name = "none where it is manual",
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) },
+	  "3000:a>1",
+	  PREF(0),
+	  .no_failback = true },
+	{ .name = "none to a marginal path",
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "mr-" }) },
+	  "3000:a>1",
+	  PREF(0) },
 	{ .name = "a path that goes again begins anew",
 	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }), AT(18999, { "-r-" }),
 	    AT(20000, { "rr-" }) },
-	  "3000:a>1 30000:a>0", PREF(0) },
-	{ .name = "none of what somebody else has moved", { START("rr-", "oss"), AT(1000, .unit = "sos") }, "",
+	  "3000:a>1 30000:a>0",
+	  PREF(0) },
+	{ .name = "none of what somebody else has moved",
+	  { START("rr-", "oss"), AT(1000, .unit = "sos") },
+	  "",
 	  PREF(0) },
 	{ .name = "nor of what he has moved on",
-	  { START("rrr", "oss"), AT(1000, { "-rr" }), AT(8000, .unit = "sso"), AT(9000, { "rrr" }) },
-	  "3000:a>1", PREF(0) },
+	  { START("rrr", "oss"), AT(1000, { "-rr" }), AT(8000, .unit = "sso"),
+	    AT(9000, { "rrr" }) },
+	  "3000:a>1",
+	  PREF(0) },
 	{ .name = "a failback that is refused is given up",
 	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }, .responses = "rrrr") },
-	  "3000:a>1 19000:a>0 21000:a>0 25000:a>0", PREF(0) },
+	  "3000:a>1 19000:a>0 21000:a>0 25000:a>0",
+	  PREF(0) },
 
 	{ .name = "one node has no path to the preferred group: the other follows",
-	  { AT(0, { "rr-", "-r-" }, "oss") }, "2000:b>1", PREF(0) },
+	  { AT(0, { "rr-", "-r-" }, "oss") },
+	  "2000:b>1",
+	  PREF(0) },
 	{ .name = "both lose it, and one gets it back: one failback, which is undone",
 	  { AT(0, { "rr-", "rr-" }, "oss"), AT(1000, { "-r-", "-r-" }), AT(9000, { "rr-" }) },
-	  "3000:a>1 19000:a>0 21000:b>1", PREF(0) },
+	  "3000:a>1 19000:a>0 21000:b>1",
+	  PREF(0) },
 	{ .name = "when the second has it back, the unit goes home",
 	  { AT(0, { "rr-", "rr-" }, "oss"), AT(1000, { "-r-", "-r-" }), AT(9000, { "rr-" }),
 	    AT(50000, { NULL, "rr-" }) },
-	  "3000:a>1 19000:a>0 21000:b>1 60000:b>0", PREF(0) },
-	{ .name = "administrators of two nodes do not agree", { AT(0, { "wr-", "rw-" }, "oss") }, "" },
-	{ .name = "no group in common: who had the unit keeps it", { AT(0, { "r--", "-r-" }, "oss") },
-	  "2000:b>1 4000:a>0 8000:b>1 12000:a>0 20000:b>1 28000:a>0", "b" },
-	{ .name = "three nodes, and no group that all have", { AT(0, { "rr-", "-rr", "r-r" }, "oss") }, NULL, "b" },
+	  "3000:a>1 19000:a>0 21000:b>1 60000:b>0",
+	  PREF(0) },
+	{ .name = "administrators of two nodes do not agree",
+	  { AT(0, { "wr-", "rw-" }, "oss") },
+	  "" },
+	{ .name = "no group in common: who had the unit keeps it",
+	  { AT(0, { "r--", "-r-" }, "oss") },
+	  "2000:b>1 4000:a>0 8000:b>1 12000:a>0 20000:b>1 28000:a>0",
+	  "b" },
+	{ .name = "three nodes, and no group that all have",
+	  { AT(0, { "rr-", "-rr", "r-r" }, "oss") },
+	  NULL,
+	  "b" },
 	{ .name = "who yields takes a unit that nobody has",
 	  { AT(0, { "r--", "-r-" }, "oss"), AT(100000, { "---" }, "uss") },
 	  "2000:b>1 4000:a>0 8000:b>1 12000:a>0 20000:b>1 28000:a>0 100000:b>1" },
 	{ .name = "a restart begins one more round, no more",
 	  { AT(0, { "r--", "-r-" }, "oss"), AT(1000000, .restart = true) },
 	  "2000:b>1 4000:a>0 8000:b>1 12000:a>0 20000:b>1 28000:a>0 "
-	  "1002000:b>1 1004000:a>0 1008000:b>1 1012000:a>0 1020000:b>1 1028000:a>0", "b" },
+	  "1002000:b>1 1004000:a>0 1008000:b>1 1012000:a>0 1020000:b>1 1028000:a>0",
+	  "b" },
 	{ .name = "what was taken long ago does not count",
 	  { START("r--", "sos"), AT(700000, .unit = "sos"), AT(1400000, .unit = "sos"),
 	    AT(2100000, .unit = "sos") },
@@ -173,38 +232,66 @@ static const struct row rows[] = {
 	{ .name = "a unit that fails wherever it is active: pauses grow to a limit",
 	  { AT(0, { "rr-" }, "oss", .faulty = "01") },
 	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 133000:a>0 261000:a>1 "
-	  "517000:a>0 817000:a>1 1117000:a>0", .until_ms = 1200000 },
+	  "517000:a>0 817000:a>1 1117000:a>0",
+	  .until_ms = 1200000 },
 	{ .name = "when it has worked for a minute, that is forgotten",
-	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(69500, .faulty = ""), AT(128000, .faulty = "01") },
+	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(69500, .faulty = ""),
+	    AT(128000, .faulty = "01") },
 	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 131000:a>0 134000:a>1",
 	  .until_ms = 135000 },
 	{ .name = "not sooner",
-	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(69500, .faulty = ""), AT(127999, .faulty = "01") },
-	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 133000:a>0", .until_ms = 200000 },
+	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(69500, .faulty = ""),
+	    AT(127999, .faulty = "01") },
+	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 133000:a>0",
+	  .until_ms = 200000 },
 	{ .name = "an order does not wait for such a pause, and ends it",
 	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(40000, .order = "1") },
-	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 40000:a>1 43000:a>0", .results = "s",
+	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 40000:a>1 43000:a>0",
+	  .results = "s",
 	  .until_ms = 44000 },
 	{ .name = "it fails in the preferred group only: failbacks get rare, and are undone as fast as ever",
 	  { AT(0, { "rr-" }, "oss", .faulty = "0") },
 	  "3000:a>1 13000:a>0 16000:a>1 26000:a>0 29000:a>1 49000:a>0 52000:a>1 92000:a>0 95000:a>1 "
-	  "175000:a>0 178000:a>1", PREF(0), .until_ms = 300000 },
+	  "175000:a>0 178000:a>1",
+	  PREF(0),
+	  .until_ms = 300000 },
 
-	{ .name = "an order, which no failback undoes", { START("rr-", "ons"), AT(500, .order = "1") }, "500:a>1",
-	  .results = "s", PREF(0) },
-	{ .name = "an order where nothing is automatic", { START("-r-", "oss"), AT(500, .order = "1") }, "500:a>1",
-	  .results = "s", .manual = true },
-	{ .name = "an order for what is so", { START("rr-", "oss"), AT(500, .order = "0") }, "", .results = "u" },
-	{ .name = "an order is tried once", { START("rr-", "oss"), AT(500, .order = "1", .responses = "r") },
-	  "500:a>1", .results = "f" },
+	{ .name = "an order, which no failback undoes",
+	  { START("rr-", "ons"), AT(500, .order = "1") },
+	  "500:a>1",
+	  .results = "s",
+	  PREF(0) },
+	{ .name = "an order where nothing is automatic",
+	  { START("-r-", "oss"), AT(500, .order = "1") },
+	  "500:a>1",
+	  .results = "s",
+	  .manual = true },
+	{ .name = "an order for what is so",
+	  { START("rr-", "oss"), AT(500, .order = "0") },
+	  "",
+	  .results = "u" },
+	{ .name = "an order is tried once",
+	  { START("rr-", "oss"), AT(500, .order = "1", .responses = "r") },
+	  "500:a>1",
+	  .results = "f" },
 	{ .name = "an order that is lost with its connection is done when the unit says so",
-	  { START("rr-", "oss"), AT(500, .order = "1", .responses = "z"), AT(15000, { "r--" }) }, "500:a>1",
-	  .results = "s", .manual = true },
-	{ .name = "and fails when nobody can be asked", { START("rr-", "oss"), AT(500, .order = "1", .responses = "z") },
-	  "500:a>1", .results = "f", .until_ms = 15501 },
-	{ .name = "an order without a path", { START("rc-", "oss"), AT(500, .order = "1") }, "", .results = "g" },
+	  { START("rr-", "oss"), AT(500, .order = "1", .responses = "z"), AT(15000, { "r--" }) },
+	  "500:a>1",
+	  .results = "s",
+	  .manual = true },
+	{ .name = "and fails when nobody can be asked",
+	  { START("rr-", "oss"), AT(500, .order = "1", .responses = "z") },
+	  "500:a>1",
+	  .results = "f",
+	  .until_ms = 15501 },
+	{ .name = "an order without a path",
+	  { START("rc-", "oss"), AT(500, .order = "1") },
+	  "",
+	  .results = "g" },
 	{ .name = "an order waits for lost writes, but not for ever",
-	  { START("rr-", "oss"), AT(500, .order = "1", .hold = true) }, "", .results = "g" },
+	  { START("rr-", "oss"), AT(500, .order = "1", .hold = true) },
+	  "",
+	  .results = "g" },
 };
 
 struct node {
@@ -223,7 +310,7 @@ struct world {
 	bool held;
 	const char *faulty;
 	uint64_t fail_at_ms; /* when the faulty group's paths fail */
-	uint64_t late_ms; /* end of the current transition; 0: none */
+	uint64_t late_ms;    /* end of the current transition; 0: none */
 	uint16_t late_group;
 	uint64_t last_ms; /* time of the last command */
 	char commands[400];
@@ -284,11 +371,11 @@ static void execute_stpg(struct world *world, struct node *node)
 		world->late_group = group;
 	}
 	dsm_switch_completed(&node->machine,
-			    strchr("gli", response) ? DSM_SWITCH_RESULT_GOOD
-			    : response == 'a'	  ? DSM_SWITCH_RESULT_ATTENTION
-			    : response == 'r'	  ? DSM_SWITCH_RESULT_REFUSED
-						  : DSM_SWITCH_RESULT_UNKNOWN,
-			    world->now_ms);
+			     strchr("gli", response) ? DSM_SWITCH_RESULT_GOOD
+			     : response == 'a'       ? DSM_SWITCH_RESULT_ATTENTION
+			     : response == 'r'       ? DSM_SWITCH_RESULT_REFUSED
+						     : DSM_SWITCH_RESULT_UNKNOWN,
+			     world->now_ms);
 	node->touched = true;
 }
 
@@ -337,8 +424,8 @@ static void step(struct world *world, struct node *node)
 			.group_id = i,
 			.state = state_of(node->known[i]),
 			.reach = node->reach[i] == '-' || is_failing(world, i) ? DSM_SWITCH_UNUSABLE
-				 : node->reach[i] == 'c'		    ? DSM_SWITCH_PENDING
-									    : DSM_SWITCH_READY,
+				 : node->reach[i] == 'c'                       ? DSM_SWITCH_PENDING
+									       : DSM_SWITCH_READY,
 			.marginal = node->reach[i] == 'm',
 			.wanted = node->reach[i] == 'w',
 			.preferred = row->preferred == i + 1,
@@ -377,15 +464,15 @@ static void apply(struct world *world, const struct change *change)
 	world->held = change->hold || (world->held && !change->release);
 	if (change->order) {
 		dsm_switch_request(&world->nodes[0].machine, (uint16_t)(*change->order - '0'),
-				 world->now_ms);
+				   world->now_ms);
 		world->nodes[0].touched = true;
 	}
 }
 
 static bool is_due(const struct world *world, const struct node *node)
 {
-	return node->reach &&
-	       (node->touched || (node->machine.has_wake && node->machine.wake_ms <= world->now_ms));
+	return node->reach && (node->touched ||
+			       (node->machine.has_wake && node->machine.wake_ms <= world->now_ms));
 }
 
 /* Step the nodes until all are idle, and return the earliest wake time. */
@@ -470,7 +557,8 @@ static void set_target_port_groups_is_encoded(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = { cmocka_unit_test(set_target_port_groups_is_encoded) };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = { cmocka_unit_test(
+		set_target_port_groups_is_encoded) };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		tests[i + 1].name = rows[i].name;

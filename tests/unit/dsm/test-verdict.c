@@ -34,11 +34,23 @@ struct row {
 #define S DSM_COMMAND_STATE
 #define P DSM_COMMAND_PROBE
 
-#define TRANSPORT(command_, transport_) { .command = (command_), .transport = DSM_TRANSPORT_##transport_ }
-#define STATUS(command_, status_) { .command = (command_), .status = SCSI_##status_ }
-#define SENSE(command_, key_, asc_, ascq_)                                       \
-	{ .command = (command_), .status = SCSI_CHECK_CONDITION,                \
-	  .sense = { .valid = true, .key = (key_), .asc = (asc_), .ascq = (ascq_) } }
+#define TRANSPORT(command_, transport_)                                        \
+	{                                                                      \
+		.command = (command_), .transport = DSM_TRANSPORT_##transport_ \
+	}
+#define STATUS(command_, status_)                               \
+	{                                                       \
+		.command = (command_), .status = SCSI_##status_ \
+	}
+#define SENSE(command_, key_, asc_, ascq_)                                        \
+	{                                                                         \
+		.command = (command_), .status = SCSI_CHECK_CONDITION, .sense = { \
+			.valid = true,                                            \
+			.key = (key_),                                            \
+			.asc = (asc_),                                            \
+			.ascq = (ascq_)                                           \
+		}                                                                 \
+	}
 
 /* action, then, retries, window, delay, error */
 #define OK DSM_ACTION_OK, DSM_ACTION_OK, 0, 0, 0, 0
@@ -48,8 +60,7 @@ struct row {
 #define OTHER(times, error) DSM_ACTION_RETRY_OTHER, DSM_ACTION_CALLER, times, 0, 0, error
 #define SAME(times, delay, then, error) \
 	DSM_ACTION_RETRY_SAME, DSM_ACTION_##then, times, 0, delay, error
-#define WAIT(window, then, error) \
-	DSM_ACTION_RETRY_SAME, DSM_ACTION_##then, 0, window, 1000, error
+#define WAIT(window, then, error) DSM_ACTION_RETRY_SAME, DSM_ACTION_##then, 0, window, 1000, error
 #define BUSY DSM_ACTION_BUSY, DSM_ACTION_CALLER, 0, 180000, 100, EIO
 #define REFRESH DSM_ACTION_PG_REFRESH, DSM_ACTION_CALLER, 0, 0, 1000, EIO
 #define ATTENTION SAME(5, 0, RETRY_OTHER, EIO)
@@ -97,9 +108,12 @@ static const struct row rows[] = {
 	  DSM_ACTION_RESV_CHECK, DSM_ACTION_CALLER, 0, 0, 0, EBADE, DSM_EVENT_RESV_CHECK },
 	{ "no sense came, state-changing", STATUS(S, CHECK_CONDITION), READ_BACK(EIO), 0 },
 	{ "no sense came", STATUS(R, CHECK_CONDITION), FAIL_PATH(8, EIO), 0 },
-	{ "deferred error", { .command = R, .status = SCSI_CHECK_CONDITION,
-			      .sense = { .valid = true, .deferred = true, .key = 3, .asc = 0x0c } },
-	  SAME(1, 0, RETRY_OTHER, EIO), DSM_EVENT_HEALTH },
+	{ "deferred error",
+	  { .command = R,
+	    .status = SCSI_CHECK_CONDITION,
+	    .sense = { .valid = true, .deferred = true, .key = 3, .asc = 0x0c } },
+	  SAME(1, 0, RETRY_OTHER, EIO),
+	  DSM_EVENT_HEALTH },
 	{ "a status that nobody knows", { .command = R, .status = 0x7e }, FAIL_PATH(8, EIO), 0 },
 
 	/* Sense keys 0 no sense, 1 recovered error, F completed. */
@@ -280,6 +294,7 @@ int main(void)
 		tests[i].initial_state = (void *)&rows[i];
 	}
 	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(every_rule_has_a_test_case);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(rules_are_consistent_and_bounded);
+	tests[ARRAY_SIZE(rows) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(rules_are_consistent_and_bounded);
 	return cmocka_run_group_tests_name("dsm verdict", tests, NULL, NULL);
 }

@@ -158,9 +158,9 @@ static void check_capacity_16(void **state)
 		int result;
 	} rows[] = {
 		{ 0, 512, 0 },
-		{ 0x00003fffffffffff, 65536, 0 },        /* 2^62 bytes */
-		{ 0x003ffffffffffffe, 512, 0 },          /* 2^63 - 512 bytes */
-		{ 0x003fffffffffffff, 512, -ENOTSUP },   /* 2^63 */
+		{ 0x00003fffffffffff, 65536, 0 },      /* 2^62 bytes */
+		{ 0x003ffffffffffffe, 512, 0 },        /* 2^63 - 512 bytes */
+		{ 0x003fffffffffffff, 512, -ENOTSUP }, /* 2^63 */
 		{ 0xfffffffffffffffe, 512, -ENOTSUP },
 		{ 0xffffffffffffffff, 512, -ENOTSUP },
 		{ 1000, 513, -ENOTSUP },
@@ -188,8 +188,8 @@ static void check_mode(void **state)
 {
 	static const uint8_t beyond_length[] = { 3, 0, 0x80, 0, 0x08, 0x12, 0x04 };
 	static const uint8_t sub_page[] = { 0x14, 0, 0x10, 0, 0x4a, 1, 0, 2, 9, 9, 0x08, 1, 0x04 };
-	static const uint8_t block_descriptor[] = { 0x20, 0, 0x90, 8, 0, 0, 0, 0, 0, 0, 2, 0,
-						    0x88, 0x12, 0x00 };
+	static const uint8_t block_descriptor[] = { 0x20, 0, 0x90, 8, 0,    0,    0,   0,
+						    0,    0, 2,    0, 0x88, 0x12, 0x00 };
 	static const uint8_t endless[] = { 0xff, 0, 0, 0xff, 1, 0, 0 };
 	static const struct {
 		const uint8_t *data;
@@ -208,8 +208,10 @@ static void check_mode(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		struct scsi_mode mode;
 
-		assert_int_equal((rows[i].ten ? scsi_mode_10_decode : scsi_mode_6_decode)(
-					 rows[i].data, rows[i].length, &mode), 0);
+		assert_int_equal((rows[i].ten ? scsi_mode_10_decode
+					      : scsi_mode_6_decode)(rows[i].data, rows[i].length,
+								    &mode),
+				 0);
 		assert_int_equal(mode.write_protected, rows[i].protected);
 		assert_int_equal(mode.fua, rows[i].fua);
 		assert_int_equal(mode.has_cache, rows[i].has_cache);
@@ -234,8 +236,8 @@ static void check_report_luns(void **state)
 
 static void check_port_groups(void **state)
 {
-	static const uint8_t odd[] = { 0, 0, 0, 16, 0x87, 0, 0, 5, 0, 0, 0, 0,
-				       0x1f, 0, 0, 6, 0, 0, 0, 255 };
+	static const uint8_t odd[] = { 0, 0, 0,    16, 0x87, 0, 0, 5, 0, 0,
+				       0, 0, 0x1f, 0,  0,    6, 0, 0, 0, 255 };
 	struct scsi_port_group groups[4];
 	struct dsm_port port = { .has_group = true, .group_id = 2 };
 	uint32_t transition_ms = 99;
@@ -249,14 +251,16 @@ static void check_port_groups(void **state)
 	assert_int_equal(groups[1].id, 2);
 	assert_int_equal(groups[1].status_code, 2);
 	assert_int_equal(scsi_rtpg_decode(lio_rtpg_extended, sizeof(lio_rtpg_extended), groups, 4,
-					  &transition_ms), 2);
+					  &transition_ms),
+			 2);
 	assert_int_equal(transition_ms, 30000);
 	assert_true(scsi_rtpg_apply(groups, 2, transition_ms, &port));
 	assert_true(port.alua && port.state == DSM_ALUA_STANDBY && port.transition_ms == 30000);
 	port.group_id = 7;
 	assert_false(scsi_rtpg_apply(groups, 2, 0, &port));
 	assert_int_equal(scsi_rtpg_decode(istgt_rtpg, sizeof(istgt_rtpg), groups, 4,
-					  &transition_ms), 1);
+					  &transition_ms),
+			 1);
 	assert_true(groups[0].preferred && groups[0].id == 1);
 	/* An undefined state, and a port count that exceeds the data. */
 	assert_int_equal(scsi_rtpg_decode(odd, sizeof(odd), groups, 4, &transition_ms), 2);
@@ -288,10 +292,10 @@ static void truncated_responses_cause_no_overread(void **state)
 		const uint8_t *data;
 		size_t length;
 	} answers[] = {
-		{ lio_vpd_83, sizeof(lio_vpd_83) },     { lio_rtpg, sizeof(lio_rtpg) },
-		{ istgt_vpd_83, sizeof(istgt_vpd_83) }, { tgt_vpd_80, sizeof(tgt_vpd_80) },
-		{ lio_vpd_b0, sizeof(lio_vpd_b0) },     { lio_vpd_b2, sizeof(lio_vpd_b2) },
-		{ lio_vpd_b1, sizeof(lio_vpd_b1) },     { tgt_luns, sizeof(tgt_luns) },
+		{ lio_vpd_83, sizeof(lio_vpd_83) },       { lio_rtpg, sizeof(lio_rtpg) },
+		{ istgt_vpd_83, sizeof(istgt_vpd_83) },   { tgt_vpd_80, sizeof(tgt_vpd_80) },
+		{ lio_vpd_b0, sizeof(lio_vpd_b0) },       { lio_vpd_b2, sizeof(lio_vpd_b2) },
+		{ lio_vpd_b1, sizeof(lio_vpd_b1) },       { tgt_luns, sizeof(tgt_luns) },
 		{ istgt_mode_10, sizeof(istgt_mode_10) },
 	};
 
@@ -326,11 +330,16 @@ static void truncated_responses_cause_no_overread(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(check_inquiry),     cmocka_unit_test(inquiry_strings_are_sanitized),
-		cmocka_unit_test(page_list_and_serial_are_decoded),       cmocka_unit_test(check_limits),
-		cmocka_unit_test(check_capacity_10), cmocka_unit_test(check_capacity_16),
-		cmocka_unit_test(check_mode),        cmocka_unit_test(check_report_luns),
-		cmocka_unit_test(check_port_groups), cmocka_unit_test(port_designators_are_decoded),
+		cmocka_unit_test(check_inquiry),
+		cmocka_unit_test(inquiry_strings_are_sanitized),
+		cmocka_unit_test(page_list_and_serial_are_decoded),
+		cmocka_unit_test(check_limits),
+		cmocka_unit_test(check_capacity_10),
+		cmocka_unit_test(check_capacity_16),
+		cmocka_unit_test(check_mode),
+		cmocka_unit_test(check_report_luns),
+		cmocka_unit_test(check_port_groups),
+		cmocka_unit_test(port_designators_are_decoded),
 		cmocka_unit_test(truncated_responses_cause_no_overread),
 	};
 

@@ -16,7 +16,7 @@
 #include "pathd/iscsi-pdu.h"
 
 #define PEER_REPLIES_MAX 20
-#define PEER_TEXT_MAX    8192
+#define PEER_TEXT_MAX 8192
 
 /** One Login Response. An entry with text NULL and status 0 terminates a script. */
 struct peer_reply {
@@ -27,13 +27,25 @@ struct peer_reply {
 	uint8_t damage; /* offset of a header byte to invert; 0: none */
 };
 
-#define PART(bytes, count)     .text = (bytes), .size = (count)
-#define TEXT_OF(string)        PART(string, sizeof(string))
-#define NO_TEXT                PART("", 0)
-#define STAY(stage, ...)       { .flags = (stage) << 2, __VA_ARGS__ }
-#define MOVE(stage, next, ...) { .flags = 0x80 | (stage) << 2 | (next), __VA_ARGS__ }
-#define MORE(stage, ...)       { .flags = 0x40 | (stage) << 2, __VA_ARGS__ }
-#define REFUSE(code, ...)      { .status = (code), __VA_ARGS__ }
+#define PART(bytes, count) .text = (bytes), .size = (count)
+#define TEXT_OF(string) PART(string, sizeof(string))
+#define NO_TEXT PART("", 0)
+#define STAY(stage, ...)                           \
+	{                                          \
+		.flags = (stage) << 2, __VA_ARGS__ \
+	}
+#define MOVE(stage, next, ...)                                     \
+	{                                                          \
+		.flags = 0x80 | (stage) << 2 | (next), __VA_ARGS__ \
+	}
+#define MORE(stage, ...)                                  \
+	{                                                 \
+		.flags = 0x40 | (stage) << 2, __VA_ARGS__ \
+	}
+#define REFUSE(code, ...)                     \
+	{                                     \
+		.status = (code), __VA_ARGS__ \
+	}
 
 /** One PDU that the initiator sent. */
 struct peer_request {
@@ -107,7 +119,7 @@ static inline int peer_reply(struct peer *peer, struct iscsi_login *login,
 	memcpy(pdu + 16, request + 16, 4); /* ITT */
 	put_be16(pdu + 14, get_be16(request + 14));
 	if ((reply->flags & 0x83) == 0x83 && get_be16(request + 14) == 0)
-		put_be16(pdu + 14, 0x1234); /* TSIH */
+		put_be16(pdu + 14, 0x1234);                /* TSIH */
 	put_be32(pdu + 24, (uint32_t)(100 + peer->count)); /* StatSN */
 	put_be32(pdu + 28, get_be32(request + 24));        /* ExpCmdSN */
 	put_be32(pdu + 32, get_be32(request + 24) + 31);   /* MaxCmdSN */

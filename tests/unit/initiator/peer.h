@@ -16,10 +16,10 @@
 #include "pathd/iscsi-login.h"
 #include "pathd/iscsi-session.h"
 
-#define PEER_PDUS_MAX	4096
+#define PEER_PDUS_MAX 4096
 #ifndef PEER_BYTES_MAX
 #define PEER_EVENTS_MAX 512
-#define PEER_BYTES_MAX	(1U << 18) /* per direction */
+#define PEER_BYTES_MAX (1U << 18) /* per direction */
 #endif
 
 /** A PDU that the session sent. */
@@ -74,7 +74,8 @@ static inline struct iscsi_session_config peer_config(void)
 	return (struct iscsi_session_config){
 		.slots = 32,
 		.cdb_bytes_max = 32,
-		.timers = { .path_timeout_ms = 1000, .nop_interval_ms = 5000,
+		.timers = { .path_timeout_ms = 1000,
+			    .nop_interval_ms = 5000,
 			    .management_timeout_ms = 2000 },
 	};
 }
@@ -125,20 +126,20 @@ static inline void peer_parse(struct peer *peer)
 		if (left < total)
 			return;
 		if (peer->header_digest)
-			assert(iscsi_digest_matches(
-				bhs + header,
-				iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bhs, header)));
+			assert(iscsi_digest_matches(bhs + header,
+						    iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bhs,
+									header)));
 		header += peer->header_digest ? 4 : 0;
 		if (data > 0 && peer->data_digest) {
 			const size_t padded = data + pad4((uint32_t)data);
 
-			assert(iscsi_digest_matches(
-				bhs + header + padded,
-				iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bhs + header, padded)));
+			assert(iscsi_digest_matches(bhs + header + padded,
+						    iscsi_digest_extend(ISCSI_DIGEST_BEGIN,
+									bhs + header, padded)));
 		}
 		assert(peer->pdu_count < PEER_PDUS_MAX);
-		peer->pdus[peer->pdu_count++] =
-			(struct peer_pdu){ bhs, bhs + header, (uint32_t)data };
+		peer->pdus[peer->pdu_count++] = (struct peer_pdu){ bhs, bhs + header,
+								   (uint32_t)data };
 		peer->parsed_bytes += total;
 	}
 }
@@ -224,7 +225,7 @@ static inline void peer_append_digest(struct peer *peer, const uint8_t *from)
 
 /** Queue a PDU: BHS, AHS, header digest, data, padding, data digest. Sets the lengths in @bhs. */
 static inline void peer_queue_pdu_ahs(struct peer *peer, uint8_t *bhs, const uint8_t *ahs,
-				size_t ahs_bytes, const void *data, size_t data_bytes)
+				      size_t ahs_bytes, const void *data, size_t data_bytes)
 {
 	const uint8_t *from = peer->stream + peer->stream_bytes;
 
@@ -243,7 +244,8 @@ static inline void peer_queue_pdu_ahs(struct peer *peer, uint8_t *bhs, const uin
 		peer_append_digest(peer, from);
 }
 
-static inline void peer_queue_pdu(struct peer *peer, uint8_t *bhs, const void *data, size_t data_bytes)
+static inline void peer_queue_pdu(struct peer *peer, uint8_t *bhs, const void *data,
+				  size_t data_bytes)
 {
 	peer_queue_pdu_ahs(peer, bhs, (const uint8_t *)"", 0, data, data_bytes);
 }
@@ -485,8 +487,7 @@ static inline int peer_tick(struct peer *peer, uint64_t now_ms)
 {
 	for (;;) {
 		struct iscsi_event event;
-		const int result =
-			iscsi_session_tick(peer->session, now_ms, &event, &peer->fault);
+		const int result = iscsi_session_tick(peer->session, now_ms, &event, &peer->fault);
 
 		if (result < 0 || event.kind == ISCSI_EVENT_NONE)
 			return result;

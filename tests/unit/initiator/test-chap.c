@@ -61,8 +61,9 @@ static void responses_match_reference_digests(void **state)
 		uint8_t out[ISCSI_CHAP_DIGEST_MAX];
 		char text[2 * ISCSI_CHAP_DIGEST_MAX + 1];
 
-		assert_int_equal(iscsi_chap_response(row->algorithm, 0x27, &auth.outgoing, challenge,
-						     sizeof(challenge), out, NULL), 0);
+		assert_int_equal(iscsi_chap_response(row->algorithm, 0x27, &auth.outgoing,
+						     challenge, sizeof(challenge), out, NULL),
+				 0);
 		for (size_t k = 0; k < length; k++)
 			sprintf(text + 2 * k, "%02x", out[k]);
 		assert_string_equal(text, row->response);
@@ -87,7 +88,8 @@ static void unknown_algorithms_have_no_response(void **state)
 
 static void check_secret_length(size_t length, unsigned int exceptions, int expected)
 {
-	static const uint8_t bytes[300] = "a secret that is long enough for every row of this table";
+	static const uint8_t bytes[300] =
+		"a secret that is long enough for every row of this table";
 	struct iscsi_auth auth = one_way();
 	struct fault fault = { 0 };
 
@@ -222,7 +224,8 @@ static void offers_are_never_weaker_than_last_accepted(void **state)
 		for (unsigned int attempt = 0; attempt < 4; attempt++) {
 			uint8_t out[ISCSI_CHAP_OFFER_MAX];
 			char text[ISCSI_CHAP_OFFER_MAX + 1] = "";
-			const size_t count = iscsi_chap_offer(row->allowed, row->last_accepted, attempt, out);
+			const size_t count = iscsi_chap_offer(row->allowed, row->last_accepted,
+							      attempt, out);
 
 			for (size_t k = 0; k < count; k++)
 				text[k] = (char)('0' + out[k]);
@@ -307,7 +310,8 @@ static const struct challenge_row {
 	const char *a, *i, *c;
 	int result;
 } challenge_rows[] = {
-	{ "hexadecimal in upper case is read", "5", "0x27", "0X000102030405060708090A0B0C0D0E0F", 0 },
+	{ "hexadecimal in upper case is read", "5", "0x27", "0X000102030405060708090A0B0C0D0E0F",
+	  0 },
 	{ "base64 is read", "5", "39", "0bAAECAwQFBgcICQoLDA0ODw==", 0 },
 	{ "base64 without padding is read", "5", "39", "0BAAECAwQFBgcICQoLDA0ODw", 0 },
 	{ "base64 of wrong padding is refused", "5", "39", "0bAAECAwQFBgcICQoLDA0ODw=", -EPROTO },
@@ -342,7 +346,8 @@ static void check_challenge(void **state)
 	if (row->result < 0)
 		assert_null(written(&exchange, "CHAP_R"));
 	else if (strcmp(row->i, "255") != 0)
-		assert_string_equal(written(&exchange, "CHAP_R"), "0x8dfb160e4b2c9d9b73f4850cca4f4293");
+		assert_string_equal(written(&exchange, "CHAP_R"),
+				    "0x8dfb160e4b2c9d9b73f4850cca4f4293");
 }
 
 static void challenges_of_1024_bytes_are_the_limit(void **state)
@@ -363,14 +368,15 @@ static void challenges_of_1024_bytes_are_the_limit(void **state)
 
 /* Compute the target's CHAP_R: the response of @credential to the initiator's challenge. */
 static const char *target_response(const struct exchange *exchange,
-			 const struct iscsi_chap_credential *credential, char text[67])
+				   const struct iscsi_chap_credential *credential, char text[67])
 {
 	uint8_t out[ISCSI_CHAP_DIGEST_MAX];
 	const size_t length = iscsi_chap_digest_length(exchange->chap.algorithm);
 
 	assert_int_equal(iscsi_chap_response(exchange->chap.algorithm, exchange->auth.random[0],
 					     credential, exchange->auth.random + 1, length, out,
-					     NULL), 0);
+					     NULL),
+			 0);
 	strcpy(text, "0x");
 	for (size_t i = 0; i < length; i++)
 		sprintf(text + 2 + 2 * i, "%02x", out[i]);
@@ -395,7 +401,9 @@ static void correct_target_response_is_accepted(void **state)
 		assert_int_equal(strlen(written(&exchange, "CHAP_C")),
 				 2 + 2 * iscsi_chap_digest_length(algorithm));
 		assert_int_equal(iscsi_chap_verify(&exchange.chap, "any",
-						   target_response(&exchange, &auth.incoming, text), NULL), 0);
+						   target_response(&exchange, &auth.incoming, text),
+						   NULL),
+				 0);
 	}
 }
 
@@ -419,7 +427,8 @@ static void missing_or_wrong_target_response_is_rejected(void **state)
 	target_response(&exchange, &auth.incoming, text);
 	text[40] = '\0'; /* 19 bytes */
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", text, NULL), -EACCES);
-	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", target_response(&exchange, &other, text), NULL),
+	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t",
+					   target_response(&exchange, &other, text), NULL),
 			 -EACCES);
 }
 
@@ -461,7 +470,8 @@ static void reflection_attacks_are_rejected(void **state)
 	assert_int_equal(respond(&exchange, "5", "1", CHALLENGE), 0);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t",
 					   target_response(&exchange, &auth.outgoing, reflected),
-					   &exchange.fault), -EACCES);
+					   &exchange.fault),
+			 -EACCES);
 	assert_non_null(strstr(exchange.fault.text, "reflection"));
 }
 

@@ -48,9 +48,9 @@ static void padding_is_zero_bytes(void **state)
 	const uint8_t bytes[8] = { 1, 2, 3, 4, 5 };
 
 	for (uint32_t count = 0; count <= 3; count++)
-		assert_int_equal(
-			iscsi_digest_pad(iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bytes, 5), count),
-			iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bytes, 5 + count));
+		assert_int_equal(iscsi_digest_pad(iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bytes, 5),
+						  count),
+				 iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bytes, 5 + count));
 }
 
 int main(void)

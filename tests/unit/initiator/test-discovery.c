@@ -26,7 +26,7 @@
 struct session {
 	struct iscsi_discovery *discovery;
 	struct fault fault;
-	size_t piece;    /* maximum bytes transferred per call */
+	size_t piece; /* maximum bytes transferred per call */
 	uint8_t sent[ISCSI_BHS_BYTES + 64];
 	size_t sent_length;
 	uint32_t stat_sn;
@@ -213,8 +213,9 @@ static void target_list_is_followed_by_logout(void **state)
 	struct session *session = *state;
 
 	begin(session);
-	assert_int_equal(respond(session, FINAL, TEXT_OF("TargetName=" NAME "a\0"
-							"TargetAddress=10.0.0.7:3260,1")),
+	assert_int_equal(respond(session, FINAL,
+				 TEXT_OF("TargetName=" NAME "a\0"
+					 "TargetAddress=10.0.0.7:3260,1")),
 			 ISCSI_DISCOVERY_SEND);
 	collect_output(session);
 	assert_int_equal(session->sent_length, ISCSI_BHS_BYTES);
@@ -244,7 +245,8 @@ static const struct list_row {
 		  "TargetName=" NAME "b\0TargetAddress=san.example\0"),
 	  "a 10.0.0.1:3260,1;a [fd00::1]:99,2;b san.example:3260;", 2, 0, "" },
 	{ "a target without an address is at the discovery portal",
-	  TEXT_OF("TargetName=" NAME "a\0TargetName=" NAME "b\0TargetAddress=h\0TargetName=" NAME "c"),
+	  TEXT_OF("TargetName=" NAME "a\0TargetName=" NAME "b\0TargetAddress=h\0TargetName=" NAME
+		  "c"),
 	  "a 10.0.0.7:3261;b h:3260;c 10.0.0.7:3261;", 3, 0, "" },
 	{ "an invalid name drops its record only",
 	  TEXT_OF("TargetName=" NAME "a\0TargetAddress=h\0TargetName=" NAME "a+b\0TargetAddress=i\0"
@@ -265,8 +267,8 @@ static const struct list_row {
 	  "a 10.0.0.7:3261;", 1, 1, "control" },
 	{ "an address before any target is passed over", TEXT_OF("TargetAddress=h"), "", 0, 0, "" },
 	{ "unknown keys are passed over",
-	  TEXT_OF("TargetName=" NAME "a\0X-group=7\0TargetAddress=h\0TargetAlias=x"), "a h:3260;", 1,
-	  0, "" },
+	  TEXT_OF("TargetName=" NAME "a\0X-group=7\0TargetAddress=h\0TargetAlias=x"), "a h:3260;",
+	  1, 0, "" },
 };
 
 static void check_list(void **state)
@@ -279,7 +281,8 @@ static void check_list(void **state)
 		const struct iscsi_discovery_summary *summary;
 
 		begin(&session);
-		assert_int_equal(respond(&session, FINAL, row->text, row->size), ISCSI_DISCOVERY_SEND);
+		assert_int_equal(respond(&session, FINAL, row->text, row->size),
+				 ISCSI_DISCOVERY_SEND);
 		collect_output(&session);
 		assert_int_equal(respond_to_logout(&session), ISCSI_DISCOVERY_FINISH);
 		summary = iscsi_discovery_summary(session.discovery);
@@ -319,7 +322,7 @@ static void response_may_span_pdus(void **state)
 	collect_output(session);
 	assert_int_equal(session->sent_length, ISCSI_BHS_BYTES);
 	assert_int_equal(session->sent[1], 0x80);
-	assert_int_equal(get_be32(session->sent + 20), 0x1234);           /* TTT */
+	assert_int_equal(get_be32(session->sent + 20), 0x1234);            /* TTT */
 	assert_int_equal(get_be64(session->sent + 8), 0x0005000000000000); /* LUN */
 	assert_int_equal(get_be32(session->sent + 24), 11);
 	assert_int_equal(get_be32(session->sent + 28), 21);
@@ -411,8 +414,9 @@ static void async_logout_or_drop_fails_discovery(void **state)
 	static const struct {
 		uint8_t event;
 		int result;
-	} rows[] = { { 0, ISCSI_DISCOVERY_WAIT }, { 1, -ECONNRESET }, { 2, -ECONNRESET },
-		     { 3, -ECONNRESET }, { 4, ISCSI_DISCOVERY_WAIT }, { 255, ISCSI_DISCOVERY_WAIT } };
+	} rows[] = { { 0, ISCSI_DISCOVERY_WAIT }, { 1, -ECONNRESET },
+		     { 2, -ECONNRESET },          { 3, -ECONNRESET },
+		     { 4, ISCSI_DISCOVERY_WAIT }, { 255, ISCSI_DISCOVERY_WAIT } };
 	struct session *session = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -537,7 +541,8 @@ static void oversized_data_segment_is_rejected(void **state)
 	header_of(session, header, ISCSI_OPCODE_TEXT_RESPONSE, FINAL, ISCSI_TAG_NONE);
 	put_be24(header + 5, 262145);
 	assert_int_equal(iscsi_discovery_receive(session->discovery, header, sizeof(header), 2000,
-						 &session->fault), -EPROTO);
+						 &session->fault),
+			 -EPROTO);
 }
 
 static void missing_response_times_out(void **state)

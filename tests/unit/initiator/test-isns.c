@@ -30,13 +30,12 @@
 #define ONLY_A BEGIN, "0 33=1 0 32:" A
 #define GOOD_A "0 32:" A " 0" GROUP(A, "::ffff:10.0.0.1", "=7")
 #define LIST_A A " 10.0.0.1:3260,7;"
-#define REGISTRATION \
-	"1 1:" ME " 0 1:" ME " 2=2 16@::ffff:10.0.0.9 17=4000 23=4000 32:" ME " 33=2;"
+#define REGISTRATION "1 1:" ME " 0 1:" ME " 2=2 16@::ffff:10.0.0.9 17=4000 23=4000 32:" ME " 33=2;"
 
 struct peer {
 	struct isns_query *query; /* NULL: the peer drives an SCN listener */
 	struct isns_wire *wire;
-	size_t pdu_bytes; /* payload per PDU; 0: the maximum */
+	size_t pdu_bytes;  /* payload per PDU; 0: the maximum */
 	uint16_t function; /* of the last request */
 	uint16_t transaction;
 	char requests[2048];
@@ -116,7 +115,8 @@ static void log_request(struct peer *peer)
 		if (size == 4)
 			note(peer->requests, "=%u", get_be32(bytes + at + 8));
 		else if (get_be32(bytes + at) == 16 && size > 0)
-			note(peer->requests, "@%s", inet_ntop(AF_INET6, bytes + at + 8, address, sizeof(address)));
+			note(peer->requests, "@%s",
+			     inet_ntop(AF_INET6, bytes + at + 8, address, sizeof(address)));
 		else if (size > 0)
 			note(peer->requests, ":%s", (const char *)bytes + at + 8);
 	}
@@ -131,8 +131,9 @@ static int feed(struct peer *peer, const uint8_t *bytes, size_t length)
 	for (size_t piece; length > 0 && result == 0; bytes += piece, length -= piece) {
 		piece = MIN_OF(length, isns_wire_want(peer->wire));
 		piece = peer->pdu_bytes ? 1 : piece;
-		result = peer->query ? isns_query_receive(peer->query, bytes, piece, &peer->fault) :
-				       isns_listener_receive(peer->wire, bytes, piece, &peer->fault);
+		result = peer->query
+				 ? isns_query_receive(peer->query, bytes, piece, &peer->fault)
+				 : isns_listener_receive(peer->wire, bytes, piece, &peer->fault);
 	}
 	return result;
 }
@@ -154,11 +155,12 @@ static int send_message(struct peer *peer, uint16_t function, const uint8_t *byt
 	int result = 0;
 
 	for (size_t at = 0; at < length && result == 0; at += most) {
-		const uint16_t flags = 0x4000 | (at == 0 ? 0x400 : 0) | (length - at <= most ? 0x800 : 0);
+		const uint16_t flags = 0x4000 | (at == 0 ? 0x400 : 0) |
+				       (length - at <= most ? 0x800 : 0);
 
 		result = send_pdu(peer,
-				  (uint16_t[]){ 1, function, (uint16_t)MIN_OF(most, length - at), flags,
-						peer->transaction, (uint16_t)(at / most) },
+				  (uint16_t[]){ 1, function, (uint16_t)MIN_OF(most, length - at),
+						flags, peer->transaction, (uint16_t)(at / most) },
 				  bytes + at);
 	}
 	if (result >= 0)
@@ -203,7 +205,8 @@ static void format_outcome(struct peer *peer, char text[2048])
 	     summary->registered ? "registered " : "", summary->notified ? "notified " : "",
 	     summary->partial ? "partial " : "", summary->period_s, summary->refusal);
 	for (size_t cursor = 0; iscsi_discovery_next(found, &cursor, &record);)
-		note(text, "%s %s;", record.spelling, iscsi_address_format(&record.address, true, address));
+		note(text, "%s %s;", record.spelling,
+		     iscsi_address_format(&record.address, true, address));
 	note(text, "]%s", iscsi_discovery_summary(found)->first_dropped);
 	iscsi_discovery_free(found);
 }
@@ -213,20 +216,22 @@ static void format_outcome(struct peer *peer, char text[2048])
 struct row {
 	const char *name;
 	const char *responses[10];
-	int code;            /* result after the last response; 0: ISNS_QUERY_FINISH */
-	const char *outcome; /* substring of the result or error text */
-	const char *requests;   /* substring of the request log; NULL: any */
-	bool first;          /* the daemon's first query */
+	int code;             /* result after the last response; 0: ISNS_QUERY_FINISH */
+	const char *outcome;  /* substring of the result or error text */
+	const char *requests; /* substring of the request log; NULL: any */
+	bool first;           /* the daemon's first query */
 	bool no_listener;
 };
 
-#define ROW(text, result, expected, ...) .name = text, .code = result, .outcome = expected, .responses = { __VA_ARGS__ }
+#define ROW(text, result, expected, ...) \
+	.name = text, .code = result, .outcome = expected, .responses = { __VA_ARGS__ }
 
 static const struct row rows[] = {
-	{ ROW("an unknown node registers, then asks", 0, "unknown registered notified 900 s[" LIST_A "]",
-	      "0 32:" ME " 0", "0 1:" ME " 0 6=900", "0", "0 33=1 0 32:" A, GOOD_A),
+	{ ROW("an unknown node registers, then asks", 0,
+	      "unknown registered notified 900 s[" LIST_A "]", "0 32:" ME " 0",
+	      "0 1:" ME " 0 6=900", "0", "0 33=1 0 32:" A, GOOD_A),
 	  .requests = "2 32:" ME " 0 1 6 32;" REGISTRATION "5 32:" ME " 0 35=92;2 33=1 0 32;2 32:" A
-		   " 0 48 49 50 51;" },
+		      " 0 48 49 50 51;" },
 	{ ROW("a server may say so by a status", 0, "unknown registered", "6", "0", "0", "0") },
 	{ ROW("a known one only renews", 0, "registered notified 600 s[]", BEGIN, "0 33=1 0"),
 	  .requests = "0 1 6 32;5 " },
@@ -238,45 +243,50 @@ static const struct row rows[] = {
 	{ ROW("without a port it has no portal", 0, "no port could be opened", "0", "0", "0"),
 	  .requests = "2=2 32:" ME " 33=2;2 33=1", .no_listener = true },
 	{ ROW("who is not registered asks all the same", 0,
-	      "unknown 0 sit does not register this node: status 3 (invalid registration)[" LIST_A, "0",
-	      "3", "0 0 32:" A, GOOD_A) },
-	{ ROW("so does who is not notified", 0, "registered 600 sit does not tell of changes: status 17",
-	      KNOWN, "17", "0") },
-	{ ROW("a refusal names both steps", -EACCES, "(source unknown); it does not register this node: status 8",
-	      "6", "8", "6") },
+	      "unknown 0 sit does not register this node: status 3 (invalid registration)[" LIST_A,
+	      "0", "3", "0 0 32:" A, GOOD_A) },
+	{ ROW("so does who is not notified", 0,
+	      "registered 600 sit does not tell of changes: status 17", KNOWN, "17", "0") },
+	{ ROW("a refusal names both steps", -EACCES,
+	      "(source unknown); it does not register this node: status 8", "6", "8", "6") },
 	{ ROW("a busy server has no list", -EREMOTEIO, "status 12 (busy)", BEGIN, "12") },
 	{ ROW("nor one that is busy later", -EREMOTEIO, "status 12", ONLY_A, "12") },
 	{ ROW("another version", -EPROTONOSUPPORT, "status 10", "10", "10", "10") },
 	{ ROW("capitals stay", 0, "[iqn.2026-01.a:Vol_A 10.0.0.1:3260,1;]", BEGIN,
-	      "0 0 32:iqn.2026-01.a:Vol_A", "0 0" GROUP("iqn.2026-01.a:vol_a", "::ffff:10.0.0.1", "=1")),
+	      "0 0 32:iqn.2026-01.a:Vol_A",
+	      "0 0" GROUP("iqn.2026-01.a:vol_a", "::ffff:10.0.0.1", "=1")),
 	  .requests = "2 32:iqn.2026-01.a:Vol_A 0" },
 	{ ROW("addresses in all forms", 0,
 	      "[" A " 10.0.0.2:3260,1;" A " [::1]:3260,2;" A " [2001:db8::1]:3260,0;]", ONLY_A,
-	      "0 0" GROUP(A, "::10.0.0.2", "=1") GROUP(A, "::1", "=2") GROUP(A, "2001:db8::1", "=0")) },
+	      "0 0" GROUP(A, "::10.0.0.2", "=1") GROUP(A, "::1", "=2")
+		      GROUP(A, "2001:db8::1", "=0")) },
 	{ ROW("groups without a tag, of others, of nowhere and of UDP lead nowhere", 0,
 	      "[]'" A "': none of its portals", ONLY_A,
 	      "0 0" GROUP(A, "::10.0.0.2", "") GROUP(B, "::10.0.0.3", "=1") GROUP(A, "::", "=1")
-		      GROUP(A, "::ffff:0.0.0.0", "=1") " 49@::1 50=0x10cbc 51=1 49@::1 50=0 51=1 50=1 51=1") },
+		      GROUP(A, "::ffff:0.0.0.0",
+			    "=1") " 49@::1 50=0x10cbc 51=1 49@::1 50=0 51=1 50=1 51=1") },
 	{ ROW("without groups portals count", 0, "[" A " 10.0.0.4:860,1;]", ONLY_A, "0 0",
 	      "0 0 16@::10.0.0.4 17=860"),
 	  .requests = "2 32:" A " 0 16 17;" },
-	{ ROW("a target that has gone meanwhile", 0, "notified 600 s[]'" A "': it has no portal", ONLY_A,
-	      "9", "9") },
-	{ ROW("a bad name spoils no other", 0, "[" LIST_A "]'x=y'", BEGIN, "0 0 32:x=y 32 32:" A, GOOD_A) },
+	{ ROW("a target that has gone meanwhile", 0, "notified 600 s[]'" A "': it has no portal",
+	      ONLY_A, "9", "9") },
+	{ ROW("a bad name spoils no other", 0, "[" LIST_A "]'x=y'", BEGIN, "0 0 32:x=y 32 32:" A,
+	      GOOD_A) },
 	{ ROW("nor a target that the server fails at", 0, "partial 600 s[" LIST_A "]'" B, BEGIN,
 	      "0 0 32:" B " 32:" A, "11", GOOD_A) },
-	{ ROW("too many names are walked", 0, "notified 600 s[" LIST_A "]", BEGIN, "11", "0 32:" A " 0 33=1",
-	      "0 32:" ME " 0 33=2", "9", "0 0 32:" ME, GOOD_A),
+	{ ROW("too many names are walked", 0, "notified 600 s[" LIST_A "]", BEGIN, "11",
+	      "0 32:" A " 0 33=1", "0 32:" ME " 0 33=2", "9", "0 0 32:" ME, GOOD_A),
 	  .requests = ";3 32 0 33;3 32:" A " 0 33;3 32:" ME " 0 33;2 32:" ME },
-	{ ROW("a walk that ends at a node which has gone", 0, "partial", BEGIN, "11", "0 32:" B " 0 33=2",
-	      "9", "0 32:" B " 0") },
+	{ ROW("a walk that ends at a node which has gone", 0, "partial", BEGIN, "11",
+	      "0 32:" B " 0 33=2", "9", "0 32:" B " 0") },
 	{ ROW("a walk that stands still", -EPROTO, "no next node", BEGIN, "11", "0 32:" A " 0",
 	      "0 32:" A " 0") },
 	{ ROW("an attribute beyond the end", -EPROTO, "ends inside", "0 !32 !0xfffffffc") },
 	{ ROW("half of one", -EPROTO, "ends inside", "0 0 !32") },
 	{ ROW("a name without its end", -EPROTO, "attribute 32 of 4 bytes", "0 0 32=0x41414141") },
 	{ ROW("a short address", -EPROTO, "attribute 49 of 4 bytes", ONLY_A, "0 0 49=1") },
-	{ ROW("a length that is no multiple of four", -EPROTO, "attribute 99 of 1", "0 !99 !1 !0") },
+	{ ROW("a length that is no multiple of four", -EPROTO, "attribute 99 of 1",
+	      "0 !99 !1 !0") },
 };
 
 static void check_row(void **state)
@@ -288,7 +298,8 @@ static void check_row(void **state)
 		int result = ISNS_QUERY_SEND;
 		struct peer peer;
 
-		start(&peer, (struct isns_query_config){ .port = row->no_listener ? 0 : 4000, .registered = !row->first });
+		start(&peer, (struct isns_query_config){ .port = row->no_listener ? 0 : 4000,
+							 .registered = !row->first });
 		peer.pdu_bytes = pdu_bytes;
 		for (const char *const *words = row->responses; *words; words++) {
 			assert_int_equal(result, ISNS_QUERY_SEND);
@@ -327,7 +338,8 @@ static void headers_are_checked(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(headers); i++) {
 		start(&peer, (struct isns_query_config){ 0 });
-		assert_int_equal(send_pdu(&peer, headers[i].fields, (uint8_t[4]){ 0 }), headers[i].code);
+		assert_int_equal(send_pdu(&peer, headers[i].fields, (uint8_t[4]){ 0 }),
+				 headers[i].code);
 		isns_query_free(peer.query);
 	}
 }
@@ -340,13 +352,15 @@ static void messages_are_bounded(void **state)
 		memset(payload, 0, sizeof(payload));
 		put_be32(payload + 8, ISNS_RESPONSE_BYTES_MAX - 12);
 		start(&peer, (struct isns_query_config){ 0 });
-		assert_int_equal(send_message(&peer, 0x8002, payload, ISNS_RESPONSE_BYTES_MAX + 4 * more),
+		assert_int_equal(send_message(&peer, 0x8002, payload,
+					      ISNS_RESPONSE_BYTES_MAX + 4 * more),
 				 more ? -EFBIG : ISNS_QUERY_SEND);
 		isns_query_free(peer.query);
 	}
 	start(&peer, (struct isns_query_config){ 0 });
 	for (uint16_t i = 0; i <= ISNS_PDUS_MAX; i++)
-		assert_int_equal(send_pdu(&peer, (uint16_t[]){ 1, 0x8002, 0, 0x4000, 1, i }, payload),
+		assert_int_equal(send_pdu(&peer, (uint16_t[]){ 1, 0x8002, 0, 0x4000, 1, i },
+					  payload),
 				 i < ISNS_PDUS_MAX ? ISNS_QUERY_WAIT : -EFBIG);
 	isns_query_free(peer.query);
 }
@@ -362,7 +376,8 @@ static void lists_are_bounded(void **state)
 		length = encode("0 0", payload);
 		for (size_t i = 0; i < ISNS_TARGETS_MAX + more; i++)
 			length += encode("32:" A, payload + length);
-		assert_int_equal(send_message(&peer, 0x8002, payload, length), more ? -EFBIG : ISNS_QUERY_SEND);
+		assert_int_equal(send_message(&peer, 0x8002, payload, length),
+				 more ? -EFBIG : ISNS_QUERY_SEND);
 		isns_query_free(peer.query);
 	}
 	start_at_names(&peer);
@@ -442,8 +457,11 @@ static void default_port_is_3205(void **state)
 	static const struct {
 		const char *text;
 		uint16_t port;
-	} texts[] = { { "a", 3205 },     { "a:3260", 3260 },     { "::1", 3205 },
-		      { "[::1]", 3205 }, { "[::1]:3260", 3260 } };
+	} texts[] = { { "a", 3205 },
+		      { "a:3260", 3260 },
+		      { "::1", 3205 },
+		      { "[::1]", 3205 },
+		      { "[::1]:3260", 3260 } };
 	struct iscsi_address address;
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -456,10 +474,14 @@ static void default_port_is_3205(void **state)
 int main(void)
 {
 	static const struct CMUnitTest others[] = {
-		cmocka_unit_test(headers_are_checked),      cmocka_unit_test(messages_are_bounded),
-		cmocka_unit_test(lists_are_bounded),        cmocka_unit_test(cyclic_node_enumeration_stops_at_limit),
-		cmocka_unit_test(scn_during_query_is_acknowledged), cmocka_unit_test(listener_responds_to_esi_and_scn),
-		cmocka_unit_test(server_requests_are_bounded),     cmocka_unit_test(leave_deregisters_entity),
+		cmocka_unit_test(headers_are_checked),
+		cmocka_unit_test(messages_are_bounded),
+		cmocka_unit_test(lists_are_bounded),
+		cmocka_unit_test(cyclic_node_enumeration_stops_at_limit),
+		cmocka_unit_test(scn_during_query_is_acknowledged),
+		cmocka_unit_test(listener_responds_to_esi_and_scn),
+		cmocka_unit_test(server_requests_are_bounded),
+		cmocka_unit_test(leave_deregisters_entity),
 		cmocka_unit_test(default_port_is_3205),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(others)] = { 0 };

@@ -23,17 +23,23 @@ static const struct name_row {
 	const char *folded;
 	const char *reason;
 } name_rows[] = {
-	{ "an iqn name is taken", "iqn.2001-04.com.example:disk1", "iqn.2001-04.com.example:disk1", NULL },
-	{ "an iqn name needs no suffix", "iqn.2001-04.com.example", "iqn.2001-04.com.example", NULL },
-	{ "upper case is folded", "IQN.2001-04.COM.Example:Disk", "iqn.2001-04.com.example:disk", NULL },
+	{ "an iqn name is taken", "iqn.2001-04.com.example:disk1", "iqn.2001-04.com.example:disk1",
+	  NULL },
+	{ "an iqn name needs no suffix", "iqn.2001-04.com.example", "iqn.2001-04.com.example",
+	  NULL },
+	{ "upper case is folded", "IQN.2001-04.COM.Example:Disk", "iqn.2001-04.com.example:disk",
+	  NULL },
 	{ "an eui name is taken", "EUI.02004567A425678d", "eui.02004567A425678d", NULL },
 	{ "an eui name of 15 digits is refused", "eui.02004567A425678", NULL, "not 15" },
 	{ "an eui name of 17 digits is refused", "eui.02004567A425678D0", NULL, "not 17" },
-	{ "an eui name of 32 digits is refused", "eui.02004567A425678D02004567A425678D", NULL, "16 hex" },
+	{ "an eui name of 32 digits is refused", "eui.02004567A425678D02004567A425678D", NULL,
+	  "16 hex" },
 	{ "an eui name with a g is refused", "eui.02004567A425678g", NULL, "'g' at 20" },
 	{ "a short naa name is taken", "naa.52004567BA64678D", "naa.52004567BA64678D", NULL },
-	{ "a long naa name is taken", "NAA.62004567BA64678D0123456789abcdef", "naa.62004567BA64678D0123456789abcdef", NULL },
-	{ "a naa name of 31 digits is refused", "naa.62004567BA64678D0123456789ABCDE", NULL, "not 31" },
+	{ "a long naa name is taken", "NAA.62004567BA64678D0123456789abcdef",
+	  "naa.62004567BA64678D0123456789abcdef", NULL },
+	{ "a naa name of 31 digits is refused", "naa.62004567BA64678D0123456789ABCDE", NULL,
+	  "not 31" },
 	{ "an empty name is refused", "", NULL, "empty" },
 	{ "another form is refused", "disk1", NULL, "begins with" },
 	{ "iqn alone is refused", "iqn.", NULL, "yyyy-mm" },
@@ -48,7 +54,8 @@ static const struct name_row {
 	{ "an underscore is refused", "iqn.2001-04.com.example:a_b", NULL, "'_' at 26" },
 	{ "a byte above 127 is refused", "iqn.2001-04.com.example:\xc3\xa9", NULL, "0xc3 at 25" },
 	{ "a line feed is refused", "iqn.2001-04.com.example:\n", NULL, "0x0a" },
-	{ "223 bytes are taken", "iqn.2001-04.com.example" HUNDRED HUNDRED, "iqn.2001-04.com.example" HUNDRED HUNDRED, NULL },
+	{ "223 bytes are taken", "iqn.2001-04.com.example" HUNDRED HUNDRED,
+	  "iqn.2001-04.com.example" HUNDRED HUNDRED, NULL },
 	{ "224 bytes are refused", "iqn.2001-04.com.example" HUNDRED HUNDRED "a", NULL, "223" },
 };
 
@@ -90,7 +97,8 @@ static const struct host_row {
 	const char *expected; /* NULL: rejected */
 } host_rows[] = {
 	{ "a host is named in its domain", "node1.example.org", "iqn.2026-12.org.example:node1" },
-	{ "a domain of many parts is turned round", "n.b.a.example.org", "iqn.2026-12.org.example.a.b:n" },
+	{ "a domain of many parts is turned round", "n.b.a.example.org",
+	  "iqn.2026-12.org.example.a.b:n" },
 	{ "the host name is folded", "NODE1.Example.org", "iqn.2026-12.org.example:node1" },
 	{ "a host without a domain has no name", "node1", NULL },
 	{ "nobody owns localdomain", "localhost.localdomain", NULL },
@@ -115,7 +123,8 @@ static void check_host(void **state)
 static void a_long_host_name_is_refused(void **state)
 {
 	/* The resulting name, with date and reversed domain, has exactly 223 bytes. */
-	static const char longest[] = HUNDRED TEN TEN TEN TEN TEN TEN TEN TEN TEN "123456789.example.org";
+	static const char longest[] = HUNDRED TEN TEN TEN TEN TEN TEN TEN TEN TEN
+		"123456789.example.org";
 	char longer[sizeof(longest) + 1] = "x";
 	char out[ISCSI_NAME_SIZE];
 
@@ -125,7 +134,8 @@ static void a_long_host_name_is_refused(void **state)
 	assert_int_equal(strlen(out), ISCSI_NAME_MAX);
 	assert_int_equal(iscsi_name_of_host(longer, 2026, 12, out, NULL), -EINVAL);
 	assert_int_equal(iscsi_name_of_host(HUNDRED HUNDRED HUNDRED ".example.org", 2026, 12, out,
-					    NULL), -EINVAL);
+					    NULL),
+			 -EINVAL);
 }
 
 static void local_name_is_naa_3_from_random_bits(void **state)
@@ -177,7 +187,8 @@ static const struct address_row {
 	{ "a slash is refused", "10.0.0.7/24", NULL, "'/'" },
 	{ "a host of 255 bytes is taken", HUNDRED HUNDRED TEN TEN TEN TEN TEN "aaaaa",
 	  HUNDRED HUNDRED TEN TEN TEN TEN TEN "aaaaa:3260", NULL },
-	{ "a host of 256 bytes is refused", HUNDRED HUNDRED TEN TEN TEN TEN TEN "aaaaaa", NULL, "255" },
+	{ "a host of 256 bytes is refused", HUNDRED HUNDRED TEN TEN TEN TEN TEN "aaaaaa", NULL,
+	  "255" },
 };
 
 static void check_address(void **state)
@@ -228,10 +239,10 @@ static void ipv6_addresses_are_compared_by_value(void **state)
 
 static void malformed_ip_address_is_not_a_host_name(void **state)
 {
-	static const char *const right[] = { "10.0.0.7", "san1", "7.example.org", "10.0.0.x7",
-					     "fd00::1", "fe80::1%eth0" };
-	static const char *const wrong[] = { "10.0.0.300", "10.0.0", "10.0.0.0.7", "010.0.0.7", "7",
-					     "fd00:1:2", "fd00::1::2" };
+	static const char *const right[] = { "10.0.0.7",  "san1",    "7.example.org",
+					     "10.0.0.x7", "fd00::1", "fe80::1%eth0" };
+	static const char *const wrong[] = { "10.0.0.300", "10.0.0",   "10.0.0.0.7", "010.0.0.7",
+					     "7",          "fd00:1:2", "fd00::1::2" };
 	struct iscsi_address address;
 	struct fault fault = { 0 };
 
@@ -273,12 +284,12 @@ static void wrong_isids_are_refused(void **state)
 	assert_int_equal(isid.bytes[0], 1);
 }
 
-#define ADD_ROWS(rows, function)                                         \
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)                    \
-		tests[count++] = (struct CMUnitTest){                    \
-			.name = rows[i].name,                            \
-			.test_func = function,                           \
-			.initial_state = (void *)&rows[i],               \
+#define ADD_ROWS(rows, function)                                     \
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)                \
+		tests[count++] = (struct CMUnitTest)                 \
+		{                                                    \
+			.name = rows[i].name, .test_func = function, \
+			.initial_state = (void *)&rows[i],           \
 		}
 
 int main(void)

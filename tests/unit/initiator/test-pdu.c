@@ -20,55 +20,73 @@
 
 static void nop_out(uint8_t *bytes)
 {
-	iscsi_nop_out_encode(bytes, &(struct iscsi_nop_out){
-					    .immediate = true, .lun = LUN, .itt = 0x11121314,
-					    .ttt = 0x21222324, .cmd_sn = 0x31323334,
-					    .exp_stat_sn = 0x41424344, .data_bytes = 0x515253 });
+	iscsi_nop_out_encode(bytes, &(struct iscsi_nop_out){ .immediate = true,
+							     .lun = LUN,
+							     .itt = 0x11121314,
+							     .ttt = 0x21222324,
+							     .cmd_sn = 0x31323334,
+							     .exp_stat_sn = 0x41424344,
+							     .data_bytes = 0x515253 });
 }
 
 static void task_request(uint8_t *bytes)
 {
-	iscsi_task_request_encode(
-		bytes, &(struct iscsi_task_request){
-			       .immediate = true, .function = ISCSI_TASK_LUN_RESET, .lun = LUN,
-			       .itt = 0x11121314, .ref_itt = 0x21222324, .cmd_sn = 0x31323334,
-			       .exp_stat_sn = 0x41424344, .ref_cmd_sn = 0x51525354,
-			       .exp_data_sn = 0x61626364 });
+	iscsi_task_request_encode(bytes,
+				  &(struct iscsi_task_request){ .immediate = true,
+								.function = ISCSI_TASK_LUN_RESET,
+								.lun = LUN,
+								.itt = 0x11121314,
+								.ref_itt = 0x21222324,
+								.cmd_sn = 0x31323334,
+								.exp_stat_sn = 0x41424344,
+								.ref_cmd_sn = 0x51525354,
+								.exp_data_sn = 0x61626364 });
 }
 
 static void login_request(uint8_t *bytes)
 {
-	iscsi_login_request_encode(
-		bytes, &(struct iscsi_login_request){
-			       .transit = true, .stage = ISCSI_STAGE_OPERATIONAL,
-			       .next_stage = ISCSI_STAGE_FULL_FEATURE,
-			       .isid = { 0x80, 1, 2, 3, 4, 5 }, .tsih = 0x7172,
-			       .itt = 0x11121314, .cid = 0x2122, .cmd_sn = 0x31323334,
-			       .exp_stat_sn = 0x41424344, .data_bytes = 0x99 });
+	iscsi_login_request_encode(bytes, &(struct iscsi_login_request){
+						  .transit = true,
+						  .stage = ISCSI_STAGE_OPERATIONAL,
+						  .next_stage = ISCSI_STAGE_FULL_FEATURE,
+						  .isid = { 0x80, 1, 2, 3, 4, 5 },
+						  .tsih = 0x7172,
+						  .itt = 0x11121314,
+						  .cid = 0x2122,
+						  .cmd_sn = 0x31323334,
+						  .exp_stat_sn = 0x41424344,
+						  .data_bytes = 0x99 });
 }
 
 static void login_request_more(uint8_t *bytes)
 {
 	iscsi_login_request_encode(bytes, &(struct iscsi_login_request){
-						  .more = true, .stage = ISCSI_STAGE_SECURITY,
+						  .more = true,
+						  .stage = ISCSI_STAGE_SECURITY,
 						  .next_stage = ISCSI_STAGE_FULL_FEATURE });
 }
 
 static void text_request(uint8_t *bytes)
 {
-	iscsi_text_request_encode(bytes, &(struct iscsi_text_request){
-						 .final = true, .lun = LUN, .itt = 0x11121314,
-						 .ttt = 0x21222324, .cmd_sn = 0x31323334,
-						 .exp_stat_sn = 0x41424344, .data_bytes = 16 });
+	iscsi_text_request_encode(bytes, &(struct iscsi_text_request){ .final = true,
+								       .lun = LUN,
+								       .itt = 0x11121314,
+								       .ttt = 0x21222324,
+								       .cmd_sn = 0x31323334,
+								       .exp_stat_sn = 0x41424344,
+								       .data_bytes = 16 });
 }
 
 static void data_out(uint8_t *bytes)
 {
-	iscsi_data_out_encode(bytes, &(struct iscsi_data_out){
-					     .final = true, .lun = LUN, .itt = 0x11121314,
-					     .ttt = 0x21222324, .exp_stat_sn = 0x41424344,
-					     .data_sn = 0x51525354, .offset = 0x61626364,
-					     .data_bytes = 0xffffff });
+	iscsi_data_out_encode(bytes, &(struct iscsi_data_out){ .final = true,
+							       .lun = LUN,
+							       .itt = 0x11121314,
+							       .ttt = 0x21222324,
+							       .exp_stat_sn = 0x41424344,
+							       .data_sn = 0x51525354,
+							       .offset = 0x61626364,
+							       .data_bytes = 0xffffff });
 }
 
 static void logout_request(uint8_t *bytes)
@@ -76,29 +94,38 @@ static void logout_request(uint8_t *bytes)
 	iscsi_logout_request_encode(bytes, &(struct iscsi_logout_request){
 						   .immediate = true,
 						   .reason = ISCSI_LOGOUT_CLOSE_CONNECTION,
-						   .itt = 0x11121314, .cid = 0x2122,
-						   .cmd_sn = 0x31323334, .exp_stat_sn = 0x41424344 });
+						   .itt = 0x11121314,
+						   .cid = 0x2122,
+						   .cmd_sn = 0x31323334,
+						   .exp_stat_sn = 0x41424344 });
 }
 
 static void snack_request(uint8_t *bytes)
 {
-	iscsi_snack_request_encode(bytes, &(struct iscsi_snack_request){
-						  .type = ISCSI_SNACK_STATUS, .lun = LUN,
-						  .itt = 0x11121314, .ttt = 0x21222324,
-						  .exp_stat_sn = 0x41424344, .begin = 0x51525354,
-						  .length = 0x61626364 });
+	iscsi_snack_request_encode(bytes, &(struct iscsi_snack_request){ .type = ISCSI_SNACK_STATUS,
+									 .lun = LUN,
+									 .itt = 0x11121314,
+									 .ttt = 0x21222324,
+									 .exp_stat_sn = 0x41424344,
+									 .begin = 0x51525354,
+									 .length = 0x61626364 });
 }
 
 static void command_read(uint8_t *bytes)
 {
 	static const uint8_t cdb[10] = { 0x28, 1, 2, 3, 4, 5, 6, 7, 8, 9 };
 
-	iscsi_scsi_command_encode(bytes, &(struct iscsi_scsi_command){
-						 .final = true, .read = true,
-						 .attribute = ISCSI_ATTRIBUTE_SIMPLE, .lun = LUN,
-						 .itt = 0x11121314, .expected_bytes = 0x21222324,
-						 .cmd_sn = 0x31323334, .exp_stat_sn = 0x41424344,
-						 .cdb = cdb, .cdb_bytes = 10 });
+	iscsi_scsi_command_encode(bytes,
+				  &(struct iscsi_scsi_command){ .final = true,
+								.read = true,
+								.attribute = ISCSI_ATTRIBUTE_SIMPLE,
+								.lun = LUN,
+								.itt = 0x11121314,
+								.expected_bytes = 0x21222324,
+								.cmd_sn = 0x31323334,
+								.exp_stat_sn = 0x41424344,
+								.cdb = cdb,
+								.cdb_bytes = 10 });
 }
 
 static void command_write(uint8_t *bytes)
@@ -106,9 +133,12 @@ static void command_write(uint8_t *bytes)
 	static const uint8_t cdb[16] = { 0x8a };
 
 	iscsi_scsi_command_encode(bytes, &(struct iscsi_scsi_command){
-						 .immediate = true, .write = true,
+						 .immediate = true,
+						 .write = true,
 						 .attribute = ISCSI_ATTRIBUTE_HEAD_OF_QUEUE,
-						 .cdb = cdb, .cdb_bytes = 16, .data_bytes = 8192 });
+						 .cdb = cdb,
+						 .cdb_bytes = 16,
+						 .data_bytes = 8192 });
 }
 
 struct encode_row {
@@ -120,32 +150,36 @@ struct encode_row {
 #define LUN_BYTES 1, 2, 3, 4, 5, 6, 7, 8
 #define ITT 0x11, 0x12, 0x13, 0x14
 #define TTT 0x21, 0x22, 0x23, 0x24
-#define SN  0x31, 0x32, 0x33, 0x34, 0x41, 0x42, 0x43, 0x44
+#define SN 0x31, 0x32, 0x33, 0x34, 0x41, 0x42, 0x43, 0x44
 
 static const struct encode_row encodes[] = {
-	{ "NOP-Out", nop_out,
-	  { 0x40, 0x80, 0, 0, 0, 0x51, 0x52, 0x53, LUN_BYTES, ITT, TTT, SN } },
-	{ "SCSI Command, read", command_read,
-	  { 0x01, 0xc1, 0, 0, 0, 0, 0, 0, LUN_BYTES, ITT, TTT, SN, 0x28, 1, 2, 3, 4, 5, 6, 7, 8, 9 } },
-	{ "SCSI Command, write, not final", command_write,
-	  { 0x41, 0x23, 0, 0, 0, 0, 0x20, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
-	    0, 0, 0, 0, 0, 0, 0, 0, 0x8a } },
-	{ "Task Management Request", task_request,
-	  { 0x42, 0x85, 0, 0, 0, 0, 0, 0, LUN_BYTES, ITT, TTT, SN, 0x51, 0x52, 0x53, 0x54, 0x61,
-	    0x62, 0x63, 0x64 } },
-	{ "Login Request", login_request,
-	  { 0x43, 0x87, 0, 0, 0, 0, 0, 0x99, 0x80, 1, 2, 3, 4, 5, 0x71, 0x72, ITT, 0x21, 0x22, 0, 0, SN } },
+	{ "NOP-Out", nop_out, { 0x40, 0x80, 0, 0, 0, 0x51, 0x52, 0x53, LUN_BYTES, ITT, TTT, SN } },
+	{ "SCSI Command, read", command_read, { 0x01, 0xc1, 0, 0, 0, 0, 0, 0, LUN_BYTES, ITT, TTT,
+						SN,   0x28, 1, 2, 3, 4, 5, 6, 7,         8,   9 } },
+	{ "SCSI Command, write, not final",
+	  command_write,
+	  { 0x41, 0x23, 0, 0, 0, 0, 0x20, 0, 0, 0, 0, 0, 0, 0, 0, 0,   0,
+	    0,    0,    0, 0, 0, 0, 0,    0, 0, 0, 0, 0, 0, 0, 0, 0x8a } },
+	{ "Task Management Request", task_request, { 0x42, 0x85,      0,    0,    0,    0,    0,
+						     0,    LUN_BYTES, ITT,  TTT,  SN,   0x51, 0x52,
+						     0x53, 0x54,      0x61, 0x62, 0x63, 0x64 } },
+	{ "Login Request",
+	  login_request,
+	  { 0x43, 0x87, 0, 0,    0,    0,   0,    0x99, 0x80, 1, 2,
+	    3,    4,    5, 0x71, 0x72, ITT, 0x21, 0x22, 0,    0, SN } },
 	{ "Login Request that goes on", login_request_more, { 0x43, 0x40 } },
-	{ "Text Request", text_request,
-	  { 0x04, 0x80, 0, 0, 0, 0, 0, 16, LUN_BYTES, ITT, TTT, SN } },
-	{ "Data-Out", data_out,
-	  { 0x05, 0x80, 0, 0, 0, 0xff, 0xff, 0xff, LUN_BYTES, ITT, TTT, 0, 0, 0, 0, 0x41, 0x42,
-	    0x43, 0x44, 0, 0, 0, 0, 0x51, 0x52, 0x53, 0x54, 0x61, 0x62, 0x63, 0x64 } },
-	{ "Logout Request", logout_request,
-	  { 0x46, 0x81, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, ITT, 0x21, 0x22, 0, 0, SN } },
-	{ "SNACK Request", snack_request,
-	  { 0x10, 0x81, 0, 0, 0, 0, 0, 0, LUN_BYTES, ITT, TTT, 0, 0, 0, 0, 0x41, 0x42, 0x43, 0x44,
-	    0, 0, 0, 0, 0, 0, 0, 0, 0x51, 0x52, 0x53, 0x54, 0x61, 0x62, 0x63, 0x64 } },
+	{ "Text Request", text_request, { 0x04, 0x80, 0, 0, 0, 0, 0, 16, LUN_BYTES, ITT, TTT, SN } },
+	{ "Data-Out", data_out, { 0x05,      0x80, 0,    0,    0,    0xff, 0xff, 0xff,
+				  LUN_BYTES, ITT,  TTT,  0,    0,    0,    0,    0x41,
+				  0x42,      0x43, 0x44, 0,    0,    0,    0,    0x51,
+				  0x52,      0x53, 0x54, 0x61, 0x62, 0x63, 0x64 } },
+	{ "Logout Request", logout_request, { 0x46, 0x81, 0, 0, 0, 0,   0,    0,    0, 0, 0,
+					      0,    0,    0, 0, 0, ITT, 0x21, 0x22, 0, 0, SN } },
+	{ "SNACK Request",
+	  snack_request,
+	  { 0x10, 0x81, 0, 0,    0,    0,    0,    0,    LUN_BYTES, ITT,  TTT, 0,
+	    0,    0,    0, 0x41, 0x42, 0x43, 0x44, 0,    0,         0,    0,   0,
+	    0,    0,    0, 0x51, 0x52, 0x53, 0x54, 0x61, 0x62,      0x63, 0x64 } },
 };
 
 static void check_encode(void **state)
@@ -185,11 +219,13 @@ static void check_cdb(void **state)
 	for (size_t i = 0; i < sizeof(cdb); i++)
 		cdb[i] = (uint8_t)(i + 1);
 	memset(bytes, 0xee, sizeof(bytes));
-	assert_int_equal(iscsi_scsi_command_encode(
-				 bytes, &(struct iscsi_scsi_command){
-						.read = row->bidi, .write = row->bidi, .cdb = cdb,
-						.cdb_bytes = row->cdb_bytes,
-						.bidi_read_bytes = 0x01020304 }),
+	assert_int_equal(iscsi_scsi_command_encode(bytes,
+						   &(struct iscsi_scsi_command){
+							   .read = row->bidi,
+							   .write = row->bidi,
+							   .cdb = cdb,
+							   .cdb_bytes = row->cdb_bytes,
+							   .bidi_read_bytes = 0x01020304 }),
 			 row->bytes);
 	assert_int_equal(bytes[4], (row->bytes - 48) / 4);
 	assert_int_equal(bytes[row->bytes], 0xee);
@@ -221,7 +257,8 @@ static void count_up(uint8_t *bhs, uint8_t opcode, uint8_t flags)
 	bhs[1] = flags;
 }
 
-#define BYTES(at) ((0x40U + (at)) << 24 | (0x41U + (at)) << 16 | (0x42U + (at)) << 8 | (0x43U + (at)))
+#define BYTES(at) \
+	((0x40U + (at)) << 24 | (0x41U + (at)) << 16 | (0x42U + (at)) << 8 | (0x43U + (at)))
 #define WORD(at) (BYTES(at) >> 16)
 #define SEGMENT (BYTES(5) >> 8)
 

@@ -27,8 +27,10 @@ struct row {
 static void data(struct scene *scene, uint32_t itt, uint32_t data_sn, uint32_t offset,
 		 uint32_t bytes)
 {
-	peer_data_in(scene->peer, (struct peer_data_in){ .itt = itt, .data_sn = data_sn,
-							 .offset = offset, .data = buffer + 8192,
+	peer_data_in(scene->peer, (struct peer_data_in){ .itt = itt,
+							 .data_sn = data_sn,
+							 .offset = offset,
+							 .data = buffer + 8192,
 							 .bytes = bytes });
 }
 
@@ -127,8 +129,9 @@ static void stat_sn_back(struct scene *scene)
 static void stat_sn_gap_in_data(struct scene *scene)
 {
 	scene->peer->stat_sn++;
-	peer_data_in(scene->peer, (struct peer_data_in){ .itt = scene->read, .data = buffer,
-							 .bytes = 4096, .status = true });
+	peer_data_in(scene->peer,
+		     (struct peer_data_in){
+			     .itt = scene->read, .data = buffer, .bytes = 4096, .status = true });
 }
 
 static void stat_sn_ahead_in_nop(struct scene *scene)
@@ -191,8 +194,8 @@ static void both_residuals_in_data(struct scene *scene)
 
 static void residual_beyond(struct scene *scene)
 {
-	peer_response(scene->peer, (struct peer_response){ .itt = scene->read, .flags = 2,
-							   .residual = 4097 });
+	peer_response(scene->peer,
+		      (struct peer_response){ .itt = scene->read, .flags = 2, .residual = 4097 });
 }
 
 static void reserved_response(struct scene *scene)
@@ -302,7 +305,8 @@ static void tmf_response_before_request(struct scene *scene)
 	size_t bytes;
 
 	assert_int_equal(iscsi_session_manage(scene->peer->session, ISCSI_TASK_LUN_RESET,
-					      0x0001000000000000ULL, 1000, NULL), 0);
+					      0x0001000000000000ULL, 1000, NULL),
+			 0);
 	iscsi_session_gather(scene->peer->session, iov, ARRAY_SIZE(iov), &bytes);
 	iscsi_session_sent(scene->peer->session, 0); /* the socket is full */
 	peer_task_response(scene->peer, 0x0001fff1, 0);

@@ -36,17 +36,26 @@ static struct peer *peer_with(bool header_digest, bool data_digest)
 /* Interleave three tasks: Data-In with status, Data-In and then a SCSI Response, and sense data. */
 static void queue_mixed_responses(struct peer *peer, const uint32_t task[3])
 {
-	static const uint8_t sense[] = { 0x70, 0, 5, 0, 0, 0, 0, 10, 0, 0, 0, 0, 0x24, 0, 0, 0, 0, 0 };
+	static const uint8_t sense[] = {
+		0x70, 0, 5, 0, 0, 0, 0, 10, 0, 0, 0, 0, 0x24, 0, 0, 0, 0, 0
+	};
 
 	peer_data_in(peer, (struct peer_data_in){ .itt = task[0], .data = payload, .bytes = 61 });
-	peer_data_in(peer, (struct peer_data_in){ .itt = task[1], .data = payload + 1, .bytes = 40,
-						  .status = true });
+	peer_data_in(peer,
+		     (struct peer_data_in){
+			     .itt = task[1], .data = payload + 1, .bytes = 40, .status = true });
 	peer_nop_in(peer, ISCSI_TAG_NONE, 0x55);
-	peer_data_in(peer, (struct peer_data_in){ .itt = task[0], .data_sn = 1, .offset = 61,
-						  .data = payload + 61, .bytes = 39 });
+	peer_data_in(peer, (struct peer_data_in){ .itt = task[0],
+						  .data_sn = 1,
+						  .offset = 61,
+						  .data = payload + 61,
+						  .bytes = 39 });
 	peer_response(peer, (struct peer_response){ .itt = task[0] });
-	peer_response(peer, (struct peer_response){ .itt = task[2], .status = 2, .flags = 2,
-						    .residual = 64, .sense = sense,
+	peer_response(peer, (struct peer_response){ .itt = task[2],
+						    .status = 2,
+						    .flags = 2,
+						    .residual = 64,
+						    .sense = sense,
 						    .sense_bytes = sizeof(sense) });
 }
 
@@ -110,12 +119,17 @@ static void responses_are_parsed_with_any_split_point(void **state)
 static void run_large(bool digests, size_t piece, bool direct)
 {
 	struct peer *peer = peer_with(digests, digests);
-	const struct iovec iov[3] = { { buffer, 1000 }, { buffer + 1000, 70000 },
+	const struct iovec iov[3] = { { buffer, 1000 },
+				      { buffer + 1000, 70000 },
 				      { buffer + 71000, 129000 } };
 	const uint8_t cdb[6] = { 0 };
 	const struct iscsi_command command = {
-		.cdb = cdb, .cdb_bytes = 6, .direction = ISCSI_DIRECTION_READ,
-		.expected_bytes = 200000, .data = iov, .data_count = 3,
+		.cdb = cdb,
+		.cdb_bytes = 6,
+		.direction = ISCSI_DIRECTION_READ,
+		.expected_bytes = 200000,
+		.data = iov,
+		.data_count = 3,
 	};
 	uint32_t task;
 
@@ -123,10 +137,12 @@ static void run_large(bool digests, size_t piece, bool direct)
 	assert_int_equal(iscsi_session_submit(peer->session, &command, &task), 0);
 	peer_flush(peer);
 	for (uint32_t i = 0; i < 4; i++)
-		peer_data_in(peer, (struct peer_data_in){
-					   .itt = task, .data_sn = i, .offset = i * 50000,
-					   .data = payload + i * 50000, .bytes = 50000,
-					   .status = i == 3 });
+		peer_data_in(peer, (struct peer_data_in){ .itt = task,
+							  .data_sn = i,
+							  .offset = i * 50000,
+							  .data = payload + i * 50000,
+							  .bytes = 50000,
+							  .status = i == 3 });
 	assert_int_equal(peer_deliver_as(peer, piece, direct), 0);
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
@@ -152,8 +168,8 @@ static void direct_receive_needs_minimum_length(void **state)
 	size_t bytes;
 
 	peer_flush(peer);
-	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = payload, .bytes = 50000,
-						  .status = true });
+	peer_data_in(peer, (struct peer_data_in){
+				   .itt = task, .data = payload, .bytes = 50000, .status = true });
 	assert_int_equal(iscsi_session_direct(peer->session, iov, 2, &bytes), 0);
 	peer_deliver_chunk(peer, peer->stream, 48 + 50000 - ISCSI_DIRECT_BYTES_MIN);
 	assert_int_equal(iscsi_session_direct(peer->session, iov, 2, &bytes), 1);
@@ -190,21 +206,25 @@ static void check_damage(void **state)
 		const uint32_t next = peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 40, NULL);
 
 		peer_flush(peer);
-		peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = payload,
-							  .bytes = 40, .status = true });
+		peer_data_in(peer,
+			     (struct peer_data_in){
+				     .itt = task, .data = payload, .bytes = 40, .status = true });
 		/*
 		 * More data is needed, because a corrupt AHS length makes the session wait for it.
 		 */
 		for (int i = 0; i < 12; i++)
-			peer_data_in(peer, (struct peer_data_in){ .itt = next, .data_sn = (uint32_t)i,
+			peer_data_in(peer, (struct peer_data_in){ .itt = next,
+								  .data_sn = (uint32_t)i,
 								  .offset = (uint32_t)i,
-								  .data = payload, .bytes = 1 });
+								  .data = payload,
+								  .bytes = 1 });
 		peer->stream[damage->at] ^= 0x10;
 		assert_int_equal(peer_deliver_as(peer, piece, false), damage->result);
 		if (damage->result == 0) {
 			assert_int_equal(peer->event_count, 1);
 			assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_DATA_DIGEST);
-			assert_int_equal(iscsi_session_counters(peer->session)->data_digest_errors, 1);
+			assert_int_equal(iscsi_session_counters(peer->session)->data_digest_errors,
+					 1);
 		}
 		peer_free(peer);
 	}
@@ -218,8 +238,11 @@ static void data_digest_error_is_reported_with_status(void **state)
 	peer_flush(peer);
 	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = payload, .bytes = 40 });
 	peer->stream[50] ^= 1;
-	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data_sn = 1, .offset = 40,
-						  .data = payload, .bytes = 40 });
+	peer_data_in(peer, (struct peer_data_in){ .itt = task,
+						  .data_sn = 1,
+						  .offset = 40,
+						  .data = payload,
+						  .bytes = 40 });
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 0);
 	peer_response(peer, (struct peer_response){ .itt = task });
@@ -235,8 +258,9 @@ static void digest_error_in_sense_fails_connection(void **state)
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
 
 	peer_flush(peer);
-	peer_response(peer, (struct peer_response){ .itt = task, .status = 2, .sense = payload,
-						    .sense_bytes = 18 });
+	peer_response(peer,
+		      (struct peer_response){
+			      .itt = task, .status = 2, .sense = payload, .sense_bytes = 18 });
 	peer->stream[52] ^= 1;
 	assert_int_equal(peer_deliver(peer), -EBADMSG);
 	peer_free(peer);
@@ -272,9 +296,10 @@ static void check_residual(void **state)
 
 	peer_flush(peer);
 	if (row->sent > 0)
-		peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = payload,
-							  .bytes = row->sent });
-	peer_response(peer, (struct peer_response){ .itt = task, .status = row->status,
+		peer_data_in(peer, (struct peer_data_in){
+					   .itt = task, .data = payload, .bytes = row->sent });
+	peer_response(peer, (struct peer_response){ .itt = task,
+						    .status = row->status,
 						    .flags = row->flags,
 						    .residual = row->residual });
 	assert_int_equal(peer_deliver(peer), 0);
@@ -291,8 +316,9 @@ static void long_sense_is_truncated(void **state)
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
 
 	peer_flush(peer);
-	peer_response(peer, (struct peer_response){ .itt = task, .status = 2, .sense = payload,
-						    .sense_bytes = 5000 });
+	peer_response(peer,
+		      (struct peer_response){
+			      .itt = task, .status = 2, .sense = payload, .sense_bytes = 5000 });
 	assert_int_equal(peer_deliver_as(peer, 100, false), 0);
 	assert_int_equal(peer->events[0].task.sense_bytes, 252);
 	assert_memory_equal(peer->events[0].task.sense, payload, 252);
@@ -317,8 +343,8 @@ static void ahs_from_target_is_skipped(void **state)
 	for (int digests = 0; digests < 2; digests++)
 		for (size_t piece = 1; piece < 200; piece++) {
 			struct peer *peer = peer_with(digests, false);
-			const uint32_t task =
-				peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
+			const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0,
+							  NULL);
 			uint8_t bhs[ISCSI_BHS_BYTES];
 
 			peer_flush(peer);

@@ -41,9 +41,16 @@ static uint32_t submit_at(struct peer *peer, uint64_t lun, uint64_t deadline_ms,
 	static const uint8_t cdb[16];
 	const struct iovec iov = { buffer, 512 };
 	const struct iscsi_command command = {
-		.lun = lun, .cdb = cdb, .cdb_bytes = 16, .direction = ISCSI_DIRECTION_READ,
-		.expected_bytes = 512, .data = &iov, .data_count = 1,
-		.deadline_ms = deadline_ms, .timeout_class = class, .cookie = cookie,
+		.lun = lun,
+		.cdb = cdb,
+		.cdb_bytes = 16,
+		.direction = ISCSI_DIRECTION_READ,
+		.expected_bytes = 512,
+		.data = &iov,
+		.data_count = 1,
+		.deadline_ms = deadline_ms,
+		.timeout_class = class,
+		.cookie = cookie,
 	};
 	uint32_t task;
 
@@ -106,8 +113,8 @@ static void outstanding_task_triggers_earlier_ping(void **state)
 	peer_flush(peer);
 	assert_int_equal(peer_count(peer, ISCSI_OPCODE_NOP_OUT), 1);
 	/* A partial PDU also shows that the connection is alive. */
-	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = buffer, .bytes = 512,
-						  .status = true });
+	peer_data_in(peer, (struct peer_data_in){
+				   .itt = task, .data = buffer, .bytes = 512, .status = true });
 	assert_int_equal(peer_deliver_chunk(peer, peer->stream, 100), 0);
 	assert_int_equal(peer_tick(peer, 12900), 0);
 	assert_int_equal(deadline(peer), 13900);
@@ -190,7 +197,7 @@ static void task_timeouts_fire_in_deadline_order(void **state)
 	const struct {
 		uint64_t deadline_ms;
 		uint8_t class;
-	} tasks[] = { { 10300, 0 }, { 10100, 0 }, { 10200, 0 }, { 0, 0 },   { 10150, 1 },
+	} tasks[] = { { 10300, 0 }, { 10100, 0 }, { 10200, 0 }, { 0, 0 },    { 10150, 1 },
 		      { 10050, 3 }, { 10200, 1 }, { 10200, 0 }, { 10120, 2 } };
 	const intptr_t order[] = { 5, 1, 8, 4, 2, 7, 6, 0 };
 	struct peer *peer = new_peer();
@@ -233,7 +240,8 @@ static void completed_task_does_not_time_out(void **state)
 		tasks[i] = submit_at(peer, 1, 10100 + (uint64_t)i, 0, NULL);
 	peer_flush(peer);
 	for (int i = 0; i < 3; i++)
-		peer_response(peer, (struct peer_response){ .itt = tasks[(i + 1) % 3], .status = 8 });
+		peer_response(peer,
+			      (struct peer_response){ .itt = tasks[(i + 1) % 3], .status = 8 });
 	assert_int_equal(peer_deliver(peer), 0);
 	peer->event_count = 0;
 	assert_int_equal(peer_tick(peer, 20000), 0);
@@ -405,7 +413,8 @@ static void lun_reset_aborts_only_earlier_tasks_of_lun(void **state)
 	for (intptr_t i = 0; i < 4; i++)
 		submit_at(peer, (uint64_t)i % 2, 0, 0, (void *)i);
 	assert_int_equal(iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000,
-					      &cookie), 0);
+					      &cookie),
+			 0);
 	peer_flush(peer);
 	late = submit_at(peer, 1, 0, 0, (void *)9); /* submitted after the reset, so not affected */
 	peer_flush(peer);
@@ -499,8 +508,8 @@ static void reset_cancels_pending_data_out(void **state)
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, buffer, 65536, NULL);
 
 	peer_flush(peer);
-	iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 0x0001000000000000ULL,
-			     1000, NULL);
+	iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 0x0001000000000000ULL, 1000,
+			     NULL);
 	peer_flush(peer);
 	peer_r2t(peer, task, 1, 0, 8192, 65536 - 8192);
 	assert_int_equal(peer_deliver(peer), 0);
@@ -526,7 +535,8 @@ static void logout_response_raises_event(void **state)
 	const struct peer_pdu *pdu;
 
 	assert_int_equal(iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_CONNECTION), 0);
-	assert_int_equal(iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_CONNECTION), -EALREADY);
+	assert_int_equal(iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_CONNECTION),
+			 -EALREADY);
 	assert_int_equal(iscsi_session_room(peer->session), 0);
 	peer_flush(peer);
 	pdu = peer_last(peer, ISCSI_OPCODE_LOGOUT_REQUEST);

@@ -44,21 +44,32 @@ static void command_pdu_matches_encoder_output(void **state)
 		struct peer *peer = new_peer(NULL, true);
 		const struct iovec iov = { image, 4096 };
 		const struct iscsi_command command = {
-			.lun = 0x4001020304050607ULL, .cdb = cdb, .cdb_bytes = lengths[i],
-			.direction = ISCSI_DIRECTION_READ, .attribute = ISCSI_ATTRIBUTE_ORDERED,
-			.expected_bytes = 4096, .data = &iov, .data_count = 1,
+			.lun = 0x4001020304050607ULL,
+			.cdb = cdb,
+			.cdb_bytes = lengths[i],
+			.direction = ISCSI_DIRECTION_READ,
+			.attribute = ISCSI_ATTRIBUTE_ORDERED,
+			.expected_bytes = 4096,
+			.data = &iov,
+			.data_count = 1,
 		};
 		uint32_t task;
 		size_t length;
 
 		assert_int_equal(iscsi_session_submit(peer->session, &command, &task), 0);
 		peer_flush(peer);
-		length = iscsi_scsi_command_encode(
-			expected, &(struct iscsi_scsi_command){
-					.final = true, .read = true,
-					.attribute = ISCSI_ATTRIBUTE_ORDERED, .lun = command.lun,
-					.itt = task, .expected_bytes = 4096, .cmd_sn = 1,
-					.exp_stat_sn = 100, .cdb = cdb, .cdb_bytes = lengths[i] });
+		length = iscsi_scsi_command_encode(expected,
+						   &(struct iscsi_scsi_command){
+							   .final = true,
+							   .read = true,
+							   .attribute = ISCSI_ATTRIBUTE_ORDERED,
+							   .lun = command.lun,
+							   .itt = task,
+							   .expected_bytes = 4096,
+							   .cmd_sn = 1,
+							   .exp_stat_sn = 100,
+							   .cdb = cdb,
+							   .cdb_bytes = lengths[i] });
 		assert_int_equal(peer->pdu_count, 1);
 		assert_int_equal(peer->sent_bytes, length + 4);
 		assert_memory_equal(peer->sent, expected, length);
@@ -204,14 +215,19 @@ struct write_row {
 
 static const struct write_row writes[] = {
 	{ "immediate data only", true, true, 4096, 65536, 8192, 65536, 4096, 4096 },
-	{ "immediate data is cut by the segment", true, true, 10000, 65536, 8192, 65536, 8192, 8192 },
-	{ "immediate data is cut by the first burst", true, true, 10000, 512, 8192, 65536, 512, 512 },
+	{ "immediate data is cut by the segment", true, true, 10000, 65536, 8192, 65536, 8192,
+	  8192 },
+	{ "immediate data is cut by the first burst", true, true, 10000, 512, 8192, 65536, 512,
+	  512 },
 	{ "nothing goes unasked", false, true, 10000, 65536, 8192, 65536, 0, 0 },
-	{ "unsolicited data without immediate", false, false, 100001, 65536, 8192, 65536, 0, 65536 },
-	{ "unsolicited data behind immediate", true, false, 100001, 65536, 8192, 65536, 8192, 65536 },
+	{ "unsolicited data without immediate", false, false, 100001, 65536, 8192, 65536, 0,
+	  65536 },
+	{ "unsolicited data behind immediate", true, false, 100001, 65536, 8192, 65536, 8192,
+	  65536 },
 	{ "all of it unsolicited", true, false, 20001, 65536, 8192, 65536, 8192, 20001 },
 	{ "exactly the first burst", true, false, 65536, 65536, 8192, 65536, 8192, 65536 },
-	{ "one byte more than the first burst", true, false, 65537, 65536, 8192, 65536, 8192, 65536 },
+	{ "one byte more than the first burst", true, false, 65537, 65536, 8192, 65536, 8192,
+	  65536 },
 	{ "one large immediate segment", true, false, 200001, 65536, 262144, 131072, 65536, 65536 },
 	{ "one byte", true, true, 1, 65536, 8192, 65536, 1, 1 },
 };
@@ -230,7 +246,7 @@ static struct iscsi_parameters parameters_of(const struct write_row *row)
 
 /* Copy a burst's Data-Out PDUs into the image. They must be in order, with F only on the last. */
 static void collect_burst(const struct peer *peer, size_t from, uint32_t ttt, uint32_t offset,
-			uint32_t length, uint32_t segment)
+			  uint32_t length, uint32_t segment)
 {
 	uint32_t data_sn = 0;
 	const uint32_t end = offset + length;
@@ -270,7 +286,7 @@ static void run_write(const struct write_row *row, bool digests, size_t step, si
 			 row->expected_unsolicited > row->expected_immediate ? 0x20 : 0xa0);
 	memcpy(image, peer->pdus[0].data, row->expected_immediate);
 	collect_burst(peer, 1, ISCSI_TAG_NONE, row->expected_immediate,
-		    row->expected_unsolicited - row->expected_immediate, row->segment);
+		      row->expected_unsolicited - row->expected_immediate, row->segment);
 	while (offset < row->bytes) {
 		const uint32_t now = MIN_OF(row->burst, row->bytes - offset);
 		const size_t from = peer->pdu_count;
@@ -319,14 +335,19 @@ static void scattered_buffers_are_sent_intact(void **state)
 {
 	for (uint32_t cut = 0; cut < 1200; cut += 7) {
 		struct iscsi_parameters parameters = peer_negotiated().parameters;
-		const struct iovec iov[4] = { { payload, cut }, { payload + cut, 0 },
+		const struct iovec iov[4] = { { payload, cut },
+					      { payload + cut, 0 },
 					      { payload + cut, 3 },
 					      { payload + cut + 3, 4000 - cut } };
 		const uint8_t cdb[16] = { 0 };
 		const struct iscsi_command command = {
-			.lun = 0x0001000000000000ULL, .cdb = cdb, .cdb_bytes = 16,
-			.direction = ISCSI_DIRECTION_WRITE, .expected_bytes = 4003,
-			.data = iov, .data_count = 4,
+			.lun = 0x0001000000000000ULL,
+			.cdb = cdb,
+			.cdb_bytes = 16,
+			.direction = ISCSI_DIRECTION_WRITE,
+			.expected_bytes = 4003,
+			.data = iov,
+			.data_count = 4,
 		};
 		struct peer *peer;
 		uint32_t task;
@@ -365,7 +386,8 @@ static void multiple_r2ts_are_served_in_order(void **state)
 		collect_burst(peer, 1, 10 + i, i * 20000, 20000, 8192);
 	assert_memory_equal(image, payload, 60000);
 	for (size_t i = 2; i < peer->pdu_count; i++)
-		assert_true(get_be32(peer->pdus[i].bhs + 40) > get_be32(peer->pdus[i - 1].bhs + 40));
+		assert_true(get_be32(peer->pdus[i].bhs + 40) >
+			    get_be32(peer->pdus[i - 1].bhs + 40));
 	peer_free(peer);
 }
 
@@ -396,7 +418,8 @@ static void early_status_cancels_pending_data_out(void **state)
 	/* @out Data-Out bytes are sent first: none, whole PDUs, or part of a header or payload. */
 	for (size_t out = 0; out < 3 * (8192 + 48); out += 20) {
 		struct peer *peer = new_peer(&parameters, true);
-		const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, 200000, peer);
+		const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, 200000,
+						  peer);
 		const uint8_t sense[3] = { 0x70, 0, 3 };
 		const size_t pdu_bytes = 8192 + 48 + 8;
 		size_t rest;
@@ -404,8 +427,9 @@ static void early_status_cancels_pending_data_out(void **state)
 		assert_int_equal(peer_take(peer, 1024, pdu_bytes), pdu_bytes);
 		if (out > 0)
 			assert_int_equal(peer_take(peer, 1024, out), out);
-		peer_response(peer, (struct peer_response){ .itt = task, .status = 2,
-							    .sense = sense, .sense_bytes = 3 });
+		peer_response(peer,
+			      (struct peer_response){
+				      .itt = task, .status = 2, .sense = sense, .sense_bytes = 3 });
 		assert_int_equal(peer_deliver(peer), 0);
 		rest = out % pdu_bytes == 0 ? 0 : pdu_bytes - out % pdu_bytes;
 		assert_int_equal(peer->event_count, rest == 0 ? 1 : 0);
@@ -436,7 +460,8 @@ static void good_before_all_data_sent_reports_data_missing(void **state)
 
 	for (size_t out = 0; out < 2; out++) {
 		struct peer *peer = new_peer(&parameters, true);
-		const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, 100000, peer);
+		const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, 100000,
+						  peer);
 
 		if (out > 0)
 			peer_flush(peer);
@@ -486,7 +511,8 @@ static void lost_tasks_are_returned_in_cmd_sn_order(void **state)
 
 struct bad_config {
 	const char *name;
-	void (*invalidate)(struct iscsi_session_config *config, struct iscsi_parameters *parameters);
+	void (*invalidate)(struct iscsi_session_config *config,
+			   struct iscsi_parameters *parameters);
 };
 
 static void no_slots(struct iscsi_session_config *config, struct iscsi_parameters *parameters)

@@ -229,8 +229,8 @@ static const struct agreement_row {
 	uint32_t bad; /* equal to good: every response is valid */
 } agreement_rows[] = {
 	{ ISCSI_KEY_MAX_CONNECTIONS, 1, 4, 4, 5 },
-	{ ISCSI_KEY_INITIAL_R2T, 1, 1, 1, 0 },          /* OR: an offered Yes decides */
-	{ ISCSI_KEY_IMMEDIATE_DATA, 1, 0, 0, 1 },       /* AND: an offered No decides */
+	{ ISCSI_KEY_INITIAL_R2T, 1, 1, 1, 0 },    /* OR: an offered Yes decides */
+	{ ISCSI_KEY_IMMEDIATE_DATA, 1, 0, 0, 1 }, /* AND: an offered No decides */
 	{ ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH, 8192, 8192, 65536, 65536 },
 	{ ISCSI_KEY_MAX_BURST_LENGTH, 262144, 65536, 65536, 65537 },
 	{ ISCSI_KEY_FIRST_BURST_LENGTH, 65536, 65536, 512, 65537 },
@@ -321,11 +321,14 @@ static void values_are_formatted_by_key_type(void **state)
 	struct iscsi_text_writer writer = { .bytes = bytes, .size = sizeof(bytes) };
 
 	(void)state;
-	assert_int_equal(iscsi_key_write(&writer, iscsi_key(ISCSI_KEY_MAX_CONNECTIONS), 1, NULL), 0);
+	assert_int_equal(iscsi_key_write(&writer, iscsi_key(ISCSI_KEY_MAX_CONNECTIONS), 1, NULL),
+			 0);
 	assert_int_equal(iscsi_key_write(&writer, iscsi_key(ISCSI_KEY_INITIAL_R2T), 0, NULL), 0);
 	assert_int_equal(iscsi_key_write(&writer, iscsi_key(ISCSI_KEY_DATA_DIGEST), 1, NULL), 0);
-	assert_memory_equal(bytes, "MaxConnections=1\0InitialR2T=No\0DataDigest=CRC32C", writer.length);
-	assert_int_equal(writer.length, sizeof("MaxConnections=1\0InitialR2T=No\0DataDigest=CRC32C"));
+	assert_memory_equal(bytes, "MaxConnections=1\0InitialR2T=No\0DataDigest=CRC32C",
+			    writer.length);
+	assert_int_equal(writer.length,
+			 sizeof("MaxConnections=1\0InitialR2T=No\0DataDigest=CRC32C"));
 }
 
 static void displayed_text_is_truncated_and_sanitized(void **state)

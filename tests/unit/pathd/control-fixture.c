@@ -145,7 +145,8 @@ void fixture_call(struct fixture *fixture, int fd, const char *method, const cha
 	fixture_write(fixture, fd, text);
 }
 
-void fixture_check_reply(const struct fixture *fixture, const char *method, struct json_object *reply)
+void fixture_check_reply(const struct fixture *fixture, const char *method,
+			 struct json_object *reply)
 {
 	struct json_object *parameters = json_object_object_get(reply, "parameters");
 	const char *error = json_object_get_string(json_object_object_get(reply, "error"));
@@ -164,7 +165,7 @@ void fixture_check_reply(const struct fixture *fixture, const char *method, stru
 }
 
 struct json_object *fixture_request(struct fixture *fixture, int fd, const char *method,
-				const char *parameters)
+				    const char *parameters)
 {
 	struct json_object *reply;
 

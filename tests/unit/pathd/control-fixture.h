@@ -55,10 +55,11 @@ void fixture_call(struct fixture *fixture, int fd, const char *method, const cha
  * Fails the test if there is no reply, or if the reply does not match the interface description.
  */
 struct json_object *fixture_request(struct fixture *fixture, int fd, const char *method,
-				const char *parameters);
+				    const char *parameters);
 
 /** fixture_check_reply - assert that a reply or error matches the interface description. */
-void fixture_check_reply(const struct fixture *fixture, const char *method, struct json_object *reply);
+void fixture_check_reply(const struct fixture *fixture, const char *method,
+			 struct json_object *reply);
 
 /**
  * reply_text - return the value at the JSON pointer @path, such as "/parameters/results/0/ok", as a

@@ -38,7 +38,7 @@ static void note(struct manager *manager, const char *format, ...)
 }
 
 static int defer_reply(struct manager *manager, const struct manager_reply *reply,
-			struct fault *fault)
+		       struct fault *fault)
 {
 	if (manager->refuse.code != 0) {
 		*fault = manager->refuse;
@@ -80,7 +80,8 @@ void manager_cancel_replies(struct manager *manager, const void *owner)
 		manager->reply = (struct manager_reply){ 0 };
 }
 
-int manager_apply_config(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
+int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
+			 struct fault *fault)
 {
 	note(manager, "fulfil");
 	return defer_reply(manager, reply, fault);
@@ -117,8 +118,8 @@ int manager_portal_refresh(struct manager *manager, const char *portal,
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key, bool force,
-		      const struct manager_reply *reply, struct fault *fault)
+int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key,
+		      bool force, const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "ipsec_add %s key=%d force=%d", portal, key ? key->length : 0, force);
 	return defer_reply(manager, reply, fault);
@@ -138,33 +139,34 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_isns_remove(struct manager *manager, const char *server, const struct manager_reply *reply,
-			struct fault *fault)
+int manager_isns_remove(struct manager *manager, const char *server,
+			const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "isns_remove %s", server);
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_isns_refresh(struct manager *manager, const char *server, const struct manager_reply *reply,
-			 struct fault *fault)
+int manager_isns_refresh(struct manager *manager, const char *server,
+			 const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "isns_refresh %s", or_none(server));
 	return defer_reply(manager, reply, fault);
 }
 
 int manager_discover(struct manager *manager, const char *portal,
-		     const struct manager_login_options *options,
-		     const struct manager_reply *reply, struct fault *fault)
+		     const struct manager_login_options *options, const struct manager_reply *reply,
+		     struct fault *fault)
 {
 	note(manager, "discover %s auth=%d", portal, options ? (int)options->auth : 0);
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_ping(struct manager *manager, const char *portal, const char *from, manager_ping_fn done,
-		 void *owner, struct fault *fault)
+int manager_ping(struct manager *manager, const char *portal, const char *from,
+		 manager_ping_fn done, void *owner, struct fault *fault)
 {
 	note(manager, "ping %s from=%s", portal, or_none(from));
-	done(owner, &(struct manager_ping_result){ portal, 250, "10.0.0.9:4000", "eth1", "" }, NULL);
+	done(owner, &(struct manager_ping_result){ portal, 250, "10.0.0.9:4000", "eth1", "" },
+	     NULL);
 	return 0;
 }
 
@@ -212,14 +214,14 @@ int manager_login(struct manager *manager, const char *target, const char *const
 }
 
 static void note_selector(struct manager *manager, const char *command,
-		       const struct manager_session_selector *which, bool force)
+			  const struct manager_session_selector *which, bool force)
 {
 	note(manager, "%s %s %s session=%d/%u all=%d force=%d", command, or_none(which->target),
 	     or_none(which->portal), which->has_session, which->session_id, which->all, force);
 }
 
-int manager_logout(struct manager *manager, const struct manager_session_selector *which, bool force,
-		   const struct manager_reply *reply, struct fault *fault)
+int manager_logout(struct manager *manager, const struct manager_session_selector *which,
+		   bool force, const struct manager_reply *reply, struct fault *fault)
 {
 	note_selector(manager, "logout", which, force);
 	return defer_reply(manager, reply, fault);
@@ -239,7 +241,8 @@ int manager_session_drop(struct manager *manager, uint32_t session_id, struct fa
 }
 
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
-			      const char *from, const struct manager_reply *reply, struct fault *fault)
+			      const char *from, const struct manager_reply *reply,
+			      struct fault *fault)
 {
 	note(manager, "persistent_remove %s %s %s", target, or_none(portal), or_none(from));
 	return defer_reply(manager, reply, fault);
@@ -294,7 +297,7 @@ static const char *lun_text(const struct manager_lun *unit, char text[200])
 }
 
 int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
-			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	char text[200];
 
@@ -303,7 +306,7 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, 
 }
 
 int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
-			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	char text[200];
 
@@ -312,13 +315,13 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, 
 }
 
 const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
-			     struct fault *fault)
+			    struct fault *fault)
 {
 	return "data";
 }
 
 int manager_map_purge(struct manager *manager, const char *map, bool force,
-		       const struct manager_reply *reply, struct fault *fault)
+		      const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "map_forget %s force=%d", map, force);
 	return defer_reply(manager, reply, fault);
@@ -457,7 +460,8 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 }
 
 size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal, const struct fault *fault),
+			   void (*visit)(void *owner, const char *portal,
+					 const struct fault *fault),
 			   void *owner)
 {
 	return 0;
@@ -498,8 +502,9 @@ size_t manager_visit_absent_maps(struct manager *manager, size_t max,
 }
 
 void manager_visit_missing_logins(struct manager *manager,
-				void (*visit)(void *owner, const struct manager_missing_login_view *view),
-				void *owner)
+				  void (*visit)(void *owner,
+						const struct manager_missing_login_view *view),
+				  void *owner)
 {
 }
 
@@ -508,7 +513,7 @@ void manager_visit_refusals(struct manager *manager, size_t max,
 			    void *owner)
 {
 	visit(owner, &(struct manager_refusal_view){ "path 0:2", "another unit", "look at it", 1234,
-						      EVENT_LUN_SKIPPED });
+						     EVENT_LUN_SKIPPED });
 }
 
 struct json_object *manager_describe_portals(struct manager *manager)
@@ -519,8 +524,8 @@ struct json_object *manager_describe_portals(struct manager *manager)
 struct json_object *manager_describe_targets(struct manager *manager, const char *name)
 {
 	return example_list(manager->idl, "ListTargets",
-			    name && strcmp(name, TARGET) != 0 ? "[]" :
-								"[{\"name\":\"" TARGET "\"}]");
+			    name && strcmp(name, TARGET) != 0 ? "[]"
+							      : "[{\"name\":\"" TARGET "\"}]");
 }
 
 struct json_object *manager_describe_persistents(struct manager *manager)
@@ -640,8 +645,8 @@ void manager_visit_paths(struct manager *manager, const char *map,
 }
 
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
-				 void (*visit)(void *owner, const struct manager_map_view *view),
-				 void *owner)
+				  void (*visit)(void *owner, const struct manager_map_view *view),
+				  void *owner)
 {
 	const struct manager_map_view view = {
 		.name = "data",
@@ -657,7 +662,7 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 }
 
 void manager_visit_conflicts(const struct manager *manager,
-			      void (*visit)(void *owner, const char *text), void *owner)
+			     void (*visit)(void *owner, const char *text), void *owner)
 {
 }
 

@@ -23,8 +23,8 @@ struct manager {
 	size_t maps_absent;
 	const char *obstacle; /* why the first map's LUN denies this node access, or NULL */
 	enum dsm_reservation_state reservation; /* valid if ->obstacle is set */
-	char who[64];  /* requester of the last reservation request */
-	bool kernel_plane; /* false: the engine data plane */
+	char who[64];                           /* requester of the last reservation request */
+	bool kernel_plane;                      /* false: the engine data plane */
 	struct manager_node_ids ids;
 };
 

@@ -25,14 +25,15 @@ struct fake_pathd {
 	char *calls;
 	size_t calls_length;
 	bool used[FAKE_REPLIES_MAX]; /* one-shot entries already used */
-	int unanswered_fd; /* connection left open without a reply, or -1 */
+	int unanswered_fd;           /* connection left open without a reply, or -1 */
 };
 
 static void answer(struct fake_pathd *daemon, int fd, const char *call)
 {
 	const struct fake_reply *row = daemon->answers;
 
-	while (row->call && (!strstr(call, row->call + (*row->call == '!')) || daemon->used[row - daemon->answers]))
+	while (row->call && (!strstr(call, row->call + (*row->call == '!')) ||
+			     daemon->used[row - daemon->answers]))
 		row++;
 	if (row->call && *row->call == '!')
 		daemon->used[row - daemon->answers] = true;

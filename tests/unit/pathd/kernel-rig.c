@@ -180,8 +180,7 @@ void disks_close(struct disks *disks)
 {
 }
 
-void disks_execute(struct disks *disks, const struct disk_port *port,
-		   struct plane_command *command)
+void disks_execute(struct disks *disks, const struct disk_port *port, struct plane_command *command)
 {
 	note("execute %u:%llu; ", port->host, (unsigned long long)command->lun);
 }
@@ -223,8 +222,7 @@ bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out)
 bool disks_identity(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		    char out[DISK_IDENTITY_SIZE])
 {
-	snprintf(out, DISK_IDENTITY_SIZE, "serial of %u:%llu", port->host,
-		 (unsigned long long)lun);
+	snprintf(out, DISK_IDENTITY_SIZE, "serial of %u:%llu", port->host, (unsigned long long)lun);
 	return true;
 }
 
@@ -251,8 +249,8 @@ void disks_visit_targets(const struct disks *disks,
 }
 
 size_t disks_of_lun(const struct disks *disks, dev_t device,
-		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
-		     size_t max)
+		    bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+		    size_t max)
 {
 	if (the_rig->other == 0 || !counts(owner, the_rig->other))
 		return 0;
@@ -366,7 +364,8 @@ void disks_ignore_writes(struct disks *disks, dev_t device)
 	the_rig->disks[device - 1].hidden_user = false;
 }
 
-void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
+		      bool excepted)
 {
 }
 
@@ -375,8 +374,7 @@ void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed
 	note("%s %u; ", claimed ? "claim" : "unclaim", port->host);
 }
 
-void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
-		      bool claimed)
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed)
 {
 	note("%s %u:%llu; ", claimed ? "claim" : "unclaim", port->host, (unsigned long long)lun);
 }
@@ -496,7 +494,8 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 	note("expect %s %u ms; ", identity, no_path_timeout_ms);
 }
 
-void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count)
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
+			   size_t other_count)
 {
 	note("look at %u and %zu others; ", map_id, other_count);
 }
@@ -578,7 +577,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			    const struct dsm_rule *rule)
+			      const struct dsm_rule *rule)
 {
 	the_rig->rule = rule;
 	note("verdict %u/%u on %u; ", map_id, path_id, nexus);

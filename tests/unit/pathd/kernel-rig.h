@@ -23,12 +23,12 @@
 
 struct rig_disk {
 	bool there;
-	bool in_use; /* result of dm_maps_use_device() */
-	bool held;   /* held by another user, so it is kept out of tables */
-	int opens;   /* result of disks_check_free() */
-	bool writes; /* result of dm_maps_may_write() */
-	bool stalled; /* the result of dm_maps_stalled() */
-	bool hidden_user;    /* result of disks_has_hidden_user(), until disks_ignore_writes() */
+	bool in_use;      /* result of dm_maps_use_device() */
+	bool held;        /* held by another user, so it is kept out of tables */
+	int opens;        /* result of disks_check_free() */
+	bool writes;      /* result of dm_maps_may_write() */
+	bool stalled;     /* the result of dm_maps_stalled() */
+	bool hidden_user; /* result of disks_has_hidden_user(), until disks_ignore_writes() */
 	struct disk disk;
 };
 
@@ -41,16 +41,16 @@ struct rig {
 	bool other_is_used;
 	struct dm_maps_config given[RIG_MAPS]; /* indexed by map_id; paths are copies */
 	struct dm_maps_path given_paths[RIG_MAPS][POLICY_PATHS_MAX];
-	bool has_host[RIG_HOSTS]; /* indexed by session_id; the host is 100 + session_id */
+	bool has_host[RIG_HOSTS];    /* indexed by session_id; the host is 100 + session_id */
 	uint32_t recovery_timeout_s; /* of every session before the data plane sets one */
 	struct plane_found found[2]; /* reported by netlink_sessions_found() */
 	size_t found_count;
-	struct disk_target target;     /* reported by disks_visit_targets() */
+	struct disk_target target; /* reported by disks_visit_targets() */
 	bool has_target;
-	bool iscsid;  /* iscsid is running */
+	bool iscsid;        /* iscsid is running */
 	bool no_found_maps; /* dm_maps_found_with() returns NULL */
-	bool refuses; /* maps are not created */
-	int refusal;  /* error from dm_maps_publish() and netlink_sessions_attach(); 0: none */
+	bool refuses;       /* maps are not created */
+	int refusal;      /* error from dm_maps_publish() and netlink_sessions_attach(); 0: none */
 	uint32_t keys[4]; /* keys of the nexuses that the data plane found */
 	size_t key_count;
 	const struct dsm_rule *rule; /* from the last path_io_result() event */
@@ -69,10 +69,10 @@ void rig_turn(struct rig *rig);
 void rig_run(struct rig *rig, uint32_t ms);
 
 /** Assert that the log equals @expected, then clear it. */
-#define rig_assert_log(rig, expected)                              \
-	do {                                                  \
-		assert_string_equal((rig)->log, (expected));  \
-		(rig)->log[0] = '\0';                         \
+#define rig_assert_log(rig, expected)                        \
+	do {                                                 \
+		assert_string_equal((rig)->log, (expected)); \
+		(rig)->log[0] = '\0';                        \
 	} while (0)
 void rig_note(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

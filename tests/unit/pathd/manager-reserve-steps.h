@@ -81,7 +81,8 @@ static inline void log_in_again(void)
 	assert_int_equal(answer.code, 0);
 }
 
-static inline void run_reservation_request(const struct dsm_reservation_request *order, struct rig_command_result *answer)
+static inline void run_reservation_request(const struct dsm_reservation_request *order,
+					   struct rig_command_result *answer)
 {
 	const struct manager_reservation_request change = { .order = *order, .who = "the test" };
 	const struct manager_reply reply = rig_reply(answer);
@@ -159,8 +160,8 @@ static inline void make_lun_2_reachable(void)
 static inline void fence_node_two(struct rig_command_result *answer)
 {
 	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_FENCE,
-						    .key = rig_node_key(2) },
-		   answer);
+								   .key = rig_node_key(2) },
+				answer);
 }
 
 static inline void note_fence(void *owner, const char *map, const struct store_fence *fence)

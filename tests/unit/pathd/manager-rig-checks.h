@@ -17,7 +17,7 @@ static inline uint64_t now_us(const struct rig *rig)
 
 /* Deadlines are whole milliseconds, so a timer can fire up to 1 ms early. */
 #define assert_elapsed_ms(rig, since_us, ms) \
-	assert_in_range(now_us(rig) - (since_us), (ms) * 1000ULL - 999, (ms) * 1000ULL)
+	assert_in_range(now_us(rig) - (since_us), (ms)*1000ULL - 999, (ms)*1000ULL)
 
 static inline struct manager_status status_of(struct rig *rig)
 {
@@ -100,8 +100,9 @@ static inline size_t drain_timeouts(struct rig *rig, const char *noun)
 	struct manager_subscription *subscription;
 	struct event_count count = { .noun = noun };
 
-	assert_int_equal(
-		manager_subscribe(rig->manager, 0, count_drain_timeout, &count, &subscription, NULL), 0);
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_drain_timeout, &count,
+					   &subscription, NULL),
+			 0);
 	manager_unsubscribe(subscription);
 	return count.events;
 }

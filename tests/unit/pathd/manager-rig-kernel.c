@@ -142,8 +142,8 @@ static void session_discard(struct plane *plane, uint32_t session_id)
 	the_rig->sessions[session_id].forgets++;
 }
 
-static void found(struct plane *plane,
-		  void (*visit)(void *owner, const struct plane_found *found), void *owner)
+static void found(struct plane *plane, void (*visit)(void *owner, const struct plane_found *found),
+		  void *owner)
 {
 	for (size_t i = 0; i < the_rig->kernel.found_count; i++)
 		visit(owner, &the_rig->kernel.found[i].found);
@@ -204,7 +204,8 @@ static void login_stop(struct rig_session *session)
 static int on_login_bytes(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
 	struct rig_session *session = owner;
-	const struct fault fault = { .code = -ECONNRESET, .text = "the rig's connection ended during login" };
+	const struct fault fault = { .code = -ECONNRESET,
+				     .text = "the rig's connection ended during login" };
 	size_t want = BHS_BYTES;
 	ssize_t got;
 
@@ -292,7 +293,8 @@ static void lun_delete(struct plane *plane, uint32_t session_id, uint64_t lun)
 
 static bool lun_is_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	return !((the_rig->sessions[session_id].luns | the_rig->kernel.ending_luns) & (1U << (lun >> 48)));
+	return !((the_rig->sessions[session_id].luns | the_rig->kernel.ending_luns) &
+		 (1U << (lun >> 48)));
 }
 
 static void session_device(struct plane *plane, uint32_t session_id, char name[32])
@@ -381,15 +383,17 @@ static bool map_found_table(struct plane *plane, const char *identity, uint64_t 
 
 /* This relies on adopted sessions getting the ids that they had before the restart. */
 static void lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
-		     char identity[PLANE_NAME_MAX])
+			 char identity[PLANE_NAME_MAX])
 {
 	const struct rig_map *map;
 
 	identity[0] = '\0';
 	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
-		for (size_t i = 0; is_preexisting(map) && i < map->path_count + map->idle_count; i++) {
+		for (size_t i = 0; is_preexisting(map) && i < map->path_count + map->idle_count;
+		     i++) {
 			const struct plane_path *path =
-				i < map->path_count ? &map->paths[i] : &map->idle_paths[i - map->path_count];
+				i < map->path_count ? &map->paths[i]
+						    : &map->idle_paths[i - map->path_count];
 
 			if (path->session_id == session_id && path->lun == lun)
 				snprintf(identity, PLANE_NAME_MAX, "%s", map->identity);
@@ -409,8 +413,9 @@ static bool unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 static void map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms)
 {
-	assert_int_equal(no_path, system_maps_have(&the_rig->system_maps, identity) ? PLANE_NO_PATH_QUEUE
-										    : PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(no_path, system_maps_have(&the_rig->system_maps, identity)
+					  ? PLANE_NO_PATH_QUEUE
+					  : PLANE_NO_PATH_TIMEOUT);
 	the_rig->kernel.expected_maps++;
 	the_rig->kernel.expected_timeout_ms = no_path_timeout_ms;
 }
@@ -434,7 +439,8 @@ static int on_turn(sd_event_source *source, void *owner)
 		return 0;
 	for (size_t i = 0; i < kernel->removal_count; i++) {
 		if (rig_map_by_id(the_rig, kernel->removals[i]))
-			the_rig->events->map_remove_failed(the_rig->manager, kernel->removals[i], &in_use);
+			the_rig->events->map_remove_failed(the_rig->manager, kernel->removals[i],
+							   &in_use);
 		else
 			the_rig->events->map_gone(the_rig->manager, kernel->removals[i]);
 	}
@@ -454,8 +460,8 @@ static void lun_expect(struct plane *plane, const char *identity, bool expected)
 		 expected ? identity : "");
 }
 
-static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
-		       struct fault *fault)
+static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun,
+		       uint64_t since_ms, struct fault *fault)
 {
 	struct rig_kernel *kernel = &the_rig->kernel;
 

@@ -199,8 +199,7 @@ static bool find_disk(const struct rig *rig, struct rig_session *session,
 	return !command->no_new_disk;
 }
 
-static void run_command(struct rig *rig, struct plane_command *command,
-			struct plane_result *result)
+static void run_command(struct rig *rig, struct plane_command *command, struct plane_result *result)
 {
 	struct rig_session *session = &rig->sessions[command->session_id];
 	struct rig_lun *unit = initiator_sees_luns(rig, session) ? lun_at(rig, command->lun) : NULL;
@@ -251,7 +250,8 @@ static void run_command(struct rig *rig, struct plane_command *command,
 	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) && unit->nameless) {
 		sense(result, 5, 0x24, 0);
 		return;
-	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) && unit->busy_pages > 0) {
+	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) &&
+		   unit->busy_pages > 0) {
 		unit->busy_pages--;
 		result->status = SCSI_TASK_SET_FULL;
 		return;
@@ -265,8 +265,7 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		rig->switches++;
 	} else if (command->cdb[0] == SCSI_SERVICE_ACTION_IN_16) {
 		length = capacity(unit, view, data);
-	} else if (command->cdb[0] == SCSI_MODE_SENSE_6 ||
-		   command->cdb[0] == SCSI_MODE_SENSE_10) {
+	} else if (command->cdb[0] == SCSI_MODE_SENSE_6 || command->cdb[0] == SCSI_MODE_SENSE_10) {
 		length = mode_sense(view, data);
 	} else if (command->cdb[0] == SCSI_READ_16) {
 		rig->reads += !command->ordered;
@@ -296,7 +295,7 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		return;
 	}
 	result->transferred = (uint32_t)(length < command->data_length ? length
-									 : command->data_length);
+								       : command->data_length);
 	if (result->transferred > 0)
 		memcpy(command->data, data, result->transferred);
 }
@@ -320,7 +319,8 @@ static int on_turn(sd_event_source *source, void *owner)
 	for (size_t i = 0; i < plane->down_count; i++) {
 		const uint32_t id = plane->downs[i];
 		const uint32_t nexus = rig->sessions[id].nexus;
-		const struct fault fault = { .code = -ECONNRESET, .text = "the rig closed the connection" };
+		const struct fault fault = { .code = -ECONNRESET,
+					     .text = "the rig closed the connection" };
 
 		rig->sessions[id].nexus = 0;
 		rig->sessions[id].left = plane->reasons[i] == PLANE_DOWN_LOGOUT;
@@ -423,7 +423,7 @@ static void session_drop(struct plane *plane, uint32_t session_id)
 }
 
 static void session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			   const uint64_t *lun)
+			    const uint64_t *lun)
 {
 	plane->rig->sessions[session_id].proven = nexus;
 }
@@ -439,7 +439,8 @@ static void session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 }
 
 /* Report unacknowledged writes to LUN 0, or to all LUNs, as the rig's settings specify. */
-static size_t session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
+static size_t session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
+				   size_t max)
 {
 	const struct rig *rig = plane->rig;
 	size_t count = 0;
@@ -461,7 +462,8 @@ static void execute(struct plane *plane, struct plane_command *command)
 	struct rig_lun *unit = lun_at(plane->rig, command->lun);
 	struct pending_command *pending;
 
-	if (plane->rig->stall_ms > 0 && command->bring_up && command->cdb[0] == SCSI_TEST_UNIT_READY) {
+	if (plane->rig->stall_ms > 0 && command->bring_up &&
+	    command->cdb[0] == SCSI_TEST_UNIT_READY) {
 		usleep(plane->rig->stall_ms * 1000);
 		plane->rig->stall_ms = 0;
 	}
@@ -541,8 +543,7 @@ static void map_remove(struct plane *plane, uint32_t map_id, bool force)
 			plane->rig->maps[i].present = false;
 }
 
-static bool session_stats(struct plane *plane, uint32_t session_id,
-			  struct plane_session_stats *out)
+static bool session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
 	plane->rig->stats_read++;
 	memset(out, 0, sizeof(*out));

@@ -10,20 +10,26 @@ static inline int set_up_kernel(void **state)
 	return 0;
 }
 
-#define ENGINE_ROW(function) { "engine: " #function, function, set_up, tear_down, NULL }
-#define KERNEL_ROW(function) { "kernel: " #function, function, set_up_kernel, tear_down, NULL }
+#define ENGINE_ROW(function)                                            \
+	{                                                               \
+		"engine: " #function, function, set_up, tear_down, NULL \
+	}
+#define KERNEL_ROW(function)                                                   \
+	{                                                                      \
+		"kernel: " #function, function, set_up_kernel, tear_down, NULL \
+	}
 #define BOTH_PLANES(function) ENGINE_ROW(function), KERNEL_ROW(function)
 
 /** Runs the event loop until @condition holds. Fails the test after 30 s. */
-#define RUN_UNTIL(rig, condition)                                                  \
-	do {                                                                       \
-		const uint64_t limit_us_ = now_us(rig) + 30000000;                 \
-                                                                                   \
-		while (!(condition)) {                                             \
-			if (now_us(rig) > limit_us_)                               \
-				fail_msg("timed out waiting for %s", #condition);  \
-			assert_true(sd_event_run((rig)->event, 100000) >= 0);      \
-		}                                                                  \
+#define RUN_UNTIL(rig, condition)                                                 \
+	do {                                                                      \
+		const uint64_t limit_us_ = now_us(rig) + 30000000;                \
+                                                                                  \
+		while (!(condition)) {                                            \
+			if (now_us(rig) > limit_us_)                              \
+				fail_msg("timed out waiting for %s", #condition); \
+			assert_true(sd_event_run((rig)->event, 100000) >= 0);     \
+		}                                                                 \
 	} while (0)
 
 /** Runs `pathctl rescan` on one session, or on all if @session_id is 0. */
@@ -59,7 +65,8 @@ static inline size_t events_named(struct rig *rig, const char *name)
 	struct manager_subscription *subscription;
 	struct named_events events = { .name = name };
 
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_named, &events, &subscription, NULL),
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_named, &events, &subscription,
+					   NULL),
 			 0);
 	manager_unsubscribe(subscription);
 	return events.count;

@@ -74,7 +74,7 @@ static void check_stored(struct rig_reserve *reserve)
 }
 
 static void record_pr_out(struct rig_reserve *reserve, unsigned int lun, const uint8_t *cdb,
-			const uint8_t *data)
+			  const uint8_t *data)
 {
 	const enum scsi_pr_out action = (enum scsi_pr_out)(cdb[1] & 0x1f);
 	const bool registers = action == SCSI_PR_REGISTER || action == SCSI_PR_REGISTER_AND_IGNORE;
@@ -269,7 +269,7 @@ uint32_t rig_peer(struct rig_reserve *reserve, unsigned int lun, uint64_t key)
 
 	while (result >> 16 == 6)
 		result = sim_lun_pr_out(&reserve->units[lun], login, SCSI_PR_REGISTER_AND_IGNORE,
-					 SCSI_PR_TYPE_NONE, 0, key);
+					SCSI_PR_TYPE_NONE, 0, key);
 	assert_int_equal(result, 0);
 	return login;
 }

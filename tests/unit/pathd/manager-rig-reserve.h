@@ -34,10 +34,10 @@ struct rig_reserve {
 	unsigned int changes;  /* PERSISTENT RESERVE OUT commands executed */
 	unsigned int preempted[2 * RIG_LUNS]; /* LUNs, in the order of the PREEMPTs */
 	size_t preempt_count;
-	unsigned int tables;   /* tables published to the data plane */
-	bool unconfirmed;      /* a table enabled a path before its key was confirmed */
-	bool stored_late;      /* a key was registered before the intent was on disk */
-	struct list commands;  /* executed in the next event loop iteration */
+	unsigned int tables;  /* tables published to the data plane */
+	bool unconfirmed;     /* a table enabled a path before its key was confirmed */
+	bool stored_late;     /* a key was registered before the intent was on disk */
+	struct list commands; /* executed in the next event loop iteration */
 	struct sd_event_source *turn;
 };
 

@@ -65,7 +65,8 @@ struct search {
 	size_t maps;
 };
 
-static inline const char *list_item_field(struct json_object *list, size_t index, const char *member)
+static inline const char *list_item_field(struct json_object *list, size_t index,
+					  const char *member)
 {
 	return json_object_get_string(
 		json_object_object_get(json_object_array_get_idx(list, index), member));

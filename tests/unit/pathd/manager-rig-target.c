@@ -49,7 +49,7 @@ static void close_connection(struct rig_connection *connection)
 }
 
 static void send_response(struct rig_connection *connection, uint8_t *bhs, const char *text,
-		   size_t text_length)
+			  size_t text_length)
 {
 	uint8_t pdu[BHS_BYTES + DATA_MAX + 4] = { 0 };
 	size_t length = BHS_BYTES + pad4((uint32_t)text_length);
@@ -81,7 +81,8 @@ static size_t add_text(char *out, size_t at, const char *text)
 	return at + strlen(text) + 1;
 }
 
-static bool has_other_value(const struct rig_connection *connection, const char *key, const char *value)
+static bool has_other_value(const struct rig_connection *connection, const char *key,
+			    const char *value)
 {
 	char pair[256];
 
@@ -124,8 +125,8 @@ static void on_login(struct rig_connection *connection)
 		length = add_text(text, length, "CHAP_C=0x000102030405060708090a0b0c0d0e0f");
 	}
 	if (has_key(connection, "InitiatorName="))
-		length += 1 + (size_t)sprintf(text + length, "TargetPortalGroupTag=%u",
-					      portal->tag);
+		length += 1 +
+			  (size_t)sprintf(text + length, "TargetPortalGroupTag=%u", portal->tag);
 	if (portal->behavior == RIG_DENIES || portal->behavior == RIG_FAILS) {
 		bhs[1] = 0;
 		put_be16(bhs + 36, portal->behavior == RIG_DENIES ? 0x0202 : 0x0301);
@@ -156,7 +157,8 @@ static void on_login(struct rig_connection *connection)
 		bhs[1] = 0;
 		put_be16(bhs + 36, portal->behavior == RIG_MOVED ? 0x0101 : 0x0102);
 		length = (size_t)snprintf(text, sizeof(text), "TargetAddress=127.0.0.1:%u",
-					  rig->portals[next].port) + 1;
+					  rig->portals[next].port) +
+			 1;
 		send_response(connection, bhs, text, length);
 		return;
 	}
@@ -183,8 +185,8 @@ static void on_text(struct rig_connection *connection)
 	for (unsigned int i = 0; i < rig->portals_listed; i++) {
 		char line[64];
 
-		snprintf(line, sizeof(line), "TargetAddress=127.0.0.1:%u,%u",
-			 rig->portals[i].port, rig->portals[i].tag);
+		snprintf(line, sizeof(line), "TargetAddress=127.0.0.1:%u,%u", rig->portals[i].port,
+			 rig->portals[i].tag);
 		length = add_text(text, length, line);
 	}
 	memcpy(bhs + 16, connection->bytes + 16, 4);
@@ -320,7 +322,8 @@ void rig_portal_open(struct rig *rig, struct rig_portal *portal)
 	portal->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	assert_true(portal->fd >= 0);
 	/* Accepted sockets inherit this. Nagle's algorithm would delay a response in real time. */
-	assert_int_equal(setsockopt(portal->fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int)), 0);
+	assert_int_equal(setsockopt(portal->fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int)),
+			 0);
 	assert_int_equal(bind(portal->fd, (struct sockaddr *)&address, length), 0);
 	assert_int_equal(listen(portal->fd, 64), 0);
 	assert_int_equal(getsockname(portal->fd, (struct sockaddr *)&address, &length), 0);
@@ -331,7 +334,6 @@ void rig_portal_open(struct rig *rig, struct rig_portal *portal)
 void rig_portal_close(struct rig_portal *portal)
 {
 	while (!list_empty(&portal->connections))
-		close_connection(
-			list_first(&portal->connections, struct rig_connection, node));
+		close_connection(list_first(&portal->connections, struct rig_connection, node));
 	close(portal->fd);
 }

@@ -29,11 +29,11 @@ struct store_change;
 /** How a portal behaves. */
 enum rig_portal_behavior {
 	RIG_PORTAL_ACCEPTS,
-	RIG_REFUSES,  /* closes each connection immediately */
+	RIG_REFUSES,             /* closes each connection immediately */
 	RIG_PORTAL_UNRESPONSIVE, /* reads requests and never responds */
-	RIG_DENIES,   /* login status 0202 */
-	RIG_FAILS,    /* login status 0301 */
-	RIG_MOVED,    /* login status 0101: redirects to the next portal, wrapping around */
+	RIG_DENIES,              /* login status 0202 */
+	RIG_FAILS,               /* login status 0301 */
+	RIG_MOVED, /* login status 0101: redirects to the next portal, wrapping around */
 	RIG_MOVED_PERMANENTLY, /* the same with 0102 (permanent) */
 };
 
@@ -48,7 +48,7 @@ struct rig_portal {
 	unsigned int ordered;   /* ORDERED reads on the manager's own connections */
 	bool asked_for_digest;  /* a login offered DataDigest=CRC32C,None */
 	const char *user;       /* the only accepted CHAP name; NULL: any */
-	bool open_discovery;      /* discovery sessions need no CHAP */
+	bool open_discovery;    /* discovery sessions need no CHAP */
 	bool only_md5;          /* rejects a CHAP_A list that does not start with MD5 */
 	const char *initiator;  /* the only initiator name in its ACL; NULL: no ACL */
 	unsigned int strangers; /* logins rejected by the three settings above */
@@ -61,20 +61,20 @@ struct rig_portal {
 /** A logical unit. Every portal presents the same one. */
 struct rig_lun {
 	bool present;
-	bool silent;      /* responds to no command */
-	bool stuck;       /* ORDERED commands hang, as if behind an older write */
-	uint8_t naa;      /* last byte of its NAA designator */
+	bool silent;       /* responds to no command */
+	bool stuck;        /* ORDERED commands hang, as if behind an older write */
+	uint8_t naa;       /* last byte of its NAA designator */
 	bool unregistered; /* the NAA has no IEEE OUI, so it is not globally unique */
-	bool nameless;    /* has no VPD pages: no NAA and no serial number */
+	bool nameless;     /* has no VPD pages: no NAA and no serial number */
 	uint64_t blocks;
 	uint8_t device_type;
 	const char *product; /* 16 characters; NULL: RIG DISK */
 	/* unit attention for the next command of each session with attention_due; 0: none */
 	uint8_t attention_asc, attention_ascq;
-	unsigned int busy_pages; /* this many VPD requests get TASK SET FULL */
+	unsigned int busy_pages;    /* this many VPD requests get TASK SET FULL */
 	unsigned int busy_commands; /* this many commands complete with BUSY */
-	bool timed_out;   /* every command times out immediately */
-	unsigned int ignored; /* commands that got no response */
+	bool timed_out;             /* every command times out immediately */
+	unsigned int ignored;       /* commands that got no response */
 };
 
 /** How the LUNs appear on one session, if that differs from struct rig_lun. */
@@ -87,14 +87,14 @@ struct rig_view {
 };
 
 struct rig_session {
-	uint32_t nexus;     /* 0: not attached */
-	uint32_t proven;    /* last nexus passed to session_drained() */
-	bool barrier;       /* an ORDERED read is outstanding */
-	bool left;          /* closed by a Logout, so it has no unacknowledged writes */
+	uint32_t nexus;  /* 0: not attached */
+	uint32_t proven; /* last nexus passed to session_drained() */
+	bool barrier;    /* an ORDERED read is outstanding */
+	bool left;       /* closed by a Logout, so it has no unacknowledged writes */
 	uint32_t logouts;
 	uint16_t time2wait_s; /* Time2Wait in the Logout Response */
 	uint8_t isid[6];
-	bool crowded; /* the last attach was part of a login burst */
+	bool crowded;             /* the last attach was part of a login burst */
 	uint32_t path_timeout_ms; /* most recent value */
 	unsigned int retimes;     /* number of session_retime() calls */
 	bool attention_due;
@@ -103,10 +103,10 @@ struct rig_session {
 	struct plane_session_names names;
 
 	/* Used only when the rig acts as the kernel data plane: */
-	bool kept;           /* survives a connection loss or a daemon exit */
+	bool kept; /* survives a connection loss or a daemon exit */
 	unsigned int forgets;
 	struct iscsi_negotiated negotiated;
-	unsigned int kernel_logins; /* number of login_open() calls */
+	unsigned int kernel_logins;                    /* number of login_open() calls */
 	const struct plane_login_events *login_events; /* NULL: no login is open */
 	void *login_owner;
 	struct sd_event_source *login_io;
@@ -135,24 +135,24 @@ struct rig_kernel {
 	/* bitmask of LUNs whose disks are no longer listed but still exist */
 	unsigned int ending_luns;
 	bool one_vanishes; /* the first session left at close disappears before adoption */
-	bool map_in_use; /* maps can only be removed with force */
+	bool map_in_use;   /* maps can only be removed with force */
 	/* map removals are not reported until on_turn() runs with this cleared */
 	bool removals_hang;
-	bool has_no_maps; /* no map gets a dm device */
-	bool has_no_nodes; /* maps have no device node yet */
-	uint32_t has_node; /* id of a map that is exempt from ->has_no_nodes */
+	bool has_no_maps;          /* no map gets a dm device */
+	bool has_no_nodes;         /* maps have no device node yet */
+	uint32_t has_node;         /* id of a map that is exempt from ->has_no_nodes */
 	unsigned int nodes_missed; /* map_ready() calls that returned false */
-	uint32_t users;    /* user count reported by map_refresh_clients() */
-	uint32_t used_map; /* the only map that has users and is in use; 0: all maps */
+	uint32_t users;            /* user count reported by map_refresh_clients() */
+	uint32_t used_map;         /* the only map that has users and is in use; 0: all maps */
 	uint32_t looked_at[8];
 	size_t looked_count;
-	unsigned int looks; /* number of map_refresh_clients() calls */
-	bool user_checks_hang;    /* map_refresh_clients() never reports a result */
+	unsigned int looks;             /* number of map_refresh_clients() calls */
+	bool user_checks_hang;          /* map_refresh_clients() never reports a result */
 	unsigned int users_close_after; /* ->users drops to 0 after this many checks; 0: never */
-	uint32_t held_session; /* session with a disk that is used directly; 0: none */
-	unsigned int held_lun; /* LUN of that disk */
-	unsigned int held_for; /* the disk is free after this many checks; 0: never */
-	unsigned int disks_unknown; /* this many check_disks() calls return -EAGAIN */
+	uint32_t held_session;          /* session with a disk that is used directly; 0: none */
+	unsigned int held_lun;          /* LUN of that disk */
+	unsigned int held_for;          /* the disk is free after this many checks; 0: never */
+	unsigned int disks_unknown;     /* this many check_disks() calls return -EAGAIN */
 	unsigned int expected_maps;
 	uint32_t expected_timeout_ms;
 	char expected_wwid[128]; /* WWID from the last lun_expect(); "": none or cancelled */
@@ -160,7 +160,7 @@ struct rig_kernel {
 	size_t removal_count;
 	char udev_identity[264];
 	bool reports_attentions; /* unit attentions are also reported as kernel events */
-	char found_name[128]; /* name of an existing map that matches any WWID; "": none */
+	char found_name[128];    /* name of an existing map that matches any WWID; "": none */
 };
 
 struct rig_map {
@@ -177,7 +177,7 @@ struct rig_map {
 	enum plane_no_path no_path;
 	unsigned int publications;
 	unsigned int resets; /* resets of the longest I/O time */
-	size_t path_count; /* usable paths */
+	size_t path_count;   /* usable paths */
 	struct plane_path paths[RIG_PATHS];
 	size_t idle_count; /* paths that are listed but not usable */
 	struct plane_path idle_paths[RIG_PATHS];
@@ -191,10 +191,10 @@ struct rig {
 	struct config *config;
 	struct manager *manager;
 	struct plane_ops ops;
-	const char *host_name_file; /* applies to the first start only */
-	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
+	const char *host_name_file;           /* applies to the first start only */
+	manager_ids_fn read_cluster_ids;      /* used with ids-from=corosync */
 	manager_conflicts_fn check_conflicts; /* NULL: no check for conflicting services */
-	char known_file[96]; /* file that lists the boot maps; "": none */
+	char known_file[96];                  /* file that lists the boot maps; "": none */
 	struct system_maps system_maps;
 	bool early;
 	struct rig_kernel kernel;
@@ -210,26 +210,26 @@ struct rig {
 	unsigned int stats_read; /* session_stats() and map_stats() calls */
 	const struct plane_config *plane;
 	const struct plane_events *events;
-	unsigned int commands; /* SCSI commands executed */
+	unsigned int commands;           /* SCSI commands executed */
 	unsigned int max_batch_commands; /* most commands on session 1 in one loop iteration */
-	unsigned int barriers; /* ORDERED commands executed */
-	bool commands_hang;    /* a logout drops the connection instead */
+	unsigned int barriers;           /* ORDERED commands executed */
+	bool commands_hang;              /* a logout drops the connection instead */
 	/* connection losses leave no unacknowledged write; if false, one to LUN 0 */
 	bool no_unacked_writes;
-	bool all_luns_unacked;         /* they leave an unacknowledged write to every LUN */
+	bool all_luns_unacked;  /* they leave an unacknowledged write to every LUN */
 	unsigned int inquiries; /* INQUIRY commands executed */
 	/* block the loop this long in the next TEST UNIT READY with ->bring_up set */
 	unsigned int stall_ms;
-	unsigned int flushes;   /* SYNCHRONIZE CACHE commands executed */
+	unsigned int flushes;      /* SYNCHRONIZE CACHE commands executed */
 	unsigned int flushes_hang; /* bitmask of sessions on which flushes never complete */
 	unsigned int flushes_out;  /* bitmask of sessions with such a flush outstanding */
-	uint64_t doubts; /* number of LUN changes reported to the manager */
-	bool killed;           /* the next close acts like a crash and changes nothing on disk */
-	bool has_writes_in_flight;   /* writes are in flight during a clean shutdown */
-	unsigned int empty_luns; /* number of LUNs without a logical unit, listed first */
-	bool lists_lun_0; /* list LUN 0 even if it has no logical unit */
-	unsigned int lists; /* REPORT LUNS responses sent */
-	unsigned int lists_lost; /* this many REPORT LUNS commands are lost first */
+	uint64_t doubts;           /* number of LUN changes reported to the manager */
+	bool killed; /* the next close acts like a crash and changes nothing on disk */
+	bool has_writes_in_flight;  /* writes are in flight during a clean shutdown */
+	unsigned int empty_luns;    /* number of LUNs without a logical unit, listed first */
+	bool lists_lun_0;           /* list LUN 0 even if it has no logical unit */
+	unsigned int lists;         /* REPORT LUNS responses sent */
+	unsigned int lists_lost;    /* this many REPORT LUNS commands are lost first */
 	bool report_luns_clears_ua; /* REPORT LUNS clears unit attentions, as in SAM-5 */
 	bool alua; /* each session is a port group whose number is the session id */
 	uint8_t alua_states[RIG_SESSIONS];
@@ -241,9 +241,9 @@ struct rig {
 	unsigned int foreign;  /* bitmask of sessions whose controller does not own the LUNs */
 	/* bitmask of sessions on which all LUNs map to the last logical unit */
 	unsigned int other_unit;
-	bool reads_fail;       /* reads return MEDIUM ERROR */
-	bool alua_transitioning;       /* reads return NOT READY, ALUA state transition */
-	bool isid_used_early;  /* a login used an ISID that was not on disk yet */
+	bool reads_fail;         /* reads return MEDIUM ERROR */
+	bool alua_transitioning; /* reads return NOT READY, ALUA state transition */
+	bool isid_used_early;    /* a login used an ISID that was not on disk yet */
 };
 
 /** Create a rig with an empty state directory and open the manager. Fails the test on error. */

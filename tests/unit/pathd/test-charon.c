@@ -38,16 +38,18 @@ struct row {
 static const struct row rows[] = {
 	{ "keys are agreed on", BYTES(LOADED YES), 0, 0 },
 	{ "what follows the end is not read", BYTES(LOADED YES "\377\377\377\377"), 0, 0 },
-	{ "its log tells why not", BYTES(LOADED "\0\0\0\17\7MAC mismatched" NO NO NO), -EPROTO, CAUSE_IPSEC_KEY },
-	{ "success in its log is none", BYTES(LOADED "\0\0\0\17\7\3\7success\0\3yes" NO NO NO), -EPROTO,
-	  CAUSE_IPSEC_FAILED },
-	{ "nor in a packet of no known kind", BYTES(LOADED "\0\0\0\17\77\3\7success\0\3yes" NO NO), -EPROTO,
-	  CAUSE_IPSEC_FAILED },
-	{ "nor when it ends behind its packet", BYTES(LOADED "\0\0\0\16\1\3\7success\0\3yes\0\0\0"), -ENOLINK,
-	  CAUSE_IPSEC_NO_DAEMON },
+	{ "its log tells why not", BYTES(LOADED "\0\0\0\17\7MAC mismatched" NO NO NO), -EPROTO,
+	  CAUSE_IPSEC_KEY },
+	{ "success in its log is none", BYTES(LOADED "\0\0\0\17\7\3\7success\0\3yes" NO NO NO),
+	  -EPROTO, CAUSE_IPSEC_FAILED },
+	{ "nor in a packet of no known kind", BYTES(LOADED "\0\0\0\17\77\3\7success\0\3yes" NO NO),
+	  -EPROTO, CAUSE_IPSEC_FAILED },
+	{ "nor when it ends behind its packet", BYTES(LOADED "\0\0\0\16\1\3\7success\0\3yes\0\0\0"),
+	  -ENOLINK, CAUSE_IPSEC_NO_DAEMON },
 	{ "a key that it does not take", BYTES(NO NO NO NO), -EPROTO, CAUSE_IPSEC_FAILED },
 	{ "empty packets", BYTES(EMPTY EMPTY EMPTY EMPTY EMPTY), -EPROTO, CAUSE_IPSEC_FAILED },
-	{ "a length without end", BYTES("\377\377\377\377" LOADED YES), -ENOLINK, CAUSE_IPSEC_NO_DAEMON },
+	{ "a length without end", BYTES("\377\377\377\377" LOADED YES), -ENOLINK,
+	  CAUSE_IPSEC_NO_DAEMON },
 	{ "half a length", BYTES(LOADED "\0\0"), -ENOLINK, CAUSE_IPSEC_NO_DAEMON },
 	{ "not a word", BYTES(""), -ENOLINK, CAUSE_IPSEC_NO_DAEMON },
 };
@@ -75,7 +77,8 @@ static void on_done(void *owner, const struct fault *fault)
  */
 static struct fault run_exchange(const void *bytes, size_t size, size_t chunk)
 {
-	union resolve_address address = { .in6 = { .sin6_family = AF_INET6, .sin6_port = UINT16_MAX } };
+	union resolve_address address = { .in6 = { .sin6_family = AF_INET6,
+						   .sin6_port = UINT16_MAX } };
 	const struct secret key = { .length = 255 };
 	struct outcome outcome = { 0 };
 	struct charon_exchange *talk;
@@ -85,10 +88,13 @@ static struct fault run_exchange(const void *bytes, size_t size, size_t chunk)
 
 	memset(&address.in6.sin6_addr, 0xfd, sizeof(address.in6.sin6_addr));
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(charon_negotiate(event, &address, &address, &key, on_done, &outcome, &talk, &outcome.fault), 0);
+	assert_int_equal(charon_negotiate(event, &address, &address, &key, on_done, &outcome, &talk,
+					  &outcome.fault),
+			 0);
 	fd = accept(listener, NULL, NULL);
 	for (size_t at = 0; at < size && outcome.calls == 0; at += chunk) {
-		assert_true(send(fd, (const char *)bytes + at, MIN_OF(chunk, size - at), MSG_NOSIGNAL) > 0);
+		assert_true(send(fd, (const char *)bytes + at, MIN_OF(chunk, size - at),
+				 MSG_NOSIGNAL) > 0);
 		while (sd_event_run(event, 0) > 0)
 			recv(fd, request, sizeof(request), MSG_DONTWAIT);
 	}
@@ -151,7 +157,8 @@ static int set_up(void **state)
 
 	listener = socket(AF_UNIX, SOCK_STREAM, 0);
 	return !mkdtemp(dir) || chdir(dir) < 0 ||
-	       bind(listener, (const struct sockaddr *)&address, sizeof(address)) < 0 || listen(listener, 1) < 0;
+	       bind(listener, (const struct sockaddr *)&address, sizeof(address)) < 0 ||
+	       listen(listener, 1) < 0;
 }
 
 static int tear_down(void **state)
@@ -168,7 +175,8 @@ int main(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		tests[2 + i] = (struct CMUnitTest){ .name = rows[i].name, .test_func = check_row,
+		tests[2 + i] = (struct CMUnitTest){ .name = rows[i].name,
+						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
 	return cmocka_run_group_tests_name("charon", tests, set_up, tear_down);
 }

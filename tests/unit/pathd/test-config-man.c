@@ -85,9 +85,9 @@ static void check_option(const char *page, const struct config_option_info *info
 		end[1] = '\0';
 	snprintf(text, sizeof(text), "\nValues: %s.%s%s\n", info->values,
 		 info->live ? "" : " At start only.",
-		 !info->plane                        ? "" :
-		 strcmp(info->plane, "kernel") == 0 ? " Kernel plane only." :
-						       " Engine plane only.");
+		 !info->plane                         ? ""
+		 : strcmp(info->plane, "kernel") == 0 ? " Kernel plane only."
+						      : " Engine plane only.");
 	expect(info, entry, text);
 }
 

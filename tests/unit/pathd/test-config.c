@@ -188,7 +188,8 @@ static const struct row rows[] = {
 	  "[unit iqn.2026-01.org.example:a 16384]: must be a target and a LUN, 0 to 16383, test.conf:1" },
 	{ "a unit has only a name", "[unit iqn.2026-01.org.example:a 1]\nuse = no\n",
 	  "use: unknown option of [unit iqn.2026-01.org.example:a 1]; there is only name, test.conf:2" },
-	{ "a name for a map and a unit", "[map 36]\nname = a\n[unit iqn.2026-01.org.example:a 1]\nname = a\n",
+	{ "a name for a map and a unit",
+	  "[map 36]\nname = a\n[unit iqn.2026-01.org.example:a 1]\nname = a\n",
 	  "[unit iqn.2026-01.org.example:a 1]: name=a: test.conf:1 gives it to another map, test.conf:3" },
 	{ "a name for two maps", "[map 36]\nname = a\n[map 37]\nname = a\n",
 	  "[map 37]: name=a: test.conf:1 gives it to another map, test.conf:3" },
@@ -197,7 +198,8 @@ static const struct row rows[] = {
 	  NULL },
 	{ "first-burst larger than max-burst", "[session]\nfirst-burst = 4097\nmax-burst = 4096\n",
 	  "first-burst=4097: must be at most max-burst, which is 4096" },
-	{ "reconnect-min above reconnect-max", "[session]\nreconnect-min = 51\nreconnect-max = 50\n",
+	{ "reconnect-min above reconnect-max",
+	  "[session]\nreconnect-min = 51\nreconnect-max = 50\n",
 	  "reconnect-min=51: must be at most reconnect-max, which is 50" },
 	{ "response-timeout above login-timeout", "[session]\nlogin-timeout = 9999\n",
 	  "response-timeout=10000: must be at most login-timeout, which is 9999" },
@@ -266,10 +268,10 @@ static void empty_file_gives_reservation_defaults(void **state)
 
 static void reservation_options_are_parsed(void **state)
 {
-	cleanup(config_freep) struct config *config =
-		load("[reservation]\nuse = yes\ncluster-id = aa-bb-cc-cc-bb-aa\nnode-id = 0xff\n"
-		     "ids-from = corosync\nabort = require\n"
-		     "[device \"IET/*\"]\nreservation = no\n");
+	cleanup(config_freep) struct config *config = load(
+		"[reservation]\nuse = yes\ncluster-id = aa-bb-cc-cc-bb-aa\nnode-id = 0xff\n"
+		"ids-from = corosync\nabort = require\n"
+		"[device \"IET/*\"]\nreservation = no\n");
 	const struct config_reservation *reservation = &config->reservation;
 
 	assert_true(reservation->use);
@@ -297,12 +299,12 @@ static void reservation_type_names_are_accepted(void **state)
 
 static void options_are_parsed(void **state)
 {
-	cleanup(config_freep) struct config *config =
-		load("[initiator]\nname = IQN.2026-01.org.example:Host\n"
-		     "[session]\nmax-outstanding-r2t = 65535\nheader-digest = crc32c\n"
-		     "[chap]\nalgorithms = sha3-256, md5\nallow-long-secret = yes\n"
-		     "[map]\npolicy = 4\nno-path = queue\nfailback = manual\n"
-		     "[nbd]\nsocket-mode = 0600\nstructured-replies = no\n");
+	cleanup(config_freep) struct config *config = load(
+		"[initiator]\nname = IQN.2026-01.org.example:Host\n"
+		"[session]\nmax-outstanding-r2t = 65535\nheader-digest = crc32c\n"
+		"[chap]\nalgorithms = sha3-256, md5\nallow-long-secret = yes\n"
+		"[map]\npolicy = 4\nno-path = queue\nfailback = manual\n"
+		"[nbd]\nsocket-mode = 0600\nstructured-replies = no\n");
 
 	assert_string_equal(config->initiator.name, "iqn.2026-01.org.example:host");
 	assert_int_equal(config->session.offer.max_outstanding_r2t, 65535);
@@ -329,23 +331,27 @@ static void only_hexadecimal_wwids_are_lowercased(void **state)
 		load("[map 3600A]\nname = a\n[map 1ATA_Disk]\nname = b\n[map 8b.A]\nname = c\n");
 
 	assert_non_null(config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "3600a"));
-	assert_non_null(config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "1ATA_Disk"));
+	assert_non_null(
+		config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "1ATA_Disk"));
 	assert_non_null(config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "8b.A"));
 }
 
 static void portal_login_and_map_sections_are_parsed(void **state)
 {
-	cleanup(config_freep) struct config *config =
-		load("[portal [2001:DB8::1]:3261]\ntime2wait = 2\n"
-		     "[login IQN.2026-01.org.example:a-name-that-is-longer-than-inih-keeps-of-a-section]\n"
-		     "portal = 192.0.2.10\nsessions = 2\nfrom = eth0\nfrom = all\n"
-		     "[session]\npath-timeout = 4321\n"
-		     "[map 36]\nname = data\nno-path-timeout = 500\nuse = no\n");
-	const struct config_object *portal = config_objects_find(config->config_objects, CONFIG_OBJECT_PORTAL, "[2001:db8::1]:3261");
+	cleanup(config_freep) struct config *config = load(
+		"[portal [2001:DB8::1]:3261]\ntime2wait = 2\n"
+		"[login IQN.2026-01.org.example:a-name-that-is-longer-than-inih-keeps-of-a-section]\n"
+		"portal = 192.0.2.10\nsessions = 2\nfrom = eth0\nfrom = all\n"
+		"[session]\npath-timeout = 4321\n"
+		"[map 36]\nname = data\nno-path-timeout = 500\nuse = no\n");
+	const struct config_object *portal = config_objects_find(config->config_objects,
+								 CONFIG_OBJECT_PORTAL,
+								 "[2001:db8::1]:3261");
 	const struct config_object *login = config_objects_find(
 		config->config_objects, CONFIG_OBJECT_LOGIN,
 		"iqn.2026-01.org.example:a-name-that-is-longer-than-inih-keeps-of-a-section");
-	const struct config_object *map = config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "36");
+	const struct config_object *map = config_objects_find(config->config_objects,
+							      CONFIG_OBJECT_MAP, "36");
 
 	assert_int_equal(config->config_objects->count, 3);
 	assert_non_null(portal);
@@ -366,10 +372,10 @@ static void portal_login_and_map_sections_are_parsed(void **state)
 
 static void device_section_inherits_from_map_section(void **state)
 {
-	cleanup(config_freep) struct config *config =
-		load("\xef\xbb\xbf\f[device \"IET/*\"]\nrr-min-io = 7\npolicy = failover\n"
-		     "[device \"IET/SPECIAL\"]\nrr-min-io = 8\n"
-		     "[map]\nmarginal-failures = 3\nrr-min-io = 2\n");
+	cleanup(config_freep) struct config *config = load(
+		"\xef\xbb\xbf\f[device \"IET/*\"]\nrr-min-io = 7\npolicy = failover\n"
+		"[device \"IET/SPECIAL\"]\nrr-min-io = 8\n"
+		"[map]\nmarginal-failures = 3\nrr-min-io = 2\n");
 	const struct config_map *map = config_map_for(config, "IET", "VIRTUAL-DISK");
 
 	assert_int_equal(map->rr_min_io, 7);
@@ -387,15 +393,16 @@ static void claim_follows_include_and_exclude_patterns(void **state)
 {
 	cleanup(config_freep) struct config *all =
 		load("[claim]\ntransports = auto\nexclude = iscsi:IET/Control*\n");
-	cleanup(config_freep) struct config *some =
-		load("[claim]\ntransports = auto\ninclude = NONE/*\ninclude =\ninclude = IET/*\ninclude = fc:LIO/*\n"
-		     "exclude = IET/secret\n");
+	cleanup(config_freep) struct config *some = load(
+		"[claim]\ntransports = auto\ninclude = NONE/*\ninclude =\ninclude = IET/*\ninclude = fc:LIO/*\n"
+		"exclude = IET/secret\n");
 
 	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(all, "IET", "Controller", "iscsi"), CONFIG_CLAIM_NO);
 	assert_int_equal(config_claims(all, "IET", "Controller", "fc"), CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
-	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(some, "IET", "secret", "iscsi"), CONFIG_CLAIM_NO);
 	assert_int_equal(config_claims(some, "LIO", "disk", "iscsi"), CONFIG_CLAIM_NO);
 	/* fc is explicit */
@@ -411,8 +418,8 @@ static void claim_follows_include_and_exclude_patterns(void **state)
 /* Otherwise a reload would report the pattern as changed. */
 static void pattern_has_no_bytes_of_previous_pattern(void **state)
 {
-	cleanup(config_freep) struct config *config =
-		load("[claim]\ninclude = scsi_debug:a long vendor/and a long product\nexclude = A/b\n");
+	cleanup(config_freep) struct config *config = load(
+		"[claim]\ninclude = scsi_debug:a long vendor/and a long product\nexclude = A/b\n");
 	const struct config_pattern wanted = { .vendor = "A", .product = "b", .transport = "*" };
 
 	assert_memory_equal(&config->claim.exclude[0], &wanted, sizeof(wanted));
@@ -431,7 +438,8 @@ static void claim_follows_transports_option(void **state)
 	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_others(iscsi));
-	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(beside, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_others(beside));
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
@@ -469,9 +477,9 @@ static void reload_reports_changed_access_options(void **state)
 /* A reload must not disable reservations on maps or change any other start-only option. */
 static void reload_keeps_start_only_options(void **state)
 {
-	cleanup(config_freep) struct config *old =
-		load("[initiator]\nname = iqn.2026-01.org.example:host\n"
-		     "[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
+	cleanup(config_freep) struct config *old = load(
+		"[initiator]\nname = iqn.2026-01.org.example:host\n"
+		"[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
 	cleanup(config_freep) struct config *new =
 		load("[session]\npath-timeout = 100\n[reservation]\njoin = no\n");
 
@@ -565,7 +573,9 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 
 	write_file(first, "[session]\npath-timeout = 0\n");
 	write_file(second, "[session]\nnop-interval = 500\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
+					      &dropin_error, &fault),
+			 0);
 	assert_non_null(strstr(dropin_error.text, "conf.d/10.conf:2"));
 	assert_int_equal(config->session.timers.path_timeout_ms, 400);
 	assert_int_equal(config->session.timers.nop_interval_ms, 500);
@@ -574,7 +584,9 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 	/* Each file is valid, but the two conflict, so one falls back to its backup. */
 	write_file(first, "[session]\nreconnect-min = 5000\n");
 	write_file(second, "[session]\nreconnect-max = 4000\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
+					      &dropin_error, &fault),
+			 0);
 	assert_non_null(strstr(dropin_error.text, "reconnect-min"));
 	assert_int_equal(config->session.reconnect_min_ms, 5000);
 	assert_int_equal(config->session.timers.nop_interval_ms, 400);
@@ -583,7 +595,9 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 	/* An unrelated file still applies, even if it is new. */
 	snprintf(third, sizeof(third), "%s/15.conf", dropins);
 	write_file(third, "[reservation]\nuse = yes\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
+					      &dropin_error, &fault),
+			 0);
 	assert_non_null(strstr(dropin_error.text, "reconnect-min"));
 	assert_true(config->reservation.use);
 	config_free(config);
@@ -592,11 +606,15 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 	unlink(first);
 	snprintf(first, sizeof(first), "%s/30.conf", dropins);
 	write_file(first, "[sesion]\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
+					      &dropin_error, &fault),
+			 0);
 	assert_non_null(strstr(dropin_error.text, "[sesion]"));
 	config_free(config);
 	write_file(conf, "[sesion]\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), -EINVAL);
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
+					      &dropin_error, &fault),
+			 -EINVAL);
 
 	snprintf(command, sizeof(command), "rm -r %s", dir);
 	assert_int_equal(system(command), 0);
@@ -624,9 +642,9 @@ static void help_text_parses_to_defaults(void **state)
 
 static void options_of_other_plane_are_listed_as_ignored(void **state)
 {
-	cleanup(config_freep) struct config *config =
-		load("[session]\ncoalesce = yes\ncoalesce-us = 500\n[map]\nrr-min-io = 7\n"
-		     "allow-second-user = yes\nfailback = manual\n");
+	cleanup(config_freep) struct config *config = load(
+		"[session]\ncoalesce = yes\ncoalesce-us = 500\n[map]\nrr-min-io = 7\n"
+		"allow-second-user = yes\nfailback = manual\n");
 	char text[100];
 
 	config_ignored_options(config, "kernel", text, sizeof(text));

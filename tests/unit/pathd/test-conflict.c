@@ -184,8 +184,7 @@ static void listening_socket_means_activatable(void **state)
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 	assert_int_equal(conflict.iscsid, CONFLICT_ACTIVATABLE);
-	put_file(*state, "proc/net/unix",
-		 SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
+	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ACTIVATABLE);
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
@@ -216,7 +215,8 @@ struct conf_row {
 
 static const struct conf_row conf_rows[] = {
 	{ "no blacklist spares nothing", "defaults {\n\tfind_multipaths no\n}\n", false, false },
-	{ "a protocol spares its disks", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n", true, false },
+	{ "a protocol spares its disks", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n", true,
+	  false },
 	{ "another protocol does not", "blacklist {\n\tprotocol \"scsi:fcp\"\n}\n", false, false },
 	{ "all protocols", "blacklist {\n  protocol scsi:.*\n}\n", true, true },
 	{ "a section on one line is not read", "blacklist { protocol \"scsi:iscsi\" }\n", false,
@@ -227,12 +227,18 @@ static const struct conf_row conf_rows[] = {
 	{ "all but these", "blacklist {\n\tdevnode \"!^sd\"\n}\n", false, false },
 	{ "every wwid", "blacklist {\n\twwid .*\n}\n", true, true },
 	{ "one wwid", "blacklist {\n\twwid 36001405abd1000000000000000000000\n}\n", false, false },
-	{ "an exception of the same kind", "blacklist {\n\twwid .*\n}\nblacklist_exceptions {\n"
-	  "\twwid 3600\n}\n", false, false },
-	{ "an exception of another kind", "blacklist {\n\tdevnode ^sd\n}\nblacklist_exceptions {\n"
-	  "\twwid 3600\n}\n", true, true },
-	{ "a comment", "blacklist {\n#\tprotocol \"scsi:iscsi\"\n!\tdevnode .*\n}\n", false, false },
-	{ "a comment behind a value", "blacklist {\n\tprotocol scsi:iscsi # ours\n}\n", true, false },
+	{ "an exception of the same kind",
+	  "blacklist {\n\twwid .*\n}\nblacklist_exceptions {\n"
+	  "\twwid 3600\n}\n",
+	  false, false },
+	{ "an exception of another kind",
+	  "blacklist {\n\tdevnode ^sd\n}\nblacklist_exceptions {\n"
+	  "\twwid 3600\n}\n",
+	  true, true },
+	{ "a comment", "blacklist {\n#\tprotocol \"scsi:iscsi\"\n!\tdevnode .*\n}\n", false,
+	  false },
+	{ "a comment behind a value", "blacklist {\n\tprotocol scsi:iscsi # ours\n}\n", true,
+	  false },
 	{ "another section", "overrides {\n\tprotocol \"scsi:iscsi\"\n}\n", false, false },
 	{ "a section inside", "blacklist {\n\tdevice {\n\tdevnode .*\n\t}\n}\n", false, false },
 	{ "after a section inside", "blacklist {\n\tdevice {\n\tvendor x\n\t}\n\tdevnode .*\n}\n",
@@ -242,7 +248,6 @@ static const struct conf_row conf_rows[] = {
 	{ "an unfinished quote", "blacklist {\n\tprotocol \"scsi:iscsi\n}\n", true, false },
 	{ "an empty file", "", false, false },
 };
-
 
 static void check_conf(void **state)
 {
@@ -287,7 +292,8 @@ static void service_started_later_is_reported_with_hint(void **state)
 	assert_int_equal(found[0].code, -EBUSY);
 	assert_int_equal(found[1].code, -EBUSY);
 	assert_non_null(strstr(found[1].text, "daemon-reload")); /* the message is not truncated */
-	put_file(*state, "etc/systemd/system/open-iscsi.service.d/pathd.conf", "[Service]\nExecStop=\n");
+	put_file(*state, "etc/systemd/system/open-iscsi.service.d/pathd.conf",
+		 "[Service]\nExecStop=\n");
 	conflict_check_services(*state, true, found);
 	assert_int_equal(found[0].code, 0);
 	assert_int_equal(found[1].code, 0);

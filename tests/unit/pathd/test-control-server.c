@@ -81,7 +81,8 @@ static void unknown_method_or_parameter_returns_error(void **state)
 			 invalid_calls[i].parameters ? invalid_calls[i].parameters : "{}");
 		fixture_write(fixture, fd, text);
 		answer = fixture_read(fixture, fd);
-		assert_string_equal(reply_text(answer, invalid_calls[i].path), invalid_calls[i].text);
+		assert_string_equal(reply_text(answer, invalid_calls[i].path),
+				    invalid_calls[i].text);
 		json_object_put(answer);
 	}
 	close(fd);
@@ -197,7 +198,8 @@ static void calls_have_priority_without_starving_other_work(void **state)
 
 	fixture_run_loop(fixture);
 	for (size_t i = 0; i < BUSY_SOURCES; i++) {
-		assert_return_code(loop_add_work(fixture->event, &sources[i], on_busy_source, &dispatches[i]),
+		assert_return_code(loop_add_work(fixture->event, &sources[i], on_busy_source,
+						 &dispatches[i]),
 				   0);
 		sd_event_source_set_enabled(sources[i], SD_EVENT_ONESHOT);
 	}
@@ -231,10 +233,9 @@ static void oneway_call_gets_no_reply(void **state)
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
-	fixture_write(
-		fixture, fd,
-		"{\"method\":\"org.pathd.RemoveTarget\",\"parameters\":{\"target\":\"iqn.a\"},"
-		"\"oneway\":true}");
+	fixture_write(fixture, fd,
+		      "{\"method\":\"org.pathd.RemoveTarget\",\"parameters\":{\"target\":\"iqn.a\"},"
+		      "\"oneway\":true}");
 	assert_string_equal(fixture->manager.asked, "target_remove iqn.a");
 	/* The next call does not wait for the oneway call to complete. */
 	answer = fixture_request(fixture, fd, "GetNode", NULL);
@@ -380,9 +381,10 @@ static void oversized_event_filter_is_rejected(void **state)
 
 	for (size_t i = 0; i < 64; i++)
 		strcat(nouns, ",\"path\"");
-	snprintf(text, sizeof(text),
-		 "{\"method\":\"org.pathd.Subscribe\",\"parameters\":{\"nouns\":[%s]},\"more\":true}",
-		 nouns);
+	snprintf(
+		text, sizeof(text),
+		"{\"method\":\"org.pathd.Subscribe\",\"parameters\":{\"nouns\":[%s]},\"more\":true}",
+		nouns);
 	fixture_write(fixture, fd, text);
 	answer = fixture_read(fixture, fd);
 	assert_string_equal(reply_text(answer, "/parameters/parameter"), "nouns");
@@ -607,9 +609,9 @@ static void second_server_fails_with_eaddrinuse(void **state)
 	struct fault fault = { 0 };
 	const int fd = fixture_connect(fixture);
 
-	assert_int_equal(
-		control_open(fixture->event, &fixture->manager, fixture->config, &second, &fault),
-		-EADDRINUSE);
+	assert_int_equal(control_open(fixture->event, &fixture->manager, fixture->config, &second,
+				      &fault),
+			 -EADDRINUSE);
 	assert_null(second);
 	json_object_put(fixture_request(fixture, fd, "GetNode", NULL));
 	close(fd);

@@ -118,7 +118,8 @@ static void queries_return_expected_values(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(queries); i++) {
 		const struct query *row = &queries[i];
-		struct json_object *answer = fixture_request(fixture, fd, row->method, row->parameters);
+		struct json_object *answer = fixture_request(fixture, fd, row->method,
+							     row->parameters);
 
 		if (strcmp(reply_text(answer, row->path), row->text) != 0)
 			fail_msg("%s %s: %s is \"%s\", not \"%s\"", row->method,
@@ -154,12 +155,14 @@ static const struct command commands[] = {
 	{ "RemovePortal", "{\"portal\":\"10.0.0.1\"}", "portal_remove 10.0.0.1", LATER, NULL,
 	  NULL },
 	{ "RefreshPortals", NULL, "portal_refresh -", LATER, NULL, NULL },
-	{ "PingPortal", "{\"portal\":\"10.0.0.1\",\"from\":\"eth1\"}", "ping 10.0.0.1 from=eth1", NOW, NULL,
+	{ "PingPortal", "{\"portal\":\"10.0.0.1\",\"from\":\"eth1\"}", "ping 10.0.0.1 from=eth1",
+	  NOW, NULL, NULL },
+	{ "AddIpsec", "{\"portal\":\"a\",\"key\":\"0123456789abcdef\"}",
+	  "ipsec_add a key=16 force=0", LATER, NULL, NULL },
+	{ "RemoveIpsec", "{\"portal\":\"a\",\"force\":true}", "ipsec_remove a force=1", LATER, NULL,
 	  NULL },
-	{ "AddIpsec", "{\"portal\":\"a\",\"key\":\"0123456789abcdef\"}", "ipsec_add a key=16 force=0", LATER, NULL,
-	  NULL },
-	{ "RemoveIpsec", "{\"portal\":\"a\",\"force\":true}", "ipsec_remove a force=1", LATER, NULL, NULL },
-	{ "AddIsnsServer", "{\"server\":\"a\",\"volatile\":true}", "isns_add a volatile=1", LATER, NULL, NULL },
+	{ "AddIsnsServer", "{\"server\":\"a\",\"volatile\":true}", "isns_add a volatile=1", LATER,
+	  NULL, NULL },
 	{ "RemoveIsnsServer", "{\"server\":\"a\"}", "isns_remove a", LATER, NULL, NULL },
 	{ "RefreshIsnsServers", NULL, "isns_refresh -", LATER, NULL, NULL },
 	{ "Discover",
@@ -233,11 +236,12 @@ static const struct command commands[] = {
 	{ "SetMapAlias", "{\"map\":\"data\"}", "map_alias data -", LATER, NULL, NULL },
 	{ "AttachUnit", "{\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"within_ms\":5000}",
 	  "unit_attach iqn.a/7 paths=2 within=5000", LATER, NULL, NULL },
-	{ "AttachUnit", "{\"identity\":\"3600\"}", "unit_attach 3600 paths=0 within=30000", LATER, NULL, NULL },
-	{ "DetachUnit", "{\"map\":\"data\",\"force\":true}", "unit_detach data force=1 within=30000", LATER,
+	{ "AttachUnit", "{\"identity\":\"3600\"}", "unit_attach 3600 paths=0 within=30000", LATER,
 	  NULL, NULL },
-	{ "DetachUnit", "{\"target\":\"iqn.a\",\"lun\":0}", "unit_detach iqn.a/0 force=0 within=30000", LATER,
-	  NULL, NULL },
+	{ "DetachUnit", "{\"map\":\"data\",\"force\":true}",
+	  "unit_detach data force=1 within=30000", LATER, NULL, NULL },
+	{ "DetachUnit", "{\"target\":\"iqn.a\",\"lun\":0}",
+	  "unit_detach iqn.a/0 force=0 within=30000", LATER, NULL, NULL },
 	{ "RemoveMap", "{\"map\":\"data\",\"force\":true}", "map_remove data force=1", LATER, NULL,
 	  NULL },
 	{ "BindMaps", "{\"map\":\"data\"}", "bind data bound=1", LATER, NULL, NULL },
@@ -246,8 +250,8 @@ static const struct command commands[] = {
 	{ "BindMaps", "{\"map\":\"data\",\"everything\":true}", NULL, NOW, "/parameters/reason",
 	  "excludes everything" },
 	{ "ForgetMap", "{\"map\":\"mpath7\"}", "map_forget mpath7 force=0", LATER, NULL, NULL },
-	{ "ForgetMap", "{\"map\":\"mpath7\",\"force\":true}", "map_forget mpath7 force=1", LATER, NULL,
-	  NULL },
+	{ "ForgetMap", "{\"map\":\"mpath7\",\"force\":true}", "map_forget mpath7 force=1", LATER,
+	  NULL, NULL },
 	{ "SetMap", "{\"map\":\"data\",\"failback\":\"manual\"}",
 	  "map_set data failback=1 no_path=-1 timeout=0", LATER, NULL, NULL },
 	{ "SetMap", "{\"map\":\"data\",\"no_path\":\"timeout\",\"no_path_timeout_ms\":86400000}",
@@ -291,8 +295,8 @@ static const struct command commands[] = {
 	  NULL },
 	{ "SetNodeIds", "{\"node_id\":65536}", NULL, NOW, "/parameters/allowed", "1 to 65535" },
 	{ "SetNodeIds", "{\"node_id\":0}", NULL, NOW, "/parameters/parameter", "node_id" },
-	{ "SetNodeIds", "{\"cluster_id\":\"aabb\",\"node_id\":1}", NULL, NOW,
-	  "/parameters/allowed", "12 hexadecimal digits, not all 0" },
+	{ "SetNodeIds", "{\"cluster_id\":\"aabb\",\"node_id\":1}", NULL, NOW, "/parameters/allowed",
+	  "12 hexadecimal digits, not all 0" },
 	{ "SetNodeIds", NULL, NULL, NOW, "/parameters/parameter", "cluster_id" },
 	{ "ChangeReservation", "{\"action\":\"join\"}",
 	  "reservation - verb=0 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
@@ -302,8 +306,8 @@ static const struct command commands[] = {
 	  "reservation - verb=6 key=aabbccccbbaa0002 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"key\":\"0xAB\",\"force\":true}",
 	  "reservation - verb=6 key=00000000000000ab type=0 force=1", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":1}", NULL, NOW,
-	  "/parameters/reason", "is this node itself: that is leave" },
+	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":1}", NULL, NOW, "/parameters/reason",
+	  "is this node itself: that is leave" },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":2,\"key\":\"ab\"}", NULL, NOW,
 	  "/parameters/parameter", "node" },
 	{ "ChangeReservation", "{\"action\":\"fence\"}", NULL, NOW, "/parameters/reason",
@@ -438,7 +442,8 @@ static void status_lists_fenced_node_first(void **state)
 	fixture->manager.fenced = 3;
 	answer = fixture_request(fixture, fd, "GetStatus", NULL);
 	assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "this node");
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"), "fenced by node 2");
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
+			    "fenced by node 2");
 	assert_string_equal(reply_text(answer, "/parameters/problems/0/since_us"),
 			    "1700000000000000");
 	assert_non_null(strstr(reply_text(answer, "/parameters/problems/0/hint"),
@@ -485,8 +490,10 @@ static void status_hints_how_to_rejoin_reservation(void **state)
 		fixture->manager.reservation = cases[i].state;
 		answer = fixture_request(fixture, fd, "GetStatus", NULL);
 		assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "map data");
-		assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"), "so it is");
-		assert_non_null(strstr(reply_text(answer, "/parameters/problems/0/hint"), cases[i].hint));
+		assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
+				    "so it is");
+		assert_non_null(
+			strstr(reply_text(answer, "/parameters/problems/0/hint"), cases[i].hint));
 		json_object_put(answer);
 	}
 	close(fd);
@@ -556,7 +563,8 @@ static void errno_maps_to_varlink_error_with_hint(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(outcomes); i++) {
 		struct json_object *answer;
 
-		fixture->manager.refuse = (struct fault){ .code = outcomes[i].code, .text = "it did not work" };
+		fixture->manager.refuse = (struct fault){ .code = outcomes[i].code,
+							  .text = "it did not work" };
 		answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 		assert_string_equal(reply_text(answer, "/error"), outcomes[i].error);
 		assert_string_equal(reply_text(answer, "/parameters/what"), "iqn.a");
@@ -564,12 +572,14 @@ static void errno_maps_to_varlink_error_with_hint(void **state)
 		assert_true(strlen(reply_text(answer, "/parameters/hint")) > 0);
 		/* Most targets that reject a login do not know the host's initiator name. */
 		if (outcomes[i].code == -EACCES)
-			assert_non_null(strstr(reply_text(answer, "/parameters/hint"), "node show"));
+			assert_non_null(
+				strstr(reply_text(answer, "/parameters/hint"), "node show"));
 		json_object_put(answer);
 		/* An asynchronous failure maps to the same error as an immediate one. */
 		fixture->manager.refuse.code = 0;
 		fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-		fake_done(&fixture->manager, &(struct fault){ .code = outcomes[i].code, .text = "no" });
+		fake_done(&fixture->manager,
+			  &(struct fault){ .code = outcomes[i].code, .text = "no" });
 		answer = fixture_read(fixture, fd);
 		assert_string_equal(reply_text(answer, "/error"), outcomes[i].error);
 		json_object_put(answer);
@@ -584,9 +594,12 @@ static void control_characters_in_reason_are_replaced(void **state)
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
-	fixture->manager.refuse = (struct fault){ .code = -EIO, .text = "it says \x1b[2J\xe2\x80\xae\xc2\x9b\xff \xc3\xa9" };
+	fixture->manager.refuse = (struct fault){
+		.code = -EIO, .text = "it says \x1b[2J\xe2\x80\xae\xc2\x9b\xff \xc3\xa9"
+	};
 	answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-	assert_string_equal(reply_text(answer, "/parameters/reason"), "it says ?[2J?????? \xc3\xa9");
+	assert_string_equal(reply_text(answer, "/parameters/reason"),
+			    "it says ?[2J?????? \xc3\xa9");
 	json_object_put(answer);
 	close(fd);
 }
@@ -595,10 +608,9 @@ static void partial_failure_returns_all_results(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct fault refused = { .code = -ECONNREFUSED, .text = "cannot connect" };
-	const struct manager_part there = { .object = "127.0.0.3:3260",
-					    .has_session = true,
-					    .session_id = 7,
-					    .unneeded = true };
+	const struct manager_part there = {
+		.object = "127.0.0.3:3260", .has_session = true, .session_id = 7, .unneeded = true
+	};
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
@@ -675,12 +687,13 @@ static void fence_and_preempt_fail_without_cluster_id(void **state)
 	assert_string_equal(reply_text(answer, "/parameters/cluster_id"), "");
 	assert_string_equal(reply_text(answer, "/parameters/key"), "");
 	json_object_put(answer);
-	answer = fixture_request(fixture, fd, "ChangeReservation", "{\"action\":\"fence\",\"node\":2}");
+	answer = fixture_request(fixture, fd, "ChangeReservation",
+				 "{\"action\":\"fence\",\"node\":2}");
 	assert_string_equal(reply_text(answer, "/parameters/reason"),
 			    "has no key: the cluster id is not set");
 	json_object_put(answer);
 	answer = fixture_request(fixture, fd, "ChangeReservation",
-			     "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");
+				 "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");
 	assert_string_equal(reply_text(answer, "/error"), "org.pathd.Busy");
 	json_object_put(answer);
 	assert_string_equal(fixture->manager.asked, "");

@@ -73,10 +73,10 @@ struct path_row {
 };
 
 static const struct path_row path_rows[] = {
-	{ "a disk of a session",
-	  "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb", true, 2 },
-	{ "its partition",
-	  "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb/sdb1", true, 2 },
+	{ "a disk of a session", "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb",
+	  true, 2 },
+	{ "its partition", "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb/sdb1",
+	  true, 2 },
 	{ "the device itself", "/devices/platform/host7/target7:0:0/7:0:0:5", true, 7 },
 	{ "the last one counts", "/devices/1:0:0:0/9:0:0:0/block/sda", true, 9 },
 	{ "a host", "/devices/platform/host2/scsi_host/host2", false, 0 },
@@ -100,11 +100,11 @@ static void test_states(void **state)
 		const char *word;
 		enum disk_state state;
 	} rows[] = {
-		{ "running", DISK_RUNNING },	     { "created", DISK_RUNNING },
-		{ "blocked", DISK_BLOCKED },	     { "created-blocked", DISK_BLOCKED },
-		{ "quiesce", DISK_BLOCKED },	     { "offline", DISK_OFFLINE },
+		{ "running", DISK_RUNNING },           { "created", DISK_RUNNING },
+		{ "blocked", DISK_BLOCKED },           { "created-blocked", DISK_BLOCKED },
+		{ "quiesce", DISK_BLOCKED },           { "offline", DISK_OFFLINE },
 		{ "transport-offline", DISK_OFFLINE }, { "cancel", DISK_OFFLINE },
-		{ "deleted", DISK_OFFLINE },	     { "something new", DISK_OFFLINE },
+		{ "deleted", DISK_OFFLINE },           { "something new", DISK_OFFLINE },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -177,11 +177,13 @@ static void test_wwid_is_globally_unique(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(address_rows) + ARRAY_SIZE(path_rows) + 5] = {
-		{ .name = "a LUN to the kernel's number and back", .test_func = test_lun_round_trip },
+		{ .name = "a LUN to the kernel's number and back",
+		  .test_func = test_lun_round_trip },
 		{ .name = "words of states", .test_func = test_states },
 		{ .name = "words of unit attentions", .test_func = test_attentions },
 		{ .name = "identities", .test_func = test_wwids },
-		{ .name = "identities that no other unit has", .test_func = test_wwid_is_globally_unique },
+		{ .name = "identities that no other unit has",
+		  .test_func = test_wwid_is_globally_unique },
 	};
 	size_t count = 5;
 

@@ -70,8 +70,9 @@ static void submit(struct rig *rig, unsigned int lane, unsigned int number, bool
 	struct job *job = calloc(1, sizeof(*job));
 
 	assert_non_null(job);
-	*job = (struct job){ .job = { .run = run, .done = done }, .rig = rig, .number = number,
-			     .stuck = stuck };
+	*job = (struct job){
+		.job = { .run = run, .done = done }, .rig = rig, .number = number, .stuck = stuck
+	};
 	worker_pool_submit(rig->worker_pool, &rig->lanes[lane], &job->job);
 }
 
@@ -164,8 +165,10 @@ static void free_cancels_all_pending_jobs(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		{ "a lane runs its jobs one at a time, in order", jobs_of_one_queue_run_serially_in_order, set_up, tear_down, NULL },
-		{ "a lane that is stuck holds no other", stuck_queue_does_not_block_other_queues, set_up, tear_down, NULL },
+		{ "a lane runs its jobs one at a time, in order",
+		  jobs_of_one_queue_run_serially_in_order, set_up, tear_down, NULL },
+		{ "a lane that is stuck holds no other", stuck_queue_does_not_block_other_queues,
+		  set_up, tear_down, NULL },
 		{ "the end", free_cancels_all_pending_jobs, set_up, tear_down, NULL },
 	};
 

@@ -40,7 +40,7 @@ static struct {
 	unsigned int begun[HOSTS];
 	unsigned int switching[HOSTS];
 	unsigned int barrier_count; /* this many disks of a host wait for each other */
-	bool hosts_overlapped;         /* disks of both hosts were switched concurrently */
+	bool hosts_overlapped;      /* disks of both hosts were switched concurrently */
 } fake_sysfs = { .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER };
 
 /* ---- fake clock and sysfs ---- */
@@ -134,7 +134,8 @@ static int set_up(void **state)
 	fake_sysfs.barrier_count = 0;
 	fake_sysfs.hosts_overlapped = false;
 	for (uint32_t host = 0; host < HOSTS; host++) {
-		struct port *port = disk_table_port(&disks->table, &(struct disk_port){ .host = host });
+		struct port *port = disk_table_port(&disks->table,
+						    &(struct disk_port){ .host = host });
 
 		assert_non_null(port);
 		for (uint64_t lun = 0; lun < LUNS; lun++) {
@@ -143,7 +144,8 @@ static int set_up(void **state)
 			assert_non_null(sdev);
 			sdev->block = host * LUNS + lun + 1;
 			strcpy(sdev->block_name, "sdb");
-			fake_sysfs.disks[host][lun] = (struct fake_disk){ "mq-deadline", "64", true, false, 0 };
+			fake_sysfs.disks[host][lun] = (struct fake_disk){ "mq-deadline", "64", true,
+									  false, 0 };
 		}
 	}
 	*state = disks;
@@ -159,7 +161,8 @@ static int tear_down(void **state)
 		struct port *port = list_first(&disks->table.ports, struct port, node);
 
 		while (!list_empty(&port->sdevs))
-			disk_table_remove(&disks->table, list_first(&port->sdevs, struct sdev, node));
+			disk_table_remove(&disks->table,
+					  list_first(&port->sdevs, struct sdev, node));
 		disk_table_remove_port(port);
 	}
 	disk_table_close(&disks->table);

@@ -41,15 +41,20 @@ static void on_job_done(struct worker_job *job, bool ended)
 static void on_command_done(struct plane_command *command, const struct plane_result *result)
 {
 	assert_int_equal(result->outcome, PLANE_OUTCOME_NOT_SENT);
-	sd_event_now(event, CLOCK_MONOTONIC, &container_of(command, struct pending_command, command)->completed_us);
+	sd_event_now(event, CLOCK_MONOTONIC,
+		     &container_of(command, struct pending_command, command)->completed_us);
 }
 
 /* Submits a command whose scan cannot complete until the test posts the gate semaphore. */
-static void submit_command(struct disks *disks, struct worker_job *job, struct pending_command *pending_command, uint64_t lun)
+static void submit_command(struct disks *disks, struct worker_job *job,
+			   struct pending_command *pending_command, uint64_t lun)
 {
 	*job = (struct worker_job){ .run = wait_at_gate, .done = on_job_done };
-	worker_pool_submit(disks->worker_pool, &disk_table_find_port(&disks->table, &address)->work, job);
-	pending_command->command = (struct plane_command){ .lun = lun << 48, .timeout_ms = TIMEOUT_MS, .done = on_command_done };
+	worker_pool_submit(disks->worker_pool, &disk_table_find_port(&disks->table, &address)->work,
+			   job);
+	pending_command->command = (struct plane_command){ .lun = lun << 48,
+							   .timeout_ms = TIMEOUT_MS,
+							   .done = on_command_done };
 	disks_execute(disks, &address, &pending_command->command);
 }
 

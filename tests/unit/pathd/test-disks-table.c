@@ -68,7 +68,8 @@ static void test_find(void **state)
 			assert_non_null(sdev);
 			assert_int_equal(sdev->disk.port.host, host);
 			assert_true(sdev->disk.lun == lun << 48);
-			assert_ptr_equal(disk_table_find_device(&table, device_of(host, lun)), sdev);
+			assert_ptr_equal(disk_table_find_device(&table, device_of(host, lun)),
+					 sdev);
 		}
 	assert_null(disk_table_find(&table, &(struct disk_address){ .port = { .host = HOSTS } }));
 	assert_null(disk_table_find_device(&table, 0));
@@ -122,7 +123,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		{ "thousands are found by address and by device", test_find, NULL, NULL, NULL },
-		{ "a device number that is given again", reused_device_number_finds_new_disk, NULL, NULL, NULL },
+		{ "a device number that is given again", reused_device_number_finds_new_disk, NULL,
+		  NULL, NULL },
 		{ "chains stay short", hash_chains_stay_short, NULL, NULL, NULL },
 	};
 

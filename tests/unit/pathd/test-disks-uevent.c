@@ -57,8 +57,8 @@ static const struct row rows[] = {
 	  UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 8, 17 },
 	{ "an action of no interest", "bind@" PATH "|SUBSYSTEM=scsi|DEVTYPE=scsi_device", 0,
 	  UEVENT_OTHER, UEVENT_SCSI_DEVICE, "", false, 0, 0 },
-	{ "an action that only begins like one", "addition@" PATH "|SUBSYSTEM=scsi", 0, UEVENT_OTHER,
-	  UEVENT_IRRELEVANT, "", false, 0, 0 },
+	{ "an action that only begins like one", "addition@" PATH "|SUBSYSTEM=scsi", 0,
+	  UEVENT_OTHER, UEVENT_IRRELEVANT, "", false, 0, 0 },
 	{ "no properties", "add@" PATH, 0, UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 0, 0 },
 	{ "a message of udev itself", "libudev|whatever@/x", -EBADMSG, 0, 0, "", false, 0, 0 },
 	{ "a path that is none", "add@devices", -EBADMSG, 0, 0, "", false, 0, 0 },
@@ -121,7 +121,8 @@ static void truncated_uevent_is_decoded_in_bounds(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		{ .name = "messages that are cut short", .test_func = truncated_uevent_is_decoded_in_bounds },
+		{ .name = "messages that are cut short",
+		  .test_func = truncated_uevent_is_decoded_in_bounds },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

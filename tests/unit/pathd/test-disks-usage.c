@@ -41,7 +41,8 @@ bool sysfs_is_mapped(const struct disk_address *address, const char *name)
 	return host.mapped;
 }
 
-bool sysfs_read_attribute(const struct disk_address *address, const char *file, char *out, size_t size)
+bool sysfs_read_attribute(const struct disk_address *address, const char *file, char *out,
+			  size_t size)
 {
 	assert_string_equal(file, "block/sdb/stat");
 	snprintf(out, size, "%8u 11 12 13 %8u 15 16 17 0 18 19", host.reads, host.writes);
@@ -60,7 +61,8 @@ static int set_up(void **state)
 	host.exists = true;
 	list_init(&disks.table.ports);
 	assert_int_equal(disk_table_open(&disks.table), 0);
-	sdev = disk_table_add(&disks.table, disk_table_port(&disks.table, &(struct disk_port){ 0 }), 0);
+	sdev = disk_table_add(&disks.table, disk_table_port(&disks.table, &(struct disk_port){ 0 }),
+			      0);
 	disk_table_set_device(&disks.table, sdev, DEVICE);
 	strcpy(sdev->block_name, "sdb");
 	return 0;

@@ -116,7 +116,7 @@ static void format_messages(const struct dm_change *change, char *text)
 {
 	static const char *const words[] = {
 		[DM_MESSAGE_REINSTATE] = "reinstate", [DM_MESSAGE_FAIL] = "fail",
-		[DM_MESSAGE_SWITCH] = "switch",	      [DM_MESSAGE_QUEUE] = "queue",
+		[DM_MESSAGE_SWITCH] = "switch",       [DM_MESSAGE_QUEUE] = "queue",
 		[DM_MESSAGE_NO_QUEUE] = "no-queue",
 	};
 
@@ -172,7 +172,8 @@ static void messages_use_dm_multipath_syntax(void **state)
 		struct dm_message message;
 		const char *text;
 	} messages[] = {
-		{ { .kind = DM_MESSAGE_REINSTATE, .device = makedev(8, 16) }, "reinstate_path 8:16" },
+		{ { .kind = DM_MESSAGE_REINSTATE, .device = makedev(8, 16) },
+		  "reinstate_path 8:16" },
 		{ { .kind = DM_MESSAGE_FAIL, .device = makedev(4095, 1048575) },
 		  "fail_path 4095:1048575" },
 		{ { .kind = DM_MESSAGE_SWITCH, .group = 2 }, "switch_group 2" },

@@ -150,8 +150,7 @@ static const struct parse_row parses[] = {
 	{ "multipathd's service-time",
 	  "2 queue_if_no_path retain_attached_hw_handler 1 alua 2 2 service-time 0 1 2 8:16 1 1 "
 	  "service-time 0 1 2 8:32 1 1",
-	  0,
-	  "1 queue_if_no_path 0 2 2 service-time 0 1 2 8:16 1 1 service-time 0 1 2 8:32 1 1" },
+	  0, "1 queue_if_no_path 0 2 2 service-time 0 1 2 8:16 1 1 service-time 0 1 2 8:32 1 1" },
 	{ "retries of the hardware handler",
 	  "5 queue_if_no_path pg_init_retries 50 pg_init_delay_msecs 2000 1 alua 1 1 round-robin 0 1 1 "
 	  "8:16 1",
@@ -167,7 +166,8 @@ static const struct parse_row parses[] = {
 	{ "arguments of a selector are not ours",
 	  "0 0 1 1 historical-service-time 2 972 0 1 0 8:16", 0, NULL },
 	{ "two selectors", "0 0 2 1 round-robin 0 1 1 8:16 1 queue-length 0 1 1 8:32 1", 0, NULL },
-	{ "paths of different throughput", "0 0 1 1 service-time 0 2 2 8:16 1 1 8:32 1 2", 0, NULL },
+	{ "paths of different throughput", "0 0 1 1 service-time 0 2 2 8:16 1 1 8:32 1 2", 0,
+	  NULL },
 	{ "a long word behind a path", "0 0 1 1 io-affinity 0 1 1 8:16 ffffffffffffffff", 0, NULL },
 	{ "empty", "", -EINVAL, NULL },
 	{ "only features", "1 queue_if_no_path", -EINVAL, NULL },
@@ -180,7 +180,8 @@ static const struct parse_row parses[] = {
 	{ "a word too many", "0 0 1 1 round-robin 0 1 1 8:16 1 1", -EINVAL, NULL },
 	{ "a path by name", "0 0 1 1 round-robin 0 1 1 sda 1", -EINVAL, NULL },
 	{ "half a device", "0 0 1 1 round-robin 0 1 1 8: 1", -EINVAL, NULL },
-	{ "a major number beyond the kernel's", "0 0 1 1 round-robin 0 1 1 4096:1 1", -EINVAL, NULL },
+	{ "a major number beyond the kernel's", "0 0 1 1 round-robin 0 1 1 4096:1 1", -EINVAL,
+	  NULL },
 	{ "a minor number beyond the kernel's", "0 0 1 1 round-robin 0 1 1 8:1048576 1", -EINVAL,
 	  NULL },
 	{ "a negative count", "0 0 -1 1", -EINVAL, NULL },
@@ -235,8 +236,8 @@ struct status_row {
 };
 
 static const struct status_row statuses[] = {
-	{ "round-robin", TWO_GROUPS,
-	  "2 0 0 0 2 1 A 0 2 0 8:16 A 0 8:32 F 3 E 0 1 0 8:48 A 0 ", 0, 0, "A0/0 F3/0 A0/0" },
+	{ "round-robin", TWO_GROUPS, "2 0 0 0 2 1 A 0 2 0 8:16 A 0 8:32 F 3 E 0 1 0 8:48 A 0 ", 0,
+	  0, "A0/0 F3/0 A0/0" },
 	{ "the other group is in use", TWO_GROUPS,
 	  "2 0 0 0 2 2 E 0 2 0 8:16 F 1 8:32 F 1 A 0 1 0 8:48 A 0", 0, 1, "F1/0 F1/0 A0/0" },
 	{ "a group that is passed over", TWO_GROUPS,
@@ -259,15 +260,15 @@ static const struct status_row statuses[] = {
 	  "2 0 0 0 2 1 A 0 1 0 8:16 F 0 E 0 1 0 8:48 F 0", -EINVAL, 0, NULL },
 	{ "of another table: a path more", QUEUE_LENGTH,
 	  "2 0 0 0 1 1 A 0 3 1 8:16 F 0 0 8:32 F 0 0 8:48 F 0 0", -EINVAL, 0, NULL },
-	{ "a state that is none", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 X 0 0 8:32 F 0 0", -EINVAL,
-	  0, NULL },
+	{ "a state that is none", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 X 0 0 8:32 F 0 0",
+	  -EINVAL, 0, NULL },
 	{ "a group's state that is none", QUEUE_LENGTH, "2 0 0 0 1 1 X 0 2 1 8:16 F 0 0 8:32 F 0 0",
 	  -EINVAL, 0, NULL },
 	{ "no group in use", QUEUE_LENGTH, "2 0 0 0 1 0 E 0 2 1 8:16 F 0 0 8:32 F 0 0", -EINVAL, 0,
 	  NULL },
 	{ "cut", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 F 0 0 8:32 F 0", -EINVAL, 0, NULL },
-	{ "a word too many", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 F 0 0 8:32 F 0 0 0", -EINVAL, 0,
-	  NULL },
+	{ "a word too many", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 F 0 0 8:32 F 0 0 0", -EINVAL,
+	  0, NULL },
 };
 
 static void check_status(void **state)
@@ -295,7 +296,8 @@ static void check_status(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(builds) + ARRAY_SIZE(parses) + ARRAY_SIZE(statuses) + 2] = {
+	struct CMUnitTest tests[ARRAY_SIZE(builds) + ARRAY_SIZE(parses) + ARRAY_SIZE(statuses) +
+				2] = {
 		{ .name = "the largest table fits", .test_func = the_largest_table_fits },
 		{ .name = "too many paths are told", .test_func = too_many_paths_return_e2big },
 	};

@@ -90,10 +90,14 @@ static void set_mode(const char *root, const char *name, mode_t mode)
 static void put_healthy_host(const char *root)
 {
 	static const char *const dirs[] = {
-		"sys/class/iscsi_transport/tcp/", "sys/bus/scsi/drivers/sd/",
-		"sys/class/scsi_generic/",	  "sys/class/misc/device-mapper/",
-		"sys/module/dm_multipath/",	  "sys/module/dm_round_robin/",
-		"sys/module/dm_queue_length/",	  "run/pathd/",
+		"sys/class/iscsi_transport/tcp/",
+		"sys/bus/scsi/drivers/sd/",
+		"sys/class/scsi_generic/",
+		"sys/class/misc/device-mapper/",
+		"sys/module/dm_multipath/",
+		"sys/module/dm_round_robin/",
+		"sys/module/dm_queue_length/",
+		"run/pathd/",
 		"var/lib/pathd/",
 	};
 
@@ -202,28 +206,28 @@ static void check(const char *root, const char *socket, int expected_status, con
 	free(errors);
 }
 
-#define GOOD_KERNEL                                                                  \
-	"ok: kernel: Linux 6.1.0-test\n"                                             \
-	"ok: NETLINK_ISCSI: the kernel has it\n"                                     \
-	"ok: iscsi_tcp: the kernel has it\n"                                         \
-	"ok: SCSI disks: the kernel has it\n"                                        \
-	"ok: sg: the kernel has it\n"                                                \
-	"ok: device-mapper: the kernel has it\n"                                     \
-	"ok: dm-multipath: the kernel has it\n"                                      \
-	"ok: dm-round-robin: the kernel has it\n"                                    \
-	"ok: dm-queue-length: the kernel has it\n"                                   \
+#define GOOD_KERNEL                                \
+	"ok: kernel: Linux 6.1.0-test\n"           \
+	"ok: NETLINK_ISCSI: the kernel has it\n"   \
+	"ok: iscsi_tcp: the kernel has it\n"       \
+	"ok: SCSI disks: the kernel has it\n"      \
+	"ok: sg: the kernel has it\n"              \
+	"ok: device-mapper: the kernel has it\n"   \
+	"ok: dm-multipath: the kernel has it\n"    \
+	"ok: dm-round-robin: the kernel has it\n"  \
+	"ok: dm-queue-length: the kernel has it\n" \
 	"ok: dm-service-time: module dm_service_time is loaded when it is needed\n"
-#define NO_CONFLICTS                           \
+#define NO_CONFLICTS                        \
 	"ok: multipathd: it does not run\n" \
 	"ok: iscsid: it does not run\n"
-#define GOOD_UDEV               \
+#define GOOD_UDEV             \
 	"ok: udev: it runs\n" \
 	"ok: 59-pathd.rules: in /usr/lib/udev/rules.d, of this version\n"
 #define GOOD_QUEUES "ok: queue_if_no_path_timeout_secs: off: pathd's own timer ends the waiting\n"
-#define GOOD_HOST                                  \
+#define GOOD_HOST                                 \
 	"ok: control-group: group pathd exists\n" \
 	"ok: /var/lib/pathd: the state folder is there\n"
-#define NO_DAEMON(socket)                                                                        \
+#define NO_DAEMON(socket)                                                                          \
 	"problem: daemon: no daemon answers on " socket ": No such file or directory: `systemctl " \
 	"start pathd`, then `journalctl -u pathd` if it does not stay\n"
 #define WOULD_RUN_KERNEL "ok: plane: plane = auto: pathd, when started, runs the kernel plane\n"
@@ -232,8 +236,8 @@ static void healthy_host_reports_only_missing_daemon(void **state)
 {
 	put_healthy_host(*state);
 	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
-		      GOOD_HOST);
+	      NO_DAEMON("/nowhere")
+		      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 }
 
 static void put_good_daemon(const char *root)
@@ -264,8 +268,8 @@ static void healthy_daemon_passes_all_checks(void **state)
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
-	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
+		      GOOD_QUEUES "ok: open files: the daemon may open 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
@@ -288,22 +292,24 @@ static void single_portal_is_reported(void **state)
 	      "note: configuration: the kernel plane does not look at these options: rr-min-io\n"
 	      "note: paths: all sessions are at a: when that fails, nothing takes over: `pathctl "
 	      "portal add` another address of the storage, then log in again\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
-	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
+		      GOOD_QUEUES "ok: open files: the daemon may open 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
 static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 {
 	static const char *const answers[] = {
-		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\",\"pid\":42,"
+		"{\"parameters\":{\"version\":\"" PATHD_VERSION
+		"\",\"plane\":\"kernel\",\"pid\":42,"
 		"\"slow_failover\":[{\"session\":0,\"disk\":\"sdd\",\"timeout_s\":120}]}}",
 		"{\"parameters\":{\"maps\":[]}}",
 		"{\"parameters\":{\"sessions\":[]}}",
 		NULL,
 	};
 	struct daemon daemon;
-	const char *const words[] = { "pathctl", "doctor", "--json", "--root", root, "--socket", daemon.path };
+	const char *const words[] = { "pathctl", "doctor",   "--json",   "--root",
+				      root,      "--socket", daemon.path };
 	char *out = NULL;
 	size_t length;
 	FILE *file = open_memstream(&out, &length);
@@ -325,15 +331,17 @@ static void long_recovery_timeout_for_a_plain_disk_causes_no_warning(void **stat
 	put_healthy_host(*state);
 	put_good_daemon(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
-	assert_int_equal(count_recovery_warnings(*state, "120\n"), 1); /* sdd is on another session */
+	assert_int_equal(count_recovery_warnings(*state, "120\n"),
+			 1); /* sdd is on another session */
 	put(*state, SESSION "/target3:0:0/3:0:0:2/block/sdd/device/timeout", "30\n");
 	assert_int_equal(count_recovery_warnings(*state, "120\n"), 0);
 	assert_int_equal(count_recovery_warnings(*state, "5\n"), 1);
 }
 
 #define PATH(map, interface) "{\"map\":\"" map "\",\"interface\":\"" interface "\"}"
-#define SESSION_FROM(from, portal) \
-	"{\"target\":\"t\",\"portal\":\"" portal "\",\"tag\":1,\"from\":\"" from "\",\"interface\":\"" from "\"}"
+#define SESSION_FROM(from, portal)                                               \
+	"{\"target\":\"t\",\"portal\":\"" portal "\",\"tag\":1,\"from\":\"" from \
+	"\",\"interface\":\"" from "\"}"
 
 /* eth0.7 and br0 depend on eth0. bond0 fails only if both of its NICs fail. */
 static void put_network(const char *root)
@@ -355,15 +363,18 @@ static void maps_that_depend_on_one_interface_are_reported(void **state)
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
 		"\"plane_reason\":\"auto\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
-		"{\"parameters\":{\"sessions\":[" SESSION_FROM("", "a") "," SESSION_FROM("", "b") "]}}",
-		"{\"parameters\":{\"paths\":["
-		PATH("one", "eth0") "," PATH("one", "eth0") ","
-		PATH("vlan", "eth0.7") "," PATH("vlan", "br0") ","
-		PATH("two", "eth0") "," PATH("two", "eth1") ","
-		PATH("bond", "bond0") "," PATH("bond", "bond0") ","
-		PATH("single", "eth0") ","
-		PATH("down", "") "," PATH("down", "eth0") ","
-		PATH("", "eth0") "," PATH("", "eth0") "]}}",
+		"{\"parameters\":{\"sessions\":[" SESSION_FROM("", "a") "," SESSION_FROM("",
+											 "b") "]}}",
+		"{\"parameters\":{\"paths\":[" PATH("one", "eth0") "," PATH("one", "eth0") "," PATH("vlan", "eth0.7") "," PATH("vlan", "br0") "," PATH("two", "eth0") "," PATH(
+			"two",
+			"eth1") "," PATH("bond",
+					 "bond0") "," PATH("bond",
+							   "bond0") "," PATH("single",
+									     "eth0") "," PATH("down",
+											      "") "," PATH("down",
+													   "eth0") "," PATH("",
+															    "eth0") "," PATH("",
+																	     "eth0") "]}}",
 		NULL,
 	};
 	struct daemon daemon;
@@ -374,7 +385,8 @@ static void maps_that_depend_on_one_interface_are_reported(void **state)
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
+		      GOOD_QUEUES
 	      "warning: eth0: all paths leave by it: when it fails, nothing takes over: one, vlan: `pathctl "
 	      "login TARGET --from all` uses each interface that has the portals on its link\n"
 	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
@@ -387,8 +399,9 @@ static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
 		"\"plane_reason\":\"auto\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
-		"{\"parameters\":{\"sessions\":[" SESSION_FROM("eth0", "a") "," SESSION_FROM("eth1", "b") ","
-		SESSION_FROM("eth2", "c") "," SESSION_FROM("eth0", "b") "]}}",
+		"{\"parameters\":{\"sessions\":[" SESSION_FROM("eth0", "a") "," SESSION_FROM(
+			"eth1", "b") "," SESSION_FROM("eth2", "c") "," SESSION_FROM("eth0",
+										    "b") "]}}",
 		NULL,
 	};
 	struct daemon daemon;
@@ -412,7 +425,8 @@ static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
+		      GOOD_QUEUES
 	      "warning: eth0: eth1 is in the same subnet and answers for its address, too: what comes in there "
 	      "does not reach a session that is bound to eth0: `sysctl -w net.ipv4.conf.all.arp_ignore=1`, "
 	      "and in /etc/sysctl.d\n"
@@ -472,31 +486,31 @@ static void kernel_without_scsi_selects_engine_plane(void **state)
 	put(*state, "proc/812/comm", "multipathd\n");
 	put(*state, "proc/813/comm", "iscsid\n");
 	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere")
-	      "ok: plane: plane = auto: pathd, when started, runs the engine plane, because this "
-	      "kernel has no NETLINK_ISCSI\n"
-	      "ok: kernel: Linux 6.1.0-cloud\n"
-	      "note: NETLINK_ISCSI: this kernel does not have it: sessions cannot be handed to "
-	      "the kernel: `modprobe scsi_transport_iscsi`, or another kernel\n"
-	      "note: iscsi_tcp: this kernel does not have it: sessions cannot be handed to the "
-	      "kernel: `modprobe iscsi_tcp`, or another kernel\n"
-	      "note: SCSI disks: this kernel does not have it: units do not become disks: "
-	      "`modprobe sd_mod`, or another kernel\n"
-	      "note: sg: this kernel does not have it: disks cannot be asked who they are: "
-	      "`modprobe sg`, or another kernel\n"
-	      "ok: device-mapper: module dm_mod is loaded when it is needed\n"
-	      "note: dm-multipath: this kernel does not have it: there can be no maps: `modprobe "
-	      "dm_multipath`, or another kernel\n"
-	      "note: dm-round-robin: this kernel does not have it: policies failover, "
-	      "round-robin and weighted-paths do not work: `modprobe dm_round_robin`, or another kernel\n"
-	      "note: dm-queue-length: this kernel does not have it: the default policy, "
-	      "least-queue-depth, does not work: `modprobe dm_queue_length`, or another kernel\n"
-	      "note: dm-service-time: this kernel does not have it: the policy least-blocks does "
-	      "not work: `modprobe dm_service_time`, or another kernel\n"
-	      "note: multipathd: it runs (pid 812), which does not touch the engine plane\n"
-	      "note: iscsid: it runs; it keeps to its own sessions, as pathd does\n"
-	      "ok: control-group: group pathd exists\n"
-	      "note: /var/lib/pathd: the state folder is made when the daemon starts\n");
+	      NO_DAEMON(
+		      "/nowhere") "ok: plane: plane = auto: pathd, when started, runs the engine plane, because this "
+				  "kernel has no NETLINK_ISCSI\n"
+				  "ok: kernel: Linux 6.1.0-cloud\n"
+				  "note: NETLINK_ISCSI: this kernel does not have it: sessions cannot be handed to "
+				  "the kernel: `modprobe scsi_transport_iscsi`, or another kernel\n"
+				  "note: iscsi_tcp: this kernel does not have it: sessions cannot be handed to the "
+				  "kernel: `modprobe iscsi_tcp`, or another kernel\n"
+				  "note: SCSI disks: this kernel does not have it: units do not become disks: "
+				  "`modprobe sd_mod`, or another kernel\n"
+				  "note: sg: this kernel does not have it: disks cannot be asked who they are: "
+				  "`modprobe sg`, or another kernel\n"
+				  "ok: device-mapper: module dm_mod is loaded when it is needed\n"
+				  "note: dm-multipath: this kernel does not have it: there can be no maps: `modprobe "
+				  "dm_multipath`, or another kernel\n"
+				  "note: dm-round-robin: this kernel does not have it: policies failover, "
+				  "round-robin and weighted-paths do not work: `modprobe dm_round_robin`, or another kernel\n"
+				  "note: dm-queue-length: this kernel does not have it: the default policy, "
+				  "least-queue-depth, does not work: `modprobe dm_queue_length`, or another kernel\n"
+				  "note: dm-service-time: this kernel does not have it: the policy least-blocks does "
+				  "not work: `modprobe dm_service_time`, or another kernel\n"
+				  "note: multipathd: it runs (pid 812), which does not touch the engine plane\n"
+				  "note: iscsid: it runs; it keeps to its own sessions, as pathd does\n"
+				  "ok: control-group: group pathd exists\n"
+				  "note: /var/lib/pathd: the state folder is made when the daemon starts\n");
 }
 
 static void forced_kernel_plane_reports_missing_modules(void **state)
@@ -505,7 +519,9 @@ static void forced_kernel_plane_reports_missing_modules(void **state)
 	char *out = NULL;
 	size_t length;
 	FILE *file = open_memstream(&out, &length);
-	const char *const words[] = { "pathctl", "doctor", "--root", *state, "--socket", "/nowhere" };
+	const char *const words[] = {
+		"pathctl", "doctor", "--root", *state, "--socket", "/nowhere"
+	};
 
 	put(*state, "etc/pathd/pathd.conf", "[daemon]\nplane = kernel\n");
 	assert_int_equal(pathctl_main((int)ARRAY_SIZE(words), words, file, file), STATUS_FAILED);
@@ -646,7 +662,7 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	check(*state, "/nowhere", STATUS_FAILED,
 	      "problem: configuration: /etc/pathd/pathd.conf, line 3: this is no option: `pathd "
 	      "--check-config` tells more\n" NO_DAEMON("/nowhere")
-	      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
+		      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
 	      "ok: udev: it runs\n"
 	      "problem: 61-pathd-map.rules: an empty file hides it: LVM, md and blkid may take "
 	      "the disks below a map: remove the file of this name from /etc/udev/rules.d, then "

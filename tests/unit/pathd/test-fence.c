@@ -31,11 +31,10 @@
 	"{\"parameters\":{\"results\":[{\"what\":\"log\",\"ok\":true},"                     \
 	"{\"what\":\"data\",\"ok\":false,\"fault\":{\"what\":\"data\",\"reason\":\"" reason \
 	"\",\"code\":" code "}}]}}"
-#define FAILURE(map, code)                                                              \
-	"{\"ok\":false,\"fault\":{\"what\":\"" map "\",\"reason\":\"no path\",\"code\":" code \
-	"}}"
+#define FAILURE(map, code) \
+	"{\"ok\":false,\"fault\":{\"what\":\"" map "\",\"reason\":\"no path\",\"code\":" code "}}"
 #define RESERVATIONS(list) "{\"parameters\":{\"reservations\":[" list "]}}"
-#define RESERVATION(state, type, keys)                                                            \
+#define RESERVATION(state, type, keys)                                                     \
 	"{\"map\":\"data\",\"state\":\"" state "\",\"reason\":\"\",\"type\":\"" type "\"," \
 	"\"generation\":7,\"keys\":[" keys "]}"
 #define UNREADABLE "{\"map\":\"log\",\"state\":\"unknown\",\"type\":\"none\",\"keys\":[]}"
@@ -98,8 +97,9 @@ static const struct row rows[] = {
 	{ "a fence that is incomplete says where",
 	  "action=off\nplug=2\n",
 	  { NODE_1,
-	    { "ChangeReservation", "{\"parameters\":{\"results\":[" FAILURE("old", "126") ","
-				   FAILURE("data", "61") "," FAILURE("log", "61") "]}}" } },
+	    { "ChangeReservation",
+	      "{\"parameters\":{\"results\":[" FAILURE("old", "126") "," FAILURE(
+		      "data", "61") "," FAILURE("log", "61") "]}}" } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: incomplete, 2 may still write: data: no path; the same with log\n",
@@ -170,7 +170,9 @@ static const struct row rows[] = {
 	  "{\"action\":\"unfence\"}}\n" },
 	{ "on does not mind another cluster's unit in sight",
 	  "action=on\n",
-	  { NODE_1, { "verify", FAILS("129", "of another cluster") }, { "ChangeReservation", DONE } },
+	  { NODE_1,
+	    { "verify", FAILS("129", "of another cluster") },
+	    { "ChangeReservation", DONE } },
 	  FENCE_DONE,
 	  "",
 	  "",
@@ -193,7 +195,8 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", RESERVATIONS(UNREADABLE "," RESERVATION("joined", "none", KEY("1") "," KEY("2"))) } },
+	    { "List",
+	      RESERVATIONS(UNREADABLE "," RESERVATION("joined", "none", KEY("1") "," KEY("2"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
@@ -202,14 +205,17 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("128", "this node is fenced") },
-	    { "List", RESERVATIONS(RESERVATION("fenced", "write-exclusive-registrants", KEY("3"))) } },
+	    { "List",
+	      RESERVATIONS(RESERVATION("fenced", "write-exclusive-registrants", KEY("3"))) } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
 	  "",
 	  "verify" },
 	{ "without a reservation nobody is off",
 	  "action=status\nplug=2\n",
-	  { NODE_1, { "verify", DONE }, { "List", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
+	  { NODE_1,
+	    { "verify", DONE },
+	    { "List", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: not reserved, so a node without a key can write\n",
@@ -218,8 +224,8 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List",
-	      RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants", KEY("1")) "," UNREADABLE) } },
+	    { "List", RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants",
+					       KEY("1")) "," UNREADABLE) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map log: it cannot be read now\n",
@@ -228,15 +234,19 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants", KEY("1"))
-			    ",{\"map\":\"log\",\"state\":\"unknown\",\"missing\":true}") } },
+	    { "List",
+	      RESERVATIONS(RESERVATION(
+		      "joined", "write-exclusive-registrants",
+		      KEY("1")) ",{\"map\":\"log\",\"state\":\"unknown\",\"missing\":true}") } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
 	  "",
 	  "verify" },
 	{ "a reservation that was not read yet is not one",
 	  "action=status\nplug=2\n",
-	  { NODE_1, { "verify", DONE }, { "List", RESERVATIONS(RESERVATION("joined", "", KEY("1"))) } },
+	  { NODE_1,
+	    { "verify", DONE },
+	    { "List", RESERVATIONS(RESERVATION("joined", "", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: it cannot be read now\n",
@@ -252,9 +262,13 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("129", "of another cluster") },
-	    { "List", RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION("left", "none", KEY("2")) ","
-			    RESERVATION("lost", "none", "") ","
-			    RESERVATION("joined", "write-exclusive-registrants", KEY("1"))) } },
+	    { "List",
+	      RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION(
+		      "left", "none",
+		      KEY("2")) "," RESERVATION("lost", "none",
+						"") "," RESERVATION("joined",
+								    "write-exclusive-registrants",
+								    KEY("1"))) } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
 	  "",
@@ -263,16 +277,17 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("126", "keys were lost") },
-	    { "List", RESERVATIONS(RESERVATION("lost", "none", KEY("2")) ","
-			    RESERVATION("joined", "write-exclusive-registrants", KEY("1"))) } },
+	    { "List", RESERVATIONS(RESERVATION("lost", "none", KEY("2")) "," RESERVATION(
+			      "joined", "write-exclusive-registrants", KEY("1"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
 	  "verify" },
 	{ "monitor is content with another cluster's unit in sight",
 	  "action=monitor\n",
-	  { NODE_1, { "List", RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION("lost", "none", "") ","
-				    RESERVATION("joined", "none", "")) } },
+	  { NODE_1,
+	    { "List", RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION(
+			      "lost", "none", "") "," RESERVATION("joined", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",
@@ -287,7 +302,8 @@ static const struct row rows[] = {
 	{ "monitor changes nothing",
 	  "action=monitor\n",
 	  { NODE_1,
-	    { "List", RESERVATIONS("{\"map\":\"x\",\"state\":\"off\"}," RESERVATION("joined", "none", "")) } },
+	    { "List", RESERVATIONS("{\"map\":\"x\",\"state\":\"off\"}," RESERVATION(
+			      "joined", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",
@@ -301,7 +317,9 @@ static const struct row rows[] = {
 	  "ListReservations" },
 	{ "monitor tells of a key that nobody would fence",
 	  "action=monitor\n",
-	  { NODE_1, { "List", RESERVATIONS("{\"map\":\"x\",\"state\":\"joined\",\"key\":\"1122334455660001\"}") } },
+	  { NODE_1,
+	    { "List",
+	      RESERVATIONS("{\"map\":\"x\",\"state\":\"joined\",\"key\":\"1122334455660001\"}") } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map x: its key is not of this node's ids: `pathctl pr rekey`\n",
@@ -485,7 +503,8 @@ static void node_names_are_resolved_through_corosync(void **state)
 					   NULL, answers);
 
 		assert_int_equal(run.status, cases[i].status);
-		assert_true(strstr(run.out, cases[i].expected) || strstr(run.calls, cases[i].expected) ||
+		assert_true(strstr(run.out, cases[i].expected) ||
+			    strstr(run.calls, cases[i].expected) ||
 			    strstr(run.errors, cases[i].expected));
 		run_free(&run);
 	}
@@ -500,8 +519,8 @@ static void validate_all_fails_without_node_list(void **state)
 	static const struct fake_reply answers[FAKE_REPLIES_MAX] = {
 		NODE_1, { "List", RESERVATIONS(RESERVATION("joined", "none", "")) }
 	};
-	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=validate-all\n", "",
-				   answers);
+	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=validate-all\n",
+				   "", answers);
 
 	assert_int_equal(run.status, FENCE_FAILED);
 	assert_non_null(strstr(run.errors, "nor corosync lists nodes"));
@@ -543,8 +562,8 @@ static void command_line_options_are_parsed(void **state)
 static void metadata_lists_actions_and_parameters(void **state)
 {
 	static const struct fake_reply none[1];
-	struct run run =
-		run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=metadata\n", "", none);
+	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=metadata\n", "",
+				   none);
 
 	assert_int_equal(run.status, FENCE_DONE);
 	assert_non_null(strstr(run.out, "<action name=\"on\" on_target=\"1\" automatic=\"1\"/>"));

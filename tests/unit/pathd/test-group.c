@@ -20,8 +20,7 @@
 static pthread_mutex_t service = PTHREAD_MUTEX_INITIALIZER; /* lookups hang while it is held */
 
 /* Replaces the C library's function. */
-int getgrnam_r(const char *name, struct group *group, char *text, size_t size,
-	       struct group **found)
+int getgrnam_r(const char *name, struct group *group, char *text, size_t size, struct group **found)
 {
 	pthread_mutex_lock(&service);
 	pthread_mutex_unlock(&service);
@@ -49,8 +48,9 @@ static int set_up(void **state)
 
 	fixture = (struct fixture){ 0 };
 	*state = &fixture;
-	return sd_event_new(&fixture.event) < 0 ? -1
-					      : pool_new(fixture.event, 1, false, &fixture.pool, NULL);
+	return sd_event_new(&fixture.event) < 0
+		       ? -1
+		       : pool_new(fixture.event, 1, false, &fixture.pool, NULL);
 }
 
 static int tear_down(void **state)
@@ -77,7 +77,8 @@ static void fast_lookup_returns_without_callback(void **state)
 	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
-	assert_int_equal(group_find(fixture->pool, "staff", TIMEOUT_MS, &gid, on_found, fixture), 0);
+	assert_int_equal(group_find(fixture->pool, "staff", TIMEOUT_MS, &gid, on_found, fixture),
+			 0);
 	assert_int_equal(gid, 7);
 	while (pool_pending(fixture->pool) > 0)
 		sd_event_run(fixture->event, 10000);
@@ -89,7 +90,8 @@ static void large_group_is_found(void **state)
 	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
-	assert_int_equal(group_find(fixture->pool, "crowd", TIMEOUT_MS, &gid, on_found, fixture), 0);
+	assert_int_equal(group_find(fixture->pool, "crowd", TIMEOUT_MS, &gid, on_found, fixture),
+			 0);
 	assert_int_equal(gid, 7);
 }
 
@@ -98,7 +100,8 @@ static void unknown_group_returns_enoent(void **state)
 	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
-	assert_int_equal(group_find(fixture->pool, "nobody-knows", TIMEOUT_MS, &gid, on_found, fixture),
+	assert_int_equal(group_find(fixture->pool, "nobody-knows", TIMEOUT_MS, &gid, on_found,
+				    fixture),
 			 -ENOENT);
 }
 
@@ -108,7 +111,8 @@ static void slow_lookup_completes_by_callback(void **state)
 	uint32_t gid = 0;
 
 	pthread_mutex_lock(&service);
-	assert_int_equal(group_find(fixture->pool, "staff", 10, &gid, on_found, fixture), -EINPROGRESS);
+	assert_int_equal(group_find(fixture->pool, "staff", 10, &gid, on_found, fixture),
+			 -EINPROGRESS);
 	pthread_mutex_unlock(&service);
 	for (int i = 0; i < 6000 && fixture->callbacks == 0; i++)
 		sd_event_run(fixture->event, 10000);

@@ -88,7 +88,7 @@ static char *import(const char *root, struct plan *plan)
 }
 
 static void assert_reported(const struct plan *plan, enum plan_outcome verdict, const char *what,
-			const char *how)
+			    const char *how)
 {
 	for (size_t i = 0; i < plan->line_count; i++)
 		if (plan->lines[i].verdict == verdict && strstr(plan->lines[i].what, what) &&
@@ -135,8 +135,8 @@ static const struct row node_rows[] = {
 	{ "node.session.reopen_max = 3", PLAN_NOT_NEEDED, "until it has logged in" },
 	{ "node.session.scan = manual", PLAN_IMPORTED, "scan = wanted" },
 	{ "node.startup = manual\nnode.conn[0].startup = automatic", PLAN_IMPORTED, LOGIN },
-	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret", PLAN_IMPORTED,
-	  "allow-none = yes" },
+	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret",
+	  PLAN_IMPORTED, "allow-none = yes" },
 	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret\n"
 	  "node.session.auth.chap_algs = SHA3-256,SHA256",
 	  PLAN_NOT_IMPORTED, "algorithms in [chap]" },
@@ -148,7 +148,8 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nuser_friendly_names no\n}", PLAN_IMPORTED, "name-prefix = \n" },
 	{ "defaults {\nuser_friendly_names yes\nalias_prefix san\n}", PLAN_IMPORTED,
 	  "name-prefix = san\n" },
-	{ "defaults {\npath_selector \"round-robin 0\"\n}", PLAN_IMPORTED, "policy = round-robin\n" },
+	{ "defaults {\npath_selector \"round-robin 0\"\n}", PLAN_IMPORTED,
+	  "policy = round-robin\n" },
 	{ "defaults {\npath_selector \"service-time 0\"\n}", PLAN_IMPORTED,
 	  "policy = least-blocks\n" },
 	{ "defaults {\npath_grouping_policy multibus\n}", PLAN_IMPORTED, "policy = round-robin\n" },
@@ -165,8 +166,10 @@ static const struct row conf_rows[] = {
 	  "no-path = fail\n" },
 	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partitions" },
 	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "no such option" },
-	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED, "max_sectors_kb" },
-	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED, "owner and mode" },
+	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED,
+	  "max_sectors_kb" },
+	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED,
+	  "owner and mode" },
 	{ "defaults {\nfailback 30\n}", PLAN_NOT_IMPORTED, "immediate is taken" },
 	{ "defaults {\npath_checker directio\n}", PLAN_IMPORTED, "verify-with = read\n" },
 	{ "defaults {\nno_path_retry fail\n}\noverrides {\nno_path_retry queue\n}", PLAN_IMPORTED,
@@ -202,14 +205,17 @@ static const struct row conf_rows[] = {
 	{ "blacklist {\ndevice {\nvendor HP\nproduct \"A.C\" # tail\n}\n}", PLAN_IMPORTED,
 	  "exclude = *HP*/*A?C*\n" },
 	{ "blacklist_exceptions {\ndevnode \"^sda$\"\n}", PLAN_NOT_NEEDED, "becomes a map" },
-	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid ^36001405\n}", PLAN_NOT_NEEDED,
-	  "an exception" },
+	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid ^36001405\n}",
+	  PLAN_NOT_NEEDED, "an exception" },
 	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_NOT_IMPORTED, "exclude of [claim]" },
-	{ "blacklist {\ndevnode \"^sd[a-z\"\n}", PLAN_NOT_IMPORTED, "no regular expression (Unmatched [" },
+	{ "blacklist {\ndevnode \"^sd[a-z\"\n}", PLAN_NOT_IMPORTED,
+	  "no regular expression (Unmatched [" },
 	{ "blacklist {\nwwid \"(36\"\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
-	{ "blacklist {\ndevice {\nvendor HP\nproduct \"!(A\"\n}\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	{ "blacklist {\ndevice {\nvendor HP\nproduct \"!(A\"\n}\n}", PLAN_NOT_IMPORTED,
+	  "no regular expression (" },
 	{ "blacklist_exceptions {\nwwid \"*36\"\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
-	{ "blacklist_exceptions {\ndevice {\nvendor \"(A\"\n}\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	{ "blacklist_exceptions {\ndevice {\nvendor \"(A\"\n}\n}", PLAN_NOT_IMPORTED,
+	  "no regular expression (" },
 	{ "blacklist {\ndevnode \"*\"\n}", PLAN_NOT_NEEDED, "left alone for its name" },
 	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_NEEDED, "do not know it" },
 	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 60000\n" },
@@ -282,7 +288,8 @@ static void put_bound(const char *root, int host, int iface_number, int sid)
 {
 	char name[256], text[512];
 
-	snprintf(name, sizeof(name), "etc/iscsi/nodes/" TARGET "/192.0.2.%d,3260,1/san%d", host, iface_number);
+	snprintf(name, sizeof(name), "etc/iscsi/nodes/" TARGET "/192.0.2.%d,3260,1/san%d", host,
+		 iface_number);
 	snprintf(text, sizeof(text),
 		 "node.name = " TARGET "\nnode.startup = automatic\niface.iscsi_ifacename = san%d\n"
 		 "iface.net_ifacename = ens%d\nnode.conn[0].address = 192.0.2.%d\n",
@@ -295,7 +302,8 @@ static void put_bound(const char *root, int host, int iface_number, int sid)
 	snprintf(name, sizeof(name), "sys/class/iscsi_session/session%d/ifacename", sid);
 	snprintf(text, sizeof(text), "san%d\n", iface_number);
 	put_file(root, name, text);
-	snprintf(name, sizeof(name), "sys/class/iscsi_connection/connection%d:0/persistent_port", sid);
+	snprintf(name, sizeof(name), "sys/class/iscsi_connection/connection%d:0/persistent_port",
+		 sid);
 	put_file(root, name, "3260\n");
 	snprintf(name, sizeof(name), "sys/class/iscsi_connection/connection%d:0/persistent_address",
 		 sid);
@@ -423,7 +431,8 @@ static void assert_has(const char *root, const char *part, bool wanted)
 
 static void put_session(const char *root, const char *iface, const char *secret)
 {
-	put_file(root, "sys/class/iscsi_connection/connection3:0/persistent_address", "192.0.2.10\n");
+	put_file(root, "sys/class/iscsi_connection/connection3:0/persistent_address",
+		 "192.0.2.10\n");
 	put_file(root, "sys/class/iscsi_connection/connection3:0/persistent_port", "3260\n");
 	put_file(root, "sys/class/iscsi_session/session3/targetname", TARGET "\n");
 	put_file(root, "sys/class/iscsi_session/session3/tpgt", "2\n");
@@ -457,13 +466,15 @@ static void running_session_supplies_missing_login_and_secret(void **state)
 }
 
 static void put_node_variant(const char *root, int tag, const char *iface, const char *startup,
-		     const char *secret)
+			     const char *secret)
 {
 	char name[256], text[512];
 
-	snprintf(name, sizeof(name), "etc/iscsi/nodes/" TARGET "/192.0.2.10,3260,%d/%s", tag, iface);
+	snprintf(name, sizeof(name), "etc/iscsi/nodes/" TARGET "/192.0.2.10,3260,%d/%s", tag,
+		 iface);
 	snprintf(text, sizeof(text),
-		 "node.name = " TARGET "\nnode.tpgt = %d\nnode.startup = %s\niface.iscsi_ifacename = %s\n"
+		 "node.name = " TARGET
+		 "\nnode.tpgt = %d\nnode.startup = %s\niface.iscsi_ifacename = %s\n"
 		 "node.session.auth.username = joe\nnode.session.auth.password = %s\n"
 		 "node.conn[0].address = 192.0.2.10\n",
 		 tag, startup, iface, secret);
@@ -504,7 +515,8 @@ static void records_are_found_in_var_lib_iscsi(void **state)
 	put_file(*state, "etc/iscsi/ifaces/iface.example", "# an example\n");
 	put_file(*state, "etc/iscsi/nodes/.empty", "");
 	put_file(*state, "var/lib/iscsi/nodes/" TARGET "/192.0.2.10,3260",
-		 "node.name = " TARGET "\nnode.startup = onboot\nnode.conn[0].address = 192.0.2.10\n");
+		 "node.name = " TARGET
+		 "\nnode.startup = onboot\nnode.conn[0].address = 192.0.2.10\n");
 	assert_has(*state, LOGIN, true);
 }
 
@@ -530,7 +542,8 @@ static void binding_is_imported_only_if_map_uses_it(void **state)
 	assert_has(*state, "name-prefix = \n", true);
 	assert_has(*state, "mpatha", false);
 	put_file(*state, "etc/multipath.conf", "defaults {\nconfig_dir /etc/mine\n}");
-	put_file(*state, "etc/mine/a.conf", "devices {\ndevice {\nvendor A\nuser_friendly_names yes\n}\n}");
+	put_file(*state, "etc/mine/a.conf",
+		 "devices {\ndevice {\nvendor A\nuser_friendly_names yes\n}\n}");
 	assert_has(*state, "name = mpatha\n", true);
 	put_map(*state, "mpatha\n");
 	assert_has(*state, "name = mpatha\n", true);
@@ -632,7 +645,8 @@ static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 static bool is_reported(const struct plan *plan, const char *disk)
 {
 	for (size_t i = 0; i < plan->line_count; i++)
-		if (plan->lines[i].verdict == PLAN_NOT_IMPORTED && strstr(plan->lines[i].what, disk))
+		if (plan->lines[i].verdict == PLAN_NOT_IMPORTED &&
+		    strstr(plan->lines[i].what, disk))
 			return true;
 	return false;
 }
@@ -713,8 +727,9 @@ static void use_discoveryd_is_reported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
-	put_file(*state, "etc/iscsi/send_targets/192.0.2.10,3260/st_config",
-		 "discovery.sendtargets.address = 192.0.2.10\ndiscovery.sendtargets.use_discoveryd = Yes\n");
+	put_file(
+		*state, "etc/iscsi/send_targets/192.0.2.10,3260/st_config",
+		"discovery.sendtargets.address = 192.0.2.10\ndiscovery.sendtargets.use_discoveryd = Yes\n");
 	free(import(*state, &plan));
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "discovery at 192.0.2.10", "use_discoveryd");
 }

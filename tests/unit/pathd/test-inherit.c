@@ -80,11 +80,14 @@ static int tear_down(void **state)
 }
 
 /* A NULL @secret means no CHAP. An empty @boot makes the login persistent. */
-static void add_login(struct instance *instance, uint16_t slot, const char *host, const char *secret, const char *boot)
+static void add_login(struct instance *instance, uint16_t slot, const char *host,
+		      const char *secret, const char *boot)
 {
 	struct store_change puts[] = {
-		{ .kind = STORE_PUT_LOGIN, .login = { .initiator_name = HOST, .target_name = TARGET, .slot = slot } },
-		{ .kind = STORE_PUT_ISID, .isid = { HOST, TARGET, slot, iscsi_isid_make(instance->host_random, slot) } },
+		{ .kind = STORE_PUT_LOGIN,
+		  .login = { .initiator_name = HOST, .target_name = TARGET, .slot = slot } },
+		{ .kind = STORE_PUT_ISID,
+		  .isid = { HOST, TARGET, slot, iscsi_isid_make(instance->host_random, slot) } },
 	};
 	struct store_login *login = &puts[0].login;
 	struct fault fault = { 0 };
@@ -97,7 +100,9 @@ static void add_login(struct instance *instance, uint16_t slot, const char *host
 		login->options.has_auth = true;
 		login->options.credentials.auth = STORE_AUTH_CHAP;
 		assert_int_equal(secret_parse(secret, strlen(secret), 0, &plain, &fault), 0);
-		assert_int_equal(secret_seal(instance->key, &plain, &login->options.credentials.secret, &fault), 0);
+		assert_int_equal(secret_seal(instance->key, &plain,
+					     &login->options.credentials.secret, &fault),
+				 0);
 	}
 	assert_int_equal(store_apply(instance->store, puts, 2, NULL), 0);
 }
@@ -114,7 +119,9 @@ static const char *inherit(struct fixture *fixture)
 	size_t length = 0;
 
 	if (inherit_logins(&(struct inherit_side){ fixture->early.store, fixture->early.key },
-			   &(struct inherit_side){ fixture->successor.store, fixture->successor.key }, BOOT, &fault) < 0)
+			   &(struct inherit_side){ fixture->successor.store,
+						   fixture->successor.key },
+			   BOOT, &fault) < 0)
 		fail_msg("%s", fault.text);
 	store_image_free(&fixture->image);
 	assert_int_equal(store_load(fixture->successor.store, &fixture->image, NULL), 0);
@@ -127,10 +134,15 @@ static const char *inherit(struct fixture *fixture)
 		for (size_t j = 0; j < image->isid_count; j++)
 			if (image->isids[j].slot == login->slot)
 				isid = image->isids[j].isid.bytes;
-		assert_int_equal(secret_unseal(fixture->successor.key, &login->options.credentials.secret, &secret, &fault), 0);
-		length += (size_t)snprintf(text + length, sizeof(text) - length, "%u %s %s %.*s %02x/%u; ", login->slot,
+		assert_int_equal(secret_unseal(fixture->successor.key,
+					       &login->options.credentials.secret, &secret, &fault),
+				 0);
+		length += (size_t)snprintf(text + length, sizeof(text) - length,
+					   "%u %s %s %.*s %02x/%u; ", login->slot,
 					   login->address.host,
-					   login->former ? "former" : *login->boot ? login->boot : "persistent",
+					   login->former  ? "former"
+					   : *login->boot ? login->boot
+							  : "persistent",
 					   secret.length, secret.bytes, isid[3], isid[5]);
 	}
 	return text;
@@ -138,7 +150,8 @@ static const char *inherit(struct fixture *fixture)
 
 static void logins_are_inherited_for_this_boot_with_secret_and_isid(void **state)
 {
-	static const char both[] = "0 10.0.0.1 this boot secretsecret1 ea/0; 1 10.0.0.2 this boot  ea/1; ";
+	static const char both[] =
+		"0 10.0.0.1 this boot secretsecret1 ea/0; 1 10.0.0.2 this boot  ea/1; ";
 	struct fixture *fixture = *state;
 
 	add_login(&fixture->early, 0, "10.0.0.1", "secretsecret1", "");
@@ -174,13 +187,15 @@ static void persistent_login_keeps_slot_and_inherits_isid(void **state)
 	add_login(&fixture->successor, 1, "10.0.0.3", NULL, "");
 	add_login(&fixture->early, 0, "10.0.0.1", NULL, "");
 	add_login(&fixture->early, 1, "10.0.0.2", "secretsecret1", "");
-	assert_string_equal(inherit(fixture), "0 10.0.0.2 persistent secretsecret1 ea/1; "
-					      "1 10.0.0.3 persistent  11/1; 2 10.0.0.1 this boot  ea/0; ");
+	assert_string_equal(inherit(fixture),
+			    "0 10.0.0.2 persistent secretsecret1 ea/1; "
+			    "1 10.0.0.3 persistent  11/1; 2 10.0.0.1 this boot  ea/0; ");
 }
 
 static void different_boot_secret_is_kept_as_fallback(void **state)
 {
-	static const char both[] = "0 10.0.0.1 persistent secretsecret1 ea/0; 0 10.0.0.1 former secretsecret2 ea/0; ";
+	static const char both[] =
+		"0 10.0.0.1 persistent secretsecret1 ea/0; 0 10.0.0.1 former secretsecret2 ea/0; ";
 	struct fixture *fixture = *state;
 
 	add_login(&fixture->successor, 0, "10.0.0.1", "secretsecret1", "");
@@ -211,8 +226,9 @@ static void isids_follow_portals_when_slots_differ(void **state)
 	add_login(&fixture->successor, 1, "10.0.0.2", NULL, "before");
 	add_login(&fixture->early, 0, "10.0.0.2", NULL, "");
 	add_login(&fixture->early, 1, "10.0.0.1", NULL, "");
-	assert_string_equal(inherit(fixture), "0 10.0.0.1 persistent  ea/1; 1 10.0.0.2 before  ea/0; "
-					      "1 10.0.0.2 this boot  ea/0; ");
+	assert_string_equal(inherit(fixture),
+			    "0 10.0.0.1 persistent  ea/1; 1 10.0.0.2 before  ea/0; "
+			    "1 10.0.0.2 this boot  ea/0; ");
 }
 
 int main(void)

@@ -27,27 +27,28 @@
 #include "portal.h"
 
 #define T "iqn.2026-01.org.example:vol0"
-#define SESSION(id, sid, portal, tag, rest)                                                       \
-	"{\"id\":" id ",\"sid\":" sid ",\"transport\":\"iscsi\",\"target\":\"" T                  \
-	"\",\"portal\":\"" portal "\",\"address\":\"" portal "\",\"tag\":" tag                    \
-	",\"nexus\":5,\"logins\":1,\"state\":\"up\",\"from\":\"\",\"device\":\"host7\","          \
+#define SESSION(id, sid, portal, tag, rest)                                              \
+	"{\"id\":" id ",\"sid\":" sid ",\"transport\":\"iscsi\",\"target\":\"" T         \
+	"\",\"portal\":\"" portal "\",\"address\":\"" portal "\",\"tag\":" tag           \
+	",\"nexus\":5,\"logins\":1,\"state\":\"up\",\"from\":\"\",\"device\":\"host7\"," \
 	"\"local\":\"192.0.2.1:40000\",\"initiator\":\"iqn.2026-01.org.example:host1\"" rest "}"
-#define TWO_SESSIONS                                                                              \
-	{                                                                                         \
-		"ListSessions", "{\"parameters\":{\"sessions\":[" SESSION(                        \
-					"0", "3", "192.0.2.10:3260", "1", "") "," SESSION(        \
-					"1", "4", "[2001:db8::5]:3260", "2", "") "]}}"            \
+#define TWO_SESSIONS                                                                           \
+	{                                                                                      \
+		"ListSessions",                                                                \
+			"{\"parameters\":{\"sessions\":[" SESSION(                             \
+				"0", "3", "192.0.2.10:3260", "1",                              \
+				"") "," SESSION("1", "4", "[2001:db8::5]:3260", "2", "") "]}}" \
 	}
-#define NO_SESSIONS                                         \
-	{                                                   \
+#define NO_SESSIONS                                                  \
+	{                                                            \
 		"ListSessions", "{\"parameters\":{\"sessions\":[]}}" \
 	}
-#define KERNEL                                                     \
-	{                                                          \
+#define KERNEL                                                          \
+	{                                                               \
 		"GetVersion", "{\"parameters\":{\"plane\":\"kernel\"}}" \
 	}
-#define RESULT(call, rest)                                                       \
-	{                                                                        \
+#define RESULT(call, rest)                                                         \
+	{                                                                          \
 		call, "{\"parameters\":{\"results\":[{\"what\":\"x\"," rest "}]}}" \
 	}
 #define NODE_LABEL "[iface: default, target: " T ", portal: 192.0.2.10,3260]"
@@ -80,10 +81,9 @@ static const struct row rows[] = {
 	{ "a target has the name that it has for itself, as callers compare bytes",
 	  "",
 	  "-m session",
-	  { { "ListSessions",
-	      "{\"parameters\":{\"sessions\":[" SESSION(
-		      "0", "3", "192.0.2.10:3260", "1",
-		      ",\"spelling\":\"iqn.2026-01.org.example:Vol0\"") "]}}" } },
+	  { { "ListSessions", "{\"parameters\":{\"sessions\":[" SESSION(
+				      "0", "3", "192.0.2.10:3260", "1",
+				      ",\"spelling\":\"iqn.2026-01.org.example:Vol0\"") "]}}" } },
 	  0,
 	  "tcp: [3] 192.0.2.10:3260,1 iqn.2026-01.org.example:Vol0 (non-flash)\n",
 	  "",
@@ -263,13 +263,30 @@ static const struct row rows[] = {
 	  "",
 	  "update requires name and value",
 	  "" },
-	{ "a value may come before its key", NEW, "-m node -T " T " -o update -v manual -n node.session.scan",
-	  {}, 0, "", "", "" },
-	{ "but not without one", NEW, "-m node -T " T " -o update -v manual", {}, 7, "",
-	  "update requires name and value", "" },
-	{ "where a record leads is not changed", NEW,
-	  "-m node -T " T " -o update -n node.conn[0].address -v 192.0.2.11", {}, 7, "",
-	  "It is used to look up the record", "" },
+	{ "a value may come before its key",
+	  NEW,
+	  "-m node -T " T " -o update -v manual -n node.session.scan",
+	  {},
+	  0,
+	  "",
+	  "",
+	  "" },
+	{ "but not without one",
+	  NEW,
+	  "-m node -T " T " -o update -v manual",
+	  {},
+	  7,
+	  "",
+	  "update requires name and value",
+	  "" },
+	{ "where a record leads is not changed",
+	  NEW,
+	  "-m node -T " T " -o update -n node.conn[0].address -v 192.0.2.11",
+	  {},
+	  7,
+	  "",
+	  "It is used to look up the record",
+	  "" },
 	{ "an unknown value",
 	  NEW,
 	  KEY "scan -v never",
@@ -400,10 +417,9 @@ static const struct row rows[] = {
 	{ "discovery, which becomes records",
 	  "",
 	  "-m discovery -t st -p 192.0.2.10",
-	  { { "Discover",
-	      "{\"parameters\":{\"targets\":[{\"what\":\"" T "\",\"ok\":true,\"detail\":"
-	      "\"192.0.2.10:3260,1\"},{\"what\":\"" T "\",\"ok\":true,\"detail\":"
-	      "\"[2001:db8::5]:3260,2\"}]}}" } },
+	  { { "Discover", "{\"parameters\":{\"targets\":[{\"what\":\"" T "\",\"ok\":true,\"detail\":"
+			  "\"192.0.2.10:3260,1\"},{\"what\":\"" T "\",\"ok\":true,\"detail\":"
+			  "\"[2001:db8::5]:3260,2\"}]}}" } },
 	  0,
 	  "192.0.2.10:3260,1 " T "\n[2001:db8::5]:3260,2 " T "\n",
 	  "",
@@ -462,14 +478,7 @@ static const struct row rows[] = {
 	  "Iface: default\n",
 	  "",
 	  "" },
-	{ "no such interface",
-	  "",
-	  "-m iface -I nosuch",
-	  {},
-	  6,
-	  "",
-	  "Could not read iface info",
-	  "" },
+	{ "no such interface", "", "-m iface -I nosuch", {}, 6, "", "Could not read iface info", "" },
 	{ "a login leaves by its interface",
 	  "-m iface -I san1 -o new;-m iface -I san1 -o update -n iface.net_ifacename -v ens1f0;"
 	  "-m node -T " T " -p 192.0.2.10 -I san1 -o new;",
@@ -551,10 +560,13 @@ static void check_scan(const char *which, const char *expected)
 	char dir[] = "/tmp/iscsiadm-test-XXXXXX";
 	const struct fake_reply answers[] = {
 		{ "ListSessions",
-		  "{\"parameters\":{\"sessions\":["
-		  SESSION("0", "3", "192.0.2.10:3260", "1",
-			  ",\"options\":[{\"option\":\"scan\",\"value\":\"wanted\"}]") ","
-		  SESSION("1", "4", "192.0.2.11:3260", "1", "") "]}}" },
+		  "{\"parameters\":{\"sessions\":[" SESSION(
+			  "0", "3", "192.0.2.10:3260", "1",
+			  ",\"options\":[{\"option\":\"scan\",\"value\":\"wanted\"}]") "," SESSION("1",
+												   "4",
+												   "192.0.2.11:3260",
+												   "1",
+												   "") "]}}" },
 		RESULT("Rescan", "\"ok\":true"),
 		{ 0 },
 	};
@@ -709,10 +721,14 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(session_line_matches_callers_patterns);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(errors_map_to_exit_statuses);
-	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(call_times_out_if_listen_backlog_is_full);
-	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(uncompressed_ipv6_address_matches);
+	tests[ARRAY_SIZE(rows)] =
+		(struct CMUnitTest)cmocka_unit_test(session_line_matches_callers_patterns);
+	tests[ARRAY_SIZE(rows) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(errors_map_to_exit_statuses);
+	tests[ARRAY_SIZE(rows) + 2] =
+		(struct CMUnitTest)cmocka_unit_test(call_times_out_if_listen_backlog_is_full);
+	tests[ARRAY_SIZE(rows) + 3] =
+		(struct CMUnitTest)cmocka_unit_test(uncompressed_ipv6_address_matches);
 	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(rescan_finds_all_luns);
 	return cmocka_run_group_tests_name("iscsiadm", tests, NULL, NULL);
 }

@@ -93,7 +93,9 @@ static void commands_wait_until_the_queue_runs(void **state)
 	rig_turn(&rig);
 	rig_assert_log(&rig, "attach 1; ");
 	rig_attached(&rig, 1, 7);
-	rig_assert_log(&rig, "claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
+	rig_assert_log(
+		&rig,
+		"claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
 }
 
 static void command_queued_before_lun_delete_creates_no_disk(void **state)
@@ -112,8 +114,10 @@ static void command_queued_before_lun_delete_creates_no_disk(void **state)
 	assert_true(after.no_new_disk);
 	rig_run(&rig, 20);
 	rig_attached(&rig, 1, 7);
-	rig_assert_log(&rig, "attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
-			"execute 101:5; ");
+	rig_assert_log(
+		&rig,
+		"attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
+		"execute 101:5; ");
 }
 
 static void commands_are_refused_when_the_attach_fails(void **state)
@@ -185,7 +189,7 @@ static void new_sessions_wait_until_login_burst_ends(void **state)
 	rig_assert_log(&rig, "attach 1; attach 2; claim 101; claim 102; ");
 	rig_run(&rig, 300);
 	rig_assert_log(&rig, "limits 101: 30 and 5 s; revive 101; execute 101:5; "
-			"limits 102: 30 and 5 s; revive 102; execute 102:5; ");
+			     "limits 102: 30 and 5 s; revive 102; execute 102:5; ");
 }
 
 static void reconnected_session_does_not_wait_for_login_burst(void **state)
@@ -282,7 +286,9 @@ static void only_luns_with_writes_are_reported_as_unacked(void **state)
 	add_many_disks();
 	rig.disks[RIG_DISKS - 1].writes = true;
 	rig_down(&rig, 1, 1);
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns, PLANE_UNACKED_LUNS_MAX), 1);
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns,
+							   PLANE_UNACKED_LUNS_MAX),
+			 1);
 	assert_int_equal(luns[0], 1000 + RIG_DISKS - 1);
 }
 
@@ -294,7 +300,8 @@ static void unacked_lun_list_is_truncated_at_the_limit(void **state)
 	for (size_t i = RIG_DISKS - MANY_DISKS; i < RIG_DISKS; i++)
 		rig.disks[i].writes = true;
 	rig_down(&rig, 1, 1);
-	assert_true(plane_kernel.session_unacked_luns(rig.plane, 1, luns, PLANE_UNACKED_LUNS_MAX) > PLANE_UNACKED_LUNS_MAX);
+	assert_true(plane_kernel.session_unacked_luns(rig.plane, 1, luns, PLANE_UNACKED_LUNS_MAX) >
+		    PLANE_UNACKED_LUNS_MAX);
 	for (size_t i = 0; i < PLANE_UNACKED_LUNS_MAX; i++)
 		assert_int_equal(luns[i], 1000 + RIG_DISKS - MANY_DISKS + i);
 }
@@ -315,7 +322,8 @@ static void io_hold_is_extended_before_it_expires(void **state)
 	rig_run(&rig, 4499);
 	rig_assert_log(&rig, "fail 1; down 1 lost; ");
 	rig_run(&rig, 1);
-	rig_assert_log(&rig, "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
+	rig_assert_log(&rig,
+		       "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
 }
 
 static void slow_ordered_read_throttles_other_paths(void **state)
@@ -739,7 +747,8 @@ static void session_is_not_polled_while_its_io_is_held(void **state)
 	/* Another program destroys the session, including the held I/O. */
 	rig.sessions_events->gone(rig.owner, 1);
 	rig_run(&rig, 20);
-	assert_int_equal(plane_kernel.session_stats(rig.plane, 1, &(struct plane_session_stats){ 0 }),
+	assert_int_equal(plane_kernel.session_stats(rig.plane, 1,
+						    &(struct plane_session_stats){ 0 }),
 			 false);
 }
 
@@ -805,7 +814,8 @@ static void map_is_reported_gone_when_removal_completes(void **state)
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig_assert_log(&rig, "");
 	rig.maps_events->removed(rig.owner, 1);
-	rig_assert_log(&rig, "end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
+	rig_assert_log(
+		&rig, "end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
 }
 
 static void failed_map_removal_republishes_the_table(void **state)
@@ -840,7 +850,9 @@ static void map_events_and_queries_are_forwarded(void **state)
 	rig.maps_events->users(rig.owner, 1, 4);
 	rig.maps_events->trouble(rig.owner, 1, &fault);
 	rig.maps_events->shared(rig.owner, 1, &fault);
-	rig_assert_log(&rig, "starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
+	rig_assert_log(
+		&rig,
+		"starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
 	rig.maps_events->vanished(rig.owner, 1);
 	rig_assert_log(&rig, "vanished 1; ");
 	plane_kernel.map_expect(rig.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
@@ -905,9 +917,11 @@ static int set_up_found(void **state)
 	memset(&rig, 0, sizeof(rig));
 	completions = 0;
 	rig_start(&rig, true);
-	rig.found[0] = (struct plane_found){ .key = 1, .kind = PLANE_FOUND_ISCSI, .ours = true,
-					     .running = true, .name = "first" };
-	rig.found[1] = (struct plane_found){ .key = 2, .kind = PLANE_FOUND_ISCSI, .name = "second" };
+	rig.found[0] = (struct plane_found){
+		.key = 1, .kind = PLANE_FOUND_ISCSI, .ours = true, .running = true, .name = "first"
+	};
+	rig.found[1] =
+		(struct plane_found){ .key = 2, .kind = PLANE_FOUND_ISCSI, .name = "second" };
 	rig.found_count = 2;
 	rig.target = (struct disk_target){ .port.host = 1, .transport = "fc", .name = "third" };
 	rig.has_target = true;
@@ -983,7 +997,8 @@ static void adopted_disconnected_session_keeps_its_disks(void **state)
 	rig_attach(&rig, 1, 2);
 	rig_attached(&rig, 1, 2);
 	rig_turn(&rig);
-	rig_assert_log(&rig, "attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
+	rig_assert_log(&rig,
+		       "attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
 }
 
 /* Writes that dm-multipath has queued or failed are not counted as in flight. */
@@ -1056,7 +1071,9 @@ static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 	rig_assert_log(&rig, "mark naa.6001; show 77; hold 1 for 6 s; ");
 	plane_kernel.map_remove(rig.plane, 1, false);
 	rig.maps_events->removed(rig.owner, 1);
-	rig_assert_log(&rig, "remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
+	rig_assert_log(
+		&rig,
+		"remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
 }
 
 /* The foreign disk was claimed individually when it appeared, and the map has no paths left. */
@@ -1127,7 +1144,9 @@ static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
 	rig.log[0] = '\0';
 	publish(1, 1);
 	plane_kernel.map_refresh_clients(rig.plane, 1);
-	rig_assert_log(&rig, "table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
+	rig_assert_log(
+		&rig,
+		"table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
 	config.shared = true;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), 0);
 	rig_assert_log(&rig, "table 1: A; unmark naa.6001; show 77; ");
@@ -1329,7 +1348,8 @@ static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
 	adopt_with_map(1, 16);
 	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
 	assert_non_null(strstr(rig.log, "adopt 1 of 2;"));
-	assert_string_equal(strstr(rig.log, "hold"), "hold 1 for 120 s; hold what 1 lost for 120 s; ");
+	assert_string_equal(strstr(rig.log, "hold"),
+			    "hold 1 for 120 s; hold what 1 lost for 120 s; ");
 }
 
 static void old_writes_are_ignored_if_the_adopted_timeout_is_short(void **state)

@@ -111,7 +111,8 @@ static void stalled_reader_drops_lines_without_blocking(void **state)
 	assert_in_range(count_lines(before, "pathd: one of many\n"), 10, LINES - 1);
 	assert_int_equal(sscanf(after, "pathd: %u lines were lost here", &lost), 1);
 	assert_int_equal(lost + count_lines(before, "one of many"), LINES);
-	assert_non_null(strstr(after, "them\npathd: somebody reads again\npathd: and all is well\n"));
+	assert_non_null(
+		strstr(after, "them\npathd: somebody reads again\npathd: and all is well\n"));
 }
 
 static int contended_fd = -1; /* a pipe that poll() fills, to simulate a competing writer */
@@ -189,7 +190,8 @@ static void control_characters_are_replaced(void **state)
 
 	assert_int_equal(open_socket(ends), 0);
 	redirect(ends[1]);
-	log_line(LOG_LEVEL_INFO, "target says '%s'", "a\nb\x1b[2J\x7f\xc2\x9b\xe2\x80\xae\xff caf\xc3\xa9");
+	log_line(LOG_LEVEL_INFO, "target says '%s'",
+		 "a\nb\x1b[2J\x7f\xc2\x9b\xe2\x80\xae\xff caf\xc3\xa9");
 	text = read_all(ends[0]);
 	restore();
 	close(ends[0]);
@@ -275,7 +277,8 @@ int main(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(sinks); i++)
 		tests[i] = (struct CMUnitTest){ .name = sinks[i].name,
-						.test_func = stalled_reader_drops_lines_without_blocking,
+						.test_func =
+							stalled_reader_drops_lines_without_blocking,
 						.initial_state = (void *)&sinks[i] };
 	tests[ARRAY_SIZE(sinks)] = (struct CMUnitTest)cmocka_unit_test(regular_file_gets_all_lines);
 	tests[ARRAY_SIZE(sinks) + 1] =

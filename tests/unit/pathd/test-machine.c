@@ -48,10 +48,21 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "a machine is the same each time", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2X", "a", STATE_DIR }, false },
-	{ "another has another number", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2Y", "a", STATE_DIR }, true },
-	{ "containers on one have names", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2X", "b", STATE_DIR }, true },
-	{ "daemons beside each other have folders", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2X", "a", "/srv" },
+	{ "a machine is the same each time",
+	  { UUID, "PF2X", "a", STATE_DIR },
+	  { UUID, "PF2X", "a", STATE_DIR },
+	  false },
+	{ "another has another number",
+	  { UUID, "PF2X", "a", STATE_DIR },
+	  { UUID, "PF2Y", "a", STATE_DIR },
+	  true },
+	{ "containers on one have names",
+	  { UUID, "PF2X", "a", STATE_DIR },
+	  { UUID, "PF2X", "b", STATE_DIR },
+	  true },
+	{ "daemons beside each other have folders",
+	  { UUID, "PF2X", "a", STATE_DIR },
+	  { UUID, "PF2X", "a", "/srv" },
 	  true },
 };
 
@@ -71,8 +82,12 @@ static void check_row(void **state)
 static void placeholder_dmi_values_are_ignored(void **state)
 {
 	static const char *const defaults[] = {
-		"", "00000000-0000-0000-0000-000000000000", "FFFFFFFF-FFFF-FFFF-FFFF-FFFFFFFFFFFF",
-		"To be filled by O.E.M.", "Not Specified", "03000200-0400-0500-0006-000700080009",
+		"",
+		"00000000-0000-0000-0000-000000000000",
+		"FFFFFFFF-FFFF-FFFF-FFFF-FFFFFFFFFFFF",
+		"To be filled by O.E.M.",
+		"Not Specified",
+		"03000200-0400-0500-0006-000700080009",
 	};
 	struct machine machine;
 

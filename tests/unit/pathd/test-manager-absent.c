@@ -80,7 +80,8 @@ static void portal_down_at_start_is_reported_as_missing_path(void **state)
 	rig->portals[2].refusals = 0;
 	while (rig->portals[2].refusals < 3)
 		rig_run(rig, NULL);
-	assert_int_equal(unhealthy_map(rig).map.loss.since_us, since_us); /* not reset by each attempt */
+	assert_int_equal(unhealthy_map(rig).map.loss.since_us,
+			 since_us); /* not reset by each attempt */
 	rig->portals[2].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_all_paths);
 }
@@ -205,7 +206,8 @@ static void early_boot_instance_cannot_list_bound_volumes(void **state)
 	assert_null(manager_describe_volumes(rig->manager, NULL, &fault));
 	assert_int_equal(fault.cause, CAUSE_EARLY_DAEMON);
 	assert_int_equal(manager_bind(rig->manager, NULL, true, NULL, &fault), -EAGAIN);
-	assert_string_equal(rig_json_field(manager_describe_volumes(rig->manager, "data", &fault), "/0/state"),
+	assert_string_equal(rig_json_field(manager_describe_volumes(rig->manager, "data", &fault),
+					   "/0/state"),
 			    "missing");
 }
 

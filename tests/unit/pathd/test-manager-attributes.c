@@ -44,7 +44,8 @@ static void assert_only_path_2_is_out(struct rig *rig)
 	assert_int_equal(status_of(rig).paths_usable, 1);
 	assert_string_equal(rig_map_field(rig, "paths_usable"), "1");
 	assert_string_equal(rig_map_field(rig, "state"), "degraded");
-	assert_string_equal(rig_json_field(manager_describe_paths(rig->manager, NULL, 2), "/0/usable"),
+	assert_string_equal(rig_json_field(manager_describe_paths(rig->manager, NULL, 2),
+					   "/0/usable"),
 			    "false");
 	assert_int_equal(events_named(rig, "path-mismatch"), 1);
 }
@@ -62,8 +63,9 @@ static void set_alua_states(struct rig *rig, uint8_t first, uint8_t second)
 
 	rig->alua_states[1] = first;
 	rig->alua_states[2] = second;
-	rig->events->path_io_result(rig->manager, map->id, map->paths[0].path_id, map->paths[0].nexus,
-				  dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, 0x2a, 0x06));
+	rig->events->path_io_result(rig->manager, map->id, map->paths[0].path_id,
+				    map->paths[0].nexus,
+				    dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, 0x2a, 0x06));
 }
 
 /* ---- write cache and FUA ---- */

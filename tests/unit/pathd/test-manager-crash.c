@@ -366,7 +366,8 @@ static void lun_appearing_during_drain_opens_after_timeout(void **state)
 	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, &persistent);
 	crash_and_present_lun_late(rig, &rig->units[1]);
-	begun_us = now_us(rig); /* the wait starts when the LUN is found to be missing from the drain */
+	begun_us = now_us(
+		rig); /* the wait starts when the LUN is found to be missing from the drain */
 	rig_run(rig, second_map_is_open);
 	assert_timeout_expired(rig, begun_us);
 }
@@ -402,7 +403,8 @@ static void drain_of_replaced_lun_does_not_open_the_old_map(void **state)
 	struct rig *rig = *state;
 	uint64_t begun_us;
 
-	rig->units[0].blocks = rig->units[1].blocks = 2048; /* second_map_is_open() looks for that size */
+	rig->units[0].blocks = rig->units[1].blocks =
+		2048; /* second_map_is_open() looks for that size */
 	rig_log_in(rig, &persistent);
 	rig->units[RIG_LUNS - 1] = (struct rig_lun){ .naa = 7, .blocks = 4096 };
 	rig->other_unit = 1U << 1;
@@ -422,10 +424,14 @@ static void log_in_as(struct rig *rig, unsigned int portal, const char *initiato
 	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, 1, NULL, &reply, NULL), 0);
+	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, 1, NULL, &reply,
+					    NULL),
+			 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, portals, 1, &options, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, portals, 1, &options, &reply,
+				       NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 }
@@ -687,8 +693,9 @@ static void orphaned_nexus_record_delays_only_one_start(void **state)
 
 	rig_log_in(rig, &persistent);
 	rig->config->session.reinstate_timeout_ms = 300;
-	rig_restart_changed(rig, "INSERT INTO open_nexuses (initiator_name, target_name, slot) VALUES "
-				 "('iqn.2026-01.org.example:old', '" RIG_TARGET "', 0)");
+	rig_restart_changed(rig,
+			    "INSERT INTO open_nexuses (initiator_name, target_name, slot) VALUES "
+			    "('iqn.2026-01.org.example:old', '" RIG_TARGET "', 0)");
 	rig_run(rig, is_open);
 	rig_run(rig, NULL);
 	rig->config->session.reinstate_timeout_ms = 60000;

@@ -283,7 +283,8 @@ static struct rig *log_in_to_many(void **state)
 	struct rig *rig = *state;
 
 	for (uint8_t lun = 0; lun < RIG_LUNS; lun++)
-		rig->units[lun] = (struct rig_lun){ .present = true, .naa = lun + 1, .blocks = 4096 };
+		rig->units[lun] =
+			(struct rig_lun){ .present = true, .naa = lun + 1, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_all_maps);
 	rig->max_batch_commands = 0;
@@ -296,7 +297,8 @@ static void concurrent_checks_per_session_are_limited(void **state)
 
 	rig_report_lun_change(rig, 1);
 	rig_run(rig, all_luns_revalidated);
-	assert_in_range(rig->max_batch_commands, CHECK_SLOTS, CHECK_SLOTS * CHECK_COMMANDS + 2); /* plus REPORT LUNS */
+	assert_in_range(rig->max_batch_commands, CHECK_SLOTS,
+			CHECK_SLOTS * CHECK_COMMANDS + 2); /* plus REPORT LUNS */
 	assert_true(has_all_maps(rig));
 }
 
@@ -344,7 +346,8 @@ static void slow_responses_temporarily_reduce_check_slots(void **state)
 	rig_run(rig, sent_full_batch);
 	rig->max_batch_commands = 0;
 	rig_run(rig, has_sent_any);
-	assert_in_range(rig->max_batch_commands, SLOW_CHECK_SLOTS * CHECK_COMMANDS, SLOW_CHECK_SLOTS * CHECK_COMMANDS + 2);
+	assert_in_range(rig->max_batch_commands, SLOW_CHECK_SLOTS * CHECK_COMMANDS,
+			SLOW_CHECK_SLOTS * CHECK_COMMANDS + 2);
 	rig_run(rig, all_luns_revalidated);
 	rig_report_lun_change(rig, 1);
 	rig_run(rig, all_luns_revalidated);

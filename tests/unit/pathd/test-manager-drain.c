@@ -246,7 +246,10 @@ static void a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits(void **s
 	until_us = now_us(rig) + 1999000;
 	rig_run(rig, all_sessions_are_up);
 	rig->units[0].present = true;
-	assert_int_equal(manager_rescan(rig->manager, &(struct manager_session_selector){ .all = true }, NULL, NULL), 0);
+	assert_int_equal(manager_rescan(rig->manager,
+					&(struct manager_session_selector){ .all = true }, NULL,
+					NULL),
+			 0);
 	rig_run(rig, has_path);
 	assert_true(has_waited(rig));
 }
@@ -288,7 +291,10 @@ static int set_up_kernel(void **state)
 	return 0;
 }
 
-#define KERNEL_ROW(function) { #function " (kernel)", function, set_up_kernel, tear_down, NULL }
+#define KERNEL_ROW(function)                                                    \
+	{                                                                       \
+#function " (kernel)", function, set_up_kernel, tear_down, NULL \
+	}
 #define BOTH_ROWS(function) ROW(function), KERNEL_ROW(function)
 
 int main(void)

@@ -84,7 +84,8 @@ static void fence_runs_concurrently_after_winning_arbiter(void **state)
 	uint32_t peers[3];
 
 	share_three_luns(peers);
-	strcpy(reserve->rig->config->reservation.arbiter, reservation_field(name_of(0), "/0/identity"));
+	strcpy(reserve->rig->config->reservation.arbiter,
+	       reservation_field(name_of(0), "/0/identity"));
 	preempt_first_key(&answer);
 	assert_int_equal(reserve->preempted[0], 0);
 	rig_run(reserve->rig, two_are_held);
@@ -245,8 +246,9 @@ static void fence_record_survives_a_restart(void **state)
 	assert_null(manager_describe_fences(reserve->rig->manager, "nothing"));
 	assert_true(rig_check_interface("ListFences", 0,
 					manager_describe_fences(reserve->rig->manager, NULL)) > 0);
-	assert_string_equal(rig_json_field(manager_describe_fences(reserve->rig->manager, name_of(1)),
-				     "/0/before/keys/1/whose"),
+	assert_string_equal(rig_json_field(manager_describe_fences(reserve->rig->manager,
+								   name_of(1)),
+					   "/0/before/keys/1/whose"),
 			    "node 2");
 }
 
@@ -341,7 +343,7 @@ static void fence_fails_on_lun_preempted_before_reboot(void **state)
 
 	share_three_luns(peers);
 	sim_lun_pr_out(&reserve->units[2], peers[2], SCSI_PR_PREEMPT_AND_ABORT,
-			reserve->units[2].type, rig_node_key(2), rig_node_key(1));
+		       reserve->units[2].type, rig_node_key(2), rig_node_key(1));
 	rig_run(reserve->rig, is_blocked_somewhere);
 	rig_restart_changed(reserve->rig, "UPDATE reservations SET boot = 'the one before'");
 	log_in_again();
@@ -370,12 +372,13 @@ static void fenced_node_does_not_rejoin_lun_that_lost_keys(void **state)
 	config->check_interval_ms = 100;
 	share_three_luns(peers);
 	sim_lun_pr_out(&reserve->units[0], peers[0], SCSI_PR_PREEMPT_AND_ABORT,
-			reserve->units[0].type, rig_node_key(2), rig_node_key(1));
+		       reserve->units[0].type, rig_node_key(2), rig_node_key(1));
 	drop_registrations(2);
 	rig_run(reserve->rig, is_blocked_somewhere);
 	run_event_loop_ms(1000);
 	assert_int_equal(registrations(2, 1), 0);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_UNFENCE }, &answer);
+	run_reservation_request(
+		&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_UNFENCE }, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(registrations(2, 1), 4);
 	drop_registrations(2);
@@ -388,7 +391,8 @@ static void unregistered_node_cannot_fence(void **state)
 	uint32_t peers[3];
 
 	share_three_luns(peers);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE }, &answer);
+	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
+				&answer);
 	assert_int_equal(answer.code, 0);
 	fence_node_two(&answer);
 	assert_int_equal(answer.code, -ENOKEY);
@@ -400,8 +404,8 @@ static void unregistered_node_cannot_fence(void **state)
 static void forced_request_for_all_maps_skips_other_clusters(void **state)
 {
 	static const enum dsm_reservation_op verbs[] = { DSM_RESERVATION_JOIN,
-							   DSM_RESERVATION_UNFENCE,
-							   DSM_RESERVATION_CLEAR };
+							 DSM_RESERVATION_UNFENCE,
+							 DSM_RESERVATION_CLEAR };
 	struct rig_command_result answer;
 	uint32_t peers[3];
 
@@ -411,8 +415,9 @@ static void forced_request_for_all_maps_skips_other_clusters(void **state)
 	rig_peer(reserve, 0, FOREIGN_KEY); /* on a LUN where this node is registered */
 	run_event_loop_ms(200);
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
-		run_reservation_request(&(struct dsm_reservation_request){ .verb = verbs[i], .force = true },
-			   &answer);
+		run_reservation_request(&(struct dsm_reservation_request){ .verb = verbs[i],
+									   .force = true },
+					&answer);
 		assert_int_equal(answer.code, -EBUSY);
 		assert_true(has_event_text("by the test: failed: others have keys there"));
 		assert_int_equal(answer.failed_parts, 1);
@@ -432,9 +437,11 @@ static void foreign_lun_fails_verify_but_not_unfence(void **state)
 	rig_peer(reserve, 3, FOREIGN_KEY);
 	reserve->rig->units[3] = (struct rig_lun){ .present = true, .naa = 4, .blocks = 2048 };
 	share_three_luns(peers);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_UNFENCE }, &answer);
+	run_reservation_request(
+		&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_UNFENCE }, &answer);
 	assert_int_equal(answer.code, 0);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY }, &answer);
+	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY },
+				&answer);
 	assert_int_equal(answer.code, -EKEYREJECTED);
 }
 
@@ -455,8 +462,8 @@ static void fence_fails_while_a_target_was_never_reached(void **state)
 
 	share_three_luns(peers);
 	rig->portals[3].behavior = RIG_REFUSES;
-	assert_int_equal(manager_target_add(rig->manager, "iqn.2026-01.org.example:away", &portal, 1,
-					    NULL, &reply, NULL),
+	assert_int_equal(manager_target_add(rig->manager, "iqn.2026-01.org.example:away", &portal,
+					    1, NULL, &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
@@ -482,7 +489,7 @@ static void fence_stops_after_losing_the_race_on_first_lun(void **state)
 
 	share_three_luns(peers);
 	sim_lun_pr_out(&reserve->units[2], peers[2], SCSI_PR_PREEMPT_AND_ABORT,
-			reserve->units[2].type, rig_node_key(2), rig_node_key(1));
+		       reserve->units[2].type, rig_node_key(2), rig_node_key(1));
 	run_reservation_request(&fence, &answer);
 	assert_true(answer.code == -EKEYREVOKED || answer.code == -ENOKEY);
 	assert_int_equal(answer.parts, 1);

@@ -33,7 +33,8 @@ int xfrm_find(const union resolve_address *source, const union resolve_address *
 	return 0;
 }
 
-int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out, struct fault *fault)
+int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out,
+		     struct fault *fault)
 {
 	return -ENOSYS;
 }
@@ -58,7 +59,8 @@ static int add(struct rig *rig, unsigned int portal, bool force)
 	struct fault fault = { 0 };
 	char name[32];
 
-	if (manager_ipsec_add(rig->manager, rig_portal_name(rig, portal, name), NULL, force, &reply, &fault) < 0)
+	if (manager_ipsec_add(rig->manager, rig_portal_name(rig, portal, name), NULL, force, &reply,
+			      &fault) < 0)
 		return fault.code;
 	rig_wait(rig, &answer);
 	return answer.code;
@@ -110,7 +112,8 @@ static struct rig *start(void **state)
 
 static bool is_up_with_ipsec(struct rig *rig)
 {
-	return status_of(rig).sessions_up == 1 && strcmp(rig_session_field(rig, 1, "ipsec"), "true") == 0;
+	return status_of(rig).sessions_up == 1 &&
+	       strcmp(rig_session_field(rig, 1, "ipsec"), "true") == 0;
 }
 
 static void adopted_iscsid_session_reconnects_with_ipsec(void **state)
@@ -161,7 +164,9 @@ static void on_lookup_done(struct pool_job *job)
 /* The rig's pool has a single thread for name lookups. */
 static void hanging_name_lookup_does_not_block_ipsec_login(void **state)
 {
-	static struct pool_job job = { .run = run_hanging_lookup, .done = on_lookup_done, .lane = POOL_QUEUE_ANY };
+	static struct pool_job job = { .run = run_hanging_lookup,
+				       .done = on_lookup_done,
+				       .lane = POOL_QUEUE_ANY };
 	struct rig *rig = start(state);
 
 	rig->portals_listed = 1;

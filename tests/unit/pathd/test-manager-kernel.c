@@ -98,7 +98,8 @@ static void additional_login_waits_until_map_is_ready(void **state)
 
 	rig_log_in(rig, NULL);
 	rig->kernel.has_no_nodes = true;
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &more, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &more, &reply, NULL),
+			 0);
 	rig_run(rig, waits_for_device_node);
 	assert_false(answer.done);
 	rig->kernel.has_no_nodes = false;
@@ -144,8 +145,9 @@ static void login_and_rename_do_not_wait_for_other_maps(void **state)
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.parts, 4);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_rename(rig->manager, rig_map_by_id(rig, rig->kernel.has_node)->name,
-					    "data", &reply, NULL),
+	assert_int_equal(manager_map_rename(rig->manager,
+					    rig_map_by_id(rig, rig->kernel.has_node)->name, "data",
+					    &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.parts, 0);
@@ -464,7 +466,8 @@ static void map_keeps_queueing_while_a_session_reconnects(void **state)
 	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	for (uint32_t id = 2; id <= RIG_PORTALS; id++) {
-		const struct manager_session_selector which = { .has_session = true, .session_id = id };
+		const struct manager_session_selector which = { .has_session = true,
+								.session_id = id };
 		const struct manager_reply reply = rig_reply(&answer);
 
 		assert_int_equal(manager_logout(rig->manager, &which, true, &reply, NULL), 0);
@@ -584,7 +587,10 @@ static void logout_all_keeps_session_with_disk_in_use(void **state)
 
 	rig_log_in(rig, NULL);
 	rig->kernel.held_session = 2;
-	assert_int_equal(manager_logout(rig->manager, &(struct manager_session_selector){ .all = true }, false, &reply, NULL), 0);
+	assert_int_equal(manager_logout(rig->manager,
+					&(struct manager_session_selector){ .all = true }, false,
+					&reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.failed_parts, 1);
 	assert_int_equal(status_of(rig).sessions, 1);
@@ -600,7 +606,8 @@ static void directly_used_disk_is_not_a_remaining_path(void **state)
 	rig_log_in(rig, NULL);
 	rig->kernel.users = 1;
 	rig->kernel.held_session = 2;
-	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ .code = -EBUSY });
+	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id,
+				&(struct fault){ .code = -EBUSY });
 	const struct manager_session_selector first = { .has_session = true, .session_id = 1 };
 	const struct manager_reply reply = rig_reply(&answer);
 
@@ -618,7 +625,7 @@ static void the_manager_closes_while_a_logout_waits(void **state)
 	rig->kernel.users = 1;
 	assert_int_equal(manager_logout(rig->manager, &which, false, NULL, NULL), 0);
 	rig_restart(rig);
-	rig_run(rig, has_four_up); /* the logout was dropped */
+	rig_run(rig, has_four_up);                      /* the logout was dropped */
 	assert_int_equal(rig->kernel.expected_maps, 1); /* announced before it is published */
 	assert_int_equal(rig->kernel.expected_timeout_ms, 900000);
 }
@@ -669,7 +676,8 @@ static void note_refusal(void *owner, const struct manager_map_view *view)
 
 static void map_that_fails_to_load_is_not_ok(void **state)
 {
-	const struct fault busy = { .code = -EBUSY, .text = "sdb is mounted at /mnt, and shows the same unit" };
+	const struct fault busy = { .code = -EBUSY,
+				    .text = "sdb is mounted at /mnt, and shows the same unit" };
 	struct rig *rig = *state;
 	char reported[160] = "";
 
@@ -701,7 +709,7 @@ static void status_reports_second_user_while_it_exists(void **state)
 	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
 	manager_visit_refusals(rig->manager, 9, note_reason, reported);
 	assert_string_equal(reported, "its unit has another user, which destroys data: "
-				  "sdb is mounted at /mnt");
+				      "sdb is mounted at /mnt");
 	assert_int_equal(events_about(rig, "map", "allow-second-user = yes"), 1);
 	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ 0 });
 	reported[0] = '\0';
@@ -719,7 +727,8 @@ static void allowed_second_user_is_reported_as_unusable_path(void **state)
 	rig_log_in(rig, NULL);
 	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
 	manager_visit_refusals(rig->manager, 9, note_reason, reported);
-	assert_string_equal(reported, "it cannot fail over to one of its paths: sdb is mounted at /mnt");
+	assert_string_equal(reported,
+			    "it cannot fail over to one of its paths: sdb is mounted at /mnt");
 }
 
 static void find_multipathd(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
@@ -762,7 +771,8 @@ static void descriptions_include_kernel_device_names(void **state)
 	assert_string_equal(rig_session_field(rig, 1, "transport"), "iscsi");
 	assert_string_equal(rig_session_field(rig, 1, "device"), "host3");
 	assert_string_equal(rig_session_field(rig, 1, "sid"), "41");
-	assert_string_equal(rig_json_field(manager_describe_paths(rig->manager, NULL, 1), "/0/device"),
+	assert_string_equal(rig_json_field(manager_describe_paths(rig->manager, NULL, 1),
+					   "/0/device"),
 			    "sdb0");
 	assert_string_equal(rig_map_field(rig, "device"), "dm-1");
 	assert_string_equal(rig_map_field(rig, "node"), "/dev/mapper/mpath0");
@@ -915,7 +925,8 @@ static void restarted_probe_reports_no_wwid_mismatch(void **state)
 	rig->sessions[1].attention_due = true;
 	rig->units[0].attention_asc = 0x3f;
 	rig->units[0].attention_ascq = 0x05;
-	snprintf(rig->kernel.udev_identity, sizeof(rig->kernel.udev_identity), "360253850%022d01", 0);
+	snprintf(rig->kernel.udev_identity, sizeof(rig->kernel.udev_identity), "360253850%022d01",
+		 0);
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_one_up);
 	assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 0);
@@ -1095,7 +1106,8 @@ static void login_sets_credentials_of_adopted_session(void **state)
 	*state = rig;
 	rig->portals[0].user = "joe";
 	rig_run(rig, is_adopted);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(status_of(rig).sessions, 1);

@@ -19,7 +19,7 @@
 
 #define LUN(number) (1U << (number))
 
-static char wwid[128]; /* of LUN 0 */
+static char wwid[128];   /* of LUN 0 */
 static const char *line; /* initial text after the WWID in the file; NULL: no file */
 static bool early;
 static unsigned int ports;
@@ -99,7 +99,8 @@ static void directly_used_lun_is_not_recorded(void **state)
 	struct rig *rig = start(state, 2, NULL, false);
 
 	rig->kernel.has_no_maps = true;
-	rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ .code = -EBUSY });
+	rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id,
+				    &(struct fault){ .code = -EBUSY });
 	assert_string_equal(recorded_entry(rig), "none");
 }
 
@@ -146,7 +147,8 @@ static void ipsec_is_refused_for_portals_of_a_system_map(void **state)
 
 	rig_log_in(rig, NULL);
 	strcpy(rig->system_maps.wwids[rig->system_maps.count++], wwid);
-	assert_int_equal(manager_ipsec_add(rig->manager, rig_portal_name(rig, 1, portal), NULL, true, NULL, &fault),
+	assert_int_equal(manager_ipsec_add(rig->manager, rig_portal_name(rig, 1, portal), NULL,
+					   true, NULL, &fault),
 			 -EINVAL);
 	assert_non_null(strstr(fault.text, "the system itself is on map mpath0"));
 }
@@ -194,7 +196,8 @@ static void early_boot_instance_refuses_isns(void **state)
 {
 	struct rig *rig = start(state, 0, NULL, true);
 
-	assert_int_equal(manager_isns_add(rig->manager, "127.0.0.1", NULL, true, NULL, NULL), -EPERM);
+	assert_int_equal(manager_isns_add(rig->manager, "127.0.0.1", NULL, true, NULL, NULL),
+			 -EPERM);
 }
 
 static void early_boot_instance_refuses_ipsec(void **state)
@@ -202,7 +205,8 @@ static void early_boot_instance_refuses_ipsec(void **state)
 	struct rig *rig = start(state, 0, NULL, true);
 	struct fault fault = { 0 };
 
-	assert_int_equal(manager_ipsec_add(rig->manager, "192.0.2.10", NULL, false, NULL, &fault), -EAGAIN);
+	assert_int_equal(manager_ipsec_add(rig->manager, "192.0.2.10", NULL, false, NULL, &fault),
+			 -EAGAIN);
 }
 
 int main(void)

@@ -105,7 +105,8 @@ static void new_options_of_a_persistent_login_are_stored(void **state)
 		rig_restart(rig);
 		rig_run(rig, has_four_up);
 		/* A login after a logout gets new session ids. */
-		assert_int_equal(rig->sessions[timeout_ms == 1000 ? 1 : 5].path_timeout_ms, timeout_ms);
+		assert_int_equal(rig->sessions[timeout_ms == 1000 ? 1 : 5].path_timeout_ms,
+				 timeout_ms);
 		log_out(rig);
 	}
 }
@@ -405,7 +406,9 @@ static void configured_login_keeps_its_file_after_node_rename(void **state)
 		rig_run(rig, has_four_up);
 	}
 	rig_restart(rig);
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, NULL, &fault), -EPERM);
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, NULL,
+						   &fault),
+			 -EPERM);
 	assert_non_null(strstr(fault.text, "storage.conf"));
 }
 
@@ -422,7 +425,7 @@ static void login_uses_target_name_case_from_discovery(void **state)
 	const struct manager_login_options persistent = { .persistent = true };
 
 	rig->spelling = "iqn.2026-01.org.example:Rig";
-	rig_log_in(rig, &persistent); /* uses the normalized name */
+	rig_log_in(rig, &persistent);           /* uses the normalized name */
 	rig->portals[0].behavior = RIG_REFUSES; /* rediscovery fails */
 	rig_restart(rig);
 	rig_run(rig, has_three_up);
@@ -461,8 +464,8 @@ static void discovery_without_chap_accepts_portal_credentials(void **state)
 	char text[32];
 
 	rig->portals[0].open_discovery = true;
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), &chap, &reply,
-					    NULL),
+	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), &chap,
+					    &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
@@ -477,8 +480,8 @@ static void add_portal(struct rig *rig, const char *user)
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), &options, &reply,
-					    NULL),
+	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), &options,
+					    &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
@@ -542,13 +545,16 @@ static void reboot_restores_only_persistent_logins(void **state)
 	struct manager_reply reply = rig_reply(&answer);
 
 	rig_log_in(rig, NULL);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &persistent, &reply, NULL),
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &persistent, &reply,
+				       NULL),
 			 0);
 	rig_wait(rig, &answer);
 	reboot(rig);
 	assert_int_equal(status_of(rig).sessions, 1);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, &reply, NULL), 0);
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, &reply,
+						   NULL),
+			 0);
 	rig_wait(rig, &answer);
 	rig_restart(rig);
 	assert_int_equal(status_of(rig).sessions, 1);
@@ -577,8 +583,8 @@ int main(void)
 		ROW(stored_login_works_after_target_secret_is_removed),
 		ROW(renamed_node_falls_back_to_old_name_if_rejected),
 		ROW(renamed_node_falls_back_if_new_name_sees_no_luns),
-		cmocka_unit_test_setup_teardown(kernel_session_falls_back_to_the_old_name, set_up_kernel,
-						tear_down),
+		cmocka_unit_test_setup_teardown(kernel_session_falls_back_to_the_old_name,
+						set_up_kernel, tear_down),
 		ROW(configured_login_keeps_its_file_after_node_rename),
 		ROW(login_uses_target_name_case_from_discovery),
 		ROW(login_without_discovery_keeps_callers_name_case),

@@ -39,7 +39,8 @@ static void lost_session_reconnects_with_new_nexus_number(void **state)
 	for (unsigned int i = 1; i < RIG_PORTALS; i++)
 		rig->portals[i].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, map_has_three_paths); /* the path leaves the table before it is enabled again */
+	rig_run(rig,
+		map_has_three_paths); /* the path leaves the table before it is enabled again */
 	rig_run(rig, has_four_up);
 	assert_true(rig->sessions[1].nexus > nexus);
 	rig_run(rig, session_one_is_drained);
@@ -136,7 +137,8 @@ static void set_no_path(struct rig *rig, const struct manager_map_options *optio
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
-	assert_int_equal(manager_map_set(rig->manager, rig_map(rig, NULL)->name, options, &reply, NULL),
+	assert_int_equal(manager_map_set(rig->manager, rig_map(rig, NULL)->name, options, &reply,
+					 NULL),
 			 0);
 	rig_wait(rig, &answer);
 	rig_run(rig, NULL);
@@ -268,7 +270,8 @@ static void drain_does_not_time_out_waiting_for_login_slot(void **state)
 	rig->config->session.login_concurrency = 1;
 	manager_reconfigure(rig->manager, rig->config);
 	rig->portals[3].behavior = RIG_PORTAL_UNRESPONSIVE;
-	assert_int_equal(manager_target_add(rig->manager, other, portals, 1, NULL, &reply, NULL), 0);
+	assert_int_equal(manager_target_add(rig->manager, other, portals, 1, NULL, &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_login(rig->manager, other, NULL, 0, NULL, &reply, NULL), 0);
@@ -504,7 +507,8 @@ static void login_reuses_session_that_is_still_draining(void **state)
 	rig_run(rig, deadline_passed);
 	assert_false(out.done);
 	reply = rig_reply(&in);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+			 0);
 	rig->units[0].stuck = false;
 	rig_wait(rig, &in);
 	assert_int_equal(in.code, 0);
@@ -604,7 +608,8 @@ static void replaced_lun_never_joins_the_old_map(void **state)
 	assert_null(rig_map_path(old, 1));
 	assert_non_null(rig_map_path(new, 1));
 	assert_int_equal(new->path_count, 1);
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_replaced, &replaced_events, &subscription, NULL),
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_replaced, &replaced_events,
+					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
 	assert_int_equal(replaced_events, 1);
@@ -797,7 +802,8 @@ static void named_portal_reconnects_while_resolver_hangs(void **state)
 	struct manager_reply reply = rig_reply(&answer);
 
 	snprintf(name, sizeof(name), "localhost:%u", rig->portals[0].port);
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, 1, NULL, &reply, NULL),
+	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, 1, NULL, &reply,
+					    NULL),
 			 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
@@ -922,7 +928,8 @@ static void timeout_after_resent_writes_doubles_path_timeout(void **state)
 	assert_int_equal(rig->sessions[3].path_timeout_ms, 4000);
 	rig_run(rig, has_four_sessions_up);
 	assert_int_equal(rig->sessions[2].path_timeout_ms, 4000);
-	assert_int_equal(count_events_of(rig, EVENT_PATH_TIMEOUT_EXTENDED), rig->all_luns_unacked ? 4 : 1);
+	assert_int_equal(count_events_of(rig, EVENT_PATH_TIMEOUT_EXTENDED),
+			 rig->all_luns_unacked ? 4 : 1);
 }
 
 /* The session's timeouts are updated once, not once for each of possibly thousands of maps. */
@@ -932,7 +939,8 @@ static void path_timeout_is_updated_once_per_session(void **state)
 	unsigned int before;
 
 	for (uint64_t lun = 1; lun < 4; lun++)
-		rig->units[lun] = (struct rig_lun){ .present = true, .naa = lun + 1, .blocks = 2048 };
+		rig->units[lun] =
+			(struct rig_lun){ .present = true, .naa = lun + 1, .blocks = 2048 };
 	rig->all_luns_unacked = true;
 	before = rig->sessions[3].retimes;
 	timeout_after_resent_writes_doubles_path_timeout(state);

@@ -34,8 +34,8 @@ static void policy_change_applies_immediately_and_persists(void **state)
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_policy_set(rig->manager, name, "no-such", NULL, 0, &reply, &fault),
 			 -EINVAL);
-	assert_int_equal(manager_policy_set(rig->manager, name, "least-blocks", NULL, 0,
-					    &reply, &fault),
+	assert_int_equal(manager_policy_set(rig->manager, name, "least-blocks", NULL, 0, &reply,
+					    &fault),
 			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
@@ -93,7 +93,7 @@ static void map_can_be_purged_only_when_its_lun_is_absent(void **state)
 }
 
 static void store_absent_map(struct rig *rig, enum dsm_reservation_intent intent,
-			   enum store_fence_state state)
+			     enum store_fence_state state)
 {
 	const struct store_change map = { .kind = STORE_PUT_MAP,
 					  .map = { "naa.7", "far", .policy = "" } };
@@ -116,7 +116,7 @@ static void store_absent_map(struct rig *rig, enum dsm_reservation_intent intent
 static void purging_map_with_keys_or_fences_needs_force(void **state)
 {
 	static const enum dsm_reservation_intent blocking_intents[] = {
-		DSM_RESERVATION_IN,   DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
+		DSM_RESERVATION_IN,           DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
 		DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_LOST,
 	};
 	struct rig *rig = *state;
@@ -355,13 +355,14 @@ static void concurrent_rescans_both_succeed(void **state)
 }
 
 /* Report that an I/O on this session's path got a CHECK CONDITION with this sense data. */
-static void report_sense(struct rig *rig, uint32_t session_id, uint8_t key, uint8_t asc, uint8_t ascq)
+static void report_sense(struct rig *rig, uint32_t session_id, uint8_t key, uint8_t asc,
+			 uint8_t ascq)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
 	const struct plane_path *path = rig_map_path(map, session_id);
 
 	rig->events->path_io_result(rig->manager, map->id, path->path_id, path->nexus,
-				  dsm_classify_sense(key, asc, ascq));
+				    dsm_classify_sense(key, asc, ascq));
 }
 
 static void report_unit_attention(struct rig *rig, uint32_t session_id, uint8_t asc, uint8_t ascq)
@@ -463,16 +464,18 @@ static void non_disk_luns_are_skipped(void **state)
 	unsigned int commands;
 
 	rig->config->session.scan_interval_ms = 50;
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096,
-					   .product = "Universal Xport " };
-	rig->units[2] = (struct rig_lun){ .present = true, .naa = 3, .blocks = 4096,
-					   .device_type = 0x0d };
+	rig->units[1] = (struct rig_lun){
+		.present = true, .naa = 2, .blocks = 4096, .product = "Universal Xport "
+	};
+	rig->units[2] =
+		(struct rig_lun){ .present = true, .naa = 3, .blocks = 4096, .device_type = 0x0d };
 	rig_log_in(rig, NULL);
 	assert_int_equal(status_of(rig).maps, 1);
 	assert_int_equal(status_of(rig).paths, 4);
 	assert_int_equal(sessions_with_skipped_luns(rig), 4);
-	assert_string_equal(rig_session_field(rig, 1, "left_out"),
-			    "LUN 1: EXAMPLE Universal Xport, for managing the array; LUN 2: enclosure");
+	assert_string_equal(
+		rig_session_field(rig, 1, "left_out"),
+		"LUN 1: EXAMPLE Universal Xport, for managing the array; LUN 2: enclosure");
 	commands = rig->commands;
 	while (rig->commands < commands + 50) /* several scans */
 		assert_true(sd_event_run(rig->event, 1000000) >= 0);
@@ -642,7 +645,7 @@ static void path_failure_without_cause_triggers_test_read(void **state)
 		const struct plane_path *path = rig_map_path(map, id);
 
 		rig->events->path_io_result(rig->manager, map->id, path->path_id, path->nexus,
-					  dsm_classify(&outcome));
+					    dsm_classify(&outcome));
 	}
 	rig_run(rig, map_is_ok_after_read);
 	assert_true(last_two_are_active(rig));
@@ -652,7 +655,8 @@ static void join_reasons(void *owner, const struct manager_refusal_view *view)
 {
 	char *reported = owner;
 
-	snprintf(reported + strlen(reported), 500 - strlen(reported), "%s: %s\n", view->object, view->reason);
+	snprintf(reported + strlen(reported), 500 - strlen(reported), "%s: %s\n", view->object,
+		 view->reason);
 }
 
 /* Thousands of writes on every path may return the same sense data. */
@@ -669,8 +673,9 @@ static void each_lun_alert_is_reported_once(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_LUN_OUT_OF_SPACE), 1);
 	assert_int_equal(count_events_of(rig, EVENT_LUN_MEDIUM_ERROR), 1);
 	manager_visit_refusals(rig->manager, 9, join_reasons, reported);
-	assert_string_equal(reported, "map mpath0: its unit has no space left, so writes fail\n"
-				  "map mpath0: its unit has blocks that cannot be read or written\n");
+	assert_string_equal(reported,
+			    "map mpath0: its unit has no space left, so writes fail\n"
+			    "map mpath0: its unit has blocks that cannot be read or written\n");
 	assert_int_equal(live_paths(rig), 4);
 }
 
@@ -747,7 +752,7 @@ static void concurrent_map_change_fails_with_ealready(void **state)
 }
 
 static int publish_fails_enomem(struct plane *plane, const struct plane_map_config *config,
-			 struct fault *fault)
+				struct fault *fault)
 {
 	return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
 }
@@ -763,7 +768,8 @@ static void unpublished_rename_is_applied_with_next_change(void **state)
 
 	rig_log_in(rig, NULL);
 	rig->ops.map_publish = publish_fails_enomem;
-	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "vol0", &reply, NULL),
+	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "vol0", &reply,
+					    NULL),
 			 0);
 	rig_wait(rig, &answer);
 	rig_run(rig, NULL);
@@ -807,7 +813,8 @@ static void map_removed_during_rename_returns_with_new_name(void **state)
 	rig_log_in(rig, NULL);
 	pthread_mutex_lock(&busy.mutex);
 	pool_submit(rig->pool, &busy.job);
-	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "vol0", &reply, NULL),
+	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "vol0", &reply,
+					    NULL),
 			 0);
 	assert_int_equal(manager_logout(rig->manager, &all, true, NULL, NULL), 0);
 	rig_run(rig, has_no_map);

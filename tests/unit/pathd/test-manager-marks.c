@@ -199,7 +199,8 @@ static void a_second_lun_that_is_a_clone_fails_verification(void **state)
 	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
 }
 
-#define VERIFY_TEST(function) cmocka_unit_test_setup_teardown(function, set_up_verify, tear_down_verify)
+#define VERIFY_TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up_verify, tear_down_verify)
 
 int main(void)
 {

@@ -11,7 +11,9 @@
 /* Does not wait for the login, because an unresponsive LUN keeps it from completing. */
 static void begin_login(void)
 {
-	assert_int_equal(manager_login(reserve->rig->manager, RIG_TARGET, NULL, 0, NULL, NULL, NULL), 0);
+	assert_int_equal(manager_login(reserve->rig->manager, RIG_TARGET, NULL, 0, NULL, NULL,
+				       NULL),
+			 0);
 }
 
 static bool one_map_has_all_paths(struct rig *rig)
@@ -89,7 +91,8 @@ static void check_pending_fence_completes(void)
 static void pending_fence_completes_before_lun_is_used(void **state)
 {
 	lose_lun_2_and_fence();
-	assert_true(has_event_text("missing, as it may be: to be done before this node uses it again"));
+	assert_true(
+		has_event_text("missing, as it may be: to be done before this node uses it again"));
 	make_lun_2_reachable();
 	check_pending_fence_completes();
 }
@@ -108,12 +111,15 @@ static void optional_lun_unseen_since_start_gets_pending_fence(void **state)
 {
 	static const char away[] = "iqn.2026-01.org.example:away";
 	struct store_change login = { .kind = STORE_PUT_LOGIN,
-				      .login = { .id = 77, .address = { "127.0.0.1", 1, false, 0 } } };
-	struct store_change map = { .kind = STORE_PUT_MAP, .map = { "naa.7", "far", .policy = "" } };
+				      .login = { .id = 77,
+						 .address = { "127.0.0.1", 1, false, 0 } } };
+	struct store_change map = { .kind = STORE_PUT_MAP,
+				    .map = { "naa.7", "far", .policy = "" } };
 	struct store_change target = { .kind = STORE_PUT_MAP_TARGET, .map_target.wwid = "naa.7" };
 	const struct store_change reservation = {
 		.kind = STORE_PUT_RESERVATION,
-		.reservation = { "naa.7", { .intent = DSM_RESERVATION_IN, .key = rig_node_key(1) } },
+		.reservation = { "naa.7",
+				 { .intent = DSM_RESERVATION_IN, .key = rig_node_key(1) } },
 	};
 	struct store_fence fence = { 0 };
 	struct rig_command_result answer;
@@ -194,7 +200,8 @@ static void failing_pending_fence_is_reported_once(void **state)
 /* This happens after a start, when the cluster manager is faster than the logins. */
 static void unfence_waits_for_an_optional_lun(void **state)
 {
-	const struct manager_reservation_request unfence = { .order.verb = DSM_RESERVATION_UNFENCE };
+	const struct manager_reservation_request unfence = { .order.verb =
+								     DSM_RESERVATION_UNFENCE };
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	uint32_t peers[3];
@@ -226,7 +233,8 @@ static void reserve_reports_a_skipped_missing_lun(void **state)
 	make_optional_for_fence(wwid_of(2));
 	make_lun_2_unreachable();
 	rig_run(reserve->rig, two_maps_have_all_paths);
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &order, &reply, NULL), 0);
+	assert_int_equal(manager_reservation_change(reserve->rig->manager, &order, &reply, NULL),
+			 0);
 	rig_wait(reserve->rig, &answer);
 	assert_int_equal(count_events_of(reserve->rig, EVENT_MISSING_LUN_SKIPPED), 1);
 }
@@ -386,7 +394,8 @@ static void key_of_fenced_peer_is_detected_after_reboot(void **state)
 
 static bool own_fence_was_reported(struct rig *rig)
 {
-	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0 && has_event_text("this node");
+	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0 &&
+	       has_event_text("this node");
 }
 
 /* This node was fenced on the other LUNs while it could not reach LUN 2. */
@@ -398,8 +407,9 @@ static void fenced_node_does_not_use_a_returning_lun(void **state)
 	start_with_lun_2_missing(peers);
 	for (unsigned int lun = 0; lun < 2; lun++)
 		assert_int_equal(sim_lun_pr_out(&reserve->units[lun], peers[lun], SCSI_PR_PREEMPT,
-						 reserve->units[lun].type, rig_node_key(2),
-						 rig_node_key(1)), 0);
+						reserve->units[lun].type, rig_node_key(2),
+						rig_node_key(1)),
+				 0);
 	make_lun_2_reachable();
 	rig_run(reserve->rig, own_fence_was_reported);
 	run_event_loop_ms(100);
@@ -425,7 +435,8 @@ static int state_of_pending_fence(void)
 {
 	struct store_fence fence = { 0 };
 
-	assert_true(manager_visit_fences(reserve->rig->manager, lun_2_map_name, note_fence, &fence));
+	assert_true(
+		manager_visit_fences(reserve->rig->manager, lun_2_map_name, note_fence, &fence));
 	return (int)fence.state;
 }
 
@@ -471,11 +482,12 @@ static void lifted_fence_does_not_decide_a_new_one(void **state)
 	assert_int_equal(answer.code, 0);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		peers[lun] = rig_peer(reserve, lun, rig_node_key(2));
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY }, &answer);
+	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY },
+				&answer);
 	assert_int_equal(fence_on(0).state, STORE_FENCE_LIFTED);
 	for (unsigned int lun = 0; lun < 2; lun++)
 		assert_int_equal(sim_lun_pr_out(&reserve->units[lun], peers[lun], SCSI_PR_REGISTER,
-						 SCSI_PR_TYPE_NONE, rig_node_key(2), 0),
+						SCSI_PR_TYPE_NONE, rig_node_key(2), 0),
 				 0);
 	make_lun_2_unreachable();
 	rig_run(reserve->rig, two_maps_have_all_paths);

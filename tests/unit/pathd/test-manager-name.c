@@ -42,8 +42,9 @@ static void open_iscsi_name_is_imported_on_first_start_only(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->host_name_file = write_file(rig, "## do not edit\n#InitiatorName=iqn.2026-01.org.example:old\n"
-					      "InitiatorName=iqn.2026-01.org.example:Host \r\n");
+	rig->host_name_file =
+		write_file(rig, "## do not edit\n#InitiatorName=iqn.2026-01.org.example:old\n"
+				"InitiatorName=iqn.2026-01.org.example:Host \r\n");
 	start_first(rig);
 	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:host");
 	write_file(rig, "InitiatorName=iqn.2026-01.org.example:other\n");
@@ -129,7 +130,8 @@ static void per_login_name_survives_reconnect_and_reboot(void **state)
 	rig_run(rig, has_four_up);
 	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
 	assert_string_equal(rig_session_field(rig, 1, "own_initiator"), LOGIN_INITIATOR);
-	assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager), "/0/own_initiator"),
+	assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager),
+					   "/0/own_initiator"),
 			    LOGIN_INITIATOR);
 }
 
@@ -153,13 +155,15 @@ static void explicit_login_name_overrides_the_stored_one(void **state)
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
-	rig_log_in(rig, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR, .persistent = true });
+	rig_log_in(rig, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR,
+							 .persistent = true });
 	assert_int_equal(manager_logout(rig->manager, &all, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(log_in_as(rig, ""), 0);
 	reboot(rig);
 	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_field(rig, 5, "initiator"), manager_node_name(rig->manager));
+	assert_string_equal(rig_session_field(rig, 5, "initiator"),
+			    manager_node_name(rig->manager));
 }
 
 /* Many hosts share a host name such as localhost, but must get different initiator names. */

@@ -59,7 +59,7 @@ static void log_in_without_joining(void)
 	const uint32_t peer = rig_peer(reserve, 0, rig_node_key(2));
 
 	assert_int_equal(sim_lun_pr_out(&reserve->units[0], peer, SCSI_PR_RESERVE,
-					 SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, rig_node_key(2), 0),
+					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, rig_node_key(2), 0),
 			 0);
 	reserve->rig->config->reservation.join = false;
 	rig_restart(reserve->rig);
@@ -172,7 +172,7 @@ static void get_fenced_by_peer(void)
 	rig_run(reserve->rig, has_four_paths);
 	peer = rig_peer(reserve, 0, rig_node_key(2));
 	assert_int_equal(sim_lun_pr_out(&reserve->units[0], peer, SCSI_PR_PREEMPT_AND_ABORT,
-					 reserve->units[0].type, rig_node_key(2), rig_node_key(1)),
+					reserve->units[0].type, rig_node_key(2), rig_node_key(1)),
 			 0);
 	rig_run(reserve->rig, is_blocked);
 }
@@ -230,8 +230,9 @@ static void without_a_key_one_path_is_used_at_a_time(void **state)
 	rig_restart(reserve->rig);
 	rig_log_in(reserve->rig, NULL);
 	assert_string_equal(rig_map(reserve->rig, NULL)->policy, "failover");
-	assert_true(has_event_text("policy held to failover: it ought to be protected, but this node has "
-			     "no key: set cluster-id and node-id; reservation = no in [map]"));
+	assert_true(has_event_text(
+		"policy held to failover: it ought to be protected, but this node has "
+		"no key: set cluster-id and node-id; reservation = no in [map]"));
 	manager_visit_refusals(reserve->rig->manager, 1, count_refusal, &warnings);
 	assert_int_equal(warnings, 1);
 	assert_int_equal(reserve->changes, 0);
@@ -243,8 +244,9 @@ static void without_reservations_one_path_is_used_at_a_time(void **state)
 	rig_log_in(reserve->rig, NULL);
 	rig_run(reserve->rig, has_four_paths);
 	assert_string_equal(rig_map(reserve->rig, NULL)->policy, "failover");
-	assert_true(has_event_text("policy held to failover: it ought to be protected, but the unit has "
-			     "no persistent reservations"));
+	assert_true(has_event_text(
+		"policy held to failover: it ought to be protected, but the unit has "
+		"no persistent reservations"));
 }
 
 static void reason_for_not_using_reservations_is_reported(void **state)
@@ -288,7 +290,8 @@ static void keys_are_reported_with_their_owners(void **state)
 	manager = reserve->rig->manager;
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (strcmp(reservation_field(NULL, rows[i].path), rows[i].text) != 0)
-			fail_msg("%s is \"%s\"", rows[i].path, reservation_field(NULL, rows[i].path));
+			fail_msg("%s is \"%s\"", rows[i].path,
+				 reservation_field(NULL, rows[i].path));
 	assert_int_equal(rig_check_interface("ListReservations", 0,
 					     manager_describe_reservations(manager, NULL)),
 			 1);
@@ -322,11 +325,13 @@ static void leave_works_after_reservations_are_disabled(void **state)
 	rig_run(reserve->rig, has_four_paths);
 	run_event_loop_ms(100);
 	assert_int_equal(registrations(0, 1), 4);
-	assert_non_null(strstr(reservation_field(NULL, "/0/reason"), "still there: `pathctl pr leave`"));
+	assert_non_null(
+		strstr(reservation_field(NULL, "/0/reason"), "still there: `pathctl pr leave`"));
 	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
 	reserve->tables = 0;
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE }, &answer);
+	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
+				&answer);
 	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
 	assert_int_equal(answer.code, 0);
@@ -432,7 +437,8 @@ struct scsi_result {
 	uint32_t answer; /* SCSI status, or sense key, ASC and ASCQ */
 };
 
-static void on_scsi_done(void *owner, const struct manager_scsi_response *answer, const struct fault *fault)
+static void on_scsi_done(void *owner, const struct manager_scsi_response *answer,
+			 const struct fault *fault)
 {
 	struct scsi_result *scsi_result = owner;
 
@@ -440,7 +446,8 @@ static void on_scsi_done(void *owner, const struct manager_scsi_response *answer
 	scsi_result->done = true;
 	scsi_result->answer = answer->status;
 	if (answer->status == SCSI_CHECK_CONDITION)
-		scsi_result->answer = (uint32_t)answer->sense[2] << 16 | get_be16(answer->sense + 12);
+		scsi_result->answer = (uint32_t)answer->sense[2] << 16 |
+				      get_be16(answer->sense + 12);
 }
 
 static int send_cdb(uint8_t opcode, size_t length, struct scsi_result *scsi_result)
@@ -510,7 +517,7 @@ static void loser_of_scsi2_reserve_race_never_has_a_path(void **state)
 	rig_run(reserve->rig, is_held);
 	peer = rig_peer(reserve, 0, rig_node_key(2));
 	assert_int_equal(sim_lun_pr_out(&reserve->units[0], peer, SCSI_PR_RESERVE,
-					 SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, rig_node_key(2), 0),
+					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, rig_node_key(2), 0),
 			 0);
 	run_event_loop_ms(50);
 	assert_int_equal(path_count(), 0);
@@ -534,13 +541,12 @@ static void path_can_be_removed_with_pr_out_in_flight(void **state)
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_four_paths);
 	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
-		   &(struct rig_command_result){ 0 });
+				&(struct rig_command_result){ 0 });
 	reserve->hold = true;
-	assert_int_equal(manager_reservation_change(
-				 rig->manager,
-				 &(struct manager_reservation_request){
-					 .order.verb = DSM_RESERVATION_JOIN },
-				 NULL, NULL),
+	assert_int_equal(manager_reservation_change(rig->manager,
+						    &(struct manager_reservation_request){
+							    .order.verb = DSM_RESERVATION_JOIN },
+						    NULL, NULL),
 			 0);
 	rig_run(rig, is_held);
 	assert_int_equal(manager_logout(rig->manager, &which, true, NULL, NULL), 0);
@@ -555,9 +561,14 @@ static void unconfirmed_registration_state_is_stored(void **state)
 {
 	const struct store_change put = {
 		.kind = STORE_PUT_RESERVATION,
-		.reservation = { "naa.1", { .intent = DSM_RESERVATION_IN, .key = 1, .confirmed = true,
-					    .boot = "boot", .doubts = 2, .calm = UINT32_MAX,
-					    .anchor_port = UINT64_MAX } },
+		.reservation = { "naa.1",
+				 { .intent = DSM_RESERVATION_IN,
+				   .key = 1,
+				   .confirmed = true,
+				   .boot = "boot",
+				   .doubts = 2,
+				   .calm = UINT32_MAX,
+				   .anchor_port = UINT64_MAX } },
 	};
 	struct store_image image = { 0 };
 
@@ -581,7 +592,9 @@ static void detach_reports_the_remaining_registration(void **state)
 
 	rig_log_in(reserve->rig, NULL);
 	rig_run(reserve->rig, has_four_paths);
-	assert_int_equal(manager_lun_detach(reserve->rig->manager, &unit, false, 60000, &reply, NULL), 0);
+	assert_int_equal(manager_lun_detach(reserve->rig->manager, &unit, false, 60000, &reply,
+					    NULL),
+			 0);
 	rig_wait(reserve->rig, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(registrations(0, 1), 4);
@@ -603,7 +616,8 @@ static void timed_out_detach_reports_remaining_registration(void **state)
 	rig_log_in(reserve->rig, NULL);
 	rig_run(reserve->rig, has_four_paths);
 	reserve->rig->ops.lun_is_gone = is_never_gone;
-	assert_int_equal(manager_lun_detach(reserve->rig->manager, &unit, false, 100, &reply, NULL), 0);
+	assert_int_equal(manager_lun_detach(reserve->rig->manager, &unit, false, 100, &reply, NULL),
+			 0);
 	rig_wait(reserve->rig, &answer);
 	assert_int_equal(answer.code, -ETIMEDOUT);
 	assert_true(has_event_text("is registered there still"));

@@ -103,7 +103,9 @@ static void status_warning_uses_the_new_map_name(void **state)
 	rig->units[0].unregistered = true;
 	log_in(rig, ALPHA, 0, NULL);
 	log_in(rig, BETA, 1, NULL);
-	assert_int_equal(manager_map_rename(rig->manager, search(rig, BETA).map, "data", &reply, NULL), 0);
+	assert_int_equal(manager_map_rename(rig->manager, search(rig, BETA).map, "data", &reply,
+					    NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_string_equal(refusals_of(rig).object, "map data");
 }
@@ -131,7 +133,8 @@ static void targets_configured_as_one_array_share_a_map(void **state)
 	struct rig *rig = *state;
 
 	rig->units[0].unregistered = true;
-	configure(rig, "[claim]\nsame-storage = iqn.*:other\nsame-storage = " ALPHA " IQN.*:b?ta\n");
+	configure(rig,
+		  "[claim]\nsame-storage = iqn.*:other\nsame-storage = " ALPHA " IQN.*:b?ta\n");
 	log_in(rig, ALPHA, 0, &persistent);
 	log_in(rig, BETA, 1, &persistent);
 	assert_int_equal(search(rig, ALPHA).maps, 1);
@@ -413,10 +416,11 @@ static void wwid_with_date_suffix_is_a_different_lun(void **state)
 	struct rig *rig = *state;
 
 	rig->units[0].unregistered = true;
-	rig_restart_changed(rig, "INSERT INTO maps VALUES ('360000000000000000000000000000001-20261222',"
-				 " 'snapshot', '', 0, '', 0, 0, 0, 0);"
-				 "INSERT INTO map_targets VALUES"
-				 " ('360000000000000000000000000000001-20261222', '" ALPHA "', 0)");
+	rig_restart_changed(rig,
+			    "INSERT INTO maps VALUES ('360000000000000000000000000000001-20261222',"
+			    " 'snapshot', '', 0, '', 0, 0, 0, 0);"
+			    "INSERT INTO map_targets VALUES"
+			    " ('360000000000000000000000000000001-20261222', '" ALPHA "', 0)");
 	log_in(rig, BETA, 1, NULL);
 	log_in(rig, ALPHA, 0, NULL);
 	assert_int_equal(search(rig, ALPHA).maps, 2);
@@ -560,9 +564,8 @@ int main(void)
 		ROW(chap_can_be_switched_one_target_at_a_time),
 		ROW(refused_chap_target_joins_once_all_use_chap),
 		ROW(lost_session_configured_for_chap_counts_as_chap),
-		cmocka_unit_test_setup_teardown(
-			adopted_session_may_reconnect_without_chap, set_up_kernel,
-			tear_down),
+		cmocka_unit_test_setup_teardown(adopted_session_may_reconnect_without_chap,
+						set_up_kernel, tear_down),
 		cmocka_unit_test_setup_teardown(kernel_maps_keep_their_array_after_database_loss,
 						set_up_kernel, tear_down),
 		cmocka_unit_test_setup_teardown(map_keeps_wwid_suffix_if_first_array_is_down,

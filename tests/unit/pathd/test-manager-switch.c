@@ -58,7 +58,8 @@ static int switch_after_lun_change(void **state, bool replaced)
 	rig->other_unit = replaced ? 1U << LAST : 0;
 	rig_report_lun_change(rig, 1);
 	rig_run(rig, all_paths_revalidated);
-	assert_int_equal(manager_map_switch(rig->manager, rig_map(rig, NULL)->name, &path_id, &reply, &fault),
+	assert_int_equal(manager_map_switch(rig->manager, rig_map(rig, NULL)->name, &path_id,
+					    &reply, &fault),
 			 0);
 	rig_wait(rig, &answer);
 	return answer.code;
@@ -95,7 +96,8 @@ static void io_is_queued_longer_than_the_switch_delay(void **state)
 
 	assert_int_equal(hold_ms(rig, "[map]\nno-path = fail\nalua-delay = 100\n"), 30000);
 	assert_int_equal(hold_ms(rig, "[map]\nno-path = fail\nalua-delay = 30000\n"), 170000);
-	assert_int_equal(hold_ms(rig, "[map]\nno-path-timeout = 40000\nalua-delay = 20000\n"), 120000);
+	assert_int_equal(hold_ms(rig, "[map]\nno-path-timeout = 40000\nalua-delay = 20000\n"),
+			 120000);
 	assert_int_equal(hold_ms(rig, "[map]\nno-path-timeout = 40000\n"), 40000);
 }
 

@@ -19,7 +19,9 @@ static const struct manager_login_options manual_scan = {
 static void add_luns(struct rig *rig)
 {
 	for (unsigned int i = 0; i < LUN_COUNT; i++)
-		rig->units[i] = (struct rig_lun){ .present = true, .naa = (uint8_t)(i + 1), .blocks = 2048 };
+		rig->units[i] = (struct rig_lun){ .present = true,
+						  .naa = (uint8_t)(i + 1),
+						  .blocks = 2048 };
 }
 
 static int set_up_luns(void **state)
@@ -36,7 +38,8 @@ static int set_up_kernel_luns(void **state)
 }
 
 #define ENGINE_TEST(function) cmocka_unit_test_setup_teardown(function, set_up_luns, tear_down)
-#define KERNEL_TEST(function) cmocka_unit_test_setup_teardown(function, set_up_kernel_luns, tear_down)
+#define KERNEL_TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up_kernel_luns, tear_down)
 
 /* ---- helpers ---- */
 
@@ -162,7 +165,9 @@ static void logout_clears_luns_attached_by_sysfs_scan(void **state)
 	assert_int_equal(manager_logout(rig->manager, &all, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &manual_scan, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &manual_scan, &reply,
+				       NULL),
+			 0);
 	rig_wait(rig, &answer);
 	rescan(rig);
 	assert_int_equal(count_maps(rig), 0);
@@ -199,8 +204,9 @@ static void remove_maps(struct rig *rig)
 		struct rig_command_result answer;
 		const struct manager_reply reply = rig_reply(&answer);
 
-		assert_int_equal(
-			manager_map_remove(rig->manager, rig_map(rig, NULL)->name, false, &reply, NULL), 0);
+		assert_int_equal(manager_map_remove(rig->manager, rig_map(rig, NULL)->name, false,
+						    &reply, NULL),
+				 0);
 		rig_wait(rig, &answer);
 	}
 }
@@ -306,8 +312,8 @@ static void queueing_is_reenabled_when_dm_device_vanishes(void **state)
 
 /* ---- attach and detach ---- */
 
-static struct rig_command_result attach(struct rig *rig, const struct manager_lun *unit, uint32_t paths,
-				uint32_t within_ms)
+static struct rig_command_result attach(struct rig *rig, const struct manager_lun *unit,
+					uint32_t paths, uint32_t within_ms)
 {
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
@@ -319,7 +325,8 @@ static struct rig_command_result attach(struct rig *rig, const struct manager_lu
 	return answer;
 }
 
-static struct rig_command_result detach(struct rig *rig, const struct manager_lun *unit, uint32_t within_ms)
+static struct rig_command_result detach(struct rig *rig, const struct manager_lun *unit,
+					uint32_t within_ms)
 {
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
@@ -527,7 +534,6 @@ static void replacement_of_an_attached_lun_is_not_attached(void **state)
 	assert_int_equal(count_maps(rig), 0);
 }
 
-
 static unsigned int count_publications(const struct rig *rig)
 {
 	unsigned int count = 0;
@@ -550,7 +556,10 @@ static void lun_detached_during_probe_gets_no_map(void **state)
 	publications = count_publications(rig);
 	inquiries = rig->inquiries;
 	rig->units[1].present = true;
-	assert_int_equal(manager_rescan(rig->manager, &(struct manager_session_selector){ .all = true }, &reply, NULL), 0);
+	assert_int_equal(manager_rescan(rig->manager,
+					&(struct manager_session_selector){ .all = true }, &reply,
+					NULL),
+			 0);
 	while (rig->inquiries == inquiries)
 		assert_true(sd_event_run(rig->event, 1000000) >= 0);
 	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
@@ -610,8 +619,12 @@ static void detach_from_a_mistyped_target_fails(void **state)
 	const struct manager_reply reply = rig_reply(&answer);
 
 	rig_log_in(rig, NULL);
-	assert_int_equal(manager_lun_detach(rig->manager, &mistyped, false, 100, &reply, NULL), -ENOTCONN);
-	assert_int_equal(manager_logout(rig->manager, &(struct manager_session_selector){ .all = true }, false, &reply, NULL), 0);
+	assert_int_equal(manager_lun_detach(rig->manager, &mistyped, false, 100, &reply, NULL),
+			 -ENOTCONN);
+	assert_int_equal(manager_logout(rig->manager,
+					&(struct manager_session_selector){ .all = true }, false,
+					&reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(detach(rig, &lun_1, 60000).code, 0); /* this target did have LUNs */
 }
@@ -627,10 +640,14 @@ static void detach_by_name_fails_after_logout(void **state)
 
 	rig_log_in(rig, NULL);
 	snprintf(name, sizeof(name), "%s", rig_map(rig, NULL)->name);
-	assert_int_equal(manager_logout(rig->manager, &(struct manager_session_selector){ .all = true }, false, &reply, NULL), 0);
+	assert_int_equal(manager_logout(rig->manager,
+					&(struct manager_session_selector){ .all = true }, false,
+					&reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	rig_run(rig, has_no_map);
-	assert_int_equal(manager_lun_detach(rig->manager, &by_name, false, 100, &reply, NULL), -ENOTCONN);
+	assert_int_equal(manager_lun_detach(rig->manager, &by_name, false, 100, &reply, NULL),
+			 -ENOTCONN);
 }
 
 static void map_can_be_specified_by_device_node(void **state)
@@ -640,7 +657,8 @@ static void map_can_be_specified_by_device_node(void **state)
 	uint32_t map_id;
 
 	rig_log_in(rig, &manual_scan);
-	snprintf(node, sizeof(node), "/dev/mapper/%.100s", attach(rig, &lun_1, 4, 60000).last_object);
+	snprintf(node, sizeof(node), "/dev/mapper/%.100s",
+		 attach(rig, &lun_1, 4, 60000).last_object);
 	assert_int_equal(manager_find_map(rig->manager, node, &map_id, NULL), 0);
 	assert_int_equal(manager_find_map(rig->manager, "/dev/mapper/", &map_id, NULL), -ENOENT);
 	assert_int_equal(detach(rig, &(struct manager_lun){ .map = node }, 60000).code, 0);
@@ -680,7 +698,10 @@ static void logout_rechecks_only_maps_that_had_users(void **state)
 	rig->kernel.users = 1;
 	rig->kernel.used_map = rig->maps[0].id;
 	rig->kernel.looks = 0;
-	assert_int_equal(manager_logout(rig->manager, &(struct manager_session_selector){ .target = RIG_TARGET }, false, &reply, NULL), 0);
+	assert_int_equal(manager_logout(rig->manager,
+					&(struct manager_session_selector){ .target = RIG_TARGET },
+					false, &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, -EBUSY);
 	assert_in_range(rig->kernel.looks, 10, 2 * 10);
@@ -737,7 +758,8 @@ static void longer_detach_timeout_waits_longer_for_users(void **state)
 
 	rig_log_in(rig, NULL);
 	rig->kernel.map_in_use = true;
-	assert_true(sd_event_add_time_relative(rig->event, NULL, CLOCK_MONOTONIC, 6500000, 1, on_user_gone, rig) >= 0);
+	assert_true(sd_event_add_time_relative(rig->event, NULL, CLOCK_MONOTONIC, 6500000, 1,
+					       on_user_gone, rig) >= 0);
 	assert_int_equal(detach(rig, &lun_1, 600000).code, 0);
 }
 
@@ -875,11 +897,13 @@ static void lun_hung_since_start_is_reported_as_unflushed(void **state)
 
 /* ---- concurrent commands ---- */
 
-static void begin_attach(struct rig *rig, uint32_t paths, uint32_t within_ms, struct rig_command_result *answer)
+static void begin_attach(struct rig *rig, uint32_t paths, uint32_t within_ms,
+			 struct rig_command_result *answer)
 {
 	const struct manager_reply reply = rig_reply(answer);
 
-	assert_int_equal(manager_lun_attach(rig->manager, &lun_1, paths, within_ms, &reply, NULL), 0);
+	assert_int_equal(manager_lun_attach(rig->manager, &lun_1, paths, within_ms, &reply, NULL),
+			 0);
 }
 
 static void begin_detach(struct rig *rig, struct rig_command_result *answer)
@@ -910,7 +934,9 @@ static void last_concurrent_attach_or_detach_wins(void **state)
 		const char *sequence = sequences[i / 2];
 		const size_t count = strlen(sequence);
 
-		assert_int_equal((i % 2 ? attach(rig, &lun_1, 0, 60000) : detach(rig, &lun_1, 60000)).code, 0);
+		assert_int_equal(
+			(i % 2 ? attach(rig, &lun_1, 0, 60000) : detach(rig, &lun_1, 60000)).code,
+			0);
 		for (size_t k = 0; k < count; k++)
 			if (sequence[k] == 'a')
 				begin_attach(rig, 0, 60000, &answers[k]);
@@ -923,7 +949,8 @@ static void last_concurrent_attach_or_detach_wins(void **state)
 		}
 		rescan(rig);
 		assert_int_equal(count_maps(rig), sequence[count - 1] == 'a');
-		assert_int_equal(disks(rig) != 0, sequence[count - 1] == 'a' && rig->ops.nexus_luns);
+		assert_int_equal(disks(rig) != 0,
+				 sequence[count - 1] == 'a' && rig->ops.nexus_luns);
 	}
 }
 

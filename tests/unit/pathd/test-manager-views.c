@@ -133,9 +133,12 @@ static void failed_logins_are_counted_by_cause(void **state)
 	rig->portals[0].behavior = RIG_DENIES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, a_login_has_failed);
-	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager), "/0/cause"),
+	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager),
+					   "/0/cause"),
 			    "login-not-allowed");
-	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager), "/1/cause"), "");
+	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager),
+					   "/1/cause"),
+			    "");
 }
 
 static void latency_falls_into_the_right_bucket(void **state)
@@ -144,9 +147,10 @@ static void latency_falls_into_the_right_bucket(void **state)
 		uint64_t took_ns;
 		size_t bucket;
 	} rows[] = {
-		{ 0, 0 },	    { 65535, 0 },	{ 65536, 1 },	    { 131071, 1 },
-		{ 131072, 2 },	    { 1000000, 4 },	{ 8589934591, 17 }, { 8589934592, 18 },
-		{ 17179869184, 18 }, { UINT64_MAX, 18 },
+		{ 0, 0 },           { 65535, 0 },       { 65536, 1 },
+		{ 131071, 1 },      { 131072, 2 },      { 1000000, 4 },
+		{ 8589934591, 17 }, { 8589934592, 18 }, { 17179869184, 18 },
+		{ UINT64_MAX, 18 },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -173,8 +177,11 @@ static void checks_are_timed_and_unknown_latency_is_omitted(void **state)
 	rig->config->map.verify_interval_ms = 10;
 	rig_log_in(rig, NULL);
 	rig_run(rig, checks_were_timed);
-	assert_string_equal(rig_json_field(describe_timed_paths(rig->manager), "/0/io_latency/sum_us"), "");
-	assert_string_equal(rig_json_field(describe_paths(rig->manager), "/0/check_latency/sum_us"), "");
+	assert_string_equal(rig_json_field(describe_timed_paths(rig->manager),
+					   "/0/io_latency/sum_us"),
+			    "");
+	assert_string_equal(rig_json_field(describe_paths(rig->manager), "/0/check_latency/sum_us"),
+			    "");
 }
 
 static void persistent_login_reports_its_options(void **state)
@@ -193,21 +200,18 @@ static void persistent_login_reports_its_options(void **state)
 		const char *path;
 		const char *text;
 	} rows[] = {
-		{ "/0/target", RIG_TARGET },
-		{ "/0/header_digest", "prefer_none" },
-		{ "/0/data_digest", "unset" },
-		{ "/0/path_timeout_ms", "2500" },
-		{ "/0/time2wait", "" },
-		{ "/0/auth", "unset" },
+		{ "/0/target", RIG_TARGET },   { "/0/header_digest", "prefer_none" },
+		{ "/0/data_digest", "unset" }, { "/0/path_timeout_ms", "2500" },
+		{ "/0/time2wait", "" },        { "/0/auth", "unset" },
 		{ "/0/sessions", "1" },
 	};
 	struct rig *rig = *state;
 
 	rig_log_in(rig, &options);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		assert_string_equal(
-			rig_json_field(manager_describe_persistents(rig->manager), rows[i].path),
-			rows[i].text);
+		assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager),
+						   rows[i].path),
+				    rows[i].text);
 }
 
 static void session_reports_parameters_and_their_source(void **state)
@@ -256,10 +260,10 @@ static void target_lookup_is_case_insensitive(void **state)
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
-	assert_int_equal(
-		rig_count(manager_describe_targets(rig->manager, "IQN.2026-01.org.example:RIG"),
-			  ""),
-		1);
+	assert_int_equal(rig_count(manager_describe_targets(rig->manager,
+							    "IQN.2026-01.org.example:RIG"),
+				   ""),
+			 1);
 	assert_int_equal(
 		rig_count(manager_describe_targets(rig->manager, "iqn.2026-01.org.example:ri"), ""),
 		0);

@@ -16,18 +16,24 @@
 #include "pathd/state/store.h"
 
 #define MISSING "gone0"
-#define UNREACHABLE_PORTAL "224.0.0.1:3260" /* TCP connects to a multicast address fail with ENETUNREACH */
+#define UNREACHABLE_PORTAL \
+	"224.0.0.1:3260" /* TCP connects to a multicast address fail with ENETUNREACH */
 
 static const char *const loopback[] = { "lo" };
 static const char *const both[] = { "lo", MISSING };
 static const struct manager_login_options bound = {
-	.persistent = true, .from = loopback, .from_count = 1,
+	.persistent = true,
+	.from = loopback,
+	.from_count = 1,
 };
 static const struct manager_login_options bound_to_both = {
-	.persistent = true, .from = both, .from_count = 2,
+	.persistent = true,
+	.from = both,
+	.from_count = 2,
 };
 
-static struct rig_command_result log_in(struct rig *rig, const struct manager_login_options *options)
+static struct rig_command_result log_in(struct rig *rig,
+					const struct manager_login_options *options)
 {
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
@@ -140,8 +146,9 @@ static void remove_persistent(struct rig *rig, const char *from)
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, rig_portal_name(rig, 0, text),
-						   from, &reply, NULL),
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET,
+						   rig_portal_name(rig, 0, text), from, &reply,
+						   NULL),
 			 0);
 	rig_wait(rig, &answer);
 }
@@ -206,7 +213,9 @@ static void lost_unbound_session_stays_unbound(void **state)
 {
 	static const char *const missing[] = { MISSING };
 	const struct manager_login_options bound_elsewhere = {
-		.persistent = true, .from = missing, .from_count = 1,
+		.persistent = true,
+		.from = missing,
+		.from_count = 1,
 	};
 	struct rig *rig = *state;
 
@@ -238,7 +247,9 @@ static void source_address_selects_its_interface(void **state)
 static void an_interface_that_is_named_twice_has_one_session(void **state)
 {
 	static const char *const twice[] = { "lo", "127.0.0.1" };
-	const struct manager_login_options by_both = { .persistent = true, .from = twice, .from_count = 2 };
+	const struct manager_login_options by_both = { .persistent = true,
+						       .from = twice,
+						       .from_count = 2 };
 	struct rig *rig = *state;
 
 	add_portals(rig, NULL);
@@ -340,7 +351,8 @@ static void explicitly_given_portal_is_reported_as_missing(void **state)
 	log_in(rig, NULL);
 	/* not retried, because it is not persistent */
 	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, named, 1, &persistent, &reply, NULL),
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, named, 1, &persistent, &reply,
+				       NULL),
 			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, -ENETUNREACH);
@@ -390,10 +402,10 @@ static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 		rig_store(rig, &told);
 		rig_restart(rig);
 		assert_string_equal(rig_json_field(manager_describe_targets(rig->manager, NULL),
-					     "/0/portals/0/portal"),
+						   "/0/portals/0/portal"),
 				    rows[i].portal);
 		obstacle = rig_json_field(manager_describe_targets(rig->manager, NULL),
-				    "/0/portals/0/obstacle");
+					  "/0/portals/0/obstacle");
 		assert_int_equal(*obstacle == '\0', rows[i].usable);
 		portal.kind = STORE_REMOVE_PORTAL;
 		rig_store(rig, &portal);

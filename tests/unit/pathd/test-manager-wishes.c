@@ -27,7 +27,8 @@ static void load_config(struct rig *rig, const char *text)
 
 	if (config_load_text("storage.conf", text, &loaded, &fault) < 0)
 		fail_msg("%s", fault.text);
-	if (loaded->config_objects && config_objects_read_secrets(loaded->config_objects, rig->key, 0, &fault) < 0)
+	if (loaded->config_objects &&
+	    config_objects_read_secrets(loaded->config_objects, rig->key, 0, &fault) < 0)
 		fail_msg("%s", fault.text);
 	loaded->claim.transports = before->claim.transports;
 	loaded->session = before->session;
@@ -200,7 +201,9 @@ static void declared_logins_stay_declared_after_node_rename(void **state)
 	struct rig *rig = *state;
 
 	reload(rig, login_config(rig, ""));
-	assert_int_equal(manager_node_set_name(rig->manager, "iqn.2026-01.org.example:new", NULL, NULL), 0);
+	assert_int_equal(manager_node_set_name(rig->manager, "iqn.2026-01.org.example:new", NULL,
+					       NULL),
+			 0);
 	rig_run(rig, NULL);
 	rig->no_unacked_writes = true;
 	for (uint32_t id = 1; id <= 4; id++)
@@ -226,7 +229,8 @@ static void busy_map_with_use_no_is_managed_until_removed(void **state)
 	char text[700];
 
 	reload(rig, login_config(rig, ""));
-	snprintf(text, sizeof(text), "%s[map %s]\nuse = no\n", login_config(rig, ""), rig_map(rig, NULL)->identity);
+	snprintf(text, sizeof(text), "%s[map %s]\nuse = no\n", login_config(rig, ""),
+		 rig_map(rig, NULL)->identity);
 	load_config(rig, text);
 	rig->kernel.map_in_use = true;
 	rig_restart(rig);
@@ -284,8 +288,8 @@ static void maps_swap_their_names(void **state)
 	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	reload(rig, login_config(rig, ""));
 	snprintf(identity, sizeof(identity), "%s", rig_map(rig, "mpath0")->identity);
-	snprintf(text, sizeof(text), "%s[map %s]\nname = mpath1\n[map %s]\nname = mpath0\n", login_config(rig, ""),
-		 identity, rig_map(rig, "mpath1")->identity);
+	snprintf(text, sizeof(text), "%s[map %s]\nname = mpath1\n[map %s]\nname = mpath0\n",
+		 login_config(rig, ""), identity, rig_map(rig, "mpath1")->identity);
 	assert_int_equal(reload(rig, text).code, 0);
 	assert_string_equal(rig_map(rig, "mpath1")->identity, identity);
 	assert_non_null(rig_map(rig, "mpath0"));
@@ -298,7 +302,8 @@ static void undiscovered_target_is_reported(void **state)
 	struct rig_command_result answer;
 	char text[700];
 
-	snprintf(text, sizeof(text), "%s[login iqn.2026-01.org.example:rog]\n", login_config(rig, ""));
+	snprintf(text, sizeof(text), "%s[login iqn.2026-01.org.example:rog]\n",
+		 login_config(rig, ""));
 	for (size_t i = 0; i < 2; i++) { /* first with a new portal, then with a known one */
 		answer = reload(rig, text);
 		assert_int_equal(answer.failed_parts, 1);
@@ -345,14 +350,16 @@ static void shorter_no_path_timeout_starts_at_reload(void **state)
 	assert_int_equal(rig_map(rig, NULL)->no_path_timeout_ms, PLANE_HOLD_MS);
 }
 
-static struct rig_command_result log_in(struct rig *rig, const struct manager_login_options *options, int code)
+static struct rig_command_result log_in(struct rig *rig,
+					const struct manager_login_options *options, int code)
 {
 	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char portal[32];
 	const char *first = rig_portal_name(rig, 0, portal);
 
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &first, 1, options, &reply, NULL), code);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &first, 1, options, &reply, NULL),
+			 code);
 	if (code == 0)
 		rig_wait(rig, &answer);
 	return answer;
@@ -380,7 +387,9 @@ static void commands_cannot_change_declared_logins(void **state)
 
 	reload(rig, login_config(rig, ""));
 	log_in(rig, &options, -EPERM);
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, NULL, NULL), -EPERM);
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, NULL,
+						   NULL),
+			 -EPERM);
 	log_in(rig, &persistent, 0);
 	assert_int_equal(manager_logout(rig->manager, &which, true, NULL, NULL), 0);
 	rig_run(rig, NULL);
@@ -452,7 +461,8 @@ int main(void)
 		ROW(login_uses_target_name_case_from_the_file),
 		ROW(removed_file_keeps_sessions_of_map_in_use),
 		ROW(removed_file_keeps_lost_sessions_of_map_in_use),
-		cmocka_unit_test_setup_teardown(removed_file_keeps_sessions_of_open_kernel_map, set_up_kernel, tear_down),
+		cmocka_unit_test_setup_teardown(removed_file_keeps_sessions_of_open_kernel_map,
+						set_up_kernel, tear_down),
 		ROW(removed_file_keeps_sessions_of_missing_map),
 		ROW(removed_option_reverts_to_its_default),
 		ROW(declared_logins_stay_declared_after_node_rename),

@@ -42,8 +42,9 @@ static void portal_add_finds_the_target(void **state)
 
 static void adding_a_portal_again_succeeds(void **state)
 {
-	const struct manager_login_options options = { .values = LOGIN_ONE(
-					       DATA_DIGEST, ISCSI_DIGEST_OFFER_CRC32C_NONE) };
+	const struct manager_login_options options = {
+		.values = LOGIN_ONE(DATA_DIGEST, ISCSI_DIGEST_OFFER_CRC32C_NONE)
+	};
 	struct rig *rig = *state;
 	struct rig_command_result answer;
 	struct manager_reply reply;
@@ -79,8 +80,8 @@ static void add_target(struct rig *rig, const char *portal)
 	assert_int_equal(answer.code, 0);
 }
 
-static int remove_one(struct rig *rig, size_t what, const char *name, struct rig_command_result *answer,
-		      struct fault *fault)
+static int remove_one(struct rig *rig, size_t what, const char *name,
+		      struct rig_command_result *answer, struct fault *fault)
 {
 	const struct manager_session_selector at = { .portal = name };
 	const struct manager_reply reply = rig_reply(answer);
@@ -105,14 +106,19 @@ static int remove_one(struct rig *rig, size_t what, const char *name, struct rig
 /* A repeated removal changes nothing. For a name that never existed, the error lists valid ones. */
 static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 {
-	static const char *const wrong[] = { "192.0.2.7", "192.0.2.7", "iqn.2026-01.org.example:no",
-					     "iqn.2026-01.org.example:no", "no", "no" };
+	static const char *const wrong[] = { "192.0.2.7",
+					     "192.0.2.7",
+					     "iqn.2026-01.org.example:no",
+					     "iqn.2026-01.org.example:no",
+					     "no",
+					     "no" };
 	const struct manager_login_options persistent = { .persistent = true };
 	struct rig *rig = *state;
 	struct rig_command_result answer;
 	char portal[32];
-	const char *right[] = { rig_portal_name(rig, 0, portal), portal, RIG_TARGET, RIG_TARGET, "mpath0",
-				"mpath0" };
+	const char *right[] = {
+		rig_portal_name(rig, 0, portal), portal, RIG_TARGET, RIG_TARGET, "mpath0", "mpath0"
+	};
 
 	rig->portals_listed = 1;
 	rig_log_in(rig, &persistent);
@@ -135,7 +141,8 @@ static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 {
 	const struct manager_session_selector which = { .target = "iqn.2026-01.org.example:rog" };
-	const struct manager_session_selector other = { .target = "iqn.2026-01.org.example:another" };
+	const struct manager_session_selector other = { .target =
+								"iqn.2026-01.org.example:another" };
 	struct rig *rig = *state;
 	struct fault fault = { 0 };
 
@@ -256,7 +263,8 @@ static void login_without_discovery_needs_a_portal(void **state)
 
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
 			 -ENOENT);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &unlisted, &reply, NULL),
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &unlisted, &reply,
+				       NULL),
 			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
@@ -322,7 +330,8 @@ static void stats_reset_applies_to_one_map_or_all(void **state)
 
 static void count_path_events_of_map(void *owner, const struct manager_event *event)
 {
-	*(size_t *)owner += strcmp(event->noun, "path") == 0 && event->map && strcmp(event->map, "mpath0") == 0;
+	*(size_t *)owner += strcmp(event->noun, "path") == 0 && event->map &&
+			    strcmp(event->map, "mpath0") == 0;
 }
 
 /* One journal query must be able to find all events of a map. */
@@ -335,7 +344,9 @@ static void path_events_include_the_map_name(void **state)
 	rig_log_in(rig, NULL);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_four_up);
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_path_events_of_map, &count, &subscription, NULL), 0);
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_path_events_of_map, &count,
+					   &subscription, NULL),
+			 0);
 	manager_unsubscribe(subscription);
 	assert_true(count >= 2); /* path lost, path restored */
 }
@@ -351,10 +362,12 @@ static void map_event_includes_a_path_added_later(void **state)
 	rig->portals_listed = 1;
 	rig_log_in(rig, NULL);
 	add_target(rig, portal);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	rig_run(rig, NULL);
-	assert_string_equal(rig_json_field(manager_describe_maps(rig->manager, NULL), "/0/last_event"),
+	assert_string_equal(rig_json_field(manager_describe_maps(rig->manager, NULL),
+					   "/0/last_event"),
 			    "2 of 2 paths usable");
 }
 
@@ -369,20 +382,19 @@ static void login_to_one_portal(void **state)
 	rig->portals_listed = 3;
 	rig_log_in(rig, NULL);
 	reply = rig_reply(&answer);
-	assert_int_equal(
-		manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(answer.parts, 1); /* already logged in: success, no second session */
 	assert_int_equal(answer.unneeded, 1);
 	assert_int_equal(status_of(rig).sessions, 3);
 	portal = rig_portal_name(rig, 3, text);
-	assert_int_equal(
-		manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL), -ENOENT);
-	assert_int_equal(
-		manager_login(rig->manager, "iqn.2026-01.org.example:no", NULL, 0, NULL, &reply,
-			      NULL),
-		-ENOENT);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
+			 -ENOENT);
+	assert_int_equal(manager_login(rig->manager, "iqn.2026-01.org.example:no", NULL, 0, NULL,
+				       &reply, NULL),
+			 -ENOENT);
 }
 
 /* Log in until each portal has @count sessions. */
@@ -421,8 +433,9 @@ static void session_ids_survive_a_reboot(void **state)
 
 	rig_log_in(rig, &options);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, rig_portal_name(rig, 0, text),
-						   NULL, &reply, NULL),
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET,
+						   rig_portal_name(rig, 0, text), NULL, &reply,
+						   NULL),
 			 0);
 	rig_wait(rig, &answer);
 	manager_visit_sessions(rig->manager, note_ids, &before);
@@ -442,13 +455,17 @@ static void rejected_logins_do_not_consume_session_ids(void **state)
 	unsigned int ids = 0;
 	char text[32];
 
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL, &reply, NULL), 0);
+	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
+					    &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	for (size_t i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].behavior = RIG_DENIES;
 	for (int attempt = 0; attempt < 2; attempt++) {
 		reply = rig_reply(&answer);
-		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
+		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply,
+					       NULL),
+				 0);
 		rig_wait(rig, &answer);
 		assert_int_equal(answer.failed_parts, RIG_PORTALS);
 	}
@@ -473,7 +490,8 @@ static void session_ids_of_a_second_login_survive_a_reboot(void **state)
 	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL), 0);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+			 0);
 	rig_wait(rig, &answer);
 	manager_visit_sessions(rig->manager, note_ids, &before);
 	reboot(rig);
@@ -510,7 +528,8 @@ static void login_burst_is_reported_to_the_data_plane(void **state)
 	rig_log_in(rig, NULL);
 	assert_int_equal(count_burst_sessions(rig), 0);
 	add_sessions(rig, 4);
-	assert_in_range(count_burst_sessions(rig), 1, 15); /* the last login has no concurrent logins */
+	assert_in_range(count_burst_sessions(rig), 1,
+			15); /* the last login has no concurrent logins */
 }
 
 #define TARGET_PORTALS 64
@@ -545,8 +564,8 @@ static void manually_added_target_keeps_its_portals(void **state)
 			snprintf(texts[i], sizeof(texts[i]), "10.0.0.%u:3260", i);
 		portals[i] = texts[i];
 	}
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, TARGET_PORTALS + 1, NULL,
-					    &reply, NULL),
+	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, TARGET_PORTALS + 1,
+					    NULL, &reply, NULL),
 			 -EINVAL);
 	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, TARGET_PORTALS, NULL,
 					    &reply, NULL),
@@ -703,7 +722,8 @@ static void log_in_again(struct rig *rig, const struct manager_login_options *op
 }
 
 /* Start a login without CHAP to a portal that rejects or ignores it. */
-static void begin_without_chap(struct rig *rig, enum rig_portal_behavior behavior, struct rig_command_result *answer)
+static void begin_without_chap(struct rig *rig, enum rig_portal_behavior behavior,
+			       struct rig_command_result *answer)
 {
 	const struct manager_login_options without = { .persistent = true };
 	const struct manager_reply reply = rig_reply(answer);
@@ -790,9 +810,9 @@ static void existing_sessions_can_be_made_persistent(void **state)
 	rig_log_in(rig, NULL);
 	for (unsigned int round = 0; round < 2; round++) { /* the second round changes nothing */
 		reply = rig_reply(&answer);
-		assert_int_equal(
-			manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
-			0);
+		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply,
+					       NULL),
+				 0);
 		rig_wait(rig, &answer);
 		assert_int_equal(answer.code, 0);
 		assert_int_equal(answer.parts, 3);
@@ -802,8 +822,9 @@ static void existing_sessions_can_be_made_persistent(void **state)
 	rig_restart(rig);
 	assert_int_equal(status_of(rig).sessions, 3);
 	reply = rig_reply(&answer);
-	assert_int_equal(
-		manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, &reply, NULL), 0);
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, &reply,
+						   NULL),
+			 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(status_of(rig).persistents, 0);
 	assert_int_equal(status_of(rig).sessions, 3); /* the sessions remain */
@@ -897,13 +918,13 @@ static void wrong_secrets_are_refused(void **state)
 	struct fault fault = { 0 };
 
 	rig_log_in(rig, NULL);
-	assert_int_equal(
-		manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault), -EINVAL);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
+			 -EINVAL);
 	assert_null(strstr(fault.text, "123456789abc"));
 	options.secret = NULL;
 	options.auth = STORE_AUTH_CHAP;
-	assert_int_equal(
-		manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault), -EINVAL);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
+			 -EINVAL);
 }
 
 /* ---- logout ---- */
@@ -994,8 +1015,9 @@ static void events_come_in_order(void **state)
 	uint64_t last = 0;
 
 	rig_log_in(rig, NULL);
-	assert_int_equal(
-		manager_subscribe(rig->manager, 0, count_event, &last, &subscription, NULL), 0);
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_event, &last, &subscription,
+					   NULL),
+			 0);
 	/* stored events are delivered immediately */
 	assert_int_equal(last, status_of(rig).last_event);
 	assert_true(last > 0);

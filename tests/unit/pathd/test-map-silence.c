@@ -12,7 +12,7 @@
 /** One event for the adaptive path timeout of a map, @after_ms after the previous event. */
 struct step {
 	uint32_t after_ms;
-	uint32_t lost;  /* the session that times out; 0: periodic check */
+	uint32_t lost; /* the session that times out; 0: periodic check */
 	bool alone;
 	bool drained;    /* the write drain succeeds and the writes are resent immediately */
 	uint32_t now_ms; /* expected timeout afterwards; base 1000, maximum 30000 */
@@ -25,26 +25,46 @@ struct scenario {
 
 static const struct scenario scenarios[] = {
 	{ "silence that follows the writes is waited out",
-	  { { 0, 1, false, true, 1000 }, { 1000, 2, false, true, 2000 }, { 2000, 3, false, true, 4000 },
+	  { { 0, 1, false, true, 1000 },
+	    { 1000, 2, false, true, 2000 },
+	    { 2000, 3, false, true, 4000 },
 	    { 4010, 4, false, true, 8000 } } },
-	{ "so it is on the only path", { { 0, 1, true, true, 1000 }, { 1000, 1, true, true, 2000 } } },
+	{ "so it is on the only path",
+	  { { 0, 1, true, true, 1000 }, { 1000, 1, true, true, 2000 } } },
 	{ "up to command-timeout",
-	  { { 0, 1, true, true, 1000 }, { 1000, 1, true, true, 2000 }, { 2000, 1, true, true, 4000 },
-	    { 4000, 1, true, true, 8000 }, { 8000, 1, true, true, 16000 },
-	    { 16000, 1, true, true, 30000 }, { 30000, 1, true, true, 30000 } } },
+	  { { 0, 1, true, true, 1000 },
+	    { 1000, 1, true, true, 2000 },
+	    { 2000, 1, true, true, 4000 },
+	    { 4000, 1, true, true, 8000 },
+	    { 8000, 1, true, true, 16000 },
+	    { 16000, 1, true, true, 30000 },
+	    { 30000, 1, true, true, 30000 } } },
 	{ "one path that swallows data stays a bad path",
-	  { { 0, 1, false, true, 1000 }, { 1000, 1, false, true, 1000 }, { 1000, 1, false, true, 1000 } } },
+	  { { 0, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 1000 } } },
 	{ "unless the writes go there whatever comes of it",
-	  { { 0, 1, false, true, 1000 }, { 1000, 1, false, true, 1000 }, { 1000, 1, false, true, 1000 },
-	    { 1000, 1, false, true, 1000 }, { 1000, 1, false, true, 1000 },
-	    { 1000, 1, false, true, 2000 }, { 2000, 1, false, true, 4000 } } },
+	  { { 0, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 1000 },
+	    { 1000, 1, false, true, 2000 },
+	    { 2000, 1, false, true, 4000 } } },
 	{ "writes that are so large that the silence comes late are found out, too",
-	  { { 0, 1, false, true, 1000 }, { 12000, 2, false, true, 1000 }, { 3000, 1, false, true, 1000 },
-	    { 3000, 2, false, true, 1000 }, { 3000, 1, false, true, 1000 },
-	    { 3000, 2, false, true, 2000 }, { 5000, 1, false, true, 4000 } } },
+	  { { 0, 1, false, true, 1000 },
+	    { 12000, 2, false, true, 1000 },
+	    { 3000, 1, false, true, 1000 },
+	    { 3000, 2, false, true, 1000 },
+	    { 3000, 1, false, true, 1000 },
+	    { 3000, 2, false, true, 2000 },
+	    { 5000, 1, false, true, 4000 } } },
 	{ "what comes later still is another outage",
-	  { { 0, 1, false, true, 1000 }, { 3000, 2, false, true, 1000 }, { 3000, 1, false, true, 1000 },
-	    { 3000, 2, false, true, 1000 }, { 3000, 1, false, true, 1000 },
+	  { { 0, 1, false, true, 1000 },
+	    { 3000, 2, false, true, 1000 },
+	    { 3000, 1, false, true, 1000 },
+	    { 3000, 2, false, true, 1000 },
+	    { 3000, 1, false, true, 1000 },
 	    { 12001, 2, false, true, 1000 } } },
 	{ "two paths that go at once are an outage",
 	  { { 0, 1, false, true, 1000 }, { 499, 2, false, true, 1000 } } },
@@ -53,9 +73,13 @@ static const struct scenario scenarios[] = {
 	{ "and two while nobody can tell",
 	  { { 0, 1, false, false, 1000 }, { 1000, 2, false, false, 1000 } } },
 	{ "when it was calm for a minute the times shrink again",
-	  { { 0, 1, true, true, 1000 }, { 1000, 1, true, true, 2000 }, { 2000, 1, true, true, 4000 },
-	    { 59999, 0, false, false, 4000 }, { 1, 0, false, false, 2000 },
-	    { 1, 0, false, false, 1000 }, { 1, 0, false, false, 1000 } } },
+	  { { 0, 1, true, true, 1000 },
+	    { 1000, 1, true, true, 2000 },
+	    { 2000, 1, true, true, 4000 },
+	    { 59999, 0, false, false, 4000 },
+	    { 1, 0, false, false, 2000 },
+	    { 1, 0, false, false, 1000 },
+	    { 1, 0, false, false, 1000 } } },
 };
 
 static void check_scenario(void **state)
@@ -82,7 +106,7 @@ static void check_scenario(void **state)
 struct retry_row {
 	const char *name;
 	bool alone;
-	uint32_t probed_ms; /* a path responds; 0: none does */
+	uint32_t probed_ms;  /* a path responds; 0: none does */
 	uint32_t session_id; /* of the second timeout */
 	uint32_t lost_ms;
 	uint32_t timeout_ms; /* expected afterwards */
@@ -93,7 +117,8 @@ static const struct retry_row retry_rows[] = {
 	{ "a slow read that moves to another path doubles the timeout", false, 800, 2, 1000, 2000 },
 	{ "an outage of two paths does not change the timeout", false, 0, 2, 1000, 1000 },
 	{ "one bad path does not change the timeout", false, 100, 1, 1100, 1000 },
-	{ "a later failure of the only path does not change the timeout", true, 2000, 1, 4001, 1000 },
+	{ "a later failure of the only path does not change the timeout", true, 2000, 1, 4001,
+	  1000 },
 };
 
 static void check_retry_row(void **state)

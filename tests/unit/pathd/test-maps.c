@@ -38,14 +38,14 @@ static struct {
 	struct dm_table *table; /* NULL: no map */
 	char name[DM_NAME_MAX];
 	char uuid[DM_UUID_MAX];
-	char log[512]; /* the tables loaded so far */
-	uint64_t disks[8];   /* disk sequence numbers, by minor number */
-	unsigned int replaced; /* minor whose disk is replaced during the next load, or 0 */
-	unsigned int fails_after_load;   /* minor that fails right after the next load, or 0 */
-	unsigned int used;     /* minor that is used directly, bypassing the map, or 0 */
-	unsigned int hidden;   /* minor with an unidentifiable exclusive user, or 0 */
-	unsigned int mapped;   /* minor that another program's map holds, or 0 */
-	atomic_bool busy;      /* loads and removals block while this is set */
+	char log[512];                 /* the tables loaded so far */
+	uint64_t disks[8];             /* disk sequence numbers, by minor number */
+	unsigned int replaced;         /* minor whose disk is replaced during the next load, or 0 */
+	unsigned int fails_after_load; /* minor that fails right after the next load, or 0 */
+	unsigned int used;             /* minor that is used directly, bypassing the map, or 0 */
+	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
+	unsigned int mapped;           /* minor that another program's map holds, or 0 */
+	atomic_bool busy;              /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
@@ -76,7 +76,7 @@ static void activate_table(const char *how, const struct dm_table *table)
 
 /* Checks a table that is loaded but not yet active. Returns 0 or a negative errno. */
 static int check_table(const struct dm_table *table, const struct device_check *check,
-		  struct fault *fault)
+		       struct fault *fault)
 {
 	bool used;
 
@@ -155,7 +155,8 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 	unsigned int high, low;
 
 	/* Delay only the first such message, which the no-path timer sends. */
-	if (strcmp(text, "fail_if_no_path") == 0 && atomic_exchange(&kernel.delay_fail_message, false))
+	if (strcmp(text, "fail_if_no_path") == 0 &&
+	    atomic_exchange(&kernel.delay_fail_message, false))
 		while (kernel.busy)
 			usleep(1000);
 	pthread_mutex_lock(&kernel.lock);
@@ -168,7 +169,7 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 }
 
 int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
-		    struct fault *fault)
+		      struct fault *fault)
 {
 	*out = (struct device){ 0 };
 	return 0;
@@ -244,8 +245,8 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
 {
 }
 
-bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
-		     size_t size)
+bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner,
+		     char *text, size_t size)
 {
 	if (minor(device) == kernel.mapped)
 		return fits(owner, "mpath-1of-another-program");
@@ -271,13 +272,12 @@ static struct dm_maps *maps;
 static enum plane_no_path no_path; /* passed to dm_maps_publish() */
 static bool holds_io;              /* passed to dm_maps_publish() */
 static bool shared;                /* passed to dm_maps_publish() */
-static uint32_t last_failed_path; /* last path reported by path_failed() */
+static uint32_t last_failed_path;  /* last path reported by path_failed() */
 
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
 	last_failed_path = path_id;
 }
-
 
 static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
 {
@@ -534,7 +534,8 @@ static void replacement_of_only_disk_is_reported(void **state)
 	kernel.replaced = 1;
 	publish("A");
 	expect("", "");
-	assert_string_equal(trouble, "map disk has no path that can be used: 8:1 is another disk now");
+	assert_string_equal(trouble,
+			    "map disk has no path that can be used: 8:1 is another disk now");
 }
 
 static void set_used_disk(unsigned int disk)
@@ -615,8 +616,9 @@ static void foreign_map_on_lun_suggests_adoption(void **state)
 	set_used_disk(3);
 	publish("AAo");
 	expect("", "");
-	assert_string_equal(trouble, "map disk is not made: used, and shows the same unit "
-				     "(adopt = all in [daemon] takes that map over, with its sessions)");
+	assert_string_equal(trouble,
+			    "map disk is not made: used, and shows the same unit "
+			    "(adopt = all in [daemon] takes that map over, with its sessions)");
 	set_used_disk(0);
 }
 
@@ -815,10 +817,11 @@ static bool may_write(const char *inflight, const char *iostats)
 	bool may;
 
 	assert_non_null(mkdtemp(root));
-	snprintf(command, sizeof(command),
-		 "cd %s && mkdir -p sys/dev/block/8:1/holders/dm-0/queue && "
-		 "cd sys/dev/block/8:1/holders/dm-0 && echo '%s' >inflight && echo '%s' >queue/iostats",
-		 root, inflight, iostats);
+	snprintf(
+		command, sizeof(command),
+		"cd %s && mkdir -p sys/dev/block/8:1/holders/dm-0/queue && "
+		"cd sys/dev/block/8:1/holders/dm-0 && echo '%s' >inflight && echo '%s' >queue/iostats",
+		root, inflight, iostats);
 	assert_int_equal(system(command), 0);
 	may = dm_maps_may_write(root, makedev(8, 1));
 	assert_true(dm_maps_may_write(root, makedev(8, 2))); /* unknown disk: assume writes */

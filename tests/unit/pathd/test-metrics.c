@@ -321,8 +321,8 @@ static struct run run(const char *first, const char *second)
 	FILE *out = fmemopen(run.out, sizeof(run.out), "w");
 	FILE *errors = fmemopen(run.errors, sizeof(run.errors), "w");
 
-	run.status =
-		metrics_main(1 + (first != NULL) + (second != NULL), arguments, -1, out, errors);
+	run.status = metrics_main(1 + (first != NULL) + (second != NULL), arguments, -1, out,
+				  errors);
 	fclose(out);
 	fclose(errors);
 	return run;
@@ -336,7 +336,8 @@ static void metrics_are_queried_and_printed(void **state)
 	free(fake_pathd_stop(daemon));
 	assert_int_equal(printed.status, 0);
 	assert_non_null(strstr(printed.out, "\npathd_up 1\n"));
-	assert_non_null(strstr(printed.out, "\npathd_login_failures_total{cause=\"timed-out\"} 2\n"));
+	assert_non_null(
+		strstr(printed.out, "\npathd_login_failures_total{cause=\"timed-out\"} 2\n"));
 	assert_non_null(strstr(printed.out,
 			       "\npathd_path_failures_total{map=\"m\",target=\"\",portal=\"\","
 			       "from=\"eth1\",lun=\"1\"} 9\n"));

@@ -40,7 +40,7 @@
 			"{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":false,\"fault\":" \
 			"{\"what\":\"data\",\"reason\":\"no\",\"code\":" code "}}]}}"              \
 	}
-#define RESERVATION(rest)                                                              \
+#define RESERVATION(rest)                                                       \
 	{                                                                       \
 		"List", "{\"parameters\":{\"reservations\":[{\"map\":\"data\"," \
 			"\"state\":\"joined\",\"generation\":26," rest "}]}}"   \
@@ -154,8 +154,9 @@ static const struct row rows[] = {
 	{ "each registration is a line",
 	  "-i -k -d data",
 	  { DONE,
-	    RESERVATION("\"type\":\"none\",\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
-		 "{\"key\":\"000000001a2b0003\",\"registrations\":1}]") },
+	    RESERVATION(
+		    "\"type\":\"none\",\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
+		    "{\"key\":\"000000001a2b0003\",\"registrations\":1}]") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, \t3 registered reservation keys follow:\n"
 	  "    0xaabbccccbbaa0001\n    0xaabbccccbbaa0001\n    0x1a2b0003\n",

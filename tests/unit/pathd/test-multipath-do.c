@@ -23,17 +23,17 @@
 #include "program.h"
 
 #define OK "{\"parameters\":{}}"
-#define BUSY                                                                                       \
-	"{\"error\":\"org.pathd.Busy\",\"parameters\":{\"what\":\"data\",\"reason\":\"map data "   \
+#define BUSY                                                                                     \
+	"{\"error\":\"org.pathd.Busy\",\"parameters\":{\"what\":\"data\",\"reason\":\"map data " \
 	"is open\",\"hint\":\"\"}}"
-#define GONE                                                                                       \
+#define GONE                                                                                        \
 	"{\"error\":\"org.pathd.NotFound\",\"parameters\":{\"what\":\"data\",\"reason\":\"data is " \
 	"not known\",\"hint\":\"\"}}"
 
 struct row {
 	const char *name;
 	const char *line;
-	const char *output;   /* stdout and stderr combined, or multipathd's reply */
+	const char *output; /* stdout and stderr combined, or multipathd's reply */
 	const char *call;   /* call expected besides the listings; NULL: none */
 	const char *answer; /* pathd's reply to that call; NULL: OK */
 	int status;         /* exit status of multipath */
@@ -77,12 +77,12 @@ static const struct row rows[] = {
 	{ "names alone", "multipath -l -v1", .output = "data\n" OTHER_WWID "\n" },
 	{ "one map, not checked", "multipath -l " OTHER_WWID,
 	  .output = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
-			     "`-+- policy='service-time 0' prio=0 status=enabled\n"
-			     "  `- #:#:#:# - #:# failed undef running\n" },
+			       "`-+- policy='service-time 0' prio=0 status=enabled\n"
+			       "  `- #:#:#:# - #:# failed undef running\n" },
 	{ "the same checked", "multipath -ll " OTHER_WWID,
 	  .output = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
-			     "`-+- policy='service-time 0' prio=0 status=enabled\n"
-			     "  `- #:#:#:# - #:# failed faulty running\n" },
+			       "`-+- policy='service-time 0' prio=0 status=enabled\n"
+			       "  `- #:#:#:# - #:# failed faulty running\n" },
 	{ "os-brick asks for the map of a disk", "multipath -l -v1 /dev/sdc", .output = "data\n" },
 	{ "a map that is not there is not shown", "multipath -ll nothing", .output = "" },
 	{ "Trident waits for a usable path", "multipath -C dm-3", .output = "" },
@@ -139,7 +139,7 @@ static void check_row(void **state)
 {
 	const struct row *row = *state;
 	struct fake_reply answers[7] = { { row->call ? row->call : "nothing",
-					    row->answer ? row->answer : OK } };
+					   row->answer ? row->answer : OK } };
 	const char *daemon_line = strstr(row->line, "multipathd ");
 	struct fake_pathd *daemon;
 	char *output = NULL;

@@ -60,8 +60,8 @@ static const struct row rows[] = {
 		    "#:#:#:#|\n"
 		    "-   failed #:#:#:#|\nsde undef  #:#:#:#|\n" },
 	{ "HPE reads nine columns", "show paths format \"%w %d %t %i %o %T %z %s %m\"",
-	  .pattern =
-		  "\n" WWID " sdb active 7:0:0:1 running ready +abc +EXAMPLE,DISK,1.0 data +\n" },
+	  .pattern = "\n" WWID
+		     " sdb active 7:0:0:1 running ready +abc +EXAMPLE,DISK,1.0 data +\n" },
 	{ "an unknown wildcard is left out", "show maps raw format %n%y-",
 	  .answer = "data-\n" OTHER_WWID "-\n" },
 	{ "fields of maps", "show maps raw format \"%F %Q %N %r %t %S %f,%h %0 %x %s %v %p %e\"",
@@ -94,8 +94,8 @@ static const struct row rows[] = {
 	{ "TR looks for find_multipaths", "show config",
 	  .pattern = "\n\tfind_multipaths \"no\"\n" },
 	{ "names are no friendly ones", "show config local",
-	  .pattern =
-		  "\n\tuser_friendly_names \"no\"\n.*\t\twwid \"" WWID "\"\n\t\talias \"data\"\n" },
+	  .pattern = "\n\tuser_friendly_names \"no\"\n.*\t\twwid \"" WWID
+		     "\"\n\t\talias \"data\"\n" },
 	{ "wildcards are told", "show wildcards",
 	  .pattern = "^multipath format wildcards:\n%n  name\n" },
 	{ "nobody has such a map", "show map nothing topology",

@@ -125,8 +125,8 @@ static void go_accepts_every_export_name(void **state)
 	static const struct {
 		const char *name;
 		uint32_t reply;
-	} rows[] = { { "vol0", INFO },	   { "alias", INFO }, { "naa.6001", INFO }, { "", INFO },
-		     { "vol", UNKNOWN },   { "vol00", UNKNOWN } };
+	} rows[] = { { "vol0", INFO }, { "alias", INFO },  { "naa.6001", INFO },
+		     { "", INFO },     { "vol", UNKNOWN }, { "vol00", UNKNOWN } };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		struct conversation conv;
@@ -136,7 +136,8 @@ static void go_accepts_every_export_name(void **state)
 		add_option(&conv, 7, data, go_data(data, rows[i].name, 0));
 		feed(&conv);
 		assert_int_equal(reply_type(&conv, 0), rows[i].reply);
-		assert_int_equal(conv.step, rows[i].reply == INFO ? NBD_STEP_TRANSMIT : NBD_STEP_NEXT);
+		assert_int_equal(conv.step,
+				 rows[i].reply == INFO ? NBD_STEP_TRANSMIT : NBD_STEP_NEXT);
 	}
 }
 
@@ -196,8 +197,9 @@ static void rejected_client_gets_policy_error_with_reason(void **state)
 
 static void structured_replies_can_be_disabled(void **state)
 {
-	const struct nbd_export export = { .names = { "vol0" }, .name_count = 1,
-					   .size_bytes = 1 << 20, .simple_replies = true };
+	const struct nbd_export export = {
+		.names = { "vol0" }, .name_count = 1, .size_bytes = 1 << 20, .simple_replies = true
+	};
 	struct nbd_handshake handshake = { .state = NBD_HANDSHAKE_OPTION };
 	const uint8_t option[] = { 'I', 'H', 'A', 'V', 'E', 'O', 'P', 'T', 0, 0, 0, 8, 0, 0, 0, 0 };
 	uint8_t out[NBD_OUTPUT_MAX];
@@ -218,9 +220,9 @@ static void malformed_go_is_invalid(void **state)
 	} rows[] = {
 		{ { 0 }, 0 },
 		{ { 0 }, 5 },
-		{ { 0, 0, 0, 1, 'v' }, 6 },       /* the count is truncated */
+		{ { 0, 0, 0, 1, 'v' }, 6 }, /* the count is truncated */
 		{ { 0xff, 0xff, 0xff, 0xff }, 6 },
-		{ { 0, 0, 0, 0, 0, 1 }, 6 },      /* count is 1, but no code follows */
+		{ { 0, 0, 0, 0, 0, 1 }, 6 },       /* count is 1, but no code follows */
 		{ { 0, 0, 0, 0, 0, 0, 0, 0 }, 8 }, /* one code too many */
 	};
 
@@ -339,44 +341,67 @@ struct row {
 static const struct row rows[] = {
 	{ "a read", { 0, NBD_COMMAND_READ, 1, 512, 1024 }, .error = NBD_OK },
 	{ "the last block", { 0, NBD_COMMAND_READ, 1, MIB - 512, 512 }, .error = NBD_OK },
-	{ "a read behind the end", { 0, NBD_COMMAND_READ, 1, MIB - 512, 1024 }, .error = NBD_EINVAL },
+	{ "a read behind the end",
+	  { 0, NBD_COMMAND_READ, 1, MIB - 512, 1024 },
+	  .error = NBD_EINVAL },
 	{ "a write behind the end", { 0, NBD_COMMAND_WRITE, 1, MIB, 512 }, .error = NBD_ENOSPC },
-	{ "an offset that wraps", { 0, NBD_COMMAND_WRITE, 1, UINT64_MAX - 511, 512 },
+	{ "an offset that wraps",
+	  { 0, NBD_COMMAND_WRITE, 1, UINT64_MAX - 511, 512 },
 	  .error = NBD_ENOSPC },
 	{ "an unaligned offset", { 0, NBD_COMMAND_READ, 1, 1, 512 }, .error = NBD_EINVAL },
 	{ "an unaligned length", { 0, NBD_COMMAND_WRITE, 1, 0, 100 }, .error = NBD_EINVAL },
 	{ "no length", { 0, NBD_COMMAND_READ, 1, 0, 0 }, .error = NBD_EINVAL },
-	{ "too much at once", { 0, NBD_COMMAND_READ, 1, 0, NBD_PAYLOAD_MAX + 512 },
+	{ "too much at once",
+	  { 0, NBD_COMMAND_READ, 1, 0, NBD_PAYLOAD_MAX + 512 },
 	  .error = NBD_EINVAL },
 	{ "FUA", { NBD_COMMAND_FUA, NBD_COMMAND_WRITE, 1, 0, 512 }, .error = NBD_OK },
-	{ "FUA that was not offered", { NBD_COMMAND_FUA, NBD_COMMAND_WRITE, 1, 0, 512 },
-	  .without = NBD_FLAG_SEND_FUA, .error = NBD_EINVAL },
-	{ "DF without structured replies", { NBD_COMMAND_DF, NBD_COMMAND_READ, 1, 0, 512 },
+	{ "FUA that was not offered",
+	  { NBD_COMMAND_FUA, NBD_COMMAND_WRITE, 1, 0, 512 },
+	  .without = NBD_FLAG_SEND_FUA,
 	  .error = NBD_EINVAL },
-	{ "DF with structured replies", { NBD_COMMAND_DF, NBD_COMMAND_READ, 1, 0, 512 },
-	  .structured = true, .error = NBD_OK },
-	{ "a write to a read-only volume", { 0, NBD_COMMAND_WRITE, 1, 0, 512 },
-	  .with = NBD_FLAG_READ_ONLY, .error = NBD_EPERM },
-	{ "zeroes to a read-only volume", { 0, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
-	  .with = NBD_FLAG_READ_ONLY, .error = NBD_EPERM },
-	{ "a read of a read-only volume", { 0, NBD_COMMAND_READ, 1, 0, 512 },
-	  .with = NBD_FLAG_READ_ONLY, .error = NBD_OK },
-	{ "zeroes of a size no payload has", { 0, NBD_COMMAND_WRITE_ZEROES, 1, 0, MIB },
+	{ "DF without structured replies",
+	  { NBD_COMMAND_DF, NBD_COMMAND_READ, 1, 0, 512 },
+	  .error = NBD_EINVAL },
+	{ "DF with structured replies",
+	  { NBD_COMMAND_DF, NBD_COMMAND_READ, 1, 0, 512 },
+	  .structured = true,
 	  .error = NBD_OK },
-	{ "fast zeroes", { NBD_COMMAND_FAST_ZERO, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
+	{ "a write to a read-only volume",
+	  { 0, NBD_COMMAND_WRITE, 1, 0, 512 },
+	  .with = NBD_FLAG_READ_ONLY,
+	  .error = NBD_EPERM },
+	{ "zeroes to a read-only volume",
+	  { 0, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
+	  .with = NBD_FLAG_READ_ONLY,
+	  .error = NBD_EPERM },
+	{ "a read of a read-only volume",
+	  { 0, NBD_COMMAND_READ, 1, 0, 512 },
+	  .with = NBD_FLAG_READ_ONLY,
+	  .error = NBD_OK },
+	{ "zeroes of a size no payload has",
+	  { 0, NBD_COMMAND_WRITE_ZEROES, 1, 0, MIB },
+	  .error = NBD_OK },
+	{ "fast zeroes",
+	  { NBD_COMMAND_FAST_ZERO, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
 	  .error = NBD_OK },
 	{ "fast zeroes that were not offered",
 	  { NBD_COMMAND_FAST_ZERO, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
-	  .without = NBD_FLAG_SEND_FAST_ZERO, .error = NBD_EINVAL },
-	{ "zeroes without a hole", { NBD_COMMAND_NO_HOLE, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
+	  .without = NBD_FLAG_SEND_FAST_ZERO,
+	  .error = NBD_EINVAL },
+	{ "zeroes without a hole",
+	  { NBD_COMMAND_NO_HOLE, NBD_COMMAND_WRITE_ZEROES, 1, 0, 512 },
 	  .error = NBD_OK },
-	{ "a write without a hole", { NBD_COMMAND_NO_HOLE, NBD_COMMAND_WRITE, 1, 0, 512 },
+	{ "a write without a hole",
+	  { NBD_COMMAND_NO_HOLE, NBD_COMMAND_WRITE, 1, 0, 512 },
 	  .error = NBD_EINVAL },
 	{ "trim", { 0, NBD_COMMAND_TRIM, 1, 0, MIB }, .error = NBD_OK },
-	{ "trim that was not offered", { 0, NBD_COMMAND_TRIM, 1, 0, 512 },
-	  .without = NBD_FLAG_SEND_TRIM, .error = NBD_EINVAL },
+	{ "trim that was not offered",
+	  { 0, NBD_COMMAND_TRIM, 1, 0, 512 },
+	  .without = NBD_FLAG_SEND_TRIM,
+	  .error = NBD_EINVAL },
 	{ "flush", { 0, NBD_COMMAND_FLUSH, 1, 0, 0 }, .error = NBD_OK },
-	{ "block status, not offered", { 0, NBD_COMMAND_BLOCK_STATUS, 1, 0, 512 },
+	{ "block status, not offered",
+	  { 0, NBD_COMMAND_BLOCK_STATUS, 1, 0, 512 },
 	  .error = NBD_EINVAL },
 	{ "a command of the future", { 0, 77, 1, 0, 512 }, .error = NBD_EINVAL },
 };
@@ -393,8 +418,8 @@ static void check_row(void **state)
 static void requests_are_decoded(void **state)
 {
 	static const uint8_t wire[NBD_REQUEST_BYTES] = {
-		0x25, 0x60, 0x95, 0x13, 0, 1, 0, 1, 1, 2, 3, 4, 5, 6,
-		7,    8,    0,	  0,	0, 1, 0, 0, 2, 0, 0, 0, 16, 0,
+		0x25, 0x60, 0x95, 0x13, 0, 1, 0, 1, 1, 2, 3, 4, 5,  6,
+		7,    8,    0,    0,    0, 1, 0, 0, 2, 0, 0, 0, 16, 0,
 	};
 	uint8_t wrong[NBD_REQUEST_BYTES];
 	struct nbd_request request;

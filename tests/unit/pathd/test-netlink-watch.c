@@ -23,13 +23,13 @@ struct scenario {
 	uint32_t nop_interval_ms;
 	uint64_t io_from_ms, io_until_ms; /* commands are sent every io_every_ms */
 	uint32_t io_every_ms;
-	uint32_t response_ms;   /* response delay of a command; its TCP ACK is immediate */
-	uint64_t blackhole_ms;     /* from this time, the network drops all packets */
-	uint64_t target_hang_ms;     /* from this time, only TCP ACKs arrive, no responses */
-	uint32_t ping_delay_ms; /* delay until the kernel sends a ping; 0 means 1 */
+	uint32_t response_ms;    /* response delay of a command; its TCP ACK is immediate */
+	uint64_t blackhole_ms;   /* from this time, the network drops all packets */
+	uint64_t target_hang_ms; /* from this time, only TCP ACKs arrive, no responses */
+	uint32_t ping_delay_ms;  /* delay until the kernel sends a ping; 0 means 1 */
 	uint64_t stall_from_ms, stall_until_ms; /* the local host and its network are frozen */
-	uint64_t end_ms;      /* end of the simulation */
-	uint64_t dead_from_ms, dead_until_ms; /* expected detection; both NEVER: stays up */
+	uint64_t end_ms;                        /* end of the simulation */
+	uint64_t dead_from_ms, dead_until_ms;   /* expected detection; both NEVER: stays up */
 	uint64_t checks_max, pings_max;
 };
 
@@ -39,7 +39,7 @@ struct conn {
 	uint64_t now_ms; /* since the start */
 	struct watch_sample sample;
 	uint64_t last_rx_ms, sent_ms;
-	uint64_t unacked_ms; /* when the oldest unacknowledged byte was sent, or NEVER */
+	uint64_t unacked_ms;      /* when the oldest unacknowledged byte was sent, or NEVER */
 	uint64_t responses[4096]; /* due times of the responses */
 	size_t response_first, response_count;
 	uint64_t ping_due_ms, ping_response_ms;
@@ -95,7 +95,8 @@ static void pass_millisecond(struct conn *conn)
 		send_bytes(conn);
 		conn->ping_response_ms = at + 1;
 	}
-	while (conn->response_first < conn->response_count && !drops_packets(conn) && at < scenario->target_hang_ms &&
+	while (conn->response_first < conn->response_count && !drops_packets(conn) &&
+	       at < scenario->target_hang_ms &&
 	       conn->responses[conn->response_first % ARRAY_SIZE(conn->responses)] <= at) {
 		conn->response_first++;
 		conn->sample.received_bytes += 4096;
@@ -135,7 +136,7 @@ static uint64_t run_scenario(struct conn *conn)
 		conn->checks++;
 		watch_add_sample(&watch, sample(conn));
 		switch (watch_next_action(&watch, BEGIN_MS + conn->now_ms,
-				    conn->response_first < conn->response_count, &next_ms)) {
+					  conn->response_first < conn->response_count, &next_ms)) {
 		case WATCH_ALIVE:
 			break;
 		case WATCH_PING:
@@ -152,8 +153,8 @@ static uint64_t run_scenario(struct conn *conn)
 
 #define TIMES(path_timeout_ms_, nop_interval_ms_) \
 	.path_timeout_ms = (path_timeout_ms_), .nop_interval_ms = (nop_interval_ms_)
-#define COMMANDS(from_ms, until_ms, every_ms, response_ms_)                                \
-	.io_from_ms = (from_ms), .io_until_ms = (until_ms), .io_every_ms = (every_ms),   \
+#define COMMANDS(from_ms, until_ms, every_ms, response_ms_)                            \
+	.io_from_ms = (from_ms), .io_until_ms = (until_ms), .io_every_ms = (every_ms), \
 	.response_ms = (response_ms_)
 #define BLACKHOLE(at_ms) .blackhole_ms = (at_ms), .target_hang_ms = NEVER
 #define NO_BLACKHOLE BLACKHOLE(NEVER)
@@ -165,8 +166,8 @@ static uint64_t run_scenario(struct conn *conn)
 static const struct scenario scenarios[] = {
 	{ "a busy connection lives", TIMES(1000, 5000), COMMANDS(0, 9000, 3, 1), NO_BLACKHOLE,
 	  LIVES(10000), COST(120, 3) },
-	{ "an idle one lives and costs little", TIMES(1000, 5000), COMMANDS(0, 10, 3, 1), NO_BLACKHOLE,
-	  LIVES(60000), COST(130, 12) },
+	{ "an idle one lives and costs little", TIMES(1000, 5000), COMMANDS(0, 10, 3, 1),
+	  NO_BLACKHOLE, LIVES(60000), COST(130, 12) },
 	{ "one of 250 ms as well", TIMES(250, 5000), COMMANDS(0, 10, 3, 1), NO_BLACKHOLE,
 	  LIVES(60000), COST(400, 12) },
 	{ "a hole under I/O", TIMES(1000, 5000), COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321),
@@ -183,15 +184,14 @@ static const struct scenario scenarios[] = {
 	  BLACKHOLE(7100), DIES(8000, 8110), COST(60, 3) },
 	{ "a hole while idle is found by the ping", TIMES(1000, 5000), COMMANDS(0, 10, 3, 1),
 	  BLACKHOLE(2000), DIES(6000, 6120), COST(60, 2) },
-	{ "a slow disk is not a dead target", TIMES(1000, 5000), COMMANDS(0, 1, 1, 8000), NO_BLACKHOLE,
-	  LIVES(10000), COST(200, 45) },
-	{ "a target whose TCP lives but which does not", TIMES(1000, 5000),
-	  COMMANDS(0, 9000, 3, 1), .blackhole_ms = NEVER, .target_hang_ms = 4000, DIES(9000, 10300),
-	  COST(200, 4) },
-	{ "a ping that we are slow to send kills nobody", TIMES(1000, 2000),
-	  COMMANDS(0, 10, 3, 1), NO_BLACKHOLE, .ping_delay_ms = 3000, LIVES(20000), COST(300, 6) },
-	{ "that we stood still kills nobody", TIMES(250, 5000), COMMANDS(0, 9000, 3, 1), NO_BLACKHOLE,
-	  .stall_from_ms = 3000, .stall_until_ms = 4000, LIVES(10000), COST(450, 6) },
+	{ "a slow disk is not a dead target", TIMES(1000, 5000), COMMANDS(0, 1, 1, 8000),
+	  NO_BLACKHOLE, LIVES(10000), COST(200, 45) },
+	{ "a target whose TCP lives but which does not", TIMES(1000, 5000), COMMANDS(0, 9000, 3, 1),
+	  .blackhole_ms = NEVER, .target_hang_ms = 4000, DIES(9000, 10300), COST(200, 4) },
+	{ "a ping that we are slow to send kills nobody", TIMES(1000, 2000), COMMANDS(0, 10, 3, 1),
+	  NO_BLACKHOLE, .ping_delay_ms = 3000, LIVES(20000), COST(300, 6) },
+	{ "that we stood still kills nobody", TIMES(250, 5000), COMMANDS(0, 9000, 3, 1),
+	  NO_BLACKHOLE, .stall_from_ms = 3000, .stall_until_ms = 4000, LIVES(10000), COST(450, 6) },
 	{ "it saves nobody either", TIMES(250, 5000), COMMANDS(0, 9000, 3, 1), BLACKHOLE(3500),
 	  .stall_from_ms = 3000, .stall_until_ms = 4000, DIES(4000, 4260), COST(450, 6) },
 };

@@ -77,7 +77,7 @@ static void build_destroy_session(struct netlink_batch *batch)
 }
 
 #define HEAD(length, type) length "000000" type "000000 0000000000000000" /* nlmsghdr */
-#define EVENT(type) type "000000 00000000 8877665544332211"		  /* iscsi_uevent */
+#define EVENT(type) type "000000 00000000 8877665544332211"               /* iscsi_uevent */
 #define EMPTY_REPLY "00000000000000000000000000000000"
 #define ZERO16 "00000000000000000000000000000000"
 
@@ -87,19 +87,26 @@ static const struct golden goldens[] = {
 	{ "create connection", build_create_connection,
 	  HEAD("48", "0d") EVENT("0d") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "bind", build_bind,
-	  HEAD("48", "0f") EVENT("0f") "07000000 00000000 0c00000000000000 01000000 00000000" EMPTY_REPLY },
+	  HEAD("48", "0f")
+		  EVENT("0f") "07000000 00000000 0c00000000000000 01000000 00000000" EMPTY_REPLY },
 	{ "a text parameter", build_text,
-	  HEAD("4e", "10") EVENT("10") "07000000 00000000 0f000000 06000000 0000000000000000" EMPTY_REPLY
-	  "69716e2e7800 0000" },
+	  HEAD("4e", "10")
+		  EVENT("10") "07000000 00000000 0f000000 06000000 0000000000000000" EMPTY_REPLY
+			      "69716e2e7800 0000" },
 	{ "a number is text, unsigned", build_number,
-	  HEAD("53", "10") EVENT("10") "07000000 00000000 0e000000 0b000000 0000000000000000" EMPTY_REPLY
-	  "3432393439363732393500 00" },
-	{ "start", build_start, HEAD("48", "11") EVENT("11") "07000000 00000000" ZERO16 EMPTY_REPLY },
+	  HEAD("53", "10")
+		  EVENT("10") "07000000 00000000 0e000000 0b000000 0000000000000000" EMPTY_REPLY
+			      "3432393439363732393500 00" },
+	{ "start", build_start,
+	  HEAD("48", "11") EVENT("11") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "stop", build_stop,
-	  HEAD("48", "12") EVENT("12") "07000000 00000000 0000000000000000 03000000 00000000" EMPTY_REPLY },
+	  HEAD("48", "12")
+		  EVENT("12") "07000000 00000000 0000000000000000 03000000 00000000" EMPTY_REPLY },
 	{ "send pdu", build_pdu,
-	  HEAD("7c", "13") EVENT("13") "07000000 00000000 30000000 04000000 0000000000000000" EMPTY_REPLY
-	  "4387000000000004" "0000000000000000" ZERO16 ZERO16 "6b3d7600" },
+	  HEAD("7c", "13")
+		  EVENT("13") "07000000 00000000 30000000 04000000 0000000000000000" EMPTY_REPLY
+			      "4387000000000004"
+			      "0000000000000000" ZERO16 ZERO16 "6b3d7600" },
 	{ "unbind session", build_unbind,
 	  HEAD("48", "1b") EVENT("1b") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "destroy connection", build_destroy_connection,
@@ -189,7 +196,9 @@ static void complete_handover_fits_in_one_batch(void **state)
 		.parameters = { .max_outstanding_r2t = 3, .max_send_data_segment_length = 8192 },
 	};
 	const struct plane_session_timers timers = {
-		.path_timeout_ms = 250, .nop_interval_ms = 5001, .abort_timeout_ms = 2000,
+		.path_timeout_ms = 250,
+		.nop_interval_ms = 5001,
+		.abort_timeout_ms = 2000,
 	};
 	bool seen[64] = { false };
 	size_t at = 0;
@@ -245,19 +254,26 @@ struct reply_row {
 
 static const struct reply_row reply_rows[] = {
 	{ "a session was made", NETLINK_CREATE_SESSION,
-	  HEAD("48", "0b") EVENT("0b") EMPTY_REQUEST "07000000 03000000 0000000000000000", 0, 0, 7, 3 },
+	  HEAD("48", "0b") EVENT("0b") EMPTY_REQUEST "07000000 03000000 0000000000000000", 0, 0, 7,
+	  3 },
 	{ "a parameter was set", NETLINK_SET_PARAMETER,
-	  HEAD("48", "10") EVENT("10") EMPTY_REQUEST "ea000000 00000000 0000000000000000", 0, 0, 0, 0 },
+	  HEAD("48", "10") EVENT("10") EMPTY_REQUEST "ea000000 00000000 0000000000000000", 0, 0, 0,
+	  0 },
 	{ "a return code counts for BIND", NETLINK_BIND,
-	  HEAD("48", "0f") EVENT("0f") EMPTY_REQUEST "95ffffff 00000000 0000000000000000", 0, -ENOTCONN, 0, 0 },
+	  HEAD("48", "0f") EVENT("0f") EMPTY_REQUEST "95ffffff 00000000 0000000000000000", 0,
+	  -ENOTCONN, 0, 0 },
 	{ "and for START", NETLINK_START,
-	  HEAD("48", "11") EVENT("11") EMPTY_REQUEST "eaffffff 00000000 0000000000000000", 0, -EINVAL, 0, 0 },
+	  HEAD("48", "11") EVENT("11") EMPTY_REQUEST "eaffffff 00000000 0000000000000000", 0,
+	  -EINVAL, 0, 0 },
 	{ "and is an error when positive", NETLINK_SEND_PDU,
-	  HEAD("48", "13") EVENT("13") EMPTY_REQUEST "01000000 00000000 0000000000000000", 0, -EIO, 0, 0 },
+	  HEAD("48", "13") EVENT("13") EMPTY_REQUEST "01000000 00000000 0000000000000000", 0, -EIO,
+	  0, 0 },
 	{ "refused", NETLINK_SET_PARAMETER,
-	  HEAD("48", "10") "67000000 daffffff 8877665544332211" EMPTY_REQUEST EMPTY_REPLY, 0, -ENOSYS, 0, 0 },
+	  HEAD("48", "10") "67000000 daffffff 8877665544332211" EMPTY_REQUEST EMPTY_REPLY, 0,
+	  -ENOSYS, 0, 0 },
 	{ "refused without a number", NETLINK_STOP,
-	  HEAD("48", "12") "67000000 00000000 8877665544332211" EMPTY_REQUEST EMPTY_REPLY, 0, -EIO, 0, 0 },
+	  HEAD("48", "12") "67000000 00000000 8877665544332211" EMPTY_REQUEST EMPTY_REPLY, 0, -EIO,
+	  0, 0 },
 	{ "the reply to another command", NETLINK_STOP,
 	  HEAD("48", "11") EVENT("11") EMPTY_REQUEST EMPTY_REPLY, -EBADMSG, 0, 0, 0 },
 	{ "too short", NETLINK_STOP, HEAD("47", "12") EVENT("12"), -EBADMSG, 0, 0, 0 },
@@ -291,27 +307,35 @@ struct event_row {
 	size_t pdu_length;
 };
 
-#define RAISED(length, type) length "000000 0000 0000 0000000000000000" type "000000 ffffffff 8877665544332211" EMPTY_REQUEST
+#define RAISED(length, type)                            \
+	length "000000 0000 0000 0000000000000000" type \
+	       "000000 ffffffff 8877665544332211" EMPTY_REQUEST
 #define BHS(data) "23870000000000" data "0000000000000000" ZERO16 ZERO16
 
 static const struct event_row events[] = {
-	{ "a PDU without data", RAISED("78", "65") "07000000 00000000 0000000000000000" BHS("00"), 0,
-	  NETLINK_EVENT_PDU, 7, 0, 48 },
+	{ "a PDU without data", RAISED("78", "65") "07000000 00000000 0000000000000000" BHS("00"),
+	  0, NETLINK_EVENT_PDU, 7, 0, 48 },
 	{ "its data is as long as its header says",
 	  RAISED("7c", "65") "07000000 00000000 0000000000000000" BHS("03") "6b3d76ee", 0,
 	  NETLINK_EVENT_PDU, 7, 0, 51 },
-	{ "a header that claims more", RAISED("7c", "65") "07000000 00000000 0000000000000000" BHS("05") "6b3d7600",
-	  -EBADMSG, NETLINK_EVENT_OTHER, 0, 0, 0 },
-	{ "half a header", RAISED("50", "65") "07000000 00000000 0000000000000000 2387000000000000", -EBADMSG,
+	{ "a header that claims more",
+	  RAISED("7c", "65") "07000000 00000000 0000000000000000" BHS("05") "6b3d7600", -EBADMSG,
 	  NETLINK_EVENT_OTHER, 0, 0, 0 },
-	{ "a connection failed", RAISED("48", "66") "07000000 00000000 fc030000 dddddddd", 0, NETLINK_EVENT_ERROR,
-	  7, 1020, 0 },
-	{ "destroyed: the host comes first", RAISED("48", "68") "03000000 07000000 dddddddd dddddddd", 0,
-	  NETLINK_EVENT_DESTROYED, 7, 0, 0 },
-	{ "unbound", RAISED("48", "69") "07000000 03000000 dddddddd dddddddd", 0, NETLINK_EVENT_UNBOUND, 7, 0, 0 },
-	{ "created", RAISED("48", "6a") "07000000 03000000 dddddddd dddddddd", 0, NETLINK_EVENT_CREATED, 7, 0, 0 },
-	{ "of no interest", RAISED("48", "6e") "07000000 03000000 dddddddd dddddddd", 0, NETLINK_EVENT_OTHER, 0, 0, 0 },
-	{ "too short", RAISED("47", "66") "07000000 00000000 fc030000", -EBADMSG, NETLINK_EVENT_OTHER, 0, 0, 0 },
+	{ "half a header", RAISED("50", "65") "07000000 00000000 0000000000000000 2387000000000000",
+	  -EBADMSG, NETLINK_EVENT_OTHER, 0, 0, 0 },
+	{ "a connection failed", RAISED("48", "66") "07000000 00000000 fc030000 dddddddd", 0,
+	  NETLINK_EVENT_ERROR, 7, 1020, 0 },
+	{ "destroyed: the host comes first",
+	  RAISED("48", "68") "03000000 07000000 dddddddd dddddddd", 0, NETLINK_EVENT_DESTROYED, 7,
+	  0, 0 },
+	{ "unbound", RAISED("48", "69") "07000000 03000000 dddddddd dddddddd", 0,
+	  NETLINK_EVENT_UNBOUND, 7, 0, 0 },
+	{ "created", RAISED("48", "6a") "07000000 03000000 dddddddd dddddddd", 0,
+	  NETLINK_EVENT_CREATED, 7, 0, 0 },
+	{ "of no interest", RAISED("48", "6e") "07000000 03000000 dddddddd dddddddd", 0,
+	  NETLINK_EVENT_OTHER, 0, 0, 0 },
+	{ "too short", RAISED("47", "66") "07000000 00000000 fc030000", -EBADMSG,
+	  NETLINK_EVENT_OTHER, 0, 0, 0 },
 };
 
 static void check_event(void **state)
@@ -371,7 +395,10 @@ static void session_mark_round_trips(void **state)
 static void session_mark_keeps_interface(void **state)
 {
 	const struct netlink_session_mark mark = {
-		.isid = iscsi_isid_make(0xabcdef, 1), .slot = 1, .tsih = 2, .from = "fe80::1%eth0",
+		.isid = iscsi_isid_make(0xabcdef, 1),
+		.slot = 1,
+		.tsih = 2,
+		.from = "fe80::1%eth0",
 	};
 	struct netlink_session_mark back = { 0 };
 	char text[NETLINK_SESSION_MARK_SIZE];
@@ -386,9 +413,19 @@ static void session_mark_keeps_interface(void **state)
 static void foreign_session_marks_are_rejected(void **state)
 {
 	static const char *const texts[] = {
-		"", "default", "iface0", "pathd", "pathd:", "pathd:80abcdef0001", "pathd:80abcdef0001:1",
-		"pathd:80abcdef0001:65536:0001", "pathd:80abcdef0001:1:0001x", "pathd:80abcdef0001:1:0001:", "pathd:80abcdef00:1:0001",
-		"pathd:c0abcdef0001:1:0001", "Pathd:80abcdef0001:1:0001",
+		"",
+		"default",
+		"iface0",
+		"pathd",
+		"pathd:",
+		"pathd:80abcdef0001",
+		"pathd:80abcdef0001:1",
+		"pathd:80abcdef0001:65536:0001",
+		"pathd:80abcdef0001:1:0001x",
+		"pathd:80abcdef0001:1:0001:",
+		"pathd:80abcdef00:1:0001",
+		"pathd:c0abcdef0001:1:0001",
+		"Pathd:80abcdef0001:1:0001",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -402,8 +439,8 @@ static void foreign_session_marks_are_rejected(void **state)
 static void depth_is_a_power_of_two(void **state)
 {
 	static const uint32_t rows[][3] = {
-		{ 1, 32, 1 }, { 17, 32, 17 }, { 18, 64, 18 }, { 128, 256, 128 }, { 1000, 1024, 256 },
-		{ 1010, 2048, 256 }, { 4096, 4096, 256 },
+		{ 1, 32, 1 },        { 17, 32, 17 },      { 18, 64, 18 },      { 128, 256, 128 },
+		{ 1000, 1024, 256 }, { 1010, 2048, 256 }, { 4096, 4096, 256 },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -426,13 +463,13 @@ static void only_unknown_parameters_may_fail(void **state)
 	assert_false(parameters_optional(&batch, 1, -ENOSYS));
 }
 
-#define ADD_ROWS(rows, function)                                             \
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)                        \
-	tests[count++] = (struct CMUnitTest){                                \
-		.name = rows[i].name,                                        \
-		.test_func = function,                                       \
-		.initial_state = (void *)&rows[i],                           \
-	}
+#define ADD_ROWS(rows, function)                                     \
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)                \
+		tests[count++] = (struct CMUnitTest)                 \
+		{                                                    \
+			.name = rows[i].name, .test_func = function, \
+			.initial_state = (void *)&rows[i],           \
+		}
 
 int main(void)
 {
@@ -447,7 +484,8 @@ int main(void)
 		cmocka_unit_test(depth_is_a_power_of_two),
 		cmocka_unit_test(only_unknown_parameters_may_fail),
 	};
-	struct CMUnitTest tests[ARRAY_SIZE(goldens) + ARRAY_SIZE(reply_rows) + ARRAY_SIZE(events)] = { 0 };
+	struct CMUnitTest
+		tests[ARRAY_SIZE(goldens) + ARRAY_SIZE(reply_rows) + ARRAY_SIZE(events)] = { 0 };
 	size_t count = 0;
 	int failed;
 

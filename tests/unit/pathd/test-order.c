@@ -90,7 +90,9 @@ static void write_error_is_reported_only_after_drain(void **state)
 	assert_true(list_empty(&map.ordered));
 }
 
-static const struct io_drain unacknowledged = { .pending = true, .session_id = 1, .nexus = 2, .lun = 5 };
+static const struct io_drain unacknowledged = {
+	.pending = true, .session_id = 1, .nexus = 2, .lun = 5
+};
 
 /* Submits @io, which stores its result in @error. */
 static void submit(struct io *io, enum io_kind kind, uint64_t lba, int *error)
@@ -163,8 +165,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(retry_deadline_restarts_after_drain, set_up),
-		cmocka_unit_test_setup(write_error_is_reported_only_after_drain,
-				       set_up),
+		cmocka_unit_test_setup(write_error_is_reported_only_after_drain, set_up),
 		cmocka_unit_test_setup(new_writes_wait_for_the_drain_of_a_failed_write, set_up),
 		cmocka_unit_test_setup(writes_fail_immediately_after_the_no_path_timeout, set_up),
 	};

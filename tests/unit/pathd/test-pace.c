@@ -22,32 +22,79 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "the first pause is the shortest", { .age_ms = 0, KNOWN }, ISCSI_LOGIN_RETRY_SOON, 50,
-	  400, 150 },
-	{ "pauses double", { .age_ms = 300, KNOWN, .pause_ms = 30 }, ISCSI_LOGIN_RETRY_SOON, 60,
-	  400, 150 },
-	{ "a silent portal is asked four times a second", { .age_ms = 4000, KNOWN, .pause_ms = 80 },
-	  ISCSI_LOGIN_RETRY_SOON, 80, 400, 150 },
-	{ "the same after eight seconds", { .age_ms = 7800, KNOWN, .pause_ms = 130 },
-	  ISCSI_LOGIN_RETRY_SOON, 130, 780, 150 },
-	{ "then pauses grow with the outage", { .age_ms = 30000, KNOWN, .pause_ms = 400 },
-	  ISCSI_LOGIN_RETRY_SOON, 500, 3000, 500 },
-	{ "up to reconnect-max", { .age_ms = 3600000, KNOWN, .pause_ms = 4000 },
-	  ISCSI_LOGIN_RETRY_SOON, 5000, 15000, 15000 },
-	{ "a slow target gets three times what it took", { .age_ms = 0, LIMITS, .login_ms = 300 },
-	  ISCSI_LOGIN_RETRY_SOON, 50, 900, 900 },
-	{ "one that was never seen gets more", { .age_ms = 0, LIMITS }, ISCSI_LOGIN_RETRY_SOON, 50,
-	  2000, 2000 },
-	{ "no such target: a little later", { .age_ms = 100, KNOWN }, ISCSI_LOGIN_RETRY_LATER, 150,
-	  400, 150 },
+	{ "the first pause is the shortest",
+	  { .age_ms = 0, KNOWN },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  50,
+	  400,
+	  150 },
+	{ "pauses double",
+	  { .age_ms = 300, KNOWN, .pause_ms = 30 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  60,
+	  400,
+	  150 },
+	{ "a silent portal is asked four times a second",
+	  { .age_ms = 4000, KNOWN, .pause_ms = 80 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  80,
+	  400,
+	  150 },
+	{ "the same after eight seconds",
+	  { .age_ms = 7800, KNOWN, .pause_ms = 130 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  130,
+	  780,
+	  150 },
+	{ "then pauses grow with the outage",
+	  { .age_ms = 30000, KNOWN, .pause_ms = 400 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  500,
+	  3000,
+	  500 },
+	{ "up to reconnect-max",
+	  { .age_ms = 3600000, KNOWN, .pause_ms = 4000 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  5000,
+	  15000,
+	  15000 },
+	{ "a slow target gets three times what it took",
+	  { .age_ms = 0, LIMITS, .login_ms = 300 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  50,
+	  900,
+	  900 },
+	{ "one that was never seen gets more",
+	  { .age_ms = 0, LIMITS },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  50,
+	  2000,
+	  2000 },
+	{ "no such target: a little later",
+	  { .age_ms = 100, KNOWN },
+	  ISCSI_LOGIN_RETRY_LATER,
+	  150,
+	  400,
+	  150 },
 	{ "and much later", { .age_ms = 60000, KNOWN }, ISCSI_LOGIN_RETRY_LATER, 1000, 6000, 1000 },
-	{ "a refusal for good: after a second", { .age_ms = 100, KNOWN }, ISCSI_LOGIN_RETRY_NEVER,
-	  1000, 400, 150 },
-	{ "and in the end once a minute", { .age_ms = 3600000, KNOWN }, ISCSI_LOGIN_RETRY_AUTH,
-	  60000, 15000, 15000 },
+	{ "a refusal for good: after a second",
+	  { .age_ms = 100, KNOWN },
+	  ISCSI_LOGIN_RETRY_NEVER,
+	  1000,
+	  400,
+	  150 },
+	{ "and in the end once a minute",
+	  { .age_ms = 3600000, KNOWN },
+	  ISCSI_LOGIN_RETRY_AUTH,
+	  60000,
+	  15000,
+	  15000 },
 	{ "reconnect-max below all that counts",
 	  { .age_ms = 7800, .pause_min_ms = 10, .pause_max_ms = 20, .login_ms = 1, .pause_ms = 15 },
-	  ISCSI_LOGIN_RETRY_SOON, 20, 780, 150 },
+	  ISCSI_LOGIN_RETRY_SOON,
+	  20,
+	  780,
+	  150 },
 };
 
 static void check_row(void **state)
@@ -64,7 +111,8 @@ static void check_row(void **state)
 
 static void flapping_session_backs_off_exponentially(void **state)
 {
-	static const uint32_t pauses_ms[] = { 0, 0, 0, 50, 100, 200, 400, 800, 1600, 3200, 5000, 5000 };
+	static const uint32_t pauses_ms[] = { 0,   0,   0,    50,   100,  200,
+					      400, 800, 1600, 3200, 5000, 5000 };
 	struct backoff_flap_state flap = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(pauses_ms); i++)
@@ -87,7 +135,7 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(
-		flapping_session_backs_off_exponentially);
+	tests[ARRAY_SIZE(rows)] =
+		(struct CMUnitTest)cmocka_unit_test(flapping_session_backs_off_exponentially);
 	return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
 }

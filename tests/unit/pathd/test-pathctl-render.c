@@ -216,8 +216,7 @@ static void maps_are_printed_as_table(void **state)
 	      true,
 	      "MAP   DEVICE  STATE  SIZE   PATHS  POLICY  CLIENTS  IN FLIGHT  UNIT  IDENTITY\n"
 	      "data  dm-3    ok     512 B  0/0    -             -          -  -     -\n");
-	check(print_maps, "{\"maps\":[]}", true,
-	      "no maps; `pathctl login TARGET` brings units\n");
+	check(print_maps, "{\"maps\":[]}", true, "no maps; `pathctl login TARGET` brings units\n");
 }
 
 static void status_lists_problems_with_hints(void **state)
@@ -316,14 +315,26 @@ static void print_what_if(const struct screen *screen, struct json_object *paths
 static void what_if_lists_affected_maps(void **state)
 {
 	check(print_what_if,
-	      "{\"paths\":[" PATH("all", "1", "a", USABLE) "," PATH("all", "2", "b", "\"usable\":false") ","
-	      PATH("two", "1", "a", USABLE) "," PATH("two", "2", "b", USABLE) ","
-	      PATH("one-portal", "1", "a", USABLE) "," PATH("one-portal", "2", "b", USABLE) ","
-	      PATH("one-portal", "3", "b", USABLE) ","
-	      PATH("never", "1", "a", USABLE) "," PATH("never", "2", "a", USABLE) ","
-	      PATH("three", "1", "a", USABLE) "," PATH("three", "2", "b", USABLE) ","
-	      PATH("three", "3", "c", "\"state\":\"standby\"") ","
-	      PATH("other", "2", "b", USABLE) "]}",
+	      "{\"paths\":[" PATH("all", "1", "a", USABLE) "," PATH("all", "2", "b", "\"usable\":false") "," PATH("two", "1", "a", USABLE) "," PATH("two", "2", "b", USABLE) "," PATH(
+		      "one-portal", "1", "a",
+		      USABLE) "," PATH("one-portal", "2", "b",
+				       USABLE) "," PATH("one-portal", "3", "b",
+							USABLE) "," PATH("never", "1", "a",
+									 USABLE) "," PATH("never",
+											  "2", "a",
+											  USABLE) "," PATH("three",
+													   "1",
+													   "a",
+													   USABLE) "," PATH("three",
+															    "2",
+															    "b",
+															    USABLE) "," PATH("three",
+																	     "3",
+																	     "c",
+																	     "\"state\":\"standby\"") "," PATH("other",
+																					       "2",
+																					       "b",
+																					       USABLE) "]}",
 	      true,
 	      "map all: would lose all paths\n"
 	      "map two: would lose its redundancy, 1 of 2 paths left\n"

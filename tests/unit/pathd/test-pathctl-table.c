@@ -19,7 +19,7 @@
 #include "table.h"
 #include "text.h"
 
-#define ROW(id, name, state, note)                                                           \
+#define ROW(id, name, state, note)                                                              \
 	"{\"id\":" id ",\"target\":\"" name "\",\"state\":\"" state "\",\"note\":\"" note "\"," \
 	"\"stats\":{\"ios\":7}}"
 #define LONG_NAME "iqn.2026-01.org.example.storage.array-17:volume-group-a.data" /* 60 characters */
@@ -41,8 +41,9 @@ static const struct table table = {
 	},
 };
 
-static const char rows_text[] = "{\"rows\":[" ROW("1", "a", "up", "") "," ROW("2", "b", "slow", "x  y ")
-	"," ROW("3", "c", "failed", "") "," ROW("4", "d", "up", "\\u001b[2J") "]}";
+static const char rows_text[] = "{\"rows\":[" ROW("1", "a", "up", "") "," ROW(
+	"2", "b", "slow", "x  y ") "," ROW("3", "c", "failed", "") "," ROW("4", "d", "up",
+									   "\\u001b[2J") "]}";
 
 /* Returns the printed table. The caller frees it. */
 static char *print(const char *text, struct screen screen)

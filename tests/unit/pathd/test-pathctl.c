@@ -29,8 +29,7 @@ struct daemon {
 	char path[96];
 	int listener;
 	pthread_t thread;
-	const char
-		*answer; /* NUL-terminated replies, then an empty one; NULL: no reply */
+	const char *answer; /* NUL-terminated replies, then an empty one; NULL: no reply */
 	char call[4096];
 };
 
@@ -41,8 +40,8 @@ static void *serve(void *owner)
 	size_t length = 0;
 
 	while (length < sizeof(daemon->call) - 1) {
-		const ssize_t count =
-			recv(fd, daemon->call + length, sizeof(daemon->call) - 1 - length, 0);
+		const ssize_t count = recv(fd, daemon->call + length,
+					   sizeof(daemon->call) - 1 - length, 0);
 
 		if (count <= 0)
 			break;
@@ -150,7 +149,8 @@ static const struct call_row call_rows[] = {
 	{ "target show iqn.a", CALL("ListTargets", "\"target\":\"iqn.a\"") },
 	{ "target add iqn.a p1 p2,3",
 	  CALL("AddTarget", "\"portals\":[\"p1\",\"p2,3\"],\"target\":\"iqn.a\"") },
-	{ "target add iqn.a --hidden", CALL("AddTarget", "\"portals\":[],\"target\":\"iqn.a\",\"hidden\":true") },
+	{ "target add iqn.a --hidden",
+	  CALL("AddTarget", "\"portals\":[],\"target\":\"iqn.a\",\"hidden\":true") },
 	{ "target list --all", CALL("ListTargets", "\"all\":true") },
 	{ "target remove iqn.a", CALL("RemoveTarget", "\"target\":\"iqn.a\"") },
 	{ "login iqn.a", CALL("Login", "\"target\":\"iqn.a\"") },
@@ -178,8 +178,7 @@ static const struct call_row call_rows[] = {
 			 "\"failback\":\"manual\"") },
 	{ "map set data --no-path queue",
 	  CALL("SetMap", "\"map\":\"data\",\"no_path\":\"queue\"") },
-	{ "map set data --no-path auto",
-	  CALL("SetMap", "\"map\":\"data\",\"no_path\":\"auto\"") },
+	{ "map set data --no-path auto", CALL("SetMap", "\"map\":\"data\",\"no_path\":\"auto\"") },
 	{ "map rename data db", CALL("RenameMap", "\"map\":\"data\",\"name\":\"db\"") },
 	{ "map switch data 2:0", CALL("SwitchMap", "\"map\":\"data\",\"path\":\"2:0\"") },
 	{ "map alias data", CALL("SetMapAlias", "\"map\":\"data\"") },
@@ -188,7 +187,8 @@ static const struct call_row call_rows[] = {
 	{ "map forget mpath7 --force", CALL("ForgetMap", "\"map\":\"mpath7\",\"force\":true") },
 	{ "unit attach iqn.a 7 --paths 2 --within 10s",
 	  CALL("AttachUnit", "\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"within_ms\":10000") },
-	{ "unit attach 3600 --within 500ms", CALL("AttachUnit", "\"identity\":\"3600\",\"within_ms\":500") },
+	{ "unit attach 3600 --within 500ms",
+	  CALL("AttachUnit", "\"identity\":\"3600\",\"within_ms\":500") },
 	{ "unit detach data --force", CALL("DetachUnit", "\"map\":\"data\",\"force\":true") },
 	{ "unit detach iqn.a 0 --within 2m",
 	  CALL("DetachUnit", "\"target\":\"iqn.a\",\"lun\":0,\"within_ms\":120000") },
@@ -218,7 +218,7 @@ static const struct call_row call_rows[] = {
 	{ "chap remove", BARE("SetTargetSecret") },
 	{ "stats data", CALL("GetStats", "\"map\":\"data\"") },
 	{ "scsi data reserve", CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"160000000000\","
-							"\"data_in_length\":0") },
+						   "\"data_in_length\":0") },
 	{ "scsi data reset", CALL("ScsiCommand", "\"map\":\"data\",\"data_in_length\":0") },
 	{ "scsi --force data cdb 2f000000000000000100",
 	  CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"2f000000000000000100\","
@@ -237,8 +237,7 @@ static const struct call_row change_rows[] = {
 	  CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"unfence\",\"force\":true") },
 	{ "pr reserve data --type WERO",
 	  CALL("ChangeReservation", "\"type\":\"WERO\",\"map\":\"data\",\"action\":\"reserve\"") },
-	{ "pr release data",
-	  CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"release\"") },
+	{ "pr release data", CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"release\"") },
 	{ "pr preempt aabbccccbbaa0002 data",
 	  CALL("ChangeReservation",
 	       "\"key\":\"aabbccccbbaa0002\",\"map\":\"data\",\"action\":\"preempt\"") },
@@ -256,7 +255,7 @@ static void check_change(void **state)
 	struct run run;
 
 	daemon_start(&daemon, "{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":true,"
-		       "\"detail\":\"done\"}]}}\0");
+			      "\"detail\":\"done\"}]}}\0");
 	run = run_line(row->line, daemon.path);
 	daemon_stop(&daemon);
 	assert_string_equal(daemon.call, row->call);
@@ -291,19 +290,20 @@ struct exit_row {
 	const char *errors;
 };
 
-#define STATES(first, second)                                                                      \
-	"{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"" first "\"},"                     \
+#define STATES(first, second)                                                         \
+	"{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"" first "\"}," \
 	"{\"map\":\"b\",\"state\":\"" second "\",\"reason\":\"why\"}]}}\0"
-#define RESULT(name, code)                                                                         \
-	"{\"what\":\"" name "\",\"ok\":false,\"fault\":{\"what\":\"" name "\",\"reason\":\"r\","          \
+#define RESULT(name, code)                                                                       \
+	"{\"what\":\"" name "\",\"ok\":false,\"fault\":{\"what\":\"" name "\",\"reason\":\"r\"," \
 	"\"hint\":\"h\",\"code\":" code "}}"
 #define FAILED(codes) "{\"parameters\":{\"results\":[" codes "]}}\0"
 
-#define SCSI(status, sense, data)                                                               \
+#define SCSI(status, sense, data) \
 	"{\"parameters\":{\"status\":" status ",\"sense\":\"" sense "\",\"data\":\"" data "\"}}\0"
 
-#define DAEMON(state, problems)                                                                    \
-	"{\"parameters\":{\"state\":\"" state "\",\"counts\":{\"maps\":2,\"maps_ok\":1,\"paths\":4,"     \
+#define DAEMON(state, problems)                                \
+	"{\"parameters\":{\"state\":\"" state                  \
+	"\",\"counts\":{\"maps\":2,\"maps_ok\":1,\"paths\":4," \
 	"\"paths_usable\":3},\"problems\":[" problems "]}}\0"
 #define NUMBERS " | maps_ok=1;;;0;2 paths_usable=3;;;0;4\n"
 
@@ -338,13 +338,13 @@ static const struct exit_row exit_rows[] = {
 	  "a  foreign\nb  lost (why)\n", "" },
 	{ "a twin is as bad as another cluster", "pr verify --quick", STATES("unknown", "twin"),
 	  STATUS_FOREIGN, "a  unknown\nb  twin (why)\n", "" },
-	{ "unknown is not fenced", "pr verify --quick", STATES("blocked", "unknown"), STATUS_UNKNOWN,
-	  "a  blocked\nb  unknown (why)\n", "" },
+	{ "unknown is not fenced", "pr verify --quick", STATES("blocked", "unknown"),
+	  STATUS_UNKNOWN, "a  blocked\nb  unknown (why)\n", "" },
 	{ "not yet registered is unknown", "pr verify --quick", STATES("joined", "joining"),
 	  STATUS_UNKNOWN, "b  joining (why)\n", "" },
 	{ "a conflict is worse than what a unit cannot do", "pr verify --quick",
-	  STATES("blocked", "unsupported"), STATUS_CONFLICT,
-	  "a  blocked\nb  unsupported (why)\n", "" },
+	  STATES("blocked", "unsupported"), STATUS_CONFLICT, "a  blocked\nb  unsupported (why)\n",
+	  "" },
 	{ "a state of a newer daemon is unknown", "pr verify --quick", STATES("joined", "dancing"),
 	  STATUS_UNKNOWN, "b  dancing (why)\n", "" },
 	{ "who asks about one map wants it protected", "pr status a",
@@ -364,8 +364,8 @@ static const struct exit_row exit_rows[] = {
 	  "pathctl: a: r\nhint: h\n" },
 	{ "a conflict", "pr reserve a", FAILED(RESULT("a", "52")), STATUS_CONFLICT, "",
 	  "pathctl: a: r\nhint: h\n" },
-	{ "a fence of nothing is not done", "pr fence 2 --all", "{\"parameters\":{\"results\":[]}}\0",
-	  STATUS_FAILED, "",
+	{ "a fence of nothing is not done", "pr fence 2 --all",
+	  "{\"parameters\":{\"results\":[]}}\0", STATUS_FAILED, "",
 	  "pathctl: no map is protected: nothing was done\nhint: `pathctl pr status` shows them\n" },
 	{ "refused as a whole: fenced", "pr join a",
 	  "{\"error\":\"org.pathd.Failed\",\"parameters\":{\"what\":\"a\",\"reason\":\"r\","
@@ -375,23 +375,25 @@ static const struct exit_row exit_rows[] = {
 	  "{\"error\":\"org.pathd.NotSupported\",\"parameters\":{\"what\":\"a\",\"reason\":\"r\","
 	  "\"hint\":\"h\"}}\0",
 	  STATUS_UNSUPPORTED, "", "pathctl: a: r\nhint: h\n" },
-	{ "a daemon that hangs up during a fence: unknown", "pr fence 2 --all", NULL, STATUS_UNKNOWN,
-	  "", "pathctl: pathd closed the connection\nhint: `pathctl doctor` looks into it\n" },
+	{ "a daemon that hangs up during a fence: unknown", "pr fence 2 --all", NULL,
+	  STATUS_UNKNOWN, "",
+	  "pathctl: pathd closed the connection\nhint: `pathctl doctor` looks into it\n" },
 	{ "our key", "pr key",
 	  "{\"parameters\":{\"cluster_id\":\"aabbccccbbaa\",\"node_id\":1,"
 	  "\"ids_source\":\"configured\"}}\0",
 	  STATUS_DONE, "aabbccccbbaa0001  from pathd.conf\n", "" },
 	{ "the key of another node", "pr key --of 0xff",
-	  "{\"parameters\":{\"cluster_id\":\"aabbccccbbaa\",\"ids_source\":\"stored\"}}\0", STATUS_DONE,
-	  "aabbccccbbaa00ff  from pathctl node\n", "" },
-	{ "no key", "pr key", "{\"parameters\":{\"cluster_id\":\"\",\"node_id\":1}}\0", STATUS_FAILED, "",
+	  "{\"parameters\":{\"cluster_id\":\"aabbccccbbaa\",\"ids_source\":\"stored\"}}\0",
+	  STATUS_DONE, "aabbccccbbaa00ff  from pathctl node\n", "" },
+	{ "no key", "pr key", "{\"parameters\":{\"cluster_id\":\"\",\"node_id\":1}}\0",
+	  STATUS_FAILED, "",
 	  "pathctl: there is no key: cluster id or node id is not set\n"
 	  "hint: `pathctl node cluster-id HEX` and `pathctl node id N` set them, or [reservation] in "
 	  "pathd.conf(5)\n" },
 	{ "a node with its ids", "node show",
 	  "{\"parameters\":{\"name\":\"iqn.a\",\"cluster_id\":\"aabbccccbbaa\",\"key\":\"\"}}\0",
-	  STATUS_DONE,
-	  "iqn.a\ncluster id aabbccccbbaa, node id not set, reservation key not set\n", "" },
+	  STATUS_DONE, "iqn.a\ncluster id aabbccccbbaa, node id not set, reservation key not set\n",
+	  "" },
 	{ "a node without ids", "node show",
 	  "{\"parameters\":{\"name\":\"iqn.a\",\"cluster_id\":\"\",\"key\":\"\"}}\0", STATUS_DONE,
 	  "iqn.a\n", "" },
@@ -542,9 +544,8 @@ static void run_on_terminal(const char *const *words, int count, int lines, char
 
 static void terminal_width_and_no_color_are_honoured(void **state)
 {
-	static const char answer[] =
-		"{\"parameters\":{\"maps\":[{\"name\":\"a\",\"state\":\"ok\"},"
-		"{\"name\":\"b\",\"state\":\"failing\"}]}}\0";
+	static const char answer[] = "{\"parameters\":{\"maps\":[{\"name\":\"a\",\"state\":\"ok\"},"
+				     "{\"name\":\"b\",\"state\":\"failing\"}]}}\0";
 	static const char *const no_color[] = { "", "1" };
 	char output[4096];
 

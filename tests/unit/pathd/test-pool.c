@@ -266,9 +266,9 @@ static void names_are_resolved(void **state)
 	loop_until(fixture, &lookup.count, 1);
 	assert_int_equal(lookup.code, 0);
 	assert_true(lookup.addresses >= 1);
-	assert_true(lookup.first.any.sa_family == AF_INET ?
-			    lookup.first.in.sin_port == htons(3260) :
-			    lookup.first.in6.sin6_port == htons(3260));
+	assert_true(lookup.first.any.sa_family == AF_INET
+			    ? lookup.first.in.sin_port == htons(3260)
+			    : lookup.first.in6.sin6_port == htons(3260));
 }
 
 static void a_bad_name_is_an_error(void **state)
@@ -276,7 +276,8 @@ static void a_bad_name_is_an_error(void **state)
 	struct fixture *fixture = *state;
 	struct lookup lookup = { 0 };
 
-	assert_non_null(resolve_start(fixture->pool, "a name with blanks", 3260, on_resolved, &lookup));
+	assert_non_null(
+		resolve_start(fixture->pool, "a name with blanks", 3260, on_resolved, &lookup));
 	loop_until(fixture, &lookup.count, 1);
 	assert_true(lookup.code < 0);
 	assert_int_equal(lookup.addresses, 0);

@@ -127,9 +127,9 @@ static void read_keys_lists_each_registration(void **state)
 
 static void read_reservation_returns_holder_and_type(void **state)
 {
-	struct json_object *held =
-		json_tokener_parse("{\"generation\":7,\"type\":\"write-exclusive-registrants\","
-				   "\"holder\":\"aabbccccbbaa0001\"}");
+	struct json_object *held = json_tokener_parse(
+		"{\"generation\":7,\"type\":\"write-exclusive-registrants\","
+		"\"holder\":\"aabbccccbbaa0001\"}");
 	struct json_object *none =
 		json_tokener_parse("{\"generation\":7,\"type\":\"none\",\"holder\":\"\"}");
 	struct scsi_pr_reservation out;
@@ -383,13 +383,13 @@ static void add(struct CMUnitTest *test, const char *name, void (*run)(void **),
 
 int main(void)
 {
-	struct CMUnitTest
-		tests[4 + ARRAY_SIZE(out_rows) + ARRAY_SIZE(protocol_rows) + ARRAY_SIZE(end_to_end_rows)] = {
-			cmocka_unit_test(errno_maps_to_scsi_status),
-			cmocka_unit_test(read_keys_lists_each_registration),
-			cmocka_unit_test(read_reservation_returns_holder_and_type),
-			cmocka_unit_test(capabilities_are_limited_to_what_pathd_supports),
-		};
+	struct CMUnitTest tests[4 + ARRAY_SIZE(out_rows) + ARRAY_SIZE(protocol_rows) +
+				ARRAY_SIZE(end_to_end_rows)] = {
+		cmocka_unit_test(errno_maps_to_scsi_status),
+		cmocka_unit_test(read_keys_lists_each_registration),
+		cmocka_unit_test(read_reservation_returns_holder_and_type),
+		cmocka_unit_test(capabilities_are_limited_to_what_pathd_supports),
+	};
 	struct CMUnitTest *next = tests + 4;
 
 	for (size_t i = 0; i < ARRAY_SIZE(out_rows); i++)

@@ -21,7 +21,9 @@ static const struct row {
 	{ "fixed format: a unit attention is retried", { 0x70, 0, 0x06 }, SCSI_PR_IN_MAX },
 	{ "fixed format: ILLEGAL REQUEST means not supported", { 0x70, 0, 0x05 }, -EOPNOTSUPP },
 	{ "descriptor format: a unit attention is retried", { 0x72, 0x06, 0x29 }, SCSI_PR_IN_MAX },
-	{ "descriptor format: ILLEGAL REQUEST means not supported", { 0x72, 0x05, 0x24 }, -EOPNOTSUPP },
+	{ "descriptor format: ILLEGAL REQUEST means not supported",
+	  { 0x72, 0x05, 0x24 },
+	  -EOPNOTSUPP },
 	{ "descriptor format: the ASC is not read as the key", { 0x72, 0x03, 0x15 }, -EIO },
 };
 

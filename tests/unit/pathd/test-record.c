@@ -19,15 +19,15 @@
 #include "record.h"
 
 #define TARGET "iqn.2026-01.org.example:vol0"
-#define NODE_TEXT                                                                                  \
-	"# BEGIN RECORD 2.1.8\n"                                                                   \
-	"node.name = " TARGET "\n"                                                                 \
-	"node.tpgt = 1\n"                                                                          \
-	"iface.iscsi_ifacename = default\n"                                                        \
-	"node.session.auth.username = us er#1\n"                                                   \
-	"node.session.of_a_later_version = 7\n"                                                    \
-	"node.conn[0].address = 192.0.2.10\n"                                                      \
-	"node.conn[0].port = 3260\n"                                                               \
+#define NODE_TEXT                                \
+	"# BEGIN RECORD 2.1.8\n"                 \
+	"node.name = " TARGET "\n"               \
+	"node.tpgt = 1\n"                        \
+	"iface.iscsi_ifacename = default\n"      \
+	"node.session.auth.username = us er#1\n" \
+	"node.session.of_a_later_version = 7\n"  \
+	"node.conn[0].address = 192.0.2.10\n"    \
+	"node.conn[0].port = 3260\n"             \
 	"# END RECORD\n"
 
 static int make_dir(void **state)
@@ -205,8 +205,8 @@ static void discovery_records_are_read_without_node_links(void **state)
 	put_file(dir, "send_targets/192.0.2.10,3260/st_config", text);
 	put_file(dir, "send_targets/192.0.2.11,3260", text);
 	put_file(dir, "nodes/x", "");
-	assert_int_equal(
-		symlink("../../nodes/x", path_in(dir, "send_targets/192.0.2.10,3260/x,1")), 0);
+	assert_int_equal(symlink("../../nodes/x", path_in(dir, "send_targets/192.0.2.10,3260/x,1")),
+			 0);
 	assert_int_equal(record_list_read(dir, RECORD_SENDTARGETS, &list, NULL), 0);
 	assert_int_equal(list.count, 2);
 	assert_int_equal(list.complaint_count, 0);
@@ -255,7 +255,7 @@ static void node_file_moves_when_tpgt_is_set(void **state)
 	assert_int_equal(access(path_in(dir, "nodes/" TARGET "/192.0.2.10,3260,2/default"), F_OK),
 			 0);
 	assert_int_equal(access(path_in(dir, "send_targets/192.0.2.9,3260/" TARGET
-					      ",192.0.2.10,3260,2,default"),
+					     ",192.0.2.10,3260,2,default"),
 				F_OK),
 			 0);
 }
@@ -322,16 +322,16 @@ int main(void)
 		cmocka_unit_test_setup_teardown(new_records_follow_iscsid_conf, make_dir,
 						remove_dir),
 		cmocka_unit_test_setup_teardown(both_layouts_are_read, make_dir, remove_dir),
-		cmocka_unit_test_setup_teardown(discovery_records_are_read_without_node_links, make_dir,
-						remove_dir),
+		cmocka_unit_test_setup_teardown(discovery_records_are_read_without_node_links,
+						make_dir, remove_dir),
 		cmocka_unit_test_setup_teardown(saved_node_can_be_listed_and_deleted, make_dir,
 						remove_dir),
 		cmocka_unit_test_setup_teardown(node_file_moves_when_tpgt_is_set, make_dir,
 						remove_dir),
 		cmocka_unit_test_setup_teardown(longest_target_name_can_be_saved, make_dir,
 						remove_dir),
-		cmocka_unit_test_setup_teardown(saving_node_keeps_old_style_discovery_record, make_dir,
-						remove_dir),
+		cmocka_unit_test_setup_teardown(saving_node_keeps_old_style_discovery_record,
+						make_dir, remove_dir),
 		cmocka_unit_test_setup_teardown(name_cannot_escape_record_directory, make_dir,
 						remove_dir),
 		cmocka_unit_test_setup_teardown(directory_with_records_is_selected, make_dir,

@@ -24,7 +24,8 @@ static const struct row {
 	int code;
 } rows[] = {
 	{ "one daemon at a time", RUN_LOCK_PLAIN, true, RUN_LOCK_PLAIN, -EBUSY },
-	{ "an heir ends no daemon but an early one", RUN_LOCK_PLAIN, true, RUN_LOCK_SUCCESSOR, -EBUSY },
+	{ "an heir ends no daemon but an early one", RUN_LOCK_PLAIN, true, RUN_LOCK_SUCCESSOR,
+	  -EBUSY },
 	{ "a daemon starts anew", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_PLAIN, 0 },
 	{ "an early daemon starts anew", RUN_LOCK_EARLY, false, RUN_LOCK_EARLY, 0 },
 	{ "but not after its heir", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_EARLY, -EALREADY },

@@ -234,10 +234,14 @@ int main(void)
 	static const struct CMUnitTest others[] = {
 		cmocka_unit_test(secret_over_maximum_length_is_rejected),
 		cmocka_unit_test(comparison_checks_bytes_and_length),
-		cmocka_unit_test_setup_teardown(secret_file_must_not_be_world_readable, make_dir, remove_dir),
-		cmocka_unit_test_setup_teardown(sealed_secret_round_trips_and_detects_tampering, make_dir, remove_dir),
-		cmocka_unit_test_setup_teardown(secret_from_other_aes_implementation_is_unsealed, make_dir, remove_dir),
-		cmocka_unit_test_setup_teardown(key_file_with_wrong_mode_or_size_is_rejected, make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(secret_file_must_not_be_world_readable, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(sealed_secret_round_trips_and_detects_tampering,
+						make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(secret_from_other_aes_implementation_is_unsealed,
+						make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(key_file_with_wrong_mode_or_size_is_rejected,
+						make_dir, remove_dir),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
 

@@ -31,13 +31,13 @@
 
 static struct {
 	pthread_mutex_t lock;
-	int events[2];      /* socket pair: the test's end, pathd's end */
-	int start_result;   /* result of the next START */
+	int events[2];    /* socket pair: the test's end, pathd's end */
+	int start_result; /* result of the next START */
 	enum sysfs_session state;
-	bool fails_after_read;  /* the session fails right after its state is read */
-	unsigned int hold_s; /* recovery_tmo */
-	uint32_t busy;      /* number of commands that never complete */
-	unsigned int sent;  /* number of PDUs sent */
+	bool fails_after_read; /* the session fails right after its state is read */
+	unsigned int hold_s;   /* recovery_tmo */
+	uint32_t busy;         /* number of commands that never complete */
+	unsigned int sent;     /* number of PDUs sent */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 int command_open(struct command_socket *command, struct fault *fault)
@@ -276,9 +276,9 @@ static void run_until_idle(void)
 	}
 }
 
-#define expect(expected)                              \
-	do {                                          \
-		run_until_idle();                               \
+#define expect(expected)                                     \
+	do {                                                 \
+		run_until_idle();                            \
 		assert_string_equal(callback_log, expected); \
 		callback_log[0] = '\0';                      \
 	} while (0)

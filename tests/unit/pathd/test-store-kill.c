@@ -55,8 +55,8 @@ static void submit_next(struct child *child)
 					   { .kind = STORE_PUT_ISID },
 					   { .kind = STORE_PUT_RESERVATION } };
 
-	snprintf(changes[0].target.name, sizeof(changes[0].target.name), "iqn.2026-01.org.example:%u",
-		 number);
+	snprintf(changes[0].target.name, sizeof(changes[0].target.name),
+		 "iqn.2026-01.org.example:%u", number);
 	strcpy(changes[1].isid.target_name, changes[0].target.name);
 	changes[1].isid.isid = iscsi_isid_make(number, 0);
 	strcpy(changes[2].reservation.wwid, changes[0].target.name);

@@ -118,39 +118,68 @@ static const struct store_options some_options = {
 static const struct store_change changes[] = {
 	{ .kind = STORE_PUT_PORTAL, .portal = { .address = { .host = "fe80::1", .port = 3260 } } },
 	{ .kind = STORE_PUT_TARGET,
-	  .target = { .name = DISK, .alias = "a \"quoted\" one; DROP TABLE", .hidden = true,
-		      .has_address = true, .address = { "10.0.0.1", 65535, true, 65535 } } },
+	  .target = { .name = DISK,
+		      .alias = "a \"quoted\" one; DROP TABLE",
+		      .hidden = true,
+		      .has_address = true,
+		      .address = { "10.0.0.1", 65535, true, 65535 } } },
 	{ .kind = STORE_PUT_DISCOVERED,
-	  .discovered = { .portal = { .host = "fe80::1", .port = 3260 }, .target_name = DISK,
-			  .address = { "10.0.0.2", 1, true, 0 }, .found_s = 1800000000000 } },
+	  .discovered = { .portal = { .host = "fe80::1", .port = 3260 },
+			  .target_name = DISK,
+			  .address = { "10.0.0.2", 1, true, 0 },
+			  .found_s = 1800000000000 } },
 	{ .kind = STORE_PUT_LOGIN,
-	  .login = { .id = 7, .initiator_name = NODE, .target_name = DISK,
-		     .address = { .host = "host.example", .port = 3261 }, .slot = 65535,
-		     .from = "enP1p1s0", .awaited = true } },
-	{ .kind = STORE_PUT_ISID,
-	  .isid = { NODE, DISK, 65535, { { 0x80, 0, 0xff, 1, 2, 3 } } } },
+	  .login = { .id = 7,
+		     .initiator_name = NODE,
+		     .target_name = DISK,
+		     .address = { .host = "host.example", .port = 3261 },
+		     .slot = 65535,
+		     .from = "enP1p1s0",
+		     .awaited = true } },
+	{ .kind = STORE_PUT_ISID, .isid = { NODE, DISK, 65535, { { 0x80, 0, 0xff, 1, 2, 3 } } } },
 	{ .kind = STORE_PUT_MAP,
-	  .map = { .wwid = WWID, .name = "mpath0", .alias = "data", .specified = 0xf,
-		   .policy = "weighted-paths", .failback = POLICY_FAILBACK_MANUAL,
-		   .no_path = PLANE_NO_PATH_QUEUE, .no_path_timeout_ms = UINT32_MAX } },
+	  .map = { .wwid = WWID,
+		   .name = "mpath0",
+		   .alias = "data",
+		   .specified = 0xf,
+		   .policy = "weighted-paths",
+		   .failback = POLICY_FAILBACK_MANUAL,
+		   .no_path = PLANE_NO_PATH_QUEUE,
+		   .no_path_timeout_ms = UINT32_MAX } },
 	{ .kind = STORE_PUT_PATH,
-	  .path = { .wwid = WWID, .target_name = DISK, .address = { "10.0.0.1", 3260, true, 1 },
-		    .role = POLICY_ROLE_STANDBY, .preferred = true, .weight = UINT32_MAX } },
+	  .path = { .wwid = WWID,
+		    .target_name = DISK,
+		    .address = { "10.0.0.1", 3260, true, 1 },
+		    .role = POLICY_ROLE_STANDBY,
+		    .preferred = true,
+		    .weight = UINT32_MAX } },
 	{ .kind = STORE_PUT_CHAP_MEMORY,
 	  .chap_memory = { .target_name = DISK, .algorithm = ISCSI_CHAP_SHA3_256 } },
 	{ .kind = STORE_PUT_RESERVATION,
-	  .reservation = { WWID, { .intent = DSM_RESERVATION_FENCED, .key = 0xffeeddccbbaa0001,
-				   .old_key = 2, .type = SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS,
-				   .confirmed = true, .fenced_peer = true,
-				   .generation = UINT32_MAX,
-				   .boot = "01234567-89ab-cdef-0123-456789abcdef" } } },
+	  .reservation = { WWID,
+			   { .intent = DSM_RESERVATION_FENCED,
+			     .key = 0xffeeddccbbaa0001,
+			     .old_key = 2,
+			     .type = SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS,
+			     .confirmed = true,
+			     .fenced_peer = true,
+			     .generation = UINT32_MAX,
+			     .boot = "01234567-89ab-cdef-0123-456789abcdef" } } },
 	{ .kind = STORE_PUT_MAP_TARGET,
 	  .map_target = { .wwid = WWID, .target_name = DISK, .auth = STORE_AUTH_MUTUAL } },
 	{ .kind = STORE_PUT_FENCE,
-	  .fence = { .wwid = WWID, .victim = 0xffeeddccbbaa0002, .state = STORE_FENCE_CANCELLED,
-		     .who = "node \"2\"", .requested_us = 1800000000000000, .ended_us = INT64_MAX,
-		     .met = true, .ending = DSM_ABORT_METHOD_FLUSH, .result = "as it should be",
-		     .before = { .generation = UINT32_MAX, .count = 2, .keys = { 1, UINT64_MAX },
+	  .fence = { .wwid = WWID,
+		     .victim = 0xffeeddccbbaa0002,
+		     .state = STORE_FENCE_CANCELLED,
+		     .who = "node \"2\"",
+		     .requested_us = 1800000000000000,
+		     .ended_us = INT64_MAX,
+		     .met = true,
+		     .ending = DSM_ABORT_METHOD_FLUSH,
+		     .result = "as it should be",
+		     .before = { .generation = UINT32_MAX,
+				 .count = 2,
+				 .keys = { 1, UINT64_MAX },
 				 .registrations = { UINT32_MAX, 4 } },
 		     .after = { .generation = 1, .count = 0 } } },
 	{ .kind = STORE_PUT_TARGET_PORTAL,
@@ -187,9 +216,11 @@ static void all_record_types_survive_reopen(void **state)
 	store_image_free(&image);
 
 	put_everything(fixture, all);
-	node.node = (struct store_node){ .name = NODE, .host_random = host_random + 1,
+	node.node = (struct store_node){ .name = NODE,
+					 .host_random = host_random + 1,
 					 .target_secret = { "n", "t", "secret", 6 },
-					 .cluster_id = 0xffffffffffff, .node_id = UINT16_MAX };
+					 .cluster_id = 0xffffffffffff,
+					 .node_id = UINT16_MAX };
 	apply(fixture, &node);
 	apply(fixture, &file);
 	apply(fixture, &node);
@@ -212,7 +243,8 @@ static void all_record_types_survive_reopen(void **state)
 	assert_int_equal(image.chap_memory_count, 1);
 	assert_memory_equal(&image.chap_memory[0], &all[7].chap_memory, sizeof(all[7].chap_memory));
 	assert_int_equal(image.reservation_count, 1);
-	assert_memory_equal(&image.reservations[0], &all[8].reservation, sizeof(all[8].reservation));
+	assert_memory_equal(&image.reservations[0], &all[8].reservation,
+			    sizeof(all[8].reservation));
 	assert_int_equal(image.map_target_count, 1);
 	assert_memory_equal(&image.map_targets[0], &all[9].map_target, sizeof(all[9].map_target));
 	assert_int_equal(image.fence_count, 1);
@@ -247,7 +279,8 @@ static void put_replaces_record_and_keeps_order(void **state)
 	all[5].map.specified = 0;
 	all[6].path.role = POLICY_ROLE_PRIMARY;
 	all[7].chap_memory.algorithm = ISCSI_CHAP_SHA1;
-	all[8].reservation.record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_OUT };
+	all[8].reservation.record =
+		(struct dsm_reservation_record){ .intent = DSM_RESERVATION_OUT };
 	all[9].map_target.auth = STORE_AUTH_CHAP;
 	all[10].fence.state = STORE_FENCE_PENDING;
 	all[12].unit.wanted = false;
@@ -270,7 +303,8 @@ static void put_replaces_record_and_keeps_order(void **state)
 	assert_int_equal(image.unit_count, 1);
 	assert_false(image.units[0].wanted);
 	assert_int_equal(image.reservation_count, 1);
-	assert_memory_equal(&image.reservations[0], &all[8].reservation, sizeof(all[8].reservation));
+	assert_memory_equal(&image.reservations[0], &all[8].reservation,
+			    sizeof(all[8].reservation));
 	store_image_free(&image);
 }
 
@@ -376,7 +410,8 @@ static void failed_transaction_changes_nothing(void **state)
 static void two_maps_cannot_have_one_name(void **state)
 {
 	struct fixture *fixture = *state;
-	struct store_change map = { .kind = STORE_PUT_MAP, .map = { .wwid = "wwid1", .name = "mpath0" } };
+	struct store_change map = { .kind = STORE_PUT_MAP,
+				    .map = { .wwid = "wwid1", .name = "mpath0" } };
 
 	apply(fixture, &map);
 	strcpy(map.map.wwid, "wwid2");
@@ -430,20 +465,21 @@ static void version_1_is_upgraded(void **state)
 	store_image_free(&image);
 	store_close(fixture->store);
 	fixture->store = NULL;
-	execute(fixture, "ALTER TABLE portals RENAME COLUMN from_portal TO flags; "
-		       "ALTER TABLE portals RENAME COLUMN from_target TO max_connections; "
-		       "ALTER TABLE targets RENAME COLUMN from_portal TO flags; "
-		       "ALTER TABLE targets RENAME COLUMN from_target TO max_connections; "
-		       "ALTER TABLE logins RENAME COLUMN from_portal TO flags; "
-		       "ALTER TABLE logins RENAME COLUMN from_target TO max_connections; "
-		       "DROP TABLE spellings; DROP TABLE target_portals; DROP TABLE units; "
-		       "ALTER TABLE logins RENAME COLUMN former TO informational; "
-		       "ALTER TABLE logins DROP COLUMN boot; ALTER TABLE logins DROP COLUMN own_name; "
-		       "ALTER TABLE logins DROP COLUMN awaited; ALTER TABLE logins DROP COLUMN interface; "
-		       "ALTER TABLE node DROP COLUMN host; ALTER TABLE node DROP COLUMN machine; "
-		       "DROP TABLE fences; DROP TABLE open_nexuses; DROP TABLE map_targets; "
-		       "DROP TABLE reservations; ALTER TABLE node DROP COLUMN cluster_id; "
-		       "ALTER TABLE node DROP COLUMN node_id; PRAGMA user_version = 1");
+	execute(fixture,
+		"ALTER TABLE portals RENAME COLUMN from_portal TO flags; "
+		"ALTER TABLE portals RENAME COLUMN from_target TO max_connections; "
+		"ALTER TABLE targets RENAME COLUMN from_portal TO flags; "
+		"ALTER TABLE targets RENAME COLUMN from_target TO max_connections; "
+		"ALTER TABLE logins RENAME COLUMN from_portal TO flags; "
+		"ALTER TABLE logins RENAME COLUMN from_target TO max_connections; "
+		"DROP TABLE spellings; DROP TABLE target_portals; DROP TABLE units; "
+		"ALTER TABLE logins RENAME COLUMN former TO informational; "
+		"ALTER TABLE logins DROP COLUMN boot; ALTER TABLE logins DROP COLUMN own_name; "
+		"ALTER TABLE logins DROP COLUMN awaited; ALTER TABLE logins DROP COLUMN interface; "
+		"ALTER TABLE node DROP COLUMN host; ALTER TABLE node DROP COLUMN machine; "
+		"DROP TABLE fences; DROP TABLE open_nexuses; DROP TABLE map_targets; "
+		"DROP TABLE reservations; ALTER TABLE node DROP COLUMN cluster_id; "
+		"ALTER TABLE node DROP COLUMN node_id; PRAGMA user_version = 1");
 	reopen(fixture);
 	image = load(fixture);
 	assert_int_equal(image.node.host_random, host_random);
@@ -471,8 +507,10 @@ static void a_new_login_option_gets_its_column(void **state)
 		static const char *const tables[] = { "portals", "targets", "logins" };
 		char sql[200];
 
-		snprintf(sql, sizeof(sql), "ALTER TABLE %s DROP COLUMN queue_depth; "
-			 "UPDATE %s SET specified = specified & ~1024", tables[i], tables[i]);
+		snprintf(sql, sizeof(sql),
+			 "ALTER TABLE %s DROP COLUMN queue_depth; "
+			 "UPDATE %s SET specified = specified & ~1024",
+			 tables[i], tables[i]);
 		execute(fixture, sql);
 	}
 	reopen(fixture);
@@ -526,7 +564,8 @@ static void garbage_is_refused(void **state)
 static void invalid_map_row_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
-	struct store_change map = { .kind = STORE_PUT_MAP, .map = { .wwid = "wwid1", .name = "mpath0" } };
+	struct store_change map = { .kind = STORE_PUT_MAP,
+				    .map = { .wwid = "wwid1", .name = "mpath0" } };
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
@@ -536,8 +575,9 @@ static void invalid_map_row_is_rejected(void **state)
 	execute(fixture, "UPDATE maps SET failback = 2");
 	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), 0);
 	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
-	assert_string_equal(fault.text,
-			    "state database: row 1 of maps (wwid 'wwid1') is not as pathd writes them");
+	assert_string_equal(
+		fault.text,
+		"state database: row 1 of maps (wwid 'wwid1') is not as pathd writes them");
 	assert_int_equal(image.map_count, 0);
 }
 
@@ -577,7 +617,7 @@ static void corrupt_cache_rows_are_discarded(void **state)
 
 	put_everything(fixture, all);
 	reopen_after_sql(fixture, "UPDATE discovered SET port = 'none'; "
-			       "UPDATE chap_memory SET algorithm = -1");
+				  "UPDATE chap_memory SET algorithm = -1");
 	image = load(fixture);
 	assert_int_equal(image.discovered_count, 0);
 	assert_int_equal(image.chap_memory_count, 0);
@@ -599,14 +639,15 @@ static void read_error_is_not_reported_as_corruption(void **state)
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
-	reopen_after_sql(fixture, "ALTER TABLE node RENAME TO kept; CREATE VIEW node AS SELECT "
-			       "abs(-9223372036854775807 - 1) AS name, host_random, target_secret, "
-			       "next_login_id, file_secret, cluster_id, node_id, machine, host FROM kept");
+	reopen_after_sql(fixture,
+			 "ALTER TABLE node RENAME TO kept; CREATE VIEW node AS SELECT "
+			 "abs(-9223372036854775807 - 1) AS name, host_random, target_secret, "
+			 "next_login_id, file_secret, cluster_id, node_id, machine, host FROM kept");
 	assert_int_equal(store_load(fixture->store, &image, &fault), -EIO);
 	store_close(fixture->store);
 	fixture->store = NULL;
 	execute(fixture, "DROP VIEW node; CREATE VIEW node AS SELECT next_login_id, "
-		       "abs(-9223372036854775807 - 1) AS machine, host, file_secret FROM kept");
+			 "abs(-9223372036854775807 - 1) AS machine, host, file_secret FROM kept");
 	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), -EIO);
 }
 
@@ -754,8 +795,9 @@ static void state_copied_from_other_host_gets_new_isids(void **state)
 	assert_true(store_was_copied(fixture->store));
 }
 
-static struct dsm_reservation_record record_after_restart_on(struct fixture *fixture, const char *id,
-						enum dsm_reservation_intent intent)
+static struct dsm_reservation_record record_after_restart_on(struct fixture *fixture,
+							     const char *id,
+							     enum dsm_reservation_intent intent)
 {
 	struct store_change put = changes[8];
 	struct dsm_reservation_record record;
@@ -777,10 +819,14 @@ static void state_copied_from_other_host_drops_registrations(void **state)
 	struct fixture *fixture = *state;
 
 	restart_on(fixture, "id-1", "");
-	assert_int_equal(record_after_restart_on(fixture, "id-1", DSM_RESERVATION_IN).intent, DSM_RESERVATION_IN);
-	assert_int_equal(record_after_restart_on(fixture, "id-2", DSM_RESERVATION_IN).intent, DSM_RESERVATION_DUPLICATE_ID);
-	assert_int_equal(record_after_restart_on(fixture, "id-3", DSM_RESERVATION_LOST).intent, DSM_RESERVATION_DUPLICATE_ID);
-	assert_int_equal(record_after_restart_on(fixture, "id-4", DSM_RESERVATION_FENCED).intent, DSM_RESERVATION_FENCED);
+	assert_int_equal(record_after_restart_on(fixture, "id-1", DSM_RESERVATION_IN).intent,
+			 DSM_RESERVATION_IN);
+	assert_int_equal(record_after_restart_on(fixture, "id-2", DSM_RESERVATION_IN).intent,
+			 DSM_RESERVATION_DUPLICATE_ID);
+	assert_int_equal(record_after_restart_on(fixture, "id-3", DSM_RESERVATION_LOST).intent,
+			 DSM_RESERVATION_DUPLICATE_ID);
+	assert_int_equal(record_after_restart_on(fixture, "id-4", DSM_RESERVATION_FENCED).intent,
+			 DSM_RESERVATION_FENCED);
 	assert_int_equal(record_after_restart_on(fixture, "id-5", DSM_RESERVATION_OUT).key, 0);
 	assert_int_equal(record_after_restart_on(fixture, "id-6", DSM_RESERVATION_IN).old_key, 0);
 }
@@ -900,8 +946,8 @@ static void submissions_fail_independently_and_keep_order(void **state)
 	store_attach(fixture->store, pool);
 	for (int i = 0; i < SUBMISSIONS; i++) {
 		change.portal.address.port = (uint16_t)(1 + i);
-		assert_int_equal(store_submit(fixture->store, i % 10 == 9 ? &bad : &change, 1, on_done,
-					      &submitted),
+		assert_int_equal(store_submit(fixture->store, i % 10 == 9 ? &bad : &change, 1,
+					      on_done, &submitted),
 				 0);
 	}
 	assert_int_equal(submitted.done, 0);
@@ -965,7 +1011,8 @@ static void submit_another(void *owner, int code, const struct fault *fault)
 	struct submitted *submitted = owner;
 	const struct store_change change = {
 		.kind = STORE_PUT_PORTAL,
-		.portal = { .address = { .host = "late", .port = (uint16_t)(1 + submitted->done) } },
+		.portal = { .address = { .host = "late",
+					 .port = (uint16_t)(1 + submitted->done) } },
 	};
 
 	submitted->codes[submitted->done++] = code;

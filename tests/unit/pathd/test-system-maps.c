@@ -36,11 +36,16 @@ static const struct row rows[] = {
 	{ "a disk is no map", "1 0 8:0 / / rw - ext4 /dev/sda rw", "" },
 	{ "a map", "1 0 254:0 / / rw - ext4 /dev/mapper/one rw", "3600a " },
 	{ "a partition of a map", "1 0 254:3 / / rw - ext4 /dev/root rw", "3600a " },
-	{ "a volume on a partition of a mirror", "1 0 254:4 / / rw - xfs /dev/dm-4 rw", "3600b 3600c " },
-	{ "btrfs names its device", "1 0 0:31 /@ / rw shared:1 - btrfs /dev/mapper/one rw", "3600a " },
-	{ "the nearest mount counts", "2 1 254:1 / /var rw - ext4 x rw\n1 0 254:0 / / rw - ext4 x rw", "3600b " },
-	{ "the last one hides those before", "1 0 254:0 / /var rw - ext4 x rw\n2 1 0:9 / /var rw - tmpfs x rw", "" },
-	{ "a name that begins alike is another", "1 0 8:0 / / rw - ext4 x rw\n2 1 254:0 / /va rw - ext4 x rw", "" },
+	{ "a volume on a partition of a mirror", "1 0 254:4 / / rw - xfs /dev/dm-4 rw",
+	  "3600b 3600c " },
+	{ "btrfs names its device", "1 0 0:31 /@ / rw shared:1 - btrfs /dev/mapper/one rw",
+	  "3600a " },
+	{ "the nearest mount counts",
+	  "2 1 254:1 / /var rw - ext4 x rw\n1 0 254:0 / / rw - ext4 x rw", "3600b " },
+	{ "the last one hides those before",
+	  "1 0 254:0 / /var rw - ext4 x rw\n2 1 0:9 / /var rw - tmpfs x rw", "" },
+	{ "a name that begins alike is another",
+	  "1 0 8:0 / / rw - ext4 x rw\n2 1 254:0 / /va rw - ext4 x rw", "" },
 };
 
 static void check_row(void **state)
@@ -51,8 +56,8 @@ static void check_row(void **state)
 	char command[1200], found[64] = "";
 
 	assert_non_null(mkdtemp(dir));
-	snprintf(command, sizeof(command), "cd %s && %s && echo '%s' >proc/self/mountinfo", dir, devices,
-		 row->mounts);
+	snprintf(command, sizeof(command), "cd %s && %s && echo '%s' >proc/self/mountinfo", dir,
+		 devices, row->mounts);
 	assert_int_equal(system(command), 0);
 	system_maps_add(dir, "/var/lib/pathd", &maps);
 	system_maps_add(dir, "/var/lib", &maps); /* must not add duplicates */

@@ -19,11 +19,11 @@ static void sense_data_maps_to_alert(void **state)
 		uint8_t key, asc, ascq;
 		enum lun_alert expected;
 	} rows[] = {
-		{ 7, 0x27, 0x07, LUN_ALERT_OUT_OF_SPACE },   { 6, 0x38, 0x07, LUN_ALERT_SPACE_LOW },
-		{ 1, 0x5d, 0x00, LUN_ALERT_HEALTH }, { 4, 0x5d, 0x00, LUN_ALERT_HEALTH },
-		{ 3, 0x11, 0x00, LUN_ALERT_MEDIUM }, { 2, 0x04, 0x14, LUN_ALERT_NONE },
-		{ 6, 0x29, 0x00, LUN_ALERT_NONE },   { 5, 0x20, 0x00, LUN_ALERT_NONE },
-		{ 1, 0x17, 0x00, LUN_ALERT_NONE },   { 6, 0x2a, 0x03, LUN_ALERT_NONE },
+		{ 7, 0x27, 0x07, LUN_ALERT_OUT_OF_SPACE }, { 6, 0x38, 0x07, LUN_ALERT_SPACE_LOW },
+		{ 1, 0x5d, 0x00, LUN_ALERT_HEALTH },       { 4, 0x5d, 0x00, LUN_ALERT_HEALTH },
+		{ 3, 0x11, 0x00, LUN_ALERT_MEDIUM },       { 2, 0x04, 0x14, LUN_ALERT_NONE },
+		{ 6, 0x29, 0x00, LUN_ALERT_NONE },         { 5, 0x20, 0x00, LUN_ALERT_NONE },
+		{ 1, 0x17, 0x00, LUN_ALERT_NONE },         { 6, 0x2a, 0x03, LUN_ALERT_NONE },
 	};
 	const struct dsm_outcome conflict = {
 		.command = DSM_COMMAND_WRITE,
@@ -33,7 +33,7 @@ static void sense_data_maps_to_alert(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		assert_int_equal(lun_alert_from_rule(dsm_classify_sense(rows[i].key, rows[i].asc,
-								      rows[i].ascq)),
+									rows[i].ascq)),
 				 rows[i].expected);
 	assert_int_equal(lun_alert_from_rule(dsm_classify(&conflict)), LUN_ALERT_RESERVED);
 }

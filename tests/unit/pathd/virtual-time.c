@@ -38,8 +38,8 @@
 #define NS_PER_S 1000000000ULL
 #define NEVER UINT64_MAX
 #define START_NS (1000 * NS_PER_S) /* not 0, which often means "not set" */
-#define BUSY_ITERATIONS 10000	   /* if the loop is never idle, 1 ms passes after this many */
-#define LOOPBACK_ROUNDS 3	   /* the longest exchange without a system call: SYN, SYN-ACK, ACK */
+#define BUSY_ITERATIONS 10000      /* if the loop is never idle, 1 ms passes after this many */
+#define LOOPBACK_ROUNDS 3 /* the longest exchange without a system call: SYN, SYN-ACK, ACK */
 
 /* Each name must be in the list of --wrap options in meson.build. */
 #define WRAP(name, type)                               \
@@ -189,8 +189,8 @@ static bool is_starting_log_writer(void)
 	return sigismember(&blocked, SIGSEGV);
 }
 
-WRAP(pthread_create, int)(pthread_t *id, const pthread_attr_t *attributes,
-			  void *(*run)(void *argument), void *argument)
+WRAP(pthread_create, int)
+(pthread_t *id, const pthread_attr_t *attributes, void *(*run)(void *argument), void *argument)
 {
 	struct thread *thread;
 	int error;
@@ -253,8 +253,8 @@ WRAP(pthread_cond_wait, int)(pthread_cond_t *condition, pthread_mutex_t *mutex)
 	return wait_for_condition(condition, mutex, NEVER);
 }
 
-WRAP(pthread_cond_timedwait, int)(pthread_cond_t *condition, pthread_mutex_t *mutex,
-				  const struct timespec *until)
+WRAP(pthread_cond_timedwait, int)
+(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *until)
 {
 	return wait_for_condition(condition, mutex, to_deadline_ns(until));
 }
@@ -327,8 +327,8 @@ WRAP(time, time_t)(time_t *out)
 	return now;
 }
 
-WRAP(clock_nanosleep, int)(clockid_t clock, int flags, const struct timespec *time,
-			   struct timespec *left)
+WRAP(clock_nanosleep, int)
+(clockid_t clock, int flags, const struct timespec *time, struct timespec *left)
 {
 	block(NULL, flags & TIMER_ABSTIME ? to_deadline_ns(time) : now_ns + to_ns(time));
 	return 0;
@@ -369,15 +369,16 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *value, struct it
 }
 
 /* Within its accuracy, sd-event delays a timer by an amount that depends on the boot ID. */
-WRAP(sd_event_add_time, int)(sd_event *event, sd_event_source **out, clockid_t clock, uint64_t us,
-			     uint64_t accuracy_us, sd_event_time_handler_t handler, void *owner)
+WRAP(sd_event_add_time, int)
+(sd_event *event, sd_event_source **out, clockid_t clock, uint64_t us, uint64_t accuracy_us,
+ sd_event_time_handler_t handler, void *owner)
 {
 	return __real_sd_event_add_time(event, out, clock, us, 1, handler, owner);
 }
 
-WRAP(sd_event_add_time_relative, int)(sd_event *event, sd_event_source **out, clockid_t clock,
-				      uint64_t us, uint64_t accuracy_us,
-				      sd_event_time_handler_t handler, void *owner)
+WRAP(sd_event_add_time_relative, int)
+(sd_event *event, sd_event_source **out, clockid_t clock, uint64_t us, uint64_t accuracy_us,
+ sd_event_time_handler_t handler, void *owner)
 {
 	return __real_sd_event_add_time_relative(event, out, clock, us, 1, handler, owner);
 }
@@ -431,7 +432,8 @@ WRAP(sd_event_run, int)(sd_event *event, uint64_t timeout_us)
 /* If the loopback interface is down, the socket stays unconnected and there is nothing to flush. */
 static void open_loopback(void)
 {
-	struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	struct sockaddr_in address = { .sin_family = AF_INET,
+				       .sin_addr = { htonl(INADDR_LOOPBACK) } };
 	socklen_t length = sizeof(address);
 	cpu_set_t cpus;
 

@@ -30,7 +30,8 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "failover: the first path, the others in their order", "failover", NOW, "O O O", "0 1 2" },
+	{ "failover: the first path, the others in their order", "failover", NOW, "O O O",
+	  "0 1 2" },
 	{ "failover: the preferred path goes first", "failover", NOW, "O O* O", "1 0 2" },
 	{ "failover: a preferred path that came back takes over from the one in use", "failover",
 	  NOW, "O* Oi", "0 1" },
@@ -52,9 +53,11 @@ static const struct row rows[] = {
 	{ "failover: an unavailable path is never used", "failover", NOW, "U O", "- 0" },
 	{ "failover: a preferred path goes first though non-optimized", "failover", NOW, "O N*",
 	  "1 0" },
-	{ "failover: a preferred path in target's standby does not", "failover", NOW, "O S*", "0 1" },
+	{ "failover: a preferred path in target's standby does not", "failover", NOW, "O S*",
+	  "0 1" },
 	{ "failover: an unavailable preferred path does not", "failover", NOW, "O U*", "0 -" },
-	{ "failover: a primary path goes first only while optimized", "failover", NOW, "O Np", "0 1" },
+	{ "failover: a primary path goes first only while optimized", "failover", NOW, "O Np",
+	  "0 1" },
 	{ "failover, manual: a preferred path that came back waits", "failover", MANUAL, "O* Oi",
 	  "1 0" },
 	{ "failover, manual: the preferred path is used when the one in use fails", "failover",
@@ -112,10 +115,11 @@ static const struct row rows[] = {
 
 	{ "weighted-paths: by weight, one path in a group", "weighted-paths", NOW, "O5 O1 O3",
 	  "2 0 1" },
-	{ "weighted-paths: of equal weights the first, no sharing", "weighted-paths", NOW, "O2 O2 O1",
-	  "1 2 0" },
+	{ "weighted-paths: of equal weights the first, no sharing", "weighted-paths", NOW,
+	  "O2 O2 O1", "1 2 0" },
 	{ "weighted-paths: the default weight 0 goes first", "weighted-paths", NOW, "O1 O", "1 0" },
-	{ "weighted-paths: weight 4294967295 is never used", "weighted-paths", NOW, "O! O9", "- 0" },
+	{ "weighted-paths: weight 4294967295 is never used", "weighted-paths", NOW, "O! O9",
+	  "- 0" },
 	{ "weighted-paths: not even alone", "weighted-paths", NOW, "O! O!", "- -" },
 	{ "weighted-paths: access counts before weight", "weighted-paths", NOW, "N1 O9 S0 U0",
 	  "1 0 2 -" },
@@ -130,18 +134,42 @@ static struct policy_path parse_path(const char **at, uint32_t path_id)
 
 	for (; **at && **at != ' '; (*at)++) {
 		switch (**at) {
-		case 'O': path.access = POLICY_ACCESS_OPTIMIZED; break;
-		case 'N': path.access = POLICY_ACCESS_NON_OPTIMIZED; break;
-		case 'S': path.access = POLICY_ACCESS_STANDBY; break;
-		case 'U': path.access = POLICY_ACCESS_UNAVAILABLE; break;
-		case 'p': path.role = POLICY_ROLE_PRIMARY; break;
-		case 's': path.role = POLICY_ROLE_STANDBY; break;
-		case '*': path.preferred = true; break;
-		case 't': path.target_preferred = true; break;
-		case 'i': path.in_use = true; break;
-		case 'x': path.usable = false; break;
-		case '!': path.weight = POLICY_WEIGHT_NEVER; break;
-		default: path.weight = (uint32_t)(**at - '0'); break;
+		case 'O':
+			path.access = POLICY_ACCESS_OPTIMIZED;
+			break;
+		case 'N':
+			path.access = POLICY_ACCESS_NON_OPTIMIZED;
+			break;
+		case 'S':
+			path.access = POLICY_ACCESS_STANDBY;
+			break;
+		case 'U':
+			path.access = POLICY_ACCESS_UNAVAILABLE;
+			break;
+		case 'p':
+			path.role = POLICY_ROLE_PRIMARY;
+			break;
+		case 's':
+			path.role = POLICY_ROLE_STANDBY;
+			break;
+		case '*':
+			path.preferred = true;
+			break;
+		case 't':
+			path.target_preferred = true;
+			break;
+		case 'i':
+			path.in_use = true;
+			break;
+		case 'x':
+			path.usable = false;
+			break;
+		case '!':
+			path.weight = POLICY_WEIGHT_NEVER;
+			break;
+		default:
+			path.weight = (uint32_t)(**at - '0');
+			break;
 		}
 	}
 	if (**at == ' ')

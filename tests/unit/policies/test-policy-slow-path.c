@@ -33,8 +33,8 @@ static const struct row rows[] = {
 	{ "round-robin, depth 16: next to nothing", "round-robin", 16, 0, 2 },
 	{ "least-queue-depth, depth 1: nearly all", "least-queue-depth", 1, 97, 100 },
 	{ "least-queue-depth, depth 4: half", "least-queue-depth", 4, 48, 52 },
-	{ "least-queue-depth, depth 5: the odd one goes to the good path", "least-queue-depth", 5, 58,
-	  62 },
+	{ "least-queue-depth, depth 5: the odd one goes to the good path", "least-queue-depth", 5,
+	  58, 62 },
 	{ "least-queue-depth, depth 16: half", "least-queue-depth", 16, 48, 52 },
 	{ "least-queue-depth, depth 32: half", "least-queue-depth", 32, 48, 52 },
 };
@@ -77,8 +77,8 @@ static struct command *next_done(struct sim *sim)
 static unsigned int count_ios(const char *policy, size_t depth, uint64_t path_service_ns)
 {
 	struct sim sim = { .policy = policy_find(policy),
-			     .service_ns = { path_service_ns, GOOD_NS },
-			     .depth = depth };
+			   .service_ns = { path_service_ns, GOOD_NS },
+			   .depth = depth };
 	unsigned int count = 0;
 	uint64_t now_ns = 0;
 
