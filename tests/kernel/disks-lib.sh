@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The driver of the SCSI disks as scenarios speak to it; sourced after lib.sh.
+# Helpers that control the test program disks-drive. Source this file after lib.sh.
 
 lines=()
-start_drive() { # all|iscsi [COMMAND…]: which starts it
+start_drive() { # all|iscsi [COMMAND…]: COMMAND is a wrapper for the program
 	local which=$1
 	shift
 	coproc drive { exec "$@" "$scenario_build/tests/kernel/disks-drive" /run/pathd "$which" 2>&1; }
@@ -27,7 +27,7 @@ ask() { # LINE
 	lines=()
 	echo "$*" >&"$drive_in"
 }
-# hear PATTERN SECONDS: a line since the last ask (or lines=()) that fits, in $heard
+# hear PATTERN SECONDS: waits for a matching line since the last ask (or lines=()) and stores it in $heard.
 hear() {
 	local end=$((${EPOCHREALTIME/[.,]/} + $2 * checks_patience * 1000000)) left
 	for heard in "${lines[@]}"; do

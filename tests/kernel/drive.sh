@@ -1,28 +1,28 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Talks with sessions-drive: what the scenarios of kernel sessions share. Sourced after lib.sh.
+# Helpers that control the test program sessions-drive. Source this file after lib.sh.
 . "$kernel_lib/talk.sh"
 
-start_drive() { # COMMAND…: in front of it
+start_drive() { # [COMMAND…]: a wrapper for the program
 	coproc drive { exec "$@" "$scenario_build/tests/kernel/sessions-drive" "$iqn" 2>&1; }
 	drive_rest='' drive_out=${drive[0]} drive_in=${drive[1]} drive_pid=$drive_PID
 	hear ' ready$' 20 || not_ok "sessions_open" "$heard"
 }
-quiet() { # NAME SECONDS: not a word
+quiet() { # NAME SECONDS: checks that the program prints nothing
 	if checks_patience=1 hear . "$2"; then not_ok "$1" "$heard"; else ok "$1"; fi
 }
 within() { # NAME MS LIMIT_MS
 	if [ "$2" -le "$3" ] 2>/dev/null; then ok "$1 ($2 ms)"; else not_ok "$1" "$2 ms, more than $3"; fi
 }
-mark() { # into $began, without a process
+mark() { # stores the current time in $began, without forking
 	local seconds
 	read -r seconds _ </proc/uptime
 	began=$((10#${seconds/./} * 10))
 }
-since() { # ms from $began to the line in $heard
+since() { # prints the ms from $began to the line in $heard
 	local at=${heard%% *}
 	[[ $at =~ ^[0-9]+$ ]] && echo $((at - began)) || echo "$heard"
 }
-scan() { # K: its disk in $disk
+scan() { # K: scans session K and sets $disk
 	local host
 	host=$(readlink "/sys/class/iscsi_session/session$(kernel_sessions "$1")")
 	host=${host#*/host}
@@ -32,7 +32,7 @@ scan() { # K: its disk in $disk
 }
 reads() { dd "if=/dev/$1" of=/dev/null bs=4k count="${2:-64}" iflag=direct 2>/dev/null; } # DISK [COUNT]
 writes() { dd if=/dev/zero "of=/dev/$1" bs=4k count="${2:-64}" oflag=direct 2>/dev/null; }
-start_reader() { # four that never pause, nor take all of the processor
+start_reader() { # four continuous readers, rate-limited to leave CPU time
 	local before now
 	read -r before _ <"/sys/block/$disk/stat"
 	fio --name=reader --filename="/dev/$disk" --rw=randread --bs=4k --direct=1 --ioengine=psync \
@@ -46,18 +46,19 @@ end_reader() {
 	kill "$reader"
 	wait "$reader"
 }
-# A black hole under I/O: when is it told, and is it the timeout? On a machine that stands still for
-# a part of the timeout the silence has begun before: then again. A late report is also
-# tried again; it must come within 700 ms, which distinguishes a timeout of 250 ms from the default.
-# test-netlink-watch.c checks the exact time. A socket that connects (02) is the
-# next login's; one that waits for its time to be over (06) has nothing left to send.
+# Drops all packets of path K during I/O and checks that a timeout is reported at the right time. An early
+# report is retried: if the host stalls, the target stops responding before the fault begins. A late report
+# is also retried; it must come within 700 ms, which distinguishes a timeout of 250 ms from the default.
+# test-netlink-watch.c checks the exact time.
+# No socket may be left that could still send data. SYN_SENT (02) belongs to the next login, and TIME_WAIT
+# (06) has nothing left to send.
 black() { # NAME K PATH_TIMEOUT
 	local try earliest at limit=$(($3 + 700))
 	for try in 1 2 3 4 5; do
 		nap 0.3
 		mark
 		earliest=$began
-		switch to on "$2" # from here on it is black; the machine may pause now
+		switch to on "$2" # packets are dropped from here on; the host may stall before the next line
 		mark
 		switch from on "$2"
 		hear " down $2 nexus [0-9]+ timeout" 8

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""What of a service manager concerns descriptors: fd-store.py LIST PROGRAM [ARG...]
+"""Emulate the file descriptor store of a service manager. Usage: fd-store.py LIST PROGRAM [ARG...]
 
-Runs the program, keeps what it gives by FDSTORE=1, and runs it again with all of that when it was
-killed. Ends with it when it ends otherwise. The file LIST has the names of what it keeps, each with
-the number of the socket, one a line."""
+Runs the program and stores the descriptors that it sends with FDSTORE=1. If the program is killed,
+restarts it with those descriptors; if it exits, exits too. The file LIST has one line for each
+stored descriptor, with its name and the number of the socket.
+"""
 
 import array
 import os
@@ -18,7 +19,7 @@ def start(store):
     child = os.fork()
     if child:
         return child
-    # Out of the way first: a descriptor may lie where another one is to go.
+    # Move all descriptors to high numbers first, because one may occupy the destination of another.
     copies = [os.dup2(fd, 200 + at) for at, (_, fd) in enumerate(store)]
     for at, copy in enumerate(copies):
         os.dup2(copy, 3 + at, inheritable=True)
@@ -56,7 +57,7 @@ def main():
     notify.bind(path)
     os.environ["NOTIFY_SOCKET"] = path
     store = []
-    # Reading NOTIFY_SOCKET and waiting for the child, without a gap between them.
+    # The wakeup pipe lets select() wait for both NOTIFY_SOCKET and SIGCHLD without a race.
     wake_read, wake_write = os.pipe()
     os.set_blocking(wake_write, False)
     signal.set_wakeup_fd(wake_write)

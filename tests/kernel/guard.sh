@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Cleaning up for a script that starts guests, however it ends. Usage:
+# Cleans up after a script that starts guests, however the script exits. Usage:
 #   start_guard
-#   echo FOLDER >&$guard_fd      to be removed
+#   echo DIRECTORY >&$guard_fd   the directory to remove
 #   setsid COMMAND {guard_fd}>&- &
-#   echo $! >&$guard_fd          all its processes are to be ended
-#   end_guard                    cleans up now
+#   echo $! >&$guard_fd          the process group to kill
+#   end_guard                    cleans up immediately
 
-# A process of its own waits for the end of this one, be it by SIGKILL, and cleans up.
+# Runs as a separate process that waits for the script to exit, even by SIGKILL, and then cleans up.
 guard() {
 	local guest='' folder=''
 	trap '' INT TERM HUP
 	read -r folder
 	read -r guest && read -r _
-	# All its processes are in the session that it leads; SIGKILL: it has no state to save.
+	# The guest leads a session that contains all its processes. It has no state to save, so use
+	# SIGKILL.
 	[ -z "$guest" ] || kill -KILL -- "-$guest" 2>/dev/null
 	[ -z "$folder" ] || rm -rf "$folder"
 }

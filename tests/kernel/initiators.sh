@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The initiator under test; sourced by lib.sh. PEER says which:
+# Controls the initiator under test; sourced by lib.sh. PEER selects the initiator:
 #   pathd    (default)
 #   debian   iscsid and multipathd with Debian's defaults
-#   A        the same with all timers of theirs at 1 s     Z  as A, with 0 s where they take it
+#   A        iscsid and multipathd with all timers at 1 s
+#   Z        like A, but with 0 s for the timers that accept it
 #
-#   start_initiator        in this kernel, nothing logged in
-#   log_in N [OPTION…]     portals 10.0.1.2 … 10.0.N.2 of $iqn; options are pathctl login's
-#   wait_map N SECONDS     until there is a map with N active paths: $map, its name in /dev/mapper
-#   end_initiator          in order; sessions and maps stay
-# And for pathd alone what tests/lib/daemon.sh has.
+#   start_initiator        starts the daemons in this guest, without logging in
+#   log_in N [OPTION…]     logs in to $iqn at 10.0.1.2 … 10.0.N.2; the options are those of pathctl login
+#   wait_map N SECONDS     waits for a map with N active paths and sets $map to its name in /dev/mapper
+#   end_initiator          stops the daemons cleanly; sessions and maps remain
+# For pathd, the functions of tests/lib/daemon.sh are also available.
 
 pathd_run=/run/pathd
 pathd_state=/var/lib/pathd
@@ -57,7 +58,7 @@ end_initiator() {
 	fi
 }
 
-# ---- its peers ----
+# ---- iscsid and multipathd ----
 
 start_iscsid() {
 	local replacement=120 interval=5 timeout=5
@@ -73,11 +74,11 @@ start_iscsid() {
 	echo "InitiatorName=iqn.2026-01.org.example:host" >/etc/iscsi/initiatorname.iscsi
 	rm -rf /etc/iscsi/nodes /etc/iscsi/send_targets /var/lib/iscsi
 	mkdir -p /run/lock/iscsi
-	spawn iscsid.log setsid iscsid -f # at its end it sends SIGTERM to all its group
+	spawn iscsid.log setsid iscsid -f # iscsid sends SIGTERM to its process group on exit
 	iscsid_pid=$spawned
 	wait_until 10 grep -q ISCSIADM_ABSTRACT /proc/net/unix
 }
-start_multipathd() { # the sections of multipath.conf, if not those of $PEER, on standard input with -
+start_multipathd() { # [-]: with "-", reads multipath.conf from standard input instead of using that of $PEER
 	local fast_io_fail=1
 	mkdir -p /etc/multipath
 	[ "$PEER" != Z ] || fast_io_fail=0

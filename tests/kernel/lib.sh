@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What scenarios in the test kernel share. Usage of a scenario, which boots the guest by itself:
+# Helpers for kernel scenarios. Sourcing this file boots a guest and runs the scenario in it:
 #   . "$(dirname "$0")/../lib.sh" "$@"
-# In the guest: root, nothing mounted or loaded but what is asked for here.
-#   network N          paths 10.0.K.1 (ours) to 10.0.K.2 (the target's, in a network of its own)
-#   start_udev         systemd-udevd with Debian's rules and those of the initiator under test
-#   …                  targets.sh: LIO, tgtd, scsi_debug, faults; initiators.sh: pathd and its peers
-# Protocol lines go to standard output, everything else to standard error, which is the log.
+# The scenario runs as root. File systems and modules are mounted and loaded only on request.
+#   network N          creates paths from 10.0.K.1 (initiator) to 10.0.K.2 (target, in a separate namespace)
+#   start_udev         starts systemd-udevd with Debian's rules and those of the initiator under test
+# See also targets.sh (LIO, tgtd, scsi_debug, faults) and initiators.sh (pathd, iscsid, multipathd).
+# Test results go to standard output. Everything else goes to standard error, which is the log.
 
 kernel_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 if [ "${PATHD_GUEST:-}" != yes ]; then
@@ -37,7 +37,7 @@ scenario_end() {
 	exit $status
 }
 
-# A process costs tens of milliseconds here, so nothing that is done often makes one.
+# Starting a process takes tens of milliseconds in the guest, so frequently used helpers do not fork.
 mkfifo "$work/nap"
 exec {nap_fd}<>"$work/nap"
 nap() { read -r -t "$1" -u "$nap_fd" _; } # SECONDS
@@ -51,27 +51,28 @@ wait_until() { # SECONDS COMMAND…: true when the command succeeded within that
 	shift
 	until "$@" >/dev/null 2>&1; do
 		[ "${EPOCHREALTIME/[.,]/}" -lt $end ] || { echo "waited in vain for: $*" >&2; return 1; }
-		nap 0.1 # looking costs the guest's only processor time, too
+		nap 0.1 # polling also uses the guest's only CPU
 	done
-	return 0 # not the nap's
+	return 0 # not the status of nap
 }
-spawn() { # LOG COMMAND…: in the background; its pid in $spawned
+spawn() { # LOG COMMAND…: runs COMMAND in the background and sets $spawned to its PID
 	local log=$work/$1
 	shift
 	"$@" >>"$log" 2>&1 </dev/null &
 	spawned=$!
 }
 
-# Path daemons run before everybody else, and this kernel never lets one go on that it has throttled.
+# Disable real-time throttling. The path daemons have real-time priority, and this kernel never resumes a
+# process that it has throttled.
 echo -1 >/proc/sys/kernel/sched_rt_runtime_us
 
-# modprobe would run one for each that comes in parts.
+# Loads all modules with a single modprobe process.
 load_modules() { modprobe -a "$@" || not_ok "modules" "cannot load all of $*"; }
 
 start_udev() {
 	local package rule
 	mkdir -p /etc/udev/rules.d /run/udev
-	# Only the initiator under test has rules.
+	# Enable only the rules of the initiator under test.
 	case $PEER in
 	pathd)
 		for rule in /lib/udev/rules.d/*{multipath,mpath,iscsi}*.rules; do
@@ -88,12 +89,12 @@ start_udev() {
 }
 settle() { udevadm settle --timeout="${1:-30}"; }
 
-# ---- what the kernel says ----
+# ---- kernel state ----
 
-# Of each path of a map in the order of its table: A or F (active, failed); how often it failed.
+# Print the state (A for active, F for failed) or the failure count of each path of a map, in table order.
 path_states() { path_words "$1" 1; echo "${path_words[*]}"; } # MAP: "A A F A"
-path_failures() { path_words "$1" 2; echo "${path_words[*]}"; } # MAP: "0 0 1 0"; a new table begins at 0
-path_words() { # MAP OFFSET: into $path_words
+path_failures() { path_words "$1" 2; echo "${path_words[*]}"; } # MAP: "0 0 1 0"; a table load resets the counts
+path_words() { # MAP OFFSET: sets $path_words
 	local words i
 	read -ra words <<<"$(dmsetup status "$1" 2>/dev/null)"
 	path_words=()
@@ -103,7 +104,7 @@ path_words() { # MAP OFFSET: into $path_words
 	done
 	return 0
 }
-failures() { # MAP: of all paths
+failures() { # MAP: the total over all paths
 	path_words "$1" 2
 	local IFS=+
 	echo $((${path_words[*]:-0}))
@@ -121,7 +122,7 @@ has_active() { # MAP N
 	done
 	[ "$active" = "$2" ]
 }
-# The sessions of the kernel to 10.0.K.2, as "3 5", and their disks, "sdb sdc".
+# Print the kernel's sessions to 10.0.K.2 ("3 5") and their disks ("sdb sdc").
 kernel_sessions() { # [K]
 	local folder address found=()
 	for folder in /sys/class/iscsi_connection/connection*; do
@@ -142,7 +143,7 @@ disks_of() { # [K]
 	done
 	echo "${found[*]}"
 }
-session_states() { # as "LOGGED_IN FAILED"
+session_states() { # prints, for example, "LOGGED_IN FAILED"
 	local state found=()
 	for state in /sys/class/iscsi_session/session*/state; do
 		[ ! -r "$state" ] || read -r state <"$state"
@@ -153,10 +154,10 @@ session_states() { # as "LOGGED_IN FAILED"
 
 # ---- traffic ----
 
-# Verified and mixed traffic on the map's device in the background: start_traffic SECONDS
-# [FIO-OPTION…]; end_traffic waits. Each job has one I/O outstanding: fio with more waits for all of
-# them before it looks at its rate again, so that one stuck I/O would hide all others. They do
-# $traffic_iops each, by default 40: that takes most of a guest on a busy machine, and all else waits.
+# start_traffic SECONDS [FIO-OPTION…]: starts verified reads and writes on the map in the background;
+# end_traffic waits for them. Each job has one outstanding I/O. With more, fio waits for all of them before
+# it checks its rate again, so one stuck I/O would hide the others. Each job runs at $traffic_iops. The
+# default of 40 uses most of a guest's CPU on a busy host and delays everything else.
 start_traffic() {
 	local seconds=$1
 	shift
@@ -196,7 +197,7 @@ start_traffic() {
 	mark_traffic
 	wait_until 60 traffic_runs || { cat "$work/fio.log"; return 1; }
 }
-# Reads, sectors read, writes and sectors written of a block device; default: the map's.
+# Prints the reads, the total sectors transferred and the writes of a block device (default: the map).
 sectors() {
 	local node stat
 	node=$(readlink -e "${1:-${device:-/dev/mapper/$map}}")

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The program maps-drive, asked and heard by scenarios; and disks for it: four hosts that show one.
+# Helpers that control the test program maps-drive and create a disk with four paths for it.
 . "$kernel_lib/talk.sh"
 
 start_drive() { # [PREFIX]
-	mkdir -p /run/pathd/claimed # as the daemon does: its udev rules wait for it
+	mkdir -p /run/pathd/claimed # like the daemon; the udev rules wait for this directory
 	coproc drive { exec "$scenario_build/tests/kernel/maps-drive" "$@" 2>&1; }
 	drive_rest='' drive_out=${drive[0]} drive_in=${drive[1]} drive_pid=$drive_PID
 	hear ' open$' 20 || not_ok "maps_open" "$heard"
 }
-# All that was said until now; a word that must not be among it
+# Reads all pending output and checks that no line matches PATTERN.
 not_heard() { # NAME PATTERN
 	ask "sync $RANDOM$RANDOM"
 	local found=''
@@ -22,9 +22,9 @@ soon() { wait_until 5 "$@"; }
 states_are() { [ "$(path_states "$1")" = "$2" ]; } # MAP STATES
 table_is() { [ "$(dmsetup table "$1" 2>/dev/null)" = "$2 " ] || [ "$(dmsetup table "$1" 2>/dev/null)" = "$2" ]; }
 is_gone() { ! dmsetup info "$1" >/dev/null 2>&1; }
-# How often a map was given a table: the kernel tells each time that it is resumed.
+# Count the table loads of a map. The kernel sends a uevent each time a map is resumed.
 listened=0
-listen() { # from here on
+listen() { # starts counting
 	[ -z "${listen_pid:-}" ] || kill "$listen_pid" 2>/dev/null
 	listened=$((listened + 1))
 	spawn "uevents-$listened.log" stdbuf -oL udevadm monitor --kernel --property --subsystem-match=block
@@ -41,7 +41,7 @@ loads() { # MAP
 		END { print n + 0 }' "$work/uevents-$listened.log"
 }
 
-# One disk with four paths: their numbers in $a $b $c $d, their names in disks, its size in $sectors.
+# Creates one disk with four paths. Sets $a, $b, $c and $d (device numbers), $disks (names) and $sectors.
 four_paths() {
 	load_modules dm-multipath dm-round-robin dm-queue-length dm-service-time
 	scsi_debug add_host=4 vpd_use_hostno=0 dev_size_mb=64 delay=0

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Nodes of a cluster on units of LIO, in one guest; sourced after lib.sh. Node a is the pathd of
-# initiators.sh, in the kernel plane; the others are in the engine plane, which needs only TCP.
+# Runs several cluster nodes on LIO LUNs in one guest. Source this file after lib.sh. Node a is the pathd of
+# initiators.sh and uses the kernel data plane. The other nodes use the engine, which needs only TCP.
 #
-#   start_a [LINE…]             start node a, id 1; lines are more configuration
-#   start_node NAME ID [LINE…]  another one; end_node NAME [SIGNAL]
-#   attach [LOGIN-OPTION…]      log in over all portals of the target, on record
-#   on NAME COMMAND…            with the daemon of that node; a's commands need no "on"
-#   generation [DISK]           what the target itself says: PRGENERATION,
-#   registrations NAME [DISK]   and how many registrations a node has
+#   start_a [LINE…]             starts node a with ID 1; each LINE is added to its configuration
+#   start_node NAME ID [LINE…]  starts another node; end_node NAME [SIGNAL] stops it
+#   attach [LOGIN-OPTION…]      logs in persistently to all portals of the target
+#   on NAME COMMAND…            runs COMMAND against that node's daemon; node a is the default
+#   generation [DISK]           prints PRGENERATION, as reported by the target
+#   registrations NAME [DISK]   prints the number of a node's registrations, as reported by the target
 
 . "$PATHD_SOURCE/tests/lib/reservations.sh"
 load_modules sg
@@ -34,7 +34,7 @@ start_a() { # [LINE…]
 	node_conf a 1 "$@" >"$work/pathd.conf"
 	start_pathd
 }
-attach() { # [LOGIN-OPTION…]: all portals of the target; one that does not answer is tried again
+attach() { # [LOGIN-OPTION…]: uses all portals; an unresponsive portal is retried
 	log_in 1 --persistent "$@" >"$work/login.log" 2>&1 || :
 }
 start_node() { # NAME ID [LINE…]
@@ -66,8 +66,8 @@ registrations() { # NAME [DISK]
 }
 has_registrations() { [ "$(registrations "$1" "${3:-one}")" = "$2" ]; } # NAME N [DISK]
 
-# 4 KiB each, at 1 MiB, direct: N writes through the device of $map.
+# Issues N direct writes of 4 KiB to $map, starting at offset 1 MiB.
 write() { # [N]
 	timeout 30 dd if=/dev/zero "of=/dev/mapper/$map" bs=4k seek=256 count="${1:-1}" oflag=direct \
-		conv=notrunc,nocreat # before udev has made its name there is no map to write to
+		conv=notrunc,nocreat # do not create a regular file if udev has not created the link yet
 }

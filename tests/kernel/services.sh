@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# For `pathctl import` and `pathctl leave`: a few lines stand in for systemctl. Sourced after lib.sh.
-#   runs PROGRAM       log_on_failure
+# Installs a minimal systemctl replacement for `pathctl import` and `pathctl leave`, and provides the
+# functions `runs PROGRAM` and `log_on_failure`. Source this file after lib.sh.
 
 mkdir -p /usr/libexec /etc/pathd
 ln -sf "$PATHD_SOURCE/tools/changeover/pathd-changeover" /usr/libexec/

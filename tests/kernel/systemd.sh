@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A small machine under systemd in the test kernel, with pathd as meson install puts it. For scenarios that
-# are booted with --init and run twice there: as the first process, which calls make_machine and
-# become_systemd, and as the service that this starts with the argument "run". That one ends the machine.
+# Sets up a minimal systemd system in the guest, with pathd laid out as by meson install. A scenario that
+# uses it is booted with --init and runs twice in the guest. As process 1 it calls make_machine and
+# become_systemd. systemd then starts it as a service with the argument "run", which finally shuts the guest
+# down.
 
-unit() { cat >"/etc/systemd/system/$1"; } # NAME, its text on standard input
+unit() { cat >"/etc/systemd/system/$1"; } # NAME: reads the unit file from standard input
 
 make_machine() {
 	local build=$PATHD_TEST_BUILD/release name
@@ -23,7 +24,7 @@ make_machine() {
 	done
 	ln -s /dev/null /etc/udev/rules.d/60-multipath.rules
 	ln -s /dev/null /etc/udev/rules.d/56-dm-mpath.rules
-	# As Debian's: ifdown takes the interfaces away at the end.
+	# As on Debian, ifdown removes the interfaces during shutdown.
 	unit networking.service <<-UNIT
 		[Unit]
 		DefaultDependencies=no

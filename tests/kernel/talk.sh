@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Talks with a test program that is a coprocess: start_drive, of drive.sh or maps.sh, set $drive_in,
-# $drive_out and $drive_pid.
+# Communicates with a test program that runs as a coprocess. start_drive (in drive.sh or maps.sh) sets
+# $drive_in, $drive_out and $drive_pid.
 
 end_drive() {
 	exec {drive_in}>&-
@@ -12,9 +12,9 @@ kill_drive() {
 	exec {drive_in}>&-
 }
 ask() { echo "$*" >&"$drive_in"; }
-# hear PATTERN SECONDS: the next line that fits, in $heard; what does not is passed over. Who comes late,
-# because the machine stood still, hears what was said in time.
-drive_rest='' # of a line that was cut by the time limit
+# hear PATTERN SECONDS: skips to the next matching line and stores it in $heard. If the host stalled past
+# the deadline, lines that are already waiting are still read.
+drive_rest='' # the start of a line whose read timed out
 hear() {
 	local end=$((${EPOCHREALTIME/[.,]/} + $2 * checks_patience * 1000000)) left late=0 status part
 	while [ $late -le 20 ]; do

@@ -1,22 +1,24 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Targets and faults in the test kernel; sourced by lib.sh. The targets live in a network namespace
-# of their own, in which one process sleeps: /proc/PID/net is how its switches are reached
-# without making a process.
+# Targets and fault injection in the guest; sourced by lib.sh. The targets run in a separate network
+# namespace. A process sleeps there, so that /proc/PID/net gives access to the fault switches without
+# forking.
 #
-#   network N                        N veth pairs with the fault switches
-#   lio_disk NAME MIB [file|loop]    a backstore; only the second kind can be resized
+#   network N                        creates N veth pairs with fault switches
+#   lio_disk NAME MIB [file|loop]    creates a backstore; only a loop backstore can be resized
 #   lio_resize NAME MIB
 #   lio_target IQN TPGS DISK…        portal group K listens on 10.0.K.2:3260, LUN i is the i-th disk
-#   lio_lun TPG LUN DISK             lio_no_lun TPG LUN          of $lio_iqn, the last target made
-#   lio_portal TPG ADDRESS           lio_no_portal TPG ADDRESS
-#   lio_chap TPG USER SECRET [USER SECRET]   of the initiator, and of the target
-#   lio_set TPG FOLDER/NAME VALUE    "param/HeaderDigest" "CRC32C"
-#   lio_end                          no target, no backstore any more
-#   start_tgtd [K]                   on path K alone, beside others; what follows is asked of the last:
-#                                    tgt_target TID IQN, tgt_lun TID LUN FILE [SERIAL],
-#                                    tgt_open TID; end_tgtd
-#   scsi_debug ARGUMENT…             local disks
-#   fault KIND on|off K              see there
+#   lio_lun TPG LUN DISK             adds a LUN to $lio_iqn, the target that was created last
+#   lio_no_lun TPG LUN               removes a LUN
+#   lio_portal TPG ADDRESS           adds a portal
+#   lio_no_portal TPG ADDRESS        removes a portal
+#   lio_chap TPG USER SECRET [USER SECRET]   sets the initiator's and optionally the target's credentials
+#   lio_set TPG DIR/NAME VALUE       sets an attribute, for example "param/HeaderDigest" "CRC32C"
+#   lio_end                          removes the target and the backstores
+#   start_tgtd [K]                   starts tgtd; with K only on path K, so that several can run.
+#                                    These apply to the last one started: tgt_target TID IQN,
+#                                    tgt_lun TID LUN FILE [SERIAL], tgt_open TID, end_tgtd
+#   scsi_debug ARGUMENT…             creates local disks
+#   fault KIND on|off K              injects or clears a fault; see the function
 
 lio=/sys/kernel/config/target
 
@@ -42,13 +44,13 @@ network() { # N
 	fault_rules "$1"
 	network_paths=$1
 }
-in_target() { nsenter --net=/run/netns/tgt "$@"; } # COMMAND…: in the targets' network
+in_target() { nsenter --net=/run/netns/tgt "$@"; } # COMMAND…: runs it in the targets' network namespace
 
 # ---- LIO ----
 
 start_lio() {
 	[ ! -d "$lio" ] || return 0
-	mkdir -p /etc/target/{pr,alua} # LIO keeps them there; without the folder REGISTER fails
+	mkdir -p /etc/target/{pr,alua} # LIO stores its metadata here; REGISTER fails without the directory
 	load_modules target_core_mod target_core_file iscsi_target_mod
 	mountpoint -q /sys/kernel/config || mount -t configfs none /sys/kernel/config
 }
@@ -66,7 +68,7 @@ lio_disk() { # NAME MIB [file|loop]
 	echo 1 >"$folder/enable"
 	echo "serial-$1" >"$folder/wwn/vpd_unit_serial"
 }
-# The target tells nobody; initiators see it when they ask.
+# LIO raises no unit attention. Initiators see the new size when they next read the capacity.
 lio_resize() { # NAME MIB
 	truncate -s "$2M" "/tmp/$1.img"
 	losetup --set-capacity "$(cat "$work/$1.loop")"
@@ -87,9 +89,9 @@ lio_target() { # IQN TPGS DISK…
 		portals+=("$(lio_tpg "$k")/np/10.0.$k.2:3260")
 	done
 	mkdir -p "${folders[@]}"
-	# A process for each link would take its time.
+	# Create all links in one process, which is faster.
 	perl -e 'while (@ARGV) { symlink shift, shift or die "$!\n" }' "${links[@]}"
-	# The socket is made in the network of the process that makes the folder.
+	# LIO creates the socket in the network namespace of the process that creates the directory.
 	in_target mkdir "${portals[@]}"
 	for k in $(seq "$lio_tpgs"); do
 		tpg=$(lio_tpg "$k")
@@ -134,7 +136,7 @@ lio_end() {
 	rmdir "$lio"/core/*/*/
 } 2>/dev/null
 
-# ---- others ----
+# ---- tgtd and scsi_debug ----
 
 start_tgtd() { # [K]
 	local address=0.0.0.0
@@ -154,7 +156,7 @@ tgt() { tgtadm --control-port "$tgtd_control" --lld iscsi "$@"; }
 tgt_target() { # TID IQN
 	tgt --op new --mode target --tid "$1" -T "$2"
 }
-# Nobody gets in before: a unit whose identity is not set yet would be another one.
+# Allows logins. Call this last, because a LUN has a different WWID until its serial number is set.
 tgt_open() { tgt --op bind --mode target --tid "$1" -I ALL; } # TID
 tgt_lun() { # TID LUN FILE [SERIAL]
 	tgt --op new --mode logicalunit --tid "$1" --lun "$2" -b "$3" || return
@@ -165,18 +167,19 @@ scsi_debug() { load_modules sd_mod && modprobe scsi_debug "$@"; }
 
 # ---- faults ----
 
-# The rules lie there from the start and look the initiator's address up in lists; a list is
-# written to. An iptables command for each fault would take half a second.
+# Installs permanent iptables rules that look up the initiator's address in xt_recent lists. A fault is then
+# a write to a list, whereas an iptables command would take half a second.
 fault_rules() { # N
 	local k
-	echo 'install bpfilter /bin/false' >/etc/modprobe.d/pathd-test.conf # else each call starts a helper
+	echo 'install bpfilter /bin/false' >/etc/modprobe.d/pathd-test.conf # otherwise each iptables call starts a helper
 	{
 		echo '*filter'
 		for k in $(seq "$1"); do
 			echo "-A INPUT -i t$k -m recent --name to$k --rcheck -j DROP"
 			echo "-A OUTPUT -o t$k -m recent --name from$k --rcheck --rdest -j DROP"
 			echo "-A INPUT -i t$k -p tcp --dport 3260 -m recent --name refuse$k --rcheck -j REJECT --reject-with tcp-reset"
-			# A RST that crosses data is not believed (RFC 5961): all get one until somebody connects anew.
+			# A RST that crosses data is ignored (RFC 5961), so reset every segment until the
+			# next SYN.
 			echo "-A INPUT -i t$k -p tcp --dport 3260 --syn -m recent --name reset$k --remove"
 			echo "-A INPUT -i t$k -p tcp --dport 3260 ! --syn -m recent --name reset$k --rcheck -j REJECT --reject-with tcp-reset"
 		done
@@ -190,11 +193,14 @@ switch() { # LIST on|off K
 	[ "$2" = off ] || sign=+
 	echo "${sign}10.0.$3.1" >"/proc/$tgt_pid/net/xt_recent/$1$3"
 }
-# fault KIND on|off K: harm path K, or heal it.
-#   reset     RST to what is connected                      refuse   RST to every segment
-#   black     nothing passes; black-to, black-from: one way only
-#   carrier   the far end of the cable is pulled            cable    our interface is set down
-#   disabled  the portal group is disabled                  offline  its SCSI devices are set offline
+# fault KIND on|off K: injects or clears a fault on path K. KIND is one of:
+#   reset      resets existing connections
+#   refuse     responds to every segment with RST
+#   black      drops all packets; black-to and black-from drop only one direction
+#   carrier    sets the target's interface down, so that the initiator's loses its carrier
+#   cable      sets the initiator's interface down
+#   disabled   disables the portal group
+#   offline    sets the path's SCSI devices offline
 fault() {
 	local flags=0x1002 enable=0 state=offline disk
 	[ "$2" = on ] || flags=0x1003 enable=1 state=running

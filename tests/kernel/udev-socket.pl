@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Runs udevd with its control socket, as systemd-udevd-control.socket does: udev-socket.pl PROGRAM
-# On a socket of its own, udevd asks for the sender only after accept(), and drops an order that came in between.
+# Runs udevd with its control socket already open, as systemd-udevd-control.socket does. If udevd creates
+# the socket itself, it sets SO_PASSCRED only after accept() and drops a command that arrives in between.
+# Usage: udev-socket.pl PROGRAM
 use strict;
 use Socket;
 
-$^F = 3; # stays open in the program
+$^F = 3; # keep descriptor 3 open across exec
 socket(my $control, AF_UNIX, SOCK_SEQPACKET, 0) or die "socket: $!\n";
 fileno($control) == 3 or die "descriptor 3 is taken\n";
 setsockopt($control, SOL_SOCKET, SO_PASSCRED, 1) or die "SO_PASSCRED: $!\n";

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A unit that agrees to a switch, reports the old states for a while, and has no word for who asked when it has
-# moved. The kernel's handler, which refuses I/O by what it has read last, must learn of it all the same;
-# and the disk its size, which it was not told while it stood by.
+# Tests a LUN that accepts an ALUA switch, reports the old states for a while, and raises no unit attention
+# for the requester when the transition completes. scsi_dh_alua, which rejects I/O based on its cached
+# state, must still be updated. The disk must also get its size, which it could not read in standby.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -26,7 +26,7 @@ check "log in" log_in 1
 check "a path stands by" wait_until 60 path_is 2 standby || exit
 check "a map" wait_map 1 60 || exit
 check "the handler knows" wait_until 60 handler_says standby
-fault refuse on 1 # or it would hear of the switch there
+fault refuse on 1 # otherwise the switch would be reported on this path
 check "the active path is lost" wait_until 90 path_is 1 down
 check "map switch" ctl map switch "$map" "$(path_of 2 id)"
 check "the handler learns of it" wait_until 60 handler_says active/optimized || exit

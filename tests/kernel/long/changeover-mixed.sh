@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# `pathctl import` and `pathctl leave` on a host that has maps of another transport, too, one of them with a single
-# path; and two sessions to each portal.
+# Tests `pathctl import` and `pathctl leave` on a host with two sessions to each portal and additional maps
+# on another transport, one of them with a single path.
 export PATHD_KERNEL_SECONDS=${PATHD_KERNEL_SECONDS:-3600}
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 needs multipathd iscsid
 . "$kernel_lib/services.sh"
 
-port() { # NUMBER DISK…: of SAS, as LIO plays it
+port() { # NUMBER DISK…: creates a SAS port, emulated by LIO
 	local tpg=$lio/loopback/naa.600140500000000$1/tpgt_1 lun=0 disk
 	mkdir -p "$tpg" && echo "naa.600140500000001$1" >"$tpg/nexus" || return
 	for disk in "${@:2}"; do
 		mkdir "$tpg/lun/lun_$lun" && ln -s "$lio/core/fileio_0/$disk" "$tpg/lun/lun_$((lun++))/disk" || return
 	done
 }
-has_paths() { # N…: of each map, in rising order
+has_paths() { # N…: the path counts of the maps, in ascending order
 	local name
 	[ "$(dmsetup ls --target multipath | while read -r name _; do active_paths "$name"; done | sort | xargs)" = "$*" ]
 }
@@ -25,7 +25,7 @@ hidden_disks() { grep -l PATHD_PATH=1 /run/udev/data/b8:* | wc -l; }
 
 network 2
 start_udev
-rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules # both have theirs
+rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules # enable the udev rules of both initiators
 udevadm control --reload
 for name in far pair single; do
 	lio_disk $name 64
@@ -49,7 +49,7 @@ scsi_debug dev_size_mb=32 add_host=2 vpd_use_hostno=0 delay=0
 check "and three maps more" wait_until 30 has_paths 1 2 2 4 || exit
 start_traffic 1800 || not_ok "traffic" "$(tail -1 "$work/fio.log")"
 
-# ---- a unit whose identity is not unique in the world ----
+# ---- a LUN whose WWID is not globally unique ----
 
 refused "a map that pathd does not take is named, with the reason" "map mpath.: .*same-storage" 1 ctl import
 check "multipathd has all paths again" wait_until 30 multipathd_checks 9
@@ -57,7 +57,7 @@ settle
 equals "and udev hides no disk for pathd" "$(hidden_disks)" 0
 check "nor will at the next boot" test ! -e /etc/pathd/known-maps
 
-# ---- there and back ----
+# ---- migrate to pathd and back ----
 
 printf '%s\n' '[claim]' 'same-storage = scsi_debug' >/etc/pathd/pathd.conf
 before=$(devices)

@@ -1,20 +1,20 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Hundreds of the kernel's SCSI disks at once, as the kernel plane sees them: what they cost, a
-# host of them that goes offline, and more events than the socket holds. No udevd here.
+# Tests the kernel data plane's SCSI disk layer with hundreds of disks, without udevd: resource use, a host
+# that goes offline, and an overflow of the uevent socket.
 kernel_memory=768
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$(dirname "$0")/../disks-lib.sh"
 debug=/sys/bus/pseudo/drivers/scsi_debug
 
 mkdir -p /run/pathd
-# With the disks, not in the time that is measured: a node for each.
+# Load sg first, so that creating its device nodes is not part of the measured time.
 load_modules sg
 scsi_debug dev_size_mb=8 max_luns=128 add_host=4 vpd_use_hostno=0 per_host_store=0 delay=0
 count() { set -- /sys/class/scsi_device/*; echo $#; }
 check "512 disks" wait_until 60 eval '[ $(count) = 512 ]'
 check "and their nodes" wait_until 60 eval '[ "$(echo /sys/class/block/sd* | wc -w)" = 512 ]'
-# A shell that reads three files of each is the measure, whatever else this machine does.
+# As a baseline that scales with the host's load, time a shell that reads three files of each disk.
 begin=$(uptime_ms)
 for path in /sys/class/scsi_device/*/device; do
 	read -r _ <"$path/type"
@@ -62,13 +62,13 @@ before=$((before + 128))
 check "a host revived: all are seen" wait_until 20 all_seen
 end_drive
 
-# ---- more events than the socket holds ----
+# ---- overflow of the uevent socket ----
 
-# Without the right to it the socket keeps the small buffer that anybody has.
+# Without CAP_NET_ADMIN the socket keeps the small default buffer.
 start_drive all setpriv --bounding-set -net_admin --inh-caps -net_admin
 ask quiet
 ask counts
-hear cpu 20 # it is quiet now
+hear cpu 20 # the reply confirms that "quiet" was processed
 kill -STOP "$drive_pid"
 for path in /sys/class/scsi_device/"$g":0:0:*/device/delete; do
 	echo 1 >"$path"

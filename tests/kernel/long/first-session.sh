@@ -1,41 +1,41 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What a new user does: the lines of README.md, taken from there, on a bare Debian under systemd, with a
-# target on two portals beside it; then what comes next: a reboot, a lost path, an upgrade, the end.
-# Runs three times: here, where the machine is put together; as the guest's first process, which makes
-# target and network and then becomes that machine; and there as a service.
-# DEBIAN_SUITE: on another Debian; give it packages of its own by PATHD_TEST_BUILD.
+# Follows a new user: runs the commands from README.md on a minimal Debian under systemd, against a target
+# with two portals. Then tests a reboot, a path failure, an upgrade and the final cleanup.
+# The script runs three times: on the host, to assemble the Debian system; as the guest's process 1, to
+# create the target and network and switch to that system; and as a service in that system.
+# DEBIAN_SUITE selects another Debian release. Set PATHD_TEST_BUILD to give it separate packages.
 here=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 source=$(cd "$here/../../.." && pwd)
 # shellcheck source=tests/package/lib.sh
 . "$source/tests/package/lib.sh"
 
-# ---- here ----
+# ---- on the host ----
 
 if [ -z "${1:-}" ]; then
 	build=${PATHD_TEST_BUILD:-$source/build-test}
 	work=$build/first-session
 	rm -rf "$work"
 	mkdir -p "$work"/root || exit 1
-	share=$(mktemp -d /dev/shm/pathd-first-session.XXXXXX) || exit 1 # in memory: a busy disk stops the guest
+	share=$(mktemp -d /dev/shm/pathd-first-session.XXXXXX) || exit 1 # tmpfs, because a busy disk stalls the guest
 	trap 'rm -rf "$work" "$share"' EXIT
 	# shellcheck source=tests/lib/checks.sh
 	. "$source/tests/lib/checks.sh"
 	check "packages and a bare Debian" bash "$source/tests/package/build" "$build/package" || exit
 	tar x -C "$work/root" -f "$build/package/debian.tar" || exit 1
 	cp "$build"/package/pathd_*.deb "$work/root/root"
-	folder_of() { sed -nE "s,^(.* \.)?(/.*)/$1$,\2,p"; } # FILE, in a list of files
+	folder_of() { sed -nE "s,^(.* \.)?(/.*)/$1$,\2,p"; } # FILE: prints its directory from the file list on standard input
 	equals "units are where this Debian has its own" "$(dpkg -c "$build"/package/pathd_*.deb | folder_of pathd.service)" \
 		"$(folder_of rescue.service <"$work/root/var/lib/dpkg/info/systemd.list")"
 	equals "so are udev's rules" "$(dpkg -c "$build"/package/pathd_*.deb | folder_of 59-pathd.rules)" \
 		"$(folder_of 50-udev-default.rules <"$work/root/var/lib/dpkg/info/udev.list")"
 	let_debian_fetch "$work/root"
-	# The guest has no way to a mirror.
+	# The guest cannot reach a mirror.
 	check "apt has what the package needs" in_debian "$work/root" sh -c \
 		'apt-get update -q && apt-get install -q -y --download-only /root/pathd_*.deb' || exit
 	next_version "$work/root/root" 9.9 "$build"/package/pathd_*.deb || exit 1
 	truncate -s 64M "$share/vol0.img"
-	truncate -s 1G "$share/top.img" # what the machine writes, which stays over its reboot
+	truncate -s 1G "$share/top.img" # holds the guest's changes across its reboot
 	mkfs.ext4 -q -E lazy_itable_init=1,lazy_journal_init=1 "$share/top.img" || exit 1
 	for boot in first second; do
 		"$here/../boot" --keep --init --name "$boot-session" --mem 1024 --limit 900 --share "$share" \
@@ -44,7 +44,7 @@ if [ -z "${1:-}" ]; then
 	exit
 fi
 
-# ---- as the first process ----
+# ---- as process 1 ----
 
 make_target() {
 	network 2
@@ -73,7 +73,7 @@ become_debian() { # ROOT
 	mount --move /out $debian/out
 	mount --move /share $debian/share
 	echo 'APT::Get::Assume-Yes "true";' >$debian/etc/apt/apt.conf.d/90yes
-	# This machine may take minutes to find its devices.
+	# The guest may take minutes to find its devices.
 	printf '%s\n' '[Manager]' DefaultDeviceTimeoutSec=900 DefaultTimeoutStartSec=900 \
 		>$debian/etc/systemd/system.conf.d/patience.conf
 	cat >$debian/etc/systemd/system/first-session.service <<-UNIT
@@ -103,14 +103,14 @@ if [ "$1" = init ]; then
 	become_debian "$2" 2>>/out/log
 fi
 
-# ---- as a service of the new machine ----
+# ---- as a service in the Debian system ----
 
 work=/run/first-session
 mkdir -p $work
 # shellcheck source=tests/lib/checks.sh
 . "$source/tests/lib/checks.sh"
 
-play() { # HEADING [PATTERN]: the lines of README.md below it, or those that fit, as they are
+play() { # HEADING [PATTERN]: runs the README.md commands below HEADING, or those that match PATTERN
 	local line began
 	while read -r line <&3; do
 		began=$(tenths)
@@ -123,7 +123,7 @@ play() { # HEADING [PATTERN]: the lines of README.md below it, or those that fit
 seconds() { cut -d. -f1 /proc/uptime; }
 tenths() { sed -E 's/\.(.).*/\1/' /proc/uptime; }
 in_seconds() { echo "$(($1 / 10)).$(($1 % 10)) s"; }
-within() { # SECONDS COMMAND…: it succeeds by then
+within() { # SECONDS COMMAND…: retries until COMMAND succeeds or the time expires
 	local end=$(($(seconds) + $1 * checks_patience))
 	until "${@:2}" >/dev/null 2>&1; do
 		[ "$(seconds)" -lt $end ] || return 1
@@ -138,24 +138,24 @@ first_session() {
 	play Install '^apt install' && play "A first session" || return
 	echo "# the first session took $(($(seconds) - began)) s" >&2
 	check "nothing is wrong" pathctl status --check || pathctl status >&2
-	# As pathd(8) has it.
+	# Use the fstab line from pathd(8).
 	man_line=$(sed -n 's,^/dev/mapper/mpath0 ,&,p' docs/man/pathd.8)
 	check "the man page has a line for fstab" [ -n "$man_line" ] && echo "$man_line" >>/etc/fstab
 	echo "from before" >/mnt/file
-	# The disk is slow here.
+	# The guest's disk is slow.
 	mkdir -p /etc/pathd/conf.d
 	printf '%s\n' '[session]' 'path-timeout = 10000' >/etc/pathd/conf.d/slow.conf
 }
 
-# What goes on while the administrator does this and that.
+# Writes in the background during the administrative steps.
 start_writing() {
 	while dd if=/dev/zero of=/mnt/written bs=64k count=4 oflag=direct status=none && [ ! -e $work/enough ]; do
 		tenths >>$work/rounds
-		sleep 0.5 # the guest's one processor has more to do
+		sleep 0.5 # leave time on the guest's only CPU
 	done &
 	writer=$!
 }
-goes_on() { # more was written
+goes_on() { # checks that the writer makes progress
 	local before
 	before=$(wc -l <$work/rounds)
 	within 30 eval '[ "$(wc -l <$work/rounds)" -gt $((before + 1)) ]'

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A thousand maps of four paths: made, a host that shows all of them lost and back, taken over. Sixteen
-# maps share a unit, which device-mapper allows; so little but maps is measured. Not all share one: each
-# new map looks at all holders of its disks.
+# Tests 1024 maps with four paths each: creation, failure and recovery of a SCSI host that all of them use,
+# and adoption. Sixteen maps share each LUN, which device-mapper allows, so that mostly the cost of the maps
+# is measured. They do not all share one LUN, because each new map checks all holders of its disks.
 kernel_memory=1024
 . "$(dirname "$0")/../lib.sh" "$@"
 # shellcheck source=tests/kernel/maps.sh
@@ -18,7 +18,7 @@ b=($(cat "${hosts[1]}"/target*/*/block/sd*/dev))
 c=($(cat "${hosts[2]}"/target*/*/block/sd*/dev))
 d=($(cat "${hosts[3]}"/target*/*/block/sd*/dev))
 sectors=$(cat "/sys/dev/block/${a[0]}/size")
-# A map's queue of 2048 requests takes a MiB of the kernel.
+# A queue of 2048 requests takes 1 MiB of kernel memory per map.
 echo 32 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
 count=1024
 publish_all() {
@@ -28,10 +28,10 @@ publish_all() {
 		echo "publish $i lun$i wwid$i $sectors round-robin queue ${a[u]}/0 ${b[u]}/0 ${c[u]}/0 ${d[u]}/0"
 	done >&"$drive_in"
 }
-in_state() { # STATES of the paths: how many maps
+in_state() { # STATES: prints the number of maps with these path states
 	dmsetup status 2>/dev/null | grep -cE "multipath$(printf '.*:[0-9]+ %s ' $1)"
 }
-wait_state() { # STATES SECONDS: ms from now until all maps are so, in $took
+wait_state() { # STATES SECONDS: waits until all maps have these path states; sets $took (ms)
 	local from
 	from=$(uptime_ms)
 	wait_until "$2" eval "[ \$(in_state '$1') = $count ]"

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Many sessions of the kernel at once: made, all lost in one moment, all back, all ended. And what a
-# daemon that died in the making of one left. Argument: how many, 256 at most; default 32.
+# Tests many kernel sessions that are created, fail, recover and are removed together. Also tests the
+# cleanup after a daemon that died while creating a session.
+# Usage: netlink-many.sh [COUNT]      default 32, at most 256
 kernel_memory=768
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/drive.sh"
 many=${1:-32}
 
-count() { # PATTERN N SECONDS: that many lines of it, the last in $heard
+count() { # PATTERN N SECONDS: waits for N matching lines; the last is in $heard
 	local i
 	for ((i = 0; i < $2; i++)); do
 		hear "$1" "$3" || return 1
@@ -20,7 +21,7 @@ network 4
 lio_disk one 64
 lio_target "$iqn" 4 one
 
-# ---- half a session ----
+# ---- a partially created session ----
 
 load_modules iscsi_tcp
 python3 - <<'HALF'
@@ -38,7 +39,7 @@ ask "found"
 hears "and not found" ' found all' 5
 end_drive
 
-# ---- many ----
+# ---- many sessions ----
 
 start_drive
 mark

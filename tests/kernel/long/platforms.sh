@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A volume is attached, grown and detached by Trident, csi-lib-iscsi, Proxmox VE and libvirt, one after the
-# other: their commands in their order, and what they read of the output, of sysfs and of /dev. Where
-# they look once and do not come back, so does this. os-brick and LXD are in drivers.sh.
+# Attaches, grows and detaches a volume as Trident, csi-lib-iscsi, Proxmox VE and libvirt do: the same
+# commands in the same order, and the same checks of the output, sysfs and /dev. If the platform checks only
+# once, this test does not retry either. drivers.sh covers os-brick and LXD.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs "$scenario_build/tools/iscsiadm" lsblk pgrep
 
@@ -24,7 +24,8 @@ CONF
 spawn multipathd.log multipathd -d -s
 check "multipathd runs" wait_until 20 multipathd show daemon
 
-# exits STATUS COMMAND…: its output in $out. Some read errors as output, so success has none.
+# exits STATUS COMMAND…: checks the exit status and stores the output in $out. A successful command must not
+# write to standard error, because some platforms parse that as output.
 exits() {
 	local wanted=$1 status errors
 	shift
@@ -36,7 +37,7 @@ exits() {
 	return 1
 }
 adm() { exits 0 iscsiadm "$@"; }
-has_line() { # PATTERN: in $out; its groups are in BASH_REMATCH
+has_line() { # PATTERN: matches a line of $out and sets BASH_REMATCH
 	local line
 	while IFS= read -r line; do
 		[[ $line =~ $1 ]] && return
@@ -45,7 +46,7 @@ has_line() { # PATTERN: in $out; its groups are in BASH_REMATCH
 	return 1
 }
 is() { [ "$2" = "$3" ] || { echo "$1: '$2', not '$3'"; return 1; }; } # WHAT FOUND WANTED
-# Of a unit on all sessions: $disks, and what holds them, $dm.
+# Find the disks of a LUN on all sessions ($disks) and their holder ($dm).
 find_disks() { # LUN COUNT
 	local disk
 	disks=()
@@ -75,7 +76,7 @@ rescan_disks() {
 		echo 1 >"/sys/block/$disk/device/rescan" || return
 	done
 }
-keeps_data() { # DEVICE: in its last block
+keeps_data() { # DEVICE: verifies data in its last block
 	local block=$((size_mib * 256 - 1))
 	echo "$EPOCHREALTIME" >"$work/stamp"
 	dd if="$work/stamp" of="$1" bs=4k seek=$block conv=sync,nocreat oflag=direct status=none &&
@@ -84,7 +85,7 @@ keeps_data() { # DEVICE: in its last block
 }
 is_empty() { ! compgen -G '/sys/class/iscsi_session/*' && ! compgen -G '/sys/block/dm-*'; }
 
-# ---- Trident: one unit, by a scan of its own; nothing but a map will do ----
+# ---- Trident: scans for a single LUN and requires a map ----
 
 trident_look() {
 	adm -V && exits 0 pgrep multipathd && [[ $out =~ ^[0-9]+$ ]] &&
@@ -118,7 +119,7 @@ trident_attach() {
 		wait_until 20 find_holder && wwid=$(scsi_id -g -u "/dev/${disks[0]}") &&
 		is "its UUID" "$(<"/sys/block/$dm/dm/uuid")" "mpath-$wwid" && wait_until 10 has_size "$dm"
 }
-# It reads the credentials of all sessions, and gives up where one of these files cannot be read.
+# Trident reads the credentials of all sessions and fails if one of these files is unreadable.
 trident_heal() {
 	cat /sys/class/iscsi_session/session*/{username,password}{,_in} >/dev/null &&
 		adm -m node -T "$iqn" --portal "${portals[1]}" -u && trident_login "${portals[1]}" && trident_attach
@@ -136,7 +137,7 @@ trident_detach() {
 	wait_until 5 test ! -e "/dev/${disks[0]}" -a ! -e "/dev/${disks[1]}" &&
 		out=$(multipath -f "/dev/$dm" 2>&1; echo "status $?") && has_line "'/dev/$dm' is not a valid argument|^status 0"
 }
-# Whatever stands in the folder of the target keeps it from logging out.
+# Trident does not log out while the target's sysfs directory contains any entry.
 trident_leave() {
 	! compgen -G '/sys/class/iscsi_host/host*/device/session*/target*:0:0/*' &&
 		adm -m node -T "$iqn" --portal "${portals[0]}" -u && adm -m node -T "$iqn" --portal "${portals[1]}" -u
@@ -155,7 +156,7 @@ check "Trident: logouts" trident_leave
 check "Trident: nothing is left" wait_until 10 is_empty
 adm -m node -T "$iqn" -o delete
 
-# ---- csi-lib-iscsi: with CHAP, all units; its sessions stay when a volume goes ----
+# ---- csi-lib-iscsi: uses CHAP and all LUNs; keeps its sessions after a detach ----
 
 by_path() { echo "/dev/disk/by-path/ip-$1-iscsi-$iqn-lun-$2"; } # PORTAL LUN
 csi_login() { # PORTAL
@@ -175,14 +176,15 @@ csi_reconnect() {
 	for portal in "${portals[@]}"; do
 		adm -m node -T "$iqn" -p "${portal%:*}" -R || return
 	done
-	((SECONDS - begun < 10)) || wait_until 20 csi_is_consistent # a rescan waits no longer than that
+	((SECONDS - begun < 10)) || wait_until 20 csi_is_consistent # a rescan waits at most 10 s
 	find_disks 1 2 && find_holder || { echo "no map has both disks when the rescan ends"; return 1; }
 	for portal in "${portals[@]}"; do
 		adm -m session && has_line "^tcp: [^ ]+ $portal,[0-9]+ $iqn " &&
 			wait_until 10 test -e "$(by_path "$portal" 1)" || return
 	done
 }
-# Above each disk one and the same map, named as scsi_id names all three, and all of one size.
+# Checks that both disks belong to the same map, that its name is the WWID that scsi_id reports for all
+# three devices, and that their sizes are equal.
 csi_is_consistent() {
 	local disk size=${size_mib}M
 	find_disks 1 2 && find_holder && exits 0 lsblk -rn -o NAME,KNAME,PKNAME,HCTL,TYPE,TRAN,SIZE \
@@ -193,7 +195,7 @@ csi_is_consistent() {
 	done
 	is "the WWID of the map" "$(scsi_id -g -u "/dev/mapper/$wwid")" "$wwid"
 }
-# A login does not wait for maps for more than 1.5 s; then the kubelet asks again. A rescan does wait.
+# A login waits at most 1.5 s for maps. The kubelet then retries with a rescan, which does wait.
 csi_attach() { csi_connect && { csi_is_consistent || csi_attach_again; }; }
 csi_attach_again() { csi_reconnect && csi_is_consistent; }
 csi_grow() { grow && rescan_disks && exits 0 multipathd resize map "$wwid" && csi_is_consistent; }
@@ -226,9 +228,9 @@ check "csi-lib-iscsi: nothing is left" wait_until 10 is_empty
 lio_set 1 attrib/authentication 0
 lio_set 2 attrib/authentication 0
 
-# ---- Proxmox VE: the whole target; every 10 s it logs in where a session lacks, or else rescans ----
+# ---- Proxmox VE: uses the whole target; every 10 s it logs in if a session is missing, or rescans ----
 
-pve_sessions() { # into $sids
+pve_sessions() { # sets $sids
 	local portal
 	sids=()
 	adm --mode session || return
@@ -236,7 +238,7 @@ pve_sessions() { # into $sids
 		has_line "^[^ ]+: +\[([^ ]+)\] +$portal,[^ ]+ +$iqn +[^ ]+ *\$" && sids+=("${BASH_REMATCH[1]}") || return
 	done
 }
-pve_login() { # STATUS: of the login
+pve_login() { # STATUS: the expected exit status of the login
 	adm --mode discovery --type sendtargets --portal "${portals[0]}" && has_line "^${portals[1]},[^ ]+ +$iqn *\$" &&
 		adm --mode node --targetname "$iqn" --op update --name node.session.initial_login_retry_max --value 0 &&
 		exits "$1" iscsiadm --mode node --targetname "$iqn" --login && pve_sessions
@@ -245,7 +247,7 @@ pve_rescan() {
 	adm --mode node && has_line "^${portals[1]},[^ ]+ +$iqn *\$" && pve_sessions &&
 		adm --mode session --sid "${sids[0]}" --rescan && adm --mode session --sid "${sids[1]}" --rescan
 }
-# Guests are configured with that name: of the links to the holder, the last one.
+# Virtual machine configurations refer to a volume by the last by-id link to its holder.
 pve_has_volume() { # LUN
 	local link
 	volume=''
@@ -280,7 +282,7 @@ adm -m node -T "$iqn" -o delete
 lio_no_lun 1 2
 lio_no_lun 2 2
 
-# ---- libvirt: a pool is one portal, whose tag it takes to be 1; its volumes are the disks themselves ----
+# ---- libvirt: a pool is one portal, assumed to have tag 1; its volumes are the SCSI disks ----
 
 pool=(--mode node --portal "${portals[1]},1" --targetname "$iqn")
 libvirt_find() {
@@ -288,7 +290,7 @@ libvirt_find() {
 		has_line "^ *[^ ]+ +$iqn *\$" && exits 21 iscsiadm --mode node
 }
 libvirt_start() { exits 21 iscsiadm --mode session && adm "${pool[@]}" --op new && adm "${pool[@]}" --login; }
-# What is not there after the rescan and udev's work is no volume until somebody refreshes the pool.
+# libvirt lists only the disks that exist after the rescan and udev settle, until the next pool refresh.
 libvirt_refresh() {
 	adm --mode session && has_line "^tcp: +\[([^ ]+)\] +[^ ]+ +$iqn( .*)?\$" &&
 		adm --mode session -r "${BASH_REMATCH[1]}" -R && settle && find_disks 0 1 && find_disks 1 1 &&
@@ -305,7 +307,7 @@ check "libvirt: data" keeps_data "$(by_path "${portals[1]}" 1)"
 check "libvirt: the pool is stopped" adm "${pool[@]}" --logout
 check "libvirt: nothing is left" wait_until 10 is_empty
 
-# A pool with <initiator>, of a target that knows only this name.
+# A pool with <initiator>, on a target that accepts only this initiator name.
 initiator=iqn.2026-01.org.example:pool
 iface=(--interface libvirt-iface-0a1b2c3d)
 libvirt_start_named() {

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Explicit ALUA of LIO in the kernel plane, with the kernel's handler on the disks, which must neither switch
-# by itself nor refuse I/O after pathd has; and nodes that may not switch. LIO leaves the groups that a command
-# does not name as they are: here they are put on standby by hand.
+# Tests explicit ALUA on LIO in the kernel data plane. scsi_dh_alua is attached to the disks and must
+# neither switch port groups itself nor reject I/O after pathd has switched. Also tests nodes that are not
+# allowed to switch. LIO does not change the groups that a command omits, so the test puts them in standby.
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 . "$kernel_lib/reservations.sh"
@@ -25,9 +25,9 @@ path_is() { [ "$(path_of "$1" state)" = "$2" ]; } # K STATE
 echo 1 >"${groups[1]}/preferred"
 stand_by 2
 
-# The first block is read with each check: the handler refuses that, too, by what it has read last.
+# Each path check reads the first block. scsi_dh_alua also rejects that read, based on its cached state.
 start_a "[map]" "alua-delay = 200" "verify-interval = 1000" "verify-with = read" "marginal-failures = 0" \
-	"no-path = queue" "[session]" "path-timeout = 10000" # a slow guest is no reason for a failover
+	"no-path = queue" "[session]" "path-timeout = 10000" # a slow guest must not cause a failover
 attach
 check "joined, also through the group that stands by" wait_until 60 has_registrations a 2
 map=$(maps)
@@ -36,7 +36,7 @@ check "a path stands by" wait_until 30 path_is 2 standby
 equals "the kernel's handler is there" "$(<"/sys/block/$(disks_of 2)/device/dh_state")" alua
 check "device-mapper may not use that path" wait_until 30 has_active "$map" 1
 
-# ---- there and back ----
+# ---- failover and failback ----
 
 check "traffic" start_traffic 600
 fault refuse on 1
@@ -71,7 +71,7 @@ equals "map switch: LIO has done it" "$(state_of 2)" 0
 handler_knows() { [ "$(<"/sys/block/$(disks_of 2)/device/access_state")" = active/optimized ]; }
 check "map switch: the handler knows, without any I/O" wait_until 30 handler_knows
 
-# ---- a node that is out ----
+# ---- a fenced node ----
 
 start_node b 2 "[map]" "alua-switch = no" "[session]" "path-timeout = 10000"
 on b attach
@@ -82,7 +82,7 @@ stand_by 1
 stand_by 2
 check "fenced: all stand by" wait_until 30 path_is 1 standby
 fails_with "fenced: map switch is refused" "refused:$map" ctl map switch "$map"
-nap 2 # five times its pause
+nap 2 # five times the delay before a switch
 equals "fenced: it asks for nothing" "$(state_of 1) $(state_of 2) $(event_count port-group-switch-failed)" "2 2 0"
 check "the node that is in may" on b ctl map switch "$map"
 end_node b

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Port groups of a target whose access states change under traffic, and two nodes that want
-# different ones. Numbers are those of the reference's scenarios.
+# Tests ALUA access states that change during I/O, and two nodes that prefer different port groups. Numbers
+# in check names identify the reference scenarios.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -14,14 +14,14 @@ first=$lio/core/fileio_0/one/alua/default_tg_pt_gp
 second=$lio/core/fileio_0/one/alua/second
 mkdir "$second"
 echo 16 >"$second/tg_pt_gp_id"
-echo 1 >"$second/alua_access_state" # 0 is optimized, 1 is not
+echo 1 >"$second/alua_access_state" # 0 is active/optimized, 1 is active/non-optimized
 echo second >"$(lio_tpg 2)/lun/lun_0/alua_tg_pt_gp"
 start_a
 attach
 check "joined" wait_until 60 has_registrations a 2
 map=$(maps)
 check "two paths" wait_until 30 has_active "$map" 2
-carries() { # K: the next writes go through that portal
+carries() { # K: checks that the next writes use that portal
 	local disk before after
 	disk=$(disks_of "$1")
 	read -r _ _ before <<<"$(sectors "/dev/$disk")"
@@ -31,9 +31,9 @@ carries() { # K: the next writes go through that portal
 }
 check "the optimized path carries I/O" wait_until 10 carries 1
 
-# ---- the target moves the unit, and is busy with it for a while ----
+# ---- an implicit transition that takes several seconds ----
 
-swap() { # STATE-OF-FIRST STATE-OF-SECOND: 5 s in transition, both at once
+swap() { # STATE-OF-FIRST STATE-OF-SECOND: both groups transition together for 5 s
 	local waits=()
 	echo 5000 | tee "$first/trans_delay_msecs" >"$second/trans_delay_msecs"
 	echo "$1" >"$first/alua_access_state" &
@@ -51,7 +51,7 @@ check "64: I/O completes after it" io_completes
 stop_traffic "64: in transition: no I/O error"
 check "64: over the path that is optimized now" wait_until 30 carries 2
 
-# ---- two nodes that do not agree ----
+# ---- two nodes prefer different port groups ----
 
 start_node b 2
 on b attach
@@ -69,7 +69,7 @@ for group in "$first" "$second"; do
 done
 end_node b
 
-# ---- a key that somebody gave to all ports at once ----
+# ---- a key that was registered with ALL_TG_PT ----
 
 check "12: the node leaves" pr leave "$map"
 equals "12: without a key" "$(registrations a)" 0

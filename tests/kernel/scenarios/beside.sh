@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Others who manage disks: the daemon refuses to start beside multipathd, and says what to do; with
-# its word given, and multipathd's blacklist, both run side by side through starts, ends and
-# faults; iscsid, started beside pathd, leaves its sessions alone; what doctor says of a real machine.
+# Tests coexistence with multipathd and iscsid. By default pathd refuses to start while multipathd runs, and
+# prints a hint. With beside-multipathd and a blacklist in multipath.conf, both work through restarts and
+# faults. An iscsid that starts later does not touch pathd's sessions. Also checks the findings of pathctl
+# doctor.
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 needs multipathd iscsid
@@ -22,29 +23,29 @@ pathd() {
 	timeout 20 "$scenario_build/pathd/pathd" --plane kernel --config "$work/pathd.conf" \
 		--run-dir "$pathd_run" --state-dir "$pathd_state"
 }
-doctor() { # of this machine
+doctor() { # checks this guest
 	ctl doctor >"$work/doctor.log"
 	local status=$?
-	grep -v '^ok: ' "$work/doctor.log" # what is not in order comes first
+	grep -v '^ok: ' "$work/doctor.log" # print problems first
 	grep '^ok: ' "$work/doctor.log"
 	return $status
 }
 table() { dmsetup table "$map"; }
-drops() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" -ge "$1" ]; } # N: or more
+drops() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" -ge "$1" ]; } # N: true for at least N
 
 network 2
 start_udev
-rm -f /etc/udev/rules.d/60-multipath.rules # multipath -u runs for each event, as on a usual host
+rm -f /etc/udev/rules.d/60-multipath.rules # multipath -u runs for each uevent, as on a normal host
 version=$("$scenario_build/tools/pathctl" --version)
 sed -i "s/@version@/${version#pathctl }/" /etc/udev/rules.d/*-pathd.rules # as meson installs them
 udevadm control --reload
 mkdir -p "$pathd_state" /etc/pathd
 : >"$work/pathd.conf"
-ln -sf "$work/pathd.conf" /etc/pathd/pathd.conf # where doctor reads it
+ln -sf "$work/pathd.conf" /etc/pathd/pathd.conf # doctor reads this file
 lio_disk one 64
 lio_target "$iqn" 2 one
 
-# ---- not beside it ----
+# ---- pathd refuses to start ----
 
 start_multipathd - <<<""
 refused "beside multipathd pathd does not start" \
@@ -52,7 +53,7 @@ refused "beside multipathd pathd does not start" \
 refused "doctor says so" "^problem: multipathd: .*$multipathd_pid" 1 doctor
 end_multipathd
 
-# ---- with the administrator's word ----
+# ---- coexistence is enabled ----
 
 start_multipathd - < <(blacklist)
 start_pathd - <<-CONF

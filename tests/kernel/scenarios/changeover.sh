@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# From iscsid and multipathd to pathd with `pathctl import`, and back with `pathctl leave`, under verified
-# traffic.
+# Migrates from iscsid and multipathd to pathd with `pathctl import`, and back with `pathctl leave`, during
+# verified I/O.
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 needs multipathd iscsid
@@ -11,7 +11,7 @@ needs multipathd iscsid
 
 network 2
 start_udev
-rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules # both have theirs
+rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules # enable the udev rules of both initiators
 udevadm control --reload
 lio_disk one 64
 lio_target "$iqn" 2 one
@@ -28,7 +28,7 @@ start_traffic 1800 || not_ok "traffic" "$(tail -1 "$work/fio.log")"
 before=$(dmsetup info -c --noheadings -o name,uuid,minor)
 sessions=$(kernel_sessions)
 
-# ---- to pathd ----
+# ---- migrate to pathd ----
 
 ctl import --dry-run >"$work/import.log"
 equals "a dry run writes nothing" "$(ls /etc/pathd)" ""
@@ -48,7 +48,7 @@ equals "without a login" "$(ctl session list --json | jq '[.sessions[].logins] |
 equals "so nobody knows whether a secret was asked for" "$(ctl session list --json | jq -r '.sessions[0].auth')" unknown
 persistent() { [ "$(ctl persistent list --names | wc -l)" = 2 ]; }
 check "both logins are persistent" wait_until 10 persistent
-drops() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" -ge "$1" ]; } # N: or more
+drops() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" -ge "$1" ]; } # N: true for at least N
 for path in 1 2; do
 	fault reset on $path
 	check "connection $path is cut" wait_until 20 drops $path
@@ -60,7 +60,7 @@ systemctl restart pathd.service
 check "all is there after a restart" wait_until 30 whole
 equals "a reload has nothing to do" "$(ctl reload)" "nothing changed"
 
-# ---- and back ----
+# ---- migrate back ----
 
 iscsiadm -m node -o update -n node.session.auth.password -v another-secret
 refused "who cannot log in does not get the maps" "iscsid cannot log in to $iqn at 10.0..*pathd goes on" 1 ctl leave

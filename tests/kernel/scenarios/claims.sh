@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Disks of other transports than iSCSI: claimed or left alone, units that grow, hosts that go
-# offline, disks that are pulled, all under pathd. The disks are scsi_debug's.
+# Tests pathd with non-iSCSI disks (scsi_debug): claimed and unclaimed disks, LUNs that grow, hosts that go
+# offline, and disks that are removed.
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 
@@ -13,7 +13,7 @@ settle
 lun() { echo /sys/bus/pseudo/drivers/scsi_debug/adapter"$1"/host*/target*/*:"$2"; } # ADAPTER LUN
 disk() { local found; found=$(compgen -G "$(lun "$1" "$2")/block/sd*"); echo "${found##*/}"; }
 
-# ---- left alone ----
+# ---- not claimed ----
 
 start_pathd - <<CONF
 [claim]
@@ -42,7 +42,7 @@ done
 check "claimed: udev keeps others away" wait_until 20 eval \
 	'udevadm info --query=property "/dev/$(disk 0 0)" | grep -qx DM_MULTIPATH_DEVICE_PATH=1'
 
-# ---- a path is set offline, and pulled, under traffic ----
+# ---- a path is set offline and then removed during I/O ----
 
 check "traffic" start_traffic 600
 for lun in 0 1; do
@@ -55,7 +55,7 @@ done
 check "running: two paths" wait_until 30 has_active "$map" 2
 echo 1 >"$(lun 1 0)/delete"
 echo 1 >"$(lun 1 1)/delete"
-# The port still has the unit: a check that is on its way may bring the disk back at once.
+# The port still exports the LUN, so a path check in flight may recreate the disk immediately.
 check "pulled: the path ends" wait_until 15 grep -q "down: $map through .*LUN removed" "$work/pathd.log"
 names_no_gone_disk() {
 	local number
@@ -71,7 +71,7 @@ echo "- - -" >"$scan"
 check "put back: two paths" wait_until 30 has_active "$map" 2
 stop_traffic "offline and pulled under traffic: no I/O error"
 
-# ---- a unit grows, and says so with a unit attention ----
+# ---- a LUN grows and reports a unit attention ----
 
 size=$(blockdev --getsize64 "/dev/mapper/$map")
 echo 1 >/sys/bus/pseudo/drivers/scsi_debug/virtual_gb
@@ -80,7 +80,7 @@ check "grown: the map has the new size" wait_until 30 eval '[ "$(blockdev --gets
 check "grown: two paths" wait_until 15 has_active "$map" 2
 end_pathd
 check "ended: the maps stay" has_active "$map" 2
-rm /run/pathd/claimed/* # as if somebody else had made them
+rm /run/pathd/claimed/* # as if another program had created the maps
 start_pathd
 check "started: they are taken over" wait_until 15 has_usable "$map" 2
 check "and their disks claimed" wait_until 15 eval '[ "$(ls /run/pathd/claimed | wc -l)" = 4 ]'
@@ -89,7 +89,7 @@ settle
 dmsetup remove_all
 check "no disk is left" modprobe -r scsi_debug
 
-# ---- what is used as it is, is left so: a file system over two disks that names only one ----
+# ---- disks in direct use are not claimed: a two-disk file system whose mount lists only one ----
 
 load_modules btrfs
 scsi_debug dev_size_mb=32 add_host=2 vpd_use_hostno=1 per_host_store=1 delay=0

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# pathd killed at random moments under verified writes and started again: I/O, sessions and tables
-# do not notice; what happened meanwhile is seen to.
+# Kills and restarts pathd at random times during verified writes. I/O, sessions and tables must be
+# unaffected, and the new daemon must handle events that occurred while none was running.
 # Usage: crash.sh [KILLS [SEED]]; KILLS is a multiple of 5.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 kills=${1:-15} seed=${2:-${PATHD_TEST_SEED:-20260101}}
 
-# On a busy machine the traffic would take the time from what is started again.
+# On a busy host, more I/O would starve the restarting daemon.
 traffic_iops=20
 
 network 2
@@ -22,14 +22,14 @@ CONF
 check "log in, persistent" log_in 2 --persistent
 check "a map with two paths" wait_map 2 20 || exit
 check "queue" ctl map set "$map" --no-path queue
-# A failure that is counted: a table that is loaded again begins at 0.
+# Raise a path's failure count. A table reload would reset it to 0.
 dmsetup message "$map" 0 fail_path "$(cat "/sys/block/$(disks_of 1)/dev")"
 check "a path that was failed by hand is let in again" wait_until 20 has_active "$map" 2
 counted=$(failures "$map")
 sessions=$(kernel_sessions)
 check "traffic" start_traffic 1800
 
-# Adopted: pathd knows two sessions that are up and a map with two paths.
+# True if pathd reports two logged-in sessions and a map with two usable paths.
 adopted() { [ "$(sessions_up)" = 2 ] && has_usable "$map" 2; }
 nap_below() { # MS; without a subshell, which would reseed RANDOM
 	local seconds
@@ -42,7 +42,7 @@ for round in $(seq "$kills"); do
 	kill_pathd
 	nap_below 100
 	start_pathd
-	# Every fifth is left time to take all of it over; the others are killed while they do.
+	# Every fifth daemon may complete adoption. The others are killed during adoption.
 	if [ $((round % 5)) = 0 ]; then
 		wait_until 20 adopted || { not_ok "round $round: adopted" "$(ctl status | tr '\n' ' ')"; break; }
 		check "round $round: I/O completes" io_completes
@@ -55,7 +55,7 @@ equals "the same table: nobody loaded one" "$(failures "$map")" "$counted"
 check "both paths are active" has_active "$map" 2
 stop_traffic "$kills kills under verified writes: no I/O error"
 
-# ---- what happens while nobody runs ----
+# ---- events while no daemon is running ----
 
 check "traffic" start_traffic 1800
 kill_pathd
@@ -76,7 +76,7 @@ check "a portal away at the start: it comes back" wait_until 20 has_active "$map
 stop_traffic "losses while nobody runs: no I/O error"
 equals "and still the same sessions" "$(kernel_sessions)" "$sessions"
 
-# ---- and an end in order ----
+# ---- clean shutdown ----
 
 end_pathd
 equals "ended: the sessions stay" "$(kernel_sessions)" "$sessions"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Who uses a disk as it is, and not the map, loses it to no logout and no detach that is not forced: LVM, a mount
-# in a container, a map of before the daemon's start.
+# Checks that a logout or detach without --force does not remove a device that is in use: a disk used
+# directly by LVM or mounted in a container, or a map that predates the daemon.
 kernel_memory=640
 . "$(dirname "$0")/../lib.sh" "$@"
 needs vgchange unshare
@@ -43,7 +43,7 @@ settle
 check "the way out works" vgchange -an --devices "/dev/$disk"
 check "the map is made" wait_map 2 60 || exit
 
-# ---- and below a map, which the kernel allows ----
+# ---- a volume on a path of a map, which the kernel allows ----
 
 settle
 vgchange -an group >/dev/null
@@ -54,7 +54,7 @@ check "status says that the unit has two users" wait_until 90 has_problem unit-s
 check "the volume ends" dmsetup remove --retry volume
 check "status has no problem" wait_until 30 ctl status --check
 
-# ---- a map of before, to which no path leads ----
+# ---- an existing map without a working path ----
 
 check "a file system on the map" mkfs.ext4 -qF "/dev/mapper/$map"
 settle
@@ -80,7 +80,7 @@ fault refuse off 2
 check "and has it again" wait_until 120 ctl status --check
 exec 7<&-
 
-# ---- a mount that only the kernel knows of ----
+# ---- users that only the kernel can detect ----
 
 settle
 check "the map is removed" ctl map remove "$map"
@@ -105,7 +105,7 @@ wait "$container"
 check "log out" ctl logout "$iqn"
 check "the sessions end" wait_until 30 eval '[ "$(sessions)" = 0 ]'
 
-# ---- a map of before ends with its sessions ----
+# ---- an existing map is removed with its sessions ----
 
 restart_without_paths() {
 	kill_pathd

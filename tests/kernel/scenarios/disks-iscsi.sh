@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The kernel's SCSI disks behind an iSCSI session, which iscsid keeps here: scans for single LUNs,
-# a LUN 0 that is none, marks for udev, reads through the block device, and a network that is silent.
+# Tests the kernel data plane's SCSI disk layer on an iSCSI session managed by iscsid: scans of single LUNs,
+# a missing LUN 0, claim markers for udev, reads through the block device, and an unresponsive network.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$(dirname "$0")/../disks-lib.sh"
 needs iscsid iscsiadm
@@ -23,7 +23,7 @@ session=$(echo /sys/class/iscsi_session/session*)
 session=${session##*/}
 equals "nobody has scanned" "$(echo /sys/class/scsi_device/*)" '/sys/class/scsi_device/*'
 
-# ---- units ----
+# ---- LUNs ----
 
 start_drive iscsi
 ask "claim $h:0:0 yes"
@@ -59,7 +59,7 @@ equals "went through the block device" "$(reads)" $((before + 1))
 ask "execute $h:0:0 beyond 3 28000fffffff00000100 512 5000"
 hears "a read beyond the end has its sense" '^done beyond answered 02 [0-9]+ sense 05/21/00' 5
 
-# ---- silence ----
+# ---- unresponsive network ----
 
 fault black on 1
 ask "execute $h:0:0 read 3 $read_block 512 700"
@@ -78,7 +78,7 @@ check "the session is back: commands" wait_until 20 answers
 proves() { ask "execute $h:0:0 read 3 $read_block 512 2000" && hear '^done read' 5 && [[ $heard == *answered* ]]; }
 check "the session is back: reads" wait_until 20 proves
 
-# ---- the end, with a read under way ----
+# ---- shutdown with a read in flight ----
 
 echo 600 >"/sys/class/iscsi_session/$session/recovery_tmo" # the read hangs until the fault ends
 fault black on 1

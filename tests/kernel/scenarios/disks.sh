@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The kernel's SCSI disks as the kernel plane sees them: table and events, commands through sg,
-# scans for single LUNs, deletions, states, claims. Devices of scsi_debug.
+# Tests the kernel data plane's SCSI disk layer with scsi_debug: the device table and events, commands
+# through sg, scans of single LUNs, deletion, device states and claims.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 . "$(dirname "$0")/../disks-lib.sh"
@@ -12,7 +12,7 @@ scsi_debug dev_size_mb=8 max_luns=4 sector_size=512 add_host=2 vpd_use_hostno=0 
 check "disks are there" wait_until 20 test -b /dev/sdh
 settle
 
-# ---- what is there ----
+# ---- existing devices ----
 
 start_drive all
 h=$(host 0) g=$(host 1)
@@ -40,7 +40,7 @@ ask "execute $h:0:0 read 1 $read_block 512 5000"
 hears "and in" '^done read answered 00 512 .* data a5a5a5a5' 5
 ask "execute $h:0:0 luns 0 $report_luns 255 5000"
 hears "REPORT LUNS" '^done luns answered 00 40 .* data 00000020' 5
-holds() { # LUN: its sg node is open
+holds() { # LUN: true if its sg node is open
 	local node=("$(device "$h:0:0:$1")"/scsi_generic/sg*)
 	find "/proc/$drive_pid/fd" -lname "/dev/${node##*/}" | grep -q .
 }
@@ -60,7 +60,7 @@ ms=${heard#*in } ms=${ms%% *}
 at_least "hundreds each second, on a busy machine" $((5000 * 1000 / ms)) 300
 echo "commands: $((5000 * 1000 / ms)) each second"
 
-# ---- what the kernel meets ----
+# ---- unit attentions ----
 
 ask "execute $h:0:0 ready 1 $ready 0 5000"
 hear '^done ready answered 00' 5
@@ -78,7 +78,7 @@ check "one command at a time" wait_until 5 grep -qx 1 "$(device "$h:0:0:1")/queu
 ask "depth $h:0:0 5000"
 check "as many as the host takes" wait_until 5 grep -qvx 1 "$(device "$h:0:0:1")/queue_depth"
 
-# ---- no answer ----
+# ---- command timeout ----
 
 ask "execute $h:0:0 ready 2 $ready 0 5000"
 hear '^done ready' 5
@@ -110,7 +110,7 @@ hears "offline is seen by a command" "^changed $g:0:0:3 .* offline\$" 5
 ask "revive $g:0:0"
 hears "revived, too" "^changed $g:0:0:3 .* running\$" 5
 
-# ---- devices come and go ----
+# ---- adding and removing devices ----
 
 echo 6 >$debug/max_luns
 ask "execute $h:0:0 scan 5 $inquiry 36 5000"
@@ -139,7 +139,7 @@ echo "0 0 3" >"/sys/class/scsi_host/host$g/scan"
 hears "scanned by somebody" "^changed $g:0:0:3 sd" 10
 hears "which changes the set of LUNs" "^luns $g:0:0" 10
 
-# ---- marks ----
+# ---- claim markers ----
 
 disk=$(echo "$(device "$g:0:0:2")"/block/*)
 disk=${disk##*/}
@@ -161,7 +161,7 @@ ask "claim $g:0:0 yes"
 check "claimed again" wait_until 5 test -e "/run/pathd/claimed/target$g:0:0"
 settle
 
-# ---- a host goes ----
+# ---- removal of a SCSI host ----
 
 lines=()
 echo -1 >$debug/add_host
@@ -169,7 +169,7 @@ hears "its port has no disks any more" "^luns $g:0:0" 20
 check "its mark ends with it" wait_until 10 test ! -e "/run/pathd/claimed/target$g:0:0"
 end_drive
 
-# ---- others have taken all asynchronous reads ----
+# ---- fs.aio-max-nr is exhausted ----
 
 for reads in 0 3; do
 	echo $reads >/proc/sys/fs/aio-max-nr

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# pathctl doctor on a real kernel: what is in order, and what it finds when that is spoiled.
+# Checks the findings of pathctl doctor on a real kernel, for a correct and for a broken setup.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 doctor() { ctl doctor >"$work/doctor.log"; }
@@ -20,7 +20,7 @@ lio_disk one 64
 lio_target "$iqn" 2 one
 mkdir -p /etc/pathd
 ln -sf "$work/pathd.conf" /etc/pathd/pathd.conf
-rm -f /etc/systemd/system/*.wants/multipathd.* # what this machine has enabled
+rm -f /etc/systemd/system/*.wants/multipathd.* # may be enabled on the host
 ulimit -Hn 65536
 
 : >"$work/doctor.log"

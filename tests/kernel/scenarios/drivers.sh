@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Volumes come and go as drivers do it who call iscsiadm, multipath and multipathd, all of them pathd's:
-# os-brick (OpenStack), which takes single units, and LXD, which takes what a target has.
+# Attaches and detaches volumes through pathd's iscsiadm, multipath and multipathd front ends, as two
+# storage drivers do: os-brick (OpenStack), which attaches single LUNs, and LXD, which attaches all LUNs.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs "$scenario_build/tools/iscsiadm"
 
@@ -21,7 +21,7 @@ CONF
 spawn multipathd.log multipathd -d -s
 check "multipathd runs" wait_until 20 multipathd show daemon
 
-each_portal() { # COMMAND…: with -p
+each_portal() { # COMMAND…: runs it with -p for each portal
 	local k
 	for k in 1 2; do
 		"$@" -p "10.0.$k.2:3260" || return
@@ -37,14 +37,14 @@ connect() {
 		each_portal iscsiadm -m node -T "$iqn" --login &&
 		each_portal iscsiadm -m node -T "$iqn" --op update -n node.startup -v automatic
 }
-hosts() { # of the sessions
+hosts() { # prints the SCSI host numbers of the sessions
 	local session
 	for session in $(iscsiadm -m session | sed -nE 's/^tcp: \[([0-9]+)\].*/\1/p'); do
 		session=$(readlink -e "/sys/class/iscsi_session/session$session/device/..")
 		echo "${session##*/host}"
 	done
 }
-# $disks and $wwid of a unit, when its map holds them.
+# Scans for a LUN and waits until its map holds the disks. Sets $disks and $wwid.
 attach() { # LUN
 	local host
 	disks=()
@@ -88,7 +88,7 @@ leave() { each_portal iscsiadm -m node -T "$iqn" --logout && each_portal iscsiad
 check "log out" leave
 check "nothing is left" wait_until 10 is_empty
 
-# ---- LXD: all units of the target; it looks for them by names and by words of the tree ----
+# ---- LXD: attaches all LUNs and finds them by link name and in the output of multipath -ll ----
 
 take_all() { each_portal iscsiadm -m node -T "$iqn" -o new && each_portal iscsiadm -m node -T "$iqn" --login; }
 check "log in for all" take_all

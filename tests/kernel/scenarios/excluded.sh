@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# An iSCSI unit that is to become no map is a disk of the host like any other, beside one that has a map.
+# Checks that an iSCSI LUN excluded with "use = no" is an ordinary disk, while another LUN has a map.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs sfdisk partx
 disk_at() { ctl path list --json | jq -r ".paths[] | select(.lun == $1) | .device"; } # LUN

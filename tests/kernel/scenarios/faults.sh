@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Every fault under verified traffic on four paths: no I/O error, the path leaves the map, the I/O
-# completes on the other paths while the fault is active, the path comes back. test-netlink-watch.c
-# and test-pace.c check the exact times, and tests/bench/failover measures them.
+# Injects each kind of fault during verified I/O on four paths. There must be no I/O error, the path must
+# fail, I/O must complete on the other paths while the fault is active, and the path must recover.
+# test-netlink-watch.c and test-pace.c check the exact times, and tests/bench/failover measures them.
 . "$(dirname "$0")/../lib.sh" "$@"
 
-# The longest I/O on a silent path, in ms. pathd needs path-timeout, which is 1 s.
+# The limit in ms for an I/O on an unresponsive path. pathd needs path-timeout, which is 1 s.
 case $PEER in
 debian) silent_limit=30000 ;;
 *) silent_limit=8000 ;;
@@ -15,7 +15,7 @@ network 4
 start_udev
 lio_disk one 64
 lio_target "$iqn" 4 one
-# The first three are one group: when one is lost, the others can tell when its writes are over.
+# The first three portals form one group, so that if one fails, the others can confirm the write drain.
 for k in 2 3; do
 	lio_no_portal "$k" "10.0.$k.2"
 	lio_portal 1 "10.0.$k.2"
@@ -32,7 +32,8 @@ fail_over() { # KIND K
 	before=$(failures "$map")
 	fault "$1" on "$2"
 	check "$1: the path fails" wait_until 10 failed_since "$before"
-	# A disabled portal group replies that it is out of service, so lost writes wait for its return.
+	# A disabled portal group reports that it is out of service, so unacknowledged writes wait until it
+	# returns.
 	[ "$1" = disabled ] || check "$1: I/O completes during the fault" io_completes
 	at_least "$1: the other three stay" "$(active_paths "$map")" 3
 	fault "$1" off "$2"
@@ -44,7 +45,7 @@ time_out() { # KIND K [EXTRA-MS]: a fault that only path-timeout detects
 	fail_over "$1" "$2"
 	lasted[$1]=$(($(epoch_ms) - ${began[$1]}))
 }
-configure() { # LINE...: of [session]
+configure() { # LINE...: options for [session]
 	[ "$PEER" = pathd ] || return 0
 	printf '%s\n' '[session]' "$@" '[map]' 'marginal-failures = 0' >"$work/pathd.conf"
 	check "reload with ${*:-the default timers}" ctl reload
@@ -66,7 +67,7 @@ fail_over offline 1
 
 configure
 time_out black 3
-time_out black-to 4 5000 # the only portal of its group: lost writes also wait for reinstate-timeout
+time_out black-to 4 5000 # the only portal of its group: the write drain also waits for reinstate-timeout
 time_out black-from 1
 [ "$PEER" != pathd ] || slow_arp 2
 time_out carrier 2

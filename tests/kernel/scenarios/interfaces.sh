@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Sessions that are bound to interfaces: two here and two portals there in one subnet are four paths. One is
-# pulled, and the daemon is killed.
+# Tests sessions that are bound to interfaces. Two interfaces and two portals in one subnet give four paths.
+# The test then disconnects one interface and kills the daemon.
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 
@@ -30,7 +30,7 @@ path-timeout = 600000
 [map]
 marginal-failures = 0
 CONF
-from() { # INTERFACE: how many sessions are up that are bound to it, and leave by it
+from() { # INTERFACE: counts the logged-in sessions that are bound to it and use it
 	ctl session list --json | jq "[.sessions[] | select(.state == \"up\" and .from == \"$1\" and .interface == \"$1\")] | length"
 }
 has_from() { [ "$(from "$1")" = "$2" ]; }

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# IPsec for a portal, with a strongSwan on each side. The target would take plain text at any time; its firewall
-# counts what comes so: attempts to connect, and segments that have room for a PDU.
+# Tests IPsec for a portal, with strongSwan on both sides. The target always accepts unencrypted traffic.
+# Its firewall counts unencrypted connection attempts and segments that are large enough for a PDU.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs charon-systemd swanctl
 
 key=a-key-that-both-sides-know
 (umask 077 && echo "$key" >/tmp/key && echo "not-$key" >/tmp/wrong-key)
 
-# ---- two key daemons ----
+# ---- two IKE daemons ----
 
 declare -A charon vici=([ours]=/run/charon.vici [theirs]=/run/theirs.vici)
 for side in ours theirs; do
@@ -37,7 +37,7 @@ end_charon() { # SIDE SIGNAL
 	kill "-$2" "${charon[$1]}"
 	wait "${charon[$1]}" 2>/dev/null
 }
-load() { # SIDE PEER LOCAL-TRAFFIC REMOTE-TRAFFIC START: as an administrator would
+load() { # SIDE PEER LOCAL-TRAFFIC REMOTE-TRAFFIC START: configures strongSwan manually
 	cat >/tmp/swanctl.conf <<-CONF
 		connections { storage {
 			version = 2
@@ -56,14 +56,14 @@ load() { # SIDE PEER LOCAL-TRAFFIC REMOTE-TRAFFIC START: as an administrator wou
 	swan "$1" --load-all --file /tmp/swanctl.conf >>"$work/swanctl.log" 2>&1
 }
 
-# ---- what is seen ----
+# ---- helpers for checks ----
 
 wire() { in_target iptables-legacy -t mangle "$@"; }
 plain() { wire -L PREROUTING -nvx | awk -v link="t$1" '$0 ~ " " link " " { sum += $1 } END { print sum + 0 }'; } # K
 says() { "${@:2}" >"$work/said" 2>&1; grep -qE -- "$1" "$work/said"; } # PATTERN COMMAND…
 soon_says() { wait_until 40 says "$@" || { cat "$work/said"; return 1; }; }
 soon() { wait_until 40 "$@" || "$@"; }
-session() { # the one at 10.0.1.2, or at $at: into $id, $state and $ipsec
+session() { # sets $id, $state and $ipsec for the session to $at (default 10.0.1.2)
 	local portal
 	while read -r id portal state ipsec; do
 		[ "$portal" != "${at:-10.0.1.2}:3260" ] || return 0
@@ -71,7 +71,7 @@ session() { # the one at 10.0.1.2, or at $at: into $id, $state and $ipsec
 	return 1
 }
 is_out() { session && [[ $state =~ waiting|connecting ]]; }
-is_in() { session && echo "$state $ipsec" && [ "$state $ipsec" = "up $1" ] && ctl scsi "$id:0" inquiry; } # true|false: with IPsec
+is_in() { session && echo "$state $ipsec" && [ "$state $ipsec" = "up $1" ] && ctl scsi "$id:0" inquiry; } # true|false: whether IPsec is expected
 works() { is_in true; }
 
 load_modules xfrm_user esp4 esp6 gcm ctr seqiv echainiv authenc cbc ghash-generic drbg iptable_mangle xt_policy xt_length
@@ -92,12 +92,12 @@ lio_target "$iqn" 2 a
 lio_portal 1 '[fd00::2]'
 start_udev
 start_charon theirs
-# Short only where a loss is waited for: a busy machine must not cause one.
+# Use a short timeout only while waiting for a path failure, so that a busy host does not cause one.
 path_timeout() { printf '%s\n' '[session]' "path-timeout = $1" '[map]' 'no-path = queue' >"$work/pathd.conf"; }
 path_timeout 100000
 start_pathd
 
-# ---- a session that was there before ----
+# ---- an existing session ----
 
 soon ctl portal add 10.0.1.2 >&2
 soon ctl login "$iqn" --portal 10.0.1.2 >&2
@@ -140,7 +140,7 @@ ctl ipsec add 10.0.1.2 --key-file /tmp/wrong-key >&2
 check "a new key is not tried on the keys of a session, however its way is named" soon ctl ping 10.0.1.2 --from i1
 soon ctl ipsec add 10.0.1.2 --key-file /tmp/key >&2
 
-# ---- key daemons and pathd come and go ----
+# ---- restarts of the IKE daemons and pathd ----
 
 end_charon ours KILL
 check "a killed key daemon leaves its keys" soon works
@@ -182,7 +182,7 @@ path_timeout 100000
 ctl reload >&2
 equals "kernel plane: nothing went in plain text" "$(plain 1)" 0
 
-# ---- a session that is found in plain text: after a death in the midst of `ipsec add`, or the early daemon's ----
+# ---- adopting an unencrypted session, left by a crash in `ipsec add` or by the early-boot instance ----
 
 soon works >&2
 soon ctl login "$iqn" --portal 10.0.2.2 >&2
@@ -200,7 +200,7 @@ ctl ipsec remove 10.0.2.2 >&2
 at=10.0.2.2 soon is_in false >&2
 soon ctl logout "$iqn" --portal 10.0.2.2 --force >&2
 
-# ---- a name with two addresses, of which only the one without IPsec can be reached ----
+# ---- a host name with two addresses, of which only the one without IPsec is reachable ----
 
 printf '%s mixed\n' 10.0.2.2 10.0.9.2 >>/etc/hosts
 ctl target add "$iqn" mixed >&2
@@ -232,7 +232,7 @@ wire -Z
 check "a redirect to a portal without IPsec is refused" soon has_cause ipsec-redirected 10.0.2.2:3260 ctl login "$iqn.moved"
 equals "and nothing went there" "$(plain 2)" 0
 
-# ---- IPsec of others ----
+# ---- IPsec that pathd does not manage ----
 
 fails_with "without key and policy the portal is shut" ipsec-no-policy ctl ipsec add 10.0.2.2
 soon load ours 10.0.2.2 'dynamic[tcp]' 'dynamic[tcp/3260]' trap
@@ -242,7 +242,7 @@ fails_with "but not where another lets plain text in" ipsec-no-policy ctl ping 1
 ip xfrm policy delete src 10.0.2.2 dst 10.0.2.0/24 dir in
 check "then a key that is given is ignored" says "not used" ctl ipsec add 10.0.2.2 --key-file /tmp/wrong-key
 check "and the list says whose keys they are" says "10.0.2.2:3260 +protected +others" ctl ipsec list
-# LIO has no target of that name, which it can only say to somebody who got there.
+# LIO has no target of that name, so this login status proves that the redirect was followed.
 check "a redirect to a portal with IPsec is followed" soon has_cause login-unavailable 0x0301 ctl login "$iqn.moved"
 check "to the end" soon ctl login "$iqn" --portal 10.0.3.2
 check "a session that was sent on does not vouch for the first portal's keys" soon has_cause ipsec-key-refused '' \
@@ -263,7 +263,7 @@ check "support has the portals" grep -qE "10.0.1.2:3260 +protected" "$work/suppo
 equals "the key is in no output, log or file" \
 	"$(grep -rlaF "$key" "$work"/{support.txt,pathd.log,charon-ours.log} "$pathd_state" /etc/swanctl)" ""
 
-# ---- the engine plane ----
+# ---- the engine data plane ----
 
 ctl logout --all --force >&2
 end_pathd
@@ -289,7 +289,7 @@ start_charon ours
 check "engine plane: and is back with it" soon works
 equals "engine plane: nothing went in plain text" "$(plain 1) $(plain 2)" "0 0"
 
-# ---- the end of it ----
+# ---- removing IPsec ----
 
 fails_with "removing does not cut sessions unasked" needs-force ctl ipsec remove 10.0.1.2
 check "IPsec is removed" ctl ipsec remove 10.0.1.2 --force

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A volume attached, grown and detached by who calls iscsiadm and goes on in sysfs, as os-brick does: one
-# unit of several, over two portals. All that needs no disk is in tests/scenarios/iscsiadm.sh.
+# Attaches, grows and detaches one of several LUNs over two portals, through iscsiadm and sysfs as os-brick
+# does. tests/scenarios/iscsiadm.sh covers everything that needs no disk.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# join = proven beside LIO, in the kernel plane: a second target of the unit joins its map, one that shows a
-# clone does not. Neither leaves a reservation key behind.
+# Tests "join = proven" with LIO in the kernel data plane. A second target that exports the same LUN joins
+# the map, and a target that exports a clone does not. Neither leaves a reservation key behind.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The test kernel itself: what the other scenarios rely on is there and does what it says.
+# Tests the guest environment itself: the features and helpers that the other scenarios rely on.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 connects() { timeout "${2:-2}" bash -c "exec 3<>/dev/tcp/10.0.$1.2/3260"; } # K [SECONDS]
@@ -63,7 +63,7 @@ settle
 check "and lets it go" dmsetup remove two
 check "the disks of scsi_debug go" modprobe -r scsi_debug
 
-# ---- a whole initiator: the peers ----
+# ---- a complete initiator: iscsid and multipathd ----
 
 PEER=A
 start_initiator

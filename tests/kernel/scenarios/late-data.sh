@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A write on a lost path that arrives late, when its memory has other data by now: it must bring what
-# it had. A queue of this machine holds it, or a target that was stopped.
+# Delays a write on a failed path until its buffer has been reused. The write must still carry its original
+# data. The delay comes from a local network queue or from a stopped target.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
 start_udev
 load_modules sch_netem
-# Each block holds its own place on the disk, whenever it was written. There are so many that what
-# went wrong is hardly written over.
+# Each block always contains its own offset. There are enough blocks that a corrupted one is unlikely to be
+# overwritten before it is verified.
 places() { # FILE FIO-OPTION…
 	fio --name=places --filename="$1" --size=64M --bs=4k --ioengine=psync --thread \
 		--verify=pattern --verify_pattern=%o --verify_fatal=1 "${@:2}"

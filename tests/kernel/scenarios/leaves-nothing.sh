@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The test kernel changes no file of this machine and leaves no process and no folder, however it
-# ends. Runs on the machine, not in the guest.
+# Checks that a guest changes no file of the host and leaves no process or directory behind, however it
+# exits. This script runs on the host.
 set -u
 kernel=$(cd "$(dirname "$0")/.." && pwd)
 . "$kernel/../lib/checks.sh"
@@ -16,7 +16,7 @@ echo yes >$marker && echo "ok it writes to /etc"
 \${1:-true}
 echo "not ok it fails: as it should"
 SCRIPT
-left() { # what is still there of a guest in $work
+left() { # prints the remains of a guest in $work
 	ls -d "$work"/pathd-guest.* 2>/dev/null
 	# shellcheck disable=SC2009 # pgrep cannot tell a zombie
 	ps -eo stat,args | grep -v '^Z' | grep -F "$work/pathd-guest" | grep -v grep
@@ -50,8 +50,8 @@ check "a limit of time is kept and told" grep -q '^not ok writes: it did not end
 check "with what ran then" grep -q 'sleep 100' "$work/logs/kernel-writes/processes"
 nothing_left "after the limit"
 
-# Each guest has a file of its own: the line of an earlier one would let the signal go too soon, to a
-# shell that is just forked and still has this script's trap.
+# Each guest has a separate output file. A line from an earlier guest would trigger the signal too early,
+# while the forked shell still has this script's trap.
 for signal in TERM KILL; do
 	"$kernel/boot" "$work/writes.sh" "sleep 1000" >"$work/out.$signal" 2>"$work/err" &
 	booted=$!

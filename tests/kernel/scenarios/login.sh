@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Login and logout of the kernel's sessions: one to eight paths, CHAP, digests, and nothing left
-# behind after a logout.
+# Tests login and logout of kernel sessions: one to eight paths, CHAP, digests, and cleanup after logout.
 kernel_memory=640
 . "$(dirname "$0")/../lib.sh" "$@"
 
-parameter() { # NAME: of all connections of the kernel, each value once
+parameter() { # NAME: prints its distinct values over all kernel connections
 	sort -u /sys/class/iscsi_connection/connection*/"$1" | tr '\n' ' ' | sed 's/ $//'
 }
 nothing_left() { # WHEN
@@ -91,7 +90,7 @@ check "mutual CHAP" login --portal 10.0.2.2 --user host-user --secret-file "$wor
 	--target-user target-user --target-secret-file "$work/target-secret"
 check "CHAP: two paths" wait_map 2 10
 logins() { ctl session list --json | jq '.sessions[] | select(.portal == "10.0.2.2:3260") | .logins'; }
-logged_in_again() { # reads, so that the reset meets a segment
+logged_in_again() { # issues a read, so that there is a segment to reset
 	dd if="/dev/mapper/$map" of=/dev/null bs=4k count=100 iflag=direct
 	[ "$(logins)" -gt "$before" ]
 }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Units that come, go, grow, and are replaced by another at the same number: a map never has a path
-# that leads to another unit.
+# Adds, removes and resizes LUNs, and replaces a LUN with another at the same number. A map must never have
+# a path to a different logical unit.
 . "$(dirname "$0")/../lib.sh" "$@"
 
-map_of() { # DISK: the map of the unit with this serial; its identity ends in what LIO makes of it
+map_of() { # DISK: prints the map whose WWID LIO derived from this disk's serial number
 	local id
 	id=$(sed 's/.*: //' "$lio/core/fileio_0/$1/wwn/vpd_unit_serial")
 	ctl map list --json | jq -r --arg id "$(printf %s "$id" | tr -dc 0-9a-f | cut -c1-25)" \
@@ -15,7 +15,7 @@ is_zero() { cmp -n "$(stat -c %s "$1")" "$1" /dev/zero; }
 
 network 2
 start_udev
-lio_disk base 8 # LIO answers at number 0 with a unit of its own when ours is taken away
+lio_disk base 8 # without a LUN 0, LIO presents a virtual one
 for disk in one two other; do
 	lio_disk $disk 32 loop
 done
@@ -39,7 +39,7 @@ two=$(map_of two)
 check "a unit added: with two paths" wait_until 10 eval 'has_active "$two" 2 && [ -b "/dev/mapper/$two" ]'
 check "it carries data" dd if=/dev/urandom of="/dev/mapper/$two" bs=64k count=16 oflag=direct
 check "the first is whole" has_active "$one" 2
-settle # a writer ended: udev reads what is new, and would keep a map without a path
+settle # udev probes the map after a write, which would keep a map without paths open
 lio_no_lun 1 2
 lio_no_lun 2 2
 check "a unit removed: looked for" ctl rescan "$iqn"
@@ -60,7 +60,7 @@ check "resized: the new end can be written" dd if=/dev/urandom of="/dev/mapper/$
 	seek=47 oflag=direct
 stop_traffic "resized: no I/O error"
 
-# ---- another unit at the same number, while the session is away ----
+# ---- a LUN is replaced while the session is down ----
 
 check "traffic again" start_traffic 600
 fault disabled on 2
@@ -80,7 +80,7 @@ check "the number is given back while the session is away" eval 'fault disabled 
 check "given back: two paths again" wait_until 20 has_active "$one" 2
 check "given back: the other's map goes" wait_until 15 eval '[ "$(count_maps)" = 2 ]'
 
-# ---- and while it is there ----
+# ---- a LUN is replaced while the session is up ----
 
 check "traffic once more" start_traffic 600
 lio_no_lun 2 1
@@ -93,7 +93,7 @@ equals "replaced under traffic: the first map has one path" "$(path_states "$one
 stop_traffic "replaced under traffic: no I/O error"
 intact check "replaced under traffic: nothing was written to the other unit" is_zero /tmp/other.img
 
-# ---- none is left, not even number 0; then one that no command looks for ----
+# ---- all LUNs are removed, including LUN 0; then one is added without a rescan ----
 
 settle
 for k in 1 2; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The life of a map: without a path, taken over from a daemon that was killed, renamed and resized
-# while it is mounted, removed while it is open, beside strangers.
+# Tests the life cycle of a map: no usable path, adoption after a crash, rename and resize while mounted,
+# removal while open, and paths that have non-multipath holders.
 . "$(dirname "$0")/../lib.sh" "$@"
 # shellcheck source=tests/kernel/maps.sh
 . "$kernel_lib/maps.sh"
@@ -22,7 +22,7 @@ check "a map is made" soon states_are disk "A A A A"
 check "udev makes its link" soon test -L /dev/mapper/disk
 settle
 
-# ---- no path: for ever, for a time, not at all ----
+# ---- no usable path: queue indefinitely, queue with a timeout, or fail ----
 
 queues() { [[ $(dmsetup table disk) == *" queue_if_no_path "* ]]; }
 queues_not() { ! queues; }
@@ -81,7 +81,7 @@ ask "$base round-robin queue $all"
 check "as before" soon states_are disk "A A A A"
 check "and queueing" soon queues
 
-# ---- the last device goes: an empty table keeps the map ----
+# ---- the last device is removed: the map stays, with an empty table ----
 
 ask "forget $a"
 ask "forget $b"
@@ -99,7 +99,7 @@ check "and what waited goes on" wait_until 15 has_read
 ask "uses $d"
 hears "that names its devices" " uses yes" 5
 
-# ---- taken over from a daemon that was killed, under traffic ----
+# ---- adoption after a crash, during I/O ----
 
 map=disk
 mkfs.ext4 -q -E nodiscard /dev/mapper/disk
@@ -131,7 +131,7 @@ hears "users are told when asked for" " users 1 1" 5
 ask "look 1"
 hears "also unchanged" " users 1 1" 5
 
-# ---- no path when it is found, and nobody publishes it ----
+# ---- adoption of a map that has no usable path and is not published again ----
 
 umount "$work/mnt"
 ask "fail $a $b $c $d"
@@ -153,7 +153,7 @@ check "it comes back" soon states_are disk "A A A A"
 check "and queues again" soon queues
 mount /dev/mapper/disk "$work/mnt"
 
-# ---- size and name, while it is mounted ----
+# ---- resize and rename while mounted ----
 
 echo 1 >/sys/bus/pseudo/drivers/scsi_debug/virtual_gb
 for disk in "${disks[@]:0:2}"; do echo 1 >"/sys/block/$disk/device/rescan"; done
@@ -226,7 +226,7 @@ hears "else both go" " removed 1" 5
 check "the partition" is_gone disk1
 check "and the map" is_gone disk
 
-# ---- a load that waits for a disk keeps nobody else waiting ----
+# ---- a table load that waits for a disk does not block other maps ----
 
 ask "$base round-robin queue $all"
 ask "publish 2 second wwid2 $sectors round-robin queue $a/0 $b/0"
@@ -277,7 +277,7 @@ check "and writable" soon is_read_only 0
 settle
 nap 0.3
 kill "$names_pid"
-# Two events each time: that it is read-only, and that it has a table.
+# Each change causes two uevents: one for the read-only flag and one for the new table.
 equals "has all its names, at all times" "$(awk 'BEGIN { RS = "" } /DEVNAME=\/dev\/dm-/ { n++ }
 	/DEVLINKS=[^\n]*\/by-label\/files/ && /DEVLINKS=[^\n]*\/mapper\/disk/ { named++ }
 	END { print n, named }' "$work/names.log")" "4 4"
@@ -285,7 +285,7 @@ ask "remove 1"
 hear ' removed 1' 5
 end_drive
 
-# ---- the other prefix ----
+# ---- another UUID prefix ----
 
 start_drive pathd-
 ask release
@@ -304,7 +304,7 @@ equals "without a load" "$(loads disk)" 0
 ask "remove 1"
 hear ' removed 1' 5
 
-# ---- strangers ----
+# ---- non-multipath holders ----
 
 mount_bare() {
 	mkfs.ext4 -q -F "/dev/${disks[0]}" 32m
@@ -316,7 +316,7 @@ hears "a map of it cannot be made, and why" " trouble 1 -16 map disk is not made
 ask "$base round-robin queue $all"
 nap 1
 equals "nor one with the others, a second way to the same data" "$(dmsetup ls --target multipath)" "No devices found"
-# As LVM and LUKS have a whole disk, which the kernel would let a map have, too.
+# Holds a whole disk as LVM and LUKS do. The kernel would still allow a map to use that disk.
 volume_on() { dmsetup create volume --table "0 2048 linear $1 0"; } # DEVICE
 check "somebody has a volume on another" volume_on "$b"
 umount "$work/mnt"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A map over four hosts that show one disk: creation and loads are counted, messages and policies
-# under verified traffic, failures of the kernel told, groups switched.
+# Tests a map over four SCSI hosts that present one disk: the number of table loads, messages and policy
+# changes during verified I/O, reports of paths that the kernel fails, and path group switches.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 # shellcheck source=tests/kernel/maps.sh
@@ -17,7 +17,7 @@ ask release
 
 # ---- creation ----
 
-# In one piece, so that a busy machine makes no pause in between.
+# Send all commands in one write, so that a busy host cannot delay some of them.
 cat >&"$drive_in" <<ASKED
 $base round-robin 2000 $a/0
 $base round-robin 2000 $a/0 $b/0
@@ -36,7 +36,7 @@ ask "$base round-robin 2000 $a/0 $b/0 $c/0 $d/0"
 nap 0.5
 equals "published as it is, nothing is loaded" "$(loads disk)" 0
 
-# ---- states, by message ----
+# ---- path states change by message ----
 
 ask "$base round-robin 2000 $a/0x $b/0 $c/0 $d/0"
 check "a path that must rest is failed" soon states_are disk "F A A A"
@@ -47,7 +47,7 @@ check "what is published as usable is reinstated" soon states_are disk "A A A A"
 equals "none of that loads a table" "$(loads disk)" 0
 not_heard "and none of it counts as a failure by the kernel" path_failed
 
-# ---- failures of the kernel, under verified traffic ----
+# ---- paths that the kernel fails during verified I/O ----
 
 map=disk
 start_traffic 200
@@ -75,7 +75,7 @@ for policy in failover:'0 1 2 3' least-queue-depth:'0 0 0 0' round-robin-subset:
 done
 stop_traffic "verified traffic through all of that"
 
-# ---- groups: a switch is a message ----
+# ---- path groups are switched by message ----
 
 ask "$base failover 2000 $a/0@1 $b/1 $c/2 $d/3"
 failover="1 queue_if_no_path 0 4 1 round-robin 0 1 1 $a 1 round-robin 0 1 1 $b 1 round-robin 0 1 1 $c 1 round-robin 0 1 1 $d 1"

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# pathd's multipath and multipathd, with disks: what they say is what Debian's say of the same maps, whose
-# own client speaks to ours, too; then volumes grow and go as drivers of containers do it.
+# Tests pathd's multipath and multipathd front ends with real disks. Their output must match that of
+# Debian's tools for the same maps, and Debian's client must work with pathd's multipathd. Then grows and
+# removes volumes as container storage drivers do.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs multipath multipathd systemd-socket-activate
 
-# As the package pathd-compat does it.
+# Install the front ends as the package pathd-compat does.
 compat=/usr/libexec/pathd-compat
 mkdir -p "$compat"
 for name in multipath multipathd; do
@@ -20,7 +21,7 @@ mkdir -p "$pathd_state"
 lio_disk one 64 loop
 lio_disk two 64
 lio_target "$iqn" 2 one two
-# As the socket and the unit of multipath-tools do it.
+# Start multipathd as the systemd socket and service of multipath-tools do.
 spawn multipathd.log systemd-socket-activate --listen=@/org/kernel/linux/storage/multipathd /usr/sbin/multipathd -d -s
 check "its socket waits" wait_until 20 grep -q /storage/multipathd /proc/net/unix
 check "pathd starts beside it" start_pathd
@@ -34,9 +35,9 @@ check "with two paths each" wait_until 20 eval \
 	'[ "$(multipathd show maps raw format %N | sort -u)" = 2 ]'
 settle
 
-# ---- the same words as the original's ----
+# ---- the output matches multipath-tools ----
 
-# Its columns are padded, ours are not; its policy has another name, and groups another order.
+# Ignore the known differences: column padding, policy names and the order of path groups.
 plain() { sed -e "s/policy='[^']*'//" -e 's/  *$//' -e 's/\([^ ]\)  */\1 /g' | sort; }
 their=$(multipath.original -ll 2>/dev/null | plain)
 equals "the tree is Debian's" "$(multipath -ll | plain)" "$their"
@@ -63,7 +64,7 @@ done
 equals "resized" "$(multipathd resize map "$grown")" ok
 equals "when it says so" "$(blockdev --getsize64 "/dev/mapper/$grown")" $((96 << 20))
 
-# ---- a path by hand, and a volume that goes ----
+# ---- failing a path manually, and removing a volume ----
 
 equals "a path is failed" "$(multipathd fail path "$disk")" ok
 check "in the kernel" wait_until 10 has_active "$map" 1

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Sessions of the kernel: descriptors that outlive the daemon, I/O that is held, words of a target.
+# Tests kernel sessions: descriptors that survive the daemon, I/O that the kernel holds during recovery, and
+# messages that the target initiates.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/drive.sh"
 
@@ -65,7 +66,7 @@ hears "gone" ' gone 1' 10
 check "nothing is kept" wait_until 5 eval '! stored "iscsi-$sid"'
 end_drive
 
-# ---- what a target says ----
+# ---- messages from the target ----
 
 spawn scripted.log nsenter --net=/run/netns/tgt "$PATHD_SOURCE/tests/targets/scripted/scripted-target" \
 	--control "$work/scripted" --port 10.0.3.2:3260 --name "$iqn" --lun 0=one,16777216

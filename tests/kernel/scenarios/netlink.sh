@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Sessions of the kernel, one by one: hand-over, loss and the way back, silence, carrier, logout,
-# adoption by another process. Disks are scanned for and used by hand.
+# Tests individual kernel sessions: handover to the kernel, failure and recovery, an unresponsive target,
+# carrier loss, logout, and adoption by another process. The test scans for and uses the disks directly.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 . "$kernel_lib/drive.sh"
@@ -13,7 +13,7 @@ lio_disk one 64
 lio_target "$iqn" 3 one
 start_drive
 
-# ---- hand-over ----
+# ---- handover ----
 
 ask "attach 1 1"
 hears "a session is handed over" ' attached 1 nexus 1 host [0-9]+$' 5
@@ -52,7 +52,7 @@ for i in 1 2 3 4 5 6 7 8; do
 done
 check "eight resets later" reads "$disk"
 
-# ---- drop, logout that keeps ----
+# ---- drop, and a logout that keeps the kernel session ----
 
 ask "drop 1"
 hears "dropped" ' down 1 nexus [0-9]+ dropped' 5
@@ -63,7 +63,7 @@ hears "and in again" ' attached 1' 5
 equals "still the same session" "$(kernel_sessions 1)" "$sid"
 check "disk reads" reads "$disk"
 
-# ---- silence ----
+# ---- unresponsive target ----
 
 start_reader
 for i in 1 2 3; do
@@ -106,7 +106,7 @@ ask "login 1 1"
 hears "and back" ' attached 1' 10
 check "disk reads" reads "$disk"
 
-# ---- a target that ends ----
+# ---- the portal group is disabled ----
 
 fault disabled on 1
 hears "a disabled portal group is told" ' down 1 ' 5
@@ -115,7 +115,7 @@ nap 0.5
 ask "login 1 1"
 hears "and back" ' attached 1' 10
 
-# ---- a failed login leaves it recoverable ----
+# ---- the session can recover after a failed login ----
 
 ask "drop 1"
 hear ' down 1' 5
@@ -149,7 +149,7 @@ equals "which are on again" "$(cat /sys/class/iscsi_connection/connection"$sid2"
 check "reads and writes" eval 'writes $disk && reads $disk'
 second=$disk disk=$first
 
-# ---- killed ----
+# ---- the process is killed ----
 
 (while reads "$disk" 16; do :; done) &
 reader=$!
@@ -195,7 +195,7 @@ check "disk reads" reads "$disk"
 ask "adopt 2 $sid2"
 hear ' adopt 2' 5
 
-# ---- the end ----
+# ---- logout and removal ----
 
 ask "logout 1 1000 end"
 hears "logged out" ' down 1 nexus [0-9]+ logout' 5

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Requests that the kernel refused when a session was lost are not used again: they would keep their age,
-# and a lost write that seems to be old is not held (pathd/kernel/scsi/realloc-requests.c).
+# Checks that block requests that the kernel rejected during a session failure are not reused. They would
+# keep their age, and the kernel does not hold an unacknowledged write that appears to be old. See
+# pathd/kernel/scsi/realloc-requests.c.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -11,7 +12,7 @@ load_modules loop dm-mod dm-delay target_core_iblock
 truncate -s 64M /tmp/disk.img
 dmsetup create slow --table "0 131072 delay $(losetup --find --show /tmp/disk.img) 0 0 /dev/loop0 0 500"
 lio_target "$iqn" 1
-lio_portal 1 10.0.2.2 # of the same group: there the lost writes are asked for at once
+lio_portal 1 10.0.2.2 # in the same portal group, so the write drain can start immediately
 unit=$lio/core/iblock_1/disk
 mkdir -p "$unit" "$(lio_tpg 1)/lun/lun_0"
 echo udev_path=/dev/mapper/slow >"$unit/control"
@@ -28,7 +29,7 @@ check "queue" ctl map set "$map" --no-path queue
 disk=$(disks_of 1)
 mount -t debugfs none /sys/kernel/debug
 
-# All requests of both disks at once, which are 32 each, and no more after that.
+# A burst uses exactly all requests of both disks, 32 each.
 for each in $(disks_of); do
 	echo 32 >"/sys/block/$each/queue/nr_requests"
 done
@@ -43,7 +44,7 @@ all_out() {
 	mapfile -t requests <"/sys/kernel/debug/block/$disk/hctx0/busy"
 	[ ${#requests[@]} -ge 24 ]
 }
-# How many of the requests that are out seem to have begun before the burst did.
+# Sets $old to the number of outstanding requests that appear to be older than the burst.
 count_old() {
 	local request age now
 	now=$(uptime_ms)
@@ -54,11 +55,11 @@ count_old() {
 		[ $age -le $((now - burst_from)) ] || old=$((old + 1))
 	done
 }
-# A scheduler that comes has another folder.
+# A newly attached I/O scheduler has a new sysfs directory, with another inode number.
 scheduler() { stat -c %i "/sys/block/$disk/queue/iosched"; }
 is_renewed() { [ "$(scheduler)" != "$before" ]; }
-# While writes are out, however long what came before has taken. It comes back when they are done
-# elsewhere: they would use the same requests again.
+# Fails the path during a new burst, so that writes are outstanding however long earlier steps took.
+# Restores it only after they have completed on the other path, or they would reuse the same requests.
 lose_path() {
 	wait $burst_pid
 	burst
@@ -79,7 +80,7 @@ burst
 count_old
 equals "after a loss: old requests among ${#requests[@]}" $old 0
 
-# Without a scheduler it uses requests of its host, which nobody can make anew.
+# Without a scheduler, the disk uses the requests of its SCSI host, which cannot be reallocated.
 wait $burst_pid
 echo none >"/sys/block/$disk/queue/scheduler"
 lose_path "a loss without a scheduler"
@@ -88,7 +89,7 @@ burst
 count_old
 equals "and has no old requests either" $old 0
 
-# The kernel holds no command that is older than six times this.
+# The kernel does not hold a command that is older than six times this timeout.
 wait $burst_pid
 echo 2 >"/sys/block/$disk/device/timeout"
 nap 13

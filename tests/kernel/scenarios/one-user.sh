@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# One unit has one user: no map is made beside somebody who has it by another disk; nobody takes a
-# disk that comes beside a map; who comes later and harms the maps is told; and a logout leaves
-# nothing, whoever looks at the map meanwhile.
+# Checks that a LUN has only one user. pathd creates no map while the LUN is in use through another disk,
+# hides additional disks of a mapped LUN from other programs, and reports conflicting services that appear
+# later. A logout leaves nothing behind, even while other programs probe the map.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs iscsid
-in_kernel() { dmsetup ls --target multipath | grep -c '('; } # how many maps
+in_kernel() { dmsetup ls --target multipath | grep -c '('; } # prints the number of maps
 
 network 2
 start_udev
@@ -36,7 +36,7 @@ check "unmounted" umount "$work/raw"
 check "now the map is made by itself" wait_map 1 30
 check "and status has no problem" wait_until 10 ctl status --check
 
-# ---- what comes beside a map ----
+# ---- another disk of a mapped LUN ----
 
 is_kept() { udevadm info --query=property "/dev/$1" | grep -qx SYSTEMD_READY=0; } # DISK
 check "iscsid's disk is kept from others" wait_until 20 is_kept "$disk"
@@ -61,21 +61,21 @@ iscsiadm -m node -T "$iqn" -u >/dev/null
 kill "$iscsid_pid"
 wait "$iscsid_pid"
 
-# ---- who comes later ----
+# ---- conflicting services that appear later ----
 
 ctl map set "$map" --no-path queue
 queues() { dmsetup table "$map" | grep -q queue_if_no_path; }
 check "the map queues" wait_until 10 queues
-dmsetup message "$map" 0 fail_if_no_path # as multipathd does when it ends
+dmsetup message "$map" 0 fail_if_no_path # as multipathd does on exit
 check "somebody ends that: it queues again" wait_until 60 queues
 mkdir -p /run/systemd/units
 ln -s none /run/systemd/units/invocation:open-iscsi.service
 check "a service that would unmount everything is told" wait_until 60 has_problem neighbour open-iscsi.service
 rm /run/systemd/units/invocation:open-iscsi.service
 
-# ---- a logout while somebody looks ----
+# ---- a logout while the map is being probed ----
 
-# As udev, LVM and monitoring do: opens the map, reads a block, closes it.
+# Opens the map, reads a block and closes it, as udev, LVM and monitoring tools do.
 cat >"$work/look.py" <<'PY'
 import mmap, os, sys, time
 memory = mmap.mmap(-1, 4096)

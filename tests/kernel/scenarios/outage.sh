@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# All paths go and come back: the map queues, waits or fails as it was told, and I/O goes on soon
-# after the first path is back. Targets that restart, and portals that move.
+# Fails and restores all paths. The map must queue, time out or fail I/O as configured, and I/O must resume
+# soon after the first path recovers. Also tests target restarts and portals that change address.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 traffic_iops=20
@@ -19,9 +19,9 @@ all() { fault "$1" "$2" 1; fault "$1" "$2" 2; } # KIND on|off
 read_one() { timeout 30 dd if="/dev/mapper/$map" of=/dev/null bs=4k count=1 iflag=direct 2>&1; }
 read_fails() { read_one; [ $? = 1 ]; } # a read that hangs ends with 124
 
-# ---- what an outage must find ----
+# ---- preconditions for surviving an outage ----
 
-# On a busy machine, and when the daemon's own files are on the disk that is away.
+# Recovery must work on a busy host, and when the daemon's own files are on the unavailable disk.
 in_real_time() { # every thread: policy 2 is SCHED_RR
 	local task policies=()
 	for task in "/proc/$pathd_pid/task"/*/stat; do
@@ -29,7 +29,8 @@ in_real_time() { # every thread: policy 2 is SCHED_RR
 	done
 	[ ${#policies[@]} -gt 1 ] && [ -z "$(printf '%s' "${policies[@]}" | tr -d 2)" ]
 }
-# All is there, and locked; but for what NSS loads when it is asked for a name, and what nobody calls.
+# Checks that all code is resident and locked, except for unused libraries and those that NSS loads for a
+# name lookup.
 code_stays() {
 	awk '/^[0-9a-f]+-/ { name = $6; code = $2 ~ /x/ && name ~ "^/" && \
 			name !~ "/lib(gcrypt|gpg-error|lz4|lzma|m|nss_[a-z]*|pcre2-8|zstd)[.-]" }
@@ -46,7 +47,7 @@ check "its code stays in memory" code_stays
 
 check "queue" ctl map set "$map" --no-path queue
 check "traffic" start_traffic 600
-outage() { # NAME COMMAND… : until no path is left, then healed by the same command with "off"
+outage() { # NAME COMMAND…: runs "COMMAND on", waits until no path is left, runs "COMMAND off"
 	local name=$1
 	shift
 	"$@" on
@@ -57,7 +58,7 @@ outage() { # NAME COMMAND… : until no path is left, then healed by the same co
 }
 refuse_all() { all refuse "$1"; }
 black_all() { all black "$1"; }
-restart() { # the target forgets everything of its initiators
+restart() { # the target loses all state of its initiators
 	if [ "$1" = on ]; then
 		lio_end
 	else
@@ -102,7 +103,7 @@ all refuse off
 check "timeout: an outage that is shorter fails nothing" read_one
 check "timeout: both paths are back from that" wait_until 20 has_active "$map" 2
 
-# ---- the daemon dead while the time runs: nobody ends it, the next one does ----
+# ---- the daemon is killed during the no-path timeout: the next daemon stops the queueing ----
 
 check "3 s" ctl map set "$map" --no-path 3000
 kill_pathd
@@ -117,7 +118,7 @@ all refuse off
 wait $reader
 check "both paths come back to the new daemon" wait_until 20 has_active "$map" 2
 
-# ---- a portal moves ----
+# ---- a portal changes its address ----
 
 check "queue again" ctl map set "$map" --no-path queue
 check "traffic while a portal moves" start_traffic 600

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# More events than the socket for them holds, while pathd stands still: what was lost is read from
-# sysfs; and messages of programs that are not the kernel mean nothing.
+# Overflows the iSCSI netlink socket while pathd is stopped. pathd must recover the missed state from sysfs
+# and ignore messages that do not come from the kernel.
 . "$(dirname "$0")/../lib.sh" "$@"
 traffic_iops=10
 
@@ -13,7 +13,7 @@ start_pathd
 check "log in" log_in 2
 check "a map with two paths" wait_map 2 20 || exit
 
-# Fills the sockets of everybody who listens for iSCSI events; not one of them is an event.
+# Fills the sockets of all iSCSI event listeners with messages that are not events.
 cat >"$work/flood.py" <<'FLOOD'
 import socket, struct, sys
 out = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, 8)

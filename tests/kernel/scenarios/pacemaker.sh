@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Pacemaker's own fencing daemon with fence_pathd: what it reads of the agent, and that a node that it
-# fences, and lets in again, is so for the unit.
+# Tests fence_pathd under pacemaker-fenced: Pacemaker can read the agent's metadata, and fencing and
+# unfencing a node take effect on the LUN.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -18,10 +18,10 @@ check "both nodes have their keys" eval 'wait_until 60 has_registrations a 2 && 
 # ---- the fencing daemon ----
 
 cp "$scenario_build/tools/fence_pathd" /usr/sbin/
-printf '%s\n' "1 localhost" "2 b" >"$work/nodes" # what it calls itself without a cluster
+printf '%s\n' "1 localhost" "2 b" >"$work/nodes" # Pacemaker's node name without a cluster
 parameters=(--option "nodes=$work/nodes" --option "socket=$pathd_run/pathd.sock")
 mkdir -p /dev/shm
-mount -t tmpfs shm /dev/shm # how its clients talk with it
+mount -t tmpfs shm /dev/shm # for IPC with its clients
 spawn fenced.log /usr/lib/pacemaker/pacemaker-fenced --stand-alone --logfile "$work/pacemaker.log"
 fenced_pid=$spawned
 fencer() { stonith_admin --timeout 60 "$@"; }

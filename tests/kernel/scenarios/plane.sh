@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Which plane is taken where, and what is said when the kernel's cannot be.
+# Checks which data plane pathd selects, and what it reports if the kernel data plane is unavailable.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 1

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Each policy as a table of dm-multipath, switched under verified traffic, and faults while tables
-# are loaded.
+# Checks the dm-multipath table of each policy, switches policies during verified I/O, and injects faults
+# during table loads.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 4
@@ -18,7 +18,7 @@ check "a map with four paths" wait_map 4 20 || exit
 mapfile -t paths < <(ctl path list --names)
 equals "four names of paths" "${#paths[@]}" 4
 
-# The groups of the kernel's table as "SELECTOR:PATHS SELECTOR:PATHS".
+# Prints the path groups of the kernel's table as "SELECTOR:PATHS SELECTOR:PATHS".
 groups() {
 	dmsetup table "$map" | awk '{
 		for (i = 4; i <= NF; i++)
@@ -27,7 +27,8 @@ groups() {
 		print words }'
 }
 read -ra path_disks <<<"$(disks_of)"
-# Sectors written by each disk since it had those of $written_before, into $spread; true: so many in all.
+# Sets $spread to the sectors written by each disk since $written_before. True if the total is at least
+# SECTORS.
 has_written() { # SECTORS
 	local index stat sum=0
 	for index in "${!path_disks[@]}"; do
@@ -42,7 +43,7 @@ count_from_here() {
 	has_written 0
 	written_before=("${spread[@]}")
 }
-carrying() { # how many disks took a fair part
+carrying() { # the number of disks that handled a significant share of the writes
 	local sectors n=0
 	for sectors in "${spread[@]}"; do
 		[ "$sectors" -lt 100 ] || n=$((n + 1))
@@ -73,7 +74,7 @@ policy round-robin-subset "round-robin:2 *" 2 --primary "${paths[0]},${paths[1]}
 policy round-robin "round-robin:4" 4
 stop_traffic "policies switched under traffic: no I/O error"
 
-# ---- a table is loaded while a path dies ----
+# ---- a path fails during a table load ----
 
 check "traffic again" start_traffic 600
 names=(failover round-robin least-blocks least-queue-depth)

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the kernel plane owes persistent reservations: PERSISTENT RESERVE OUT and resets of a unit
-# through sg, and maps whose I/O fails although it was queued. LIO, without a network.
+# Tests what persistent reservations need from the kernel data plane: PERSISTENT RESERVE OUT and LUN resets
+# through sg, and maps that fail I/O that was already queued. Uses LIO without a network.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$(dirname "$0")/../disks-lib.sh"
 
-# Two portal groups of LIO's local fabric: two nexuses of one unit, at HOST:0:1 and HOST:0:2.
+# Two tcm_loop portal groups give two I_T nexuses to one LUN, at HOST:0:1 and HOST:0:2.
 lio_disk one 64
 load_modules sd_mod sg tcm_loop dm-multipath dm-round-robin
 start_udev
@@ -25,7 +25,7 @@ first=${first##*/} first=${first%:0} second=${first%1}2
 
 mkdir -p /run/pathd
 start_drive all
-be_ready() { # PORT: its attentions are taken
+be_ready() { # PORT: clears its unit attentions
 	for _ in 1 2 3; do
 		ask "execute $1 attention 0 $ready 0 5000"
 		hear '^done attention answered' 5

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Being fenced in the kernel plane: I/O fails at once and never hangs, no path brings a key back, a
-# restart changes nothing. Numbers are those of the reference's scenarios.
+# Tests a fenced node in the kernel data plane: I/O fails immediately and never hangs, no path registers the
+# key again, and a restart changes nothing. Numbers in check names identify the reference scenarios.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -22,7 +22,7 @@ check "it writes" write
 fails_at_once() { # NAME
 	fatal_on_success refused "$1" "error|denied|not permitted|exchange" 1 write
 }
-# Each registration counts PRGENERATION up; those of the other node do not matter here.
+# Each registration increments PRGENERATION. Subtract those of the other node.
 changes() { echo $(($(generation) - $(registrations b))); }
 
 # ---- fenced ----
@@ -57,7 +57,7 @@ equals "43: no key" "$(registrations a) $(changes)" "0 $before"
 exits "43: unfenced" 0 pr unfence "$map"
 check "43: it writes" wait_until 30 write
 
-# ---- fenced while away ----
+# ---- fenced while pathd is not running ----
 
 kill_pathd
 exits "33: fenced while nobody runs" 0 on b pr fence 1 "$map"

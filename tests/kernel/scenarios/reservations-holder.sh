@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The reservation of a unit of LIO and who holds it, also when the holder's path is away; and another
-# key for a node. Numbers are those of the reference's scenarios.
+# Tests reserving and releasing a LIO LUN, also while the holder's path is down, and changing a node's key.
+# Numbers in check names identify the reference scenarios.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -17,7 +17,7 @@ start_node b 2 'reserve = no'
 on b attach
 check "both nodes are in" wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
-# ---- held by all ----
+# ---- all registrants hold the reservation ----
 
 exits "17: reserved already" 0 pr reserve "$map"
 exits "19: all nodes hold it: not without --force" 1 pr release "$map"
@@ -30,7 +30,7 @@ check "19: the other node only sees it" on b wait_until 30 is_state joined
 fault refuse off 1
 check "both paths" wait_until 60 has_active "$map" 2
 
-# ---- held by one ----
+# ---- a single holder ----
 
 exits "a path of a holds it" 0 pr reserve --type write-exclusive-registrants "$map"
 exits "18: the other node is told who has it" 0 on b pr reserve --type write-exclusive-registrants "$map"
@@ -49,7 +49,7 @@ check "20: I/O completes without the holder's path" io_completes
 fault refuse off "$holder"
 check "20: both paths are registered" wait_until 60 has_registered 2
 
-# ---- another key ----
+# ---- key change ----
 
 set_id() { # N
 	sed -i "s/^node-id = .*/node-id = $1/" "$work/pathd.conf"

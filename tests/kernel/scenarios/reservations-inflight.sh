@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A fence while the victim's writes are in the unit: when it has returned, none of them lands any
-# more. The unit is a disk that can be stopped.
+# Fences a node while the target is executing its writes. None of them may reach the medium after the fence
+# has completed. The LUN is backed by a device that can be suspended.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Reservations where something is in the way: others' keys, a SCSI-2 reservation, a unit that has
-# none, or only half of what it says. Beside the nodes there is a disk of LIO's local fabric: another
-# initiator, whose commands are written by hand. Numbers are those of the reference's scenarios.
+# Tests obstacles to reservations: foreign keys, a SCSI-2 reservation, and a LUN with missing or partial
+# reservation support. A tcm_loop disk acts as another initiator, to which the test sends commands directly.
+# Numbers in check names identify the reference scenarios.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -22,14 +22,14 @@ ln -s "$lio/core/fileio_0/one" "$local_tpg/lun/lun_0/one"
 check "another initiator has the unit" wait_until 60 test -b /dev/sda
 settle
 other=/dev/sg0
-other_key() { # KEY: 0: none
+other_key() { # KEY: 0 unregisters
 	sg_persist --out --register-ignore --param-sark="$1" $other
 }
 forget_attentions() { sg_turs --number=3 $other; }
 reserve_6() { sg_raw $other 16 00 00 00 00 00; }
 release_6() { sg_raw $other 17 00 00 00 00 00; }
 
-# ---- whose unit it is ----
+# ---- ownership of the LUN ----
 
 check "51: a key of another cluster" other_key 1122334455660001
 before=$(generation)
@@ -41,7 +41,7 @@ check "51: foreign" wait_until 60 is_state foreign
 exits "51: joined by nobody" 6 pr join "$map"
 equals "51: no key" "$(registrations a) $(generation)" "0 $before"
 equals "51: no path carries I/O" "$(active_paths "$map")" 0
-check "51: it goes" wait_until 20 other_key 0 # not the first time when an attention is in the way
+check "51: it goes" wait_until 20 other_key 0 # a unit attention can fail the first attempt
 nap 12
 check "51: still foreign when it is gone" is_state foreign
 exits "51: joined when somebody says so" 0 pr join "$map"
@@ -53,7 +53,7 @@ check "53: a second node with the same id" on c wait_until 60 is_state twin
 equals "53: no key of its" "$(registrations c) $(generation)" "0 $before"
 end_node c
 
-# ---- what happens to the unit ----
+# ---- events on the LUN ----
 
 listed=$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")
 check "traffic" start_traffic 60

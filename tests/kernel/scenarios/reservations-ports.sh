@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Reservations and the ports of a target: two sessions to one portal group, and a port in standby. And
-# units without reservations, or with one that hides their size. Numbers are those of the reference's
+# Tests reservations with two sessions to one portal group, a port in standby, a LUN without reservation
+# support, and a reservation that blocks READ CAPACITY. Numbers in check names identify the reference
 # scenarios.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -24,7 +24,7 @@ lio_target "$iqn-wide" 2 wide
 lio_target "$iqn-one" 1 one
 lio_portal 1 10.0.2.2
 start_a 'aptpl = yes'
-log_in_to() { # TARGET: $map is the new map
+log_in_to() { # TARGET: sets $map to the new map
 	local before
 	before=$(maps)
 	iqn=$1 attach
@@ -71,7 +71,7 @@ check "59: it says so" wait_until 60 is_state unsupported
 check "59: it writes" wait_until 30 write
 exits "59: nobody is fenced there" 7 pr fence 2 "$map"
 
-# ---- others have it to themselves ----
+# ---- another node has an exclusive access reservation ----
 
 start_node c 3 'type = exclusive-access-registrants'
 iqn=$iqn-wide on c attach

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Two nodes and one unit, for as long as one likes: a writes, while paths are cut, its pathd is killed
-# and its key changes; then b fences it, and no write of a reaches the medium any more until it is let
-# in again. Arguments: [SECONDS [SEED]]. For half an hour:
+# Soak test with two nodes and one LUN. Node a writes while its paths fail, its pathd is killed and its key
+# changes. Then b fences a, and no write of a may reach the medium until a is unfenced.
+# Usage: reservations-soak.sh [SECONDS [SEED]]. To run it for half an hour:
 #   tests/kernel/boot --limit 2400 tests/kernel/scenarios/reservations-soak.sh 1800
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -24,10 +24,10 @@ start_node b 2
 on b attach
 check "both are in" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
-# ---- what can happen ----
+# ---- disruptions ----
 
 id=1
-cut() { # KIND: one of two paths, for a while
+cut() { # KIND: briefly fails one of the two paths
 	local path=$((1 + RANDOM % 2))
 	fault "$1" on $path
 	nap $((RANDOM % 3)).$((RANDOM % 10))
@@ -40,7 +40,7 @@ restart() {
 	start_pathd
 }
 knows() { [ "$(state)" != unknown ]; }
-change_key() { # the node has another id from now on; one that is fenced gets the key when it is let in
+change_key() { # changes the node ID; a fenced node registers the new key when it is unfenced
 	id=$((4 - id)) # 1 or 3
 	restart
 	wait_until 60 knows
@@ -70,7 +70,7 @@ round() {
 	wait_until 60 writes || fail "a writes" "$(tail -1 "$work/writer.log") $(state)"
 	happen
 	happen
-	# What nobody knows is not done: b asks again.
+	# A fence with an unknown outcome has not completed, so b retries.
 	wait_until 60 on b pr fence $id "$map" || fail "b fences a" "$(on b pr fence $id "$map" 2>&1)"
 	fenced=$(read_medium) || fail "the medium" "$fenced"
 	wait $writer
@@ -85,7 +85,7 @@ round() {
 }
 end=$((SECONDS + seconds))
 for ((round = 0; SECONDS < end || round < 3; round++)); do
-	round # or it ends here
+	round # exits the script on failure
 done
 ok "73: no write of a fenced node on the medium"
 echo "$round rounds in $seconds s" >&2

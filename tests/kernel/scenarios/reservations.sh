@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Two nodes on one unit of LIO: a path has the key before it carries I/O, whatever happened to it;
-# and a restart changes nothing. Numbers are those of the reference's scenarios.
+# Tests two nodes on one LIO LUN. A path must be registered before it handles I/O, after any kind of
+# failure, and a restart changes nothing. Numbers in check names identify the reference scenarios.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The main job under pathd.service as it is installed, with the rights that it leaves: in the kernel plane,
-# as a user without any in the engine plane, and back. Then services that wait for their volume.
-# Runs three times: here; as the guest's first process, which makes a small systemd machine of it; and there
-# as a service.
+# Runs pathd under the installed pathd.service, with its restricted privileges: in the kernel data plane, as
+# an unprivileged user in the engine data plane, and in the kernel data plane again. Then tests services
+# that wait for their volume.
+# The script runs three times: on the host; as the guest's process 1, to set up a minimal systemd system;
+# and as a service in that system.
 here=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 # shellcheck source=/dev/null
 [ "${1:-}" != run ] || . /out/start
@@ -107,7 +108,7 @@ engine_plane() {
 	check "it ends" systemctl stop pathd
 }
 
-# What pathd(8) has below "systemctl edit UNIT".
+# Installs the drop-in that pathd(8) shows below "systemctl edit UNIT".
 drop_in() { # UNIT-OF-THE-MANUAL UNIT [SED-SCRIPT]
 	mkdir -p "/etc/systemd/system/$2.d"
 	tr -d '\\' <"$PATHD_SOURCE/docs/man/pathd.8" | sed -n "/^# systemctl edit $1\$/,/^\.fi/p" |

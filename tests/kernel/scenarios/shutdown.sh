@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A machine under systemd is switched off while its file systems on maps have what was written in memory
-# only: one is mounted by hand, one is on LVM, one on a mirror of two targets, of which one is lost, and one
-# has lost its target and waits for it without end.
-# Runs three times: here, where the disks are looked at afterwards; as the guest's first process, which
-# makes a small systemd machine of it; and there as a service.
+# Powers off a systemd guest while file systems on maps have unflushed data. One is mounted manually, one is
+# on LVM, one is on a mirror of two targets of which one has failed, and one has lost its target and queues
+# indefinitely.
+# The script runs three times: on the host, which checks the disks afterwards; as the guest's process 1, to
+# set up a minimal systemd system; and as a service in that system.
 here=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 # shellcheck source=/dev/null
 [ "${1:-}" != run ] || . /out/start
 
-# ---- here ----
+# ---- on the host ----
 
-lvm_start=1048576 # where the first volume begins; before it is what LVM knows
+lvm_start=1048576 # offset of the first logical volume, after the LVM metadata
 
 look_after() {
 	local console=$work/logs/kernel-shutdown/console began ended
@@ -30,14 +30,14 @@ look_after() {
 	at_most "off soon, though a target is gone (s)" $((${ended:-9999} - began)) 60
 }
 if [ "${PATHD_GUEST:-}" != yes ]; then
-	# In memory: a target whose disk is slow drops connections.
+	# Use tmpfs, because a target with a slow disk drops connections.
 	work=$(mktemp -d /dev/shm/pathd-shutdown.XXXXXX) || exit 1
 	trap 'rm -rf "$work"' EXIT
 	# shellcheck source=tests/lib/checks.sh
 	. "$here/../../lib/checks.sh"
 	needs debugfs mdadm
 	head -c 2M /dev/urandom >"$work/data"
-	# Made here, where it is quick.
+	# Create the file systems on the host, which is faster.
 	truncate -s 16M "$work"/{plain,volume,mirror,lost,lost-half}.img
 	check "file systems" eval 'mkfs.ext4 -q "$work/plain.img" && mkfs.ext4 -q "$work/lost.img" &&
 		mkfs.ext4 -q "$work/mirror.img" 12m && cp "$work"/{mirror,lost-half}.img &&
@@ -52,7 +52,7 @@ if [ "${PATHD_GUEST:-}" != yes ]; then
 	exit $status
 fi
 
-# ---- as the first process ----
+# ---- as process 1 ----
 
 if [ "$1" = init ]; then
 	# shellcheck source=tests/kernel/systemd.sh
@@ -79,7 +79,7 @@ disk() { # NAME SERIAL
 	lio_disk "$1" 16
 	echo "$2" >"$lio/core/fileio_0/$1/wwn/vpd_unit_serial"
 }
-find_device() { # SERIAL: its map, into $device
+find_device() { # SERIAL: sets $device to its map
 	device=$(compgen -G "/dev/disk/by-id/dm-uuid-mpath-?6001405$1*") && [ -b "$device" ]
 }
 mount_at() { # WHERE DEVICE [OPTION…]
@@ -101,11 +101,11 @@ prepare() {
 	check "log in" ctl login "$iqn" || return
 	check "log in to what will be lost" ctl login "$iqn-lost" --portal 10.0.2.2 || return
 	check "mounted by hand" eval 'wait_until 30 find_device aaaa0001 && mount_at plain "$device"' || return
-	# The volume is made around the file system that is there.
+	# Create the logical volume around the existing file system.
 	check "mounted on LVM" eval 'wait_until 30 find_device bbbb0002 &&
 		vgcreate -qq --config devices/data_alignment_detection=0 --dataalignment 1m group "$device" &&
 		lvcreate -qq -Wn -Zn -n volume -l 100%FREE group && mount_at volume /dev/group/volume' || return
-	# What the mirror keeps of itself is behind the file system.
+	# Metadata version 1.0 puts the RAID superblock after the file system.
 	check "mounted on a mirror" eval 'wait_until 30 find_device dddd0004 && half=$device &&
 		wait_until 30 find_device eeee0005 && mdadm --create /dev/md0 --run --level=1 --metadata=1.0 \
 		--bitmap=none --assume-clean --raid-devices=2 "$half" "$device" && mount_at mirror /dev/md0' || return

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# LIO says nothing on a connection while the disk has a write that came over it. One that takes longer
-# than path-timeout must be done in the end all the same.
+# LIO does not respond on a connection while its backing disk executes a write from that connection. A write
+# that takes longer than path-timeout must still complete.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2

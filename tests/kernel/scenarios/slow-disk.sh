@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Stamped writes on a map over a target whose disk takes its time over some of them: paths are cut in
-# every way or logged out, and the daemon is killed, also while lost writes wait. No block may go back to an
-# older stamp. What happens is drawn anew in each run. For an hour, over LIO or tgt:
+# Issues stamped writes to a map whose target delays some of them. Meanwhile paths fail in every way or are
+# logged out, and the daemon is killed, also during a write drain. No block may revert to an older stamp.
+# The events are random. To run it for an hour, on LIO or tgt:
 #   tests/kernel/boot --mem 1024 --limit 5000 tests/kernel/scenarios/slow-disk.sh 600 200 tgt [SEED]
 . "$(dirname "$0")/../lib.sh" "$@"
 needs qemu-nbd
@@ -18,7 +18,7 @@ serve_tgt() {
 		tgt --op update --mode target --tid 1 --name DataDigest --value CRC32C,None &&
 		tgt_lun 1 1 /tmp/disk.img one && tgt_open 1
 }
-# What comes through the first group lies in a queue for a while, where the second overtakes it.
+# Writes through the first portal group are delayed, so that writes through the second can overtake them.
 serve_lio() {
 	local disk k unit
 	start_lio
@@ -57,12 +57,12 @@ check "queue" ctl map set "$map" --no-path queue
 
 # ---- stamped writes ----
 
-# What runs in the engine plane's scenario speaks NBD.
+# stamps.py is shared with the engine scenario and needs NBD, so export the map with qemu-nbd.
 begin_stamps() {
 	local seed=$RANDOM # a background command would draw it in a reseeded subshell
 	qemu-nbd --format raw --cache none --socket "$work/nbd.sock" "/dev/mapper/$map" 2>>"$work/nbd.log" &
 	nbd_pid=$!
-	: >"$work/stamps.out" # not what the last one said
+	: >"$work/stamps.out" # discard the output of the previous run
 	"$PATHD_SOURCE/tests/scenarios/stamps.py" "$work/nbd.sock" 32 "$seed" \
 		>"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
@@ -72,7 +72,7 @@ end_stamps() { # NAME
 	kill -TERM "$stamps_pid"
 	wait "$stamps_pid"
 	kill "$nbd_pid" 2>/dev/null
-	wait "$nbd_pid" # it takes its socket away, which has the name of the next one's
+	wait "$nbd_pid" # on exit it removes the socket, whose name the next qemu-nbd reuses
 	echo "# $(tail -1 "$work/stamps.out")"
 	if grep -qE '^writes [1-9].* old 0 .*errors 0 ' "$work/stamps.out"; then
 		ok "$1: no old copy"
@@ -82,7 +82,7 @@ end_stamps() { # NAME
 	fi
 }
 
-# ---- cuts ----
+# ---- path failures ----
 
 log() { echo "$(epoch_ms) $*" >>"$work/cuts.log"; }
 nap_up_to() { # MS
@@ -100,7 +100,8 @@ end_by_target() {
 	mapfile -t ids < <(tgt --op show --mode conn --tid 1 | awk '/^Session/ { print $2 }')
 	tgt --op delete --mode conn --tid 1 --sid "${ids[RANDOM % ${#ids[@]}]}" --cid 0
 }
-# One, two or all paths. None of it lasts as long as reinstate-timeout: after that old copies may land.
+# Fails one, two or all paths for less than reinstate-timeout. After that timeout, stale writes may
+# overwrite newer data.
 cut() {
 	local kinds=(reset refuse black black-to black-from carrier cable drop end)
 	local kind=${kinds[RANDOM % ${#kinds[@]}]} which=$((1 + RANDOM % 7)) k paths=()
@@ -124,7 +125,7 @@ cut() {
 		fault "$kind" off "$k"
 	done
 } >>"$work/cuts.log" 2>&1
-# tgtd crashes now and then when connections end.
+# tgtd sometimes crashes when connections close.
 crashes=0
 are_up() { # MIN
 	if [ "$target" = tgt ] && ! kill -0 "$tgtd_pid"; then
@@ -141,7 +142,7 @@ came_back() { # NAME [MIN]
 
 begin_stamps
 for ((cut = 1; cut <= cuts; cut++)); do
-	came_back "before cut $cut" $((RANDOM % 3 + 1)) || break # or while others are mended
+	came_back "before cut $cut" $((RANDOM % 3 + 1)) || break # other paths may still be recovering
 	nap_up_to 400
 	cut
 done
@@ -165,7 +166,7 @@ done
 came_back "after all kills" || exit
 end_stamps "$kills kills"
 
-# ---- logouts of one path, with writes that are slow on it ----
+# ---- logouts of a path that has delayed writes ----
 
 begin_stamps
 for ((leave = 1; leave <= cuts; leave += 2)); do
@@ -179,7 +180,7 @@ done
 came_back "after all logouts" || exit
 end_stamps "logouts"
 
-# While lost writes wait long each path carries one command at a time.
+# During a long write drain, each path has a queue depth of 1.
 at_their_depth() { ! grep -qx 1 /sys/block/sd*/device/queue_depth; }
 check "all disks take many commands again" wait_until 10 at_their_depth
 drain_timeouts >>"$work/drain-timeouts"

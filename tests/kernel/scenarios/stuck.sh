@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A target that answers pings and lets no command in any more: what waits for it goes another way, and it is
-# logged in to anew.
+# Tests a target that responds to pings but keeps its command window closed. Waiting commands must move to
+# another path, and pathd must log in again.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -28,7 +28,7 @@ check "a read" read_block
 first=$(in_use)
 check "the window of one path closes" scripted portal "$first" window 0
 begun=$(uptime_ms)
-# What was allowed before is not taken back: the first ones may still go there.
+# The window cannot shrink, so the first reads may still use this path.
 for read in 1 2 3 4 5 6 7 8 9 10; do
 	check "read $read" read_block
 done

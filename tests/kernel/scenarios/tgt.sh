@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Another target: tgtd, with one session for each of its addresses, killed and started again. It lets
-# a lost session in anew while writes of before are on their way to the disk: they must not land on
-# newer data.
+# Tests tgtd, with one session to each of its addresses, including a kill and restart. tgtd accepts a new
+# login for a failed session while earlier writes are still in flight to its disk. Those writes must not
+# overwrite newer data.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -32,7 +32,7 @@ check "started again" serve
 check "both paths come back" wait_until 20 has_active "$map" 2
 stop_traffic "no I/O error"
 
-# ---- old copies of writes ----
+# ---- stale writes ----
 
 head -c 4096 <(printf 'slow 2500;'; yes old) >"$work/old"
 head -c 4096 <(yes new) >"$work/new"
@@ -44,7 +44,7 @@ writes_inflight() { # N
 }
 device=$(basename "$(readlink -e "/dev/mapper/$map")")
 block=1000
-# Each of six blocks is written twice; the target has the first copies still when a path goes.
+# Writes each of six blocks twice, and fails a path while the target still holds the first writes.
 overtake() { # NAME COMMAND…
 	local name=$1 k writers=() stale=0 severity=intact
 	shift

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The udev rules: a disk that is marked is a path, and nobody else's; a map is looked at when its
-# content can have changed, and by nobody when it has no path. With LVM and a file system, and beside both
-# versions of device-mapper's own rules that are in use.
+# Tests the udev rules. A claimed disk is marked as a path and hidden from other programs. A map is probed
+# if its content may have changed, but never while it has no usable path. Uses LVM, a file system, and both
+# current versions of the device-mapper udev rules.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 property() { # DEVICE NAME
 	udevadm info --query=property --property="$2" --value "/dev/$1"
 }
-ready() { # DEVICE: 0 or 1; systemd of Debian 13 does not write that it is
+ready() { # DEVICE: prints 0 or 1; Debian 13's systemd omits SYSTEMD_READY=1
 	local ready
 	ready=$(property "$1" SYSTEMD_READY)
 	echo "${ready:-1}"
@@ -46,8 +46,9 @@ trigger sdb
 
 # ---- a map ----
 
-# Version 2 is this machine's (Debian 12); 3 is that of Debian 13, Fedora, Arch and RHEL 10. What it changed
-# for the rules of others: one name is gone, two begin with a dot, one flag is not remembered.
+# Converts the host's version 2 rules (Debian 12) to version 3 (Debian 13, Fedora, Arch, RHEL 10). Three
+# changes affect other rules: one variable is removed, two begin with a dot, and one flag is not restored
+# from the udev database.
 version_3() {
 	local name
 	for name in 55-dm 60-persistent-storage-dm; do
@@ -73,7 +74,7 @@ map_lives() { # VERSION
 	equals "$1: systemd has it" "$(ready "$map")" 1
 	check "$1: its name by content is the map's" test "$(readlink -f /dev/disk/by-uuid/*)" = "/dev/$map"
 	mkdir -p "$work/mnt"
-	# Else the file system reads on for a while, with pauses.
+	# Without these options, ext4 keeps reading intermittently in the background.
 	check "$1: mounted" mount -o noinit_itable,no_prefetch_block_bitmaps /dev/mapper/one "$work/mnt"
 	settle
 	before=$(reads)
@@ -96,7 +97,8 @@ map_lives() { # VERSION
 	dmsetup message one 0 reinstate_path 8:16
 	settle
 	equals "$1: another path: nobody reads" "$(reads)" "$before"
-	# Nobody else runs between the two; the kernel tells of both afterwards, of the last one first.
+	# Real-time priority keeps other processes from running between the two messages. The kernel then
+	# sends both uevents, in reverse order.
 	chrt --fifo 50 sh -c 'dmsetup message one 0 fail_path 8:0; dmsetup message one 0 fail_path 8:16'
 	check "$1: all paths failed at once: no event waits for one" settle 20
 	equals "$1: all paths failed at once: nobody may read" "$(property "$map" DM_NOSCAN)$(property "$map" DM_UDEV_DISABLE_OTHER_RULES_FLAG)" 11
@@ -112,7 +114,7 @@ settle
 version_2
 map_lives "version 2"
 
-# One entry of a partition table of the old kind: from sector 2048, 16384 sectors.
+# Writes an MBR with one partition of 16384 sectors at sector 2048.
 partition() { # DEVICE
 	printf '\0\0\0\0\x83\0\0\0\x00\x08\0\0\x00\x40\0\0' | dd of="$1" bs=1 seek=446 conv=notrunc &&
 		printf '\x55\xaa' | dd of="$1" bs=1 seek=510 conv=notrunc
@@ -156,7 +158,7 @@ for prefix in mpath pathd; do
 	settle
 done
 
-# ---- without a path from the start ----
+# ---- a map that is created without paths ----
 
 dmsetup create -u mpath-3600b empty --notable
 dmsetup load empty --table "0 131072 multipath 1 queue_if_no_path 0 0 0"

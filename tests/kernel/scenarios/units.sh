@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Units are attached and detached one by one, as programs do that give volumes to containers and virtual
-# machines: nothing is left of one, and nothing brings it back. units.sh [ROUNDS [harm|calm [SEED]]]: so many more,
-# three at a time; with harm the daemon is killed and paths are lost meanwhile, in the order that the seed gives.
+# Attaches and detaches single LUNs, as volume drivers for containers and virtual machines do. A detached
+# LUN must leave nothing behind and must not reappear.
+# Usage: units.sh [ROUNDS [harm|calm [SEED]]]
+# ROUNDS is the number of additional attach and detach cycles, three of which run concurrently. With "harm",
+# the daemon is killed and paths fail during these cycles, in an order that SEED determines.
 . "$(dirname "$0")/../lib.sh" "$@"
 rounds=${1:-50} manner=${2:-harm} seed=${3:-${PATHD_TEST_SEED:-1}}
 units=4
 
-disks_at() { # LUN: of our sessions
+disks_at() { # LUN: prints its disks on all sessions
 	local found=()
 	for disk in /sys/class/iscsi_session/session*/device/target*/*:"$1"/block/sd*; do
 		[ ! -e "$disk" ] || found+=("${disk##*/}")
@@ -16,7 +18,7 @@ disks_at() { # LUN: of our sessions
 }
 none_at() { [ -z "$(compgen -G "/sys/class/iscsi_session/session*/device/target*/*:$1")" ]; } # LUN: no SCSI device at all
 maps() { dmsetup ls | grep -c '('; }
-partition() { # DEVICE: one entry of a table of the old kind: from sector 2048, 16384 sectors
+partition() { # DEVICE: writes an MBR with one partition of 16384 sectors at sector 2048
 	printf '\0\0\0\0\x83\0\0\0\0\x08\0\0\0\x40\0\0' | dd of="$1" bs=1 seek=446 conv=notrunc &&
 		printf '\x55\xaa' | dd of="$1" bs=1 seek=510 conv=notrunc
 }
@@ -36,7 +38,7 @@ check "log in, for wanted units only" log_in 2 --scan wanted
 nap 1
 equals "no disk is there" "$(disks_of)" ""
 
-# ---- only looked at ----
+# ---- querying LUNs without attaching them ----
 
 session=$(ctl session list --names | head -1)
 no_disks() { [ -z "$(disks_of)" ]; }
@@ -48,7 +50,7 @@ ctl rescan "$iqn" >/dev/null
 check "no disk stays of that" wait_until 60 no_disks
 equals "and no map is made" "$(maps)" 0
 
-# ---- one ----
+# ---- a single LUN ----
 
 node=$(ctl unit attach "$iqn" 4 --paths 2 --within 20s) || not_ok "attach" "$(tail -1 "$work/pathd.log")"
 check "attach prints what is to be opened" test -b "$node"
@@ -69,7 +71,7 @@ check "a scan brings nothing back" ctl rescan "$iqn"
 nap 1
 equals "no disk is there" "$(disks_of)" ""
 
-# ---- not at once ----
+# ---- a LUN that appears later ----
 
 lacks_unit() { has_cause no-unit "LUN 9" ctl unit attach "$iqn" 9 --within 2s; }
 check "a LUN without a unit is called so" wait_until 20 lacks_unit
@@ -80,7 +82,7 @@ for k in 1 2; do lio_lun $k 9 v0; done
 check "and gets the unit when the storage shows it" wait $waiting
 check "detach" ctl unit detach "$iqn" 9
 
-# LIO does not address the flat space, as others do above 255.
+# Unlike other targets, LIO does not use flat space addressing for LUNs above 255.
 for k in 1 2; do lio_lun $k 300 v0; done
 node=$(ctl unit attach "$iqn" 300 --paths 2 --within 2m) || not_ok "attach above 255" "$(tail -1 "$work/pathd.log")"
 check "it has the only disks" wait_until 60 eval '[ "$(disks_of | wc -w)" = 2 ] && [ -n "$(disks_at 300)" ]'
@@ -92,7 +94,7 @@ check "a unit above 255 that is wanted comes with its sessions" wait_until 60 ha
 check "detach" ctl unit detach "$iqn" 300
 check "no disk is left" wait_until 60 no_disks
 
-# Of a device that has ended udev removes the entry in its database, and then the links: here it stops in between.
+# For a removed device, udev deletes the database entry and then the links. Simulate the state in between.
 node=$(ctl unit attach "$iqn" 4)
 settle
 entry=/run/udev/data/b$(dmsetup info -c --noheadings -o major,minor "${node##*/}")
@@ -104,7 +106,7 @@ udevadm control --start-exec-queue
 check "detach" ctl unit detach "$iqn" 4
 settle
 
-# Nor by the next daemon, which does not know when the map was made.
+# The same must hold for a restarted daemon, which does not know when the map was created.
 node=$(ctl unit attach "$iqn" 4)
 settle
 udevadm control --stop-exec-queue
@@ -123,7 +125,7 @@ equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
 check "detach" ctl unit detach "$iqn" 4
 settle
 
-# udev works off the events of a device that has ended, and stands still before the first one of this kind.
+# Lets udev process the queued events of a removed device, and blocks it at the first event with ACTION.
 hold_at() { # ACTION [DEVICE]
 	echo "KERNEL==\"${2:-dm-*}\", ACTION==\"$1\", PROGRAM=\"/usr/bin/flock $work/gate /bin/true\"" >/etc/udev/rules.d/01-gate.rules
 	exec {gate}>"$work/gate"
@@ -139,8 +141,8 @@ go_on() {
 	settle
 }
 
-# A map that lived for so short a time that udev meets it after the next one is made. From its events udev makes the
-# link of the next one, before it writes its database; and removes it again.
+# A map is so short-lived that udev processes its events after the next map is created. From those events
+# udev creates the next map's link before it writes its database, and then removes the link again.
 udevadm control --stop-exec-queue
 for step in first second; do
 	ctl unit attach "$iqn" 4 --within 2m >"$work/out" 2>&1 &
@@ -154,7 +156,8 @@ go_on
 equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
 settle
 
-# The event of a path brings the map's name along. By now that may be another device's, and the number another unit's.
+# A path event contains the map's name. When udev processes it, the name may belong to another device and
+# the device number to another LUN.
 own=dm-$(dmsetup info -c --noheadings -o minor "${node##*/}") # its partition has events and links, too
 udevadm control --stop-exec-queue
 dmsetup message "${node##*/}" 0 "fail_path $(dmsetup table "${node##*/}" | grep -o -m1 ' 8:[0-9]*' | head -n 1)"
@@ -176,7 +179,7 @@ for k in 1 2; do fault black off $k; done
 check "the sessions are back" wait_until 60 eval '[ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]'
 check "its disks are gone" wait_until 20 none_at 4
 
-# ---- as others do it ----
+# ---- scan and removal through sysfs ----
 
 for host in /sys/class/iscsi_host/host*; do
 	echo "0 0 3" >"/sys/class/scsi_host/${host##*/}/scan"
@@ -192,9 +195,9 @@ ctl rescan "$iqn" >/dev/null
 nap 1.5
 check "and stay away" none_at 3
 
-# ---- three at a time ----
+# ---- three LUNs concurrently ----
 
-# As programs do, until a daemon has answered: what it said is in $said.
+# Retries COMMAND until a daemon replies, as a volume driver would. Stores the output in $said.
 again() { # LUN COMMAND…
 	local out=$work/v$1.out status
 	shift
@@ -207,7 +210,7 @@ again() { # LUN COMMAND…
 		nap 0.5
 	done
 }
-volume() { # LUN ROUND: $step is where it failed
+volume() { # LUN ROUND: on failure, $step names the failed step
 	local node
 	step=attach && again "$1" ctl unit attach "$iqn" "$1" --within 2m && node=$said &&
 		step=mkfs && test -b "$node" && again "$1" mkfs.ext4 -q -F -E nodiscard -O ^has_journal -N 16 "$node" 256k &&
@@ -244,7 +247,7 @@ do_harm() {
 memory() { awk '/RssAnon/ { print $2 }' "/proc/$pathd_pid/status"; }
 nodes_open() { find "/proc/$pathd_pid/fd" -lname '/dev/s[dg]*' -o -lname '/dev/dm-*' | wc -l; }
 
-# Of udev's rules those stay that make links and partitions, or open the map.
+# Keep only the udev rules that create links or partitions, or that open the map.
 for rule in /lib/udev/rules.d/*.rules; do
 	[[ $rule =~ dm|kpartx|default|60-block ]] || echo "${rule##*/}"
 done | (cd /etc/udev/rules.d && xargs touch)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What stands on a map: partitions, LVM and a file system through a failover; another name while it
-# is mounted; removal while it is open. Nobody but pathd touches the paths.
+# Tests the users of a map: partitions, LVM and a file system during a failover, a rename while mounted, and
+# removal while open. Only pathd may access the paths.
 kernel_memory=640
 . "$(dirname "$0")/../lib.sh" "$@"
 
@@ -20,7 +20,7 @@ check "each with two paths" eval 'wait_until 10 has_active "$volume" 2 && wait_u
 
 # ---- LVM and ext4, through a failover ----
 
-# LVM takes what udev offers; duplicates would make it refuse.
+# LVM gets its devices from udev and would refuse duplicate physical volumes.
 quiet() { "$@" 2>"$work/lvm.err" && ! grep -E "WARNING|duplicate" "$work/lvm.err"; }
 check "pvcreate" quiet pvcreate "/dev/mapper/$volume"
 check "vgcreate" quiet vgcreate group "/dev/mapper/$volume"
@@ -67,7 +67,7 @@ fault refuse off 1
 check "failover: it comes back" wait_until 10 has_active "$volume" 2
 fault reset on 2
 
-# ---- another name, while it is mounted ----
+# ---- rename while mounted ----
 
 check "rename" ctl map rename "$volume" renamed
 check "rename: the new node" wait_until 5 test -b /dev/mapper/renamed
@@ -99,7 +99,7 @@ settle
 
 # ---- partitions ----
 
-# One entry of an MBR: Linux, 16 MiB behind the first.
+# An MBR with one Linux partition of 16 MiB at offset 1 MiB.
 check "a partition table" eval 'perl -e "print qq(\0) x 446, pack(q(C8VV), 0, 0, 0, 0, 0x83, 0, 0, 0, 2048, 32768), qq(\0) x 48, qq(\x55\xaa)" |
 	dd of="/dev/mapper/$other" bs=512 conv=fsync 2>/dev/null'
 partition=/dev/mapper/$other-part1

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The write drain outlasts an outage of all paths, in the kernel data plane. See tests/lib/write-drain.sh.
+# Checks that the write drain survives an outage of all paths in the kernel data plane. See
+# tests/lib/write-drain.sh.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$PATHD_SOURCE/tests/lib/write-drain.sh"
 
