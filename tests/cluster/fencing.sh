@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Nodes of a cluster, each with a kernel of its own, on three units of LIO: joining, writing in turn,
-# fencing under load and at the same moment, crashes, and who does not belong there.
+# Tests cluster nodes, each in a separate guest, on three LIO LUNs: joining, alternating writes, fencing
+# under load and concurrently, crashes, and a node of another cluster.
 . "$(dirname "$0")/lib.sh" "$@"
 # shellcheck source=tests/lib/stamps.sh
 . "$cluster_lib/../lib/stamps.sh"
 
 start_cluster
 
-# ---- writing in turn ----
+# ---- alternating writes ----
 
 for turn in "a 1 b" "b 2 a"; do
 	read -r writer area reader <<<"$turn"
@@ -26,7 +26,7 @@ medium=$(on b stamps read one 1)
 written=$(hear a)
 equals "all writes of a fail" $? 1
 at_most "at once, not when they time out (s)" $((SECONDS - began)) 25
-written=${written##*$'\n'} # after what each writer met
+written=${written##*$'\n'} # skip the error messages of the writers
 check "what was acknowledged is there, and at most one more of each writer" \
 	are_next "$written" "$medium" || report_wrong_stamps "$written" "$medium"
 sleep 2
@@ -38,7 +38,7 @@ exits "unfenced, it can" 0 a pr unfence --all
 check "a is in again" all_are a joined 2
 check "and writes" on a stamps write one 1 40
 
-# ---- who does not belong here ----
+# ---- a node of another cluster ----
 
 start_guest c 13 node
 check "c boots" hear c

@@ -1,24 +1,24 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What scenarios with several kernels share: guests of tests/kernel/boot on a network that only
-# they see. Usage of a scenario, which makes that network by itself:
+# Helpers for scenarios with several guests (tests/kernel/boot) on a private network. Sourcing this file
+# creates the network:
 #   . "$(dirname "$0")/lib.sh" "$@"
-#   start_guest NAME NUMBER ROLE [MIB]   its addresses are 10.0.1.NUMBER and 10.0.2.NUMBER; ROLE is a
-#                                        file beside this one that its kernel runs before all else
-#   on NAME COMMAND…                     and more: see tests/lib/orders.sh
-#   kill_guest NAME                      as if its power was lost; /share stays
-#   end_guests                           in order
-#   start_cluster                        target, a and b (see there), both joined on all three units
-#   exits NAME STATUS GUEST COMMAND…     a check of an exit status
-#   held_by NAME NODE:REGISTRATIONS…     a check of who has keys on each unit, as the target says
-#   all_are GUEST STATE PATHS            of each unit, within a while: so many paths may carry I/O
-# Network, processes and folders end with the scenario, however it ends.
+#   start_guest NAME NUMBER ROLE [MIB]   boots a guest with addresses 10.0.1.NUMBER and 10.0.2.NUMBER;
+#                                        ROLE is a script in this directory that the guest runs first
+#   on NAME COMMAND…                     runs COMMAND in the guest; see tests/lib/orders.sh for more
+#   kill_guest NAME                      simulates a power loss; /share is preserved
+#   end_guests                           shuts all guests down cleanly
+#   start_cluster                        starts the guests target, a and b; a and b join all three LUNs
+#   exits NAME STATUS GUEST COMMAND…     checks the exit status of COMMAND
+#   held_by NAME NODE:REGISTRATIONS…     checks the registrations that the target reports for each LUN
+#   all_are GUEST STATE PATHS            waits until each LUN is in STATE with PATHS enabled paths
+# The network, processes and directories are removed however the scenario exits.
 
 cluster_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 kernel_folder=$cluster_lib/../kernel
 if [ "${PATHD_CLUSTER:-}" != yes ]; then
 	# shellcheck source=tests/kernel/guard.sh
 	. "$kernel_folder/guard.sh"
-	# In there it could not be fetched.
+	# Download the kernel first, because the namespace has no external network.
 	linux=${PATHD_TEST_BUILD:-$cluster_lib/../../build-test}/linux${KERNEL_SUITE:+-$KERNEL_SUITE}
 	KERNEL=$("$kernel_folder/choose") || exit 2
 	export KERNEL
@@ -32,7 +32,7 @@ if [ "${PATHD_CLUSTER:-}" != yes ]; then
 	trap 'end_guard' EXIT
 	trap 'exit 143' INT TERM HUP
 	export PATHD_KERNEL_LOGS=${PATHD_KERNEL_LOGS:-${TMPDIR:-/tmp}/pathd-cluster-logs}
-	# With its first process a process namespace ends, and with its last one a network.
+	# The PID namespace ends with its first process, and the network namespace with its last.
 	PATHD_CLUSTER=yes TMPDIR=$folder setsid unshare --net --pid --fork --kill-child --mount-proc \
 		bash "$0" "$@" {guard_fd}>&- &
 	echo $! >&"$guard_fd"
@@ -83,10 +83,10 @@ kill_guest() { # NAME
 	kill -TERM "${guest_pid[$1]}"
 	wait "${guest_pid[$1]}"
 	forget_guest "$1"
-	# Busy until its last process has ended.
+	# The tap device is busy until the guest's last process has exited.
 	wait_until 20 ip tuntap del "${guest_tap[$1]}" mode tap
 }
-# With a failure behind us they keep their logs.
+# After a failed check the guests exit with status 1, which preserves their logs.
 end_guests() {
 	local name status=0
 	[ -z "${scenario_failed:-}" ] || status=1
@@ -132,7 +132,7 @@ exits() { # NAME STATUS GUEST COMMAND…
 }
 all_are() { # GUEST STATE PATHS
 	local found end=$((SECONDS + 60))
-	# jq takes a moment here, and much longer there.
+	# Run jq on the host, where it is much faster than in the guest.
 	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations[] |
 			"\(.state) \([.paths[] | select(.admitted)] | length)"] | join(", ")') &&
 		[ "$found" = "$2 $3, $2 $3, $2 $3" ]; do

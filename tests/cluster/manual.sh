@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# pathd-cluster(7), played: its files are written, its commands run where the prompt says, and what it
-# shows comes out of them.
+# Runs the examples of pathd-cluster(7): writes the files, runs each command on the node that its prompt
+# names, and compares the output with the man page.
 . "$(dirname "$0")/lib.sh" "$@"
 page=$cluster_lib/../../docs/man/pathd-cluster.7
 
-# The examples of a section as people see them, with an empty line after each; but for the addresses.
+# Prints the examples of a section as rendered, with this test's addresses and an empty line after each.
 examples_of() { # SECTION
 	sed -n "/^\.SH $1\$/,/^\.SH /p" "$page" | sed -n '/^\.nf$/,/^\.fi$/p' |
 		sed -E -e '/^\.nf$/d; s/^\.fi$//; s/\\-/-/g; s/\\e/\\/g' \
@@ -39,7 +39,7 @@ write_file() { # on all nodes
 		check "$file on $node" on "${guest_of[$node]}" eval "echo ${text@Q} >$file"
 	done
 }
-try() { # the last command of play
+try() { # runs the command that play read last
 	local node where=("$prompt")
 	[ "$prompt" != each ] || where=("${nodes[@]}")
 	count=$((count + 1))
@@ -51,8 +51,8 @@ try() { # the last command of play
 		check "$node# $command" answers "${guest_of[$node]}"
 	done
 }
-# As shown: these lines in their order, whatever stands between them, at any time of day. Who only looks may
-# be too early, and looks again.
+# Checks that the output contains the lines of the example in order, ignoring other lines and times of day.
+# Status queries are retried, because they may run too early.
 answers() { # GUEST
 	local output status end=$((SECONDS + 30))
 	output=$(hear "$1")
@@ -93,11 +93,11 @@ for name in "${nodes[@]}"; do
 done
 play "THREE NODES"
 
-# What it did last is on the target's disk; it is there again when the page comes to that.
+# The node's last action has reached the target's disk. It rejoins when the man page next uses it.
 kill_guest gamma
 start_guest gamma 13 reader
 boots[gamma]=yes
-come_back() { # NODE: pathd is enabled there
+come_back() { # NODE: finishes its reboot and starts pathd, as if the service were enabled
 	check "$1 boots again" hear "$1"
 	unset "boots[$1]"
 	on "$1" be "$1"

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Two nodes that fence each other at the same moment, again and again: one of them wins, and it wins
-# all units.
+# Two nodes repeatedly fence each other at the same time. Each round must have one winner on all LUNs.
 . "$(dirname "$0")/lib.sh" "$@"
 rounds=${PATHD_RACES:-40}
 RANDOM=${PATHD_TEST_SEED:-1}
@@ -12,10 +11,10 @@ head_start_ms=300
 start_cluster
 RANDOM=${PATHD_TEST_SEED:-1}
 
-# The loser's exit status is 3 or 4: fenced before it began, or meanwhile.
-race() { # sets $winner and $loser, or prints what is wrong
+# The loser exits with status 3 or 4, depending on whether it was fenced before or during its request.
+race() { # sets $winner and $loser, or prints an error
 	local pause=$((1000 + RANDOM % head_start_ms)) status_a status_b said_a said_b holders
-	# Who lost the last time has more to write to its disk before: it begins first.
+	# The previous loser starts first, because it has more state to write before it can fence.
 	ask "$loser" pr fence "${ids[$winner]}" --all
 	read -r -t "0.${pause:1}" -u "$nap_fd" _
 	ask "$winner" pr fence "${ids[$loser]}" --all
@@ -39,7 +38,8 @@ winner=a loser=b close=0
 for ((round = 0; round < rounds; round++)); do
 	race >"$work/race" || { not_ok "round $round: one winner, on all units" "$(tr '\n' ' ' <"$work/race")"; break; }
 	wins[$winner]=$((wins[$winner] + 1))
-	# Who has not noticed yet that it is fenced is told so by its first unfence, and stays out.
+	# Wait until the loser has detected the fence. Otherwise its first unfence only reports the fence
+	# and leaves the node fenced.
 	{ all_are $loser fenced 0 && on $loser pr unfence --all; } >"$work/race" ||
 		{ not_ok "round $round: $loser comes back" "$(tr '\n' ' ' <"$work/race") $(on $loser pr status)"; break; }
 done

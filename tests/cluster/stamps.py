@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Writes whose fate can be read from the medium. Each of 8 writers has 32 blocks of 4 KiB and fills
-one after the other with its number and a sequence number, one write at a time.
-  stamps.py write DEVICE AREA COUNT   so many by each writer; prints for each the last number that was
-                                      acknowledged; status 1 when all of them met an error
-  stamps.py read DEVICE AREA          prints for each writer the last number on the medium, or dies
-                                      of a block that is not what the writer left there"""
+"""Write stamped blocks, so that the medium shows which writes were executed.
+
+Each of 8 writers owns 32 blocks of 4 KiB. It fills them in turn with its number and a sequence
+number, one write at a time.
+  stamps.py write DEVICE AREA COUNT   issues COUNT writes per writer and prints each writer's last
+                                      acknowledged number; exits with 1 if all writers got an error
+  stamps.py read DEVICE AREA          prints each writer's last number on the medium; fails if a
+                                      block does not contain what its writer wrote
+"""
 
 import mmap
 import os
@@ -23,7 +26,7 @@ def place(area, writer, sequence=0):
 
 
 def last_of(fd, area, writer):
-    blocks = mmap.mmap(-1, BLOCKS * SIZE)  # aligned, as O_DIRECT wants it
+    blocks = mmap.mmap(-1, BLOCKS * SIZE)  # page-aligned for O_DIRECT
     os.preadv(fd, [blocks], place(area, writer))
     found = []
     for index in range(BLOCKS):
@@ -55,7 +58,7 @@ def write(fd, area, writer, count, acknowledged):
 def run_writers(device, area, count):
     fd = os.open(device, os.O_RDWR | os.O_DIRECT)
     acknowledged = mmap.mmap(-1, SIZE)  # shared with the children
-    for writer in range(WRITERS):  # before any writes: a late one may find that it may not even read
+    for writer in range(WRITERS):  # read before any writer starts: later, even reads may be denied
         struct.pack_into("<Q", acknowledged, writer * 8, last_of(fd, area, writer))
     children = []
     for writer in range(WRITERS):

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A cluster of Pacemaker with a file system on a shared unit: the node that has it loses its power, and
-# the other one mounts it after fence_pathd has fenced the first.
+# Tests a Pacemaker cluster with a file system on a shared LUN. The node that has mounted it loses power,
+# and the other node mounts it after fence_pathd has fenced the first.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 start_guest target 2 target
