@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Prints what a firmware leaves of an iSCSI boot, without the ACPI header, which qemu's -acpitable adds.
+"""Print an iSCSI Boot Firmware Table without the ACPI header, which qemu's -acpitable adds.
 
 usage: ibft.py INITIATOR TARGET USER SECRET MAC,ADDRESS,PORTAL,PORT...   (one or two)
 Source: iSCSI Boot Firmware Table 1.03, 1.4.
@@ -11,7 +11,7 @@ import sys
 
 ACPI_HEADER = 36
 CONTROL = 48
-BLOCK = 104  # room for each of the others
+BLOCK = 104  # space for each of the other structures
 VALID_AND_USED = 3
 
 initiator, target, user, secret, *ways = sys.argv[1:]
@@ -20,7 +20,7 @@ table = bytearray(places[-1] + BLOCK)
 
 
 def text(value):
-    """Its length and place."""
+    """Append a string to the table and return its packed length and offset."""
     place = len(table)
     table.extend(value.encode() + b"\0")
     return struct.pack("<HH", len(value), place)

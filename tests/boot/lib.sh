@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What tests of real boots share: a Debian with pathd's packages and the test kernel, whose disks tgtd has.
-# Its two interfaces lead to this side's loopback, as 10.0.1.2 and 10.0.2.2, in a network of the test's own.
+# Helpers for boot tests. The guest is a Debian system with pathd's packages and the test kernel, and tgtd
+# serves its disks. Its two interfaces reach the loopback interface of the test's private network namespace
+# as 10.0.1.2 and 10.0.2.2.
 #   . "$(dirname "$0")/lib.sh" RELEASE-BUILD
-#   install_debian PACKAGE…      in $root; with the packages that it is given, which make the initramfs
-#   leave_network                from here on there is only loopback; the script runs a second time for that
-#   make_initramfs               of $root as it is now
-#   make_root FILE               $root on the first partition of this disk, with $root_uuid
+#   install_debian PACKAGE…      installs Debian in $root, with the given packages for building the initramfs
+#   leave_network                runs the script again in a namespace that has only loopback
+#   make_initramfs               builds an initramfs from the current $root
+#   make_root FILE               copies $root to the first partition of this image, with UUID $root_uuid
 #   power_on PARAMETERS [QEMU-OPTION…]
-#   guest COMMAND…               as `on` of tests/lib/orders.sh
-#   goes_down COMMAND            reboot or poweroff: the machine ends in order
+#   guest COMMAND…               runs COMMAND in the guest, like `on` in tests/lib/orders.sh
+#   goes_down COMMAND            shuts the guest down cleanly; COMMAND is reboot or poweroff
 boot_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 source=$(cd "$boot_lib/../.." && pwd)
 # shellcheck source=tests/scenarios/lib.sh
@@ -39,7 +40,7 @@ boot_end() {
 }
 trap boot_end EXIT
 
-# ---- the machine's files ----
+# ---- the guest's files ----
 
 install_debian() { # PACKAGE…
 	[ -z "${PATHD_BOOT_DEBIAN:-}" ] || return 0
@@ -69,7 +70,7 @@ add_orders() {
 	UNIT
 	mkdir -p "$units"/{multi-user.target.wants,../system.conf.d,../journald.conf.d}
 	ln -s ../orders.service "$units/multi-user.target.wants/"
-	# The machine is slow; nobody logs in.
+	# The guest is slow, and needs no login services.
 	printf '%s\n' '[Manager]' DefaultDeviceTimeoutSec=500 DefaultTimeoutStartSec=500 >"$units/../system.conf.d/patience.conf"
 	printf '%s\n' '[Journal]' Storage=volatile ForwardToConsole=yes MaxLevelConsole=info >"$units/../journald.conf.d/console.conf"
 	for unit in getty.target serial-getty@.service timers.target {e2scrub_reap,systemd-logind,mdadm-shutdown}.service; do
@@ -80,12 +81,13 @@ add_orders() {
 }
 leave_network() {
 	if [ -n "${PATHD_BOOT_DEBIAN:-}" ]; then
-		# Ports and sockets that others have reserved are for processes that cannot be seen from here.
+		# Existing port and socket reservations belong to processes that this PID namespace cannot
+		# see.
 		targets_reservations=$work/reservations
 		ip link set lo up && mkdir -p /run/tgtd && mount -t tmpfs tgtd /run/tgtd || exit 1
 		return
 	fi
-	# With its first process a process namespace ends, and with its last one a network.
+	# The PID namespace ends with its first process, and the network namespace with its last.
 	PATHD_BOOT_DEBIAN=$root unshare --net --pid --fork --kill-child --mount-proc bash "${boot_arguments[@]}" &
 	targets_pids+=($!)
 	wait $!
@@ -98,7 +100,7 @@ make_initramfs() {
 		in_debian "$root" sh -c "mount -t devtmpfs dev /dev && mount -t sysfs -o ro sys /sys &&
 			dracut -f --no-hostonly --no-compress --no-early-microcode --nostrip /boot/initrd $release"
 	else
-		# Not all drivers there are, which the guest would take long to unpack.
+		# Include only the necessary drivers. The guest would take long to unpack all of them.
 		echo MODULES=list >"$root/etc/initramfs-tools/conf.d/few"
 		printf '%s\n' virtio_pci virtio_net ext4 "$@" >"$root/etc/initramfs-tools/modules"
 		in_debian "$root" env COMPRESSLEVEL=1 mkinitramfs -c zstd -o /boot/initrd "$release"
@@ -108,11 +110,11 @@ make_root() { # FILE
 	truncate -s 1200M "$1" && sfdisk -q "$1" <<<"$((root_offset / 512)),,L" &&
 		mkfs.ext4 -q -U $root_uuid -E offset=$root_offset,lazy_itable_init=0,nodiscard -d "$root" "$1" 1190m
 }
-is_clean() { # FILE[?offset=BYTES]: its file system was unmounted
+is_clean() { # FILE[?offset=BYTES]: true if the file system was cleanly unmounted
 	debugfs -R features "$1" 2>/dev/null | grep has_journal | grep -v needs_recovery
 }
 
-# ---- the machine ----
+# ---- the guest ----
 
 power_on() { # PARAMETERS [QEMU-OPTION…]
 	local in out k cards=()

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A Debian boots from a map, by the parameters of pathd-boot(7) and with one portal dead; gets more volumes; and
-# boots again, by its firmware. Usage: root.sh RELEASE-BUILD [dracut]
+# Boots Debian from a map, using the parameters of pathd-boot(7), with one portal down. Then adds more
+# volumes and boots again from the iBFT.
+# Usage: root.sh RELEASE-BUILD [dracut]
 set -u
 . "$(dirname "$0")/lib.sh" "$@"
 maker=${2:-initramfs-tools}
@@ -13,24 +14,24 @@ dracut) install_debian dracut dracut-network isc-dhcp-client lvm2 mdadm cryptset
 esac
 leave_network
 
-# ---- the storage ----
+# ---- the target ----
 
 start_tgtd 2 && start_proxy "${tgt_ports[@]}" || exit 1
 portals=("10.0.1.2:${proxy_ports[0]}" "10.0.2.2:${proxy_ports[1]}")
-# The example of the manual page, but for names and addresses.
+# Use the example from the man page, with this test's names and addresses.
 sed -n '/^# \/etc\/pathd\/boot/,/^\.fi/p' "$source/docs/man/pathd-boot.7" | sed -E -e '/^\.fi/d; s/\\-/-/g' \
 	-e "s/192\.0\.2\.10/${portals[0]}/; s/198\.51\.100\.10/${portals[1]}/" \
 	-e 's/192\.0\.2\./10.0.1./; s/198\.51\.100\./10.0.2./; s/eno1/eth0/; s/eno2/eth1/' >"$root/etc/pathd/boot"
 parameters="root=UUID=$root_uuid ro"
 if [ "$maker" = dracut ]; then
 	parameters+=" $(grep ^ip= "$root/etc/pathd/boot" | xargs) ip=10.0.3.21:::255.255.255.0::dead0:none"
-	# The portal that answers, as an installer names it.
+	# Specify the working portal the way an installer does.
 	sed -i '$d' "$root/etc/pathd/boot"
 	parameters+=" netroot=iscsi:${portals[1]/:/::}::$system rd.iscsi.username=host1 rd.iscsi.password=secretsecret1"
 fi
 check "an initramfs" make_initramfs || exit
 [ "$maker" = dracut ] || equals "which only root can read" "$(stat -c %a "$work/initrd")" 600
-# A node of a cluster, but for the disk that qemu plays, which can have no keys.
+# Configure a cluster node. Exclude the disk that qemu emulates, which does not support reservations.
 printf '%s\n' '[reservation]' 'use = yes' 'cluster-id = aabbccccbbaa' 'node-id = 1' '[device "QEMU/*"]' \
 	'reservation = no' >"$root/etc/pathd/conf.d/cluster.conf"
 echo "LABEL=var /var ext4 defaults 0 0" >>"$root/etc/fstab"
@@ -43,7 +44,7 @@ lun=0
 for name in lvm md1 md2 luks; do
 	tgt_lun 2 $((++lun)) "$work/$name.img" || exit 1
 done
-# As of Fibre Channel: one unit behind two adapters.
+# Emulate Fibre Channel: one LUN behind two HBAs.
 local_disk=()
 for k in 1 2; do
 	local_disk+=(-drive "if=none,id=local$k,format=raw,file=$work/local.img,file.locking=off" -device "virtio-scsi-pci,id=hba$k"
@@ -66,7 +67,7 @@ root_map=$(guest map_below /)
 check "the system's map queues without a limit" guest eval "pathctl map show $root_map --json | grep '\"no_path\": *\"queue\"'"
 check "and has no key" guest eval "pathctl pr status $root_map | grep 'the system itself is on it'"
 
-# Nothing that the daemon needs for the way back may be on the disk.
+# Drop the caches: path recovery must not need to read anything from the root disk.
 guest eval 'sync; echo 3 >/proc/sys/vm/drop_caches'
 proxy all down >/dev/null
 ask machine writes
@@ -76,7 +77,7 @@ check "all paths are lost and come back, with the secret of the boot" hear machi
 
 # ---- more volumes ----
 
-unit() { guest pathctl unit attach "$data" "$1"; } # LUN: its map
+unit() { guest pathctl unit attach "$data" "$1"; } # LUN: attaches it and prints its map
 log_in() { guest pathctl login "$@" --portal "${portals[0]}" --portal "${portals[1]}" --unlisted --persistent; }
 use() { # NAME DEVICE OPTIONS
 	guest eval "mkfs.ext4 -q $2 && mkdir /srv/$1 && mount $2 /srv/$1 && echo $1 >/srv/$1/name &&
@@ -102,7 +103,7 @@ check "it reboots" goes_down reboot || exit
 check "with its file systems unmounted" eval 'is_clean "$work/root.img?offset=$root_offset" && is_clean "$work/var.img"'
 equals "and nobody has waited for that before its time" "$(grep -aE 'pathd-shutdown: (.* )?/(var)?([ :,;]|$)' "$work/console.log")" ""
 
-# ---- by the firmware ----
+# ---- boot from the iBFT ----
 
 rm "$root/etc/pathd/boot"
 debugfs -R "dump /etc/pathd/known-maps $root/etc/pathd/known-maps" "$work/root.img?offset=$root_offset" 2>/dev/null
