@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The whole daemon, from an NBD client to the target: CPU time of the server process.
-# Source it after lib.sh. Needs $portals and $target_iqn of the running target.
+# Measures the CPU time of the server process for I/O from an NBD client through to the target. Source this
+# file after lib.sh. It needs $portals and $target_iqn of the running target.
 
 ctl() { "$bench_folder/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
 
-# pathd with one map of LUN $2 over the portals given: $pathd_pid, $map_socket
+# Starts pathd with one map over the given portals. Sets $pathd_pid and $map_socket.
 start_pathd() { # CONFIG-TEXT PORTAL…
 	mkdir -p "$work/run" "$work/state"
 	rm -f "$work/state/"*
@@ -66,7 +66,7 @@ daemon_null_cases() {
 	else
 		skip daemon-null-qemu-nbd "packages qemu-utils and qemu-block-extra"
 	fi
-	if start_nbdkit; then # for the record: nbdkit answers from memory, without a target behind it
+	if start_nbdkit; then # for reference only: nbdkit serves from memory, without a target
 		daemon_case daemon-null-read-4k-qd32-nbdkit - nbdkit_load --depth 32
 		end_spawned "$nbdkit_pid"
 	else

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The kernel plane's half of tests/bench/failover: pathd and its peers (PEER of tests/kernel) in the same
-# kernel with the same faults. Source it after kernel.sh.
+# The kernel data plane part of tests/bench/failover. Runs pathd and the initiators that it is compared with
+# (PEER in tests/kernel) on the same kernel with the same faults. Source this file after kernel.sh.
 #
-# For each fault the longest I/O, and the way back: from the healing of the fault, and from the login,
-# to the path that is active in device-mapper. "none" is what the machine itself does to I/O. Peers have no goals; their figures carry their names.
+# For each fault it reports the longest I/O and two recovery times, from the end of the fault and from the
+# login, until the path is active in device-mapper. The fault "none" shows the latency that the host itself
+# causes. The other initiators have no goals, and their figures include their names.
 
-# What fault() needs to be seen to its end by each; peers keep a fault until they have noticed it.
+# Prints how many seconds a fault must last for the initiator to detect and handle it.
 seconds_of() { # PEER FAULT
 	case $1-$2 in
 	*-reset | *-none) echo 0.5 ;;
@@ -37,13 +38,14 @@ figures_of() { # PEER FAULT TIMES GOAL-MEDIAN GOAL-LONGEST GOAL-BACK GOAL-LOGIN
 	esac
 	[ "$fault" = reset ] ||
 		figure "$name-back" "$(samples "$fault" back | stat_of max "$times")" ms "$6"
-	# A peer may be so slow to notice that the path never was out.
+	# Another initiator may detect the fault so late that the path never fails.
 	[ "$1" != pathd ] && ! samples "$fault" login | grep -qv '^-$' ||
 		figure "$name-back-after-login" "$(samples "$fault" login | stat_of max "$times")" ms "$7"
 	figure "$name-errors" "$(samples "$fault" errors | stat_of max "$times")" I/Os \
 		"$([ "$1" = pathd ] && echo 0 || echo -)"
 }
-# kernel_faults PEER TIMES "OPTION…" FAULT[=GOAL-MEDIAN,GOAL-LONGEST,BACK,LOGIN]…: one guest
+# Runs the faults in one guest.
+# Usage: kernel_faults PEER TIMES "OPTION…" FAULT[=GOAL-MEDIAN,GOAL-LONGEST,BACK,LOGIN]…
 kernel_faults() {
 	local peer=$1 times=$2 options=$3 item fault goals list=()
 	shift 3

@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the benchmarks of the kernel plane share: guests of tests/kernel/boot. Source it after lib.sh.
+# Helpers for kernel data plane benchmarks, which run in guests of tests/kernel/boot. Source this file after
+# lib.sh.
 
-kernel_begin() { # NAME: 1, and a line that says why, where this cannot be
+kernel_begin() { # NAME: prints the reason and returns 1 if guests cannot run
 	if ! command -v qemu-system-x86_64 >/dev/null; then
 		skip "$1" "package qemu-system-x86"
 		return 1
 	fi
 	mkdir -p "$bench_folder/kernel"
-	ln -sfn .. "$bench_folder/kernel/release" # as tests/run has it
+	ln -sfn .. "$bench_folder/kernel/release" # the same layout as in tests/run
 }
-# guest PEER SECONDS MIB SCENARIO ARGUMENT…: its lines in $work/guest.out; what is no line of it goes
-# to standard error.
+# guest PEER SECONDS MIB SCENARIO ARGUMENT…: runs the scenario in a guest. Its result lines go to
+# $work/guest.out, all other output to standard error.
 guest() {
 	local peer=$1 limit=$2 memory=$3 rested=''
 	shift 3
@@ -23,9 +24,9 @@ guest() {
 	grep -vE '^(ok|sample) ' "$work/guest.out" >&2
 	! grep -q '^not ok' "$work/guest.out"
 }
-# A guest charges a whole tick to whoever is awake when it ends, and so cannot tell what a daemon
-# costs that sleeps most of the time. Here is seen what the guest takes from this machine. At its line
-# "sample rest of=WHAT seconds=S" one "sample rested WHAT=MS" is added, if $watches_rests is "yes".
+# A guest charges a whole tick to the process that runs when the tick ends, so it cannot measure a daemon
+# that mostly sleeps. These functions measure the guest's CPU time on the host instead. If $watches_rests is
+# "yes", each line "sample rest of=WHAT seconds=S" from the guest adds a line "sample rested WHAT=MS".
 guest_cpu_ms() { # BOOT
 	sed 's/.*) //' "/proc/$(pgrep -P "$1" -x qemu-system-x86)/stat" | awk '{ print ($12 + $13) * 10 }'
 }
@@ -42,11 +43,12 @@ watch_rests() { # BOOT
 		rested+="sample rested $what=$(($(guest_cpu_ms "$1") - before))"$'\n'
 	done
 }
-# Values of KEY in the samples of NAME, one a line; a "-" is a sample without a value.
+# Prints the values of KEY in the samples of NAME, one per line. "-" is a sample without a value.
 samples() { # NAME KEY
 	sed -nE "s/^sample $1 (.* )?$2=([^ ]*).*/\2/p" "$work/guest.out"
 }
-# stat median|max|sum COUNT: of the values on standard input; nothing if there are not COUNT of them
+# stat_of median|max|sum COUNT: prints that statistic of the values on standard input, or nothing if there
+# are fewer than COUNT values.
 stat_of() {
 	sort -g | awk -v what="$1" -v count="$2" '
 		$1 != "-" { v[++n] = $1; sum += $1 }

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the benchmarks have in common. Source it: . "$(dirname "$0")/lib.sh"
-# Reads --build DIR, --rounds N, --seconds S, --only PATTERN, --help; builds; loads targets.sh.
-# Options of a command's own, with one value each: a function bench_option, and $bench_options, its help.
-# Each figure is a line: figure NAME VALUE UNIT goal GOAL ok|miss
+# Helpers for all benchmarks. Usage: . "$(dirname "$0")/lib.sh"
+# Parses --build DIR, --rounds N, --seconds S, --only PATTERN and --help, builds, and loads targets.sh. To
+# add options that take one value each, define the function bench_option and put their help text in
+# $bench_options.
+# Each result is printed as a line: figure NAME VALUE UNIT goal GOAL ok|miss
 set -u
 
 bench_source=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -70,7 +71,7 @@ bench_end() { [ $missed -eq 0 ]; }
 
 wanted() { [ -z "$only" ] || [[ $1 == $only ]]; }
 
-figure() { # NAME VALUE UNIT GOAL: at most GOAL is good; "-": no goal, but a value is needed
+figure() { # NAME VALUE UNIT GOAL: passes if VALUE is at most GOAL; "-" only requires a value
 	local verdict=ok
 	if [ -z "$2" ] || { [ "$4" != - ] && ! awk -v v="$2" -v g="$4" 'BEGIN { exit !(v <= g) }'; }; then
 		verdict=miss
@@ -85,13 +86,13 @@ median() { printf '%s\n' "$@" | sort -g | awk '{ v[NR] = $1 } END { print v[int(
 ratio() { awk -v a="$1" -v b="$2" 'BEGIN { if (a > 0 && b > 0) printf "%.3f", a / b }'; }
 difference() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.3f", a - b }'; }
 
-# The number behind a word of a load generator's line.
+# Prints the number that follows the word $1 in a load generator's output.
 field() { sed -nE "s/.*\b$1 ([0-9.]+).*/\1/p"; }
 cpu_of() { "$@" | field cpu_us_per_io; }
 
-# Interleaved rounds in both orders: compare FUNCTION-A FUNCTION-B; each prints CPU us per I/O.
-# Results: $value_a, $value_b (medians), $value_ratio and $value_difference (medians of the rounds').
-# One that failed leaves all three empty, which is a miss.
+# compare FUNCTION-A FUNCTION-B: runs both in interleaved rounds, in both orders. Each function prints CPU
+# microseconds per I/O. Sets $value_a, $value_b, $value_ratio and $value_difference to the medians over the
+# rounds. If a run fails, they stay empty, which is reported as a miss.
 compare() {
 	local as=() bs=() ratios=() differences=() a b
 	value_a='' value_b='' value_ratio='' value_difference=''

@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""For failover.sh: what the kernel says of paths and sessions, and what fio made of it.
+"""Record path and session states for failover.sh, and combine them with fio's results.
 
-  watch MAP   lines "MS path K A|F", "MS session K STATE" whenever one changes, every 10 ms
-  report      from faults.log, watch.log, lat_clat.*.log and fio.json here, a line for each fault:
+  watch MAP   polls every 10 ms and prints "MS path K A|F" or "MS session K STATE" for each change
+  report      reads faults.log, watch.log, lat_clat.*.log and fio.json in the current directory
+              and prints a line for each fault:
               sample FAULT longest=MS slow=N first=MS back=MS login=MS errors=N
-longest: of the I/Os that ended between this fault and the next; slow: how many took over 200 ms.
-After the fault was healed: first: an I/O ended; back: the (last) path was active in
-device-mapper; login: that, after its session was logged in. 0: they were so all the time; "-": not.
+
+  longest     the longest I/O that completed between this fault and the next
+  slow        the number of those I/Os that took more than 200 ms
+  first       time from the end of the fault to the first completed I/O
+  back        time from the end of the fault until the (last) path was active in device-mapper
+  login       time from the login of the session until the path was active
+A time of 0 means that the state never changed, "-" that it was not reached.
 """
 
 import fcntl
@@ -19,7 +24,7 @@ import time
 
 DM_HEADER = 312  # struct dm_ioctl
 DM_TABLE_STATUS = 0xC138FD0C
-SLOW_MS = 200  # the scripted target itself takes up to 90
+SLOW_MS = 200  # the scripted target alone takes up to 90 ms
 
 
 def now_ms():
@@ -27,7 +32,7 @@ def now_ms():
 
 
 def path_states(control, name):
-    """{"8:16": "A", ...} from the status line of a multipath map."""
+    """Return {"8:16": "A", ...} from the status line of a multipath map."""
     buffer = bytearray(4096)
     struct.pack_into("=3I2I", buffer, 0, 4, 0, 0, len(buffer), DM_HEADER)
     buffer[48:48 + len(name)] = name
@@ -47,7 +52,7 @@ def read(path):
 
 
 class Kept:
-    """A file of sysfs that is read again and again."""
+    """A sysfs file that is read repeatedly."""
 
     def __init__(self, path):
         self.file = os.open(path, os.O_RDONLY)
@@ -60,7 +65,7 @@ class Kept:
 
 
 def portals():
-    """Number of the path by the file of its session's state, and by device number of its disks."""
+    """Return the path numbers, indexed by session state file and by device number of the disks."""
     sessions, disks = {}, {}
     for folder in glob.glob("/sys/class/iscsi_session/session*"):
         number = folder.rsplit("session", 1)[1]
@@ -107,7 +112,10 @@ def faults():
 
 
 def last_change(events, fault, noun, state):
-    """When the last of the fault's paths came to that state and stayed; 0: never left; None: did not."""
+    """Return when the last faulted path reached the state and stayed there.
+
+    Return 0 if the paths never left the state, and None if they did not reach it.
+    """
     states, came = {}, 0
     for at, kind, path, now in events:
         if kind != noun or path not in fault["paths"] or at >= fault["until"]:
@@ -140,7 +148,7 @@ def report():
         took = [ms for at, ms in latencies if fault["harmed"] <= at < fault["until"]]
         after = [at for at, _ in latencies if at >= fault["healed"]]
         back = last_change(events, fault, "path", "A")
-        # A login that is over between two looks is not seen: then since the path failed.
+        # If the whole login fell between two polls, measure from the failure of the path.
         login = last_change(events, fault, "session", "LOGGED_IN") or failed_at(events, fault)
         values = {
             "longest": f"{max(took, default=0):.1f}",

@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# In the test kernel, for tests/bench/failover: faults on the paths of one map while fio reads and
-# writes. Arguments: [--warm SECONDS] [--path-timeout MS] [--scripted] FAULT:TIMES:SECONDS…
-# FAULT is a kind of fault(), or all-KIND for all paths at once, or none, or logout, the target's wish,
-# which only the scripted target can say; --scripted has that one instead of LIO. --warm: until peers
-# have come down to their slow checks. A line "sample FAULT KEY=VALUE…" for each fault, see failover.py.
+# Guest side of tests/bench/failover: injects faults on the paths of one map while fio reads and writes.
+# Prints a line "sample FAULT KEY=VALUE…" for each fault; see failover.py.
+# Usage: failover.sh [--warm SECONDS] [--path-timeout MS] [--scripted] FAULT:TIMES:SECONDS…
+#   FAULT        a KIND of fault(), all-KIND (on all paths together), none, or logout (the target
+#                requests a logout; needs --scripted)
+#   --scripted   use the scripted target instead of LIO
+#   --warm       time for the other initiators to reach their longest path check interval
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 paths=4 warm=3 target=lio path_timeout=1000
-# Reads and writes a second of each job: the processor that qemu plays rests half of the time.
-# Without that the longest I/O is the one that waited longest for the processor.
+# Reads and writes per second for each job. This rate leaves the emulated CPU idle half of the time. Without
+# a limit, the longest I/O would only measure the wait for the CPU.
 rate=10
 while [ $# -gt 0 ]; do
 	case $1 in
@@ -20,10 +22,10 @@ while [ $# -gt 0 ]; do
 	shift
 done
 
-# Defaults, but for the guard against paths that flap: so many faults in a row would make it hold one.
+# Use the defaults, but disable marginal path detection, which so many consecutive faults would trigger.
 printf '[session]\npath-timeout = %s\n[map]\nmarginal-failures = 0\n' "$path_timeout" >"$work/pathd.conf"
 
-# Each job has one I/O outstanding: fio with more waits for all before it looks at its rate again.
+# Each job has one outstanding I/O. With more, fio waits for all of them before it checks its rate again.
 start_fio() {
 	rm -f "$work"/lat_*.log "$work/fio.json"
 	(cd "$work" && exec fio --name=failover --filename="/dev/mapper/$map" --direct=1 --ioengine=psync \
@@ -59,12 +61,12 @@ harm() { # KIND on|off PATH…
 		esac
 	done
 }
-# Without a process of its own, which would take its time from the I/O just then.
+# Logs a timestamp without forking, which would delay the I/O that is being measured.
 mark() {
 	epoch_ms >/dev/null
 	echo "$epoch_ms $*" >>"$work/faults.log"
 }
-# A fault on the path of its turn, or on all.
+# Injects a fault on the path that TURN selects, or on all paths.
 one_fault() { # FAULT TURN SECONDS
 	local kind=${1#all-} k=$(($2 % paths + 1))
 	[ "$kind" = "$1" ] || k=$(seq -s ' ' "$paths")
@@ -82,7 +84,8 @@ one_fault() { # FAULT TURN SECONDS
 network $paths
 if [ $target = lio ]; then
 	lio_disk one 64
-	# One portal group, as of one controller: another portal can tell that old writes are over.
+	# Use one portal group, like a single controller, so that another portal can confirm the write
+	# drain.
 	lio_target "$iqn" 1 one
 	for k in $(seq 2 $paths); do
 		lio_portal 1 "10.0.$k.2"

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# In the test kernel, for tests/bench/policies: random reads over two paths, then with one of them 300 ms
-# slower: an I/O costs ten times more in this kernel. Prints lines "sample POLICY-qdDEPTH good=IOPS slow=IOPS".
-#   policies.sh SECONDS DEPTH…      of each measurement
+# Guest side of tests/bench/policies: random reads over two paths, first at equal speed and then with one
+# path 300 ms slower (I/O takes ten times as long in the guest). Prints lines "sample POLICY-qdDEPTH
+# good=IOPS slow=IOPS".
+# Usage: policies.sh SECONDS DEPTH…      SECONDS is the duration of each measurement
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 seconds=$1
 shift

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# In the test kernel, for tests/bench/reservations. Prints lines "sample NAME KEY=VALUE…".
-#   reservations.sh UNITS     of LIO, each with four paths; another node has reserved them all
+# Guest side of tests/bench/reservations. Prints lines "sample NAME KEY=VALUE…".
+# Usage: reservations.sh UNITS     the number of LIO LUNs; each has four paths and is reserved by another node
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 . "$kernel_lib/reservations.sh"
 units=$1 paths=$(($1 * 4))
 key=aabbccccbbaa0001 victim=aabbccccbbaa0002
 
-has_maps() { # ACTIVE-PATHS: of all maps together
+has_maps() { # ACTIVE-PATHS: the total over all maps
 	local state
 	state=$(dmsetup status --target multipath) || return
 	[ "$(grep -oE '[0-9]+:[0-9]+ A ' <<<"$state" | wc -l)" = "$1" ]
@@ -16,16 +16,16 @@ has_nodes() {
 	local nodes=(/dev/mapper/mpath*)
 	[ ${#nodes[@]} = "$units" ]
 }
-is_reserved() { # as LIO sees it, by node b
+is_reserved() { # LIO reports a reservation by node b
 	[ "$(grep -l "$victim" "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | wc -l)" = "$units" ]
 }
-all_registered() { # N: with our key
+all_registered() { # N: registrations with this node's key
 	[ "$(cat "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | grep -c "0x$key")" = "$1" ]
 }
 
-# ---- what pathd and its peers are told ----
+# ---- commands for pathd and the other initiators ----
 
-knows_all() { # pathd makes no device before somebody may use it
+knows_all() { # pathd creates no device until the node may use it
 	if [ "$PEER" = pathd ]; then
 		[ "$(ctl map list --json | jq "[.maps[] | select(.paths == 4)] | length")" = "$units" ]
 	else
@@ -48,7 +48,7 @@ start_ours() {
 	fi
 	log_in 4 >"$work/login.log" 2>&1
 }
-# One command for each map, all in one process.
+# Runs one command for each map, all in a single mpathpersist process.
 mpathpersist_all() { # OPTION…
 	local name
 	for name in $(dmsetup ls --target multipath | cut -f1); do
@@ -87,7 +87,7 @@ timed() { # NAME COMMAND
 network 4
 start_udev
 disks=()
-for k in $(seq -f %03g "$units"); do # LIO makes a unit's name of these digits
+for k in $(seq -f %03g "$units"); do # LIO derives the WWID from these digits
 	lio_disk "disk$k" 4
 	disks+=("disk$k")
 done
@@ -97,7 +97,7 @@ PEER=pathd on b log_in 1 --portal 10.0.1.2 >/dev/null
 check "another node has reserved all" wait_until 300 is_reserved || exit
 start_ours
 check "all maps" wait_until 600 knows_all || exit
-settle 600 # programs of udev for each disk
+settle 600 # udev runs programs for each disk
 
 timed register register
 check "registered on all paths" wait_until 60 all_registered $paths
@@ -106,7 +106,7 @@ check "udev has made all nodes" wait_until 300 has_nodes || exit
 unregister >"$work/unregister.log" 2>&1
 check "none is registered" wait_until 60 all_registered 0
 
-# ---- a path returns while all are registered ----
+# ---- a path recovers while all LUNs are registered ----
 
 fault refuse on 4
 nap 8

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""For scale.sh: waits for the kernel's state by ioctl and sysfs, without a process for each look.
+"""Wait for kernel state on behalf of scale.sh, polling by ioctl and sysfs without forking.
 
-  reloads                      prints "listening"; at SIGTERM the tables loaded after the first, per map
-  maps UNITS [PATHS]           prints "listening", and when all maps have their paths the epoch ms
-  sessions COUNT               the same when so many are logged in
-  offline PID UNITS [SOCKET]   the first host's disks go offline while all maps are read, and come
-                               back: sample offline ms=… status_ms=… back_ms=…
-  detach SOCKET TARGET UNITS   has pathd detach the LUNs from 0 on, many at a time; prints when that began
+  reloads                      prints "listening"; on SIGTERM, prints the table reloads per map
+  maps UNITS [PATHS]           prints "listening", then the epoch time in ms when all maps have their paths
+  sessions COUNT               the same, when COUNT sessions are logged in
+  offline PID UNITS [SOCKET]   sets the first host's disks offline while all maps are being read, then
+                               restores them: sample offline ms=… status_ms=… back_ms=…
+  detach SOCKET TARGET UNITS   makes pathd detach the LUNs from 0 on, concurrently; prints the start time
   process PID                  sample process cpu_ms=… memory_kib=…
-status_ms: the longest answer of pathd's SOCKET meanwhile; "-": not asked.
+status_ms is the longest response time of pathd's SOCKET during the test, or "-" without SOCKET.
 """
 
 import fcntl
@@ -29,7 +29,7 @@ DM_LIST_DEVICES = 0xC138FD02
 DM_TABLE_STATUS = 0xC138FD0C
 PATIENCE_S = 900
 CALLERS = 50
-PORTION = 16  # of what takes the processor from all others: then they get their turn
+PORTION = 16  # batch size for work that blocks other processes; they run between batches
 
 
 def now_ms():
@@ -73,7 +73,7 @@ class Dm:
             at += following
 
     def states(self, name):
-        """Letters of the map's paths, "AAFA"."""
+        """Return the state letters of the map's paths, such as "AAFA"."""
         buffer, start = self.call(DM_TABLE_STATUS, name)
         words = bytes(buffer[start + 40:buffer.index(0, start + 40)]).decode().split()
         return "".join(words[index + 1] for index, word in enumerate(words)
@@ -90,8 +90,10 @@ def wait_for(condition, pause=0.1):
 
 
 class Whole:
-    """Have all maps @wanted paths in state @letter? Looks at @portion of them in one call, and only
-    until one has not: that takes time from the daemon."""
+    """Check whether all maps have @wanted paths in state @letter.
+
+    To leave CPU time for the daemon, one call checks at most @portion maps and stops at the first mismatch.
+    """
 
     def __init__(self, dm, units, letter, wanted, portion=1 << 20):
         self.dm, self.units, self.letter, self.wanted = dm, units, letter, wanted
@@ -110,7 +112,7 @@ class Whole:
         return not self.left
 
 
-# ---- what is measured ----
+# ---- measurements ----
 
 def reloads():
     events = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, 15)  # the kernel's uevents
@@ -126,7 +128,7 @@ def reloads():
         except TimeoutError:
             continue
         values = dict(word.split("=", 1) for word in words if "=" in word)
-        # A resume after a load; path events carry a DM_ACTION, udev's own a SYNTH_UUID.
+        # Count only resumes after a table load. Path events have DM_ACTION, synthetic events SYNTH_UUID.
         if values.get("ACTION") == "change" and values.get("DEVNAME", "").startswith("dm-") and \
                 "DM_ACTION" not in values and "SYNTH_UUID" not in values:
             resumed[values["DEVNAME"]] = resumed.get(values["DEVNAME"], 0) + 1
@@ -134,7 +136,7 @@ def reloads():
 
 
 def first_in_line():
-    """It gets the CPU at once: what it waits for is the daemon alone."""
+    """Switch to real-time priority, so that this process waits only for the daemon."""
     os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(3))
 
 
@@ -150,7 +152,7 @@ def maps(units, paths=4):
 
 
 def detach(path, target, units):
-    """Each connection has its calls at once, and answers one after the other."""
+    """Send all calls of each connection at once; pathd replies to them in sequence."""
     print(round(now_ms()))
     shares = [range(first, int(units), CALLERS) for first in range(CALLERS)]
     clients = [socket.socket(socket.AF_UNIX) for _ in shares]
@@ -200,7 +202,7 @@ def ask(path, slowest, stop):
 
 
 def in_child(function, *arguments):
-    """In a process of its own."""
+    """Run the function in a child process. Return a function that stops it and returns its largest result."""
     reader, writer = os.pipe()
     child = os.fork()
     if child == 0:
@@ -224,7 +226,7 @@ def in_child(function, *arguments):
 
 
 def set_state(files, state):
-    """At once, as a host is lost. Returns when that began."""
+    """Set the state of all disks together, as when a SCSI host fails. Return the start time."""
     began = now_ms()
     for file in files:
         os.write(file, state)
@@ -261,7 +263,7 @@ def offline(pid, units, path=""):
 def sessions(count):
     folder, done = "/sys/class/iscsi_session/", set()
 
-    def are_logged_in():  # those that were are not asked again
+    def are_logged_in():  # skips sessions that were already seen logged in
         for name in set(os.listdir(folder)) - done:
             try:
                 with open(f"{folder}{name}/state") as file:

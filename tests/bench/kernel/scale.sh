@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# In the test kernel, for tests/bench/scale and detach. Prints lines "sample NAME KEY=VALUE…"; see scale.py.
-#   scale.sh paths N IDLE-SECONDS    N disks of scsi_debug: four hosts that show the same N / 4 units
-#   scale.sh sessions N              N / 4 targets of LIO with four portals and a unit each
-#   scale.sh detach N                a target of LIO with two portals and N units, which all go
+# Guest side of tests/bench/scale and tests/bench/detach. Prints lines "sample NAME KEY=VALUE…"; see
+# scale.py.
+#   scale.sh paths N IDLE-SECONDS    N scsi_debug disks: four hosts that present the same N / 4 LUNs
+#   scale.sh sessions N              N / 4 LIO targets, each with four portals and one LUN
+#   scale.sh detach N                one LIO target with two portals and N LUNs, which are all detached
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 scale_py=$PATHD_SOURCE/tests/bench/kernel/scale.py
-# What it starts is measured: no processes that ask whether it answers yet.
+# Runs COMMAND with wait_until disabled, because polling processes would disturb the measurement.
 without_waiting() { # COMMAND…
 	local waiting
 	waiting=$(declare -f wait_until)
@@ -14,14 +15,14 @@ without_waiting() { # COMMAND…
 	"$@"
 	eval "$waiting"
 }
-# What comes is looked for from before.
+# Starts scale.py in the background, before the events that it must observe.
 start_looking() { # WHAT [COUNT [PATHS]]
-	: >"$work/$1" # not what the last one said
+	: >"$work/$1" # discard the output of the previous run
 	python3 "$scale_py" "$@" >"$work/$1" &
 	looking_pid=$!
 	check "$1 are looked for" wait_until 60 grep -q listening "$work/$1"
 }
-looked_for() { # WHAT SINCE: sample WHAT ms=…; false: not all came
+looked_for() { # WHAT SINCE: prints "sample WHAT ms=…"; fails if not all appeared
 	local came
 	wait $looking_pid
 	came=$(tail -n 1 "$work/$1")
@@ -32,8 +33,8 @@ measure() { python3 "$scale_py" "$@"; }
 
 # ---- paths ----
 
-# What udev does to a disk is the same for all and is over before the measurement: nothing is run
-# for one, and its identity comes from sysfs.
+# Disables the udev rules that run programs for a disk; the WWID comes from sysfs instead. That work is the
+# same for all initiators and completes before the measurement.
 few_udev_rules() {
 	local rule
 	mkdir -p /etc/udev/rules.d
@@ -46,7 +47,7 @@ few_udev_rules() {
 		'ENV{DM_MULTIPATH_DEVICE_PATH}="1"' \
 		>/etc/udev/rules.d/60-scale.rules
 }
-rest() { # WHAT SECONDS: nothing happens, and others look what that costs
+rest() { # WHAT SECONDS: stays idle while the CPU time is measured
 	nap 10
 	echo "sample rest of=$1 seconds=$2"
 	nap $(($2 + 3))
@@ -63,7 +64,7 @@ paths() { # N IDLE-SECONDS
 	few_udev_rules
 	start_udev
 	load_modules sd_mod sg dm-multipath dm-round-robin dm-service-time dm-queue-length
-	# Its requests are most of what a map needs in the kernel.
+	# Preallocated requests account for most of a map's kernel memory.
 	echo 64 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
 	scsi_debug dev_size_mb=8 vpd_use_hostno=0 num_tgts=$targets max_luns=$((units / targets)) \
 		add_host=4 delay=0 removable=0
@@ -101,7 +102,7 @@ sessions() { # N
 	start_udev
 	load_modules sd_mod sg iscsi_tcp
 	for k in $(seq "$targets"); do
-		disk=disk$((1000 + k)) # its identity has the hexadecimal digits only
+		disk=disk$((1000 + k)) # LIO uses only the hexadecimal digits for the WWID
 		lio_disk "$disk" 1
 		lio_target "$iqn$k" 4 "$disk"
 	done
@@ -127,9 +128,9 @@ sessions() { # N
 	looked_for sessions "$from" && measure process "$pid"
 }
 
-# ---- units that go ----
+# ---- detaching LUNs ----
 
-# A process for each step of each unit would take minutes.
+# Creates the LUNs in batches. A process for each step of each LUN would take minutes.
 many_units() { # N
 	local i names=() folder
 	for ((i = 0; i < $1; i++)); do
@@ -150,14 +151,14 @@ detach() { # N
 	local from cpu_ms
 	network 2
 	few_udev_rules
-	# Nor does anybody look into the new maps: that takes longer than all else.
+	# Do not probe the new maps either, which would take longer than everything else.
 	rm -f /sbin/kpartx /lib/udev/kpartx_id
 	touch /etc/udev/rules.d/{60-kpartx,60-persistent-storage-dm,68-del-part-nodes,80-drivers}.rules
 	start_udev
 	load_modules sd_mod sg iscsi_tcp dm-multipath dm-round-robin dm-service-time dm-queue-length
 	echo 64 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
 	many_units "$1"
-	printf '%s\n' "[session]" "path-timeout = 60000" >"$work/pathd.conf" # target and initiator share one processor
+	printf '%s\n' "[session]" "path-timeout = 60000" >"$work/pathd.conf" # target and initiator share one CPU
 	start_initiator
 	pid=${pathd_pid:-$multipathd_pid}
 	start_looking maps "$1" 2

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Writes to all multipath maps in turn: writes.py COUNT SECONDS. Prints how many failed."""
+"""Write to all multipath maps in turn and print the number of failures. Usage: writes.py COUNT SECONDS"""
 import mmap
 import os
 import subprocess
@@ -11,7 +11,7 @@ count, seconds = int(sys.argv[1]), float(sys.argv[2])
 listed = subprocess.run(["dmsetup", "ls", "--target", "multipath"], capture_output=True, text=True)
 disks = [os.open("/dev/mapper/" + line.split()[0], os.O_WRONLY | os.O_DIRECT)
          for line in listed.stdout.splitlines()]
-block = mmap.mmap(-1, 4096)  # aligned, as O_DIRECT wants it
+block = mmap.mmap(-1, 4096)  # page-aligned for O_DIRECT
 began = time.monotonic()
 failed = 0
 for i in range(count):
