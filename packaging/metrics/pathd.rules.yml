@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Alerts for Prometheus, over what pathd-metrics(8) tells: a file of rule_files.
+# Prometheus alerting rules for the metrics of pathd-metrics(8). Add this file to rule_files.
 groups:
   - name: pathd
     rules:

@@ -1,4 +1,4 @@
 #!/bin/sh
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# dracut halts at a netroot=iscsi: unless a program of this name is there. pathd logs in by itself.
+# With netroot=iscsi:, dracut halts unless a program with this name exists. pathd performs the login itself.
 exit 0

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Puts pathd into an image of dracut.
+# dracut module that adds pathd to the initramfs.
 
 check() { require_binaries pathd pathctl kpartx; }
 depends() { echo rootfs-block dm network; }

@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Logins need dracut's network, unless the firmware tells addresses: not all of its network modules read those.
+# Request dracut's networking for the logins, unless the iBFT provides static addresses. pathd-boot configures
+# those, because not all of dracut's network modules read them.
 case $(/usr/libexec/pathd-boot plan | sed -n 's/^card.*\tdhcp\t.*/dhcp/p; s/^\(card\|login\)\t.*/\1/p') in
 *dhcp*) echo rd.neednet=1 ;;
 *card*) ;;

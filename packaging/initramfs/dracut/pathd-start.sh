@@ -1,12 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Logins succeed when the network has come; dracut waits for the root file system.
+# Do not wait here: the logins succeed once the network is up, and dracut waits for the root file system.
 {
 	/usr/libexec/pathd-boot network
 	/usr/libexec/pathd-boot start
 } >/dev/kmsg 2>&1
 
-# dracut would wait for each interface, and give up when one is dead. It counts half seconds in which nothing happens.
+# Limit dracut's wait for each interface; otherwise one dead interface fails the boot. main_loop counts idle
+# half seconds.
 if [ -s /etc/cmdline.d/40-pathd.conf ]; then
 	for pathd_wait in "${hookdir:?}"/initqueue/finished/wait-*.sh; do
 		case $(cat "$pathd_wait" 2>/dev/null) in
