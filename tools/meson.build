@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The files of open-iscsi, for who replaces it or takes over from it.
+# Access to open-iscsi's files, for the tools that replace open-iscsi or migrate from it.
 open_iscsi_lib = static_library(
   'open-iscsi',
   files(
@@ -15,7 +15,7 @@ open_iscsi_dep = declare_dependency(
   include_directories : [include_dir, include_directories('open-iscsi')],
 )
 
-# What a change over from open-iscsi and multipath-tools takes along.
+# Import of open-iscsi and multipath-tools settings.
 import_lib = static_library(
   'import',
   files(
@@ -40,8 +40,8 @@ import_dep = declare_dependency(
   dependencies : open_iscsi_dep,
 )
 
-# pathctl sees only include/ of the rest: it speaks to the daemon through the socket. What doctor
-# must know without a daemon, who else manages disks, comes in an archive of its own.
+# pathctl uses only the headers in include/ and talks to the daemon through the socket. Conflict detection,
+# which `pathctl doctor` needs without a daemon, is a separate library.
 pathctl_lib = static_library(
   'pathctl',
   files(
@@ -120,7 +120,7 @@ executable(
   install : true,
 )
 
-# Programs that others call to reach persistent reservations.
+# Front ends that other programs call for persistent reservations.
 reservations_lib = static_library(
   'reservations',
   files('reservations/pr-in.c', 'reservations/client.c', 'reservations/plan.c'),
@@ -151,7 +151,8 @@ executable(
   install_dir : get_option('sbindir'),
 )
 
-# Named so that it can stand beside multipath-tools' own; whoever wants it links mpathpersist to it.
+# The name differs from that of multipath-tools' program so that both can be installed. To use it as a
+# replacement, link mpathpersist to it.
 mpathpersist_lib = static_library(
   'mpathpersist',
   files(
@@ -174,7 +175,7 @@ executable(
   install_dir : get_option('sbindir'),
 )
 
-# What programs that call iscsiadm(8) find in its place, once the package pathd-compat puts it there.
+# The replacement for iscsiadm(8). The pathd-compat package installs it under that name.
 iscsiadm_lib = static_library(
   'iscsiadm',
   files(
@@ -229,8 +230,8 @@ executable(
   install_dir : get_option('sbindir'),
 )
 
-# What other programs expect of multipath-tools. They lie beside each other in a folder of their own:
-# whoever wants them puts them in the originals' place.
+# Replacements for the multipath-tools programs. They are installed together in a separate directory and take
+# effect only when they are put in place of the originals.
 multipath_lib = static_library(
   'multipath',
   files(
@@ -273,7 +274,7 @@ executable(
   install_dir : get_option('libexecdir') / 'pathd-compat',
 )
 
-# What monitoring reads of the daemon.
+# The metrics exporter.
 metrics_lib = static_library(
   'metrics',
   files(

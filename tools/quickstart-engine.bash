@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The engine plane on loopback: tgtd, and a proxy before each of its portals that makes the faults.
+# Quickstart for the engine data plane on loopback: tgtd with a fault-injecting proxy in front of each portal.
 # Sourced by quickstart.
 
 # shellcheck source=tests/targets/targets.sh
@@ -43,7 +43,7 @@ start_daemon() {
 		--state-dir "$work/state"
 	wait_until 10 ctl status || fail "pathd did not start: $(tail -1 "$work/pathd.log")"
 }
-wait_for_maps() { [ "$(ctl map list --names | wc -l)" = "$1" ]; } # they are there when login ends
+wait_for_maps() { [ "$(ctl map list --names | wc -l)" = "$1" ]; } # the maps exist when login returns
 
 begin_traffic() {
 	cat >"$work/traffic.fio" <<-JOBS

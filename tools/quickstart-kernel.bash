@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The kernel plane: this script runs again as root of a kernel of its own (tests/kernel/boot), where LIO
-# is the target. Sourced by quickstart.
+# Quickstart for the kernel data plane: quickstart runs again as root in a guest kernel (tests/kernel/boot),
+# with LIO as the target. Sourced by quickstart.
 
 if [ "${PATHD_GUEST:-}" != yes ]; then
-	# The test kernel looks for binaries in the folder release.
+	# The guest expects the binaries in a directory named release.
 	mkdir -p "$build/guest"
 	ln -sfn .. "$build/guest/release"
 	options=()
@@ -22,7 +22,7 @@ finish() {
 	fi
 	exit $status
 }
-trap finish EXIT # the rest ends with the kernel
+trap finish EXIT # everything else stops with the guest
 
 begin() {
 	uname -sr
@@ -60,7 +60,7 @@ end_fio() {
 
 reset_path() { fault reset on "$1"; }
 silence_path() { fault black on "$1"; }
-# Until the disk of the path does I/O again; without a process, which would cost more than a look.
+# Restore a path and wait until its disk does I/O again. Poll without forking, which would cost more than the check.
 heal_path() {
 	local disks disk stat before healed now
 	disks=$(ctl path list "$map" --json |
