@@ -18,14 +18,14 @@ add_project_arguments(
   language : 'c',
 )
 
-# The I/O path crosses archives: inlining over them is worth a fifth of its instructions.
+# The I/O path spans several static libraries; inlining across them saves a fifth of its instructions.
 if get_option('buildtype') == 'release' and meson.get_compiler('c').get_id() == 'gcc'
   add_project_arguments('-flto=auto', '-ffat-lto-objects', language : 'c')
   add_project_link_arguments('-flto=auto', language : 'c')
 endif
 
 if get_option('fuzzers')
-  # All of it counts as coverage, not only the fuzzer's own file.
+  # Instrument all code for coverage, not only the fuzzer's source file.
   add_project_arguments('-fsanitize=fuzzer-no-link', language : 'c')
   add_project_link_arguments('-fsanitize=fuzzer-no-link', language : 'c')
 endif
@@ -47,20 +47,19 @@ sqlite_dep = dependency('sqlite3')
 inih_dep = dependency('inih')
 devmapper_dep = dependency('devmapper')
 udev_dep = dependency('libudev')
-# Ids of a cluster; without it they are set by hand.
+# Provides cluster node IDs. Without it, they must be set manually.
 cmap_dep = dependency('libcmap', required : false)
 aio_dep = meson.get_compiler('c').find_library('aio')
 
-# The pure cores: events and times in, actions out.
+# Libraries without I/O: they take events and timestamps and return actions.
 subdir('initiator')
 subdir('dsm')
 subdir('policies')
 
-# The daemon, and the command.
 subdir('pathd')
 subdir('tools')
 
-# Also quickstart needs these.
+# tools/quickstart also needs these, so build them even without tests.
 subdir('tests/targets')
 
 if get_option('tests')
@@ -125,7 +124,7 @@ configure_file(
   install : true,
   install_dir : get_option('datadir') / 'pathd',
 )
-# Not among the units: multipath-tools has one of this name.
+# Not installed in the systemd unit directory, because multipath-tools has a unit with the same name.
 configure_file(
   input : 'packaging/multipathd.service.in',
   output : 'multipathd.service',
@@ -138,7 +137,7 @@ if udev_rules_dir == ''
   udev_rules_dir = dependency('udev', required : false).get_variable(
     'udevdir', default_value : '/lib/udev') / 'rules.d'
 endif
-# The rules for maps come after those of device-mapper, which have other numbers elsewhere.
+# The map rules must follow the device-mapper rules, whose numbers differ between distributions.
 foreach output, input : {
   '59-pathd.rules' : '59-pathd.rules.in',
   '56-dm-pathd.rules' : '56-dm-pathd.rules.in',
@@ -152,7 +151,7 @@ foreach output, input : {
     install_dir : udev_rules_dir,
   )
 endforeach
-# Whichever of them makes the initramfs.
+# Support both initramfs-tools and dracut.
 install_data('packaging/initramfs/pathd-boot', install_dir : libexec_dir)
 foreach script, folder : {
   'hook' : 'hooks',

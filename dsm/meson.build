@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# SCSI knowledge: bytes and events in, verdicts and actions out. libc only, on purpose -
-# a socket or a clock in here fails tests/layering.sh.
+# SCSI logic: takes bytes and events, returns dispositions and actions. It deliberately depends only on libc;
+# tests/layering.sh fails if it uses a socket or a clock.
 dsm_sources = files(
   'barrier.c',
   'cdb.c',

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The iSCSI core: bytes and events in, actions out. libc, nettle's digests and isa-l's CRC
-# only, on purpose - a socket or a clock in here fails tests/layering.sh.
+# The iSCSI core: takes bytes and events, returns actions. It deliberately depends only on libc, nettle
+# (digests) and isa-l (CRC); tests/layering.sh fails if it uses a socket or a clock.
 initiator_lib = static_library(
   'initiator',
   files(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The daemon: the only folder that touches the world.
+# The daemon. Unlike initiator/, dsm/ and policies/, this directory performs I/O.
 members_lib = static_library(
   'members',
   files('json-members.c'),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# How a map chooses the path of an I/O: one file per policy. libc only, on purpose.
+# Path selection policies, one per file. They deliberately depend only on libc.
 policies_lib = static_library(
   'policies',
   files(

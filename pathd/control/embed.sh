@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The interface description as a C string. Usage: embed.sh INPUT OUTPUT
+# Converts the Varlink interface description to a C string. Usage: embed.sh INPUT OUTPUT
 set -eu
 {
 	echo '#include "interface.h"'

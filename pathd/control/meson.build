@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The control socket. The codec and the interface checks know no descriptor: the fuzzer links
-# them alone.
+# The control socket. The codec and the interface validation use no file descriptors, so that the fuzzer can
+# link them separately.
 interface_text = custom_target(
   'interface-text.c',
   input : '../../include/org.pathd.varlink',

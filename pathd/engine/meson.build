@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The NBD codec: pure, and alone in its archive for the fuzzer.
+# The NBD codec does no I/O. It is a separate library for the fuzzer.
 nbd_protocol_lib = static_library(
   'nbd-protocol',
   files('nbd-handshake.c', 'nbd-protocol.c'),
@@ -11,7 +11,7 @@ nbd_protocol_dep = declare_dependency(
   include_directories : [include_dir, include_directories('..')],
 )
 
-# The data plane in user space. Its tests reach inside, hence the second include directory.
+# The user-space data plane. The second include directory lets its tests use internal headers.
 engine_lib = static_library(
   'engine',
   files(

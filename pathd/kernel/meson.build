@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The kernel plane.
+# The kernel data plane.
 kernel_module_lib = static_library(
   'kernel-module',
   files('module.c'),
@@ -12,7 +12,7 @@ subdir('netlink')
 subdir('scsi')
 subdir('dm')
 
-# What brings sessions, disks and maps together; its tests put others in their place.
+# The code that connects sessions, disks and maps. Its tests replace those three with stubs.
 kernel_glue_needs = [
   threads_dep, turn_dep, hash_dep, kernel_module_dep, dsm_dep, conflict_dep,
 ]

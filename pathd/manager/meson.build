@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What maps and sessions have in common, and what brings them together. All of it runs in the loop thread.
+# Code that maps and sessions share, and the code that connects them. All of it runs in the main event loop.
 manager_lib = static_library(
   'manager',
   files(
@@ -27,7 +27,7 @@ manager_dep = declare_dependency(
   dependencies : manager_needs,
 )
 
-# What an administrator reads of events and causes comes from the tables that the daemon has.
+# Generates the documentation of events and causes from the daemon's tables.
 event_texts = executable(
   'event-texts',
   files('../control/cause-table.c', 'event-table.c', 'event-texts.c'),

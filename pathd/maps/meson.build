@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Units and the ways to them: nexuses, paths, maps, reservations. Calls nothing of sessions/.
+# LUNs, I_T nexuses, paths, maps and reservations. This code does not call into sessions/.
 manager_needs = [
   members_dep, systemd_dep, initiator_dep, dsm_dep, policies_dep, state_dep, causes_dep,
 ]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Portals, targets, logins, and the writes of lost sessions.
+# Portals, targets, logins, and the write drain of failed sessions.
 sessions_lib = static_library(
   'sessions',
   files(

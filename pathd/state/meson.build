@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Configuration, state database, secrets, and the pool of threads that may block on them.
+# Configuration, state database, secrets, and the thread pool for blocking access to them.
 turn_lib = static_library(
   'turn',
   files('time-slice.c'),

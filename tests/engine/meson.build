@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The engine with a stand-in for the manager.
+# The engine with a stub manager.
 rig_lib = static_library('rig', files('rig.c'), dependencies : engine_dep)
 engine_serve = executable(
   'engine-serve',

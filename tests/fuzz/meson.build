@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# One program per decoder, each with a seed corpus in corpus/NAME. With -Dfuzzers=true libFuzzer drives it;
-# otherwise replay.c does, with any compiler.
-# A row: name of tests/fuzz/fuzz-NAME.c : what it links.
+# One program per decoder, each with a seed corpus in corpus/NAME. With -Dfuzzers=true, libFuzzer drives the
+# programs; otherwise replay.c does, with any compiler.
+# Each entry maps the NAME of tests/fuzz/fuzz-NAME.c to its dependencies.
 fuzzers = {
   'pdu' : [initiator_dep],
   'session' : [initiator_dep],
@@ -25,7 +25,7 @@ fuzzers = {
   'multipath' : [multipath_dep],
 }
 
-# The daemon as a game, in virtual time: see game/virtual.h.
+# A simulation of the daemon in virtual time; see game/virtual.h.
 game = files(
   'game/loop.c',
   'game/play.c',

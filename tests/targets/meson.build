@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The peers of the tests. They share no code with pathd, so that they test it.
+# Targets and other peers for the tests. They share no code with pathd, so that they check it independently.
 null_target = executable(
   'null-target',
   files(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Who else manages disks here. libc only: pathctl doctor links it too.
+# Detects other programs that manage disks. Depends only on libc, because `pathctl doctor` also links it.
 conflict_lib = static_library(
   'conflict',
   files('conflict.c', 'multipath-conf.c'),

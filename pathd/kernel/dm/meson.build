@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tables and status lines of dm-multipath: pure, and alone in their archive for tests and fuzzers.
+# dm-multipath tables and status lines. This code does no I/O and is a separate library for tests and fuzzers.
 dm_table_lib = static_library(
   'dm-table',
   files('change.c', 'parse.c', 'table.c'),
@@ -11,7 +11,7 @@ dm_table_dep = declare_dependency(
   include_directories : [include_dir, include_directories('../..')],
 )
 
-# The maps: threads, descriptors, libdevmapper.
+# Map management, which uses threads, file descriptors and libdevmapper.
 maps_needs = [dm_table_dep, state_dep, devmapper_dep, threads_dep, systemd_dep, policies_dep]
 maps_lib = static_library(
   'maps',

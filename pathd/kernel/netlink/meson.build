@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# NETLINK_ISCSI in bytes, and when silence is death: pure, and alone in their archive for tests.
+# The NETLINK_ISCSI codec and the detection of unresponsive connections. This code does no I/O and is a
+# separate library for tests.
 netlink_codec_lib = static_library(
   'netlink-codec',
   files('errors.c', 'message.c', 'parameters.c', 'watch.c'),

@@ -26,7 +26,7 @@ foreach name : [
   )
 endforeach
 
-# A unit with persistent reservations, as SPC-4 wants it and as targets do it.
+# A simulated LUN with persistent reservations, both as SPC-4 specifies them and as real targets implement them.
 sim_unit_sources = files('sim-reserve-in.c', 'sim-reserve.c', 'sim-unit.c')
 sim_unit_lib = static_library(
   'sim-unit',
@@ -46,7 +46,7 @@ foreach name : ['mark', 'sim-unit']
   )
 endforeach
 
-# A cluster of reservation machines in virtual time.
+# A cluster of reservation state machines in virtual time.
 reservation_rig_sources = files('reservation-oracle.c', 'reservation-rig.c', 'reservation-wire.c')
 reservation_rig_lib = static_library(
   'reservation-rig',
@@ -76,8 +76,8 @@ foreach name : [
     timeout : 900,
   )
 endforeach
-# As many runs as fit into a minute: whatever sanitizers the others have, here they would cost most of
-# them. What they find the other programs show.
+# Built without sanitizers, to fit as many runs as possible into a minute. The other test programs cover what
+# the sanitizers would find.
 test(
   'dsm-reservation-model',
   executable(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# One executable per file; a line here registers it.
+# One executable per file. Add new tests to this list.
 foreach name : [
   'test-chap',
   'test-digest',

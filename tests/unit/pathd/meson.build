@@ -137,7 +137,7 @@ test(
   timeout : 120,
 )
 
-# The manager with a target and a plane of its own, in one loop.
+# The manager with a fake target and a fake data plane, in one event loop.
 manager_rig = static_library(
   'manager-rig',
   files('manager-rig-kernel.c', 'manager-rig-plane.c', 'manager-rig-target.c', 'manager-rig.c'),
@@ -189,7 +189,7 @@ manager_rig_reserve = static_library(
   files('manager-rig-reserve.c'),
   dependencies : [manager_dep, varlink_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
-# What is told of its objects is held against the interface.
+# Validates the manager's descriptions of its objects against the Varlink interface.
 test(
   'manager-views',
   executable(
@@ -229,7 +229,7 @@ foreach name : ['admission', 'events', 'hash', 'map-silence', 'pace', 'unit-comp
   )
 endforeach
 
-# The control server with a manager that only notes what it is asked.
+# The control server with a stub manager that only records requests.
 control_rig_lib = static_library(
   'control-rig',
   files(
@@ -256,7 +256,7 @@ foreach name : ['control', 'control-access', 'control-server']
   )
 endforeach
 
-# pathctl against a daemon of a few lines.
+# pathctl against a minimal fake daemon.
 foreach name : ['doctor', 'pathctl', 'pathctl-render', 'pathctl-table']
   test(
     name,
@@ -270,7 +270,7 @@ foreach name : ['doctor', 'pathctl', 'pathctl-render', 'pathctl-table']
   )
 endforeach
 
-# Other clients of the daemon, against one that answers by a table.
+# Other clients, against a fake daemon that replies from a table.
 fake_pathd_lib = static_library(
   'fake-pathd',
   files('fake-pathd.c'),
@@ -304,7 +304,7 @@ test(
   suite : ['unit', 'tools'],
 )
 
-# Sessions of a kernel that does all it is told.
+# Kernel sessions, against a fake kernel that accepts every request.
 test(
   'sessions',
   executable('test-sessions', files('test-sessions.c'),
@@ -312,7 +312,7 @@ test(
   suite : ['unit', 'kernel'],
 )
 
-# Maps in a kernel that is a table and a log.
+# Kernel maps, against a fake device-mapper that keeps a table and logs calls.
 test(
   'maps',
   executable('test-maps', files('test-maps.c'),
@@ -320,7 +320,7 @@ test(
   suite : ['unit', 'kernel'],
 )
 
-# The kernel plane between parts that only note what they are asked.
+# The kernel data plane, with stubs that only record calls.
 test(
   'kernel-table',
   executable('test-kernel-table', files('test-kernel-table.c'),
