@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# meson install puts everything in its place. Usage: install.sh BUILD
+# Checks that `meson install` installs every file in the right location. Usage: install.sh BUILD
 set -u
 build=$1
 root=$(mktemp -d)
@@ -85,7 +85,8 @@ if [ -z "$missing" ]; then
 else
 	echo "not ok the unit keeps descriptors, comes before file systems, may drive the kernel: it lacks$missing"
 fi
-# exposed LIMIT WHAT: as systemd counts it, in tenths; it counts what root's unit folder has
+# exposed LIMIT NAME: check the exposure level from `systemd-analyze security`, in tenths, of the
+# pathd.service installed below $root.
 exposed() {
 	if systemd-analyze security --offline=yes --root="$root" --threshold="$1" --no-pager pathd.service \
 		>"$root/security" 2>&1; then

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The pure cores touch nothing of the world, and includes point one way.
+# Checks that the core libraries perform no I/O and that includes follow the layering.
 # Usage: layering.sh SOURCE BUILD
 set -u
 source=$1
@@ -30,8 +30,8 @@ for archive in initiator dsm policies; do
 	result "$archive is pure" "$(echo "$symbols" | grep -Ex "$world|nm read.*")"
 done
 
-# folder: what it may include with quotes (own files besides)
-check_includes() { # FOLDER ALLOWED-REGEX
+# Check that a directory's quoted includes name only its own files or match ALLOWED-REGEX.
+check_includes() { # DIRECTORY ALLOWED-REGEX
 	local findings
 	findings=$(grep -rnE '^#include "' "$source/$1" --include='*.[ch]' 2>/dev/null |
 		grep -vE "#include \"($2)" | grep -vE "#include \"[a-z0-9-]+\.h\"" || true)
@@ -58,7 +58,7 @@ findings=$( (echo nm_read_no_symbols; find "$build/pathd/sessions" -name '*.o' -
 	awk 'NF == 3 {print $3}') | sort -u | comm -12 - <(echo "$called"))
 result "maps call nothing of sessions" "$findings"
 
-# Nor by way of manager/: what maps reach there, from file to file, is no more than what both need.
+# maps/ must not reach sessions/ indirectly either. Follow the calls from file to file through manager/.
 findings=$(find "$build"/pathd/{maps,manager,sessions} -path '*.a.p/*' -name '*.o' -exec nm --extern-only -A {} + 2>/dev/null | awk '
 	{ file = $1; sub(/:.*/, "", file) }
 	$(NF - 1) == "U" { caller[++calls] = file; called[calls] = $NF; next }
@@ -77,7 +77,7 @@ findings=$(find "$build"/pathd/{maps,manager,sessions} -path '*.a.p/*' -name '*.
 	}' | sed 's,.*/,,' | sort -u)
 result "maps call nothing that calls sessions" "$findings"
 
-# The linker takes the first function of a name that it meets, and says nothing.
+# Find duplicate function names: the linker silently uses the first definition.
 symbols=$(find "$build/pathd" -name 'lib*.a' -exec nm --extern-only --defined-only {} + 2>/dev/null |
 	awk '$2 ~ /^[TDBR]$/ && $3 !~ /^__/ {print $3}')
 [ -n "$symbols" ] || symbols=$(printf 'nm_read_no_symbols\n%.0s' 1 2)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What pathd-boot makes of parameters, and puts into an image, on a machine made of files. Usage: boot.sh BUILD
+# Tests how pathd-boot parses boot parameters and what it copies into an image, on a fake root directory.
+# Usage: boot.sh BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -15,7 +16,7 @@ put() { # FILE LINE…
 	mkdir -p "$(dirname "$work/root/$1")"
 	printf '%s\n' "${@:2}" >"$work/root/$1"
 }
-plan() { # KIND PARAMETERS: its rows, between semicolons
+plan() { # KIND PARAMETERS: print the plan records of that type, separated by semicolons
 	put proc/cmdline "$2"
 	"$boot" plan | sed -n "s/^$1\t//p" | tr '\t\n' ' ;'
 }
@@ -48,7 +49,7 @@ for wrong in pathd.login=me:hidden@192.0.2.1 pathd.timeout=3s pathd.logn=x netro
 done
 equals "and no secret is told" "$("$boot" plan 2>&1 | grep hidden)" ""
 
-block() { # FOLDER NAME=VALUE…
+block() { # DIRECTORY NAME=VALUE…
 	for pair in "${@:2}"; do
 		put "sys/firmware/ibft/$1/${pair%%=*}" "${pair#*=}"
 	done
@@ -66,7 +67,7 @@ equals "with their interfaces" "$(plan card iscsi_auto)" \
 	"52:54:00:00:00:01 192.0.2.9/24 - - 192.0.2.1 ;52:54:00:00:00:02 dhcp 192.0.2.254 100 198.51.100.1 ;"
 equals "or those alone" "$(plan login ip=ibft)$(plan initiator ip=ibft)$(plan card ip=ibft)" "- ;$(plan card iscsi_firmware)"
 
-# An ip that knows of one subnet, and of a router for all else.
+# A fake ip command with one directly connected subnet and a router for all other addresses.
 put bin/ip '#!/bin/sh' 'case $* in' '*"match 192.0.2."*) echo 192.0.2.0/24 ;;' '*match*) echo default via 192.0.2.254 ;;' \
 	'*) echo "$*" >>"$0.told" ;;' esac
 chmod +x "$work/root/bin/ip"
@@ -85,7 +86,7 @@ block ethernet0 vlan=100 gateway=192.0.2.254
 block ethernet1 ip-addr=2001:db8::9 prefix-len=64 gateway=fe80::1
 block target1 ip-addr=2001:db8:1::1
 put proc/cmdline pathd.ibft
-equals "interfaces come up" "$(PATH=$work/root/bin:$PATH "$boot" network 2>&1)" "" # the pipe ends with the last job
+equals "interfaces come up" "$(PATH=$work/root/bin:$PATH "$boot" network 2>&1)" "" # the pipe closes when the last background job exits
 told() { grep -E "$1" "$work/root/bin/ip.told" | tr '\n' ';'; } # PATTERN
 equals "each with a VLAN of its own, and the way to its portal" "$(told 'eno1\.')" \
 	"link add link eno1 name eno1.100 type vlan id 100;link set eno1.100 up;address add 192.0.2.9/24 dev eno1.100;-4 route append 192.0.2.1 dev eno1.100;"
@@ -105,7 +106,7 @@ equals "with a router" "$(told eno1)" \
 	"link set eno1 up;address add 2001:db8::9/56 dev eno1;-6 route append ::/0 via fe80::1 dev eno1;"
 equals "or without" "$(told enp129)" "link set enp129s0f1np1 up;address add 2001:db8:2::9/64 dev enp129s0f1np1;"
 equals "but not without an interface" "$(ipv6 '[2001:db8::9]:::64')" "pathd-boot: ip=[2001:db8::9]:::64: must name its interface"
-# It comes when it has been missed, or after a minute.
+# Create the interface once it has been reported as missing, or after a minute.
 {
 	read -rt 60 said
 	card late0 3

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# `pathctl import` and `pathctl leave` where something goes wrong, on a machine made of files: it has a session
-# and a map. What they do where all goes well is played in the test kernel. Usage: changeover.sh BUILD
+# Tests the error handling of `pathctl import` and `pathctl leave` on a fake host with one session and one
+# map. The kernel scenarios cover the successful cases. Usage: changeover.sh BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -14,11 +14,11 @@ if ! unshare --mount true 2>/dev/null; then
 	exit 77
 fi
 
-# ---- the machine ----
+# ---- the fake host ----
 
 mkdir -p "$work"/{bin,run/pathd,etc/iscsi,etc/pathd/conf.d,class/iscsi_session/session1,class/iscsi_host/host1/device/session1/iscsi_session/session1}
 echo -1 >"$work/class/iscsi_host/host1/device/session1/iscsi_session/session1/creator"
-program() { { echo '#!/bin/bash'; echo 'cd "${0%/*}"'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME, its text on standard input
+program() { { echo '#!/bin/bash'; echo 'cd "${0%/*}"'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME: reads the script from standard input
 program systemctl <<'SCRIPT'
 echo "$*" >>told
 case "$*" in
@@ -64,7 +64,7 @@ program multipathd <<<'[ "$1" != show ] || [ -e blacklisted ] || echo 3600a one'
 program lsblk <<<'printf "%s\n" disk "part /mnt"'
 for name in pathd iscsid udevadm; do program $name </dev/null; done
 
-changeover() { # WAY
+changeover() { # import|leave
 	PATH=$work/bin:$PATH PATIENCE=1 unshare --mount bash -c '
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/changeover/pathd-changeover" "$1"
@@ -80,7 +80,7 @@ wait_for() { # COMMAND…
 	return 1
 }
 
-# ---- to pathd ----
+# ---- migration to pathd ----
 
 begin
 touch "$work/etc/pathd/conf.d/zz-leave.conf"
@@ -128,7 +128,7 @@ touch "$work/bin/go"
 check "who closes the terminal does not end it" wait_for is_told "^pathctl map list"
 wait_for flock --nonblock "$work/run/pathd-changeover" true # that import has exited
 
-# ---- and back ----
+# ---- migration back ----
 
 for what in session path; do
 	begin "no-$what"
@@ -173,9 +173,9 @@ equals "iscsid logs in once to a portal with two sessions" "$(told --login)" 1
 equals "under pathd's name" "$(cat "$work/etc/iscsi/initiatorname.iscsi")" InitiatorName=iqn.2026-01.org.example:host
 equals "a port of another transport is not logged out" "$(told 'logout --session [12]') $(told 'logout --session 3')" "2 0"
 
-# ---- what is lost ----
+# ---- what an import would lose ----
 
-import() { # OPTION…: the command itself, which cannot have come far where it goes on
+import() { # OPTION…: run the real pathctl, with the migration script hidden so that it cannot get far
 	unshare --mount bash -c 'mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class &&
 		{ [ ! -d /usr/libexec ] || mount -t tmpfs none /usr/libexec; } && exec "${@:2}"' - "$work" "$build/tools/pathctl" import "$@"
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# `pathctl instance list` on a machine made of files. Usage: instance.sh BUILD
+# Tests `pathctl instance list` on a fake sysfs tree. Usage: instance.sh BUILD
 set -u
 . "$(dirname "$0")/../lib/checks.sh"
 work=$(mktemp -d)
@@ -23,14 +23,14 @@ host host3 iscsi_iser
 host host4 be2iscsi hwaddress=00:00:5e:00:53:01 ipaddress=192.0.2.4 'port_state=LINK UP' \
 	initiatorname=iqn.2026-01.org.example:card
 host host5 bnx2i hwaddress=00:00:5e:00:53:02 ipaddress= 'initiatorname=(null)'
-mkdir "$work/sys/class/iscsi_host/host6" # it is going
+mkdir "$work/sys/class/iscsi_host/host6" # a host that is being removed
 equals "hosts of software sessions are no instances" "$(list --names | xargs)" "sw0 host4 host5"
 equals "a card tells what it has" "$(list | sed -n '3,$s/  \+/|/gp' | xargs)" \
 	"host4|offload|be2iscsi|LINK UP|192.0.2.4|00:00:5e:00:53:01|iqn.2026-01.org.example:card host5|offload|bnx2i|-|-|00:00:5e:00:53:02|-"
 equals "to programs, too" "$(list --json | jq -c '.instances[2]')" \
 	'{"name":"host5","kind":"offload","driver":"bnx2i","mac":"00:00:5e:00:53:02"}'
 
-# As scsi_transport_iscsi lays them out, with values in the formats of qla4xxx.
+# Flash node entries in the layout of scsi_transport_iscsi, with values in the formats of qla4xxx.
 targets() { "$pathctl" --socket "$work/nobody" instance targets --root "$work" "$@"; }
 entry() { # HOST:INDEX TARGET TAG ADDRESS PORT
 	local devices=$work/sys/bus/iscsi_flashnode/devices

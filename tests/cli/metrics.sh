@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The alerts and the board for what pathd-metrics tells. Usage: metrics.sh BUILD
+# Tests the alerting rules and the dashboard for pathd-metrics. Usage: metrics.sh BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -15,11 +15,11 @@ cp "$rules" "$source/tests/cli/metrics.test.yml" "$work"
 check "the alerts can be read" promtool check rules "$work/pathd.rules.yml"
 check "they come when they should" promtool test rules "$work/metrics.test.yml"
 
-# As rules, with Grafana's own words replaced.
+# Check the dashboard's queries as recording rules, with the Grafana variables replaced.
 jq -r '"groups: [{name: board, rules: [", (.panels[].targets[] | "{record: a:b, expr: \(.expr | @json)},"), "]}]"' "$board" |
 	sed 's/\$__rate_interval/5m/g; s/\$instance/.*/g' >"$work/board.yml"
 check "the board's questions can be read" promtool check rules --lint=none "$work/board.yml"
-# Of 100 answers a minute, 98 take 1 to 2 s and two take 2 to 4 s.
+# Of 100 responses per minute, 98 take 1 to 2 s and two take 2 to 4 s.
 jq '[.panels[].targets[].expr | select(startswith("histogram_quantile")) | sub("\\$__rate_interval"; "5m") | sub("\\$instance"; "a")] |
 	{tests: [{interval: "1m",
 		input_series: [("io", "check") as $kind | {"1": 0, "2": 98, "4": 100, "+Inf": 100} | to_entries[] | {values: "0+\(.value)x40",

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Series that are made up, and the alerts that come of them. For promtool test rules, beside pathd.rules.yml.
+# Synthetic series and the alerts that they must trigger. Input for `promtool test rules`; pathd.rules.yml
+# must be in the same directory.
 rule_files: [pathd.rules.yml]
 evaluation_interval: 1m
 tests:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The help, the man page and the completion of pathctl tell of the same verbs and options.
+# Checks that the help, the man page and the completion of pathctl list the same subcommands and options.
 # Usage: pathctl.sh BUILD
 set -u
 build=$1
@@ -77,7 +77,7 @@ compare "the man page has nothing else" "$missing"
 
 # ---- completion ----
 
-complete_words() { # WORD…: what may follow
+complete_words() { # WORD…: print the completion candidates
 	COMP_WORDS=(pathctl "$@")
 	COMP_CWORD=$#
 	COMPREPLY=()

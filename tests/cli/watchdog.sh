@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the check for watchdog(8) makes of each answer of pathctl. Usage: watchdog.sh BUILD
+# Tests how the watchdog(8) script handles each exit status of pathctl. Usage: watchdog.sh BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -34,6 +34,6 @@ for status in 1 2 4 5 6 7 8 124 127; do
 done
 equals "it asks what the daemon knows" "$(cat "$work/asked")" "pr verify --quick --all"
 
-# pathctl itself, where 3 stands for two things.
+# Use the real pathctl, whose exit status 3 has two meanings.
 PATHD_SOCKET=$work/nobody PATH=$build/tools:$PATH "$work/pathd_check" test
 equals "a daemon that does not run is no reason to restart" $? 0

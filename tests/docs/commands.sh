@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Each command line of pathctl in README.md, docs/microsoft.md and docs/howto/ has a verb and options that there are.
-# Usage: commands.sh BUILD
+# Checks that every pathctl command line in README.md, docs/microsoft.md and docs/howto/ uses existing
+# subcommands and options. Usage: commands.sh BUILD
 set -u
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
 list=$("$1/tools/pathctl" help --list)
 
-# Lines of blocks without their comments, and what stands between backquotes, also over the end of a line.
+# Print the lines of code blocks without comments, and inline code, including spans that cross a line break.
 commands_of() { # PAGE
 	awk '/^```/ { inside = !inside; next }
 		inside { sub(/(^| )#.*/, ""); print; next }
@@ -14,7 +14,7 @@ commands_of() { # PAGE
 		END { count = split(text, spans, "`"); for (i = 2; i <= count; i += 2) print spans[i] }' "$1" |
 		grep -oE '(^|[ (])pathctl [^|;&<>)]*' | sed -E 's/^[ (]*pathctl +//'
 }
-mistake() { # WORD…: what is wrong with a command
+mistake() { # WORD…: print what is wrong with a command
 	local known word
 	[ "$1" != help ] && [[ $1 != --* ]] || return
 	known=$(grep -E -- "^$1 (${2:--}|-) " <<<"$list") || { echo "no verb '$1 ${2:-}'"; return; }

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# docs/howto/, played in the engine plane, each page on a daemon that knows nothing yet: what tables have for
-# pathctl, and blocks that are marked "engine", in the page's order; a block "text" is what the last one says.
-# In a network and a /run of its own, so that addresses and sockets are those of the pages. Usage: howto.sh BUILD
+# Runs the commands in docs/howto/ with the engine data plane and a fresh daemon for each page. It runs the
+# pathctl commands in tables and the code blocks marked "engine", in page order. A block marked "text" is the
+# expected output of the preceding block.
+# Private network and mount namespaces (/run) provide the addresses and sockets that the pages use.
+# Usage: howto.sh BUILD
 set -u
 if [ -z "${own_machine:-}" ]; then
 	exec env own_machine=yes unshare --net --mount bash "$0" "$@"
@@ -16,7 +18,7 @@ pathd_options=(--plane engine)
 PATH=$(readlink -e "$1/tools"):$PATH
 pages=$(readlink -e "$(dirname "$0")/../../docs/howto")
 
-# ---- the target of the pages ----
+# ---- the target that the pages use ----
 
 ip link set lo up
 ip addr add 192.0.2.10/32 dev lo
@@ -30,7 +32,7 @@ wait_until 10 tgt --op show --mode sys && tgt --op new --mode portal --param por
 
 # ---- the pages ----
 
-play_row() { # LINE of a table: commands in its last column
+play_row() { # LINE: run the commands in the last column of a table row
 	local cell=${1%|*} command
 	while read -r command <&4; do
 		check "$page: $command" eval "${command//TARGET/$iqn}"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Man pages format without a warning, and name every option. Usage: man.sh BUILD
+# Checks that the man pages format without warnings and document every option. Usage: man.sh BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -34,7 +34,7 @@ for option in $(sed 's/pathctl .*//' "$source/docs/man/pathd.8" | grep -oE '\\-\
 	fi
 done
 
-# What `pathctl pr status` may say is explained.
+# Every state that `pathctl pr status` can print must be documented.
 for state in $(sed -n '/^type Reservation /,/^)/p' "$source/include/org.pathd.varlink" | tr -d ' \n' |
 	sed -E 's/.*,state:\(([^)]*)\).*/\1/; s/,/ /g'); do
 	if sed -n '/^\.SH WHAT IT SAYS/,$p' "$source/docs/man/pathd-cluster.7" | grep -qE "^\.BR? ([a-z]+ \", \" )?$state\b"; then
@@ -44,7 +44,7 @@ for state in $(sed -n '/^type Reservation /,/^)/p' "$source/include/org.pathd.va
 	fi
 done
 
-# Other programs: their long options and the page's are the same.
+# For the other programs, the long options must match those in the man page.
 compare_options() { # PROGRAM PAGE
 	local name help page
 	name=$(basename "$1")

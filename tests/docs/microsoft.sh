@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# docs/microsoft.md holds: each row that says yes or differs has its test in microsoft/*.rows, under the row's
-# first words (up to a comma or colon). That is lines of shell, which play the row as it stands on the page, on a
-# daemon that knows nothing yet (microsoft/words.bash); or lines "see FILE CHECK", which name checks of other tests.
-# In a network and a /run of its own, so that addresses are those of the page.
-# Usage: microsoft.sh BUILD [PATTERN | NUMBER]: only rows that match, or so many drawn at random
+# Verifies docs/microsoft.md. Each table row marked "yes" or "differs" has a test in microsoft/*.rows, listed
+# under the row's first words (up to a comma or colon). A test is either shell code that runs the row as
+# written against a fresh daemon (see microsoft/words.bash), or lines "see FILE CHECK" that refer to checks in
+# other tests.
+# Private network and mount namespaces (/run) provide the addresses that the page uses.
+# Usage: microsoft.sh BUILD [PATTERN | NUMBER]
+# PATTERN selects the matching rows; NUMBER selects that many rows at random.
 set -u
 if [ -z "${own_machine:-}" ]; then
 	exec env own_machine=yes unshare --net --mount bash "$0" "$@"
@@ -46,7 +48,7 @@ read_tests() {
 	done < <(cat "$here"/microsoft/*.rows)
 }
 
-# Each of these prints what is wrong.
+# Each of these functions prints the errors that it finds.
 rows_without_test() {
 	local key
 	for key in "${keys[@]}"; do
@@ -62,7 +64,7 @@ tests_without_row() {
 		[ -n "${verdicts[$key]:-}" ] || echo "$key;"
 	done
 }
-checks_that_are_gone() { # a check is a quoted name, or a function of a unit test
+checks_that_are_gone() { # a check is a quoted name or a unit test function
 	local file name
 	printf %s "${others[@]}" | while read -r file name; do
 		grep -qF -e "\"$name\"" -e "void $name(" "$here/../$file" || echo "$file: $name;"

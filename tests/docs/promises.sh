@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# No name that was promised to stay is gone: options of pathd.conf, verbs and options of pathctl, methods
-# and fields of the interface, which are those of --json, too. Usage: promises.sh BUILD [--print]
-# A release adds its new names: promises.sh BUILD --print >tests/docs/promised-names
+# Checks that no stable name has been removed: pathd.conf options, pathctl subcommands and options, and
+# Varlink methods and fields (which are also the --json fields). Usage: promises.sh BUILD [--print]
+# For a release, add the new names with: promises.sh BUILD --print >tests/docs/promised-names
 set -u
 export LC_ALL=C
 here=$(cd "$(dirname "$0")" && pwd)
@@ -14,7 +14,7 @@ print_names() { # BUILD
 		[ "$verb" != - ] || verb=''
 		printf '%s\n' "pathctl $noun${verb:+ $verb}"
 		for option in $options; do
-			case $option in --json | --socket= | --timeout= | --ascii | --help) continue ;; esac # of all
+			case $option in --json | --socket= | --timeout= | --ascii | --help) continue ;; esac # global options
 			printf '%s\n' "pathctl $noun${verb:+ $verb} ${option%=}"
 			[ "$option" != --output= ] || "$1/tools/pathctl" $noun $verb --output '' --json 2>/dev/null |
 				jq -r '.parameters.allowed[]' |

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The daemon has the probes that the scripts for bpftrace name, with their arguments, and pathd(8) tells of all.
-# Usage: trace.sh BUILD
+# Checks that the daemon has the probes and probe arguments that the bpftrace scripts use, and that pathd(8)
+# documents all probes. Usage: trace.sh BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What clients may rely on when others come and go.
+# Tests the guarantees for an NBD client while other clients connect and disconnect.
 set -u
 build=${1:?"usage: clients.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Fewer wake-ups never hang: replies far smaller than the low-water mark come through.
+# Wake-up coalescing must not stall I/O: responses far smaller than the low-water mark are still processed.
 set -u
 build=${1:?"usage: coalesce.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1
@@ -11,8 +11,8 @@ need strace
 
 targets_begin
 null_portals=1 start_null --size 64M || exit 1
-# -D: the process that is ended is the engine, not strace, which would leave it behind.
-# It claims more than there is: reads behind the end bring 66 bytes instead of 4096.
+# With strace -D, the signal reaches the engine; killing strace instead would leave the engine running.
+# The map is larger than the LUN, so reads beyond the end return 66 bytes instead of 4096.
 engine_wrap="strace -D -f -o $work/strace.log -e trace=setsockopt" engine_patience=20 \
 	start_engine --coalesce --claim 128M || exit 1
 start_ms=$(date +%s%3N)

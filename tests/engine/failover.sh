@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Verified random writes and reads over four paths, while paths are reset and swallowed.
-# No error, and no I/O longer than the fault needs to be noticed.
+# Runs verified random reads and writes over four paths while paths are reset or drop all packets.
+# No I/O may fail or take longer than the detection of the failure requires.
 set -u
 build=${1:?"usage: failover.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1
@@ -9,14 +9,14 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/engine/lib.sh
 need fio
 
-# Far from each other, so that a busy machine and a sanitizer leave no doubt which of the two it was;
-# tests/bench/failover has the figures.
+# The limits are far apart, so that the two cases are distinguishable even on a busy host or with a sanitizer.
+# tests/bench/failover measures the actual times.
 path_timeout_ms=2000
 slack_ms=1300
 targets_begin
 null_portals=4 start_null --memory --size 256M || exit 1
 start_proxy "${null_ports[@]}" || exit 1
-# A write lost in the black hole waits for the way back, which is not what is measured.
+# A write on a path that drops all packets waits for that path to recover, which is not measured here.
 start_engine --path-timeout "$path_timeout_ms" --reinstate-timeout 60000 || exit 1
 
 start_fio 300 --rw=randrw --verify=crc32c --verify_backlog=256 --size=128M
@@ -37,7 +37,7 @@ for round in 1 2 3 4 5 6 7 8; do
 done
 kill -TERM "$fio_pid"
 end_fio
-status=$? # 128: ended by us, and nothing else
+status=$? # 128: stopped by this script, with no other error
 check "fio finds no error and no wrong byte" "$(grep -m1 -E 'error|verify' "$work/fio.log")" test $status -eq 128
 echo "# longest I/O: reset $reset_ms ms, black hole $black_ms ms with path-timeout $path_timeout_ms"
 check "a reset path is left at once" "$reset_ms ms" test "$reset_ms" -le "$slack_ms"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the engine's tests share; after targets.sh.
+# Functions shared by the engine tests. Source this file after targets.sh.
 
 export TSAN_OPTIONS="suppressions=$PWD/tests/engine/tsan.supp ${TSAN_OPTIONS:-}"
 # shellcheck source=tests/lib/fatal.sh
@@ -22,7 +22,7 @@ ok() {
 	echo "ok $*"
 }
 
-# check NAME WHY-NOT TEST…: one line
+# check NAME REASON TEST…: print one result line, with REASON if TEST fails.
 check() {
 	local name=$1 why=$2
 	shift 2
@@ -36,13 +36,13 @@ need() { # COMMAND…
 	done
 }
 
-finish() { # the end of a test
+finish() { # call at the end of a test
 	kill -0 "$null_pid" 2>/dev/null || fail "the target saw a violation: $(tail -2 "$work/null.log")"
 	[ $failures -eq 0 ]
 	exit
 }
 
-# Over all proxy ports, or the null target's where there is no proxy.
+# Start the engine with a path for each proxy port, or for each null target port if there is no proxy.
 start_engine() { # ARGUMENT…
 	local portals=() port
 	for port in "${engine_ports[@]:-${proxy_ports[@]:-${null_ports[@]}}}"; do
@@ -62,7 +62,7 @@ start_engine() { # ARGUMENT…
 	fi
 }
 
-# Ends it: a leak, a race or an assertion is its exit status.
+# Stop the engine. Its exit status reveals a leak, a data race or a failed assertion.
 stop_engine() { # NAME
 	if kill -TERM "$engine_pid" 2>/dev/null && wait "$engine_pid"; then
 		ok "$1: the engine ends in order"
@@ -82,7 +82,7 @@ start_fio() { # SECONDS ARGUMENT…
 	wait_until 5 grep -q "clients 1" "$work/engine.log"
 }
 
-# The longest I/O since the mark; the engine prints it on SIGUSR1.
+# longest prints the highest I/O latency since the last mark. The engine reports it on SIGUSR1.
 mark() { longest >/dev/null; }
 longest_since_mark() { longest; }
 longest() {
@@ -100,7 +100,8 @@ end_fio() {
 	wait "$fio_pid"
 }
 
-# check_program NAME [VARIABLE=VALUE…]: its cases become ours; it has the portals of the last null target.
+# check_program NAME [VARIABLE=VALUE…]: run a test program with the portals of the most recent null target,
+# and report its cases as checks of this script.
 check_program() {
 	local name=$1 status
 	shift

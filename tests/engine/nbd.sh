@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What NBD clients see: with and without WRITE SAME and UNMAP, and read only.
+# Tests the NBD export with and without WRITE SAME and UNMAP support, and read-only.
 set -u
 build=${1:?"usage: nbd.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# No usable path: fail at once, wait for a while, or wait for ever - as the map says.
+# Tests the no-path policies of a map: fail immediately, queue for a limited time, or queue indefinitely.
 set -u
 build=${1:?"usage: no-path.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1

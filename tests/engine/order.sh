@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A lost write is held until its old nexus is over, and what overlaps it waits behind it.
+# An unacknowledged write is held until its old I_T nexus is gone, and overlapping I/O waits for it.
 set -u
 build=${1:?"usage: order.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1
@@ -20,7 +20,7 @@ check "overlapping I/O waits behind a lost write" "$(grep -m2 -E 'ERROR|LINE' "$
 	test $status -eq 0
 stop_engine "order"
 
-# The other way out: the target says that it has dropped the old nexus.
+# The write is also released when the target confirms that it has dropped the old nexus.
 proxy p0 pass >/dev/null
 start_engine --policy failover --path-timeout 500 --reinstate-timeout 30000 || exit 1
 proxy p0 blackhole >/dev/null

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the engine owes persistent reservations: commands, resets, I/O that is held or refused.
+# Tests the engine's support for persistent reservations: commands, resets, and held or rejected I/O.
 set -u
 build=${1:?"usage: reservations.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Sessions, single commands and maps through the plane's table.
+# Tests sessions, single commands and maps through the data plane's operations table.
 set -u
 build=${1:?"usage: sessions.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1

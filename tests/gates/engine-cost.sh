@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What a 4 KiB read costs in the engine, in figures that do not depend on the machine's load:
-# instructions, system calls and allocations, as the difference of a long and a short run.
+# Measures the cost of a 4 KiB read in the engine, in figures that do not depend on system load: instructions,
+# system calls and allocations. Each is the difference between a long and a short run.
 set -u
 build=${1:?"usage: engine-cost.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1
@@ -50,7 +50,7 @@ difference() { # WHAT DEPTH
 	each "$("$1" "$2" $long)" "$("$1" "$2" $short)"
 }
 
-# A busy machine lets the target answer in halves, and smaller batches cost more: the best counts.
+# Use the best of several runs: on a busy host the target responds in smaller batches, which cost more.
 best_instructions() { # DEPTH
 	local best=99999 value
 	for _ in 1 2 3 4 5 6; do

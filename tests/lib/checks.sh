@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The lines of the protocol: "ok NAME", "not ok NAME: why", "skip NAME: what it lacked".
-# Needs $work, a folder; sets $scenario_failed after a "not ok".
+# Functions that print result lines: "ok NAME", "not ok NAME: reason", "skip NAME: missing requirement".
+# Needs the directory $work. Sets $scenario_failed after a "not ok".
 
 ok() { echo "ok $*"; }
 not_ok() { # NAME WHY
@@ -25,7 +25,7 @@ fatal_on_success() {
 	"$@"
 	[ "$checked_status" != 0 ] || fatal "I/O that must fail was acknowledged: $2"
 }
-# check NAME COMMAND…: the command succeeds; its output is the reason when not
+# check NAME COMMAND…: COMMAND must succeed. If it fails, its output is reported as the reason.
 check() {
 	local name=$1
 	shift
@@ -37,7 +37,7 @@ check() {
 		return 1
 	fi
 }
-# refused NAME PATTERN STATUS COMMAND…: fails with that exit status and says PATTERN
+# refused NAME PATTERN STATUS COMMAND…: COMMAND must exit with STATUS, and its output must match PATTERN.
 refused() {
 	local name=$1 pattern=$2 wanted=$3 output status
 	shift 3
@@ -52,7 +52,7 @@ refused() {
 		ok "$name"
 	fi
 }
-# equals NAME FOUND WANTED
+# equals NAME ACTUAL EXPECTED
 equals() {
 	if [ "$2" = "$3" ]; then
 		ok "$1"
@@ -79,7 +79,7 @@ at_least() {
 		not_ok "$1" "found '$2', at least $3 expected"
 	fi
 }
-needs() { # PROGRAM…: or the scenario is skipped
+needs() { # PROGRAM…: skip the scenario if a program is missing
 	local program
 	for program in "$@"; do
 		command -v "$program" >/dev/null && continue

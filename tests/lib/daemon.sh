@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A pathd of $scenario_build under test, and the end of fio's traffic on a map ($fio_pid, in $work).
-# Needs spawn, wait_until and nap of who sources it. $pathd_run, $pathd_state: default below $work;
-# $pathd_log: below it; $pathd_options: an array.
-# start_pathd [-]: the configuration is $work/pathd.conf, with "-" from standard input
+# Functions that start and stop the pathd in $scenario_build, and finish fio's I/O on a map ($fio_pid, in $work).
+# The caller provides spawn, wait_until and nap. $pathd_run and $pathd_state default to directories in $work,
+# $pathd_log is relative to $work, and $pathd_options is an array.
+#
+# start_pathd [-]: start the daemon with $work/pathd.conf. With "-", read that file from standard input first.
 
 start_pathd() {
 	local state=${pathd_state:-$work/state}
@@ -20,7 +21,7 @@ start_pathd() {
 		exit 1
 	fi
 }
-# In order: its exit status counts (leaks and the like are found at the end).
+# Shut the daemon down cleanly and check its exit status, because leaks and similar errors are detected at exit.
 end_pathd() {
 	local status
 	kill -TERM "$pathd_pid" 2>/dev/null
@@ -47,12 +48,12 @@ report_crash() { # EXIT-STATUS
 	fatal "pathd crashed"
 }
 
-# stop_traffic NAME: as end_traffic, now
+# stop_traffic NAME: stop fio now, then check it as end_traffic does.
 stop_traffic() {
 	kill -TERM "$fio_pid"
 	end_traffic "$1" 128
 }
-# end_traffic NAME [STATUS]: 0 errors, and something was done
+# end_traffic NAME [STATUS]: wait for fio and check that it did some I/O and had no errors.
 end_traffic() {
 	local status errors ios
 	wait "$fio_pid"
@@ -69,11 +70,11 @@ end_traffic() {
 		return 1
 	fi
 }
-epoch_ms() { # also in $epoch_ms, for who has no time for a process
+epoch_ms() { # also sets $epoch_ms, for callers that cannot afford a subshell
 	epoch_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
 	echo "$epoch_ms"
 }
-# The longest I/O (ms) that ended after FROM (epoch ms), and at most MS after it: stall FROM [MS]
+# stall FROM [MS]: print the highest latency (ms) of the I/O that completed after FROM (epoch ms), within MS.
 # Prints nothing and fails if fio logged no I/O in that interval.
 stall() {
 	cat "$work"/*_clat*.log | awk -F', *' -v from="$1" -v span="${2:-1e12}" '

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Several nodes of a cluster on this machine: a pathd each, with a folder of its own in $work. Needs daemon.sh,
-# targets.sh and reservations.sh.
+# Runs several cluster nodes on this host, each a pathd with its own directory in $work.
+# Needs daemon.sh, targets.sh and reservations.sh.
 
-start_node() { # NAME ID [LINE…]: lines of [reservation]; $cluster: another cluster's id
+start_node() { # NAME ID [LINE…]: LINEs go into [reservation]; $cluster overrides the cluster ID
 	local node=$1 id=$2
 	shift 2
 	mkdir -p "$work/$node"
@@ -24,13 +24,13 @@ end_node() { # NAME [SIGNAL]
 	end_spawned "${!pid}" "${2:-TERM}"
 }
 
-# A target of tgt with one portal; all its units' identities begin with the digit.
-start_array() { # NAME UNITS DIGIT: $portal_NAME, $pid_NAME, $control_NAME
+# Start a tgt target with one portal. The identifiers of all its LUNs start with DIGIT.
+start_array() { # NAME LUNS DIGIT: sets $portal_NAME, $pid_NAME and $control_NAME
 	start_tgtd 1 || exit 1
 	eval "portal_$1=127.0.0.1:${tgt_ports[0]} pid_$1=$tgtd_pid control_$1=$tgt_control"
 	fill_array "$@"
 }
-restart_array() { # NAME UNITS DIGIT: it forgets all keys
+restart_array() { # NAME LUNS DIGIT: the target loses all registrations
 	local portal="portal_$1" pid="pid_$1" control="control_$1"
 	end_spawned "${!pid}" KILL
 	tgt_ports=("${!portal##*:}") tgt_control=${!control}
@@ -38,7 +38,7 @@ restart_array() { # NAME UNITS DIGIT: it forgets all keys
 	eval "pid_$1=$tgtd_pid"
 	fill_array "$@"
 }
-fill_array() { # nobody may log in before the units are there
+fill_array() { # logins are denied until the LUNs exist
 	local i
 	tgt_closed 1 "iqn.2026-01.org.example:$1"
 	for i in $(seq "$2"); do
@@ -47,7 +47,7 @@ fill_array() { # nobody may log in before the units are there
 	done
 	tgt_open 1
 }
-log_in_to() { # ARRAY: this node, see on
+log_in_to() { # ARRAY: log the current node in; select the node with `on`
 	local portal="portal_$1"
 	ctl portal add "${!portal}" >/dev/null && ctl login "iqn.2026-01.org.example:$1" >/dev/null
 }

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Guests that do what they read from their input. Who starts one opens its input and output as these.
-#   on NAME COMMAND…                 in that guest: prints what it printed, returns as it did
-#   ask NAME COMMAND… ; hear NAME    the same in two steps, for several guests at the same time
+# Runs commands in guests that read them from standard input. The code that starts a guest stores its file
+# descriptors in guest_in and guest_out.
+#   on NAME COMMAND…                 run COMMAND in that guest; pass on its output and exit status
+#   ask NAME COMMAND… ; hear NAME    the same in two steps, to use several guests concurrently
 declare -A guest_in=() guest_out=()
 
 ask() { # NAME COMMAND…
@@ -9,7 +10,7 @@ ask() { # NAME COMMAND…
 	shift
 	echo "${*@Q}" >&"$fd"
 }
-# The guest's answer ends with a line "= STATUS". What it asks for in between is bounded there.
+# Print the guest's reply, which ends with a line "= STATUS". The guest applies its own timeouts to commands.
 hear() { # NAME
 	local line
 	while read -r -t "${orders_seconds:-200}" -u "${guest_out[$1]}" line; do

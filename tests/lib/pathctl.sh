@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Questions to the pathd of $scenario_build that runs on $pathd_run (default: $work/run).
+# Functions that query the pathd from $scenario_build that runs in $pathd_run (default: $work/run).
 
 # shellcheck source=tests/lib/conditions.sh
 . "$(dirname "${BASH_SOURCE[0]}")/conditions.sh"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Questions about reservations to the pathd that ctl talks to; $map is the map.
+# Functions that query the reservation state of $map from the pathd that ctl connects to.
 
-on() { # NAME COMMAND…: with the daemon of that node, whose folder is in $work
+on() { # NAME COMMAND…: run COMMAND against the daemon of the node in $work/NAME
 	local work=$work/$1 pathd_run=$work/$1/run
 	shift
 	"$@"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What tests/cluster/stamps.py says, compared.
+# Functions that compare outputs of tests/cluster/stamps.py.
 
-# Of each writer the last acknowledged number is the last on the medium, or the one before it.
+# Succeed if, for each writer, the last number on the medium is the last acknowledged number or the next one.
 are_next() { # ACKNOWLEDGED FOUND
 	local i first second
 	read -ra first <<<"$1"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The Debian packages: built as README.md says, then installed, used, upgraded and removed in a bare
-# Debian. Usage: debian.sh RELEASE-BUILD
+# Builds the Debian packages as README.md describes, then installs, uses, upgrades and removes them in a
+# minimal Debian. Usage: debian.sh RELEASE-BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -23,7 +23,7 @@ cd "$source" || exit 1
 
 check "the packages are built" bash tests/package/build "$built" || exit
 equals "the packages are built without warnings" "$(grep -E -m1 'warning:' "$built/build.log")" ""
-optimisation() { # BUILD: of the daemon
+optimisation() { # BUILD: print the daemon's optimization level
 	jq -r '.[] | select(.file | endswith("pathd/main.c")).command' "$1/compile_commands.json" |
 		grep -oE -- ' -(O|flto|ffat-lto)[^ ]*' | tr -d '\n'
 }
@@ -37,7 +37,7 @@ check "a bare Debian" tar xf "$built/debian.tar" -C "$root" || exit
 # ---- install ----
 
 in_root() { in_debian "$root" "$@"; } # [--net] COMMAND…
-says() { # NAME PATTERN COMMAND…: succeeds, and says it
+says() { # NAME PATTERN COMMAND…: COMMAND succeeds and its output matches PATTERN
 	refused "$1" "$2" 0 "${@:3}"
 }
 traces() { find "$root"/{etc,run,usr,var} -name '*pathd*' ! -path '*/var/lib/dpkg/*' ! -path '*/apt/*'; }
@@ -59,13 +59,14 @@ check "a first session" in_root --net /tmp/first-session
 
 # ---- maps of multipathd ----
 
-# udev is asked what it would do with one; a disk of this machine plays it, the last: loop devices change meanwhile.
+# Test how udev would handle such a map. The host's last disk stands in for it, because loop devices can
+# change during the test.
 echo 'ENV{DM_UUID}="mpath-3600a", ENV{DM_UDEV_RULES_VSN}="2", ENV{DM_COOKIE}="1", ENV{DM_ACTIVATION}="1"' \
 	>"$root/etc/udev/rules.d/05-map.rules"
 look_at_map() {
 	in_root sh -c 'mount -t sysfs -o ro sysfs /sys
 		udevadm test --action=change "$(ls -d /sys/block/* | tail -n 1)" 2>/dev/null' |
-		grep -vE '^(USEC|SEQ)' | sed 's/^DEVLINKS=/& /' | tr ' ' '\n' | sort # links have no order
+		grep -vE '^(USEC|SEQ)' | sed 's/^DEVLINKS=/& /' | tr ' ' '\n' | sort # the order of the links is undefined
 }
 with_rules=$(look_at_map)
 check "udev looks at a map" grep -q '^DM_ACTIVATION=' <<<"$with_rules"
@@ -74,7 +75,7 @@ mv "$root"/lib/udev/rules.d/*-pathd.rules "$work/rules"
 equals "where pathd has not run, its rules change nothing" "$with_rules" "$(look_at_map)"
 mv "$work"/rules/* "$root/lib/udev/rules.d/"
 
-# ---- in the place of open-iscsi ----
+# ---- replacing open-iscsi ----
 
 cp "$built"/pathd-compat_*.deb "$root/tmp"
 check "the part for callers of iscsiadm" in_root sh -c 'apt-get install -q -y open-iscsi && dpkg -i /tmp/pathd-compat_*.deb'
@@ -89,8 +90,8 @@ check "it is removed" in_root dpkg -P pathd-compat
 says "and the original is back" '^iscsiadm -m discoverydb' in_root iscsiadm --help
 check "which nobody needs here" in_root dpkg -P open-iscsi
 
-# Newer releases ship the same program in /usr/sbin, which is the same folder.
-iscsiadm_of() { # VERSION: a package of it
+# Newer releases ship the same program in /usr/sbin, which is the same directory as /sbin.
+iscsiadm_of() { # VERSION: build a package that contains iscsiadm
 	mkdir -p "$work/adm/DEBIAN" "$work/adm/usr/sbin"
 	printf '#!/bin/sh\necho original %s\n' "$1" >"$work/adm/usr/sbin/iscsiadm"
 	chmod +x "$work/adm/usr/sbin/iscsiadm"
@@ -111,7 +112,7 @@ refused "an installation that ends in the middle" 'pathd-compat' 1 in_root sh -c
 rm "$root/usr/local/bin/ln"
 check "can be taken back" in_root dpkg -P pathd-compat
 says "with the original in its place" '^original 2' in_root iscsiadm
-echo 1 >"$root/run/iscsid.pid" # sh, which is 1 there
+echo 1 >"$root/run/iscsid.pid" # PID 1 is sh in that namespace
 cat >"$root/tmp/with-sessions" <<-'SH'
 	mount -t tmpfs sys /sys && mkdir -p /sys/class/iscsi_session/session1 && echo 812 >/sys/class/iscsi_session/session1/creator
 	exec "$@"
@@ -133,10 +134,10 @@ equals "and nothing is left in their place" \
 
 # ---- upgrade, remove ----
 
-# As if systemd ran: what it is asked to do is in $root/asked. A daemon in the engine plane runs, and
-# pathctl can tell something else of it.
+# Simulate a running systemd; the stubs record its commands in $root/asked. A daemon runs with the engine data
+# plane, and the pathctl stub can report a different state for it.
 mkdir -p "$root/run/systemd/system"
-stub() { # NAME, its text on standard input
+stub() { # NAME: reads the script from standard input
 	{ echo '#!/bin/sh'; cat; } >"$root/usr/local/bin/$1"
 	chmod +x "$root/usr/local/bin/$1"
 }
@@ -148,7 +149,7 @@ stub while-it-runs <<-'SH'
 	until /usr/bin/pathctl status >/dev/null; do sleep 0.1; done
 	"$@"
 SH
-while_it_runs() { # TOLD COMMAND…
+while_it_runs() { # REPORTED-STATE COMMAND…
 	echo "$1" >"$root/told"
 	: >"$root/asked"
 	in_root --net while-it-runs "${@:2}"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What the tests of packages share. Needs $source, the project's folder.
+# Functions shared by the package tests. Needs $source, the top directory of the source tree.
 
-# readme_commands HEADING: the lines of the first block of commands below it, without comments.
+# readme_commands HEADING: print the first command block below HEADING in README.md, without comments.
 readme_commands() {
 	awk -v heading="## $1" '
 		/^## / { below = $0 == heading }
@@ -9,8 +9,8 @@ readme_commands() {
 		inside' "$source/README.md" | sed -E 's/ +#.*//; /^$/d'
 }
 
-# in_debian FOLDER [--net] COMMAND…: with that folder as its root; --net: alone in its network. All that
-# it leaves behind ends.
+# in_debian DIRECTORY [--net] COMMAND…: run COMMAND with DIRECTORY as its root; with --net, in a new network
+# namespace. Any processes that it leaves running are killed.
 in_debian() {
 	local folder=$1 net=()
 	shift
@@ -22,12 +22,12 @@ in_debian() {
 			LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive chroot "$0" "$@"' "$folder" "$@"
 }
 
-# let_debian_fetch FOLDER: packages, as this machine does.
+# let_debian_fetch DIRECTORY: let that Debian download packages in the same way as this host.
 let_debian_fetch() {
 	apt-config dump | sed -n '/^Acquire::.*Proxy/p' >"$1/etc/apt/apt.conf.d/90proxy"
 }
 
-# next_version FOLDER VERSION FILE…: the same packages once more, with nothing new but their version.
+# next_version DIRECTORY VERSION FILE…: repack the packages with only their version changed.
 next_version() {
 	local folder=$1 version=$2 file unpacked
 	shift 2

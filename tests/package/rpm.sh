@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# packaging/pathd.spec can be read, and names exactly what meson installs. Usage: rpm.sh RELEASE-BUILD
+# Checks that packaging/pathd.spec parses and lists exactly the files that meson installs.
+# Usage: rpm.sh RELEASE-BUILD
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -17,14 +18,14 @@ folders=(--define '_unitdir /usr/lib/systemd/system' --define '_udevrulesdir /us
 check "the spec can be read" eval 'rpmspec "${folders[@]}" -P "$spec" >"$work/spec"' || exit
 equals "its version is meson.build's" "$(sed -nE 's/^Version: +//p' "$work/spec")" \
 	"$(meson introspect "$build" --projectinfo | jq -r .version)"
-# No page says where the source is, and there is no buildroot any more.
+# Ignore two warnings: the source has no download URL, and the BuildRoot tag is obsolete.
 equals "rpmlint has nothing to say" \
 	"$(rpmlint "$spec" | grep -E ' [EW]: ' | grep -vE 'invalid-url Source0|no-buildroot-tag')" ""
 check "meson install" env DESTDIR="$work/root" meson install -C "$build" --no-rebuild
 equals "its files are what meson installs" \
 	"$(diff <(sed -nE '/^%files/,$s/^(%config\(noreplace\) |%exclude )?(\/[^*]*).*/\2/p' "$work/spec" | sort) \
 		<(find "$work/root" -type f -printf '/%P\n' | sed 's,^/lib/,/usr/lib/,' | sort))" ""
-refusals() { # FILE: when the package is not removed, and what is said then
+refusals() { # FILE: print the code that refuses to remove the package, including its messages
 	sed -nE '/clients=/,/logout --all/{s/^\s*//; /^#/d; s/ \|\| .*//; p}' "$1"
 }
 check "it refuses to go when Debian's does" [ -n "$(refusals "$spec")" ]

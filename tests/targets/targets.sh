@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Starts and ends the peers of a test. Source it: . tests/targets/targets.sh BUILD
+# Starts and stops the targets and proxies of a test. Source it: . tests/targets/targets.sh BUILD
 #
-#   targets_begin             a temporary folder in $work; everything ends with the shell
-#   spawn LOG COMMAND…        in the background; its pid in $spawned
-#   end_spawned PID [SIGNAL]  and wait for it
-#   reserve_port              a free port in $port, five digits, ours until the end
-#   start_null ARGUMENT…      $null_pid; --listen for $null_portals (default 1): ports in null_ports
-#   start_tgtd N              N portals: $tgtd_pid, tgt_ports; tgt ARGUMENT… speaks to it
+#   targets_begin             create the temporary directory $work; clean up when the shell exits
+#   spawn LOG COMMAND…        run COMMAND in the background; sets $spawned to its PID
+#   end_spawned PID [SIGNAL]  stop that process and wait for it
+#   reserve_port              reserve a free five-digit port until the test exits; sets $port
+#   start_null ARGUMENT…      null target with $null_portals portals (default 1); sets $null_pid, null_ports
+#   start_tgtd N              tgtd with N portals; sets $tgtd_pid, tgt_ports; control it with tgt ARGUMENT…
 #   tgt_target TID IQN        tgt_lun TID LUN FILE [BLOCK] [IDENTITY]
 #   tgt_chap TID USER SECRET [incoming|outgoing]
-#   start_istgt FILE [AUTH]   one target, one LUN: $istgt_pid, istgt_ports (N portals: $istgt_portals)
-#   start_proxy PORT…         a path p0, p1, … before each: $proxy_pid, proxy_ports
-#   proxy PATH COMMAND…       prints the acknowledgement
-#   start_scripted ARGUMENT…  $scripted_pid, scripted_ports; scripted COMMAND… speaks to it
-# Each start_… returns 1, with the reason on stderr, when it could not.
+#   start_istgt FILE [AUTH]   one target, one LUN, $istgt_portals portals; sets $istgt_pid, istgt_ports
+#   start_proxy PORT…         a proxy path p0, p1, … in front of each port; sets $proxy_pid, proxy_ports
+#   proxy PATH COMMAND…       send a command to the proxy and print the acknowledgement
+#   start_scripted ARGUMENT…  sets $scripted_pid, scripted_ports; control it with scripted COMMAND…
+# On failure, each start_… function prints the reason to stderr and returns 1.
 
 targets_build=${1:?"targets.sh needs the build folder"}
 targets_bin=$targets_build/tests/targets
@@ -58,12 +58,12 @@ spawn() { # LOG COMMAND…
 
 end_spawned() { # PID [SIGNAL]
 	local pid=$1 signal=${2:-TERM} left=()
-	[ "$(cat "/proc/$pid/comm" 2>/dev/null)" != tgtd ] || signal=KILL # with targets it ends for no other
+	[ "$(cat "/proc/$pid/comm" 2>/dev/null)" != tgtd ] || signal=KILL # tgtd ignores other signals while it has targets
 	if kill -"$signal" "$pid" 2>/dev/null; then
 		for _ in $(seq 200); do
 			kill -0 "$pid" 2>/dev/null || break
 			sleep 0.05
-		done 2>/dev/null # the shell tells of a child that was killed
+		done 2>/dev/null # hide the shell's message about a killed child
 		kill -9 "$pid" 2>/dev/null
 	fi
 	wait "$pid" 2>/dev/null
@@ -73,10 +73,10 @@ end_spawned() { # PID [SIGNAL]
 	targets_pids=("${left[@]}")
 }
 
-# SECONDS are those of a machine that has nothing else to do; a busy one gets more of them. A wait
-# ends as soon as it can, so this costs time only where a test fails.
+# SECONDS applies to an idle host and is multiplied by this factor to allow for a busy one. A wait returns as
+# soon as its condition holds, so the factor only slows down failing tests.
 targets_patience=${PATHD_TEST_PATIENCE:-10}
-wait_until() { # SECONDS COMMAND…: true when the command succeeded within that time
+wait_until() { # SECONDS COMMAND…: retry COMMAND until it succeeds; fail on timeout
 	local end=$((SECONDS + $1 * targets_patience + 1)) polls=0
 	shift
 	until "$@" >/dev/null 2>&1; do
@@ -86,7 +86,7 @@ wait_until() { # SECONDS COMMAND…: true when the command succeeded within that
 	done
 }
 
-# A folder made by us is the reservation; the owner's pid in it tells when it is stale.
+# Reserve NAME by creating a directory. It contains the owner's PID, so that a stale reservation is detected.
 reserve() { # NAME
 	local folder=$targets_reservations/$1 owner
 	mkdir -p "$targets_reservations"
@@ -148,14 +148,14 @@ reserve_tgt_control() {
 	mkdir -p /var/run/tgtd
 	for tgt_control in {100..999}; do
 		[ ! -e "/var/run/tgtd/socket.$tgt_control" ] && reserve "tgtd.$tgt_control" || continue
-		targets_reserved+=("/var/run/tgtd/socket.$tgt_control"{.lock,}) # tgtd leaves them
+		targets_reserved+=("/var/run/tgtd/socket.$tgt_control"{.lock,}) # tgtd does not remove these
 		return 0
 	done
 	echo "no free control socket of tgtd: remove those in /var/run/tgtd that nobody has" >&2
 	return 1
 }
 
-start_tgtd() { # N [RESTART]: with RESTART the same ports and control socket again
+start_tgtd() { # N [RESTART]: RESTART reuses the previous ports and control socket
 	if [ -z "${2:-}" ]; then
 		reserve_ports "$1" tgt_ports && reserve_tgt_control || return 1
 	fi
@@ -171,18 +171,18 @@ start_tgtd() { # N [RESTART]: with RESTART the same ports and control socket aga
 	done
 }
 
-tgt_closed() { tgt --op new --mode target --tid "$1" -T "$2"; } # TID IQN: nobody may log in yet
+tgt_closed() { tgt --op new --mode target --tid "$1" -T "$2"; } # TID IQN: create a target that denies all logins
 tgt_open() { tgt --op bind --mode target --tid "$1" -I ALL; }   # TID
 tgt_target() { tgt_closed "$1" "$2" && tgt_open "$1"; }         # TID IQN
 
-tgt_lun() { # TID LUN FILE [BLOCK] [IDENTITY]: without one, identity comes from TID and LUN
+tgt_lun() { # TID LUN FILE [BLOCK] [IDENTITY]: IDENTITY is derived from TID and LUN by default
 	local file=$3
 	tgt --op new --mode logicalunit --tid "$1" --lun "$2" -b "$file" ${4:+--blocksize "$4"} || return 1
 	[ -z "${5:-}" ] || tgt --op update --mode logicalunit --tid "$1" --lun "$2" \
 		--params "scsi_id=$5,scsi_sn=$5"
 }
 
-# tgt refuses while a command of the unit is out, and paths are tested at any time.
+# Retry, because tgt refuses while the LUN has an outstanding command, and path checks can run at any time.
 tgt_delete_lun() { wait_until 10 tgt --op delete --mode logicalunit --tid "$1" --lun "$2"; } # TID LUN
 
 tgt_chap() { # TID USER SECRET [incoming|outgoing]
@@ -196,8 +196,8 @@ tgt_chap() { # TID USER SECRET [incoming|outgoing]
 
 # ---- istgt ----
 
-# AUTH is None, CHAP or "CHAP Mutual"; users: $istgt_user "$istgt_secret" [$istgt_mutual_user
-# "$istgt_mutual_secret"].
+# AUTH is None, CHAP or "CHAP Mutual". The credentials are $istgt_user and $istgt_secret, and for mutual CHAP
+# $istgt_mutual_user and $istgt_mutual_secret.
 start_istgt() { # FILE [AUTH]
 	local file=$1 auth=${2:-None} i=0 folder=$work/istgt uctl
 	reserve_ports "${istgt_portals:-1}" istgt_ports && reserve_port || return 1
@@ -262,7 +262,7 @@ start_istgt() { # FILE [AUTH]
 	istgt_iqn=iqn.2026-01.org.example:disk1
 	start_istgt_again
 }
-start_istgt_again() { # as it was
+start_istgt_again() { # with the previous configuration
 	spawn istgt.log istgt -D -c "$work/istgt/istgt.conf"
 	istgt_pid=$spawned
 	if ! wait_until 8 listens "${istgt_ports[0]}"; then
@@ -294,7 +294,7 @@ proxy() { "$targets_bin/fault-proxy" --send "$work/proxy.sock" "$@"; }
 
 # ---- scripted target ----
 
-start_scripted() { # ARGUMENT…: $scripted_portals portals (default 1): $scripted_pid, scripted_ports
+start_scripted() { # ARGUMENT…: with $scripted_portals portals (default 1); sets $scripted_pid, scripted_ports
 	local ports=()
 	reserve_ports "${scripted_portals:-1}" scripted_ports || return 1
 	for port in "${scripted_ports[@]}"; do

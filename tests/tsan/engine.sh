@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The engine's own tests once more, built with ThreadSanitizer: no race between loop and I/O thread.
+# Runs the engine tests with ThreadSanitizer, to find data races between the main event loop and the I/O thread.
 set -u
 build=${1:?"usage: engine.sh BUILD"}
 cd "$(dirname "$0")/../.." || exit 1

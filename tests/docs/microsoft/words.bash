@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The storage of docs/microsoft.md, and the words that the tests of its rows are written in.
+# The target setup and the helper functions for the tests of docs/microsoft.md.
 # shellcheck disable=SC2034,SC2154
 iqn=iqn.2026-01.org.example:vol0
 pathd_run=/run/pathd
 pathd_state=/run/state
 pathd_options=(--plane engine)
 said=$work/said
-# Python starts a hundred times: not by way of a wrapper, which may take longer than all the rest.
+# Python starts about a hundred times. Bypass any wrapper script, which could dominate the run time.
 PATH=$build/tools:$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$PATH
 
-# ---- the storage ----
+# ---- the targets ----
 
 start_storage() {
 	local address
@@ -66,9 +66,9 @@ end_row() {
 	rm -rf "$pathd_run"
 }
 
-# ---- what the row says, each in its turn: a command, a setting, an event, a cause ----
+# ---- the steps of a row, consumed in order: a command, a setting, an event or a cause ----
 
-step() { # BEGINNING: in $step
+step() { # PREFIX: move the next step into $step; it must start with PREFIX
 	step=${steps[0]:-}
 	step=${step//TARGET/$target}
 	steps=("${steps[@]:1}")
@@ -83,7 +83,7 @@ run() {
 	return $status
 }
 conf() { step '[' && configure "$step"; }
-event() { # PATTERN of its text
+event() { # PATTERN that the event's text must match
 	step 'event ' || return
 	wait_until 20 was_told "${step#* }" "$1" || { ctl events --past --json | jq -r '"\(.name): \(.text)"'; return 1; }
 }
@@ -91,29 +91,29 @@ was_told() { # NAME PATTERN
 	ctl events --past --after "$after" --json | jq -r "select(.name == \"$1\") | .text" | grep -E -- "$2"
 }
 from_now() { after=$(ctl status --json | jq .last_event); }
-cause() { # WORD… of a command that fails for it
+cause() { # WORD…: a pathctl command that must fail with the row's cause
 	step 'cause ' || return
 	! ctl "$@" --json >"$said" 2>&1 && grep -F '"cause"' "$said" && says "\"cause\": \"${step#* }\""
 }
-fields() { # those that the row names are in what was said
+fields() { # the output must contain the fields that the row lists
 	local name
 	for name in $(grep -oP '`\K[a-z_]+(?=`)' <<<"$cell"); do
 		says "\"$name\":" || return
 	done
 }
 
-# ---- what is so before ----
+# ---- preconditions ----
 
-# No session is lost because this machine is busy.
+# Use long timeouts so that sessions do not fail on a busy host.
 plain_configuration() { printf '%s\n' '[session]' {path,response,login}'-timeout = 120000' >"$work/pathd.conf"; }
 configure() { echo "${1/] /]$'\n'}" >>"$work/pathd.conf" && ctl reload; } # '[SECTION] LINE'
 restart() { end_pathd && start_pathd; }
 found() { ctl portal add 192.0.2.10 && ctl portal add 198.51.100.10; }
 login() { ctl login "$target" "$@"; }
 up() { found && login "$@"; }
-locked() { target=$iqn-locked; } # wants CHAP
+locked() { target=$iqn-locked; } # this target requires CHAP
 new_target() { target=$iqn-new tids=4 && tgt_target 3 "$target" && tgt_lun 3 1 "$work/disk.img"; }
-odd() { # ARGUMENT… of a scripted target with two portals
+odd() { # ARGUMENT…: start a scripted target with two portals
 	target=iqn.2026-01.org.example:scripted
 	scripted_portals=2 start_scripted "$@" || return
 	helpers+=("$scripted_pid")
@@ -122,7 +122,7 @@ odd() { # ARGUMENT… of a scripted target with two portals
 cut_off() { scripted portal "${scripted_ports[$1]}" login gone && scripted close "${scripted_ports[$1]}"; } # 0|1
 let_in() { scripted portal "${scripted_ports[$1]}" login normal; }                                          # 0|1
 refusal() { odd --set "login=status $1" && cause login "$target"; }                                         # STATUS
-disk_full() { # and so is the room that the database had in its files: $target is the first that does not fit
+disk_full() { # fill the disk and the database's free space; $target is the first target that does not fit
 	cat /dev/zero >"$pathd_state/filler"
 	for target in "$iqn"-{1..500}; do
 		login --unlisted --portal 192.0.2.10 --persistent-only || return 0
@@ -140,10 +140,10 @@ s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); s.sendall(sys.argv[2]
 		"$pathd_run/pathd.sock" "{\"method\":\"org.pathd.$1\",\"parameters\":{$2}}"
 }
 
-# ---- what is so afterwards ----
+# ---- assertions ----
 
 says() { grep -qE -- "$1" "$said" || { echo "it does not say '$1'"; return 1; }; }
-soon() { wait_until 20 "$@" || "$@"; } # COMMAND…, which says what is wrong
+soon() { wait_until 20 "$@" || "$@"; } # COMMAND…: retry it; it prints the reason if it fails
 is_now() { [ "$(ctl "${@:2}" --json | jq "$1")" = true ] || { echo "not so: $1"; return 1; }; }
 is() { soon is_now "$@"; }                                          # FILTER WORD…
 session() { is ".sessions | length > 0 and all($1)" session list; } # FILTER
@@ -156,10 +156,10 @@ logged_in_again() { is '.session | .state == "up" and .logins > 1' session show 
 stored() { is ".records | length == $1" persistent list; }
 bound() { [ "$(ctl bind list --names)" = "$1" ]; }
 no_map() { is '.maps == []' map list; }
-takes() { ! ctl chap set --secret-file "$1" && conf && ctl chap set --secret-file "$1"; } # FILE: by the next setting
+takes() { ! ctl chap set --secret-file "$1" && conf && ctl chap set --secret-file "$1"; } # FILE: the secret is accepted only after the row's next setting
 reads() { qemu-io -f raw '-cread '{7..0}'00k 4k' "$(socket)" >/dev/null; }
 reads_of_paths() { ctl path list -o path,stats.reads | sort; }
-carry() { soon carry_now "$@"; } # PATH…: these get reads, and no others
+carry() { soon carry_now "$@"; } # PATH…: exactly these paths receive reads
 carry_now() {
 	local before carried
 	before=$(reads_of_paths)

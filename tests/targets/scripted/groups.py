@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Port groups that are switched on request: one has the unit, the others stand by.
+"""ALUA port groups that are switched on request: one group is active, the others are in standby.
 
-The script has their states in "alua", and in "tpgs" 2 (explicit) or 3 (implicit, too); without
-"tpgs" states are only reported. With "transition_ms" a switch is answered at once, and done later;
-with "transition_hidden" the old states are reported until then.
-"""
+The script key "alua" holds their states, and "tpgs" is 2 (explicit) or 3 (explicit and implicit).
+Without "tpgs", the states are only reported. With "transition_ms", a switch command completes
+immediately and takes effect later; with "transition_hidden", the old states are reported until
+then."""
 
 import asyncio
 import struct
@@ -14,7 +14,7 @@ NOT_READY = {STANDBY: 0x0B, UNAVAILABLE: 0x0C, TRANSITIONING: 0x0A}
 
 
 def refusal(session):
-    """The sense of a group that takes no I/O, or None."""
+    """Return the sense if the session's port group accepts no I/O, otherwise None."""
     script = session.target.script
     state = script["alua"][str(session.tag)] & 0x0F if script.get("tpgs") else OPTIMIZED
     return (2, 0x04, NOT_READY[state]) if state in NOT_READY else None
@@ -37,7 +37,7 @@ def finish_transition(session, lun):
 
 
 def switch(session, lun, data):
-    """SET TARGET PORT GROUPS, for the group that it came through: None, or the sense."""
+    """Execute SET TARGET PORT GROUPS for the group that received it. Return None or the sense."""
     target = session.target
     if not target.script.get("tpgs", 0) & 2:
         return 5, 0x24, 0

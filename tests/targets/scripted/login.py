@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The login phase, well behaved or as the script says: script["login"] is one of
-normal, redirect-temporary, redirect-permanent, stall (never an answer), gone (nobody is there), loop (never the T bit),
-cbit (answers in small pieces), late (a second before each answer), reserved (answers in stage 2), status CODE."""
+"""The login phase. script["login"] selects the behavior:
+
+normal, redirect-temporary, redirect-permanent, stall (never responds), gone (the portal is
+unavailable), loop (never sets the T bit), cbit (splits responses into small PDUs), late (delays each
+response by a second), reserved (responds with stage 2), status CODE."""
 
 import asyncio
 import base64

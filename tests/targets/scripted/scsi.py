@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Logical units in memory, with the faults that a script asks for."""
+"""In-memory logical units with scripted fault injection."""
 
 import struct
 
@@ -39,11 +39,11 @@ class Unit:
 
 
 class Hang(Exception):
-    """The command gets no answer."""
+    """The command gets no response."""
 
 
 def touches(fault, cdb):
-    """Is the command in the blocks that the fault is about?"""
+    """Return whether the command accesses the blocks that the fault applies to."""
     move = transfer(cdb)
     if fault["blocks"] is None:
         return True
@@ -100,7 +100,7 @@ def inquiry(unit, cdb, session):
 
 
 def target_port_groups(session):
-    """The states that the script gives each portal's group: "alua": {"1": 0, "2": 2}."""
+    """Return the port group states from the script, for example "alua": {"1": 0, "2": 2}."""
     states = session.target.script.get("alua") or {}
     body = b""
     for tag, state in sorted(states.items(), key=lambda item: int(item[0])):
@@ -117,7 +117,7 @@ def read_capacity(unit, cdb):
 
 
 def execute(session, lun, cdb):
-    """A command without data to us: (status, sense, data)."""
+    """Execute a command that has no Data-Out. Return (status, sense, data)."""
     target = session.target
     unit = session.unit(lun)
     opcode = cdb[0]
@@ -162,7 +162,7 @@ def execute(session, lun, cdb):
 
 
 def write(session, lun, cdb, data):
-    """A write whose data is complete: (status, sense)."""
+    """Execute a write whose data has been received completely. Return (status, sense)."""
     unit = session.unit(lun)
     move = transfer(cdb)
     if unit is None:
