@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Portals and targets that are added again, or removed, and what the next daemon knows of them.
+# Tests adding portals and targets a second time, removing them, and what persists across a daemon restart.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq
@@ -14,9 +14,9 @@ portal=127.0.0.1:${tgt_ports[0]}
 start_pathd
 crash() { kill_pathd && start_pathd; }
 
-# ---- what is not said stays ----
+# ---- settings that are not specified keep their values ----
 
-login_has() { # its user, queue depth and path timeout
+login_has() { # print the login's user, queue depth and path timeout
 	ctl login "$folded" >/dev/null || return
 	ctl session show "$(ctl session list --names)" --json |
 		jq -r '.session | (.options | map({(.option): .value}) | add) as $has |
@@ -39,7 +39,7 @@ for what in "portal add $portal" "target add $spelled $portal"; do
 	ctl "$noun" remove "${add[2]}"
 done
 
-# ---- what was removed ----
+# ---- removed objects ----
 
 crash
 equals "a removed target that had CHAP is not back after a start" \

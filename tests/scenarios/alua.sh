@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A unit that moves to another port group only when it is asked to: failover and failback under traffic,
-# commands that are refused or lost, lost writes, a restart, and two nodes that need different groups.
-# Group 1 is preferred, and behind p0 of the proxy; group 2 is behind p1.
+# Tests explicit ALUA, where a LUN changes its active port group only on request: failover and failback under
+# I/O, rejected or lost commands, unacknowledged writes, a restart, and two nodes that need different groups.
+# Group 1 is preferred and is reached through proxy path p0; group 2 is reached through p1.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
 . "$(dirname "$0")/../lib/reservations.sh"
 needs fio jq python3 qemu-io
 
-configure() { # NAME [LINE…]: of [map]
+configure() { # NAME [LINE…]: LINEs go into [map]
 	mkdir -p "$work"
 	start_pathd - <<-CONF
 	[initiator]
@@ -28,7 +28,7 @@ configure() { # NAME [LINE…]: of [map]
 switches() { sed -n 's/^switch to \(.\) by \(.\) .*/\2>\1/p' "$work/scripted.log" | paste -sd' '; }
 forget() { : >"$work/scripted.log"; }
 path_of() { ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:${proxy_ports[$1 - 1]}\") | .$2"; } # GROUP FIELD
-is_in() { [ "$(path_of "$1" in_use)" = true ]; }          # GROUP: carries the I/O
+is_in() { [ "$(path_of "$1" in_use)" = true ]; }          # GROUP: its path handles the I/O
 stands_by() { [ "$(path_of "$1" state)" = standby ]; }    # GROUP
 rests_in() { is_in "$1" && stands_by $((3 - $1)); }       # GROUP
 cut_off() { proxy "p$(($1 - 1))" down >/dev/null; }       # GROUP
@@ -43,7 +43,7 @@ configure a "no-path = fail"
 check "attach" attach "${proxy_ports[0]}"
 check "one path carries I/O, and one stands by" wait_until 30 rests_in 1
 
-# ---- there and back ----
+# ---- failover and failback ----
 
 light_traffic 600 || exit 1
 cut_off 1
@@ -71,7 +71,7 @@ check "map switch: and the way home" ctl map switch "$map"
 fails_with "map switch: a path that is not there" no-path:9:9 ctl map switch "$map" 9:9
 stop_traffic "no I/O error, though no-path is fail"
 
-# ---- the unit is in the way ----
+# ---- the switch command is rejected or lost ----
 
 forget
 check "failback by hand" ctl map set "$map" --failback manual --no-path queue
@@ -88,7 +88,7 @@ check "the status is in order" wait_until 30 ctl status --check
 stop_traffic "refused, then lost: no I/O error"
 equals "lost but carried out: not sent again" "$(switches)" "a>2"
 
-# ---- lost writes ----
+# ---- unacknowledged writes ----
 
 check "home again" ctl map switch "$map"
 equals "failback manual: only by command" "$(switches)" "a>2 a>1"
@@ -156,8 +156,8 @@ light_traffic 600 || exit 1
 mend 1
 check "two nodes: b undoes the failback of a" wait_until 30 said 1 "^switch to 2 by b"
 check "two nodes: a follows" wait_until 30 rests_in 2
-nap 2 # twice the time of a failback
-# Where a is too slow to see its failback done, it tries that again.
+nap 2 # twice the failback time
+# If node a is too slow to see its failback complete, it retries the failback.
 check "two nodes: and leaves it there" grep -xE "a>1 b>2( a>1( b>2)?){0,2}" <<<"$(switches)"
 stop_traffic "two nodes: no I/O error"
 
@@ -173,9 +173,9 @@ else
 fi
 count=$(switches | wc -w)
 check "no group in common: the other has the unit" on $winner wait_until 30 map_is paths_usable 1
-nap 1.6 # twice the longest pause
+nap 1.6 # twice the longest backoff
 equals "no group in common: and keeps it" "$(switches | wc -w)" "$count"
-# Else it may have the unit back before a slow node has seen its own switch.
+# Otherwise this node could switch the LUN back before a slow node has seen its own switch.
 pathd_pid=$winner_pid
 end_pathd
 pathd_pid=$loser_pid
@@ -197,7 +197,7 @@ check "the status does not say that it is asked still" wait_until 30 asks_no_mor
 end_pathd
 scripted heal 0 >/dev/null
 
-# ---- a unit that is not for switching ----
+# ---- a LUN without explicit ALUA ----
 
 scripted set tpgs 1 >/dev/null
 scripted set alua '{"1": 0, "2": 2}' >/dev/null

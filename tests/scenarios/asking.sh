@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Who asks a unit with pathctl scsi takes no news away from its map, and gets no orders for his terminal.
+# `pathctl scsi` must not consume unit attentions that the map needs, and must not pass terminal control
+# sequences from the LUN to the user.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Asynchronous Messages under verified traffic (RFC 7143, 11.9): the target asks us to log out, drops
-# a connection or a session, wants to negotiate, tells of new units. No I/O fails, and we come back.
+# Tests Asynchronous Messages (RFC 7143, 11.9) under verified I/O: the target requests a logout, drops a
+# connection or session, requests renegotiation, or reports new LUNs. No I/O may fail, and the sessions must
+# recover.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -17,10 +18,10 @@ CONF
 check "attach" attach "${scripted_ports[0]}"
 check "two paths" wait_until 5 has_usable "$map" 2
 
-# Logins that only end lost writes; each logs out again.
+# Count the logins made only for a write drain. Each is followed by a logout.
 proofs() { event_count session-reinstated-elsewhere; }
-logouts() { echo $(($(grep -c "^logout" "$work/scripted.log") - $(proofs))); } # of sessions
-# NAME EVENT P1 P2 P3 LOGOUTS: then both sessions are back after a new login each
+logouts() { echo $(($(grep -c "^logout" "$work/scripted.log") - $(proofs))); } # excluding write drain logins
+# NAME EVENT P1 P2 P3 LOGOUTS: send the message, then check that both sessions recover with one login each.
 announced() {
 	local name=$1 logouts=$6 before gone
 	before=$(logins)
@@ -37,7 +38,7 @@ announced "negotiation request" 4 0 0 3 2
 announced "connection dropped" 2 0 0 0 0
 announced "session dropped" 3 0 0 0 0
 
-# Time2Wait of the message holds back the login, not the I/O that has another way.
+# The message's Time2Wait delays the login, but not I/O that can use another path.
 before=$(($(logins) - $(proofs)))
 light_traffic 300 || exit 1
 asked=$(scripted async 3 0 2 0 | sed 's/.* at \([0-9]*\)\..*/\1/')

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# One unit of a target after the other is attached and detached, as programs do that give volumes to others.
+# Attaches and detaches the LUNs of a target one at a time, as volume provisioning software does.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A LUN that grows, and one that another takes the place of: never mixed.
+# Tests a LUN that grows and a LUN that is replaced by another. The old and new LUN must never be mixed.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd nbdinfo qemu-io jq
@@ -27,7 +27,7 @@ equals "new clients see the new size" "$(nbdinfo --size "$(uri "$map")")" 100663
 check "the new blocks work" qemu-io -f raw -c "write -P 7 80M 1M" -c "read -P 7 80M 1M" "$(uri "$map")"
 equals "same identity" "$(map_field "$map" identity)" "$identity"
 
-# Another unit at the same number, while the paths are down and come back.
+# Put a different logical unit at the same LUN while the paths are down, then restore the paths.
 check "keep I/O waiting" ctl map set "$map" --no-path 500
 proxy all down >/dev/null
 wait_until 5 has_usable "$map" 0

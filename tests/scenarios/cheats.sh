@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The login phase against a target that knows every CHAP algorithm, cheats in every way, answers in
-# pieces, never answers, or never comes to an end.
+# Tests the login phase against a target that supports every CHAP algorithm, violates the protocol in various
+# ways, splits its responses, never responds, or never completes the login.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -21,7 +21,7 @@ CONF
 check "the target is known" ctl target add "$attach_target" "127.0.0.1:${scripted_ports[0]}"
 
 log_in_and_out() { ctl login "$attach_target" "$@" && ctl logout "$attach_target"; }
-cheat() { # NAME CAUSE[:PATTERN] KEY VALUE: while the script says so, the login fails for that reason
+cheat() { # NAME CAUSE[:PATTERN] KEY VALUE: with this script setting, the login must fail with CAUSE
 	scripted set "$3" "$4" >/dev/null
 	fails_with "$1" "$2" ctl login "$attach_target" "${mutual[@]}"
 	scripted unset "$3" >/dev/null

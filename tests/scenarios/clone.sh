@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A node's state folder on another machine, with a target that does not say whose a key is: beside the original,
-# with an id of its own, and in its place.
+# Copies a node's state directory to another host, with a target that does not report the owner of a key. The
+# copy runs alongside the original, with its own ID, and instead of the original.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/reservations.sh"
 . "$(dirname "$0")/../lib/nodes.sh"
 needs tgtd tgtadm jq python3 qemu-io
 
 writes() { timeout 60 qemu-io -f raw -c "write 0 4k" "$(uri "$map")"; }
-copy_to() { # NODE: fails where this machine has no id, as then nobody can know a copy
+copy_to() { # NODE: fails if this host has no machine ID, because a copy cannot be detected then
 	mkdir "$work/$1" && cp -a "$work/image" "$work/$1/state"
 	python3 - "$work/$1/state/pathd.db" <<-'PYTHON'
 	import sqlite3, sys

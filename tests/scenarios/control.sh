@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The command line: exit statuses, answers while paths hang, who may do what.
+# Tests the command line: exit statuses, replies while paths hang, and access control.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd jq

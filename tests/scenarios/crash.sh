@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# pathd killed under traffic and started again: persistent logins come back, data is there.
+# Kills pathd under I/O and restarts it. Persistent logins must be restored and the data must be intact.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd fio qemu-io nbdcopy jq

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Clients as nobody wishes for: idle, greedy, stuck halfway, gone in the middle, or talking nonsense.
+"""Misbehaving clients: idle, greedy, stalled or disconnected in mid-request, or sending garbage.
 
-crowd.py SEED CONTROL-SOCKET NBD-SOCKET...: until SIGTERM. They write only from 8 MiB on. Prints how many
-there were.
-"""
+Usage: crowd.py SEED CONTROL-SOCKET NBD-SOCKET...
+Runs until SIGTERM, then prints the number of clients. The clients write only at offsets from 8 MiB on."""
 import os
 import random
 import signal
@@ -14,8 +13,8 @@ import sys
 import time
 
 MIB = 1 << 20
-OWN = 8 * MIB  # below are other people's blocks
-MOST = 24      # at a time, on each socket
+OWN = 8 * MIB  # lower offsets belong to other writers
+MOST = 24      # concurrent clients per socket
 READ, WRITE, LEAVE, FLUSH, TRIM, ZERO = 0, 1, 2, 3, 4, 6
 
 
@@ -27,7 +26,7 @@ def place(length):
     return OWN + random.randrange((8 * MIB - length) // 4096 + 1) * 4096
 
 
-# ---- NBD: each is what a client does that has just been let in ----
+# ---- NBD: each function is the behavior of one client after the handshake ----
 
 def idle(link):
     pass

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Connections cut at random, a thousand times, under verified writes: no error, no wrong byte,
-# no descriptor or memory left behind.
+# Breaks connections at random, a thousand times, under verified writes. There must be no I/O error, no data
+# corruption, and no file descriptor or memory leak.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd fio jq
@@ -10,7 +10,7 @@ cuts=${PATHD_TEST_CUTS:-1000}
 traffic_iops=2000 # most cuts must hit a command in flight
 truncate -s 128M "$work/disk.img"
 fill_tgtd() { tgt_closed 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" && tgt_open 1; }
-# Now and then tgtd crashes when connections end.
+# tgtd occasionally crashes when connections close.
 mend_tgtd() {
 	kill -0 "$tgtd_pid" 2>/dev/null && return
 	echo "tgtd has ended after $i cuts: $(tail -1 "$work/tgtd.log")" >&2
@@ -18,7 +18,7 @@ mend_tgtd() {
 }
 start_tgtd 4 && fill_tgtd || exit 1
 start_proxy "${tgt_ports[@]}" || exit 1
-# A session that is cut again and again waits longer each time: soon there would be none to cut.
+# Limit the reconnect backoff. It grows with repeated failures, and soon no session would be left to break.
 start_pathd - <<CONF
 [session]
 reinstate-timeout = 20000

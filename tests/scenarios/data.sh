@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What clients of a map see: block sizes, copies that compare equal, several clients, several tools.
+# Tests a map from the client side: block sizes, identical copies, concurrent clients and different tools.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd nbdcopy nbdinfo qemu-img qemu-io fio jq

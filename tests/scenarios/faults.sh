@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Every fault of the network under verified traffic on four paths: no I/O error, and the way back.
+# Injects every network fault under verified I/O on four paths. No I/O may fail, and the path must recover.
 # A fault stays active until the path has failed and its I/O has completed on the other paths.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"

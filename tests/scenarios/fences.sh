@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A fence in a cluster as it is: with a target that is gone, a unit of others, and one that forgets its
-# keys afterwards.
+# Tests fencing in a realistic cluster: one target is unavailable, one LUN belongs to another cluster, and one
+# LUN loses its registrations after the fence.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/reservations.sh"
 . "$(dirname "$0")/../lib/nodes.sh"
@@ -29,7 +29,7 @@ for node in a b; do
 	check "$node leaves the others' alone" on $node wait_until 20 are 41 foreign
 done
 
-# ---- a target is gone ----
+# ---- a target is unavailable ----
 
 end_spawned "$pid_gone" KILL
 on a ctl pr fence 2 --all >"$work/order.out" 2>&1 &
@@ -41,7 +41,7 @@ equals "then the fence is incomplete" $? 5
 check "it says which unit it was" grep -q "cannot be read: no path answers" "$work/order.out"
 check "and that the others' does not matter" grep -q "not touched, as this node is not in: foreign" "$work/order.out"
 
-# ---- a unit forgets its keys, and the victim had not noticed that it was fenced there ----
+# ---- a LUN loses its registrations before the fenced node has noticed the fence on it ----
 
 for unit in 21 31; do
 	exits "b is let in again to unit $unit" 0 on b pr unfence "$(on b map_of $unit)"
@@ -56,7 +56,7 @@ check "the other node knows it" on a wait_until 30 are 31 lost
 check "its status says what to do" on a json_matches 0 'any(.problems[]; .hint | contains("pathctl pr join --all"))' ctl status
 check "the victim, too" on b wait_until 30 are 31 lost
 check "it is fenced on the other" on b wait_until 10 are 21 fenced
-nap 5 # it would be back after two looks, one a second
+nap 5 # a rejoin would happen after two checks, one second apart
 check "so it does not come back by itself, with rejoin either" on b are 31 lost
 exits "who is not joins" 0 on a pr join "$(on a map_of 31)"
 check "it is in" on a wait_until 10 are 31 joined

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A map that comes while the disk of the state folder is full is bound when there is room again.
+# A map that appears while the state directory's disk is full must be bound once space is available again.
 set -u
 if [ -z "${own_mounts:-}" ]; then
 	exec env own_mounts=yes unshare --mount bash "$0" "$@"
@@ -16,7 +16,7 @@ start_pathd
 check "attach" attach "${scripted_ports[0]}" --persistent || exit 1
 
 cat /dev/zero >"$work/state/filling" 2>/dev/null
-# The database may have room of its own left.
+# The database file may still have free space.
 fill_database() { ! ctl target add "$iqn-$((++filled))" 127.0.0.1:1; }
 filled=0
 wait_until 60 fill_database

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Bytes changed on the wire: with digests they are found, and no wrong data is taken.
+# Corrupts bytes on the wire. Digests must detect this, and no corrupt data may be accepted.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd fio jq
@@ -18,7 +18,7 @@ reinstate-timeout = 20000
 marginal-failures = 0
 CONF
 check "attach with digests" attach "${proxy_ports[@]}" --header-digest crc32c --data-digest crc32c
-drops() { # N: of the session through path N of the proxy
+drops() { # N: print how often the session through proxy path N has dropped
 	ctl session list --json | jq ".sessions[] | select(.portal == \"127.0.0.1:${proxy_ports[$1]}\") | .drops"
 }
 both_dropped_since() { [ "$(drops 1)" -gt "$1" ] && [ "$(drops 2)" -gt "$2" ]; }

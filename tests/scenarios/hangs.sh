@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Files of the administrator may lie on a disk that hangs: a reload waits for them, and nobody else does.
+# Configuration files may be on a disk that hangs. Only the reload may block on them.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 
 start_pathd - <<<'[session]'
 ctl_soon() { timeout 30 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
 check "the configuration is read again" ctl_soon reload
-# Who opens a pipe waits for somebody who writes there.
+# Opening a FIFO blocks until a writer opens it.
 rm "$work/pathd.conf"
 mkfifo "$work/pathd.conf"
 for reload in 1 2 3 4 5; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A target that breaks the protocol in the middle of verified traffic: commands rejected, responses
-# missing, digests wrong. The connection or the command is given up; no I/O fails, no byte is wrong.
+# Tests a target that violates the protocol during verified I/O: rejected commands, missing responses and
+# wrong digests. pathd abandons the connection or the command; no I/O may fail and no data may be corrupted.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -24,7 +24,7 @@ digest_errors() { ctl session list --json | jq '[.sessions[].stats.digest_errors
 
 none_is_left() { scripted left "$1" | grep -q "^ok left 0 "; } # WHAT
 lost_since() { [ $(($(drops) - $1)) -ge "$2" ]; } # DROPS-BEFORE COUNT
-broken() { # NAME LOST-CONNECTIONS WHAT: three times under traffic
+broken() { # NAME LOST-CONNECTIONS WHAT: inject the violation three times under I/O
 	local name=$1 lost=$2 before round
 	before=$(drops)
 	light_traffic 300 || return
@@ -44,7 +44,7 @@ broken "header digest wrong" 3 header-digest
 broken "data digest wrong" 0 data-digest
 check "digest errors are counted" eval '[ "$(digest_errors)" -ge 3 ]'
 
-# A target that rejects all there is does not hold a client for ever.
+# A target that rejects every command must not block a client indefinitely.
 check "no-path: 1000 ms" ctl map set "$map" --no-path 1000
 scripted once reject 1000000 >/dev/null
 refused "a target that rejects everything: a client gets an error" "rror" 1 \

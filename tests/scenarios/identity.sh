@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Paths whose unit is another one than the map's: at the first login, after a reconnect, and when the
-# target says so under traffic. They never carry the map's I/O.
+# Tests paths that reach a different LUN than their map's: at the first login, after a reconnect, and when the
+# target reports the change under I/O. Such paths must never handle the map's I/O.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -11,7 +11,7 @@ scripted_portals=4 start_scripted --lun 0=unit-a,33554432 || exit 1
 good=${scripted_ports[0]} other=${scripted_ports[1]} doubtful=${scripted_ports[2]} moving=${scripted_ports[3]}
 scripted portal "$other" identity unit-x >/dev/null
 scripted portal "$doubtful" serial another-serial >/dev/null
-# Nobody asks by himself here: what the target says is enough.
+# Make the polling interval very long: the target's notifications must be sufficient.
 start_pathd - <<CONF
 [session]
 path-timeout = 10000
@@ -23,7 +23,7 @@ check "attach" attach "$good"
 check "all sessions are up" wait_until 5 sessions_are_up 4
 map=$(ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$good\") | .map")
 map_of() { ctl path list --json | jq -r "[.paths[] | select(.portal == \"127.0.0.1:$1\") | .map] | first // \"\""; } # PORT
-commands() { # PORT: reads, writes and others that the map sent over it
+commands() { # PORT: print the number of commands of all types that the map sent through it
 	ctl path list --json | jq "[.paths[] | select(.portal == \"127.0.0.1:$1\" and .map == \"$map\") | .stats |
 		.reads + .writes + .others + .errors] | add // 0"
 }
@@ -32,7 +32,7 @@ check "another identity at login: another map" eval '[ "$(map_of $other)" != "$m
 check "70: same name, other serial number: in no map" eval '[ -z "$(map_of $doubtful)" ]'
 check "and why is told" has_event unit-left-out
 
-# ---- another unit behind a path that is in use ----
+# ---- the LUN changes on a path that is in use ----
 
 light_traffic 300 || exit 1
 sleep 1
@@ -50,10 +50,10 @@ scripted portal "$moving" identity unit-a >/dev/null
 scripted reset "$moving" >/dev/null
 check "the right unit there again is a new path" wait_until 5 has_usable "$map" 2
 
-# ---- while the session is away, and by other words of the target ----
+# ---- changes while the session is down, and other notifications from the target ----
 
-# NAME COMMAND…: another unit there at once, with data of its own; the path leaves; then it is back.
-# Verified traffic shows that no answer of the other unit reaches a client.
+# NAME COMMAND…: replace the LUN with one that has different data, check that the path leaves the map, then
+# check that it returns. Verified I/O shows that no response from the other LUN reaches a client.
 changed() {
 	local name=$1
 	shift
@@ -74,9 +74,9 @@ changed "INQUIRY data changed" scripted replace 0 unit-z "$moving" 3f 03
 changed "medium may have changed" scripted replace 0 unit-z "$moving" 28 00
 changed "device identifier changed again" scripted replace 0 unit-z "$moving" 3f 05
 
-# ---- commands that were on their way when the unit changed ----
+# ---- commands that were in flight when the LUN changed ----
 
-many() { # COMMAND: 16 at once, at 1 MiB; what qemu-io says
+many() { # COMMAND: issue 16 concurrently at offset 1 MiB and print qemu-io's output
 	local block arguments=()
 	for block in $(seq 0 15); do
 		arguments+=(-c "$1 $((1048576 + block * 4096)) 4k")
@@ -96,7 +96,7 @@ check "the path is back at the end" back
 # ---- the last path ----
 
 check "keep I/O waiting for 500 ms" ctl map set "$map" --no-path 500
-# The client is there before: a map without one ends as soon as a check of its paths finds the other unit.
+# Connect the client first: a map without clients is removed as soon as a path check finds the other LUN.
 change_and_write() {
 	wait_until 10 grep -q 'read 4096/' "$work/client.out"
 	{

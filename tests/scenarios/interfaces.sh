@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Two interfaces here and two portals there in one subnet are four paths; one interface is pulled.
-# In a network of its own: i0 and i1 here lead to a bridge at the target.
+# Two local interfaces and two portals in one subnet give four paths; then one interface is disconnected.
+# Runs in a private network namespace, where i0 and i1 are connected to a bridge at the target.
 set -u
 if [ -z "${own_network:-}" ]; then
 	exec env own_network=yes unshare --net --mount bash "$0" "$@"
 fi
-mount -t sysfs sysfs /sys # shows the interfaces of the network that mounted it
+mount -t sysfs sysfs /sys # sysfs shows the interfaces of the network namespace that mounted it
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm fio jq ip nsenter
 
@@ -33,7 +33,7 @@ arp_ignore() { echo "$1" >/proc/sys/net/ipv4/conf/all/arp_ignore; }
 rp_filter() { echo "$2" >"/proc/sys/net/ipv4/conf/$1/rp_filter"; }
 arp_ignore 1
 for i in all i0 i1; do rp_filter "$i" 0; done
-says() { # NAME PATTERN COMMAND…: whatever its exit status
+says() { # NAME PATTERN COMMAND…: the output must match; the exit status is ignored
 	local name=$1 pattern=$2
 	shift 2
 	"$@" >"$work/said" 2>&1
@@ -55,7 +55,7 @@ start_pathd - <<CONF
 [map]
 marginal-failures = 0
 CONF
-from() { # INTERFACE STATE: how many sessions
+from() { # INTERFACE STATE: print the number of such sessions
 	ctl session list --json | jq "[.sessions[] | select(.from == \"$1\" and .state == \"$2\" and (.interface == \"$1\" or .state != \"up\"))] | length"
 }
 has_from() { [ "$(from "$1" "$2")" = "$3" ]; }
@@ -76,7 +76,7 @@ map=$(maps)
 check "the map has four paths" has_usable "$map" 4
 equals "paths show their interfaces" "$(ctl path list --output interface | sort | uniq -c | tr -s ' \n' ' ')" " 1 INTERFACE 2 i0 2 i1 "
 
-# ---- one is pulled ----
+# ---- one interface is disconnected ----
 
 check "traffic" start_traffic 600
 pull 0
@@ -105,7 +105,7 @@ ip link set other name i1
 ip link set i1 up
 check "it is there again" wait_until 30 has_from i1 up 2
 
-# ---- what the administrator must know ----
+# ---- errors that must be reported ----
 
 fails_with "an interface that is not there is told" no-interface:eth5 \
 	ctl login "$iqn" --portal 10.9.0.10 --from eth5
@@ -120,7 +120,7 @@ says "and a filter" "^warning: i1: .*i0.*rp_filter" ctl doctor
 arp_ignore 1
 rp_filter i1 0
 
-# ---- one portal: the other interface tells what became of lost writes ----
+# ---- one portal: the write drain uses the other interface ----
 
 ctl logout "$iqn" --force >/dev/null
 ctl persistent remove "$iqn" >/dev/null
@@ -138,7 +138,7 @@ check "I/O continues over the other" io_completes
 plug 0
 stop_traffic "no I/O error with one portal"
 
-# ---- an address that moves, an interface with another name ----
+# ---- an address moves, an interface is renamed ----
 
 leaves_by() { # FROM INTERFACE
 	ctl session list --json | jq -e ".sessions[] | select(.from == \"$1\" and .interface == \"$2\")"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# iscsiadm of pathd-compat against tgt, as programs call it: their order of calls, their patterns, their
-# judgement of exit status and stderr. What needs a disk is in tests/kernel/scenarios/iscsiadm.sh.
+# Tests pathd-compat's iscsiadm against tgt the way other programs use it: with their call sequences, their
+# output patterns and their interpretation of the exit status and stderr. The cases that need a disk are in
+# tests/kernel/scenarios/iscsiadm.sh.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq
@@ -17,7 +18,7 @@ root=$work/root
 mkdir -p "$root/etc/iscsi"
 start_pathd
 
-# Callers give no environment. Output in $out, errors in $err.
+# Run iscsiadm with an empty environment, as its callers do. Stores stdout in $out and stderr in $err.
 adm() {
 	local status
 	env -i PATH="$PATH" PATHD_SOCKET="$work/run/pathd.sock" PATHD_ISCSI_ROOT="$root" \
@@ -27,7 +28,7 @@ adm() {
 	err=$(cat "$work/err")
 	return $status
 }
-# exits NAME STATUS ARGUMENT…: silent on stderr when that is 0
+# exits NAME STATUS ARGUMENT…: check the exit status. If it is 0, stderr must be empty.
 exits() {
 	local name=$1 wanted=$2 status
 	shift 2
@@ -39,7 +40,7 @@ exits() {
 		ok "$name"
 	fi
 }
-# says NAME PATTERN: some line of $out is that
+# says NAME PATTERN: a line of $out must match PATTERN.
 says() {
 	if grep -qE "^$2\$" "$work/out"; then ok "$1"; else not_ok "$1" "no line '$2' in: $out"; fi
 }
@@ -48,13 +49,13 @@ exits "without sessions: 21" 21 -m session
 equals "which Proxmox knows by its last words" "${err##*: }" "No active sessions."
 exits "without records: 21" 21 -m node
 
-# Where no disk comes of it, callers would wait for one.
+# If a login creates no disk, callers would wait for one.
 exits "a target is put on record" 0 -m node -T "$iqn" -p "$a" -o new
 exits "a login is refused in the engine plane" 12 -m node -T "$iqn" -p "$a" --login
 echo 'pathd.engine_logins = Yes' >"$root/etc/iscsi/iscsid.conf"
 exits "the record is deleted" 0 -m node -T "$iqn" -p "$a" -o delete
 
-# ---- os-brick: a record for each portal, keys one by one, text on stderr means failure ----
+# ---- os-brick: one record per portal, settings one at a time, any output on stderr means failure ----
 for portal in "$a" "$b"; do
 	exits "os-brick: no record yet" 21 -m node -T "$iqn" -p "$portal"
 	exits "os-brick: new" 0 -m node -T "$iqn" -p "$portal" --interface default --op new
@@ -99,7 +100,7 @@ says "HPE: logout ends in successful." 'Logout of .* successful\.'
 exits "csi: which is refused: 24" 24 -m node -T "$iqn.chap" -p "$a" -l
 exits "csi: delete" 0 -m node -T "$iqn.chap" -p "$a" -o delete
 
-# ---- Proxmox: discovery each time, login by target, five fields for a session ----
+# ---- Proxmox: discovery every time, login by target, five fields per session ----
 exits "Proxmox: discovery" 0 -m discovery -t sendtargets -p "$b"
 says "Proxmox: two fields" "$b,[0-9]+ ${iqn//./\\.}"
 exits "Proxmox: retries" 0 -m node -T "$iqn" -o update -n node.session.initial_login_retry_max -v 0
@@ -115,7 +116,7 @@ exits "Proxmox: logout" 0 -m node -T "$iqn" --logout
 exits "a second one: 21" 21 -m node -T "$iqn" --logout
 exits "an unknown session: 22" 22 -m session -r 4711 -R
 
-# ---- libvirt: portals with a tag, an interface of its own ----
+# ---- libvirt: portals with a tag, a dedicated interface ----
 exits "libvirt: record" 0 --mode node --portal "$a,1" --targetname "$iqn" --op new
 exits "libvirt: startup" 0 --mode node --portal "$a,1" --target "$iqn" --op update --name node.startup --value manual
 exits "libvirt: login" 0 --mode node --portal "$a,1" --targetname "$iqn" --login
@@ -125,7 +126,7 @@ exits "libvirt: logout" 0 --mode node --portal "$a,1" --targetname "$iqn" --logo
 exits "libvirt: targets" 0 --mode discovery --type sendtargets --portal "$a" --op nonpersistent
 says "libvirt: two fields" '[^ ]+ '"${iqn//./\\.}"
 
-# ---- an interface with an initiator name, and a target that shows itself to that name only ----
+# ---- an interface with an initiator name, and a target that is visible only to that name ----
 own=iqn.2026-01.org.example:pool
 node=(-m node -T "$iqn.own" -p "$a")
 tgt --op new --mode target --tid 3 --targetname "$iqn.own" && tgt_lun 3 1 "$work/disk.img" "" own-disk &&
@@ -153,7 +154,7 @@ check "two sessions: they are in" wait_until 60 eval 'adm -m session && [ "$(wc 
 exits "two sessions: all are logged out" 0 -m node -U all
 exits "two sessions: none is left: 21" 21 -m session
 
-# ---- whoever is away ----
+# ---- the target is unavailable ----
 end_spawned "$tgtd_pid"
 exits "nobody listens: 4" 4 -m node -T "$iqn" -p "$a" -l
 exits "nor for a discovery" 4 -m discovery -t st -p "$a"

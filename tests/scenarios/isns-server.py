@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# An iSNS server that does what isnsd does not. Usage: isns-server.py PORT FILE
+# An iSNS server for behavior that isnsd cannot produce. Usage: isns-server.py PORT FILE
 # FILE is read for each connection: "targets N" (in PDUs of 1000 bytes), "endless", "silent" or "garbage".
-# Prints the function of each request. It knows who has registered until it gets SIGUSR1.
+# Prints the function ID of each request. SIGUSR1 clears the registrations.
 import signal
 import socket
 import struct

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Targets that iSNS servers tell of: a real isnsd, and one that misbehaves.
+# Tests iSNS discovery with a real isnsd and with a misbehaving server.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs isnsd isnsadm tgtd tgtadm jq python3
@@ -81,7 +81,7 @@ ctl target add "$folded" "127.0.0.1:${tgt_ports[0]}" && ctl portal add "127.0.0.
 equals "SendTargets, then iSNS, then by hand" "$(found_by "$folded")" "sendtargets isns static"
 ctl portal remove "127.0.0.1:${tgt_ports[0]}" && ctl target remove "$folded" && ctl login "$folded" >/dev/null
 
-# isnsd's period is long here: only a notification makes pathd ask.
+# The period is long here, so only a state change notification makes pathd query isnsd.
 add_array 3 4
 check "new targets are notified" wait_until 10 has_targets 35
 adm --deregister iscsi-name=iqn.2026-01.org.example:array3.vol1

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# join = proven: two targets of one unit share a map; one that shows the same identity and has other data
-# does not, and the status says why.
+# Tests join = proven: two targets that export the same LUN share a map. A target with the same WWID but
+# different data is excluded, and the status reports why.
 . "$(dirname "$0")/lib.sh" "$1"
 needs jq qemu-io
 

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Writes that were under way on a path when it went silent are sent again on another one, and newer
-# data is written over them. When the silence ends, the network delivers the old ones after all:
-# they must not come through, because the target was made to drop that nexus before.
+# Writes that were in flight when a path stopped responding are resent on another path and then overwritten
+# with newer data. When the path recovers, the network delivers the original writes. They must have no effect,
+# because pathd has made the target drop that I_T nexus.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs fio qemu-io jq
 
-write_all() { # BYTE: 64 blocks at once, so that each path has some
+write_all() { # BYTE: write 64 blocks concurrently, so that every path gets some
 	fio --name=w --ioengine=nbd --uri="$(uri "$map")" --rw=write --bs=4k --size=256k --iodepth=64 \
 		--buffer_pattern="$1" --output="$work/fio.out" --aux-path="$work" >"$work/fio.log" 2>&1
 }
@@ -28,7 +28,7 @@ rounds() { # NAME PROXY-COMMAND…
 	equals "$name: old writes that came through" "$late" 0
 }
 
-try() { # NAME PORT…: at the proxies before these ports
+try() { # NAME PORT…: run the test through proxies in front of these ports
 	local name=$1
 	shift
 	rm -rf "$work/state"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What scenarios share: pathd beside real targets, and questions to it. Usage of a scenario:
+# Functions shared by the scenarios, which run pathd against real targets and query it. A scenario starts with:
 #   . "$(dirname "$0")/../scenarios/lib.sh" "$1"     # BUILD
-# A scenario prints "ok NAME", "not ok NAME: why", "skip NAME: what it lacked".
+# It prints "ok NAME", "not ok NAME: reason" or "skip NAME: missing requirement" for each check.
 scenario_build=${1:?"usage: SCENARIO BUILD"}
 # shellcheck source=tests/targets/targets.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../targets/targets.sh" "$scenario_build"
@@ -34,8 +34,8 @@ scenario_end() {
 
 uri() { echo "nbd+unix:///?socket=$work/run/nbd/$1.sock"; }       # MAP
 
-# Discover and log in: attach PORT… [LOGIN-OPTION…]; $map is the first map then. tgt tells of no
-# other portal than the one it was asked on, so all are asked.
+# attach PORT… [LOGIN-OPTION…]: discover, log in, and set $map to the first map. Discovery runs on every
+# portal, because tgt reports only the portal that receives the request.
 attach() {
 	while [[ ${1:-} =~ ^[0-9]+$ ]]; do
 		if ! ctl portal add "127.0.0.1:$1" >"$work/add.out" 2>&1; then
@@ -54,8 +54,8 @@ attach() {
 
 # ---- traffic ----
 
-# Verified traffic in the background: start_traffic SECONDS [FIO-OPTION…]; end_traffic waits for its
-# end, stop_traffic makes it end. Each of the two jobs issues $traffic_iops requests per second.
+# start_traffic SECONDS [FIO-OPTION…]: start verified I/O in the background. end_traffic waits for it to
+# finish; stop_traffic stops it. Each of the two jobs issues $traffic_iops requests per second.
 start_traffic() {
 	local seconds=$1 iops=${traffic_iops:-200}
 	shift
@@ -87,7 +87,7 @@ start_traffic() {
 	JOBS
 	run_traffic
 }
-run_traffic() { # what traffic.fio says
+run_traffic() { # run the jobs in traffic.fio
 	mark_traffic
 	rm -f "$work"/*_clat*.log "$work/fio.json"
 	(cd "$work" && exec fio --output-format=json --output=fio.json traffic.fio) >"$work/fio.log" 2>&1 &

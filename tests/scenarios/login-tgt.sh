@@ -26,7 +26,7 @@ first_portal=127.0.0.1:${tgt_ports[0]}
 start_pathd
 check "discovery by a portal" ctl portal add "127.0.0.1:${tgt_ports[0]}"
 equals "discovery finds all targets" "$(ctl target list --json | jq '.targets | length')" 4
-for port in "${tgt_ports[@]:1}"; do # tgt tells of no other portal than the one it was asked on
+for port in "${tgt_ports[@]:1}"; do # tgt reports only the portal that receives the request
 	check "discovery by portal $port" ctl portal add "127.0.0.1:$port"
 done
 equals "discovery finds all portals" "$(ctl target list --json | jq "[.targets[] | select(.name == \"$iqn\")][0].portals | length")" 8
@@ -77,7 +77,7 @@ else
 	ok "no secret in logs or state"
 fi
 
-# Another host with tgt as it comes: its first unit has the identity of the first one here.
+# A second host with tgt's default settings: its first LUN has the same WWID as the first LUN here.
 check "login to a unit with tgt's own identity" ctl login "$iqn" --portal "127.0.0.1:${tgt_ports[0]}"
 truncate -s 64M "$work/other.img"
 start_tgtd 1 && tgt_target 1 "$iqn.other" && tgt_lun 1 1 "$work/other.img" || exit 1

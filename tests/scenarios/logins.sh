@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Logins that live for years: secret and name of the node change under I/O, here or at the target first; the daemon
-# is started again; the storage comes after its hosts; five administrators log in at once.
+# Tests long-lived logins: the secret and the initiator name change under I/O, on the host or on the target
+# first; the daemon restarts; the array starts after its hosts; five administrators log in concurrently.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm fio jq
@@ -13,13 +13,13 @@ umask 077
 for secret in first-secret second-secret third-secret; do
 	printf %s $secret >"$work/$secret"
 done
-set_secret() { # SECRET: the target takes this one from now on; sessions that are there stay
+set_secret() { # SECRET: change the target's secret; existing sessions stay up
 	tgt --op unbind --mode account --tid 1 --user host 2>/dev/null
 	tgt --op delete --mode account --user host 2>/dev/null
 	tgt_chap 1 host "$1"
 }
 log_in() { ctl login "$iqn" --user host --secret-file "$work/$1"; }
-drop_each() { # one after the other: the map keeps a path
+drop_each() { # one session at a time, so that the map always has a path
 	local session logins
 	for session in $(ctl session list --json | jq '.sessions[].id'); do
 		logins=$(ctl session show "$session" --json | jq .session.logins)
@@ -104,11 +104,11 @@ done
 equals "five logins at once succeed" $failed 0
 equals "and make one session for each portal" "$(ctl session list --json | jq '.sessions | length')" 2
 
-# ---- what is not said of credentials stays ----
+# ---- credentials that are not specified keep their values ----
 
 rotate() { ctl login "$iqn" --secret-file "$work/$1" "${@:2}"; } # SECRET [OPTION…]
 auths() { ctl session list --json | jq -r '[.sessions[].auth] | unique | join(" ")'; }
-anew() { ctl logout "$iqn" && end_pathd && start_pathd && wait_until 20 has_usable "$map" 2; } # nothing of before helps
+anew() { ctl logout "$iqn" && end_pathd && start_pathd && wait_until 20 has_usable "$map" 2; } # log in again without any previous session or in-memory state
 printf its-first-secret >"$work/theirs"
 tgt --op bind --mode account --tid 1 --user target --outgoing
 check "a secret of the target for this login" rotate third-secret --user host --target-user target --target-secret-file "$work/theirs"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A volume is deleted on the storage while a client has it open, and the next one gets its LUN. That
-# one says nothing of it; another unit may, or none. What the client writes then is not in it.
+# A volume is deleted on the array while a client has it open, and a new volume gets its LUN. The new volume
+# reports no unit attention; another LUN may or may not. The client's later writes must not reach the new
+# volume.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs jq qemu-io tgtd
@@ -20,8 +21,8 @@ check "attach" attach "${tgt_ports[@]}"
 beside=$map
 
 path_maps() { ctl path list --json | jq -r ".paths[] | select(.lun == 1) | .map"; }
-holds() { LC_ALL=C tr -dc "\\$2" <"$work/$1" | wc -c; } # FILE OCTAL: so many bytes of that value
-say() { # COMMAND: to the client; true when it has answered
+holds() { LC_ALL=C tr -dc "\\$2" <"$work/$1" | wc -c; } # FILE OCTAL: print the number of bytes with that value
+say() { # COMMAND: send it to the client; succeeds when the client has responded
 	local before
 	before=$(grep -cE "wrote|failed" "$work/client.out")
 	echo "$1" >&"${client[1]}"
@@ -52,7 +53,7 @@ begin "another unit hears"
 check "it is read" qemu-io -f raw -c "read 0 64k" "$(uri "$beside")"
 end "another unit hears"
 
-# ---- no I/O hears it: pathd asks ----
+# ---- no I/O receives the unit attention, so pathd polls ----
 
 sed -i 's/^nop-interval = .*/nop-interval = 200/' "$work/pathd.conf"
 kill -HUP "$pathd_pid"

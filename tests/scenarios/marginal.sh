@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A path that fails again and again is held back while there is a better one, used where there is
-# none, and comes back when its time is over.
+# A path that fails repeatedly becomes marginal: it is avoided while a better path exists, is used if none
+# does, and returns to normal use when its time has expired.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -19,7 +19,7 @@ marginal-hold = 15000
 CONF
 check "attach" attach "$steady"
 check "two paths" wait_until 5 has_usable "$map" 2
-in_use() { # PORT: does it carry I/O of the map?
+in_use() { # PORT: succeeds if that path handles I/O of the map
 	local before
 	before=$(done_by "$1")
 	sleep 0.5
@@ -41,7 +41,7 @@ light_traffic 600 || exit 1
 flap "$flapping" 2
 check "two failures: still used" path_state_is "$flapping" up
 check "two failures: it carries I/O" in_use "$flapping"
-held=$(epoch_ms) # from before, however long the path takes to be seen
+held=$(epoch_ms) # take the time first, because detecting the failure can take arbitrarily long
 flap "$flapping" 1
 check "three failures: marginal" wait_until 2 path_state_is "$flapping" marginal
 check "and which option does that" eval 'ctl path list --json | grep -q "(marginal-failures)"'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Clients that ask for much and take no answers, and a machine without memory: the daemon stays within
-# its limit, others have their I/O, and a path that is lost then comes back.
+# Tests clients that request much data and read no replies, and a host that is out of memory. The daemon must
+# stay within its limit, serve other clients, and recover a path that fails during that time.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd qemu-io jq python3 prlimit
@@ -14,7 +14,7 @@ memory = 128
 CONF
 check "attach" attach "${tgt_ports[@]}"
 
-# hoard CLIENTS: they ask for 64 MiB each, say so, and read nothing until their standard input ends
+# hoard CLIENTS: each client requests 64 MiB, reports that it did, and reads nothing until standard input closes.
 hoard() {
 	coproc hoarders { exec python3 - "$work/run/nbd/$map.sock" "$1" 3<&0 <<-'PYTHON'
 	import os, socket, struct, sys

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What a scraper hears while a path is lost.
+# Tests the metrics that a scraper receives while a path fails.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq curl nbdcopy systemd-socket-activate promtool
@@ -36,11 +36,11 @@ check "a scraper can read it" eval 'promtool check metrics <"$work/metrics"'
 check "a reader of the map" nbdcopy "$(uri "$map")" null:
 check "reads take time" tells "pathd_path_wait_seconds_total\{$path\} [0-9.]*[1-9][0-9]*"
 
-value() { grep -F "pathd_path_$1{$path${2:+,le=\"$2\"}} " "$work/metrics" | cut -d' ' -f2; } # NAME [BOUND], of the last scrape
+value() { grep -F "pathd_path_$1{$path${2:+,le=\"$2\"}} " "$work/metrics" | cut -d' ' -f2; } # NAME [BOUND]: from the last scrape
 equals "each read is in the histogram" "$(value io_duration_seconds_bucket +Inf)" "$(value reads_total)"
 equals "with the time that it took" "$(value io_duration_seconds_sum)" "$(value wait_seconds_total)"
 
-# 10 ms each way: a slow machine adds to that, and takes nothing away.
+# The delay is 10 ms in each direction. A slow host can only increase it.
 quick() { value "$1_duration_seconds_bucket" 0.016777216; } # io|check
 slow() { echo $(($(value "$1_duration_seconds_count") - $(quick "$1"))); }
 proxy p1 delay 10 >/dev/null
@@ -62,7 +62,7 @@ proxy p1 pass >/dev/null
 check "it comes back" wait_until 10 tells "pathd_path_usable\{$path\} 1"
 check "a scraper can read all this" eval 'promtool check metrics <"$work/metrics"'
 
-# As cron makes them, where one takes long.
+# Concurrent runs, as cron starts them if one run takes long.
 at_once() {
 	local run runs=()
 	for run in {1..24}; do

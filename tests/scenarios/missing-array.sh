@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# An array that may be missing dies, a node is fenced without it, and a third node sees it first when it is back.
+# An array listed in may-be-missing fails and a node is fenced without it. When the array returns, a third
+# node detects it first.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/reservations.sh"
 . "$(dirname "$0")/../lib/nodes.sh"

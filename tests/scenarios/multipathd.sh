@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Programs that watch multipathd hear of pathd's maps, in the engine plane, too: through the command, and
-# by its socket's own protocol.
+# Programs that monitor multipathd must see pathd's maps, also with the engine data plane, both through the
+# multipathd command and through its socket protocol.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq python3
@@ -37,7 +37,8 @@ equals "its paths" "$(multipathd show maps json | jq -c '[.maps[0].path_groups[]
 check "one path has a place in the tree" eval 'multipath -ll | grep -q "^  .- .* active ready running$"'
 check "a usable path" multipath -C "$wwid"
 
-# As libmpathcmd: a length in the machine's order, then the text with its NUL; several on one connection.
+# Use libmpathcmd's format: a length in host byte order, then the text with its NUL. Send several commands on
+# one connection.
 check "the socket's own protocol" python3 - "$MULTIPATHD_SOCKET" "$wwid" <<'PYTHON'
 import socket, struct, sys
 connection = socket.socket(socket.AF_UNIX)
@@ -69,7 +70,7 @@ equals "others have maps made" "$(multipath -r 2>&1; echo $?)" 0
 chmod a+x "$work"
 check "only root changes something" eval \
 	'[ "$(setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" reconfigure)" = "permission deny: need to be root" ]'
-# One that asks nothing on hundreds of connections, until he is ended.
+# A client that holds hundreds of idle connections until it is killed.
 cat >"$work/crowd.py" <<'PYTHON'
 import os, socket, sys, time
 os.setuid(65534)  # not before: this python may lie where only root can read
@@ -88,7 +89,8 @@ kill "$spawned"
 proxy all pass >/dev/null
 check "it comes back" wait_until 20 has_words "active ready active ready "
 
-# Drivers end queueing before they take a map away. That is not what an administrator has set for the unit.
+# Storage drivers disable queueing before they remove a map. That must not replace the administrator's setting
+# for the LUN.
 check "a map is to queue" ctl map set "$map" --no-path queue
 check "a driver ends that" multipathd disablequeueing map "$map"
 equals "I/O would fail" "$(map_field "$map" no_path)" fail

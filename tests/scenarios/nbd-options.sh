@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What [nbd] of pathd.conf says about the maps' sockets.
+# Tests the [nbd] options of pathd.conf, which configure the sockets of the maps.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd nbdinfo qemu-io jq python3
@@ -8,9 +8,10 @@ needs tgtd nbdinfo qemu-io jq python3
 truncate -s 64M "$work/disk.img"
 start_tgtd 1 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 socket_is() { [ "$(stat -c '%a %G' "$work/run/nbd/$map.sock")" = "$1" ]; }
-# What the client is told: told FIELD
+# told FIELD: print a field of the export information that a client receives.
 told() { nbdinfo --json "$(uri "$map")" | jq -r "$1"; }
-# Connections that say nothing: silent COUNT SECONDS: how many were greeted, how many live after that
+# silent COUNT SECONDS: open idle connections. Print how many received the greeting and how many are still
+# open after SECONDS.
 silent() {
 	python3 - "$work/run/nbd/$map.sock" "$1" "$2" <<-'PYTHON'
 	import socket, sys, time
@@ -34,7 +35,7 @@ silent() {
 	PYTHON
 }
 
-# A command beside COUNT clients that use the map: beside COUNT COMMAND…
+# beside COUNT COMMAND…: run COMMAND while COUNT clients use the map.
 beside() {
 	python3 - "$work/run/nbd/$map.sock" "$@" <<-'PYTHON'
 	import socket, subprocess, sys

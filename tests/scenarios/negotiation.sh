@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Every way in which data may have to move, at a target that checks each PDU: verified writes of
-# 512 bytes to 256 KiB, and nothing that breaks RFC 7143. Also SendTargets answers of many PDUs.
+# Tests every negotiable data transfer mode against a target that validates each PDU: verified writes of 512
+# bytes to 256 KiB, with no violation of RFC 7143. Also tests SendTargets responses that span many PDUs.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs fio jq

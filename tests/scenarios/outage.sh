@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# All paths gone: queue, time limit, fail at once; the target killed and started again.
+# Tests the loss of all paths with each no-path policy (queue, time limit, fail), and a target that is killed
+# and restarted.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd fio qemu-io jq
@@ -42,7 +43,7 @@ stop_traffic "the target killed and started again: no I/O error"
 check "all paths are back after that" wait_until 8 has_usable "$map" 4
 
 check "no-path: 1000 ms" ctl map set "$map" --no-path 1000
-from=$(epoch_ms) # the time begins when the last path is gone: later than this
+from=$(epoch_ms) # the timer starts later than this, when the last path fails
 proxy all down >/dev/null
 refused "I/O fails after the time" "rror" 1 timeout 60 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"
 at_least "and not before (ms)" $(($(epoch_ms) - from)) 990 # test-worker.c checks the exact time

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A portal is pinged: one that lets us in, one that wants a secret, one that hangs, and none.
+# Pings portals: one that accepts the login, one that requires CHAP, one that hangs and one that does not exist.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs jq tgtd tgtadm
@@ -28,7 +28,7 @@ check_json "a refusal is an answer" 0 '.time_us > 0 and .refusal != null' ctl pi
 
 kill -STOP "$tgtd_pid"
 refused "who does not wait is told that pathd goes on" "still at it after 3 seconds" 1 ctl ping "$portal" --timeout 3
-end_pathd # with this one under way
+end_pathd # while this ping is in progress
 start_pathd - <<CONF
 [session]
 login-timeout = 1000

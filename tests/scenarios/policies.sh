@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Every policy under verified traffic; what is set lasts; what is wrong is refused.
+# Tests every policy under verified I/O. Settings must persist, and invalid settings must be rejected.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd fio jq
@@ -21,7 +21,7 @@ io_on() { # PATH: I/Os within half a second
 	sleep 0.5
 	echo $(($(carried "$1") - before))
 }
-# What was under way when a policy changed may end a little later: these hold in the end, or never.
+# I/O that was in flight during a policy change may complete later, so retry these conditions until they hold.
 rests() { [ "$(io_on "$1")" -eq 0 ]; } # PATH
 carries() { [ "$(io_on "$1")" -gt 0 ]; } # PATH
 only() { # NAME PATH: all I/O goes over that path

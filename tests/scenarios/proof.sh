@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Lost writes. A portal takes writes in and does not answer; the target would carry them out late. Such
-# a write goes out over another path only when the target gave up the old nexus - it lets the same
-# ISID in through another portal of the group - and its unit says that older writes are over, or when
-# nobody who could tell has answered for reinstate-timeout; writes that overlap it wait behind it. So the
-# newest content wins.
+# Tests the write drain. A portal receives writes without responding, and the target would execute them late.
+# Such a write may be resent on another path only in two cases:
+# - The target has dropped the old I_T nexus (it accepts the same ISID through another portal of the group),
+#   and the LUN confirms that older writes have finished.
+# - No portal that could confirm this has responded for reinstate-timeout.
+# Overlapping writes wait for the held write, so the newest data is what remains on the medium.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
 needs jq python3 qemu-io
 
-reinstate_ms=600000 # what ends before has not waited for it
+reinstate_ms=600000 # so long that a test that finishes cannot have waited for it
 configure() { # LINE…
 	start_pathd - <<-CONF
 	[session]
@@ -26,14 +27,14 @@ in_use() { ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal' |
 isid_of() { ctl session list --json | jq -r ".sessions[] | select(.portal == \"127.0.0.1:$1\") | .isid"; } # PORT
 line() { grep -nE -m1 -- "$1" "$work/scripted.log" | cut -d: -f1; } # PATTERN
 at() { grep -E -m1 -- "$1" "$work/scripted.log" | sed 's/.* at \([0-9]*\)\..*/\1/'; } # PATTERN: ms
-begin() { # the path in use in $lost, another in $left
+begin() { # set $lost to the path in use and $left to another path
 	lost=$(in_use | head -1)
 	left=$(printf '%s\n' "${scripted_ports[@]}" | grep -vx "$lost" | head -1)
 	: >"$work/scripted.log"
 	scripted set note true >/dev/null
 	scripted portal "$lost" hold true >/dev/null
 }
-# Two writes to the same blocks, one elsewhere, from one client: started together.
+# Issue three writes together from one client: two to the same blocks and one elsewhere.
 write_twice() {
 	timeout 120 qemu-io -f raw -n -c "aio_write -P 17 1M 4k" -c "sleep 100" -c "aio_write -P 34 1M 4k" \
 		-c "aio_write -P 51 2M 4k" -c "aio_flush" "$(uri "$map")" >"$work/writes.out" 2>&1
@@ -53,7 +54,7 @@ before() { # NAME PATTERN PATTERN: both are in the target's log, in that order
 	fi
 }
 
-# ---- another portal of the same group answers ----
+# ---- another portal of the same group responds ----
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 configure
@@ -74,7 +75,7 @@ has_byte "the newest content is there" 2048 22
 has_byte "the other block too" 4096 33
 check "the path comes back" wait_until 10 has_usable "$map" 2
 
-# ---- a logout that the target asks for cuts a write off: the next login proves it over ----
+# ---- a logout requested by the target interrupts a write; the next login drains it ----
 
 scripted fault 0 8a 1 hang >/dev/null
 timeout 120 qemu-io -f raw -c "write -P 68 1M 4k" "$(uri "$map")" >"$work/writes.out" 2>&1 &
@@ -96,7 +97,7 @@ configure
 check "attach with a group for each portal" attach "${scripted_ports[0]}"
 check "two paths of two groups" wait_until 5 has_usable "$map" 2
 begin
-scripted portal "$lost" login gone >/dev/null # one that answers, however late, is waited for
+scripted portal "$lost" login gone >/dev/null # pathd would keep waiting for a portal that responds, however slowly
 check "the client's writes end well without a proof" write_twice
 equals "a write-drain-timeout event reports it" "$(drain_timeouts)" 1
 before "the target had taken it in there too" "^kept 0 2048 8 11 through $lost" "^write 0 2048 8 11 through $left"
@@ -122,7 +123,7 @@ end_pathd
 end_spawned "$scripted_pid"
 rm -rf "$work/state"
 
-# ---- nothing answers: everything waits, and is carried out once something does ----
+# ---- no portal responds: all I/O waits, and is executed once a portal responds ----
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 configure

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A target that sends us elsewhere: for now, for good, over two hops, in a circle.
+# Tests login redirection: temporary, permanent, over two hops, and in a loop.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"

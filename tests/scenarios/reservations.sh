@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Two nodes of a cluster on one unit of tgt: keys on every path, the reservation, fencing, being
-# fenced, leaving. tgt forgets a registration with its session and has no PREEMPT AND ABORT.
+# Tests two cluster nodes on one tgt LUN: registration on every path, the reservation, fencing, being fenced
+# and leaving. tgt drops a registration with its session and does not support PREEMPT AND ABORT.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/reservations.sh"
 . "$(dirname "$0")/../lib/nodes.sh"
@@ -31,7 +31,7 @@ check "the second node joins" on b wait_until 10 is_state joined
 check "both see both keys" on a wait_until 10 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 check "it writes, too" on b write 34
 
-# ---- a path that comes back ----
+# ---- a path recovers ----
 
 session=$(on a ctl session list --json | jq -r '.sessions[0].id')
 check "7: a session is dropped" on a ctl session drop "$session"
@@ -61,7 +61,7 @@ exits "join is not enough" 3 on a pr join --all
 exits "unfence is" 0 on a pr unfence --all
 check "it writes again" on a write 85
 
-# ---- leaving, and whose unit it is ----
+# ---- leaving, and ownership of the LUN ----
 
 exits "16: a leaves" 0 on a pr leave --all
 check "16: its key is gone" on b wait_until 10 has_keys aabbccccbbaa0002
@@ -79,11 +79,11 @@ exits "53: a second node with the same id, too" 6 on d pr status
 end_node c
 end_node d
 
-# ---- the unit forgets all keys ----
+# ---- the LUN loses all registrations ----
 
 end_spawned "$tgtd_pid" KILL
 start_tgtd 2 RESTART || exit 1
-# Nobody may log in before the unit is there: it would be one that was taken away.
+# Deny logins until the LUN exists; otherwise pathd would treat it as unmapped.
 tgt_closed 1 "$iqn"
 tgt_lun 1 1 "$work/disk"
 tgt_open 1

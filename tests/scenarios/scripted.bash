@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What scenarios with the scripted target share. Source it after lib.sh.
+# Functions shared by the scenarios that use the scripted target. Source this file after lib.sh.
 # shellcheck disable=SC2034,SC2154
 attach_target=iqn.2026-01.org.example:scripted
 
-# Verified traffic that a target in Python can follow, ended by end_traffic or
-# stop_traffic: light_traffic SECONDS
+# light_traffic SECONDS: start verified I/O at a rate that the Python target can sustain. Finish it with
+# end_traffic or stop_traffic.
 light_traffic() {
 	cat >"$work/traffic.fio" <<-JOBS
 	[global]
@@ -34,10 +34,10 @@ light_traffic() {
 	run_traffic
 }
 
-said() { # COUNT PATTERN: the target's log has at least so many such lines
+said() { # COUNT PATTERN: the target's log has at least COUNT matching lines
 	[ "$(grep -cE -- "$2" "$work/scripted.log")" -ge "$1" ]
 }
-logins() { grep -cE "^login ${1:-}" "$work/scripted.log"; } # [PORT]: those that succeeded
+logins() { grep -cE "^login ${1:-}" "$work/scripted.log"; } # [PORT]: count the successful logins
 path_state() { ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$1\") | .state"; } # PORT
 path_state_is() { [ "$(path_state "$1")" = "$2" ]; } # PORT STATE
 map_is() { [ "$(map_field "$map" "$1")" = "$2" ]; } # FIELD VALUE

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Two nodes whose users reserve a unit with SCSI-2 commands: it has one owner, and that one has all
-# its paths.
+# Applications on two nodes reserve a LUN with SCSI-2 commands. The LUN must have one owner, and the owner
+# must keep all its paths.
 . "$(dirname "$0")/lib.sh" "$1"
 needs jq qemu-io
 
-# Each node has its folder; `on b COMMAND…` runs a command with b's daemon.
+# Each node has its own directory. `on b COMMAND…` runs a command against the daemon of node b.
 on() {
 	local work=$work/$1 pathd_run=$work/$1/run
 	shift
@@ -76,7 +76,7 @@ exits "57: then b can reserve it" 0 on b scsi reserve
 check "57: b writes" on b io "write -P 51 1M 4k"
 exits "57: and a cannot" 8 on a scsi reserve
 
-# ---- a reset takes it away ----
+# ---- a reset releases the reservation ----
 
 exits "58: a reset on a" 0 on a scsi reset
 check "58: no key is left" on a wait_until 5 has_keys

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Passwords are used and forgotten: none is left in the daemon's memory, whatever came of the call that
-# brought it, and a core dump has none even in the midst of a login.
+# Secrets must be erased after use: none may remain in the daemon's memory, whatever the result of the call
+# that supplied it. A core dump must contain none, even during a login.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq python3
@@ -17,7 +17,8 @@ printf marked-theirs >"$work/theirs"
 printf marked-wrong1 >"$work/wrong"
 printf marked-config >"$work/discovery"
 
-# in_memory WHAT: which marked texts the daemon has, in "all" of its memory or in what a core would hold
+# in_memory WHAT: print the marker strings found in "all" of the daemon's memory, or in the part that a core
+# dump would contain.
 in_memory() {
 	python3 - "$pathd_pid" "$1" <<-'PYTHON'
 	import re, sys
@@ -35,7 +36,7 @@ in_memory() {
 	print(*sorted(text.decode() for text in found))
 	PYTHON
 }
-# say TEXT: to the daemon as it is, and leave
+# say TEXT: send TEXT to the daemon verbatim and disconnect.
 say() {
 	python3 - "$work/run/pathd.sock" "$1" <<-'PYTHON'
 	import os, socket, sys
@@ -73,7 +74,7 @@ say "$login\"marked-half"
 say "{\"method\":\"org.pathd.GetStatus\"}@$login\"marked-second\"}}}@$login\"marked-third"
 equals "none is in memory after its use" "$(in_memory all)" ""
 
-# Who answers nothing keeps a login, and its secrets, for long.
+# A portal that never responds keeps a login in progress, and its secrets in memory, for a long time.
 reserve_port || exit 1
 spawn silent.log python3 -c "import socket, time
 server = socket.create_server(('127.0.0.1', $port))

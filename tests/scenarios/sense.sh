@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# What a unit can answer in the middle of verified traffic, and what a client sees of it: nothing,
-# where trying again helps; the right error, and only for that I/O, where it does not.
-# Takes minutes.
+# Injects SCSI statuses and sense codes during verified I/O. If a retry helps, the client must see no error.
+# Otherwise it must see the correct error, and only for the affected I/O.
+# This test takes several minutes.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -38,7 +38,7 @@ for opcode in 88 8a; do
 	scripted fault 0 $opcode 3 02 2 04 01 >/dev/null  # becoming ready
 	scripted fault 0 $opcode 2 02 b 47 03 >/dev/null  # aborted command
 	scripted fault 0 $opcode 2 02 1 17 01 >/dev/null  # recovered
-	scripted fault 0 $opcode 1 02 4 44 00 >/dev/null  # internal target failure: two are an answer
+	scripted fault 0 $opcode 1 02 4 44 00 >/dev/null  # internal target failure: a second one would be final
 done
 sleep 2
 stop_traffic "unit attentions, BUSY, TASK SET FULL, becoming ready: no I/O error"
@@ -46,7 +46,8 @@ check "all paths are up after it" wait_until 5 has_usable "$map" 2
 equals "no connection was given up for it" "$(drops)" 0
 scripted heal 0 >/dev/null
 
-# A LUN that is added is told on all paths, and all are asked which unit they lead to: no path is gone.
+# Adding a LUN raises a unit attention on all paths, and all are revalidated. That must not count as a loss of
+# paths.
 check "no-path: fail" ctl map set "$map" --no-path fail
 light_traffic 300 || exit 1
 for _ in 1 2 3 4 5 6; do
@@ -57,7 +58,7 @@ stop_traffic "all paths prove who they are while no-path is fail: no I/O error"
 check "all paths are up after that" wait_until 5 has_usable "$map" 2
 check "no-path: wait" ctl map set "$map" --no-path 20000
 
-# A path that the engine takes out after "not ready" is back when a check finds it good.
+# A path that the engine disables after NOT READY is restored when a path check succeeds.
 scripted fault 0 any 8 02 2 04 00 0 7 >/dev/null
 check "a read that meets NOT READY again and again is done in the end" read_block 0
 scripted heal 0 >/dev/null
@@ -70,16 +71,16 @@ both_carry() {
 }
 check "both paths carry I/O after it" wait_until 5 both_carry
 
-# "Recovered", and yet no data came: what lies in the buffer is not what was asked for.
+# RECOVERED ERROR without any data: the buffer does not contain the requested blocks.
 check "write one block" write_block 300 7
 check "and another" write_block 400 9
 scripted fault 0 88 1 02 1 17 00 300 307 >/dev/null
 check "recovered without data: the read is done again" io -c "read -P 7 $((300 * 512)) 4k"
 scripted heal 0 >/dev/null
 
-# ---- the client's ----
+# ---- errors that reach the client ----
 
-# Zeroes with FUA are written, then flushed; only both together are an answer.
+# Write-zeroes with FUA is a write followed by a flush. It succeeds only if both do.
 scripted fault 0 35 -1 02 4 3e 01 >/dev/null
 fatal_on_success refused "a flush that fails fails the zeroes with FUA" "rror" 1 io -c "write -z -f 0 4k"
 scripted heal 0 >/dev/null
@@ -128,7 +129,7 @@ check "read to meet it" io -r -c "read 0 4k"
 check "writable again" wait_until 5 map_is read_only false
 check "writes work again" write_block 100 5
 
-# ---- changes of the unit ----
+# ---- changes to the LUN ----
 
 scripted size 0 50331648 >/dev/null
 scripted attention 0 2a 09 >/dev/null

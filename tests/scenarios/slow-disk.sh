@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A target whose disk takes its time lets a session in anew while a write of the old one is still on its
-# way to the disk. That one must not land on newer data: sessions are cut, and the daemon is killed, under
-# stamped writes, and no block may go back to an older stamp.
-# PATHD_TEST_CUTS and PATHD_TEST_KILLS make it longer (1000 and 200: half an hour).
+# A target with a slow disk accepts a new login while a write from the old session is still in flight to the
+# disk. That write must not overwrite newer data. The test drops sessions and kills the daemon under stamped
+# writes; no block may revert to an older stamp.
+# PATHD_TEST_CUTS and PATHD_TEST_KILLS lengthen the test (1000 and 200 take half an hour).
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd qemu-io python3 jq
@@ -21,7 +21,7 @@ check "attach, persistent" attach "${tgt_ports[@]}" --persistent
 
 printf 'slow 2000;' >"$work/old"
 head -c 4086 /dev/zero >>"$work/old"
-late_write() { # the client writes the old, then the new, while the sessions are dropped
+late_write() { # the client writes the old data, then the new data, while the sessions are dropped
 	qemu-io -f raw -c "write -s $work/old 1M 4k" -c "write -P 0x22 1M 4k" "$(uri "$map")" >"$work/late.out" 2>&1 &
 	local client=$! session
 	sleep 0.5
@@ -33,10 +33,10 @@ late_write() { # the client writes the old, then the new, while the sessions are
 check "a write that is slow is cut off, and a newer one follows" late_write && sleep 2.5 &&
 	intact equals "the newer one stays" "$(xxd -s 1048576 -l 4 -p "$work/disk.img")" 22222222
 
-# ---- many ----
+# ---- many writes ----
 
-stamp() { # begin
-	: >"$work/stamps.out" # not what the last one said
+stamp() { # start the stamped writes
+	: >"$work/stamps.out" # discard the output of the previous run
 	"$(dirname "$0")/stamps.py" "$work/run/nbd/$map.sock" 48 >"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
 	targets_pids+=("$stamps_pid")
@@ -74,7 +74,7 @@ done
 end_stamps "$kills times killed: no old copy"
 end_pathd
 
-# ---- a target that answers nothing meanwhile, as LIO ----
+# ---- a target that does not respond during the write, like LIO ----
 
 . "$(dirname "$0")/scripted.bash"
 rm -rf "$work/state"

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Everything at once: stamped writes over three kinds of targets, while connections break in every way, targets
-# and the daemon are killed, its disk is full, nobody reads its log, and clients and administrators do as
-# they like. No block may go back to an older stamp, no I/O may fail, and the daemon may not grow.
-# Usage: soak.sh BUILD [SECONDS [SEED]]. The same seed has the same order of events.
+# Combined stress test: stamped writes to three kinds of targets while connections fail in every way, targets
+# and the daemon are killed, the state disk fills up, the log is not read, and clients and administrators act
+# at random. No block may revert to an older stamp, no I/O may fail, and the daemon's resource usage must not
+# grow.
+# Usage: soak.sh BUILD [SECONDS [SEED]]. The same seed gives the same sequence of events.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd python3 jq
@@ -11,7 +12,7 @@ seconds=${2:-40} seed=${3:-${PATHD_TEST_SEED:-1}}
 echo "# $seconds s, seed $seed"
 tools=$(dirname "$0")
 
-# ---- the end ----
+# ---- cleanup ----
 
 soak_end() {
 	local status=$?
@@ -22,7 +23,7 @@ soak_end() {
 	scenario_end
 }
 trap soak_end EXIT
-fail() { # NAME WHY: what there is to look at stays
+fail() { # NAME REASON: keeps the files for inspection
 	not_ok "$@"
 	ctl support >"$work/support.txt" 2>&1
 	exit 1
@@ -30,7 +31,7 @@ fail() { # NAME WHY: what there is to look at stays
 
 is_over() { ! kill -0 "$1" 2>/dev/null; } # PID
 
-# ---- targets: a proxy before each portal ----
+# ---- targets, with a proxy in front of each portal ----
 
 truncate -s 16M "$work/disk1" "$work/disk2" "$work/disk3"
 fill_tgtd() {
@@ -58,7 +59,7 @@ kill_istgt() {
 	LD_PRELOAD=$targets_bin/slow-disk.so start_istgt_again || fail "istgt starts again" "$(tail -1 "$work/istgt.log")"
 }
 
-# Now and then tgtd crashes when connections end, and istgt hangs.
+# Occasionally tgtd crashes when connections close, and istgt hangs.
 istgt_answers() { timeout 20 iscsi-ls --show-luns "iscsi://127.0.0.1:${istgt_ports[0]}"; }
 mend_targets() {
 	is_over "$tgtd_pid" && kill_tgtd 0
@@ -102,7 +103,7 @@ write_stamps() { # MAP BYTES BLOCKS FIRST
 	writers[$name]=$!
 	targets_pids+=($!)
 }
-end_stamps() { # MAP-BYTES: which was told to end
+end_stamps() { # MAP-BYTES: a writer that has been signalled to stop
 	local pid=${writers[$1]} out
 	wait_until 60 is_over "$pid" || fail "all I/O of $1 ends" "$(ctl status 2>&1)"
 	wait "$pid"
@@ -114,7 +115,7 @@ end_stamps() { # MAP-BYTES: which was told to end
 		counts[i]=$((counts[i] + BASH_REMATCH[i + 1]))
 	done
 }
-crowd() { # begin, end
+crowd() { # begin|end
 	if [ "$1" = begin ]; then
 		local seed=$RANDOM
 		"$tools/crowd.py" $seed "$work/run/pathd.sock" "$work"/run/nbd/*.sock >>"$work/crowd.out" 2>&1 &
@@ -124,12 +125,12 @@ crowd() { # begin, end
 		end_spawned "$crowd"
 	fi
 }
-administrator() { # SEED: commands of all kinds, also such as do not exist
+administrator() { # SEED: run random commands, including invalid ones
 	local verbs nouns=(map path session target portal policy) odd words i
 	RANDOM=$1
 	odd=(--json --nonsense "" -1 99999999999999999999 "$(printf '%5000s' x)" $'\e[31m' ../../etc)
-	# import and leave are about the files and services of this machine, whichever daemon is asked; a wait
-	# would outlast its round.
+	# Skip import and leave, which change this host's files and services regardless of the daemon
+	# addressed. Skip wait, which would run longer than the round.
 	mapfile -t verbs < <(ctl help --list | cut -d' ' -f1,2 | tr -d - |
 		grep -vE '^(logout|scsi|pr|chap|node|reload|doctor|support|events|import|leave)|remove|forget|detach|gone|rename|alias|wait|add$')
 	while :; do
@@ -144,7 +145,7 @@ administrator() { # SEED: commands of all kinds, also such as do not exist
 	done >"$work/administrator.out" 2>&1
 }
 
-# ---- what happens ----
+# ---- random events ----
 
 faults=("reset" "reset one" "fin" "down" "refuse" "silent" "blackhole" "lose c2s" "lose s2c" "stop c2s" "stop s2c"
 	"drip c2s 64" "drip s2c 64" "cut 5001" "cut 70003" "delay 30")
@@ -157,7 +158,7 @@ restart() { # kill_pathd or end_pathd
 	kills=$((kills + 1))
 	: >"$work/figures"
 }
-happen() { # one thing; what it draws does not depend on what came of others
+happen() { # cause one event; the random choices do not depend on the results of earlier events
 	local what=$((RANDOM % 42)) which=$((RANDOM % ${#proxy_ports[@]})) pause=0.$((RANDOM % 10))
 	local fault=${faults[RANDOM % ${#faults[@]}]} target=${targets[RANDOM % ${#targets[@]}]}
 	case $what in
@@ -198,9 +199,9 @@ heal() {
 	kill -CONT "$reader"
 }
 
-# ---- figures ----
+# ---- measurements ----
 
-database_pages() { # in use, of a copy: its owner shares it with nobody
+database_pages() { # count the used pages in a copy, because the daemon locks the database exclusively
 	rm -rf "$work/copy"
 	cp -r "$work/state" "$work/copy"
 	python3 - "$work/copy/pathd.db" <<-'PYTHON'
@@ -211,7 +212,7 @@ database_pages() { # in use, of a copy: its owner shares it with nobody
 }
 descriptors() { ls "/proc/$pathd_pid/fd" | wc -l; }
 has_descriptors() { [ "$(descriptors)" -le "$1" ]; } # N: or fewer
-# A discovery, or the login for a proof, may be under way: only what stays counts.
+# Count only descriptors that stay open, because a discovery or a write drain login may be in progress.
 lasting_descriptors() {
 	local before
 	read -r _ before _ <"$work/figures"
@@ -221,7 +222,7 @@ lasting_descriptors() {
 		descriptors
 	fi
 }
-# measure: resident kB, descriptors, threads, pages of the database, ms of an answer
+# measure: print resident kB, file descriptors, threads, database pages and reply time in ms.
 measure() {
 	local from open
 	open=$(lasting_descriptors)
@@ -230,7 +231,7 @@ measure() {
 	echo "$(awk '/^VmRSS/ { print $2 }' "/proc/$pathd_pid/status") $open" \
 		"$(ls "/proc/$pathd_pid/task" | wc -l) $(($(database_pages))) $(($(epoch_ms) - from))"
 }
-# grown COLUMN: the least of the last third over the most of the first third
+# grown COLUMN: print by how much the minimum of the last third exceeds the maximum of the first third.
 grown() {
 	awk -v column="$1" '{ found[NR] = $column }
 		END {
@@ -248,7 +249,7 @@ round() {
 	local map i
 	for map in $units; do
 		write_stamps "$map" 4096 64 0
-		write_stamps "$map" 262144 16 16 # more than a target takes without asking for it
+		write_stamps "$map" 262144 16 16 # more than a target accepts as unsolicited data
 	done
 	crowd begin
 	local seed=$RANDOM
@@ -275,7 +276,7 @@ round() {
 }
 
 SECONDS=0
-daemon_lives=$((seconds / 4)) # from then on
+daemon_lives=$((seconds / 4)) # from then on, the daemon is not restarted
 RANDOM=$seed
 rounds=0
 : >"$work/figures"
@@ -287,7 +288,7 @@ while [ $SECONDS -lt "$seconds" ]; do
 done
 ok "$rounds rounds: no old block, no I/O error"
 echo "# the last daemon grew by $(grown 1) kB, $(grown 2) descriptors, $(grown 3) threads, $(grown 4) pages"
-at_most "memory that the last daemon grew by (kB)" "$(grown 1)" $((rounds < 12 ? 16384 : 4096)) # a few rounds differ by MBs
+at_most "memory that the last daemon grew by (kB)" "$(grown 1)" $((rounds < 12 ? 16384 : 4096)) # short runs vary by several MB
 at_most "descriptors" "$(grown 2)" 0
 at_most "threads" "$(grown 3)" 0
 at_most "pages of its database" "$(grown 4)" 4

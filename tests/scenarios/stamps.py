@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Stamped writes to an NBD export: no block may ever go back to an older stamp.
+"""Write stamped blocks to an NBD export and verify that no block reverts to an older stamp.
 
-stamps.py [--leaves] [--size BYTES] SOCKET BLOCKS [SEED [FIRST]]: so many blocks from FIRST on, until
-SIGTERM. Each has one request at a time; a write that the disk of targets/slow-disk.c takes its time over
-begins with "slow MS;". A client whose connection ends connects again and repeats what was not answered,
-as QEMU does; with --leaves it goes by itself now and then. At the end all blocks are read once more,
-after the slowest write. Prints "begun" and, at the end, "writes N reads N old N connections N errors N
-longest N", the last one in ms.
-"""
+Usage: stamps.py [--leaves] [--size BYTES] SOCKET BLOCKS [SEED [FIRST]]
+
+Uses BLOCKS blocks starting at FIRST, until SIGTERM. Each block has one outstanding request at a time.
+A write that starts with "slow MS;" is delayed by targets/slow-disk.c. If the connection closes, the
+client reconnects and repeats the outstanding requests, as QEMU does. With --leaves, it also
+disconnects at random. At the end, after the slowest write, all blocks are read again.
+
+Prints "begun" at the start and "writes N reads N old N connections N errors N longest N" at the end.
+The last value is in ms."""
 import argparse
 import random
 import select
@@ -19,7 +21,7 @@ import sys
 import time
 
 SLOWEST_MS = 400
-LEAVES = 1 / 3000  # of all answers
+LEAVES = 1 / 3000  # probability of disconnecting after a reply
 WRITE, READ = 1, 0
 
 
@@ -73,7 +75,7 @@ class Client:
         self.unsent += struct.pack(">IHHQQI", 0x25609513, 0, kind, block, offset, self.size) + data
 
     def is_ready(self):
-        """An answer comes. The server may have no room for a request until its answers are taken."""
+        """Wait for a reply. The server may not accept more requests until its replies are read."""
         ready, room, _ = select.select([self.link], [self.link] if self.unsent else [], [], 0.1)
         if room:
             del self.unsent[: self.link.send(self.unsent[:65536], socket.MSG_DONTWAIT)]
@@ -129,7 +131,8 @@ class Stamps:
             self.written[block] = found
 
     def run(self, again):
-        """Until ends is set, or until everything is answered. again: begin another where one ended."""
+        """Run until ends is set or all requests have completed. With again, replace each completed
+        request."""
         while self.out and not (again and self.ends):
             try:
                 if self.client.is_ready():

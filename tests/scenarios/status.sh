@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The status knows what should be there, also what was away when the daemon started.
+# `pathctl status` must report missing objects, including those that were unavailable when the daemon started.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq
@@ -32,7 +32,7 @@ check_json "and the storage host" 1 '.maps[0].loses == "all"' ctl what-if host 1
 check_json "and the interface" 1 '.maps[0].loses == "all"' ctl what-if nic lo
 refused "another one would not" "^pathctl: .*none0" 1 ctl what-if nic none0
 
-twice() { # ARGUMENT…: of pathctl
+twice() { # ARGUMENT…: pathctl arguments
 	check_json "$1 $2 changes something" 0 "$unchanged | not" ctl "$@"
 	check_json "$1 $2 again changes nothing" 0 "$unchanged" ctl "$@"
 }
@@ -41,7 +41,7 @@ twice target add "$iqn-other" 127.0.0.1:1
 twice target add "$iqn-other" 127.0.0.1:1,2
 twice target add "$iqn-other" 127.0.0.1:1,2 --secret-file "$work/secret"
 twice target add "$iqn-other" 127.0.0.1:1,2 --no-auth
-store_twice() { # NAME ARGUMENT…: of login
+store_twice() { # NAME ARGUMENT…: login arguments
 	check_json "$1 is stored" 0 "$unchanged | not" ctl login --persistent-only "${@:2}"
 	check_json "$1 again changes nothing" 0 "$unchanged" ctl login --persistent-only "${@:2}"
 }
@@ -115,7 +115,7 @@ spawn first.log "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" 
 check "and so is its answer to a discovery" wait_until 20 misses "portal [0-9.:]*: has not answered yet"
 end_spawned "$spawned"
 
-# ---- the copy of the state ----
+# ---- the copy of the state database ----
 
 name_in_copy() { grep -aohE "$iqn-name-(first|second|third)" "$work/state/pathd.db.copy"; } # any byte may follow
 for word in first second; do

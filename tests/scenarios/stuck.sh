@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Who answers pings and does nothing else: a target that lets no command in any more holds up neither
-# a map that has another path nor, once it lets some in again, one that has not.
+# A target that responds to NOP-Out but keeps its command window closed must not block a map that has another
+# path. A map without another path must resume when the window opens again.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
 needs jq python3 qemu-io
 
-# Tests of paths would find it, too, but later, and they can be switched off.
+# Path checks would also detect this, but later, and they can be disabled.
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 --set window=2 || exit 1
 start_pathd - <<CONF
 [session]
@@ -23,7 +23,7 @@ read_block() { timeout 30 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"; }
 in_use() { ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal | split(":")[1]'; }
 check "a read" read_block
 
-# What it has allowed already it does not take back: a read or two still go there.
+# The target does not shrink a window that it has already granted, so one or two reads still go to it.
 first=$(in_use)
 scripted portal "$first" window 0 >/dev/null
 for read in 1 2 3 4; do

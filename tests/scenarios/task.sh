@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A command that never gets its answer, on a connection that lives: ABORT TASK, then LOGICAL UNIT RESET
-# where it is allowed, then the connection goes. The client sees none of it.
+# A command gets no response on a working connection. pathd sends ABORT TASK, then LOGICAL UNIT RESET if
+# allowed, and then closes the connection. The client must see no error.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
 needs fio jq python3
 
-start() { # LINE…: pathd with these session options
+start() { # LINE…: start pathd with these session options
 	start_pathd - <<-CONF
 	[session]
 	command-timeout = 2000
@@ -23,7 +23,7 @@ start() { # LINE…: pathd with these session options
 drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
 tasks() { grep -cE "^task $1 " "$work/scripted.log"; } # FUNCTION
 
-# NAME DROPS: two commands without an answer under traffic
+# NAME DROPS: make two commands hang under I/O.
 unanswered() {
 	local name=$1 before
 	before=$(drops)

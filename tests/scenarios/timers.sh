@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The timers of maps: for all, for a kind of unit, for one map; that a reload applies them, and what each does.
+# Tests the map timers: setting them globally, per device type and per map, applying them by a reload, and the
+# effect of each.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -29,10 +30,10 @@ timers() { # MAP
 }
 reload() { # LINE…
 	printf '%s\n' "$general" "$@" >"$work/pathd.conf"
-	ctl reload && maps >/dev/null # the plane hears of it at the end of that turn
+	ctl reload && maps >/dev/null # the data plane is updated at the end of that event loop iteration
 }
 
-# ---- who says what ----
+# ---- precedence of the settings ----
 
 device=('[device "*/SPECIAL"]' 'verify-interval = 70000' 'recovery-interval = 3000' 'retry-count = 4' 'no-path-timeout = 400000')
 check "reload" reload "${device[@]}" "[map $wwid]" 'recovery-interval = 2000' 'retry-count = auto' 'retry-interval = 50' \
@@ -55,7 +56,7 @@ refused "a timer out of range" 'retry-count=31.*auto.* 30.*pathd.conf:9' 1 \
 reload >/dev/null
 equals "timers that no file says any more" "$(timers "$one")" "0 600000 auto auto 500000"
 
-# ---- what they do ----
+# ---- effects of the timers ----
 
 read_block() { timeout 120 qemu-io -r -f raw -c "read 32k 4k" "$(uri "$1")"; } # MAP
 fail_reads() { scripted fault "$1" 88 "$2" 02 4 44 00 64 71 >/dev/null; }      # LUN COUNT: internal target failure
@@ -71,7 +72,7 @@ began=$(epoch_ms)
 check "retry-interval: the read is done" read_block "$one"
 at_least "retry-interval: with a pause before each repetition" $(($(epoch_ms) - began)) 1500
 
-# Pauses that went on doubling would need a quarter of an hour for these.
+# If the backoff kept doubling, these failures would take a quarter of an hour.
 scripted fault 2 00 12 02 4 44 00 >/dev/null # TEST UNIT READY
 reload "[map $wwid]" 'verify-interval = 100' 'recovery-interval = 250' >/dev/null
 has_failed() { [ "$(ctl path list --json | jq '.paths[] | select(.lun == 2) | .failures')" -gt 0 ]; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# An array with two controllers and no port groups: one takes reads and writes, and which one may change.
-# It lists a unit to manage it by, has LUNs above 255, and does not tell when there are new ones.
+# Tests an array with two controllers and no port groups. Only one controller accepts reads and writes, and
+# that can change. The array exports a management LUN, has LUNs above 255, and does not report new LUNs.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -26,7 +26,7 @@ scripted add 7 late 8388608 >/dev/null
 check "a unit that nobody told of is found" wait_until 20 luns_are "[0,7,300]"
 
 map=$(ctl path list --json | jq -r '.paths[] | select(.lun == 0) | .map' | head -1)
-write_all() { # BYTE: in small pieces, so that each path has its turn
+write_all() { # BYTE: write in small pieces, so that every path is used
 	local arguments=() i
 	for i in $(seq 0 63); do
 		arguments+=(-c "write -P $1 $((i * 4096)) 4k")
@@ -39,7 +39,7 @@ check "writes go through the controller that takes them" write_all 17 || report_
 check "the other one stands by" wait_until 10 path_is "${scripted_ports[1]}" standby
 check "and the map is in order" map_is state ok
 
-# The array moves the unit; for a while neither takes anything.
+# The array moves the LUN to the other controller. For a while, neither accepts I/O.
 scripted portal "${scripted_ports[0]}" foreign true >/dev/null
 write_all 34 &
 writer=$!

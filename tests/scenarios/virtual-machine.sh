@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A virtual machine of qemu whose disk is a map: what it writes outlives lost paths, a new policy and
-# a daemon that is killed.
+# Runs a QEMU guest whose disk is a map. Its data must survive path failures, a policy change and a killed daemon.
 set -u
-if [ "${PATHD_GUEST:-}" = yes ]; then # what the machine does
+if [ "${PATHD_GUEST:-}" = yes ]; then # this part runs in the guest
 	# shellcheck source=tests/kernel/lib.sh
 	. "$PATHD_SOURCE/tests/kernel/lib.sh"
 	load_modules virtio_blk ext4

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Maps that services need are bound, missed while they are away, and waited for, whatever becomes of the daemon.
+# Tests `pathctl bind`: maps that services need are bound, reported while they are missing, and waited for,
+# even across daemon restarts.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -10,7 +11,7 @@ says() { # NAME PATTERN COMMAND…
 	refused "$1" "$2" 0 "${@:3}"
 }
 bound() { ctl bind list --json | jq -r '[.volumes[] | .name + " " + .state] | sort | join(", ")'; }
-waiter() { # NAME ARGUMENT…: $spawned
+waiter() { # NAME ARGUMENT…: sets $spawned
 	spawn "$1.log" "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" --timeout 600 "${@:2}"
 }
 
@@ -68,7 +69,7 @@ ctl path fail "$path" --force
 check_json "a map without a path is not ready" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1
 ctl path reinstate "$path"
 
-# ---- not any more ----
+# ---- removing a binding ----
 
 check_json "a binding ends" 0 "$unchanged | not" ctl bind remove data
 check_json "again: nothing changed" 0 "$unchanged" ctl bind remove data
@@ -87,7 +88,7 @@ check_json "again: nothing changed" 0 '.results == []' ctl bind remove --all
 
 # ---- at boot ----
 
-# Answers twice as the early daemon does, then as the next one.
+# A fake daemon that replies twice as the early-boot instance, then as its successor.
 cat >"$work/early.py" <<'PYTHON'
 import json, socket, sys
 early = {"error": "org.pathd.Busy", "parameters": {"reason": "early", "cause": "early-daemon"}}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Portals, logins and maps that files of the configuration say there should be.
+# Tests portals, logins and maps that are declared in configuration files.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm jq nbdinfo
@@ -13,7 +13,7 @@ printf another-secret >"$work/new-secret"
 chmod 600 "$work"/{secret,new-secret}
 mkdir "$work/conf.d"
 storage=$work/conf.d/storage.conf
-say_portals() { # what all nodes have
+say_portals() { # write the configuration that all nodes share
 	cat >"$storage" <<-CONF
 	[portal 127.0.0.1:${tgt_ports[0]}]
 	[portal 127.0.0.1:${tgt_ports[1]}]
@@ -23,7 +23,7 @@ say_portals() { # what all nodes have
 	path-timeout = 3000
 	CONF
 }
-reload() { # NAME PATTERN: it says so, and changes nothing the second time
+reload() { # NAME PATTERN: the output must match, and a second reload must change nothing
 	refused "$1" "$2" 0 ctl reload
 	check_json "$1: once" 0 '.changes == []' ctl reload
 }
@@ -77,9 +77,9 @@ sed -i "s/^secret-file.*/secret-file = \/nowhere/" "$storage"
 refused "a secret that is not there is named" "/nowhere" 1 ctl reload
 say_portals
 
-# Which portal has which number depends on who answered first, and the list's order is not kept.
+# Session numbers depend on which portal responded first, and the order of the list is not stable.
 session_numbers() { ctl session list --json | jq -er '.sessions[] | "\(.id) \(.portal)"' | sort | xargs; }
-numbers=$(session_numbers) # a login after a logout has got new ones
+numbers=$(session_numbers) # a login after a logout gets new session numbers
 end_pathd
 start_pathd
 check "all is there after a restart" wait_until 20 eval '[ "$(sessions_up)" = 2 ]'
@@ -115,7 +115,7 @@ reload "then the next reload does it" "no file says it any more"
 equals "no session is left" "$(ctl session list --json | jq '.sessions | length')" 0
 equals "and no portal" "$(ctl portal list --json | jq '.portals | length')" 0
 
-# ---- what the file says less ----
+# ---- entries removed from the file ----
 
 logins() { ctl persistent list --json | jq "[.records[] | select($1)] | length"; } # CONDITION
 say_portals

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The write drain outlasts an outage of all paths, in the engine data plane. See tests/lib/write-drain.sh.
+# The write drain survives an outage of all paths, in the engine data plane. See tests/lib/write-drain.sh.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/write-drain.sh"
