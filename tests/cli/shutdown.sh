@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# How long pathd-shutdown waits, and what for, on a machine made of files. It has three maps: somebody
-# writes to "busy" without end, "lost" has no path, nor has "root", which the system is on.
+# Tests how long pathd-shutdown waits, and for what, on a fake host with three maps: "busy" is written to
+# continuously, "lost" has no path, and "root" holds the root file system and has no path either.
 set -u
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
 work=$(mktemp -d)
@@ -14,13 +14,13 @@ if ! unshare --mount true 2>/dev/null; then
 	exit 77
 fi
 
-# ---- the machine ----
+# ---- the fake host ----
 
 mkdir -p "$work"/{bin,block/dm-7/{dm,slaves},class/dm-7}
 echo mpath-1 >"$work/block/dm-7/dm/uuid"
 echo busy >"$work/block/dm-7/dm/name"
 echo 4095:7 >"$work/class/dm-7/dev"
-program() { { echo '#!/bin/bash'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME, its text on standard input
+program() { { echo '#!/bin/bash'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME: reads the script from standard input
 program systemctl <<'SCRIPT'
 [ "$1" != is-system-running ] || echo stopping
 SCRIPT
@@ -53,7 +53,7 @@ write_on() {
 	done
 }
 
-# ---- it stops ----
+# ---- shutdown ----
 
 write_on &
 writer=$!

@@ -30,11 +30,11 @@ class Session:
         self.attentions = {}
         self.writes = {}
         self.held = []
-        self.kept = []   # requests that came while "hold" was set
+        self.kept = []   # requests received while "hold" was set
         self.writing = False
 
     def portal_script(self, key, default):
-        """A portal's own setting goes before the one of all."""
+        """Return a script setting. The portal's value takes precedence over the target's."""
         return self.portal["script"].get(key, self.target.script.get(key, default))
 
     async def reinstate(self):
@@ -46,7 +46,7 @@ class Session:
                 other.close()
 
     def unit(self, lun):
-        """Another unit, with data of its own, where the portal's script gives an identity."""
+        """Return the LUN, or a substitute with separate data if the portal's script sets an identity."""
         unit = self.target.units.get(lun)
         identity = self.portal_script("identity", None)
         if unit is None or identity in (None, unit.identity):
@@ -64,7 +64,7 @@ class Session:
             self.note(f"kept {pdu.lun} {move[1]} {move[2]} {pdu.data[0]:02x}")
 
     def carry_out(self):
-        """What was kept, late: only its effect; whoever asked may be gone."""
+        """Execute the held requests late, without responses: the initiator may have disconnected."""
         kept, self.kept = self.kept, []
         for pdu in kept:
             if pdu.opcode == 0x01 and pdu.flags & 0x20 and not self.discovery:
@@ -107,7 +107,7 @@ class Session:
             self.writer.write(bytes(header))
         finally:
             if self.kept and self.portal_script("hold", False):
-                self.full = False  # it has not noticed yet
+                self.full = False  # the target has not noticed the disconnect yet
             else:
                 self.close()
 
@@ -162,7 +162,7 @@ class Session:
         await self.writer.drain()
 
     async def write_slowly(self, pdu):
-        """As LIO does: nothing else that came over the connection is looked at meanwhile."""
+        """Like LIO, process nothing else from this connection during a slow command."""
         slow_ms = self.portal_script("slow_writes", 0)
         if pdu.opcode == 0x01 and pdu.header[32] == self.portal_script("slow_opcode", None):
             await asyncio.sleep(self.portal_script("slow_opcode_ms", 0) / 1000)
