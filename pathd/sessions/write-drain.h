@@ -8,7 +8,7 @@
  * after the session was reinstated. On LIO the reinstating login is sufficient. A crash recovery
  * drain does the same for the writes of a previous daemon that was killed.
  *
- * This header is for proof*.c, write-drain-outage.c and task-barrier.c.
+ * This header is for write-drain*.c, crash-recovery*.c and task-barrier.c.
  */
 #pragma once
 
