@@ -14,6 +14,7 @@ install_man(
 )
 install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'microsoft.md', 'security.md',
+  'limits.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
 install_data(

@@ -131,8 +131,10 @@ fi
 %{_docdir}/pathd/howto/platforms.md
 %{_docdir}/pathd/howto/virtual-machines.md
 %{_docdir}/pathd/howto/windows.md
+%{_docdir}/pathd/limits.md
 %{_docdir}/pathd/microsoft.md
 %{_docdir}/pathd/security.md
+%{_docdir}/pathd/tutorial.md
 %{_datadir}/pathd/engine.conf
 %{_datadir}/pathd/metrics/grafana-pathd.json
 %{_datadir}/pathd/metrics/pathd.rules.yml
