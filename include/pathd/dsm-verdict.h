@@ -9,8 +9,8 @@
  * the manager. GOOD status needs no call.
  *
  * Source: the rules use SPC-4 codes. The actions follow the kernel's scsi_decide_disposition() and
- * dm-multipath, and Microsoft's DsmInterpretError if that behaves better. docs/architecture.md
- * explains the choices.
+ * dm-multipath, and Microsoft's DsmInterpretError if that behaves better. The rules are in
+ * dsm/rules.c.
  */
 #pragma once
 
