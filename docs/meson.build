@@ -13,12 +13,18 @@ install_man(
   'man/pathd.conf.5',
 )
 install_data(
-  '../CHANGELOG.md', '../README.md', 'architecture.md', 'microsoft.md', 'security.md',
-  'limits.md', 'tutorial.md',
+  '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md',
+  'limits.md', 'microsoft.md', 'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
 install_data(
   'howto/api.md', 'howto/cluster.md', 'howto/open-iscsi.md', 'howto/platforms.md',
   'howto/virtual-machines.md', 'howto/windows.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
+)
+install_data(
+  'explanation/data-loss.md', 'explanation/data-planes.md', 'explanation/failover.md',
+  'explanation/lun-identity.md', 'explanation/reservations.md', 'explanation/security.md',
+  'explanation/sessions.md',
+  install_dir : get_option('datadir') / 'doc' / 'pathd' / 'explanation',
 )

@@ -124,6 +124,16 @@ fi
 %{_docdir}/pathd/CHANGELOG.md
 %{_docdir}/pathd/README.md
 %{_docdir}/pathd/architecture.md
+%dir %{_docdir}/pathd/explanation
+%{_docdir}/pathd/explanation/data-loss.md
+%{_docdir}/pathd/explanation/data-planes.md
+%{_docdir}/pathd/explanation/failover.md
+%{_docdir}/pathd/explanation/lun-identity.md
+%{_docdir}/pathd/explanation/reservations.md
+%{_docdir}/pathd/explanation/security.md
+%{_docdir}/pathd/explanation/sessions.md
+%{_docdir}/pathd/glossary.md
+%{_docdir}/pathd/hacking.md
 %dir %{_docdir}/pathd/howto
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md
@@ -131,9 +141,10 @@ fi
 %{_docdir}/pathd/howto/platforms.md
 %{_docdir}/pathd/howto/virtual-machines.md
 %{_docdir}/pathd/howto/windows.md
+%{_docdir}/pathd/index.md
 %{_docdir}/pathd/limits.md
 %{_docdir}/pathd/microsoft.md
-%{_docdir}/pathd/security.md
+%{_docdir}/pathd/testing.md
 %{_docdir}/pathd/tutorial.md
 %{_datadir}/pathd/engine.conf
 %{_datadir}/pathd/metrics/grafana-pathd.json
