@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Checks that every pathctl command line in README.md, docs/microsoft.md and docs/howto/ uses existing
+# Checks that every pathctl command line in README.md, the tutorial, microsoft.md and howto/ uses existing
 # subcommands and options. Usage: commands.sh BUILD
 set -u
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -25,7 +25,7 @@ mistake() { # WORD…: print what is wrong with a command
 	done
 }
 
-for page in "$source"/README.md "$source"/docs/microsoft.md "$source"/docs/howto/*.md; do
+for page in "$source"/README.md "$source"/docs/{microsoft,tutorial}.md "$source"/docs/howto/*.md; do
 	name=${page#"$source/"}
 	count=0
 	wrong=''
