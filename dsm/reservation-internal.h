@@ -291,6 +291,7 @@ bool reservation_too_many_keys(struct dsm_reservation *pr);
 /* reservation-out.c */
 bool reservation_on_out(struct dsm_reservation *pr);
 /* reservation-in.c */
+/** For the intent DSM_RESERVATION_IN, to be registered; unrelated to PERSISTENT RESERVE IN. */
 bool reservation_on_in(struct dsm_reservation *pr);
 bool reservation_on_lost(struct dsm_reservation *pr);
 

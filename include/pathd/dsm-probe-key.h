@@ -34,8 +34,8 @@ struct dsm_probe_key_config {
 	uint32_t known, fresh; /* IDs of the known and the new path, for ->command */
 	uint64_t key;          /* this node's reservation key; 0: none */
 	/*
-	 * The known path's initiator port as READ FULL STATUS reports it; "" if it has no such
-	 * name.
+	 * The iSCSI name of the known path's initiator, without the ISID; "" if the path has no
+	 * ISID. With ->isid, it identifies the initiator port in READ FULL STATUS data.
 	 */
 	char initiator[SCSI_PR_INITIATOR_SIZE];
 	uint8_t isid[6]; /* ISID of that port */

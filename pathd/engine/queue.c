@@ -125,7 +125,10 @@ static void dequeue(struct worker *worker, struct io *io)
 {
 	list_remove(&io->node);
 	set_queued(io->map, io->map->counters.queued - 1);
-	/* Time without a path is limited by no_path_timeout_ms, not by the retry deadline. */
+	/*
+	 * No time in this queue counts against the retry deadline, whatever the I/O waited for.
+	 * Time without a path is limited by no_path_timeout_ms instead.
+	 */
 	io->deadline_ms += worker->clock.now_ms - io->at_ms;
 }
 

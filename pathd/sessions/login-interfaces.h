@@ -12,8 +12,8 @@ struct login_interfaces {
 };
 
 /**
- * login_interfaces_check - check that each entry is an interface, an address or "all". Returns 0,
- * or -EINVAL in @fault.
+ * login_interfaces_check - check that each entry is an interface, an address or "all", and that
+ * there are at most LOGIN_INTERFACES_MAX. Returns 0, or -EINVAL with the reason in @fault.
  */
 int login_interfaces_check(const struct manager_login_options *options, struct fault *fault);
 

@@ -6,9 +6,11 @@
 
 /**
  * metrics_main - run pathd-metrics(8).
- * @input: standard input; if it is a connected socket, it is treated as a scraper's connection
+ * @input: standard input; if it is a connected socket, it is treated as a scraper's connection,
+ *   unless --check or --textfile is given
  *
  * Returns the exit status: 0 on success, 1 if pathd does not respond or the output cannot be
- * written, 2 for a usage error.
+ * written, 2 for a usage error. After serving a scraper it is always 0, because errors are
+ * reported in the response.
  */
 int metrics_main(int argc, char **argv, int input, FILE *out, FILE *errors);
