@@ -57,8 +57,8 @@ struct dm_maps_config {
 	bool shared; /* create the map anyway, from the disks that are not in use */
 	/*
 	 * The kernel is holding I/O of a failed session that has paths in this map. A table load
-	 * would wait for that I/O and block all other I/O, so no table is loaded while another path
-	 * is active.
+	 * would wait for that I/O and block all other I/O, so a table is loaded only if the current
+	 * one has no active path and the new one has.
 	 */
 	bool holds_io;
 };

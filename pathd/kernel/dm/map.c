@@ -196,7 +196,11 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 	/* Do not create a map that programs could open before it has a usable path. */
 	if (!kernel->device.exists)
 		return has_path(map);
-	if (map->desired.holds_io && has_active(kernel->table))
+	/*
+	 * A load waits for the held I/O, and meanwhile blocks even a path that is reinstated. That
+	 * is worthwhile only to add the map's only usable path.
+	 */
+	if (map->desired.holds_io && (has_active(kernel->table) || !has_path(map)))
 		return false;
 	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->desired.name) != 0;
 }

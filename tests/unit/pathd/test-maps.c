@@ -470,6 +470,25 @@ static void reload_is_deferred_while_io_is_held(void **state)
 	expect("load abcd; ", "abCD");
 }
 
+/* The load would wait for the held I/O, and block the path that returns in the meantime. */
+static void reload_stays_deferred_while_no_path_is_usable(void **state)
+{
+	publish("AAA");
+	expect("create abc; ", "ABC");
+	holds_io = true;
+	publish("fAf");
+	expect("", "aBc");
+	publish("fA-");
+	expect("", "aBc");
+	publish("ff-");
+	expect("", "abc");
+	publish("fA-");
+	expect("", "aBc");
+	holds_io = false;
+	publish("fA-");
+	expect("load ab; ", "aB");
+}
+
 /* The kernel cannot open a disk without a session and would reject the whole table. */
 static void path_without_session_is_not_added(void **state)
 {
@@ -847,6 +866,7 @@ int main(void)
 		TEST(path_in_table_is_reinstated_without_reload),
 		TEST(reload_omits_failed_path_unless_session_is_down),
 		TEST(reload_is_deferred_while_io_is_held),
+		TEST(reload_stays_deferred_while_no_path_is_usable),
 		TEST(path_without_session_is_not_added),
 		TEST(burst_of_new_paths_needs_only_two_loads),
 		TEST(first_usable_path_is_loaded_without_waiting_for_more),
