@@ -264,6 +264,14 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 		table->no_path = PLANE_NO_PATH_FAIL;
 		return;
 	}
+	/*
+	 * Only the write drain keeps a usable path disabled. This is not an outage, and
+	 * reinstate-timeout limits the wait.
+	 */
+	if (map->awaits_drain && !map->no_queueing && map_usable(map, NULL) > 0) {
+		table->no_path = PLANE_NO_PATH_QUEUE;
+		return;
+	}
 	table->no_path = no_path.action;
 	table->no_path_timeout_ms = no_path.timeout_ms + map->no_path_extra_ms;
 	/*

@@ -323,6 +323,10 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 	/* A map that is not published yet has no I/O to fail. */
 	if (map->refused || (usable == 0 && (!map->ever_usable || !map->published)))
 		return MANAGER_MAP_NEW;
+	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
+	if (map->awaits_drain && map->published->no_path == PLANE_NO_PATH_QUEUE &&
+	    !map->published->blocked)
+		return MANAGER_MAP_QUEUEING;
 	if (usable == 0)
 		return map->expired || map->published->blocked ||
 				       map->published->no_path == PLANE_NO_PATH_FAIL

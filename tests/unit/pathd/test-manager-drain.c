@@ -263,14 +263,64 @@ static void no_path_fail_releases_held_io_without_waiting_for_the_timer(void **s
 	rig->config->session.reinstate_timeout_ms = 600000;
 	fail_all_sessions(rig);
 	rig_run(rig, is_released);
+	assert_string_equal(rig_map_field(rig, "state"), "failing");
 	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_session_up);
 	rig_run(rig, NULL);
 	assert_false(has_path(rig));
-	assert_string_equal(rig_map_field(rig, "state"), "failing");
 	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_path);
 	assert_true(has_barrier(rig));
+}
+
+static bool has_usable_path(struct rig *rig)
+{
+	return status_of(rig).paths_usable > 0;
+}
+
+static void check_disabled_map(struct rig *rig, enum plane_no_path no_path, const char *state)
+{
+	rig_run(rig, NULL);
+	assert_false(has_path(rig));
+	assert_int_equal(rig->maps[0].no_path, no_path);
+	assert_string_equal(rig_map_field(rig, "state"), state);
+}
+
+static void check_io_waits_for_the_drain(struct rig *rig, enum plane_no_path policy)
+{
+	rig->config->map.no_path = policy;
+	log_in(rig);
+	rig->config->session.reinstate_timeout_ms = 600000;
+	fail_all_sessions(rig);
+	rig_run(rig, NULL);
+	if (policy == PLANE_NO_PATH_TIMEOUT)
+		rig->events->map_expired(rig->manager, rig->maps[0].id);
+	rig_run(rig, is_released);
+	check_disabled_map(rig, policy, "failing");
+
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
+	rig_run(rig, has_usable_path);
+	check_disabled_map(rig, PLANE_NO_PATH_QUEUE, "queueing");
+
+	rig->portals[1].behavior = RIG_REFUSES;
+	rig->no_unacked_writes = true;
+	rig_lose(rig, 2, PLANE_DOWN_RESET);
+	check_disabled_map(rig, policy, "failing");
+
+	set_portals(rig, RIG_PORTAL_ACCEPTS);
+	rig_run(rig, has_path);
+	assert_true(has_barrier(rig));
+	assert_int_equal(rig->maps[0].no_path, policy);
+}
+
+static void io_waits_for_the_drain_with_no_path_fail(void **state)
+{
+	check_io_waits_for_the_drain(*state, PLANE_NO_PATH_FAIL);
+}
+
+static void io_waits_for_the_drain_after_the_no_path_timeout(void **state)
+{
+	check_io_waits_for_the_drain(*state, PLANE_NO_PATH_TIMEOUT);
 }
 
 /* A login in another portal group cannot drain the writes, and the session is needed as a path. */
@@ -311,6 +361,8 @@ int main(void)
 		ROW(idle_paths_are_checked_before_the_timeout),
 		ROW(a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits),
 		KERNEL_ROW(no_path_fail_releases_held_io_without_waiting_for_the_timer),
+		KERNEL_ROW(io_waits_for_the_drain_with_no_path_fail),
+		KERNEL_ROW(io_waits_for_the_drain_after_the_no_path_timeout),
 	};
 
 	return cmocka_run_group_tests_name("manager drain", tests, NULL, NULL);
