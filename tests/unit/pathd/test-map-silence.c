@@ -135,9 +135,23 @@ static void check_retry_row(void **state)
 	assert_int_equal(map_timeout_current_ms(&silence, 1000, 30000), row->timeout_ms);
 }
 
+/* On a busy connection, the target executes other commands before it reaches the retried read. */
+static void a_slow_read_that_stalls_late_doubles_the_timeout(void **state)
+{
+	struct map_timeout timeout = { 0 };
+	uint64_t now_ms = 1000000;
+
+	for (unsigned int count = 1; count <= 6; count++) {
+		assert_int_equal(map_timeout_on_loss(&timeout, 1 + count % 2, false, 1000, now_ms),
+				 count == 6);
+		map_timeout_on_probe(&timeout, now_ms + 500);
+		now_ms += 3000;
+	}
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(scenarios) + ARRAY_SIZE(retry_rows)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(scenarios) + ARRAY_SIZE(retry_rows) + 1] = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(scenarios); i++) {
 		tests[i].name = scenarios[i].name;
@@ -150,5 +164,7 @@ int main(void)
 			.test_func = check_retry_row,
 			.initial_state = (void *)&retry_rows[i],
 		};
+	tests[ARRAY_SIZE(tests) - 1] = (struct CMUnitTest)cmocka_unit_test(
+		a_slow_read_that_stalls_late_doubles_the_timeout);
 	return cmocka_run_group_tests_name("map-silence", tests, NULL, NULL);
 }
