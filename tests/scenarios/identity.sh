@@ -21,7 +21,7 @@ marginal-failures = 0
 CONF
 # The first path defines the map's identity, so the other portals are logged in to afterwards.
 check "attach" attach "$good" --portal "127.0.0.1:$good"
-check "log in to the other portals" ctl login "$iqn"
+check "log in to the other portals" ctl login "$attach_target"
 check "all sessions are up" wait_until 5 sessions_are_up 4
 map=$(ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$good\") | .map")
 map_of() { ctl path list --json | jq -r "[.paths[] | select(.portal == \"127.0.0.1:$1\") | .map] | first // \"\""; } # PORT
