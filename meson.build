@@ -108,7 +108,7 @@ install_data(
   'packaging/metrics/pathd.rules.yml',
   install_dir : get_option('datadir') / 'pathd' / 'metrics',
 )
-foreach script : ['latency.bt', 'logins.bt', 'trouble.bt']
+foreach script : ['latency.bt', 'logins.bt', 'errors.bt']
   configure_file(
     input : 'packaging/trace' / script + '.in',
     output : script,

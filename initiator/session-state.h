@@ -466,7 +466,7 @@ bool session_has_management(const struct iscsi_session *session);
 void session_finish_management(struct iscsi_session *session, bool answered,
 			       enum iscsi_task_answer answer, struct iscsi_event *event);
 
-/* ---- session-answers.c ---- */
+/* ---- session-responses.c ---- */
 
 /**
  * Update the command window. It never shrinks, and an invalid pair of ExpCmdSN and MaxCmdSN is

@@ -151,7 +151,7 @@ fi
 %{_datadir}/pathd/metrics/pathd.rules.yml
 %{_datadir}/pathd/trace/latency.bt
 %{_datadir}/pathd/trace/logins.bt
-%{_datadir}/pathd/trace/trouble.bt
+%{_datadir}/pathd/trace/errors.bt
 %{_datadir}/varlink/org.pathd.varlink
 %{_journalcatalogdir}/pathd.catalog
 %{_libexecdir}/pathd-changeover

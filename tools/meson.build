@@ -1,65 +1,67 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
+# The tools reach the daemon only through its socket.
+tools_dep = declare_dependency(include_directories : [include_dir, include_directories('.')])
+
+# The API client and the helpers that all tools share.
+client_needs = [tools_dep, causes_dep, dsm_dep, json_dep]
+client_lib = static_library(
+  'client',
+  files(
+    'lib/client.c',
+    'lib/json.c',
+    'lib/pr-in.c',
+    'lib/pr-plan.c',
+    'lib/text.c',
+    'lib/varlink-client.c',
+  ),
+  dependencies : client_needs,
+)
+client_dep = declare_dependency(link_with : client_lib, dependencies : client_needs)
+
 # Access to open-iscsi's files, for the tools that replace open-iscsi or migrate from it.
+open_iscsi_needs = [tools_dep]
 open_iscsi_lib = static_library(
   'open-iscsi',
   files(
-    'open-iscsi/record-files.c',
-    'open-iscsi/record-keys.c',
-    'open-iscsi/record-list.c',
-    'open-iscsi/record.c',
+    'lib/open-iscsi/record-files.c',
+    'lib/open-iscsi/record-keys.c',
+    'lib/open-iscsi/record-list.c',
+    'lib/open-iscsi/record.c',
   ),
-  include_directories : include_dir,
+  dependencies : open_iscsi_needs,
 )
-open_iscsi_dep = declare_dependency(
-  link_with : open_iscsi_lib,
-  include_directories : [include_dir, include_directories('open-iscsi')],
-)
+open_iscsi_dep = declare_dependency(link_with : open_iscsi_lib, dependencies : open_iscsi_needs)
 
 # Import of open-iscsi and multipath-tools settings.
+import_needs = [initiator_dep, open_iscsi_dep]
 import_lib = static_library(
   'import',
   files(
-    'import/blacklist.c',
-    'import/machine.c',
-    'import/map-options.c',
-    'import/maps.c',
-    'import/multipath-conf.c',
-    'import/node-options.c',
-    'import/node-interfaces.c',
-    'import/nodes.c',
-    'import/plain-disks.c',
-    'import/plan.c',
-    'import/running.c',
-    'import/write.c',
+    'pathctl/import/blacklist.c',
+    'pathctl/import/machine.c',
+    'pathctl/import/map-options.c',
+    'pathctl/import/maps.c',
+    'pathctl/import/multipath-conf.c',
+    'pathctl/import/node-interfaces.c',
+    'pathctl/import/node-options.c',
+    'pathctl/import/nodes.c',
+    'pathctl/import/plain-disks.c',
+    'pathctl/import/plan.c',
+    'pathctl/import/running.c',
+    'pathctl/import/write.c',
   ),
-  dependencies : [initiator_dep, open_iscsi_dep],
+  dependencies : import_needs,
 )
-import_dep = declare_dependency(
-  link_with : import_lib,
-  include_directories : include_directories('import'),
-  dependencies : open_iscsi_dep,
-)
+import_dep = declare_dependency(link_with : import_lib, dependencies : import_needs)
 
-# pathctl uses only the headers in include/ and talks to the daemon through the socket. Conflict detection,
-# which `pathctl doctor` needs without a daemon, is a separate library.
+pathctl_needs = [client_dep, conflict_dep, devmapper_dep, import_dep, inih_dep, smartcols_dep]
 pathctl_lib = static_library(
   'pathctl',
   files(
     'pathctl/arguments.c',
-    'pathctl/daemon-call.c',
     'pathctl/bind.c',
     'pathctl/changeover.c',
-    'pathctl/doctor-daemon.c',
-    'pathctl/doctor-host.c',
-    'pathctl/doctor-kernel.c',
-    'pathctl/doctor-machine.c',
-    'pathctl/doctor-network.c',
-    'pathctl/doctor-others.c',
-    'pathctl/doctor-queue.c',
-    'pathctl/doctor-settings.c',
-    'pathctl/doctor-timers.c',
-    'pathctl/doctor-udev.c',
-    'pathctl/doctor.c',
+    'pathctl/daemon-call.c',
     'pathctl/events.c',
     'pathctl/fields.c',
     'pathctl/help.c',
@@ -68,10 +70,10 @@ pathctl_lib = static_library(
     'pathctl/interfaces.c',
     'pathctl/ipsec.c',
     'pathctl/isns.c',
-    'pathctl/json.c',
     'pathctl/list.c',
     'pathctl/login-options.c',
     'pathctl/login.c',
+    'pathctl/lun.c',
     'pathctl/map-tree.c',
     'pathctl/map.c',
     'pathctl/node.c',
@@ -86,33 +88,35 @@ pathctl_lib = static_library(
     'pathctl/pr-tree.c',
     'pathctl/pr.c',
     'pathctl/scsi.c',
+    'pathctl/session-selector.c',
     'pathctl/session.c',
     'pathctl/stats.c',
     'pathctl/status.c',
     'pathctl/support.c',
     'pathctl/table.c',
     'pathctl/target.c',
-    'pathctl/text.c',
     'pathctl/tree.c',
-    'pathctl/lun.c',
-    'pathctl/varlink-client.c',
     'pathctl/wait.c',
     'pathctl/what-if.c',
-    'pathctl/session-selector.c',
+    'pathctl/doctor/conflicts.c',
+    'pathctl/doctor/daemon.c',
+    'pathctl/doctor/doctor.c',
+    'pathctl/doctor/host.c',
+    'pathctl/doctor/kernel.c',
+    'pathctl/doctor/machine.c',
+    'pathctl/doctor/network.c',
+    'pathctl/doctor/queue.c',
+    'pathctl/doctor/settings.c',
+    'pathctl/doctor/timers.c',
+    'pathctl/doctor/udev.c',
   ),
   interface_text,
-  include_directories : [include_dir, include_directories('pathctl')],
-  dependencies : [
-    causes_dep, conflict_dep, devmapper_dep, dsm_dep, import_dep, inih_dep, json_dep, smartcols_dep,
-  ],
+  include_directories : include_directories('pathctl'),
+  dependencies : pathctl_needs,
   c_args : '-DCHANGEOVER="@0@"'.format(
     get_option('prefix') / get_option('libexecdir') / 'pathd-changeover'),
 )
-pathctl_dep = declare_dependency(
-  link_with : pathctl_lib,
-  include_directories : [include_dir, include_directories('pathctl')],
-  dependencies : json_dep,
-)
+pathctl_dep = declare_dependency(link_with : pathctl_lib, dependencies : pathctl_needs)
 executable(
   'pathctl',
   files('pathctl/main.c'),
@@ -120,161 +124,136 @@ executable(
   install : true,
 )
 
-# Front ends that other programs call for persistent reservations.
-reservations_lib = static_library(
-  'reservations',
-  files('reservations/pr-in.c', 'reservations/client.c', 'reservations/plan.c'),
-  include_directories : include_dir,
-  dependencies : [pathctl_dep, dsm_dep],
-)
-reservations_dep = declare_dependency(
-  link_with : reservations_lib,
-  include_directories : include_directories('reservations'),
-  dependencies : [pathctl_dep, dsm_dep],
-)
-
+# The fence agent.
+fence_needs = [client_dep]
 fence_lib = static_library(
   'fence',
-  files('fence/agent.c', 'fence/nodes.c', 'fence/options.c'),
-  dependencies : reservations_dep,
+  files('cluster/fence/agent.c', 'cluster/fence/nodes.c', 'cluster/fence/options.c'),
+  dependencies : fence_needs,
 )
-fence_dep = declare_dependency(
-  link_with : fence_lib,
-  include_directories : include_directories('fence'),
-  dependencies : reservations_dep,
-)
+fence_dep = declare_dependency(link_with : fence_lib, dependencies : fence_needs)
 executable(
   'fence_pathd',
-  files('fence/main.c'),
+  files('cluster/fence/main.c'),
   dependencies : fence_dep,
+  install : true,
+  install_dir : get_option('sbindir'),
+)
+
+# The persistent reservation helper for QEMU.
+pr_helper_needs = [client_dep]
+pr_helper_lib = static_library(
+  'pr-helper',
+  files('cluster/pr-helper/request.c', 'cluster/pr-helper/serve.c'),
+  dependencies : pr_helper_needs,
+)
+pr_helper_dep = declare_dependency(link_with : pr_helper_lib, dependencies : pr_helper_needs)
+executable(
+  'pathd-pr-helper',
+  files('cluster/pr-helper/main.c'),
+  dependencies : pr_helper_dep,
   install : true,
   install_dir : get_option('sbindir'),
 )
 
 # The name differs from that of multipath-tools' program so that both can be installed. To use it as a
 # replacement, link mpathpersist to it.
+mpathpersist_needs = [client_dep]
 mpathpersist_lib = static_library(
   'mpathpersist',
   files(
-    'mpathpersist/options.c',
-    'mpathpersist/persist.c',
-    'mpathpersist/print.c',
+    'compat/mpathpersist/options.c',
+    'compat/mpathpersist/persist.c',
+    'compat/mpathpersist/print.c',
   ),
-  dependencies : reservations_dep,
+  dependencies : mpathpersist_needs,
 )
-mpathpersist_dep = declare_dependency(
-  link_with : mpathpersist_lib,
-  include_directories : include_directories('mpathpersist'),
-  dependencies : reservations_dep,
-)
+mpathpersist_dep = declare_dependency(link_with : mpathpersist_lib, dependencies : mpathpersist_needs)
 executable(
   'pathd-mpathpersist',
-  files('mpathpersist/main.c'),
+  files('compat/mpathpersist/main.c'),
   dependencies : mpathpersist_dep,
   install : true,
   install_dir : get_option('sbindir'),
 )
 
 # The replacement for iscsiadm(8). The pathd-compat package installs it under that name.
+iscsiadm_needs = [client_dep, open_iscsi_dep]
 iscsiadm_lib = static_library(
   'iscsiadm',
   files(
-    'iscsiadm/daemon-call.c',
-    'iscsiadm/discovery-records.c',
-    'iscsiadm/discovery.c',
-    'iscsiadm/iface-records.c',
-    'iscsiadm/iface.c',
-    'iscsiadm/iscsiadm.c',
-    'iscsiadm/login-auth.c',
-    'iscsiadm/login.c',
-    'iscsiadm/node-records.c',
-    'iscsiadm/node.c',
-    'iscsiadm/options.c',
-    'iscsiadm/portal.c',
-    'iscsiadm/record-options.c',
-    'iscsiadm/session-list.c',
-    'iscsiadm/session-print.c',
-    'iscsiadm/session.c',
-    'iscsiadm/status.c',
+    'compat/iscsiadm/daemon-call.c',
+    'compat/iscsiadm/discovery-records.c',
+    'compat/iscsiadm/discovery.c',
+    'compat/iscsiadm/iface-records.c',
+    'compat/iscsiadm/iface.c',
+    'compat/iscsiadm/iscsiadm.c',
+    'compat/iscsiadm/login-auth.c',
+    'compat/iscsiadm/login.c',
+    'compat/iscsiadm/node-records.c',
+    'compat/iscsiadm/node.c',
+    'compat/iscsiadm/options.c',
+    'compat/iscsiadm/portal.c',
+    'compat/iscsiadm/record-options.c',
+    'compat/iscsiadm/session-list.c',
+    'compat/iscsiadm/session-print.c',
+    'compat/iscsiadm/session.c',
+    'compat/iscsiadm/status.c',
   ),
-  dependencies : [causes_dep, open_iscsi_dep, reservations_dep],
+  dependencies : iscsiadm_needs,
 )
-iscsiadm_dep = declare_dependency(
-  link_with : iscsiadm_lib,
-  include_directories : include_directories('iscsiadm'),
-  dependencies : [open_iscsi_dep, reservations_dep],
-)
+iscsiadm_dep = declare_dependency(link_with : iscsiadm_lib, dependencies : iscsiadm_needs)
 executable(
   'iscsiadm',
-  files('iscsiadm/main.c'),
+  files('compat/iscsiadm/main.c'),
   dependencies : iscsiadm_dep,
   install : true,
   install_dir : get_option('libexecdir') / 'pathd-compat',
 )
 
-pr_helper_lib = static_library(
-  'pr-helper',
-  files('pr-helper/request.c', 'pr-helper/serve.c'),
-  dependencies : reservations_dep,
-)
-pr_helper_dep = declare_dependency(
-  link_with : pr_helper_lib,
-  include_directories : include_directories('pr-helper'),
-  dependencies : reservations_dep,
-)
-executable(
-  'pathd-pr-helper',
-  files('pr-helper/main.c'),
-  dependencies : pr_helper_dep,
-  install : true,
-  install_dir : get_option('sbindir'),
-)
-
 # Replacements for the multipath-tools programs. They are installed together in a separate directory and take
 # effect only when they are put in place of the originals.
+multipath_needs = [client_dep, systemd_dep, threads_dep]
 multipath_lib = static_library(
   'multipath',
   files(
-    'multipath/actions.c',
-    'multipath/commands-do.c',
-    'multipath/commands-show.c',
-    'multipath/commands.c',
-    'multipath/config.c',
-    'multipath/daemon.c',
-    'multipath/format.c',
-    'multipath/map-wildcards.c',
-    'multipath/path-wildcards.c',
-    'multipath/program.c',
-    'multipath/serve.c',
-    'multipath/topology.c',
-    'multipath/view.c',
-    'multipath/wire.c',
-    'multipath/words.c',
-    'multipath/wwids.c',
+    'compat/multipath/actions.c',
+    'compat/multipath/commands-modify.c',
+    'compat/multipath/commands-show.c',
+    'compat/multipath/commands.c',
+    'compat/multipath/config.c',
+    'compat/multipath/daemon.c',
+    'compat/multipath/format.c',
+    'compat/multipath/map-wildcards.c',
+    'compat/multipath/path-wildcards.c',
+    'compat/multipath/program.c',
+    'compat/multipath/serve.c',
+    'compat/multipath/topology.c',
+    'compat/multipath/view.c',
+    'compat/multipath/wire.c',
+    'compat/multipath/words.c',
+    'compat/multipath/wwids.c',
   ),
-  dependencies : [reservations_dep, systemd_dep, threads_dep],
+  dependencies : multipath_needs,
 )
-multipath_dep = declare_dependency(
-  link_with : multipath_lib,
-  include_directories : include_directories('multipath'),
-  dependencies : [reservations_dep, systemd_dep, threads_dep],
-)
+multipath_dep = declare_dependency(link_with : multipath_lib, dependencies : multipath_needs)
 executable(
   'multipathd',
-  files('multipath/main-daemon.c'),
+  files('compat/multipath/main-daemon.c'),
   dependencies : multipath_dep,
   install : true,
   install_dir : get_option('libexecdir') / 'pathd-compat',
 )
 executable(
   'multipath',
-  files('multipath/main-program.c'),
+  files('compat/multipath/main-program.c'),
   dependencies : multipath_dep,
   install : true,
   install_dir : get_option('libexecdir') / 'pathd-compat',
 )
 
 # The metrics exporter.
+metrics_needs = [client_dep]
 metrics_lib = static_library(
   'metrics',
   files(
@@ -284,13 +263,9 @@ metrics_lib = static_library(
     'metrics/program.c',
     'metrics/table.c',
   ),
-  dependencies : reservations_dep,
+  dependencies : metrics_needs,
 )
-metrics_dep = declare_dependency(
-  link_with : metrics_lib,
-  include_directories : include_directories('metrics'),
-  dependencies : reservations_dep,
-)
+metrics_dep = declare_dependency(link_with : metrics_lib, dependencies : metrics_needs)
 executable(
   'pathd-metrics',
   files('metrics/main.c'),
@@ -300,12 +275,12 @@ executable(
 )
 
 install_data(
-  'watchdog/pathd_check',
+  'cluster/watchdog/pathd_check',
   install_dir : get_option('datadir') / 'pathd',
   install_mode : 'rwxr-xr-x',
 )
 install_data(
-  'changeover/pathd-changeover',
+  'compat/changeover/pathd-changeover',
   'shutdown/pathd-shutdown',
   install_dir : get_option('libexecdir'),
   install_mode : 'rwxr-xr-x',

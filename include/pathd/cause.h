@@ -10,7 +10,7 @@
 
 #include "base/fault.h"
 
-/** Argument of fault_set_cause(). Every value needs an entry in pathd/control/cause-table.c. */
+/** Argument of fault_set_cause(). Every value needs an entry in pathd/core/cause-table.c. */
 enum cause {
 	CAUSE_OF_CODE, /* no specific cause: use the first entry with the error's errno */
 

@@ -102,7 +102,7 @@ struct dsm_reservation_record {
 	bool fenced_peer;       /* this node preempted a peer in this boot */
 	uint32_t generation;    /* PRGENERATION at the last confirmation */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
-	/* Upper bound on this node's unconfirmed registrations; see dsm/reservation-unconfirmed.c. */
+	/* Upper bound on this node's unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
 	uint32_t doubts;
 	uint32_t calm;        /* private: see reservation_gen_offset() */
 	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones; 0: unknown */

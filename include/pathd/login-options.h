@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Table of per-login options. pathctl, the Varlink interface, the state database and the code that
- * merges option sources all use it; pathd/sessions/options.c implements the options. The user name
+ * merges option sources all use it; pathd/discovery/options.c implements the options. The user name
  * and secrets are not in the table, because they are always set together.
  */
 #pragma once

@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-#include "manager/views.h"
+#include "core/views.h"
 
 #include "reply.h"
 #include "call.h"

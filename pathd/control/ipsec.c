@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "manager/ipsec.h"
-#include "state/secrets.h"
+#include "commands/ipsec-commands.h"
+#include "config/secrets.h"
 
 #include "methods.h"
 

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "manager/manager.h"
-#include "state/secrets.h"
+#include "config/secrets.h"
 
 struct call;
 struct json_object;

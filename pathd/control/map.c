@@ -5,8 +5,8 @@
 
 #include "pathd/cause.h"
 
-#include "manager/describe.h"
-#include "manager/views.h"
+#include "core/describe.h"
+#include "core/views.h"
 
 #include "reply.h"
 #include "map-reply.h"

@@ -18,7 +18,7 @@ varlink_lib = static_library(
 )
 varlink_dep = declare_dependency(
   link_with : varlink_lib,
-  include_directories : [include_dir, include_directories('.')],
+  include_directories : [daemon_includes, include_directories('.')],
   dependencies : json_dep,
 )
 
@@ -52,13 +52,13 @@ control_lib = static_library(
     'target.c',
     'lun.c',
   ),
-  include_directories : [include_dir, include_directories('..', '.')],
-  dependencies : [members_dep, systemd_dep, dsm_dep],
+  include_directories : daemon_includes,
+  dependencies : [util_dep, systemd_dep, dsm_dep],
   link_with : [varlink_lib, causes_lib],
   gnu_symbol_visibility : 'hidden',
 )
 control_dep = declare_dependency(
   link_with : control_lib,
-  include_directories : [include_dir, include_directories('..')],
-  dependencies : [members_dep, systemd_dep, varlink_dep, dsm_dep],
+  include_directories : daemon_includes,
+  dependencies : [util_dep, systemd_dep, varlink_dep, dsm_dep],
 )

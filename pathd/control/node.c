@@ -7,8 +7,8 @@
 #include "base/cleanup.h"
 
 #include "manager/manager.h"
-#include "manager/reservations.h"
-#include "state/secrets.h"
+#include "reservations/reservations.h"
+#include "config/secrets.h"
 
 #include "reply.h"
 #include "login-options.h"

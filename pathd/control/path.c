@@ -6,8 +6,8 @@
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
 
-#include "manager/describe.h"
-#include "manager/views.h"
+#include "core/describe.h"
+#include "core/views.h"
 
 #include "methods.h"
 #include "paths.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "manager/describe.h"
+#include "core/describe.h"
 #include "manager/manager.h"
 
 #include "methods.h"

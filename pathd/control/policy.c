@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "manager/views.h"
+#include "core/views.h"
 
 #include "reply.h"
 #include "map-options.h"

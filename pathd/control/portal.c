@@ -3,9 +3,9 @@
 
 #include "base/cleanup.h"
 
-#include "manager/describe.h"
+#include "core/describe.h"
 #include "manager/manager.h"
-#include "manager/ping.h"
+#include "commands/ping.h"
 
 #include "reply.h"
 #include "login-options.h"

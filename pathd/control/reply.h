@@ -4,7 +4,7 @@
 
 #include "base/fault.h"
 
-#include "json-members.h"
+#include "util/json-members.h"
 
 /** fault_json - convert @fault to an object of the interface's Fault type. */
 struct json_object *fault_json(const char *what, const struct fault *fault);

@@ -5,9 +5,9 @@
 #include "base/array.h"
 #include "pathd/cause.h"
 
-#include "manager/describe.h"
-#include "manager/reservations.h"
-#include "manager/views.h"
+#include "core/describe.h"
+#include "reservations/reservations.h"
+#include "core/views.h"
 
 #include "methods.h"
 

@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 #include "base/hex.h"
 
-#include "manager/scsi.h"
+#include "reservations/scsi.h"
 
 #include "reply.h"
 #include "methods.h"

@@ -11,9 +11,9 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-#include "log.h"
-#include "state/config.h"
-#include "state/time-slice.h"
+#include "util/log.h"
+#include "config/config.h"
+#include "util/time-slice.h"
 
 #include "reply.h"
 #include "call.h"

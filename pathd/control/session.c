@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-#include "manager/describe.h"
+#include "core/describe.h"
 #include "manager/manager.h"
 
 #include "reply.h"

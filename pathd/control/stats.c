@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <json-c/json.h>
 
-#include "manager/describe.h"
-#include "manager/views.h"
+#include "core/describe.h"
+#include "core/views.h"
 
 #include "reply.h"
 #include "methods.h"

@@ -8,10 +8,10 @@
 
 #include "pathd/cause.h"
 
-#include "manager/describe.h"
-#include "manager/ipsec.h"
-#include "manager/timer.h"
-#include "manager/views.h"
+#include "core/describe.h"
+#include "commands/ipsec-commands.h"
+#include "util/timer.h"
+#include "core/views.h"
 
 #include "reply.h"
 #include "events.h"

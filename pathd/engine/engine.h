@@ -13,7 +13,7 @@
 #include "base/list.h"
 #include "pathd/plane.h"
 
-#include "state/hash.h"
+#include "util/hash.h"
 
 #include "counters.h"
 #include "link.h"

@@ -7,7 +7,7 @@
 #include "io.h"
 #include "link.h"
 #include "map.h"
-#include "nbd-server.h"
+#include "engine/nbd/server.h"
 
 void map_add(struct worker *worker, struct engine_map *map)
 {

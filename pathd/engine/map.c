@@ -13,7 +13,7 @@
 
 #include "engine.h"
 #include "io.h"
-#include "nbd-server.h"
+#include "engine/nbd/server.h"
 
 #define SOCKET_BACKLOG 64
 

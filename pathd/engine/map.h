@@ -15,10 +15,10 @@
 #include "pathd/plane.h"
 #include "pathd/policy.h"
 
-#include "state/hash.h"
+#include "util/hash.h"
 
 #include "counters.h"
-#include "nbd-protocol.h"
+#include "engine/nbd/protocol.h"
 #include "timers.h"
 #include "worker.h"
 

@@ -2,16 +2,17 @@
 # The NBD codec does no I/O. It is a separate library for the fuzzer.
 nbd_protocol_lib = static_library(
   'nbd-protocol',
-  files('nbd-handshake.c', 'nbd-protocol.c'),
-  include_directories : include_dir,
+  files('nbd/handshake.c', 'nbd/protocol.c'),
+  include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )
 nbd_protocol_dep = declare_dependency(
   link_with : nbd_protocol_lib,
-  include_directories : [include_dir, include_directories('..')],
+  include_directories : daemon_includes,
 )
 
-# The user-space data plane. The second include directory lets its tests use internal headers.
+# The user-space data plane.
+engine_needs = [util_dep, nbd_protocol_dep, urcu_dep, initiator_dep, dsm_dep, policies_dep]
 engine_lib = static_library(
   'engine',
   files(
@@ -19,19 +20,15 @@ engine_lib = static_library(
     'choose.c',
     'coalesce.c',
     'command.c',
-    'lun-revalidate.c',
     'engine.c',
     'io-scsi.c',
     'io.c',
     'link-run.c',
     'link.c',
+    'lun-revalidate.c',
     'mailbox.c',
     'map-run.c',
     'map.c',
-    'nbd-client.c',
-    'nbd-reply.c',
-    'nbd-request.c',
-    'nbd-server.c',
     'notice.c',
     'order.c',
     'path-counters.c',
@@ -40,14 +37,17 @@ engine_lib = static_library(
     'sessions.c',
     'timers.c',
     'worker.c',
+    'nbd/client.c',
+    'nbd/reply.c',
+    'nbd/request.c',
+    'nbd/server.c',
   ),
-  include_directories : [include_dir, include_directories('..')],
-  link_with : nbd_protocol_lib,
-  dependencies : [threads_dep, urcu_dep, systemd_dep, hash_dep],
+  include_directories : daemon_includes,
+  dependencies : engine_needs,
   gnu_symbol_visibility : 'hidden',
 )
 engine_dep = declare_dependency(
   link_with : engine_lib,
-  include_directories : [include_dir, include_directories('..')],
-  dependencies : [threads_dep, urcu_dep, systemd_dep, hash_dep, initiator_dep, dsm_dep, policies_dep],
+  include_directories : daemon_includes,
+  dependencies : engine_needs,
 )

@@ -6,7 +6,7 @@
 #include "io.h"
 #include "link.h"
 #include "map.h"
-#include "nbd-server.h"
+#include "engine/nbd/server.h"
 
 /* our limit: with no-path=fail, how long I/O waits for the check of a connected path */
 #define CHECK_WAIT_MS 2000

@@ -15,7 +15,7 @@
 #include "io.h"
 #include "link.h"
 #include "map.h"
-#include "nbd-server.h"
+#include "engine/nbd/server.h"
 
 #define EVENTS_MAX 256
 #define EVENT_ROUNDS (PLANE_SESSIONS_MAX / EVENTS_MAX) /* per pass: enough to serve every session */

@@ -5,7 +5,7 @@
  */
 #include "kernel.h"
 
-#include "dm/holder.h"
+#include "kernel/dm/holder.h"
 
 static bool is_foreign(void *owner, dev_t device)
 {

@@ -18,7 +18,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define HOLD_UNMAPPED_S 120 /* the kernel's default, for disks that may be used directly */
 /*

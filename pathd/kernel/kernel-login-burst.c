@@ -5,7 +5,7 @@
  */
 #include "kernel.h"
 
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define QUIET_MS 250    /* a gap this long between two sessions ends the burst */
 #define LONGEST_MS 8000 /* upper limit of the delay */

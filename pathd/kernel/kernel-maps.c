@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 #define SECTOR_BYTES 512
 

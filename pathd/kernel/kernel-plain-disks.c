@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define POLL_MS 5000 /* our limit: how long recovery_tmo and the status may be out of date */
 

@@ -10,7 +10,7 @@
  */
 #include "kernel.h"
 
-#include "manager/timer.h"
+#include "util/timer.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 

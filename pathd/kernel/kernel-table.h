@@ -13,9 +13,9 @@
 
 #include "pathd/plane.h"
 
-#include "kernel/disks.h"
-#include "kernel/maps.h"
-#include "state/hash.h"
+#include "disks.h"
+#include "maps.h"
+#include "util/hash.h"
 
 struct kernel_map;
 

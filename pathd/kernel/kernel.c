@@ -9,9 +9,9 @@
 #include "base/cleanup.h"
 #include "pathd/conflict.h"
 
-#include "log.h"
-#include "manager/timer.h"
-#include "state/time-slice.h"
+#include "util/log.h"
+#include "util/timer.h"
+#include "util/time-slice.h"
 
 void kernel_schedule_work(struct plane *plane)
 {

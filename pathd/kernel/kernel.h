@@ -16,13 +16,13 @@
 #include "pathd/plane.h"
 
 #include "kernel-table.h"
-#include "kernel/disks.h"
-#include "kernel/maps.h"
-#include "kernel/sessions.h"
+#include "disks.h"
+#include "maps.h"
+#include "sessions.h"
 
 struct dsm_rule;
 
-#define KERNEL_BARRIERS_MAX 32 /* maximum of concurrent barriers; see sessions/barrier.c */
+#define KERNEL_BARRIERS_MAX 32 /* maximum of concurrent barriers; see connect/barrier.c */
 /* by then, held I/O has used up the kernel's retries; see kernel-hold.c */
 #define KERNEL_HOLD_MAX_MS 230000
 #define KERNEL_FOREIGN_DISKS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */

@@ -3,18 +3,17 @@
 kernel_module_lib = static_library(
   'kernel-module',
   files('module.c'),
-  include_directories : include_dir,
+  include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )
 kernel_module_dep = declare_dependency(link_with : kernel_module_lib)
-subdir('conflict')
 subdir('netlink')
 subdir('scsi')
 subdir('dm')
 
 # The code that connects sessions, disks and maps. Its tests replace those three with stubs.
 kernel_glue_needs = [
-  threads_dep, turn_dep, hash_dep, kernel_module_dep, dsm_dep, conflict_dep,
+  threads_dep, util_dep, kernel_module_dep, dsm_dep, conflict_dep,
 ]
 kernel_glue_lib = static_library(
   'kernel-glue',
@@ -37,15 +36,15 @@ kernel_glue_lib = static_library(
     'kernel-users.c',
     'kernel.c',
   ),
-  include_directories : [include_dir, include_directories('..')],
+  include_directories : daemon_includes,
   dependencies : kernel_glue_needs,
   gnu_symbol_visibility : 'hidden',
 )
 kernel_glue_dep = declare_dependency(
   link_with : kernel_glue_lib,
-  include_directories : [include_dir, include_directories('..')],
+  include_directories : daemon_includes,
   dependencies : kernel_glue_needs,
 )
 kernel_dep = declare_dependency(
-  dependencies : [kernel_glue_dep, kernel_sessions_dep, disks_dep, maps_dep],
+  dependencies : [kernel_glue_dep, kernel_sessions_dep, disks_dep, dm_maps_dep],
 )

@@ -11,7 +11,7 @@
 
 #include "base/fault.h"
 
-#include "text-file.h"
+#include "util/text-file.h"
 
 /* Returns false for a built-in module, which has no initstate file. */
 static bool is_loaded(const char *name)

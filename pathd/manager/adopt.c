@@ -9,11 +9,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "sessions/ipsec.h"
+#include "connect/ipsec.h"
 #include "sessions/sessions.h"
-#include "pathd/log.h"
-#include "pathd/state/interface.h"
-#include "timer.h"
+#include "util/log.h"
+#include "host/interface.h"
+#include "util/timer.h"
 
 #define ADOPTION_MS 10000     /* our limit: how long maps wait for sessions that do not come up */
 #define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */

@@ -13,8 +13,8 @@
 
 #include "base/cleanup.h"
 #include "sessions/sessions.h"
-#include "pathd/state/pool.h"
-#include "timer.h"
+#include "util/pool.h"
+#include "util/timer.h"
 
 #define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
 #define BATCHES 10             /* batches per conflict check: a full cycle takes under a minute */

@@ -11,12 +11,12 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "sessions/ipsec.h"
-#include "sessions/isns-sockets.h"
+#include "connect/ipsec.h"
+#include "connect/isns-sockets.h"
 #include "sessions/sessions.h"
-#include "removed.h"
-#include "state/time-slice.h"
-#include "timer.h"
+#include "core/removed.h"
+#include "util/time-slice.h"
+#include "util/timer.h"
 
 /* ---- end of an event loop iteration ---- */
 

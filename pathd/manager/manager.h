@@ -37,7 +37,7 @@
 #include "pathd/plane.h"
 #include "pathd/policy.h"
 
-#include "state/store.h"
+#include "store/store.h"
 
 struct config;
 struct manager;
@@ -180,7 +180,7 @@ struct manager_login_options {
 	bool has_auth; /* false: use the next source of options */
 	enum store_auth auth;
 	const char *user;            /* NULL: the initiator name; 1 .. ISCSI_CHAP_USER_MAX bytes */
-	const struct secret *secret; /* CHAP and MUTUAL; see pathd/state/secrets.h */
+	const struct secret *secret; /* CHAP and MUTUAL; see pathd/config/secrets.h */
 	const char *target_user;     /* MUTUAL: the name the target must use; NULL: any */
 	const struct secret *target_secret; /* MUTUAL: must differ from ->secret */
 	bool one_way; /* CHAP: stay one-way even if the node has a target secret */

@@ -15,9 +15,9 @@
 #include "base/cleanup.h"
 #include "base/whole-file.h"
 #include "maps.h"
-#include "pathd/log.h"
-#include "pathd/state/pool.h"
-#include "pathd/state/system-maps.h"
+#include "util/log.h"
+#include "util/pool.h"
+#include "host/system-maps.h"
 
 #define PROTECTED "protected"
 

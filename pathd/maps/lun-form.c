@@ -9,7 +9,7 @@
 
 #include "base/array.h"
 #include "skipped-luns.h"
-#include "manager/scsi.h"
+#include "reservations/scsi.h"
 #include "pathd/scsi-vpd.h"
 
 #define LOW_LUNS 256 /* these have one encoding; a longer list includes a higher LUN */

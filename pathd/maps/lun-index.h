@@ -7,7 +7,7 @@
 #pragma once
 
 #include "pathd/dsm-identity.h"
-#include "pathd/state/hash.h"
+#include "util/hash.h"
 
 #define LUN_INDEX_KEYS_MAX (DSM_DESIGNATORS_MAX + 1)
 

@@ -10,7 +10,7 @@
 
 #include "lun-form.h"
 #include "maps.h"
-#include "pathd/log.h"
+#include "util/log.h"
 #include "pathd/scsi-cdb.h"
 
 static uint64_t hash_lun(const char *target, uint32_t lun)

@@ -7,7 +7,7 @@
 
 #include "base/cleanup.h"
 #include "maps.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 #include "lun-alerts.h"
 
 struct map_alerts {

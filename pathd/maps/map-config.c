@@ -9,7 +9,7 @@
 #include "maps.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
-#include "pathd/state/config-objects.h"
+#include "config/config-objects.h"
 
 void map_record_link_config(struct manager *manager, struct map_record *record)
 {

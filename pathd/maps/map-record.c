@@ -6,8 +6,8 @@
 
 #include "base/cleanup.h"
 #include "maps.h"
-#include "pathd/state/system-maps.h"
-#include "pathd/state/config-objects.h"
+#include "host/system-maps.h"
+#include "config/config-objects.h"
 
 struct map_record *map_record_find(struct manager *manager, const char *wwid)
 {

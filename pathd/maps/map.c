@@ -12,9 +12,9 @@
 #include "base/cleanup.h"
 #include "maps.h"
 #include "pathd/dsm-group.h"
-#include "pathd/log.h"
-#include "pathd/state/config-objects.h"
-#include "manager/timer.h"
+#include "util/log.h"
+#include "config/config-objects.h"
+#include "util/timer.h"
 #include "port-switch.h"
 
 void map_note(struct map *map, const char *text)

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "manager/internal.h"
+#include "core/internal.h"
 
 /* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
@@ -369,7 +369,7 @@ void scsi_passes_free(struct manager *manager);
  */
 bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun);
 
-/* map-place.c */
+/* map-assign.c */
 /**
  * Adds a probed path to its map, and creates the map if necessary. The path may remain without a
  * map.
@@ -428,7 +428,7 @@ extern const char verify_lun_hint[]; /* suggested fix if the verification fails 
 /** Stops the verification of @path and discards its result. Does nothing if there is none. */
 void map_verify_lun_end(struct path *path);
 
-/* map-storage.c */
+/* map-array.c */
 /**
  * Copies the WWID as the LUN reports it to every node: without the suffix that pathd may have
  * added.
@@ -660,7 +660,7 @@ int map_record_add_fence(struct map_record *record, const struct store_fence *st
 const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation);
 
 /* map-record.c */
-/** Returns whether the running system depends on the map; see state/system-maps.h. */
+/** Returns whether the running system depends on the map; see host/system-maps.h. */
 bool map_record_is_system(const struct manager *manager, const struct map_record *record);
 int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 void map_records_free(struct manager *manager);

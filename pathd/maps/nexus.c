@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/dsm-probe.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The no-path policy: whether a map queues I/O while it has no usable path, and for how long. */
 #include "base/array.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 #include "maps.h"
 
 #define EXTRA_MAX_MS UINT64_C(0x7fffffff) /* plus the longest timeout, this fits 32 bits */

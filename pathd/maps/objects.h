@@ -7,14 +7,14 @@
 #include <systemd/sd-event.h>
 
 #include "base/list.h"
-#include "manager/command.h"
-#include "manager/reservations.h"
-#include "manager/views.h"
+#include "core/command.h"
+#include "reservations/reservations.h"
+#include "core/views.h"
 #include "adaptive-timeout.h"
 #include "pathd/dsm-path.h"
-#include "pathd/state/config.h"
-#include "pathd/state/hash.h"
-#include "pathd/state/store.h"
+#include "config/config.h"
+#include "util/hash.h"
+#include "store/store.h"
 #include "lun-index.h"
 
 struct logout_wait;
@@ -221,9 +221,8 @@ struct map_record {
 	struct list node; /* in manager->map_records */
 	struct hash_node by_wwid;
 	struct hash_node by_name;
-	struct hash_node by_alias; /* hashed only if it has an alias */
-	struct hash_node
-		by_reported_wwid; /* hashed only if its WWID has a suffix; see map-storage.c */
+	struct hash_node by_alias;         /* hashed only if it has an alias */
+	struct hash_node by_reported_wwid; /* hashed only if its WWID has a suffix; see map-array.c */
 	struct store_map stored;
 	struct store_path *paths; /* owned */
 	size_t path_count;

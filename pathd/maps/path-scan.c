@@ -4,7 +4,7 @@
  */
 #include "skipped-luns.h"
 #include "lun-form.h"
-#include "pathd/log.h"
+#include "util/log.h"
 
 #define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */
 #define SEARCH_LAST_MS 64000

@@ -11,7 +11,7 @@
 #include "skipped-luns.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 void path_name(const struct path *path, char text[32])
 {

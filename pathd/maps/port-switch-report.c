@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 #include "pathd/cause.h"
 #include "port-switch.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/cleanup.h"
 #include "maps.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 struct refusal {
 	struct list node; /* in manager->refusals */

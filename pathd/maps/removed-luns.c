@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "maps.h"
-#include "pathd/log.h"
+#include "util/log.h"
 
 struct lun_deletion {
 	struct list node; /* in manager->ended_luns */

@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 #include "maps.h"
-#include "pathd/log.h"
+#include "util/log.h"
 
 /* ---- LUNs ---- */
 

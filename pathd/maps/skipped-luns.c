@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/log.h"
+#include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-vpd.h"
 #include "task.h"

@@ -14,7 +14,7 @@
 #include "pathd/scsi-vpd.h"
 #include "port-switch.h"
 #include "task.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define SCAN_RETRY_MS 5000 /* retry delay after a failed scan */
 #define GROUPS_MAX 64

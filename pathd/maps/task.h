@@ -8,7 +8,7 @@
 #include "maps.h"
 #include "pathd/dsm-barrier.h"
 #include "pathd/dsm-probe.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define CHECK_TIMEOUT_MS 5000
 

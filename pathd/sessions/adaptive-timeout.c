@@ -8,7 +8,7 @@
 #include "write-drain.h"
 
 #include "base/array.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define DECAY_INTERVAL_MS 5000 /* our choice: check interval while a map has an extended timeout */
 

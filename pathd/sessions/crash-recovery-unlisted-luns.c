@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
-#include "pathd/log.h"
+#include "util/timer.h"
+#include "util/log.h"
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {

@@ -17,7 +17,7 @@
 
 #include "base/cleanup.h"
 #include "maps/port-switch.h"
-#include "pathd/log.h"
+#include "util/log.h"
 
 /* A data plane whose sessions outlive the daemon also keeps their writes in order. */
 bool session_needs_crash_recovery(const struct session *session)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #pragma once
 
-#include "admission.h"
-#include "discovery.h"
-#include "login-driver.h"
+#include "connect/admission.h"
+#include "connect/discovery.h"
+#include "connect/login-driver.h"
 #include "maps/objects.h"
 #include "reconnect-backoff.h"
 

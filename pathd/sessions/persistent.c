@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/log.h"
-#include "manager/removed.h"
-#include "login-interfaces.h"
+#include "util/log.h"
+#include "core/removed.h"
+#include "discovery/login-interfaces.h"
 #include "sessions.h"
 
 struct login_record *login_record_at(const struct target *target, uint16_t slot)

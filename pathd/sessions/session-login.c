@@ -10,9 +10,9 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "ipsec.h"
+#include "connect/ipsec.h"
 #include "sessions.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */

@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "sessions.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 /* our limit for the flapping delay while I/O waits for the session */
 #define LAST_PATH_DELAY_MAX_MS 500

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/log.h"
-#include "manager/timer.h"
+#include "util/log.h"
+#include "util/timer.h"
 
 struct session *nexus_session(struct nexus *nexus)
 {

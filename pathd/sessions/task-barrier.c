@@ -3,7 +3,7 @@
 #include "write-drain.h"
 
 #include "base/cleanup.h"
-#include "pathd/log.h"
+#include "util/log.h"
 #include "maps/task.h"
 
 #define BARRIER_TIMEOUT_MS 600000 /* the data plane's maximum; the drain has its own time limit */

@@ -16,10 +16,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "barrier.h"
+#include "connect/barrier.h"
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "pathd/log.h"
+#include "util/log.h"
 
 #define ATTEMPT_MS 1000 /* our limit for each login */
 

@@ -12,7 +12,7 @@
  */
 #include <string.h>
 
-#include "manager/timer.h"
+#include "util/timer.h"
 #include "maps/port-switch.h"
 
 #include "write-drain.h"

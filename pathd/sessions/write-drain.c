@@ -14,8 +14,8 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "pathd/log.h"
-#include "manager/timer.h"
+#include "util/log.h"
+#include "util/timer.h"
 
 /*
  * reinstate-timeout is counted in timer ticks. If the host stalls for a long time, only one tick is

@@ -8,7 +8,7 @@
 #   make_initramfs               builds an initramfs from the current $root
 #   make_root FILE               copies $root to the first partition of this image, with UUID $root_uuid
 #   power_on PARAMETERS [QEMU-OPTION…]
-#   guest COMMAND…               runs COMMAND in the guest, like `on` in tests/lib/orders.sh
+#   guest COMMAND…               runs COMMAND in the guest, like `on` in tests/lib/guest-commands.sh
 #   goes_down COMMAND            shuts the guest down cleanly; COMMAND is reboot or poweroff
 boot_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 source=$(cd "$boot_lib/../.." && pwd)
@@ -16,8 +16,8 @@ source=$(cd "$boot_lib/../.." && pwd)
 . "$source/tests/scenarios/lib.sh" "$1"
 # shellcheck source=tests/package/lib.sh
 . "$source/tests/package/lib.sh"
-# shellcheck source=tests/lib/orders.sh
-. "$source/tests/lib/orders.sh"
+# shellcheck source=tests/lib/guest-commands.sh
+. "$source/tests/lib/guest-commands.sh"
 build=$(dirname "$scenario_build")
 linux=$build/linux${KERNEL_SUITE:+-$KERNEL_SUITE}
 boot_arguments=("$0" "$@")

@@ -67,7 +67,7 @@ for name in pathd iscsid udevadm; do program $name </dev/null; done
 changeover() { # import|leave
 	PATH=$work/bin:$PATH PATIENCE=1 unshare --mount bash -c '
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
-	' - "$work" "$source/tools/changeover/pathd-changeover" "$1"
+	' - "$work" "$source/tools/compat/changeover/pathd-changeover" "$1"
 }
 begin() { rm -f "$work/bin"/{told,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
 told() { grep -c -- "$1" "$work/bin/told"; } # PATTERN

@@ -14,7 +14,7 @@ echo "$*" >"${0%/*}/asked"
 exit "$(cat "${0%/*}/status")"
 SCRIPT
 chmod +x "$work/pathctl"
-cp "$source/tools/watchdog/pathd_check" "$work/pathd_check"
+cp "$source/tools/cluster/watchdog/pathd_check" "$work/pathd_check"
 ln -s pathd_check "$work/pathd_check_hardreset"
 
 ends() { # NAME PATHCTL-STATUS WANTED SCRIPT ARGUMENT…

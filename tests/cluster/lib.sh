@@ -4,7 +4,7 @@
 #   . "$(dirname "$0")/lib.sh" "$@"
 #   start_guest NAME NUMBER ROLE [MIB]   boots a guest with addresses 10.0.1.NUMBER and 10.0.2.NUMBER;
 #                                        ROLE is a script in this directory that the guest runs first
-#   on NAME COMMAND…                     runs COMMAND in the guest; see tests/lib/orders.sh for more
+#   on NAME COMMAND…                     runs COMMAND in the guest; see tests/lib/guest-commands.sh for more
 #   kill_guest NAME                      simulates a power loss; /share is preserved
 #   end_guests                           shuts all guests down cleanly
 #   start_cluster                        starts the guests target, a and b; a and b join all three LUNs
@@ -43,8 +43,8 @@ set -u
 work=$TMPDIR
 # shellcheck source=tests/lib/checks.sh
 . "$cluster_lib/../lib/checks.sh"
-# shellcheck source=tests/lib/orders.sh
-. "$cluster_lib/../lib/orders.sh"
+# shellcheck source=tests/lib/guest-commands.sh
+. "$cluster_lib/../lib/guest-commands.sh"
 declare -A guest_pid=() guest_tap=()
 
 ip link set lo up

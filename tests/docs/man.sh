@@ -5,7 +5,7 @@ set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
 
-for page in "$source"/docs/man/* "$build/pathd/manager/pathd-events.7"; do
+for page in "$source"/docs/man/* "$build/pathd/core/pathd-events.7"; do
 	name=$(basename "$page")
 	if ! command -v man >/dev/null; then
 		echo "skip $name formats: the command man (package man-db)"

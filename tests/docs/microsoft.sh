@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Verifies docs/microsoft.md. Each table row marked "yes" or "differs" has a test in microsoft/*.rows, listed
 # under the row's first words (up to a comma or colon). A test is either shell code that runs the row as
-# written against a fresh daemon (see microsoft/words.bash), or lines "see FILE CHECK" that refer to checks in
+# written against a fresh daemon (see microsoft/helpers.bash), or lines "see FILE CHECK" that refer to checks in
 # other tests.
 # Private network and mount namespaces (/run) provide the addresses that the page uses.
 # Usage: microsoft.sh BUILD [PATTERN | NUMBER]
@@ -15,7 +15,7 @@ mount -t tmpfs tmpfs /run || exit 1
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(readlink -e "$1")
 . "$here/../scenarios/lib.sh" "$build"
-. "$here/microsoft/words.bash"
+. "$here/microsoft/helpers.bash"
 needs tgtd tgtadm isnsd isnsadm jq qemu-io python3 ip
 page=$here/../../docs/microsoft.md
 choice=${2:-.}
@@ -88,8 +88,8 @@ equals "no two rows begin alike" "${twice[*]}" ""
 equals "rows that work have a test, others have none" "$(rows_without_test | xargs -d '\n')" ""
 equals "each test has its row" "$(tests_without_row | xargs -d '\n')" ""
 equals "the checks that are named exist" "$(checks_that_are_gone | xargs -d '\n')" ""
-equals "so do the events" "$(unknown event manager/event-table.c | xargs)" ""
-equals "and the causes" "$(unknown cause control/cause-table.c | xargs)" ""
+equals "so do the events" "$(unknown event core/event-table.c | xargs)" ""
+equals "and the causes" "$(unknown cause core/cause-table.c | xargs)" ""
 equals "each setting is taken" "$(wrong_settings | xargs -d '\n')" ""
 equals "each error code is there once" "$(grep -oP '0x[AE]FFF\K\w+' "$page" | not_once %04X 102 | xargs)" ""
 equals "each event of iScsiPrt is" "$(grep -oP '^\| iScsiPrt \K[^:]*' "$page" | grep -oE '[0-9]+' | not_once %d 42 | xargs)" ""

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "rig.h"
+#include "fixture.h"
 
 static const char usage[] =
 	"Usage: engine-serve --target IQN --portal ADDRESS:PORT [--portal …] --run DIR [OPTION]…\n"

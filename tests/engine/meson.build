@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The engine with a stub manager.
-rig_lib = static_library('rig', files('rig.c'), dependencies : engine_dep)
+fixture_lib = static_library('fixture', files('fixture.c'), dependencies : engine_dep)
 engine_serve = executable(
   'engine-serve',
   files('engine-serve.c'),
-  link_with : rig_lib,
+  link_with : fixture_lib,
   dependencies : engine_dep,
 )
 libnbd_dep = dependency('libnbd', required : false)
@@ -17,7 +17,7 @@ foreach name : ['clients-check', 'reservations-check', 'sessions-check']
   executable(
     name,
     files(name + '.c'),
-    link_with : rig_lib,
+    link_with : fixture_lib,
     dependencies : [engine_dep, cmocka_dep],
   )
 endforeach

@@ -19,7 +19,7 @@
 
 #include "base/bytes.h"
 #include "pathd/scsi-cdb.h"
-#include "rig.h"
+#include "fixture.h"
 
 #define TIMEOUT_MS 20000       /* generous, because the host may be under heavy load */
 #define NO_REPLY_MS 300        /* how long to wait before concluding that no reply will arrive */

@@ -20,7 +20,7 @@
 
 #include "base/array.h"
 #include "pathd/scsi-cdb.h"
-#include "rig.h"
+#include "fixture.h"
 
 #define TIMEOUT_MS 20000 /* generous, because the host may be under heavy load */
 

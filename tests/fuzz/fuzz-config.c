@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/fault.h"
-#include "state/config.h"
+#include "config/config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

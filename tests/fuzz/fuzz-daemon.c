@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Manager and engine as a game; see game/play.h. The daemon logs in over three portals, and may be killed
+ * Manager and engine as a game; see simulation/simulation.h. The daemon logs in over three portals, and may be killed
  * and started again. Its target always tells when older commands are over.
  *
  * With a reinstate-timeout that is longer than the run, no late write may overwrite newer data. With the
@@ -14,17 +14,17 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "pathd/log.h"
-#include "pathd/manager/manager.h"
-#include "pathd/manager/views.h"
-#include "pathd/state/config.h"
-#include "pathd/state/pool.h"
-#include "pathd/state/store.h"
+#include "util/log.h"
+#include "manager/manager.h"
+#include "core/views.h"
+#include "config/config.h"
+#include "util/pool.h"
+#include "store/store.h"
 
-#include "game/crash.h"
-#include "game/network.h"
-#include "game/play.h"
-#include "game/virtual.h"
+#include "simulation/crash.h"
+#include "simulation/network.h"
+#include "simulation/simulation.h"
+#include "simulation/virtual.h"
 
 #define PORTALS 3
 #define PATHS 32             /* administrator commands use path IDs 1 .. PATHS */

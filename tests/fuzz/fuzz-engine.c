@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Fuzzer that runs the whole engine in a deterministic simulation; see game/play.h. A minimal
+ * Fuzzer that runs the whole engine in a deterministic simulation; see simulation/simulation.h. A minimal
  * manager in this file logs in, drains unacknowledged writes on each LUN with an ORDERED read,
  * acknowledges reservation checks and publishes the maps.
  */
@@ -13,8 +13,8 @@
 #include "pathd/plane.h"
 #include "pathd/scsi-cdb.h"
 
-#include "game/play.h"
-#include "game/virtual.h"
+#include "simulation/simulation.h"
+#include "simulation/virtual.h"
 
 #define SESSIONS 3
 #define MAP 7    /* map ID of LUN 0; LUN n has MAP + n */

@@ -14,9 +14,9 @@
 
 #include "base/array.h"
 #include "base/fault.h"
-#include "import.h"
-#include "plan.h"
-#include "state/config.h"
+#include "pathctl/import/import.h"
+#include "pathctl/import/plan.h"
+#include "config/config.h"
 
 #define DIVIDER "\n---\n"
 

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "format.h"
-#include "view.h"
-#include "words.h"
+#include "compat/multipath/format.h"
+#include "compat/multipath/view.h"
+#include "compat/multipath/words.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

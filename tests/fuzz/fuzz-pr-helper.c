@@ -13,8 +13,8 @@
 
 #include "base/array.h"
 
-#include "client.h"
-#include "request.h"
+#include "lib/client.h"
+#include "cluster/pr-helper/request.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

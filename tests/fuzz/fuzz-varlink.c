@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "interface.h"
-#include "varlink-codec.h"
-#include "varlink-idl.h"
+#include "control/interface.h"
+#include "control/varlink-codec.h"
+#include "control/varlink-idl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,8 +9,8 @@ fuzzers = {
   'login' : [initiator_dep],
   'discovery' : [initiator_dep],
   'isns' : [initiator_dep],
-  'config' : [state_dep],
-  'import' : [import_dep, state_dep],
+  'config' : [store_dep],
+  'import' : [import_dep, store_dep],
   'dm-status' : [dm_table_dep],
   'nbd' : [nbd_protocol_dep],
   'netlink' : [netlink_codec_dep],
@@ -25,18 +25,18 @@ fuzzers = {
   'multipath' : [multipath_dep],
 }
 
-# A simulation of the daemon in virtual time; see game/virtual.h.
-game = files(
-  'game/loop.c',
-  'game/play.c',
-  'game/target-disk.c',
-  'game/target-say.c',
-  'game/target.c',
-  'game/unit.c',
-  'game/users.c',
-  'game/virtual.c',
+# A simulation of the daemon in virtual time; see simulation/virtual.h.
+simulation = files(
+  'simulation/loop.c',
+  'simulation/simulation.c',
+  'simulation/target-disk.c',
+  'simulation/target-send.c',
+  'simulation/target.c',
+  'simulation/lun.c',
+  'simulation/clients.c',
+  'simulation/virtual.c',
 )
-game_links = []
+simulation_links = []
 foreach name : [
   'clock_gettime',
   'epoll_pwait2',
@@ -46,11 +46,11 @@ foreach name : [
   'pthread_join',
   'timerfd_settime',
 ]
-  game_links += '-Wl,--wrap=' + name
+  simulation_links += '-Wl,--wrap=' + name
 endforeach
 fuzzers += {'engine' : [engine_dep], 'daemon' : [manager_dep, engine_dep]}
-extra_sources = {'engine' : game, 'daemon' : game + files('game/network.c', 'game/pool.c')}
-extra_links = {'engine' : game_links, 'daemon' : game_links + ['-Wl,--wrap=connect']}
+extra_sources = {'engine' : simulation, 'daemon' : simulation + files('simulation/network.c', 'simulation/pool.c')}
+extra_links = {'engine' : simulation_links, 'daemon' : simulation_links + ['-Wl,--wrap=connect']}
 
 if get_option('fuzzers')
   driver = declare_dependency(compile_args : '-fsanitize=fuzzer', link_args : '-fsanitize=fuzzer')

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Helpers that control the test program sessions-drive. Source this file after lib.sh.
-. "$kernel_lib/talk.sh"
+. "$kernel_lib/coprocess.sh"
 
 start_drive() { # [COMMAND…]: a wrapper for the program
 	coproc drive { exec "$@" "$scenario_build/tests/kernel/sessions-drive" "$iqn" 2>&1; }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Helpers that control the test program maps-drive and create a disk with four paths for it.
-. "$kernel_lib/talk.sh"
+. "$kernel_lib/coprocess.sh"
 
 start_drive() { # [PREFIX]
 	mkdir -p /run/pathd/claimed # like the daemon; the udev rules wait for this directory

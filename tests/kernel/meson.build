@@ -6,4 +6,4 @@ executable(
   files('sessions-drive.c'),
   dependencies : [kernel_sessions_dep, systemd_dep],
 )
-executable('maps-drive', files('maps-drive.c'), dependencies : [maps_dep, systemd_dep])
+executable('maps-drive', files('maps-drive.c'), dependencies : [dm_maps_dep, systemd_dep])

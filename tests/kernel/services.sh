@@ -3,7 +3,7 @@
 # functions `runs PROGRAM` and `log_on_failure`. Source this file after lib.sh.
 
 mkdir -p /usr/libexec /etc/pathd
-ln -sf "$PATHD_SOURCE/tools/changeover/pathd-changeover" /usr/libexec/
+ln -sf "$PATHD_SOURCE/tools/compat/changeover/pathd-changeover" /usr/libexec/
 ln -sf "$scenario_build/pathd/pathd" /usr/sbin/
 cat >/usr/bin/systemctl <<SCRIPT
 #!/bin/bash

@@ -40,6 +40,6 @@ setup proxy all pass
 for node in a b; do setup on $node wait_until 4 eval '[ "$(sessions_up)" = 2 ]'; done
 sleep 8
 expect winner-states "$(states a)" "joined joined"
-PATHD_SOCKET=$work/a/run/pathd.sock expect_success winner-watchdog sh "$PATHD_SOURCE/tools/watchdog/pathd_check"
+PATHD_SOCKET=$work/a/run/pathd.sock expect_success winner-watchdog sh "$PATHD_SOURCE/tools/cluster/watchdog/pathd_check"
 expect loser-writes "$(can_write b 21)" no
 finish

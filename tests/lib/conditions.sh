@@ -9,8 +9,8 @@
 
 conditions_source=${PATHD_SOURCE:-$(readlink -e "$(dirname "${BASH_SOURCE[0]}")/../..")}/pathd
 
-is_event_name() { grep -qF "\"$1\"," "$conditions_source/manager/event-table.c"; } # NAME
-is_cause_name() { grep -qF "\"$1\"," "$conditions_source/control/cause-table.c"; } # NAME
+is_event_name() { grep -qF "\"$1\"," "$conditions_source/core/event-table.c"; } # NAME
+is_cause_name() { grep -qF "\"$1\"," "$conditions_source/core/cause-table.c"; } # NAME
 is_positive_count() { [[ $1 =~ ^[1-9][0-9]*$ ]] || { echo "count: $1"; return 1; }; } # COUNT
 
 # event_count NAME [PATTERN]: print the number of such events. PATTERN applies to the JSON object.

@@ -24,7 +24,7 @@ cd "$source" || exit 1
 check "the packages are built" bash tests/package/build "$built" || exit
 equals "the packages are built without warnings" "$(grep -E -m1 'warning:' "$built/build.log")" ""
 optimisation() { # BUILD: print the daemon's optimization level
-	jq -r '.[] | select(.file | endswith("pathd/main.c")).command' "$1/compile_commands.json" |
+	jq -r '.[] | select(.file | endswith("pathd/daemon/main.c")).command' "$1/compile_commands.json" |
 		grep -oE -- ' -(O|flto|ffat-lto)[^ ]*' | tr -d '\n'
 }
 equals "they are as fast as a release build" "$(optimisation "$built")" "$(optimisation "$build")"

@@ -71,7 +71,7 @@ chmod a+x "$work"
 check "only root changes something" eval \
 	'[ "$(setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" reconfigure)" = "permission deny: need to be root" ]'
 # A client that holds hundreds of idle connections until it is killed.
-cat >"$work/crowd.py" <<'PYTHON'
+cat >"$work/bad-clients.py" <<'PYTHON'
 import os, socket, sys, time
 os.setuid(65534)  # not before: this python may lie where only root can read
 held = []
@@ -81,7 +81,7 @@ for _ in range(350):
 print("there", flush=True)
 time.sleep(600)
 PYTHON
-spawn crowd.log python3 "$work/crowd.py" "$MULTIPATHD_SOCKET"
+spawn crowd.log python3 "$work/bad-clients.py" "$MULTIPATHD_SOCKET"
 targets_pids+=("$spawned")
 check "a user comes in a crowd" wait_until 20 grep -q there "$work/crowd.log"
 check "and does not keep root out" timeout 20 "$scenario_build/tools/multipathd" show daemon

@@ -118,7 +118,7 @@ end_stamps() { # MAP-BYTES: a writer that has been signalled to stop
 crowd() { # begin|end
 	if [ "$1" = begin ]; then
 		local seed=$RANDOM
-		"$tools/crowd.py" $seed "$work/run/pathd.sock" "$work"/run/nbd/*.sock >>"$work/crowd.out" 2>&1 &
+		"$tools/bad-clients.py" $seed "$work/run/pathd.sock" "$work"/run/nbd/*.sock >>"$work/crowd.out" 2>&1 &
 		crowd=$!
 		targets_pids+=($!)
 	else

@@ -16,6 +16,6 @@ null_target = executable(
 )
 fault_proxy = executable(
   'fault-proxy',
-  files('proxy/control.c', 'proxy/harm.c', 'proxy/main.c', 'proxy/pair.c'),
+  files('proxy/control.c', 'proxy/faults.c', 'proxy/main.c', 'proxy/pair.c'),
 )
 slow_disk = shared_module('slow-disk', files('slow-disk.c'), name_prefix : '')

@@ -6,9 +6,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "client.h"
+#include "lib/client.h"
 #include "deadline.h"
-#include "json.h"
+#include "lib/json.h"
 
 /* Sources that share a method are adjacent in the enum, so they can share one reply. */
 static int fetch_source(enum metric_source source, const struct metrics_request *request,

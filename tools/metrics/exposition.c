@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 
-#include "json.h"
+#include "lib/json.h"
 
 #define SECOND_NS 1e9
 

@@ -13,7 +13,7 @@
 #include "base/cleanup.h"
 #include "base/whole-file.h"
 
-#include "client.h"
+#include "lib/client.h"
 #include "collect.h"
 #include "http.h"
 

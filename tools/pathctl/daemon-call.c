@@ -10,9 +10,9 @@
 #include "pathd/cause.h"
 
 #include "context.h"
-#include "json.h"
-#include "text.h"
-#include "varlink-client.h"
+#include "lib/json.h"
+#include "lib/text.h"
+#include "lib/varlink-client.h"
 
 #define INTERFACE "org.pathd."
 #define SERVICE "org.varlink.service."

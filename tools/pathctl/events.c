@@ -4,9 +4,9 @@
 
 #include "context.h"
 #include "events.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
-#include "text.h"
+#include "lib/text.h"
 
 void event_print(const struct screen *screen, struct json_object *event)
 {

@@ -7,11 +7,11 @@
 
 #include "changeover.h"
 #include "context.h"
-#include "import.h"
-#include "json.h"
-#include "plan.h"
-#include "text.h"
-#include "write.h"
+#include "pathctl/import/import.h"
+#include "lib/json.h"
+#include "pathctl/import/plan.h"
+#include "lib/text.h"
+#include "pathctl/import/write.h"
 
 static const char *const verdicts[] = {
 	[PLAN_IMPORTED] = "taken",

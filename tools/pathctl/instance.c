@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "context.h"
-#include "doctor.h"
-#include "json.h"
+#include "pathctl/doctor/doctor.h"
+#include "lib/json.h"
 #include "list.h"
 #include "table.h"
 

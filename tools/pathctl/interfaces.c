@@ -12,7 +12,7 @@
 #include "base/cleanup.h"
 
 #include "interfaces.h"
-#include "json.h"
+#include "lib/json.h"
 
 #define NESTED_MAX 8 /* a VLAN on a bridge on a bond has depth 3 */
 

@@ -2,10 +2,10 @@
 #include <json-c/json.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 
 const struct option_spec list_options[] = {
 	{ "names", NULL, "only the names, one a line", false },

@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
 
 #define SECRET_FILE_MAX 1024

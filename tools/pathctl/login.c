@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
 #include "session-selector.h"
 

@@ -6,9 +6,9 @@
 #include "base/array.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
-#include "text.h"
+#include "lib/text.h"
 
 #define LUN_MAX 16383
 #define PATHS_MAX 64

@@ -5,12 +5,12 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "map.h"
 #include "path-table.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 #include "tree.h"
 
 #define NO_GROUP (-1)

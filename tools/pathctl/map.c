@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "login-options.h"
 #include "map.h"

@@ -10,7 +10,7 @@
 #include "pathd/reservation-key.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
 
 static void print_name(const struct screen *screen, struct json_object *reply)

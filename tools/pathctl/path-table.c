@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "path-table.h"
 #include "table.h"

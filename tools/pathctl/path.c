@@ -2,7 +2,7 @@
 #include <json-c/json.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "path-table.h"
 #include "table.h"

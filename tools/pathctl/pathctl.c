@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "varlink-client.h"
+#include "lib/varlink-client.h"
 
 #define SOCKET_DEFAULT "/run/pathd/pathd.sock"
 #define TIMEOUT_DEFAULT_S 120

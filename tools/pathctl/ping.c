@@ -3,10 +3,10 @@
 #include <unistd.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
-#include "text.h"
-#include "varlink-client.h"
+#include "lib/text.h"
+#include "lib/varlink-client.h"
 
 #define COUNT_MAX 86400
 

@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "login-options.h"
 #include "map.h"

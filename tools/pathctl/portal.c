@@ -2,11 +2,11 @@
 #include <json-c/json.h>
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "login-options.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 
 static void format_note(struct cell *cell)
 {

@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "pathd/cause.h"
 
-#include "json.h"
+#include "lib/json.h"
 #include "pr.h"
 
 /* Ordered from best to worst. With several maps, the worst status applies. */

@@ -6,10 +6,10 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "pr.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 #include "tree.h"
 
 static const char *key_owner(struct json_object *reservation, const char *key)

@@ -9,7 +9,7 @@
 #include "pathd/reservation-key.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "pr.h"
 #include "table.h"
 

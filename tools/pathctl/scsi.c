@@ -13,9 +13,9 @@
 #include "pathd/scsi-sense.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "login-options.h"
-#include "text.h"
+#include "lib/text.h"
 #include "session-selector.h"
 
 #define DATA_MAX 16384

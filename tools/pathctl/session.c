@@ -5,11 +5,11 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "path-table.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 #include "tree.h"
 #include "session-selector.h"
 

@@ -4,7 +4,7 @@
 #include "base/array.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "table.h"
 
 static const struct table map_stats = {

@@ -7,9 +7,9 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "status.h"
-#include "text.h"
+#include "lib/text.h"
 
 #define CHECK_TIMEOUT_S 10
 

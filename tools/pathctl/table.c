@@ -9,10 +9,10 @@
 
 #include "context.h"
 #include "fields.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 
 #define CHOSEN_MAX 32 /* maximum number of columns in --output */
 #define SEPARATOR "  "

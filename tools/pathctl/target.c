@@ -4,11 +4,11 @@
 #include "base/cleanup.h"
 
 #include "context.h"
-#include "json.h"
+#include "lib/json.h"
 #include "list.h"
 #include "login-options.h"
 #include "table.h"
-#include "text.h"
+#include "lib/text.h"
 #include "tree.h"
 
 static void format_found_by(struct cell *cell)

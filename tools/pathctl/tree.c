@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "context.h"
-#include "text.h"
+#include "lib/text.h"
 #include "tree.h"
 
 #define LABEL_WIDTH 10

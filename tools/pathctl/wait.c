@@ -13,8 +13,8 @@
 #include "pathd/cause.h"
 
 #include "context.h"
-#include "json.h"
-#include "varlink-client.h"
+#include "lib/json.h"
+#include "lib/varlink-client.h"
 
 #define POLL_INTERVAL_MS 200
 /*

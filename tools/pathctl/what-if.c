@@ -12,8 +12,8 @@
 
 #include "context.h"
 #include "interfaces.h"
-#include "json.h"
-#include "text.h"
+#include "lib/json.h"
+#include "lib/text.h"
 #include "what-if.h"
 
 #define SESSIONS_MAX 8192

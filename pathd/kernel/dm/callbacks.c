@@ -6,7 +6,7 @@
 #include "map.h"
 
 #include "base/cleanup.h"
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 void callbacks_schedule(struct dm_map *map)
 {

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 #include "mounted.h"
 

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "state/pool.h"
+#include "util/pool.h"
 
 #include "block-stats.h"
 #include "change.h"

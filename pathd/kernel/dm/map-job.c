@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define RETRY_FIRST_MS 100
 /* Our own limit: how often to recheck a disk that another user holds. */

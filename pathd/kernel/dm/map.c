@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 /* Paths of a LUN that appear together are loaded in one table. These are our own limits. */
 #define QUIET_MS 30       /* load when nothing was published for this long, */

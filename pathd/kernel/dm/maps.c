@@ -8,7 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 #include "device.h"
 #include "holder.h"

@@ -3,18 +3,18 @@
 dm_table_lib = static_library(
   'dm-table',
   files('change.c', 'parse.c', 'table.c'),
-  include_directories : [include_dir, include_directories('../..')],
+  include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )
 dm_table_dep = declare_dependency(
   link_with : dm_table_lib,
-  include_directories : [include_dir, include_directories('../..')],
+  include_directories : daemon_includes,
 )
 
 # Map management, which uses threads, file descriptors and libdevmapper.
-maps_needs = [dm_table_dep, state_dep, devmapper_dep, threads_dep, systemd_dep, policies_dep]
-maps_lib = static_library(
-  'maps',
+maps_needs = [dm_table_dep, host_dep, devmapper_dep, threads_dep, systemd_dep, policies_dep]
+dm_maps_lib = static_library(
+  'dm-maps',
   files(
     'block-stats.c',
     'control.c',
@@ -35,12 +35,12 @@ maps_lib = static_library(
     'desired-table.c',
     'writes.c',
   ),
-  include_directories : [include_dir, include_directories('../..')],
+  include_directories : daemon_includes,
   dependencies : maps_needs,
   gnu_symbol_visibility : 'hidden',
 )
-maps_dep = declare_dependency(
-  link_with : maps_lib,
-  include_directories : [include_dir, include_directories('../..')],
+dm_maps_dep = declare_dependency(
+  link_with : dm_maps_lib,
+  include_directories : daemon_includes,
   dependencies : maps_needs,
 )

@@ -11,7 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/list.h"
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 #include "control.h"
 

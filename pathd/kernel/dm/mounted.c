@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 /* Only call stat() on paths in /dev. Any other path may be on an unresponsive disk. */
 static bool is_node(const char *path, dev_t device)

@@ -14,8 +14,8 @@
 #include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
-#include "state/time-slice.h"
+#include "util/timer.h"
+#include "util/time-slice.h"
 
 #define LIST_INTERVAL_MS 100 /* minimum time between lists; urgent changes have a uevent */
 #define UEVENT_GROUP_KERNEL 1

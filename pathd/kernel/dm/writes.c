@@ -8,7 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "kernel/maps.h"
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 static void close_directoryp(DIR **directory)
 {

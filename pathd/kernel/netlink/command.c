@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 #define REPLY_BUFFER_BYTES (4 << 20) /* for one batch; each reply takes 768 bytes */
 #define TRANSPORT_HANDLE "/sys/class/iscsi_transport/tcp/handle"

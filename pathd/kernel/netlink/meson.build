@@ -4,21 +4,20 @@
 netlink_codec_lib = static_library(
   'netlink-codec',
   files('errors.c', 'message.c', 'parameters.c', 'watch.c'),
-  include_directories : [include_dir, include_directories('../..')],
+  include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )
 netlink_codec_dep = declare_dependency(
   link_with : netlink_codec_lib,
-  include_directories : [include_dir, include_directories('../../..', '../..')],
+  include_directories : daemon_includes,
   dependencies : initiator_dep,
 )
 
 # Kernel sessions.
-kernel_sessions_needs = [threads_dep, systemd_dep, kernel_module_dep, state_dep, initiator_dep]
+kernel_sessions_needs = [threads_dep, systemd_dep, kernel_module_dep, host_dep, initiator_dep]
 kernel_sessions_lib = static_library(
   'kernel-sessions',
   files(
-    '../../notify.c',
     'adopt.c',
     'attach.c',
     'carrier.c',
@@ -33,13 +32,13 @@ kernel_sessions_lib = static_library(
     'store.c',
     'sysfs.c',
   ),
-  include_directories : [include_dir, include_directories('../../..', '../..')],
+  include_directories : daemon_includes,
   link_with : netlink_codec_lib,
   dependencies : kernel_sessions_needs,
   gnu_symbol_visibility : 'hidden',
 )
 kernel_sessions_dep = declare_dependency(
   link_with : kernel_sessions_lib,
-  include_directories : [include_dir, include_directories('../../..', '../..')],
+  include_directories : daemon_includes,
   dependencies : kernel_sessions_needs,
 )

@@ -12,7 +12,7 @@
 #include "command.h"
 #include "kernel/sessions.h"
 #include "parameters.h"
-#include "state/pool.h"
+#include "util/pool.h"
 #include "sysfs.h"
 #include "watch.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <systemd/sd-daemon.h>
 
-#include "notify.h"
+#include "util/notify.h"
 
 /* Our own limit. The service manager may itself be blocked on one of our disks. */
 #define NOTIFY_TIMEOUT_MS 1000

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 #include "parameters.h"
 
 #define SESSIONS "/sys/class/iscsi_session"

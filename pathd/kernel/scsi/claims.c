@@ -29,7 +29,7 @@
 #include "base/cleanup.h"
 
 #include "disks-private.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 #define MARK_SIZE 256
 #define EXCEPT "except-" /* prefix of a disk address: exempt from its port's marker */

@@ -21,7 +21,7 @@
 
 #include <systemd/sd-event.h>
 
-#include "state/hash.h"
+#include "util/hash.h"
 
 #include "worker-pool.h"
 #include "sg-command.h"

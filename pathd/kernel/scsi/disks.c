@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 #include "kernel/module.h"
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 #include "disks-private.h"
 

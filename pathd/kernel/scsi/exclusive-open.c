@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 
 #include "disks-private.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 struct exclusive_open_job {
 	struct worker_job job;

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 #include "disks-private.h"
 #include "uevent.h"

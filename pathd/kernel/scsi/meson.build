@@ -27,12 +27,12 @@ disks_lib = static_library(
     'sdevs.c',
     'usage.c',
   ),
-  include_directories : [include_dir, include_directories('../..')],
-  dependencies : [threads_dep, turn_dep, hash_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],
+  include_directories : daemon_includes,
+  dependencies : [threads_dep, util_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],
   gnu_symbol_visibility : 'hidden',
 )
 disks_dep = declare_dependency(
   link_with : disks_lib,
-  include_directories : [include_dir, include_directories('../..')],
-  dependencies : [threads_dep, turn_dep, hash_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],
+  include_directories : daemon_includes,
+  dependencies : [threads_dep, util_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],
 )

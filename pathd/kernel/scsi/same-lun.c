@@ -14,7 +14,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 #include "disks-private.h"
 

@@ -8,7 +8,7 @@
  */
 #include <string.h>
 
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 #include "disks-private.h"
 

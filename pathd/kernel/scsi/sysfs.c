@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "kernel/text-file.h"
+#include "util/text-file.h"
 
 #define PATH_SIZE 256
 

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "disks-private.h"
-#include "manager/timer.h"
+#include "util/timer.h"
 
 bool disks_is_plain(const struct disks *disks, dev_t device)
 {

@@ -15,7 +15,7 @@
 
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "state/time-slice.h"
+#include "util/time-slice.h"
 
 #define IDLE_S 10                /* an idle thread exits after this time */
 #define STACK_BYTES (128 * 1024) /* jobs only make system calls with small buffers */

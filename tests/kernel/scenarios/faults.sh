@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Injects each kind of fault during verified I/O on four paths. There must be no I/O error, the path must
 # fail, I/O must complete on the other paths while the fault is active, and the path must recover.
-# test-netlink-watch.c and test-pace.c check the exact times, and tests/bench/failover measures them.
+# test-netlink-watch.c and test-reconnect-backoff.c check the exact times, and tests/bench/failover measures them.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 # The limit in ms for an I/O on an unresponsive path. pathd needs path-timeout, which is 1 s.

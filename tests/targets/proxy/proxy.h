@@ -96,7 +96,7 @@ void pair_update(struct proxy *proxy, struct pair *pair);
 void pair_tick(struct proxy *proxy);
 void pair_free_closed(struct proxy *proxy);
 
-/* harm.c */
+/* faults.c */
 size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction,
 		     uint8_t *data, size_t bytes);
 void rewrite_addresses(const struct proxy *proxy, uint8_t *data, size_t bytes);

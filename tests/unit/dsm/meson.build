@@ -27,19 +27,19 @@ foreach name : [
 endforeach
 
 # A simulated LUN with persistent reservations, both as SPC-4 specifies them and as real targets implement them.
-sim_unit_sources = files('sim-reserve-in.c', 'sim-reserve.c', 'sim-unit.c')
-sim_unit_lib = static_library(
-  'sim-unit',
-  sim_unit_sources,
+sim_lun_sources = files('sim-reserve-in.c', 'sim-reserve.c', 'sim-lun.c')
+sim_lun_lib = static_library(
+  'sim-lun',
+  sim_lun_sources,
   include_directories : include_dir,
 )
-foreach name : ['mark', 'sim-unit']
+foreach name : ['probe-key', 'sim-lun']
   test(
     'dsm-' + name,
     executable(
       'test-dsm-' + name,
       files('test-' + name + '.c'),
-      link_with : sim_unit_lib,
+      link_with : sim_lun_lib,
       dependencies : [dsm_dep, cmocka_dep],
     ),
     suite : ['unit', 'dsm'],
@@ -47,21 +47,21 @@ foreach name : ['mark', 'sim-unit']
 endforeach
 
 # A cluster of reservation state machines in virtual time.
-reservation_rig_sources = files('reservation-oracle.c', 'reservation-rig.c', 'reservation-wire.c')
-reservation_rig_lib = static_library(
-  'reservation-rig',
-  reservation_rig_sources,
+reservation_fixture_sources = files('reservation-oracle.c', 'reservation-fixture.c', 'reservation-wire.c')
+reservation_fixture_lib = static_library(
+  'reservation-fixture',
+  reservation_fixture_sources,
   include_directories : include_dir,
 )
-exhaustive_searches = ['race', 'reservation-every-order']
+exhaustive_searches = ['fence-order', 'reservation-every-order']
 foreach name : [
-  'race',
+  'fence-order',
   'reservation-every-order',
   'reservation-fences',
   'reservation-holders',
   'reservation-registers',
-  'reservation-twins',
-  'reservation-units',
+  'reservation-duplicate-id',
+  'reservation-luns',
   'scsi2',
 ]
   test(
@@ -69,7 +69,7 @@ foreach name : [
     executable(
       'test-dsm-' + name,
       files('test-' + name + '.c'),
-      link_with : [reservation_rig_lib, sim_unit_lib],
+      link_with : [reservation_fixture_lib, sim_lun_lib],
       dependencies : [dsm_dep, cmocka_dep],
     ),
     suite : ['unit', name in exhaustive_searches ? 'model' : 'dsm'],
@@ -84,9 +84,9 @@ test(
     'test-dsm-reservation-model',
     files('model-events.c', 'test-reservation-model.c'),
     dsm_sources,
-    reservation_rig_sources,
-    sim_unit_sources,
-    include_directories : include_dir,
+    reservation_fixture_sources,
+    sim_lun_sources,
+    include_directories : dsm_includes,
     override_options : ['b_sanitize=none', 'optimization=2'],
   ),
   suite : ['unit', 'model'],

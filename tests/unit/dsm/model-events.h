@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "reservation-rig.h"
+#include "reservation-fixture.h"
 
 /** Choose the rare event kinds for this run. Call it after rig_start(), with ->choose() set. */
 void model_prepare(struct rig *rig);

@@ -5,7 +5,7 @@
 
 #include "base/array.h"
 
-#include "reservation-rig-internal.h"
+#include "reservation-fixture-internal.h"
 
 static struct rig_path *path_of(struct rig_node *node, uint32_t path_id)
 {

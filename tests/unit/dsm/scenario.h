@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "reservation-rig.h"
+#include "reservation-fixture.h"
 
 enum node { A, B };
 

@@ -2,7 +2,7 @@
 /*
  * Registering and unregistering a node's key on each path. Scenario numbers are stable and never
  * reused. More scenarios are in test-reservation-holders.c, test-reservation-fences.c and
- * test-reservation-units.c.
+ * test-reservation-luns.c.
  */
 #include <errno.h>
 

@@ -17,11 +17,11 @@
 #include <cmocka.h>
 
 #include "control/control.h"
-#include "state/config.h"
+#include "config/config.h"
 
 #include "control-fixture.h"
-#include "interface.h"
-#include "varlink-idl.h"
+#include "control/interface.h"
+#include "control/varlink-idl.h"
 
 int fixture_setup(void **state)
 {

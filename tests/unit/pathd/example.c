@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <json-c/json.h>
 
-#include "varlink-idl.h"
+#include "control/varlink-idl.h"
 
 static void add_defaults(const struct idl_type *type, struct json_object *object);
 

@@ -9,13 +9,13 @@
 
 #include "example.h"
 #include "fake-manager.h"
-#include "manager/bindings.h"
-#include "manager/describe.h"
-#include "manager/ipsec.h"
-#include "manager/ping.h"
-#include "manager/scsi.h"
-#include "state/secrets.h"
-#include "state/store.h"
+#include "commands/bindings.h"
+#include "core/describe.h"
+#include "commands/ipsec-commands.h"
+#include "commands/ping.h"
+#include "reservations/scsi.h"
+#include "config/secrets.h"
+#include "store/store.h"
 
 #define TARGET "iqn.2026-01.org.example:vol0"
 

@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "manager/reservations.h"
-#include "manager/views.h"
+#include "reservations/reservations.h"
+#include "core/views.h"
 
 struct idl;
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "manager-rig.h"
+#include "manager-fixture.h"
 
 struct named_event_count {
 	const char *name;

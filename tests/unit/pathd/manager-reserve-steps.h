@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "manager-events.h"
-#include "manager-rig-reserve.h"
-#include "pathd/manager/reservations.h"
-#include "pathd/state/store.h"
+#include "manager-fixture-reserve.h"
+#include "reservations/reservations.h"
+#include "store/store.h"
 
 static struct rig_reserve *reserve; /* fixture of the running test */
 

@@ -41,7 +41,7 @@ virtual_time_dep = declare_dependency(
 # For each suite, the NAME of test-NAME.c and its dependencies other than cmocka.
 pathd_tests = {
   'control' : {
-    'cause' : [causes_dep],
+    'cause' : [causes_dep, util_dep],
     'varlink' : [varlink_dep],
   },
   'engine' : {
@@ -50,12 +50,11 @@ pathd_tests = {
     'worker' : [engine_dep],
   },
   'kernel' : {
-    'conflict' : [conflict_dep],
     'dm-change' : [dm_table_dep, policies_dep],
     'dm-table' : [dm_table_dep, policies_dep],
     'disks-address' : [disks_dep],
-    'disks-crew' : [disks_dep],
-    'disks-renew' : [disks_dep],
+    'disks-worker-pool' : [disks_dep],
+    'disks-realloc-requests' : [disks_dep],
     'disks-scan' : [disks_dep, virtual_time_dep],
     'disks-sg' : [disks_dep],
     'disks-table' : [disks_dep],
@@ -64,23 +63,31 @@ pathd_tests = {
     'netlink' : [netlink_codec_dep],
     'netlink-watch' : [netlink_codec_dep],
   },
-  'state' : {
-    'config' : [state_dep],
-    'config-man' : [state_dep],
-    'corosync' : [state_dep],
-    'group' : [state_dep, virtual_time_dep],
-    'machine' : [state_dep],
-    'inherit' : [state_dep],
-    'interface' : [state_dep],
-    'isids' : [state_dep],
-    'pool' : [state_dep],
-    'secrets' : [state_dep],
-    'store' : [state_dep],
-    'store-kill' : [state_dep],
-    'system-maps' : [state_dep],
+  'config' : {
+    'config' : [config_dep],
+    'config-man' : [config_dep],
+    'secrets' : [config_dep],
+  },
+  'host' : {
+    'conflict' : [conflict_dep, util_dep],
+    'corosync' : [host_dep],
+    'group' : [host_dep, virtual_time_dep],
+    'interface' : [host_dep],
+    'machine' : [host_dep],
+    'system-maps' : [host_dep],
+  },
+  'store' : {
+    'inherit' : [store_dep],
+    'isids' : [store_dep],
+    'store' : [store_dep],
+    'store-kill' : [store_dep],
+  },
+  'util' : {
+    'notify' : [util_dep],
+    'pool' : [host_dep],
   },
   'tools' : {
-    'import' : [import_dep, state_dep],
+    'import' : [import_dep, store_dep],
     'record' : [open_iscsi_dep],
   },
 }
@@ -101,36 +108,34 @@ foreach suite, tests : pathd_tests
   endforeach
 endforeach
 
-foreach name, deps : {'log' : [threads_dep], 'notify' : [systemd_dep], 'run-lock' : []}
+test(
+  'log',
+  executable(
+    'test-log',
+    files('../../../pathd/util/log.c', 'test-log.c'),
+    include_directories : daemon_includes,
+    dependencies : [threads_dep, cmocka_dep],
+    c_args : '-DJOURNAL_SOCKET="test-log.socket"',
+  ),
+  suite : ['unit', 'util'],
+)
+foreach name : ['realtime', 'run-lock']
   test(
     name,
     executable(
       'test-' + name,
-      files('../../../pathd' / name + '.c', 'test-' + name + '.c'),
-      include_directories : [include_dir, include_directories('../../../pathd')],
-      dependencies : deps + [cmocka_dep],
-      c_args : '-DJOURNAL_SOCKET="test-log.socket"',
+      files('../../../pathd/daemon' / name + '.c', 'test-' + name + '.c'),
+      dependencies : [util_dep, cmocka_dep],
     ),
     suite : ['unit', 'daemon'],
   )
 endforeach
 test(
-  'stand',
-  executable(
-    'test-stand',
-    files('../../../pathd/log.c', '../../../pathd/realtime.c', 'test-stand.c'),
-    include_directories : [include_dir, include_directories('../../../pathd')],
-    dependencies : [turn_dep, threads_dep, cmocka_dep],
-  ),
-  suite : ['unit', 'daemon'],
-)
-test(
   'charon',
   executable(
     'test-charon',
-    files('../../../pathd/sessions/charon.c', '../../../pathd/sessions/vici.c', 'test-charon.c'),
-    include_directories : [include_dir, include_directories('../../../pathd', '../../..')],
-    dependencies : [state_dep, systemd_dep, virtual_time_dep, cmocka_dep],
+    files('../../../pathd/connect/charon.c', '../../../pathd/connect/vici.c', 'test-charon.c'),
+    dependencies : [store_dep, virtual_time_dep, cmocka_dep],
     c_args : '-DCHARON_SOCKET="charon.vici"',
   ),
   suite : ['unit', 'manager'],
@@ -138,40 +143,40 @@ test(
 )
 
 # The manager with a fake target and a fake data plane, in one event loop.
-manager_rig = static_library(
-  'manager-rig',
-  files('manager-rig-kernel.c', 'manager-rig-plane.c', 'manager-rig-target.c', 'manager-rig.c'),
+manager_fixture = static_library(
+  'manager-fixture',
+  files('manager-fixture-kernel.c', 'manager-fixture-plane.c', 'manager-fixture-target.c', 'manager-fixture.c'),
   include_directories : include_dir,
   dependencies : [manager_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
 foreach name : [
   'manager',
-  'manager-absent',
+  'manager-missing-sessions',
   'manager-attributes',
   'manager-crash',
-  'manager-doubts',
+  'manager-revalidation',
   'manager-duplicates',
   'manager-drain',
   'manager-ipsec',
   'manager-kernel',
-  'manager-known',
+  'manager-boot-maps',
   'manager-logins',
-  'manager-losses',
+  'manager-session-loss',
   'manager-maps',
   'manager-name',
   'manager-ports',
-  'manager-storages',
+  'manager-arrays',
   'manager-switch',
-  'manager-units',
-  'manager-ways',
-  'manager-wishes',
+  'manager-luns',
+  'manager-routes',
+  'manager-config',
 ]
   test(
     name,
     executable(
       'test-' + name,
       files('test-' + name + '.c'),
-      objects : manager_rig,
+      objects : manager_fixture,
       include_directories : include_dir,
       dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
     ),
@@ -179,14 +184,14 @@ foreach name : [
     timeout : 120,
   )
 endforeach
-manager_rig_interface = static_library(
-  'manager-rig-interface',
-  files('manager-rig-interface.c'),
+manager_fixture_interface = static_library(
+  'manager-fixture-interface',
+  files('manager-fixture-interface.c'),
   dependencies : [manager_dep, varlink_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
-manager_rig_reserve = static_library(
-  'manager-rig-reserve',
-  files('manager-rig-reserve.c'),
+manager_fixture_reserve = static_library(
+  'manager-fixture-reserve',
+  files('manager-fixture-reserve.c'),
   dependencies : [manager_dep, varlink_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
 # Validates the manager's descriptions of its objects against the Varlink interface.
@@ -195,28 +200,28 @@ test(
   executable(
     'test-manager-views',
     files('test-manager-views.c'),
-    objects : [manager_rig, manager_rig_interface],
+    objects : [manager_fixture, manager_fixture_interface],
     dependencies : [manager_dep, varlink_dep, virtual_time_dep, cmocka_dep],
   ),
   suite : ['unit', 'manager'],
   timeout : 120,
 )
-foreach name : ['manager-fences', 'manager-marks', 'manager-missing', 'manager-reservations']
+foreach name : ['manager-fences', 'manager-probe-key', 'manager-optional-arrays', 'manager-reservations']
   test(
     name,
     executable(
       'test-' + name,
       files('test-' + name + '.c'),
-      objects : [manager_rig, manager_rig_interface, manager_rig_reserve],
+      objects : [manager_fixture, manager_fixture_interface, manager_fixture_reserve],
       include_directories : include_dir,
-      link_with : sim_unit_lib,
+      link_with : sim_lun_lib,
       dependencies : [manager_dep, varlink_dep, virtual_time_dep, cmocka_dep],
     ),
     suite : ['unit', 'manager'],
     timeout : 120,
   )
 endforeach
-foreach name : ['admission', 'events', 'hash', 'map-silence', 'pace', 'unit-complaints']
+foreach name : ['admission', 'events', 'hash', 'adaptive-timeout', 'reconnect-backoff', 'lun-alerts']
   test(
     name,
     executable(
@@ -230,17 +235,16 @@ foreach name : ['admission', 'events', 'hash', 'map-silence', 'pace', 'unit-comp
 endforeach
 
 # The control server with a stub manager that only records requests.
-control_rig_lib = static_library(
-  'control-rig',
+control_fixture_lib = static_library(
+  'control-fixture',
   files(
-    '../../../pathd/log.c',
-    '../../../pathd/manager/names.c',
+    '../../../pathd/core/names.c',
     'control-fixture.c',
     'example.c',
     'fake-manager.c',
   ),
   include_directories : include_directories('../../../pathd/control'),
-  dependencies : [control_dep, state_dep, cmocka_dep],
+  dependencies : [control_dep, store_dep, cmocka_dep],
 )
 foreach name : ['control', 'control-access', 'control-server']
   test(
@@ -249,8 +253,8 @@ foreach name : ['control', 'control-access', 'control-server']
       'test-' + name,
       files('test-' + name + '.c'),
       include_directories : include_directories('../../../pathd/control'),
-      link_with : control_rig_lib,
-      dependencies : [control_dep, state_dep, policies_dep, virtual_time_dep, cmocka_dep],
+      link_with : control_fixture_lib,
+      dependencies : [control_dep, store_dep, policies_dep, virtual_time_dep, cmocka_dep],
     ),
     suite : ['unit', 'control'],
   )
@@ -263,8 +267,7 @@ foreach name : ['doctor', 'pathctl', 'pathctl-render', 'pathctl-table']
     executable(
       'test-' + name,
       files('test-' + name + '.c'),
-      include_directories : include_directories('../../../pathd'),
-      dependencies : [pathctl_dep, state_dep, threads_dep, cmocka_dep],
+      dependencies : [pathctl_dep, store_dep, threads_dep, cmocka_dep],
     ),
     suite : ['unit', 'tools'],
   )
@@ -282,7 +285,7 @@ foreach name, deps : {
   'metrics' : [metrics_dep, varlink_dep],
   'mpathpersist' : [mpathpersist_dep],
   'multipath' : [multipath_dep],
-  'multipath-do' : [multipath_dep],
+  'multipath-modify' : [multipath_dep],
   'pr-helper' : [pr_helper_dep],
 }
   test(
@@ -300,7 +303,7 @@ endforeach
 test(
   'pr-in',
   executable('test-pr-in', files('test-pr-in.c'),
-    dependencies : [reservations_dep, cmocka_dep], link_args : '-Wl,--wrap=ioctl'),
+    dependencies : [client_dep, cmocka_dep], link_args : '-Wl,--wrap=ioctl'),
   suite : ['unit', 'tools'],
 )
 
@@ -316,7 +319,7 @@ test(
 test(
   'maps',
   executable('test-maps', files('test-maps.c'),
-    dependencies : [maps_dep, virtual_time_dep, cmocka_dep]),
+    dependencies : [dm_maps_dep, virtual_time_dep, cmocka_dep]),
   suite : ['unit', 'kernel'],
 )
 
@@ -331,7 +334,7 @@ test(
   'kernel',
   executable(
     'test-kernel',
-    files('../../../pathd/log.c', 'kernel-rig.c', 'test-kernel.c'),
+    files('kernel-fixture.c', 'test-kernel.c'),
     dependencies : [kernel_glue_dep, virtual_time_dep, cmocka_dep],
   ),
   suite : ['unit', 'kernel'],

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "pathd/sessions/admission.h"
+#include "connect/admission.h"
 
 #define REQUESTS 8
 

@@ -16,7 +16,7 @@
 
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "state/config.h"
+#include "config/config.h"
 
 static char *read_source(const char *path)
 {

@@ -14,9 +14,9 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "state/config.h"
-#include "state/store.h"
-#include "state/config-objects.h"
+#include "config/config.h"
+#include "store/store.h"
+#include "config/config-objects.h"
 
 struct row {
 	const char *name;

@@ -21,12 +21,12 @@
 #include "control/call.h"
 #include "control/control.h"
 #include "control/server.h"
-#include "state/config.h"
-#include "state/time-slice.h"
+#include "config/config.h"
+#include "util/time-slice.h"
 
 #include "control-fixture.h"
-#include "interface.h"
-#include "varlink-idl.h"
+#include "control/interface.h"
+#include "control/varlink-idl.h"
 
 struct query {
 	const char *method;

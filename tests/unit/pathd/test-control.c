@@ -18,11 +18,11 @@
 #include "control/call.h"
 #include "control/control.h"
 #include "control/server.h"
-#include "state/config.h"
+#include "config/config.h"
 
 #include "control-fixture.h"
-#include "interface.h"
-#include "varlink-idl.h"
+#include "control/interface.h"
+#include "control/varlink-idl.h"
 
 /* ---- the method table matches the interface description ---- */
 

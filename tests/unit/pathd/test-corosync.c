@@ -22,7 +22,7 @@
 #include "base/array.h"
 #include "base/fault.h"
 
-#include "state/corosync.h"
+#include "host/corosync.h"
 
 struct row {
 	const char *name;

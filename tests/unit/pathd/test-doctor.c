@@ -18,9 +18,9 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "command.h"
-#include "doctor.h"
-#include "state/config.h"
+#include "pathctl/command.h"
+#include "pathctl/doctor/doctor.h"
+#include "config/config.h"
 
 #define SESSION "sys/devices/platform/host3/session1"
 #define RELEASE "6.1.0-test"

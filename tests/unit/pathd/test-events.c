@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "pathd/manager/event-table.h"
+#include "core/event-table.h"
 
 static void each_event_has_unique_id_and_name(void **state)
 {

@@ -18,9 +18,9 @@
 
 #include "base/array.h"
 
-#include "agent.h"
+#include "cluster/fence/agent.h"
 #include "fake-pathd.h"
-#include "options.h"
+#include "cluster/fence/options.h"
 
 #define NODE_1                                                                             \
 	{                                                                                  \

@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "state/group.h"
-#include "state/pool.h"
+#include "host/group.h"
+#include "util/pool.h"
 
 #define TIMEOUT_MS 60000 /* only bounds a broken lookup */
 

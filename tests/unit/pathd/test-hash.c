@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "pathd/maps/lun-index.h"
-#include "pathd/state/hash.h"
+#include "maps/lun-index.h"
+#include "util/hash.h"
 
 #define OBJECTS 5000
 

@@ -16,11 +16,11 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "import.h"
-#include "plan.h"
-#include "write.h"
+#include "pathctl/import/import.h"
+#include "pathctl/import/plan.h"
+#include "pathctl/import/write.h"
 
-#include "state/config.h"
+#include "config/config.h"
 
 #define TARGET "iqn.2026-01.org.example:vol0"
 #define LOGIN "\n[login " TARGET "]\n"

@@ -12,8 +12,8 @@
 
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "state/inherit.h"
-#include "state/store.h"
+#include "store/inherit.h"
+#include "store/store.h"
 
 #define HOST "iqn.2026-01.org.example:host"
 #define TARGET "iqn.2026-01.org.example:root"

@@ -15,7 +15,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "state/interface.h"
+#include "host/interface.h"
 
 struct row {
 	const char *name;

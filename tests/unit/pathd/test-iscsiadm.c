@@ -21,10 +21,10 @@
 #include "base/array.h"
 #include "pathd/cause.h"
 
-#include "adm.h"
-#include "client.h"
+#include "compat/iscsiadm/adm.h"
+#include "lib/client.h"
 #include "fake-pathd.h"
-#include "portal.h"
+#include "compat/iscsiadm/portal.h"
 
 #define T "iqn.2026-01.org.example:vol0"
 #define SESSION(id, sid, portal, tag, rest)                                              \

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "state/isids.h"
+#include "store/isids.h"
 
 #define NODE "iqn.2026-01.org.example:node"
 #define DISK "iqn.2026-01.org.example:disk"

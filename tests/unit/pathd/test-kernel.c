@@ -18,7 +18,7 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-#include "kernel-rig.h"
+#include "kernel-fixture.h"
 
 #define SECTORS 800 /* size of the rig's maps */
 

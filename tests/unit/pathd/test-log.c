@@ -21,7 +21,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "log.h"
+#include "util/log.h"
 
 #define LINES 20000 /* more than any kernel buffer holds */
 

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "state/machine.h"
+#include "host/machine.h"
 
 struct files {
 	const char *uuid;

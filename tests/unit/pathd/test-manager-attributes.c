@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "manager-rig-planes.h"
+#include "manager-fixture-planes.h"
 #include "pathd/dsm-lun.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-sense.h"

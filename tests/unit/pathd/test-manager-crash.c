@@ -12,8 +12,8 @@
 
 #include "base/array.h"
 #include "base/fault.h"
-#include "manager-rig-checks.h"
-#include "pathd/state/store.h"
+#include "manager-fixture-checks.h"
+#include "store/store.h"
 
 static const struct manager_login_options persistent = { .persistent = true };
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "manager-rig-checks.h"
+#include "manager-fixture-checks.h"
 #include "pathd/plane.h"
 
 #define TIMEOUT_MS 200

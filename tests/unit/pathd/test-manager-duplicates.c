@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "manager-rig-planes.h"
+#include "manager-fixture-planes.h"
 
 static void add_lun(struct rig *rig, unsigned int lun)
 {

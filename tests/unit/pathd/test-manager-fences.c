@@ -4,8 +4,8 @@
 
 #include "base/array.h"
 #include "manager-reserve-steps.h"
-#include "pathd/manager/internal.h"
-#include "manager-rig-interface.h"
+#include "core/internal.h"
+#include "manager-fixture-interface.h"
 
 #define FOREIGN_KEY 0x1122334455660001
 

@@ -12,12 +12,12 @@
 
 #include <cmocka.h>
 
-#include "manager-rig-checks.h"
-#include "manager/ipsec.h"
-#include "pathd/state/pool.h"
-#include "pathd/state/xfrm.h"
+#include "manager-fixture-checks.h"
+#include "commands/ipsec-commands.h"
+#include "util/pool.h"
+#include "host/xfrm.h"
 
-/* ---- fake state/xfrm.c ---- */
+/* ---- fake host/xfrm.c ---- */
 
 static unsigned int pins;
 

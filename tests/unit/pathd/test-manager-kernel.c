@@ -12,9 +12,9 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "manager-rig-checks.h"
+#include "manager-fixture-checks.h"
 #include "pathd/cause.h"
-#include "pathd/state/secrets.h"
+#include "config/secrets.h"
 
 static int set_up_kernel(void **state)
 {

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "manager-rig-checks.h"
-#include "pathd/state/secrets.h"
+#include "manager-fixture-checks.h"
+#include "config/secrets.h"
 
 static const struct secret secret = { .bytes = "123456789abc", .length = 12 };
 

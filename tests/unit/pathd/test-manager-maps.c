@@ -11,12 +11,12 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "manager-rig-checks.h"
+#include "manager-fixture-checks.h"
 #include "pathd/dsm-lun.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
-#include "pathd/state/pool.h"
-#include "pathd/state/store.h"
+#include "util/pool.h"
+#include "store/store.h"
 
 /* ---- maps and paths ---- */
 

@@ -12,9 +12,9 @@
 #include "base/fault.h"
 
 #include "pathd/iscsi-name.h"
-#include "pathd/state/host-name.h"
+#include "host/host-name.h"
 
-#include "manager-rig-checks.h"
+#include "manager-fixture-checks.h"
 
 /*
  * Write an initiatorname.iscsi file in open-iscsi's format. It is removed with the state directory.

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "manager-rig-checks.h"
+#include "manager-fixture-checks.h"
 
 #define LUN(number) (1U << (number))
 

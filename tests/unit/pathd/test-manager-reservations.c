@@ -4,9 +4,9 @@
 
 #include "base/bytes.h"
 #include "manager-reserve-steps.h"
-#include "manager-rig-interface.h"
-#include "pathd/manager/scsi.h"
-#include "pathd/maps/reservation.h"
+#include "manager-fixture-interface.h"
+#include "reservations/scsi.h"
+#include "reservations/reservation.h"
 
 #define FOREIGN_KEY 0x1122334455660001
 

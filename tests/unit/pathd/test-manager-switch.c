@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "manager-rig-storages.h"
+#include "manager-fixture-arrays.h"
 #include "pathd/dsm-lun.h"
 
 #define LAST 4 /* session id and port group number */

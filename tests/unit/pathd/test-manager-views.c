@@ -11,10 +11,10 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "manager-rig-checks.h"
-#include "manager-rig-interface.h"
+#include "manager-fixture-checks.h"
+#include "manager-fixture-interface.h"
 #include "pathd/latency.h"
-#include "pathd/manager/bindings.h"
+#include "commands/bindings.h"
 
 /* ---- the interface ---- */
 

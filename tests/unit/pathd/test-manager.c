@@ -10,11 +10,11 @@
 #include <json-c/json.h>
 
 #include "base/array.h"
-#include "manager-rig-checks.h"
-#include "manager/describe.h"
+#include "manager-fixture-checks.h"
+#include "core/describe.h"
 #include "pathd/cause.h"
-#include "pathd/state/secrets.h"
-#include "pathd/state/store.h"
+#include "config/secrets.h"
+#include "store/store.h"
 
 /* ---- discovery and login ---- */
 

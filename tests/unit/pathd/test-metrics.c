@@ -17,12 +17,12 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "exposition.h"
+#include "metrics/exposition.h"
 #include "fake-pathd.h"
-#include "http.h"
-#include "interface.h"
-#include "program.h"
-#include "varlink-idl.h"
+#include "metrics/http.h"
+#include "pathctl/interface.h"
+#include "metrics/program.h"
+#include "control/varlink-idl.h"
 
 /* ---- the table ---- */
 

@@ -20,10 +20,10 @@
 #include "base/array.h"
 #include "base/bytes.h"
 
-#include "client.h"
+#include "lib/client.h"
 #include "fake-pathd.h"
-#include "persist.h"
-#include "print.h"
+#include "compat/mpathpersist/persist.h"
+#include "compat/mpathpersist/print.h"
 
 #define OWN "aabbccccbbaa0001"
 #define NODE                                                                      \

@@ -19,11 +19,11 @@
 
 #include "base/array.h"
 
-#include "client.h"
-#include "commands.h"
-#include "json.h"
+#include "lib/client.h"
+#include "compat/multipath/commands.h"
+#include "lib/json.h"
 #include "multipath-fixture.h"
-#include "words.h"
+#include "compat/multipath/words.h"
 
 struct row {
 	const char *name;

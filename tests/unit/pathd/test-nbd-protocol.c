@@ -11,7 +11,7 @@
 
 #include "base/array.h"
 #include "base/bytes.h"
-#include "engine/nbd-protocol.h"
+#include "engine/nbd/protocol.h"
 
 #define REPLY_MAGIC 0x0003e889045565a9u
 #define ACK 1u

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "notify.h"
+#include "util/notify.h"
 
 #define MANY 100000 /* more messages than any socket queue holds */
 

@@ -14,17 +14,17 @@
 
 #include "base/array.h"
 
-#include "context.h"
-#include "events.h"
-#include "interfaces.h"
-#include "json.h"
-#include "map.h"
-#include "pr.h"
-#include "status.h"
-#include "table.h"
-#include "text.h"
-#include "tree.h"
-#include "what-if.h"
+#include "pathctl/context.h"
+#include "pathctl/events.h"
+#include "pathctl/interfaces.h"
+#include "lib/json.h"
+#include "pathctl/map.h"
+#include "pathctl/pr.h"
+#include "pathctl/status.h"
+#include "pathctl/table.h"
+#include "lib/text.h"
+#include "pathctl/tree.h"
+#include "pathctl/what-if.h"
 
 #define NOW_US 1700000100000000
 

@@ -13,11 +13,11 @@
 
 #include "base/array.h"
 
-#include "context.h"
-#include "fields.h"
-#include "json.h"
-#include "table.h"
-#include "text.h"
+#include "pathctl/context.h"
+#include "pathctl/fields.h"
+#include "lib/json.h"
+#include "pathctl/table.h"
+#include "lib/text.h"
 
 #define ROW(id, name, state, note)                                                              \
 	"{\"id\":" id ",\"target\":\"" name "\",\"state\":\"" state "\",\"note\":\"" note "\"," \

@@ -17,8 +17,8 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "state/pool.h"
-#include "state/resolve.h"
+#include "util/pool.h"
+#include "host/resolve.h"
 
 #define JOBS 50
 

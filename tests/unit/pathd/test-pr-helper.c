@@ -24,8 +24,8 @@
 #include "base/bytes.h"
 
 #include "fake-pathd.h"
-#include "request.h"
-#include "serve.h"
+#include "cluster/pr-helper/request.h"
+#include "cluster/pr-helper/serve.h"
 
 #define OWN 0xaabbccccbbaa0001
 

@@ -10,7 +10,7 @@
 #include <scsi/sg.h>
 #include <string.h>
 
-#include "pr-in.h"
+#include "lib/pr-in.h"
 #include "base/array.h"
 
 static const struct row {

@@ -16,7 +16,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "record.h"
+#include "lib/open-iscsi/record.h"
 
 #define TARGET "iqn.2026-01.org.example:vol0"
 #define NODE_TEXT                                \

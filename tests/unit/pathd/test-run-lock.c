@@ -14,7 +14,7 @@
 #include "base/array.h"
 #include "base/fault.h"
 
-#include "run-lock.h"
+#include "daemon/run-lock.h"
 
 static const struct row {
 	const char *name;

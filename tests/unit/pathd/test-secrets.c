@@ -16,7 +16,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "state/secrets.h"
+#include "config/secrets.h"
 
 #define SHORT SECRET_ALLOW_SHORT
 #define LONG SECRET_ALLOW_LONG

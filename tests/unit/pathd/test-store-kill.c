@@ -19,8 +19,8 @@
 #include <cmocka.h>
 
 #include "base/fault.h"
-#include "state/pool.h"
-#include "state/store.h"
+#include "util/pool.h"
+#include "store/store.h"
 
 #define ROUNDS 25
 #define IN_FLIGHT_MAX 8 /* maximum number of unacknowledged submissions */

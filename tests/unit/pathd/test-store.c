@@ -22,9 +22,9 @@
 
 #include "base/array.h"
 #include "base/fault.h"
-#include "state/machine.h"
-#include "state/pool.h"
-#include "state/store.h"
+#include "host/machine.h"
+#include "util/pool.h"
+#include "store/store.h"
 
 #define NODE "iqn.2026-01.org.example:node"
 #define DISK "iqn.2026-01.org.example:disk"

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "state/system-maps.h"
+#include "host/system-maps.h"
 
 /*
  * dm-0 to dm-2 are maps. dm-3 is a partition of dm-0, md0 mirrors dm-1 and dm-2, and dm-4 is an LVM

@@ -13,8 +13,8 @@
 
 #include "base/array.h"
 
-#include "varlink-codec.h"
-#include "varlink-idl.h"
+#include "control/varlink-codec.h"
+#include "control/varlink-idl.h"
 
 /* ---- framing ---- */
 

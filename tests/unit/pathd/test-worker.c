@@ -20,7 +20,7 @@
 #include "engine/io.h"
 #include "engine/link.h"
 #include "engine/map.h"
-#include "engine/nbd-server.h"
+#include "engine/nbd/server.h"
 #include "engine/worker.h"
 
 static struct worker worker;

@@ -11,7 +11,7 @@
  * pthread_join(). Any other blocking call, such as read() or system(), stops all threads and takes
  * no virtual time. Sockets must have their peer in this process, and TCP sockets need TCP_NODELAY.
  *
- * Unlike tests/fuzz/game/virtual.c, this keeps the real sd-event and real threads.
+ * Unlike tests/fuzz/simulation/virtual.c, this keeps the real sd-event and real threads.
  */
 #include <errno.h>
 #include <netinet/in.h>

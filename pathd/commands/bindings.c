@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Bound maps are maps that services depend on. The daemon only stores the bindings and reports
+ * whether each map can be opened. pathctl does the waiting, because it survives a daemon restart
+ * and may start before the daemon.
+ */
+#include "bindings.h"
+
+#include <errno.h>
+#include <json-c/json.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "util/json-members.h"
+#include "core/removed.h"
+#include "sessions/sessions.h"
+
+#define REASON_SIZE (ISCSI_ADDRESS_TEXT_SIZE + 60)
+
+static int early_boot_error(struct fault *fault)
+{
+	return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
+			       "only the early daemon runs, which does not know what is bound");
+}
+
+/* ---- describing volumes ---- */
+
+/* Returns the reason why a map cannot be opened: a constant, or text formatted in @buffer. */
+static const char *missing_reason(const struct manager *manager, const struct map_record *record,
+				  char buffer[REASON_SIZE])
+{
+	const struct map *map = record->map;
+	enum dsm_reservation_state state;
+	const char *obstacle = map ? reservation_why_denied(map, &state) : NULL;
+	const char *what = map ? "no path can be used" : "its unit is not there";
+	struct manager_loss loss;
+
+	if (map_record_excluded(record))
+		return "the configuration says that it is not to be used";
+	if (map && map->refused)
+		return map->trouble;
+	if (map && map->hidden)
+		return "removed by command";
+	if (obstacle)
+		return *obstacle ? obstacle : "this node has left it";
+	if (map && map_usable(map, NULL) > 0)
+		return "its device is not there yet";
+	if (map)
+		map_fill_loss(map, &loss);
+	else
+		map_record_fill_loss(manager, record, &loss);
+	if (loss.sessions == 0)
+		return what;
+	snprintf(buffer, REASON_SIZE, "%s: portal %s %s", what, loss.portal,
+		 loss.refused ? "refuses the login" : "does not answer");
+	return buffer;
+}
+
+/* @record is NULL if no map called @name is known. */
+static struct json_object *describe(const struct manager *manager, const char *name,
+				    const struct map_record *record)
+{
+	const bool ready = record && record->map && map_can_be_opened(record->map);
+	struct json_object *out = json_object_new_object();
+	char buffer[REASON_SIZE];
+
+	put_text(out, "name", record ? record->stored.name : name);
+	put_text(out, "identity", record ? record->stored.wwid : "");
+	put_flag(out, "bound", record && record->bound);
+	put_enum(out, "state", ready ? "ready" : "missing");
+	put_text(out, "reason",
+		 ready    ? ""
+		 : record ? missing_reason(manager, record, buffer)
+			  : "no map has this name");
+	return out;
+}
+
+struct json_object *manager_describe_volumes(struct manager *manager, const char *map,
+					     struct fault *fault)
+{
+	const struct map_record *record;
+	struct json_object *volumes;
+
+	if (!map && manager->setup.early) {
+		early_boot_error(fault);
+		return NULL;
+	}
+	volumes = json_object_new_array();
+	if (map) {
+		json_object_array_add(volumes, describe(manager, map,
+							map_record_find_by_name(manager, map)));
+		return volumes;
+	}
+	list_for_each(record, &manager->map_records, node)
+		if (record->bound)
+			json_object_array_add(volumes, describe(manager, NULL, record));
+	return volumes;
+}
+
+/* ---- binding ---- */
+
+/* A change of bindings that is being written to the state database. */
+struct binding_change {
+	struct manager *manager;
+	struct command *command;
+	bool bound;
+	size_t count;
+	char wwids[][STORE_WWID_SIZE];
+};
+
+/*
+ * Returns true if no persistent login will find the map's LUN after the next boot. Other transports
+ * need no login.
+ */
+static bool lacks_login(const struct manager *manager, const struct map_record *record)
+{
+	const struct login_record *login;
+	const struct path *path;
+
+	if (!record->map)
+		return false;
+	list_for_each(path, &record->map->paths, in_map)
+		if (path->nexus->kind != NEXUS_ISCSI)
+			return false;
+	list_for_each(login, &manager->login_records, node)
+		if (!login->boot_scoped && !login->former &&
+		    map_record_has_target(record, login->target->name))
+			return false;
+	return true;
+}
+
+static const char *change_detail(const struct manager *manager, const struct map_record *record)
+{
+	if (!record->bound)
+		return "not bound any more";
+	return lacks_login(manager, record)
+		       ? "bound; but no persistent login brings it at the next boot"
+		       : "bound";
+}
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	cleanup(freep) struct binding_change *change = owner;
+
+	if (code < 0)
+		command_fail(change->command, fault);
+	for (size_t i = 0; code == 0 && i < change->count; i++) {
+		struct map_record *record = map_record_find(change->manager, change->wwids[i]);
+
+		if (!record)
+			continue; /* the record is being purged */
+		record->bound = change->bound;
+		command_part(change->command, record->stored.name,
+			     change_detail(change->manager, record), NULL);
+	}
+	command_release(change->command);
+}
+
+/*
+ * Adds the changes that store the map's record to @out, and returns their number. With @out NULL it
+ * only counts them. A binding needs the record in the database, and the record is missing there if
+ * the map appeared while the disk was full. A record that is being changed is already being
+ * written.
+ */
+static size_t put_record(const struct map_record *record, struct store_change *out)
+{
+	if (!record->map || record->changing)
+		return 0;
+	if (out)
+		out[0] = (struct store_change){ .kind = STORE_PUT_MAP, .map = record->stored };
+	for (size_t i = 0; out && i < record->target_count; i++)
+		out[1 + i] = (struct store_change){ .kind = STORE_PUT_MAP_TARGET,
+						    .map_target = record->targets[i] };
+	return 1 + record->target_count;
+}
+
+static int store(struct binding_change *change, struct fault *fault)
+{
+	cleanup(freep) struct store_change *changes = NULL;
+	size_t count = change->count;
+
+	for (size_t i = 0; change->bound && i < change->count; i++)
+		count += put_record(map_record_find(change->manager, change->wwids[i]), NULL);
+	changes = calloc(count, sizeof(*changes));
+	if (!changes)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	count = 0;
+	for (size_t i = 0; i < change->count; i++) {
+		if (change->bound)
+			count += put_record(map_record_find(change->manager, change->wwids[i]),
+					    &changes[count]);
+		changes[count].kind = change->bound ? STORE_PUT_BINDING : STORE_REMOVE_BINDING;
+		memcpy(changes[count++].binding.wwid, change->wwids[i], STORE_WWID_SIZE);
+	}
+	return manager_store(change->manager, changes, count, on_stored, change, fault);
+}
+
+/*
+ * Returns whether the command changes @record. With @named NULL, it applies to all eligible maps.
+ */
+static bool changes(const struct map_record *record, const struct map_record *named, bool bound)
+{
+	if (record->bound == bound)
+		return false;
+	return named ? record == named : !bound || (record->map && !record->map->hidden);
+}
+
+static int handle_unknown_map(struct manager *manager, const char *name, bool bound,
+			      const struct manager_reply *reply, struct fault *fault)
+{
+	struct removed_suggestions others = { 0 };
+	const struct map_record *record;
+
+	list_for_each(record, &manager->map_records, node)
+		if (bound || record->bound)
+			removed_suggest(&others, record->stored.name);
+	if (!bound && removed_before(manager, "map", name))
+		return command_reply_unchanged(manager, reply, name, "was not bound", fault);
+	return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %.100s%s%s%s", name,
+			       !*others.text ? ""
+			       : bound       ? "; there are: "
+					     : "; bound are: ",
+			       others.text, others.left_out > 0 ? " and more" : "");
+}
+
+int manager_bind(struct manager *manager, const char *map, bool bound,
+		 const struct manager_reply *reply, struct fault *fault)
+{
+	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
+	cleanup(freep) struct binding_change *change = NULL;
+	const struct map_record *record;
+	size_t count = 0;
+	int code;
+
+	if (manager->setup.early)
+		return early_boot_error(fault);
+	if (map && !named)
+		return handle_unknown_map(manager, map, bound, reply, fault);
+	list_for_each(record, &manager->map_records, node)
+		count += changes(record, named, bound);
+	if (count == 0 && named)
+		return command_reply_unchanged(manager, reply, named->stored.name,
+					       bound ? "was bound already" : "was not bound",
+					       fault);
+	change = calloc(1, sizeof(*change) + count * STORE_WWID_SIZE);
+	if (!change)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	change->manager = manager;
+	change->bound = bound;
+	list_for_each(record, &manager->map_records, node)
+		if (changes(record, named, bound))
+			memcpy(change->wwids[change->count++], record->stored.wwid,
+			       STORE_WWID_SIZE);
+	code = command_new(manager, reply, &change->command, fault);
+	if (code < 0)
+		return code;
+	if (count == 0) {
+		command_release(change->command);
+		return 0;
+	}
+	code = store(change, fault);
+	if (code < 0) {
+		command_drop(change->command);
+		return code;
+	}
+	take(change);
+	return 0;
+}

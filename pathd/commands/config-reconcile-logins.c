@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Creates the logins that configuration files declare, and removes those that are no longer
+ * declared.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "connect/address-scope.h"
+#include "pathd/cause.h"
+#include "config-reconcile-steps.h"
+
+void reconcile_report_unknown(struct manager *manager, struct command *whole)
+{
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct reconcile_step *step;
+	struct fault fault;
+
+	list_for_each(step, &manager->config_steps, node)
+		if (step->whole == whole)
+			return;
+	for (size_t i = 0; whole && config_objects && i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
+		const struct target *target = wish->kind == CONFIG_OBJECT_LOGIN
+						      ? target_find(manager, wish->name)
+						      : NULL;
+
+		if (wish->kind != CONFIG_OBJECT_LOGIN ||
+		    (target && (target_is_reported(target) || !list_empty(&target->sessions))))
+			continue;
+		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no portal has told of it, %s:%u",
+				wish->file, wish->line);
+		command_part(whole, wish->name, NULL, &fault);
+	}
+}
+
+static const struct session *session_of(const struct login_record *record)
+{
+	const struct session *session;
+
+	list_for_each(session, &record->target->sessions, of_target)
+		if (session->login_id == record->id)
+			return session;
+	return NULL;
+}
+
+/*
+ * Returns true for a declared login whose session was logged out. Its record remains, and a reload
+ * would log in again.
+ */
+static bool is_logged_out(const struct login_record *record)
+{
+	return record->file[0] && record->awaited && !session_of(record) &&
+	       target_address(record->target, &record->address);
+}
+
+static void visit_logged_out(const struct target *target, struct manager_missing_login_view view,
+			     void (*visit)(void *owner,
+					   const struct manager_missing_login_view *view),
+			     void *owner)
+{
+	const struct login_record *record;
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+	list_for_each(record, &target->login_records, of_target)
+		if (is_logged_out(record)) {
+			view.portal = iscsi_address_format(&record->address, false, portal);
+			visit(owner, &view);
+		}
+}
+
+void manager_visit_missing_logins(struct manager *manager,
+				  void (*visit)(void *owner,
+						const struct manager_missing_login_view *view),
+				  void *owner)
+{
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+
+	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
+		const struct target *target = wish->kind == CONFIG_OBJECT_LOGIN
+						      ? target_find(manager, wish->name)
+						      : NULL;
+		const struct manager_missing_login_view view = {
+			.target = wish->name,
+			.file = wish->file,
+			.line = wish->line,
+			.known = target && !list_empty(&target->instances),
+		};
+
+		if (target && !list_empty(&target->sessions))
+			visit_logged_out(target, view, visit, owner);
+		else if (wish->kind == CONFIG_OBJECT_LOGIN)
+			visit(owner, &view);
+	}
+}
+
+/*
+ * Returns true if a conflicting step for this target and portal is pending.
+ * @login_id: record to log out, in which case logouts of other records do not conflict; 0: every
+ *   step conflicts
+ */
+static bool has_pending_step(const struct manager *manager, const char *target_name,
+			     const char *portal, uint64_t login_id)
+{
+	const struct reconcile_step *step;
+
+	list_for_each(step, &manager->config_steps, node)
+		if (strcmp(step->target_name, target_name) == 0 &&
+		    strcmp(step->portal, portal) == 0 &&
+		    (login_id == 0 || step->login_id == 0 || step->login_id == login_id))
+			return true;
+	return false;
+}
+
+/* ---- declared logins ---- */
+
+/*
+ * Counts the sessions that match the declaration. @from restricts the count to one interface; NULL
+ * counts all.
+ */
+static size_t count_logins(struct manager *manager, const struct target *target,
+			   const struct iscsi_address *address, const struct config_object *wish,
+			   const char *from)
+{
+	const struct login_record *record;
+	const struct session *session;
+	size_t count = 0;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address) &&
+		    strcmp(record->file, wish->file) == 0 &&
+		    (!from || login_interfaces_same(record->from, from)) &&
+		    reconcile_options_match(manager, record->options, wish))
+			list_for_each(session, &target->sessions, of_target)
+				count += session->login_id == record->id && session->nexus.wanted;
+	return count;
+}
+
+static void log_in(struct manager *manager, const struct config_object *wish,
+		   const struct iscsi_address *address, struct command *whole)
+{
+	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
+	struct reconcile_step *step = reconcile_step_new(manager, whole, "logged in");
+	struct manager_reply reply;
+	struct fault fault = { 0 };
+	const char *portal;
+	int code;
+
+	if (!step)
+		return;
+	portal = iscsi_address_format(address, false, step->portal);
+	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1,
+		 wish->name);
+	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name, portal);
+	reply = reconcile_step_reply(step);
+	code = reconcile_options_read(manager, wish, &declared, &fault);
+	if (code == 0)
+		code = manager_login(manager, step->target_name, &portal, 1, &declared.options,
+				     &reply, &fault);
+	reconcile_step_started(step, code, &fault);
+}
+
+/* Adds the portals that the file lists as static addresses, so that they need no discovery. */
+static void add_declared_portals(struct target *target, const struct config_object_login *login)
+{
+	struct target_instance *instance;
+
+	for (size_t i = 0; i < login->portal_count; i++) {
+		if (target_address(target, &login->portals[i]))
+			continue;
+		instance = target_instance_get(target, NULL);
+		if (!instance)
+			return;
+		instance->transient = true;
+		target_instance_add_address(instance, &login->portals[i]);
+	}
+}
+
+/* Targets report all their addresses, including some that this host cannot use. */
+static bool is_usable_portal(const struct target *target, const struct config_object_login *login,
+			     const struct iscsi_address *address)
+{
+	const char *from[LOGIN_INTERFACES_MAX];
+	const struct manager_login_options ways = reconcile_interfaces(login, from);
+
+	return login->portal_count > 0 ||
+	       !address_unusable_reason(target, address, login_interfaces_explicit(&ways));
+}
+
+static bool is_portal_selected(const struct config_object_login *login,
+			       const struct iscsi_address *address)
+{
+	for (size_t i = 0; i < login->portal_count; i++)
+		if (iscsi_address_equal(&login->portals[i], address))
+			return true;
+	return login->portal_count == 0;
+}
+
+static size_t declared_sessions(const struct config_object *wish)
+{
+	return wish->login.sessions > 0 ? wish->login.sessions : 1;
+}
+
+static bool has_logins(struct manager *manager, const struct target *target,
+		       const struct iscsi_address *address, const struct config_object *wish)
+{
+	const char *from[LOGIN_INTERFACES_MAX];
+	const struct manager_login_options requested = reconcile_interfaces(&wish->login, from);
+	struct login_interfaces ways;
+
+	if (requested.from_count == 0)
+		return count_logins(manager, target, address, wish, NULL) >=
+		       declared_sessions(wish);
+	login_interfaces_find(target, address, &requested, &ways);
+	for (size_t i = 0; i < ways.count; i++)
+		if (count_logins(manager, target, address, wish, ways.from[i]) <
+		    declared_sessions(wish))
+			return false;
+	return true;
+}
+
+/*
+ * The spelling in the file is used only for a new target, because an earlier source is more
+ * reliable.
+ */
+static struct target *declared_target(struct manager *manager, const struct config_object *wish)
+{
+	struct target *target = target_find(manager, wish->name);
+
+	if (target || wish->login.portal_count == 0)
+		return target;
+	target = target_get(manager, wish->name);
+	if (target)
+		target_set_spelling(target, wish->login.spelling);
+	return target;
+}
+
+static void log_in_all_portals(struct manager *manager, const struct config_object *wish,
+			       struct command *whole)
+{
+	struct target *target = declared_target(manager, wish);
+	const struct target_instance *instance;
+
+	if (!target || !reconcile_has_secrets(wish))
+		return;
+	add_declared_portals(target, &wish->login);
+	list_for_each(instance, &target->instances, node)
+		for (size_t i = 0; i < instance->address_count; i++) {
+			const struct iscsi_address *address = &instance->addresses[i];
+			char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+			iscsi_address_format(address, false, portal);
+			if (target_address(target, address) == address &&
+			    is_portal_selected(&wish->login, address) &&
+			    is_usable_portal(target, &wish->login, address) &&
+			    !has_pending_step(manager, wish->name, portal, 0) &&
+			    !has_logins(manager, target, address, wish))
+				log_in(manager, wish, address, whole);
+		}
+}
+
+void reconcile_add_logins(struct manager *manager, struct command *whole)
+{
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+
+	for (size_t i = 0; config_objects && i < config_objects->count; i++)
+		if (config_objects->all[i].kind == CONFIG_OBJECT_LOGIN)
+			log_in_all_portals(manager, &config_objects->all[i], whole);
+}
+
+/* ---- logins that are no longer declared ---- */
+
+/* Returns how many declared records with the same portal and interface precede @record. */
+static size_t index_on_interface(const struct login_record *record)
+{
+	const struct login_record *other;
+	size_t number = 0;
+
+	list_for_each(other, &record->target->login_records, of_target) {
+		if (other == record)
+			break;
+		number += other->file[0] &&
+			  iscsi_address_equal(&other->address, &record->address) &&
+			  strcmp(other->from, record->from) == 0;
+	}
+	return number;
+}
+
+static bool is_declared(const struct manager *manager, const struct login_record *record)
+{
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct config_object *wish = config_objects
+						   ? config_objects_find(config_objects,
+									 CONFIG_OBJECT_LOGIN,
+									 record->target->name)
+						   : NULL;
+	const char *from[LOGIN_INTERFACES_MAX];
+	struct manager_login_options ways;
+
+	if (!wish || !is_portal_selected(&wish->login, &record->address) ||
+	    index_on_interface(record) >= declared_sessions(wish))
+		return false;
+	ways = reconcile_interfaces(&wish->login, from);
+	/* an unbound login is bound later */
+	return !*record->from || login_interfaces_include(&ways, record->from);
+}
+
+/*
+ * Removes the addresses that add_declared_portals() added. An instance added by command has options
+ * and is kept.
+ */
+static void remove_declared_portals(struct target *target)
+{
+	struct target_instance *instance;
+	struct target_instance *after;
+
+	list_for_each_safe(instance, after, &target->instances, node)
+		if (!instance->portal && !instance->options)
+			target_instance_free(instance);
+		else if (instance->hidden)
+			instance->address_count = 0;
+}
+
+/*
+ * Runs after the logout. The files may have been reloaded meanwhile, so check the record again.
+ * Then start the logins to the same portal that had to wait.
+ */
+static void delete_login(struct reconcile_step *step)
+{
+	struct login_record *record;
+
+	list_for_each(record, &step->manager->login_records, node)
+		if (record->id == step->login_id) {
+			if (!is_declared(step->manager, record)) {
+				remove_declared_portals(record->target);
+				login_record_delete(step->manager, record);
+			}
+			break;
+		}
+	reconcile_add_logins(step->manager, step->whole);
+}
+
+/*
+ * Logs out only the record's own session, because commands may have created others at the same
+ * portal.
+ */
+static void log_out(struct manager *manager, const struct login_record *record,
+		    struct command *whole)
+{
+	const struct session *session = session_of(record);
+	struct reconcile_step *step =
+		reconcile_step_new(manager, whole,
+				   session ? "logged out: no file says it any more"
+					   : "forgotten: no file says it any more");
+	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
+	struct manager_reply reply;
+	struct fault fault = { 0 };
+
+	if (!step)
+		return;
+	iscsi_address_format(&record->address, false, step->portal);
+	memcpy(step->target_name, record->target->name, sizeof(step->target_name));
+	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name,
+		 step->portal);
+	step->login_id = record->id;
+	step->then = delete_login;
+	if (!session) {
+		reconcile_step_done(step, NULL);
+		return;
+	}
+	which.session_id = session->nexus.id;
+	reply = reconcile_step_reply(step);
+	reconcile_step_started(step, manager_logout(manager, &which, false, &reply, &fault),
+			       &fault);
+}
+
+/* The users of maps are unknown until adoption and crash recovery have finished. */
+static bool map_users_known(const struct manager *manager)
+{
+	return !manager->adoption.running && !crash_recovery_blocks_maps(manager);
+}
+
+void reconcile_remove_logins(struct manager *manager, struct command *whole)
+{
+	const struct login_record *record;
+	const struct login_record *after;
+
+	list_for_each_safe(record, after, &manager->login_records, node) {
+		char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+		iscsi_address_format(&record->address, false, portal);
+		if (!record->file[0] || is_declared(manager, record) ||
+		    has_pending_step(manager, record->target->name, portal, record->id))
+			continue;
+		if (map_users_known(manager))
+			log_out(manager, record, whole);
+		else
+			command_part(
+				whole, record->target->name, NULL,
+				&(struct fault){
+					.code = -EBUSY,
+					.text = "no file says this login any more, but it is "
+						"not known yet who uses its maps: reload again" });
+	}
+}

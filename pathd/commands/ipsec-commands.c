@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Commands that enable and disable IPsec for a portal, one at a time. The database record is
+ * written before the kernel is changed and deleted afterwards, so a crash never leaves a drop
+ * policy that the next daemon does not know.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "connect/ipsec.h"
+#include "ipsec-commands.h"
+#include "core/removed.h"
+#include "sessions/sessions.h"
+
+#define NOUN "portal with IPsec"
+
+struct ipsec_change {
+	struct manager *manager;
+	struct command *command;
+	struct store_ipsec stored;
+	struct ipsec_portal *portal; /* the portal being removed */
+	struct ipsec_wait wait;      /* used when adding a portal */
+};
+
+static int read_address(const char *text, struct iscsi_address *out, union resolve_address *numeric,
+			struct fault *fault)
+{
+	if (iscsi_address_parse(text, out, fault) < 0 || iscsi_address_check(out, fault) < 0)
+		return -EINVAL;
+	if (resolve_numeric(out->host, out->port, numeric) < 0 || strchr(out->host, '%') ||
+	    (numeric->any.sa_family == AF_INET6 &&
+	     (IN6_IS_ADDR_V4MAPPED(&numeric->in6.sin6_addr) ||
+	      IN6_IS_ADDR_LINKLOCAL(&numeric->in6.sin6_addr))))
+		return fault_set(
+			fault, -EINVAL,
+			"%.100s: IPsec is for an IPv4 or IPv6 address; no name, no link-local or mapped one",
+			text);
+	out->has_tag = false;
+	return 0;
+}
+
+static int check_can_change(const struct manager *manager, struct fault *fault)
+{
+	if (manager->setup.early)
+		return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
+				       "only the early daemon runs, which knows nothing of IPsec");
+	if (manager->ipsec_changing)
+		return fault_set(fault, -EALREADY, "another command changes IPsec at this moment");
+	return 0;
+}
+
+/*
+ * Fails if sessions use the portal. They would stay down until the target is reconfigured too, and
+ * may be the last paths of a map.
+ */
+static int check_sessions(const struct ipsec_portal *portal, const char *then, struct fault *fault)
+{
+	const struct session *session;
+
+	list_for_each(session, &portal->manager->sessions, node)
+		if (session->nexus.number != 0 && ipsec_applies_to(portal, session))
+			return fault_set_cause(
+				fault, CAUSE_NEEDS_FORCE, -EBUSY,
+				"session %u is logged in there: it would be cut, and stay out until the "
+				"portal %s",
+				session->nexus.id, then);
+	return 0;
+}
+
+/* ---- adding ---- */
+
+static void on_protection(struct ipsec_wait *wait, const struct xfrm_protection *protection,
+			  const struct fault *fault)
+{
+	cleanup(freep) struct ipsec_change *change = container_of(wait, struct ipsec_change, wait);
+	const char *detail = "protected";
+	char name[ISCSI_ADDRESS_TEXT_SIZE];
+	struct fault prefixed;
+
+	if (fault) {
+		prefixed = *fault;
+		fault_prefix(&prefixed, "nothing goes there until this is mended");
+	} else if (!protection->own) {
+		detail = change->stored.key.length > 0
+				 ? "protected by others already: the key is kept, but not used"
+				 : "protected by others";
+	}
+	command_part(change->command, iscsi_address_format(&change->stored.address, false, name),
+		     fault ? NULL : detail, fault ? &prefixed : NULL);
+	command_release(change->command);
+}
+
+static void on_added(void *owner, int code, const struct fault *fault)
+{
+	static const struct fault no_memory = { .code = -ENOMEM,
+						.text = "no memory for the portal" };
+	cleanup(freep) struct ipsec_change *change = owner;
+	struct manager *manager = change->manager;
+	struct ipsec_portal *portal = code < 0 ? NULL
+					       : ipsec_find_named(manager, &change->stored.address);
+
+	manager->ipsec_changing = false;
+	if (code == 0 && !portal)
+		portal = ipsec_portal_new(manager, &change->stored);
+	if (portal) {
+		portal->stored.key = change->stored.key;
+		portal->doubted = true; /* try a new key now, unless a session uses the old SA */
+		ipsec_drop_plain(manager);
+	}
+	change->wait.done = on_protection;
+	if (portal && ipsec_wait_start(portal, "", &change->wait) == 0) {
+		take(change);
+		return;
+	}
+	command_fail(change->command, code < 0 ? fault : &no_memory);
+	command_release(change->command);
+}
+
+/*
+ * Refuses IPsec for a portal that provides a system disk. The boot would connect to it unencrypted,
+ * and the IKE daemon could block on a disk that is waiting for its keys.
+ */
+static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
+{
+	const struct session *session;
+	const struct path *path;
+
+	list_for_each(session, &wanted->manager->sessions, node)
+		list_for_each(path, &session->nexus.paths, node)
+			if (path->map && map_record_is_system(wanted->manager, path->map->record) &&
+			    ipsec_applies_to(wanted, session))
+				return fault_set(
+					fault, -EINVAL,
+					"the system itself is on map %s there: IPsec is for other portals",
+					path->map->record->stored.name);
+	return 0;
+}
+
+/* Only one port per address can have IPsec, because keys are negotiated between addresses. */
+static int check_new(const struct ipsec_portal *wanted, bool force, struct fault *fault)
+{
+	const struct ipsec_portal *portal;
+
+	list_for_each(portal, &wanted->manager->ipsec_portals, node) {
+		struct iscsi_address other = wanted->stored.address;
+
+		other.port = portal->stored.address.port;
+		if (ipsec_find_named(wanted->manager, &other) == portal)
+			return fault_set(fault, -EEXIST,
+					 "%s has IPsec already, and only one port of an address can",
+					 portal->name);
+	}
+	if (check_system(wanted, fault) < 0)
+		return fault->code;
+	return force ? 0 : check_sessions(wanted, "speaks IPsec", fault);
+}
+
+int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key,
+		      bool force, const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(freep) struct ipsec_change *change = calloc(1, sizeof(*change));
+	struct store_change put = { .kind = STORE_PUT_IPSEC };
+	struct ipsec_portal wanted = { .manager = manager };
+	const struct ipsec_portal *found;
+
+	if (!change)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	if (check_can_change(manager, fault) < 0 ||
+	    read_address(portal, &wanted.stored.address, &wanted.address, fault) < 0)
+		return fault->code;
+	found = ipsec_find(manager, &wanted.address);
+	put.ipsec.address = found ? found->stored.address : wanted.stored.address;
+	if ((!found && check_new(&wanted, force, fault) < 0) ||
+	    (key && secret_seal(manager->setup.secret_key, key, &put.ipsec.key, fault) < 0) ||
+	    command_new(manager, reply, &change->command, fault) < 0)
+		return fault->code;
+	if (found && !key)
+		put.ipsec.key = found->stored.key;
+	change->manager = manager;
+	change->stored = put.ipsec;
+	if (manager_store(manager, &put, 1, on_added, change, fault) < 0) {
+		command_drop(change->command);
+		return fault->code;
+	}
+	manager->ipsec_changing = true;
+	take(change);
+	return 0;
+}
+
+/* ---- removing ---- */
+
+/* Reconnects the sessions, whose sockets are pinned to keys that no longer exist. */
+static void drop_sessions(const struct ipsec_portal *portal)
+{
+	struct session *session, *after;
+
+	list_for_each_safe(session, after, &portal->manager->sessions, node)
+		if (ipsec_applies_to(portal, session))
+			manager_session_drop(portal->manager, session->nexus.id, NULL);
+}
+
+static void on_removed(void *owner, int code, const struct fault *fault)
+{
+	cleanup(freep) struct ipsec_change *change = owner;
+	struct ipsec_portal *portal = change->portal;
+
+	change->manager->ipsec_changing = false;
+	if (code < 0) {
+		portal->on_left = NULL;
+		portal->teardown_owner = NULL;
+		ipsec_check(portal);
+		command_fail(change->command, fault);
+	} else {
+		removed_note(change->manager, NOUN, portal->name);
+		drop_sessions(portal);
+		ipsec_portal_free(portal);
+	}
+	command_release(change->command);
+}
+
+/*
+ * -EPERM and -EPROTONOSUPPORT are ignored: a daemon that cannot remove a drop policy could not have
+ * installed one.
+ */
+static void on_left(void *owner, const struct fault *fault)
+{
+	struct ipsec_change *change = owner;
+	const struct store_change remove = { .kind = STORE_REMOVE_IPSEC,
+					     .ipsec = change->portal->stored };
+	struct fault own;
+
+	if (fault && fault->code != -EPERM && fault->code != -EPROTONOSUPPORT)
+		on_removed(change, fault->code, fault);
+	else if (manager_store(change->manager, &remove, 1, on_removed, change, &own) < 0)
+		on_removed(change, own.code, &own);
+}
+
+static int reply_not_found(struct manager *manager, const struct iscsi_address *address,
+			   const struct manager_reply *reply, struct fault *fault)
+{
+	struct removed_suggestions others = { 0 };
+	char name[ISCSI_ADDRESS_TEXT_SIZE];
+	const struct ipsec_portal *portal;
+
+	list_for_each(portal, &manager->ipsec_portals, node)
+		removed_suggest(&others, portal->name);
+	return removed_reply(manager, reply, NOUN, iscsi_address_format(address, false, name),
+			     &others, CAUSE_OF_CODE, fault);
+}
+
+int manager_ipsec_remove(struct manager *manager, const char *portal, bool force,
+			 const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(freep) struct ipsec_change *change = calloc(1, sizeof(*change));
+	union resolve_address numeric;
+	struct iscsi_address address;
+
+	if (!change)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	if (check_can_change(manager, fault) < 0 ||
+	    read_address(portal, &address, &numeric, fault) < 0)
+		return fault->code;
+	change->manager = manager;
+	change->portal = ipsec_find(manager, &numeric);
+	if (!change->portal)
+		return reply_not_found(manager, &address, reply, fault);
+	if ((!force && check_sessions(change->portal, "takes plain text", fault) < 0) ||
+	    command_new(manager, reply, &change->command, fault) < 0)
+		return fault->code;
+	if (ipsec_teardown(change->portal, on_left, change) < 0) {
+		command_drop(change->command);
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	}
+	manager->ipsec_changing = true;
+	take(change);
+	return 0;
+}

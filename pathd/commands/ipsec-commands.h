@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Portals that must be reached through IPsec. As in manager.h, all functions run in the main event
+ * loop and never block.
+ */
+#pragma once
+
+#include "manager/manager.h"
+
+struct json_object;
+struct secret;
+
+/**
+ * manager_ipsec_add - require IPsec for all traffic to @portal from now on. The setting is stored,
+ * and remains even if the key exchange fails.
+ * @portal: a numeric address, with or without a port
+ * @key: the pre-shared key; NULL if the keys are managed outside pathd
+ * @force: drop existing unencrypted sessions to the portal; without it they cause -EBUSY
+ *
+ * Reports one part, which states whether IPsec now protects the portal.
+ */
+int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key,
+		      bool force, const struct manager_reply *reply, struct fault *fault);
+
+/**
+ * manager_ipsec_remove - allow unencrypted traffic to @portal again.
+ * @force: drop existing IPsec sessions to the portal; without it they cause -EBUSY
+ */
+int manager_ipsec_remove(struct manager *manager, const char *portal, bool force,
+			 const struct manager_reply *reply, struct fault *fault);
+
+/** manager_describe_ipsec - return a new JSON array of IpsecPortal. Keys are never included. */
+struct json_object *manager_describe_ipsec(struct manager *manager);
+
+/**
+ * manager_visit_ipsec - call @visit for each IPsec portal, and return their number. The @fault
+ * argument is the reason why the portal is currently blocked, or NULL if it is not.
+ */
+size_t manager_visit_ipsec(struct manager *manager,
+			   void (*visit)(void *owner, const char *portal,
+					 const struct fault *fault),
+			   void *owner);

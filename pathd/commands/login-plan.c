@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Determines the sessions that a login command affects, existing or new, with their slots and
+ * options.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "connect/address-scope.h"
+#include "login-change.h"
+#include "pathd/cause.h"
+
+/*
+ * Reports success for a session that is up. Otherwise @command waits for the login, and any backoff
+ * delay is skipped.
+ */
+static void join_or_report_login(struct session *session, bool changed, struct command *command)
+{
+	const bool is_up = session->nexus.number != 0 && session->nexus.state == MANAGER_SESSION_UP;
+
+	if (is_up && changed) {
+		command_part_session(command, session->identity.name,
+				     "logged in already; what is new counts from its next login on",
+				     session->nexus.id, NULL);
+		return;
+	}
+	if (is_up) {
+		command_part_session_unchanged(command, session->identity.name, "logged in already",
+					       session->nexus.id);
+		return;
+	}
+	command_join(&session->login_commands, command);
+	if (session->nexus.state == MANAGER_SESSION_WAITING ||
+	    session->nexus.state == MANAGER_SESSION_FAILED)
+		session_connect(session, true);
+}
+
+/* Returns the entry of the oldest pending command that claims @slot, or NULL. */
+static const struct wanted_session *find_pending_slot(struct manager *manager,
+						      const struct target *target, uint16_t slot)
+{
+	const struct login_change *change;
+
+	list_for_each(change, &manager->login_changes, node)
+		for (size_t i = 0; i < change->count; i++)
+			if (change->wanted[i].slot == slot &&
+			    strcmp(change->target_name, target->name) == 0)
+				return &change->wanted[i];
+	return NULL;
+}
+
+bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->identity.slot == slot)
+			return true;
+	return find_pending_slot(manager, target, slot) != NULL;
+}
+
+uint16_t session_free_slot(struct manager *manager, const struct target *target,
+			   const struct iscsi_address *address, const char *from)
+{
+	const struct login_record *record;
+	uint16_t slot = 0;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address) &&
+		    (!from || strcmp(record->from, from) == 0) &&
+		    !session_has_slot(manager, target, record->slot))
+			return record->slot;
+	while (slot < UINT16_MAX &&
+	       (session_has_slot(manager, target, slot) || login_record_at(target, slot)))
+		slot++;
+	return slot;
+}
+
+static struct wanted_session *alloc_entry(struct login_change *change)
+{
+	struct wanted_session *wanted;
+
+	if (change->count == change->room) {
+		const size_t room = change->room ? 2 * change->room : 8;
+		struct wanted_session *grown = reallocarray(change->wanted, room, sizeof(*grown));
+
+		if (!grown)
+			return NULL;
+		change->wanted = grown;
+		change->room = room;
+	}
+	wanted = &change->wanted[change->count];
+	memset(wanted, 0, sizeof(*wanted));
+	return wanted;
+}
+
+/*
+ * Copies @from to @requested. If @from specifies "no authentication", the credentials of the portal
+ * or target apply.
+ */
+static void resolve_credentials(const struct target *target, const struct iscsi_address *address,
+				const struct store_options *from, struct store_options *requested)
+{
+	struct store_options inherited = { 0 };
+
+	memcpy(requested, from, sizeof(*requested));
+	if (!from->has_auth || from->credentials.auth != STORE_AUTH_NONE)
+		return;
+	target_options(target, address, &inherited);
+	memcpy(&requested->credentials, &inherited.credentials, sizeof(requested->credentials));
+	requested->from_portal = inherited.from_portal & STORE_FROM_AUTH;
+	requested->from_target = inherited.from_target & STORE_FROM_AUTH;
+}
+
+/*
+ * Returns the mask of options to reset. A command keeps the options that it omits, but a
+ * configuration file specifies all of them.
+ */
+static uint32_t options_to_reset(const struct login_change *change,
+				 const struct store_options *options)
+{
+	return change->file[0] ? options_omitted(options, &change->said) : 0;
+}
+
+static void amend_record(const struct login_change *change, const struct login_record *record,
+			 struct store_credentials *requested)
+{
+	struct store_options current;
+
+	options_for_session(record->target, &record->address, record->options, &current);
+	options_amend(requested, change->stays, &current.credentials);
+}
+
+/* Plans a new session. Options in its stored record that the command omits are kept. */
+static int plan_new_session(struct login_change *change, struct target *target,
+			    const struct iscsi_address *address, const char *from,
+			    const struct store_options *options)
+{
+	struct wanted_session *wanted = alloc_entry(change);
+	const struct login_record *record;
+
+	if (!wanted)
+		return -ENOMEM;
+	wanted->address = *address;
+	snprintf(wanted->from, sizeof(wanted->from), "%s", from);
+	wanted->slot = session_free_slot(change->manager, target, address, from);
+	record = login_record_at(target, wanted->slot);
+	wanted->awaited = change->named || (record && record->awaited);
+	if (record) {
+		struct store_options requested;
+
+		resolve_credentials(target, address, options, &requested);
+		amend_record(change, record, &requested.credentials);
+		memcpy(&wanted->options, record->options, sizeof(*options));
+		options_drop(&wanted->options, options_to_reset(change, record->options), target,
+			     address);
+		change->modifies_records |= !options_contain(change->manager, &wanted->options,
+							     &requested) ||
+					    wanted->awaited != record->awaited ||
+					    strcmp(wanted->from, record->from) != 0;
+		options_change(&wanted->options, &requested);
+		wanted->login_id = record->id;
+	} else {
+		memcpy(&wanted->options, options, sizeof(*options));
+		target_options(target, address, &wanted->options);
+		change->modifies_records = true;
+	}
+	if (change->sets_initiator)
+		memcpy(wanted->options.own_name, options->own_name, sizeof(options->own_name));
+	wanted->stored = change->persistent || (record && (has_any_option(options) ||
+							   strcmp(record->options->own_name,
+								  wanted->options.own_name) != 0));
+	change->count++;
+	return 0;
+}
+
+/* Plans to store an existing session in its current state. */
+static int plan_record_update(struct login_change *change, const struct session *session)
+{
+	struct wanted_session *wanted = alloc_entry(change);
+
+	if (!wanted)
+		return -ENOMEM;
+	wanted->address = session->identity.address;
+	strcpy(wanted->from, session->identity.from);
+	wanted->awaited = session->nexus.awaited;
+	memcpy(&wanted->options, session->options, sizeof(wanted->options));
+	wanted->slot = session->identity.slot;
+	wanted->stored = true;
+	wanted->session_id = session->nexus.id;
+	change->modifies_records = true;
+	change->count++;
+	return 0;
+}
+
+static int update_existing_session(struct login_change *change, struct session *session,
+				   const char *from, const struct store_options *options)
+{
+	const bool binds = *from && !*session->identity.from;
+	const bool becomes_awaited = change->named && !session->nexus.awaited;
+	const uint32_t dropped = options_to_reset(change, session->options);
+	struct store_options requested;
+	bool changes;
+	int code;
+
+	resolve_credentials(session->target, &session->identity.address, options, &requested);
+	options_amend(&requested.credentials, change->stays, &session->options->credentials);
+	changes = dropped != 0 || !options_contain(change->manager, session->options, &requested) ||
+		  (binds && session->nexus.number == 0);
+	if (!session->nexus.wanted && !change->only_store)
+		session_cancel_removal(session);
+	session->nexus.awaited |= becomes_awaited;
+	code = binds ? session_set_interface(session, from) : 0;
+	if (code == 0 && changes)
+		code = session_change_options(session, &requested, dropped);
+	if (code == 0 && binds && session->kept_for_boot)
+		login_keep_for_boot(session);
+	if (code == 0 &&
+	    (session->login_id != 0 ? changes || binds || becomes_awaited || change->file[0]
+				    : change->persistent))
+		code = plan_record_update(change, session);
+	if (code == 0 && !change->only_store)
+		join_or_report_login(session, changes || binds, change->command);
+	return code;
+}
+
+/*
+ * Plans the sessions for one portal and interface. A command's options apply to all existing
+ * sessions, even beyond the requested number. A configuration file affects only as many as it
+ * declares.
+ */
+static int plan_interface(struct login_change *change, struct target *target,
+			  const struct iscsi_address *address, const char *from)
+{
+	const bool has_interfaces = change->ways.from_count > 0;
+	int code = 0;
+
+	for (uint32_t i = 0; code == 0; i++) {
+		const bool more = i >= change->sessions;
+		struct session *existing = login_interfaces_session(target, address, from, i,
+								    has_interfaces && !more);
+
+		if (more && (!existing || change->file[0]))
+			break;
+		code = existing ? update_existing_session(change, existing, from, &change->said)
+				: plan_new_session(change, target, address, from, &change->said);
+	}
+	return code;
+}
+
+static int plan_portal(struct login_change *change, struct target *target,
+		       const struct iscsi_address *address)
+{
+	struct login_interfaces ways;
+	int code = 0;
+
+	login_interfaces_find(target, address, &change->ways, &ways);
+	for (size_t i = 0; i < ways.count && code == 0; i++)
+		code = plan_interface(change, target, address, ways.from[i]);
+	return code;
+}
+
+static bool seen_before(const struct target *target, const struct target_instance *until,
+			size_t index)
+{
+	const struct iscsi_address *address = &until->addresses[index];
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		for (size_t i = 0; i < instance->address_count; i++) {
+			if (instance == until && i == index)
+				return false;
+			if (iscsi_address_equal(&instance->addresses[i], address))
+				return true;
+		}
+	return false;
+}
+
+/*
+ * Skips and reports an address that this host cannot use, since targets list all their addresses.
+ * Portals that the user specifies explicitly do not go through this check.
+ */
+static bool skip_unusable_portal(struct login_change *change, const struct target *target,
+				 const struct iscsi_address *address)
+{
+	const char *reason = address_unusable_reason(target, address,
+						     login_interfaces_explicit(&change->ways));
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	char detail[100];
+
+	if (!reason)
+		return false;
+	snprintf(detail, sizeof(detail), "not for this host: %s", reason);
+	command_part(change->command, iscsi_address_format(address, false, portal), detail, NULL);
+	return true;
+}
+
+static int plan_all_portals(struct login_change *change, struct target *target, struct fault *fault)
+{
+	struct target_instance *instance;
+	size_t portals = 0;
+	size_t skipped = 0;
+
+	list_for_each(instance, &target->instances, node)
+		for (size_t i = 0; i < instance->address_count; i++) {
+			if (seen_before(target, instance, i))
+				continue;
+			if (skip_unusable_portal(change, target, &instance->addresses[i])) {
+				skipped++;
+				continue;
+			}
+			portals++;
+			if (plan_portal(change, target, &instance->addresses[i]) < 0)
+				return fault_set(fault, -ENOMEM, "no memory for the login");
+		}
+	if (portals == 0)
+		return fault_set_cause(fault,
+				       skipped > 0 ? CAUSE_NO_USABLE_PORTAL : CAUSE_NO_TARGET,
+				       -ENOENT, "no portal of %s is %s", target->name,
+				       skipped > 0 ? "meant for this host" : "known");
+	return 0;
+}
+
+/*
+ * Finds @address among the target's sessions. An adopted session may use a portal that no discovery
+ * reported.
+ */
+static const struct iscsi_address *find_session_address(const struct target *target,
+							const struct iscsi_address *address)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (iscsi_address_equal(&session->identity.address, address))
+			return &session->identity.address;
+	return NULL;
+}
+
+/* For a target that no discovery has reported, applies the command to the existing sessions. */
+static int plan_session_portals(struct login_change *change, const struct target *target,
+				struct fault *fault)
+{
+	struct session *session;
+
+	list_for_each(session, &target->sessions, of_target) {
+		const struct iscsi_address *address = &session->identity.address;
+
+		if (find_session_address(target, address) == address &&
+		    plan_portal(change, session->target, address) < 0)
+			return fault_set(fault, -ENOMEM, "no memory for the login");
+	}
+	return 0;
+}
+
+static int plan_listed_portals(struct login_change *change, struct target *target,
+			       struct fault *fault)
+{
+	for (size_t i = 0; i < change->portal_count; i++) {
+		const struct iscsi_address *known = target_address(target, &change->portals[i]);
+		char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+		if (!known)
+			known = find_session_address(target, &change->portals[i]);
+		if (!known && change->unlisted)
+			known = &change->portals[i];
+		if (!known)
+			return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
+					       "%s is no portal of %s",
+					       iscsi_address_format(&change->portals[i], false,
+								    portal),
+					       target->name);
+		if (plan_portal(change, target, known) < 0)
+			return fault_set(fault, -ENOMEM, "no memory for the login");
+	}
+	return 0;
+}
+
+int login_select_sessions(struct login_change *change, struct target *target, struct fault *fault)
+{
+	if (change->portal_count > 0)
+		return plan_listed_portals(change, target, fault);
+	return target_is_reported(target) ? plan_all_portals(change, target, fault)
+					  : plan_session_portals(change, target, fault);
+}

@@ -1,0 +1,594 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The logout command. Unless it is forced, it does not log out a session that provides the last
+ * path of a map in use, or one with a disk that is used directly, bypassing the map. A logout of
+ * all sessions skips such sessions.
+ *
+ * With the kernel data plane, any process can open a map briefly (udev does after every change), so
+ * the open count is polled for a while before the logout is refused. A map can also be opened just
+ * after the check. It is therefore removed first, which the kernel refuses if it is open, and its
+ * sessions are logged out afterwards. This way no read fails or waits for a path that will not
+ * return.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/near.h"
+#include "pathd/cause.h"
+#include "sessions/sessions.h"
+#include "core/removed.h"
+#include "util/timer.h"
+
+#define FIRST_POLL_MS 20
+#define POLL_INTERVAL_MS 100
+#define POLLS_MAX 10
+#define DISK_CHECK_TIMEOUT_MS 10000 /* our limit for determining whether a disk is in use */
+
+/* A session that a logout of all sessions skips because one of its disks is in use. */
+struct skipped {
+	uint32_t session_id;
+	struct fault why;
+};
+
+/* A logout that waits for maps and disks to be closed. */
+struct logout_wait {
+	struct list node; /* in manager->logouts */
+	struct manager *manager;
+	struct command *command;
+	struct manager_session_selector
+		which; /* its strings are ->target and ->portal, which are owned */
+	char *target;
+	char *portal;
+	sd_event_source *timer;
+	uint64_t begun_ms;
+	unsigned int polls;
+	struct skipped *skipped;
+	size_t skipped_count;
+	struct fault refusal; /* why a map could not be removed; code 0: no such error */
+};
+
+/*
+ * Returns 0 if @which selects an iSCSI session, -EOPNOTSUPP if it explicitly selects only ports of
+ * other transports, and otherwise -ENOENT.
+ */
+static int check_logout(struct manager *manager, const struct manager_session_selector *which,
+			struct fault *fault)
+{
+	const struct nexus *port = NULL;
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (!nexus_selected(nexus, which))
+			continue;
+		if (nexus->kind == NEXUS_ISCSI)
+			return 0;
+		port = nexus;
+	}
+	return port && !which->all ? nexus_error_unmanaged(port, fault)
+				   : nexus_error_not_found(fault);
+}
+
+static bool will_log_out(const struct nexus *nexus, const struct manager_session_selector *which)
+{
+	return nexus->kind == NEXUS_ISCSI && !nexus->needed && nexus_selected(nexus, which);
+}
+
+/*
+ * Returns true if the path works, but its disk is busy and therefore missing from the kernel's
+ * table.
+ */
+static bool is_missing_from_table(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	return path->map->second_user &&
+	       manager->setup.plane_ops->check_disks(manager->plane, path->nexus->id, &path->lun, 1,
+						     NULL) == -EBUSY;
+}
+
+static bool loses_last_path(const struct map *map, const struct manager_session_selector *which)
+{
+	const struct path *path;
+	size_t left = 0;
+	size_t lost = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path_in_service(path)) {
+			if (will_log_out(path->nexus, which))
+				lost++;
+			else if (!is_missing_from_table(path))
+				left++;
+		}
+	return lost > 0 && left == 0;
+}
+
+static bool loses_any_path(const struct map *map, const struct manager_session_selector *which)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (will_log_out(path->nexus, which))
+			return true;
+	return false;
+}
+
+/* Returns true if the logout would affect the users of @map. */
+static bool affects_users(const struct map *map, const struct manager_session_selector *which)
+{
+	return which->keep_used_paths ? loses_any_path(map, which) : loses_last_path(map, which);
+}
+
+static int fail_path_in_use(const struct map *map, struct fault *fault)
+{
+	const char *name = map->record->stored.name;
+
+	if (map->looking || map->clients == 0)
+		return fault_set_cause(
+			fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+			"map %s has a path through it, and it is not known yet whether "
+			"somebody uses it",
+			name);
+	return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+			       "map %s has %u user%s and a path through it", name, map->clients,
+			       map->clients == 1 ? "" : "s");
+}
+
+/*
+ * A session whose LUNs have not been scanned since the daemon started may provide a path to a map
+ * from before the start, which may have users waiting for it.
+ */
+static int check_unscanned_sessions(const struct manager *manager,
+				    const struct manager_session_selector *which,
+				    struct fault *fault)
+{
+	const struct map_record *record;
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (nexus->known || !will_log_out(nexus, which))
+			continue;
+		list_for_each(record, &manager->map_records, node)
+			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
+				return fault_set_cause(
+					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+					"map %s may come back through it, and have users",
+					record->stored.name);
+	}
+	return 0;
+}
+
+static int fail_last_path(const struct map *map, struct fault *fault)
+{
+	if (map->looking || map->clients == 0)
+		return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
+				       "map %s would lose its last path, and it is not known yet "
+				       "whether somebody uses it",
+				       map->record->stored.name);
+	return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
+			       "map %s has %u user%s and would lose its last path",
+			       map->record->stored.name, map->clients,
+			       map->clients == 1 ? "" : "s");
+}
+
+/* Returns -EBUSY if a map in use would lose its last path, or with ->keep_used_paths any path. */
+static int check_users(struct manager *manager, const struct manager_session_selector *which,
+		       struct fault *fault)
+{
+	struct map *map;
+
+	list_for_each(map, &manager->maps, node)
+		if ((map->clients > 0 || map->looking) && affects_users(map, which))
+			return which->keep_used_paths ? fail_path_in_use(map, fault)
+						      : fail_last_path(map, fault);
+	return 0;
+}
+
+static void clear_needed(struct manager *manager)
+{
+	struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		nexus->needed = false;
+}
+
+/*
+ * For a logout of all sessions, marks the sessions that maps in use still need. The caller must
+ * call clear_needed() in the same event loop iteration.
+ * @ended: unused maps have already been removed, so every published map is in use
+ * @command: receives the sessions that are skipped; may be NULL
+ */
+static void find_needed(struct manager *manager, const struct manager_session_selector *which,
+			bool ended, struct command *command)
+{
+	const struct map *map;
+	struct path *path;
+	struct fault fault;
+
+	if (!which->all)
+		return;
+	list_for_each(map, &manager->maps, node) {
+		if (!(ended ? map->published != NULL : map->clients > 0 || map->looking) ||
+		    !loses_last_path(map, which))
+			continue;
+		fail_last_path(map, &fault);
+		list_for_each(path, &map->paths, in_map) {
+			struct nexus *nexus = path->nexus;
+
+			if (!will_log_out(nexus, which))
+				continue;
+			nexus->needed = true;
+			command_part_session(command, nexus->portal, NULL, nexus->id, &fault);
+		}
+	}
+}
+
+/* With @force, sessions do not wait for their write drain. */
+static void log_out(struct manager *manager, const struct manager_session_selector *which,
+		    bool force, struct command *command)
+{
+	struct session *session;
+	struct session *after;
+
+	list_for_each_safe(session, after, &manager->sessions, node) {
+		if (!will_log_out(&session->nexus, which))
+			continue;
+		if (session->logout_command)
+			command_part_session(command, session->identity.name,
+					     "a logout is under way", session->nexus.id, NULL);
+		else
+			session->logout_command = command_hold(command);
+		removed_note(manager, "session at", session->identity.portal);
+		if (force)
+			session_remove(session);
+		else
+			session_remove_after_drain(session);
+	}
+	clear_needed(manager);
+	command_release(command);
+}
+
+/* ---- data planes that must be polled for users ---- */
+
+static void free_wait(struct logout_wait *wait)
+{
+	struct map *map;
+
+	/* Maps that were already removed are created again if they still have a path. */
+	list_for_each(map, &wait->manager->maps, node) {
+		if (map->leaving != wait)
+			continue;
+		map->leaving = NULL;
+		map_unhide(map);
+	}
+	list_remove(&wait->node);
+	sd_event_source_disable_unref(wait->timer);
+	free(wait->target);
+	free(wait->portal);
+	free(wait->skipped);
+	free(wait);
+}
+
+void logouts_free(struct manager *manager)
+{
+	while (!list_empty(&manager->logouts))
+		free_wait(list_first(&manager->logouts, struct logout_wait, node));
+}
+
+/*
+ * Requests the open count of each affected map. Returns false if there is no such map.
+ * @again: only for maps that had users, because a large number of maps would never all reply within
+ *   one interval
+ */
+static bool poll_open_counts(struct manager *manager, const struct manager_session_selector *which,
+			     bool again)
+{
+	struct map *map;
+	char device[32];
+	bool any = false;
+
+	/* A map that has no kernel device cannot be open. */
+	list_for_each(map, &manager->maps, node)
+		if ((!again || map->clients > 0 || map->looking) && *map_device(map, device) &&
+		    affects_users(map, which)) {
+			map->looking = true;
+			manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
+			any = true;
+		}
+	return any;
+}
+
+static void refuse(struct logout_wait *wait, const struct fault *fault)
+{
+	command_fail(wait->command, fault);
+	command_release(take(wait->command));
+	free_wait(wait);
+}
+
+/* Calls plane_ops.check_disks() for @nexus if it would be logged out, and returns the result. */
+static int check_session(const struct nexus *nexus, const struct manager_session_selector *which,
+			 uint64_t since_ms, struct fault *fault)
+{
+	const struct manager *manager = nexus->manager;
+	struct fault why = { 0 };
+	int code = 0;
+
+	if (nexus->wanted && will_log_out(nexus, which))
+		code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, NULL,
+							     since_ms, &why);
+	if (code < 0)
+		fault_set_cause(fault,
+				which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE,
+				-EBUSY, "session %u stays: %s", nexus->id, why.text);
+	return code;
+}
+
+/*
+ * Checks the disks of all selected sessions. Returns -EAGAIN while any result is pending, otherwise
+ * -EBUSY or 0. @fault describes a user if one is known.
+ */
+static int check_disks(struct manager *manager, const struct manager_session_selector *which,
+		       uint64_t since_ms, struct fault *fault)
+{
+	const struct nexus *nexus;
+	bool unknown = false;
+	bool used = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		const int code = check_session(nexus, which, since_ms, used ? NULL : fault);
+
+		unknown |= code == -EAGAIN;
+		used |= code == -EBUSY;
+	}
+	return unknown ? -EAGAIN : used ? -EBUSY : 0;
+}
+
+/*
+ * Records the sessions whose disks are in use. This must precede the removal of the maps, after
+ * which nothing is known about their disks.
+ */
+static int skip_busy_sessions(struct logout_wait *wait, struct fault *fault)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &wait->manager->nexuses, node) {
+		struct skipped skipped = { .session_id = nexus->id };
+		struct skipped *grown;
+
+		if (check_session(nexus, &wait->which, wait->begun_ms, &skipped.why) == 0)
+			continue;
+		grown = reallocarray(wait->skipped, wait->skipped_count + 1, sizeof(*grown));
+		if (!grown)
+			return fault_set(fault, -ENOMEM, "no memory for a logout");
+		wait->skipped = grown;
+		grown[wait->skipped_count++] = skipped;
+	}
+	return 0;
+}
+
+/*
+ * Marks the skipped sessions as needed. Call it before find_needed(), because a map with a path
+ * through one of them does not lose its last path.
+ */
+static void mark_skipped_needed(const struct logout_wait *wait, struct command *command)
+{
+	for (size_t i = 0; i < wait->skipped_count; i++) {
+		struct nexus *nexus = nexus_by_id(wait->manager, wait->skipped[i].session_id);
+
+		if (!nexus)
+			continue;
+		nexus->needed = true;
+		command_part_session(command, nexus->portal, NULL, nexus->id,
+				     &wait->skipped[i].why);
+	}
+}
+
+/*
+ * Starts removing the maps that would lose their last path. Returns false if there is none to wait
+ * for.
+ */
+static bool remove_maps(struct logout_wait *wait)
+{
+	struct map *map;
+	bool any = false;
+
+	mark_skipped_needed(wait, NULL);
+	find_needed(wait->manager, &wait->which, false, NULL);
+	list_for_each(map, &wait->manager->maps, node)
+		if (map->published && !map->removing && loses_last_path(map, &wait->which)) {
+			map->leaving = wait;
+			map_remove_for_logout(map);
+			any = true;
+		}
+	clear_needed(wait->manager);
+	return any;
+}
+
+static void continue_logout(struct logout_wait *wait)
+{
+	const struct map *map;
+
+	list_for_each(map, &wait->manager->maps, node)
+		if (map->leaving == wait && map->removing)
+			return;
+	if (wait->refusal.code < 0 && !wait->which.all) {
+		refuse(wait, &wait->refusal);
+		return;
+	}
+	mark_skipped_needed(wait, wait->command);
+	find_needed(wait->manager, &wait->which, true, wait->command);
+	log_out(wait->manager, &wait->which, false, take(wait->command));
+	free_wait(wait);
+}
+
+void logout_on_map(struct map *map, const struct fault *refusal)
+{
+	struct logout_wait *wait = map->leaving;
+
+	if (!wait)
+		return;
+	if (refusal) {
+		map->leaving = NULL;
+		wait->refusal = *refusal;
+	}
+	continue_logout(wait);
+}
+
+static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct logout_wait *wait = owner;
+	struct manager *manager = wait->manager;
+	const uint64_t now_ms = manager_now_ms(manager);
+	const bool last = ++wait->polls >= POLLS_MAX;
+	struct fault fault = { 0 };
+	int code = check_users(manager, &wait->which, &fault);
+
+	if (code == 0 || (last && wait->which.all))
+		code = check_disks(manager, &wait->which, wait->begun_ms, &fault);
+	if (code == -EAGAIN ? now_ms < wait->begun_ms + DISK_CHECK_TIMEOUT_MS : code < 0 && !last) {
+		poll_open_counts(manager, &wait->which, true);
+		timer_set(wait->timer, now_ms + POLL_INTERVAL_MS);
+	} else if (code < 0 && (!wait->which.all || skip_busy_sessions(wait, &fault) < 0)) {
+		refuse(wait, &fault);
+	} else if (!remove_maps(wait)) {
+		continue_logout(wait);
+	}
+	return 0;
+}
+
+static int wait_for_users(struct manager *manager, const struct manager_session_selector *which,
+			  struct command *command, struct fault *fault)
+{
+	struct logout_wait *wait = calloc(1, sizeof(*wait));
+
+	if (!wait)
+		return fault_set(fault, -ENOMEM, "no memory for a logout");
+	list_append(&manager->logouts, &wait->node);
+	wait->manager = manager;
+	wait->command = command;
+	wait->begun_ms = manager_now_ms(manager);
+	wait->target = which->target ? strdup(which->target) : NULL;
+	wait->portal = which->portal ? strdup(which->portal) : NULL;
+	wait->which = *which;
+	wait->which.target = wait->target;
+	wait->which.portal = wait->portal;
+	if ((which->target && !wait->target) || (which->portal && !wait->portal) ||
+	    timer_new(manager->setup.event, on_poll_timer, wait, &wait->timer, NULL) < 0) {
+		free_wait(wait);
+		return fault_set(fault, -ENOMEM, "no memory for a logout");
+	}
+	timer_set(wait->timer, manager_now_ms(manager) + FIRST_POLL_MS);
+	return 0;
+}
+
+static const char *selector_name(const struct manager_session_selector *which)
+{
+	return which->target ? which->target : which->all ? "all" : "session";
+}
+
+static const char *closest_target_name(const struct manager *manager, const char *name)
+{
+	unsigned int least = NEAR_DISTANCE_MAX + 1;
+	const struct target *target;
+	const char *best = NULL;
+
+	list_for_each(target, &manager->targets, node) {
+		const unsigned int distance = near_edit_distance(name, target->name);
+
+		if (distance < least) {
+			least = distance;
+			best = target->name;
+		}
+	}
+	return best;
+}
+
+/*
+ * Rejects an unknown target name. If a mistyped logout reported success, the administrator might
+ * power off an array that is still in use and lose data.
+ */
+static int check_name(struct manager *manager, const char *name, struct fault *fault)
+{
+	char folded[ISCSI_NAME_SIZE];
+	const char *near;
+
+	if (iscsi_target_fold(name, folded, fault) < 0)
+		return fault->code;
+	if (target_find(manager, folded) || isids_has_target(manager->isids, folded))
+		return 0;
+	near = closest_target_name(manager, folded);
+	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT,
+			       "this host has never logged in to %s%s%s", folded,
+			       near ? "; did you mean " : "", near ? near : "");
+}
+
+static bool knows_portal(const struct manager *manager, const struct iscsi_address *address)
+{
+	const struct target *target;
+
+	list_for_each(target, &manager->targets, node)
+		if (target_address(target, address))
+			return true;
+	return false;
+}
+
+/* Replies to a logout from a portal that has no session. */
+static int reply_no_portal_session(struct manager *manager,
+				   const struct manager_session_selector *which,
+				   const struct manager_reply *reply, struct fault *fault)
+{
+	char name[ISCSI_ADDRESS_TEXT_SIZE];
+	struct removed_suggestions others = { 0 };
+	struct iscsi_address address;
+	const struct session *session;
+
+	if (iscsi_address_parse(which->portal, &address, fault) < 0)
+		return -EINVAL;
+	iscsi_address_format(&address, false, name);
+	if (knows_portal(manager, &address))
+		return command_reply_unchanged(manager, reply, name, "not logged in", fault);
+	list_for_each(session, &manager->sessions, node)
+		removed_suggest(&others, session->identity.portal);
+	return removed_reply(manager, reply, "session at", name, &others, CAUSE_NO_SESSION, fault);
+}
+
+int manager_logout(struct manager *manager, const struct manager_session_selector *which,
+		   bool force, const struct manager_reply *reply, struct fault *fault)
+{
+	const bool must_poll = !force && manager->setup.plane_ops->map_refresh_clients;
+	struct command *command;
+	struct fault own = { 0 };
+	int code;
+
+	if (!fault)
+		fault = &own;
+	code = check_logout(manager, which, fault);
+	if (code == -ENOENT && which->target && check_name(manager, which->target, fault) < 0)
+		return fault->code;
+	if (code == -ENOENT && which->portal)
+		return reply_no_portal_session(manager, which, reply, fault);
+	if (code == -ENOENT)
+		return command_reply_unchanged(manager, reply, selector_name(which),
+					       "not logged in", fault);
+	if (code == 0 && which->keep_used_paths)
+		code = check_unscanned_sessions(manager, which, fault);
+	if (code < 0)
+		return code;
+	if (!force && !must_poll && !which->all && check_users(manager, which, fault) < 0)
+		return fault->code;
+	code = command_new(manager, reply, &command, fault);
+	if (code < 0)
+		return code;
+	if (must_poll && (poll_open_counts(manager, which, false) ||
+			  check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
+		code = wait_for_users(manager, which, command, fault);
+		if (code < 0)
+			command_drop(command);
+		return code;
+	}
+	if (!force)
+		find_needed(manager, which, false, command);
+	log_out(manager, which, force, command);
+	return 0;
+}

@@ -1,0 +1,419 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Attaches a LUN: stores it as attached, probes it on each session to its target, and waits until
+ * its map can be opened. The probes are repeated, because an array can present a volume shortly
+ * after it has confirmed the mapping. After a timeout, the LUN is detached again unless it was
+ * attached before.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "maps/skipped-luns.h"
+#include "maps/lun-form.h"
+#include "util/timer.h"
+#include "pathd/cause.h"
+#include "pathd/scsi-cdb.h"
+#include "maps/luns.h"
+
+#define REPROBE_MS 500 /* our limit: probe interval for a LUN that is not present yet */
+
+enum attach_stage {
+	ATTACH_WAITING, /* for earlier detaches of the LUN */
+	ATTACH_STORING, /* writing the records to the state database */
+	ATTACH_PROBING,
+};
+
+struct lun_attach_op {
+	struct list node; /* in manager->lun_attaches */
+	struct manager *manager;
+	struct command *command;
+	struct lun_locations places;
+	enum attach_stage stage;
+	bool was_detached;     /* it was not attached before, so detach it on failure */
+	uint64_t number;       /* manager->inquiries: only later WWID checks count */
+	uint32_t paths_wanted; /* 0: one for each logged-in session */
+	uint64_t begun_ms;
+	uint64_t deadline_ms;
+	uint64_t reprobe_ms; /* when to probe missing LUNs again */
+	sd_event_source *timer;
+};
+
+struct progress {
+	const struct path *released; /* a path whose LUN is not claimed, or NULL */
+	unsigned int sessions;       /* logged-in sessions */
+	unsigned int paths;          /* paths in service, including standby paths */
+	struct map *map;
+	const struct path *path; /* the last path found */
+};
+
+static void free_attach(struct lun_attach_op *attach)
+{
+	list_remove(&attach->node);
+	sd_event_source_disable_unref(attach->timer);
+	lun_locations_clear(&attach->places);
+	free(attach);
+}
+
+void lun_attaches_free(struct manager *manager)
+{
+	while (!list_empty(&manager->lun_attaches))
+		free_attach(list_first(&manager->lun_attaches, struct lun_attach_op, node));
+}
+
+static void fail(struct lun_attach_op *attach, const struct fault *fault)
+{
+	command_fail(attach->command, fault);
+	command_release(attach->command);
+	free_attach(attach);
+}
+
+bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *places)
+{
+	const struct lun_attach_op *attach;
+
+	list_for_each(attach, &manager->lun_attaches, node)
+		if (attach->stage == ATTACH_STORING &&
+		    lun_locations_overlap(&attach->places, places))
+			return true;
+	return false;
+}
+
+void lun_attach_cancel(struct manager *manager, const struct lun_locations *places, bool begun)
+{
+	const struct fault fault = { .code = -ECANCELED, .text = "the unit is being detached" };
+	const enum attach_stage stage = begun ? ATTACH_PROBING : ATTACH_WAITING;
+	struct lun_attach_op *attach;
+	struct lun_attach_op *after;
+
+	list_for_each_safe(attach, after, &manager->lun_attaches, node)
+		if (attach->stage == stage && lun_locations_overlap(&attach->places, places))
+			fail(attach, &fault);
+}
+
+/* ---- polling ---- */
+
+/* An existing path may reach a different logical unit by now, so require a new WWID check. */
+static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *path)
+{
+	if (path->inquiries >= attach->number)
+		return true;
+	path_check_now(path);
+	return false;
+}
+
+static void count_location(const struct lun_attach_op *attach, const struct store_lun *location,
+			   struct nexus *nexus, struct progress *out)
+{
+	struct path *path;
+
+	if (!lun_location_is_on(location, nexus))
+		return;
+	out->sessions += nexus->number != 0;
+	path = lun_location_path(location, nexus);
+	if (!path)
+		return;
+	out->path = path;
+	if (path->released && !lun_location_is_reused(location, path))
+		out->released = path;
+	if (!path->map || lun_location_is_reused(location, path))
+		return;
+	out->map = path->map;
+	if (!path_in_service(path) || !is_wwid_confirmed(attach, path))
+		return;
+	out->paths++;
+	lun_record_learn_wwid(path);
+}
+
+static struct progress get_progress(const struct lun_attach_op *attach)
+{
+	struct progress progress = { 0 };
+	struct nexus *nexus;
+
+	list_for_each(nexus, &attach->manager->nexuses, node)
+		for (size_t i = 0; i < attach->places.count; i++)
+			count_location(attach, &attach->places.places[i], nexus, &progress);
+	return progress;
+}
+
+/* Probes the LUN on each logged-in session that has no path to it yet. */
+static void probe_missing_paths(struct lun_attach_op *attach)
+{
+	struct nexus *nexus;
+
+	attach->reprobe_ms = manager_now_ms(attach->manager) + REPROBE_MS;
+	list_for_each(nexus, &attach->manager->nexuses, node)
+		for (size_t i = 0; i < attach->places.count; i++) {
+			const struct store_lun *location = &attach->places.places[i];
+			struct path *path;
+
+			if (nexus->number == 0 || !lun_location_is_on(location, nexus))
+				continue;
+			path = lun_location_path(location, nexus);
+			if (path && path->map)
+				map_unhide(path->map);
+			if (path)
+				continue;
+			if (!lun_form_is_known(nexus, location->lun)) {
+				lun_form_query(nexus);
+				continue;
+			}
+			skipped_luns_remove(nexus, nexus_lun(nexus, location->lun));
+			path_found(nexus, nexus_lun(nexus, location->lun));
+		}
+}
+
+/* ---- completion ---- */
+
+/*
+ * Leaves the decision to detach the LUN to the other attaches of it. Returns false if there are
+ * none.
+ */
+static bool hand_over(const struct lun_attach_op *attach, bool was_detached)
+{
+	struct lun_attach_op *other;
+	bool any = false;
+
+	list_for_each(other, &attach->manager->lun_attaches, node) {
+		if (other == attach || other->stage == ATTACH_WAITING ||
+		    !lun_locations_overlap(&other->places, &attach->places))
+			continue;
+		other->was_detached = was_detached;
+		any = true;
+	}
+	return any;
+}
+
+static void succeed(struct lun_attach_op *attach, const struct progress *progress)
+{
+	char detail[60];
+
+	hand_over(attach, false);
+	snprintf(detail, sizeof(detail), "%u of %u paths", progress->paths, progress->sessions);
+	command_part(attach->command, progress->map->record->stored.name, detail, NULL);
+	command_release(attach->command);
+	free_attach(attach);
+}
+
+/*
+ * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
+ */
+static bool has_no_logical_unit(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
+
+	return path->nexus->number != 0 && !path->dsm.has_unit && path->dsm.error != 0 &&
+	       path->dsm.error != ETIMEDOUT && ops->lun_is_gone &&
+	       ops->lun_is_gone(manager->plane, path->nexus->id, path->lun);
+}
+
+static void explain_timeout(const struct lun_attach_op *attach, const struct progress *progress,
+			    struct fault *fault)
+{
+	const struct store_lun *location = &attach->places.places[0];
+	const struct map *map = progress->map;
+
+	if (progress->sessions == 0)
+		fault_set(fault, -ETIMEDOUT, "no session to %.100s is in", location->target_name);
+	else if (!progress->path || (!map && has_no_logical_unit(progress->path)))
+		fault_set_cause(fault, CAUSE_NO_LUN, -ENOENT, "%.100s has no unit at LUN %u",
+				location->target_name, location->lun);
+	else if (lun_location_is_reused(location, progress->path))
+		fault_set(fault, -ENOENT, "LUN %u of %.100s leads to another unit now, %.100s",
+			  location->lun, location->target_name,
+			  progress->path->dsm.unit.identity.wwid);
+	else if (!map)
+		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s is in no map: %s", location->lun,
+			  location->target_name, progress->path->last_event);
+	else if (!map_can_be_opened(map) && !map->trouble[0] && map_usable(map, NULL) > 0)
+		fault_set_cause(fault, CAUSE_NO_DEVICE, -ETIMEDOUT, "map %s cannot be opened yet",
+				map->record->stored.name);
+	else if (!map_can_be_opened(map))
+		fault_set(fault, -ETIMEDOUT, "map %s cannot be opened yet%s%s",
+			  map->record->stored.name, map->trouble[0] ? ": " : "", map->trouble);
+	else
+		fault_set(fault, -ETIMEDOUT, "map %s has %u of %u paths", map->record->stored.name,
+			  progress->paths, attach->paths_wanted);
+}
+
+static void fail_on_timeout(struct lun_attach_op *attach, const struct progress *progress)
+{
+	struct fault fault = { 0 };
+
+	explain_timeout(attach, progress, &fault);
+	if (attach->was_detached && !hand_over(attach, true) &&
+	    !lun_is_detaching(attach->manager, &attach->places))
+		lun_detach_in_background(attach->manager, &attach->places);
+	fail(attach, &fault);
+}
+
+/*
+ * Fails the command for a LUN that is not claimed. It stays attached, because its disks can be
+ * used.
+ */
+static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path)
+{
+	const struct store_lun *location = lun_location_of(&attach->places, path);
+	struct fault fault = { 0 };
+
+	hand_over(attach, false);
+	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s",
+		  location->lun, location->target_name, path->last_event);
+	fail(attach, &fault);
+}
+
+static void poll_attach(struct lun_attach_op *attach)
+{
+	const struct progress progress = get_progress(attach);
+	const uint64_t now_ms = manager_now_ms(attach->manager);
+	const bool is_late = now_ms >= attach->deadline_ms;
+	const uint32_t wanted = attach->paths_wanted ? attach->paths_wanted
+				: is_late            ? 1
+						     : MAX_OF(progress.sessions, 1U);
+
+	if (progress.paths >= wanted && map_can_be_opened(progress.map)) {
+		succeed(attach, &progress);
+		return;
+	}
+	if (progress.released) {
+		fail_unclaimed(attach, progress.released);
+		return;
+	}
+	if (is_late) {
+		fail_on_timeout(attach, &progress);
+		return;
+	}
+	if (now_ms >= attach->reprobe_ms)
+		probe_missing_paths(attach);
+	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
+}
+
+/* ---- starting ---- */
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	struct lun_attach_op *attach = owner;
+
+	if (code < 0) {
+		fail(attach, fault);
+		return;
+	}
+	attach->stage = ATTACH_PROBING;
+	for (size_t i = 0; i < attach->places.count; i++)
+		lun_record_set(attach->manager, &attach->places.places[i], true);
+	map_settle_begin(attach->manager); /* publish one table with all paths */
+	probe_missing_paths(attach);
+	timer_set(attach->timer, manager_now_ms(attach->manager));
+}
+
+static bool is_detached(struct manager *manager, const struct store_lun *location)
+{
+	const struct lun_record *record = lun_record_find(manager, location->target_name,
+							  location->lun);
+	const struct nexus *nexus;
+
+	if (record)
+		return !record->stored.wanted;
+	list_for_each(nexus, &manager->nexuses, node)
+		if (lun_location_is_on(location, nexus) && nexus->manual_scan)
+			return true;
+	return false;
+}
+
+static int store(struct lun_attach_op *attach, struct fault *fault)
+{
+	const size_t count = attach->places.count;
+	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
+
+	if (!changes)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	for (size_t i = 0; i < count; i++) {
+		struct store_lun *location = &attach->places.places[i];
+
+		attach->was_detached |= is_detached(attach->manager, location);
+		location->wanted = true;
+		changes[i] = (struct store_change){ .kind = STORE_PUT_LUN };
+		changes[i].unit = *location;
+	}
+	attach->stage = ATTACH_STORING;
+	return manager_store(attach->manager, changes, count, on_stored, attach, fault);
+}
+
+/* If this returns 0, on_stored() or the timer continues the attach. */
+static int try_start(struct lun_attach_op *attach, struct fault *fault)
+{
+	const uint64_t now_ms = manager_now_ms(attach->manager);
+
+	if (!lun_is_detaching(attach->manager, &attach->places))
+		return store(attach, fault);
+	if (now_ms >= attach->deadline_ms)
+		return fault_set(fault, -EALREADY, "the unit is still being detached");
+	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
+	return 0;
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct lun_attach_op *attach = owner;
+	struct fault fault = { 0 };
+
+	if (attach->stage == ATTACH_PROBING)
+		poll_attach(attach);
+	else if (try_start(attach, &fault) < 0)
+		fail(attach, &fault);
+	return 0;
+}
+
+static int check_sessions(const struct manager *manager, const struct lun_locations *places,
+			  struct fault *fault)
+{
+	const struct nexus *nexus;
+
+	if (places->count == 0)
+		return fault_set_cause(
+			fault, CAUSE_NO_LUN, -ENOENT,
+			"no iSCSI target is known to have the unit: name its target and LUN");
+	list_for_each(nexus, &manager->nexuses, node)
+		for (size_t i = 0; i < places->count; i++)
+			if (lun_location_is_on(&places->places[i], nexus))
+				return 0;
+	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN, "not logged in to %.150s",
+			       places->places[0].target_name);
+}
+
+int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	struct lun_attach_op *attach;
+	int code = lun_locations_find(manager, unit, &places, fault);
+
+	if (code == 0)
+		code = check_sessions(manager, &places, fault);
+	if (code < 0)
+		return code;
+	attach = calloc(1, sizeof(*attach));
+	if (!attach ||
+	    timer_new(manager->setup.event, on_timer, attach, &attach->timer, NULL) < 0) {
+		free(attach);
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	}
+	list_append(&manager->lun_attaches, &attach->node);
+	attach->manager = manager;
+	attach->number = ++manager->inquiries;
+	attach->paths_wanted = paths;
+	attach->begun_ms = manager_now_ms(manager);
+	attach->deadline_ms = attach->begun_ms + within_ms;
+	attach->places = places;
+	places = (struct lun_locations){ 0 };
+	code = command_new(manager, reply, &attach->command, fault);
+	if (code == 0)
+		code = try_start(attach, fault);
+	if (code < 0) {
+		command_drop(attach->command);
+		free_attach(attach);
+	}
+	return code;
+}

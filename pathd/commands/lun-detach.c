@@ -1,0 +1,809 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Detaches a LUN in these steps:
+ * - Wait until no process uses its disks directly.
+ * - Remove its map. The data plane refuses this while the map is in use.
+ * - Flush the LUN's cache, now that it has no more writers.
+ * - Store the LUN as detached.
+ * - Remove its paths, and with them its disks.
+ *
+ * If the daemon crashes in between, the next one either restores the map or deletes the disks.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "maps/lun-form.h"
+#include "util/timer.h"
+#include "pathd/cause.h"
+#include "pathd/iscsi-name.h"
+#include "util/log.h"
+#include "pathd/scsi-cdb.h"
+#include "maps/lun-remove.h"
+#include "maps/lun-flush.h"
+#include "maps/luns.h"
+
+#define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
+#define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
+#define REMOVAL_MS 5000 /* our limit: grace period for data plane requests at the deadline */
+
+enum detach_stage {
+	DETACH_WAITING,  /* for earlier attaches and detaches of the LUN */
+	DETACH_REMOVING, /* removing its map */
+	DETACH_FLUSHING, /* flushing its cache, then storing the records */
+	DETACH_DELETING, /* its paths are removed; waiting for the disks to go */
+};
+
+struct lun_detach_op {
+	struct list node; /* in manager->lun_detaches */
+	struct manager *manager;
+	struct command *command;    /* NULL: no client waits for the result */
+	char name[PLANE_NAME_MAX];  /* the map's name, or "LUN n of TARGET" */
+	uint32_t map_id;            /* 0: the LUN has no map */
+	char wwid[STORE_WWID_SIZE]; /* of the map that the command named, or "" */
+	struct lun_locations places;
+	struct lun_removal end;
+	bool force;
+	enum detach_stage stage;
+	bool removing;    /* the map's removal is pending in the data plane */
+	uint64_t busy_ms; /* wait for users of the map or disks until then; 0: not started */
+	struct lun_flush flush;
+	uint64_t begun_ms;
+	uint64_t deadline_ms;
+	sd_event_source *timer;
+	uint64_t key; /* this node's key, if it stays registered on the LUN; or 0 */
+};
+
+static struct map *map_of(const struct lun_detach_op *detach)
+{
+	return detach->map_id != 0 ? map_by_id(detach->manager, detach->map_id) : NULL;
+}
+
+static void free_detach(struct lun_detach_op *detach)
+{
+	lun_flush_stop(&detach->flush);
+	list_remove(&detach->node);
+	sd_event_source_disable_unref(detach->timer);
+	lun_locations_clear(&detach->places);
+	lun_removal_clear(&detach->end);
+	free(detach);
+}
+
+void lun_detaches_free(struct manager *manager)
+{
+	while (!list_empty(&manager->lun_detaches))
+		free_detach(list_first(&manager->lun_detaches, struct lun_detach_op, node));
+}
+
+/*
+ * Only reports the remaining key. Unregistering it automatically could give a fenced node access.
+ */
+static void report_remaining_key(const struct lun_detach_op *detach, struct command *command)
+{
+	char text[FAULT_TEXT_MAX];
+
+	if (detach->key == 0)
+		return;
+	snprintf(text, sizeof(text),
+		 "this node's key %016llx is registered there still: before hosts outside the cluster get the "
+		 "unit, `pathctl unit attach` it, and `pathctl pr leave %s`",
+		 (unsigned long long)detach->key, detach->name);
+	command_part(command, "", text, NULL);
+	events_emit(detach->manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "reservation", detach->name,
+					     NULL, NULL },
+		    "%s", text);
+}
+
+/* Queued detaches of the LUN will find no map, and must not assume that its cache was flushed. */
+static void propagate_unflushed(const struct lun_detach_op *detach)
+{
+	struct lun_detach_op *other;
+
+	list_for_each(other, &detach->manager->lun_detaches, node)
+		if (other->stage == DETACH_WAITING &&
+		    lun_locations_overlap(&other->places, &detach->places))
+			other->flush.has_cache = true;
+}
+
+/*
+ * A client retries after an error and trusts the reply that succeeds, so that must report the
+ * failed flush.
+ */
+static void remember_unflushed(const struct lun_detach_op *detach, bool unreported)
+{
+	for (size_t i = 0; i < detach->places.count; i++) {
+		const struct store_lun *location = &detach->places.places[i];
+		struct lun_record *record = lun_record_find(detach->manager, location->target_name,
+							    location->lun);
+
+		if (record)
+			record->unflushed = unreported;
+	}
+}
+
+static bool was_left_unflushed(struct manager *manager, const struct lun_locations *places)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_lun *location = &places->places[i];
+		const struct lun_record *record = lun_record_find(manager, location->target_name,
+								  location->lun);
+
+		if (record && record->unflushed)
+			return true;
+	}
+	return false;
+}
+
+/* Completes and frees @detach. @fault: NULL on success */
+static void finish(struct lun_detach_op *detach, const struct fault *fault)
+{
+	struct manager *manager = detach->manager;
+	struct map *map = detach->stage != DETACH_WAITING ? map_of(detach) : NULL;
+	const char *unflushed = detach->flush.unflushed;
+	const bool ended = detach->stage == DETACH_DELETING;
+
+	if (map)
+		map->detaching = false;
+	if (map && !ended)
+		map_unhide(map);
+	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
+	if (ended && unflushed[0]) { /* the client may have disconnected */
+		events_report(manager->events, EVENT_CACHE_NOT_FLUSHED,
+			      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name,
+						       NULL, NULL },
+			      "detached; %s", unflushed);
+		propagate_unflushed(detach);
+	}
+	if (ended)
+		remember_unflushed(detach, unflushed[0] && (fault || !detach->command));
+	if (ended) /* a later detach will not know the key */
+		report_remaining_key(detach, fault ? NULL : detach->command);
+	command_release(detach->command);
+	free_detach(detach);
+	if (!ended)
+		map_place_again(manager);
+}
+
+static void poll_later(struct lun_detach_op *detach)
+{
+	const uint64_t now_ms = manager_now_ms(detach->manager);
+
+	timer_set(detach->timer, lun_next_poll_ms(detach->begun_ms, now_ms, detach->deadline_ms));
+}
+
+static bool is_late(const struct lun_detach_op *detach)
+{
+	return manager_now_ms(detach->manager) >= detach->deadline_ms;
+}
+
+/* ---- deleting the disks ---- */
+
+static void await_disks(struct lun_detach_op *detach)
+{
+	const struct pending_disk *disk = lun_removal_pending_disk(&detach->end, detach->manager);
+	const char *unflushed = detach->flush.unflushed;
+	struct fault fault = { 0 };
+
+	if (disk && !is_late(detach)) {
+		poll_later(detach);
+		return;
+	}
+	if (disk)
+		fault_set(
+			&fault, -ETIMEDOUT,
+			"%s is detached, but the kernel has not ended its disk on session %u yet%s%s",
+			detach->name, disk->nexus_id, unflushed[0] ? "; " : "", unflushed);
+	finish(detach, disk ? &fault : NULL);
+}
+
+static void remove_paths(struct lun_detach_op *detach)
+{
+	const struct map *map = map_of(detach);
+
+	if (map && map->record->reservation.intent == DSM_RESERVATION_IN)
+		detach->key = map->record->reservation.key;
+	detach->stage = DETACH_DELETING;
+	lun_removal_start(&detach->end, detach->manager, &detach->places, map);
+}
+
+bool lun_detach_blocks_map(const struct path *path)
+{
+	const struct lun_detach_op *detach;
+
+	list_for_each(detach, &path->nexus->manager->lun_detaches, node) {
+		const struct store_lun *location = lun_location_of(&detach->places, path);
+
+		if (location && detach->stage >= DETACH_FLUSHING && !map_of(detach) &&
+		    !lun_location_is_reused(location, path))
+			return true;
+	}
+	return false;
+}
+
+/* ---- storing the records ---- */
+
+static bool all_scan_manually(const struct manager *manager, const struct store_lun *location)
+{
+	const struct nexus *nexus;
+	bool any = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (!lun_location_is_on(location, nexus))
+			continue;
+		if (!nexus->manual_scan)
+			return false;
+		any = true;
+	}
+	return any;
+}
+
+/*
+ * In manual scan mode, the record is needed only so that an attach by WWID finds the target and
+ * LUN.
+ */
+static bool needs_record(const struct manager *manager, const struct store_lun *location)
+{
+	return location->wwid[0] || !all_scan_manually(manager, location);
+}
+
+/*
+ * Returns whether the target does not present the LUN. Call while the LUN is still attached,
+ * because a logged-in session then has a path to it if it exists.
+ */
+static bool is_vacant(struct manager *manager, const struct store_lun *location)
+{
+	struct nexus *nexus;
+	bool told = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (!lun_location_is_on(location, nexus))
+			continue;
+		if (lun_location_path(location, nexus))
+			return false;
+		told |= nexus->state == MANAGER_SESSION_UP &&
+			lun_should_have_path(nexus, nexus_lun(nexus, location->lun));
+	}
+	return told;
+}
+
+static void record_detached(struct manager *manager, const struct store_lun *location)
+{
+	const bool vacant = is_vacant(manager, location);
+
+	if (lun_record_set(manager, location, true) == 0 && vacant)
+		lun_record_set_missing(
+			lun_record_find(manager, location->target_name, location->lun));
+}
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	struct lun_detach_op *detach = owner;
+	struct manager *manager = detach->manager;
+
+	if (code < 0) {
+		finish(detach, fault);
+		return;
+	}
+	for (size_t i = 0; i < detach->places.count; i++) {
+		const struct store_lun *location = &detach->places.places[i];
+		struct lun_record *record = lun_record_find(manager, location->target_name,
+							    location->lun);
+
+		if (needs_record(manager, location))
+			record_detached(manager, location);
+		else if (record)
+			lun_record_delete(manager, record);
+	}
+	remove_paths(detach);
+	poll_later(detach);
+}
+
+/*
+ * Fills in the WWID if the command gave only a LUN number, so that a later reuse of the number is
+ * detected.
+ */
+static void fill_wwid(struct manager *manager, struct store_lun *location)
+{
+	const struct lun_record *record = lun_record_find(manager, location->target_name,
+							  location->lun);
+	struct nexus *nexus;
+
+	if (location->wwid[0])
+		return;
+	if (record)
+		memcpy(location->wwid, record->stored.wwid, sizeof(location->wwid));
+	list_for_each(nexus, &manager->nexuses, node) {
+		const struct path *path = lun_location_is_on(location, nexus)
+						  ? lun_location_path(location, nexus)
+						  : NULL;
+
+		if (path && path->dsm.has_unit)
+			snprintf(location->wwid, sizeof(location->wwid), "%.*s",
+				 STORE_WWID_SIZE - 1, path->dsm.unit.identity.wwid);
+	}
+}
+
+static void store(struct lun_detach_op *detach)
+{
+	const size_t count = detach->places.count;
+	cleanup(freep) struct store_change *changes = calloc(count + 1, sizeof(*changes));
+	struct fault fault = { .code = -ENOMEM, .text = "no memory for a command" };
+
+	for (size_t i = 0; changes && i < count; i++) {
+		fill_wwid(detach->manager, &detach->places.places[i]);
+		detach->places.places[i].wanted = false;
+		changes[i].kind = needs_record(detach->manager, &detach->places.places[i])
+					  ? STORE_PUT_LUN
+					  : STORE_REMOVE_LUN;
+		changes[i].unit = detach->places.places[i];
+	}
+	if (!changes ||
+	    manager_store(detach->manager, changes, count, on_stored, detach, &fault) < 0)
+		finish(detach, &fault);
+}
+
+/* ---- flushing the cache ---- */
+
+static void on_flush_tried(struct lun_flush *flush, bool again)
+{
+	struct lun_detach_op *detach = container_of(flush, struct lun_detach_op, flush);
+
+	if (again) {
+		poll_later(detach);
+		return;
+	}
+	timer_stop(detach->timer);
+	store(detach);
+}
+
+static void flush(struct lun_detach_op *detach)
+{
+	detach->flush.manager = detach->manager;
+	detach->flush.map_id = detach->map_id;
+	detach->flush.deadline_ms = detach->deadline_ms;
+	detach->flush.tried = on_flush_tried;
+	lun_flush_try(&detach->flush);
+}
+
+/*
+ * Reports a timeout, but continues: the removal cannot be cancelled, and the flush must follow it.
+ */
+static void continue_in_background(struct lun_detach_op *detach)
+{
+	struct fault fault = { 0 };
+
+	fault_set(&fault, -ETIMEDOUT,
+		  "the kernel has not ended map %s yet; the detach goes on, ask again",
+		  detach->name);
+	command_part(detach->command, detach->name, NULL, &fault);
+	command_release(take(detach->command));
+}
+
+static void retry_removal(struct lun_detach_op *detach);
+static int try_start(struct lun_detach_op *detach, struct fault *fault);
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct lun_detach_op *detach = owner;
+	struct fault fault = { 0 };
+
+	switch (detach->stage) {
+	case DETACH_WAITING:
+		if (try_start(detach, &fault) < 0)
+			finish(detach, &fault);
+		break;
+	case DETACH_REMOVING:
+		if (detach->removing)
+			continue_in_background(detach);
+		else
+			retry_removal(detach);
+		break;
+	case DETACH_FLUSHING:
+		flush(detach);
+		break;
+	case DETACH_DELETING:
+		await_disks(detach);
+		break;
+	}
+	return 0;
+}
+
+/* ---- removing the map ---- */
+
+/*
+ * If the removal fails and the map has no path, data of its users may exist only in this host's
+ * memory.
+ */
+static void on_removed(void *owner, const struct fault *fault)
+{
+	struct lun_detach_op *detach = owner;
+	const struct map *map = map_of(detach);
+	struct fault told;
+
+	detach->removing = false;
+	if (!fault) {
+		detach->stage = DETACH_FLUSHING;
+		flush(detach);
+		return;
+	}
+	if (fault->code == -EBUSY && manager_now_ms(detach->manager) < detach->busy_ms) {
+		poll_later(detach);
+		return;
+	}
+	told = *fault;
+	if (map && map_usable(map, NULL) == 0)
+		snprintf(told.text + strlen(told.text), sizeof(told.text) - strlen(told.text),
+			 "; it has no path, and what they wrote last was not flushed");
+	finish(detach, &told);
+}
+
+static int remove_map(struct lun_detach_op *detach, const struct map *map, struct fault *fault)
+{
+	const struct manager_reply reply = { .done = on_removed, .owner = detach };
+
+	detach->removing = true;
+	detach->flush.has_cache =
+		lun_has_write_cache(map); /* the map is freed with its last path */
+	timer_set(detach->timer,
+		  MAX_OF(detach->deadline_ms, manager_now_ms(detach->manager)) + REMOVAL_MS);
+	return manager_map_remove(detach->manager, map->record->stored.wwid, detach->force, &reply,
+				  fault);
+}
+
+/* Returns the map of any path at these locations, ignoring LUN numbers that were reused. */
+static struct map *find_map(struct manager *manager, const struct lun_locations *places)
+{
+	struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		for (size_t i = 0; i < places->count; i++) {
+			const struct path *path = lun_location_is_on(&places->places[i], nexus)
+							  ? lun_location_path(&places->places[i],
+									      nexus)
+							  : NULL;
+
+			if (path && path->map && !lun_location_is_reused(&places->places[i], path))
+				return path->map;
+		}
+	return NULL;
+}
+
+static void retry_removal(struct lun_detach_op *detach)
+{
+	struct map *map = map_of(detach);
+	struct fault fault = { 0 };
+
+	if (!map) { /* it was freed, and may have been recreated */
+		map = find_map(detach->manager, &detach->places);
+		detach->map_id = map ? map->id : 0;
+	}
+	if (map)
+		map->detaching = true;
+	if (!map)
+		on_removed(detach, NULL);
+	else if (remove_map(detach, map, &fault) < 0)
+		finish(detach, &fault);
+}
+
+bool lun_is_detaching(const struct manager *manager, const struct lun_locations *places)
+{
+	const struct lun_detach_op *detach;
+
+	list_for_each(detach, &manager->lun_detaches, node)
+		if (lun_locations_overlap(&detach->places, places))
+			return true;
+	return false;
+}
+
+const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
+			    struct fault *fault)
+{
+	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	const struct map *map;
+
+	if (lun_locations_find(manager, unit, &places, fault) < 0)
+		return NULL;
+	map = find_map(manager, &places);
+	if (!map)
+		fault_set(fault, -ENOENT, "the unit is in no map");
+	return map ? map->record->stored.wwid : NULL;
+}
+
+/* Adds all locations of the map, whose paths may reach more targets than the command named. */
+static int add_map(struct lun_detach_op *detach, struct map *map, struct fault *fault)
+{
+	const struct manager_lun whole = { .map = map->record->stored.wwid };
+
+	detach->map_id = map->id;
+	snprintf(detach->name, sizeof(detach->name), "%s", map->record->stored.name);
+	return lun_locations_find(detach->manager, &whole, &detach->places, fault);
+}
+
+/* ---- starting ---- */
+
+static bool is_attached(struct manager *manager, const struct store_lun *location)
+{
+	const struct lun_record *record = lun_record_find(manager, location->target_name,
+							  location->lun);
+
+	return record ? record->stored.wanted : !all_scan_manually(manager, location);
+}
+
+/*
+ * Returns whether @nexus may reach the LUN. Without locations, this relies on the targets of
+ * @named, the map that the command named (or NULL): only paths reveal the number of a LUN that has
+ * no record.
+ */
+static bool may_reach_lun(const struct nexus *nexus, const struct lun_locations *places,
+			  const struct map_record *named)
+{
+	if (places->count == 0)
+		return named && nexus->kind == NEXUS_ISCSI && !nexus->manual_scan &&
+		       map_record_has_target(named, nexus->target);
+	for (size_t i = 0; i < places->count; i++)
+		if (lun_location_is_on(&places->places[i], nexus) &&
+		    is_attached(nexus->manager, &places->places[i]))
+			return true;
+	return false;
+}
+
+static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *places)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_lun *location = &places->places[i];
+		const struct path *path = lun_location_is_on(location, nexus)
+						  ? lun_location_path(location, nexus)
+						  : NULL;
+
+		if (path && !path->dsm.has_unit && path->dsm.error == ETIMEDOUT)
+			return false;
+	}
+	return nexus->state == MANAGER_SESSION_UP;
+}
+
+/*
+ * Returns whether no session has reported on the LUN yet, as after a start. The LUN then has no
+ * map, but may exist and have writes in its cache.
+ */
+static bool is_presence_unknown(struct manager *manager, const struct lun_locations *places,
+				const char *wwid)
+{
+	const struct map_record *named = wwid[0] ? lun_find_map_record(manager, wwid) : NULL;
+	struct nexus *nexus;
+	bool any = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (!nexus->wanted || !may_reach_lun(nexus, places, named))
+			continue;
+		if (has_reported_lun(nexus, places))
+			return false;
+		any = true;
+	}
+	return any;
+}
+
+/* Returns whether the map's LUN is an iSCSI LUN, and none of its targets has a session. */
+static bool is_logged_out(const struct manager *manager, const struct map_record *named)
+{
+	const struct nexus *nexus;
+	char name[ISCSI_NAME_SIZE];
+
+	list_for_each(nexus, &manager->nexuses, node)
+		if (nexus->wanted && map_record_has_target(named, nexus->target))
+			return false;
+	for (size_t i = 0; i < named->target_count; i++)
+		if (iscsi_target_fold(named->targets[i].target_name, name, NULL) == 0)
+			return true;
+	return false;
+}
+
+/* Returns whether a detach would change anything: the LUN is attached, or has a path or a disk. */
+static bool needs_detach(struct manager *manager, const struct lun_locations *places)
+{
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	struct nexus *nexus;
+
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_lun *location = &places->places[i];
+
+		if (is_attached(manager, location))
+			return true;
+		list_for_each(nexus, &manager->nexuses, node)
+			if (lun_location_is_on(location, nexus) &&
+			    (lun_location_path(location, nexus) ||
+			     (ops->lun_is_gone &&
+			      !ops->lun_is_gone(manager->plane, nexus->id,
+						nexus_lun(nexus, location->lun)))))
+				return true;
+	}
+	return false;
+}
+
+/* Takes ownership of @places on success. */
+static struct lun_detach_op *new_detach(struct manager *manager, struct lun_locations *places,
+					uint32_t within_ms, struct fault *fault)
+{
+	struct lun_detach_op *detach = calloc(1, sizeof(*detach));
+
+	if (!detach ||
+	    timer_new(manager->setup.event, on_timer, detach, &detach->timer, NULL) < 0) {
+		free(detach);
+		fault_set(fault, -ENOMEM, "no memory for a command");
+		return NULL;
+	}
+	list_append(&manager->lun_detaches, &detach->node);
+	detach->manager = manager;
+	detach->begun_ms = manager_now_ms(manager);
+	detach->deadline_ms = detach->begun_ms + within_ms;
+	detach->places = *places;
+	*places = (struct lun_locations){ 0 };
+	if (detach->places.count > 0)
+		snprintf(detach->name, sizeof(detach->name), "LUN %u of %.100s",
+			 detach->places.places[0].lun, detach->places.places[0].target_name);
+	return detach;
+}
+
+static bool is_first_in_queue(const struct lun_detach_op *detach)
+{
+	const struct lun_detach_op *other;
+
+	list_for_each(other, &detach->manager->lun_detaches, node) {
+		if (other == detach)
+			break;
+		if (lun_locations_overlap(&other->places, &detach->places))
+			return false;
+	}
+	return !lun_attach_is_storing(detach->manager, &detach->places);
+}
+
+/* A pre-existing map cannot be removed before it is adopted, and it may be in use. */
+static bool awaits_map(const struct lun_detach_op *detach)
+{
+	return (!detach->force || detach->manager->adoption.running) &&
+	       (map_awaits_adoption(detach->manager, detach->wwid) ||
+		lun_locations_await_adoption(detach->manager, &detach->places));
+}
+
+static int wait_or_fail(struct lun_detach_op *detach, int code, const char *why,
+			struct fault *fault)
+{
+	poll_later(detach);
+	return is_late(detach) ? fault_set(fault, code, "%s", why) : 0;
+}
+
+static uint64_t busy_until_ms(const struct lun_detach_op *detach)
+{
+	const uint64_t wait_ms = MAX_OF((detach->deadline_ms - detach->begun_ms) / BUSY_DIVISOR,
+					(uint64_t)BUSY_MS);
+
+	return MIN_OF(detach->deadline_ms, manager_now_ms(detach->manager) + wait_ms);
+}
+
+/*
+ * The data plane refuses to remove a busy map, but would delete a busy disk. @why: from
+ * lun_removal_check()
+ */
+static int wait_for_disks(struct lun_detach_op *detach, const struct map *map,
+			  const struct fault *why, struct fault *fault)
+{
+	const uint64_t until_ms = why->code == -EAGAIN ? detach->deadline_ms + REMOVAL_MS
+						       : detach->busy_ms;
+
+	if (manager_now_ms(detach->manager) >= until_ms)
+		return fault_set_cause(fault, CAUSE_DISK_IN_USE, -EBUSY, "%s stays: %s",
+				       map ? map->record->stored.name : detach->name, why->text);
+	poll_later(detach);
+	return 0;
+}
+
+/* If this returns 0, on_removed() or the timer continues the detach. */
+static int try_start(struct lun_detach_op *detach, struct fault *fault)
+{
+	struct manager *manager = detach->manager;
+	struct map *map = map_of(detach);
+	struct fault why = { 0 };
+	int code;
+
+	if (!is_first_in_queue(detach))
+		return wait_or_fail(detach, -EALREADY,
+				    "the unit is still being attached or detached", fault);
+	if (awaits_map(detach))
+		return wait_or_fail(
+			detach, -EBUSY,
+			"its map was there before the daemon's start, and no path has led to it since",
+			fault);
+	if (!map && detach->wwid[0])
+		map = map_find(manager, detach->wwid);
+	if (!map)
+		map = find_map(manager, &detach->places);
+	if (detach->busy_ms == 0)
+		detach->busy_ms = busy_until_ms(detach);
+	if (!detach->force &&
+	    lun_removal_check(manager, &detach->places, map, detach->begun_ms, &why) < 0)
+		return wait_for_disks(detach, map, &why, fault);
+	lun_attach_cancel(manager, &detach->places, true);
+	if (!map && detach->command &&
+	    is_presence_unknown(manager, &detach->places, detach->wwid)) {
+		if (!is_late(detach) || detach->places.count == 0)
+			return wait_or_fail(
+				detach, -ETIMEDOUT,
+				"no session to its target is in, so its LUN is not known: name target and LUN",
+				fault);
+		detach->flush.has_cache = true;
+	}
+	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
+	if (!map) {
+		detach->flush.has_cache |= was_left_unflushed(manager, &detach->places);
+		poll_later(detach);
+		return 0;
+	}
+	code = add_map(detach, map, fault);
+	if (code == 0)
+		code = remove_map(detach, map, fault);
+	map->detaching = code == 0;
+	return code;
+}
+
+void lun_detach_in_background(struct manager *manager, struct lun_locations *places)
+{
+	struct fault fault = { 0 };
+	struct lun_detach_op *detach = new_detach(manager, places, LUN_POLL_MIN_MS, &fault);
+
+	if (detach && try_start(detach, &fault) < 0)
+		free_detach(detach);
+	if (fault.code < 0)
+		log_line(LOG_LEVEL_WARNING, "a unit that was attached in vain stays: %s",
+			 fault.text);
+}
+
+int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
+		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	const struct map_record *named = unit->map ? lun_find_map_record(manager, unit->map) : NULL;
+	const char *wwid = named ? named->stored.wwid : "";
+	struct lun_detach_op *detach;
+	struct map *map;
+	int code = lun_locations_find(manager, unit, &places, fault);
+
+	if (code < 0)
+		return code;
+	/* A mistyped target name must not be reported as a successful detach. */
+	if (!unit->map && !lun_location_is_known(manager, &places.places[0]))
+		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN,
+				       "not logged in to %.150s, and no unit of it is known",
+				       places.places[0].target_name);
+	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
+	/*
+	 * Without a LUN number no record can be stored, and the next login would bring the LUN
+	 * back.
+	 */
+	if (!map && named && places.count == 0 && is_logged_out(manager, named) &&
+	    !map_awaits_adoption(manager, wwid))
+		return fault_set_cause(
+			fault, CAUSE_NO_SESSION, -ENOTCONN,
+			"not logged in to the target of %s, so its LUN is not known: name target and LUN",
+			named->stored.name);
+	lun_attach_cancel(manager, &places, false);
+	if (!map && !needs_detach(manager, &places) && !lun_is_detaching(manager, &places) &&
+	    !lun_attach_is_storing(manager, &places) && !map_awaits_adoption(manager, wwid) &&
+	    !is_presence_unknown(manager, &places, wwid) && !was_left_unflushed(manager, &places))
+		return command_reply_unchanged(manager, reply, unit->map ? unit->map : unit->target,
+					       "it is detached", fault);
+	detach = new_detach(manager, &places, within_ms, fault);
+	if (!detach)
+		return fault->code;
+	detach->force = force;
+	snprintf(detach->wwid, sizeof(detach->wwid), "%s", wwid);
+	detach->map_id = map ? map->id : 0;
+	code = command_new(manager, reply, &detach->command, fault);
+	if (code == 0)
+		code = try_start(detach, fault);
+	if (code < 0) {
+		command_drop(detach->command);
+		free_detach(detach);
+	}
+	return code;
+}

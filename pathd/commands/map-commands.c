@@ -1,0 +1,670 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Commands that change maps. A change is stored first, and then applied while I/O continues. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/cause.h"
+#include "core/removed.h"
+#include "maps/maps.h"
+#include "maps/port-switch.h"
+#include "maps/luns.h"
+
+#define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
+
+/* New map settings that are being written to the state database. */
+struct map_change {
+	struct manager *manager;
+	struct command *command;
+	struct map_record *record; /* its map may be freed and recreated in the meantime */
+	struct store_map stored;
+	bool with_paths; /* ->paths replaces all stored path settings */
+	struct store_path *paths;
+	size_t path_count;
+	const char *what; /* event text; a static string */
+};
+
+static void free_change(struct map_change *change)
+{
+	free(change->paths);
+	free(change);
+}
+
+static void free_changep(struct map_change **change)
+{
+	if (*change)
+		free_change(*change);
+}
+
+static struct map *find(struct manager *manager, const char *name, struct fault *fault)
+{
+	struct map *map = map_find(manager, name);
+
+	if (!map)
+		fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
+	return map;
+}
+
+int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
+		     struct fault *fault)
+{
+	const struct map *found = find(manager, map, fault);
+
+	if (!found)
+		return -ENOENT;
+	*map_id = found->id;
+	return 0;
+}
+
+/* ---- applying ---- */
+
+static void apply_settings(struct map *map)
+{
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		const struct store_path *stored = map_record_path(map->record, path->nexus);
+
+		path->setting = (struct path_setting){ .role = POLICY_ROLE_UNSET };
+		if (stored)
+			path->setting = (struct path_setting){
+				.role = stored->role,
+				.preferred = stored->preferred,
+				.weight = stored->weight,
+			};
+	}
+}
+
+/* Formats the old name together with the WWID, because another map may get the new name later. */
+static const char *old_name(const char *name, const struct map_record *record,
+			    char out[OLD_NAME_SIZE])
+{
+	snprintf(out, OLD_NAME_SIZE, "%.*s %s", PLANE_NAME_MAX, name, record->stored.wwid);
+	return out;
+}
+
+static void apply(struct map_change *change)
+{
+	struct map_record *record = change->record;
+	struct map *map = record->map;
+	const bool renamed = strcmp(record->stored.name, change->stored.name) != 0 ||
+			     strcmp(record->stored.alias, change->stored.alias) != 0;
+	char old[OLD_NAME_SIZE];
+
+	if (strcmp(record->stored.name, change->stored.name) != 0)
+		removed_note(change->manager, "name", old_name(record->stored.name, record, old));
+	map_record_change(change->manager, record, &change->stored);
+	if (change->with_paths) {
+		free(record->paths);
+		record->paths = take(change->paths);
+		record->path_count = change->path_count;
+	}
+	events_emit(change->manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", record->stored.name, NULL,
+					     NULL },
+		    "%s", change->what);
+	no_path_set_preexisting(change->manager, record);
+	if (!map)
+		return;
+	map->renamed |= renamed;
+	if (map->renamed)
+		command_await_map(change->command, map->id);
+	refusal_rename(map->refusal, "map", record->stored.name);
+	refusal_rename(map->second_user, "map", record->stored.name);
+	refusal_rename(map->full, "map", record->stored.name);
+	refusal_rename(map->unprotected, "map", record->stored.name);
+	map_alerts_rename(map);
+	port_switch_rename(map);
+	if (change->with_paths)
+		apply_settings(map);
+	map_note(map, change->what);
+	map_touch(map);
+}
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	struct map_change *change = owner;
+
+	change->record->changing = false;
+	if (code < 0)
+		command_fail(change->command, fault);
+	else
+		apply(change);
+	command_release(change->command);
+	free_change(change);
+}
+
+static int store(struct map_change *change, const struct manager_reply *reply, struct fault *fault)
+{
+	const size_t count = 1 + (change->with_paths ? 1 + change->path_count : 0);
+	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
+	int code;
+
+	if (!changes)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	changes[0].kind = STORE_PUT_MAP;
+	changes[0].map = change->stored;
+	if (change->with_paths) {
+		changes[1].kind = STORE_REMOVE_PATHS;
+		memcpy(changes[1].path.wwid, change->stored.wwid, sizeof(changes[1].path.wwid));
+		for (size_t i = 0; i < change->path_count; i++) {
+			changes[2 + i].kind = STORE_PUT_PATH;
+			changes[2 + i].path = change->paths[i];
+		}
+	}
+	code = command_new(change->manager, reply, &change->command, fault);
+	if (code < 0)
+		return code;
+	code = manager_store(change->manager, changes, count, on_stored, change, fault);
+	if (code < 0)
+		command_drop(change->command);
+	else
+		change->record->changing = true;
+	return code;
+}
+
+static bool changes_paths(const struct map_change *change)
+{
+	const struct map_record *record = change->record;
+
+	return change->with_paths && (change->path_count != record->path_count ||
+				      (change->path_count > 0 &&
+				       memcmp(change->paths, record->paths,
+					      change->path_count * sizeof(*change->paths)) != 0));
+}
+
+/* Takes ownership of *@change if it starts a write to the state database. */
+static int submit(struct map_change **change, const struct manager_reply *reply,
+		  struct fault *fault)
+{
+	const struct map_record *record = (*change)->record;
+	int code;
+
+	if (memcmp(&(*change)->stored, &record->stored, sizeof(record->stored)) == 0 &&
+	    !changes_paths(*change))
+		return command_reply_unchanged((*change)->manager, reply, record->stored.name,
+					       "the map is so already", fault);
+	code = store(*change, reply, fault);
+	if (code == 0)
+		take(*change);
+	return code;
+}
+
+/*
+ * Allows one change at a time: each writes all settings, so a concurrent one would undo the first.
+ */
+static int change_new(struct manager *manager, struct map_record *record, const char *what,
+		      struct map_change **out, struct fault *fault)
+{
+	struct map_change *change;
+
+	if (record->changing)
+		return fault_set(fault, -EALREADY, "map %s is being changed", record->stored.name);
+	change = calloc(1, sizeof(*change));
+	if (!change)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	change->manager = manager;
+	change->record = record;
+	change->stored = record->stored;
+	change->what = what;
+	*out = change;
+	return 0;
+}
+
+/* ---- names ---- */
+
+static int check_name(const struct map *map, const char *name, struct fault *fault)
+{
+	if (!plane_name_is_valid(name))
+		return fault_set(
+			fault, -EINVAL,
+			"'%.40s' is no name for map %s: 1 to %d of a-z A-Z 0-9 . _ - with no dot in front",
+			name, map->record->stored.name, PLANE_NAME_MAX - 1);
+	if (map_name_taken(map->manager, name, map->record))
+		return fault_set(fault, -EEXIST, "the name %s is taken", name);
+	return 0;
+}
+
+int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
+	       struct fault *fault)
+{
+	cleanup(free_changep) struct map_change *change = NULL;
+	int code = check_name(map, name, fault);
+
+	if (code < 0)
+		return code;
+	code = change_new(map->manager, map->record, "renamed", &change, fault);
+	if (code < 0)
+		return code;
+	snprintf(change->stored.name, sizeof(change->stored.name), "%s", name);
+	return submit(&change, reply, fault);
+}
+
+int manager_map_rename(struct manager *manager, const char *map, const char *name,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	const struct map *named = map_find(manager, map) ? NULL : map_find(manager, name);
+	char old[OLD_NAME_SIZE];
+	struct map *found;
+
+	/*
+	 * Accept a repeated rename only if this map really had the old name. Otherwise the old name
+	 * may be a typo, and the new name may belong to a different LUN.
+	 */
+	if (named && strcmp(named->record->stored.name, name) == 0 &&
+	    removed_before(manager, "name", old_name(map, named->record, old)))
+		return command_reply_unchanged(manager, reply, name, "was renamed already", fault);
+	found = find(manager, map, fault);
+	if (!found)
+		return -ENOENT;
+	if (map_record_may_name(found->record, name, fault) < 0)
+		return -EPERM;
+	return map_rename(found, name, reply, fault);
+}
+
+int manager_map_alias(struct manager *manager, const char *map, const char *alias,
+		      const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(free_changep) struct map_change *change = NULL;
+	struct map *found = find(manager, map, fault);
+	int code = 0;
+
+	if (!found)
+		return -ENOENT;
+	if (alias && alias[0])
+		code = check_name(found, alias, fault);
+	if (code < 0)
+		return code;
+	code = change_new(manager, found->record, "alias changed", &change, fault);
+	if (!change)
+		return code;
+	snprintf(change->stored.alias, sizeof(change->stored.alias), "%s", alias ? alias : "");
+	return submit(&change, reply, fault);
+}
+
+/* ---- removal ---- */
+
+void map_on_removed(struct map *map)
+{
+	if (!map->removing)
+		return;
+	map->removing = false;
+	map->kept = false;
+	map->clients = 0;
+	map->looking = false;
+	map->no_queueing = false;
+	refusal_clear(&map->second_user);
+	free(take(map->published));
+	if (map->hidden && !map->leaving)
+		map_note(map, "removed by command");
+	command_release(take(map->removal));
+	if (map_record_excluded(map->record))
+		map_release_paths(map);
+	map_touch(map);
+}
+
+void map_on_remove_failed(struct map *map, struct fault *fault)
+{
+	if (!map->removing)
+		return;
+	map->removing = false;
+	map->hidden = false;
+	map->kept = true;
+	fault_prefix(fault, "map %s stays", map->record->stored.name);
+	map_note(map, fault->text);
+	if (map->removal)
+		command_fail(map->removal, fault);
+	command_release(take(map->removal));
+	map_touch(map);
+}
+
+static bool can_refuse(const struct manager *manager)
+{
+	return manager->setup.plane_ops->adoption_end != NULL;
+}
+
+void map_retire(struct map *map)
+{
+	struct manager *manager = map->manager;
+
+	if (map->removing)
+		return;
+	if (!map->published || !can_refuse(manager)) {
+		map_free(map);
+		return;
+	}
+	/*
+	 * A process may have opened the map meanwhile. Publish the empty table to release the disks
+	 * anyway.
+	 */
+	map_publish(map);
+	map->removing = true;
+	manager->setup.plane_ops->map_remove(manager->plane, map->id, false);
+}
+
+void map_remove_for_logout(struct map *map)
+{
+	map->hidden = true;
+	map->removing = true;
+	map->manager->setup.plane_ops->map_remove(map->manager->plane, map->id, false);
+}
+
+/* A data plane that can refuse a removal reports the result asynchronously. */
+static void remove_map(struct map *map, bool force, struct command *command)
+{
+	struct manager *manager = map->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
+
+	map->hidden = true;
+	map->removing = true;
+	map->removal = command;
+	if (map->published)
+		ops->map_remove(manager->plane, map->id, force);
+	if (!map->published || !can_refuse(manager))
+		map_on_removed(map);
+}
+
+/* Replies to the removal of a map that does not exist. Its LUN may be gone. */
+static int reply_to_missing_map(struct manager *manager, const char *name,
+				const struct manager_reply *reply, struct fault *fault)
+{
+	const struct map_record *record = map_record_find_by_name(manager, name);
+	struct removed_suggestions others = { 0 };
+	const struct map *map;
+
+	if (record && map_is_preexisting(manager, record->stored.wwid))
+		return fault_set(
+			fault, -EBUSY,
+			"map %s was there before the daemon's start, and no path has led to it since: it ends "
+			"with the logout of its sessions",
+			record->stored.name);
+	if (record)
+		return command_reply_unchanged(manager, reply, name, "it is not there", fault);
+	list_for_each(map, &manager->maps, node)
+		removed_suggest(&others, map->record->stored.name);
+	return removed_reply(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
+}
+
+int manager_map_remove(struct manager *manager, const char *map, bool force,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	struct map *found = map_find(manager, map);
+	struct command *command;
+
+	if (!found)
+		return reply_to_missing_map(manager, map, reply, fault);
+	if (found->hidden && !found->removing)
+		return command_reply_unchanged(manager, reply, map, "it was removed already",
+					       fault);
+	if (found->removing)
+		return fault_set(fault, -EALREADY, "map %s is being removed",
+				 found->record->stored.name);
+	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
+		return fault_set(
+			fault, -EBUSY,
+			"map %s was there before the daemon's start, and is not taken over yet: try "
+			"it again",
+			found->record->stored.name);
+	/* A data plane that can refuse a removal has more recent information about users. */
+	if (found->clients > 0 && !force && !can_refuse(manager))
+		return fault_set_cause(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
+				       found->record->stored.name, found->clients,
+				       found->clients == 1 ? "" : "s");
+	if (command_new(manager, reply, &command, fault) < 0)
+		return -ENOMEM;
+	remove_map(found, force, command);
+	return 0;
+}
+
+/* ---- policy ---- */
+
+static size_t fill_policy_paths(const struct map *map, struct policy_path paths[POLICY_PATHS_MAX])
+{
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		paths[count++] = (struct policy_path){
+			.path_id = path->id,
+			.usable = dsm_path_carries_io(&path->dsm),
+			.target_preferred = path->dsm.unit.port.preferred,
+			.access = path_access(path),
+		};
+	return count;
+}
+
+/* Stores path settings by target and portal, because path IDs do not survive a restart. */
+static int copy_path_settings(struct map_change *change, const struct map *map,
+			      const struct policy_path_setting *settings, size_t count,
+			      struct fault *fault)
+{
+	change->with_paths = true;
+	if (count == 0)
+		return 0;
+	change->paths = calloc(count, sizeof(*change->paths));
+	if (!change->paths)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	for (size_t i = 0; i < count; i++) {
+		const struct path *path = map_path(map, settings[i].path_id);
+		struct store_path *kept = &change->paths[change->path_count];
+
+		if (!path) /* policy_check() has rejected unknown paths */
+			continue;
+		memcpy(kept->wwid, change->stored.wwid, sizeof(kept->wwid));
+		snprintf(kept->target_name, sizeof(kept->target_name), "%s", path->nexus->target);
+		kept->address = *path->nexus->address;
+		kept->role = settings[i].role;
+		kept->preferred = settings[i].preferred;
+		kept->weight = settings[i].weight;
+		change->path_count++;
+	}
+	return 0;
+}
+
+int manager_policy_set(struct manager *manager, const char *map, const char *policy,
+		       const struct policy_path_setting *settings, size_t setting_count,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(free_changep) struct map_change *change = NULL;
+	struct policy_path paths[POLICY_PATHS_MAX];
+	struct map *found = find(manager, map, fault);
+	const struct policy_ops *ops;
+	int code;
+
+	if (!found)
+		return -ENOENT;
+	if (policy && map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
+		return -EPERM;
+	ops = policy ? policy_find(policy) : found->policy;
+	if (!ops)
+		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
+				       "there is no policy %s; there are %s", policy ? policy : "",
+				       policy_names());
+	code = policy_check(ops, paths, fill_policy_paths(found, paths), settings, setting_count,
+			    fault);
+	if (code < 0 && fault)
+		fault->cause = CAUSE_BAD_POLICY;
+	if (code < 0)
+		return code;
+	code = change_new(manager, found->record, "policy changed", &change, fault);
+	if (code < 0)
+		return code;
+	if (policy) {
+		change->stored.specified |= STORE_MAP_POLICY;
+		snprintf(change->stored.policy, sizeof(change->stored.policy), "%s", ops->name);
+	}
+	code = copy_path_settings(change, found, settings, setting_count, fault);
+	return code < 0 ? code : submit(&change, reply, fault);
+}
+
+int manager_policy_reset(struct manager *manager, const char *map,
+			 const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(free_changep) struct map_change *change = NULL;
+	struct map *found = find(manager, map, fault);
+	int code;
+
+	if (!found)
+		return -ENOENT;
+	if (map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
+		return -EPERM;
+	code = change_new(manager, found->record, "policy back to the default", &change, fault);
+	if (code < 0)
+		return code;
+	change->stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
+	change->stored.policy[0] = '\0';
+	change->with_paths = true;
+	return submit(&change, reply, fault);
+}
+
+/*
+ * Programs disable queueing before they remove a map. The setting is not stored, so that it does
+ * not affect the next user of the LUN. pathd is not notified when a map is removed before its
+ * adoption, so for such a map the setting lasts only until a path to the LUN is found.
+ */
+static int set_queueing(struct manager *manager, struct map_record *record, bool on,
+			const struct manager_reply *reply, struct fault *fault)
+{
+	const char *name = record->stored.name;
+	const bool awaited = map_awaits_adoption(manager, record->stored.wwid);
+	struct command *command;
+
+	if (!awaited && record->map->no_queueing == !on)
+		return command_reply_unchanged(manager, reply, name, "the map is so already",
+					       fault);
+	if (command_new(manager, reply, &command, fault) < 0)
+		return -ENOMEM;
+	events_emit(manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
+		    "queueing is %s by command", on ? "restored" : "disabled");
+	if (!awaited) {
+		record->map->no_queueing = !on;
+		map_touch(record->map);
+	} else if (on) {
+		no_path_set_preexisting(manager, record);
+	} else {
+		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid,
+						     PLANE_NO_PATH_FAIL, 0);
+	}
+	command_release(command);
+	return 0;
+}
+
+/*
+ * Also finds a pre-existing map that has had no path since pathd started: it may have queued I/O.
+ */
+static struct map_record *find_record(struct manager *manager, const char *name,
+				      struct fault *fault)
+{
+	struct map_record *record = map_record_find_by_name(manager, name);
+	struct map *map;
+
+	if (record && map_awaits_adoption(manager, record->stored.wwid))
+		return record;
+	map = find(manager, name, fault);
+	return map ? map->record : NULL;
+}
+
+int manager_map_set(struct manager *manager, const char *map,
+		    const struct manager_map_options *options, const struct manager_reply *reply,
+		    struct fault *fault)
+{
+	cleanup(free_changep) struct map_change *change = NULL;
+	struct map_record *record = find_record(manager, map, fault);
+	const uint32_t max_timeout_ms = 86400000;
+	int code;
+
+	if (!record)
+		return -ENOENT;
+	if (options->queueing)
+		return set_queueing(manager, record, *options->queueing, reply, fault);
+	if (options->no_path && *options->no_path == PLANE_NO_PATH_TIMEOUT &&
+	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > max_timeout_ms))
+		return fault_set(fault, -EINVAL, "no_path_timeout=%u: must be 1 to %u ms",
+				 options->no_path_timeout_ms, max_timeout_ms);
+	if ((options->failback &&
+	     map_record_may_set(record, STORE_MAP_FAILBACK, "failback", fault) < 0) ||
+	    ((options->no_path || options->no_path_auto) &&
+	     map_record_may_set(record, STORE_MAP_NO_PATH, "no-path", fault) < 0))
+		return -EPERM;
+	code = change_new(manager, record, "settings changed", &change, fault);
+	if (code < 0)
+		return code;
+	if (record->map && record->map->no_queueing &&
+	    (options->no_path || options->no_path_auto)) {
+		record->map->no_queueing = false;
+		map_touch(record->map);
+	}
+	if (options->failback) {
+		change->stored.specified |= STORE_MAP_FAILBACK;
+		change->stored.failback = *options->failback;
+	}
+	if (options->no_path) {
+		change->stored.specified |= STORE_MAP_NO_PATH;
+		change->stored.no_path = *options->no_path;
+		change->stored.no_path_timeout_ms = options->no_path_timeout_ms;
+	}
+	if (options->no_path_auto)
+		change->stored.specified &= ~(unsigned int)STORE_MAP_NO_PATH;
+	return submit(&change, reply, fault);
+}
+
+static void on_table_loaded(struct map *map)
+{
+	map->refused = false;
+	map->trouble[0] = '\0';
+	map_touch(map);
+}
+
+void map_on_load_error(struct map *map, const struct fault *fault)
+{
+	char device[32];
+
+	if (fault->code == 0) {
+		on_table_loaded(map);
+		return;
+	}
+	map->refused = can_refuse(map->manager) && !*map_device(map, device);
+	map_touch(map);
+	map_note(map, fault->text);
+	if (strncmp(map->trouble, fault->text, sizeof(map->trouble) - 1) == 0)
+		return;
+	snprintf(map->trouble, sizeof(map->trouble), "%.*s", (int)sizeof(map->trouble) - 1,
+		 fault->text);
+	events_report(map->manager->events, EVENT_MAP_LOAD_FAILED,
+		      &(struct event_subject){ MANAGER_EVENT_ERROR, "map", map->record->stored.name,
+					       NULL, NULL },
+		      "%s", fault->text);
+}
+
+void map_on_outside_user(struct map *map, const struct fault *fault)
+{
+	static const char hint[] = "end that, and use the map; allow-second-user = yes in [map] of "
+				   "pathd.conf ends this check";
+	const char *name = map->record->stored.name;
+	const struct event_subject subject = { fault->code < 0 ? MANAGER_EVENT_ERROR
+							       : MANAGER_EVENT_NOTICE,
+					       "map", name, NULL, NULL };
+	char why[FAULT_TEXT_MAX];
+
+	if (fault->code == 0) {
+		refusal_clear(&map->second_user);
+		events_emit(map->manager->events, &subject,
+			    "its unit has no user beside it any more");
+		return;
+	}
+	if (map->config->allow_second_user) { /* map_on_load_error() emits the event */
+		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s",
+			 fault->text);
+		refusal_set(map->manager, &map->second_user, EVENT_MAP_LOAD_FAILED, "map", name,
+			    why, "it takes that path when this use has ended");
+		return;
+	}
+	snprintf(why, sizeof(why), "its unit has another user, which destroys data: %.200s",
+		 fault->text);
+	refusal_set(map->manager, &map->second_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why,
+		    hint);
+	events_report(map->manager->events, EVENT_LUN_USED_OUTSIDE_MAP, &subject, "%s; %s", why,
+		      hint);
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Lets commands wait until their maps can be opened, because callers open the maps right after a
+ * login. The kernel creates a map shortly after it is published, and udev creates its device node
+ * after reading its contents. Commands also wait for a new path of an existing map, because callers
+ * immediately check which device holds their disk.
+ */
+#include "maps/maps.h"
+#include "util/timer.h"
+
+#define POLL_INTERVAL_MS 20
+
+bool map_can_be_opened(const struct map *map)
+{
+	const struct plane_ops *ops = map->manager->setup.plane_ops;
+
+	return map->published && !map->hidden && !map->refused && map_usable(map, NULL) > 0 &&
+	       (!ops->map_ready || ops->map_ready(map->manager->plane, map->id));
+}
+
+void map_await_device(struct map *map)
+{
+	struct manager *manager = map->manager;
+
+	if (!manager->setup.plane_ops->map_ready)
+		return;
+	list_remove(&map->awaited);
+	list_append(&manager->awaited_maps, &map->awaited);
+}
+
+/* A map that has no path, is blocked or failed to load will not get a device soon. */
+static bool expects_device(const struct map *map)
+{
+	return !map->refused && !map->published->blocked && map_usable(map, NULL) > 0;
+}
+
+const struct map *map_without_device(struct manager *manager,
+				     bool (*counts)(const void *owner, const struct map *map),
+				     const void *owner)
+{
+	struct map *map;
+	struct map *after;
+
+	list_for_each_safe(map, after, &manager->awaited_maps, awaited) {
+		if (!map->published || manager->setup.plane_ops->map_ready(manager->plane, map->id))
+			list_remove(&map->awaited);
+		else if (expects_device(map) && counts(owner, map))
+			return map;
+	}
+	return NULL;
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	manager_settle_soon(owner);
+	return 0;
+}
+
+bool map_devices_poll_later(struct manager *manager)
+{
+	if (!manager->devices_timer &&
+	    timer_new(manager->setup.event, on_timer, manager, &manager->devices_timer, NULL) < 0)
+		return false;
+	timer_set(manager->devices_timer, manager_now_ms(manager) + POLL_INTERVAL_MS);
+	return true;
+}

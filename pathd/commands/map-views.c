@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Descriptions of maps for the API and the status. These functions never block. */
+#include <errno.h>
+#include <json-c/json.h>
+
+#include "util/json-members.h"
+#include "core/describe.h"
+#include "maps/maps.h"
+
+#define SOCKET_PATH_MAX 384
+
+/* With a data plane that has no block devices, the name stays "". */
+const char *map_device(const struct map *map, char name[32])
+{
+	const struct manager *manager = map->manager;
+
+	name[0] = '\0';
+	if (map->published && manager->setup.plane_ops->map_device)
+		manager->setup.plane_ops->map_device(manager->plane, map->id, name);
+	return name;
+}
+
+/* A map that was removed by a command cannot be used, so it is reported as new. */
+static enum manager_map_state state_of(const struct map *map)
+{
+	return map_is_removed(map) ? MANAGER_MAP_NEW : map->state;
+}
+
+/* ---- parts of a description ---- */
+
+static const char *no_path_name(enum plane_no_path action)
+{
+	switch (action) {
+	case PLANE_NO_PATH_FAIL:
+		break;
+	case PLANE_NO_PATH_TIMEOUT:
+		return "timeout";
+	case PLANE_NO_PATH_QUEUE:
+		return "queue";
+	}
+	return "fail";
+}
+
+/* Adds how to open the map: the engine's NBD socket, or the kernel's device. */
+static void put_endpoints(struct json_object *out, const struct map *map)
+{
+	const struct manager *manager = map->manager;
+	const char *name = map->record->stored.name;
+	char socket[SOCKET_PATH_MAX] = "";
+	char node[SOCKET_PATH_MAX] = "";
+	char device[32];
+
+	if (map->published && !manager->setup.plane_ops->map_device)
+		snprintf(socket, sizeof(socket), "%s/nbd/%s.sock",
+			 manager->setup.config->daemon.run_dir, name);
+	if (*map_device(map, device))
+		snprintf(node, sizeof(node), "/dev/mapper/%s", name);
+	put_text(out, "socket", socket);
+	put_text(out, "device", device);
+	put_text(out, "node", node);
+}
+
+static void put_lun(struct json_object *out, const struct map *map)
+{
+	struct plane_lun unit = { 0 };
+
+	map_fill_lun(map, &unit);
+	put_number(out, "size_bytes", unit.capacity_blocks * unit.block_size);
+	put_number(out, "block_size", unit.block_size);
+	put_flag(out, "read_only", unit.read_only);
+}
+
+static void put_settings(struct json_object *out, const struct map *map)
+{
+	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
+	const uint64_t held_until_us = no_path_until_us(map);
+
+	put_text(out, "policy", map->policy ? map->policy->name : "");
+	put_enum(out, "policy_source", manager_policy_source_name(map->policy_source));
+	put_text(out, "failback",
+		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
+	put_text(out, "no_path", no_path_name(no_path.action));
+	if (no_path.action == PLANE_NO_PATH_TIMEOUT)
+		put_number(out, "no_path_timeout_ms", no_path.timeout_ms);
+	if (held_until_us > 0)
+		put_number(out, "held_until_us", held_until_us);
+}
+
+static void put_timers(struct json_object *out, const struct map *map)
+{
+	const struct config_map *config = map->config;
+
+	put_number(out, "verify_interval_ms", config->verify_interval_ms);
+	put_number(out, "recovery_interval_ms", config->recovery_interval_ms);
+	if (map->manager->setup.plane_ops->map_device) /* the kernel has its own retry rules */
+		return;
+	if (config->retry_count != CONFIG_RETRY_AUTO)
+		put_number(out, "retry_count", config->retry_count);
+	if (config->retry_interval_ms != CONFIG_RETRY_AUTO)
+		put_number(out, "retry_interval_ms", config->retry_interval_ms);
+}
+
+static void put_paths(struct json_object *out, const struct map *map)
+{
+	struct manager_loss loss;
+
+	map_fill_loss(map, &loss);
+	put_number(out, "paths", map->path_count + map->absent_count);
+	put_number(out, "paths_usable", map_usable(map, NULL));
+	if (loss.sessions > 0) {
+		put_text(out, "lost_portal", loss.portal);
+		put_number(out, "lost_us", loss.since_us);
+	}
+}
+
+/* ---- lists ---- */
+
+static struct json_object *describe_stats(const struct map *map)
+{
+	const struct manager *manager = map->manager;
+	struct json_object *out = json_object_new_object();
+	struct plane_map_stats stats = { 0 };
+
+	if (map->published)
+		manager->setup.plane_ops->map_stats(manager->plane, map->id, false, &stats);
+	put_text(out, "map", map->record->stored.name);
+	put_number(out, "clients", stats.clients);
+	put_number(out, "inflight", stats.inflight);
+	put_number(out, "queued", stats.queued);
+	put_number(out, "ios", stats.ios);
+	put_number(out, "errors", stats.errors);
+	put_number(out, "retries", stats.retries);
+	put_number(out, "failovers", map->failovers);
+	put_number(out, "longest_ms", stats.longest_ms);
+	return out;
+}
+
+static struct json_object *describe_map(const struct map *map)
+{
+	const struct store_map *stored = &map->record->stored;
+	struct json_object *out = json_object_new_object();
+
+	put_number(out, "id", map->id);
+	put_text(out, "name", stored->name);
+	put_text(out, "alias", stored->alias);
+	put_text(out, "identity", stored->wwid);
+	put_text(out, "vendor", map->unit.product.vendor);
+	put_text(out, "product", map->unit.product.product);
+	put_text(out, "revision", map->unit.product.revision);
+	put_text(out, "serial", map->unit.identity.serial);
+	put_endpoints(out, map);
+	put_enum(out, "state", manager_map_state_name(state_of(map)));
+	put_lun(out, map);
+	put_flag(out, "alua", map_asymmetric(map));
+	put_settings(out, map);
+	put_timers(out, map);
+	put_paths(out, map);
+	put_number(out, "since_us", map->since_us);
+	put_text(out, "last_event", map->last_event);
+	if (map->last_event_us > 0)
+		put_number(out, "last_event_us", map->last_event_us);
+	put(out, "stats", describe_stats(map));
+	return out;
+}
+
+static struct json_object *list(struct manager *manager, const char *name,
+				struct json_object *(*describe)(const struct map *map))
+{
+	struct json_object *maps = json_object_new_array();
+	const struct map *only = name ? map_find(manager, name) : NULL;
+	const struct map *map;
+
+	list_for_each(map, &manager->maps, node)
+		if (!name || map == only)
+			json_object_array_add(maps, describe(map));
+	return maps;
+}
+
+struct json_object *manager_describe_maps(struct manager *manager, const char *map)
+{
+	return list(manager, map, describe_map);
+}
+
+struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)
+{
+	return list(manager, map, describe_stats);
+}
+
+int manager_reset_stats(struct manager *manager, const char *map, struct fault *fault)
+{
+	struct plane_map_stats stats;
+	const struct map *each;
+	uint32_t only = 0;
+
+	if (map && manager_find_map(manager, map, &only, fault) < 0)
+		return -ENOENT;
+	list_for_each(each, &manager->maps, node)
+		if (each->published && (!map || each->id == only))
+			manager->setup.plane_ops->map_stats(manager->plane, each->id, true, &stats);
+	return 0;
+}
+
+/* ---- views for the status report ---- */
+
+static void visit_map(const struct map *map,
+		      void (*visit)(void *owner, const struct manager_map_view *view), void *owner)
+{
+	struct manager_map_view view = {
+		.name = map->record->stored.name,
+		.state = state_of(map),
+		.held_until_us = no_path_until_us(map),
+		.path_count = map->path_count + map->absent_count,
+		.usable_count = map_usable(map, NULL),
+		.non_owner_count = map_count_non_owners(map),
+		.refusal = map->refused ? map->trouble : "",
+		.removed = map_is_removed(map),
+	};
+
+	view.obstacle = reservation_why_denied(map, &view.reservation);
+	map_fill_loss(map, &view.loss);
+	visit(owner, &view);
+}
+
+bool map_is_removed(const struct map *map)
+{
+	return map->hidden && !map->removing && !map->leaving;
+}
+
+bool map_has_no_path(const struct map *map)
+{
+	return (map->state == MANAGER_MAP_NEW && !map->refused) ||
+	       map->state == MANAGER_MAP_QUEUEING || map->state == MANAGER_MAP_FAILING;
+}
+
+static bool has_problem(const struct map *map)
+{
+	enum dsm_reservation_state state;
+
+	return map->refused || map_is_removed(map) || reservation_why_denied(map, &state) ||
+	       (map->state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0
+					      : map->state != MANAGER_MAP_OK);
+}
+
+void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
+				  void (*visit)(void *owner, const struct manager_map_view *view),
+				  void *owner)
+{
+	size_t count = 0;
+
+	for (int pass = 0; pass < 2; pass++) {
+		const bool without_path = pass == 0;
+		const struct map *map;
+
+		list_for_each(map, &manager->maps, node)
+			if (map_has_no_path(map) == without_path && has_problem(map) &&
+			    count++ < max)
+				visit_map(map, visit, owner);
+	}
+}

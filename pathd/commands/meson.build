@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Operations with several steps, such as login, logout, attach and reload, and the status views.
+commands_lib = static_library(
+  'commands',
+  files(
+    'bindings.c',
+    'config-reconcile-logins.c',
+    'config-reconcile-steps.c',
+    'config-reconcile.c',
+    'ipsec-commands.c',
+    'isns-commands.c',
+    'login-command.c',
+    'login-plan.c',
+    'logout.c',
+    'lun-attach.c',
+    'lun-detach.c',
+    'map-commands.c',
+    'map-device.c',
+    'map-purge.c',
+    'map-views.c',
+    'path-views.c',
+    'ping.c',
+    'session-commands.c',
+    'session-views.c',
+    'status-views.c',
+    'target-commands.c',
+    'target-views.c',
+  ),
+  include_directories : daemon_includes,
+  dependencies : manager_needs,
+  gnu_symbol_visibility : 'hidden',
+)

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Descriptions of paths for the API. These functions never block. */
+#include <json-c/json.h>
+
+#include "base/array.h"
+#include "util/json-members.h"
+#include "core/describe.h"
+#include "maps/maps.h"
+#include "pathd/scsi-cdb.h"
+
+static const char *map_of(const struct path *path)
+{
+	return path->map ? path->map->record->stored.name : "";
+}
+
+static uint32_t lun_of(const struct path *path)
+{
+	uint32_t number = 0;
+
+	scsi_lun_number(path->lun, &number);
+	return number;
+}
+
+/* Adds the kernel's name of the path's disk, or "" if the data plane has no block devices. */
+static void put_device(struct json_object *out, const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	char name[32] = "";
+
+	if (manager->setup.plane_ops->lun_device_name)
+		manager->setup.plane_ops->lun_device_name(manager->plane, path->nexus->id,
+							  path->lun, name);
+	put_text(out, "device", name);
+}
+
+/* ---- path selection attributes ---- */
+
+static const char *access_name(enum policy_access access)
+{
+	switch (access) {
+	case POLICY_ACCESS_OPTIMIZED:
+		return "optimized";
+	case POLICY_ACCESS_NON_OPTIMIZED:
+		return "non_optimized";
+	case POLICY_ACCESS_STANDBY:
+		return "standby";
+	case POLICY_ACCESS_UNAVAILABLE:
+		break;
+	}
+	return "unavailable";
+}
+
+static const char *role_name(enum policy_role role)
+{
+	switch (role) {
+	case POLICY_ROLE_UNSET:
+		break;
+	case POLICY_ROLE_PRIMARY:
+		return "primary";
+	case POLICY_ROLE_STANDBY:
+		return "standby";
+	}
+	return "unset";
+}
+
+static void put_selection(struct json_object *out, const struct path *path)
+{
+	const struct dsm_port *port = &path->dsm.unit.port;
+
+	if (path->group != POLICY_GROUP_NONE)
+		put_number(out, "group", path->group);
+	put_flag(out, "alua", port->alua);
+	put_text(out, "access", access_name(path_access(path)));
+	put_text(out, "access_name",
+		 dsm_alua_state_name(path->dsm.not_owner ? DSM_ALUA_STANDBY : port->state));
+	if (port->has_group)
+		put_number(out, "target_port_group", port->group_id);
+	if (port->has_relative)
+		put_number(out, "relative_port", port->relative_id);
+	put_flag(out, "target_preferred", port->preferred);
+	put_text(out, "role", role_name(path->setting.role));
+	put_flag(out, "preferred", path->setting.preferred);
+	put_number(out, "weight", path->setting.weight);
+}
+
+/* ---- lists ---- */
+
+static struct plane_path_stats read_stats(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	struct plane_path_stats stats = { 0 };
+
+	if (path->map && path->map->published)
+		manager->setup.plane_ops->path_stats(manager->plane, path->map->id, path->id,
+						     &stats);
+	return stats;
+}
+
+static struct json_object *describe_stats(const struct path *path)
+{
+	const struct plane_path_stats stats = read_stats(path);
+	struct json_object *out = json_object_new_object();
+	char name[32];
+
+	path_name(path, name);
+	put_text(out, "path", name);
+	put_text(out, "map", map_of(path));
+	put_text(out, "portal", path->nexus->portal);
+	put_number(out, "inflight", stats.inflight);
+	put_number(out, "inflight_bytes", stats.inflight_bytes);
+	put_number(out, "reads", stats.reads);
+	put_number(out, "writes", stats.writes);
+	put_number(out, "others", stats.others);
+	put_number(out, "bytes_read", stats.bytes_read);
+	put_number(out, "bytes_written", stats.bytes_written);
+	put_number(out, "waited_us", stats.waited_us);
+	put_number(out, "errors", stats.errors);
+	put_number(out, "retries", stats.retries);
+	return out;
+}
+
+static struct json_object *describe_path(const struct path *path)
+{
+	const enum dsm_path_reason reason = path->dsm.reason;
+	struct json_object *out = json_object_new_object();
+	char name[32];
+
+	path_name(path, name);
+	put_number(out, "id", path->id);
+	put_text(out, "name", name);
+	put_number(out, "session", path->nexus->id);
+	put_number(out, "lun", lun_of(path));
+	put_text(out, "target", path->nexus->target);
+	put_text(out, "portal", path->nexus->portal);
+	put_text(out, "interface", path->nexus->interface);
+	put_text(out, "map", map_of(path));
+	put_device(out, path);
+	put_enum(out, "state", manager_path_state_name(path_state(path)));
+	put_text(out, "reason", reason == DSM_PATH_REASON_NONE ? "" : dsm_path_reason_text(reason));
+	put_flag(out, "usable", path->map && path_in_service(path));
+	put_flag(out, "in_use", path->in_use);
+	put_selection(out, path);
+	put_number(out, "failures", path->failures);
+	put_number(out, "since_us", path->since_us);
+	put_text(out, "last_event", path->last_event);
+	if (path->last_event_us > 0)
+		put_number(out, "last_event_us", path->last_event_us);
+	put(out, "stats", describe_stats(path));
+	return out;
+}
+
+static struct json_object *describe_latency(const struct latency *latency)
+{
+	struct json_object *out = json_object_new_object();
+	struct json_object *counts = json_object_new_array_ext(LATENCY_BUCKETS);
+
+	for (size_t i = 0; i < LATENCY_BUCKETS; i++)
+		json_object_array_add(counts, json_object_new_int64((int64_t)latency->counts[i]));
+	put_number(out, "first_bound_ns", LATENCY_FIRST_BOUND_NS);
+	put(out, "counts", counts);
+	put_number(out, "sum_us", latency->sum_ns / 1000);
+	return out;
+}
+
+static struct json_object *describe_timed_path(const struct path *path)
+{
+	const struct plane_path_stats stats = read_stats(path);
+	struct json_object *out = describe_path(path);
+
+	if (stats.has_latency)
+		put(out, "io_latency", describe_latency(&stats.latency));
+	put(out, "check_latency", describe_latency(&path->check_latency));
+	return out;
+}
+
+/*
+ * Visits the paths by ascending group, and those without a group last. Each group is in list order.
+ */
+static void visit_map_paths(const struct map *map,
+			    void (*visit)(void *owner, const struct path *path), void *owner)
+{
+	const struct path *path;
+	uint32_t group = 0;
+	bool more = true;
+
+	while (more) {
+		uint32_t next = POLICY_GROUP_NONE;
+
+		more = false;
+		list_for_each(path, &map->paths, in_map) {
+			if (path->group == group)
+				visit(owner, path);
+			if (path->group > group) {
+				more = true;
+				next = MIN_OF(next, path->group);
+			}
+		}
+		group = next;
+	}
+}
+
+/*
+ * Visits the paths of maps, then those without a map. @map: name, alias or WWID; NULL for all paths
+ */
+static void visit_paths(struct manager *manager, const char *map,
+			void (*visit)(void *owner, const struct path *path), void *owner)
+{
+	const struct map *only = map ? map_find(manager, map) : NULL;
+	const struct nexus *nexus;
+	const struct path *path;
+	const struct map *each;
+
+	if (map) {
+		if (only)
+			visit_map_paths(only, visit, owner);
+		return;
+	}
+	list_for_each(each, &manager->maps, node)
+		visit_map_paths(each, visit, owner);
+	list_for_each(nexus, &manager->nexuses, node)
+		list_for_each(path, &nexus->paths, node)
+			if (!path->map)
+				visit(owner, path);
+}
+
+struct listing {
+	struct json_object *array;
+	int64_t session; /* -1: all */
+	struct json_object *(*describe)(const struct path *path);
+};
+
+static void add(void *owner, const struct path *path)
+{
+	const struct listing *listing = owner;
+
+	if (listing->session < 0 || listing->session == path->nexus->id)
+		json_object_array_add(listing->array, listing->describe(path));
+}
+
+struct json_object *manager_describe_paths(struct manager *manager, const char *map,
+					   int64_t session)
+{
+	struct listing listing = { json_object_new_array(), session, describe_path };
+
+	visit_paths(manager, map, add, &listing);
+	return listing.array;
+}
+
+struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
+						 int64_t session)
+{
+	struct listing listing = { json_object_new_array(), session, describe_timed_path };
+
+	visit_paths(manager, map, add, &listing);
+	return listing.array;
+}
+
+struct json_object *manager_describe_path_stats(struct manager *manager, const char *map)
+{
+	struct listing listing = { json_object_new_array(), -1, describe_stats };
+
+	visit_paths(manager, map, add, &listing);
+	return listing.array;
+}
+
+/* ---- views for internal callers ---- */
+
+struct visitor {
+	void (*visit)(void *owner, const struct manager_path_view *view);
+	void *owner;
+};
+
+static void show(void *owner, const struct path *path)
+{
+	const struct visitor *visitor = owner;
+	char name[32];
+	const struct manager_path_view view = {
+		.id = path->id,
+		.name = name,
+		.lun_number = lun_of(path),
+		.portal = path->nexus->portal,
+		.map = map_of(path),
+		.state = path_state(path),
+	};
+
+	path_name(path, name);
+	visitor->visit(visitor->owner, &view);
+}
+
+void manager_visit_paths(struct manager *manager, const char *map,
+			 void (*visit)(void *owner, const struct manager_path_view *view),
+			 void *owner)
+{
+	visit_paths(manager, map, show, &(struct visitor){ visit, owner });
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Checks a portal with a discovery login. ICMP would not detect a firewall that blocks iSCSI, and a
+ * TCP connect alone would not detect a hung target, whose kernel still accepts connections.
+ */
+#include "ping.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/cleanup.h"
+#include "host/interface.h"
+#include "sessions/sessions.h"
+
+struct ping {
+	struct list node; /* in manager->pings */
+	struct login_driver *driver;
+	uint64_t begun_us;
+	manager_ping_fn done;
+	void *owner;
+};
+
+/* Reads the clock directly, because the event loop's time is that of the start of the iteration. */
+static uint64_t now_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+void pings_free(struct manager *manager)
+{
+	struct ping *ping;
+	struct ping *after;
+
+	list_for_each_safe(ping, after, &manager->pings, node) {
+		login_driver_cancel(ping->driver);
+		list_remove(&ping->node);
+		free(ping);
+	}
+}
+
+/* A rejected login still shows that an iSCSI target is responding. */
+static bool is_refusal(const struct fault *fault)
+{
+	return (fault->cause >= CAUSE_LOGIN_REFUSED && fault->cause <= CAUSE_LOGIN_NO_RESOURCES) ||
+	       fault->cause == CAUSE_TARGET_WITHOUT_CHAP || fault->cause == CAUSE_DIGEST;
+}
+
+static void on_login(void *owner, const struct login_result *result)
+{
+	cleanup(freep) struct ping *ping = owner;
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	const struct manager_ping_result answer = {
+		.portal = iscsi_address_format(&result->address, false, portal),
+		.time_us = now_us() - ping->begun_us,
+		.local = result->local,
+		.interface = result->interface,
+		.refusal = result->fault ? result->fault->text : "",
+	};
+
+	list_remove(&ping->node);
+	if (result->fd >= 0)
+		close(result->fd);
+	if (result->fault && !is_refusal(result->fault))
+		ping->done(ping->owner, NULL, result->fault);
+	else
+		ping->done(ping->owner, &answer, NULL);
+}
+
+static int make_plan(struct manager *manager, const char *portal, const char *from,
+		     struct login_plan *plan, struct fault *fault)
+{
+	const struct config_session *config = &manager->setup.config->session;
+
+	*plan = (struct login_plan){
+		.manager = manager,
+		.isid = portal_isid(manager, manager->last_portal++),
+		.offer = config->offer,
+		.response_timeout_ms = config->response_timeout_ms,
+		.login_timeout_ms = config->login_timeout_ms,
+		.auth_methods = ISCSI_AUTH_NONE,
+	};
+	if (iscsi_address_parse(portal, &plan->address, fault) < 0 ||
+	    iscsi_address_check(&plan->address, fault) < 0 ||
+	    (from && interface_check(from, fault) < 0))
+		return fault->code;
+	plan->offer.header_digest = ISCSI_DIGEST_OFFER_NONE;
+	plan->offer.data_digest = ISCSI_DIGEST_OFFER_NONE;
+	memcpy(plan->initiator_name, manager->node.name, sizeof(plan->initiator_name));
+	snprintf(plan->from, sizeof(plan->from), "%s", from ? from : "");
+	return 0;
+}
+
+int manager_ping(struct manager *manager, const char *portal, const char *from,
+		 manager_ping_fn done, void *owner, struct fault *fault)
+{
+	cleanup(freep) struct ping *ping = calloc(1, sizeof(*ping));
+	struct login_plan plan;
+
+	if (!ping)
+		return fault_set(fault, -ENOMEM, "no memory for a ping");
+	*ping = (struct ping){ .begun_us = now_us(), .done = done, .owner = owner };
+	if (make_plan(manager, portal, from, &plan, fault) < 0 ||
+	    login_driver_start(manager->setup.event, manager->setup.pool, &plan, on_login, ping,
+			       &ping->driver, fault) < 0)
+		return fault->code;
+	list_append(&manager->pings, &take(ping)->node);
+	return 0;
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Session selection for commands, and the rescan and drop commands. */
+#include <errno.h>
+#include <string.h>
+
+#include "pathd/cause.h"
+#include "sessions/sessions.h"
+
+static bool is_at(const struct nexus *nexus, const char *portal)
+{
+	struct iscsi_address address;
+
+	return nexus->kind == NEXUS_ISCSI && iscsi_address_parse(portal, &address, NULL) == 0 &&
+	       iscsi_address_equal(&address, nexus->address);
+}
+
+bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which)
+{
+	if (which->has_session && nexus->id != which->session_id)
+		return false;
+	if (which->target && strcasecmp(which->target, nexus->target) != 0)
+		return false;
+	if (which->portal && !is_at(nexus, which->portal))
+		return false;
+	return which->all || which->has_session || which->target || which->portal;
+}
+
+int nexus_error_not_found(struct fault *fault)
+{
+	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no such session");
+}
+
+int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
+{
+	return fault_set_cause(
+		fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
+		"session %u is the port %s of transport %s: the kernel owns it, pathd "
+		"did not log in there",
+		nexus->id, nexus->target, nexus->transport);
+}
+
+static void rescan(struct nexus *nexus, struct command *command)
+{
+	const char *name = nexus->portal[0] ? nexus->portal : nexus->target;
+	struct path *path;
+	struct path *after;
+
+	if (nexus->number == 0) {
+		command_part_session(command, name, NULL, nexus->id,
+				     &(struct fault){ .code = -ENOTCONN, .text = "not logged in" });
+		return;
+	}
+	if (nexus->rescan_command) /* the scan restarts and serves both commands */
+		command_part_session(command, name, "another command looks there, too", nexus->id,
+				     NULL);
+	else
+		nexus->rescan_command = command_hold(command);
+	list_for_each_safe(path, after, &nexus->paths, node) {
+		struct dsm_path_event event = { .kind = DSM_PATH_IDENTITY_HINT };
+
+		if (path->map)
+			map_unhide(path->map);
+		path_event(path, &event);
+	}
+	luns_clear_deleted(nexus);
+	task_scan(nexus);
+}
+
+int manager_rescan(struct manager *manager, const struct manager_session_selector *which,
+		   const struct manager_reply *reply, struct fault *fault)
+{
+	struct command *command;
+	struct fault own = { 0 };
+	struct nexus *nexus;
+	size_t count = 0;
+	int code;
+
+	if (!fault)
+		fault = &own;
+	list_for_each(nexus, &manager->nexuses, node)
+		count += nexus_selected(nexus, which);
+	if (count == 0)
+		return nexus_error_not_found(fault);
+	code = command_new(manager, reply, &command, fault);
+	if (code < 0)
+		return code;
+	command_await_maps(command);
+	list_for_each(nexus, &manager->nexuses, node)
+		if (nexus_selected(nexus, which))
+			rescan(nexus, command);
+	command_release(command);
+	return 0;
+}
+
+int manager_session_drop(struct manager *manager, uint32_t session_id, struct fault *fault)
+{
+	const struct nexus *nexus = nexus_by_id(manager, session_id);
+
+	if (!nexus)
+		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
+				       session_id);
+	if (nexus->kind != NEXUS_ISCSI)
+		return nexus_error_unmanaged(nexus, fault);
+	if (nexus->number == 0)
+		return fault_set(fault, -ENOTCONN, "session %u is not logged in", session_id);
+	manager->setup.plane_ops->session_drop(manager->plane, session_id);
+	return 0;
+}

@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * JSON descriptions and status views of iSCSI sessions, and of ports of other transports, which
+ * have no login.
+ */
+#include <json-c/json.h>
+#include <strings.h>
+
+#include "util/json-members.h"
+#include "core/describe.h"
+#include "maps/skipped-luns.h"
+#include "sessions/sessions.h"
+
+#define SHOWN_ISID_SIZE 16
+
+static const struct session no_session; /* placeholder for a port of another transport */
+
+static const struct session *session_of(struct nexus *nexus)
+{
+	const struct session *session = nexus_session(nexus);
+
+	return session ? session : &no_session;
+}
+
+static enum manager_session_state state_of(const struct nexus *nexus)
+{
+	return nexus->wanted ? nexus->state : MANAGER_SESSION_LOGGING_OUT;
+}
+
+static const char *last_error(const struct session *session)
+{
+	if (session->retry.fault.code < 0)
+		return session->retry.fault.text;
+	return session->former.told
+		       ? "the target refuses what is new, and takes name and credentials of before"
+		       : "";
+}
+
+/* ---- negotiated parameters ---- */
+
+/* Returns all zeroes while the session is not logged in. */
+static const struct iscsi_negotiated *negotiated_of(const struct session *session)
+{
+	static const struct iscsi_negotiated nothing;
+
+	return session->link.negotiated && session->nexus.number != 0 ? session->link.negotiated
+								      : &nothing;
+}
+
+static struct json_object *describe_negotiated(const struct iscsi_parameters *agreed)
+{
+	struct json_object *out = json_object_new_object();
+
+	put_flag(out, "header_digest", agreed->header_digest);
+	put_flag(out, "data_digest", agreed->data_digest);
+	put_flag(out, "initial_r2t", agreed->initial_r2t);
+	put_flag(out, "immediate_data", agreed->immediate_data);
+	put_number(out, "max_recv_data_segment_length", agreed->max_recv_data_segment_length);
+	put_number(out, "max_xmit_data_segment_length", agreed->max_send_data_segment_length);
+	put_number(out, "max_burst_length", agreed->max_burst_length);
+	put_number(out, "first_burst_length", agreed->first_burst_length);
+	put_number(out, "max_outstanding_r2t", agreed->max_outstanding_r2t);
+	put_number(out, "time2wait", agreed->time2wait_s);
+	put_number(out, "time2retain", agreed->time2retain_s);
+	return out;
+}
+
+/* ---- login options and their sources ---- */
+
+/* @bit is the option's bit in ->from_portal and ->from_target. */
+static const char *source_of(const struct store_options *options, uint32_t bit, bool given)
+{
+	if (!given)
+		return "configuration";
+	return options->from_portal & bit   ? "portal"
+	       : options->from_target & bit ? "target"
+					    : "login";
+}
+
+static struct json_object *describe_option(const struct session *session,
+					   const struct login_option *option)
+{
+	const struct store_options *options = session->options;
+	const uint32_t value = options_value(session->nexus.manager, options, option->number);
+	struct json_object *out = json_object_new_object();
+	char text[32];
+
+	if (option->words)
+		snprintf(text, sizeof(text), "%s", option->words[value]);
+	else
+		snprintf(text, sizeof(text), "%u", value);
+	put_text(out, "option", option->option);
+	put_text(out, "value", text);
+	put_text(out, "source",
+		 source_of(options, UINT32_C(1) << option->number,
+			   login_has(&options->values, option->number)));
+	return out;
+}
+
+/*
+ * Returns true if the session is logged in and has new credentials that the target has not accepted
+ * yet.
+ */
+static bool uses_previous_credentials(const struct session *session)
+{
+	return session->former.options && session->nexus.number != 0;
+}
+
+/*
+ * For a logged-in session, returns the method that was actually used. The target may have skipped
+ * authentication, and the kernel does not record that, so the method of an adopted session can be
+ * unknown.
+ */
+static const char *auth_of(const struct session *session, const struct store_options *options)
+{
+	const struct config_chap *chap = &session->nexus.manager->setup.config->chap;
+	const struct session_link *link = &session->link;
+
+	if (session->nexus.number == 0)
+		return options_auth_name(options);
+	if (link->auth == STORE_AUTH_CHAP && session->logins == 0 &&
+	    (session->foreign_login || (chap->allow_none && !chap->required)))
+		return "unknown";
+	if (options->credentials.auth != STORE_AUTH_NONE &&
+	    (session->logins == 0 ? link->auth == STORE_AUTH_NONE
+				  : link->negotiated && link->negotiated->chap_algorithm == 0))
+		return "none";
+	return options_auth_name(options);
+}
+
+static void put_auth(struct json_object *out, const struct session *session)
+{
+	const struct store_options *options = uses_previous_credentials(session)
+						      ? session->former.options
+						      : session->options;
+
+	put_text(out, "initiator", session->identity.initiator_name);
+	put_text_if(out, "own_initiator", options ? options->own_name : NULL);
+	put_text(out, "auth", options ? auth_of(session, options) : "unset");
+	put_text(out, "chap_user",
+		 options ? options_user(options, session->identity.initiator_name) : "");
+	put_text(out, "auth_source",
+		 options ? source_of(options, STORE_FROM_AUTH, options->has_auth) : "login");
+	put_flag(out, "former", uses_previous_credentials(session));
+}
+
+static void put_options(struct json_object *out, const struct session *session)
+{
+	struct json_object *options = json_object_new_array();
+
+	for (size_t i = 0; session->options && i < LOGIN_OPTION_COUNT; i++)
+		json_object_array_add(options, describe_option(session, &login_option_table[i]));
+	put(out, "options", options);
+}
+
+/* ---- lists ---- */
+
+static struct json_object *describe_stats(struct nexus *nexus)
+{
+	const struct manager *manager = nexus->manager;
+	struct json_object *out = json_object_new_object();
+	struct plane_session_stats stats = { 0 };
+
+	manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats);
+	put_number(out, "session", nexus->id);
+	put_text(out, "target", nexus->target);
+	put_text(out, "portal", nexus->portal);
+	put_number(out, "inflight", stats.inflight);
+	put_number(out, "inflight_bytes", stats.inflight_bytes);
+	put_number(out, "commands", stats.commands);
+	put_number(out, "bytes_in", stats.bytes_in);
+	put_number(out, "bytes_out", stats.bytes_out);
+	put_number(out, "pings", stats.pings);
+	put_number(out, "aborts", stats.aborts);
+	put_number(out, "digest_errors", stats.digest_errors);
+	return out;
+}
+
+static struct json_object *describe_connection(struct nexus *nexus)
+{
+	const struct session *session = session_of(nexus);
+	const struct iscsi_negotiated *agreed = negotiated_of(session);
+	struct json_object *out = json_object_new_object();
+
+	put_number(out, "session", nexus->id);
+	put_number(out, "cid", agreed->cid);
+	put_text(out, "target", nexus->target);
+	put_text(out, "portal", nexus->portal);
+	put_text(out, "address", session->link.address);
+	put_text(out, "local", session->link.local);
+	put_text(out, "interface", nexus->interface);
+	put_flag(out, "redirected", session->link.redirected);
+	put_flag(out, "header_digest", agreed->parameters.header_digest);
+	put_flag(out, "data_digest", agreed->parameters.data_digest);
+	return out;
+}
+
+/* Adds the kernel's names for the session. A data plane without kernel devices has none. */
+static void put_device(struct json_object *out, const struct nexus *nexus)
+{
+	const struct manager *manager = nexus->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	char host[32] = "";
+	uint32_t sid;
+
+	if (ops->session_device)
+		ops->session_device(manager->plane, nexus->id, host);
+	put_text(out, "device", host);
+	if (ops->session_sid && ops->session_sid(manager->plane, nexus->id, &sid))
+		put_number(out, "sid", sid);
+}
+
+static void put_names(struct json_object *out, const struct session *session)
+{
+	const struct session_identity *identity = &session->identity;
+	const uint8_t *isid = identity->isid.bytes;
+	char text[SHOWN_ISID_SIZE];
+
+	snprintf(text, sizeof(text), "%02x%02x%02x%02x%02x%02x", isid[0], isid[1], isid[2], isid[3],
+		 isid[4], isid[5]);
+	if (session->target && session->target->spelling)
+		put_text(out, "spelling", session->target->spelling);
+	put_text(out, "from", identity->from);
+	put_flag(out, "redirected", session->link.redirected);
+	put_flag(out, "ipsec", session->link.ipsec && session->nexus.number != 0);
+	put_number(out, "cid", negotiated_of(session)->cid);
+	put_number(out, "tag", identity->address.has_tag ? identity->address.tag : 0);
+	put_text(out, "isid", text);
+	put_number(out, "tsih", negotiated_of(session)->tsih);
+}
+
+static void put_attempts(struct json_object *out, const struct session *session,
+			 const struct nexus *nexus)
+{
+	const enum manager_session_state state = state_of(nexus);
+	const uint64_t now_ms = manager_now_ms(nexus->manager);
+	const uint64_t at_ms = session->retry.at_ms;
+
+	put_number(out, "logins", session->logins);
+	put_number(out, "drops", session->drops);
+	put_number(out, "failures", session->retry.attempts);
+	if (state == MANAGER_SESSION_WAITING || state == MANAGER_SESSION_FAILED)
+		put_number(out, "retry_in_ms", at_ms > now_ms ? at_ms - now_ms : 0);
+	put_number(out, "since_us", nexus->since_us);
+	put_text(out, "last_error", last_error(session));
+}
+
+static struct json_object *describe_session(struct nexus *nexus)
+{
+	const struct session *session = session_of(nexus);
+	const struct iscsi_parameters *agreed = &negotiated_of(session)->parameters;
+	struct json_object *out = json_object_new_object();
+	char left_out[400];
+
+	skipped_luns_format(nexus, left_out, sizeof(left_out));
+	put_number(out, "id", nexus->id);
+	put_text(out, "transport", nexus->transport);
+	put_text(out, "target", nexus->target);
+	put_text(out, "portal", nexus->portal);
+	put_device(out, nexus);
+	put_text(out, "address", session->link.address);
+	put_text(out, "local", session->link.local);
+	put_text(out, "interface", nexus->interface);
+	put_names(out, session);
+	put_enum(out, "state", manager_session_state_name(state_of(nexus)));
+	put_number(out, "nexus", nexus->number);
+	put_flag(out, "persistent", session->login_id != 0);
+	put_auth(out, session);
+	put_options(out, session);
+	put_attempts(out, session, nexus);
+	put_number(out, "paths", nexus->paths_by_lun.count);
+	put_text(out, "left_out", left_out);
+	put_number(out, "error_recovery_level", agreed->error_recovery_level);
+	if (nexus->number != 0)
+		put(out, "agreed", describe_negotiated(agreed));
+	put(out, "stats", describe_stats(nexus));
+	return out;
+}
+
+static struct json_object *list(struct manager *manager, const char *target, int64_t session,
+				struct json_object *(*describe)(struct nexus *nexus))
+{
+	struct json_object *sessions = json_object_new_array();
+	struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		if ((!target || strcasecmp(target, nexus->target) == 0) &&
+		    (session < 0 || session == nexus->id))
+			json_object_array_add(sessions, describe(nexus));
+	return sessions;
+}
+
+struct json_object *manager_describe_sessions(struct manager *manager, const char *target,
+					      int64_t session)
+{
+	return list(manager, target, session, describe_session);
+}
+
+struct json_object *manager_describe_connections(struct manager *manager, int64_t session)
+{
+	return list(manager, NULL, session, describe_connection);
+}
+
+struct json_object *manager_describe_slow_failover(struct manager *manager)
+{
+	struct json_object *list = json_object_new_array();
+	struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		struct plane_session_stats stats = { 0 };
+		struct json_object *entry;
+
+		if (!manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) ||
+		    !stats.plain_disk[0])
+			continue;
+		entry = json_object_new_object();
+		put_number(entry, "session", nexus->id);
+		put_text(entry, "disk", stats.plain_disk);
+		if (stats.recovery_timeout_s != UINT32_MAX)
+			put_number(entry, "timeout_s", stats.recovery_timeout_s);
+		json_object_array_add(list, entry);
+	}
+	return list;
+}
+
+struct json_object *manager_describe_session_stats(struct manager *manager)
+{
+	return list(manager, NULL, -1, describe_stats);
+}
+
+/* ---- status views ---- */
+
+static bool has_session_up(const struct target *target)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->nexus.number != 0)
+			return true;
+	return false;
+}
+
+void manager_visit_sessions(struct manager *manager,
+			    void (*visit)(void *owner, const struct manager_session_view *view),
+			    void *owner)
+{
+	struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		const struct session *session = session_of(nexus);
+		const struct manager_session_view view = {
+			.id = nexus->id,
+			.target = nexus->target,
+			.portal = nexus->portal,
+			.from = session->identity.from,
+			.state = state_of(nexus),
+			.awaited = session->target &&
+				   (nexus->awaited || !has_session_up(session->target)),
+			.last_error = last_error(session),
+			.last_fault = session->retry.fault.code < 0 ? &session->retry.fault : NULL,
+		};
+
+		visit(owner, &view);
+	}
+}

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Commands that add and remove static targets. A change is stored before it takes effect. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/cause.h"
+#include "core/removed.h"
+#include "sessions/sessions.h"
+
+struct target_change {
+	struct manager *manager;
+	struct store_target stored;
+	char spelling[ISCSI_NAME_SIZE];
+	struct iscsi_address addresses[INSTANCE_PORTALS_MAX];
+	size_t address_count;
+	bool transient;
+	struct command *command;
+};
+
+static int fill_addresses(struct target_change *change, const char *const *portals, size_t count,
+			  struct fault *fault)
+{
+	if (change->stored.hidden && count > 0)
+		return fault_set_cause(
+			fault, CAUSE_BAD_TARGET, -EINVAL,
+			"a hidden target has only options: its portals come from discovery");
+	if (change->stored.hidden)
+		return 0;
+	if (count == 0 || count > INSTANCE_PORTALS_MAX)
+		return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
+				       "a static target has 1 to %d portals, not %zu",
+				       INSTANCE_PORTALS_MAX, count);
+	for (size_t i = 0; i < count; i++) {
+		struct iscsi_address *address = &change->addresses[i];
+		int code = iscsi_address_parse(portals[i], address, fault);
+
+		if (code == 0)
+			code = iscsi_address_check(address, fault);
+		if (code < 0)
+			return code;
+		if (!address->has_tag) {
+			address->has_tag = true;
+			address->tag = 1;
+		}
+		for (size_t j = 0; j < i; j++)
+			if (iscsi_address_equal(&change->addresses[j], address))
+				return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
+						       "portal %.100s is given twice", portals[i]);
+	}
+	change->address_count = count;
+	change->stored.has_address = true;
+	change->stored.address = change->addresses[0];
+	return 0;
+}
+
+static void apply(struct target_change *change)
+{
+	struct manager *manager = change->manager;
+	struct target *target = target_get(manager, change->stored.name);
+	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
+	const struct store_options *options = options_share(manager, &change->stored.options);
+
+	if (!instance || !options) {
+		options_unshare(options);
+		command_fail(change->command,
+			     &(struct fault){ .code = -ENOMEM,
+					      .text = "no memory for the target" });
+		return;
+	}
+	options_unshare(instance->options);
+	instance->options = options;
+	instance->transient = change->transient;
+	instance->hidden = change->stored.hidden;
+	if (target_prefers_spelling(instance, change->spelling))
+		target_set_spelling(target, change->spelling);
+	instance->address_count = 0;
+	for (size_t i = 0; i < change->address_count; i++)
+		target_instance_add_address(instance, &change->addresses[i]);
+	sessions_inherit(manager);
+	command_part(change->command, target->name, instance->hidden ? "hidden" : "static", NULL);
+	events_emit(manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_INFO, "target", target->name, NULL,
+					     NULL },
+		    "added by hand");
+}
+
+static void on_added(void *owner, int code, const struct fault *fault)
+{
+	struct target_change *change = owner;
+
+	if (code < 0)
+		command_fail(change->command, fault);
+	else
+		apply(change);
+	command_release(change->command);
+	free(change);
+}
+
+static int store_static_target(struct target_change *change, struct fault *fault)
+{
+	size_t count = MAX_OF(change->address_count, (size_t)1);
+	cleanup(freep) struct store_change *puts = calloc(count + 1, sizeof(*puts));
+
+	if (!puts)
+		return fault_set(fault, -ENOMEM, "no memory for a target");
+	puts[0].kind = STORE_PUT_TARGET;
+	puts[0].target = change->stored;
+	for (size_t i = 1; i < change->address_count; i++) {
+		struct store_target_portal *portal = &puts[i].target_portal;
+
+		puts[i].kind = STORE_PUT_TARGET_PORTAL;
+		memcpy(portal->target_name, change->stored.name, sizeof(portal->target_name));
+		portal->address = change->addresses[i];
+	}
+	/* The database may still have another spelling, from a target that was removed. */
+	if (!target_find(change->manager, change->stored.name)) {
+		struct store_spelling *spelling = &puts[count].spelling;
+
+		puts[count++].kind = STORE_PUT_SPELLING;
+		memcpy(spelling->target_name, change->stored.name, sizeof(spelling->target_name));
+		memcpy(spelling->spelling, change->spelling, sizeof(spelling->spelling));
+	}
+	return manager_store(change->manager, puts, count, on_added, change, fault);
+}
+
+static struct target_instance *static_instance(struct target *target)
+{
+	struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		if (!instance->portal)
+			return instance;
+	return NULL;
+}
+
+static void merge_existing(struct target_change *change, const struct manager_login_options *given)
+{
+	struct target *target = target_find(change->manager, change->stored.name);
+	const struct target_instance *instance = target ? static_instance(target) : NULL;
+
+	if (!instance || !instance->options)
+		return;
+	options_keep_omitted(&change->stored.options, given, instance->options);
+	/*
+	 * A stored target stays stored. Otherwise its old entry would reappear at the next start.
+	 */
+	change->transient = change->transient && instance->transient;
+}
+
+static bool is_unchanged(const struct target_change *change)
+{
+	struct target *target = target_find(change->manager, change->stored.name);
+	const struct target_instance *instance = target ? static_instance(target) : NULL;
+
+	if (!instance || !instance->options || instance->transient != change->transient ||
+	    instance->address_count != change->address_count ||
+	    strcmp(target_spelling(target), change->spelling) != 0)
+		return false;
+	for (size_t i = 0; i < change->address_count; i++)
+		if (!iscsi_address_equal(&instance->addresses[i], &change->addresses[i]) ||
+		    instance->addresses[i].tag != change->addresses[i].tag)
+			return false;
+	return options_same(change->manager, instance->options, &change->stored.options);
+}
+
+int manager_target_add(struct manager *manager, const char *target, const char *const *portals,
+		       size_t portal_count, const struct manager_login_options *options,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(freep) struct target_change *change = calloc(1, sizeof(*change));
+	int code;
+
+	if (!change)
+		return fault_set(fault, -ENOMEM, "no memory for a target");
+	change->manager = manager;
+	change->transient = options && options->transient;
+	change->stored.hidden = options && options->hidden;
+	code = iscsi_target_fold(target, change->stored.name, fault);
+	snprintf(change->spelling, sizeof(change->spelling), "%s", target);
+	if (code == 0)
+		code = fill_addresses(change, portals, portal_count, fault);
+	if (code == 0)
+		code = options_from_login(manager, options, &change->stored.options, fault);
+	if (code == 0)
+		merge_existing(change, options);
+	if (code == 0 && is_unchanged(change))
+		return command_reply_unchanged(manager, reply, change->stored.name,
+					       "it was added so already", fault);
+	if (code == 0)
+		code = command_new(manager, reply, &change->command, fault);
+	if (code < 0)
+		return code;
+	if (change->transient) {
+		on_added(take(change), 0, NULL);
+		return 0;
+	}
+	code = store_static_target(change, fault);
+	if (code < 0)
+		command_drop(change->command);
+	else
+		take(change);
+	return code;
+}
+
+static void on_removed(void *owner, int code, const struct fault *fault)
+{
+	struct target_change *change = owner;
+	struct target *target = target_find(change->manager, change->stored.name);
+	struct target_instance *instance = target ? static_instance(target) : NULL;
+
+	if (code < 0) {
+		command_fail(change->command, fault);
+	} else if (instance) {
+		removed_note(change->manager, "target", target->name);
+		target_instance_free(instance);
+		target_free_if_unused(target);
+	}
+	command_release(change->command);
+	free(change);
+}
+
+/* Replies to the removal of a target that has no static entry. */
+static int reply_not_found(struct manager *manager, const char *name,
+			   const struct manager_reply *reply, struct fault *fault)
+{
+	struct removed_suggestions others = { 0 };
+	struct target *target = target_find(manager, name);
+
+	if (target && !target_is_hidden(target) && !removed_before(manager, "target", name))
+		return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
+				       "%s was found by discovery, not added by hand; remove its "
+				       "portal or iSNS server",
+				       name);
+	list_for_each(target, &manager->targets, node)
+		if (static_instance(target))
+			removed_suggest(&others, target->name);
+	return removed_reply(manager, reply, "target", name, &others, CAUSE_NO_TARGET, fault);
+}
+
+int manager_target_remove(struct manager *manager, const char *target,
+			  const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(freep) struct target_change *change = calloc(1, sizeof(*change));
+	struct store_change removal = { .kind = STORE_REMOVE_TARGET };
+	struct target *found;
+	int code;
+
+	if (!change)
+		return fault_set(fault, -ENOMEM, "no memory for a command");
+	change->manager = manager;
+	code = iscsi_target_fold(target, change->stored.name, fault);
+	if (code < 0)
+		return code;
+	found = target_find(manager, change->stored.name);
+	if (!found || !static_instance(found))
+		return reply_not_found(manager, change->stored.name, reply, fault);
+	code = command_new(manager, reply, &change->command, fault);
+	if (code < 0)
+		return code;
+	removal.target = change->stored;
+	code = manager_store(manager, &removal, 1, on_removed, change, fault);
+	if (code < 0)
+		command_drop(change->command);
+	else
+		take(change);
+	return code;
+}

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* JSON descriptions and status views of portals, targets and stored logins. */
+#include <json-c/json.h>
+#include <string.h>
+#include <strings.h>
+
+#include "connect/address-scope.h"
+#include "util/json-members.h"
+#include "core/describe.h"
+#include "sessions/sessions.h"
+
+#define TARGET_PORTALS_MAX 256 /* maximum shown per target */
+
+/* ---- portals ---- */
+
+static const char *last_error(const struct portal *portal)
+{
+	return portal->last_fault.code < 0 ? portal->last_fault.text : "";
+}
+
+static struct json_object *describe_portal(const struct portal *portal)
+{
+	struct json_object *out = json_object_new_object();
+
+	put_text(out, "name", portal->name);
+	put_enum(out, "state", manager_portal_state_name(portal->state));
+	put_text(out, "last_error", last_error(portal));
+	if (portal->discovered_us > 0)
+		put_number(out, "last_discovery_us", portal->discovered_us);
+	put_number(out, "targets", portal->instance_count);
+	put_flag(out, "volatile", portal->transient);
+	put_text(out, "auth", options_auth_name(&portal->options));
+	put_text(out, "chap_user", options_user(&portal->options, portal->manager->node.name));
+	return out;
+}
+
+struct json_object *manager_describe_portals(struct manager *manager)
+{
+	struct json_object *portals = json_object_new_array();
+	const struct portal *portal;
+
+	list_for_each(portal, &manager->portals, node)
+		if (!portal->isns)
+			json_object_array_add(portals, describe_portal(portal));
+	return portals;
+}
+
+void manager_visit_portals(struct manager *manager,
+			   void (*visit)(void *owner, const struct manager_portal_view *view),
+			   void *owner)
+{
+	const struct portal *portal;
+
+	list_for_each(portal, &manager->portals, node) {
+		const struct manager_portal_view view = {
+			.name = portal->name,
+			.state = portal->state,
+			.unheard = portal->discovered_us == 0 && list_empty(&portal->instances),
+			.isns = portal->isns != NULL,
+			.last_error = last_error(portal),
+		};
+
+		visit(owner, &view);
+	}
+}
+
+/* ---- targets ---- */
+
+static bool logged_in_at(const struct target *target, const char *portal)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->nexus.number != 0 && strcmp(session->identity.portal, portal) == 0)
+			return true;
+	return false;
+}
+
+static bool is_listed(struct json_object *portals, const char *text)
+{
+	for (size_t i = 0; i < json_object_array_length(portals); i++) {
+		struct json_object *portal = json_object_array_get_idx(portals, i);
+
+		if (strcmp(json_object_get_string(json_object_object_get(portal, "portal")),
+			   text) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Lists each portal once, as reported by the mechanism with the highest precedence. */
+static void add_address(struct json_object *portals, const struct target_instance *instance,
+			const struct iscsi_address *address)
+{
+	struct json_object *out;
+	char text[ISCSI_ADDRESS_TEXT_SIZE];
+	bool logged_in;
+
+	iscsi_address_format(address, false, text);
+	if (json_object_array_length(portals) == TARGET_PORTALS_MAX || is_listed(portals, text))
+		return;
+	logged_in = logged_in_at(instance->target, text);
+	out = json_object_new_object();
+	put_text(out, "portal", text);
+	put_number(out, "tag", address->has_tag ? address->tag : 0);
+	put_text(out, "mechanism", instance->mechanism);
+	put_flag(out, "logged_in", logged_in);
+	put_text(out, "obstacle", address_unusable_reason(instance->target, address, logged_in));
+	json_object_array_add(portals, out);
+}
+
+static void put_portals(struct json_object *out, const struct target *target)
+{
+	struct json_object *portals = json_object_new_array();
+	struct json_object *mechanisms = json_object_new_array();
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node) {
+		json_object_array_add(mechanisms,
+				      json_object_new_string(
+					      instance->hidden ? "hidden" : instance->mechanism));
+		for (size_t i = 0; i < instance->address_count; i++)
+			add_address(portals, instance, &instance->addresses[i]);
+	}
+	put(out, "portals", portals);
+	put(out, "mechanisms", mechanisms);
+}
+
+/* Finds the options that a login would inherit if the command specified none. */
+static void find_options(const struct target *target, struct store_options *options)
+{
+	const struct target_instance *first;
+
+	if (list_empty(&target->instances))
+		return;
+	first = list_first(&target->instances, struct target_instance, node);
+	target_options(target,
+		       first->address_count > 0 ? first->addresses : &(struct iscsi_address){ 0 },
+		       options);
+}
+
+static struct json_object *describe_target(const struct target *target)
+{
+	struct json_object *out = json_object_new_object();
+	struct store_options options = { 0 };
+
+	find_options(target, &options);
+	put_text(out, "name", target->name);
+	put_portals(out, target);
+	put_number(out, "sessions", target->session_count);
+	put_flag(out, "persistent", !list_empty(&target->login_records));
+	put_flag(out, "hidden", target_is_hidden(target));
+	put_text(out, "alias", target->alias);
+	put_text(out, "chap_user", options_user(&options, target->manager->node.name));
+	return out;
+}
+
+/* Returns true if only the stored CHAP algorithm is left of the target. */
+static bool is_only_remembered(const struct target *target)
+{
+	return target_is_hidden(target) && list_empty(&target->instances);
+}
+
+struct json_object *manager_describe_targets(struct manager *manager, const char *name)
+{
+	struct json_object *targets = json_object_new_array();
+	const struct target *target;
+
+	/* Target names are normalized to lower case, but the user may type upper case. */
+	list_for_each(target, &manager->targets, node)
+		if ((!name || strcasecmp(name, target->name) == 0) && !is_only_remembered(target))
+			json_object_array_add(targets, describe_target(target));
+	return targets;
+}
+
+/* ---- stored logins ---- */
+
+/* Only explicitly set options get a value. The others follow the configuration. */
+static void put_values(struct json_object *out, const struct login_values *values)
+{
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
+		const struct login_option *option = &login_option_table[i];
+		const bool given = login_has(values, option->number);
+		const uint32_t value = values->values[option->number];
+		char text[32] = "unset";
+
+		if (option->words && given)
+			login_word_format(option->words[value], text, sizeof(text));
+		if (option->words)
+			put_text(out, option->member, text);
+		else if (given)
+			put_number(out, option->member, value);
+	}
+}
+
+static size_t count_sessions(const struct login_record *record)
+{
+	const struct session *session;
+	size_t count = 0;
+
+	list_for_each(session, &record->target->sessions, of_target)
+		count += session->login_id == record->id;
+	return count;
+}
+
+static struct json_object *describe_login(const struct login_record *record)
+{
+	const struct store_options *options = record->options;
+	struct json_object *out = json_object_new_object();
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+	put_number(out, "id", (uint32_t)record->id);
+	put_text(out, "target", record->target->name);
+	put_text(out, "portal", iscsi_address_format(&record->address, false, portal));
+	put_text(out, "from", record->from);
+	put_text(out, "auth", options_auth_name(options));
+	put_text(out, "chap_user",
+		 options_user(options, options_initiator(record->target->manager, options)));
+	put_text_if(out, "own_initiator", options->own_name);
+	put_values(out, &options->values);
+	put_number(out, "sessions", count_sessions(record));
+	return out;
+}
+
+struct json_object *manager_describe_persistents(struct manager *manager)
+{
+	struct json_object *records = json_object_new_array();
+	const struct login_record *record;
+
+	list_for_each(record, &manager->login_records, node)
+		json_object_array_add(records, describe_login(record));
+	return records;
+}

@@ -1,0 +1,548 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "config-objects.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "base/fault.h"
+#include "pathd/isns.h"
+#include "pathd/scsi-cdb.h"
+#include "host/interface.h"
+#include "option.h"
+#include "store/store.h"
+
+static const struct {
+	const char *prefix;
+	enum config_object_kind kind;
+} sections[] = {
+	{ "portal ", CONFIG_OBJECT_PORTAL }, { "isns ", CONFIG_OBJECT_ISNS },
+	{ "login ", CONFIG_OBJECT_LOGIN },   { "map ", CONFIG_OBJECT_MAP },
+	{ "unit ", CONFIG_OBJECT_LUN },
+};
+
+static const char *kind_name(enum config_object_kind kind)
+{
+	switch (kind) {
+	case CONFIG_OBJECT_PORTAL:
+		return "portal";
+	case CONFIG_OBJECT_ISNS:
+		return "isns";
+	case CONFIG_OBJECT_LOGIN:
+		return "login";
+	case CONFIG_OBJECT_MAP:
+		return "map";
+	case CONFIG_OBJECT_LUN:
+		return "unit";
+	}
+	return "";
+}
+
+bool config_object_is_section(const char *section)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
+		if (strncmp(section, sections[i].prefix, strlen(sections[i].prefix)) == 0)
+			return true;
+	return false;
+}
+
+/* ---- the list ---- */
+
+const struct config_object *config_objects_find(const struct config_objects *config_objects,
+						enum config_object_kind kind, const char *name)
+{
+	for (size_t i = 0; i < config_objects->count; i++)
+		if (config_objects->all[i].kind == kind &&
+		    strcmp(config_objects->all[i].name, name) == 0)
+			return &config_objects->all[i];
+	return NULL;
+}
+
+static void format_lun_name(const char *target, uint32_t lun, char name[CONFIG_OBJECT_NAME_SIZE])
+{
+	snprintf(name, CONFIG_OBJECT_NAME_SIZE, "%s %u", target, lun);
+}
+
+const struct config_object *config_objects_find_lun(const struct config_objects *config_objects,
+						    const char *target, uint32_t lun)
+{
+	char name[CONFIG_OBJECT_NAME_SIZE];
+
+	format_lun_name(target, lun, name);
+	return config_objects_find(config_objects, CONFIG_OBJECT_LUN, name);
+}
+
+bool config_objects_has_map_name(const struct config_objects *config_objects, const char *name)
+{
+	for (size_t i = 0; i < config_objects->count; i++)
+		if (strcmp(config_objects->all[i].map.name, name) == 0)
+			return true;
+	return false;
+}
+
+static void clear(struct config_object *wish)
+{
+	free(wish->login.portals);
+	free(wish->login.from);
+}
+
+void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < config_objects->count; i++)
+		if (config_objects->all[i].kind == kind)
+			config_objects->all[kept++] = config_objects->all[i];
+		else
+			clear(&config_objects->all[i]);
+	config_objects->count = kept;
+}
+
+void config_objects_free(struct config_objects *config_objects)
+{
+	for (size_t i = 0; i < config_objects->count; i++)
+		clear(&config_objects->all[i]);
+	free(config_objects->all);
+	*config_objects = (struct config_objects){ 0 };
+}
+
+/* ---- names ---- */
+
+static int parse_portal_name(const char *text, bool isns, char out[CONFIG_OBJECT_NAME_SIZE],
+			     struct fault *fault)
+{
+	char name[ISCSI_ADDRESS_TEXT_SIZE];
+	struct iscsi_address address;
+
+	if ((isns ? isns_address_parse : iscsi_address_parse)(text, &address, fault) < 0 ||
+	    iscsi_address_check(&address, fault) < 0)
+		return fault->code;
+	if (address.has_tag)
+		return fault_set(fault, -EINVAL, "a portal that is asked has no group tag");
+	iscsi_address_format(&address, false, name);
+	if (strlen(name) >= CONFIG_OBJECT_NAME_SIZE)
+		return fault_set(fault, -EINVAL, "the address is too long");
+	strcpy(out, name);
+	return 0;
+}
+
+static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], struct fault *fault)
+{
+	const size_t length = strcspn(text, " \t");
+	const char *digits = text + length + strspn(text + length, " \t");
+	const unsigned long lun = strtoul(digits, NULL, 10);
+	char spelling[CONFIG_OBJECT_NAME_SIZE], target[ISCSI_NAME_SIZE];
+
+	if (!*digits || digits[strspn(digits, "0123456789")] || lun > SCSI_LUN_NUMBER_MAX)
+		return fault_set(fault, -EINVAL, "must be a target and a LUN, 0 to %d",
+				 SCSI_LUN_NUMBER_MAX);
+	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
+	if (iscsi_target_fold(spelling, target, fault) < 0)
+		return fault->code;
+	format_lun_name(target, (uint32_t)lun, out);
+	return 0;
+}
+
+/*
+ * Return whether @wwid is an NAA or EUI-64 identifier. Labels and arrays also print these in upper
+ * case. Other WWIDs are case-sensitive text.
+ */
+static bool is_hex_wwid(const char *wwid)
+{
+	return (*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
+}
+
+static int parse_name(struct config_object *wish, const char *text, struct fault *fault)
+{
+	char target[ISCSI_NAME_SIZE];
+
+	switch (wish->kind) {
+	case CONFIG_OBJECT_PORTAL:
+	case CONFIG_OBJECT_ISNS:
+		return parse_portal_name(text, wish->kind == CONFIG_OBJECT_ISNS, wish->name, fault);
+	case CONFIG_OBJECT_LOGIN:
+		if (iscsi_target_fold(text, target, fault) < 0)
+			return fault->code;
+		memcpy(wish->name, target, strlen(target) + 1);
+		snprintf(wish->login.spelling, sizeof(wish->login.spelling), "%s", text);
+		return 0;
+	case CONFIG_OBJECT_LUN:
+		return parse_lun_name(text, wish->name, fault);
+	case CONFIG_OBJECT_MAP:
+		if (strlen(text) >= STORE_WWID_SIZE || text[strcspn(text, " \t\"")])
+			return fault_set(fault, -EINVAL,
+					 "must be the identity that `pathctl map show` shows");
+		strcpy(wish->name, text);
+		if (is_hex_wwid(text))
+			for (char *c = wish->name; *c; c++)
+				*c = (char)tolower((unsigned char)*c);
+		return 0;
+	}
+	return 0;
+}
+
+int config_objects_add(struct config_objects *config_objects, const char *section, const char *file,
+		       unsigned int line, struct fault *fault)
+{
+	const struct config_object *other;
+	struct config_object *grown;
+	struct config_object *wish;
+	size_t i = 0;
+
+	if (config_objects->count == CONFIG_OBJECTS_MAX)
+		return fault_set(fault, -EINVAL, "more than %d portals, logins and maps",
+				 CONFIG_OBJECTS_MAX);
+	grown = reallocarray(config_objects->all, config_objects->count + 1, sizeof(*grown));
+	if (!grown)
+		return fault_set(fault, -ENOMEM, "out of memory");
+	config_objects->all = grown;
+	while (strncmp(section, sections[i].prefix, strlen(sections[i].prefix)) != 0)
+		i++;
+	wish = &config_objects->all[config_objects->count];
+	*wish = (struct config_object){ .kind = sections[i].kind, .line = line };
+	snprintf(wish->file, sizeof(wish->file), "%.*s", CONFIG_OBJECT_FILE_SIZE - 1, file);
+	if (wish->kind == CONFIG_OBJECT_MAP)
+		wish->map.config.no_path = PLANE_NO_PATH_TIMEOUT;
+	section += strlen(sections[i].prefix);
+	section += strspn(section, " \t");
+	if (parse_name(wish, section, fault) < 0)
+		return fault_prefix(fault, "[%s %.60s]", kind_name(wish->kind), section);
+	other = config_objects_find(config_objects, wish->kind, wish->name);
+	if (other)
+		return fault_set(fault, -EEXIST, "[%s %s]: stands in %s:%u, too",
+				 kind_name(wish->kind), wish->name, other->file, other->line);
+	config_objects->count++;
+	return 0;
+}
+
+/* ---- options of portals and logins ---- */
+
+static void list_words(const struct login_option *option, char *text, size_t size)
+{
+	size_t length = 0;
+
+	for (uint32_t i = option->least; i <= option->most && length < size; i++)
+		length += (size_t)snprintf(text + length, size - length, "%s%s",
+					   i > option->least ? ", " : "", option->words[i]);
+}
+
+static int set_value(struct login_values *values, const struct login_option *option,
+		     const char *text, struct fault *fault)
+{
+	char allowed[120];
+
+	if (option->words) {
+		for (uint32_t i = option->least; i <= option->most; i++)
+			if (strcmp(option->words[i], text) == 0) {
+				login_set(values, option->number, i);
+				return 0;
+			}
+		list_words(option, allowed, sizeof(allowed));
+	} else {
+		const size_t length = strlen(text);
+		const unsigned long number = strtoul(text, NULL, 10);
+
+		if (length > 0 && length < 10 && strspn(text, "0123456789") == length &&
+		    number >= option->least && number <= option->most) {
+			login_set(values, option->number, (uint32_t)number);
+			return 0;
+		}
+		snprintf(allowed, sizeof(allowed), "%u to %u", option->least, option->most);
+	}
+	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->option, text, allowed);
+}
+
+static int set_text(const char *key, const char *value, char *field, size_t size,
+		    struct fault *fault)
+{
+	if (strlen(value) >= size)
+		return fault_set(fault, -EINVAL, "%s=%.60s: must be text of at most %zu bytes", key,
+				 value, size - 1);
+	strcpy(field, value);
+	return 0;
+}
+
+static int add_portal(struct config_object_login *login, const char *value, struct fault *fault)
+{
+	struct iscsi_address *grown;
+	struct iscsi_address address;
+
+	if (iscsi_address_parse(value, &address, fault) < 0 ||
+	    iscsi_address_check(&address, fault) < 0)
+		return fault_prefix(fault, "portal=%.60s", value);
+	grown = reallocarray(login->portals, login->portal_count + 1, sizeof(*grown));
+	if (!grown)
+		return fault_set(fault, -ENOMEM, "out of memory");
+	login->portals = grown;
+	grown[login->portal_count++] = address;
+	return 0;
+}
+
+static int add_from(struct config_object_login *login, const char *value, struct fault *fault)
+{
+	char(*grown)[PLANE_FROM_SIZE];
+
+	if (strcmp(value, "all") != 0 && interface_check(value, fault) < 0)
+		return fault_prefix(fault, "from");
+	if (login->from_count == CONFIG_OBJECT_FROM_MAX)
+		return fault_set(fault, -EINVAL, "from=%s: more than %d interfaces", value,
+				 CONFIG_OBJECT_FROM_MAX);
+	grown = reallocarray(login->from, login->from_count + 1, sizeof(*grown));
+	if (!grown)
+		return fault_set(fault, -ENOMEM, "out of memory");
+	login->from = grown;
+	return set_text("from", value, grown[login->from_count++], PLANE_FROM_SIZE, fault);
+}
+
+static int set_flag(const char *key, const char *value, bool *out, struct fault *fault)
+{
+	if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
+		return fault_set(fault, -EINVAL, "%s=%.60s: must be yes or no", key, value);
+	*out = *value == 'y';
+	return 0;
+}
+
+static int unknown_option(const struct config_object *wish, const char *key, struct fault *fault)
+{
+	char others[200] = "";
+
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++)
+		snprintf(others + strlen(others), sizeof(others) - strlen(others), ", %s",
+			 login_option_table[i].option);
+	return fault_set(fault, -EINVAL,
+			 "%s: unknown option of [%s %.60s]; there are %suser, secret-file, one-way, "
+			 "target-user, target-secret-file%s",
+			 key, kind_name(wish->kind), wish->name,
+			 wish->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "",
+			 others);
+}
+
+static int set_login(struct config_object *wish, const char *key, const char *value,
+		     struct fault *fault)
+{
+	static const struct login_option sessions = { .option = "sessions",
+						      .least = 1,
+						      .most = 1024 };
+	struct config_object_login *login = &wish->login;
+	const bool absolute = value[0] == '/';
+	struct login_values count = { 0 };
+
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++)
+		if (strcmp(login_option_table[i].option, key) == 0)
+			return set_value(&login->values, &login_option_table[i], value, fault);
+	if (strcmp(key, "user") == 0)
+		return set_text(key, value, login->user, sizeof(login->user), fault);
+	if (strcmp(key, "target-user") == 0)
+		return set_text(key, value, login->target_user, sizeof(login->target_user), fault);
+	if ((strcmp(key, "secret-file") == 0 || strcmp(key, "target-secret-file") == 0) &&
+	    !absolute)
+		return fault_set(fault, -EINVAL, "%s=%.60s: must be an absolute path", key, value);
+	if (strcmp(key, "secret-file") == 0)
+		return set_text(key, value, login->secret_file, sizeof(login->secret_file), fault);
+	if (strcmp(key, "target-secret-file") == 0)
+		return set_text(key, value, login->target_secret_file,
+				sizeof(login->target_secret_file), fault);
+	if (strcmp(key, "one-way") == 0)
+		return set_flag(key, value, &login->one_way, fault);
+	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
+		return add_portal(login, value, fault);
+	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "from") == 0)
+		return add_from(login, value, fault);
+	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, sessions.option) == 0) {
+		if (set_value(&count, &sessions, value, fault) < 0)
+			return fault->code;
+		login->sessions = count.values[0];
+		return 0;
+	}
+	return unknown_option(wish, key, fault);
+}
+
+/* ---- options of maps ---- */
+
+/* Options of [map] that no command can set. Each has a bit in config_object_map.timers. */
+static const char *const timer_keys[] = {
+	"verify-interval",
+	"recovery-interval",
+	"retry-count",
+	"retry-interval",
+};
+
+void config_object_apply_timers(const struct config_object_map *map, struct config_map *config)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(timer_keys); i++) {
+		const struct option *option = option_find("map", timer_keys[i]);
+		const size_t at = option->offset - offsetof(struct config, map);
+
+		if (map->timers >> i & 1)
+			memcpy((char *)config + at, (const char *)&map->config + at, option->size);
+	}
+}
+
+bool config_object_same_timers(const struct config_object_map *a, const struct config_object_map *b)
+{
+	struct config_map of_a, of_b;
+
+	if (!a || !b)
+		return (a ? a->timers : 0) == (b ? b->timers : 0);
+	memset(&of_a, 0, sizeof(of_a));
+	memset(&of_b, 0, sizeof(of_b));
+	config_object_apply_timers(a, &of_a);
+	config_object_apply_timers(b, &of_b);
+	return a->timers == b->timers && memcmp(&of_a, &of_b, sizeof(of_a)) == 0;
+}
+
+static int set_map_option(struct config_object_map *map, const char *key, const char *value,
+			  struct fault *fault)
+{
+	struct config scratch = { .map = map->config };
+
+	if (option_set(option_find("map", key), &scratch, value, fault) < 0)
+		return fault->code;
+	map->config = scratch.map;
+	return 0;
+}
+
+static int set_map(struct config_object *wish, const char *key, const char *value,
+		   struct fault *fault)
+{
+	static const struct {
+		const char *key;
+		enum store_map_field field;
+	} keys[] = {
+		{ "policy", STORE_MAP_POLICY },
+		{ "failback", STORE_MAP_FAILBACK },
+		{ "no-path", STORE_MAP_NO_PATH },
+		{ "no-path-timeout", STORE_MAP_NO_PATH },
+	};
+	struct config_object_map *map = &wish->map;
+
+	if (strcmp(key, "name") == 0) {
+		if (!plane_name_is_valid(value))
+			return fault_set(
+				fault, -EINVAL,
+				"name=%.60s: must be 1 to %zu of a-z A-Z 0-9 . _ - with no dot in front",
+				value, sizeof(map->name) - 1);
+		return set_text(key, value, map->name, sizeof(map->name), fault);
+	}
+	if (strcmp(key, "use") == 0) {
+		bool use = true;
+
+		if (set_flag(key, value, &use, fault) < 0)
+			return fault->code;
+		map->excluded = !use;
+		return 0;
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+		if (strcmp(keys[i].key, key) == 0) {
+			map->specified |= keys[i].field;
+			return set_map_option(map, key, value, fault);
+		}
+	for (size_t i = 0; i < ARRAY_SIZE(timer_keys); i++)
+		if (strcmp(timer_keys[i], key) == 0) {
+			map->timers |= 1U << i;
+			return set_map_option(map, key, value, fault);
+		}
+	return fault_set(
+		fault, -EINVAL,
+		"%s: unknown option of [map %s]; there are name, use, policy, failback, no-path, "
+		"no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval",
+		key, wish->name);
+}
+
+int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
+		       struct fault *fault)
+{
+	struct config_object *wish = &config_objects->all[config_objects->count - 1];
+
+	switch (wish->kind) {
+	case CONFIG_OBJECT_PORTAL:
+	case CONFIG_OBJECT_LOGIN:
+		return set_login(wish, key, value, fault);
+	case CONFIG_OBJECT_ISNS:
+		return fault_set(fault, -EINVAL, "%s: [isns %.60s] has no options", key,
+				 wish->name);
+	case CONFIG_OBJECT_LUN:
+		if (strcmp(key, "name") != 0)
+			return fault_set(fault, -EINVAL,
+					 "%s: unknown option of [unit %.60s]; there is only name",
+					 key, wish->name);
+		break;
+	case CONFIG_OBJECT_MAP:
+		break;
+	}
+	return set_map(wish, key, value, fault);
+}
+
+/* ---- checks after parsing ---- */
+
+static int fail(const struct config_object *wish, struct fault *fault)
+{
+	struct fault original = *fault;
+
+	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(wish->kind),
+			 wish->name, original.text, wish->file, wish->line);
+}
+
+int config_objects_check(const struct config_objects *config_objects, struct fault *fault)
+{
+	for (size_t i = 0; i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
+		const struct config_object_login *login = &wish->login;
+
+		if (!login->secret_file[0] &&
+		    (login->user[0] || login->target_user[0] || login->target_secret_file[0])) {
+			fault_set(fault, -EINVAL, "secret-file is missing");
+			return fail(wish, fault);
+		}
+		if (login->one_way && (login->target_user[0] || login->target_secret_file[0])) {
+			fault_set(fault, -EINVAL, "one-way: the target is to prove itself with %s",
+				  login->target_user[0] ? "target-user" : "target-secret-file");
+			return fail(wish, fault);
+		}
+		for (size_t j = 0; j < i && wish->map.name[0]; j++)
+			if (strcmp(wish->map.name, config_objects->all[j].map.name) == 0) {
+				fault_set(fault, -EINVAL, "name=%s: %s:%u gives it to another map",
+					  wish->map.name, config_objects->all[j].file,
+					  config_objects->all[j].line);
+				return fail(wish, fault);
+			}
+	}
+	return 0;
+}
+
+static int read_secret(const char *path, const struct secret_key *key, unsigned int exceptions,
+		       struct secret_sealed *out, struct fault *fault)
+{
+	cleanup(secret_wipe) struct secret secret = { 0 };
+
+	if (!*path)
+		return 0;
+	if (secret_read_file(path, exceptions, &secret, fault) < 0)
+		return fault->code;
+	return secret_seal(key, &secret, out, fault);
+}
+
+int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key,
+				unsigned int exceptions, struct fault *fault)
+{
+	int first = 0;
+
+	for (size_t i = 0; i < config_objects->count; i++) {
+		struct config_object_login *login = &config_objects->all[i].login;
+		struct fault own = { 0 };
+
+		if (read_secret(login->secret_file, key, exceptions, &login->secret, &own) == 0 &&
+		    read_secret(login->target_secret_file, key, exceptions, &login->target_secret,
+				&own) == 0)
+			continue;
+		memset(&login->secret, 0, sizeof(login->secret));
+		if (first == 0) {
+			*fault = own;
+			first = fail(&config_objects->all[i], fault);
+		}
+	}
+	return first;
+}

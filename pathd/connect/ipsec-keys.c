@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Provides IPsec keys on demand. Before each connection to an IPsec portal, pathd looks up the
+ * kernel policy for its packets. A policy that encrypts them is used, whichever program installed
+ * it. Otherwise pathd has the IKE daemon negotiate keys and repeats the lookup. No state therefore
+ * needs to be synchronized with an IKE daemon that stops, restarts or loses its configuration.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "charon.h"
+#include "ipsec.h"
+#include "discovery/login-interfaces.h"
+#include "host/interface.h"
+#include "util/pool.h"
+#include "sessions/sessions.h"
+
+/*
+ * Our limit: after this long without a response, the keys are considered stale. A restarted portal
+ * drops packets that use the old keys, and IKE would take minutes to notice.
+ */
+#define STALE_KEYS_MS 10000
+
+static const struct fault no_memory = { .code = -ENOMEM, .text = "no memory to look for IPsec" };
+
+/** An XFRM request to the kernel. Owned by the pool. */
+struct ipsec_check {
+	struct pool_job job;
+	struct ipsec_portal *portal; /* NULL: the result is no longer needed */
+	union resolve_address address;
+	char from[PLANE_FROM_SIZE];
+	union resolve_address source;
+	char interface[IF_NAMESIZE]; /* interface of ->source; "": unknown */
+	struct xfrm_protection protection;
+	struct xfrm_sources sources;
+	struct fault fault;
+};
+
+/* ---- in the worker thread ---- */
+
+/* Connecting a datagram socket sends nothing. It only performs the route lookup. */
+static int find_source(struct ipsec_check *look)
+{
+	cleanup(closep) int fd = socket(look->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	socklen_t length = sizeof(look->source);
+
+	if (fd >= 0 && *look->from && interface_bind(fd, look->from, &look->fault) < 0)
+		return look->fault.code;
+	if (fd < 0 || connect(fd, &look->address.any, sizeof(look->address)) < 0 ||
+	    getsockname(fd, &look->source.any, &length) < 0)
+		return fault_set(&look->fault, -errno, "no way leads to the portal: %s",
+				 strerror(errno));
+	interface_of(fd, look->interface);
+	return 0;
+}
+
+static void find_protection(struct pool_job *job)
+{
+	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+
+	if (xfrm_set_drop_policy(&look->address, true, &look->fault) >= 0 && find_source(look) == 0)
+		xfrm_find(&look->source, &look->address, &look->protection, &look->fault);
+}
+
+static void find_sources(struct pool_job *job)
+{
+	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+
+	xfrm_own_sources(&look->address, &look->sources, &look->fault);
+}
+
+/* The drop policy is removed last, so that a failed removal does not allow unencrypted traffic. */
+static void remove_policies(struct pool_job *job)
+{
+	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+
+	if (xfrm_remove_own(&look->address, &look->fault) == 0)
+		xfrm_set_drop_policy(&look->address, false, &look->fault);
+}
+
+static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
+		  void (*done)(struct pool_job *))
+{
+	struct ipsec_check *look = calloc(1, sizeof(*look));
+
+	if (!look)
+		return -ENOMEM;
+	look->job = (struct pool_job){ .run = run, .done = done, .lane = POOL_QUEUE_ANY };
+	look->portal = portal;
+	look->address = portal->address;
+	strcpy(look->from, portal->run.from);
+	portal->run.look = look;
+	pool_submit(portal->manager->ipsec_pool, &look->job);
+	return 0;
+}
+
+void ipsec_run_stop(struct ipsec_portal *portal)
+{
+	if (portal->run.look)
+		take(portal->run.look)->portal = NULL;
+	charon_cancel(take(portal->run.talk));
+}
+
+/* ---- teardown ---- */
+
+static void on_policies_removed(struct pool_job *job)
+{
+	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+	struct ipsec_portal *portal = look->portal;
+
+	if (!portal)
+		return;
+	portal->run.look = NULL;
+	portal->on_left(portal->teardown_owner, look->fault.code < 0 ? &look->fault : NULL);
+}
+
+/*
+ * An IKE daemon that is not running has nothing to unload. But if it was killed, its policies are
+ * still in the kernel and must be removed here.
+ */
+static void on_unloaded(void *owner, const struct fault *fault)
+{
+	struct ipsec_portal *portal = owner;
+	struct fault error;
+
+	portal->run.talk = NULL;
+	if (fault && portal->stored.key.length > 0) {
+		fault_set(
+			&error, -EAGAIN,
+			"IPsec stays: strongSwan does not answer, and may have the key still; restart or end it, "
+			"and try again");
+		portal->on_left(portal->teardown_owner, &error);
+	} else if (submit(portal, remove_policies, on_policies_removed) < 0) {
+		portal->on_left(portal->teardown_owner, &no_memory);
+	}
+}
+
+static void on_sources_found(struct pool_job *job)
+{
+	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+	struct ipsec_portal *portal = look->portal;
+	struct fault fault;
+	int code;
+
+	if (!portal)
+		return;
+	portal->run.look = NULL;
+	if (look->fault.code < 0) {
+		portal->on_left(portal->teardown_owner, &look->fault);
+		return;
+	}
+	code = charon_unload(portal->manager->setup.event, &look->sources, &portal->address,
+			     on_unloaded, portal, &portal->run.talk, &fault);
+	if (code != 0)
+		on_unloaded(portal, code == CHARON_ABSENT ? NULL : &fault);
+}
+
+int ipsec_teardown(struct ipsec_portal *portal,
+		   void (*on_left)(void *owner, const struct fault *fault), void *owner)
+{
+	/*
+	 * A pending request could reinstall the drop policy or the keys, so the teardown starts
+	 * after it.
+	 */
+	if (!portal->run.look && !portal->run.talk &&
+	    submit(portal, find_sources, on_sources_found) < 0)
+		return -ENOMEM;
+	portal->on_left = on_left;
+	portal->teardown_owner = owner;
+	return 0;
+}
+
+/* ---- finding protection ---- */
+
+static void on_policy_checked(struct pool_job *job);
+
+static int begin_run(struct ipsec_portal *portal, const char *from)
+{
+	if (portal->run.look || portal->run.talk || portal->on_left)
+		return 0;
+	snprintf(portal->run.from, sizeof(portal->run.from), "%s", from);
+	portal->run.agreed = false;
+	return submit(portal, find_protection, on_policy_checked);
+}
+
+static void set_state(struct ipsec_portal *portal, enum ipsec_state state,
+		      const struct fault *fault)
+{
+	const bool changed = state != portal->state ||
+			     (fault && fault->cause != portal->fault.cause);
+	const struct event_subject subject = { fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
+					       "portal", portal->name, NULL, NULL };
+
+	portal->state = state;
+	if (fault)
+		portal->fault = *fault;
+	if (changed && fault)
+		events_emit(portal->manager->events, &subject, "nothing goes there: %s",
+			    fault->text);
+	else if (changed)
+		events_emit(portal->manager->events, &subject, "protected by IPsec%s",
+			    state == IPSEC_EXTERNAL ? " that others have set up" : "");
+}
+
+/*
+ * Completes the waiters for the current interface. A callback may cancel other waiters or wait
+ * again.
+ */
+static void complete_waiters(struct ipsec_portal *portal, const struct xfrm_protection *protection,
+			     const struct fault *fault)
+{
+	struct ipsec_wait *wait, *after;
+	struct list matching;
+
+	list_init(&matching);
+	list_for_each_safe(wait, after, &portal->waits, node)
+		if (strcmp(wait->from, portal->run.from) == 0) {
+			list_remove(&wait->node);
+			list_append(&matching, &wait->node);
+		}
+	while (!list_empty(&matching)) {
+		wait = list_first(&matching, struct ipsec_wait, node);
+		ipsec_wait_stop(wait);
+		wait->done(wait, protection, fault);
+	}
+}
+
+/*
+ * Starts a pending teardown, or serves the waiters for another interface. If memory runs out, they
+ * time out.
+ */
+static void start_next_request(struct ipsec_portal *portal)
+{
+	if (portal->on_left && submit(portal, find_sources, on_sources_found) < 0)
+		portal->on_left(portal->teardown_owner, &no_memory);
+	else if (!list_empty(&portal->waits))
+		begin_run(portal, list_first(&portal->waits, struct ipsec_wait, node)->from);
+}
+
+static void end_run(struct ipsec_portal *portal, const struct xfrm_protection *protection,
+		    const struct fault *fault)
+{
+	set_state(portal,
+		  fault             ? IPSEC_FAILED
+		  : protection->own ? IPSEC_OWN
+				    : IPSEC_EXTERNAL,
+		  fault);
+	complete_waiters(portal, protection, fault);
+	start_next_request(portal);
+}
+
+static void on_negotiated(void *owner, const struct fault *fault)
+{
+	struct ipsec_portal *portal = owner;
+
+	portal->run.talk = NULL;
+	portal->run.agreed = true;
+	if (!fault)
+		portal->doubted = false;
+	if (fault || submit(portal, find_protection, on_policy_checked) < 0)
+		end_run(portal, NULL, fault ? fault : &no_memory);
+}
+
+static int negotiate_keys(struct ipsec_portal *portal, const union resolve_address *source,
+			  struct fault *fault)
+{
+	const struct manager_setup *setup = &portal->manager->setup;
+	cleanup(secret_wipe) struct secret key = { 0 };
+
+	if (portal->stored.key.length == 0)
+		return fault_set_cause(
+			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
+			"no IPsec policy protects the portal, and pathd has no key for it");
+	if (portal->run.agreed)
+		return fault_set_cause(
+			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
+			"IPsec keys were agreed on, but a policy that does not encrypt comes first");
+	if (secret_unseal(setup->secret_key, &portal->stored.key, &key, fault) < 0)
+		return fault_set_cause(fault, CAUSE_IPSEC_KEY, -EBADMSG,
+				       "the stored IPsec key cannot be read");
+	return charon_negotiate(setup->event, source, &portal->address, &key, on_negotiated, portal,
+				&portal->run.talk, fault);
+}
+
+/* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
+static bool shares_keys(const struct session *session, const struct ipsec_check *look)
+{
+	return ipsec_is_peer_of(look->portal, session) &&
+	       (login_interfaces_same(session->identity.from, look->from) ||
+		(*look->interface && strcmp(session->link.interface, look->interface) == 0));
+}
+
+/* Keys that a logged-in session uses are valid, even if new connections fail. */
+static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *look)
+{
+	const struct session *session;
+
+	if (!portal->doubted || portal->run.agreed || portal->stored.key.length == 0)
+		return false;
+	list_for_each(session, &portal->manager->sessions, node)
+		if (shares_keys(session, look))
+			return false;
+	portal->doubted = false;
+	portal->silent_since_ms = 0;
+	return true;
+}
+
+static void on_policy_checked(struct pool_job *job)
+{
+	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+	const struct xfrm_protection *found = &look->protection;
+	struct ipsec_portal *portal = look->portal;
+
+	if (!portal)
+		return;
+	portal->run.look = NULL;
+	if (look->fault.code < 0 && look->fault.cause != CAUSE_IPSEC_KERNEL) {
+		/* a routing error, which says nothing about IPsec */
+		complete_waiters(portal, NULL, &look->fault);
+		start_next_request(portal);
+	} else if (look->fault.code < 0) {
+		end_run(portal, NULL, &look->fault);
+	} else if (found->encrypts && !(found->own && are_stale(portal, look))) {
+		end_run(portal, found, NULL);
+	} else if (portal->on_left || (list_empty(&portal->waits) && portal->state == IPSEC_IDLE)) {
+		start_next_request(portal);
+	} else if (negotiate_keys(portal, &look->source, &look->fault) < 0) {
+		end_run(portal, NULL, &look->fault);
+	}
+}
+
+void ipsec_check(struct ipsec_portal *portal)
+{
+	begin_run(portal, "");
+}
+
+/* ---- waiters ---- */
+
+int ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait)
+{
+	if (begin_run(portal, from) < 0)
+		return -ENOMEM;
+	snprintf(wait->from, sizeof(wait->from), "%s", from);
+	wait->portal = portal;
+	list_append(&portal->waits, &wait->node);
+	return 0;
+}
+
+void ipsec_wait_stop(struct ipsec_wait *wait)
+{
+	if (take(wait->portal))
+		list_remove(&wait->node);
+}
+
+int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault)
+{
+	if (wait->portal->state != IPSEC_FAILED)
+		return fault_set_cause(fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
+				       "no IPsec keys were agreed on in time");
+	*fault = wait->portal->fault;
+	return fault->code;
+}
+
+void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began_ms)
+{
+	if (answered)
+		portal->silent_since_ms = 0;
+	else if (portal->silent_since_ms == 0)
+		portal->silent_since_ms = began_ms;
+	portal->doubted = !answered && manager_now_ms(portal->manager) - portal->silent_since_ms >=
+					       STALE_KEYS_MS;
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The list of IPsec portals, their matching to sessions, and their status output. */
+#include <errno.h>
+#include <json-c/json.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ipsec.h"
+#include "util/json-members.h"
+#include "commands/ipsec-commands.h"
+#include "util/pool.h"
+#include "sessions/sessions.h"
+
+#define END_WAIT_MS 2000 /* our limit for a pending kernel request at exit */
+
+/* Converts an IPv4-mapped address, because packets to ::ffff:192.0.2.1 are sent to 192.0.2.1. */
+static union resolve_address unmapped(const union resolve_address *address)
+{
+	union resolve_address plain = { .in = { .sin_family = AF_INET,
+						.sin_port = address->in6.sin6_port } };
+
+	if (address->any.sa_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&address->in6.sin6_addr))
+		return *address;
+	memcpy(&plain.in.sin_addr, &address->in6.sin6_addr.s6_addr[12], sizeof(plain.in.sin_addr));
+	return plain;
+}
+
+static bool is_same(const union resolve_address *a, const union resolve_address *b)
+{
+	if (a->any.sa_family != b->any.sa_family)
+		return false;
+	if (a->any.sa_family == AF_INET)
+		return a->in.sin_port == b->in.sin_port &&
+		       a->in.sin_addr.s_addr == b->in.sin_addr.s_addr;
+	return a->in6.sin6_port == b->in6.sin6_port &&
+	       IN6_ARE_ADDR_EQUAL(&a->in6.sin6_addr, &b->in6.sin6_addr);
+}
+
+static bool has_address(const struct ipsec_portal *portal, const union resolve_address *address)
+{
+	const union resolve_address plain = unmapped(address);
+
+	return is_same(&portal->address, &plain);
+}
+
+struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_address *address)
+{
+	struct ipsec_portal *portal;
+
+	list_for_each(portal, &manager->ipsec_portals, node)
+		if (has_address(portal, address))
+			return portal;
+	return NULL;
+}
+
+/*
+ * A host name matches the address at which it was last reached, and all addresses from its last
+ * resolution.
+ */
+static bool is_at(const struct ipsec_portal *portal, const struct iscsi_address *address)
+{
+	const struct known_hosts *hosts = &portal->manager->hosts;
+	union resolve_address found[RESOLVE_ADDRESSES_MAX + 1];
+	size_t count = 1;
+
+	if (resolve_numeric(address->host, address->port, &found[0]) < 0) {
+		count = known_hosts_get_resolved(hosts, address->host, address->port, found);
+		count += known_hosts_get(hosts, address->host, address->port, &found[count]);
+	}
+	for (size_t i = 0; i < count; i++)
+		if (has_address(portal, &found[i]))
+			return true;
+	return false;
+}
+
+struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscsi_address *address)
+{
+	struct ipsec_portal *portal;
+
+	list_for_each(portal, &manager->ipsec_portals, node)
+		if (is_at(portal, address))
+			return portal;
+	return NULL;
+}
+
+/* ---- sessions ---- */
+
+bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session)
+{
+	struct iscsi_address reached;
+
+	return is_at(portal, &session->identity.address) || ipsec_is_peer_of(portal, session) ||
+	       (session->link.redirected &&
+		iscsi_address_parse(session->link.address, &reached, NULL) == 0 &&
+		is_at(portal, &reached));
+}
+
+bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct session *session)
+{
+	return session->nexus.number != 0 && has_address(portal, &session->link.peer);
+}
+
+void ipsec_drop_plain(struct manager *manager)
+{
+	const struct ipsec_portal *portal;
+	struct session *session, *after;
+
+	list_for_each(portal, &manager->ipsec_portals, node)
+		list_for_each_safe(session, after, &manager->sessions, node)
+			if (!session->link.ipsec && ipsec_applies_to(portal, session))
+				manager_session_drop(manager, session->nexus.id, NULL);
+}
+
+/* ---- creation and destruction ---- */
+
+struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored)
+{
+	union resolve_address address;
+	struct ipsec_portal *portal;
+
+	if (resolve_numeric(stored->address.host, stored->address.port, &address) < 0)
+		return NULL;
+	if (!manager->ipsec_pool &&
+	    pool_new(manager->setup.event, 1, false, &manager->ipsec_pool, NULL) < 0)
+		return NULL;
+	portal = calloc(1, sizeof(*portal));
+	if (!portal)
+		return NULL;
+	portal->manager = manager;
+	portal->stored = *stored;
+	portal->address = address;
+	iscsi_address_format(&stored->address, false, portal->name);
+	list_init(&portal->waits);
+	list_append(&manager->ipsec_portals, &portal->node);
+	return portal;
+}
+
+void ipsec_portal_free(struct ipsec_portal *portal)
+{
+	static const struct fault gone = { .code = -ECANCELED,
+					   .text = "IPsec was taken from it meanwhile" };
+
+	ipsec_run_stop(portal);
+	list_remove(&portal->node);
+	while (!list_empty(&portal->waits)) {
+		struct ipsec_wait *wait = list_first(&portal->waits, struct ipsec_wait, node);
+
+		ipsec_wait_stop(wait);
+		wait->done(wait, NULL, &gone);
+	}
+	free(portal);
+}
+
+int ipsec_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+{
+	for (size_t i = 0; i < image->ipsec_count; i++) {
+		struct ipsec_portal *portal = ipsec_portal_new(manager, &image->ipsecs[i]);
+
+		if (!portal)
+			return fault_set(fault, -ENOMEM, "cannot load that %s needs IPsec",
+					 image->ipsecs[i].address.host);
+		/*
+		 * Install the drop policy now, because the kernel may already have sessions.
+		 * ipsec_check() reports any error.
+		 */
+		portal->had_drop_policy = xfrm_set_drop_policy(&portal->address, true, NULL) == 0;
+		ipsec_check(portal);
+	}
+	return 0;
+}
+
+void ipsec_free(struct manager *manager)
+{
+	while (!list_empty(&manager->ipsec_portals)) {
+		struct ipsec_portal *portal = list_first(&manager->ipsec_portals,
+							 struct ipsec_portal, node);
+
+		free(portal->teardown_owner);
+		ipsec_portal_free(portal);
+	}
+	pool_free(manager->ipsec_pool, END_WAIT_MS);
+}
+
+/* ---- views ---- */
+
+static size_t count_sessions(const struct ipsec_portal *portal)
+{
+	const struct session *session;
+	size_t count = 0;
+
+	list_for_each(session, &portal->manager->sessions, node)
+		count += session->nexus.number != 0 && ipsec_applies_to(portal, session);
+	return count;
+}
+
+struct json_object *manager_describe_ipsec(struct manager *manager)
+{
+	struct json_object *portals = json_object_new_array();
+	const struct ipsec_portal *portal;
+
+	list_for_each(portal, &manager->ipsec_portals, node) {
+		const bool failed = portal->state == IPSEC_FAILED;
+		const bool has_key = portal->stored.key.length > 0;
+		const bool own = portal->state == IPSEC_OWN ||
+				 (has_key && portal->state != IPSEC_EXTERNAL);
+		struct json_object *out = json_object_new_object();
+
+		put_text(out, "name", portal->name);
+		put_enum(out, "state",
+			 failed                        ? "failed"
+			 : portal->state == IPSEC_IDLE ? "idle"
+						       : "protected");
+		put_enum(out, "keys", own ? "pathd" : "others");
+		put_flag(out, "has_key", has_key);
+		put_number(out, "sessions", count_sessions(portal));
+		put_text(out, "last_error", failed ? portal->fault.text : "");
+		json_object_array_add(portals, out);
+	}
+	return portals;
+}
+
+size_t manager_visit_ipsec(struct manager *manager,
+			   void (*visit)(void *owner, const char *portal,
+					 const struct fault *fault),
+			   void *owner)
+{
+	const struct ipsec_portal *portal;
+	size_t count = 0;
+
+	list_for_each(portal, &manager->ipsec_portals, node) {
+		visit(owner, portal->name, portal->state == IPSEC_FAILED ? &portal->fault : NULL);
+		count++;
+	}
+	return count;
+}

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * IPsec for portals. Two mechanisms prevent unencrypted traffic, and both work even if the IKE
+ * daemon or pathd is not running: each socket is pinned to ESP before it connects, and a drop
+ * policy in the kernel discards packets that no other policy protects.
+ */
+#pragma once
+
+#include "base/fault.h"
+#include "base/list.h"
+#include "store/store.h"
+#include "host/xfrm.h"
+
+struct charon_exchange;
+struct ipsec_check;
+struct manager;
+struct session;
+
+/**
+ * A request to wait for IPsec protection before connecting. Embedded in its owner; idle when
+ * zeroed.
+ */
+struct ipsec_wait {
+	struct list node;
+	struct ipsec_portal *portal; /* NULL: not waiting */
+	char from[PLANE_FROM_SIZE];
+	/**
+	 * Called once, never during ipsec_wait_start(). Exactly one of @protection and @fault is
+	 * NULL.
+	 */
+	void (*done)(struct ipsec_wait *wait, const struct xfrm_protection *protection,
+		     const struct fault *fault);
+};
+
+/** Result of the most recent check of a portal's protection. */
+enum ipsec_state {
+	IPSEC_IDLE, /* no keys exist, and no connection has needed any */
+	IPSEC_OWN,
+	IPSEC_EXTERNAL,
+	IPSEC_FAILED,
+};
+
+/**
+ * The portal's pending request, to the kernel or to the IKE daemon. There is at most one at a time.
+ */
+struct ipsec_run {
+	struct ipsec_check *look;
+	struct charon_exchange *talk;
+	char from[PLANE_FROM_SIZE]; /* outgoing interface that the request is for */
+	bool agreed;                /* new keys were negotiated in this run */
+};
+
+struct ipsec_portal {
+	struct list node; /* in manager->ipsec_portals */
+	struct manager *manager;
+	struct store_ipsec stored;
+	union resolve_address address;
+	char name[ISCSI_ADDRESS_TEXT_SIZE];
+	enum ipsec_state state;
+	struct fault fault; /* valid when FAILED */
+	struct list waits;
+	struct ipsec_run run;
+	uint64_t silent_since_ms; /* since when connects get no response; 0: the last one got one */
+	bool doubted;             /* the portal may have lost our keys */
+	bool had_drop_policy;     /* the drop policy existed when the daemon started */
+	void (*on_left)(void *owner, const struct fault *fault); /* NULL: no removal in progress */
+	void *teardown_owner;
+};
+
+/* ---- ipsec-portal.c ---- */
+
+/**
+ * ipsec_load - load the stored IPsec portals and install their drop policies. Call it during
+ * startup, before any connection is made or adopted. Blocks.
+ */
+int ipsec_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void ipsec_free(struct manager *manager);
+
+/**
+ * ipsec_portal_new - add a portal. Returns NULL if memory or a thread is lacking, or the address is
+ * not numeric.
+ */
+struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored);
+
+/** ipsec_portal_free - free @portal. Its waiters fail with -ECANCELED. */
+void ipsec_portal_free(struct ipsec_portal *portal);
+
+/**
+ * ipsec_find - return the IPsec portal at this address and port, or NULL. IPv4-mapped addresses
+ * match too.
+ */
+struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_address *address);
+
+/**
+ * ipsec_find_named - like ipsec_find(), but a host name matches through any of its cached
+ * addresses.
+ */
+struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscsi_address *address);
+
+/** ipsec_applies_to - return true if @session is configured for @portal or was redirected to it. */
+bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session);
+
+/** ipsec_is_peer_of - return true if @session is logged in and its connection ends at @portal. */
+bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct session *session);
+
+/**
+ * ipsec_drop_plain - force a reconnect of the sessions that require IPsec but are logged in without
+ * it.
+ */
+void ipsec_drop_plain(struct manager *manager);
+
+/* ---- ipsec-keys.c ---- */
+
+/**
+ * ipsec_wait_start - look up the IPsec policy for a connection through the interface @from, and
+ * negotiate keys if there is none.
+ *
+ * The caller sets @wait->done. Returns 0 or -ENOMEM.
+ */
+int ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait);
+
+/** ipsec_wait_stop - cancel the callback; a key exchange continues. An idle @wait is allowed. */
+void ipsec_wait_stop(struct ipsec_wait *wait);
+
+/** ipsec_wait_explain - fill @fault for a waiter that has timed out. Returns the negative errno. */
+int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault);
+
+/**
+ * ipsec_on_connect - record the result of a connect, in order to detect stale keys.
+ * @answered: the portal accepted or refused the connection; false if it did not respond
+ * @began_ms: when the connect started
+ */
+void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began_ms);
+
+/** ipsec_check - refresh the portal's state and make sure that its drop policy is installed. */
+void ipsec_check(struct ipsec_portal *portal);
+
+/**
+ * ipsec_teardown - remove the portal's keys and drop policy.
+ * @on_left: called once, never during this call; an error means that the drop policy or the key may
+ *   remain
+ *
+ * No connection to the portal is made until @portal->on_left is NULL again. Returns 0 or -ENOMEM.
+ */
+int ipsec_teardown(struct ipsec_portal *portal,
+		   void (*on_left)(void *owner, const struct fault *fault), void *owner);
+
+/** ipsec_run_stop - abandon the pending request; its result is ignored. */
+void ipsec_run_stop(struct ipsec_portal *portal);

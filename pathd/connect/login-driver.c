@@ -1,0 +1,601 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "login-internal.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "base/trace.h"
+#include "pathd/cause.h"
+#include "host/interface.h"
+#include "host/neighbour.h"
+#include "util/timer.h"
+
+void login_plan_wipe(struct login_plan *plan)
+{
+	secret_wipe(&plan->secret);
+	secret_wipe(&plan->target_secret);
+}
+
+static void close_link(struct login_driver *driver)
+{
+	struct login_link *link = &driver->link;
+
+	login_pdus_stop(driver);
+	resolve_cancel(take(link->resolve));
+	ipsec_wait_stop(&link->keys);
+	link->ipsec_pinned_ms = 0;
+	link->io = sd_event_source_disable_unref(link->io);
+	if (link->fd >= 0)
+		close(link->fd);
+	link->fd = -1;
+}
+
+static void free_driver(struct login_driver *driver)
+{
+	close_link(driver);
+	sd_event_source_disable_unref(driver->timer);
+	iscsi_login_free(driver->login);
+	secret_memory_free(driver, sizeof(*driver));
+}
+
+bool login_driver_is_connected(const struct login_driver *driver)
+{
+	return driver && driver->phase == LOGIN_PHASE_LOGGING_IN;
+}
+
+void login_driver_cancel(struct login_driver *driver)
+{
+	if (driver)
+		free_driver(driver);
+}
+
+/* The timer delivers the callback, because it must not run inside login_driver_start(). */
+void login_end(struct login_driver *driver, enum iscsi_login_retry retry)
+{
+	assert(driver->fault.code < 0);
+	close_link(driver);
+	driver->retry = retry;
+	driver->phase = LOGIN_PHASE_ENDED;
+	timer_set(driver->timer, 0);
+}
+
+void login_arm_timer(struct login_driver *driver)
+{
+	uint64_t at_ms = driver->deadline_ms;
+
+	if (driver->phase == LOGIN_PHASE_ENDED)
+		return;
+	if (driver->phase == LOGIN_PHASE_RESOLVING || driver->phase == LOGIN_PHASE_CONNECTING)
+		at_ms = MIN_OF(at_ms, driver->link.step_deadline_ms);
+	if (driver->phase == LOGIN_PHASE_LOGGING_IN)
+		at_ms = MIN_OF(at_ms, iscsi_login_deadline_ms(driver->login));
+	timer_set(driver->timer, at_ms);
+}
+
+static void describe_local(int fd, char text[LOGIN_LOCAL_SIZE])
+{
+	union resolve_address local = { 0 };
+	socklen_t length = sizeof(local);
+	char host[NI_MAXHOST];
+	char port[NI_MAXSERV];
+	const char *format;
+
+	text[0] = '\0';
+	if (getsockname(fd, &local.any, &length) < 0 ||
+	    getnameinfo(&local.any, length, host, sizeof(host), port, sizeof(port),
+			NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+		return;
+	format = local.any.sa_family == AF_INET6 ? "[%.46s]:%.5s" : "%.46s:%.5s";
+	snprintf(text, LOGIN_LOCAL_SIZE, format, host, port);
+}
+
+static const union resolve_address *current_address(const struct login_driver *driver)
+{
+	return &driver->link.addresses[driver->link.address_next - 1];
+}
+
+/* Caches the address at which a named host has sent a Login Response. */
+static void cache_host_address(struct login_driver *driver)
+{
+	const struct login_link *link = &driver->link;
+
+	if (link->named && driver->plan.hosts)
+		known_hosts_put(driver->plan.hosts, driver->address.host,
+				&link->addresses[link->address_next - 1]);
+}
+
+/*
+ * Returns true if the error means that no host responded. A refused connection is a response.
+ * -ENOENT means that the host name does not exist.
+ */
+static bool is_no_response(int code)
+{
+	return code == -ETIMEDOUT || code == -EHOSTUNREACH || code == -ENETUNREACH ||
+	       code == -ENOENT;
+}
+
+static void report(struct login_driver *driver)
+{
+	struct login_result result = {
+		.fd = -1,
+		.retry = driver->retry,
+		.address = driver->address,
+		.redirected = driver->redirects.count > 1,
+		.ipsec = driver->link.ipsec_pinned_ms != 0,
+		.moved = driver->moved,
+		.moved_to = driver->moved_to,
+	};
+	const login_done_fn done = driver->done;
+	void *owner = driver->owner;
+
+	TRACE_6(login_end, &driver->plan.target_name[0], &driver->address.host[0],
+		driver->address.port, driver->deadline_ms - driver->plan.login_timeout_ms,
+		-driver->fault.code, &driver->fault.text[0]);
+	if (driver->fault.code < 0) {
+		result.fault = &driver->fault;
+		result.absent = !driver->heard && is_no_response(driver->fault.code);
+		result.slow = driver->slow || iscsi_login_status(driver->login) >> 8 == 3;
+	} else {
+		cache_host_address(driver);
+		result.peer = *current_address(driver);
+		describe_local(driver->link.fd, result.local);
+		interface_of(driver->link.fd, result.interface);
+		result.negotiated = iscsi_login_negotiated(driver->login);
+		driver->link.io = sd_event_source_disable_unref(driver->link.io);
+		result.fd = driver->link.fd;
+		driver->link.fd = -1;
+	}
+	done(owner, &result);
+	free_driver(driver);
+}
+
+void login_finish(struct login_driver *driver)
+{
+	driver->phase = LOGIN_PHASE_ENDED;
+	sd_event_source_set_enabled(driver->link.io, SD_EVENT_OFF);
+	report(driver);
+}
+
+void login_fail(struct login_driver *driver, int error, const char *what)
+{
+	char where[ISCSI_ADDRESS_TEXT_SIZE];
+
+	iscsi_address_format(&driver->address, false, where);
+	fault_set(&driver->fault, -error, "%s %s: %s", what, where, strerror(error));
+	login_end(driver, ISCSI_LOGIN_RETRY_SOON);
+}
+
+static void begin_hop(struct login_driver *driver);
+
+void login_follow_redirect(struct login_driver *driver)
+{
+	const struct iscsi_login_redirect *redirect = iscsi_login_redirect(driver->login);
+
+	if (iscsi_redirects_follow(&driver->redirects, redirect, &driver->fault) < 0) {
+		login_end(driver, ISCSI_LOGIN_RETRY_LATER);
+		return;
+	}
+	cache_host_address(driver);
+	driver->address = redirect->address;
+	driver->had_temporary_redirect |= !redirect->permanent;
+	if (!driver->had_temporary_redirect) {
+		driver->moved = true;
+		driver->moved_to = redirect->address;
+	}
+	close_link(driver);
+	begin_hop(driver);
+}
+
+static void fill_auth(struct login_driver *driver, struct iscsi_auth *auth)
+{
+	const struct login_plan *plan = &driver->plan;
+
+	auth->methods = driver->redirects.auth_methods;
+	auth->exceptions = plan->auth_exceptions;
+	if (plan->secret.length > 0)
+		auth->outgoing = (struct iscsi_chap_credential){
+			.user = plan->user[0] ? plan->user : plan->initiator_name,
+			.secret = plan->secret.bytes,
+			.secret_length = plan->secret.length,
+		};
+	if (plan->target_secret.length > 0)
+		auth->incoming = (struct iscsi_chap_credential){
+			.user = plan->target_user[0] ? plan->target_user : NULL,
+			.secret = plan->target_secret.bytes,
+			.secret_length = plan->target_secret.length,
+		};
+	memcpy(auth->algorithms, plan->algorithms, sizeof(auth->algorithms));
+	auth->algorithm_count = plan->algorithm_count;
+}
+
+static void begin_login(struct login_driver *driver)
+{
+	const struct login_plan *plan = &driver->plan;
+	const uint64_t now_ms = loop_now_ms(driver->event);
+	struct iscsi_login_config config = {
+		.initiator_name = plan->initiator_name,
+		.initiator_alias = plan->initiator_alias[0] ? plan->initiator_alias : NULL,
+		.target_name = plan->target_name[0] ? plan->target_name : NULL,
+		.isid = plan->isid,
+		.cmd_sn = 1,
+		/*
+		 * The login may reinstate a session that the target still has; see
+		 * iscsi_login_config.security_stage.
+		 */
+		.security_stage = plan->target_name[0] != '\0',
+		.offer = plan->offer,
+		.response_timeout_ms = plan->response_timeout_ms,
+		.login_timeout_ms = plan->login_timeout_ms,
+	};
+
+	fill_auth(driver, &config.auth);
+	if (config.auth.incoming.secret &&
+	    getrandom(config.auth.random, sizeof(config.auth.random), GRND_NONBLOCK) !=
+		    (ssize_t)sizeof(config.auth.random)) {
+		fault_set(&driver->fault, -EAGAIN, "no random bytes for the CHAP challenge yet");
+		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
+		return;
+	}
+	if (iscsi_login_start(driver->login, &config, now_ms, &driver->fault) < 0) {
+		login_end(driver, ISCSI_LOGIN_RETRY_NEVER);
+		return;
+	}
+	driver->phase = LOGIN_PHASE_LOGGING_IN;
+	driver->heard = true;
+	login_pdus_start(driver);
+}
+
+static void connect_next(struct login_driver *driver);
+
+static void report_connect_to_ipsec(struct login_driver *driver, bool answered)
+{
+	struct ipsec_portal *portal = ipsec_find(driver->plan.manager, current_address(driver));
+
+	if (portal && driver->link.ipsec_pinned_ms != 0)
+		ipsec_on_connect(portal, answered, driver->link.ipsec_pinned_ms);
+}
+
+static void on_connected(struct login_driver *driver)
+{
+	socklen_t length = sizeof(int);
+	int error = 0;
+
+	if (getsockopt(driver->link.fd, SOL_SOCKET, SO_ERROR, &error, &length) < 0)
+		error = errno;
+	report_connect_to_ipsec(driver, error == 0 || error == ECONNREFUSED);
+	if (error == 0) {
+		begin_login(driver);
+		return;
+	}
+	if (driver->link.address_next < driver->link.address_count)
+		connect_next(driver);
+	else
+		login_fail(driver, error, "cannot connect to");
+}
+
+static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
+{
+	struct login_driver *driver = owner;
+
+	switch (driver->phase) {
+	case LOGIN_PHASE_CONNECTING:
+		on_connected(driver);
+		break;
+	case LOGIN_PHASE_LOGGING_IN:
+		login_pdus_transfer(driver);
+		break;
+	case LOGIN_PHASE_RESOLVING:
+	case LOGIN_PHASE_KEYING:
+	case LOGIN_PHASE_ENDED:
+		break;
+	}
+	return 0;
+}
+
+/* The zone of a link-local address determines the interface. */
+static const char *outgoing_interface(const struct login_driver *driver)
+{
+	const char *zone = strchr(driver->address.host, '%');
+
+	return zone ? zone + 1 : driver->plan.from;
+}
+
+/*
+ * Starts a non-blocking connect. Returns 0 or a positive errno. If ->fault is set as well, other
+ * addresses are not worth trying. @protection may be NULL.
+ */
+static int start_connect(struct login_driver *driver, const union resolve_address *address,
+			 const struct xfrm_protection *protection)
+{
+	const char *from = outgoing_interface(driver);
+	const socklen_t length = address->any.sa_family == AF_INET6 ? sizeof(address->in6)
+								    : sizeof(address->in);
+	const int on = 1;
+	int result;
+
+	driver->link.fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
+				 0);
+	if (driver->link.fd < 0)
+		return errno;
+	setsockopt(driver->link.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+	if (*from && interface_bind(driver->link.fd, from, &driver->fault) < 0)
+		return -driver->fault.code;
+	if (protection &&
+	    xfrm_pin(driver->link.fd, address->any.sa_family, protection, &driver->fault) < 0)
+		return -driver->fault.code;
+	driver->link.ipsec_pinned_ms = protection ? loop_now_ms(driver->event) : 0;
+	if (connect(driver->link.fd, &address->any, length) < 0 && errno != EINPROGRESS)
+		return errno;
+	result = sd_event_add_io(driver->event, &driver->link.io, driver->link.fd, EPOLLOUT, on_io,
+				 driver);
+	return result < 0 ? -result : 0;
+}
+
+/*
+ * Divides the remaining time evenly among the remaining addresses, up to connect_timeout_ms each.
+ */
+static uint64_t connect_share_ms(const struct login_driver *driver, uint64_t now_ms, size_t left)
+{
+	const uint32_t most_ms = driver->plan.connect_timeout_ms;
+	const uint64_t share_ms = driver->deadline_ms > now_ms
+					  ? (driver->deadline_ms - now_ms) / left
+					  : 0;
+
+	return most_ms > 0 ? MIN_OF(share_ms, (uint64_t)most_ms) : share_ms;
+}
+
+/*
+ * Returns 0 if the connect is in progress or the login has failed. A positive errno means that the
+ * caller should try the next address.
+ */
+static int connect_current(struct login_driver *driver, const struct xfrm_protection *protection)
+{
+	struct login_link *link = &driver->link;
+	const uint64_t now_ms = loop_now_ms(driver->event);
+	const int error = start_connect(driver, current_address(driver), protection);
+
+	if (driver->fault.code < 0) {
+		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
+		return 0;
+	}
+	if (error != 0)
+		return error;
+	driver->phase = LOGIN_PHASE_CONNECTING;
+	link->step_deadline_ms = now_ms +
+				 connect_share_ms(driver, now_ms,
+						  link->address_count - link->address_next + 1);
+	login_arm_timer(driver);
+	return 0;
+}
+
+/*
+ * Returns true if another address may be tried. Once one address requires IPsec, only addresses
+ * with IPsec qualify.
+ */
+static bool has_next(struct login_driver *driver)
+{
+	struct login_link *link = &driver->link;
+
+	for (size_t i = 0; i < link->address_count; i++)
+		driver->ipsec_only |= ipsec_find(driver->plan.manager, &link->addresses[i]) != NULL;
+	for (size_t i = link->address_next; i < link->address_count; i++)
+		if (!driver->ipsec_only || ipsec_find(driver->plan.manager, &link->addresses[i]))
+			return true;
+	return false;
+}
+
+static void on_keys(struct ipsec_wait *wait, const struct xfrm_protection *protection,
+		    const struct fault *fault)
+{
+	struct login_driver *driver = container_of(wait, struct login_driver, link.keys);
+	const int error = fault ? -fault->code : connect_current(driver, protection);
+
+	if (error == 0)
+		return;
+	if (has_next(driver)) {
+		connect_next(driver);
+	} else if (fault) {
+		driver->fault = *fault;
+		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
+	} else {
+		login_fail(driver, error, "cannot connect to");
+	}
+}
+
+/* Waits for IPsec keys for the current address. Returns as connect_current(). */
+static int await_keys(struct login_driver *driver, struct ipsec_portal *portal)
+{
+	struct login_link *link = &driver->link;
+
+	link->addresses[link->address_next - 1] = portal->address; /* not the IPv4-mapped form */
+	link->keys.done = on_keys;
+	if (ipsec_wait_start(portal, outgoing_interface(driver), &link->keys) < 0)
+		return ENOMEM;
+	driver->phase = LOGIN_PHASE_KEYING;
+	login_arm_timer(driver);
+	return 0;
+}
+
+static void reject_redirect(struct login_driver *driver)
+{
+	char where[ISCSI_ADDRESS_TEXT_SIZE];
+
+	fault_set_cause(&driver->fault, CAUSE_IPSEC_REDIRECT, -ENOLINK,
+			"a portal with IPsec sends the login to %s, which has none",
+			iscsi_address_format(&driver->address, false, where));
+	login_end(driver, ISCSI_LOGIN_RETRY_LATER);
+}
+
+static void connect_next(struct login_driver *driver)
+{
+	struct login_link *link = &driver->link;
+	int error = ETIMEDOUT;
+
+	if (link->address_next == 0 && !has_next(driver)) {
+		reject_redirect(driver);
+		return;
+	}
+	while (has_next(driver)) {
+		struct ipsec_portal *portal = ipsec_find(driver->plan.manager,
+							 &link->addresses[link->address_next++]);
+
+		if (!portal && driver->ipsec_only)
+			continue;
+		close_link(driver);
+		error = portal ? await_keys(driver, portal) : connect_current(driver, NULL);
+		if (error == 0)
+			return;
+	}
+	login_fail(driver, error, "cannot connect to");
+}
+
+/* Connects to the cached address of the host. Returns false if the host was never reached. */
+static bool connect_cached(struct login_driver *driver)
+{
+	struct login_link *link = &driver->link;
+
+	if (!driver->plan.hosts || !known_hosts_get(driver->plan.hosts, driver->address.host,
+						    driver->address.port, &link->addresses[0]))
+		return false;
+	link->address_count = 1;
+	/*
+	 * The cached address must not bypass the IPsec requirement of another address of the same
+	 * host.
+	 */
+	if (!ipsec_find(driver->plan.manager, &link->addresses[0]) &&
+	    ipsec_find_named(driver->plan.manager, &driver->address))
+		link->address_count =
+			known_hosts_get_resolved(driver->plan.hosts, driver->address.host,
+						 driver->address.port, link->addresses);
+	link->address_next = 0;
+	connect_next(driver);
+	return true;
+}
+
+static void on_resolved(void *owner, const struct resolve_result *result)
+{
+	struct login_driver *driver = owner;
+
+	driver->link.resolve = NULL;
+	if (result->code < 0 && connect_cached(driver))
+		return;
+	if (result->code < 0) {
+		driver->fault = *result->fault;
+		login_end(driver, result->code == -ENOENT ? ISCSI_LOGIN_RETRY_LATER
+							  : ISCSI_LOGIN_RETRY_SOON);
+		return;
+	}
+	if (driver->plan.hosts)
+		known_hosts_put_resolved(driver->plan.hosts, driver->address.host,
+					 result->addresses, result->count);
+	memcpy(driver->link.addresses, result->addresses,
+	       result->count * sizeof(result->addresses[0]));
+	driver->link.address_count = result->count;
+	driver->link.address_next = 0;
+	connect_next(driver);
+}
+
+static void begin_hop(struct login_driver *driver)
+{
+	struct login_link *link = &driver->link;
+	const uint64_t now_ms = loop_now_ms(driver->event);
+
+	link->named = resolve_numeric(driver->address.host, driver->address.port,
+				      &link->addresses[0]) < 0;
+	if (!link->named) {
+		link->address_count = 1;
+		link->address_next = 0;
+		connect_next(driver);
+		return;
+	}
+	if (driver->plan.use_cached_address && connect_cached(driver))
+		return;
+	driver->phase = LOGIN_PHASE_RESOLVING;
+	link->step_deadline_ms = now_ms + (MAX_OF(driver->deadline_ms, now_ms) - now_ms) / 2;
+	link->resolve = resolve_start(driver->pool, driver->address.host, driver->address.port,
+				      on_resolved, driver);
+	if (!link->resolve)
+		login_fail(driver, ENOMEM, "cannot look up");
+	else
+		login_arm_timer(driver);
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct login_driver *driver = owner;
+	const uint64_t now_ms = loop_now_ms(driver->event);
+	const bool unanswered = driver->phase == LOGIN_PHASE_CONNECTING &&
+				now_ms >= driver->link.step_deadline_ms;
+
+	if (driver->phase == LOGIN_PHASE_ENDED) {
+		report(driver);
+		return 0;
+	}
+	if (unanswered) {
+		neighbour_reset_incomplete(driver->pool, current_address(driver),
+					   interface_bound(driver->link.fd));
+		report_connect_to_ipsec(driver, false);
+	}
+	if (driver->phase == LOGIN_PHASE_KEYING && now_ms >= driver->deadline_ms) {
+		ipsec_wait_explain(&driver->link.keys, &driver->fault);
+		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
+		return 0;
+	}
+	driver->slow = driver->phase == LOGIN_PHASE_LOGGING_IN;
+	if (now_ms >= driver->deadline_ms) {
+		login_fail(driver, ETIMEDOUT,
+			   driver->phase == LOGIN_PHASE_LOGGING_IN ? "login at"
+								   : "cannot connect to");
+		return 0;
+	}
+	if (driver->phase == LOGIN_PHASE_RESOLVING) {
+		if (connect_cached(driver))
+			return 0;
+		driver->link.step_deadline_ms = driver->deadline_ms;
+	}
+	if (unanswered)
+		connect_next(driver);
+	else if (driver->phase == LOGIN_PHASE_LOGGING_IN &&
+		 iscsi_login_tick(driver->login, now_ms, &driver->fault) < 0)
+		login_end(driver, iscsi_login_retry(driver->login));
+	else
+		login_arm_timer(driver);
+	return 0;
+}
+
+int login_driver_start(struct sd_event *event, struct pool *pool, const struct login_plan *plan,
+		       login_done_fn done, void *owner, struct login_driver **out,
+		       struct fault *fault)
+{
+	/* the plan contains secrets */
+	struct login_driver *driver = secret_memory_new(sizeof(*driver));
+
+	if (!driver)
+		return fault_set(fault, -ENOMEM, "no memory for a login");
+	driver->event = event;
+	driver->pool = pool;
+	driver->plan = *plan;
+	driver->done = done;
+	driver->owner = owner;
+	driver->link.fd = -1;
+	driver->address = plan->address;
+	driver->deadline_ms = loop_now_ms(event) + plan->login_timeout_ms;
+	driver->login = iscsi_login_new();
+	if (!driver->login || timer_new(event, on_timer, driver, &driver->timer, NULL) < 0) {
+		free_driver(driver);
+		return fault_set(fault, -ENOMEM, "no memory for a login");
+	}
+	iscsi_redirects_start(&driver->redirects, &plan->address, plan->auth_methods);
+	*out = driver;
+	begin_hop(driver);
+	return 0;
+}

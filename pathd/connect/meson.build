@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# One login or discovery over the network, with login throttling, IPsec and the iSNS transport.
+connect_lib = static_library(
+  'connect',
+  files(
+    'address-scope.c',
+    'admission.c',
+    'barrier.c',
+    'charon.c',
+    'discovery.c',
+    'ipsec-keys.c',
+    'ipsec-portal.c',
+    'isns-run.c',
+    'isns-scn-listener.c',
+    'login-driver.c',
+    'login-failures.c',
+    'login-pdus.c',
+    'vici.c',
+  ),
+  include_directories : daemon_includes,
+  dependencies : manager_needs,
+  gnu_symbol_visibility : 'hidden',
+)

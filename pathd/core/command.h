@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * An asynchronous command in progress. It holds one reference for each operation that it waits for,
+ * collects the per-object results ("parts") and replies from the event loop.
+ *
+ * The functions accept a NULL command, for work that no client has requested, and then do nothing.
+ * The exception is command_withdraw().
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/list.h"
+#include "manager/manager.h"
+
+struct command;
+
+/**
+ * command_new - create a command with one reference, owned by the caller. @reply may be NULL.
+ * Returns 0 and sets *@out, or -ENOMEM.
+ */
+int command_new(struct manager *manager, const struct manager_reply *reply, struct command **out,
+		struct fault *fault);
+
+/**
+ * command_await_maps - delay the reply until the maps of the sessions in the command's parts can be
+ * opened, or until the data plane's map_ready_ms has expired.
+ */
+void command_await_maps(struct command *command);
+
+/** Like command_await_maps(), for one map. It is given by ID because its name may change. */
+void command_await_map(struct command *command, uint32_t map_id);
+
+/**
+ * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
+ * explanation for the user. The reply is delivered as for any other command. Returns 0 or -ENOMEM.
+ */
+int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
+			    const char *object, const char *why, struct fault *fault);
+
+/** Takes a reference for one more operation to wait for. Returns @command. */
+struct command *command_hold(struct command *command);
+
+/** Drops a reference. After the last one, the command replies in the next event loop iteration. */
+void command_release(struct command *command);
+
+/**
+ * command_part - report the result for one object. @detail and @fault may be NULL. The first error
+ * becomes the result of the command.
+ */
+void command_part(struct command *command, const char *object, const char *detail,
+		  const struct fault *fault);
+
+/**
+ * command_part_absent - report that a portal could not be reached, which may be expected. @fault
+ * becomes the result of the command only if no session part has succeeded.
+ */
+void command_part_absent(struct command *command, const char *object, const struct fault *fault);
+
+/** Like command_part(), with a session ID. */
+void command_part_session(struct command *command, const char *object, const char *detail,
+			  uint32_t session_id, const struct fault *fault);
+
+/** Like command_part_session(), for a session that needed no change. */
+void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
+				    uint32_t session_id);
+/** Reports that an object other than a session needed no change. */
+void command_part_unchanged(struct command *command, const char *object, const char *why);
+
+/** Frees a command without calling its reply. Use it when the command function returns an error. */
+void command_drop(struct command *command);
+
+/**
+ * Like command_drop(), if other code already holds references: cancels the reply and drops the
+ * caller's reference. The started operations continue. @command must not be NULL.
+ */
+void command_withdraw(struct command *command);
+
+/** Fails the command as a whole, without reporting a part. */
+void command_fail(struct command *command, const struct fault *fault);
+
+/** Adds @command to @waiting, a list of commands that wait for one operation, and holds it. */
+void command_join(struct list *waiting, struct command *command);
+/** These functions apply their command_*() counterpart to every command in @waiting. */
+void commands_part(struct list *waiting, const char *object, const char *detail,
+		   const struct fault *fault);
+void commands_part_session(struct list *waiting, const char *object, const char *detail,
+			   uint32_t session_id, const struct fault *fault);
+void commands_part_absent(struct list *waiting, const char *object, const struct fault *fault);
+void commands_fail(struct list *waiting, const struct fault *fault);
+/** Releases every command in @waiting and empties the list, when the operation has completed. */
+void commands_release(struct list *waiting);
+
+/**
+ * commands_flush - deliver pending parts and, if @may_finish, the final replies. Call it only from
+ * on_settle() in manager.c.
+ */
+void commands_flush(struct manager *manager, bool may_finish);
+
+/** commands_free - free all commands without replying, when the manager closes. */
+void commands_free(struct manager *manager);

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# The tables of causes and events. pathctl links them too, so they depend only on libc.
+causes_lib = static_library(
+  'causes',
+  files('cause-table.c', 'event-table.c'),
+  include_directories : daemon_includes,
+  gnu_symbol_visibility : 'hidden',
+)
+causes_dep = declare_dependency(link_with : causes_lib, include_directories : include_dir)
+
+# What the directories of the control plane share: the manager's state, pending commands and events.
+manager_needs = [store_dep, causes_dep]
+core_lib = static_library(
+  'core',
+  files('command-reply.c', 'command.c', 'events.c', 'names.c', 'removed.c', 'services.c'),
+  include_directories : daemon_includes,
+  dependencies : manager_needs,
+  gnu_symbol_visibility : 'hidden',
+)
+
+# Generates the documentation of events and causes from the daemon's tables.
+event_texts = executable(
+  'event-texts',
+  files('cause-table.c', 'event-table.c', 'event-texts.c'),
+  include_directories : include_dir,
+  native : true,
+)
+foreach name, target : {
+  'pathd.catalog' : ['catalog', get_option('prefix') / 'lib' / 'systemd' / 'catalog'],
+  'pathd-events.7' : ['manual', get_option('mandir') / 'man7'],
+}
+  custom_target(
+    name,
+    output : name,
+    command : [event_texts, target[0]],
+    capture : true,
+    install : true,
+    install_dir : target[1],
+  )
+endforeach

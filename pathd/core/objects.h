@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* struct manager and its parts: the state that exists once per daemon. */
+#pragma once
+
+#include "events.h"
+#include "manager/manager.h"
+#include "maps/objects.h"
+#include "pathd/cause.h"
+#include "store/isids.h"
+#include "host/known-hosts.h"
+
+struct admission;
+struct corosync_watch;
+struct known_writer;
+struct neighbours;
+
+struct manager_node {
+	uint64_t key;                         /* this node's reservation key; 0: it has no IDs */
+	char boot[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's boot ID */
+	struct manager_node_ids ids;          /* the IDs that form the reservation key */
+	struct corosync_watch *corosync;      /* NULL: the IDs are not from corosync */
+	char name[ISCSI_NAME_SIZE];
+	enum manager_name_source source;
+	struct store_node stored;
+	struct kept_name *names;   /* current and former names; see node_intern_name() */
+	struct store_node planned; /* ->stored with the pending changes applied */
+	unsigned int changing;     /* number of changes being stored, in order */
+	struct secret_sealed discovery_secret; /* from pathd.conf; length 0: none */
+	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
+	/* ->target_secret of the previous run; set only during startup */
+	struct secret_sealed previous_target_secret;
+	struct secrets_job *reading; /* rereads both secrets after a reload; or NULL */
+};
+
+/**
+ * State of the adoption of sessions that existed in the data plane at startup. Pre-existing maps
+ * keep their tables until it completes.
+ */
+struct adoption {
+	bool running;
+	unsigned int placed;    /* manager->placed at the last timer run */
+	bool late;              /* timed out */
+	sd_event_source *timer; /* limits the wait */
+};
+
+/** New maps whose creation is delayed until their other paths arrive; see maps/map-settle.c. */
+struct gathering {
+	struct list maps;
+	unsigned int placed; /* manager->placed at the last timer run */
+	bool begun;          /* more LUNs need probing than are probed concurrently */
+	bool over;           /* the wait for those LUNs has timed out */
+	sd_event_source *timer;
+};
+
+/** Map names are a prefix plus the lowest free number. All numbers below ->next are in use. */
+struct map_numbers {
+	char prefix[32];
+	unsigned int next;
+};
+
+struct manager {
+	struct manager_setup setup;
+	struct plane *plane;
+	struct manager_node node;
+	uint64_t started_us;
+	struct isids *isids;
+	struct known_hosts hosts;
+	struct events *events;
+	struct admission *admission;
+	struct adoption adoption;
+	unsigned int adopting; /* adopted nexuses that have not settled yet */
+	struct gathering gathering;
+	struct neighbours *neighbours; /* the conflict monitor; NULL: disabled */
+	unsigned int placed;     /* progress counter: paths added to a map or given their key */
+	sd_event_source *settle; /* reconciles maps and replies to commands */
+	sd_event_source *trim;   /* timer for malloc_trim() */
+	unsigned int inits_since_trim; /* session initializations since the last trim */
+	sd_event_source *copy;         /* timer for the state database backup */
+	struct list commands;
+	struct list portals;
+	struct list answers;   /* struct portal_result: discovery results being applied */
+	struct list questions; /* struct question: one-shot discoveries */
+	struct list pings;
+	struct list ipsec_portals;
+	/*
+	 * queries the kernel's IPsec policies, independently of hung name lookups; created on first
+	 * use
+	 */
+	struct pool *ipsec_pool;
+	bool ipsec_changing;   /* a command is adding or removing an IPsec portal */
+	struct list isns_runs; /* connections to iSNS servers; some outlive their portal */
+	struct list targets;
+	struct hash targets_by_name;
+	struct hash shared_options;
+	struct list login_records;
+	struct list login_changes;               /* being written to the state database */
+	uint64_t login_failures[CAUSE_ROWS_MAX]; /* indexed by row of the cause table */
+	struct list nexuses;
+	struct list absent_nexuses;
+	struct nexus **by_id; /* PLANE_SESSIONS_MAX entries */
+	struct list sessions; /* the iSCSI nexuses */
+	/*
+	 * maps/ does not call sessions/. These two lists queue its notifications until the end of
+	 * the event loop iteration.
+	 */
+	struct list probed_paths;
+	struct list settled_nexuses;
+	struct list maps;
+	struct hash maps_by_id;
+	struct hash maps_by_lun;
+	/* paths of LUNs that get a map only once they have a second path */
+	struct hash waiting_by_lun;
+	struct list dirty_maps;
+	struct list awaited_maps; /* maps whose devices may not exist yet */
+	/*
+	 * shortens extended timeouts after a quiet period (sessions/adaptive-timeout.c); created on first
+	 * use
+	 */
+	sd_event_source *quiet_timer;
+	/* polls ->awaited_maps while a command waits; created on first use */
+	sd_event_source *devices_timer;
+	struct list refusals;
+	struct list map_records;
+	struct hash records_by_wwid;
+	struct hash records_by_name;
+	struct hash records_by_alias;
+	struct hash records_by_shown;
+	struct map_numbers map_numbers;
+	struct list known; /* maps that are created at boot; see maps/boot-maps.c */
+	struct hash boot_maps_by_wwid;
+	struct known_writer *known_writer; /* NULL: the boot maps file is not being written */
+	struct list lun_records;
+	struct hash lun_records_by_lun;
+	uint64_t inquiries; /* sequence number of the last WWID check for an attach or flush */
+	struct list lun_attaches; /* attach commands in progress */
+	struct list lun_detaches; /* detach commands in progress */
+	struct list ended_luns;
+	struct list logouts;                    /* logouts that wait for maps to be closed */
+	struct list config_steps;               /* commands that apply the configuration files */
+	char config_error_text[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */
+	struct list removed;                    /* recently removed names; see removed.h */
+	size_t removed_count;
+	struct list write_drains;
+	unsigned int recovery_drains; /* drains for crash recovery, which maps wait for */
+	/* reinstate-timeout for LUNs that crash recovery cannot query; or NULL */
+	sd_event_source *unlisted_luns_timer;
+	struct list tasks;
+	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */
+	struct dsm_path_config path_config; /* for paths that have no map */
+	bool doubted;                       /* some nexus needs its LUNs revalidated */
+	unsigned int records_pending;       /* maps whose record is being stored */
+	bool closing;
+	uint32_t last_session_id;
+	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* bitmap of session IDs used since startup */
+	/* bitmap of IDs that sessions had in an earlier run */
+	uint8_t ids_reserved[PLANE_SESSIONS_MAX / 8];
+	uint32_t last_nexus;
+	uint32_t last_target;
+	uint32_t last_portal;
+	uint32_t last_path_id;
+	uint32_t last_map_id;
+	uint64_t next_login_id;
+};

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Services that the manager provides to maps/ and sessions/: the time, deferred work and the state
+ * database. This file calls neither of them.
+ */
+#include "internal.h"
+
+#include <stdio.h>
+
+#include "util/log.h"
+#include "util/timer.h"
+
+#define TRIM_AFTER_INITS 32 /* session initializations that make a trim worthwhile */
+#define TRIM_QUIET_MS 1000  /* delay after the last of them */
+/* Our limit. The delay keeps a change that crashes the daemon at every start out of the backup. */
+#define BACKUP_DELAY_MS 600000
+
+uint64_t manager_now_ms(struct manager *manager)
+{
+	return loop_now_ms(manager->setup.event);
+}
+
+void manager_settle_soon(struct manager *manager)
+{
+	if (!manager->closing)
+		sd_event_source_set_enabled(manager->settle, SD_EVENT_ONESHOT);
+}
+
+/*
+ * A login and the probes of its LUNs briefly need 60 KiB. After a thousand of them, the heap is
+ * fragmented and stays at its peak size until malloc_trim() returns the free pages.
+ */
+void manager_schedule_trim(struct manager *manager)
+{
+	if (++manager->inits_since_trim >= TRIM_AFTER_INITS)
+		timer_set(manager->trim, manager_now_ms(manager) + TRIM_QUIET_MS);
+}
+
+void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback)
+{
+	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s",
+		 error ? error->text : "");
+	if (error)
+		events_report(manager->events, EVENT_CONFIG_INVALID,
+			      &(struct event_subject){ MANAGER_EVENT_ERROR, "daemon",
+						       "configuration", NULL, NULL },
+			      "%s; %s", error->text, fallback);
+}
+
+/* ---- state database ---- */
+
+void manager_schedule_backup(struct manager *manager)
+{
+	timer_set_earlier(manager->copy, manager_now_ms(manager) + BACKUP_DELAY_MS);
+}
+
+static void log_store_error(void *owner, int code, const struct fault *fault)
+{
+	if (code < 0)
+		log_line(LOG_LEVEL_ERROR, "the state database did not take a change: %s",
+			 fault->text);
+}
+
+int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
+		  store_done_fn done, void *owner, struct fault *fault)
+{
+	int code = store_submit(manager->setup.store, changes, count, done ? done : log_store_error,
+				owner);
+
+	if (code < 0)
+		return fault_set(fault, code, "no memory to keep a change");
+	manager_schedule_backup(manager);
+	return 0;
+}

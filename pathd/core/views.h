@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Non-blocking read access to the manager: views of its objects, for code that makes decisions
+ * based on them, and events. Data that is only displayed is in describe.h. The pointers in a view
+ * are valid during the visit callback. All functions run in the main event loop.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/fault.h"
+#include "event-table.h"
+#include "manager/manager.h"
+#include "pathd/dsm-reservation.h"
+#include "pathd/plane.h"
+#include "pathd/policy.h"
+
+enum manager_portal_state {
+	MANAGER_PORTAL_NEW, /* not queried yet */
+	MANAGER_PORTAL_DISCOVERING,
+	MANAGER_PORTAL_OK,
+	MANAGER_PORTAL_FAILED, /* see last_error */
+};
+
+struct manager_portal_view {
+	const char *name; /* as stored, with port */
+	enum manager_portal_state state;
+	bool unheard; /* it has not responded, and no target of it is known from earlier */
+	bool isns;    /* it is an iSNS server */
+	const char *last_error; /* "" when none */
+};
+
+enum manager_session_state {
+	MANAGER_SESSION_CONNECTING, /* resolving, connecting, logging in */
+	MANAGER_SESSION_PROBING,    /* full-feature phase; its paths are being verified */
+	MANAGER_SESSION_UP,
+	MANAGER_SESSION_WAITING, /* connection lost; waiting for the next attempt */
+	MANAGER_SESSION_LOGGING_OUT,
+	MANAGER_SESSION_FAILED, /* rejected permanently (authentication, …); retried rarely */
+};
+
+/** A session that exists or is expected to. */
+struct manager_session_view {
+	uint32_t id;
+	const char *target; /* for other transports: the port name */
+	const char *portal; /* as requested; "" for other transports */
+	const char *from;   /* the bound interface as specified; "": unbound */
+	enum manager_session_state state;
+	/* false: the portal was never reached, and the target has other sessions up */
+	bool awaited;
+	const char *last_error;         /* "" when none */
+	const struct fault *last_fault; /* the same error as a struct; NULL: none */
+};
+
+enum manager_path_state {
+	MANAGER_PATH_CHECKING,     /* being verified after a login */
+	MANAGER_PATH_UP,           /* handles I/O */
+	MANAGER_PATH_READY,        /* usable, but its path group is not active */
+	MANAGER_PATH_STANDBY,      /* the LUN does not accept I/O on this port now */
+	MANAGER_PATH_FAILED,       /* cannot handle I/O */
+	MANAGER_PATH_ADMIN_FAILED, /* manager_path_fail() */
+	MANAGER_PATH_MARGINAL,     /* avoided because it flaps */
+	MANAGER_PATH_GATED,        /* reservation key not confirmed */
+	MANAGER_PATH_DOWN,         /* no session */
+};
+
+/** The names and the state of a path. */
+struct manager_path_view {
+	uint32_t id;
+	const char *name; /* SESSION:LUN */
+	const char *portal;
+	uint32_t lun_number; /* as shown to users */
+	const char *map;     /* name, or "" when it has none */
+	enum manager_path_state state;
+};
+
+enum manager_map_state {
+	MANAGER_MAP_NEW, /* has not had a usable path yet */
+	MANAGER_MAP_OK,
+	MANAGER_MAP_DEGRADED, /* some path is not usable */
+	MANAGER_MAP_QUEUEING, /* no path; I/O is queued */
+	MANAGER_MAP_FAILING,  /* no path; I/O fails */
+};
+
+enum manager_policy_source {
+	MANAGER_POLICY_BUILT_IN,
+	MANAGER_POLICY_DEFAULT,
+	MANAGER_POLICY_HARDWARE,
+	MANAGER_POLICY_MAP,
+};
+
+/** Summary of the expected sessions that are not logged in. */
+struct manager_loss {
+	size_t sessions;
+	const char *portal; /* of the session that is down longest; "": none */
+	bool refused;       /* that portal responds but rejects the login */
+	uint64_t since_us;  /* CLOCK_REALTIME */
+};
+
+struct manager_map_view {
+	const char *name;
+	enum manager_map_state state;
+	/* when queued I/O will fail; 0: not queueing, or queueing indefinitely */
+	uint64_t held_until_us;
+	size_t path_count; /* includes paths whose sessions have not logged in since startup */
+	size_t usable_count;
+	struct manager_loss loss;
+	/* paths to controllers that reject I/O because another one owns the LUN */
+	size_t non_owner_count;
+	/* why the data plane could not create the map although it has paths; "": it exists */
+	const char *refusal;
+	bool removed; /* removed by a command: it has paths but cannot be used */
+	/* why persistent reservations exclude this node (may be ""); NULL: they do not */
+	const char *obstacle;
+	enum dsm_reservation_state reservation; /* valid if ->obstacle is not NULL */
+};
+
+void manager_visit_portals(struct manager *manager,
+			   void (*visit)(void *owner, const struct manager_portal_view *view),
+			   void *owner);
+void manager_visit_sessions(struct manager *manager,
+			    void (*visit)(void *owner, const struct manager_session_view *view),
+			    void *owner);
+/**
+ * Visits paths, ordered by map and path group. @map (name, alias or WWID) selects one map; NULL
+ * selects all.
+ */
+void manager_visit_paths(struct manager *manager, const char *map,
+			 void (*visit)(void *owner, const struct manager_path_view *view),
+			 void *owner);
+/**
+ * Visits up to @max maps that are degraded, queueing or failing, or that have paths only to
+ * controllers that do not own the LUN. Maps without a path come first. The views contain no I/O
+ * counters.
+ */
+void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
+				  void (*visit)(void *owner, const struct manager_map_view *view),
+				  void *owner);
+/** A standing problem, such as a path that was not allowed to join a map. */
+struct manager_refusal_view {
+	const char *object; /* "path 3:1", "map mpath0" */
+	const char *reason;
+	const char *hint;  /* suggested fix */
+	uint64_t since_us; /* CLOCK_REALTIME */
+	enum event event;  /* identifies the condition */
+};
+
+/**
+ * A stored map that is expected but absent: either no session to its targets has logged in since
+ * startup, or the map is bound.
+ */
+struct manager_absent_map_view {
+	const char *name;
+	const char *identity;
+	struct manager_loss loss;
+	bool bound;
+};
+
+/** Visits up to @max absent maps and returns their total number. */
+size_t manager_visit_absent_maps(struct manager *manager, size_t max,
+				 void (*visit)(void *owner,
+					       const struct manager_absent_map_view *view),
+				 void *owner);
+
+/**
+ * A login that a configuration file declares, but for which no session exists, not even a failing
+ * one.
+ */
+struct manager_missing_login_view {
+	const char *target;
+	/* the missing portal if others have sessions; NULL: no session at all */
+	const char *portal;
+	const char *file; /* as shown in error messages */
+	unsigned int line;
+	bool known; /* the target has been discovered or added */
+};
+
+void manager_visit_missing_logins(struct manager *manager,
+				  void (*visit)(void *owner,
+						const struct manager_missing_login_view *view),
+				  void *owner);
+
+/** Visits up to @max unresolved refusals. */
+void manager_visit_refusals(struct manager *manager, size_t max,
+			    void (*visit)(void *owner, const struct manager_refusal_view *view),
+			    void *owner);
+/** manager_find_map - look up a map's ID. Returns 0 and sets *@map_id, or -ENOENT in @fault. */
+int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
+		     struct fault *fault);
+
+struct manager_status {
+	const char *plane;             /* "engine" or "kernel" */
+	const char *plane_reason;      /* one sentence, or "" */
+	const char *config_error_text; /* error in the configuration files; "": none */
+	char ignored_options[200]; /* options in pathd.conf that this data plane ignores; or "" */
+	const char *node_name;
+	uint64_t started_us; /* CLOCK_REALTIME */
+	size_t portals;
+	size_t targets;
+	size_t sessions;
+	size_t sessions_up;
+	size_t paths;
+	size_t paths_usable;
+	size_t maps;
+	size_t maps_ok;      /* all paths usable */
+	size_t maps_no_path; /* none usable */
+	size_t maps_fenced;  /* another node has preempted this node's keys */
+	/* One of the fenced maps. Valid if ->maps_fenced is not 0, until the next event: */
+	const char *fenced_map; /* its name */
+	const char *fenced_by;  /* "node 2 or node 3"; "": unknown */
+	uint64_t fenced_us;     /* 0: unknown */
+	size_t clients;
+	size_t persistents;
+	uint64_t write_drain_timeouts; /* events of that name since the daemon started */
+	uint64_t last_event;           /* sequence number of the newest event; 0: none yet */
+};
+
+void manager_status(struct manager *manager, struct manager_status *out);
+
+/** Visits one sentence for each other program that interferes with the maps. */
+void manager_visit_conflicts(const struct manager *manager,
+			     void (*visit)(void *owner, const char *text), void *owner);
+
+/** These return static lower-case names for the enums above: "up", "degraded", … */
+const char *manager_portal_state_name(enum manager_portal_state state);
+const char *manager_session_state_name(enum manager_session_state state);
+const char *manager_path_state_name(enum manager_path_state state);
+const char *manager_map_state_name(enum manager_map_state state);
+const char *manager_policy_source_name(enum manager_policy_source source);
+
+/* ---- events ---- */
+
+#define MANAGER_EVENTS_KEPT 1024 /* size of the ring; older events are overwritten */
+
+enum manager_event_level {
+	MANAGER_EVENT_INFO,
+	MANAGER_EVENT_NOTICE,
+	MANAGER_EVENT_WARNING,
+	MANAGER_EVENT_ERROR,
+};
+
+struct manager_event {
+	uint64_t sequence; /* 1, 2, 3 … since the daemon started */
+	uint64_t time_us;  /* CLOCK_REALTIME */
+	enum manager_event_level level;
+	const char *noun; /* "portal", "isns", "target", "session", "path", "map", "node", "daemon" */
+	const char *object; /* its name as commands accept it: "3:0" for a path */
+	const char *from;   /* states, as in the views; NULL when no state changed */
+	const char *to;
+	const char *map;  /* the map of a path; NULL: no map, or not a path event */
+	const char *text; /* one human-readable sentence */
+	const char *name; /* name in pathd-events(7); NULL, like ->id, if not listed there */
+	const char *id;   /* MESSAGE_ID of the journal */
+};
+
+struct manager_subscription;
+
+/**
+ * manager_subscribe - receive every event with a sequence number above @after, starting with those
+ * in the ring.
+ * @after: 0: all events in the ring; UINT64_MAX: only future events
+ * @on_event: called in the event loop, and from within this call for events in the ring; must not
+ *   run manager commands
+ *
+ * Returns 0 and sets *@out, to be freed with manager_unsubscribe(), or -ENOMEM.
+ */
+int manager_subscribe(struct manager *manager, uint64_t after,
+		      void (*on_event)(void *owner, const struct manager_event *event), void *owner,
+		      struct manager_subscription **out, struct fault *fault);
+
+void manager_unsubscribe(struct manager_subscription *subscription);

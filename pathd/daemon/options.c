@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The command line of pathd. */
+#include "options.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/fault.h"
+
+#include "early.h"
+#include "config/config.h"
+
+#define DEFAULT_CONFIG "/etc/pathd/pathd.conf"
+
+enum {
+	OPTION_CONFIG = 256,
+	OPTION_PLANE,
+	OPTION_RUN_DIR,
+	OPTION_STATE_DIR,
+	OPTION_LOG_LEVEL,
+	OPTION_CHECK_CONFIG,
+	OPTION_CHECK_SECRET,
+	OPTION_HELP_CONFIG,
+	OPTION_RESTORE_STATE,
+	OPTION_EARLY,
+};
+
+static const struct option long_options[] = {
+	{ "config", required_argument, NULL, OPTION_CONFIG },
+	{ "plane", required_argument, NULL, OPTION_PLANE },
+	{ "run-dir", required_argument, NULL, OPTION_RUN_DIR },
+	{ "state-dir", required_argument, NULL, OPTION_STATE_DIR },
+	{ "log-level", required_argument, NULL, OPTION_LOG_LEVEL },
+	{ "early", no_argument, NULL, OPTION_EARLY },
+	{ "check-config", no_argument, NULL, OPTION_CHECK_CONFIG },
+	{ "check-secret", no_argument, NULL, OPTION_CHECK_SECRET },
+	{ "help-config", no_argument, NULL, OPTION_HELP_CONFIG },
+	{ "restore-state", no_argument, NULL, OPTION_RESTORE_STATE },
+	{ "version", no_argument, NULL, 'V' },
+	{ "help", no_argument, NULL, 'h' },
+	{ 0 },
+};
+
+void options_print_help(void)
+{
+	printf("usage: pathd [options]\n"
+	       "Storage path manager with an embedded iSCSI initiator; runs in the foreground.\n"
+	       "\n"
+	       "  --config FILE       read FILE instead of " DEFAULT_CONFIG "\n"
+	       "  --plane PLANE       auto, engine or kernel\n"
+	       "  --run-dir DIR       where the sockets are (/run/pathd)\n"
+	       "  --state-dir DIR     where the state database is (/var/lib/pathd)\n"
+	       "  --log-level LEVEL   error, warning, notice, info or debug\n"
+	       "  --early             at boot: run without the state folder, until another takes over\n"
+	       "  --check-config      say what would keep it from starting here, and exit\n"
+	       "  --check-secret      say why it would refuse the secret on standard input, and exit\n"
+	       "  --help-config       print all configuration options, and exit\n"
+	       "  --restore-state     go back to the copy of a damaged state database, and exit\n"
+	       "  --version           print the version, and exit\n"
+	       "  --help              print this, and exit\n"
+	       "\n"
+	       "See pathd(8), pathd.conf(5) and pathctl(1).\n");
+}
+
+int options_parse(int argc, char **argv, struct options *out, struct fault *fault)
+{
+	struct options options = { .action = OPTIONS_RUN };
+	int option;
+
+	opterr = 0;
+	while ((option = getopt_long(argc, argv, ":hV", long_options, NULL)) != -1) {
+		switch (option) {
+		case OPTION_CONFIG:
+			options.config = optarg;
+			break;
+		case OPTION_PLANE:
+			options.plane = optarg;
+			break;
+		case OPTION_RUN_DIR:
+			options.run_dir = optarg;
+			break;
+		case OPTION_STATE_DIR:
+			options.state_dir = optarg;
+			break;
+		case OPTION_LOG_LEVEL:
+			options.log_level = optarg;
+			break;
+		case OPTION_EARLY:
+			options.early = true;
+			break;
+		case OPTION_CHECK_CONFIG:
+			options.action = OPTIONS_CHECK_CONFIG;
+			break;
+		case OPTION_CHECK_SECRET:
+			options.action = OPTIONS_CHECK_SECRET;
+			break;
+		case OPTION_HELP_CONFIG:
+			options.action = OPTIONS_HELP_CONFIG;
+			break;
+		case OPTION_RESTORE_STATE:
+			options.action = OPTIONS_RESTORE_STATE;
+			break;
+		case 'V':
+			options.action = OPTIONS_VERSION;
+			break;
+		case 'h':
+			options.action = OPTIONS_HELP;
+			break;
+		case ':':
+			return fault_set(fault, -EINVAL, "option '%s' needs a value",
+					 argv[optind - 1]);
+		default:
+			return fault_set(fault, -EINVAL, "unknown option '%s'", argv[optind - 1]);
+		}
+	}
+	if (optind < argc)
+		return fault_set(fault, -EINVAL, "unexpected argument '%s'", argv[optind]);
+	*out = options;
+	return 0;
+}
+
+static int copy_directory(const char *what, const char *from, char *to, struct fault *fault)
+{
+	if (from[0] == '\0' || strlen(from) >= CONFIG_PATH_MAX)
+		return fault_set(fault, -EINVAL, "%s '%s': must be 1 to %d bytes long", what, from,
+				 CONFIG_PATH_MAX - 1);
+	snprintf(to, CONFIG_PATH_MAX, "%s", from);
+	return 0;
+}
+
+/* Validate a command-line value with the same option table as the files. */
+static int parse_daemon_option(const char *key, const char *value, struct config **out,
+			       struct fault *fault)
+{
+	char text[128];
+
+	if (snprintf(text, sizeof(text), "[daemon]\n%s = %s\n", key, value) >= (int)sizeof(text))
+		return fault_set(fault, -EINVAL, "--%s: value is too long", key);
+	if (config_load_text("command line", text, out, fault) < 0)
+		return fault_prefix(fault, "--%s", key);
+	return 0;
+}
+
+static int apply_options(const struct options *options, struct config *config, struct fault *fault)
+{
+	if (options->run_dir &&
+	    copy_directory("--run-dir", options->run_dir, config->daemon.run_dir, fault) < 0)
+		return fault->code;
+	if (options->state_dir &&
+	    copy_directory("--state-dir", options->state_dir, config->daemon.state_dir, fault) < 0)
+		return fault->code;
+	if (options->plane) {
+		cleanup(config_freep) struct config *parsed = NULL;
+
+		if (parse_daemon_option("plane", options->plane, &parsed, fault) < 0)
+			return fault->code;
+		config->daemon.plane = parsed->daemon.plane;
+	}
+	if (options->log_level) {
+		cleanup(config_freep) struct config *parsed = NULL;
+
+		if (parse_daemon_option("log-level", options->log_level, &parsed, fault) < 0)
+			return fault->code;
+		config->daemon.log_level = parsed->daemon.log_level;
+	}
+	return options->early ? early_configure(config, fault) : 0;
+}
+
+/* Locations of the configuration files. */
+struct locations {
+	const char *file;
+	char dropins[OPTIONS_PATH_SIZE];
+};
+
+/* Return the path of @name in the directory of the configuration file @file. */
+static const char *sibling_path(const char *file, const char *name, char path[OPTIONS_PATH_SIZE])
+{
+	char dir[PATH_MAX];
+
+	snprintf(dir, sizeof(dir), "%s", file);
+	snprintf(path, OPTIONS_PATH_SIZE, "%s/%s", dirname(dir), name);
+	return path;
+}
+
+const char *options_boot_maps_file(const struct options *options, char path[OPTIONS_PATH_SIZE])
+{
+	return sibling_path(options->config ? options->config : DEFAULT_CONFIG, "known-maps", path);
+}
+
+static int find_locations(const struct options *options, struct locations *out, struct fault *fault)
+{
+	out->file = options->config ? options->config : DEFAULT_CONFIG;
+	if (strlen(out->file) >= PATH_MAX)
+		return fault_set(fault, -ENAMETOOLONG, "--config: the name is too long");
+	sibling_path(out->file, "conf.d", out->dropins);
+	return 0;
+}
+
+static int load(const struct options *options, const char *file, const char *dropins,
+		struct config **out, struct fault *fault)
+{
+	cleanup(config_freep) struct config *config = NULL;
+
+	if (config_load(file, options->config != NULL, dropins, &config, fault) < 0 ||
+	    apply_options(options, config, fault) < 0)
+		return fault->code;
+	*out = take(config);
+	return 0;
+}
+
+int options_load_config(const struct options *options, struct config **out, struct fault *fault)
+{
+	struct locations locations;
+
+	if (find_locations(options, &locations, fault) < 0)
+		return fault->code;
+	return load(options, locations.file, locations.dropins, out, fault);
+}
+
+const char *options_backup_dir(const struct config *config, char path[OPTIONS_BACKUP_DIR_SIZE])
+{
+	snprintf(path, OPTIONS_BACKUP_DIR_SIZE, "%s/conf.d", config->daemon.state_dir);
+	return path;
+}
+
+int options_load_fallback(const struct options *options, struct config **out,
+			  struct fault *first_error, struct fault *fault)
+{
+	cleanup(config_freep) struct config *config = NULL;
+	cleanup(config_freep) struct config *base = NULL; /* pathd.conf alone, for state-dir */
+	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
+	struct locations locations;
+
+	if (find_locations(options, &locations, fault) < 0 ||
+	    load(options, locations.file, NULL, &base, fault) < 0 ||
+	    config_load_fallback(locations.file, options->config != NULL, locations.dropins,
+				 options_backup_dir(base, backup_dir), &config, first_error,
+				 fault) < 0 ||
+	    apply_options(options, config, fault) < 0)
+		return fault->code;
+	*out = take(config);
+	return 0;
+}

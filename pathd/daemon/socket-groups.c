@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "socket-groups.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/fault.h"
+
+#include "control/control.h"
+#include "util/log.h"
+#include "manager/manager.h"
+#include "config/config.h"
+#include "host/group.h"
+
+#define WAIT_MS 1000 /* our limit: a healthy name service responds within this time */
+
+static void set_control_group(void *owner, const char *name, int code, uint32_t gid)
+{
+	const struct socket_groups *groups = owner;
+
+	if (!groups->manager)
+		return;
+	if (code == 0)
+		control_set_group(groups->control, gid);
+	else if (code == -ENOENT)
+		log_line(LOG_LEVEL_NOTICE,
+			 "control: there is no group %s: only root may use the control socket",
+			 name);
+	else
+		log_line(
+			LOG_LEVEL_WARNING,
+			"control: cannot look up group %s: %s: only root may use the control socket",
+			name, strerror(-code));
+}
+
+static int set_nbd_group(const struct socket_groups *groups, const char *name, int code,
+			 uint32_t gid, struct fault *fault)
+{
+	if (code == 0)
+		return manager_set_socket_group(groups->manager, gid, fault);
+	if (code == -ENOENT)
+		return fault_set(fault, -EINVAL, "socket-group=%s: there is no such group", name);
+	return fault_set(fault, code, "socket-group=%s: cannot look it up: %s", name,
+			 strerror(-code));
+}
+
+static void on_late_nbd_group(void *owner, const char *name, int code, uint32_t gid)
+{
+	const struct socket_groups *groups = owner;
+	struct fault fault = { 0 };
+
+	if (groups->manager && set_nbd_group(groups, name, code, gid, &fault) < 0)
+		log_line(LOG_LEVEL_ERROR, "%s%s", fault.text,
+			 code < 0 ? "; sockets of maps stay as they are" : "");
+}
+
+static void log_slow_lookup(const char *option, const char *name)
+{
+	log_line(
+		LOG_LEVEL_WARNING,
+		"%s=%s: the name service does not answer; until it does only root may use these sockets",
+		option, name);
+}
+
+int socket_groups_apply(struct socket_groups *groups, struct pool *pool,
+			const struct config *config, struct fault *fault)
+{
+	const char *name = config->daemon.control_group;
+	uint32_t gid = 0;
+	int code;
+
+	code = name[0] ? group_find(pool, name, WAIT_MS, &gid, set_control_group, groups) : 0;
+	if (code == -EINPROGRESS)
+		log_slow_lookup("control-group", name);
+	else if (name[0])
+		set_control_group(groups, name, code, gid);
+	name = config->nbd.socket_group;
+	if (!name[0])
+		return 0;
+	code = group_find(pool, name, WAIT_MS, &gid, on_late_nbd_group, groups);
+	if (code != -EINPROGRESS)
+		return set_nbd_group(groups, name, code, gid, fault);
+	log_slow_lookup("socket-group", name);
+	return 0;
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "login-interfaces.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "host/interface.h"
+
+static bool is_all(const char *from)
+{
+	return strcmp(from, "all") == 0;
+}
+
+int login_interfaces_check(const struct manager_login_options *options, struct fault *fault)
+{
+	if (!options)
+		return 0;
+	if (options->from_count > LOGIN_INTERFACES_MAX)
+		return fault_set(fault, -EINVAL, "%zu interfaces: at most %d are allowed",
+				 options->from_count, LOGIN_INTERFACES_MAX);
+	for (size_t i = 0; i < options->from_count; i++)
+		if (!is_all(options->from[i]) && interface_check(options->from[i], fault) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+bool login_interfaces_explicit(const struct manager_login_options *options)
+{
+	for (size_t i = 0; options && i < options->from_count; i++)
+		if (!is_all(options->from[i]))
+			return true;
+	return false;
+}
+
+bool login_interfaces_same(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0 || (*a && *b && interface_same(a, b));
+}
+
+bool login_interfaces_include(const struct manager_login_options *options, const char *from)
+{
+	for (size_t i = 0; i < options->from_count; i++)
+		if (is_all(options->from[i]) || login_interfaces_same(options->from[i], from))
+			return true;
+	return options->from_count == 0;
+}
+
+static void add(struct login_interfaces *interfaces, const char *from)
+{
+	for (size_t i = 0; i < interfaces->count; i++)
+		if (login_interfaces_same(interfaces->from[i], from))
+			return;
+	if (interfaces->count < LOGIN_INTERFACES_MAX)
+		snprintf(interfaces->from[interfaces->count++], PLANE_FROM_SIZE, "%s", from);
+}
+
+/*
+ * Adds each interface that has the portal on its link. If there is none, the portal is behind a
+ * router, and routing chooses the interface.
+ */
+static void add_on_link(struct login_interfaces *interfaces, struct manager *manager,
+			const struct iscsi_address *address)
+{
+	cleanup(fclosep) FILE *routes = NULL;
+	union resolve_address to;
+	char name[IF_NAMESIZE];
+
+	if (resolve_numeric(address->host, address->port, &to) == 0 ||
+	    known_hosts_get(&manager->hosts, address->host, address->port, &to))
+		routes = fopen(to.any.sa_family == AF_INET6 ? "/proc/net/ipv6_route"
+							    : "/proc/net/route",
+			       "re");
+	while (routes && interface_next(routes, &to, name))
+		add(interfaces, name);
+	if (interfaces->count == 0)
+		add(interfaces, "");
+}
+
+static bool is_at(const struct session *session, const struct iscsi_address *address)
+{
+	return (session->nexus.wanted || session_can_cancel_removal(session)) &&
+	       iscsi_address_equal(&session->identity.address, address);
+}
+
+static void add_existing(struct login_interfaces *interfaces, const struct target *target,
+			 const struct iscsi_address *address)
+{
+	const struct login_record *record;
+	const struct session *session;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address))
+			add(interfaces, record->from);
+	list_for_each(session, &target->sessions, of_target)
+		if (is_at(session, address))
+			add(interfaces, session->identity.from);
+	if (interfaces->count == 0)
+		add(interfaces, "");
+}
+
+/*
+ * The zone of a link-local address determines the interface. Keeps one unbound entry if the list
+ * allows that interface.
+ */
+static void restrict_to_zone(struct login_interfaces *interfaces, const char *zone)
+{
+	bool allowed = false;
+
+	for (size_t i = 0; i < interfaces->count; i++)
+		allowed |= !*interfaces->from[i] || interface_same(interfaces->from[i], zone);
+	interfaces->count = 0;
+	if (allowed)
+		add(interfaces, "");
+}
+
+void login_interfaces_find(const struct target *target, const struct iscsi_address *address,
+			   const struct manager_login_options *options,
+			   struct login_interfaces *out)
+{
+	const char *zone = strchr(address->host, '%');
+
+	out->count = 0;
+	if (!options || options->from_count == 0)
+		add_existing(out, target, address);
+	else
+		for (size_t i = 0; i < options->from_count; i++) {
+			if (is_all(options->from[i]))
+				add_on_link(out, target->manager, address);
+			else
+				add(out, options->from[i]);
+		}
+	if (zone)
+		restrict_to_zone(out, zone + 1);
+}
+
+static bool is_bound_to(const struct session *session, const char *from)
+{
+	return login_interfaces_same(session->identity.from, from);
+}
+
+/*
+ * Returns true if an unbound session can be bound to @from. If no interface was found (@from is
+ * ""), any bound session qualifies.
+ */
+static bool is_usable_for(const struct session *session, const char *from)
+{
+	if (is_bound_to(session, from))
+		return false;
+	return !*from ||
+	       (!*session->identity.from &&
+		(session->nexus.number == 0 || interface_same(session->link.interface, from)));
+}
+
+struct session *login_interfaces_session(const struct target *target,
+					 const struct iscsi_address *address, const char *from,
+					 size_t index, bool include_usable)
+{
+	struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (is_at(session, address) && is_bound_to(session, from) && index-- == 0)
+			return session;
+	if (include_usable)
+		list_for_each(session, &target->sessions, of_target)
+			if (is_at(session, address) && is_usable_for(session, from) && index-- == 0)
+				return session;
+	return NULL;
+}

@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# The identity of this node, portals, targets, iSNS servers and login options.
+discovery_lib = static_library(
+  'discovery',
+  files(
+    'discovery-oneshot.c',
+    'isns-server.c',
+    'login-interfaces.c',
+    'node-corosync.c',
+    'node-ids.c',
+    'node.c',
+    'options.c',
+    'portal-response.c',
+    'portal.c',
+    'shared-options.c',
+    'target.c',
+  ),
+  include_directories : daemon_includes,
+  dependencies : manager_needs,
+  gnu_symbol_visibility : 'hidden',
+)

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Gets the cluster ID and node ID for reservation keys from corosync. corosync may start long after
+ * pathd and may hang, so a worker thread polls it, and the last result is kept in the state
+ * database.
+ */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+#include "sessions/sessions.h"
+#include "util/log.h"
+#include "util/pool.h"
+#include "util/timer.h"
+
+#define FIRST_INTERVAL_MS 10000 /* poll interval until corosync first responds */
+#define POLL_INTERVAL_MS 60000
+
+/* Owned by the pool job, because a thread may still be blocked in it when the manager is freed. */
+struct query {
+	struct pool_job job;
+	manager_ids_fn read_ids;
+	struct corosync_watch *watch; /* NULL: the result is no longer needed */
+	uint64_t cluster_id;
+	uint16_t node_id;
+	struct fault fault; /* code 0: both IDs are valid */
+};
+
+struct corosync_watch {
+	struct manager *manager;
+	sd_event_source *timer;
+	struct query *query; /* in progress, or NULL */
+	bool answered;
+	int logged_error; /* the error that was logged last; 0: none */
+};
+
+static void run(struct pool_job *job)
+{
+	struct query *query = container_of(job, struct query, job);
+
+	query->read_ids(&query->cluster_id, &query->node_id, &query->fault);
+}
+
+static void store_ids(struct manager *manager, const struct query *query)
+{
+	struct store_node node = manager->node.planned;
+	struct fault fault = { 0 };
+
+	if (node.cluster_id == query->cluster_id && node.node_id == query->node_id)
+		return;
+	node.cluster_id = query->cluster_id;
+	node.node_id = query->node_id;
+	if (node_store(manager, &node, NULL, &fault) < 0)
+		log_line(LOG_LEVEL_ERROR, "corosync's ids are not taken: %s", fault.text);
+}
+
+static void handle_result(struct corosync_watch *watch, const struct query *query)
+{
+	const struct fault *fault = &query->fault;
+
+	if (fault->code == 0)
+		store_ids(watch->manager, query);
+	else if (fault->code != watch->logged_error)
+		log_line(LOG_LEVEL_WARNING, "no new ids for reservation keys: %s", fault->text);
+	watch->logged_error = fault->code;
+	watch->answered |= fault->code != -EAGAIN;
+	timer_set(watch->timer, manager_now_ms(watch->manager) +
+					(watch->answered ? POLL_INTERVAL_MS : FIRST_INTERVAL_MS));
+}
+
+static void on_done(struct pool_job *job)
+{
+	cleanup(freep) struct query *query = container_of(job, struct query, job);
+
+	if (!query->watch)
+		return;
+	query->watch->query = NULL;
+	if (!job->cancelled)
+		handle_result(query->watch, query);
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct corosync_watch *watch = owner;
+	struct query *query = calloc(1, sizeof(*query));
+
+	if (!query) {
+		timer_set(watch->timer, manager_now_ms(watch->manager) + POLL_INTERVAL_MS);
+		return 0;
+	}
+	query->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	query->read_ids = watch->manager->setup.read_cluster_ids;
+	query->watch = watch;
+	watch->query = query;
+	pool_submit(watch->manager->setup.pool, &query->job);
+	return 0;
+}
+
+int corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault)
+{
+	cleanup(freep) struct corosync_watch *watch = calloc(1, sizeof(*watch));
+
+	if (!watch)
+		return fault_set(fault, -ENOMEM, "no memory for the ids of corosync");
+	watch->manager = manager;
+	if (timer_new(manager->setup.event, on_timer, watch, &watch->timer, fault) < 0)
+		return fault->code;
+	timer_set(watch->timer, 0);
+	*out = take(watch);
+	return 0;
+}
+
+void corosync_watch_free(struct corosync_watch *watch)
+{
+	if (!watch)
+		return;
+	if (watch->query)
+		watch->query->watch = NULL;
+	sd_event_source_disable_unref(watch->timer);
+	free(watch);
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The cluster ID and node ID, from which the reservation key is built, and the boot ID of the host.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "sessions/sessions.h"
+#include "pathd/cause.h"
+#include "util/log.h"
+#include "host/machine.h"
+
+void manager_node_ids(const struct manager *manager, struct manager_node_ids *out)
+{
+	*out = manager->node.ids;
+}
+
+static void find_ids(const struct manager *manager, struct manager_node_ids *out)
+{
+	const struct config_reservation *config = &manager->setup.config->reservation;
+	const struct store_node *stored = &manager->node.stored;
+
+	*out = (struct manager_node_ids){
+		.cluster_id = config->cluster_id ? config->cluster_id : stored->cluster_id,
+		.node_id = config->node_id ? config->node_id : stored->node_id,
+	};
+	if (out->cluster_id == 0 || out->node_id == 0)
+		out->source = MANAGER_IDS_NONE;
+	else if (config->cluster_id && config->node_id)
+		out->source = MANAGER_IDS_CONFIGURED;
+	else
+		out->source = manager->node.corosync ? MANAGER_IDS_COROSYNC : MANAGER_IDS_STORED;
+}
+
+/*
+ * Only warns. Registered keys are changed only by command, because peers identify the node by them.
+ */
+static void warn_key_changed(struct manager *manager, uint64_t before)
+{
+	char old_key[RESERVATION_KEY_TEXT_SIZE], new_key[RESERVATION_KEY_TEXT_SIZE];
+	const struct map_record *record;
+	size_t registered = 0;
+
+	list_for_each(record, &manager->map_records, node)
+		registered += record->reservation.intent == DSM_RESERVATION_IN;
+	if (registered == 0)
+		return;
+	reservation_key_format(before, old_key);
+	reservation_key_format(manager->node.key, new_key);
+	events_report(manager->events, EVENT_RESERVATION_KEY_CHANGED,
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
+					       old_key, new_key },
+		      "another reservation key; %zu maps keep theirs until `pathctl pr rekey`",
+		      registered);
+}
+
+void node_ids_read(struct manager *manager)
+{
+	struct manager_node_ids *ids = &manager->node.ids;
+	const uint64_t before = manager->node.key;
+	struct map *map;
+
+	find_ids(manager, ids);
+	manager->node.key = ids->cluster_id && ids->node_id
+				    ? reservation_key(ids->cluster_id, ids->node_id)
+				    : 0;
+	if (manager->node.key == before)
+		return;
+	if (before != 0)
+		warn_key_changed(manager, before);
+	list_for_each(map, &manager->maps, node)
+		map_touch(map);
+}
+
+void node_ids_load(struct manager *manager)
+{
+	if (!machine_read_boot(manager->node.boot, sizeof(manager->node.boot)))
+		log_line(LOG_LEVEL_WARNING,
+			 "cannot read the kernel's boot_id: a fenced node is known as "
+			 "such after a reboot, too");
+	node_ids_read(manager);
+}
+
+int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
+			 const struct manager_reply *reply, struct fault *fault)
+{
+	const struct config_reservation *config = &manager->setup.config->reservation;
+	struct store_node node = manager->node.planned;
+
+	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+				       "pathd.conf sets it; change it there");
+	if (manager->node.corosync)
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+				       "it comes from corosync: see ids-from in pathd.conf");
+	if (cluster_id)
+		node.cluster_id = cluster_id;
+	if (node_id)
+		node.node_id = node_id;
+	return node_set(manager, &node, reply, fault);
+}

@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Login options. In order of precedence they come from the command, the discovery portal that
+ * reported the target, the static target entry, and pathd.conf. Options are merged individually,
+ * except that user names and secrets are taken together from one source.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/cause.h"
+#include "sessions/sessions.h"
+
+const char *options_auth_name(const struct store_options *options)
+{
+	static const char *const names[] = {
+		[STORE_AUTH_NONE] = "none",
+		[STORE_AUTH_CHAP] = "chap",
+		[STORE_AUTH_MUTUAL] = "mutual_chap",
+	};
+
+	return options->has_auth ? names[options->credentials.auth] : "unset";
+}
+
+const char *options_user(const struct store_options *options, const char *initiator)
+{
+	if (options->credentials.auth == STORE_AUTH_NONE)
+		return "";
+	return options->credentials.user[0] ? options->credentials.user : initiator;
+}
+
+const char *options_initiator(const struct manager *manager, const struct store_options *options)
+{
+	return options->own_name[0] ? options->own_name : manager->node.name;
+}
+
+static enum iscsi_digest_offer data_offer(const struct manager *manager)
+{
+	const unsigned int configured = manager->setup.config->session.data_digest;
+
+	if (configured != CONFIG_DATA_DIGEST_AUTO)
+		return (enum iscsi_digest_offer)configured;
+	return manager->setup.plane_ops->sends_from_memory ? ISCSI_DIGEST_OFFER_CRC32C_NONE
+							   : ISCSI_DIGEST_OFFER_NONE_CRC32C;
+}
+
+static int copy_user(const char *what, const char *from, char to[ISCSI_CHAP_USER_MAX + 1],
+		     struct fault *fault)
+{
+	const size_t length = from ? strlen(from) : 0;
+
+	if (length > ISCSI_CHAP_USER_MAX)
+		return fault_set(fault, -EINVAL, "%s has %zu bytes; at most %d are allowed", what,
+				 length, ISCSI_CHAP_USER_MAX);
+	memcpy(to, from ? from : "", length);
+	to[length] = '\0';
+	return 0;
+}
+
+static int check_auth(const struct manager_login_options *from, struct fault *fault)
+{
+	if (from->auth == STORE_AUTH_NONE)
+		return 0;
+	if (!from->secret || from->secret->length == 0)
+		return fault_set(fault, -EINVAL, "CHAP needs a secret");
+	if (from->auth == STORE_AUTH_MUTUAL && from->target_secret &&
+	    secret_equal(from->secret, from->target_secret))
+		return fault_set(fault, -EINVAL,
+				 "the target's secret is the same as ours: both must differ");
+	return 0;
+}
+
+static int seal_auth(struct manager *manager, const struct manager_login_options *from,
+		     struct store_credentials *to, struct fault *fault)
+{
+	const struct secret_key *key = manager->setup.secret_key;
+	int code = check_auth(from, fault);
+
+	if (code < 0)
+		return code;
+	to->auth = STORE_AUTH_NONE;
+	if (from->auth == STORE_AUTH_NONE)
+		return 0;
+	to->auth = from->auth == STORE_AUTH_MUTUAL ||
+				   (!from->one_way && node_target_secret(manager)->length > 0)
+			   ? STORE_AUTH_MUTUAL
+			   : STORE_AUTH_CHAP;
+	to->one_way = from->one_way && !from->file;
+	code = copy_user("the CHAP user", from->user, to->user, fault);
+	if (code == 0)
+		code = secret_seal(key, from->secret, &to->secret, fault);
+	if (code == 0 && from->auth == STORE_AUTH_MUTUAL) {
+		code = copy_user("the target's CHAP user", from->target_user, to->target_user,
+				 fault);
+		if (code == 0 && from->target_secret && from->target_secret->length > 0)
+			code = secret_seal(key, from->target_secret, &to->target_secret, fault);
+	}
+	return code;
+}
+
+int options_from_login(struct manager *manager, const struct manager_login_options *from,
+		       struct store_options *to, struct fault *fault)
+{
+	memset(to, 0, sizeof(*to));
+	if (!from)
+		return 0;
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
+		const struct login_option *option = &login_option_table[i];
+		const uint32_t value = login_value(&from->values, option->number, option->least);
+
+		if (value < option->least || value > option->most)
+			return fault_set(fault, -EINVAL, "%s %u: must be %u to %u", option->option,
+					 value, option->least, option->most);
+	}
+	if (from->initiator && *from->initiator &&
+	    iscsi_name_fold(from->initiator, to->own_name, fault) < 0)
+		return fault_set(fault, -EINVAL, "initiator '%.100s': is no iSCSI name",
+				 from->initiator);
+	to->values = from->values;
+	if (!from->has_auth)
+		return 0;
+	to->has_auth = true;
+	return seal_auth(manager, from, &to->credentials, fault);
+}
+
+void options_merge(struct store_options *over, const struct store_options *under, uint32_t *from)
+{
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
+		const enum login_option_number number = login_option_table[i].number;
+
+		if (!login_has(&under->values, number) || login_has(&over->values, number))
+			continue;
+		login_set(&over->values, number, under->values.values[number]);
+		*from |= UINT32_C(1) << number;
+	}
+	/*
+	 * The first source with credentials provides all of them. "none" from a higher source does
+	 * not override them.
+	 */
+	if (over->credentials.auth == STORE_AUTH_NONE && under->has_auth) {
+		over->credentials = under->credentials;
+		over->has_auth = true;
+		*from |= STORE_FROM_AUTH;
+	}
+}
+
+void options_change(struct store_options *options, const struct store_options *requested)
+{
+	const uint32_t others = ~(requested->values.given |
+				  (requested->has_auth ? STORE_FROM_AUTH : 0));
+
+	options->from_portal = (options->from_portal & others) | requested->from_portal;
+	options->from_target = (options->from_target & others) | requested->from_target;
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
+		const enum login_option_number number = login_option_table[i].number;
+
+		if (login_has(&requested->values, number))
+			login_set(&options->values, number, requested->values.values[number]);
+	}
+	if (!requested->has_auth)
+		return;
+	options->has_auth = true;
+	memcpy(&options->credentials, &requested->credentials, sizeof(options->credentials));
+}
+
+struct credentials_omitted options_credentials_omitted(const struct manager_login_options *from)
+{
+	if (!from || !from->amend || !from->has_auth || from->auth == STORE_AUTH_NONE)
+		return (struct credentials_omitted){ 0 };
+	return (struct credentials_omitted){
+		.user = !from->user,
+		.target_user = !from->target_user && !from->one_way,
+		.mutual = from->auth == STORE_AUTH_CHAP && !from->one_way,
+	};
+}
+
+void options_amend(struct store_credentials *requested, struct credentials_omitted omitted,
+		   const struct store_credentials *current)
+{
+	if (current->auth == STORE_AUTH_NONE)
+		return;
+	if (omitted.user)
+		memcpy(requested->user, current->user, sizeof(requested->user));
+	if (omitted.target_user)
+		memcpy(requested->target_user, current->target_user,
+		       sizeof(requested->target_user));
+	/*
+	 * Credentials without their own mutual CHAP setting follow the default target secret, so
+	 * nothing is copied.
+	 */
+	if (omitted.mutual &&
+	    (current->one_way || current->target_secret.length > 0 || current->target_user[0])) {
+		requested->auth = current->auth;
+		requested->one_way = current->one_way;
+		requested->target_secret = current->target_secret;
+	}
+}
+
+void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
+			  const struct store_options *current)
+{
+	struct store_options kept = *current;
+
+	options_amend(&requested->credentials, options_credentials_omitted(from),
+		      &current->credentials);
+	options_change(&kept, requested);
+	*requested = kept;
+}
+
+bool options_contain(const struct manager *manager, const struct store_options *options,
+		     const struct store_options *requested)
+{
+	const struct secret_key *key = manager->setup.secret_key;
+	const struct store_credentials *a = &options->credentials;
+	const struct store_credentials *b = &requested->credentials;
+
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
+		const enum login_option_number number = login_option_table[i].number;
+
+		if (login_has(&requested->values, number) &&
+		    (!login_has(&options->values, number) ||
+		     options->values.values[number] != requested->values.values[number]))
+			return false;
+	}
+	return !requested->has_auth ||
+	       (a->auth == b->auth && (a->one_way || !b->one_way) &&
+		strcmp(a->user, b->user) == 0 && strcmp(a->target_user, b->target_user) == 0 &&
+		secret_same(key, &a->secret, &b->secret) &&
+		secret_same(key, &a->target_secret, &b->target_secret));
+}
+
+bool options_same(const struct manager *manager, const struct store_options *a,
+		  const struct store_options *b)
+{
+	return a->has_auth == b->has_auth && options_contain(manager, a, b) &&
+	       options_contain(manager, b, a);
+}
+
+uint32_t options_omitted(const struct store_options *options, const struct store_options *requested)
+{
+	return options->values.given &
+	       ~(requested->values.given | options->from_portal | options->from_target);
+}
+
+void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
+		  const struct iscsi_address *address)
+{
+	struct store_options others = { 0 };
+
+	if (numbers == 0)
+		return;
+	target_options(target, address, &others);
+	options->values.given &= ~numbers;
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
+		const enum login_option_number number = login_option_table[i].number;
+
+		if (!(numbers >> number & 1))
+			continue;
+		options->values.values[number] = 0;
+		if (login_has(&others.values, number))
+			login_set(&options->values, number, others.values.values[number]);
+	}
+	options->from_portal |= others.from_portal & numbers;
+	options->from_target |= others.from_target & numbers;
+}
+
+static int unseal(struct manager *manager, const struct store_credentials *credentials,
+		  struct login_plan *plan, struct fault *fault)
+{
+	const struct secret_key *key = manager->setup.secret_key;
+	int code = secret_unseal(key, &credentials->secret, &plan->secret, fault);
+
+	memcpy(plan->user, credentials->user, sizeof(plan->user));
+	if (code < 0 || credentials->auth != STORE_AUTH_MUTUAL)
+		return code;
+	memcpy(plan->target_user, credentials->target_user, sizeof(plan->target_user));
+	if (credentials->target_secret.length > 0)
+		return secret_unseal(key, &credentials->target_secret, &plan->target_secret, fault);
+	if (node_target_secret(manager)->length == 0)
+		return fault_set_cause(
+			fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
+			"mutual CHAP is asked for, but no secret of the target is known");
+	return secret_unseal(key, node_target_secret(manager), &plan->target_secret, fault);
+}
+
+static int plan_auth(struct manager *manager, const struct store_options *options,
+		     const struct target *target, unsigned int auth_attempt,
+		     struct login_plan *plan, struct fault *fault)
+{
+	const struct config_chap *chap = &manager->setup.config->chap;
+	int code;
+
+	if (options->credentials.auth == STORE_AUTH_NONE) {
+		if (chap->required)
+			return fault_set_cause(
+				fault, CAUSE_SECRET_MISSING, -EACCES,
+				"pathd.conf requires CHAP, but no secret is known for "
+				"it");
+		plan->auth_methods = ISCSI_AUTH_NONE;
+		return 0;
+	}
+	plan->auth_methods = ISCSI_AUTH_CHAP;
+	if (chap->allow_none && !chap->required && options->credentials.auth != STORE_AUTH_MUTUAL)
+		plan->auth_methods |= ISCSI_AUTH_NONE;
+	plan->auth_exceptions = chap->exceptions;
+	plan->algorithm_count = iscsi_chap_offer(chap->algorithms,
+						 target ? target->best_chap_algorithm : 0,
+						 auth_attempt, plan->algorithms);
+	if (plan->algorithm_count == 0)
+		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
+				       "the target refuses every CHAP algorithm allowed");
+	code = unseal(manager, &options->credentials, plan, fault);
+	if (code < 0)
+		login_plan_wipe(plan);
+	return code;
+}
+
+uint32_t options_value(const struct manager *manager, const struct store_options *options,
+		       enum login_option_number number)
+{
+	const struct config_session *config = &manager->setup.config->session;
+	uint32_t configured = 0;
+
+	switch (number) { /* no default, so that the compiler warns about a missing option */
+	case LOGIN_HEADER_DIGEST:
+		configured = config->offer.header_digest;
+		break;
+	case LOGIN_DATA_DIGEST:
+		configured = data_offer(manager);
+		break;
+	case LOGIN_TIME2WAIT:
+		configured = config->offer.time2wait_s;
+		break;
+	case LOGIN_TIME2RETAIN:
+		configured = config->offer.time2retain_s;
+		break;
+	case LOGIN_PATH_TIMEOUT:
+		configured = config->timers.path_timeout_ms;
+		break;
+	case LOGIN_QUEUE_DEPTH:
+		configured = config->queue_depth;
+		break;
+	case LOGIN_SCAN:
+		configured = config->scan;
+		break;
+	case LOGIN_NUMBERS:
+		break;
+	}
+	return login_value(&options->values, number, configured);
+}
+
+int options_plan(struct manager *manager, const struct store_options *options,
+		 const struct target *target, unsigned int auth_attempt, struct login_plan *plan,
+		 struct fault *fault)
+{
+	const struct config *config = manager->setup.config;
+
+	memset(plan, 0, sizeof(*plan));
+	memcpy(plan->initiator_alias, config->initiator.alias, sizeof(plan->initiator_alias));
+	memcpy(plan->initiator_name, options_initiator(manager, options),
+	       sizeof(plan->initiator_name));
+	plan->offer = config->session.offer;
+	plan->offer.header_digest = options_value(manager, options, LOGIN_HEADER_DIGEST);
+	plan->offer.data_digest = options_value(manager, options, LOGIN_DATA_DIGEST);
+	plan->offer.time2wait_s = (uint16_t)options_value(manager, options, LOGIN_TIME2WAIT);
+	plan->offer.time2retain_s = (uint16_t)options_value(manager, options, LOGIN_TIME2RETAIN);
+	plan->response_timeout_ms = config->session.response_timeout_ms;
+	plan->login_timeout_ms = config->session.login_timeout_ms;
+	plan->hosts = &manager->hosts;
+	plan->manager = manager;
+	return plan_auth(manager, options, target, auth_attempt, plan, fault);
+}

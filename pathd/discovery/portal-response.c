@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Applies the result of a discovery to the list of targets. A result can have thousands of targets
+ * with many addresses each, so it is applied in batches, and other events are handled in between.
+ * It is also written to the state database in batches, each after the previous one has been
+ * committed.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/cleanup.h"
+#include "sessions/sessions.h"
+#include "util/log.h"
+
+#define BATCH_TARGETS 64  /* targets per event loop iteration */
+#define BATCH_RECORDS 512 /* records per database write */
+
+struct portal_result {
+	struct list node; /* in manager->answers */
+	struct portal *portal;
+	struct iscsi_discovery *found;
+	size_t cursor;
+	char spelling[ISCSI_NAME_SIZE]; /* target name of the last applied record */
+	/*
+	 * Instances move from the portal's list to ->applied when the result lists them, and on to
+	 * ->reported once commands have been notified. Those left in the portal's list are stale.
+	 */
+	struct list applied;
+	struct list reported;
+};
+
+/** A discovery result that is being written to the state database. It may outlive the portal. */
+struct portal_result_writer {
+	struct manager *manager;
+	struct iscsi_address portal;
+	struct iscsi_discovery *found;
+	size_t cursor;
+	uint64_t found_s;
+	bool append; /* keep the portal's existing records */
+};
+
+/* ---- state database ---- */
+
+static void free_writer(struct portal_result_writer *kept)
+{
+	iscsi_discovery_free(kept->found);
+	free(kept);
+}
+
+static void store_next_batch(struct portal *portal, struct portal_result_writer *kept);
+
+static void on_batch_stored(void *owner, int code, const struct fault *fault)
+{
+	struct portal_result_writer *kept = owner;
+	struct portal *portal = portal_find(kept->manager, &kept->portal);
+
+	if (code < 0)
+		log_line(LOG_LEVEL_ERROR, "the next start will not know all targets: %s",
+			 fault->text);
+	if (!portal || portal->kept != kept) /* portal removed, or a newer result exists */
+		free_writer(kept);
+	else
+		store_next_batch(portal, kept);
+}
+
+static size_t fill(struct portal_result_writer *kept, struct store_change *changes)
+{
+	struct iscsi_discovery_record record;
+	size_t count = 0;
+
+	if (kept->cursor == 0 && !kept->append) {
+		changes[count].kind = STORE_CLEAR_DISCOVERED;
+		changes[count++].discovered.portal = kept->portal;
+	}
+	while (count < BATCH_RECORDS && iscsi_discovery_next(kept->found, &kept->cursor, &record)) {
+		struct store_change *change = &changes[count++];
+
+		change->kind = STORE_PUT_DISCOVERED;
+		change->discovered.portal = kept->portal;
+		change->discovered.address = record.address;
+		change->discovered.found_s = kept->found_s;
+		memcpy(change->discovered.target_name, record.target_name,
+		       sizeof(record.target_name));
+	}
+	return count;
+}
+
+static void store_next_batch(struct portal *portal, struct portal_result_writer *kept)
+{
+	cleanup(freep) struct store_change *changes = calloc(BATCH_RECORDS, sizeof(*changes));
+	const size_t count = changes ? fill(kept, changes) : 0;
+
+	if (count > 0 &&
+	    manager_store(kept->manager, changes, count, on_batch_stored, kept, NULL) == 0)
+		return;
+	portal->kept = NULL;
+	free_writer(kept);
+}
+
+/* Starts storing the result, unless the portal is transient. Consumes @found. */
+static void store_result(struct portal *portal, struct iscsi_discovery *found)
+{
+	struct portal_result_writer *kept = portal->transient ? NULL : calloc(1, sizeof(*kept));
+
+	if (!kept) {
+		iscsi_discovery_free(found);
+		return;
+	}
+	kept->manager = portal->manager;
+	kept->portal = portal->address;
+	kept->found = found;
+	kept->append = portal->keep_targets_below > 0;
+	kept->found_s = (uint64_t)time(NULL);
+	portal->kept = kept; /* an older writer stops after its current batch */
+	store_next_batch(portal, kept);
+}
+
+/* ---- the targets ---- */
+
+/*
+ * Warns about two target names that differ only in case. iSCSI treats them as equal, so only one
+ * target can be used.
+ */
+static void warn_duplicate_name(const struct portal *portal, const struct target *target,
+				const char *spelling)
+{
+	events_emit(portal->manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_WARNING,
+					     portal->isns ? "isns" : "portal", portal->name, NULL,
+					     NULL },
+		    "%s is left out: %s has the same name but for capital letters", spelling,
+		    target_spelling(target));
+}
+
+static void apply_record(struct portal_result *answer, const struct iscsi_discovery_record *record)
+{
+	struct portal *portal = answer->portal;
+	struct target *target = target_get(portal->manager, record->target_name);
+	struct target_instance *instance = target ? target_instance_get(target, portal) : NULL;
+
+	if (!instance)
+		return; /* out of memory: the next refresh finds it */
+	if (instance->answer == portal->answers &&
+	    strcmp(record->spelling, answer->spelling) != 0 &&
+	    strcmp(record->spelling, target_spelling(target)) != 0) {
+		warn_duplicate_name(portal, target, record->spelling);
+		return;
+	}
+	strcpy(answer->spelling, record->spelling);
+	if (target_prefers_spelling(instance, record->spelling))
+		target_set_spelling(target, record->spelling);
+	if (instance->answer != portal->answers) {
+		instance->answer = portal->answers;
+		instance->address_count = 0;
+		list_remove(&instance->of_portal);
+		list_append(&answer->applied, &instance->of_portal);
+	}
+	target_instance_add_address(instance, &record->address);
+}
+
+/* Each of the three batch functions below returns false when it has nothing left to do. */
+
+/* A batch never splits the records of one target, because a login may run before the next batch. */
+static bool apply_records(struct portal_result *answer)
+{
+	struct iscsi_discovery_record record;
+	char target_name[ISCSI_NAME_SIZE] = "";
+	size_t targets = 0;
+
+	while (iscsi_discovery_next(answer->found, &answer->cursor, &record)) {
+		if (strcmp(record.target_name, target_name) != 0 && targets++ == BATCH_TARGETS) {
+			answer->cursor--;
+			return true;
+		}
+		strcpy(target_name, record.target_name);
+		apply_record(answer, &record);
+	}
+	return false;
+}
+
+static bool drop_stale(struct portal_result *answer)
+{
+	struct list *stale = &answer->portal->instances;
+
+	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(stale); i++) {
+		struct target_instance *instance = list_first(stale, struct target_instance,
+							      of_portal);
+		struct target *target = instance->target;
+
+		if (instance->answer < answer->portal->keep_targets_below) {
+			list_remove(&instance->of_portal);
+			list_append(&answer->reported, &instance->of_portal);
+			continue;
+		}
+		target_instance_free(instance);
+		target_free_if_unused(target);
+	}
+	return !list_empty(stale);
+}
+
+static const char *count_portals(const struct target_instance *instance, char text[32])
+{
+	snprintf(text, 32, "%zu portal%s", instance->address_count,
+		 instance->address_count == 1 ? "" : "s");
+	return text;
+}
+
+static bool report_targets(struct portal_result *answer)
+{
+	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(&answer->applied); i++) {
+		struct target_instance *instance = list_first(&answer->applied,
+							      struct target_instance, of_portal);
+		char text[32];
+
+		list_remove(&instance->of_portal);
+		list_append(&answer->reported, &instance->of_portal);
+		commands_part(&answer->portal->commands, instance->target->name,
+			      count_portals(instance, text), NULL);
+	}
+	return !list_empty(&answer->applied);
+}
+
+void portal_result_replay(const struct portal *portal, struct command *command)
+{
+	const struct target_instance *instance;
+	char text[32];
+
+	if (portal->answer)
+		list_for_each(instance, &portal->answer->reported, of_portal)
+			command_part(command, instance->target->name, count_portals(instance, text),
+				     NULL);
+}
+
+bool portal_results_apply_batch(struct manager *manager)
+{
+	struct portal_result *answer;
+	struct iscsi_discovery *found;
+	struct portal *portal;
+
+	if (list_empty(&manager->answers))
+		return false;
+	answer = list_first(&manager->answers, struct portal_result, node);
+	if (apply_records(answer) || drop_stale(answer) || report_targets(answer))
+		return true;
+	portal = answer->portal;
+	found = take(answer->found);
+	portal_result_stop(portal);
+	portal_on_result_applied(portal, iscsi_discovery_summary(found));
+	store_result(portal, found);
+	return true;
+}
+
+int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
+{
+	struct portal_result *answer = calloc(1, sizeof(*answer));
+
+	if (!answer) {
+		iscsi_discovery_free(found);
+		return -ENOMEM;
+	}
+	answer->portal = portal;
+	answer->found = found;
+	list_init(&answer->applied);
+	list_init(&answer->reported);
+	list_append(&portal->manager->answers, &answer->node);
+	portal->answer = answer;
+	portal->answers++;
+	manager_settle_soon(portal->manager);
+	return 0;
+}
+
+void portal_result_stop(struct portal *portal)
+{
+	struct portal_result *answer = take(portal->answer);
+
+	if (!answer)
+		return;
+	list_splice(&portal->instances, &answer->applied);
+	list_splice(&portal->instances, &answer->reported);
+	list_remove(&answer->node);
+	iscsi_discovery_free(answer->found);
+	free(answer);
+}

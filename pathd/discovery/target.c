@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Targets. A target has one instance for each discovery mechanism that reported it, in order of
+ * precedence: SendTargets, iSNS, static.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "connect/address-scope.h"
+
+struct target *target_find(struct manager *manager, const char *name)
+{
+	struct hash_node *node = hash_first(&manager->targets_by_name, hash_text(name));
+
+	for (; node; node = hash_next(node)) {
+		struct target *target = container_of(node, struct target, by_name);
+
+		if (strcmp(target->name, name) == 0)
+			return target;
+	}
+	return NULL;
+}
+
+struct target *target_get(struct manager *manager, const char *name)
+{
+	struct target *target = target_find(manager, name);
+
+	if (target)
+		return target;
+	target = calloc(1, sizeof(*target));
+	if (!target)
+		return NULL;
+	target->manager = manager;
+	target->number = ++manager->last_target;
+	snprintf(target->name, sizeof(target->name), "%s", name);
+	list_init(&target->instances);
+	list_init(&target->sessions);
+	list_init(&target->login_records);
+	list_append(&manager->targets, &target->node);
+	hash_put(&manager->targets_by_name, &target->by_name, hash_text(target->name));
+	return target;
+}
+
+const char *target_spelling(const struct target *target)
+{
+	return target->spelling ? target->spelling : target->name;
+}
+
+/* The precedence of instances. Within a rank, older instances come first. */
+enum rank { RANK_SENDTARGETS, RANK_ISNS, RANK_STATIC };
+
+static enum rank rank_of(const struct portal *portal)
+{
+	return !portal ? RANK_STATIC : portal->isns ? RANK_ISNS : RANK_SENDTARGETS;
+}
+
+/*
+ * The target's own SendTargets response is the best source. An iSNS server may have converted the
+ * name to lower case, so a lower-case name from it proves nothing.
+ */
+bool target_prefers_spelling(const struct target_instance *instance, const char *spelling)
+{
+	const struct target *target = instance->target;
+	const struct target_instance *first = list_first(&target->instances, struct target_instance,
+							 node);
+
+	if (rank_of(first->portal) == RANK_ISNS)
+		return strcmp(spelling, target->name) != 0;
+	return rank_of(instance->portal) == rank_of(first->portal);
+}
+
+static void set_spelling(struct target *target, const char *spelling)
+{
+	free(target->spelling);
+	target->spelling = strcmp(spelling, target->name) == 0 ? NULL : strdup(spelling);
+}
+
+void target_set_spelling(struct target *target, const char *spelling)
+{
+	struct store_change put = { .kind = STORE_PUT_SPELLING };
+
+	if (strcmp(spelling, target_spelling(target)) == 0)
+		return;
+	set_spelling(target, spelling);
+	memcpy(put.spelling.target_name, target->name, sizeof(put.spelling.target_name));
+	snprintf(put.spelling.spelling, sizeof(put.spelling.spelling), "%s", spelling);
+	manager_store(target->manager, &put, 1, NULL, NULL, NULL);
+}
+
+void targets_load_spellings(struct manager *manager, const struct store_image *image)
+{
+	for (size_t i = 0; i < image->spelling_count; i++) {
+		struct target *target = target_find(manager, image->spellings[i].target_name);
+
+		if (target)
+			set_spelling(target, image->spellings[i].spelling);
+	}
+}
+
+void target_free(struct target *target)
+{
+	struct target_instance *instance;
+	struct target_instance *after;
+
+	list_for_each_safe(instance, after, &target->instances, node)
+		target_instance_free(instance);
+	list_remove(&target->node);
+	hash_remove(&target->manager->targets_by_name, &target->by_name);
+	free(target->spelling);
+	free(target);
+}
+
+bool target_is_reported(const struct target *target)
+{
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		if (!instance->hidden || instance->address_count > 0)
+			return true;
+	return false;
+}
+
+bool target_is_hidden(const struct target *target)
+{
+	return !target_is_reported(target) && target->session_count == 0 &&
+	       list_empty(&target->login_records);
+}
+
+void target_free_if_unused(struct target *target)
+{
+	if (list_empty(&target->instances) && target->session_count == 0 &&
+	    list_empty(&target->login_records))
+		target_free(target);
+}
+
+void target_instance_free(struct target_instance *instance)
+{
+	list_remove(&instance->node);
+	list_remove(&instance->of_portal);
+	if (instance->portal)
+		instance->portal->instance_count--;
+	options_unshare(instance->options);
+	free(instance->addresses);
+	free(instance);
+}
+
+static void name_mechanism(struct target_instance *instance)
+{
+	if (instance->portal)
+		snprintf(instance->mechanism, sizeof(instance->mechanism), "%s:%s",
+			 instance->portal->isns ? "isns" : "sendtargets", instance->portal->name);
+	else
+		snprintf(instance->mechanism, sizeof(instance->mechanism), "static");
+}
+
+struct target_instance *target_instance_get(struct target *target, struct portal *portal)
+{
+	struct target_instance *instance;
+	struct list *before = &target->instances;
+
+	list_for_each(instance, &target->instances, node) {
+		if (instance->portal == portal)
+			return instance;
+		if (rank_of(instance->portal) > rank_of(portal) && before == &target->instances)
+			before = &instance->node;
+	}
+	instance = calloc(1, sizeof(*instance));
+	if (!instance)
+		return NULL;
+	instance->target = target;
+	instance->portal = portal;
+	name_mechanism(instance);
+	/* before the first lower-ranked instance, or at the end */
+	list_append(before, &instance->node);
+	list_init(&instance->of_portal);
+	if (portal) {
+		list_append(&portal->instances, &instance->of_portal);
+		portal->instance_count++;
+	}
+	return instance;
+}
+
+int target_instance_add_address(struct target_instance *instance,
+				const struct iscsi_address *reported)
+{
+	struct iscsi_address address = *reported;
+	struct iscsi_address *grown;
+
+	if (instance->portal)
+		address_localize(&address, &instance->portal->address);
+	for (size_t i = 0; i < instance->address_count; i++)
+		if (iscsi_address_equal(&instance->addresses[i], &address)) {
+			instance->addresses[i] = address;
+			return 0;
+		}
+	if (instance->address_count == INSTANCE_PORTALS_MAX)
+		return -ENOSPC;
+	grown = reallocarray(instance->addresses, instance->address_count + 1, sizeof(*grown));
+	if (!grown)
+		return -ENOMEM;
+	grown[instance->address_count++] = address;
+	instance->addresses = grown;
+	return 0;
+}
+
+static const struct iscsi_address *find_address(const struct target_instance *instance,
+						const struct iscsi_address *address)
+{
+	for (size_t i = 0; i < instance->address_count; i++)
+		if (iscsi_address_equal(&instance->addresses[i], address))
+			return &instance->addresses[i];
+	return NULL;
+}
+
+const struct iscsi_address *target_address(const struct target *target,
+					   const struct iscsi_address *address)
+{
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node) {
+		const struct iscsi_address *known = find_address(instance, address);
+
+		if (known)
+			return known;
+	}
+	return NULL;
+}
+
+void target_options(const struct target *target, const struct iscsi_address *address,
+		    struct store_options *options)
+{
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		if (instance->portal && find_address(instance, address)) {
+			options_merge(options, &instance->portal->options, &options->from_portal);
+			break;
+		}
+	list_for_each(instance, &target->instances, node)
+		if (instance->options)
+			options_merge(options, instance->options, &options->from_target);
+}
+
+static int load_static(struct manager *manager, const struct store_target *stored)
+{
+	struct target *target = target_get(manager, stored->name);
+	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
+
+	if (!instance)
+		return -ENOMEM;
+	instance->hidden = stored->hidden;
+	instance->options = options_share(manager, &stored->options);
+	if (!instance->options)
+		return -ENOMEM;
+	if (!stored->has_address)
+		return 0;
+	return target_instance_add_address(instance, &stored->address);
+}
+
+static int load_static_portal(struct manager *manager, const struct store_target_portal *stored)
+{
+	struct target *target = target_get(manager, stored->target_name);
+	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
+
+	return instance ? target_instance_add_address(instance, &stored->address) : -ENOMEM;
+}
+
+static int load_discovered(struct manager *manager, const struct store_discovered *stored)
+{
+	struct portal *portal = portal_find(manager, &stored->portal);
+	struct target_instance *instance;
+	struct target *target;
+
+	if (!portal)
+		return 0;
+	target = target_get(manager, stored->target_name);
+	instance = target ? target_instance_get(target, portal) : NULL;
+	if (!instance)
+		return -ENOMEM;
+	return target_instance_add_address(instance, &stored->address);
+}
+
+int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < image->target_count && code == 0; i++)
+		code = load_static(manager, &image->targets[i]);
+	for (size_t i = 0; i < image->target_portal_count && code != -ENOMEM; i++)
+		code = load_static_portal(manager, &image->target_portals[i]);
+	for (size_t i = 0; i < image->discovered_count && code != -ENOMEM; i++)
+		code = load_discovered(manager, &image->discovered[i]);
+	for (size_t i = 0; i < image->chap_memory_count && code != -ENOMEM; i++) {
+		struct target *target = target_get(manager, image->chap_memory[i].target_name);
+
+		if (target)
+			target->best_chap_algorithm = image->chap_memory[i].algorithm;
+		else
+			code = -ENOMEM;
+	}
+	if (code == -ENOMEM)
+		return fault_set(fault, code, "no memory for the stored targets");
+	return 0;
+}

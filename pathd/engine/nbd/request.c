@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Splits an NBD request into a sequence of I/Os that each fit one SCSI command, and builds the
+ * reply.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/map.h"
+#include "server.h"
+
+#define IO_BYTES_MAX (4u << 20)    /* our limit for one SCSI command */
+#define ZERO_BLOCKS_MAX (1u << 22) /* our limit for one WRITE SAME or UNMAP, which can be slow */
+#define FREE_REQUESTS_MAX 8192     /* our limit: requests cached for reuse */
+
+bool request_carries_data(const struct nbd_request *wire)
+{
+	return wire->command == NBD_COMMAND_READ || wire->command == NBD_COMMAND_WRITE;
+}
+
+struct request *request_new(struct worker *worker, struct nbd_client *client,
+			    const struct nbd_request *wire)
+{
+	struct request *request = worker->memory.requests;
+
+	if (request) {
+		worker->memory.requests = (struct request *)request->node.next;
+		worker->memory.free_requests--;
+	} else {
+		request = calloc(1, sizeof(*request));
+		if (!request)
+			return NULL;
+	}
+	request->client = client;
+	request->wire = *wire;
+	request->buffer = NULL;
+	request->done_bytes = 0;
+	request->flushing = false;
+	request->cached = false;
+	request->io.path = NULL;
+	request->io.owner = client;
+	request->io.ordered = false;
+	request->io.following_blocks = 0;
+	request->io.proof.pending = false;
+	list_append(&client->running, &request->node);
+	client->requests++;
+	return request;
+}
+
+bool request_get_buffer(struct worker *worker, struct request *request)
+{
+	if (!request_carries_data(&request->wire))
+		return true;
+	request->buffer = buffer_get(&worker->memory.buffers, request->wire.length);
+	if (!request->buffer)
+		return false;
+	request->client->buffer_bytes += buffer_size(request->wire.length);
+	return true;
+}
+
+static void drop_buffer(struct worker *worker, struct request *request)
+{
+	if (!request->buffer)
+		return;
+	buffer_put(&worker->memory.buffers, request->buffer, request->wire.length);
+	request->client->buffer_bytes -= buffer_size(request->wire.length);
+	request->buffer = NULL;
+}
+
+void request_free(struct worker *worker, struct request *request)
+{
+	struct nbd_client *client = request->client;
+
+	drop_buffer(worker, request);
+	list_remove(&request->node);
+	client->requests--;
+	if (worker->memory.free_requests == FREE_REQUESTS_MAX) {
+		free(request);
+		return;
+	}
+	request->node.next = (struct list *)worker->memory.requests;
+	worker->memory.requests = request;
+	worker->memory.free_requests++;
+}
+
+void request_finish(struct worker *worker, struct request *request, enum nbd_error error)
+{
+	struct nbd_client *client = request->client;
+	const struct nbd_request *wire = &request->wire;
+
+	if (client->state == CLIENT_CLOSED) {
+		request_free(worker, request);
+		client_reap(worker, client);
+		return;
+	}
+	request->data_bytes = wire->command == NBD_COMMAND_READ && !error ? wire->length : 0;
+	if (request->data_bytes == 0)
+		drop_buffer(worker, request);
+	if (!client->handshake.structured || wire->command != NBD_COMMAND_READ)
+		request->header_bytes = (uint32_t)nbd_simple_reply_encode(request->header,
+									  wire->cookie, error);
+	else if (error)
+		request->header_bytes = (uint32_t)nbd_error_chunk_encode(request->header,
+									 wire->cookie, error);
+	else
+		request->header_bytes = (uint32_t)nbd_read_chunk_encode(request->header,
+									wire->cookie, wire->offset,
+									wire->length);
+	list_remove(&request->node);
+	list_append(&client->output.replies, &request->node);
+	if (list_empty(&client->output.dirty_node))
+		list_append(&worker->dirty_clients, &client->output.dirty_node);
+}
+
+static uint32_t transfer_limit(const struct plane_lun *lun)
+{
+	uint64_t bytes = IO_BYTES_MAX;
+
+	if (lun->max_transfer_blocks)
+		bytes = MIN_OF(bytes, (uint64_t)lun->max_transfer_blocks * lun->block_size);
+	return (uint32_t)bytes;
+}
+
+static enum io_kind zero_kind(const struct request *request)
+{
+	const struct engine_map *map = request->client->map;
+	const struct plane_lun *lun = &map->unit;
+
+	if (map->write_same_refused)
+		return IO_WRITE;
+	if (lun->write_same_unmap && !(request->wire.flags & NBD_COMMAND_NO_HOLE))
+		return IO_WRITE_SAME_UNMAP;
+	return lun->write_same ? IO_WRITE_SAME : IO_WRITE;
+}
+
+/** Return the maximum number of blocks for one command of @kind. */
+static uint32_t range_limit(const struct plane_lun *lun, enum io_kind kind)
+{
+	uint64_t blocks = ZERO_BLOCKS_MAX;
+
+	if (kind == IO_UNMAP)
+		blocks = MIN_OF(blocks, lun->unmap_max_blocks);
+	else if (lun->write_same_max_blocks)
+		blocks = MIN_OF(blocks, lun->write_same_max_blocks);
+	return (uint32_t)blocks;
+}
+
+static bool fua_of(const struct request *request)
+{
+	return (request->wire.flags & NBD_COMMAND_FUA) && request->client->map->unit.fua;
+}
+
+/** Prepare the next I/O of a trim or write-zeroes request. */
+static void plan_range(struct worker *worker, struct request *request, enum io_kind kind)
+{
+	const struct plane_lun *lun = &request->client->map->unit;
+	const uint64_t left = request->wire.length - request->done_bytes;
+	struct io_spec *spec = &request->io.order;
+
+	spec->kind = kind;
+	spec->fua = kind == IO_WRITE && fua_of(request);
+	spec->data = worker->memory.zeroes;
+	if (kind == IO_WRITE) {
+		const uint64_t limit = MIN_OF(transfer_limit(lun), WORKER_ZEROES_BYTES);
+
+		spec->bytes = (uint32_t)MIN_OF(left, limit);
+		spec->blocks = spec->bytes / lun->block_size;
+		return;
+	}
+	spec->blocks = (uint32_t)MIN_OF(left / lun->block_size, (uint64_t)range_limit(lun, kind));
+	spec->bytes = kind == IO_UNMAP ? (uint32_t)sizeof(request->io.parameters) : lun->block_size;
+}
+
+static void plan_transfer(struct request *request, enum io_kind kind)
+{
+	const struct plane_lun *lun = &request->client->map->unit;
+	const uint32_t left = request->wire.length - (uint32_t)request->done_bytes;
+	struct io_spec *spec = &request->io.order;
+
+	spec->kind = kind;
+	spec->fua = kind == IO_WRITE && fua_of(request);
+	spec->data = request->buffer + request->done_bytes;
+	spec->bytes = MIN_OF(left, transfer_limit(lun));
+	spec->blocks = spec->bytes / lun->block_size;
+}
+
+static void plan_flush(struct request *request)
+{
+	request->io.order = (struct io_spec){ .kind = IO_FLUSH };
+	request->flushing = true;
+}
+
+static void plan(struct worker *worker, struct request *request)
+{
+	const struct plane_lun *lun = &request->client->map->unit;
+
+	request->io.order.lba = (request->wire.offset + request->done_bytes) / lun->block_size;
+	switch (request->wire.command) {
+	case NBD_COMMAND_READ:
+		plan_transfer(request, IO_READ);
+		break;
+	case NBD_COMMAND_WRITE:
+		plan_transfer(request, IO_WRITE);
+		break;
+	case NBD_COMMAND_TRIM:
+		plan_range(worker, request, lun->unmap_max_blocks ? IO_UNMAP : IO_WRITE_SAME_UNMAP);
+		break;
+	case NBD_COMMAND_WRITE_ZEROES:
+		plan_range(worker, request, zero_kind(request));
+		break;
+	case NBD_COMMAND_FLUSH:
+		plan_flush(request);
+		break;
+	}
+}
+
+/** Return the number of request bytes that the completed I/O covered. */
+static uint64_t covered(const struct request *request)
+{
+	return (uint64_t)request->io.order.blocks * request->client->map->unit.block_size;
+}
+
+/** Return whether a cache flush is needed to emulate FUA. */
+static bool needs_fua_flush(const struct request *request)
+{
+	const struct plane_lun *lun = &request->client->map->unit;
+
+	return (request->wire.flags & NBD_COMMAND_FUA) && lun->write_cache && !request->flushing &&
+	       request->wire.command != NBD_COMMAND_READ && request->cached;
+}
+
+void request_add_ordered(struct request *request)
+{
+	const uint64_t left = request->wire.length - request->done_bytes;
+	struct io *io = &request->io;
+
+	if (!io_changes_data(io))
+		return;
+	io->following_blocks = left / request->client->map->unit.block_size - io->order.blocks;
+	order_add(io);
+}
+
+/**
+ * Start the request's next I/O. If the client has disconnected, the I/O keeps the previous one's
+ * position in map->ordered.
+ */
+static void submit(struct worker *worker, struct request *request)
+{
+	const uint64_t sequence = request->io.sequence;
+
+	io_start(worker, request->client->map, &request->io);
+	if (request->client->state == CLIENT_CLOSED) {
+		request->io.sequence = sequence;
+		request_add_ordered(request);
+	}
+}
+
+static void on_io_done(struct worker *worker, struct io *io, int error)
+{
+	struct request *request = container_of(io, struct request, io);
+	struct engine_map *map = request->client->map;
+
+	if (error == EREMOTEIO && request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
+	    !request->flushing && io->order.kind != IO_WRITE) {
+		/*
+		 * The LUN advertises WRITE SAME but rejects it. Use plain writes of zeroes from now
+		 * on.
+		 */
+		map->write_same_refused = true;
+	} else if (error) {
+		/* The client is gone, so let the next flush report the error. */
+		if (request->flushing && request->client->state == CLIENT_CLOSED)
+			map->deferred_error = true;
+		request_finish(worker, request, nbd_error_from_errno(error));
+		return;
+	} else if (!request->flushing) {
+		request->done_bytes += covered(request);
+		request->cached |= !io->order.fua;
+	}
+	if (request->flushing ||
+	    (request->client->state == CLIENT_CLOSED && !request->client->sent_disconnect))
+		request_finish(worker, request, NBD_OK);
+	else if (request->done_bytes < request->wire.length)
+		request_start(worker, request);
+	else if (needs_fua_flush(request)) {
+		plan_flush(request);
+		submit(worker, request);
+	} else {
+		request_finish(worker, request, NBD_OK);
+	}
+}
+
+void request_start(struct worker *worker, struct request *request)
+{
+	struct engine_map *map = request->client->map;
+
+	if (map->removed) {
+		request_finish(worker, request, NBD_ESHUTDOWN);
+		return;
+	}
+	if (request->wire.command == NBD_COMMAND_FLUSH && !map->unit.write_cache) {
+		request_finish(worker, request, NBD_OK);
+		return;
+	}
+	plan(worker, request);
+	if ((request->wire.flags & NBD_COMMAND_FAST_ZERO) &&
+	    request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
+	    request->io.order.kind == IO_WRITE) {
+		request_finish(worker, request, NBD_ENOTSUP);
+		return;
+	}
+	request->io.done = on_io_done;
+	submit(worker, request);
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "pathd/conflict.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "util/text-file.h"
+
+#include "multipath-conf.h"
+
+#define MULTIPATHD "/usr/sbin/multipathd"
+#define OWN_FOLDER "/pathd-compat/" /* where a link leads when pathd's own is in its place */
+#define OPEN_ISCSI_REMEDY "/etc/systemd/system/open-iscsi.service.d/pathd.conf"
+
+/* One of the daemons, and how it can be known. */
+struct trace {
+	const char *name;      /* of its process */
+	const char *lock_file; /* locked (fcntl) while it runs */
+	const char *socket;    /* abstract, as /proc/net/unix writes it */
+};
+
+static const struct trace multipathd = {
+	.name = "multipathd",
+	.lock_file = "/run/multipathd.pid",
+	.socket = "@/org/kernel/linux/storage/multipathd",
+};
+
+static const struct trace iscsid = {
+	.name = "iscsid",
+	.lock_file = "/run/iscsid.pid",
+	.socket = "@ISCSIADM_ABSTRACT_NAMESPACE",
+};
+
+static void closedirp(DIR **folder)
+{
+	if (*folder)
+		closedir(*folder);
+}
+
+/* The process that holds the lock; 0: none. */
+static int lock_holder(const char *root, const char *lock_file)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	cleanup(closep) int fd = -1;
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s%s", root, lock_file);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 || fcntl(fd, F_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
+		return 0;
+	/* In another PID namespace: it runs, but has no number here. */
+	return lock.l_pid > 0 ? lock.l_pid : -1;
+}
+
+static bool process_is(const char *root, const char *pid, const char *name)
+{
+	char path[PATH_MAX];
+	char line[64];
+
+	snprintf(path, sizeof(path), "%s/proc/%s/comm", root, pid);
+	text_file_line(AT_FDCWD, path, line, sizeof(line));
+	return strcmp(line, name) == 0;
+}
+
+/* The first process of this name; 0: none. One that was started by hand may hold no lock. */
+static int find_process(const char *root, const char *name)
+{
+	cleanup(closedirp) DIR *folder = NULL;
+	const struct dirent *entry;
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/proc", root);
+	folder = opendir(path);
+	while (folder && (entry = readdir(folder)))
+		if (isdigit((unsigned char)entry->d_name[0]) &&
+		    process_is(root, entry->d_name, name))
+			return atoi(entry->d_name);
+	return 0;
+}
+
+/* Num RefCount Protocol Flags Type St Inode Path; proc(5). An abstract name ends in more '@'. */
+static bool socket_listens(const char *root, const char *name)
+{
+	cleanup(fclosep) FILE *file = NULL;
+	const size_t length = strlen(name);
+	char path[PATH_MAX];
+	char line[512];
+	char found[256];
+
+	snprintf(path, sizeof(path), "%s/proc/net/unix", root);
+	file = fopen(path, "re");
+	while (file && fgets(line, sizeof(line), file))
+		if (sscanf(line, "%*s %*s %*s %*s %*s %*s %*s %255s", found) == 1 &&
+		    strncmp(found, name, length) == 0 &&
+		    strspn(found + length, "@") == strlen(found + length))
+			return true;
+	return false;
+}
+
+/* A program of pathd's own has its name and its socket: it runs, or would be started. */
+static bool is_replaced(const char *root)
+{
+	char path[PATH_MAX];
+	char target[PATH_MAX];
+	ssize_t length;
+
+	if (lock_holder(root, CONFLICT_OWN_LOCK) != 0)
+		return true;
+	snprintf(path, sizeof(path), "%s%s", root, MULTIPATHD);
+	length = readlink(path, target, sizeof(target) - 1);
+	target[length > 0 ? length : 0] = '\0';
+	return strstr(target, OWN_FOLDER) != NULL;
+}
+
+/* @replaced: only its lock tells the original, which may have been started before. */
+static enum conflict_peer look_for(const char *root, const struct trace *trace, bool replaced,
+				   int *pid)
+{
+	*pid = lock_holder(root, trace->lock_file);
+	if (*pid == 0 && replaced)
+		return CONFLICT_ABSENT;
+	if (*pid == 0)
+		*pid = find_process(root, trace->name);
+	if (*pid != 0) {
+		*pid = *pid > 0 ? *pid : 0;
+		return CONFLICT_RUNS;
+	}
+	return socket_listens(root, trace->socket) ? CONFLICT_ACTIVATABLE : CONFLICT_ABSENT;
+}
+
+void conflict_detect(const char *root, struct conflict *out)
+{
+	out->replaced = is_replaced(root);
+	out->multipathd = look_for(root, &multipathd, out->replaced, &out->multipathd_pid);
+	out->iscsid = look_for(root, &iscsid, false, &out->iscsid_pid);
+	multipath_conf_spares(root, &out->blacklists_iscsi, &out->blacklists_all);
+}
+
+int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault)
+{
+	if (conflict->multipathd == CONFLICT_ABSENT || beside)
+		return 0;
+	return fault_set(
+		fault, -EBUSY,
+		"multipathd %s, which would take over or remove pathd's maps: `systemctl "
+		"mask --now multipathd.socket multipathd.service` (its maps stay as they are), "
+		"or set beside-multipathd = yes, or plane = engine",
+		conflict->multipathd == CONFLICT_RUNS ? "runs" : "is started by its socket");
+}
+
+const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports)
+{
+	if (conflict->multipathd == CONFLICT_ABSENT || !beside)
+		return NULL;
+	if (!conflict->blacklists_iscsi)
+		return "multipathd may take the same disks: put `protocol \"scsi:iscsi\"` into the "
+		       "section blacklist of /etc/multipath.conf";
+	if (all_transports && !conflict->blacklists_all)
+		return "multipathd may take the same disks of other transports than iSCSI: name "
+		       "none of them by include in the section [claim] of pathd.conf";
+	return NULL;
+}
+
+/* systemd keeps a link there as long as the service counts as started; it leads nowhere. */
+static bool is_started(const char *root, const char *service)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/run/systemd/units/invocation:%s", root, service);
+	return lstat(path, &status) == 0;
+}
+
+/* The remedy is a file that takes its end away. */
+static bool is_harmless(const char *root)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s%s", root, OPEN_ISCSI_REMEDY);
+	return access(path, F_OK) == 0;
+}
+
+void conflict_check_services(const char *root, bool beside, struct fault found[CONFLICT_SERVICES])
+{
+	struct conflict conflict;
+
+	memset(found, 0, CONFLICT_SERVICES * sizeof(found[0]));
+	conflict_detect(root, &conflict);
+	conflict_refuse(&conflict, beside, &found[0]);
+	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
+		fault_set(
+			&found[1], -EBUSY,
+			"open-iscsi.service is started: its stop unmounts what is on pathd's maps and "
+			"removes them; write `[Service]` and `ExecStop=` to %s, then `systemctl "
+			"daemon-reload`",
+			OPEN_ISCSI_REMEDY);
+}

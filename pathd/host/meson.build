@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Detects other programs that manage disks. It depends only on libc, because `pathctl doctor` also links it.
+conflict_lib = static_library(
+  'conflict',
+  files('conflict.c', 'multipath-conf.c'),
+  include_directories : daemon_includes,
+  gnu_symbol_visibility : 'hidden',
+)
+conflict_dep = declare_dependency(link_with : conflict_lib, include_directories : include_dir)
+
+# Queries to the operating system: routes, interfaces, name resolution, IPsec policies and corosync.
+host_needs = [util_dep, initiator_dep, nettle_dep, cmap_dep]
+host_lib = static_library(
+  'host',
+  files(
+    'corosync.c',
+    'group.c',
+    'host-name.c',
+    'interface.c',
+    'known-hosts.c',
+    'machine.c',
+    'neighbour.c',
+    'resolve.c',
+    'route.c',
+    'system-maps.c',
+    'xfrm.c',
+  ),
+  include_directories : daemon_includes,
+  dependencies : host_needs,
+  c_args : '-DHAVE_CMAP=@0@'.format(cmap_dep.found().to_int()),
+  gnu_symbol_visibility : 'hidden',
+)
+host_dep = declare_dependency(
+  link_with : host_lib,
+  include_directories : daemon_includes,
+  dependencies : host_needs,
+)

@@ -1,0 +1,468 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Assigns each path to the map of its LUN, and creates that map if necessary. A LUN of a transport
+ * other than iSCSI gets a map only when it has two paths; until then, pathd leaves its path alone.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "maps.h"
+#include "pathd/dsm-group.h"
+#include "util/log.h"
+
+static const char duplicate_wwid_hint[] =
+	"if they are two units, give one another serial number on the storage; if they are one, name "
+	"both targets in same-storage of [claim] in pathd.conf, log out from one and in again";
+
+void map_refuse_path(struct path *path, const char *why, const char *hint)
+{
+	char name[32];
+
+	path_name(path, name);
+	if (hint)
+		refusal_set(path->nexus->manager, &path->refusal, EVENT_LUN_SKIPPED, "path", name,
+			    why, hint);
+	else
+		refusal_clear(&path->refusal);
+	if (path->unplaced && strncmp(path->last_event, why, sizeof(path->last_event) - 1) == 0)
+		return;
+	path->unplaced = true;
+	path_note(path, why);
+	events_report(path->nexus->manager->events, EVENT_LUN_SKIPPED,
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
+		      "in no map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
+}
+
+static void read_setting(struct path *path)
+{
+	const struct store_path *stored = map_record_path(path->map->record, path->nexus);
+
+	if (!stored)
+		return;
+	path->setting.role = stored->role;
+	path->setting.preferred = stored->preferred;
+	path->setting.weight = stored->weight;
+}
+
+static void join(struct map *map, struct path *path)
+{
+	path->map = map;
+	if (path->unplaced) /* replace the reason why it was in no map */
+		path_note(path, "has joined its map");
+	path->unplaced = false;
+	refusal_clear(&path->refusal);
+	map_verify_lun_end(path);
+	path->dsm.config = &map->path_config;
+	path_update_timer(path);
+	list_append(&map->paths, &path->in_map);
+	map->path_count++;
+	map->in_service += dsm_path_in_service(&path->dsm);
+	map->manager->placed++;
+	map->hidden = map->detaching;
+	map_remember_target(map, path->nexus);
+	map_store_luns(map);
+	read_setting(path);
+	map_attributes_on_join(path);
+	map_touch(map);
+}
+
+/* ---- unused paths ---- */
+
+static void stop_waiting(struct path *path)
+{
+	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
+	list_remove(&path->skipped);
+}
+
+/* This is not reported as a problem, because most hosts have such disks. */
+static void leave_unused(struct path *path, const char *why)
+{
+	path->unplaced = true;
+	path->left_alone = true;
+	refusal_clear(&path->refusal);
+	path_note(path, why);
+}
+
+static void describe_duplicate(const struct map *lookalike, const struct path *path,
+			       char why[FAULT_TEXT_MAX])
+{
+	snprintf(why, FAULT_TEXT_MAX,
+		 "not joined with map %s: %.100s shows the same identity, but none that is unique in "
+		 "the world",
+		 lookalike->record->stored.name, path->nexus->target);
+}
+
+/* @another: the result of find_second_path(); @lookalike: a map with a duplicate WWID, or NULL */
+static void wait_for_second_path(struct path *path, enum dsm_join another,
+				 const struct map *lookalike)
+{
+	struct manager *manager = path->nexus->manager;
+	char why[FAULT_TEXT_MAX];
+	char name[32];
+
+	leave_unused(path,
+		     another == DSM_JOIN_DUPLICATE_WWID
+			     ? "left alone: another disk shows the same identity, but none that is "
+			       "unique in the world: see same-storage"
+			     : "left alone: its unit has no other path");
+	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
+	if (!lookalike)
+		return;
+	path_name(path, name);
+	describe_duplicate(lookalike, path, why);
+	refusal_set(manager, &path->refusal, EVENT_LUN_DUPLICATE_WWID, "path", name, why,
+		    duplicate_wwid_hint);
+}
+
+static const struct config_map *config_of(const struct path *path)
+{
+	const struct dsm_product *product = &path->dsm.unit.product;
+
+	return config_map_for(path->nexus->manager->setup.config, product->vendor,
+			      product->product);
+}
+
+static enum dsm_join compare(const struct dsm_lun *unit, const struct path *path, bool same_array,
+			     bool allow_weak_id, struct fault *fault)
+{
+	return same_array ? dsm_group_join(unit, &path->dsm.unit, allow_weak_id, fault)
+			  : dsm_group_join_other_array(unit, &path->dsm.unit, fault);
+}
+
+/*
+ * Returns the best match among the other waiting paths. DSM_JOIN_MEMBER: one reaches the same LUN.
+ */
+static enum dsm_join find_second_path(struct path *path)
+{
+	struct lun_index_iter walk = {
+		.index = &path->nexus->manager->waiting_by_lun,
+		.identity = &path->dsm.unit.identity,
+	};
+	const bool allow_weak_id = config_of(path)->allow_weak_id;
+	enum dsm_join nearest = DSM_JOIN_OTHER;
+	struct fault unused;
+	struct path *other;
+
+	while (nearest != DSM_JOIN_MEMBER && (other = lun_index_next(&walk))) {
+		enum dsm_join join;
+
+		if (other == path || other->nexus == path->nexus || !other->left_alone)
+			continue;
+		join = compare(&other->dsm.unit, path, nexus_same_array(other->nexus, path->nexus),
+			       allow_weak_id, &unused);
+		if (join == DSM_JOIN_MEMBER || join == DSM_JOIN_DUPLICATE_WWID)
+			nearest = join;
+	}
+	return nearest;
+}
+
+void map_place_waiting(const struct map *map)
+{
+	struct path *waiting[POLICY_PATHS_MAX];
+	struct lun_index_iter walk = {
+		.index = &map->manager->waiting_by_lun,
+		.identity = &map->unit.identity,
+	};
+	struct path *path;
+	size_t count = 0;
+
+	while (count < POLICY_PATHS_MAX && (path = lun_index_next(&walk)))
+		waiting[count++] = path;
+	for (size_t i = 0; i < count; i++)
+		map_place_path(waiting[i]);
+}
+
+/* ---- finding or creating the map ---- */
+
+static bool is_better_match(const struct map *map, const struct map *than,
+			    const struct nexus *nexus)
+{
+	const bool has = map_has_target(map, nexus->target);
+
+	return has == map_has_target(than, nexus->target) ? map->id < than->id : has;
+}
+
+static const char *refusal_hint(int code)
+{
+	switch (code) {
+	case -EFBIG:
+		return "`pathctl rescan` asks for the sizes again";
+	case -ENOMEM:
+		return "log out from the target and in again when there is memory";
+	case -EXDEV:
+		return verify_lun_hint;
+	case -EACCES:
+		return "if it is no impostor, log in to all targets of the unit in the same way, or set "
+		       "join = any in [map] of pathd.conf";
+	default:
+		return "each unit needs an identity of its own, which the storage gives it; see also "
+		       "allow-weak-id in pathd.conf(5)";
+	}
+}
+
+/** The maps whose identity matches that of a path. */
+struct map_match {
+	struct map *map;       /* the map that the path belongs to, or NULL */
+	struct map *lookalike; /* a map with the same WWID on another array, or NULL */
+	struct fault fault;    /* if ->code is not 0, the path must not join ->map */
+};
+
+/*
+ * Finds the map of the path's LUN. Prefers a map that already uses the path's target, then the
+ * oldest.
+ */
+static void find_map(struct path *path, struct map_match *out)
+{
+	struct lun_index_iter walk = {
+		.index = &path->nexus->manager->maps_by_lun,
+		.identity = &path->dsm.unit.identity,
+	};
+	struct map *map;
+
+	*out = (struct map_match){ 0 };
+	while ((map = lun_index_next(&walk))) {
+		struct fault fault = { 0 };
+
+		switch (compare(&map->unit, path, map_is_on_array(map, path->nexus),
+				map->allow_weak_id, &fault)) {
+		case DSM_JOIN_OTHER:
+			break;
+		case DSM_JOIN_DUPLICATE_WWID:
+			out->lookalike = map;
+			break;
+		case DSM_JOIN_MEMBER:
+		case DSM_JOIN_REFUSED:
+			if (out->map && !is_better_match(map, out->map, path->nexus))
+				break;
+			/* map-attributes.c decides which size is right. */
+			if (fault.code == -EFBIG && map_knows_lun(map, path))
+				fault = (struct fault){ 0 };
+			if (fault.code == 0)
+				map_record_check_auth(map->record, map, map->config, path, &fault);
+			out->map = map;
+			out->fault = fault;
+			break;
+		}
+	}
+}
+
+/* pathd cannot determine whether the two LUNs hold the same data, so it warns the administrator. */
+static void report_duplicate_wwid(struct map *map, const struct map *other, const struct path *path)
+{
+	struct manager *manager = map->manager;
+	const char *name = map->record->stored.name;
+	char why[FAULT_TEXT_MAX];
+
+	describe_duplicate(other, path, why);
+	map->lookalike = other->id;
+	refusal_set(manager, &map->refusal, EVENT_LUN_DUPLICATE_WWID, "map", name, why,
+		    duplicate_wwid_hint);
+	events_report(manager->events, EVENT_LUN_DUPLICATE_WWID,
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
+		      "%s; %s", why, duplicate_wwid_hint);
+}
+
+void map_clear_duplicate_warnings(const struct map *map)
+{
+	struct lun_index_iter walk = {
+		.index = &map->manager->maps_by_lun,
+		.identity = &map->unit.identity,
+	};
+	struct map *other;
+
+	while ((other = lun_index_next(&walk)))
+		if (other->lookalike == map->id)
+			refusal_clear(&other->refusal);
+}
+
+/*
+ * The first path after a restart must also meet the trust requirements of the map's stored targets.
+ */
+static int check_new_map(struct path *path, struct fault *fault)
+{
+	const struct map_record *record = map_record_for(path->nexus->manager, path);
+
+	if (dsm_group_check_new_map(&path->dsm.unit, fault) < 0)
+		return fault->code;
+	if (!record || map_record_check_auth(record, NULL, config_of(path), path, fault) < 0)
+		return fault->code;
+	if (!map_record_must_verify(record, config_of(path), path))
+		return 0;
+	lun_index_put(&path->nexus->manager->waiting_by_lun, &path->waiting,
+		      &path->dsm.unit.identity, path);
+	return fault_set(
+		fault, -EXDEV,
+		"%.100s is new to map %s, and none of its paths is there to compare it with",
+		path->nexus->target, record->stored.name);
+}
+
+static void create_map(struct path *path, const struct map *lookalike)
+{
+	struct fault fault = { 0 };
+	struct map *map = NULL;
+
+	if (check_new_map(path, &fault) == 0)
+		map = map_new(path, &fault);
+	if (!map) {
+		map_refuse_path(path, fault.text, refusal_hint(fault.code));
+		return;
+	}
+	join(map, path);
+	if (lookalike)
+		report_duplicate_wwid(map, lookalike, path);
+	map_place_waiting(map);
+}
+
+static enum config_claim_result claim(const struct path *path)
+{
+	const struct dsm_product *product = &path->dsm.unit.product;
+
+	return config_claims(path->nexus->manager->setup.config, product->vendor, product->product,
+			     path->nexus->transport);
+}
+
+/* A map that may be in use keeps all its paths until it can be removed. */
+static bool is_excluded(const struct path *path, const struct map_match *found)
+{
+	const struct map_record *record = found->map ? found->map->record : NULL;
+
+	if (record)
+		return map_record_excluded(record) && !found->map->published &&
+		       !map_is_preexisting(found->map->manager, record->stored.wwid);
+	return map_config_excludes(path);
+}
+
+/* This includes a map that multipathd has left, whose other paths may be down at the moment. */
+static bool had_map(struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	const char *wwid = path->dsm.unit.identity.wwid;
+
+	return map_record_for(manager, path) || boot_maps_find_name(manager, wwid) ||
+	       (path->dsm.unit.identity.worldwide && map_is_preexisting(manager, wwid));
+}
+
+/*
+ * Releases a disk to the host. pathd first claims all disks of a session, before it knows which get
+ * a map.
+ */
+static void release(struct path *path, const char *why)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	map_refuse_path(path, why, NULL);
+	path->released = true;
+	if (manager->setup.plane_ops->lun_release)
+		manager->setup.plane_ops->lun_release(manager->plane, path->nexus->id, path->lun);
+}
+
+static bool accepts_lun(struct path *path, const struct map_match *found)
+{
+	const enum lun_choice choice =
+		map_choose_lun(found->map, found->map ? found->map->config : config_of(path), path);
+
+	if (choice == LUN_VERIFY)
+		map_verify_lun_begin(found->map, path);
+	return choice == LUN_USE;
+}
+
+void map_place_path(struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	const char *not_claimed = "not claimed: see [claim] and [map WWID] in pathd.conf";
+	enum config_claim_result claim_result = claim(path);
+	enum dsm_join another;
+	struct map_match found;
+
+	if (path->map || !path->dsm.has_unit)
+		return;
+	stop_waiting(path);
+	path->left_alone = false;
+	path->released = false;
+	if (lun_detach_blocks_map(path)) {
+		path->unplaced = true;
+		return;
+	}
+	find_map(path, &found);
+	if (is_excluded(path, &found))
+		claim_result = CONFIG_CLAIM_NO;
+	if (claim_result == CONFIG_CLAIM_NO && !found.map)
+		boot_maps_remove(manager, path->dsm.unit.identity.wwid);
+	if (boot_maps_should_defer(path)) {
+		leave_unused(path, "left alone until pathd.service takes over");
+	} else if (claim_result == CONFIG_CLAIM_NO && path->nexus->kind != NEXUS_ISCSI) {
+		leave_unused(path, not_claimed);
+	} else if (claim_result == CONFIG_CLAIM_NO) {
+		release(path, not_claimed);
+	} else if ((found.fault.code == 0 || found.fault.code == -EFBIG) &&
+		   !accepts_lun(path, &found)) {
+		return;
+	} else if (found.fault.code < 0) {
+		const bool first = !path->unplaced;
+
+		map_refuse_path(path, found.fault.text, refusal_hint(found.fault.code));
+		if (found.fault.code == -EFBIG && first)
+			map_reprobe_paths(found.map);
+	} else if (found.map && found.map->path_count == POLICY_PATHS_MAX) {
+		map_refuse_path(path, "its map has the most paths a map can have",
+				"log out from the target where other sessions reach the same unit");
+	} else if (found.map &&
+		   map_record_must_verify(found.map->record, found.map->config, path)) {
+		map_verify_lun_begin(found.map, path);
+	} else if (found.map) {
+		join(found.map, path);
+	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !had_map(path) &&
+		   (another = find_second_path(path)) != DSM_JOIN_MEMBER) {
+		wait_for_second_path(path, another, found.lookalike);
+	} else {
+		create_map(path, found.lookalike);
+	}
+}
+
+static void leave_map(struct path *path)
+{
+	map_remove_path(path);
+	path->dsm.config = &path->nexus->manager->path_config;
+	path->in_use = false;
+	path->group = POLICY_GROUP_NONE;
+}
+
+void map_evict_path(struct path *path)
+{
+	leave_map(path);
+	map_refuse_path(path,
+			"another LUN of this target has the same WWID; this one may be a clone",
+			duplicate_lun_hint);
+	list_append(&path->nexus->skipped, &path->skipped);
+}
+
+void map_recheck_path_auth(struct path *path)
+{
+	const struct map *map = path->map;
+
+	if (map && map_record_check_auth(map->record, map, map->config, path, NULL) < 0)
+		leave_map(path);
+}
+
+void map_release_paths(struct map *map)
+{
+	struct path *path;
+	struct path *after;
+
+	list_for_each_safe(path, after, &map->paths, in_map) {
+		leave_map(path);
+		path->unplaced = true;
+	}
+	map_place_again(map->manager);
+}
+
+void map_place_again(struct manager *manager)
+{
+	struct nexus *nexus;
+	struct path *path;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		list_for_each(path, &nexus->paths, node)
+			if (path->unplaced)
+				map_place_path(path);
+}

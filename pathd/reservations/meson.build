@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Persistent reservations, fencing, SCSI-2 translation and SCSI pass-through.
+reservations_lib = static_library(
+  'reservations',
+  files(
+    'fence-views.c',
+    'reservation-choose.c',
+    'reservation-command.c',
+    'reservation-fenced-peers.c',
+    'reservation-fences.c',
+    'reservation-run.c',
+    'reservation-scsi2.c',
+    'reservation-view.c',
+    'reservation.c',
+    'scsi.c',
+  ),
+  include_directories : daemon_includes,
+  dependencies : manager_needs,
+  gnu_symbol_visibility : 'hidden',
+)

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Reports the cached state of reservations to the manager and the API. Sends no SCSI commands. */
+#include <json-c/json.h>
+#include <string.h>
+
+#include "util/json-members.h"
+#include "core/describe.h"
+#include "reservation.h"
+
+/* ---- queries for the manager ---- */
+
+const char *reservation_why_unavailable(const struct map *map)
+{
+	struct dsm_reservation_view view;
+
+	if (!reservation_wanted(map->manager, map->config, map->record))
+		return NULL;
+	if (!map->reservation)
+		return map->manager->node.corosync
+			       ? "corosync has not told the ids that make a key"
+			       : "this node has no key: set cluster-id and node-id";
+	dsm_reservation_view(map->reservation->unit, &view);
+	return view.state == DSM_RESERVATION_STATE_UNSUPPORTED
+		       ? "the unit has no persistent reservations"
+		       : NULL;
+}
+
+bool reservation_is_checking(const struct map *map)
+{
+	struct dsm_reservation_view view = { 0 };
+
+	if (map->reservation)
+		dsm_reservation_view(map->reservation->unit, &view);
+	return view.checking;
+}
+
+bool reservation_is_joining(const struct map *map)
+{
+	struct dsm_reservation_view view;
+
+	if (!map->reservation)
+		return false;
+	dsm_reservation_view(map->reservation->unit, &view);
+	return view.state == DSM_RESERVATION_STATE_JOINING;
+}
+
+bool reservation_is_fenced(const struct reservation *reservation)
+{
+	struct dsm_reservation_view view;
+
+	if (!reservation)
+		return false;
+	dsm_reservation_view(reservation->unit, &view);
+	return view.state == DSM_RESERVATION_STATE_FENCED;
+}
+
+const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state)
+{
+	struct dsm_reservation_view view;
+
+	if (!map->reservation || map->reservation->ends)
+		return NULL;
+	dsm_reservation_view(map->reservation->unit, &view);
+	*state = view.state;
+	switch (view.state) {
+	case DSM_RESERVATION_STATE_LEFT:
+		/*
+		 * With scsi2 this state is normal: the key is registered when a client reserves the
+		 * LUN.
+		 */
+		return map->config->reservation == CONFIG_PROTECTION_SCSI2 ||
+				       map->state == MANAGER_MAP_OK
+			       ? NULL
+			       : view.reason;
+	case DSM_RESERVATION_STATE_FENCED:
+	case DSM_RESERVATION_STATE_FOREIGN:
+	case DSM_RESERVATION_STATE_DUPLICATE_ID:
+	case DSM_RESERVATION_STATE_LOST:
+	case DSM_RESERVATION_STATE_BLOCKED:
+	case DSM_RESERVATION_STATE_SPLIT:
+		return view.reason;
+	case DSM_RESERVATION_STATE_UNKNOWN:
+	case DSM_RESERVATION_STATE_JOINING:
+	case DSM_RESERVATION_STATE_JOINED:
+	case DSM_RESERVATION_STATE_LEAVING:
+	case DSM_RESERVATION_STATE_UNSUPPORTED:
+		break;
+	}
+	return NULL;
+}
+
+void reservation_fill_table(const struct map *map, struct map_table *table)
+{
+	struct dsm_reservation_view view;
+
+	if (!map->reservation || map->reservation->ends)
+		return;
+	dsm_reservation_view(map->reservation->unit, &view);
+	table->protected = true;
+	table->blocked = dsm_reservation_blocked(map->reservation->unit);
+	table->checks = view.checks;
+}
+
+bool reservations_pending(const struct manager *manager)
+{
+	const struct map *map;
+
+	list_for_each(map, &manager->maps, node)
+		if (map->reservation && !map->reservation->settled)
+			return true;
+	return false;
+}
+
+/* ---- descriptions for the API ---- */
+
+const char *reservation_state_name(enum dsm_reservation_state state)
+{
+	switch (state) {
+	case DSM_RESERVATION_STATE_UNKNOWN:
+		return "unknown";
+	case DSM_RESERVATION_STATE_LEFT:
+		return "left";
+	case DSM_RESERVATION_STATE_JOINING:
+		return "joining";
+	case DSM_RESERVATION_STATE_JOINED:
+		return "joined";
+	case DSM_RESERVATION_STATE_LEAVING:
+		return "leaving";
+	case DSM_RESERVATION_STATE_FENCED:
+		return "fenced";
+	case DSM_RESERVATION_STATE_FOREIGN:
+		return "foreign";
+	case DSM_RESERVATION_STATE_DUPLICATE_ID:
+		return "twin";
+	case DSM_RESERVATION_STATE_LOST:
+		return "lost";
+	case DSM_RESERVATION_STATE_BLOCKED:
+		return "blocked";
+	case DSM_RESERVATION_STATE_UNSUPPORTED:
+		return "unsupported";
+	case DSM_RESERVATION_STATE_SPLIT:
+		return "split";
+	}
+	return "unknown";
+}
+
+static const char *registration_name(enum dsm_registration registration)
+{
+	switch (registration) {
+	case DSM_REGISTRATION_UNKNOWN:
+		return "unknown";
+	case DSM_REGISTRATION_NO:
+		return "no";
+	case DSM_REGISTRATION_YES:
+		return "yes";
+	case DSM_REGISTRATION_REFUSED:
+		return "refused";
+	}
+	return "unknown";
+}
+
+static const struct dsm_reservation_nexus *find(const struct dsm_reservation_view *view,
+						uint32_t path_id)
+{
+	for (size_t i = 0; i < view->nexus_count; i++)
+		if (view->nexuses[i].path.id == path_id)
+			return &view->nexuses[i];
+	return NULL;
+}
+
+static struct json_object *describe_path(const struct path *path,
+					 const struct dsm_reservation_nexus *nexus)
+{
+	struct json_object *out = json_object_new_object();
+	char name[32];
+
+	path_name(path, name);
+	put_text(out, "path", name);
+	put_text(out, "portal", path->nexus->portal);
+	put_text(out, "registration",
+		 registration_name(nexus ? nexus->registration : DSM_REGISTRATION_UNKNOWN));
+	put_flag(out, "admitted", path->registered);
+	/* "down" is part of the API: fence_pathd compares with it. */
+	put_text(out, "reason", !nexus || nexus->path.nexus == 0 ? "down" : nexus->reason);
+	return out;
+}
+
+static const char *why_not_protected(const struct map *map)
+{
+	const char *missing = reservation_why_unavailable(map);
+
+	if (!missing && reservation_is_left_over(map))
+		return "not wanted any more, but this node's key is still there: `pathctl pr leave`";
+	if (!map->manager->setup.config->reservation.use)
+		return "use = no in [reservation]";
+	if (map->config->reservation == CONFIG_PROTECTION_NO)
+		return "reservation = no in [map]";
+	if (map_record_is_system(map->manager, map->record))
+		return "the system itself is on it";
+	return missing ? missing : "no memory";
+}
+
+static void describe_pending_fence(const struct map *map, char text[160])
+{
+	const struct store_fence *pending = reservation_pending_fence(map->manager, map->record);
+	const uint64_t outcast = reservation_find_fenced_peer(map->reservation);
+	char owner_text[32];
+
+	text[0] = '\0';
+	if ((!pending && outcast == 0) || map->reservation->ends)
+		return;
+	reservation_key_describe(pending ? pending->victim : outcast, map->manager->node.key,
+				 owner_text, sizeof(owner_text));
+	if (pending)
+		snprintf(text, 160, "not used before %s is fenced there, as %s ordered", owner_text,
+			 pending->who);
+	else
+		snprintf(text, 160, "not used before %s is in elsewhere, too, or has no key here",
+			 owner_text);
+}
+
+static bool all_are_down(const struct map *map, const struct dsm_reservation_view *unit)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		const struct dsm_reservation_nexus *nexus = find(unit, path->id);
+
+		if (nexus && nexus->path.nexus != 0)
+			return false;
+	}
+	return true;
+}
+
+static void put_reason(struct json_object *out, const struct map *map,
+		       const struct dsm_reservation_view *unit)
+{
+	const char *reason = unit->reason;
+	char pending[160];
+
+	describe_pending_fence(map, pending);
+	if (!*reason)
+		reason = pending;
+	if (!*reason && all_are_down(map, unit))
+		reason = "as last read: no path answers now";
+	put_text(out, "reason", reason);
+}
+
+static void put_lists(struct json_object *out, const struct map *map,
+		      const struct dsm_reservation_view *unit)
+{
+	const struct reservation *reservation = map->reservation;
+	/*
+	 * If the record has no key, use the key derived from the node's IDs to recognize its peers.
+	 */
+	const uint64_t own = unit->record->key != 0 ? unit->record->key : map->manager->node.key;
+	struct json_object *keys = json_object_new_array();
+	struct json_object *paths = json_object_new_array();
+	const struct path *path;
+
+	for (size_t i = 0; i < reservation->key_count; i++)
+		json_object_array_add(keys,
+				      reservation_describe_key(reservation->keys[i].key,
+							       reservation->keys[i].registrations,
+							       own));
+	list_for_each(path, &map->paths, in_map)
+		json_object_array_add(paths, describe_path(path, find(unit, path->id)));
+	put(out, "keys", keys);
+	put(out, "paths", paths);
+}
+
+static void put_unprotected(struct json_object *out, const struct map *map)
+{
+	put_text(out, "state", "off");
+	put_text(out, "reason", why_not_protected(map));
+	put_text(out, "key", "");
+	put_text(out, "type", "");
+	put_text(out, "holder", "");
+	put_flag(out, "missing", false);
+	put(out, "keys", json_object_new_array());
+	put(out, "paths", json_object_new_array());
+}
+
+static void put_protected(struct json_object *out, const struct map *map)
+{
+	struct dsm_reservation_view unit;
+
+	dsm_reservation_view(map->reservation->unit, &unit);
+	put_text(out, "state", reservation_state_name(unit.state));
+	put_reason(out, map, &unit);
+	reservation_put_key(out, "key", unit.record->key);
+	put_text(out, "type",
+		 unit.reservation_known ? scsi_pr_type_name(unit.reservation.type) : "");
+	reservation_put_key(out, "holder", unit.reservation_known ? unit.reservation.key : 0);
+	if (unit.keys_known)
+		put_number(out, "generation", unit.generation);
+	put_flag(out, "missing", reservation_is_missing(map));
+	put_lists(out, map, &unit);
+}
+
+struct json_object *manager_describe_reservations(struct manager *manager, const char *map)
+{
+	const struct map *only = map ? map_find(manager, map) : NULL;
+	struct json_object *reservations = json_object_new_array();
+	const struct map *each;
+
+	list_for_each(each, &manager->maps, node) {
+		struct json_object *out;
+
+		if (map && each != only)
+			continue;
+		out = json_object_new_object();
+		put_text(out, "map", each->record->stored.name);
+		put_text(out, "identity", each->record->stored.wwid);
+		if (each->reservation)
+			put_protected(out, each);
+		else
+			put_unprotected(out, each);
+		json_object_array_add(reservations, out);
+	}
+	return reservations;
+}

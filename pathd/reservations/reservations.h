@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The manager's interface to persistent reservations on maps, for control/ and startup. As in
+ * manager.h, all functions run in the main event loop and never block, and commands reply through
+ * struct manager_reply.
+ */
+#pragma once
+
+#include "pathd/dsm-reservation.h"
+#include "pathd/reservation-key.h"
+
+#include "manager/manager.h"
+
+/** The source of the cluster ID and node ID. */
+enum manager_ids_source {
+	MANAGER_IDS_NONE,       /* at least one ID is missing, so there is no key */
+	MANAGER_IDS_CONFIGURED, /* pathd.conf */
+	MANAGER_IDS_STORED,     /* manager_node_set_ids() */
+	MANAGER_IDS_COROSYNC,
+};
+
+struct manager_node_ids {
+	enum manager_ids_source source;
+	uint64_t cluster_id; /* 0: not set */
+	uint16_t node_id;    /* 0: not set */
+};
+
+void manager_node_ids(const struct manager *manager, struct manager_node_ids *out);
+
+/** Returns the reservation key for @ids, or 0 if either ID is missing. */
+static inline uint64_t manager_ids_key(const struct manager_node_ids *ids)
+{
+	return ids->cluster_id != 0 && ids->node_id != 0
+		       ? reservation_key(ids->cluster_id, ids->node_id)
+		       : 0;
+}
+
+/**
+ * manager_node_set_ids - store the IDs. A value of 0 leaves that ID unchanged. Maps that have
+ * already joined keep their key until a rekey. Returns -EPERM if the ID comes from pathd.conf or
+ * corosync.
+ */
+int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
+			 const struct manager_reply *reply, struct fault *fault);
+
+struct manager_reservation_request {
+	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
+	struct dsm_reservation_request order;
+	const char *who; /* the requester, for the log; NULL: unknown */
+	/*
+	 * resumes the pending fence that was requested at this time (since 1970); 0: a new request
+	 */
+	uint64_t requested_us;
+};
+
+/**
+ * manager_reservation_change - execute @order on one map, or on all protected maps in sequence.
+ *
+ * If this node loses a fence race on one map (-ENOKEY, -EKEYREVOKED), the remaining maps are not
+ * tried. A request for all maps skips those with foreign keys, and a fence also skips those on
+ * which this node is not registered. Their parts report this and are not failures. A fence
+ * completes without absent LUNs that are configured as may-be-missing, and is executed on them when
+ * they return.
+ *
+ * Reports one part per map, with the errors of dsm-reservation.h. Immediate errors:
+ * - -ENOENT: no such map, or no protected map at all
+ * - -EOPNOTSUPP: reservations are not in use
+ * - -EALREADY: a request is already running on the map
+ */
+int manager_reservation_change(struct manager *manager,
+			       const struct manager_reservation_request *order,
+			       const struct manager_reply *reply, struct fault *fault);
+
+struct store_fence;
+
+/**
+ * manager_visit_fences - call @visit for each stored fence, in the order in which the LUNs were
+ * first seen.
+ * @map: name, alias or WWID, possibly of an absent map; NULL: all maps
+ *
+ * Returns false if @map never existed.
+ */
+bool manager_visit_fences(struct manager *manager, const char *map,
+			  void (*visit)(void *owner, const char *map,
+					const struct store_fence *fence),
+			  void *owner);
+
+/** A key and the number of its registrations. */
+struct manager_reservation_key {
+	uint64_t key;
+	uint32_t registrations;
+};

@@ -1,0 +1,485 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The state database, STATE_DIR/pathd.db (SQLite, mode 0600, WAL, synchronous=FULL). It holds the
+ * objects and settings that commands create. It is read completely at startup. A transaction is on
+ * disk when its completion is reported, and a change is submitted before the action that it
+ * describes.
+ *
+ * Threads: the open, load, apply and close functions block and are for startup, shutdown and tests.
+ * store_submit() is for the main loop thread and never blocks.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "pathd/dsm-reservation.h"
+#include "pathd/iscsi-login.h"
+#include "pathd/login-options.h"
+#include "pathd/plane.h"
+#include "pathd/policy.h"
+#include "config/secrets.h"
+
+struct fault;
+struct machine;
+struct pool;
+struct store;
+
+#define STORE_WWID_SIZE 224 /* WWID string including the NUL */
+#define STORE_POLICY_SIZE 32
+#define STORE_FILE_SIZE 64
+#define STORE_PATHS_MAX POLICY_PATHS_MAX
+#define STORE_KEYS_MAX 32 /* our limit: with more nodes, only the first ones by key are stored */
+
+/* ---- records: plain values, no pointers ---- */
+
+/** How a login authenticates. Corresponds to Microsoft's AuthType. */
+enum store_auth {
+	STORE_AUTH_NONE = 0,
+	STORE_AUTH_CHAP = 1,
+	STORE_AUTH_MUTUAL = 2,
+};
+
+/** CHAP names and secrets. They always come from the same source and are never mixed. */
+struct store_credentials {
+	enum store_auth auth;
+	char user[ISCSI_CHAP_USER_MAX + 1];        /* "": the initiator name */
+	struct secret_sealed secret;               /* authenticates the initiator */
+	char target_user[ISCSI_CHAP_USER_MAX + 1]; /* mutual CHAP; "": accept any name */
+	/* Mutual CHAP: authenticates the target. If empty, the one in struct store_node is used. */
+	struct secret_sealed target_secret;
+	/* one-way CHAP was requested explicitly, so a new secret alone does not make it mutual */
+	bool one_way;
+};
+
+#define STORE_FROM_AUTH 0x20 /* extends the mask of login options, which never uses this bit */
+
+/** Options of a portal, a target or a login. All zeroes: nothing specified. */
+struct store_options {
+	struct login_values values;
+	bool has_auth; /* if false, the credentials come from the next source of options */
+	struct store_credentials credentials;
+	/*
+	 * For a login: masks of the options that it inherited. They use the bits of ->values.given,
+	 * plus STORE_FROM_AUTH.
+	 */
+	uint32_t from_portal;           /* inherited from the portal that discovered the target */
+	uint32_t from_target;           /* inherited from the manually added target */
+	char own_name[ISCSI_NAME_SIZE]; /* for a login: fixed initiator name; "": use the node's */
+};
+
+/** A SendTargets portal, or an iSNS server, which has no options. Key: host and port. */
+struct store_portal {
+	struct iscsi_address address; /* no tag */
+	char file[STORE_FILE_SIZE];   /* declaring file; "": created by a command */
+	/* for discovery, and inherited by logins to the targets that it discovers */
+	struct store_options options;
+};
+
+/** A portal that may only be reached through IPsec. Key: host and port. */
+struct store_ipsec {
+	struct iscsi_address address; /* numeric, no tag */
+	struct secret_sealed key;     /* empty: the keys are managed outside pathd */
+};
+
+/** A manually added target. Key: name. */
+struct store_target {
+	char name[ISCSI_NAME_SIZE];
+	char alias[ISCSI_ALIAS_SIZE];
+	bool hidden; /* only supplies options; not listed and not used as a login address */
+	bool has_address;
+	struct iscsi_address address; /* valid if has_address; tag: its portal group */
+	struct store_options options; /* inherited by logins to this target */
+};
+
+/** An additional portal of a manually added target. Key: target name, host and port. */
+struct store_target_portal {
+	char target_name[ISCSI_NAME_SIZE];
+	struct iscsi_address address; /* tag: its portal group */
+};
+
+/** A target portal that discovery found. Key: portal, target name, address host and port. */
+struct store_discovered {
+	struct iscsi_address portal; /* the discovery portal; no tag */
+	char target_name[ISCSI_NAME_SIZE];
+	struct iscsi_address address; /* of the target, with its tag */
+	uint64_t found_s;             /* seconds since the Unix epoch */
+};
+
+/** A persistent login. Holds everything needed to repeat the login at startup. */
+struct store_login {
+	uint64_t id; /* unique and never reused; from store_next_login_id() */
+	char initiator_name[ISCSI_NAME_SIZE];
+	char target_name[ISCSI_NAME_SIZE];
+	struct iscsi_address address; /* tag: its portal group, if known */
+	uint16_t slot;                /* index among the target's sessions; selects the ISID */
+	char from[PLANE_FROM_SIZE];   /* outgoing interface as specified; "": any */
+	/*
+	 * the portal has responded before or was given explicitly, so report the session as missing
+	 * while it is down
+	 */
+	bool awaited;
+	char file[STORE_FILE_SIZE];           /* declaring file; "": created by a command */
+	struct store_options options;         /* merged; independent of portal and target records */
+	char boot[DSM_RESERVATION_BOOT_SIZE]; /* valid only for this boot ID; "": always valid */
+	/* not a login to perform: holds the previous credentials of the login in this slot */
+	bool former;
+};
+
+/** A permanently allocated ISID. Key: initiator name, target name, slot. */
+struct store_isid {
+	char initiator_name[ISCSI_NAME_SIZE];
+	char target_name[ISCSI_NAME_SIZE];
+	uint16_t slot;
+	struct iscsi_isid isid;
+};
+
+/** Special values in place of a portal group tag (0 .. 65535). */
+enum {
+	STORE_GROUP_UNKNOWN = 0x10000, /* the tag has not been reported */
+	STORE_GROUP_SEVERAL = 0x10001,
+};
+
+/** An I_T nexus that may have writes in flight. Used for crash recovery. */
+struct store_open_nexus {
+	struct store_isid key; /* ->isid is unused */
+	uint32_t portal_group; /* where the writes were sent: a tag, or STORE_GROUP_… */
+};
+
+/** Mask of the map settings that the administrator has set explicitly. */
+enum store_map_field {
+	STORE_MAP_POLICY = 0x1, /* overrides the [device] section and the default */
+	STORE_MAP_FAILBACK = 0x2,
+	STORE_MAP_NO_PATH = 0x4,
+};
+
+/** A map's settings. Key: wwid. The record also reserves the map's name permanently. */
+struct store_map {
+	char wwid[STORE_WWID_SIZE];
+	char name[PLANE_NAME_MAX];  /* such as "mpath0"; assigned once */
+	char alias[PLANE_NAME_MAX]; /* set by the administrator; "": none */
+	unsigned int specified;     /* mask of store_map_field */
+	char policy[STORE_POLICY_SIZE];
+	enum policy_failback failback;
+	enum plane_no_path no_path;
+	uint32_t no_path_timeout_ms;
+};
+
+/** Settings for one path of a map. Key: wwid, target name, portal (host and port). */
+struct store_path {
+	char wwid[STORE_WWID_SIZE];
+	char target_name[ISCSI_NAME_SIZE];
+	struct iscsi_address address; /* the session's portal */
+	enum policy_role role;
+	bool preferred;
+	uint32_t weight;
+};
+
+/**
+ * A target that has exported a map's LUN. The first record of a map is the target for which the map
+ * was created. Key: wwid and target name.
+ */
+struct store_map_target {
+	char wwid[STORE_WWID_SIZE];
+	char target_name[ISCSI_NAME_SIZE]; /* for other transports: the port name */
+	enum store_auth auth;              /* how its session authenticated */
+};
+
+/** The LUN at which a target presents a map's logical unit. Key: both texts. */
+struct store_map_lun {
+	char wwid[STORE_WWID_SIZE];
+	char target_name[ISCSI_NAME_SIZE];
+	uint64_t lun;    /* the 8 bytes of REPORT LUNS */
+	bool duplicated; /* the target also presents another LUN with this WWID */
+};
+
+/** A map that services depend on (`pathctl bind`). Key: wwid. */
+struct store_binding {
+	char wwid[STORE_WWID_SIZE];
+};
+
+/** A LUN that was explicitly attached or detached. Key: target name and LUN. */
+struct store_lun {
+	char target_name[ISCSI_NAME_SIZE];
+	uint32_t lun;               /* plain LUN number, not SAM-encoded */
+	char wwid[STORE_WWID_SIZE]; /* WWID at that time; "": not seen yet */
+	bool wanted;                /* true: attached; false: detached */
+};
+
+/**
+ * The strongest CHAP algorithm that a target has used. Weaker ones are rejected afterwards. Key:
+ * target name.
+ */
+struct store_chap_memory {
+	char target_name[ISCSI_NAME_SIZE];
+	uint8_t algorithm; /* enum iscsi_chap_algorithm */
+};
+
+/** A session number that overrides the default of isids_number(). Key: target name, slot. */
+struct store_session_number {
+	char target_name[ISCSI_NAME_SIZE];
+	uint16_t slot;
+	uint16_t number;
+};
+
+/** A target's own spelling of its name, if it differs from the normalized one. Key: target name. */
+struct store_spelling {
+	char target_name[ISCSI_NAME_SIZE];
+	char spelling[ISCSI_NAME_SIZE];
+};
+
+/** This node's persistent reservation state for a LUN. Key: wwid. Survives removal of the map. */
+struct store_reservation {
+	char wwid[STORE_WWID_SIZE];
+	struct dsm_reservation_record record;
+};
+
+/** A snapshot of a LUN's reservation keys, each with the number of nexuses that registered it. */
+struct store_keys {
+	uint32_t generation;
+	uint32_t count; /* valid entries in both arrays */
+	uint64_t keys[STORE_KEYS_MAX];
+	uint32_t registrations[STORE_KEYS_MAX];
+};
+
+enum store_fence_state {
+	STORE_FENCE_PENDING, /* must be executed before the LUN is used again */
+	STORE_FENCE_DONE,
+	STORE_FENCE_BY_PEER,   /* this node was fenced by another node */
+	STORE_FENCE_LIFTED,    /* the fenced node has been readmitted */
+	STORE_FENCE_CANCELLED, /* an administrator withdrew a pending fence */
+};
+
+/** The most recent fence of one node on one LUN. Key: wwid and ->victim. */
+struct store_fence {
+	char wwid[STORE_WWID_SIZE];
+	uint64_t victim; /* key of the node being fenced */
+	enum store_fence_state state;
+	char who[64];          /* requester; BY_PEER: the nodes registered at that time */
+	uint64_t requested_us; /* Unix time; BY_PEER: when it was detected */
+	uint64_t ended_us;     /* 0: not finished yet */
+	bool met;              /* the fenced node's key was registered */
+	enum dsm_reservation_abort_method ending; /* how its commands were aborted */
+	char result[160];                         /* human-readable */
+	struct store_keys before;
+	struct store_keys after;
+};
+
+/** Host-wide settings. There is always exactly one record. */
+struct store_node {
+	/* initiator name; "": from the configuration or the host name */
+	char name[ISCSI_NAME_SIZE];
+	/* 24 bits of the ISIDs; chosen when the database was created or copied to this host */
+	uint32_t host_random;
+	struct secret_sealed target_secret; /* mutual CHAP: default secret for all targets */
+	struct secret_sealed file_secret;   /* the same, as last read from target-secret-file */
+	uint64_t cluster_id;                /* for reservation keys; 0: not set */
+	uint16_t node_id;                   /* 0: not set */
+};
+
+/* ---- open and read ---- */
+
+/**
+ * store_open - open or create the database, check its integrity and upgrade its schema.
+ * @state_dir: created (0700) if missing
+ *
+ * Returns 0 and sets *out, or in @fault:
+ *   -EUCLEAN  the database is corrupt, or is missing although its backup exists
+ *   -ENOTSUP  it was written by a newer pathd
+ *   -EBUSY    another daemon has it open
+ *   -EACCES, -EIO, -ENOSPC with their usual meanings
+ */
+int store_open(const char *state_dir, struct store **out, struct fault *fault);
+
+/** store_open_on - like store_open(), but the caller supplies the host's identifiers. */
+int store_open_on(const char *state_dir, const struct machine *machine, struct store **out,
+		  struct fault *fault);
+
+/**
+ * store_check_version - return -ENOTSUP if a newer pathd wrote the database.
+ *
+ * This pathd would then fail to start. The check also works while another daemon is running. Only
+ * store_open() detects other problems.
+ */
+int store_check_version(const char *state_dir, struct fault *fault);
+
+/**
+ * store_was_copied - return whether the state directory came from another host.
+ *
+ * In that case store_open() has discarded the ISIDs, because two hosts with the same ISIDs would
+ * terminate each other's sessions, and the records of nexuses with in-flight writes. On LUNs where
+ * the other host had a reservation key, this host is marked as having a duplicate node ID.
+ */
+bool store_was_copied(const struct store *store);
+
+/** store_backup - refresh the backup of the database in the pool. Never blocks. */
+void store_backup(struct store *store);
+
+/**
+ * store_backup_at_exit - refresh the backup during a clean shutdown, after pool_free().
+ *
+ * Blocks, but only on the disk to which store_close() writes the same changes. Does nothing if the
+ * database was newer than the backup at startup and store_backup() has not been called since: that
+ * state might make the daemon fail some time after every start, and this run may only have been
+ * stopped before it did.
+ */
+void store_backup_at_exit(struct store *store);
+
+/** store_restore_hint - write a hint on how to recover from a corrupt database to @text. */
+void store_restore_hint(const char *state_dir, char *text, size_t size);
+
+/**
+ * store_restore - replace the database with its backup.
+ *
+ * The old database is kept as pathd.db.damaged. Afterwards this node is treated as fenced on every
+ * LUN on which it had a reservation key. Blocks. No daemon may be running.
+ */
+int store_restore(const char *state_dir, struct fault *fault);
+
+/** store_attach - make store_submit() run its changes in the STORE queue of @pool. */
+void store_attach(struct store *store, struct pool *pool);
+
+/** Close the database. If a pool is attached, call pool_free() first to complete all changes. */
+void store_close(struct store *store);
+
+/** The complete contents of the database. The arrays are in creation order. */
+struct store_image {
+	struct store_node node;
+	struct store_portal *portals;
+	size_t portal_count;
+	struct store_portal *isns_servers;
+	size_t isns_server_count;
+	struct store_ipsec *ipsecs;
+	size_t ipsec_count;
+	struct store_target *targets;
+	size_t target_count;
+	struct store_target_portal *target_portals;
+	size_t target_portal_count;
+	struct store_discovered *discovered;
+	size_t discovered_count;
+	struct store_login *logins;
+	size_t login_count;
+	struct store_isid *isids;
+	size_t isid_count;
+	struct store_open_nexus *open_nexuses;
+	size_t open_nexus_count;
+	struct store_map *maps;
+	size_t map_count;
+	struct store_path *paths;
+	size_t path_count;
+	struct store_map_target *map_targets;
+	size_t map_target_count;
+	struct store_map_lun *map_luns;
+	size_t map_lun_count;
+	struct store_binding *bindings;
+	size_t binding_count;
+	struct store_lun *units;
+	size_t unit_count;
+	struct store_chap_memory *chap_memory;
+	size_t chap_memory_count;
+	struct store_session_number *session_numbers;
+	size_t session_number_count;
+	struct store_spelling *spellings;
+	size_t spelling_count;
+	struct store_reservation *reservations;
+	size_t reservation_count;
+	struct store_fence *fences;
+	size_t fence_count;
+};
+
+/** store_load - read the whole database into the zeroed @out. Free it with store_image_free(). */
+int store_load(struct store *store, struct store_image *out, struct fault *fault);
+void store_image_free(struct store_image *image);
+
+/** Allocate the next unused login ID from an in-memory counter. Never blocks. */
+uint64_t store_next_login_id(struct store *store);
+
+/* ---- changes ---- */
+
+enum store_change_kind {
+	STORE_PUT_PORTAL, /* insert or replace, like all PUTs */
+	/* .portal.address; also for an iSNS server; removes its discovery results */
+	STORE_REMOVE_PORTAL,
+	STORE_PUT_ISNS_SERVER, /* .portal */
+	STORE_PUT_IPSEC,
+	STORE_REMOVE_IPSEC,      /* .ipsec.address */
+	STORE_PUT_TARGET,        /* also removes the target's additional portals */
+	STORE_REMOVE_TARGET,     /* .target.name */
+	STORE_PUT_TARGET_PORTAL, /* -ENOENT if there is no such target */
+	STORE_PUT_DISCOVERED,
+	STORE_CLEAR_DISCOVERED, /* all results of .discovered.portal */
+	STORE_PUT_LOGIN,
+	STORE_REMOVE_LOGIN, /* .login.id */
+	STORE_AWAIT_LOGIN,  /* .login.id: set ->awaited if the login still exists */
+	STORE_PUT_ISID,     /* -EEXIST if the key has another ISID, or the ISID another key */
+	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
+	STORE_REPLACE_ISID,
+	STORE_OPEN_NEXUS,  /* the nexus may now have writes, or its portal group changed */
+	STORE_CLOSE_NEXUS, /* .open_nexus.key: closed, with no writes in flight */
+	STORE_PUT_MAP,
+	STORE_REMOVE_MAP,     /* .map.wwid; also removes its paths, targets and binding */
+	STORE_PUT_PATH,       /* -ENOENT if there is no such map */
+	STORE_REMOVE_PATHS,   /* all paths of .path.wwid */
+	STORE_PUT_MAP_TARGET, /* -ENOENT as above */
+	STORE_PUT_MAP_LUN,    /* -ENOENT as above */
+	STORE_PUT_BINDING,    /* -ENOENT as above */
+	STORE_REMOVE_BINDING,
+	STORE_PUT_LUN,
+	STORE_REMOVE_LUN, /* key fields of .unit */
+	STORE_PUT_CHAP_MEMORY,
+	STORE_PUT_SESSION_NUMBER,
+	STORE_PUT_SPELLING,
+	STORE_PUT_RESERVATION,
+	STORE_REMOVE_RESERVATION, /* .reservation.wwid */
+	STORE_PUT_FENCE,          /* -ENOENT if there is no such map */
+	STORE_PUT_NODE,           /* does not change host_random and file_secret */
+	STORE_PUT_FILE_SECRET,    /* .node.file_secret */
+};
+
+struct store_change {
+	enum store_change_kind kind;
+	union {
+		struct store_portal portal;
+		struct store_ipsec ipsec;
+		struct store_target target;
+		struct store_target_portal target_portal;
+		struct store_discovered discovered;
+		struct store_login login;
+		struct store_isid isid;
+		struct store_open_nexus open_nexus;
+		struct store_map map;
+		struct store_path path;
+		struct store_map_target map_target;
+		struct store_map_lun map_lun;
+		struct store_binding binding;
+		struct store_lun unit;
+		struct store_chap_memory chap_memory;
+		struct store_session_number session_number;
+		struct store_spelling spelling;
+		struct store_reservation reservation;
+		struct store_fence fence;
+		struct store_node node;
+	};
+};
+
+/**
+ * store_apply - apply all @changes in one transaction. Blocks.
+ *
+ * The changes are on disk when it returns 0. Removing a record that does not exist is not an error.
+ * Errors: -EEXIST and -ENOENT as listed in enum store_change_kind; -EIO; -ENOSPC.
+ */
+int store_apply(struct store *store, const struct store_change *changes, size_t count,
+		struct fault *fault);
+
+/** Completion, called in the main loop. @code is as for store_apply(); @fault is valid if < 0. */
+typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);
+
+/**
+ * store_submit - like store_apply(), but asynchronously in the pool, in submission order.
+ *
+ * Submissions that are queued together share one disk write. @changes is copied. @done may be NULL.
+ * Returns 0, or -ENOMEM, in which case @done is not called.
+ */
+int store_submit(struct store *store, const struct store_change *changes, size_t count,
+		 store_done_fn done, void *owner);

@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Generic helpers: logging, timers, time slices, the thread pool and the hash table.
+util_lib = static_library(
+  'util',
+  files('hash.c', 'json-members.c', 'log.c', 'notify.c', 'pool.c', 'time-slice.c'),
+  include_directories : daemon_includes,
+  dependencies : [threads_dep, systemd_dep, json_dep],
+  gnu_symbol_visibility : 'hidden',
+)
+util_dep = declare_dependency(
+  link_with : util_lib,
+  include_directories : daemon_includes,
+  dependencies : [threads_dep, systemd_dep, json_dep],
+)

@@ -1,0 +1,466 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "fixture.h"
+
+#include <arpa/inet.h>
+#include <err.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/bytes.h"
+#include "base/cleanup.h"
+#include "pathd/dsm-verdict.h"
+#include "pathd/iscsi-login.h"
+#include "pathd/scsi-cdb.h"
+
+#define RETRY_MS 20
+#define LOGIN_WAIT_MS 300
+
+uint64_t rig_now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static void log_event(struct rig *rig, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+static void log_event(struct rig *rig, const char *format, ...)
+{
+	char line[512];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(line, sizeof(line), format, arguments);
+	va_end(arguments);
+	if (rig->options.verbose) {
+		printf("%llu %s\n", (unsigned long long)rig_now_ms(), line);
+		fflush(stdout);
+	}
+	if (rig->options.on_event)
+		rig->options.on_event(rig->options.owner, line);
+}
+
+/* ---- blocking login ---- */
+
+static int connect_to_portal(const char *portal)
+{
+	const struct timeval wait = { 0, LOGIN_WAIT_MS * 1000 };
+	struct sockaddr_in address = { .sin_family = AF_INET };
+	char host[64];
+	unsigned int port;
+	int fd;
+
+	if (sscanf(portal, "%63[^:]:%u", host, &port) != 2)
+		return -1;
+	address.sin_port = htons((uint16_t)port);
+	inet_pton(AF_INET, host, &address.sin_addr);
+	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait));
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+static int login_step(struct iscsi_login *login, int fd, struct fault *fault)
+{
+	uint8_t buffer[8192];
+	const uint8_t *out;
+	size_t length;
+	ssize_t got;
+
+	iscsi_login_output(login, &out, &length);
+	if (length > 0) {
+		const ssize_t sent = send(fd, out, length, MSG_NOSIGNAL);
+
+		if (sent <= 0)
+			return -EPIPE;
+		iscsi_login_sent(login, (size_t)sent);
+		return ISCSI_LOGIN_WAIT;
+	}
+	got = recv(fd, buffer, MIN_OF(iscsi_login_want(login), sizeof(buffer)), 0);
+	if (got <= 0)
+		return -ECONNRESET;
+	return iscsi_login_receive(login, buffer, (size_t)got, rig_now_ms(), fault);
+}
+
+static int attach(struct rig *rig, size_t index, const struct iscsi_login *login, int fd,
+		  struct fault *fault)
+{
+	struct plane_session_config config = rig->options.session;
+
+	config.session_id = (uint32_t)index;
+	config.nexus = ++rig->paths[index].nexus;
+	return plane_engine.session_attach(rig->plane, &config, iscsi_login_negotiated(login), fd,
+					   fault);
+}
+
+bool rig_login(struct rig *rig, size_t index)
+{
+	cleanup(iscsi_login_freep) struct iscsi_login *login = iscsi_login_new();
+	struct iscsi_login_config config = {
+		.initiator_name = "iqn.2026-01.org.example:rig",
+		.target_name = rig->options.target_name,
+		.isid = iscsi_isid_make(0x123456, (uint16_t)index),
+		.cmd_sn = 1,
+		.auth.methods = ISCSI_AUTH_NONE,
+		.offer = iscsi_offer_default(),
+		.response_timeout_ms = 10000,
+		.login_timeout_ms = 15000,
+	};
+	cleanup(closep) int fd = connect_to_portal(rig->options.portals[index]);
+	struct fault fault = { 0 };
+	int action, session_fd;
+
+	if (fd < 0)
+		return false;
+	action = iscsi_login_start(login, &config, rig_now_ms(), &fault);
+	while (action == ISCSI_LOGIN_WAIT || action == ISCSI_LOGIN_SEND)
+		action = login_step(login, fd, &fault);
+	if (action != ISCSI_LOGIN_FINISH) {
+		log_event(rig, "login %zu failed: %s", index, fault.text);
+		return false;
+	}
+	session_fd = fd;
+	fd = -1;
+	if (attach(rig, index, login, session_fd, &fault) < 0) {
+		fprintf(stderr, "attach: %s\n", fault.text);
+		return false;
+	}
+	rig->paths[index].up = true;
+	log_event(rig, "up %zu nexus %u", index, rig->paths[index].nexus);
+	return true;
+}
+
+/* ---- events ---- */
+
+static int on_retry(sd_event_source *source, uint64_t now_us, void *userdata)
+{
+	struct rig_path *path = userdata;
+	struct rig *rig = path->rig;
+	const size_t index = (size_t)(path - rig->paths);
+
+	if (!rig_login(rig, index)) {
+		sd_event_source_set_time_relative(source, RETRY_MS * 1000);
+		sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
+		return 0;
+	}
+	if (!rig->options.no_drain_on_login)
+		plane_engine.session_drained(rig->plane, (uint32_t)index, path->lost_nexus, NULL);
+	rig_publish(rig);
+	return 0;
+}
+
+static int on_reinstate_timeout(sd_event_source *source, uint64_t now_us, void *userdata)
+{
+	const struct rig_path *path = userdata;
+
+	plane_engine.session_drained(path->rig->plane, (uint32_t)(path - path->rig->paths),
+				     path->lost_nexus, NULL);
+	return 0;
+}
+
+static void start_reinstate_timer(struct rig *rig, size_t index)
+{
+	struct rig_path *path = &rig->paths[index];
+
+	path->proof = sd_event_source_disable_unref(path->proof);
+	sd_event_add_time_relative(rig->event, &path->proof, CLOCK_MONOTONIC,
+				   rig->options.reinstate_ms * 1000ULL, 1000, on_reinstate_timeout,
+				   path);
+}
+
+static void retry_soon(struct rig *rig, size_t index)
+{
+	struct rig_path *path = &rig->paths[index];
+
+	path->retry = sd_event_source_disable_unref(path->retry);
+	sd_event_add_time_relative(rig->event, &path->retry, CLOCK_MONOTONIC, 0, 1000, on_retry,
+				   path);
+}
+
+static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
+			    enum plane_down reason, const struct fault *fault)
+{
+	struct rig *rig = owner;
+
+	rig->paths[session_id].up = false;
+	rig->paths[session_id].lost_nexus = nexus;
+	rig->seen.downs++;
+	rig->seen.last_reason = reason;
+	log_event(rig, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason,
+		  fault->text);
+	start_reinstate_timer(rig, session_id);
+	if (!rig->options.stay_down)
+		retry_soon(rig, session_id);
+}
+
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+{
+	struct rig *rig = owner;
+
+	rig->seen.doubts = doubts;
+}
+
+static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
+			     const struct plane_async *async)
+{
+	log_event(owner, "async %u event %u", session_id, async->event);
+}
+
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+			      const struct dsm_rule *rule)
+{
+	struct rig *rig = owner;
+
+	rig->seen.verdicts++;
+	log_event(rig, "verdict path %u: %s", path_id, rule->name);
+}
+
+static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
+{
+	struct rig *rig = owner;
+
+	if (starved)
+		rig->seen.starved++;
+	else
+		rig->seen.fed++;
+	log_event(rig, starved ? "starved" : "fed");
+}
+
+static void on_map_expired(void *owner, uint32_t map_id)
+{
+	struct rig *rig = owner;
+
+	rig->seen.expired++;
+	log_event(rig, "expired");
+}
+
+static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
+{
+	struct rig *rig = owner;
+
+	rig->seen.clients = clients;
+	log_event(rig, "clients %u", clients);
+}
+
+static void on_map_full(void *owner, uint32_t map_id, const char *why)
+{
+	struct rig *rig = owner;
+
+	rig->seen.full = why;
+	log_event(rig, "%s", why ? why : "place");
+}
+
+static const struct plane_events events = {
+	.session_down = on_session_down,
+	.session_async = on_session_async,
+	.session_luns_suspect = on_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_no_path_changed,
+	.map_expired = on_map_expired,
+	.map_clients = on_map_clients,
+	.map_full = on_map_full,
+};
+
+/* ---- running ---- */
+
+bool rig_run(struct rig *rig, bool (*condition)(void *owner), void *owner, uint32_t timeout_ms)
+{
+	const uint64_t end_ms = rig_now_ms() + timeout_ms;
+
+	while (!condition(owner)) {
+		const uint64_t now_ms = rig_now_ms();
+
+		if (now_ms >= end_ms)
+			return false;
+		sd_event_run(rig->event, MIN_OF(end_ms - now_ms, (uint64_t)10) * 1000);
+	}
+	return true;
+}
+
+struct completion {
+	bool done;
+	struct plane_result result;
+};
+
+static void on_executed(struct plane_command *command, const struct plane_result *result)
+{
+	struct completion *completion = command->owner;
+
+	completion->done = true;
+	completion->result = *result;
+}
+
+static bool is_done(void *owner)
+{
+	return ((struct completion *)owner)->done;
+}
+
+struct plane_result rig_execute(struct rig *rig, struct plane_command *command)
+{
+	struct completion completion = { 0 };
+
+	command->done = on_executed;
+	command->owner = &completion;
+	plane_engine.execute(rig->plane, command);
+	if (!rig_run(rig, is_done, &completion, 20000))
+		errx(1, "a SCSI command did not complete within 20 s");
+	return completion.result;
+}
+
+static bool read_capacity(struct rig *rig)
+{
+	uint8_t data[32];
+
+	/* The first commands on a new I_T nexus may return unit attentions, so retry. */
+	for (int attempt = 0; attempt < 5; attempt++) {
+		struct plane_command command = { .data = data,
+						 .data_length = sizeof(data),
+						 .timeout_ms = 5000 };
+		struct plane_result result;
+
+		command.cdb_length = (uint8_t)scsi_cdb_read_capacity_16(command.cdb, sizeof(data));
+		result = rig_execute(rig, &command);
+		if (result.outcome != PLANE_OUTCOME_RESPONSE || result.status != SCSI_GOOD)
+			continue;
+		rig->unit.capacity_blocks = get_be64(data) + 1;
+		rig->unit.block_size = get_be32(data + 8);
+		rig->unit.physical_block_size = rig->unit.block_size;
+		if (rig->options.claim_bytes)
+			rig->unit.capacity_blocks = rig->options.claim_bytes / rig->unit.block_size;
+		return true;
+	}
+	return false;
+}
+
+int rig_connect(const struct rig *rig, uint64_t *size_bytes)
+{
+	static const uint8_t request[] = "\0\0\0\3IHAVEOPT\0\0\0\1\0\0\0\0";
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	cleanup(closep) int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+	uint8_t answer[18];
+	int result;
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/nbd/rig.sock",
+		 rig->options.run_dir);
+	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
+	    recv(fd, answer, 18, MSG_WAITALL) != 18 ||
+	    send(fd, request, sizeof(request) - 1, 0) != sizeof(request) - 1 ||
+	    recv(fd, answer, 10, MSG_WAITALL) != 10)
+		return -1;
+	*size_bytes = get_be64(answer);
+	result = fd;
+	fd = -1;
+	return result;
+}
+
+bool rig_publish(struct rig *rig)
+{
+	struct plane_path paths[RIG_PATHS_MAX];
+	struct plane_map_config config = {
+		.map_id = RIG_MAP,
+		.name = "rig",
+		.alias = "second-name",
+		.identity = "naa.600000000000000000000001",
+		.unit = rig->unit,
+		.policy = policy_find(rig->options.policy ? rig->options.policy : "round-robin"),
+		.no_path = rig->options.no_path,
+		.no_path_timeout_ms = rig->options.no_path_timeout_ms,
+		.rr_min_io = rig->options.rr_min_io ? rig->options.rr_min_io : 1,
+		.protected = rig->protected,
+		.blocked = rig->blocked,
+		.checks = rig->checks,
+		.paths = paths,
+	};
+	struct fault fault = { 0 };
+
+	for (size_t i = 0; i < rig->options.portal_count; i++) {
+		if (rig->paths[i].up)
+			paths[config.path_count++] = (struct plane_path){
+				.path_id = (uint32_t)i + 100,
+				.session_id = (uint32_t)i,
+				.usable = !rig->paths[i].unusable,
+				.nexus = rig->paths[i].nexus,
+				.admission = rig->paths[i].admission,
+				.doubts = rig->paths[i].doubts,
+				.weight = 1,
+			};
+	}
+	if (plane_engine.map_publish(rig->plane, &config, &fault) < 0) {
+		fprintf(stderr, "publish: %s\n", fault.text);
+		return false;
+	}
+	return true;
+}
+
+static void set_defaults(struct plane_session_config *session)
+{
+	struct plane_session_timers *timers = &session->timers;
+
+	if (!session->slots)
+		session->slots = 128;
+	if (!session->coalesce_us)
+		session->coalesce_us = 200;
+	if (!timers->path_timeout_ms)
+		timers->path_timeout_ms = 1000;
+	if (!timers->nop_interval_ms)
+		timers->nop_interval_ms = 5000;
+	if (!timers->command_timeout_ms)
+		timers->command_timeout_ms = 30000;
+	if (!timers->abort_timeout_ms)
+		timers->abort_timeout_ms = 1000;
+}
+
+bool rig_start(struct rig *rig)
+{
+	struct plane_config config = {
+		.run_dir = rig->options.run_dir,
+		.nbd = rig->options.nbd,
+		.events = &events,
+		.owner = rig,
+	};
+	struct fault fault = { 0 };
+
+	set_defaults(&rig->options.session);
+	if (!rig->options.reinstate_ms)
+		rig->options.reinstate_ms = 3000;
+	sd_event_default(&rig->event);
+	config.event = rig->event;
+	if (plane_engine.open(&config, &rig->plane, &fault) < 0) {
+		fprintf(stderr, "open: %s\n", fault.text);
+		return false;
+	}
+	for (size_t i = 0; i < rig->options.portal_count; i++) {
+		rig->paths[i].rig = rig;
+		if (!rig_login(rig, i))
+			return false;
+	}
+	if (!read_capacity(rig)) {
+		fprintf(stderr, "no capacity\n");
+		return false;
+	}
+	return rig_publish(rig);
+}
+
+void rig_stop(struct rig *rig)
+{
+	for (size_t i = 0; i < RIG_PATHS_MAX; i++) {
+		rig->paths[i].retry = sd_event_source_disable_unref(rig->paths[i].retry);
+		rig->paths[i].proof = sd_event_source_disable_unref(rig->paths[i].proof);
+	}
+	if (rig->plane)
+		plane_engine.close(rig->plane);
+	rig->plane = NULL;
+	rig->event = sd_event_unref(rig->event);
+}

@@ -1,0 +1,171 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Runs pathd under the installed pathd.service, with its restricted privileges: in the kernel data plane, as
+# an unprivileged user in the engine data plane, and in the kernel data plane again. Then tests services
+# that wait for their volume.
+# The script runs three times: on the host; as the guest's process 1, to set up a minimal systemd system;
+# and as a service in that system.
+here=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
+# shellcheck source=/dev/null
+[ "${1:-}" != run ] || . /out/start
+if [ "${PATHD_GUEST:-}" != yes ]; then
+	exec "$here/../boot" --init --mem 768 --limit 900 "$0" init
+fi
+if [ "$1" = init ]; then
+	# shellcheck source=tests/kernel/systemd.sh
+	. "$here/../systemd.sh"
+	make_machine
+	mkdir -p /etc/pathd
+	umask 077
+	echo secret-of-ours >/etc/pathd/ours
+	umask 022
+	cat >/etc/pathd/pathd.conf <<-CONF
+		[session]
+		path-timeout = 5000
+		[reservation]
+		use = yes
+		cluster-id = aabbccccbbaa
+		node-id = 1
+		[nbd]
+		socket-group = disk
+	CONF
+	systemd-sysusers "$PATHD_SOURCE/packaging/sysusers.conf" >>/out/log 2>&1
+	become_systemd "$here/privileges.sh"
+fi
+
+export PATHD_GUEST_WORK=/run/guest
+mkdir -p "$PATHD_GUEST_WORK"
+# shellcheck source=tests/kernel/lib.sh
+. "$here/../lib.sh"
+
+status_of() { awk -v what="$1:" '$1 == what { print $2; exit }' "/proc/$(systemctl show -P MainPID pathd)/status"; }
+log_says() { journalctl -b -u pathd -o cat --no-pager | grep -E "$1"; }
+lacks_nothing() {
+	check "its log is there" log_says 'pathd .* is ready'
+	equals "it lacked no right" "$(log_says 'Operation not permitted|Permission denied|Cannot allocate memory|Resource temporarily unavailable')" "" # strerror(3)
+}
+writes() { dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=4 oflag=direct status=none; }
+has_key() { ctl pr status | grep -q aabbccccbbaa0001; }
+
+kernel_plane() {
+	check "kernel plane: it starts" systemctl start pathd || return
+	equals "and is the kernel plane" "$(ctl status --json | jq -r .plane)" kernel
+	equals "what is not allowed is refused" "$(status_of Seccomp) $(status_of NoNewPrivs)" "2 1"
+	check "discovery and login, with a password" eval 'ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2 &&
+		ctl login "$iqn" --user bob --secret-file /etc/pathd/ours --persistent' || return
+	check "a map with two paths" wait_map 2 30 || return
+	check "its key is registered" wait_until 20 has_key
+	check "it is written to" writes
+	equals "before everybody else" "$(chrt -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 1
+	at_least "and in memory (KiB)" "$(status_of VmLck)" 1000
+	fault carrier on 1
+	check "a path is lost" wait_until 30 has_active "$map" 1
+	check "I/O goes on" writes
+	fault carrier off 1
+	check "it comes back" wait_until 60 has_active "$map" 2
+	touch "$work/writing"
+	while [ -e "$work/writing" ]; do writes || exit 1; done &
+	writer=$!
+	sessions=$(kernel_sessions)
+	check "it starts anew under I/O" systemctl restart pathd
+	check "with the same sessions" eval '[ "$(kernel_sessions)" = "$sessions" ] && has_active "$map" 2'
+	check "it reads its configuration again" systemctl reload pathd
+	rm "$work/writing"
+	check "and no I/O fails" wait $writer
+	lacks_nothing
+	check "logout" ctl logout "$iqn"
+	check "it ends" systemctl stop pathd
+}
+
+nbd() { qemu-io -f raw -c "$1" "nbd+unix:///?socket=/run/pathd/nbd/$map.sock"; }
+usable() { [ "$(usable_paths "$map")" = "$1" ]; }
+engine_plane() {
+	mkdir -p /etc/systemd/system/pathd.service.d
+	ln -s /usr/share/pathd/engine.conf /etc/systemd/system/pathd.service.d/
+	systemctl daemon-reload
+	usermod -aG disk pathd-engine
+	check "engine plane: it starts, with the state of before" systemctl start pathd || return
+	equals "as a user without rights" "$(stat -c %U "/proc/$(systemctl show -P MainPID pathd)") $(status_of CapBnd)" \
+		"pathd-engine 0000000000000000"
+	equals "which has the state folder" "$(find /var/lib/pathd ! -user pathd-engine)" ""
+	equals "root's group may use the command" "$(stat -c '%G %a' /run/pathd/pathd.sock)" "pathd 660"
+	check "the persistent login is there" wait_until 60 eval 'map=$(maps) && [ -n "$map" ] && usable 2' || return
+	map=$(maps)
+	equals "a client's group may use the map" "$(stat -c '%G %a' "/run/pathd/nbd/$map.sock")" "disk 660"
+	check "its key is registered" wait_until 20 has_key
+	check "a client writes" nbd "write -P 7 0 64k"
+	fault carrier on 1
+	check "a path is lost" wait_until 30 usable 1
+	check "I/O goes on" nbd "read -P 7 0 64k"
+	fault carrier off 1
+	check "it comes back" wait_until 60 usable 2
+	check "it starts anew" systemctl restart pathd
+	check "and is there again" wait_until 60 usable 2
+	check "it reads its configuration again" systemctl reload pathd
+	check "its maps are waited for" eval 'ctl bind add "$map" && systemctl start pathd-volumes'
+	systemctl stop pathd-volumes
+	lacks_nothing
+	check "it ends" systemctl stop pathd
+}
+
+# Installs the drop-in that pathd(8) shows below "systemctl edit UNIT".
+drop_in() { # UNIT-OF-THE-MANUAL UNIT [SED-SCRIPT]
+	mkdir -p "/etc/systemd/system/$2.d"
+	tr -d '\\' <"$PATHD_SOURCE/docs/man/pathd.8" | sed -n "/^# systemctl edit $1\$/,/^\.fi/p" |
+		sed "1d; \$d; ${3:-}" >"/etc/systemd/system/$2.d/override.conf"
+}
+service() { # NAME COMMAND
+	printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=%s\n' "$2" >"/etc/systemd/system/$1.service"
+}
+is() { [ "$(systemctl show -P ActiveState "$1")" = "$2" ]; } # UNIT STATE
+volumes() {
+	local started
+	mkdir -p /srv/data
+	mkfs.ext4 -qF "/dev/mapper/$map" && mount "/dev/mapper/$map" /srv/data && touch /srv/data/rows && umount /srv/data
+	printf '[Mount]\nWhat=/dev/mapper/%s\nWhere=/srv/data\nOptions=_netdev\n' "$map" >/etc/systemd/system/srv-data.mount
+	mkdir -p "/etc/systemd/system/dev-mapper-$map.device.d"
+	printf '[Unit]\nJobRunningTimeoutSec=600\n' >"/etc/systemd/system/dev-mapper-$map.device.d/patience.conf"
+	service database "/usr/bin/test -f /srv/data/rows"
+	service vm "/usr/bin/test -b /dev/mapper/$map"
+	drop_in postgresql@.service database.service
+	drop_in vm.service vm.service "s/mpath0/$map/; s/120/600/; s/150/630/"
+	drop_in pathd-volumes.service pathd-volumes.service 's/600/1/'
+	systemctl daemon-reload
+	check "volumes: a bound map goes" wait_until 60 ctl unit detach "$iqn" 0 || return
+	check "the daemon does not wait for it" systemctl restart pathd
+	refused "a service does not start without it" "dependency job" 1 systemctl start database
+	check "the journal says what is missing" wait_until 60 eval \
+		'journalctl -b -t pathctl -o cat --no-pager | grep -qw "$map"'
+	drop_in pathd-volumes.service pathd-volumes.service
+	systemctl daemon-reload
+	systemctl stop srv-data.mount "dev-mapper-$map.device"
+	systemctl start --no-block database vm
+	check "with more time they wait" wait_until 60 eval 'is pathd-volumes activating && is vm activating'
+	check "the volume comes" wait_until 60 ctl unit attach "$iqn" 0
+	check "the database starts, on its file system" wait_until 120 is database active
+	check "and so does the machine" wait_until 120 is vm active
+	started=$(systemctl show -P InvocationID database)
+	check "the daemon starts anew" systemctl restart pathd
+	equals "and the database does not" "$(systemctl show -P InvocationID database)" "$started"
+	systemctl stop database vm srv-data.mount
+}
+
+systemctl start systemd-journald.socket systemd-journald.service
+network 2
+lio_disk one 32
+lio_target "$iqn" 2 one
+lio_chap 1 bob secret-of-ours
+lio_chap 2 bob secret-of-ours
+kernel_plane && engine_plane && {
+	rm /etc/systemd/system/pathd.service.d/engine.conf
+	systemctl daemon-reload
+	check "and back: the kernel plane starts" systemctl start pathd
+	check "with its map" wait_map 2 60
+	equals "the state folder is root's again" "$(find /var/lib/pathd ! -user root)" ""
+	check "it is written to" writes
+	volumes
+}
+journalctl -b --no-pager >/out/journal
+[ -z "${scenario_failed:-}" ]
+echo $? >/out/status
+systemctl --no-block poweroff

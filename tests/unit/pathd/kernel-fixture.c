@@ -1,0 +1,807 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Fake session, disk, map and manager layers around the kernel data plane. See kernel-fixture.h. */
+#include "kernel-fixture.h"
+
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "pathd/conflict.h"
+#include "pathd/dsm-verdict.h"
+
+#include "kernel/dm/holder.h"
+
+static struct rig *the_rig;
+
+void rig_note(struct rig *rig, const char *format, ...)
+{
+	const size_t length = strlen(rig->log);
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(rig->log + length, sizeof(rig->log) - length, format, arguments);
+	va_end(arguments);
+}
+
+#define note(...) rig_note(the_rig, __VA_ARGS__)
+
+/* ---- sessions ---- */
+
+int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
+			  void *owner, struct netlink_sessions **out, struct fault *fault)
+{
+	the_rig->sessions_events = events;
+	the_rig->owner = owner;
+	*out = (struct netlink_sessions *)the_rig;
+	return 0;
+}
+
+void netlink_sessions_close(struct netlink_sessions *sessions)
+{
+}
+
+int netlink_sessions_attach(struct netlink_sessions *sessions,
+			    const struct plane_session_config *config,
+			    const struct iscsi_negotiated *negotiated, int fd, struct fault *fault)
+{
+	note("attach %u; ", config->session_id);
+	if (the_rig->refusal < 0)
+		return fault_set(fault, the_rig->refusal, "refused");
+	return 0;
+}
+
+void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session_id,
+			     const struct plane_session_timers *timers)
+{
+	note("retime %u; ", session_id);
+}
+
+void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session_id,
+			     uint32_t drain_ms, bool keep)
+{
+	note("logout %u %s; ", session_id, keep ? "kept" : "for good");
+}
+
+void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_id)
+{
+	note("drop %u; ", session_id);
+}
+
+void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t session_id,
+				   uint32_t waited_ms)
+{
+	note("window %u %u; ", session_id, waited_ms);
+}
+
+void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t session_id)
+{
+	note("destroy %u; ", session_id);
+}
+
+void netlink_sessions_found(struct netlink_sessions *sessions,
+			    void (*visit)(void *owner, const struct plane_found *found),
+			    void *owner)
+{
+	for (size_t i = 0; i < the_rig->found_count; i++)
+		visit(owner, &the_rig->found[i]);
+}
+
+int netlink_sessions_adopt(struct netlink_sessions *sessions,
+			   const struct plane_session_config *config, uint32_t key,
+			   struct fault *fault)
+{
+	note("adopt %u of %u; ", config->session_id, key);
+	the_rig->has_host[config->session_id] = true;
+	return 0;
+}
+
+int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t session_id, int fd,
+				const struct plane_login_events *events, void *owner,
+				struct fault *fault)
+{
+	note("login open %u; ", session_id);
+	return 0;
+}
+
+int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t session_id,
+				const uint8_t *pdu, size_t length)
+{
+	note("login send %u; ", session_id);
+	return 0;
+}
+
+void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t session_id)
+{
+	note("login close %u; ", session_id);
+}
+
+bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_id,
+			    struct plane_session_stats *out)
+{
+	out->pings = 7;
+	return true;
+}
+
+bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t session_id,
+			   uint32_t *host)
+{
+	*host = 100 + session_id;
+	return session_id < RIG_HOSTS && the_rig->has_host[session_id];
+}
+
+bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t session_id,
+			  uint32_t *sid)
+{
+	*sid = 40 + session_id;
+	return session_id < RIG_HOSTS && the_rig->has_host[session_id];
+}
+
+void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s)
+{
+	note("hold %u for %u s; ", session_id, hold_s);
+}
+
+uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
+					   uint32_t session_id)
+{
+	return the_rig->recovery_timeout_s;
+}
+
+void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
+			       uint32_t hold_s)
+{
+	note("hold what %u lost for %u s; ", session_id, hold_s);
+}
+
+/* ---- disks ---- */
+
+int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
+	       const struct disks_events *events, void *owner, struct disks **out,
+	       struct fault *fault)
+{
+	the_rig->disks_events = events;
+	*out = (struct disks *)the_rig;
+	return 0;
+}
+
+bool disks_test_reads_limited(const struct disks *disks, struct fault *fault)
+{
+	return false;
+}
+
+void disks_close(struct disks *disks)
+{
+}
+
+void disks_execute(struct disks *disks, const struct disk_port *port, struct plane_command *command)
+{
+	note("execute %u:%llu; ", port->host, (unsigned long long)command->lun);
+}
+
+static struct rig_disk *disk_at(const struct disk_port *port, uint64_t lun)
+{
+	for (size_t i = 0; i < RIG_DISKS; i++) {
+		struct rig_disk *disk = &the_rig->disks[i];
+
+		if (disk->there && disk->disk.port.host == port->host && disk->disk.lun == lun)
+			return disk;
+	}
+	return NULL;
+}
+
+bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_t lun,
+		struct disk *out)
+{
+	const struct rig_disk *disk = disk_at(port, lun);
+
+	if (disk)
+		*out = disk->disk;
+	return disk;
+}
+
+bool disks_have(const struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	return disk_at(port, lun) != NULL;
+}
+
+bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out)
+{
+	if (device > RIG_DISKS) /* a disk of a transport that is not reported */
+		return false;
+	*out = the_rig->disks[device - 1].disk;
+	return the_rig->disks[device - 1].there;
+}
+
+bool disks_identity(const struct disks *disks, const struct disk_port *port, uint64_t lun,
+		    char out[DISK_IDENTITY_SIZE])
+{
+	snprintf(out, DISK_IDENTITY_SIZE, "serial of %u:%llu", port->host, (unsigned long long)lun);
+	return true;
+}
+
+size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint64_t *luns,
+		  size_t max)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < RIG_DISKS; i++) {
+		if (!the_rig->disks[i].there || the_rig->disks[i].disk.port.host != port->host)
+			continue;
+		if (count < max)
+			luns[count] = the_rig->disks[i].disk.lun;
+		count++;
+	}
+	return count;
+}
+
+void disks_visit_targets(const struct disks *disks,
+			 void (*visit)(void *owner, const struct disk_target *target), void *owner)
+{
+	if (the_rig->has_target)
+		visit(owner, &the_rig->target);
+}
+
+size_t disks_of_lun(const struct disks *disks, dev_t device,
+		    bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+		    size_t max)
+{
+	if (the_rig->other == 0 || !counts(owner, the_rig->other))
+		return 0;
+	others[0] = the_rig->other;
+	return 1;
+}
+
+size_t disks_of_mark(const struct disks *disks, const char *mark,
+		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+		     size_t max)
+{
+	return disks_of_lun(disks, 0, counts, owner, others, max);
+}
+
+void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE])
+{
+	strcpy(mark, the_rig->other != 0 ? "naa.6001" : "");
+	if (mark[0])
+		rig_note(the_rig, "mark %s; ", mark);
+}
+
+bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE])
+{
+	return snprintf(mark, DISK_MARK_SIZE, "naa.%s", identity + 1) > 0 && identity[0] == '3';
+}
+
+bool disks_claim_mark(struct disks *disks, const char *mark)
+{
+	rig_note(the_rig, "mark %s; ", mark);
+	return true;
+}
+
+bool holder_find(dev_t device, char *text, size_t size)
+{
+	return the_rig->other_is_used;
+}
+
+void disks_release_identity(struct disks *disks, const char *mark)
+{
+	rig_note(the_rig, "unmark %s; ", mark);
+}
+
+void disks_retrigger_udev(struct disks *disks, dev_t device)
+{
+	rig_note(the_rig, "show %u; ", minor(device));
+}
+
+void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	note("rescan %u:%llu; ", port->host, (unsigned long long)lun);
+}
+
+void disks_realloc_requests(struct disks *disks, const struct disk_port *port)
+{
+	note("renew %u; ", port->host);
+}
+
+void disks_restore_schedulers(struct disks *disks, const struct disk_port *port)
+{
+	note("end loans %u; ", port->host);
+}
+
+void disks_set_online(struct disks *disks, const struct disk_port *port)
+{
+	note("revive %u; ", port->host);
+}
+
+void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t command_s,
+		    uint32_t recover_s)
+{
+	note("limits %u: %u and %u s; ", port->host, command_s, recover_s);
+}
+
+void disks_depth(struct disks *disks, const struct disk_port *port, const uint64_t *lun,
+		 uint32_t depth)
+{
+	if (lun)
+		note("depth %u:%llu: %u; ", port->host, (unsigned long long)*lun, depth);
+	else
+		note("depth %u: %u; ", port->host, depth);
+}
+
+void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	note("forget %u:%llu; ", port->host, (unsigned long long)lun);
+}
+
+void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	note("forget unused %u:%llu; ", port->host, (unsigned long long)lun);
+}
+
+int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
+{
+	note("open %u; ", (unsigned int)device);
+	return the_rig->disks[device - 1].opens;
+}
+
+bool disks_is_plain(const struct disks *disks, dev_t device)
+{
+	return !the_rig->disks[device - 1].in_use;
+}
+
+bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
+{
+	return the_rig->disks[device - 1].hidden_user;
+}
+
+void disks_ignore_writes(struct disks *disks, dev_t device)
+{
+	the_rig->disks[device - 1].hidden_user = false;
+}
+
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
+		      bool excepted)
+{
+}
+
+void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed)
+{
+	note("%s %u; ", claimed ? "claim" : "unclaim", port->host);
+}
+
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed)
+{
+	note("%s %u:%llu; ", claimed ? "claim" : "unclaim", port->host, (unsigned long long)lun);
+}
+
+/* ---- maps ---- */
+
+int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_maps_events *events,
+		 void *owner, struct dm_maps **out, struct fault *fault)
+{
+	the_rig->maps_events = events;
+	*out = (struct dm_maps *)the_rig;
+	return 0;
+}
+
+void dm_maps_close(struct dm_maps *maps)
+{
+}
+
+int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, struct fault *fault)
+{
+	if (the_rig->refusal < 0)
+		return fault_set(fault, the_rig->refusal, "refused");
+	the_rig->given[config->map_id] = *config;
+	memcpy(the_rig->given_paths[config->map_id], config->paths,
+	       config->path_count * sizeof(*config->paths));
+	note("table %u: %s; ", config->map_id, rig_table(the_rig, config->map_id));
+	return 0;
+}
+
+void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force)
+{
+	note("%s %u; ", force ? "force out" : "remove", map_id);
+	the_rig->given[map_id].path_count = 0;
+}
+
+void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t count)
+{
+	note("fail");
+	for (size_t i = 0; i < count; i++)
+		note(" %u", (unsigned int)devices[i]);
+	note("; ");
+}
+
+void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device)
+{
+	dm_maps_fail_devices(maps, &device, 1);
+}
+
+void dm_maps_abandon(struct dm_maps *maps, const char *identity)
+{
+}
+
+void dm_maps_device_removed(struct dm_maps *maps, dev_t device)
+{
+	note("device %u is gone; ", (unsigned int)device);
+}
+
+bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
+{
+	for (size_t i = 0; i < RIG_DISKS; i++)
+		if (the_rig->disks[i].disk.device == device)
+			return the_rig->disks[i].in_use;
+	return false;
+}
+
+bool dm_maps_may_write(const char *root, dev_t device)
+{
+	return the_rig->disks[device - 1].writes;
+}
+
+bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
+		     bool (*is_down)(void *owner, dev_t device), void *owner)
+{
+	return the_rig->disks[device - 1].stalled;
+}
+
+bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
+{
+	return the_rig->disks[device - 1].held;
+}
+
+int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)
+{
+	if (dm_maps_device_held(maps, device))
+		return fault_set(fault, -EBUSY, "mounted");
+	return dm_maps_use_device(maps, device) ? 0 : -ENOENT;
+}
+
+bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device)
+{
+	for (size_t i = 0; i < the_rig->given[map_id].path_count; i++)
+		if (the_rig->given_paths[map_id][i].device == device)
+			return !dm_maps_device_held(maps, device);
+	return false;
+}
+
+bool dm_maps_have(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t device), void *owner)
+{
+	for (size_t map = 0; map < RIG_MAPS; map++)
+		for (size_t i = 0; i < the_rig->given[map].path_count; i++) {
+			const dev_t device = the_rig->given_paths[map][i].device;
+
+			if (!dm_maps_device_held(maps, device) && fits(owner, device))
+				return true;
+		}
+	return false;
+}
+
+void dm_maps_hold(struct dm_maps *maps, bool held)
+{
+	note(held ? "hold maps; " : "release maps; ");
+}
+
+void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_path no_path,
+		    uint32_t no_path_timeout_ms)
+{
+	note("expect %s %u ms; ", identity, no_path_timeout_ms);
+}
+
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
+			   size_t other_count)
+{
+	note("look at %u and %zu others; ", map_id, other_count);
+}
+
+bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
+{
+	return false;
+}
+
+bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t path_id,
+			struct plane_path_stats *out)
+{
+	return false;
+}
+
+void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
+{
+	snprintf(name, 32, the_rig->refuses ? "" : "dm-%u", map_id);
+}
+
+bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
+{
+	return !the_rig->refuses;
+}
+
+void dm_maps_visit_found(const struct dm_maps *maps,
+			 void (*visit)(void *owner, const char *name, const char *identity),
+			 void *owner)
+{
+	visit(owner, "mpatha", "somebody");
+}
+
+bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
+			 bool *read_only)
+{
+	return false;
+}
+
+const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
+{
+	return the_rig->no_found_maps ? NULL : "somebody";
+}
+
+/* ---- conflicting services ---- */
+
+void conflict_detect(const char *root, struct conflict *out)
+{
+	memset(out, 0, sizeof(*out));
+	out->iscsid = the_rig->iscsid ? CONFLICT_RUNS : CONFLICT_ABSENT;
+}
+
+int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault)
+{
+	return 0;
+}
+
+const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports)
+{
+	return NULL;
+}
+
+/* ---- the manager ---- */
+
+static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
+			    enum plane_down reason, const struct fault *fault)
+{
+	note("down %u %s; ", session_id, reason == PLANE_DOWN_LOGOUT ? "logout" : "lost");
+}
+
+static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+{
+	note("doubt %llu of %u; ", (unsigned long long)doubts, session_id);
+}
+
+static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
+			     const struct plane_async *async)
+{
+	note("async %u; ", session_id);
+}
+
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+			      const struct dsm_rule *rule)
+{
+	the_rig->rule = rule;
+	note("verdict %u/%u on %u; ", map_id, path_id, nexus);
+}
+
+static void on_map_no_path_changed(void *owner, uint32_t map_id, bool starved)
+{
+	note("%s %u; ", starved ? "starved" : "fed", map_id);
+}
+
+static void on_map_expired(void *owner, uint32_t map_id)
+{
+	note("expired %u; ", map_id);
+}
+
+static void on_map_vanished(void *owner, uint32_t map_id)
+{
+	note("vanished %u; ", map_id);
+}
+
+static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
+{
+	note("%u users of %u; ", clients, map_id);
+}
+
+static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)
+{
+	note(fault->code == 0 ? "made %u; " : "trouble %u; ", map_id);
+}
+
+static void on_map_shared(void *owner, uint32_t map_id, const struct fault *fault)
+{
+	note("%u is shared: %s; ", map_id, fault->text);
+}
+
+static void on_map_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
+{
+	note("kept %u; ", map_id);
+}
+
+static void on_map_gone(void *owner, uint32_t map_id)
+{
+	note("gone %u; ", map_id);
+}
+
+static void on_session_hold_failed(void *owner, uint32_t session_id, const struct fault *fault)
+{
+	note("unheld %u: %s; ", session_id, fault->text);
+}
+
+static void on_nexus_found(void *owner, const struct plane_found *found)
+{
+	note("found %s; ", found->name);
+	the_rig->keys[the_rig->key_count++] = found->key;
+}
+
+static void on_nexus_luns(void *owner, uint32_t session_id)
+{
+	note("luns of %u; ", session_id);
+}
+
+static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, uint8_t asc,
+			      uint8_t ascq)
+{
+	note("attention %u:%llu %02x/%02x; ", session_id, (unsigned long long)lun, asc, ascq);
+}
+
+static const struct plane_events manager_events = {
+	.session_down = on_session_down,
+	.session_async = on_session_async,
+	.session_luns_suspect = on_session_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_map_no_path_changed,
+	.map_expired = on_map_expired,
+	.map_clients = on_map_clients,
+	.map_load_error = on_map_load_error,
+	.map_shared = on_map_shared,
+	.map_remove_failed = on_map_remove_failed,
+	.map_gone = on_map_gone,
+	.map_vanished = on_map_vanished,
+	.session_hold_failed = on_session_hold_failed,
+	.nexus_found = on_nexus_found,
+	.nexus_luns = on_nexus_luns,
+	.unit_attention = on_unit_attention,
+};
+
+/* ---- the rig ---- */
+
+void rig_start(struct rig *rig, bool all_transports)
+{
+	const struct plane_config config = {
+		.run_dir = "/nowhere",
+		.all_transports = all_transports,
+		.events = &manager_events,
+	};
+	struct plane_config with_event = config;
+	struct fault fault = { 0 };
+
+	the_rig = rig;
+	assert_int_equal(sd_event_new(&rig->event), 0);
+	with_event.event = rig->event;
+	assert_int_equal(plane_kernel.open(&with_event, &rig->plane, &fault), 0);
+}
+
+void rig_stop(struct rig *rig)
+{
+	plane_kernel.close(rig->plane);
+	sd_event_unref(rig->event);
+	the_rig = NULL;
+}
+
+void rig_turn(struct rig *rig)
+{
+	while (sd_event_run(rig->event, 0) > 0)
+		;
+}
+
+void rig_run(struct rig *rig, uint32_t ms)
+{
+	uint64_t now = 0, end = 0;
+
+	sd_event_now(rig->event, CLOCK_MONOTONIC, &now);
+	for (end = now + ms * 1000ULL; now < end; sd_event_now(rig->event, CLOCK_MONOTONIC, &now))
+		sd_event_run(rig->event, end - now);
+}
+
+static void attach(struct rig *rig, uint32_t id, uint32_t nexus, bool crowded)
+{
+	const struct plane_session_config config = {
+		.session_id = id,
+		.nexus = nexus,
+		.target = id <= 2 ? 1 : id,
+		.slots = 32,
+		.lun_reset = true,
+		.crowded = crowded,
+		.timers = { .command_timeout_ms = 30000, .abort_timeout_ms = 2500 },
+	};
+	const struct iscsi_negotiated negotiated = { 0 };
+	struct fault fault = { 0 };
+
+	assert_int_equal(plane_kernel.session_attach(rig->plane, &config, &negotiated, -1, &fault),
+			 0);
+}
+
+void rig_attach(struct rig *rig, uint32_t id, uint32_t nexus)
+{
+	attach(rig, id, nexus, false);
+}
+
+void rig_attach_in_burst(struct rig *rig, uint32_t id, uint32_t nexus)
+{
+	attach(rig, id, nexus, true);
+}
+
+void rig_attached(struct rig *rig, uint32_t id, uint32_t nexus)
+{
+	rig->has_host[id] = true;
+	rig->sessions_events->attached(rig->owner, id, nexus, 100 + id);
+}
+
+void rig_up(struct rig *rig, uint32_t id, uint32_t nexus)
+{
+	rig_attach(rig, id, nexus);
+	rig_attached(rig, id, nexus);
+	rig_turn(rig);
+	rig->log[0] = '\0';
+}
+
+void rig_down(struct rig *rig, uint32_t id, uint32_t nexus)
+{
+	const struct fault fault = { .code = -ECONNRESET, .text = "reset" };
+
+	rig->sessions_events->down(rig->owner, id, nexus, PLANE_DOWN_RESET, &fault);
+}
+
+void rig_disk(struct rig *rig, size_t index, uint32_t id, uint64_t lun, uint64_t sectors)
+{
+	struct rig_disk *disk = &rig->disks[index];
+
+	disk->there = true;
+	disk->disk = (struct disk){
+		.port.host = 100 + id,
+		.lun = lun,
+		.device = (dev_t)index + 1,
+		.size_sectors = sectors,
+	};
+	snprintf(disk->disk.name, sizeof(disk->disk.name), "sd%c", (char)('a' + index));
+	rig->disks_events->changed(rig->owner, &disk->disk);
+	rig_turn(rig);
+}
+
+struct plane_map_config rig_map(uint32_t map_id, struct plane_path *paths, size_t count,
+				uint64_t lun)
+{
+	for (size_t i = 0; i < count; i++)
+		paths[i] = (struct plane_path){
+			.path_id = map_id * 10 + (uint32_t)i + 1,
+			.session_id = (uint32_t)i + 1,
+			.usable = true,
+			.nexus = (uint32_t)i + 1,
+			.admission = 1,
+			.lun = lun,
+		};
+	return (struct plane_map_config){
+		.map_id = map_id,
+		.name = "map",
+		.identity = "wwid",
+		.unit = { .block_size = 4096, .capacity_blocks = 100 },
+		.no_path = PLANE_NO_PATH_QUEUE,
+		.paths = paths,
+		.path_count = count,
+	};
+}
+
+const char *rig_table(const struct rig *rig, uint32_t map_id)
+{
+	static char text[2 * POLICY_PATHS_MAX + 1];
+	const struct dm_maps_config *given = &rig->given[map_id];
+
+	snprintf(text, sizeof(text), "none");
+	for (size_t i = 0; i < given->path_count; i++)
+		snprintf(text + i, sizeof(text) - i, "%c",
+			 rig->given_paths[map_id][i].usable ? 'A'
+			 : rig->given_paths[map_id][i].away ? 'f'
+							    : 'F');
+	return text;
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Tests of "join = proven": a new target joins a map only after a temporary probe key has shown
+ * that it presents the same logical unit.
+ */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "manager-fixture-reserve.h"
+#include "manager-fixture-arrays.h"
+
+static const char verify_config[] = "[map]\njoin = proven\n";
+
+static struct rig_reserve *reserve;
+
+static int set_up_verify(void **state)
+{
+	reserve = rig_reserve_new(SIM_LIO);
+	configure(reserve->rig, verify_config);
+	return 0;
+}
+
+static int tear_down_verify(void **state)
+{
+	rig_reserve_free(reserve);
+	return 0;
+}
+
+static bool map_has_two_paths(struct rig *rig)
+{
+	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 2;
+}
+
+static bool three_paths_joined(struct rig *rig)
+{
+	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 3;
+}
+
+static bool one_is_refused(struct rig *rig)
+{
+	return refusals_of(rig).count == 1;
+}
+
+static size_t keys(void)
+{
+	return reserve->units[0].registration_count;
+}
+
+/* The result is stored, so the verification is not repeated after a restart. */
+static void new_target_is_verified_only_once(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	log_in(rig, ALPHA, 0, &persistent);
+	assert_int_equal(reserve->changes, 0);
+	log_in(rig, BETA, 1, &persistent);
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(reserve->changes, 2);
+	assert_int_equal(keys(), 0);
+	assert_int_equal(refusals_of(rig).count, 0);
+	rig_restart(rig);
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(reserve->changes, 2);
+}
+
+static void other_lun_with_duplicate_wwid_is_refused(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	reserve->units[0].quirks |= SIM_SPLIT_CONTROLLERS;
+	log_in(rig, ALPHA, 0, &persistent);
+	log_in(rig, BETA, 1, &persistent);
+	rig_run(rig, one_is_refused);
+	assert_string_equal(search(rig, BETA).map, "");
+	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
+	assert_non_null(strstr(refusals_of(rig).reason, "not seen through the map's path"));
+	assert_non_null(strstr(refusals_of(rig).hint, "same-storage"));
+	assert_int_equal(keys(), 0);
+	configure(rig, "[map]\njoin = proven\n[claim]\nsame-storage = " ALPHA " " BETA "\n");
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(refusals_of(rig).count, 0);
+}
+
+/* An unverified target does not get the map by logging in first, either. */
+static void new_target_waits_for_a_verified_path(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	log_in(rig, ALPHA, 0, &persistent);
+	rig->portals[0].behavior = RIG_REFUSES;
+	rig_restart(rig);
+	log_in(rig, BETA, 1, &persistent);
+	rig_run(rig, one_is_refused);
+	assert_null(rig_map(rig, NULL));
+	assert_non_null(strstr(refusals_of(rig).reason, "none of its paths is there"));
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(refusals_of(rig).count, 0);
+}
+
+static void sessions_of_one_target_need_one_probe_key(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	log_in(rig, ALPHA, 0, &persistent);
+	log_in(rig, BETA, 1, &persistent);
+	log_in(rig, BETA, 2, &persistent);
+	rig_run(rig, three_paths_joined);
+	reserve->changes = 0;
+	rig_restart_changed(rig, "DELETE FROM map_targets WHERE target_name = '" BETA "'");
+	rig_run(rig, has_three_up);
+	rig_run(rig, three_paths_joined);
+	assert_int_equal(reserve->changes, 2);
+}
+
+static bool pr_out_is_held(struct rig *rig)
+{
+	return reserve->held > 0;
+}
+
+static void probe_key_is_removed_after_connection_loss(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	log_in(rig, ALPHA, 0, &persistent);
+	reserve->hold = true;
+	log_in(rig, BETA, 1, &persistent);
+	rig_run(rig, pr_out_is_held);
+	rig_reserve_pass_one(reserve); /* execute REGISTER; the unregistration is never sent */
+	rig_run(rig, pr_out_is_held);
+	while (keys() == 0 || reserve->held == 0)
+		assert_true(sd_event_run(rig->event, 10000) >= 0);
+	rig_lose(rig, 2, PLANE_DOWN_RESET);
+	rig_reserve_resume(reserve);
+	rig_run(rig, has_two_up);
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(keys(), 0);
+}
+
+/* The map exists, but has no usable path through which to read the probe key. */
+static void verification_is_retried_when_a_path_recovers(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	log_in(rig, ALPHA, 0, &persistent);
+	rig->portals[0].behavior = RIG_REFUSES;
+	rig_lose(rig, 1, PLANE_DOWN_RESET);
+	log_in(rig, BETA, 1, &persistent);
+	rig_run(rig, one_is_refused);
+	assert_non_null(strstr(refusals_of(rig).hint, "asked again"));
+	assert_int_equal(reserve->changes, 0);
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(refusals_of(rig).count, 0);
+	assert_int_equal(keys(), 0);
+}
+
+static void lun_with_reservations_needs_no_probe_key(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	configure(rig, "[map]\njoin = proven\n[reservation]\nuse = yes\ncluster-id = aabbccccbbaa\n"
+		       "node-id = 1\n");
+	log_in(rig, ALPHA, 0, &persistent);
+	log_in(rig, BETA, 1, &persistent);
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(sim_lun_count(&reserve->units[0], rig_node_key(1)), 2);
+	assert_int_equal(keys(), 2);
+	assert_int_equal(reserve->changes, 3); /* two registrations and the reservation */
+}
+
+static void a_second_lun_of_the_same_logical_unit_joins(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	reserve->one_logical_unit = true;
+	rig->units[1] = rig->units[0];
+	log_in(rig, ALPHA, 0, &persistent);
+	rig_run(rig, map_has_two_paths);
+	assert_int_equal(reserve->changes, 2);
+	assert_int_equal(keys(), 0);
+	assert_int_equal(refusals_of(rig).count, 0);
+}
+
+static void a_second_lun_that_is_a_clone_fails_verification(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	rig->units[1] = rig->units[0];
+	log_in(rig, ALPHA, 0, &persistent);
+	rig_run(rig, one_is_refused);
+	assert_string_equal(refusals_of(rig).object, "path 1:1");
+	assert_int_equal(reserve->changes, 2);
+	assert_int_equal(reserve->units[1].registration_count, 0);
+	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
+}
+
+#define VERIFY_TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up_verify, tear_down_verify)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		VERIFY_TEST(new_target_is_verified_only_once),
+		VERIFY_TEST(other_lun_with_duplicate_wwid_is_refused),
+		VERIFY_TEST(new_target_waits_for_a_verified_path),
+		VERIFY_TEST(sessions_of_one_target_need_one_probe_key),
+		VERIFY_TEST(probe_key_is_removed_after_connection_loss),
+		VERIFY_TEST(verification_is_retried_when_a_path_recovers),
+		VERIFY_TEST(lun_with_reservations_needs_no_probe_key),
+		VERIFY_TEST(a_second_lun_of_the_same_logical_unit_joins),
+		VERIFY_TEST(a_second_lun_that_is_a_clone_fails_verification),
+	};
+
+	return cmocka_run_group_tests_name("manager marks", tests, NULL, NULL);
+}

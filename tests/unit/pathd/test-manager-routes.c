@@ -1,0 +1,435 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Tests of the routes to a target: sessions bound to interfaces, and portals that this host cannot
+ * reach. The rig's portals are on the loopback interface.
+ */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/array.h"
+#include "manager-fixture-checks.h"
+#include "pathd/cause.h"
+#include "store/store.h"
+
+#define MISSING "gone0"
+#define UNREACHABLE_PORTAL \
+	"224.0.0.1:3260" /* TCP connects to a multicast address fail with ENETUNREACH */
+
+static const char *const loopback[] = { "lo" };
+static const char *const both[] = { "lo", MISSING };
+static const struct manager_login_options bound = {
+	.persistent = true,
+	.from = loopback,
+	.from_count = 1,
+};
+static const struct manager_login_options bound_to_both = {
+	.persistent = true,
+	.from = both,
+	.from_count = 2,
+};
+
+static struct rig_command_result log_in(struct rig *rig,
+					const struct manager_login_options *options)
+{
+	struct rig_command_result answer;
+	const struct manager_reply reply = rig_reply(&answer);
+
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, options, &reply, NULL),
+			 0);
+	rig_wait(rig, &answer);
+	return answer;
+}
+
+static const struct manager_login_options persistent = { .persistent = true };
+
+/* Add the target with the rig's first portal and, unless it is NULL, the portal @other. */
+static void add_portals(struct rig *rig, const char *other)
+{
+	struct rig_command_result answer;
+	const struct manager_reply reply = rig_reply(&answer);
+	const struct manager_login_options transient = { .transient = true };
+	char text[32];
+	const char *names[] = { rig_portal_name(rig, 0, text), other };
+
+	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, names, other ? 2 : 1,
+					    other ? &transient : NULL, &reply, NULL),
+			 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(answer.code, 0);
+}
+
+/** Summary of the sessions that are bound to interface ->from ("": the unbound ones). */
+struct bound_count {
+	struct rig *rig;
+	const char *from;
+	size_t sessions;
+	size_t up;
+	char isid[16]; /* of the last session */
+	char error[FAULT_TEXT_MAX];
+};
+
+static void count_bound(void *owner, const struct manager_session_view *view)
+{
+	struct bound_count *count = owner;
+
+	if (strcmp(view->from, count->from) != 0)
+		return;
+	count->sessions++;
+	count->up += view->state == MANAGER_SESSION_UP;
+	strcpy(count->isid, rig_session_field(count->rig, view->id, "isid"));
+	snprintf(count->error, sizeof(count->error), "%s", view->last_error);
+	if (view->state == MANAGER_SESSION_UP)
+		assert_string_equal(rig_session_field(count->rig, view->id, "interface"), "lo");
+	if (view->state == MANAGER_SESSION_WAITING)
+		assert_string_equal(rig_session_field(count->rig, view->id, "interface"), "");
+}
+
+static struct bound_count bound_to(struct rig *rig, const char *from)
+{
+	struct bound_count count = { .rig = rig, .from = from };
+
+	manager_visit_sessions(rig->manager, count_bound, &count);
+	return count;
+}
+
+static bool has_one_up(struct rig *rig)
+{
+	return status_of(rig).sessions_up == 1;
+}
+
+static bool reports_missing_interface(struct rig *rig)
+{
+	return strstr(bound_to(rig, MISSING).error, MISSING);
+}
+
+static bool has_none_up(struct rig *rig)
+{
+	return status_of(rig).sessions_up == 0;
+}
+
+static void each_interface_has_a_session(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_command_result answer;
+	struct bound_count before;
+	struct bound_count missing;
+
+	add_portals(rig, NULL);
+	answer = log_in(rig, &bound_to_both);
+	assert_int_equal(answer.parts, 2);
+	assert_int_equal(answer.failed_parts, 1);
+	assert_int_equal(answer.cause, CAUSE_NO_INTERFACE);
+	assert_non_null(strstr(answer.text, MISSING));
+	before = bound_to(rig, "lo");
+	missing = bound_to(rig, MISSING);
+	assert_int_equal(before.up, 1);
+	assert_int_equal(missing.sessions, 1);
+	assert_int_equal(missing.up, 0);
+	assert_string_not_equal(before.isid, missing.isid);
+
+	/* After a restart, each session keeps its interface and its ISID. */
+	rig_restart(rig);
+	rig_run(rig, has_one_up);
+	rig_run(rig, reports_missing_interface);
+	assert_string_equal(bound_to(rig, "lo").isid, before.isid);
+	assert_string_equal(bound_to(rig, MISSING).isid, missing.isid);
+	assert_int_equal(bound_to(rig, MISSING).up, 0);
+}
+
+static void remove_persistent(struct rig *rig, const char *from)
+{
+	struct rig_command_result answer;
+	const struct manager_reply reply = rig_reply(&answer);
+	char text[32];
+
+	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET,
+						   rig_portal_name(rig, 0, text), from, &reply,
+						   NULL),
+			 0);
+	rig_wait(rig, &answer);
+}
+
+static void persistent_login_is_removed_per_interface(void **state)
+{
+	struct rig *rig = *state;
+
+	add_portals(rig, NULL);
+	log_in(rig, &bound_to_both);
+	assert_int_equal(status_of(rig).persistents, 2);
+	remove_persistent(rig, MISSING);
+	assert_int_equal(status_of(rig).persistents, 1);
+	remove_persistent(rig, MISSING);
+	assert_int_equal(status_of(rig).persistents, 1);
+	remove_persistent(rig, "lo");
+	assert_int_equal(status_of(rig).persistents, 0);
+}
+
+static void login_without_interfaces_uses_the_stored_ones(void **state)
+{
+	const struct manager_session_selector which = { .target = RIG_TARGET };
+	struct rig *rig = *state;
+	struct rig_command_result answer;
+	const struct manager_reply reply = rig_reply(&answer);
+
+	add_portals(rig, NULL);
+	log_in(rig, &bound_to_both);
+	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(status_of(rig).sessions, 0);
+	answer = log_in(rig, NULL);
+	assert_int_equal(answer.parts, 2);
+	assert_int_equal(answer.cause, CAUSE_NO_INTERFACE);
+	assert_non_null(strstr(answer.text, MISSING));
+	assert_int_equal(bound_to(rig, "lo").up, 1);
+	assert_int_equal(bound_to(rig, "").sessions, 0);
+}
+
+/* The session already uses that interface, so it is not disconnected. */
+static void unbound_session_is_bound_without_reconnect(void **state)
+{
+	struct rig *rig = *state;
+	struct bound_count before;
+
+	add_portals(rig, NULL);
+	log_in(rig, &persistent);
+	before = bound_to(rig, "");
+	assert_int_equal(before.up, 1);
+	assert_int_equal(log_in(rig, &bound).code, 0);
+	assert_int_equal(status_of(rig).sessions, 1);
+	assert_int_equal(rig->portals[0].logins, 1);
+	assert_int_equal(bound_to(rig, "lo").up, 1);
+	rig_restart(rig);
+	rig_run(rig, has_one_up);
+	assert_int_equal(status_of(rig).sessions, 1);
+	assert_string_equal(bound_to(rig, "lo").isid, before.isid);
+}
+
+/* Otherwise both sessions would permanently use the same interface. */
+static void lost_unbound_session_stays_unbound(void **state)
+{
+	static const char *const missing[] = { MISSING };
+	const struct manager_login_options bound_elsewhere = {
+		.persistent = true,
+		.from = missing,
+		.from_count = 1,
+	};
+	struct rig *rig = *state;
+
+	add_portals(rig, NULL);
+	log_in(rig, &persistent);
+	log_in(rig, &bound_elsewhere);
+	assert_int_equal(status_of(rig).sessions, 2);
+	rig->portals[0].behavior = RIG_REFUSES;
+	rig_lose(rig, 1, PLANE_DOWN_RESET);
+	rig_run(rig, has_none_up);
+	log_in(rig, NULL);
+	assert_int_equal(status_of(rig).sessions, 2);
+	assert_int_equal(bound_to(rig, "").sessions, 1);
+	assert_int_equal(bound_to(rig, MISSING).sessions, 1);
+}
+
+static void source_address_selects_its_interface(void **state)
+{
+	static const char *const address[] = { "127.0.0.1" };
+	const struct manager_login_options by_address = { .from = address, .from_count = 1 };
+	struct rig *rig = *state;
+
+	add_portals(rig, NULL);
+	log_in(rig, &bound);
+	assert_int_equal(log_in(rig, &by_address).code, 0);
+	assert_int_equal(status_of(rig).sessions, 1);
+}
+
+static void an_interface_that_is_named_twice_has_one_session(void **state)
+{
+	static const char *const twice[] = { "lo", "127.0.0.1" };
+	const struct manager_login_options by_both = { .persistent = true,
+						       .from = twice,
+						       .from_count = 2 };
+	struct rig *rig = *state;
+
+	add_portals(rig, NULL);
+	assert_int_equal(log_in(rig, &by_both).code, 0);
+	assert_int_equal(status_of(rig).sessions, 1);
+	assert_int_equal(status_of(rig).persistents, 1);
+}
+
+/* No interface is on the portal's subnet, so the routing table decides. */
+static void from_all_creates_one_session_for_routed_portal(void **state)
+{
+	static const char *const all[] = { "all" };
+	const struct manager_login_options by_all = { .from = all, .from_count = 1 };
+	struct rig *rig = *state;
+
+	add_portals(rig, NULL);
+	assert_int_equal(log_in(rig, &by_all).code, 0);
+	assert_int_equal(bound_to(rig, "").up, 1);
+	assert_int_equal(status_of(rig).sessions, 1);
+}
+
+static void invalid_interface_name_is_refused(void **state)
+{
+	static const char *const invalid[] = { "eth 0" };
+	const struct manager_login_options options = { .from = invalid, .from_count = 1 };
+	struct rig *rig = *state;
+	struct fault fault = { 0 };
+
+	add_portals(rig, NULL);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
+			 -EINVAL);
+	assert_non_null(strstr(fault.text, "eth 0"));
+	assert_int_equal(status_of(rig).sessions, 0);
+}
+
+/* ---- unreachable portals ---- */
+
+static void link_local_portal_without_zone_is_skipped(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_command_result answer;
+
+	add_portals(rig, "[fe80::1]:3260");
+	answer = log_in(rig, &persistent);
+	assert_int_equal(answer.code, 0);
+	assert_int_equal(answer.parts, 2);
+	assert_int_equal(status_of(rig).sessions, 1);
+	assert_int_equal(status_of(rig).persistents, 1);
+}
+
+static void count_missed(void *owner, const struct manager_session_view *view)
+{
+	size_t *missed = owner;
+
+	*missed += view->awaited && view->state != MANAGER_SESSION_UP &&
+		   view->state != MANAGER_SESSION_PROBING;
+}
+
+static size_t missed_sessions(struct rig *rig)
+{
+	size_t missed = 0;
+
+	manager_visit_sessions(rig->manager, count_missed, &missed);
+	return missed;
+}
+
+static void never_reached_portal_is_not_reported_as_missing(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_command_result answer;
+
+	add_portals(rig, UNREACHABLE_PORTAL);
+	answer = log_in(rig, &persistent);
+	assert_int_equal(answer.code, 0);
+	assert_int_equal(answer.parts, 2);
+	assert_int_equal(status_of(rig).sessions, 2); /* it keeps retrying */
+	assert_int_equal(missed_sessions(rig), 0);
+	rig_run(rig, NULL);
+	assert_int_equal(status_of(rig).maps_ok, 1); /* no path is reported as missing */
+	rig_restart(rig);
+	rig_run(rig, has_one_up);
+	assert_int_equal(status_of(rig).sessions, 2);
+	assert_int_equal(missed_sessions(rig), 0);
+	/* The first portal was reachable before, so its failure is reported. */
+	rig->portals[0].behavior = RIG_REFUSES;
+	rig_restart(rig);
+	rig_run(rig, NULL);
+	assert_int_equal(missed_sessions(rig), 2);
+}
+
+static void explicitly_given_portal_is_reported_as_missing(void **state)
+{
+	const char *const named[] = { UNREACHABLE_PORTAL };
+	struct rig *rig = *state;
+	struct rig_command_result answer;
+	const struct manager_reply reply = rig_reply(&answer);
+
+	add_portals(rig, UNREACHABLE_PORTAL);
+	log_in(rig, NULL);
+	/* not retried, because it is not persistent */
+	assert_int_equal(status_of(rig).sessions, 1);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, named, 1, &persistent, &reply,
+				       NULL),
+			 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(answer.code, -ENETUNREACH);
+	assert_int_equal(missed_sessions(rig), 1);
+}
+
+static void login_fails_if_no_portal_accepts_it(void **state)
+{
+	struct rig *rig = *state;
+
+	rig->portals[0].behavior = RIG_DENIES;
+	add_portals(rig, UNREACHABLE_PORTAL);
+	assert_int_equal(log_in(rig, NULL).code, -EACCES);
+	assert_int_equal(status_of(rig).sessions, 0);
+}
+
+/* The target's own name for its interface (the IPv6 zone) has no meaning on this host. */
+static void link_local_portal_uses_zone_of_discovery_portal(void **state)
+{
+	static const struct {
+		const char *asked;
+		const char *told;
+		const char *portal;
+		bool usable;
+	} rows[] = {
+		{ "fe80::1%lo", "fe80::2", "[fe80::2%lo]:3260", true },
+		{ "fe80::1%lo", "fe80::2%enp9", "[fe80::2%lo]:3260", true },
+		{ "10.0.0.1", "fe80::2%enp9", "[fe80::2]:3260", false },
+		{ "10.0.0.1", "127.0.0.1", "127.0.0.1:3260", false },
+		{ "127.0.0.1", "127.0.0.2", "127.0.0.2:3260", true },
+		{ "10.0.0.1", "fd00::2", "[fd00::2]:3260", true },
+	};
+	struct rig *rig = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct store_change portal = { .kind = STORE_PUT_PORTAL };
+		struct store_change told = { .kind = STORE_PUT_DISCOVERED };
+		const char *obstacle;
+
+		strcpy(portal.portal.address.host, rows[i].asked);
+		portal.portal.address.port = 3260;
+		told.discovered.portal = portal.portal.address;
+		told.discovered.address = portal.portal.address;
+		strcpy(told.discovered.address.host, rows[i].told);
+		strcpy(told.discovered.target_name, RIG_TARGET);
+		rig_store(rig, &portal);
+		rig_store(rig, &told);
+		rig_restart(rig);
+		assert_string_equal(rig_json_field(manager_describe_targets(rig->manager, NULL),
+						   "/0/portals/0/portal"),
+				    rows[i].portal);
+		obstacle = rig_json_field(manager_describe_targets(rig->manager, NULL),
+					  "/0/portals/0/obstacle");
+		assert_int_equal(*obstacle == '\0', rows[i].usable);
+		portal.kind = STORE_REMOVE_PORTAL;
+		rig_store(rig, &portal);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		ROW(each_interface_has_a_session),
+		ROW(persistent_login_is_removed_per_interface),
+		ROW(login_without_interfaces_uses_the_stored_ones),
+		ROW(unbound_session_is_bound_without_reconnect),
+		ROW(lost_unbound_session_stays_unbound),
+		ROW(source_address_selects_its_interface),
+		ROW(an_interface_that_is_named_twice_has_one_session),
+		ROW(from_all_creates_one_session_for_routed_portal),
+		ROW(invalid_interface_name_is_refused),
+		ROW(link_local_portal_without_zone_is_skipped),
+		ROW(never_reached_portal_is_not_reported_as_missing),
+		ROW(explicitly_given_portal_is_reported_as_missing),
+		ROW(login_fails_if_no_portal_accepts_it),
+		ROW(link_local_portal_uses_zone_of_discovery_portal),
+	};
+
+	return cmocka_run_group_tests_name("manager ways", tests, NULL, NULL);
+}

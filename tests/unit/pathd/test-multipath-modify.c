@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Tests the multipath and multipathd commands that change state or on whose result callers act: the
+ * daemon calls, the exit status, and the strings that callers search for.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/array.h"
+
+#include "lib/client.h"
+#include "compat/multipath/commands.h"
+#include "multipath-fixture.h"
+#include "compat/multipath/program.h"
+
+#define OK "{\"parameters\":{}}"
+#define BUSY                                                                                     \
+	"{\"error\":\"org.pathd.Busy\",\"parameters\":{\"what\":\"data\",\"reason\":\"map data " \
+	"is open\",\"hint\":\"\"}}"
+#define GONE                                                                                        \
+	"{\"error\":\"org.pathd.NotFound\",\"parameters\":{\"what\":\"data\",\"reason\":\"data is " \
+	"not known\",\"hint\":\"\"}}"
+
+struct row {
+	const char *name;
+	const char *line;
+	const char *output; /* stdout and stderr combined, or multipathd's reply */
+	const char *call;   /* call expected besides the listings; NULL: none */
+	const char *answer; /* pathd's reply to that call; NULL: OK */
+	int status;         /* exit status of multipath */
+};
+
+static const struct row rows[] = {
+	/* multipathd commands */
+	{ "a known path is there already", "multipathd add path /dev/sdb", .output = "ok\n" },
+	{ "a new disk brings its unit's map", "multipathd add path sdf", .output = "ok\n",
+	  .call = "AttachUnit\",\"parameters\":{\"target\":\"iqn.2026-01.org.example:vol0\","
+		  "\"lun\":300," },
+	{ "a disk that is none of ours stays alone", "multipathd add path sdz",
+	  .output = "blacklisted\n" },
+	{ "a path is failed", "multipathd fail path sdb", .output = "ok\n",
+	  .call = "FailPath\",\"parameters\":{\"path\":\"1:1\"}" },
+	{ "the last path is not", "multipathd fail path sdb", .call = "FailPath", .answer = BUSY,
+	  .output = "fail\nmap or partition in use\n" },
+	{ "a path comes back", "multipathd reinstate path sdb", .output = "ok\n",
+	  .call = "ReinstatePath\",\"parameters\":{\"path\":\"1:1\"}" },
+	{ "a disk that was deleted needs no more", "multipathd del path sdb", .output = "ok\n" },
+	{ "XenServer takes a map away", "multipathd remove map " WWID, .output = "ok\n",
+	  .call = "RemoveMap\",\"parameters\":{\"map\":\"data\"}" },
+	{ "but not one in use", "multipathd del map data", .call = "RemoveMap", .answer = BUSY,
+	  .output = "fail\nmap or partition in use\n" },
+	{ "nor one that is not there", "multipathd del map nothing",
+	  .output = "fail\ndevice not found\n" },
+	{ "a resize asks the sessions of the map's paths", "multipathd resize map /dev/dm-3",
+	  .output = "ok\n", .call = "Rescan\",\"parameters\":{\"session\":3}" },
+	{ "a reconfiguration harms nobody", "multipathd reconfigure", .output = "ok\n" },
+	{ "I/O without a path fails now", "multipathd disablequeueing map data", .output = "ok\n",
+	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"queueing\":false}" },
+	{ "and waits again", "multipathd restorequeueing map data", .output = "ok\n",
+	  .call = "\"queueing\":true" },
+
+	{ "on all maps", "multipathd disablequeueing maps", .output = "ok\n",
+	  .call = "SetMap\",\"parameters\":{\"map\":\"" OTHER_WWID "\",\"queueing\":false}" },
+	{ "a machine that goes down has it queue", "multipathd forcequeueing daemon",
+	  .output = "ok\n" },
+
+	/* the multipath program */
+	{ "names alone", "multipath -l -v1", .output = "data\n" OTHER_WWID "\n" },
+	{ "one map, not checked", "multipath -l " OTHER_WWID,
+	  .output = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
+			       "`-+- policy='service-time 0' prio=0 status=enabled\n"
+			       "  `- #:#:#:# - #:# failed undef running\n" },
+	{ "the same checked", "multipath -ll " OTHER_WWID,
+	  .output = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
+			       "`-+- policy='service-time 0' prio=0 status=enabled\n"
+			       "  `- #:#:#:# - #:# failed faulty running\n" },
+	{ "os-brick asks for the map of a disk", "multipath -l -v1 /dev/sdc", .output = "data\n" },
+	{ "a map that is not there is not shown", "multipath -ll nothing", .output = "" },
+	{ "Trident waits for a usable path", "multipath -C dm-3", .output = "" },
+	{ "and hears that there is none", "multipath -C " OTHER_WWID,
+	  .output = OTHER_WWID ": no usable paths found\n", .status = 1 },
+	{ "a path is one", "multipath -c /dev/sdb", .output = "DM_MULTIPATH_DEVICE_PATH=\"1\"\n" },
+	{ "so is one whose map is being made", "multipath -c /dev/sde",
+	  .output = "DM_MULTIPATH_DEVICE_PATH=\"1\"\n" },
+	{ "another disk is none", "multipath -c /dev/sdz",
+	  .output = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
+	{ "a map is removed", "multipath -f /dev/dm-3", .output = "", .call = "RemoveMap" },
+	{ "LXD tries again while it is in use", "multipath -f data", .call = "RemoveMap",
+	  .answer = BUSY, .output = "data: map in use\n", .status = 1 },
+	{ "Trident knows that it is gone", "multipath -f /dev/dm-7",
+	  .output = "'/dev/dm-7' is not a valid argument\n", .status = 1 },
+	{ "-f wants a name", "multipath -f -v0", .output = NULL, .status = 1 },
+	{ "one that another call removes is gone, too", "multipath -f data", .call = "RemoveMap",
+	  .answer = GONE, .output = "'data' is not a valid argument\n", .status = 1 },
+	{ "a known map need not be made", "multipath data", .output = "" },
+	{ "Trident has one reloaded that is to grow", "multipath -r data", .output = "",
+	  .call = "Rescan\",\"parameters\":{\"session\":3}" },
+	{ "so it is by one of its disks", "multipath -r /dev/sdb", .output = "",
+	  .call = "Rescan\",\"parameters\":{\"session\":3}" },
+	{ "all targets are asked for new units", "multipath", .output = "",
+	  .call = "Rescan\",\"parameters\":{\"everything\":true}" },
+	{ "a dry run asks nobody", "multipath -d -v1", .output = "data\n" OTHER_WWID "\n" },
+	{ "os-brick adds a WWID", "multipath -a 3600a", .output = "wwid '3600a' added\n" },
+	{ "once more is no error", "multipath -a 3600a", .output = "wwid '3600a' added\n" },
+	{ "that of a disk", "multipath -a /dev/sdb", .output = "wwid '" WWID "' added\n" },
+	{ "gobrick removes it", "multipath -w 3600a", .output = "wwid '3600a' removed\n" },
+	{ "once more is no error either", "multipath -w 3600a",
+	  .output = "wwid '3600a' not in wwids file\n" },
+	{ "the list is made anew", "multipath -W", .output = "successfully reset wwids\n" },
+	{ "udev's rules are not held up", "multipath -u sdb",
+	  .output = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
+};
+
+static int run_program(const char *line, FILE *out)
+{
+	char *copy = strdup(line);
+	char *words[8] = { 0 };
+	char *rest = NULL;
+	int count = 0;
+	int status;
+
+	for (char *word = strtok_r(copy, " ", &rest); word; word = strtok_r(NULL, " ", &rest))
+		words[count++] = word;
+	status = multipath_main(count, words, out, out);
+	free(copy);
+	return status;
+}
+
+static void check_row(void **state)
+{
+	const struct row *row = *state;
+	struct fake_reply answers[7] = { { row->call ? row->call : "nothing",
+					   row->answer ? row->answer : OK } };
+	const char *daemon_line = strstr(row->line, "multipathd ");
+	struct fake_pathd *daemon;
+	char *output = NULL;
+	size_t length;
+	char *calls;
+	int status = 0;
+
+	answers[1] = (struct fake_reply){ "Rescan", OK };
+	answers[2] = (struct fake_reply){ "SetMap", OK };
+	multipath_fixture_add(answers, 3);
+	daemon = fake_pathd_start(answers);
+	if (daemon_line) {
+		output = command_reply(daemon_line + strlen("multipathd "), true, pathd_socket());
+	} else {
+		FILE *out = open_memstream(&output, &length);
+
+		status = run_program(row->line, out);
+		fclose(out);
+	}
+	calls = fake_pathd_stop(daemon);
+	if (row->output)
+		assert_string_equal(output, row->output);
+	assert_int_equal(status, row->status);
+	if (row->call)
+		assert_non_null(strstr(calls, row->call));
+	else
+		assert_null(
+			strstr(strstr(calls, "ListSessions") ? strstr(calls, "ListSessions") : "",
+			       "\"method\""));
+	free(calls);
+	free(output);
+}
+
+static void changes_require_root(void **state)
+{
+	char *answer = command_reply("del map data", false, "/nowhere/pathd.sock");
+
+	assert_string_equal(answer, "fail\npermission deny: need to be root\n");
+	free(answer);
+}
+
+static void add_path_reinstates_manually_failed_path(void **state)
+{
+	static const char up[] = "\"state\":\"up\"";
+	struct fake_reply answers[5] = { { "ReinstatePath", OK } };
+	struct fake_pathd *daemon;
+	char text[2048];
+	char *calls, *answer;
+	const char *at;
+
+	multipath_fixture_add(answers, 1);
+	at = strstr(answers[2].answer, up);
+	snprintf(text, sizeof(text), "%.*s\"state\":\"admin_failed\"%s",
+		 (int)(at - answers[2].answer), answers[2].answer, at + strlen(up));
+	answers[2].answer = text;
+	daemon = fake_pathd_start(answers);
+	answer = command_reply("add path sdb", true, pathd_socket());
+	calls = fake_pathd_stop(daemon);
+	assert_string_equal(answer, "ok\n");
+	assert_non_null(strstr(calls, "ReinstatePath\",\"parameters\":{\"path\":\"1:1\"}"));
+	free(calls);
+	free(answer);
+}
+
+static char dir[] = "/tmp/pathd-multipath-XXXXXX";
+
+/*
+ * Creates a fake sysfs with one disk. Its LUN is 300 in flat space addressing, 16684 to the kernel.
+ */
+static int make_sysfs(void **state)
+{
+	if (!mkdtemp(dir) || chdir(dir) < 0 || mkdir("class", 0700) < 0 ||
+	    mkdir("class/block", 0700) < 0 || mkdir("class/block/sdf", 0700) < 0 ||
+	    symlink("../../../7:0:0:16684", "class/block/sdf/device") < 0)
+		return -1;
+	return setenv("MULTIPATH_FOLDER", dir, 1) + setenv("PATHD_SYSFS", dir, 1);
+}
+
+static int remove_sysfs(void **state)
+{
+	static const char *const parts[] = { "wwids", "class/block/sdf/device", "class/block/sdf",
+					     "class/block", "class" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		if (remove(parts[i]) < 0)
+			return -1;
+	return chdir("/") < 0 ? -1 : rmdir(dir);
+}
+
+int main(void)
+{
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+		cmocka_unit_test(changes_require_root),
+		cmocka_unit_test(add_path_reinstates_manually_failed_path),
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		tests[i + 2].name = rows[i].name;
+		tests[i + 2].test_func = check_row;
+		tests[i + 2].initial_state = (void *)&rows[i];
+	}
+	return cmocka_run_group_tests_name("multipath", tests, make_sysfs, remove_sysfs);
+}

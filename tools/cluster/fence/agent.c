@@ -1,0 +1,459 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <errno.h>
+#include <json-c/json.h>
+#include <stdbool.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "pathd/reservation-key.h"
+
+#include "agent.h"
+#include "lib/client.h"
+#include "lib/json.h"
+#include "nodes.h"
+#include "options.h"
+
+struct agent {
+	struct fence_options options;
+	struct nodes nodes;
+	int64_t deadline_ms;
+	FILE *out;
+};
+
+static int64_t now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
+}
+
+static int left_ms(const struct agent *agent)
+{
+	return (int)MAX_OF(agent->deadline_ms - now_ms(), 1);
+}
+
+static void json_putp(struct json_object **object)
+{
+	json_object_put(*object);
+}
+
+/* ---- map selection ---- */
+
+/*
+ * Calls @visit for each map in the "luns" option, in order. If the option is empty, calls it once
+ * with NULL, which selects all maps that use reservations.
+ */
+static int for_maps(struct agent *agent,
+		    int (*visit)(struct agent *, const char *map, void *owner, struct fault *),
+		    void *owner, struct fault *fault)
+{
+	char luns[sizeof(agent->options.luns)];
+	char *rest = NULL;
+	int result = 0;
+
+	strcpy(luns, agent->options.luns);
+	if (!luns[strspn(luns, ", ")])
+		return visit(agent, NULL, owner, fault);
+	for (char *map = strtok_r(luns, ", ", &rest); map && result == 0;
+	     map = strtok_r(NULL, ", ", &rest))
+		result = visit(agent, map, owner, fault);
+	return result;
+}
+
+static int change_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
+{
+	struct reservation_change change = *(const struct reservation_change *)owner;
+	int code;
+
+	change.map = map;
+	code = reservation_change(agent->options.socket, &change, left_ms(agent), fault);
+	if (code != -EKEYREVOKED || strcmp(change.action, "unfence") != 0)
+		return code;
+	/*
+	 * Only this request made the daemon notice that the node is fenced. Let its in-flight I/O
+	 * fail, then retry.
+	 */
+	sleep(1);
+	return reservation_change(agent->options.socket, &change, left_ms(agent), fault);
+}
+
+static int change(struct agent *agent, const char *action, uint16_t node, struct fault *fault)
+{
+	struct reservation_change request = { .action = action, .node = node };
+
+	return for_maps(agent, change_one, &request, fault);
+}
+
+/* State of a pass over the reservations, as the daemon last read them from the LUNs. */
+struct survey {
+	int (*inspect)(struct survey *survey, struct json_object *reservation, struct fault *fault);
+	size_t lun_count; /* counted by ->inspect */
+	uint16_t node;
+	uint64_t key;             /* this node's key, from its current IDs */
+	bool seen;                /* at least one LUN has the key of ->node */
+	struct fault uncertainty; /* why ->node might be able to write without a visible key */
+};
+
+static bool is_state(struct json_object *reservation, const char *state)
+{
+	return strcmp(text_of(reservation, "state"), state) == 0;
+}
+
+static int survey_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct json_object *parameters = json_object_new_object();
+	struct survey *survey = owner;
+
+	json_add_text(parameters, "map", map);
+	if (pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent),
+		       &reply, fault) < 0)
+		return fault->code;
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
+
+		/*
+		 * Skip LUNs that are irrelevant for fencing: those without reservations, those of
+		 * another cluster or of a node with the same ID, and optional ones that are
+		 * unreachable.
+		 */
+		if (is_state(reservation, "off") || is_state(reservation, "foreign") ||
+		    is_state(reservation, "twin") || flag_of(reservation, "missing"))
+			continue;
+		if (survey->inspect(survey, reservation, fault) < 0)
+			return fault_prefix(fault, "map %s", text_of(reservation, "map"));
+	}
+	return 0;
+}
+
+static int survey_maps(struct agent *agent, struct survey *survey, struct fault *fault)
+{
+	if (for_maps(agent, survey_one, survey, fault) < 0)
+		return fault->code;
+	if (survey->lun_count == 0)
+		return fault_set(fault, -ENOENT,
+				 "this node is in on no map that is protected by reservations");
+	return 0;
+}
+
+/* ---- node lookup ---- */
+
+static int own_node(struct agent *agent, uint16_t *id, struct fault *fault)
+{
+	uint64_t key;
+
+	if (own_key(agent->options.socket, left_ms(agent), &key, fault) < 0)
+		return fault->code;
+	*id = reservation_key_node(key);
+	return 0;
+}
+
+/* Gets the ID of the node in the "plug" option (0 if none was given) and that of this node. */
+static int resolve(struct agent *agent, uint16_t *node, uint16_t *own, struct fault *fault)
+{
+	if (own_node(agent, own, fault) < 0)
+		return fault->code;
+	if (!*agent->options.plug) {
+		*node = 0;
+		return 0;
+	}
+	if (nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+		return fault->code;
+	return nodes_find(&agent->nodes, agent->options.plug, node, fault);
+}
+
+/* ---- actions ---- */
+
+static int switch_on(struct agent *agent, struct fault *fault)
+{
+	uint16_t node;
+	uint16_t own;
+	int result;
+
+	if (resolve(agent, &node, &own, fault) < 0)
+		return fault->code;
+	if (node && node != own)
+		return fault_set(fault, -EINVAL,
+				 "%s is not this node: a node registers its key "
+				 "itself",
+				 agent->options.plug);
+	if (change(agent, "unfence", 0, fault) < 0 || change(agent, "reserve", 0, fault) < 0)
+		return fault->code;
+	result = change(agent, "verify", 0, fault);
+	/*
+	 * -EKEYREJECTED means that the worst result was a LUN of another cluster, which the
+	 * previous requests skipped.
+	 */
+	return result == -EKEYREJECTED ? 0 : result;
+}
+
+struct fencing {
+	uint16_t node;
+	/* fencing the maps without a path, which go last so that they do not delay the others */
+	bool second_pass;
+	char deferred[sizeof(((struct fence_options *)0)->luns)];
+	struct fault failure; /* the first failure */
+};
+
+/* Returns NULL if the call fails. The fence request that follows will report the reason. */
+static struct json_object *query_reservation(struct agent *agent, const char *map)
+{
+	struct json_object *parameters = json_object_new_object();
+	struct json_object *reply = NULL;
+	struct fault fault = { 0 };
+
+	json_add_text(parameters, "map", map);
+	pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent), &reply,
+		   &fault);
+	return reply;
+}
+
+static bool is_reachable(struct agent *agent, const char *map)
+{
+	cleanup(json_putp) struct json_object *reply = query_reservation(agent, map);
+	struct json_object *reservation = element_of(reply, "reservations", 0);
+
+	for (size_t i = 0; i < length_of(reservation, "paths"); i++)
+		if (strcmp(text_of(element_of(reservation, "paths", i), "reason"), "down") != 0)
+			return true;
+	return false;
+}
+
+static bool is_fenced(struct agent *agent, const char *map)
+{
+	cleanup(json_putp) struct json_object *reply = query_reservation(agent, map);
+
+	return is_state(element_of(reply, "reservations", 0), "fenced");
+}
+
+static int fence_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
+{
+	struct fencing *fencing = owner;
+	const struct reservation_change request = {
+		.action = "fence",
+		.map = map,
+		.node = fencing->node,
+	};
+
+	if (!fencing->second_pass && !is_reachable(agent, map)) {
+		strcat(strcat(fencing->deferred, *fencing->deferred ? "," : ""), map);
+		return 0;
+	}
+	if (reservation_change(agent->options.socket, &request, left_ms(agent), fault) == 0)
+		return 0;
+	/* another node fenced this one first; leave the other maps alone */
+	if (is_fenced(agent, map))
+		return fault->code;
+	if (fencing->failure.code == 0)
+		fencing->failure = *fault;
+	return 0;
+}
+
+static int fence(struct agent *agent, uint16_t node, struct fault *fault)
+{
+	struct fencing fencing = { .node = node };
+
+	if (!agent->options.luns[strspn(agent->options.luns, ", ")])
+		return change(agent, "fence", node, fault);
+	if (for_maps(agent, fence_one, &fencing, fault) < 0)
+		return fault->code;
+	fencing.second_pass = true;
+	strcpy(agent->options.luns, fencing.deferred);
+	if (*fencing.deferred && for_maps(agent, fence_one, &fencing, fault) < 0)
+		return fault->code;
+	if (fencing.failure.code < 0)
+		*fault = fencing.failure;
+	return fencing.failure.code;
+}
+
+static int switch_off(struct agent *agent, struct fault *fault)
+{
+	uint16_t node;
+	uint16_t own;
+	int result;
+
+	if (resolve(agent, &node, &own, fault) < 0)
+		return fault->code;
+	if (!node)
+		return fault_set(fault, -EINVAL, "no node is given: plug=NODE");
+	if (node == own)
+		return fault_set(fault, -EINVAL, "%s is this node: it cannot fence itself",
+				 agent->options.plug);
+	sleep(agent->options.delay_s);
+	agent->deadline_ms += agent->options.delay_s * 1000LL;
+	result = fence(agent, node, fault);
+	if (result == -ENODATA)
+		fault_prefix(fault, "incomplete, %s may still write", agent->options.plug);
+	return result;
+}
+
+/* One LUN with the node's key is enough for "ON". "OFF" requires certainty about every LUN. */
+static int find_key(struct survey *survey, struct json_object *reservation, struct fault *fault)
+{
+	const char *map = text_of(reservation, "map");
+	const char *type = text_of(reservation, "type");
+	bool seen = false;
+
+	for (size_t i = 0; i < length_of(reservation, "keys"); i++)
+		seen |= number_of(element_of(reservation, "keys", i), "node") == survey->node;
+	/*
+	 * Ignore LUNs on which this node is not registered, because the "off" action skips them.
+	 * However, if a LUN lost all keys and the other node has registered there again, that node
+	 * is on.
+	 */
+	if (is_state(reservation, "left") || (is_state(reservation, "lost") && !seen))
+		return 0;
+	survey->lun_count++;
+	survey->seen |= seen;
+	if (is_state(reservation, "unknown") || !has(reservation, "generation") || !*type)
+		fault_set(&survey->uncertainty, -ENODATA, "map %s: it cannot be read now", map);
+	/* Without a reservation, every initiator can write, whether it is registered or not. */
+	else if (strcmp(type, "none") == 0)
+		fault_set(&survey->uncertainty, -ENODATA,
+			  "map %s: not reserved, so a node without a key can write", map);
+	return 0;
+}
+
+static int report_status(struct agent *agent, enum fence_status *status, struct fault *fault)
+{
+	struct survey survey = { .inspect = find_key };
+	uint16_t own = 0;
+	int result;
+
+	if (resolve(agent, &survey.node, &own, fault) < 0)
+		return fault->code;
+	if (!survey.node)
+		survey.node = own;
+	/* Reread the keys. Continue even if this node has no key itself. */
+	result = change(agent, "verify", 0, fault);
+	if (result < 0 && result != -EKEYREVOKED && result != -ENOKEY && result != -EKEYREJECTED)
+		return result;
+	if (survey_maps(agent, &survey, fault) < 0)
+		return fault->code;
+	if (!survey.seen && survey.uncertainty.code < 0) {
+		*fault = survey.uncertainty;
+		return fault->code;
+	}
+	*status = survey.seen ? FENCE_DONE : FENCE_OFF;
+	fprintf(agent->out, "Status: %s\n", survey.seen ? "ON" : "OFF");
+	return 0;
+}
+
+/* Checks that this node could fence another node, either now or after the "on" action. */
+static int check_health(struct survey *survey, struct json_object *reservation, struct fault *fault)
+{
+	static const char *const healthy_states[] = { "left", "joining", "joined", "leaving",
+						      "lost" };
+	const char *state = text_of(reservation, "state");
+	const char *reason = text_of(reservation, "reason");
+	uint64_t key;
+
+	survey->lun_count++;
+	/*
+	 * Nodes fence each other by ID, so no node would preempt a key that was made from previous
+	 * IDs.
+	 */
+	if (reservation_key_parse(text_of(reservation, "key"), &key, fault) == 0 &&
+	    key != survey->key)
+		return fault_set(fault, -EIO,
+				 "its key is not of this node's ids: `pathctl pr rekey`");
+	for (size_t i = 0; i < ARRAY_SIZE(healthy_states); i++)
+		if (strcmp(state, healthy_states[i]) == 0)
+			return 0;
+	return fault_set(fault, -EIO, "%s%s%s", state, *reason ? ": " : "", reason);
+}
+
+static int monitor(struct agent *agent, struct fault *fault)
+{
+	struct survey survey = { .inspect = check_health };
+
+	if (own_key(agent->options.socket, left_ms(agent), &survey.key, fault) < 0)
+		return fault->code;
+	return survey_maps(agent, &survey, fault);
+}
+
+static int list(struct agent *agent, struct fault *fault)
+{
+	if (nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+		return fault->code;
+	for (size_t i = 0; i < agent->nodes.count; i++) {
+		const struct node *node = &agent->nodes.list[i];
+
+		fprintf(agent->out, "%s,\n", *node->name ? node->name : node->address);
+	}
+	return 0;
+}
+
+/* Ignores the "plug" option, because Pacemaker passes a made-up name for this action. */
+static int validate(struct agent *agent, struct fault *fault)
+{
+	uint16_t node;
+	uint16_t own;
+
+	if (own_node(agent, &own, fault) < 0 ||
+	    nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+		return fault->code;
+	if (agent->nodes.count == 0)
+		return fault_set(fault, -ENOENT,
+				 "nobody could be fenced: neither %s nor corosync lists nodes",
+				 agent->options.nodes);
+	for (size_t i = 0; i < agent->nodes.count; i++) {
+		const struct node *each = &agent->nodes.list[i];
+
+		if (nodes_find(&agent->nodes, *each->name ? each->name : each->address, &node,
+			       fault) < 0)
+			return fault->code;
+	}
+	return monitor(agent, fault);
+}
+
+static int run(struct agent *agent, enum fence_status *status, struct fault *fault)
+{
+	const char *action = agent->options.action;
+
+	if (strcmp(action, "status") == 0)
+		return report_status(agent, status, fault);
+	if (strcmp(action, "on") == 0)
+		return switch_on(agent, fault);
+	/* The agent cannot restart a node. A node without keys is treated as powered off. */
+	if (strcmp(action, "off") == 0 || strcmp(action, "reboot") == 0)
+		return switch_off(agent, fault);
+	if (strcmp(action, "monitor") == 0)
+		return monitor(agent, fault);
+	if (strcmp(action, "list") == 0)
+		return list(agent, fault);
+	if (strcmp(action, "validate-all") == 0)
+		return validate(agent, fault);
+	return fault_set(fault, -EINVAL, "unknown action '%s'", action);
+}
+
+int fence_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors)
+{
+	struct agent agent = { .out = out };
+	enum fence_status status = FENCE_DONE;
+	struct fault fault = { 0 };
+	const int given = argc > 1 ? fence_options_parse(argc, argv, &agent.options, &fault)
+				   : fence_options_read(in, &agent.options, &fault);
+
+	if (given == 0 && (strcmp(agent.options.action, "metadata") == 0 ||
+			   strcmp(agent.options.action, "manpage") == 0)) {
+		fence_metadata(out);
+	} else if (given == 0 && strcmp(agent.options.action, "help") == 0) {
+		fence_help(out);
+	} else if (given == 0 && strcmp(agent.options.action, "version") == 0) {
+		fprintf(out, "fence_pathd %s\n", PATHD_VERSION);
+	} else {
+		agent.deadline_ms = now_ms() + agent.options.timeout_s * 1000LL;
+		if (given < 0 || run(&agent, &status, &fault) < 0) {
+			fprintf(errors, "fence_pathd: %s\n", fault.text);
+			status = FENCE_FAILED;
+		}
+	}
+	nodes_free(&agent.nodes);
+	return status;
+}

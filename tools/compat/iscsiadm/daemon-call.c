@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <errno.h>
+#include <json-c/json.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/cause.h"
+
+#include "adm.h"
+#include "daemon-call.h"
+#include "lib/client.h"
+#include "lib/json.h"
+#include "lib/varlink-client.h"
+
+void adm_call_begin(struct adm_call *call, const char *method, struct json_object *parameters)
+{
+	char name[80];
+
+	*call = (struct adm_call){ 0 };
+	snprintf(name, sizeof(name), "org.pathd.%s", method);
+	if (client_open(pathd_socket(), ADM_QUERY_TIMEOUT_MS, &call->client, &call->fault) < 0)
+		json_object_put(parameters);
+	else
+		client_send(call->client, name, parameters, false, &call->fault);
+}
+
+static const struct cause_row *row_of_name(const char *name)
+{
+	const struct cause_row *row;
+
+	for (size_t i = 0; (row = cause_row_at(i)); i++)
+		if (strcmp(row->name, name) == 0)
+			return row;
+	return NULL;
+}
+
+int adm_fault_read(struct json_object *object, struct fault *fault)
+{
+	const struct cause_row *row = row_of_name(text_of(object, "cause"));
+	const int64_t code = number_of(object, "code");
+	const char *reason = text_of(object, "reason");
+	/* set in Varlink's InvalidParameter error */
+	const char *parameter = text_of(object, "parameter");
+	const int known = row && row->code ? row->code : *parameter ? EINVAL : EIO;
+
+	if (*parameter)
+		return fault_set(fault, -EINVAL, "%s %s", parameter, reason);
+	return fault_set_cause(fault, row ? (int)row->cause : CAUSE_OF_CODE,
+			       code > 0 && code < 4096 ? (int)-code : -known, "%s",
+			       *reason ? reason : "pathd does not say why");
+}
+
+bool adm_call_wait(struct adm_call *call, int timeout_ms)
+{
+	struct fault fault = { 0 };
+
+	if (call->fault.code < 0 || call->message ||
+	    client_receive(call->client, timeout_ms, &call->message, &fault) == 0)
+		return true;
+	if (fault.code == -ETIMEDOUT)
+		return false;
+	call->fault = fault;
+	return true;
+}
+
+int adm_call_end(struct adm_call *call, int timeout_ms)
+{
+	if (call->fault.code == 0 && !call->message)
+		client_receive(call->client, timeout_ms, &call->message, &call->fault);
+	client_close(take(call->client));
+	if (call->fault.code == 0 && *text_of(call->message, "error"))
+		adm_fault_read(member_of(call->message, "parameters"), &call->fault);
+	if (call->fault.code == 0)
+		call->answer = json_object_get(member_of(call->message, "parameters"));
+	json_object_put(take(call->message));
+	return call->fault.code;
+}
+
+void adm_call_free(struct adm_call *call)
+{
+	client_close(take(call->client));
+	json_object_put(take(call->message));
+	json_object_put(take(call->answer));
+}

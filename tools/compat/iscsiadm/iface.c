@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <dirent.h>
+#include <errno.h>
+#include <json-c/json.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "daemon-call.h"
+#include "iface.h"
+#include "lib/json.h"
+#include "lib/open-iscsi/record.h"
+
+#define NETWORK "/sys/class/net"
+
+static bool has_hardware_address(const char *interface, const char *address)
+{
+	char path[300];
+	char text[64] = "";
+	cleanup(fclosep) FILE *file = NULL;
+
+	snprintf(path, sizeof(path), NETWORK "/%s/address", interface);
+	file = fopen(path, "re");
+	if (!file || !fgets(text, sizeof(text), file))
+		return false;
+	text[strcspn(text, "\n")] = '\0';
+	return strcasecmp(text, address) == 0;
+}
+
+static int find_by_hardware(const char *address, char interface[64], struct fault *fault)
+{
+	DIR *dir = opendir(NETWORK);
+	const struct dirent *entry;
+
+	while (dir && (entry = readdir(dir)))
+		if (has_hardware_address(entry->d_name, address)) {
+			snprintf(interface, 64, "%.63s", entry->d_name);
+			closedir(dir);
+			return 0;
+		}
+	if (dir)
+		closedir(dir);
+	return fault_set(fault, -EINVAL, "iface.hwaddress = %s: no interface has it", address);
+}
+
+/* Returns the value of @key. Some callers write "default" to mean that it is not set. */
+static const char *iface_value(const struct record *record, const char *key)
+{
+	const char *value = record_get(record, key);
+
+	return strcmp(value, "default") == 0 ? "" : value;
+}
+
+/*
+ * A record may specify the host's own initiator name. Its sessions are then treated like any other,
+ * and follow changes of that name.
+ */
+static bool is_host_initiator(const char *initiator)
+{
+	struct adm_call call;
+	bool same;
+
+	adm_call_begin(&call, "GetNode", NULL);
+	same = adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
+	       strcasecmp(text_of(call.answer, "name"), initiator) == 0;
+	adm_call_free(&call);
+	return same;
+}
+
+int adm_iface_binding(const struct record *record, struct adm_binding *binding, struct fault *fault)
+{
+	const char *transport = record_get(record, "iface.transport_name");
+	const char *device = iface_value(record, "iface.net_ifacename");
+	const char *address = iface_value(record, "iface.ipaddress");
+	const char *hardware = iface_value(record, "iface.hwaddress");
+	const char *initiator = iface_value(record, "iface.initiatorname");
+
+	if (*transport && strcmp(transport, "tcp") != 0)
+		return fault_set(fault, -EINVAL, "iface.transport_name = %s: pathd has tcp only",
+				 transport);
+	snprintf(binding->initiator, sizeof(binding->initiator), "%.255s",
+		 *initiator && !is_host_initiator(initiator) ? initiator : "");
+	snprintf(binding->interface, sizeof(binding->interface), "%.63s",
+		 *device ? device : address);
+	return *binding->interface || !*hardware
+		       ? 0
+		       : find_by_hardware(hardware, binding->interface, fault);
+}
+
+struct record *adm_iface_builtin(const char *name)
+{
+	cleanup(record_freep) struct record *iface = NULL;
+	const bool is_iser = strcmp(name, "iser") == 0;
+
+	if (!is_iser && strcmp(name, ADM_DEFAULT_IFACE) != 0)
+		return NULL;
+	iface = record_new(RECORD_IFACE);
+	if (!iface || record_set(iface, "iface.iscsi_ifacename", name, NULL) < 0 ||
+	    record_set(iface, "iface.transport_name", is_iser ? "iser" : "tcp", NULL) < 0)
+		return NULL;
+	return take(iface);
+}
+
+/*
+ * Returns the iface record @name, which is owned by @list (read here) or by *made (a built-in
+ * iface). Returns NULL with @fault set on failure.
+ */
+static const struct record *find(const struct adm *adm, const char *name, struct record_list *list,
+				 struct record **made, struct fault *fault)
+{
+	if (record_list_read(adm->folder, RECORD_IFACE, list, fault) < 0)
+		return NULL;
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(record_get(list->records[i], "iface.iscsi_ifacename"), name) == 0)
+			return list->records[i];
+	*made = adm_iface_builtin(name);
+	if (!*made)
+		fault_set(fault, -ENOENT, "Could not read iface info for %s.", name);
+	return *made;
+}
+
+int adm_iface_binding_by_name(const struct adm *adm, const char *name, struct adm_binding *binding,
+			      struct fault *fault)
+{
+	cleanup(record_list_free) struct record_list list = { 0 };
+	cleanup(record_freep) struct record *made = NULL;
+	const struct record *record = find(adm, name, &list, &made, fault);
+
+	return record ? adm_iface_binding(record, binding, fault) : fault->code;
+}
+
+int adm_iface_copy(const struct adm *adm, const char *name, struct record *node,
+		   struct fault *fault)
+{
+	static const char *const keys[] = { "iface.iscsi_ifacename", "iface.net_ifacename",
+					    "iface.ipaddress",       "iface.hwaddress",
+					    "iface.transport_name",  "iface.initiatorname" };
+	cleanup(record_list_free) struct record_list list = { 0 };
+	cleanup(record_freep) struct record *made = NULL;
+	const struct record *record = find(adm, name, &list, &made, fault);
+
+	if (!record)
+		return fault->code;
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+		if (record_set(node, keys[i], record_get(record, keys[i]), fault) < 0)
+			return fault->code;
+	return 0;
+}
+
+static bool uses_interface(const struct record *iface, const char *interface)
+{
+	const char *device = iface_value(iface, "iface.net_ifacename");
+	const char *address = iface_value(iface, "iface.ipaddress");
+
+	if (!*interface)
+		return !*device && !*address;
+	return strcmp(device, interface) == 0 || strcmp(address, interface) == 0;
+}
+
+void adm_iface_name(const struct adm *adm, const char *interface, const char *initiator,
+		    char name[65])
+{
+	cleanup(record_list_free) struct record_list list = { 0 };
+
+	snprintf(name, 65, ADM_DEFAULT_IFACE);
+	if ((!*interface && !*initiator) ||
+	    record_list_read(adm->folder, RECORD_IFACE, &list, NULL) < 0)
+		return;
+	for (size_t i = 0; i < list.count; i++)
+		if (uses_interface(list.records[i], interface) &&
+		    (!*initiator || strcasecmp(iface_value(list.records[i], "iface.initiatorname"),
+					       initiator) == 0))
+			snprintf(name, 65, "%.64s",
+				 record_get(list.records[i], "iface.iscsi_ifacename"));
+}

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Listing pathd's sessions and selecting them by the command-line options. */
+#include <errno.h>
+#include <glob.h>
+#include <json-c/json.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "pathd/cause.h"
+
+#include "daemon-call.h"
+#include "iface.h"
+#include "lib/json.h"
+#include "session.h"
+
+/*
+ * Hides sessions that are logging out or have never been logged in, not even before this daemon
+ * started. A caller that saw such a session would skip its login.
+ */
+static bool is_visible_session(struct json_object *session)
+{
+	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
+	       strcmp(text_of(session, "state"), "logging_out") != 0 &&
+	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 ||
+		has(session, "sid"));
+}
+
+static void add_item(struct adm_sessions *sessions, struct json_object *json)
+{
+	struct adm_session_item *item = &sessions->items[sessions->count];
+
+	*item = (struct adm_session_item){
+		.json = json,
+		.sid = number_of(json, has(json, "sid") ? "sid" : "id"),
+		.target = text_of(json, has(json, "spelling") ? "spelling" : "target"),
+	};
+	if (!is_visible_session(json) ||
+	    adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
+		return;
+	item->portal.tag = (int)number_of(json, "tag");
+	sessions->count++;
+}
+
+/* Kernel sessions survive the daemon, so they may exist while it is not running. */
+static bool kernel_has_sessions(void)
+{
+	glob_t found;
+	const bool has = glob("/sys/class/iscsi_session/session*", 0, NULL, &found) == 0;
+
+	globfree(&found);
+	return has;
+}
+
+int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
+{
+	struct adm_call call;
+
+	*out = (struct adm_sessions){ 0 };
+	adm_call_begin(&call, "ListSessions", NULL);
+	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
+	if (call.fault.cause == CAUSE_NO_DAEMON && !kernel_has_sessions())
+		return 0;
+	if (call.fault.code < 0) {
+		*fault = call.fault;
+		return fault->code;
+	}
+	out->answer = call.answer;
+	out->items = calloc(length_of(call.answer, "sessions") + 1, sizeof(*out->items));
+	if (!out->items)
+		return fault_set(fault, -ENOMEM, "no memory for the sessions");
+	for (size_t i = 0; i < length_of(call.answer, "sessions"); i++)
+		add_item(out, element_of(call.answer, "sessions", i));
+	return 0;
+}
+
+void adm_sessions_free(struct adm_sessions *sessions)
+{
+	json_object_put(sessions->answer);
+	free(sessions->items);
+	*sessions = (struct adm_sessions){ 0 };
+}
+
+/* Parses a session ID, or a sysfs path that contains sessionN. Returns -1 if it is neither. */
+static int64_t read_sid(const char *text)
+{
+	const char *in_path = *text == '/' ? strstr(text, "/session") : NULL;
+	const char *digits = in_path ? in_path + strlen("/session") : text;
+	char *end;
+	const long sid = strtol(digits, &end, 10);
+
+	return end == digits || sid < 0 || (*end && !in_path) ? -1 : sid;
+}
+
+struct selection {
+	const char *target; /* NULL matches all, here and in the next two members */
+	const struct adm_portal *portal;
+	const struct adm_binding *binding;
+	int64_t sid; /* -1 matches all */
+};
+
+/*
+ * Compares a named initiator with the session's actual name, because a session adopted from iscsid
+ * has its name without "own_initiator" being set.
+ */
+static bool matches_binding(const struct adm_session_item *item, const struct adm_binding *binding)
+{
+	const char *member = *binding->initiator ? "initiator" : "own_initiator";
+
+	return strcmp(binding->interface, text_of(item->json, "from")) == 0 &&
+	       strcasecmp(binding->initiator, text_of(item->json, member)) == 0;
+}
+
+static bool is_selected(const struct adm_session_item *item, const struct selection *selection)
+{
+	return (!selection->target || strcasecmp(selection->target, item->target) == 0) &&
+	       (!selection->portal || adm_portal_matches(selection->portal, &item->portal)) &&
+	       (!selection->binding || matches_binding(item, selection->binding)) &&
+	       (selection->sid < 0 || selection->sid == item->sid);
+}
+
+enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessions)
+{
+	const struct adm_options *options = adm->options;
+	struct selection selection = { .target = options->target, .sid = -1 };
+	struct adm_portal portal;
+	struct fault fault = { 0 };
+	struct adm_binding binding;
+	size_t kept = 0;
+	bool any = false;
+
+	if (adm_sessions_read(sessions, &fault) < 0)
+		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
+	if (options->session) {
+		selection.sid = read_sid(options->session);
+		if (selection.sid < 0)
+			return adm_error(adm, ADM_FAILED, "%s is an invalid session ID or path",
+					 options->session);
+	}
+	if (options->portal) {
+		if (adm_portal_parse(options->portal, &portal, &fault) < 0)
+			return adm_error(adm, ADM_INVALID, "%s", fault.text);
+		selection.portal = &portal;
+	}
+	if (options->interface_count > 0) {
+		if (adm_iface_binding_by_name(adm, options->interfaces[0], &binding, &fault) < 0)
+			return adm_error(adm, ADM_INVALID, "%s", fault.text);
+		selection.binding = &binding;
+	}
+	for (size_t i = 0; i < sessions->count && !any; i++)
+		any = is_selected(&sessions->items[i], &selection);
+	if (options->portal && !any && sessions->count > 0)
+		adm_portal_resolve(&portal);
+	for (size_t i = 0; i < sessions->count; i++)
+		if (is_selected(&sessions->items[i], &selection))
+			sessions->items[kept++] = sessions->items[i];
+	sessions->count = kept;
+	if (selection.sid >= 0 && kept == 0)
+		return adm_error(adm, ADM_NO_SUCH_SESSION, "Could not get session info for sid %s",
+				 options->session);
+	return ADM_DONE;
+}
+
+const struct adm_session_item *adm_sessions_find(const struct adm_sessions *sessions,
+						 const char *target,
+						 const struct adm_portal *portal,
+						 const struct adm_binding *binding)
+{
+	const struct selection selection = {
+		.target = target, .portal = portal, .binding = binding, .sid = -1
+	};
+
+	for (size_t i = 0; i < sessions->count; i++)
+		if (is_selected(&sessions->items[i], &selection))
+			return &sessions->items[i];
+	return NULL;
+}

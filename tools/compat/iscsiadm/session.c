@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* `iscsiadm -m session`, and logout and rescan of sessions. */
+#include <errno.h>
+#include <glob.h>
+#include <json-c/json.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+
+#include "daemon-call.h"
+#include "lib/json.h"
+#include "session.h"
+
+#define SESSION_FORMAT "[sid: %lld, target: %s, portal: %s,%u]"
+#define SESSION_ARGS(item) \
+	(long long)(item)->sid, (item)->target, (item)->portal.address, (item)->portal.port
+
+/* Waits for a call that concerns one session, and returns its single result. */
+static int finish_call(struct adm_call *call)
+{
+	struct json_object *failure;
+
+	if (adm_call_end(call, ADM_TARGET_TIMEOUT_MS) < 0)
+		return call->fault.code;
+	failure = member_of(element_of(call->answer, "results", 0), "fault");
+	if (!failure)
+		failure = member_of(call->answer, "fault");
+	return failure ? adm_fault_read(failure, &call->fault) : 0;
+}
+
+/*
+ * Starts the calls for all sessions concurrently, because callers have short timeouts. Returns NULL
+ * if out of memory.
+ */
+static struct adm_call *start_calls(const struct adm_sessions *sessions, const char *method)
+{
+	struct adm_call *calls = calloc(sessions->count + 1, sizeof(*calls));
+
+	for (size_t i = 0; calls && i < sessions->count; i++) {
+		struct json_object *parameters = json_object_new_object();
+
+		json_add_number(parameters, "session", number_of(sessions->items[i].json, "id"));
+		adm_call_begin(&calls[i], method, parameters);
+	}
+	return calls;
+}
+
+enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions)
+{
+	cleanup(freep) struct adm_call *calls = NULL;
+	enum adm_status first = ADM_DONE;
+
+	if (sessions->count == 0)
+		return adm_error(adm, ADM_NOTHING_FOUND, "No matching sessions found");
+	for (size_t i = 0; i < sessions->count; i++)
+		fprintf(adm->out, "Logging out of session " SESSION_FORMAT "\n",
+			SESSION_ARGS(&sessions->items[i]));
+	fflush(adm->out);
+	calls = start_calls(sessions, "Logout");
+	for (size_t i = 0; calls && i < sessions->count; i++) {
+		const struct adm_session_item *item = &sessions->items[i];
+		enum adm_status status;
+
+		finish_call(&calls[i]);
+		status = adm_status_of(&calls[i].fault);
+		if (status == ADM_NOTHING_FOUND) /* already gone, which is the desired result */
+			status = ADM_DONE;
+		if (status == ADM_DONE) {
+			fprintf(adm->out, "Logout of " SESSION_FORMAT " successful.\n",
+				SESSION_ARGS(item));
+		} else {
+			adm_error(adm, status, "Could not logout of " SESSION_FORMAT ".",
+				  SESSION_ARGS(item));
+			adm_error(adm, status, "initiator reported error (%d - %s)", status,
+				  adm_status_text(status));
+			adm_error(adm, status, "%s", calls[i].fault.text);
+		}
+		first = first == ADM_DONE ? status : first;
+		adm_call_free(&calls[i]);
+	}
+	if (first != ADM_DONE)
+		adm_error(adm, first, "Could not logout of all requested sessions");
+	return calls ? first : ADM_NO_MEMORY;
+}
+
+/*
+ * With node.session.scan = manual, pathd attaches only the LUNs that were explicitly scanned for.
+ */
+static bool has_manual_scan(struct json_object *session)
+{
+	for (size_t i = 0; i < length_of(session, "options"); i++) {
+		struct json_object *option = element_of(session, "options", i);
+
+		if (strcmp(text_of(option, "option"), "scan") == 0)
+			return strcmp(text_of(option, "value"), "wanted") == 0;
+	}
+	return false;
+}
+
+static const char *sysfs(void)
+{
+	const char *other = getenv("PATHD_SYSFS"); /* for tests */
+
+	return other ? other : "/sys";
+}
+
+static void write_sysfs(const char *path, const char *text)
+{
+	cleanup(fclosep) FILE *file = fopen(path, "we");
+
+	if (file)
+		fputs(text, file);
+}
+
+/*
+ * For such a session, scans all LUNs through sysfs. Longhorn and other programs log in and then run
+ * a rescan to get their disk.
+ */
+static void scan_host(const struct adm_session_item *item)
+{
+	const char *host = text_of(item->json, "device");
+	char path[PATH_MAX];
+
+	if (!*host || number_of(item->json, "nexus") == 0 || !has_manual_scan(item->json))
+		return;
+	snprintf(path, sizeof(path), "%s/class/scsi_host/%s/scan", sysfs(), host);
+	write_sysfs(path, "- - -\n");
+}
+
+/*
+ * Makes the kernel reread the disk sizes now. pathd also does this, but only after it has replied,
+ * and libvirt reads the size only once.
+ */
+static void read_sizes(const struct adm_session_item *item)
+{
+	const char *host = text_of(item->json, "device");
+	char pattern[PATH_MAX];
+	glob_t found = { 0 };
+
+	snprintf(pattern, sizeof(pattern),
+		 "%s/class/scsi_host/%s/device/session*/target*/*:*/rescan", sysfs(), host);
+	if (*host && glob(pattern, 0, NULL, &found) == 0)
+		for (size_t i = 0; i < found.gl_pathc; i++)
+			write_sysfs(found.gl_pathv[i], "1\n");
+	globfree(&found);
+}
+
+enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sessions *sessions)
+{
+	cleanup(freep) struct adm_call *calls = NULL;
+	enum adm_status first = ADM_DONE;
+
+	if (sessions->count == 0)
+		return adm_error(adm, ADM_NOTHING_FOUND, "No session found.");
+	for (size_t i = 0; i < sessions->count; i++)
+		fprintf(adm->out, "Rescanning session " SESSION_FORMAT "\n",
+			SESSION_ARGS(&sessions->items[i]));
+	fflush(adm->out);
+	for (size_t i = 0; i < sessions->count; i++)
+		scan_host(&sessions->items[i]);
+	calls = start_calls(sessions, "Rescan");
+	for (size_t i = 0; calls && i < sessions->count; i++) {
+		/*
+		 * A session that is down rescans when it recovers, so report success: vdsm and
+		 * libvirt abort on any failure.
+		 */
+		const bool is_down = finish_call(&calls[i]) == -ENOTCONN;
+		const enum adm_status status = is_down ? ADM_DONE : adm_status_of(&calls[i].fault);
+
+		if (status == ADM_DONE && !is_down)
+			read_sizes(&sessions->items[i]);
+		if (status != ADM_DONE)
+			adm_error(adm, status, "Could not rescan session sid %lld: %s",
+				  (long long)sessions->items[i].sid, calls[i].fault.text);
+		first = first == ADM_DONE ? status : first;
+		adm_call_free(&calls[i]);
+	}
+	return calls ? first : ADM_NO_MEMORY;
+}
+
+static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
+{
+	const struct adm_options *options = adm->options;
+
+	if (options->operations & ~(unsigned int)ADM_SHOW)
+		return adm_error(adm, ADM_NOT_SUPPORTED,
+				 "session mode: pathd can only show, rescan and log out");
+	if (options->logout)
+		return adm_sessions_log_out(adm, sessions);
+	if (options->rescan)
+		return adm_sessions_rescan(adm, sessions);
+	if (sessions->count == 0)
+		return adm_error(adm, ADM_NOTHING_FOUND, "No active sessions.");
+	if (options->stats)
+		adm_sessions_print_stats(adm, sessions);
+	else if (options->print > 0)
+		return adm_sessions_print_tree(adm, sessions, options->print);
+	else
+		adm_sessions_print(adm, sessions);
+	return ADM_DONE;
+}
+
+enum adm_status adm_session(struct adm *adm)
+{
+	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
+	const enum adm_status status = adm_sessions_select(adm, &sessions);
+
+	return status == ADM_DONE ? run(adm, &sessions) : status;
+}

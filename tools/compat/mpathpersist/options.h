@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The command line of mpathpersist(8), which uses the short and long options of sg_persist(8). */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/fault.h"
+
+#include "pathd/scsi-reserve.h"
+
+#include "lib/pr-plan.h"
+
+struct persist_options {
+	bool help;
+	bool out;             /* PERSISTENT RESERVE OUT if true, otherwise IN */
+	enum scsi_pr_in read; /* valid if ->out is false */
+	struct pr_out change; /* valid if ->out is true; omitted values are 0 */
+	const char *device;   /* points into argv */
+};
+
+/** persist_options_parse - parse the command line. Returns 0, or -EINVAL in @fault. */
+int persist_options_parse(int argc, char **argv, struct persist_options *out, struct fault *fault);

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <errno.h>
+#include <fcntl.h>
+#include <json-c/json.h>
+#include <sys/stat.h>
+
+#include "base/cleanup.h"
+
+#include "lib/pr-in.h"
+#include "lib/client.h"
+#include "options.h"
+#include "persist.h"
+#include "lib/pr-plan.h"
+#include "print.h"
+
+#define TIMEOUT_MS 60000 /* PERSISTENT RESERVE OUT may take 20 s on each of several paths */
+
+static int execute_pr_out(const struct persist_options *options, const char *map,
+			  struct fault *fault)
+{
+	struct reservation_change change = { .map = map };
+	uint64_t own;
+
+	if (own_key(pathd_socket(), TIMEOUT_MS, &own, fault) < 0 ||
+	    reservation_plan(&options->change, own, &change, fault) < 0)
+		return fault->code;
+	return reservation_change(pathd_socket(), &change, TIMEOUT_MS, fault);
+}
+
+static int read_directly(const struct persist_options *options, FILE *out, struct fault *fault)
+{
+	cleanup(closep) const int fd = open(options->device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	uint8_t data[SCSI_PR_IN_MAX];
+	int length;
+
+	if (fd < 0)
+		return fault_set(fault, -errno, "%s: %s", options->device, strerror(errno));
+	length = ask_unit(fd, options->read, data, fault);
+	if (length < 0)
+		return length;
+	if ((options->read == SCSI_PR_REPORT_CAPABILITIES
+		     ? print_capabilities(out, data, (size_t)length)
+		     : print_full_status(out, data, (size_t)length)) < 0)
+		return fault_set(fault, -EPROTO, "the unit's answer cannot be read");
+	return 0;
+}
+
+static int execute_pr_in(const struct persist_options *options, const char *map, FILE *out,
+			 struct fault *fault)
+{
+	struct json_object *reservation;
+
+	if (options->read == SCSI_PR_REPORT_CAPABILITIES ||
+	    options->read == SCSI_PR_READ_FULL_STATUS)
+		return read_directly(options, out, fault);
+	if (reservation_read(pathd_socket(), map, TIMEOUT_MS, &reservation, fault) < 0)
+		return fault->code;
+	if (options->read == SCSI_PR_READ_KEYS)
+		print_keys(out, reservation);
+	else
+		print_reservation(out, reservation);
+	json_object_put(reservation);
+	return 0;
+}
+
+/* Accepts a block device or a map name, because not every map has a block device. */
+static int find_map(const char *device, char *name, struct fault *fault)
+{
+	struct stat status;
+
+	if (stat(device, &status) == 0 && S_ISBLK(status.st_mode))
+		return map_of_device(pathd_socket(), status.st_rdev, TIMEOUT_MS, name, fault);
+	if (*device == '/')
+		return fault_set(fault, -ENOTBLK, "%s is no block device", device);
+	snprintf(name, MAP_NAME_SIZE, "%s", device);
+	return 0;
+}
+
+static enum persist_status status_of(int result)
+{
+	switch (-result) {
+	case 0:
+		return PERSIST_DONE;
+	case ENODATA:
+		return PERSIST_NOT_READY;
+	case EINVAL:
+		return PERSIST_ILLEGAL;
+	case EOPNOTSUPP:
+		return PERSIST_UNSUPPORTED;
+	case EBADE:
+	case ENOKEY:
+	case EKEYREVOKED:
+	case EKEYREJECTED:
+		return PERSIST_CONFLICT;
+	case ENOTBLK:
+		return PERSIST_NO_FILE;
+	case ENODEV:
+	case ENOENT:
+		return PERSIST_NO_MAP;
+	default:
+		return PERSIST_OTHER;
+	}
+}
+
+static void help(FILE *out)
+{
+	fputs("usage: pathd-mpathpersist [OPTION]... DEVICE\n"
+	      "mpathpersist(8) for maps of pathd. DEVICE is a map's device, or its name.\n\n"
+	      "  -i, --in                   Read, one of\n"
+	      "  -k, --read-keys              the registered keys\n"
+	      "  -r, --read-reservation       the reservation\n"
+	      "  -s, --read-full-status       both, with the nodes' ports\n"
+	      "  -c, --report-capabilities    what the unit can\n"
+	      "  -o, --out                  Change, one of\n"
+	      "  -G, --register               register this node's key, or take it away\n"
+	      "  -I, --register-ignore        the same, whatever is registered\n"
+	      "  -R, --reserve                reserve the unit\n"
+	      "  -L, --release                give the reservation up\n"
+	      "  -C, --clear                  take all keys and the reservation away\n"
+	      "  -P, --preempt                take another node's key away\n"
+	      "  -A, --preempt-abort          the same, and end its commands\n"
+	      "  -K, --param-rk=KEY         This node's key\n"
+	      "  -S, --param-sark=KEY       The new key, 0 for none; or the other node's\n"
+	      "  -T, --prout-type=TYPE      Type of the reservation: 5 to 8\n"
+	      "  -d, --device=DEVICE        The same as DEVICE\n"
+	      "  -h, --help                 This text\n"
+	      "Accepted without effect: -Z, --param-aptpl; -Y, --param-alltgpt;\n"
+	      "  -l, --alloc-length=BYTES; -v, --verbose=LEVEL\n",
+	      out);
+}
+
+int persist_main(int argc, char **argv, FILE *out, FILE *errors)
+{
+	struct persist_options options;
+	char map[MAP_NAME_SIZE];
+	struct fault fault = { 0 };
+	int result;
+
+	if (persist_options_parse(argc, argv, &options, &fault) < 0) {
+		fprintf(errors, "%s\n", fault.text);
+		help(errors);
+		return PERSIST_SYNTAX;
+	}
+	if (options.help) {
+		help(out);
+		return PERSIST_DONE;
+	}
+	result = find_map(options.device, map, &fault);
+	if (result == 0)
+		result = options.out ? execute_pr_out(&options, map, &fault)
+				     : execute_pr_in(&options, map, out, &fault);
+	if (result == 0)
+		return PERSIST_DONE;
+	fprintf(errors, "%s\n", fault.text);
+	if (!options.out) {
+		fputs("Persistent Reserve IN command failed\n", errors);
+		return status_of(result);
+	}
+	if (status_of(result) == PERSIST_CONFLICT)
+		fputs("persistent reserve out: scsi status: Reservation Conflict\n", out);
+	fputs("PR out: command failed\n", out);
+	return status_of(result);
+}

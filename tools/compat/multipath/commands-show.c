@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The read-only multipathd commands. */
+#include <errno.h>
+#include <json-c/json.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/array.h"
+
+#include "commands.h"
+#include "config.h"
+#include "format.h"
+#include "lib/json.h"
+#include "topology.h"
+#include "view.h"
+
+/* ---- the daemon ---- */
+
+static int show_daemon(const struct command_call *call, struct fault *fault)
+{
+	fprintf(call->out, "pid %d %s\n", getpid(),
+		call->view->path_count > 0 ? "running" : "idle");
+	return 0;
+}
+
+/* Whether any session is still probing its LUNs. */
+static bool is_busy(struct json_object *sessions)
+{
+	for (size_t i = 0; i < length_of(sessions, "sessions"); i++)
+		if (strcmp(text_of(element_of(sessions, "sessions", i), "state"), "probing") == 0)
+			return true;
+	return false;
+}
+
+static int show_status(const struct command_call *call, struct fault *fault)
+{
+	static const struct {
+		const char *word; /* value of the wildcard %T */
+		const char *state;
+	} rows[] = { { "faulty", "down" },
+		     { "ready", "up" },
+		     { "ghost", "ghost" },
+		     { "undef", "pending" } };
+	const struct multipath_view *view = call->view;
+	unsigned int counts[ARRAY_SIZE(rows)] = { 0 };
+
+	for (size_t i = 0; i < view->path_count; i++)
+		for (size_t k = 0; k < ARRAY_SIZE(rows); k++)
+			counts[k] += strcmp(multipath_checker_state(&view->paths[i]),
+					    rows[k].word) == 0;
+	fputs("path checker states:\n", call->out);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (counts[i] > 0)
+			fprintf(call->out, "%-20s%u\n", rows[i].state, counts[i]);
+	fprintf(call->out, "\npaths: %zu\nbusy: %s\n", view->path_count,
+		is_busy(view->answers[MULTIPATH_SESSIONS]) ? "True" : "False");
+	return 0;
+}
+
+static int show_config(const struct command_call *call, struct fault *fault)
+{
+	config_print(call->out, call->view);
+	return 0;
+}
+
+static int show_wildcards(const struct command_call *call, struct fault *fault)
+{
+	format_wildcards(call->out);
+	return 0;
+}
+
+/* ---- maps and paths ---- */
+
+static const char *format_of(const struct command_call *call)
+{
+	return call->command->format ? call->command->format
+				     : call->arguments[call->arguments[1] != NULL];
+}
+
+static bool is_raw(const struct command_call *call)
+{
+	return strstr(call->command->pattern, " raw ") != NULL;
+}
+
+static int show_maps(const struct command_call *call, struct fault *fault)
+{
+	format_maps(call->out, format_of(call), is_raw(call), call->view);
+	return 0;
+}
+
+static int show_map(const struct command_call *call, struct fault *fault)
+{
+	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
+	const struct multipath_view one = { .maps = (struct multipath_map *)map, .map_count = 1 };
+
+	if (!map)
+		return -ENODEV;
+	format_maps(call->out, format_of(call), true, &one);
+	return 0;
+}
+
+static int show_paths(const struct command_call *call, struct fault *fault)
+{
+	format_paths(call->out, format_of(call), is_raw(call), call->view);
+	return 0;
+}
+
+static int show_path(const struct command_call *call, struct fault *fault)
+{
+	const struct multipath_path *path = multipath_find_path(call->view, call->arguments[0]);
+	const struct multipath_view one = { .paths = (struct multipath_path *)path,
+					    .path_count = 1 };
+
+	if (!path)
+		return -ENODEV;
+	format_paths(call->out, call->command->format, true, &one);
+	return 0;
+}
+
+static int show_topology(const struct command_call *call, struct fault *fault)
+{
+	const char *name = call->arguments[0];
+	const struct multipath_map *map = name ? multipath_find_map(call->view, name) : NULL;
+
+	if (name && !map)
+		return -ENODEV;
+	for (size_t i = 0; i < call->view->map_count; i++)
+		if (!map || map == &call->view->maps[i])
+			topology_print(call->out, &call->view->maps[i], true);
+	return 0;
+}
+
+static int show_json(const struct command_call *call, struct fault *fault)
+{
+	const char *name = call->arguments[0];
+	const struct multipath_map *map = name ? multipath_find_map(call->view, name) : NULL;
+
+	if (name && !map)
+		return -ENODEV;
+	topology_json(call->out, call->view, map);
+	return 0;
+}
+
+const struct command command_show_table[] = {
+	{ "show daemon", .run = show_daemon },
+	{ "show status", .run = show_status },
+	{ "show config", .run = show_config },
+	{ "show config local", .run = show_config },
+	{ "show wildcards", .run = show_wildcards },
+	{ "show maps", .run = show_maps, .format = "%n %d %w" },
+	{ "show maps status", .run = show_maps, .format = "%n %F %Q %N %t %r" },
+	{ "show maps stats", .run = show_maps, .format = "%n %0 %1 %2 %3 %4" },
+	{ "show maps format *", .run = show_maps },
+	{ "show maps raw format *", .run = show_maps },
+	{ "show maps topology", .run = show_topology },
+	{ "show maps json", .run = show_json },
+	{ "show topology", .run = show_topology },
+	{ "show map * format *", .run = show_map },
+	{ "show map * raw format *", .run = show_map },
+	{ "show map * topology", .run = show_topology },
+	{ "show map * json", .run = show_json },
+	{ "show paths", .run = show_paths, .format = "%i %d %D %p %t %T %o %C" },
+	{ "show paths format *", .run = show_paths },
+	{ "show paths raw format *", .run = show_paths },
+	{ "show path *", .run = show_path, .format = "%o" },
+	{ 0 },
+};

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "program.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <getopt.h>
+#include <json-c/json.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions.h"
+#include "lib/client.h"
+#include "config.h"
+#include "lib/json.h"
+#include "topology.h"
+#include "view.h"
+#include "wwids.h"
+
+#define WWID_SIZE 256
+
+struct run {
+	const struct multipath_view *view;
+	const char *device; /* NULL if none was given */
+	const char *socket;
+	bool names;   /* -v1: print only map names */
+	bool checked; /* -ll */
+	FILE *out;
+};
+
+/* ---- queries ---- */
+
+/* Returns the map that the device argument names, or that it is a path of, or NULL. */
+static const struct multipath_map *selected_map(const struct run *run)
+{
+	const struct multipath_map *map = run->device ? multipath_find_map(run->view, run->device)
+						      : NULL;
+	const struct multipath_path *path = run->device && !map
+						    ? multipath_find_path(run->view, run->device)
+						    : NULL;
+
+	return path ? path->map : map;
+}
+
+static int list(const struct run *run, struct fault *fault)
+{
+	const struct multipath_map *only = selected_map(run);
+
+	for (size_t i = 0; i < run->view->map_count; i++) {
+		const struct multipath_map *map = &run->view->maps[i];
+
+		if (run->device && map != only)
+			continue;
+		if (run->names)
+			fprintf(run->out, "%s\n", text_of(map->map, "name"));
+		else
+			topology_print(run->out, map, run->checked);
+	}
+	return 0;
+}
+
+static int has_usable_path(const struct run *run, struct fault *fault)
+{
+	const struct multipath_map *map = multipath_find_map(run->view, run->device);
+
+	if (map && number_of(map->map, "paths_usable") > 0)
+		return 0;
+	return fault_set(fault, -ENODEV, "%s: no usable paths found", run->device);
+}
+
+static int is_path(const struct run *run, struct fault *fault)
+{
+	const struct multipath_path *path = multipath_find_path(run->view, run->device);
+	/* the map may still be being created */
+	const bool is = path && *text_of(path->path, "map");
+
+	fprintf(run->out, "DM_MULTIPATH_DEVICE_PATH=\"%d\"\n", is);
+	return is ? 0 : -ENODEV;
+}
+
+static int print_config(const struct run *run, struct fault *fault)
+{
+	config_print(run->out, run->view);
+	return 0;
+}
+
+/* ---- maps ---- */
+
+static int flush(const struct run *run, struct fault *fault)
+{
+	const int result = action_remove_map(run->socket, run->view, run->device, fault);
+
+	if (result == -EBUSY)
+		return fault_set(fault, -EBUSY, "%s: map in use", run->device);
+	if (result == -ENODEV || result == -ENOENT) /* a concurrent call has just removed it */
+		return fault_set(fault, -ENODEV, "'%s' is not a valid argument", run->device);
+	return result;
+}
+
+static int flush_all(const struct run *run, struct fault *fault)
+{
+	return action_remove_unused(run->socket, run->view, fault);
+}
+
+/* If the argument is a disk, attach only its LUN, which is faster than rescanning all sessions. */
+static int create_maps(const struct run *run, struct fault *fault)
+{
+	if (run->device && multipath_find_map(run->view, run->device))
+		return 0;
+	if (run->device && action_add_path(run->socket, run->view, run->device, fault) == 0)
+		return 0;
+	return action_rescan(run->socket, run->view, fault);
+}
+
+/*
+ * Programs run `multipath -r` after a LUN has grown, and expect the map to have the new size when
+ * it returns.
+ */
+static int reload(const struct run *run, struct fault *fault)
+{
+	const struct multipath_map *map = selected_map(run);
+	const int result = create_maps(run, fault);
+
+	return result == 0 && map
+		       ? action_resize_map(run->socket, run->view, text_of(map->map, "name"), fault)
+		       : result;
+}
+
+/* ---- the list of WWIDs ---- */
+
+/* Gets the WWID of the named map or disk. Any other argument is taken as a WWID. */
+static void find_wwid(const struct run *run, char wwid[WWID_SIZE])
+{
+	const struct multipath_map *map = selected_map(run);
+
+	snprintf(wwid, WWID_SIZE, "%s", map ? text_of(map->map, "identity") : run->device);
+}
+
+static int add_wwid(const struct run *run, struct fault *fault)
+{
+	char wwid[WWID_SIZE];
+	bool changed;
+
+	find_wwid(run, wwid);
+	if (wwids_set(wwid, true, &changed, fault) < 0)
+		return fault->code;
+	fprintf(run->out, "wwid '%s' added\n", wwid);
+	return 0;
+}
+
+static int remove_wwid(const struct run *run, struct fault *fault)
+{
+	char wwid[WWID_SIZE];
+	bool changed;
+
+	find_wwid(run, wwid);
+	if (wwids_set(wwid, false, &changed, fault) < 0)
+		return fault->code;
+	fprintf(run->out, changed ? "wwid '%s' removed\n" : "wwid '%s' not in wwids file\n", wwid);
+	return 0;
+}
+
+static int reset_wwids(const struct run *run, struct fault *fault)
+{
+	if (wwids_reset(run->view, fault) < 0)
+		return fault->code;
+	fputs("successfully reset wwids\n", run->out);
+	return 0;
+}
+
+/* ---- for udev rules, which must not wait for a daemon ---- */
+
+/* `multipath -u` never runs for pathd's disks, because pathd's own udev rules mark them earlier. */
+static int udev_path(const struct run *run, struct fault *fault)
+{
+	fputs("DM_MULTIPATH_DEVICE_PATH=\"0\"\n", run->out);
+	return -ENODEV;
+}
+
+/*
+ * `multipath -U` always succeeds. pathd's own udev rules, which run later, determine the map's
+ * state.
+ */
+static int udev_map(const struct run *run, struct fault *fault)
+{
+	return 0;
+}
+
+/* ---- options ---- */
+
+struct mode {
+	int letter;
+	int (*run)(const struct run *run, struct fault *fault);
+	bool standalone; /* does not contact the daemon */
+	bool device;     /* requires a device argument */
+};
+
+static const struct mode modes[] = {
+	{ 'l', .run = list },
+	{ 'f', .run = flush, .device = true },
+	{ 'F', .run = flush_all },
+	{ 'C', .run = has_usable_path, .device = true },
+	{ 'c', .run = is_path, .device = true },
+	{ 'a', .run = add_wwid, .device = true },
+	{ 'w', .run = remove_wwid, .device = true },
+	{ 'W', .run = reset_wwids },
+	{ 't', .run = print_config },
+	{ 'T', .run = print_config },
+	{ 'r', .run = reload },
+	{ 'u', .run = udev_path, .standalone = true },
+	{ 'U', .run = udev_map, .standalone = true },
+	{ 0, .run = create_maps }, /* the default */
+};
+
+static void help(FILE *out)
+{
+	fputs("usage: multipath [OPTION]... [DEVICE]\n"
+	      "multipath(8) for maps of pathd. DEVICE is a map's name, WWID or device, or a "
+	      "disk.\n\n"
+	      "  -l, -ll  Show maps and paths; -v1: only names\n"
+	      "  -f       Remove a map, flushed, that nobody uses\n"
+	      "  -F       Remove all that nobody uses\n"
+	      "  -C       Succeed if the map has a usable path\n"
+	      "  -c       Succeed if the disk is a path\n"
+	      "  -r       Look for new units, as without an option, or for the new size of a map\n"
+	      "  -a, -w   Add to, or remove from, the list of known WWIDs\n"
+	      "  -W       Make that list anew\n"
+	      "  -t, -T   Show the configuration\n"
+	      "  -h       This text\n"
+	      "Accepted without effect: -B, -d, -e, -i, -q, -b FILE, -p POLICY, -R RETRIES\n",
+	      out);
+}
+
+static const struct mode *find_mode(int letter)
+{
+	const struct mode *mode = modes;
+
+	while (mode->letter && mode->letter != letter)
+		mode++;
+	return mode;
+}
+
+/* Returns the selected mode, or NULL for a usage error or for -h (then *letter is 'h'). */
+static const struct mode *parse(int argc, char **argv, struct run *run, int *letter)
+{
+	const struct mode *mode = find_mode(0);
+	bool dry = false;
+
+	optind = 0; /* makes glibc reinitialize getopt */
+	opterr = 0;
+	while ((*letter = getopt(argc, argv, "aBcCdeFfhil::p:qR:rTtUuv:Wwb:")) != -1) {
+		if (*letter == 'h' || *letter == '?')
+			return NULL;
+		if (*letter == 'v')
+			run->names = atoi(optarg) == 1;
+		if (*letter == 'l')
+			run->checked = optarg != NULL;
+		dry |= *letter == 'd';
+		if (find_mode(*letter)->letter)
+			mode = find_mode(*letter);
+	}
+	run->device = argv[optind];
+	if ((mode->device && !run->device) || (run->device && argv[optind + 1]))
+		return NULL;
+	return dry && (mode->run == create_maps || mode->run == reload) ? find_mode('l') : mode;
+}
+
+int multipath_main(int argc, char **argv, FILE *out, FILE *errors)
+{
+	struct run run = { .socket = pathd_socket(), .out = out };
+	struct multipath_view view = { 0 };
+	struct fault fault = { 0 };
+	int letter;
+	const struct mode *mode = parse(argc, argv, &run, &letter);
+	int result = 0;
+
+	if (!mode) {
+		help(letter == 'h' ? out : errors);
+		return letter != 'h';
+	}
+	if (!mode->standalone)
+		result = multipath_view_read(run.socket, &view, &fault);
+	run.view = &view;
+	if (result == 0)
+		result = mode->run(&run, &fault);
+	multipath_view_free(&view);
+	if (result < 0 && *fault.text)
+		fprintf(errors, "%s\n", fault.text);
+	return result < 0;
+}

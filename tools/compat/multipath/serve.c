@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "serve.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "pathd/conflict.h"
+
+#include "lib/client.h"
+#include "commands.h"
+#include "wire.h"
+
+#define STACK_BYTES (256 << 10)
+/*
+ * Our own limits. A connection uses at most three descriptors. At CONNECTIONS_MAX, further clients
+ * wait in the listen backlog.
+ */
+#define CONNECTIONS_MAX 300
+#define UNPRIVILEGED_CONNECTIONS_MAX 200 /* so that unprivileged clients cannot lock root out */
+#define SEND_TIMEOUT_S 60                /* for clients that do not read their reply */
+#define SOCKETS_MAX 4
+
+static atomic_int connections;
+
+/* ---- one connection ---- */
+
+static bool is_root(int connection)
+{
+	struct ucred peer;
+	socklen_t length = sizeof(peer);
+
+	return getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &length) == 0 &&
+	       peer.uid == 0;
+}
+
+static void *connection_thread(void *owner)
+{
+	const int connection = (int)(intptr_t)owner;
+	const bool root = is_root(connection);
+	char *line;
+
+	while (wire_receive(connection, WIRE_COMMAND_MAX, &line) == 0) {
+		char *reply = command_reply(line, root, pathd_socket());
+		const int result = reply ? wire_send(connection, reply) : -ENOMEM;
+
+		free(line);
+		free(reply);
+		if (result < 0)
+			break;
+	}
+	close(connection);
+	atomic_fetch_sub(&connections, 1);
+	return NULL;
+}
+
+static void start_connection_thread(int connection)
+{
+	const struct timeval timeout = { .tv_sec = SEND_TIMEOUT_S };
+	pthread_attr_t attributes;
+	pthread_t thread;
+
+	setsockopt(connection, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
+	atomic_fetch_add(&connections, 1);
+	pthread_attr_init(&attributes);
+	pthread_attr_setstacksize(&attributes, STACK_BYTES);
+	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+	if (pthread_create(&thread, &attributes, connection_thread, (void *)(intptr_t)connection) !=
+	    0) {
+		close(connection);
+		atomic_fetch_sub(&connections, 1);
+	}
+	pthread_attr_destroy(&attributes);
+}
+
+static void on_connection(int listener)
+{
+	const int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+
+	if (connection < 0)
+		usleep(10000); /* out of descriptors; wait for other connections to close */
+	else if (atomic_load(&connections) >= UNPRIVILEGED_CONNECTIONS_MAX && !is_root(connection))
+		close(connection);
+	else
+		start_connection_thread(connection);
+}
+
+/* ---- the sockets ---- */
+
+/*
+ * The lock lets pathd see that this multipathd does not claim maps. It is held until the process
+ * exits.
+ */
+static int hold_lock(struct fault *fault)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	const int fd = open(CONFLICT_OWN_LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+
+	if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0)
+		return fault_set(fault, -errno, "%s: %s", CONFLICT_OWN_LOCK,
+				 errno == EAGAIN || errno == EACCES ? "another one runs"
+								    : strerror(errno));
+	return 0;
+}
+
+static int open_sockets(struct pollfd *sockets, struct fault *fault)
+{
+	const char *const test_socket = wire_test_socket();
+	const int given = sd_listen_fds(1);
+	int count = 0;
+
+	if (test_socket) {
+		sockets[count++].fd = wire_listen(test_socket, fault);
+		return sockets[0].fd < 0 ? fault->code : count;
+	}
+	if (hold_lock(fault) < 0)
+		return fault->code;
+	for (; count < given && count < SOCKETS_MAX - 1; count++)
+		sockets[count].fd = SD_LISTEN_FDS_START + count;
+	if (count == 0)
+		sockets[count++].fd = wire_listen(WIRE_SOCKET, fault);
+	if (sockets[0].fd < 0)
+		return fault->code;
+	sockets[count].fd = wire_listen(WIRE_SOCKET_FILE, fault);
+	return sockets[count].fd < 0 ? fault->code : count + 1;
+}
+
+int serve(struct fault *fault)
+{
+	struct pollfd polled[SOCKETS_MAX + 1];
+	sigset_t stop_signals;
+	int count;
+
+	sigemptyset(&stop_signals);
+	sigaddset(&stop_signals, SIGTERM);
+	sigaddset(&stop_signals, SIGINT);
+	pthread_sigmask(SIG_BLOCK, &stop_signals, NULL);
+	polled[0].fd = signalfd(-1, &stop_signals, SFD_CLOEXEC);
+	count = open_sockets(polled + 1, fault);
+	if (count < 0)
+		return count;
+	for (int i = 0; i <= count; i++)
+		polled[i].events = POLLIN;
+	sd_notify(0, "READY=1");
+	for (;;) {
+		const bool full = atomic_load(&connections) >= CONNECTIONS_MAX;
+
+		if (poll(polled, full ? 1 : (nfds_t)count + 1, full ? 100 : -1) < 0 &&
+		    errno != EINTR)
+			return fault_set(fault, -errno, "cannot wait: %s", strerror(errno));
+		if (polled[0].revents)
+			break;
+		for (int i = 1; i <= count && !full; i++)
+			if (polled[i].revents)
+				on_connection(polled[i].fd);
+	}
+	unlink(wire_test_socket() ? wire_test_socket() : WIRE_SOCKET_FILE);
+	return 0;
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "view.h"
+
+#include <errno.h>
+#include <json-c/json.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "lib/client.h"
+#include "lib/json.h"
+
+#define TIMEOUT_MS 10000 /* our own limit; the daemon replies immediately, even if storage hangs */
+
+/* ---- linking paths to their maps and sessions ---- */
+
+static struct json_object *find_session(struct json_object *sessions, int64_t id)
+{
+	for (size_t i = 0; i < length_of(sessions, "sessions"); i++) {
+		struct json_object *session = element_of(sessions, "sessions", i);
+
+		if (number_of(session, "id") == id)
+			return session;
+	}
+	return NULL;
+}
+
+/* Paths are sorted by map, so try @last, the previous path's map, first. */
+static struct multipath_map *map_of(struct multipath_view *view, const char *name,
+				    struct multipath_map *last)
+{
+	if (!*name)
+		return NULL;
+	if (last && strcmp(text_of(last->map, "name"), name) == 0)
+		return last;
+	for (size_t i = 0; i < view->map_count; i++)
+		if (strcmp(text_of(view->maps[i].map, "name"), name) == 0)
+			return &view->maps[i];
+	return NULL;
+}
+
+/*
+ * Skips maps in the state "new", which are not usable yet or have been removed. After a removal,
+ * clients wait until the map is no longer listed.
+ */
+static void add_maps(struct multipath_view *view)
+{
+	struct json_object *reply = view->answers[MULTIPATH_MAPS];
+
+	for (size_t i = 0; i < length_of(reply, "maps"); i++) {
+		struct json_object *map = element_of(reply, "maps", i);
+
+		if (strcmp(text_of(map, "state"), "new") != 0)
+			view->maps[view->map_count++] = (struct multipath_map){ .view = view,
+										.map = map };
+	}
+}
+
+static void link_paths(struct multipath_view *view)
+{
+	struct json_object *sessions = view->answers[MULTIPATH_SESSIONS];
+	struct json_object *session = NULL;
+	struct multipath_map *map = NULL;
+
+	for (size_t i = 0; i < view->path_count; i++) {
+		struct json_object *path = element_of(view->answers[MULTIPATH_PATHS], "paths", i);
+
+		if (!session || number_of(session, "id") != number_of(path, "session"))
+			session = find_session(sessions, number_of(path, "session"));
+		map = map_of(view, text_of(path, "map"), map);
+		view->paths[i] = (struct multipath_path){ view, path, session, map };
+		if (map && map->path_count == 0)
+			map->paths = &view->paths[i];
+		/*
+		 * A path that joined the map between two replies may not be adjacent to the map's
+		 * other paths.
+		 */
+		if (map && map->paths + map->path_count == &view->paths[i])
+			map->path_count++;
+	}
+}
+
+int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault)
+{
+	static const char *const methods[MULTIPATH_REPLY_COUNT] = {
+		[MULTIPATH_MAPS] = "ListMaps",
+		[MULTIPATH_PATHS] = "ListPaths",
+		[MULTIPATH_SESSIONS] = "ListSessions",
+	};
+	const char *sys = getenv("PATHD_SYSFS"); /* for tests */
+
+	*out = (struct multipath_view){ .sys = sys ? sys : "/sys" };
+	for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
+		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->answers[i], fault) < 0) {
+			multipath_view_free(out);
+			return fault->code;
+		}
+	}
+	out->path_count = length_of(out->answers[MULTIPATH_PATHS], "paths");
+	out->maps = calloc(length_of(out->answers[MULTIPATH_MAPS], "maps") + 1, sizeof(*out->maps));
+	out->paths = calloc(out->path_count + 1, sizeof(*out->paths));
+	if (!out->maps || !out->paths) {
+		multipath_view_free(out);
+		return fault_set(fault, -ENOMEM, "out of memory");
+	}
+	add_maps(out);
+	link_paths(out);
+	return 0;
+}
+
+void multipath_view_free(struct multipath_view *view)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(view->answers); i++)
+		json_object_put(view->answers[i]);
+	free(view->maps);
+	free(view->paths);
+	*view = (struct multipath_view){ 0 };
+}
+
+/* ---- lookup by name ---- */
+
+void multipath_kernel_name(const char *name, char *out, size_t size)
+{
+	char link[PATH_MAX];
+	const char *last = strrchr(name, '/');
+
+	if (last && realpath(name, link))
+		last = strrchr(link, '/');
+	snprintf(out, size, "%s", last ? last + 1 : name);
+}
+
+const struct multipath_map *multipath_find_map(const struct multipath_view *view, const char *name)
+{
+	static const char *const members[] = { "name", "alias", "identity", "device" };
+	char device[256];
+
+	multipath_kernel_name(name, device, sizeof(device));
+	for (size_t i = 0; i < ARRAY_SIZE(members) && *device; i++)
+		for (size_t k = 0; k < view->map_count; k++)
+			if (strcmp(text_of(view->maps[k].map, members[i]), device) == 0)
+				return &view->maps[k];
+	return NULL;
+}
+
+const struct multipath_path *multipath_find_path(const struct multipath_view *view,
+						 const char *name)
+{
+	char device[256];
+	char number[32];
+
+	multipath_kernel_name(name, device, sizeof(device));
+	for (size_t i = 0; i < view->path_count && *device; i++) {
+		const char *disk = text_of(view->paths[i].path, "device");
+
+		if (strcmp(disk, device) == 0 ||
+		    (strchr(device, ':') &&
+		     strcmp(multipath_disk_text(view, disk, "dev", number, sizeof(number)),
+			    device) == 0))
+			return &view->paths[i];
+	}
+	return NULL;
+}
+
+/* ---- sysfs ---- */
+
+const char *multipath_disk_text(const struct multipath_view *view, const char *disk,
+				const char *file, char *out, size_t size)
+{
+	cleanup(fclosep) FILE *stream = NULL;
+	char path[PATH_MAX];
+
+	*out = '\0';
+	snprintf(path, sizeof(path), "%s/class/block/%s/%s", view->sys, disk, file);
+	stream = *disk ? fopen(path, "re") : NULL;
+	if (!stream || !fgets(out, (int)size, stream))
+		*out = '\0';
+	out[strcspn(out, "\n")] = '\0';
+	return out;
+}
+
+const char *multipath_disk_address(const struct multipath_view *view, const char *disk, char *out,
+				   size_t size)
+{
+	char path[PATH_MAX];
+	char target[PATH_MAX];
+	const char *last;
+	ssize_t length;
+
+	*out = '\0';
+	snprintf(path, sizeof(path), "%s/class/block/%s/device", view->sys, disk);
+	length = *disk ? readlink(path, target, sizeof(target) - 1) : -1;
+	if (length < 0)
+		return out;
+	target[length] = '\0';
+	last = strrchr(target, '/');
+	snprintf(out, size, "%s", last ? last + 1 : target);
+	return out;
+}

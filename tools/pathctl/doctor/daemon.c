@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Checks of the daemon: whether it responds, its version, the problems that it reports, and portal
+ * redundancy.
+ */
+#include <errno.h>
+#include <json-c/json.h>
+#include <string.h>
+
+#include "pathctl/context.h"
+#include "doctor.h"
+#include "lib/json.h"
+
+#define SINGLE_PORTALS_MAX 32 /* more portals do not fit into one finding */
+
+static void check_configuration(struct doctor *doctor)
+{
+	if (*doctor->settings_error)
+		found(doctor, LEVEL_PROBLEM, "configuration", "`pathd --check-config` tells more",
+		      "%s", doctor->settings_error);
+}
+
+static void check_daemon(struct doctor *doctor)
+{
+	const char *version;
+
+	if (!doctor->status) {
+		found(doctor, LEVEL_PROBLEM, "daemon",
+		      doctor->context->error == EACCES
+			      ? "run pathctl as root, or add yourself to group pathd"
+			      : "`systemctl start pathd`, then `journalctl -u pathd` if it does not stay",
+		      "no daemon answers on %s: %s", doctor->context->socket_path,
+		      strerror(doctor->context->error));
+		return;
+	}
+	version = text_of(doctor->status, "version");
+	if (strcmp(version, PATHD_VERSION) == 0)
+		found(doctor, LEVEL_OK, "daemon", NULL, "pathd %s answers, pid %lld", version,
+		      (long long)number_of(doctor->status, "pid"));
+	else
+		found(doctor, LEVEL_PROBLEM, "daemon",
+		      "restart the daemon, or install both of one version",
+		      "pathctl is %s, pathd is %s", PATHD_VERSION, version);
+}
+
+static void check_reported_problems(struct doctor *doctor)
+{
+	for (size_t i = 0; i < length_of(doctor->status, "problems"); i++) {
+		struct json_object *problem = element_of(doctor->status, "problems", i);
+
+		found(doctor, LEVEL_PROBLEM, text_of(problem, "what"), text_of(problem, "hint"),
+		      "%s", text_of(problem, "reason"));
+	}
+}
+
+static void check_ignored_options(struct doctor *doctor)
+{
+	const char *options = text_of(doctor->status, "idle_options");
+
+	if (*options)
+		found(doctor, LEVEL_NOTE, "configuration", NULL,
+		      "the %s plane does not look at these options: %s",
+		      text_of(doctor->status, "plane"), options);
+}
+
+static bool same(struct json_object *a, struct json_object *b, const char *member)
+{
+	return strcmp(text_of(a, member), text_of(b, member)) == 0;
+}
+
+/* Whether session @index uses another portal in the same target portal group as @session. */
+static bool is_group_peer(const struct doctor *doctor, struct json_object *session, size_t index)
+{
+	struct json_object *other = element_of(doctor->sessions, "sessions", index);
+
+	return other && same(other, session, "target") && !same(other, session, "portal") &&
+	       number_of(other, "tag") == number_of(session, "tag");
+}
+
+/*
+ * There may be thousands of sessions. Those of one portal group log in together, so search outwards
+ * from @index.
+ */
+static bool has_group_peer(const struct doctor *doctor, struct json_object *session, size_t index)
+{
+	const size_t count = length_of(doctor->sessions, "sessions");
+
+	for (size_t step = 1; step < count; step++)
+		if (is_group_peer(doctor, session, index + step) ||
+		    (step <= index && is_group_peer(doctor, session, index - step)))
+			return true;
+	return false;
+}
+
+/* Sessions to other targets or from other interfaces may share a portal. List it only once. */
+static bool is_listed(struct json_object *const *listed, size_t count, struct json_object *session)
+{
+	for (size_t i = 0; i < count; i++)
+		if (same(listed[i], session, "portal"))
+			return true;
+	return false;
+}
+
+/*
+ * Reports portal groups with a single portal. If that portal is down, no other one can confirm that
+ * unacknowledged writes have finished. See reinstate-timeout in pathd.conf(5).
+ */
+static void check_portal_groups(struct doctor *doctor)
+{
+	const size_t count = length_of(doctor->sessions, "sessions");
+	struct json_object *listed[SINGLE_PORTALS_MAX];
+	char portals[300] = "";
+	size_t single = 0;
+
+	/* With only one session, an unacknowledged write has to wait for that session anyway. */
+	for (size_t i = 0; count > 1 && i < count && single < SINGLE_PORTALS_MAX; i++) {
+		struct json_object *session = element_of(doctor->sessions, "sessions", i);
+
+		if (!*text_of(session, "portal") || is_listed(listed, single, session) ||
+		    has_group_peer(doctor, session, i))
+			continue;
+		list_add(portals, sizeof(portals), text_of(session, "portal"));
+		listed[single++] = session;
+	}
+	if (*portals)
+		found(doctor, LEVEL_NOTE, "portal groups",
+		      "log in to another portal of the group, or let the target put its ports into "
+		      "one; else a longer reinstate-timeout is safer",
+		      "with a single portal: while it is dead, nobody can tell whether writes that "
+		      "were lost on it are over, and they are sent again after reinstate-timeout: %s",
+		      portals);
+}
+
+/*
+ * Reports if all sessions use the same portal. Many targets list only the portal on which the
+ * discovery ran, so the lack of redundancy would go unnoticed until that portal fails.
+ */
+static void check_portal_redundancy(struct doctor *doctor)
+{
+	struct json_object *first = element_of(doctor->sessions, "sessions", 0);
+
+	if (!*text_of(first, "portal"))
+		return;
+	for (size_t i = 1; i < length_of(doctor->sessions, "sessions"); i++)
+		if (!same(first, element_of(doctor->sessions, "sessions", i), "portal"))
+			return;
+	found(doctor, LEVEL_NOTE, "paths",
+	      "`pathctl portal add` another address of the storage, then log in again",
+	      "all sessions are at %s: when that fails, nothing takes over",
+	      text_of(first, "portal"));
+}
+
+const struct check daemon_checks[] = {
+	{ check_configuration },
+	{ check_daemon },
+	{ check_reported_problems },
+	{ check_ignored_options },
+	{ check_portal_groups },
+	{ check_portal_redundancy },
+	{ 0 },
+};

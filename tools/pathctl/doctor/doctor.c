@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * `pathctl doctor`: runs all checks of the host and prints the findings. Also works without the
+ * daemon.
+ */
+#include <json-c/json.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/utf8.h"
+
+#include "pathctl/context.h"
+#include "doctor.h"
+#include "lib/json.h"
+#include "lib/text.h"
+
+static const char *const level_names[] = {
+	[LEVEL_OK] = "ok",
+	[LEVEL_NOTE] = "note",
+	[LEVEL_WARNING] = "warning",
+	[LEVEL_PROBLEM] = "problem",
+};
+
+static const struct check *const check_groups[] = {
+	daemon_checks, kernel_checks, conflict_checks, udev_checks,
+	queue_checks,  timer_checks,  network_checks,  host_checks,
+};
+
+void found(struct doctor *doctor, enum level level, const char *what, const char *remedy,
+	   const char *format, ...)
+{
+	struct json_object *finding = json_object_new_object();
+	char why[600];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(why, sizeof(why), format, arguments);
+	va_end(arguments);
+	/* The text may quote files and sysfs attributes, whose content comes from other sources. */
+	utf8_clean(why);
+	json_add_text(finding, "level", level_names[level]);
+	json_add_text(finding, "what", what);
+	json_add_text(finding, "why", why);
+	json_add_text(finding, "remedy", remedy);
+	json_object_array_add(doctor->findings, finding);
+	if (level > doctor->worst)
+		doctor->worst = level;
+}
+
+/* Prints one line per finding: "level: what: why: remedy". */
+static void print(const struct screen *screen, struct json_object *findings)
+{
+	static const char *const members[] = { "what", "why", "remedy" };
+
+	for (size_t i = 0; i < json_object_array_length(findings); i++) {
+		struct json_object *finding = json_object_array_get_idx(findings, i);
+
+		fputs(text_of(finding, "level"), screen->out);
+		for (size_t j = 0; j < ARRAY_SIZE(members); j++) {
+			if (!has(finding, members[j]))
+				continue;
+			fputs(": ", screen->out);
+			print_safe(screen->out, text_of(finding, members[j]), screen->utf8);
+		}
+		fputc('\n', screen->out);
+	}
+}
+
+/* Returns NULL if the call fails. Prints no error, because a check reports that as a finding. */
+static struct json_object *call_quietly(struct context *context, const char *method)
+{
+	struct context quiet = *context;
+	struct json_object *reply = NULL;
+	FILE *dev_null = fopen("/dev/null", "we");
+
+	if (!dev_null)
+		return NULL;
+	quiet.errors = dev_null;
+	quiet.json = false;
+	if (ask(&quiet, method, NULL, &reply) != STATUS_DONE) {
+		json_object_put(reply);
+		reply = NULL;
+	}
+	context->client = quiet.client;
+	context->error = quiet.error;
+	fclose(dev_null);
+	return reply;
+}
+
+static void print_report(struct doctor *doctor)
+{
+	struct json_object *reply;
+
+	if (!doctor->context->json) {
+		print(&doctor->context->screen, doctor->findings);
+		return;
+	}
+	reply = json_object_new_object();
+	json_add_text(reply, "worst", level_names[doctor->worst]);
+	json_object_object_add(reply, "findings", json_object_get(doctor->findings));
+	print_json(doctor->context->screen.out, reply);
+	json_object_put(reply);
+}
+
+/*
+ * The daemon's run directory may differ from the one in pathd.conf, so derive it from the socket
+ * path.
+ */
+static void detect_run_dir(struct doctor *doctor)
+{
+	char path[PATH_MAX];
+
+	if (realpath(doctor->context->socket_path, path))
+		snprintf(doctor->settings.run_dir, sizeof(doctor->settings.run_dir), "%s",
+			 dirname(path));
+}
+
+static enum status run(struct context *context, const struct arguments *arguments)
+{
+	const char *root = arguments_value(arguments, "root");
+	struct doctor doctor = {
+		.context = context,
+		.root = root ? root : "",
+		.findings = json_object_new_array(),
+	};
+
+	settings_read(&doctor);
+	conflict_detect(doctor.root, &doctor.conflict);
+	doctor.status = call_quietly(context, "GetStatus");
+	if (doctor.status && live(&doctor))
+		detect_run_dir(&doctor);
+	doctor.maps = doctor.status ? call_quietly(context, "ListMaps") : NULL;
+	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions") : NULL;
+	doctor.paths = doctor.sessions ? call_quietly(context, "ListPaths") : NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
+		for (const struct check *check = check_groups[i]; check->look; check++)
+			check->look(&doctor);
+	print_report(&doctor);
+	json_object_put(doctor.status);
+	json_object_put(doctor.maps);
+	json_object_put(doctor.sessions);
+	json_object_put(doctor.paths);
+	json_object_put(doctor.findings);
+	return doctor.worst == LEVEL_PROBLEM ? STATUS_FAILED : STATUS_DONE;
+}
+
+static const struct option_spec options[] = {
+	{ "root", "DIR", "look at a machine whose files are below DIR", false },
+	{ 0 },
+};
+
+static const struct verb verbs[] = {
+	{ "", "", 0, 0, "Look for what may be wrong with this machine",
+	  "Looks at the daemon, at what the kernel offers, for iscsid and multipathd, at udev rules,\n"
+	  "queues without a timer, timers that fight each other, limits, rights and folders. Each line\n"
+	  "is `ok`, `note`, `warning` or `problem`: what: why: remedy. Exit status 1 when there is a\n"
+	  "problem. Works without the daemon too; changes nothing.",
+	  options, run },
+	{ 0 },
+};
+
+const struct noun noun_doctor = { "doctor", "What may be wrong", verbs };

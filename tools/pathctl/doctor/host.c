@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Checks of the host: the daemon's resource limits, capabilities and directories, the group that
+ * may use pathctl, and the clock.
+ */
+#include <grp.h>
+#include <limits.h>
+#include <linux/capability.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/array.h"
+
+#include "pathctl/context.h"
+#include "doctor.h"
+#include "lib/json.h"
+
+#define DESCRIPTORS_MIN 16384 /* two per session, plus the clients */
+#define STATE_FREE_BYTES_MIN (16 * 1024 * 1024)
+#define CLOCK_SLACK_S 86400
+
+/*
+ * Reads the first line that starts with @prefix from the daemon's /proc/PID/@name, if there is one.
+ */
+static bool read_proc_line(const struct doctor *doctor, const char *name, const char *prefix,
+			   char *out, size_t size)
+{
+	char path[64];
+	FILE *file;
+	bool matched = false;
+
+	if (!doctor->status)
+		return false;
+	snprintf(path, sizeof(path), "/proc/%lld/%s", (long long)number_of(doctor->status, "pid"),
+		 name);
+	file = machine_open(doctor, path);
+	while (file && !matched && fgets(out, (int)size, file))
+		matched = strncmp(out, prefix, strlen(prefix)) == 0;
+	if (file)
+		fclose(file);
+	return matched;
+}
+
+static void check_limits(struct doctor *doctor)
+{
+	static const char prefix[] = "Max open files";
+	char line[200];
+	char hard[32];
+	char oom[200];
+
+	/*
+	 * The columns are name, soft limit, hard limit and unit. The daemon raises the soft limit
+	 * itself.
+	 */
+	if (read_proc_line(doctor, "limits", prefix, line, sizeof(line)) &&
+	    sscanf(line + strlen(prefix), "%*s %31s", hard) == 1) {
+		if (strcmp(hard, "unlimited") != 0 && atoll(hard) < DESCRIPTORS_MIN)
+			found(doctor, LEVEL_WARNING, "open files",
+			      "LimitNOFILE=65536 in pathd.service",
+			      "the daemon may open %s: not enough for 8192 sessions", hard);
+		else
+			found(doctor, LEVEL_OK, "open files", NULL, "the daemon may open %s", hard);
+	}
+	if (read_proc_line(doctor, "oom_score_adj", "", oom, sizeof(oom)) && atoi(oom) > -1000)
+		found(doctor, LEVEL_NOTE, "memory", "OOMScoreAdjust=-1000 in pathd.service",
+		      "the kernel may end the daemon when memory is short (oom_score_adj %d)",
+		      atoi(oom));
+}
+
+static void check_capabilities(struct doctor *doctor)
+{
+	static const struct {
+		unsigned int number;
+		const char *name;
+		const char *use;
+	} needed[] = {
+		{ CAP_SYS_ADMIN, "CAP_SYS_ADMIN", "sessions and device-mapper" },
+		{ CAP_SYS_RAWIO, "CAP_SYS_RAWIO", "SCSI commands to disks" },
+		{ CAP_NET_ADMIN, "CAP_NET_ADMIN", "buffers for many events" },
+	};
+	char line[200];
+	unsigned long long set;
+
+	if (!doctor->kernel_plane ||
+	    !read_proc_line(doctor, "status", "CapEff:", line, sizeof(line)) ||
+	    sscanf(line, "CapEff: %llx", &set) != 1)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
+		if (!(set >> needed[i].number & 1))
+			found(doctor, LEVEL_PROBLEM, needed[i].name,
+			      "run it as root, and let CapabilityBoundingSet= have it",
+			      "the daemon does not have it: it needs it for %s", needed[i].use);
+}
+
+static void check_group(struct doctor *doctor)
+{
+	const char *name = doctor->settings.control_group;
+	char prefix[40];
+	char line[256];
+	bool matched = false;
+	FILE *file;
+
+	if (*name == '\0')
+		return;
+	snprintf(prefix, sizeof(prefix), "%s:", name);
+	file = machine_open(doctor, "/etc/group");
+	while (file && !matched && fgets(line, sizeof(line), file))
+		matched = strncmp(line, prefix, strlen(prefix)) == 0;
+	if (file)
+		fclose(file);
+	if (matched || (live(doctor) && getgrnam(name)))
+		found(doctor, LEVEL_OK, "control-group", NULL, "group %s exists", name);
+	else
+		found(doctor, LEVEL_NOTE, "control-group", "`systemd-sysusers`",
+		      "there is no group %s: only root can use pathctl", name);
+}
+
+/* Write access to this file or directory gives control over what runs as root. */
+static void check_write_permission(struct doctor *doctor, const char *path, void *owner)
+{
+	char full[PATH_MAX];
+	struct stat file;
+	char remedy[PATH_MAX + 32];
+
+	if (!machine_path(doctor, full, sizeof(full), "%s", path) || stat(full, &file) < 0 ||
+	    (file.st_mode & (S_IWGRP | S_IWOTH)) == 0)
+		return;
+	snprintf(remedy, sizeof(remedy), "`chmod go-w %s`", path);
+	found(doctor, LEVEL_PROBLEM, path, remedy, "others than its owner can write it (%04o)",
+	      file.st_mode & 07777);
+}
+
+/* The state files hold keys and encrypted secrets, so only root may read them. */
+static void check_read_permission(struct doctor *doctor, const char *path, void *owner)
+{
+	char full[PATH_MAX];
+	struct stat file;
+	char remedy[PATH_MAX + 32];
+
+	if (!machine_path(doctor, full, sizeof(full), "%s", path) || stat(full, &file) < 0 ||
+	    (file.st_mode & (S_IRWXG | S_IRWXO)) == 0)
+		return;
+	snprintf(remedy, sizeof(remedy), "`chmod go= %s`", path);
+	found(doctor, LEVEL_PROBLEM, path, remedy, "others than its owner can read it (%04o)",
+	      file.st_mode & 07777);
+}
+
+static void check_permissions(struct doctor *doctor)
+{
+	char state_files[128];
+
+	snprintf(state_files, sizeof(state_files), "%s/*", doctor->settings.state_dir);
+	check_write_permission(doctor, "/etc/pathd", NULL);
+	check_write_permission(doctor, "/etc/pathd/pathd.conf", NULL);
+	machine_each(doctor, "/etc/pathd/conf.d", check_write_permission, NULL);
+	machine_each(doctor, "/etc/pathd/conf.d/*.conf", check_write_permission, NULL);
+	check_write_permission(doctor, doctor->settings.run_dir, NULL);
+	check_write_permission(doctor, doctor->settings.state_dir, NULL);
+	machine_each(doctor, state_files, check_read_permission, NULL);
+}
+
+/* Gets MAJOR:MINOR of the file system that contains @dir. Returns false if it is unknown. */
+static bool find_backing_device(const struct doctor *doctor, const char *dir, char out[32])
+{
+	FILE *file = machine_open(doctor, "/proc/self/mountinfo");
+	char line[1024];
+	char device[32];
+	char point[512];
+	size_t longest = 0;
+
+	while (file && fgets(line, sizeof(line), file)) {
+		size_t length;
+
+		if (sscanf(line, "%*s %*s %31s %*s %511s", device, point) != 2)
+			continue;
+		length = strcmp(point, "/") == 0 ? 0 : strlen(point);
+		if (strncmp(dir, point, length) == 0 &&
+		    (dir[length] == '/' || dir[length] == '\0') && length >= longest) {
+			longest = length;
+			strcpy(out, device);
+		}
+	}
+	if (file)
+		fclose(file);
+	return longest > 0 || (file && *out);
+}
+
+/* The daemon would deadlock if it had to write to one of its maps in order to recover that map. */
+static void check_state_device(struct doctor *doctor)
+{
+	const char *dir = doctor->settings.state_dir;
+	char device[32] = "";
+	char uuid[160];
+
+	if (find_backing_device(doctor, dir, device) &&
+	    machine_read(doctor, uuid, sizeof(uuid), "/sys/dev/block/%s/dm/uuid", device) &&
+	    (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0))
+		found(doctor, LEVEL_WARNING, dir, "state-dir on a local disk",
+		      "it lies on a map: while that map has no path, pathd cannot write what "
+		      "bringing it back needs");
+}
+
+static void check_directories(struct doctor *doctor)
+{
+	const char *state = doctor->settings.state_dir;
+	const char *run_dir = doctor->settings.run_dir;
+	char full[PATH_MAX];
+	struct statvfs space;
+
+	if (machine_has(doctor, "%s", state))
+		found(doctor, LEVEL_OK, state, NULL, "the state folder is there");
+	else
+		found(doctor, LEVEL_NOTE, state, NULL,
+		      "the state folder is made when the daemon starts");
+	if (doctor->status && !machine_has(doctor, "%s", run_dir))
+		found(doctor, LEVEL_PROBLEM, run_dir, "start the daemon again",
+		      "the folder of its sockets is gone");
+	if (live(doctor) && machine_path(doctor, full, sizeof(full), "%s", state) &&
+	    statvfs(full, &space) == 0 &&
+	    (uint64_t)space.f_bavail * space.f_frsize < STATE_FREE_BYTES_MIN)
+		found(doctor, LEVEL_PROBLEM, state, "make room there",
+		      "its file system is full: nothing that commands create can be kept");
+}
+
+/* A state database dated in the future means that the clock was set back or was wrong earlier. */
+static void check_clock(struct doctor *doctor)
+{
+	const time_t now = (time_t)(doctor->context->screen.now_us / 1000000);
+	char full[PATH_MAX];
+	struct stat file;
+
+	if (machine_path(doctor, full, sizeof(full), "%s/pathd.db", doctor->settings.state_dir) &&
+	    stat(full, &file) == 0 && file.st_mtime > now + CLOCK_SLACK_S)
+		found(doctor, LEVEL_NOTE, "clock", "set the clock (`timedatectl`)",
+		      "the state database was written in the future: times in events and logs "
+		      "do not fit");
+}
+
+const struct check host_checks[] = {
+	{ check_limits },       { check_capabilities }, { check_group }, { check_directories },
+	{ check_state_device }, { check_permissions },  { check_clock }, { 0 },
+};

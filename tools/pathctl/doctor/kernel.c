@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Checks of the kernel's features, and of the data plane that results from them. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/dm-ioctl.h>
+#include <linux/netlink.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "doctor.h"
+#include "lib/json.h"
+
+#ifndef NETLINK_ISCSI
+#define NETLINK_ISCSI 8
+#endif
+
+/* The first device-mapper version that reports events through poll() and with event numbers. */
+#define DM_MAJOR_MIN 4
+#define DM_MINOR_MIN 37
+
+struct feature {
+	const char *what;
+	const char *sysfs_path; /* exists while the feature is loaded */
+	const char *module;     /* module name, with underscores */
+	bool needed;            /* the kernel data plane cannot run without it */
+	const char *use;        /* what does not work without it */
+};
+
+static const struct feature features[] = {
+	{ "NETLINK_ISCSI", "/sys/class/iscsi_transport", "scsi_transport_iscsi", true,
+	  "sessions cannot be handed to the kernel" },
+	{ "iscsi_tcp", "/sys/class/iscsi_transport/tcp", "iscsi_tcp", true,
+	  "sessions cannot be handed to the kernel" },
+	{ "SCSI disks", "/sys/bus/scsi/drivers/sd", "sd_mod", true, "units do not become disks" },
+	{ "sg", "/sys/class/scsi_generic", "sg", true, "disks cannot be asked who they are" },
+	{ "device-mapper", "/sys/class/misc/device-mapper", "dm_mod", true,
+	  "there can be no maps" },
+	{ "dm-multipath", "/sys/module/dm_multipath", "dm_multipath", true,
+	  "there can be no maps" },
+	{ "dm-round-robin", "/sys/module/dm_round_robin", "dm_round_robin", true,
+	  "policies failover, round-robin and weighted-paths do not work" },
+	{ "dm-queue-length", "/sys/module/dm_queue_length", "dm_queue_length", true,
+	  "the default policy, least-queue-depth, does not work" },
+	{ "dm-service-time", "/sys/module/dm_service_time", "dm_service_time", false,
+	  "the policy least-blocks does not work" },
+};
+
+/* Whether @module is in a file with lines such as "kernel/drivers/md/dm-multipath.ko.xz: …". */
+static bool list_has(const struct doctor *doctor, const char *list, const char *module)
+{
+	FILE *file = machine_open(doctor, list);
+	const size_t length = strlen(module);
+	char line[1024];
+	bool matched = false;
+
+	while (file && !matched && fgets(line, sizeof(line), file)) {
+		char *name;
+
+		line[strcspn(line, ":\n")] = '\0';
+		name = strrchr(line, '/');
+		name = name ? name + 1 : line;
+		for (char *c = name; *c; c++)
+			if (*c == '-')
+				*c = '_';
+		matched = strncmp(name, module, length) == 0 &&
+			  strncmp(name + length, ".ko", 3) == 0;
+	}
+	if (file)
+		fclose(file);
+	return matched;
+}
+
+static bool can_be_loaded(const struct doctor *doctor, const char *module)
+{
+	char release[128];
+	char path[200];
+
+	if (!machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease"))
+		return false;
+	snprintf(path, sizeof(path), "/lib/modules/%s/modules.dep", release);
+	if (list_has(doctor, path, module))
+		return true;
+	snprintf(path, sizeof(path), "/lib/modules/%s/modules.builtin", release);
+	return list_has(doctor, path, module);
+}
+
+/* Returns the first missing feature that the kernel data plane requires, or NULL. */
+static const char *missing_feature(const struct doctor *doctor)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
+		if (features[i].needed && !machine_has(doctor, "%s", features[i].sysfs_path) &&
+		    !can_be_loaded(doctor, features[i].module))
+			return features[i].what;
+	return NULL;
+}
+
+static void check_data_plane(struct doctor *doctor)
+{
+	const char *configured = doctor->settings.plane;
+	const char *missing = missing_feature(doctor);
+	const char *reason = text_of(doctor->status, "plane_reason");
+
+	if (doctor->status) {
+		doctor->kernel_plane = strcmp(text_of(doctor->status, "plane"), "kernel") == 0;
+		found(doctor, LEVEL_OK, "plane", NULL, "the %s plane runs%s%s",
+		      text_of(doctor->status, "plane"), *reason ? ": " : "", reason);
+		return;
+	}
+	doctor->kernel_plane = strcmp(configured, "kernel") == 0 ||
+			       (strcmp(configured, "auto") == 0 && !missing);
+	if (strcmp(configured, "kernel") == 0 && missing)
+		found(doctor, LEVEL_PROBLEM, "plane", "plane = auto takes the engine plane",
+		      "plane = kernel, but this kernel has no %s", missing);
+	else
+		found(doctor, LEVEL_OK, "plane", NULL,
+		      "plane = %s: pathd, when started, runs the %s plane%s%s", configured,
+		      doctor->kernel_plane ? "kernel" : "engine",
+		      missing && strcmp(configured, "auto") == 0 ? ", because this kernel has no "
+								 : "",
+		      missing && strcmp(configured, "auto") == 0 ? missing : "");
+}
+
+static void check_features(struct doctor *doctor)
+{
+	char release[128] = "";
+	char modprobe[64];
+
+	machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease");
+	found(doctor, LEVEL_OK, "kernel", NULL, "Linux %s", release);
+	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
+		const struct feature *feature = &features[i];
+		const enum level level = !doctor->kernel_plane ? LEVEL_NOTE
+					 : feature->needed     ? LEVEL_PROBLEM
+							       : LEVEL_WARNING;
+
+		snprintf(modprobe, sizeof(modprobe), "`modprobe %s`, or another kernel",
+			 feature->module);
+		if (machine_has(doctor, "%s", feature->sysfs_path))
+			found(doctor, LEVEL_OK, feature->what, NULL, "the kernel has it");
+		else if (can_be_loaded(doctor, feature->module))
+			found(doctor, LEVEL_OK, feature->what, NULL,
+			      "module %s is loaded when it is needed", feature->module);
+		else
+			found(doctor, level, feature->what, modprobe,
+			      "this kernel does not have it: %s", feature->use);
+	}
+}
+
+/* The iSCSI transport listens on netlink only in the initial network namespace. */
+static void check_netlink(struct doctor *doctor)
+{
+	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
+	/* This message is too short to be a command, so the kernel discards it if it listens. */
+	struct nlmsghdr nothing = { .nlmsg_len = sizeof(nothing) };
+	cleanup(closep) int fd = -1;
+
+	/* Opening the socket would load the transport's module if it is not loaded yet. */
+	if (!live(doctor) || !machine_has(doctor, "/sys/class/iscsi_transport"))
+		return;
+	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ISCSI);
+	if (fd >= 0 &&
+	    sendto(fd, &nothing, sizeof(nothing), 0, (struct sockaddr *)&kernel, sizeof(kernel)) <
+		    0 &&
+	    errno == ECONNREFUSED)
+		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "NETLINK_ISCSI",
+		      "run pathd in the first network namespace (containers: host network), or "
+		      "plane = engine",
+		      "nobody listens in this network namespace");
+}
+
+static void check_device_mapper(struct doctor *doctor)
+{
+	struct dm_ioctl request = { .version = { DM_VERSION_MAJOR, 0, 0 },
+				    .data_size = sizeof(request) };
+	cleanup(closep) int fd = -1;
+
+	if (!live(doctor) || !machine_has(doctor, "/dev/mapper/control"))
+		return;
+	fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
+	if (fd < 0 && errno == ENODEV) /* node without a driver; check_features() reports this */
+		return;
+	if (fd < 0 || ioctl(fd, DM_VERSION, &request) < 0)
+		found(doctor, LEVEL_NOTE, "device-mapper", "ask as root",
+		      "its version is not told to this user: %s", strerror(errno));
+	else if (request.version[0] < DM_MAJOR_MIN ||
+		 (request.version[0] == DM_MAJOR_MIN && request.version[1] < DM_MINOR_MIN))
+		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "device-mapper",
+		      "Linux 4.14 or newer, or plane = engine",
+		      "version %u.%u.%u does not tell of its events", request.version[0],
+		      request.version[1], request.version[2]);
+	else
+		found(doctor, LEVEL_OK, "device-mapper", NULL, "version %u.%u.%u",
+		      request.version[0], request.version[1], request.version[2]);
+}
+
+/* A uevent identifies the failed path only if the kernel was built with CONFIG_DM_UEVENT. */
+static void check_uevents(struct doctor *doctor)
+{
+	char release[128] = "";
+	char path[200];
+	char line[256];
+	FILE *file;
+
+	machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease");
+	snprintf(path, sizeof(path), "/boot/config-%s", release);
+	file = machine_open(doctor, path);
+	while (file && fgets(line, sizeof(line), file))
+		if (strcmp(line, "# CONFIG_DM_UEVENT is not set\n") == 0)
+			found(doctor, LEVEL_NOTE, "device-mapper", NULL,
+			      "built without DM_UEVENT: which path failed is read from the status "
+			      "of the map");
+	if (file)
+		fclose(file);
+}
+
+const struct check kernel_checks[] = {
+	{ check_data_plane },    { check_features }, { check_netlink },
+	{ check_device_mapper }, { check_uevents },  { 0 },
+};

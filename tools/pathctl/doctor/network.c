@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Checks of the network: paths that share one NIC, and interfaces in the same subnet that receive
+ * each other's packets.
+ */
+#include <json-c/json.h>
+#include <net/if.h>
+#include <string.h>
+
+#include "pathctl/context.h"
+#include "doctor.h"
+#include "lib/json.h"
+
+#define DEPTH_MAX 4       /* a VLAN on a bridge on a VLAN of a bond */
+#define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY in linux/route.h */
+
+/* ---- the NICs underneath an interface ---- */
+
+struct lower {
+	char name[IF_NAMESIZE];
+	size_t count;
+};
+
+/* Skips bridge ports of virtual machines, which are not backed by a NIC. */
+static void count_lower(struct doctor *doctor, const char *path, void *owner)
+{
+	const char *name = last_component(path) + strlen("lower_");
+	struct lower *lower = owner;
+	char pattern[64];
+
+	snprintf(pattern, sizeof(pattern), "/sys/class/net/%.15s/lower_*", name);
+	if (!machine_has(doctor, "/sys/class/net/%s/device", name) &&
+	    machine_each(doctor, pattern, NULL, NULL) == 0)
+		return;
+	lower->count++;
+	snprintf(lower->name, sizeof(lower->name), "%s", name);
+}
+
+/*
+ * Finds the single NIC that @interface depends on. A VLAN fails with its NIC, but a bond fails only
+ * if all of its NICs do. Returns false if there are several.
+ */
+static bool find_nic(struct doctor *doctor, const char *interface, char nic[IF_NAMESIZE])
+{
+	struct lower lower = { .count = 1 };
+
+	snprintf(nic, IF_NAMESIZE, "%s", interface);
+	for (size_t depth = 0; depth < DEPTH_MAX && lower.count == 1; depth++) {
+		char pattern[64];
+
+		lower.count = 0;
+		snprintf(pattern, sizeof(pattern), "/sys/class/net/%s/lower_*", nic);
+		machine_each(doctor, pattern, count_lower, &lower);
+		if (lower.count == 1)
+			strcpy(nic, lower.name);
+	}
+	return lower.count == 0;
+}
+
+/* ---- maps that depend on one NIC ---- */
+
+/*
+ * Scans the paths of one map, which are adjacent in the list, starting at @first. Returns their
+ * number. Sets @nic to the NIC that all of them use, or to "" if there is no common one.
+ */
+static size_t find_common_nic(struct doctor *doctor, size_t first, char nic[IF_NAMESIZE])
+{
+	const char *map = text_of(element_of(doctor->paths, "paths", first), "map");
+	const size_t all = length_of(doctor->paths, "paths");
+	char other[IF_NAMESIZE];
+	size_t count = 0;
+
+	for (; first + count < all; count++) {
+		struct json_object *path = element_of(doctor->paths, "paths", first + count);
+		const char *interface = text_of(path, "interface");
+
+		if (strcmp(text_of(path, "map"), map) != 0)
+			break;
+		if (!*interface || !find_nic(doctor, interface, other) ||
+		    (count > 0 && strcmp(nic, other) != 0))
+			other[0] = '\0';
+		strcpy(nic, other);
+	}
+	return count;
+}
+
+static void check_nic_redundancy(struct doctor *doctor)
+{
+	const bool has_other_nics = machine_each(doctor, "/sys/class/net/*/device", NULL, NULL) > 1;
+	const size_t all = length_of(doctor->paths, "paths");
+	char nic[IF_NAMESIZE] = "";
+	char single[IF_NAMESIZE] = "";
+	char maps[300] = "";
+	size_t count;
+
+	for (size_t i = 0; i < all; i += count) {
+		const char *map = text_of(element_of(doctor->paths, "paths", i), "map");
+
+		count = find_common_nic(doctor, i, nic);
+		if (count < 2 || !*map || !*nic || strcmp(nic, "lo") == 0 ||
+		    (*single && strcmp(single, nic) != 0))
+			continue;
+		strcpy(single, nic);
+		list_add(maps, sizeof(maps), map);
+	}
+	if (*maps)
+		found(doctor, has_other_nics ? LEVEL_WARNING : LEVEL_NOTE, single,
+		      has_other_nics
+			      ? "`pathctl login TARGET --from all` uses each interface that has the "
+				"portals on its link"
+			      : NULL,
+		      "all paths leave by it%s: when it fails, nothing takes over: %s",
+		      has_other_nics ? "" : ", the only one of this host", maps);
+}
+
+/* ---- several interfaces in one subnet ---- */
+
+struct link {
+	char name[IF_NAMESIZE];
+	unsigned int net;
+	unsigned int mask;
+};
+
+static bool read_link(FILE *routes, struct link *link)
+{
+	unsigned int gateway, flags;
+	char line[256];
+
+	while (fgets(line, sizeof(line), routes))
+		if (sscanf(line, "%15s %8x %8x %4x %*s %*s %*s %8x", link->name, &link->net,
+			   &gateway, &flags, &link->mask) == 5 &&
+		    !(flags & ROUTE_GATEWAY) && link->mask != 0)
+			return true;
+	return false;
+}
+
+/* Finds another interface that is in one of the subnets of @interface. */
+static bool find_same_subnet(const struct doctor *doctor, const char *interface,
+			     char other[IF_NAMESIZE])
+{
+	FILE *own = machine_open(doctor, "/proc/net/route");
+	struct link link;
+	struct link next;
+	bool matched = false;
+
+	while (own && !matched && read_link(own, &link)) {
+		FILE *all = strcmp(link.name, interface) == 0
+				    ? machine_open(doctor, "/proc/net/route")
+				    : NULL;
+
+		while (all && !matched && read_link(all, &next))
+			matched = next.net == link.net && next.mask == link.mask &&
+				  strcmp(next.name, interface) != 0;
+		if (all)
+			fclose(all);
+	}
+	if (own)
+		fclose(own);
+	if (matched)
+		strcpy(other, next.name);
+	return matched;
+}
+
+/* The kernel applies the larger of the "all" value and the per-interface value. */
+static int64_t read_ipv4_sysctl(const struct doctor *doctor, const char *interface,
+				const char *name)
+{
+	const int64_t all = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/all/%s", name);
+	const int64_t own = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/%s/%s", interface,
+					   name);
+
+	return all > own ? all : own;
+}
+
+static void check_interface(struct doctor *doctor, const char *interface)
+{
+	char other[IF_NAMESIZE];
+	char remedy[120];
+
+	if (!find_same_subnet(doctor, interface, other))
+		return;
+	if (read_ipv4_sysctl(doctor, other, "arp_ignore") == 0)
+		found(doctor, LEVEL_WARNING, interface,
+		      "`sysctl -w net.ipv4.conf.all.arp_ignore=1`, and in "
+		      "/etc/sysctl.d",
+		      "%s is in the same subnet and answers for its address, too: what comes in there "
+		      "does not reach a session that is bound to %s",
+		      other, interface);
+	if (read_ipv4_sysctl(doctor, interface, "rp_filter") != 1)
+		return;
+	snprintf(remedy, sizeof(remedy),
+		 "`sysctl -w net/ipv4/conf/%s/rp_filter=2`, and in /etc/sysctl.d", interface);
+	found(doctor, LEVEL_WARNING, interface, remedy,
+	      "%s is in the same subnet, and rp_filter drops what comes in here but would be answered "
+	      "there",
+	      other);
+}
+
+/* These settings only affect sessions that are bound to an interface. */
+static void check_subnets(struct doctor *doctor)
+{
+	const size_t count = length_of(doctor->sessions, "sessions");
+	char seen[400] = " ";
+
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *session = element_of(doctor->sessions, "sessions", i);
+		const char *interface = text_of(session, "interface");
+		char word[IF_NAMESIZE + 2];
+
+		if (!*text_of(session, "from"))
+			continue;
+		if (!*interface)
+			interface = text_of(session, "from");
+		snprintf(word, sizeof(word), " %.15s ", interface);
+		if (strstr(seen, word) || strlen(seen) + sizeof(word) > sizeof(seen))
+			continue;
+		strcat(seen, word + 1);
+		check_interface(doctor, interface);
+	}
+}
+
+const struct check network_checks[] = {
+	{ check_nic_redundancy },
+	{ check_subnets },
+	{ 0 },
+};

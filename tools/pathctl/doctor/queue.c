@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Checks of I/O while a map has no path: which timer stops the queueing, whether the hung task
+ * detector would panic first, and whether data digests guard against writes that were in flight
+ * when a path failed.
+ */
+#include <libdevmapper.h>
+#include <limits.h>
+#include <string.h>
+
+#include "doctor.h"
+#include "lib/json.h"
+
+#define HUNG_TASK_DEFAULT_S 120
+
+static void discard_dm_log(int level, const char *file, int line, int dm_errno, const char *format,
+			   ...)
+{
+}
+
+/*
+ * Reads the device-mapper table of a map. With --root, reads the output of `dmsetup table` from the
+ * file /dmsetup-table instead.
+ */
+static bool read_table(const struct doctor *doctor, const char *name, char *out, size_t size)
+{
+	struct dm_task *task;
+	uint64_t start;
+	uint64_t length;
+	char *type = NULL;
+	char *parameters = NULL;
+	char prefix[160];
+	FILE *file;
+
+	if (!live(doctor)) {
+		snprintf(prefix, sizeof(prefix), "%s: ", name);
+		file = machine_open(doctor, "/dmsetup-table");
+		out[0] = '\0';
+		while (file && fgets(out, (int)size, file) &&
+		       strncmp(out, prefix, strlen(prefix)) != 0)
+			out[0] = '\0';
+		if (file)
+			fclose(file);
+		return out[0] != '\0';
+	}
+	dm_log_with_errno_init(discard_dm_log);
+	task = dm_task_create(DM_DEVICE_TABLE);
+	if (task && dm_task_set_name(task, name) && dm_task_run(task)) {
+		dm_get_next_target(task, NULL, &start, &length, &type, &parameters);
+		snprintf(out, size, "%s %s", type ? type : "", parameters ? parameters : "");
+	}
+	if (task)
+		dm_task_destroy(task);
+	return type != NULL;
+}
+
+/* Returns the daemon's map of this name, or NULL. */
+static struct json_object *daemon_map(const struct doctor *doctor, const char *name)
+{
+	for (size_t i = 0; i < length_of(doctor->maps, "maps"); i++) {
+		struct json_object *map = element_of(doctor->maps, "maps", i);
+
+		if (strcmp(text_of(map, "name"), name) == 0)
+			return map;
+	}
+	return NULL;
+}
+
+static void check_unmanaged_map(struct doctor *doctor, const char *path, void *owner)
+{
+	char uuid[160];
+	char name[128];
+	char what[140];
+	char remedy[200];
+	char table[4096];
+
+	if (!machine_read(doctor, uuid, sizeof(uuid), "%s/dm/uuid", path) ||
+	    (strncmp(uuid, "mpath-", 6) != 0 && strncmp(uuid, "pathd-", 6) != 0) ||
+	    !machine_read(doctor, name, sizeof(name), "%s/dm/name", path) ||
+	    !read_table(doctor, name, table, sizeof(table)) || !strstr(table, "queue_if_no_path"))
+		return;
+	snprintf(what, sizeof(what), "map %s", name);
+	snprintf(remedy, sizeof(remedy),
+		 "start pathd, or `dmsetup message %s 0 fail_if_no_path` to let its I/O fail",
+		 name);
+	if (!daemon_map(doctor, name) && doctor->conflict.multipathd != CONFLICT_RUNS)
+		found(doctor, LEVEL_WARNING, what, remedy,
+		      "it queues I/O while it has no path, and nobody is there to end that");
+}
+
+static void check_unmanaged_maps(struct doctor *doctor)
+{
+	machine_each(doctor, "/sys/block/dm-*", check_unmanaged_map, NULL);
+}
+
+static void check_indefinite_queueing(struct doctor *doctor)
+{
+	char what[200];
+	char remedy[240];
+
+	for (size_t i = 0; i < length_of(doctor->maps, "maps"); i++) {
+		struct json_object *map = element_of(doctor->maps, "maps", i);
+
+		if (strcmp(text_of(map, "no_path"), "queue") != 0)
+			continue;
+		snprintf(what, sizeof(what), "map %s", text_of(map, "name"));
+		snprintf(remedy, sizeof(remedy), "`pathctl map set %s --no-path 900000`",
+			 text_of(map, "name"));
+		found(doctor, LEVEL_NOTE, what, remedy,
+		      "no-path = queue: without a path its I/O waits for ever, and processes that "
+		      "wait cannot be ended");
+	}
+}
+
+/* dm-multipath has its own queueing timeout. It applies to all maps and is off by default. */
+static void check_kernel_timer(struct doctor *doctor)
+{
+	static const char file[] = "/sys/module/dm_multipath/parameters/"
+				   "queue_if_no_path_timeout_secs";
+	const int64_t timeout_s = machine_number(doctor, -1, "%s", file);
+	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
+	char remedy[160];
+
+	if (timeout_s < 0)
+		return;
+	snprintf(remedy, sizeof(remedy), "`echo 0 >%s`, or a larger number there", file);
+	if (timeout_s == 0)
+		found(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
+		      "off: pathd's own timer ends the waiting");
+	else if (wait_ms < 0 || timeout_s * 1000 < wait_ms)
+		found(doctor, doctor->kernel_plane ? LEVEL_WARNING : LEVEL_NOTE,
+		      "queue_if_no_path_timeout_secs", remedy,
+		      "the kernel ends the waiting after %lld s, sooner than no-path in pathd.conf "
+		      "says",
+		      (long long)timeout_s);
+	else
+		found(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
+		      "%lld s: later than pathd's own timer", (long long)timeout_s);
+}
+
+static void check_hung_task_panic(struct doctor *doctor)
+{
+	const int64_t panics = machine_number(doctor, 0, "/proc/sys/kernel/hung_task_panic");
+	const int64_t limit_s = machine_number(doctor, HUNG_TASK_DEFAULT_S,
+					       "/proc/sys/kernel/hung_task_timeout_secs");
+	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
+
+	if (panics > 0 && limit_s > 0 && (wait_ms < 0 || wait_ms >= limit_s * 1000))
+		found(doctor, LEVEL_PROBLEM, "hung_task_panic",
+		      "`sysctl kernel.hung_task_panic=0`, or a shorter no-path-timeout",
+		      "the machine panics when a process waits for %lld s, and I/O without a path "
+		      "may wait longer",
+		      (long long)limit_s);
+}
+
+static void add_without_digest(struct doctor *doctor, const char *path, void *owner)
+{
+	const char *session = last_component(path);
+
+	if (is_pathd_session(doctor, path) &&
+	    machine_number(doctor, 1, "/sys/class/iscsi_connection/connection%s:0/data_digest",
+			   session + strlen("session")) == 0)
+		list_add(owner, 300, session);
+}
+
+static void check_data_digests(struct doctor *doctor)
+{
+	char sessions[300] = "";
+
+	machine_each(doctor, "/sys/class/iscsi_session/session*", add_without_digest, sessions);
+	if (*sessions)
+		found(doctor, LEVEL_WARNING, "data digest",
+		      "let the target take CRC32C, and keep data-digest = auto",
+		      "none: what is under way of a write when its path is lost may turn into later "
+		      "data, and overwrite a block that they are not meant for: %s",
+		      sessions);
+}
+
+const struct check queue_checks[] = {
+	{ check_unmanaged_maps },  { check_indefinite_queueing }, { check_kernel_timer },
+	{ check_hung_task_panic }, { check_data_digests },        { 0 },
+};

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Checks for conflicts between the timeouts of pathd, the kernel and other programs. */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "doctor.h"
+#include "lib/json.h"
+
+/* The minimum delay before Linux retransmits a lost TCP segment (TCP_RTO_MIN). */
+#define TCP_RTO_MIN_MS 200
+
+#define PATHD_RECOVERY_TMO_S 6 /* set by pathd; see HOLD_MAPPED_S in pathd/kernel/kernel-hold.c */
+#define MULTIPATHD_RECOVERY_TMO_S 5 /* set by multipathd by default */
+
+/* Unexpected timeout settings, collected over all sessions of pathd. */
+struct mismatches {
+	char sessions[300]; /* sessions with an unexpected recovery_tmo */
+	char timeouts[300]; /* disks with an unexpected command timeout */
+	char hosts[300];    /* SCSI hosts without an eh_deadline */
+	bool by_multipathd;
+	bool shared; /* the current session has a disk in a map with other paths */
+};
+
+static void check_holder(struct doctor *doctor, const char *path, void *owner)
+{
+	struct mismatches *mismatches = owner;
+	char pattern[128];
+
+	snprintf(pattern, sizeof(pattern), "/sys/block/%s/slaves/*", last_component(path));
+	mismatches->shared = mismatches->shared || machine_each(doctor, pattern, NULL, NULL) > 1;
+}
+
+static void check_disk_timeout(struct doctor *doctor, const char *path, void *owner)
+{
+	const int64_t expected_s = (doctor->settings.command_timeout_ms + 999) / 1000;
+	const int64_t timeout_s = machine_number(doctor, expected_s, "%s/device/timeout", path);
+	struct mismatches *mismatches = owner;
+	char text[80];
+
+	snprintf(text, sizeof(text), "%s %lld s", last_component(path), (long long)timeout_s);
+	if (timeout_s != expected_s)
+		list_add(mismatches->timeouts, sizeof(mismatches->timeouts), text);
+}
+
+/* pathd itself sets a long recovery_tmo if a disk of the session is in use without a map. */
+static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, int64_t recovery_s)
+{
+	char pattern[512];
+
+	for (size_t i = 0; i < length_of(doctor->status, "slow_failover"); i++) {
+		struct json_object *entry = element_of(doctor->status, "slow_failover", i);
+
+		snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/%s", session,
+			 text_of(entry, "disk"));
+		if (machine_each(doctor, pattern, NULL, NULL) > 0)
+			return !has(entry, "timeout_s") ||
+			       number_of(entry, "timeout_s") == recovery_s;
+	}
+	return false;
+}
+
+/*
+ * The kernel blocks the I/O of a failed session until pathd releases it or recovery_tmo expires,
+ * and pathd changes recovery_tmo while the session is down. Once any process has written the sysfs
+ * file, the kernel ignores the values that pathd sets.
+ */
+static void check_recovery_tmo(struct doctor *doctor, const char *session,
+			       struct mismatches *mismatches)
+{
+	const int64_t recovery_s = machine_number(doctor, PATHD_RECOVERY_TMO_S, "%s/recovery_tmo",
+						  session);
+	char pattern[512];
+	char state[32];
+	char text[80];
+
+	mismatches->shared = false;
+	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
+	machine_each(doctor, pattern, check_holder, mismatches);
+	if (recovery_s == PATHD_RECOVERY_TMO_S || !mismatches->shared ||
+	    is_set_for_plain_disk(doctor, session, recovery_s) ||
+	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
+	    strcmp(state, "LOGGED_IN") != 0)
+		return;
+	snprintf(text, sizeof(text), "%s %lld s", last_component(session), (long long)recovery_s);
+	list_add(mismatches->sessions, sizeof(mismatches->sessions), text);
+	mismatches->by_multipathd = mismatches->by_multipathd ||
+				    recovery_s == MULTIPATHD_RECOVERY_TMO_S;
+}
+
+static void check_eh_deadline(struct doctor *doctor, const char *session,
+			      struct mismatches *mismatches)
+{
+	char path[PATH_MAX];
+	char dir[PATH_MAX];
+	char state[32];
+
+	if (machine_path(doctor, path, sizeof(path), "%s/device/..", session) &&
+	    realpath(path, dir) &&
+	    machine_read(doctor, state, sizeof(state), "/sys/class/scsi_host/%s/eh_deadline",
+			 last_component(dir)) &&
+	    strcmp(state, "off") == 0)
+		list_add(mismatches->hosts, sizeof(mismatches->hosts), last_component(dir));
+}
+
+static void check_session(struct doctor *doctor, const char *path, void *owner)
+{
+	char pattern[512];
+
+	if (!is_pathd_session(doctor, path))
+		return;
+	check_recovery_tmo(doctor, path, owner);
+	check_eh_deadline(doctor, path, owner);
+	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*", path);
+	machine_each(doctor, pattern, check_disk_timeout, owner);
+}
+
+static void check_sessions(struct doctor *doctor)
+{
+	struct mismatches mismatches = { 0 };
+
+	machine_each(doctor, "/sys/class/iscsi_session/session*", check_session, &mismatches);
+	if (*mismatches.sessions)
+		found(doctor, LEVEL_WARNING, "recovery_tmo",
+		      mismatches.by_multipathd
+			      ? "keep multipathd from these disks, then log out and in again"
+			      : "log out and in again",
+		      "somebody wrote it, and pathd cannot say any more how long the kernel holds the "
+		      "I/O of a lost path: %s%s",
+		      mismatches.sessions,
+		      mismatches.by_multipathd ? " (multipathd writes 5 by default)" : "");
+	if (*mismatches.timeouts)
+		found(doctor, LEVEL_WARNING, "device/timeout",
+		      "remove the udev rule that sets it (`grep -r timeout /etc/udev/rules.d "
+		      "/lib/udev/rules.d`), or set command-timeout",
+		      "a command without an answer ends when the kernel says, not after "
+		      "command-timeout (%lld ms): %s",
+		      (long long)doctor->settings.command_timeout_ms, mismatches.timeouts);
+	if (*mismatches.hosts)
+		found(doctor, LEVEL_NOTE, "eh_deadline",
+		      "`echo 10 >/sys/class/scsi_host/HOST/eh_deadline` bounds it",
+		      "off: a unit that answers nothing on a living connection may hold the error "
+		      "handling of its host for minutes: %s",
+		      mismatches.hosts);
+}
+
+static void check_settings(struct doctor *doctor)
+{
+	const struct settings *settings = &doctor->settings;
+	const int64_t queue_ms = settings_queue_ms(settings);
+
+	if (settings->command_timeout_ms < settings->path_timeout_ms)
+		found(doctor, LEVEL_WARNING, "command-timeout",
+		      "command-timeout above path-timeout",
+		      "%lld ms are less than path-timeout, %lld ms: commands are aborted before a "
+		      "silent path is given up",
+		      (long long)settings->command_timeout_ms,
+		      (long long)settings->path_timeout_ms);
+	if (queue_ms > 0 && queue_ms < settings->path_timeout_ms + settings->reconnect_max_ms)
+		found(doctor, LEVEL_WARNING, "no-path-timeout",
+		      "no-path-timeout above path-timeout and reconnect-max together",
+		      "%lld ms: a map may fail its I/O before a lost session is tried again "
+		      "(path-timeout %lld ms, reconnect-max %lld ms)",
+		      (long long)queue_ms, (long long)settings->path_timeout_ms,
+		      (long long)settings->reconnect_max_ms);
+	if (settings->path_timeout_ms < TCP_RTO_MIN_MS + TCP_RTO_MIN_MS / 4)
+		found(doctor, LEVEL_NOTE, "path-timeout", "path-timeout of 250 ms or more",
+		      "%lld ms: TCP sends a lost segment again after %d ms at first, so that one "
+		      "lost segment costs the path",
+		      (long long)settings->path_timeout_ms, TCP_RTO_MIN_MS);
+	if (doctor->kernel_plane && settings->has_nbd_options)
+		found(doctor, LEVEL_NOTE, "[nbd]", NULL,
+		      "options of the engine plane; the kernel plane does not read them");
+}
+
+const struct check timer_checks[] = {
+	{ check_settings },
+	{ check_sessions },
+	{ 0 },
+};

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Converts the logins that open-iscsi has now, or will make at the next boot, to sections of
+ * pathd.conf.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "pathd/iscsi-name.h"
+
+#include "import.h"
+#include "machine.h"
+#include "node-options.h"
+#include "node-interfaces.h"
+#include "plan.h"
+#include "lib/open-iscsi/record.h"
+#include "running.h"
+
+#define SECRET_MIN_BYTES 12 /* length limits, unless [chap] allows exceptions */
+#define SECRET_MAX_BYTES 16
+
+/* ---- this host ---- */
+
+/*
+ * Returns the value of the first line with @key. The file is always in /etc, regardless of where
+ * the records are.
+ */
+static char *read_initiator(const char *root, const char *key)
+{
+	cleanup(freep) char *path = plan_format("%s/etc/iscsi/initiatorname.iscsi", root);
+	cleanup(fclosep) FILE *file = fopen(path, "re");
+	cleanup(freep) char *line = NULL;
+	size_t size = 0;
+
+	while (file && getline(&line, &size, file) > 0) {
+		const char *value = strchr(line, '=');
+		int length;
+
+		if (!value || strncmp(line + strspn(line, " \t"), key, strlen(key)) != 0)
+			continue;
+		value += 1 + strspn(value + 1, " \t");
+		length = (int)strlen(value);
+		while (length > 0 && isspace((unsigned char)value[length - 1]))
+			length--;
+		if (length > 0)
+			return plan_format("%.*s", length, value);
+	}
+	return plan_format("%s", "");
+}
+
+static void import_initiator_value(struct plan *plan, const char *root, const char *key,
+				   const char *option)
+{
+	cleanup(freep) char *value = read_initiator(root, key);
+	cleanup(freep) char *what = plan_format("%s=%s", key, value);
+	struct fault fault = { 0 };
+
+	if (!value[0])
+		return;
+	if (plan_set(plan, "initiator", option, value, &fault) < 0)
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+	else
+		plan_report(plan, PLAN_IMPORTED, what, "[initiator] %s = %s", option, value);
+}
+
+/* ---- credentials ---- */
+
+/** The keys under which a record stores its credentials. */
+struct auth_keys {
+	const char *user, *password, *user_in, *password_in;
+};
+
+static const struct auth_keys node_auth = {
+	"node.session.auth.username",
+	"node.session.auth.password",
+	"node.session.auth.username_in",
+	"node.session.auth.password_in",
+};
+
+static const struct auth_keys discovery_auth = {
+	"discovery.sendtargets.auth.username",
+	"discovery.sendtargets.auth.password",
+	"discovery.sendtargets.auth.username_in",
+	"discovery.sendtargets.auth.password_in",
+};
+
+/* Allows a secret whose length pathd would otherwise reject. The option applies to all secrets. */
+static void allow_length(struct plan *plan, const char *what, const char *secret)
+{
+	const char *option = strlen(secret) < SECRET_MIN_BYTES   ? "allow-short-secret"
+			     : strlen(secret) > SECRET_MAX_BYTES ? "allow-long-secret"
+								 : NULL;
+
+	if (!option)
+		return;
+	plan_set(plan, "chap", option, "yes", NULL);
+	plan_report(plan, PLAN_IMPORTED, what,
+		    "[chap] %s = yes, as the secret has not 12 to 16 bytes", option);
+}
+
+static int set_direction(struct plan *plan, const char *section, bool target, const char *name,
+			 const char *user, const char *secret, struct fault *fault)
+{
+	cleanup(freep) char *file = plan_format("%s.%s", name, target ? "target-secret" : "secret");
+
+	if (user[0] && plan_set(plan, section, target ? "target-user" : "user", user, fault) < 0)
+		return fault->code;
+	return plan_set_secret(plan, section, target ? "target-secret-file" : "secret-file", file,
+			       secret, fault);
+}
+
+static void import_mutual_chap(struct plan *plan, const struct record *record,
+			       const struct auth_keys *keys, const char *section, const char *name)
+{
+	cleanup(freep) char *what = plan_format("%s: mutual CHAP", name);
+	const char *secret = record_get(record, keys->password_in);
+	struct fault fault = { 0 };
+
+	if (strcmp(secret, record_get(record, keys->password)) == 0) {
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "both directions have the same secret, which proves nothing");
+		return;
+	}
+	if (set_direction(plan, section, true, name, record_get(record, keys->user_in), secret,
+			  &fault) < 0) {
+		plan->lacks_login |= keys == &node_auth;
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		return;
+	}
+	plan_report(plan, PLAN_IMPORTED, what, "[%s] target-secret-file", section);
+	allow_length(plan, what, secret);
+}
+
+/* open-iscsi authenticates whenever a user name is set, regardless of authmethod. */
+static void import_chap(struct plan *plan, const struct record *record,
+			const struct auth_keys *keys, const char *section, const char *name)
+{
+	cleanup(freep) char *what = plan_format("%s: CHAP", name);
+	const char *user = record_get(record, keys->user);
+	const char *secret = record_get(record, keys->password);
+	struct fault fault = { 0 };
+
+	if (!user[0] || !secret[0])
+		return;
+	if (set_direction(plan, section, false, name, user, secret, &fault) < 0) {
+		plan->lacks_login |= keys == &node_auth;
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		return;
+	}
+	plan_report(plan, PLAN_IMPORTED, what, "[%s] user and secret-file", section);
+	allow_length(plan, what, secret);
+	if (keys == &node_auth &&
+	    !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
+			"pathd offers it last: algorithms in [chap] says which, for all targets");
+	if (record_get(record, keys->password_in)[0]) {
+		import_mutual_chap(plan, record, keys, section, name);
+	} else if (keys == &node_auth) {
+		/*
+		 * Credentials from iscsid.conf are copied to all records, so it is unknown which
+		 * targets require them.
+		 */
+		plan_set(plan, "chap", "allow-none", "yes", NULL);
+		plan_report(plan, PLAN_IMPORTED, "targets need not ask for CHAP",
+			    "[chap] allow-none = yes");
+	}
+}
+
+/* ---- discovery portals ---- */
+
+/* "192.0.2.1:3260" or "[2001:db8::1]:3260" */
+static char *format_portal(const char *address, const char *port)
+{
+	return plan_format(strchr(address, ':') ? "[%s]:%s" : "%s:%s", address, port);
+}
+
+/* Checks that the daemon would accept @portal. */
+static int check_portal(const char *portal, struct fault *fault)
+{
+	struct iscsi_address address;
+
+	if (iscsi_address_parse(portal, &address, fault) < 0)
+		return -EINVAL;
+	return iscsi_address_check(&address, fault);
+}
+
+static void import_discovery_portal(struct plan *plan, const struct record *record)
+{
+	cleanup(freep) char *portal =
+		format_portal(record_get(record, "discovery.sendtargets.address"),
+			      record_get(record, "discovery.sendtargets.port"));
+	cleanup(freep) char *section = plan_format("portal %s", portal);
+	cleanup(freep) char *what = plan_format("discovery at %s", portal);
+	cleanup(freep) char *name = plan_format("portal-%s", portal);
+	struct fault fault = { 0 };
+
+	if (check_portal(portal, &fault) < 0 || plan_set(plan, section, "", "", &fault) < 0) {
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		return;
+	}
+	plan_report(plan, PLAN_IMPORTED, what, "[%s]", section);
+	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"use_discoveryd: pathd does not log in to targets that come; `pathctl login "
+			"--persistent` does");
+	import_chap(plan, record, &discovery_auth, section, name);
+}
+
+/* ---- targets ---- */
+
+/*
+ * Returns why pathd cannot import this record, or NULL if it can. @host is the host's initiator
+ * name.
+ */
+static const char *unsupported_reason(const struct record *record, const char *host)
+{
+	const char *own = record_get(record, "iface.initiatorname");
+
+	if (strcmp(record_get(record, "iface.transport_name"), "tcp") != 0)
+		return "pathd has no other transport than tcp";
+	if (own[0] && strcasecmp(own, host) != 0)
+		return "a login in a file has the host's initiator name; pathd-iscsiadm(8) can give another";
+	return NULL;
+}
+
+/* open-iscsi logs in at boot if either startup option is not manual. */
+static bool is_needed(const struct node_binding *binding)
+{
+	return binding->in_use ||
+	       strcmp(record_get(binding->record, "node.startup"), "manual") != 0 ||
+	       strcmp(record_get(binding->record, "node.conn[0].startup"), "manual") != 0;
+}
+
+/* @bound is the result of node_bindings_are_full_mesh(). */
+static void report_imported_login(struct plan *plan, const char *what, const char *section,
+				  const char *portal, const char *binding, bool bound)
+{
+	if (bound && plan_add(plan, section, "from", binding, NULL) == 0)
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s, from = %s", section,
+			    portal, binding);
+	else
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s%s", section, portal,
+			    binding[0] ? ", by the interface that the routes say" : "");
+}
+
+/*
+ * @duplicate means that an earlier record has the same portal and interface, with a different tag.
+ */
+static void import_node(struct plan *plan, const struct node_binding *binding, const char *host,
+			bool bound, bool duplicate)
+{
+	const struct record *record = binding->record;
+	const char *target = record_get(record, "node.name");
+	const char *iface = record_get(record, "iface.iscsi_ifacename");
+	const char *reason = unsupported_reason(record, host);
+	const bool default_iface = strcmp(iface, "default") == 0;
+	cleanup(freep) char *portal = format_portal(record_get(record, "node.conn[0].address"),
+						    record_get(record, "node.conn[0].port"));
+	cleanup(freep) char *section = plan_format("login %s", target);
+	cleanup(freep) char *what = plan_format("%s at %s%s%s", target, portal,
+						default_iface ? "" : " by ",
+						default_iface ? "" : iface);
+	char name[ISCSI_NAME_SIZE];
+	struct fault fault = { 0 };
+
+	if (!is_needed(binding)) {
+		plan_report(plan, PLAN_NOT_NEEDED, what,
+			    "nobody is logged in, nor will be at the next boot; when it is needed: "
+			    "`pathctl target add %s %s`, `pathctl login %s`",
+			    target, portal, target);
+		return;
+	}
+	if (!reason &&
+	    (iscsi_target_fold(target, name, &fault) < 0 || check_portal(portal, &fault) < 0))
+		reason = fault.text;
+	if (!reason && !bound && !duplicate && plan_has(plan, section, "portal", portal)) {
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"not each interface leads to each portal, so one is taken for this one: "
+			"if it has more, give `pathctl login %s --portal %s --persistent` a --from "
+			"for each",
+			target, portal);
+		import_chap(plan, record, &node_auth, section, target);
+		return;
+	}
+	if (!reason && plan_add(plan, section, "portal", portal, &fault) < 0)
+		reason = fault.text;
+	if (reason) {
+		plan->lacks_login = true;
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", reason);
+		return;
+	}
+	report_imported_login(plan, what, section, portal, node_binding_name(record), bound);
+	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */
+	import_chap(plan, record, &node_auth, section, target);
+	import_node_options(plan, record, section);
+}
+
+static void import_node_list(struct plan *plan, const char *root, struct record_list *list)
+{
+	cleanup(freep) char *host = read_initiator(root, "InitiatorName");
+	cleanup(freep) struct node_binding *bindings = running_match(root, list);
+	cleanup(freep) struct node_binding *selected =
+		plan_check_alloc(calloc(list->count + 1, sizeof(*selected)));
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->count; i++) {
+		node_binding_resolve(root, list->records[i]);
+		if (!unsupported_reason(bindings[i].record, host) && is_needed(&bindings[i]))
+			selected[count++] = bindings[i];
+	}
+	for (size_t i = 0; i < list->count; i++)
+		import_node(plan, &bindings[i], host,
+			    node_bindings_are_full_mesh(selected, count,
+							record_get(bindings[i].record,
+								   "node.name")),
+			    node_binding_is_duplicate(selected, count, bindings[i].record));
+}
+
+/* ---- entry point ---- */
+
+static void import_kind(struct plan *plan, const char *root, const char *directory,
+			enum record_kind kind)
+{
+	cleanup(record_list_free) struct record_list list = { 0 };
+	struct fault fault = { 0 };
+
+	if (record_list_read(directory, kind, &list, &fault) < 0) {
+		plan->lacks_login |= kind == RECORD_NODE;
+		plan_report(plan, PLAN_NOT_IMPORTED, directory, "%s", fault.text);
+	}
+	for (size_t i = 0; i < list.complaint_count; i++)
+		plan_report(plan, PLAN_NOT_IMPORTED, list.complaints[i], "cannot be read");
+	if (kind == RECORD_NODE)
+		import_node_list(plan, root, &list);
+	else
+		for (size_t i = 0; i < list.count; i++)
+			import_discovery_portal(plan, list.records[i]);
+}
+
+static void report_isns(struct plan *plan, const char *directory)
+{
+	glob_t servers = machine_find("%s/isns/*", directory);
+
+	for (size_t i = 0; i < servers.gl_pathc; i++)
+		plan_report(plan, PLAN_NOT_IMPORTED, servers.gl_pathv[i],
+			    "iSNS servers are not taken along: `pathctl isns add` adds one");
+	globfree(&servers);
+}
+
+/* An initramfs that is rebuilt without open-iscsi would not find an iSCSI root file system. */
+static void report_boot(struct plan *plan, const char *root)
+{
+	static const char *const signs[] = { "/etc/iscsi/iscsi.initramfs",
+					     "/sys/firmware/ibft/target0" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(signs); i++) {
+		cleanup(freep) char *path = plan_format("%s%s", root, signs[i]);
+
+		if (access(path, F_OK) == 0)
+			plan_report(
+				plan, PLAN_NOT_IMPORTED, signs[i],
+				"the initramfs is not changed over: where this host boots by iSCSI, keep "
+				"open-iscsi installed, or see pathd-boot(7)");
+	}
+}
+
+void import_nodes(struct plan *plan, const char *root)
+{
+	cleanup(freep) char *directory = record_directory(root);
+
+	import_initiator_value(plan, root, "InitiatorName", "name");
+	import_initiator_value(plan, root, "InitiatorAlias", "alias");
+	report_boot(plan, root);
+	if (!directory)
+		return;
+	import_kind(plan, root, directory, RECORD_SENDTARGETS);
+	import_kind(plan, root, directory, RECORD_NODE);
+	report_isns(plan, directory);
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "running.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "machine.h"
+#include "node-interfaces.h"
+#include "plan.h"
+#include "lib/open-iscsi/record.h"
+
+#define PATHD_IFACE_PREFIX "pathd:" /* prefix of the iface name in pathd's sessions */
+
+/* sysfs attributes and the corresponding record keys. */
+static const char *const connection_keys[][2] = {
+	{ "persistent_address", "node.conn[0].address" },
+	{ "persistent_port", "node.conn[0].port" },
+};
+
+static const char *const session_keys[][2] = {
+	{ "targetname", "node.name" },
+	{ "tpgt", "node.tpgt" },
+	{ "ifacename", "iface.iscsi_ifacename" },
+	{ "initiatorname", "iface.initiatorname" },
+};
+
+static const char *const credentials[][2] = {
+	{ "username", "node.session.auth.username" },
+	{ "password", "node.session.auth.password" },
+	{ "username_in", "node.session.auth.username_in" },
+	{ "password_in", "node.session.auth.password_in" },
+};
+
+/* The kernel shows "(null)" for attributes that were never set. */
+static void read_keys(struct record *record, const char *directory, const char *const files[][2],
+		      size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		cleanup(freep) char *value = machine_line("%s/%s", directory, files[i][0]);
+
+		if (value[0] && strcmp(value, "(null)") != 0)
+			record_set(record, files[i][1], value, NULL);
+	}
+}
+
+/* Hardware iSCSI HBAs need no daemon for the logins that are stored in their flash. */
+static bool is_software(const char *root, const char *session)
+{
+	cleanup(freep) char *real = realpath(session, NULL);
+	const char *host = real ? strstr(real, "/host") : NULL;
+	cleanup(freep) char *driver = NULL;
+
+	if (!host)
+		return true;
+	driver = machine_line("%s/sys/class/scsi_host/%.*s/proc_name", root,
+			      (int)strcspn(host + 1, "/"), host + 1);
+	return !driver[0] || strcmp(driver, "iscsi_tcp") == 0;
+}
+
+/* A connection's name contains the number of its session: connection3:0. */
+static struct record *read_session(const char *root, const char *connection)
+{
+	const char *number = strrchr(connection, '/') + strlen("/connection");
+	cleanup(freep) char *session = plan_format("%s/sys/class/iscsi_session/session%.*s", root,
+						   (int)strcspn(number, ":"), number);
+	struct record *record = plan_check_alloc(record_new(RECORD_NODE));
+
+	read_keys(record, connection, connection_keys, ARRAY_SIZE(connection_keys));
+	read_keys(record, session, session_keys, ARRAY_SIZE(session_keys));
+	read_keys(record, session, credentials, ARRAY_SIZE(credentials));
+	if (!is_software(root, session))
+		record_set(record, "iface.transport_name", "other", NULL);
+	return record;
+}
+
+static bool same_value(const struct record *a, const struct record *b, const char *key)
+{
+	return strcmp(record_get(a, key), record_get(b, key)) == 0;
+}
+
+/*
+ * Scores how well @record matches @session, with 0 for a different target or portal. A portal has
+ * one record per iface, and records with its former tags also remain.
+ */
+static int match_score(const struct record *record, const struct record *session)
+{
+	if (!same_value(record, session, "node.name") ||
+	    !same_value(record, session, "node.conn[0].address") ||
+	    !same_value(record, session, "node.conn[0].port"))
+		return 0;
+	return 1 + 2 * same_value(record, session, "iface.iscsi_ifacename") +
+	       same_value(record, session, "node.tpgt");
+}
+
+static void copy_credentials(struct record *record, const struct record *session)
+{
+	if (record_get(record, "node.session.auth.password")[0] ||
+	    !record_get(session, "node.session.auth.password")[0])
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(credentials); i++)
+		record_set(record, credentials[i][1], record_get(session, credentials[i][1]), NULL);
+}
+
+/* Marks the records that match @session best. Returns whether there are any. */
+static bool mark_records(struct record_list *list, struct node_binding *bindings,
+			 const struct record *session)
+{
+	int best = 0;
+
+	for (size_t i = 0; i < list->count; i++) {
+		const int score = match_score(list->records[i], session);
+
+		best = score > best ? score : best;
+	}
+	for (size_t i = 0; best > 0 && i < list->count; i++) {
+		if (match_score(list->records[i], session) < best)
+			continue;
+		bindings[i].in_use = true;
+		bindings[i].runs |= same_value(list->records[i], session, "iface.iscsi_ifacename");
+		copy_credentials(list->records[i], session);
+	}
+	return best > 0;
+}
+
+static bool needs_record(const struct record *session)
+{
+	return strncmp(record_get(session, "iface.iscsi_ifacename"), PATHD_IFACE_PREFIX,
+		       strlen(PATHD_IFACE_PREFIX)) != 0 &&
+	       strcmp(record_get(session, "iface.transport_name"), "tcp") == 0 &&
+	       record_get(session, "node.name")[0];
+}
+
+struct node_binding *running_match(const char *root, struct record_list *list)
+{
+	glob_t connections = machine_find("%s/sys/class/iscsi_connection/connection*", root);
+	const size_t capacity = list->count + connections.gl_pathc + 1;
+	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
+
+	list->records =
+		plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));
+	for (size_t i = 0; i < connections.gl_pathc; i++) {
+		cleanup(record_freep) struct record *session =
+			read_session(root, connections.gl_pathv[i]);
+
+		if (mark_records(list, bindings, session) || !needs_record(session))
+			continue;
+		bindings[list->count].in_use = true;
+		list->records[list->count++] = take(session);
+	}
+	for (size_t i = 0; i < list->count; i++)
+		bindings[i].record = list->records[i];
+	globfree(&connections);
+	return bindings;
+}
