@@ -49,14 +49,16 @@ static int check_fit(const struct dsm_lun *map, const struct dsm_lun *candidate,
 	const uint32_t changes = dsm_lun_compare(map, candidate);
 
 	if (changes & DSM_LUN_BLOCK_SIZE)
-		return fault_set(fault, -EMEDIUMTYPE, "block size is %u bytes, the map's is %u",
+		return fault_set(fault, -EMEDIUMTYPE,
+				 "the LUN's block size is %u bytes, but the map's is %u",
 				 candidate->geometry.block_bytes, map->geometry.block_bytes);
 	if (changes & DSM_LUN_PRODUCT)
-		return fault_set(fault, -EMEDIUMTYPE, "unit is a %s %s, the map's is a %s %s",
+		return fault_set(fault, -EMEDIUMTYPE,
+				 "the LUN's vendor and product are %s %s, but the map's are %s %s",
 				 candidate->product.vendor, candidate->product.product,
 				 map->product.vendor, map->product.product);
 	if (changes & DSM_LUN_CAPACITY)
-		return fault_set(fault, -EFBIG, "unit has %llu blocks, the map has %llu",
+		return fault_set(fault, -EFBIG, "the LUN has %llu blocks, but the map has %llu",
 				 (unsigned long long)candidate->geometry.capacity_blocks,
 				 (unsigned long long)map->geometry.capacity_blocks);
 	return 0;
@@ -66,17 +68,16 @@ enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *ca
 			     bool allow_weak_id, struct fault *fault)
 {
 	enum dsm_identity_reason reason;
+	char why[FAULT_TEXT_MAX];
 
 	switch (dsm_identity_compare(&map->identity, &candidate->identity, allow_weak_id,
 				     &reason)) {
 	case DSM_IDENTITY_DIFFERENT:
 		return DSM_JOIN_OTHER;
 	case DSM_IDENTITY_REFUSED:
-		fault_set(fault, -EUCLEAN, "%s%s%s", dsm_identity_reason_text(reason),
-			  reason == DSM_IDENTITY_REASON_WEAK ? ": " : "",
-			  reason == DSM_IDENTITY_REASON_WEAK
-				  ? dsm_identity_weakness_text(candidate->identity.weakness)
-				  : "");
+		dsm_identity_describe_refusal(&map->identity, &candidate->identity, reason, why,
+					      sizeof(why));
+		fault_set(fault, -EUCLEAN, "%s", why);
 		return DSM_JOIN_REFUSED;
 	case DSM_IDENTITY_SAME:
 		break;
@@ -105,6 +106,6 @@ int dsm_group_check_new_map(const struct dsm_lun *unit, struct fault *fault)
 {
 	if (unit->identity.wwid[0])
 		return 0;
-	return fault_set(fault, -ENODATA, "unit cannot be told from others: %s",
+	return fault_set(fault, -ENODATA, "cannot identify the LUN: %s",
 			 dsm_identity_weakness_text(unit->identity.weakness));
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Comparison of device identifiers. Every designator type that both LUNs report must match. */
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "identity.h"
+#include "text.h"
 
 static bool same_kind(const struct dsm_identity *a, const struct dsm_designator *x,
 		      const struct dsm_identity *b, const struct dsm_designator *y)
@@ -122,32 +125,179 @@ const char *dsm_identity_weakness_text(enum dsm_identity_weakness weakness)
 	case DSM_IDENTITY_STRONG:
 		break;
 	case DSM_IDENTITY_NONE:
-		return "it has neither a designator nor a serial number";
+		return "it reports neither a designator (VPD 83h) nor a serial number (VPD 80h)";
 	case DSM_IDENTITY_LOCAL_NAA:
 		return "its only designator is locally assigned (NAA 3)";
 	case DSM_IDENTITY_VENDOR_ONLY:
 		return "its only designator is vendor specific";
 	case DSM_IDENTITY_SHORT_T10:
-		return "its only designator is a vendor name";
+		return "its only designator is a T10 vendor ID with just the vendor name";
 	case DSM_IDENTITY_BLANK:
 		return "its designators are blank";
 	case DSM_IDENTITY_SERIAL_ONLY:
 		return "it has only a serial number (VPD 80h)";
 	}
-	return "it is strong";
+	return "its identifier is unique";
 }
 
-const char *dsm_identity_reason_text(enum dsm_identity_reason reason)
+/* ---- describing a refusal ---- */
+
+#define VALUE_TEXT_SIZE (2 * UINT8_MAX + 1) /* the longest designator in hexadecimal */
+#define VALUE_SHOWN_MAX 64                  /* longer values are shortened with "..." */
+
+__attribute__((format(printf, 3, 4))) static void append(char *text, size_t size,
+							 const char *format, ...)
 {
+	const size_t used = strlen(text);
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text + used, size - used, format, arguments);
+	va_end(arguments);
+}
+
+static const char *type_name(uint8_t type)
+{
+	switch (type) {
+	case DSM_DESIGNATOR_VENDOR:
+		return "vendor specific ID";
+	case DSM_DESIGNATOR_T10:
+		return "T10 vendor ID";
+	case DSM_DESIGNATOR_EUI64:
+		return "EUI-64";
+	case DSM_DESIGNATOR_NAA:
+		return "NAA";
+	case DSM_DESIGNATOR_MD5:
+		return "MD5 ID";
+	case DSM_DESIGNATOR_NAME:
+		return "SCSI name";
+	case DSM_DESIGNATOR_UUID:
+		return "UUID";
+	default:
+		return "designator";
+	}
+}
+
+static void format_hex(const struct dsm_identity *identity, const struct dsm_designator *designator,
+		       char text[VALUE_TEXT_SIZE])
+{
+	const uint8_t *bytes = dsm_designator_bytes(identity, designator);
+
+	text[0] = '\0';
+	for (size_t i = 0; i < designator->length; i++)
+		append(text, VALUE_TEXT_SIZE, "%02x", bytes[i]);
+}
+
+static void append_value(char *text, size_t size, const char *value, size_t skip)
+{
+	append(text, size, "%s%.*s%s", skip > 0 ? "..." : "", VALUE_SHOWN_MAX, value + skip,
+	       strlen(value + skip) > VALUE_SHOWN_MAX ? "..." : "");
+}
+
+static void append_difference(char *text, size_t size, const struct dsm_identity *map,
+			      const struct dsm_designator *x, const struct dsm_identity *path,
+			      const struct dsm_designator *y)
+{
+	char of_map[VALUE_TEXT_SIZE], of_path[VALUE_TEXT_SIZE];
+	size_t same = 0, skip;
+
+	dsm_text_copy(of_map, sizeof(of_map), dsm_designator_bytes(map, x), x->length);
+	dsm_text_copy(of_path, sizeof(of_path), dsm_designator_bytes(path, y), y->length);
+	/* Text would hide a difference in padding or in unprintable bytes. */
+	if (x->code_set == 1 || y->code_set == 1 || strcmp(of_map, of_path) == 0) {
+		format_hex(map, x, of_map);
+		format_hex(path, y, of_path);
+	}
+	while (of_map[same] && of_map[same] == of_path[same])
+		same++;
+	/* Keep the first difference visible when the values are shortened. */
+	skip = same < VALUE_SHOWN_MAX ? 0 : same - VALUE_SHOWN_MAX / 4;
+	append(text, size, "%s is '", type_name(x->type));
+	append_value(text, size, of_path, skip);
+	append(text, size, "', but the map has '");
+	append_value(text, size, of_map, skip);
+	append(text, size, "'");
+}
+
+/* Whether @b has a designator that equals @x of @a. */
+static bool has_equal(const struct dsm_identity *a, const struct dsm_designator *x,
+		      const struct dsm_identity *b)
+{
+	for (size_t j = 0; j < b->count; j++)
+		if (same_kind(a, x, b, &b->designators[j]) && equal(a, x, b, &b->designators[j]))
+			return true;
+	return false;
+}
+
+/*
+ * Return the designator of @b to show next to @x of @a, or NULL if @x does not conflict with @b.
+ * Among several of the same type, prefer one that @a lacks.
+ */
+static const struct dsm_designator *find_conflict(const struct dsm_identity *a,
+						  const struct dsm_designator *x,
+						  const struct dsm_identity *b)
+{
+	const struct dsm_designator *found = NULL;
+
+	if (has_equal(a, x, b))
+		return NULL;
+	for (size_t j = 0; j < b->count; j++) {
+		const struct dsm_designator *y = &b->designators[j];
+
+		if (same_kind(a, x, b, y) && (!found || has_equal(b, found, a)))
+			found = y;
+	}
+	return found;
+}
+
+static void append_differences(char *text, size_t size, const struct dsm_identity *map,
+			       const struct dsm_identity *path)
+{
+	const char *separator = ": ";
+
+	for (size_t i = 0; i < path->count; i++) {
+		const struct dsm_designator *y = &path->designators[i];
+		const struct dsm_designator *x = find_conflict(path, y, map);
+
+		if (!x)
+			continue;
+		append(text, size, "%s", separator);
+		append_difference(text, size, map, x, path, y);
+		separator = "; ";
+	}
+	/* The map may have an additional designator of a type for which all of the path's match. */
+	for (size_t i = 0; i < map->count; i++) {
+		const struct dsm_designator *x = &map->designators[i];
+		const struct dsm_designator *y = find_conflict(map, x, path);
+
+		if (!y || !has_equal(path, y, map))
+			continue;
+		append(text, size, "%s", separator);
+		append_difference(text, size, map, x, path, y);
+		separator = "; ";
+	}
+}
+
+void dsm_identity_describe_refusal(const struct dsm_identity *map, const struct dsm_identity *path,
+				   enum dsm_identity_reason reason, char *text, size_t size)
+{
+	text[0] = '\0';
 	switch (reason) {
 	case DSM_IDENTITY_REASON_NONE:
 		break;
 	case DSM_IDENTITY_REASON_WEAK:
-		return "the identities are equal but weak";
+		append(text, size, "the LUN's identifier matches, but may not be unique: %s",
+		       dsm_identity_weakness_text(path->weakness));
+		break;
 	case DSM_IDENTITY_REASON_DESIGNATOR:
-		return "some designators are equal, others differ";
+		append(text, size, "only some designators (VPD 83h) match");
+		append_differences(text, size, map, path);
+		break;
 	case DSM_IDENTITY_REASON_SERIAL:
-		return "the designators are equal, the serial numbers differ";
+		append(text, size,
+		       "the designators (VPD 83h) match, but the serial number is '%s' and the "
+		       "map has '%s'",
+		       path->serial, map->serial);
+		break;
 	}
-	return "none";
 }

@@ -32,7 +32,7 @@ static const char *const names[] = {
 	[DSM_PROBE_STEP_MODE_SENSE_10] = "MODE SENSE (10)",
 	[DSM_PROBE_STEP_RTPG_EXTENDED] = "REPORT TARGET PORT GROUPS, extended",
 	[DSM_PROBE_STEP_RTPG] = "REPORT TARGET PORT GROUPS",
-	[DSM_PROBE_STEP_READY] = "TEST UNIT READY, last",
+	[DSM_PROBE_STEP_READY] = "final TEST UNIT READY",
 	[DSM_PROBE_STEP_START] = "START STOP UNIT",
 	[DSM_PROBE_STEP_END] = "end",
 };
@@ -148,16 +148,17 @@ static int accept_inquiry(struct dsm_probe *probe, const uint8_t *data, size_t l
 	struct scsi_inquiry inquiry;
 
 	if (scsi_inquiry_decode(data, length, &inquiry) < 0)
-		return fault_set(fault, -EPROTO, "INQUIRY: %zu bytes are no answer", length);
+		return fault_set(fault, -EPROTO, "INQUIRY: invalid response of %zu bytes", length);
 	if (inquiry.qualifier != 0)
-		return fault_set(fault, -ENODEV, "INQUIRY: no unit at this LUN (qualifier %u)",
+		return fault_set(fault, -ENODEV,
+				 "INQUIRY: no logical unit at this LUN (peripheral qualifier %u)",
 				 inquiry.qualifier);
 	probe->unit.product = inquiry.product;
 	if (inquiry.product.device_type != 0)
-		return fault_set(fault, -ENOTSUP, "INQUIRY: device type %02xh is no disk",
+		return fault_set(fault, -ENOTSUP, "INQUIRY: device type %02xh is not a disk",
 				 inquiry.product.device_type);
 	if (dsm_product_is_management(&inquiry.product) && !probe->config.management_luns)
-		return fault_set(fault, -ENOTSUP, "INQUIRY: %s is for managing the array",
+		return fault_set(fault, -ENOTSUP, "INQUIRY: %s is an array management LUN",
 				 inquiry.product.product);
 	return PROBE_STEP_ACCEPTED;
 }
@@ -176,9 +177,9 @@ static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t 
 	if (result == -EPROTO && sixteen)
 		return PROBE_STEP_SKIPPED;
 	if (result == -EPROTO)
-		return fault_set(fault, -EPROTO, "%s: %zu bytes are no answer", names[probe->step],
-				 length);
-	return fault_set(fault, -ENOTSUP, "%s: a block size or capacity that pathd does not serve",
+		return fault_set(fault, -EPROTO, "%s: invalid response of %zu bytes",
+				 names[probe->step], length);
+	return fault_set(fault, -ENOTSUP, "%s: unsupported block size or capacity",
 			 names[probe->step]);
 }
 

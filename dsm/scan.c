@@ -10,7 +10,7 @@
 #define SCAN_COMMANDS_MAX 16 /* pathd's limit */
 
 _Static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_INITIAL) <= DSM_PROBE_DATA_MAX,
-	       "the first REPORT LUNS fits the buffer of a probe");
+	       "the first REPORT LUNS response must fit in the probe buffer");
 
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
 		   uint16_t room)
@@ -26,7 +26,7 @@ static int send_command(struct dsm_scan *scan, struct fault *fault)
 	const uint32_t bytes = DSM_SCAN_BYTES((uint32_t)scan->room);
 
 	if (scan->series.commands == SCAN_COMMANDS_MAX)
-		return fault_set(fault, -ELOOP, "REPORT LUNS: still no end after %u commands",
+		return fault_set(fault, -ELOOP, "REPORT LUNS: giving up after %u commands",
 				 SCAN_COMMANDS_MAX);
 	scan->command.cdb_length = (uint8_t)scsi_cdb_report_luns(scan->command.cdb, bytes);
 	scan->command.data_in_length = bytes;
@@ -80,7 +80,8 @@ static int accept(struct dsm_scan *scan, const uint8_t *data, size_t length, str
 						  scan->room, &scan->total);
 
 	if (count < 0)
-		return fault_set(fault, -EPROTO, "REPORT LUNS: %zu bytes are no answer", length);
+		return fault_set(fault, -EPROTO, "REPORT LUNS: invalid response of %zu bytes",
+				 length);
 	filter_luns(scan, count);
 	return DSM_PROBE_DONE;
 }

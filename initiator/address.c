@@ -28,7 +28,7 @@ static int bad_character(char c, const char *where, struct fault *fault)
 	if (c > ' ' && c < 0x7f)
 		return fault_set(fault, -EINVAL, "'%c' is not allowed in %s", c, where);
 	return fault_set(fault, -EINVAL, "%s is not allowed in %s",
-			 c == ' ' ? "a blank" : "an unprintable byte", where);
+			 c == ' ' ? "a space" : "a non-printable character", where);
 }
 
 static int read_host(const char *text, size_t length, bool ipv6, char host[ISCSI_HOST_SIZE],
@@ -39,7 +39,7 @@ static int read_host(const char *text, size_t length, bool ipv6, char host[ISCSI
 	if (length == 0)
 		return fault_set(fault, -EINVAL, "the host is missing");
 	if (length >= ISCSI_HOST_SIZE)
-		return fault_set(fault, -EINVAL, "the host has more than %d bytes",
+		return fault_set(fault, -EINVAL, "the host name is longer than %d bytes",
 				 ISCSI_HOST_SIZE - 1);
 	for (size_t i = 0; i < length; i++) {
 		const char c = text[i];

@@ -78,7 +78,7 @@ static int check_credential(const struct iscsi_chap_credential *credential, unsi
 			    const char *owner, struct fault *fault)
 {
 	if (credential->secret_length > ISCSI_CHAP_SECRET_MAX || credential->secret_length == 0)
-		return fault_set(fault, -EINVAL, "the %s CHAP secret must have 1 to %d bytes",
+		return fault_set(fault, -EINVAL, "the %s CHAP secret must be 1 to %d bytes long",
 				 owner, ISCSI_CHAP_SECRET_MAX);
 	if (credential->secret_length < ISCSI_CHAP_SECRET_MIN &&
 	    !(exceptions & ISCSI_CHAP_ALLOW_SHORT_SECRET))
@@ -88,8 +88,8 @@ static int check_credential(const struct iscsi_chap_credential *credential, unsi
 	if (credential->secret_length > ISCSI_CHAP_SECRET_COMMON &&
 	    !(exceptions & ISCSI_CHAP_ALLOW_LONG_SECRET))
 		return fault_set(fault, -EINVAL,
-				 "the %s CHAP secret has %zu bytes; not every target takes more "
-				 "than %d",
+				 "the %s CHAP secret has %zu bytes; some targets accept at "
+				 "most %d",
 				 owner, credential->secret_length, ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
@@ -99,11 +99,12 @@ static int check_user(const char *user, const char *owner, struct fault *fault)
 	const size_t length = strnlen(user, ISCSI_CHAP_USER_MAX + 1);
 
 	if (length == 0 || length > ISCSI_CHAP_USER_MAX)
-		return fault_set(fault, -EINVAL, "the %s CHAP user must have 1 to %d bytes", owner,
-				 ISCSI_CHAP_USER_MAX);
+		return fault_set(fault, -EINVAL, "the %s CHAP user name must be 1 to %d bytes long",
+				 owner, ISCSI_CHAP_USER_MAX);
 	for (size_t i = 0; i < length; i++)
 		if ((unsigned char)user[i] < ' ' || user[i] == 0x7f)
-			return fault_set(fault, -EINVAL, "the %s CHAP user has control characters",
+			return fault_set(fault, -EINVAL,
+					 "the %s CHAP user name contains control characters",
 					 owner);
 	return 0;
 }
@@ -120,7 +121,7 @@ static int check_algorithms(const struct iscsi_auth *auth, struct fault *fault)
 					 "SHA-256, SHA3-256",
 					 auth->algorithms[i]);
 		if (memchr(auth->algorithms, auth->algorithms[i], i))
-			return fault_set(fault, -EINVAL, "CHAP algorithm %u is named twice",
+			return fault_set(fault, -EINVAL, "CHAP algorithm %u is listed twice",
 					 auth->algorithms[i]);
 	}
 	return 0;
@@ -147,7 +148,7 @@ static int check_incoming(const struct iscsi_auth *auth, struct fault *fault)
 		return result;
 	if (auth->methods & ISCSI_AUTH_NONE)
 		return fault_set(fault, -EINVAL,
-				 "mutual CHAP cannot be required while none is allowed");
+				 "mutual CHAP cannot be combined with AuthMethod=None");
 	/*
 	 * With identical secrets, an attacker could authenticate by making us compute the response
 	 * to our own challenge. RFC 7143, 9.2.1.
@@ -155,9 +156,10 @@ static int check_incoming(const struct iscsi_auth *auth, struct fault *fault)
 	if (in->secret_length == out->secret_length &&
 	    memeql_sec(in->secret, out->secret, in->secret_length))
 		return fault_set(fault, -EINVAL,
-				 "both directions of mutual CHAP have the same secret");
+				 "the initiator and target CHAP secrets must differ");
 	if (is_zero(auth->random, sizeof(auth->random)))
-		return fault_set(fault, -EINVAL, "mutual CHAP needs random bytes");
+		return fault_set(fault, -EINVAL,
+				 "mutual CHAP requires random data for the challenge");
 	return 0;
 }
 
@@ -168,7 +170,7 @@ int iscsi_auth_check(const struct iscsi_auth *auth, struct fault *fault)
 	if (!(auth->methods & ISCSI_AUTH_CHAP))
 		return 0;
 	if (!auth->outgoing.secret || !auth->outgoing.user)
-		return fault_set(fault, -EINVAL, "CHAP needs a user and a secret");
+		return fault_set(fault, -EINVAL, "CHAP requires a user name and a secret");
 	result = check_credential(&auth->outgoing, auth->exceptions, "initiator's", fault);
 	if (result == 0)
 		result = check_user(auth->outgoing.user, "initiator's", fault);

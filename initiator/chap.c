@@ -74,7 +74,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 
 	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
-				       "target takes none of the CHAP algorithms offered");
+				       "target accepts none of the offered CHAP algorithms");
 	if (!read_octet(text, &algorithm))
 		return fault_set(fault, -EPROTO, "CHAP_A=%s is not a number",
 				 iscsi_text_show(text, strlen(text), shown));
@@ -159,7 +159,7 @@ int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 	chap->our_challenge_length = (uint8_t)iscsi_chap_digest_length(chap->algorithm);
 	if (is_reflected(chap, challenge, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				       "target sent our own CHAP challenge back");
+				       "target reflected the initiator's CHAP challenge");
 	result = iscsi_chap_response(chap->algorithm, identifier, &auth->outgoing, challenge,
 				     length, response, fault);
 	if (result == 0)
@@ -184,11 +184,11 @@ int iscsi_chap_verify(struct iscsi_chap *chap, const char *user_text, const char
 	if (!auth->incoming.secret)
 		return user_text || response_text
 			       ? fault_set(fault, -EPROTO,
-					   "target answered a CHAP challenge not sent")
+					   "target sent a CHAP response without being challenged")
 			       : 0;
 	if (!user_text || !response_text)
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				       "target did not prove itself: no %s",
+				       "target did not authenticate itself: %s is missing",
 				       user_text ? "CHAP_R" : "CHAP_N");
 	if (binary_value_parse(response_text, response, sizeof(response), &length) < 0 ||
 	    length != digest_length)
@@ -197,14 +197,16 @@ int iscsi_chap_verify(struct iscsi_chap *chap, const char *user_text, const char
 				       digest_length);
 	if (memeql_sec(response, chap->mirrored, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				       "target answered with our own secret: a reflection, or the "
-				       "same secret is set for both directions");
+				       "target's CHAP response was computed with the initiator's "
+				       "secret: a reflection attack, or the same secret is set for "
+				       "both directions");
 	if (!memeql_sec(response, chap->expected, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				       "target's CHAP_R is wrong: it does not know the secret for "
-				       "its direction");
+				       "target's CHAP response is wrong: it does not match the "
+				       "configured target secret");
 	if (auth->incoming.user && strcmp(auth->incoming.user, user_text) != 0)
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				       "target proved itself under another CHAP_N than configured");
+				       "target's CHAP user name (CHAP_N) differs from the "
+				       "configured one");
 	return 0;
 }

@@ -39,7 +39,8 @@ static int add(struct discovery_list *list, uint32_t name, uint32_t address, str
 							       sizeof(*entries));
 
 		if (!entries)
-			return fault_set(fault, -ENOMEM, "no memory for the list of targets");
+			return fault_set(fault, -ENOMEM,
+					 "cannot store the target list: out of memory");
 		list->entries = entries;
 		list->size = size;
 	}
@@ -137,7 +138,7 @@ int discovery_list_read(struct discovery_list *list, const char *text, size_t le
 
 	discovery_list_clear(list);
 	if (length > 0 && text[length - 1] != '\0')
-		return fault_set(fault, -EPROTO, "target's list of targets is not ended by a NUL");
+		return fault_set(fault, -EPROTO, "SendTargets response is not NUL-terminated");
 	while ((more = iscsi_text_next(&reader, &pair, &why)) != 0) {
 		int result = 0;
 
@@ -153,7 +154,8 @@ int discovery_list_read(struct discovery_list *list, const char *text, size_t le
 			result = on_address(list, &current, text, (uint32_t)(pair.value - text),
 					    fault);
 		} else if (pair.known && pair.known->id == ISCSI_KEY_SEND_TARGETS) {
-			return fault_set(fault, -EPROTO, "target does not answer SendTargets");
+			return fault_set(fault, -EPROTO,
+					 "target did not accept the SendTargets request");
 		}
 		if (result < 0)
 			return result;

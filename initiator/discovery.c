@@ -120,7 +120,8 @@ int iscsi_discovery_start(struct iscsi_discovery *discovery,
 	discovery->total_deadline_ms = now_ms + config->total_timeout_ms;
 	discovery->state = DISCOVERY_IDLE;
 	if (negotiated->parameters.header_digest || negotiated->parameters.data_digest)
-		return fault_set(fault, -EINVAL, "a discovery session has no digests");
+		return fault_set(fault, -EINVAL,
+				 "digests are not supported in a discovery session");
 	if (check_timeout(config->response_timeout_ms, "response", fault) < 0 ||
 	    check_timeout(config->total_timeout_ms, "discovery", fault) < 0)
 		return -EINVAL;
@@ -158,7 +159,7 @@ static int grow_text(struct iscsi_discovery *discovery, size_t more, struct faul
 	char *text;
 
 	if (need > ISCSI_DISCOVERY_TEXT_MAX)
-		return fault_set(fault, -EFBIG, "target's list of targets has more than %u bytes",
+		return fault_set(fault, -EFBIG, "SendTargets response is larger than %u bytes",
 				 ISCSI_DISCOVERY_TEXT_MAX);
 	while (size < need)
 		size *= 2;
@@ -166,7 +167,7 @@ static int grow_text(struct iscsi_discovery *discovery, size_t more, struct faul
 		return 0;
 	text = realloc(discovery->text, size);
 	if (!text)
-		return fault_set(fault, -ENOMEM, "no memory for the list of targets");
+		return fault_set(fault, -ENOMEM, "cannot store the target list: out of memory");
 	discovery->text = text;
 	discovery->text_size = size;
 	return 0;
@@ -180,7 +181,7 @@ static int on_header(struct iscsi_discovery *discovery, struct fault *fault)
 	if (iscsi_frame_decode(&frame, discovery->intake.bhs, discovery->data_max, fault) < 0)
 		return -EPROTO;
 	if (++discovery->pdus > ISCSI_DISCOVERY_PDUS_MAX)
-		return fault_set(fault, -EFBIG, "target does not come to an end after %d PDUs",
+		return fault_set(fault, -EFBIG, "discovery did not complete within %d PDUs",
 				 ISCSI_DISCOVERY_PDUS_MAX);
 	if (frame.opcode == ISCSI_OPCODE_TEXT_RESPONSE) {
 		const int result = grow_text(discovery, frame.data_bytes, fault);
@@ -217,7 +218,7 @@ static int on_text(struct iscsi_discovery *discovery, uint64_t now_ms, struct fa
 	if (iscsi_text_response_decode(&response, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
 	if (discovery->state != DISCOVERY_SEND_TARGETS || response.itt != TEXT_TASK_TAG)
-		return fault_set(fault, -EPROTO, "target sent a Text Response not asked for");
+		return fault_set(fault, -EPROTO, "target sent an unsolicited Text Response");
 	discovery->numbers.exp_stat_sn = response.stat_sn + 1;
 	update_window(&discovery->numbers, response.exp_cmd_sn, response.max_cmd_sn);
 	discovery->text_length += response.data_bytes;
@@ -225,7 +226,7 @@ static int on_text(struct iscsi_discovery *discovery, uint64_t now_ms, struct fa
 		if (response.ttt == ISCSI_TAG_NONE)
 			return fault_set(
 				fault, -EPROTO,
-				"target's Text Response is neither final nor to be continued");
+				"target sent a non-final Text Response without a transfer tag");
 		return send_text(discovery, response.lun, response.ttt, now_ms);
 	}
 	result = discovery_list_read(&discovery->list, discovery->text, discovery->text_length,
@@ -272,7 +273,8 @@ static int on_async(struct iscsi_discovery *discovery, struct fault *fault)
 	/* 1: log out, 2: connection dropped, 3: session dropped, 4: renegotiate. RFC 7143, 11.9.1 */
 	if (message.event >= 1 && message.event <= 3)
 		return fault_set(fault, -ECONNRESET,
-				 "target ended the discovery session (event %u)", message.event);
+				 "target closed the discovery session (async event %u)",
+				 message.event);
 	return expect_next_pdu(discovery);
 }
 
@@ -283,9 +285,7 @@ static int on_reject(struct iscsi_discovery *discovery, struct fault *fault)
 	if (iscsi_reject_decode(&reject, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
 	return fault_set(fault, -EREMOTEIO,
-			 "target rejected the request for its targets "
-			 "(reason 0x%02x)",
-			 reject.reason);
+			 "target rejected the SendTargets request (reason 0x%02x)", reject.reason);
 }
 
 static int on_pdu(struct iscsi_discovery *discovery, uint64_t now_ms, struct fault *fault)
@@ -351,8 +351,9 @@ int iscsi_discovery_tick(struct iscsi_discovery *discovery, bool lost, uint64_t 
 							  "connection lost during discovery"));
 	if (now_ms < iscsi_discovery_deadline_ms(discovery))
 		return ISCSI_DISCOVERY_WAIT;
-	return handle_result(discovery, fault_set(fault, -ETIMEDOUT,
-						  "target did not tell its targets in time"));
+	return handle_result(discovery,
+			     fault_set(fault, -ETIMEDOUT,
+				       "timed out waiting for the SendTargets response"));
 }
 
 uint64_t iscsi_discovery_deadline_ms(const struct iscsi_discovery *discovery)

@@ -46,13 +46,14 @@ int iscsi_isid_parse(const char *text, struct iscsi_isid *out, struct fault *fau
 	const size_t digits = 2 * sizeof(isid.bytes);
 
 	if (strnlen(text, digits + 1) != digits)
-		return fault_set(fault, -EINVAL, "an ISID has %zu hex digits", digits);
+		return fault_set(fault, -EINVAL, "an ISID must have %zu hex digits", digits);
 	for (size_t i = 0; i < sizeof(isid.bytes); i++) {
 		const int high = hex_value(text[2 * i]);
 		const int low = hex_value(text[2 * i + 1]);
 
 		if (high < 0 || low < 0)
-			return fault_set(fault, -EINVAL, "an ISID has %zu hex digits", digits);
+			return fault_set(fault, -EINVAL, "an ISID must have %zu hex digits",
+					 digits);
 		isid.bytes[i] = (uint8_t)(high << 4 | low);
 	}
 	if ((isid.bytes[0] & FORMAT_MASK) == FORMAT_RESERVED)

@@ -59,7 +59,7 @@ static int add_key(struct isns_list *list, const char *key, const char *value, s
 	const size_t length = (size_t)snprintf(pair, sizeof(pair), "%s=%s", key, value) + 1;
 
 	if (length > ISCSI_DISCOVERY_TEXT_MAX - list->text.length)
-		return fault_set(fault, -EFBIG, "server's list has more than %u bytes",
+		return fault_set(fault, -EFBIG, "server's target list is larger than %u bytes",
 				 ISCSI_DISCOVERY_TEXT_MAX);
 	return isns_buffer_add(&list->text, pair, length, fault);
 }
@@ -139,8 +139,7 @@ int isns_list_add_portals(struct isns_list *list, const char *name,
 		portal.address = NULL;
 	}
 	if (listed && count == 0)
-		isns_list_drop(list, name,
-			       "none of its portals has a tag, an address and a TCP port");
+		isns_list_drop(list, name, "no portal with a group tag, an address and a TCP port");
 	return code < 0 ? code : listed;
 }
 
@@ -160,7 +159,7 @@ int isns_list_finish(struct isns_list *list, struct iscsi_discovery **out, struc
 	int code;
 
 	if (!found)
-		return fault_set(fault, -ENOMEM, "no memory for the list of targets");
+		return fault_set(fault, -ENOMEM, "cannot store the target list: out of memory");
 	found->text = (char *)list->text.bytes;
 	found->text_length = list->text.length;
 	list->text = (struct isns_buffer){ 0 };

@@ -132,7 +132,7 @@ static int register_for_scn(struct isns_query *query)
 {
 	query->summary.registered = true;
 	if (query->config.port == 0) {
-		strcpy(query->summary.refusal, "no port could be opened to hear of changes");
+		strcpy(query->summary.refusal, "cannot open a port for state change notifications");
 		return query_names(query);
 	}
 	isns_encode_text(begin(query, STEP_NOTIFY, ISNS_SCN_REG), ISNS_TAG_NAME,
@@ -174,7 +174,7 @@ static int status_error(const struct isns_query *query, uint32_t status, struct 
 			 access_denied                   ? -EACCES
 			 : status == ISNS_STATUS_VERSION ? -EPROTONOSUPPORT
 							 : -EREMOTEIO,
-			 "server answered with %s%s%s", isns_status_format(status, text),
+			 "server returned %s%s%s", isns_status_format(status, text),
 			 query->summary.refusal[0] ? "; " : "", query->summary.refusal);
 }
 
@@ -214,8 +214,9 @@ static int on_registered(struct isns_query *query, const struct response *respon
 
 	if (response->status != ISNS_STATUS_GOOD) {
 		snprintf(query->summary.refusal, sizeof(query->summary.refusal),
-			 "it does not %s: %s",
-			 query->step == STEP_NOTIFY ? "tell of changes" : "register this node",
+			 "the server rejected the %s: %s",
+			 query->step == STEP_NOTIFY ? "registration for state change notifications"
+						    : "registration of this node",
 			 isns_status_format(response->status, text));
 		return query_names(query);
 	}
@@ -258,7 +259,8 @@ static int on_next_node(struct isns_query *query, const struct response *respons
 		return status_error(query, response->status, fault);
 	if (!isns_attribute_find(response->keys, ISNS_TAG_NAME, &name) ||
 	    strcmp((const char *)name.value, query->last_node) == 0)
-		return fault_set(fault, -EPROTO, "server names no next node, and no end either");
+		return fault_set(fault, -EPROTO,
+				 "server's DevGetNext response contains no new node");
 	if (query->node_count++ == ISNS_NODES_MAX)
 		return fault_set(fault, -EFBIG, "server lists more than %d nodes", ISNS_NODES_MAX);
 	memcpy(query->last_node, name.value, name.length);
@@ -286,7 +288,8 @@ static int on_portals(struct isns_query *query, const struct response *response,
 
 	if (response->status == ISNS_STATUS_INTERNAL_ERROR) {
 		query->summary.partial = true;
-		isns_list_drop(&query->list, name, "the server fails to tell its portals");
+		isns_list_drop(&query->list, name,
+			       "internal server error while listing its portals");
 	} else if (!is_valid_result(response)) {
 		return status_error(query, response->status, fault);
 	} else {
@@ -298,7 +301,7 @@ static int on_portals(struct isns_query *query, const struct response *response,
 			return query_node(query, STEP_PORTALS, name,
 					  TAGS(ISNS_TAG_ADDRESS, ISNS_TAG_PORT));
 		if (!listed)
-			isns_list_drop(&query->list, name, "it has no portal");
+			isns_list_drop(&query->list, name, "no portal is registered");
 	}
 	query->name_at += strlen(name) + 1;
 	return query_portal_groups(query, fault);
@@ -341,7 +344,8 @@ int isns_query_receive(struct isns_query *query, const uint8_t *bytes, size_t le
 	if (message->function != (query->function | ISNS_RESPONSE) ||
 	    message->transaction != query->transaction)
 		return fault_set(fault, -EPROTO,
-				 "server answered function %u of message %u, not function %u of %u",
+				 "server responded to function %u, transaction %u; expected "
+				 "function %u, transaction %u",
 				 message->function & ~ISNS_RESPONSE, message->transaction,
 				 query->function, query->transaction);
 	response.status = get_be32(message->payload.bytes);

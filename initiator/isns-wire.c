@@ -28,7 +28,8 @@ int isns_address_parse(const char *text, struct iscsi_address *out, struct fault
 		return -EINVAL;
 	if (address.has_tag)
 		return fault_set(fault, -EINVAL,
-				 "an iSNS server is ADDRESS[:PORT], without a group tag");
+				 "an iSNS server must be ADDRESS[:PORT], without a portal "
+				 "group tag");
 	if (!colon || (text[0] == '[' ? colon[-1] != ']' : colon != strchr(text, ':')))
 		address.port = ISNS_PORT_DEFAULT;
 	*out = address;
@@ -68,7 +69,8 @@ int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length
 		uint8_t *grown = realloc(buffer->bytes, size);
 
 		if (!grown)
-			return fault_set(fault, -ENOMEM, "no memory for what the server says");
+			return fault_set(fault, -ENOMEM,
+					 "cannot buffer the iSNS message: out of memory");
 		buffer->bytes = grown;
 		buffer->size = size;
 	}
@@ -210,7 +212,7 @@ int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *k
 		}
 	}
 	if (left.length > 0)
-		return fault_set(fault, -EPROTO, "server's answer ends inside an attribute");
+		return fault_set(fault, -EPROTO, "server's response has a truncated attribute");
 	return 0;
 }
 
@@ -235,11 +237,12 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 
 	if (get_be16(wire->header) != VERSION)
 		return fault_set(fault, -EPROTONOSUPPORT,
-				 "server speaks version %u of iSNS, not %d", get_be16(wire->header),
-				 VERSION);
+				 "server uses iSNS version %u; only version %d is supported",
+				 get_be16(wire->header), VERSION);
 	if (get_be16(wire->header + 6) & FLAG_AUTHENTICATION)
 		return fault_set(fault, -EPROTO,
-				 "server signs its messages, which pathd cannot check");
+				 "server sent an authenticated iSNS message, which pathd "
+				 "does not support");
 	if (message->pdus == 0) {
 		message->function = function;
 		message->transaction = transaction;
@@ -248,12 +251,12 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 	if (function != message->function || transaction != message->transaction ||
 	    sequence != message->pdus)
 		return fault_set(fault, -EPROTO,
-				 "server sent PDU %u of message %u, not PDU %u of %u", sequence,
-				 transaction, message->pdus, message->transaction);
+				 "server sent PDU %u of transaction %u; expected PDU %u of "
+				 "transaction %u",
+				 sequence, transaction, message->pdus, message->transaction);
 	if (message->pdus++ == ISNS_PDUS_MAX || length > wire->limit - message->payload.length)
-		return fault_set(fault, -EFBIG,
-				 "server's message has more than %zu bytes or %d PDUs", wire->limit,
-				 ISNS_PDUS_MAX);
+		return fault_set(fault, -EFBIG, "server's message exceeds %zu bytes or %d PDUs",
+				 wire->limit, ISNS_PDUS_MAX);
 	wire->payload_left = length;
 	return 0;
 }
@@ -309,7 +312,7 @@ int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t lengt
 	if (!(wire->message.function & ISNS_RESPONSE))
 		return reply_to_request(wire, fault);
 	if (wire->message.payload.length < 4)
-		return fault_set(fault, -EPROTO, "server's answer has no status");
+		return fault_set(fault, -EPROTO, "server's response has no status");
 	return 1;
 }
 
@@ -344,6 +347,5 @@ int isns_listener_receive(struct isns_wire *wire, const uint8_t *bytes, size_t l
 {
 	const int code = isns_wire_receive(wire, bytes, length, fault);
 
-	return code > 0 ? fault_set(fault, -EPROTO, "server answered where nobody has asked")
-			: code;
+	return code > 0 ? fault_set(fault, -EPROTO, "server sent an unsolicited response") : code;
 }

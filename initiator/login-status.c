@@ -30,7 +30,7 @@ static const struct status_row {
 	{ AUTHENTICATION_FAILED, -EACCES, CAUSE_LOGIN_UNAUTHENTICATED, ISCSI_LOGIN_RETRY_NEVER,
 	  "authentication failed" },
 	{ 0x0202, -EACCES, CAUSE_LOGIN_NOT_ALLOWED, ISCSI_LOGIN_RETRY_NEVER,
-	  "this initiator is not allowed" },
+	  "this initiator is not authorized" },
 	{ 0x0203, -ENOENT, CAUSE_LOGIN_NOT_FOUND, ISCSI_LOGIN_RETRY_LATER,
 	  "no such target at this address" },
 	{ 0x0204, -ECONNREFUSED, CAUSE_LOGIN_REMOVED, ISCSI_LOGIN_RETRY_LATER,
@@ -43,7 +43,7 @@ static const struct status_row {
 	  "missing parameter" },
 	/* istgt returns this instead of 0x020a for an unknown session. */
 	{ 0x0208, -ESTALE, CAUSE_LOGIN_NO_SESSION, ISCSI_LOGIN_RETRY_SOON,
-	  "connection cannot join the session" },
+	  "cannot include the connection in the session" },
 	{ 0x0209, -ECONNREFUSED, CAUSE_LOGIN_PARAMETER, ISCSI_LOGIN_RETRY_NEVER,
 	  "session type is not supported" },
 	{ 0x020a, -ESTALE, CAUSE_LOGIN_NO_SESSION, ISCSI_LOGIN_RETRY_SOON,
@@ -88,9 +88,11 @@ static int find_address(const struct iscsi_login *login, struct iscsi_address *a
 	if (result < 0)
 		return result;
 	if (result == 0)
-		return fault_set(fault, -EPROTO, "target moved but told no TargetAddress");
+		return fault_set(fault, -EPROTO,
+				 "target redirected the login without a TargetAddress");
 	if (iscsi_address_parse(pair.value, address, NULL) < 0)
-		return fault_set(fault, -EPROTO, "target moved to '%s', which is no address",
+		return fault_set(fault, -EPROTO,
+				 "target redirected the login to the invalid address '%s'",
 				 iscsi_text_show(pair.value, pair.value_length, shown));
 	return 0;
 }
@@ -118,7 +120,7 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 		code = find_address(login, &login->redirect.address, fault);
 		return code < 0 ? code : ISCSI_LOGIN_REDIRECT;
 	}
-	return fault_set_cause(fault, cause, code, "target answered with login status 0x%04x: %s",
+	return fault_set_cause(fault, cause, code, "target returned login status 0x%04x: %s",
 			       status, iscsi_login_status_text(status));
 }
 
@@ -175,10 +177,11 @@ int iscsi_redirects_follow(struct iscsi_redirects *redirects,
 	iscsi_address_format(&redirect->address, false, text);
 	for (unsigned int i = 0; i < redirects->count; i++)
 		if (iscsi_address_equal(&redirects->visited[i], &redirect->address))
-			return fault_set(fault, -ELOOP, "target moves in a circle: back to %s",
-					 text);
+			return fault_set(fault, -ELOOP,
+					 "login redirect loop: redirected to %s again", text);
 	if (redirects->count == ARRAY_SIZE(redirects->visited))
-		return fault_set(fault, -ELOOP, "target moved more than %d times, at last to %s",
+		return fault_set(fault, -ELOOP,
+				 "login was redirected more than %d times, most recently to %s",
 				 ISCSI_REDIRECTS_MAX, text);
 	if (redirect->authenticated)
 		redirects->auth_methods &= ISCSI_AUTH_CHAP;

@@ -168,7 +168,7 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 	if (key->uses & ISCSI_KEY_INITIATOR_ONLY)
 		return iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE
 			       ? 0
-			       : fault_set(fault, -EPROTO, "target sent %s, an initiator's key",
+			       : fault_set(fault, -EPROTO, "target sent the initiator-only key %s",
 					   key->name);
 	if (!(key->uses & stage))
 		return fault_set(fault, -EPROTO, "target sent %s in the %s stage", key->name,
@@ -216,7 +216,7 @@ static int on_auth_method(struct iscsi_login *login, const struct received_keys 
 	}
 	if (strcmp(received_keys->auth_method, "None") == 0)
 		return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
-				       "target wants no authentication, but CHAP is required");
+				       "target selected no authentication, but CHAP is required");
 	return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
 			       "target chose AuthMethod=%s, which was not offered",
 			       iscsi_text_show(received_keys->auth_method,
@@ -308,18 +308,20 @@ static int check_stage(const struct iscsi_login *login, const struct iscsi_login
 								    : ISCSI_STAGE_FULL_FEATURE;
 
 	if (response->version_active != 0)
-		return fault_set(fault, -EPROTO, "target speaks iSCSI version %u, pathd 0",
+		return fault_set(fault, -EPROTO,
+				 "target uses iSCSI version %u; only version 0 is supported",
 				 response->version_active);
 	if (response->stage != stage)
-		return fault_set(fault, -EPROTO, "target answered in login stage %u, asked was %u",
+		return fault_set(fault, -EPROTO, "target responded in login stage %u instead of %u",
 				 response->stage, stage);
 	if (!response->transit)
 		return 0;
 	if (!login->progress.transit)
-		return fault_set(fault, -EPROTO, "target left login stage %u unasked", stage);
+		return fault_set(fault, -EPROTO,
+				 "target left login stage %u without a transit request", stage);
 	if (response->next_stage != next)
 		return fault_set(fault, -EPROTO,
-				 "target went from login stage %u to %u, asked was %u", stage,
+				 "target moved from login stage %u to %u instead of %u", stage,
 				 response->next_stage, next);
 	return 0;
 }
@@ -330,10 +332,11 @@ static int finish(struct iscsi_login *login, const struct iscsi_login_response *
 	struct iscsi_negotiated *negotiated = &login->negotiated;
 
 	if (response->tsih == 0)
-		return fault_set(fault, -EPROTO, "target gave the session the number 0");
+		return fault_set(fault, -EPROTO,
+				 "target assigned the invalid session handle (TSIH) 0");
 	if (login->config.tsih != 0 && response->tsih != login->config.tsih)
 		return fault_set(fault, -EPROTO,
-				 "target answered for session 0x%04x, asked was 0x%04x",
+				 "target responded with TSIH 0x%04x instead of 0x%04x",
 				 response->tsih, login->config.tsih);
 	negotiated->tsih = response->tsih;
 	negotiated->chap_algorithm = login->chap.algorithm;
@@ -367,14 +370,15 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 		 * 6.2.
 		 */
 		if (response->data_bytes > 0 || response->transit || response->more)
-			return fault_set(fault, -EPROTO,
-					 "target spoke before our text was complete");
+			return fault_set(
+				fault, -EPROTO,
+				"target sent a non-empty response to a partial Login Request");
 		return ISCSI_LOGIN_SEND;
 	}
 	login->writer.length = 0;
 	login->told = 0;
 	if (response->more)
-		return ISCSI_LOGIN_SEND; /* an empty request asks for the rest */
+		return ISCSI_LOGIN_SEND; /* an empty request fetches the rest */
 	result = read_sequence(login, &received_keys, fault);
 	if (result == 0 && login->progress.stage == ISCSI_STAGE_SECURITY)
 		result = on_security(login, &received_keys, response->transit, fault);

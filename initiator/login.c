@@ -72,8 +72,7 @@ static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault
 	};
 
 	if (progress->requests == ISCSI_LOGIN_REQUESTS_MAX)
-		return fault_set(fault, -ELOOP,
-				 "target does not come to an end after %d Login Requests",
+		return fault_set(fault, -ELOOP, "login did not complete within %d Login Requests",
 				 ISCSI_LOGIN_REQUESTS_MAX);
 	progress->requests++;
 	memcpy(request.isid, config->isid.bytes, sizeof(request.isid));
@@ -100,12 +99,12 @@ static int check_timeout(uint32_t timeout_ms, const char *what, struct fault *fa
 static int check_alias(const char *alias, struct fault *fault)
 {
 	if (alias && strnlen(alias, ISCSI_ALIAS_SIZE) == ISCSI_ALIAS_SIZE)
-		return fault_set(fault, -EINVAL, "the initiator alias has more than %d bytes",
+		return fault_set(fault, -EINVAL, "the initiator alias is longer than %d bytes",
 				 ISCSI_ALIAS_SIZE - 1);
 	for (; alias && *alias; alias++)
 		if ((unsigned char)*alias < ' ' || *alias == 0x7f)
 			return fault_set(fault, -EINVAL,
-					 "the initiator alias has control characters");
+					 "the initiator alias contains control characters");
 	return 0;
 }
 
@@ -206,10 +205,11 @@ static int check_itt_and_isid(const struct iscsi_login *login,
 			      const struct iscsi_login_response *response, struct fault *fault)
 {
 	if (response->itt != LOGIN_TASK_TAG)
-		return fault_set(fault, -EPROTO, "target answered task 0x%08x, asked was 0x%08x",
+		return fault_set(fault, -EPROTO,
+				 "target responded with task tag 0x%08x instead of 0x%08x",
 				 response->itt, LOGIN_TASK_TAG);
 	if (memcmp(response->isid, login->config.isid.bytes, sizeof(response->isid)) != 0)
-		return fault_set(fault, -EPROTO, "target answered for another ISID");
+		return fault_set(fault, -EPROTO, "target responded with a different ISID");
 	return 0;
 }
 
@@ -292,10 +292,11 @@ int iscsi_login_tick(struct iscsi_login *login, uint64_t now_ms, struct fault *f
 	if (now_ms < iscsi_login_deadline_ms(login))
 		return ISCSI_LOGIN_WAIT;
 	if (now_ms >= login->progress.login_deadline_ms)
-		fault_set(fault, -ETIMEDOUT, "login not complete within %u ms",
+		fault_set(fault, -ETIMEDOUT, "login did not complete within %u ms",
 			  login->config.login_timeout_ms);
 	else
-		fault_set(fault, -ETIMEDOUT, "target did not answer the Login Request within %u ms",
+		fault_set(fault, -ETIMEDOUT,
+			  "target did not respond to the Login Request within %u ms",
 			  login->config.response_timeout_ms);
 	return fail(login, -ETIMEDOUT);
 }

@@ -34,12 +34,12 @@ static int bad_character(char c, size_t position, struct fault *fault)
 {
 	if (c > ' ' && c < 0x7f)
 		return fault_set(fault, -EINVAL,
-				 "character '%c' at %zu is not allowed in a node name "
-				 "(a-z, 0-9, '-', '.', ':')",
+				 "character '%c' at position %zu is not allowed in an iSCSI "
+				 "name (a-z, 0-9, '-', '.', ':')",
 				 c, position + 1);
 	return fault_set(fault, -EINVAL,
-			 "byte 0x%02x at %zu is not allowed in a node name "
-			 "(a-z, 0-9, '-', '.', ':')",
+			 "byte 0x%02x at position %zu is not allowed in an iSCSI name (a-z, "
+			 "0-9, '-', '.', ':')",
 			 (unsigned char)c, position + 1);
 }
 
@@ -87,9 +87,9 @@ static int check(const char *text, enum node node, struct fault *fault)
 	const size_t length = strnlen(text, ISCSI_NAME_SIZE);
 
 	if (length == 0)
-		return fault_set(fault, -EINVAL, "a node name must not be empty");
+		return fault_set(fault, -EINVAL, "an iSCSI name must not be empty");
 	if (length > ISCSI_NAME_MAX)
-		return fault_set(fault, -EINVAL, "a node name has at most %d bytes",
+		return fault_set(fault, -EINVAL, "an iSCSI name must be at most %d bytes long",
 				 ISCSI_NAME_MAX);
 	if (strncmp(text, "iqn.", 4) == 0)
 		return check_iqn(text, length, node, fault);
@@ -97,7 +97,7 @@ static int check(const char *text, enum node node, struct fault *fault)
 		return check_hex(text, length, false, fault);
 	if (strncmp(text, "naa.", 4) == 0)
 		return check_hex(text, length, true, fault);
-	return fault_set(fault, -EINVAL, "a node name begins with iqn., eui. or naa.");
+	return fault_set(fault, -EINVAL, "an iSCSI name must begin with iqn., eui. or naa.");
 }
 
 int iscsi_name_check(const char *text, struct fault *fault)
@@ -192,7 +192,7 @@ int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
 	}
 	domain = strchr(folded, '.');
 	if (!domain || is_private_domain(domain + 1))
-		return fault_set(fault, -ENOENT, "host '%.64s' has no domain of its own", host);
+		return fault_set(fault, -ENOENT, "host '%.64s' has no public domain name", host);
 	*domain++ = '\0';
 	length = (size_t)snprintf(name, sizeof(name), "iqn.%04u-%02u.", year, month);
 	length += put_reversed(domain, name + length);

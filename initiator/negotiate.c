@@ -68,11 +68,11 @@ int negotiation_check(const struct iscsi_offer *offer, struct fault *fault)
 			return -EINVAL;
 	if (offer->first_burst_length > offer->max_burst_length)
 		return fault_set(fault, -EINVAL,
-				 "FirstBurstLength=%u: must not be above MaxBurstLength=%u",
+				 "FirstBurstLength=%u: must not exceed MaxBurstLength=%u",
 				 offer->first_burst_length, offer->max_burst_length);
 	if (offer->header_digest >= ARRAY_SIZE(digest_offers) ||
 	    offer->data_digest >= ARRAY_SIZE(digest_offers))
-		return fault_set(fault, -EINVAL, "no such digest offer");
+		return fault_set(fault, -EINVAL, "invalid header or data digest setting");
 	return 0;
 }
 
@@ -175,11 +175,14 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 		return -EPROTO;
 	if (key->type == ISCSI_KEY_LIST) {
 		if (!(supported_values(negotiation, key->id) & 1U << value))
-			return fault_set_cause(fault, is_digest(key) ? CAUSE_DIGEST : CAUSE_OF_CODE,
+			return fault_set_cause(fault,
+					       is_digest(key) ? CAUSE_DIGEST_NEGOTIATION_FAILED
+							      : CAUSE_OF_CODE,
 					       -EPROTO, "target chose %s=%s, which was not offered",
 					       key->name, key->words[value]);
 	} else if (!iscsi_key_agrees(key, negotiation->ours[key->id], value)) {
-		return fault_set(fault, -EPROTO, "target answered %s=%u to our %u", key->name,
+		return fault_set(fault, -EPROTO,
+				 "target responded with %s=%u to the offered value %u", key->name,
 				 value, negotiation->ours[key->id]);
 	}
 	negotiation->result[key->id] = value;
@@ -222,7 +225,7 @@ int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_t
 			       ? iscsi_text_write(writer, fault, key->name, "Reject")
 			       : 0;
 	if (negotiation->settled & BIT(key->id) && !declared)
-		return fault_set(fault, -EPROTO, "target negotiates %s a second time", key->name);
+		return fault_set(fault, -EPROTO, "target negotiated %s a second time", key->name);
 	negotiation->settled |= BIT(key->id);
 	if (declared) /* declarations need no response */
 		return iscsi_key_read(key, pair->value, &negotiation->result[key->id], fault);
@@ -238,8 +241,8 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 
 	if (!(negotiation->header_digests & 1U << result[ISCSI_KEY_HEADER_DIGEST]) ||
 	    !(negotiation->data_digests & 1U << result[ISCSI_KEY_DATA_DIGEST]))
-		return fault_set_cause(fault, CAUSE_DIGEST, -EPROTO,
-				       "target does not agree to the digests required");
+		return fault_set_cause(fault, CAUSE_DIGEST_NEGOTIATION_FAILED, -EPROTO,
+				       "target did not accept the required digests");
 	*out = (struct iscsi_parameters){
 		.header_digest = result[ISCSI_KEY_HEADER_DIGEST] == DIGEST_CRC32C,
 		.data_digest = result[ISCSI_KEY_DATA_DIGEST] == DIGEST_CRC32C,

@@ -128,9 +128,11 @@ static int check_login_flags(const uint8_t *bhs, struct fault *fault)
 
 	if (transit && (bhs[1] & MORE))
 		return fault_set(fault, -EPROTO,
-				 "target sent a Login Response that transits and continues at once");
+				 "target sent a Login Response with both the Transit and "
+				 "Continue bits set");
 	if (stage != ISCSI_STAGE_SECURITY && stage != ISCSI_STAGE_OPERATIONAL)
-		return fault_set(fault, -EPROTO, "target sent a Login Response in stage %u", stage);
+		return fault_set(fault, -EPROTO, "target sent a Login Response in invalid stage %u",
+				 stage);
 	if (transit && !is_stage(next_stage))
 		return fault_set(fault, -EPROTO,
 				 "target sent a Login Response with reserved next stage %u",
@@ -184,7 +186,8 @@ int iscsi_text_response_decode(struct iscsi_text_response *pdu, const uint8_t *b
 		return result;
 	if (final && more)
 		return fault_set(fault, -EPROTO,
-				 "target sent a Text Response that is final and continues at once");
+				 "target sent a Text Response with both the Final and "
+				 "Continue bits set");
 	if (final && ttt != ISCSI_TAG_NONE)
 		return fault_set(fault, -EPROTO,
 				 "target sent a final Text Response with transfer tag 0x%08x", ttt);
@@ -211,8 +214,9 @@ int iscsi_data_in_decode(struct iscsi_data_in *pdu, const uint8_t *bhs, struct f
 		return result;
 	if (has_status) {
 		if (!(flags & FINAL))
-			return fault_set(fault, -EPROTO,
-					 "target sent a Data-In with status that is not the last");
+			return fault_set(
+				fault, -EPROTO,
+				"target sent a Data-In with status but without the Final bit");
 		result = decode_residual(&residual, flags, OVERFLOW, UNDERFLOW, get_be32(bhs + 44),
 					 fault);
 		if (result < 0)
@@ -268,10 +272,11 @@ int iscsi_r2t_decode(struct iscsi_r2t *pdu, const uint8_t *bhs, struct fault *fa
 	if (ttt == ISCSI_TAG_NONE)
 		return fault_set(fault, -EPROTO, "target sent an R2T without a transfer tag");
 	if (length == 0)
-		return fault_set(fault, -EPROTO, "target sent an R2T for no data");
+		return fault_set(fault, -EPROTO, "target sent an R2T with a length of 0");
 	if (length > UINT32_MAX - offset)
-		return fault_set(fault, -EPROTO, "target sent an R2T for %u bytes at %u", length,
-				 offset);
+		return fault_set(fault, -EPROTO,
+				 "target sent an R2T for %u bytes at offset %u, which overflows",
+				 length, offset);
 	if (get_be24(bhs + 5) != 0)
 		return fault_set(fault, -EPROTO, "target sent an R2T with a data segment");
 	pdu->lun = get_be64(bhs + 8);
@@ -318,7 +323,7 @@ int iscsi_reject_decode(struct iscsi_reject *pdu, const uint8_t *bhs, struct fau
 		return result;
 	if (data_bytes < ISCSI_BHS_BYTES)
 		return fault_set(fault, -EPROTO,
-				 "target sent a Reject with %u bytes of the rejected PDU",
+				 "target sent a Reject with only %u bytes of the rejected header",
 				 data_bytes);
 	pdu->reason = bhs[2];
 	pdu->stat_sn = get_be32(bhs + 24);

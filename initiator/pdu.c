@@ -25,11 +25,12 @@ int iscsi_frame_decode(struct iscsi_frame *frame, const uint8_t *bhs, uint32_t m
 	case ISCSI_OPCODE_REJECT:
 		break;
 	default:
-		return fault_set(fault, -EPROTO, "target sent a PDU with opcode 0x%02x", opcode);
+		return fault_set(fault, -EPROTO, "target sent a PDU with invalid opcode 0x%02x",
+				 opcode);
 	}
 	if (data_bytes > max_data_bytes)
 		return fault_set(fault, -EPROTO,
-				 "target sent a %s with %u bytes of data, %u are allowed",
+				 "target sent a %s with %u bytes of data; the limit is %u",
 				 iscsi_opcode_name(opcode), data_bytes, max_data_bytes);
 	frame->opcode = (enum iscsi_opcode)opcode;
 	frame->ahs_bytes = bhs[4] * 4U;

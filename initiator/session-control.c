@@ -53,7 +53,8 @@ int session_reply_to_ping(struct iscsi_session *session, const struct iscsi_nop_
 	struct entry *entry;
 
 	if (ring->entries[ENTRY_PING_REPLY] == PING_REPLIES_MAX)
-		return fault_set(fault, -EPROTO, "target sent %u pings without reading an answer",
+		return fault_set(fault, -EPROTO,
+				 "target sent %u NOP-In pings without reading the replies",
 				 PING_REPLIES_MAX);
 	entry = ring_append(ring, ENTRY_PING_REPLY, NO_SLOT, ISCSI_BHS_BYTES);
 	session->counters.pings_from_target++;

@@ -172,7 +172,7 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 
 static int wrong_header_digest(struct fault *fault)
 {
-	return fault_set(fault, -EBADMSG, "a header from the target has a wrong digest");
+	return fault_set(fault, -EBADMSG, "header digest error in a PDU from the target");
 }
 
 /*
@@ -326,7 +326,7 @@ static int check_data_digest(struct iscsi_session *session, struct fault *fault)
 		return 0;
 	session->counters.data_digest_errors++;
 	if (!input->slot)
-		return fault_set(fault, -EBADMSG, "the data of a %s has a wrong digest",
+		return fault_set(fault, -EBADMSG, "data digest error in a %s from the target",
 				 iscsi_opcode_name(input->frame.opcode));
 	input->slot->flags |= SLOT_DIGEST_ERROR;
 	return 0;
@@ -409,7 +409,7 @@ int iscsi_session_receive(struct iscsi_session *session, const uint8_t *bytes, s
 	event->kind = ISCSI_EVENT_NONE;
 	*used = 0;
 	if (UNLIKELY(session->state == SESSION_FAILED))
-		return fault_set(fault, -ESHUTDOWN, "the session has failed before");
+		return fault_set(fault, -ESHUTDOWN, "the session has already failed");
 	if (UNLIKELY(session->pending)) {
 		session_next_pending(session, event);
 		if (event->kind != ISCSI_EVENT_NONE)

@@ -41,7 +41,7 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 
 	if (!(slot->flags & SLOT_READ))
 		return fault_set(fault, -EPROTO,
-				 "target sent a Data-In for a command that reads none");
+				 "target sent a Data-In for a command that reads no data");
 	if (pdu->data_sn != transfer->data_sn)
 		return fault_set(fault, -EPROTO, "target sent DataSN %u instead of %u",
 				 pdu->data_sn, transfer->data_sn);
@@ -52,7 +52,8 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 				 pdu->offset, transfer->done_bytes);
 	if (pdu->data_bytes > transfer->expected_bytes - transfer->done_bytes)
 		return fault_set(fault, -EPROTO,
-				 "target sent %u bytes of read data at offset %u of %u",
+				 "target sent %u bytes of read data at offset %u, beyond the "
+				 "transfer length of %u",
 				 pdu->data_bytes, pdu->offset, transfer->expected_bytes);
 	return 0;
 }
@@ -74,7 +75,7 @@ int session_data_in_error(const struct iscsi_session *session, const uint8_t *bh
 	if (result == 0)
 		result = advance_stat_sn(&numbers, pdu.stat_sn, fault);
 	/* The fast path has rejected this PDU, so fail even if no check here found the reason. */
-	return result < 0 ? result : fault_set(fault, -EPROTO, "target sent a wrong Data-In");
+	return result < 0 ? result : fault_set(fault, -EPROTO, "target sent an invalid Data-In");
 }
 
 /* Check the StatSN of a PDU that does not advance it. It must not be ahead of ExpStatSN. */
@@ -82,8 +83,8 @@ static int check_next_stat_sn(const struct numbers *numbers, uint32_t stat_sn, s
 {
 	if (serial_less(numbers->exp_stat_sn, stat_sn))
 		return fault_set(fault, -EPROTO,
-				 "target's next StatSN is %u, we have seen up to %u", stat_sn,
-				 numbers->exp_stat_sn - 1);
+				 "target's next StatSN is %u, but the last one received was %u",
+				 stat_sn, numbers->exp_stat_sn - 1);
 	return 0;
 }
 
@@ -118,8 +119,10 @@ int session_set_status(const struct slot *slot, uint8_t status,
 	uint32_t expected;
 
 	if (UNLIKELY(residual->underflow_bytes > transfer->expected_bytes))
-		return fault_set(fault, -EPROTO, "target reported that %u of %u bytes are missing",
-				 residual->underflow_bytes, transfer->expected_bytes);
+		return fault_set(
+			fault, -EPROTO,
+			"target reported a residual underflow of %u bytes for a transfer of %u bytes",
+			residual->underflow_bytes, transfer->expected_bytes);
 	expected = transfer->expected_bytes - residual->underflow_bytes;
 	task->outcome = ISCSI_OUTCOME_STATUS;
 	task->status = status;
@@ -181,7 +184,7 @@ static int check_r2t(const struct iscsi_session *session, const struct slot *slo
 
 	if (!(slot->flags & SLOT_WRITE))
 		return fault_set(fault, -EPROTO,
-				 "target sent an R2T for a command that writes none");
+				 "target sent an R2T for a command that writes no data");
 	if (pdu->r2t_sn != transfer->data_sn)
 		return fault_set(fault, -EPROTO, "target sent R2TSN %u instead of %u", pdu->r2t_sn,
 				 transfer->data_sn);
@@ -194,10 +197,11 @@ static int check_r2t(const struct iscsi_session *session, const struct slot *slo
 				 pdu->offset, transfer->done_bytes);
 	if (pdu->length > transfer->expected_bytes - transfer->done_bytes)
 		return fault_set(fault, -EPROTO,
-				 "target sent an R2T for %u bytes at offset %u of %u", pdu->length,
-				 pdu->offset, transfer->expected_bytes);
+				 "target sent an R2T for %u bytes at offset %u, beyond the "
+				 "transfer length of %u",
+				 pdu->length, pdu->offset, transfer->expected_bytes);
 	if (slot->r2ts >= session->agreed.max_r2ts)
-		return fault_set(fault, -EPROTO, "target sent more than %u R2Ts for a task at once",
+		return fault_set(fault, -EPROTO, "target exceeded MaxOutstandingR2T=%u for a task",
 				 session->agreed.max_r2ts);
 	return 0;
 }
@@ -239,8 +243,8 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, s
 	if (pdu.itt == ISCSI_TAG_NONE)
 		return pdu.ttt == ISCSI_TAG_NONE ? 0 : session_reply_to_ping(session, &pdu, fault);
 	if (!session->ping.out || pdu.itt != session->ping.itt)
-		return fault_set(fault, -EPROTO, "target answered ping 0x%08x that was not sent",
-				 pdu.itt);
+		return fault_set(fault, -EPROTO,
+				 "target responded to NOP-Out 0x%08x, which was not sent", pdu.itt);
 	session->ping.out = false;
 	session->counters.pings_answered++;
 	event->kind = ISCSI_EVENT_PONG;
@@ -274,7 +278,8 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 	 */
 	if ((pdu.itt & 0xffff) != ITT_MANAGEMENT || is_unsent(&session->ring, pdu.itt))
 		return fault_set(fault, -EPROTO,
-				 "target answered task management 0x%08x that was not sent",
+				 "target responded to task management request 0x%08x, which "
+				 "was not sent",
 				 pdu.itt);
 	/* Ignore a late response to a request that has already timed out. */
 	if (!request->out || pdu.itt != request->itt)
@@ -292,7 +297,8 @@ static int on_logout_response(struct iscsi_session *session, struct iscsi_event 
 	if (result < 0)
 		return result;
 	if (!session->logout.out || pdu.itt != session->logout.itt)
-		return fault_set(fault, -EPROTO, "target answered logout 0x%08x that was not sent",
+		return fault_set(fault, -EPROTO,
+				 "target responded to Logout Request 0x%08x, which was not sent",
 				 pdu.itt);
 	session->logout.out = false;
 	event->kind = ISCSI_EVENT_LOGOUT_DONE;

@@ -94,7 +94,7 @@ struct slot {
 	struct task_buffers buffers;
 	uint8_t unused[24]; /* pads to a power of two, so that indexing is a shift */
 };
-_Static_assert(sizeof(struct slot) == 128, "a slot's index should be a shift away");
+_Static_assert(sizeof(struct slot) == 128, "the slot size must be a power of two");
 
 enum entry_kind {
 	ENTRY_COMMAND,

@@ -125,7 +125,8 @@ static int tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_eve
 	if (next_timeout(session, now_ms, event))
 		return 0;
 	if (session->logout.out && now_ms >= session->logout.deadline_ms)
-		return fault_set(fault, -ETIMEDOUT, "the logout was not answered for %u ms",
+		return fault_set(fault, -ETIMEDOUT,
+				 "no response to the Logout Request within %u ms",
 				 session->timers.management_timeout_ms);
 	if (management->out && now_ms >= management->deadline_ms) {
 		session_finish_management(session, false, ISCSI_TASK_ANSWER_REJECTED, event);
@@ -142,7 +143,7 @@ int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct is
 
 	event->kind = ISCSI_EVENT_NONE;
 	if (UNLIKELY(session->state == SESSION_FAILED))
-		return fault_set(fault, -ESHUTDOWN, "the session has failed before");
+		return fault_set(fault, -ESHUTDOWN, "the session has already failed");
 	if (UNLIKELY(session->pending)) {
 		session_next_pending(session, event);
 		if (event->kind != ISCSI_EVENT_NONE)

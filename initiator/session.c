@@ -20,19 +20,24 @@ static int check_config(const struct iscsi_session_config *config,
 				 config->cdb_bytes_max, ISCSI_CDB_BYTES_MAX);
 	if (config->timers.path_timeout_ms < 1 || config->timers.nop_interval_ms < 1 ||
 	    config->timers.management_timeout_ms < 1)
-		return fault_set(fault, -EINVAL, "a session timer is 0");
+		return fault_set(fault, -EINVAL, "session timeouts must not be 0");
 	if (parameters->error_recovery_level != 0)
-		return fault_set(fault, -EINVAL, "error recovery level %u was agreed, not 0",
+		return fault_set(fault, -EINVAL,
+				 "negotiated ErrorRecoveryLevel=%u is not supported; must be 0",
 				 parameters->error_recovery_level);
 	if (!parameters->data_pdu_in_order || !parameters->data_sequence_in_order)
-		return fault_set(fault, -EINVAL, "data out of order was agreed");
+		return fault_set(
+			fault, -EINVAL,
+			"negotiated DataPDUInOrder=No or DataSequenceInOrder=No is not supported");
 	if (parameters->max_outstanding_r2t < 1 ||
 	    parameters->max_outstanding_r2t > ISCSI_SESSION_R2T_MAX)
-		return fault_set(fault, -EINVAL, "MaxOutstandingR2T=%u was agreed, not 1 to %u",
+		return fault_set(fault, -EINVAL,
+				 "negotiated MaxOutstandingR2T=%u is not supported; must be 1 to %u",
 				 parameters->max_outstanding_r2t, ISCSI_SESSION_R2T_MAX);
 	if (parameters->max_send_data_segment_length < 512 ||
 	    parameters->max_recv_data_segment_length < 512 || parameters->max_burst_length < 512)
-		return fault_set(fault, -EINVAL, "a data segment or burst below 512 was agreed");
+		return fault_set(fault, -EINVAL,
+				 "negotiated data segment or burst length is less than 512 bytes");
 	return 0;
 }
 
@@ -119,7 +124,8 @@ int iscsi_session_new(const struct iscsi_session_config *config,
 		return result;
 	session = allocate(config, negotiated->parameters.max_outstanding_r2t);
 	if (!session)
-		return fault_set(fault, -ENOMEM, "no memory for a session with %u slots",
+		return fault_set(fault, -ENOMEM,
+				 "cannot create a session with %u command slots: out of memory",
 				 config->slots);
 	session->slot_count = config->slots;
 	session->free_slot = NO_SLOT;

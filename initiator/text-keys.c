@@ -224,7 +224,7 @@ static bool read_value(const struct iscsi_key *key, const char *value, uint32_t 
 	case ISCSI_KEY_TEXT:
 		break;
 	}
-	assert(!"a text key has no number");
+	assert(!"a text key has no numeric value");
 	return false;
 }
 
@@ -244,8 +244,7 @@ int iscsi_key_read(const struct iscsi_key *key, const char *value, uint32_t *out
 				 shown, key->min, key->max);
 	if (key->type == ISCSI_KEY_BOOLEAN)
 		return fault_set(fault, -EPROTO, "%s=%s is neither Yes nor No", key->name, shown);
-	return fault_set(fault, -EPROTO, "%s=%s is none of the values pathd knows", key->name,
-			 shown);
+	return fault_set(fault, -EPROTO, "%s=%s is not a supported value", key->name, shown);
 }
 
 int iscsi_key_choose(const struct iscsi_key *key, const char *list, unsigned int supported,

@@ -41,7 +41,7 @@ static int split(const char *string, size_t length, struct iscsi_text_pair *pair
 		.value_length = length - (size_t)(equals - string) - 1,
 	};
 	if (pair->key_length == 0 || pair->key_length > ISCSI_KEY_MAX)
-		return fault_set(fault, -EPROTO, "a text key has %zu bytes, not 1 to %d",
+		return fault_set(fault, -EPROTO, "a text key has %zu bytes; must be 1 to %d",
 				 pair->key_length, ISCSI_KEY_MAX);
 	return 0;
 }
@@ -77,7 +77,7 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	string = reader->bytes + reader->offset;
 	length = strnlen(string, reader->length - reader->offset);
 	if (length == reader->length - reader->offset)
-		return fault_set(fault, -EPROTO, "text '%s' is not ended by a NUL",
+		return fault_set(fault, -EPROTO, "text '%s' is not NUL-terminated",
 				 iscsi_text_show(string, length, shown));
 	if (split(string, length, pair, fault) < 0)
 		return -EPROTO;
@@ -86,8 +86,7 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	pair->known = iscsi_key_find(pair->key, pair->key_length);
 	limit = pair->known ? pair->known->value_max : ISCSI_VALUE_MAX;
 	if (pair->value_length > limit)
-		return fault_set(fault, -EPROTO,
-				 "%s has a value of %zu bytes, at most %zu are legal",
+		return fault_set(fault, -EPROTO, "%s has a value of %zu bytes; the limit is %zu",
 				 iscsi_text_show(pair->key, pair->key_length, shown),
 				 pair->value_length, limit);
 	reader->offset += length + 1;
@@ -104,14 +103,14 @@ int iscsi_text_write(struct iscsi_text_writer *writer, struct fault *fault, cons
 	int length;
 
 	if (begin >= room)
-		return fault_set(fault, -EMSGSIZE, "no room for text key %s", key);
+		return fault_set(fault, -EMSGSIZE, "text key %s does not fit in the buffer", key);
 	memcpy(to, key, begin - 1);
 	to[begin - 1] = '=';
 	va_start(arguments, format);
 	length = vsnprintf(to + begin, room - begin, format, arguments);
 	va_end(arguments);
 	if (length < 0 || (size_t)length >= room - begin)
-		return fault_set(fault, -EMSGSIZE, "no room for text key %s", key);
+		return fault_set(fault, -EMSGSIZE, "text key %s does not fit in the buffer", key);
 	writer->length += begin + (size_t)length + 1;
 	return 0;
 }
@@ -130,6 +129,6 @@ int iscsi_key_write(struct iscsi_text_writer *writer, const struct iscsi_key *ke
 	case ISCSI_KEY_TEXT:
 		break;
 	}
-	assert(!"a text key has no number");
+	assert(!"a text key has no numeric value");
 	return -EMSGSIZE;
 }

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# For Fedora and its relatives. tests/package/rpm.sh compares it with what meson installs.
-# As fast as a release build: the last -O wins.
+# For Fedora and derivatives. tests/package/rpm.sh compares the file lists with what meson installs.
+# Optimize like a release build; the last -O option takes effect.
 %global optflags %{optflags} -O3
 %global dracut_modules %{_exec_prefix}/lib/dracut/modules.d
 
 Name:           pathd
 Version:        0.1.0
 Release:        1%{?dist}
-Summary:        Storage path manager with an iSCSI initiator
+Summary:        iSCSI initiator and multipath manager
 License:        LGPL-2.1-or-later
 Source0:        %{name}-%{version}.tar.gz
 
@@ -32,35 +32,35 @@ Recommends:     kpartx
 Suggests:       strongswan
 
 %description
-pathd discovers iSCSI targets, logs in over every portal, groups the paths
-that lead to the same disk into one map, spreads I/O over them by a policy,
-and keeps I/O running while paths break and come back.
+pathd discovers iSCSI targets, logs in through every portal, and combines all
+paths to a LUN into one multipath device. It balances I/O across the paths
+and keeps I/O running when paths fail and recover.
 
 %package cluster
-Summary:        What clusters call to reach persistent reservations
+Summary:        Fencing and persistent reservation tools for pathd
 Requires:       %{name}%{?_isa} = %{version}-%{release}
 
 %description cluster
-The fence agent fence_pathd for Pacemaker with its check for watchdog, a
-helper for guests of QEMU, and pathd-mpathpersist, which takes the options of
+The fence_pathd agent for Pacemaker and its watchdog script, a reservation
+helper for QEMU guests, and pathd-mpathpersist, a replacement for
 mpathpersist.
 
 %package compat
-Summary:        For programs that call iscsiadm
+Summary:        Replacements for iscsiadm, multipath and multipathd that use pathd
 Requires:       %{name}%{?_isa} = %{version}-%{release}
 
 %description compat
-A command with the options, output and exit statuses of iscsiadm that uses
-pathd. Whoever wants it links iscsiadm to it: see pathd-iscsiadm(8).
+Commands that use pathd and have the options, output and exit statuses of the
+originals. To enable them, create symlinks; see pathd-iscsiadm(8).
 
 %package initramfs
-Summary:        For booting from a map
+Summary:        Boot from a multipath device with pathd
 Requires:       %{name}%{?_isa} = %{version}-%{release}
 Requires:       dracut-network
 Requires:       kpartx
 
 %description initramfs
-Puts pathd into the initramfs when dracut makes the next one: see pathd-boot(7).
+A dracut module that adds pathd to the initramfs; see pathd-boot(7).
 
 %prep
 %autosetup
@@ -75,7 +75,7 @@ Puts pathd into the initramfs when dracut makes the next one: see pathd-boot(7).
 %pre
 %sysusers_create_compat packaging/sysusers.conf
 
-# What Debian's postinst and prerm do, and why.
+# These scriptlets mirror debian/pathd.postinst and debian/pathd.prerm, which explain them.
 %post
 %systemd_post pathd.service pathd-metrics.socket pathd-volumes.service
 if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
@@ -83,7 +83,7 @@ if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kerne
     if %{_sbindir}/pathd --check-config; then
         systemctl try-restart pathd.service
     else
-        echo "This pathd would not start here: the one of before runs on. When that is mended: systemctl restart pathd"
+        echo "pathd was not restarted, because the new version would fail to start. Fix the error above, then run: systemctl restart pathd"
     fi
 fi || :
 
@@ -91,12 +91,12 @@ fi || :
 if [ $1 -eq 0 ]; then
     clients=$(pathctl status --json 2>/dev/null | sed -n 's/.*"clients": *\([0-9]*\).*/\1/p')
     if [ "${clients:-0}" != 0 ]; then
-        echo "pathd stays: its maps are in use (pathctl map list). Unmount what is on them first." >&2
+        echo "Cannot remove pathd: its maps are in use (see pathctl map list). Unmount their file systems first." >&2
         exit 1
     fi
     if [ -z "$clients" ] && [ -n "$(ls /run/pathd/claimed 2>/dev/null)" ]; then
-        echo "pathd stays: it does not run, but its maps are there still, and only it can end them. Start it" >&2
-        echo "first: systemctl start pathd. Where it does not start: systemctl disable pathd, and reboot." >&2
+        echo "Cannot remove pathd: its maps still exist, and the daemon is not running to remove them. Start it" >&2
+        echo "first with systemctl start pathd. If it fails to start, run systemctl disable pathd and reboot." >&2
         exit 1
     fi
     pathctl logout --all >/dev/null 2>&1 || :
@@ -210,4 +210,4 @@ fi
 
 %changelog
 * Mon Dec 21 2026 pathd maintainers <maintainers@pathd.invalid> - 0.1.0-1
-- First package
+- Initial release

@@ -35,7 +35,7 @@ static int check_names(const struct request *request, struct fault *fault)
 					 settings[i].name);
 		for (size_t j = 0; j < i; j++)
 			if (settings[j].path_id == settings[i].path_id)
-				return fault_set(fault, -EINVAL, "path %s: named twice",
+				return fault_set(fault, -EINVAL, "path %s: specified twice",
 						 settings[i].name);
 	}
 	return 0;
@@ -53,11 +53,13 @@ static int check_preferred(const struct request *request, struct fault *fault)
 		if (request->policy != &policy_failover)
 			return fault_set(
 				fault, -EINVAL,
-				"path %s: policy %s has no preferred path, only failover has",
+				"path %s: policy %s does not support a preferred path; only "
+				"failover does",
 				setting->name, request->policy->name);
 		if (first)
 			return fault_set(fault, -EINVAL,
-					 "path %s: path %s is preferred already, and one may be",
+					 "path %s: only one path can be preferred, and path %s "
+					 "already is",
 					 setting->name, first->name);
 		first = setting;
 	}
@@ -74,17 +76,18 @@ static int check_weights(const struct request *request, struct fault *fault)
 		if (setting->weight == 0)
 			continue;
 		if (request->policy != &policy_weighted_paths)
-			return fault_set(
-				fault, -EINVAL,
-				"path %s: policy %s has no weights, only weighted-paths has",
-				setting->name, request->policy->name);
+			return fault_set(fault, -EINVAL,
+					 "path %s: policy %s does not support weights; only "
+					 "weighted-paths does",
+					 setting->name, request->policy->name);
 		if (setting->weight == POLICY_WEIGHT_NEVER)
 			never++;
 	}
 	if (never > 0 && never == request->count)
 		return fault_set(
 			fault, -EINVAL,
-			"path %s: every path has weight %u, which is never used; one must be lower",
+			"path %s: every path has weight %u, which means never use it; lower "
+			"at least one weight",
 			request->settings[0].name, POLICY_WEIGHT_NEVER);
 	return 0;
 }
@@ -107,13 +110,14 @@ static int check_subset(const struct request *request, struct fault *fault)
 			continue;
 		if (primary && request->policy == &policy_failover)
 			return fault_set(fault, -EINVAL,
-					 "path %s: path %s is primary already, and failover has one",
+					 "path %s: failover allows only one primary path, and path "
+					 "%s already is primary",
 					 setting->name, primary->name);
 		primary = setting;
 	}
 	if (standby > 0 && standby == request->count && some_optimized)
 		return fault_set(fault, -EINVAL,
-				 "path %s: every path is standby; policy %s needs a primary one",
+				 "path %s: every path is standby; policy %s needs a primary path",
 				 request->settings[0].name, request->policy->name);
 	return 0;
 }
@@ -124,10 +128,9 @@ static int check_roles_match_alua(const struct request *request, struct fault *f
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);
 
 	if (asymmetric && request->policy == &policy_round_robin)
-		return fault_set(
-			fault, -EINVAL,
-			"access to the unit is asymmetric, which round-robin cannot respect; "
-			"use round-robin-subset");
+		return fault_set(fault, -EINVAL,
+				 "round-robin cannot be used because the LUN has asymmetric access "
+				 "(ALUA); use round-robin-subset");
 	for (size_t i = 0; i < request->setting_count; i++) {
 		const struct policy_path_setting *setting = &request->settings[i];
 		const struct policy_path *path = find_path(request, setting->path_id);
@@ -137,14 +140,16 @@ static int check_roles_match_alua(const struct request *request, struct fault *f
 			continue;
 		if (!asymmetric && setting->role == POLICY_ROLE_STANDBY)
 			return fault_set(fault, -EINVAL,
-					 "path %s: policy %s uses all paths, none can be standby",
+					 "path %s: policy %s uses all paths, so none can be standby",
 					 setting->name, request->policy->name);
 		if (asymmetric && (setting->role == POLICY_ROLE_PRIMARY) != optimized)
-			return fault_set(
-				fault, -EINVAL,
-				"path %s: the target serves it %s, policy %s cannot change that",
-				setting->name, optimized ? "as active" : "as not active",
-				request->policy->name);
+			return fault_set(fault, -EINVAL,
+					 "path %s: the target reports it %s, and policy %s cannot "
+					 "override that",
+					 setting->name,
+					 optimized ? "as active/optimized"
+						   : "as not active/optimized",
+					 request->policy->name);
 	}
 	return 0;
 }

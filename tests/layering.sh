@@ -44,10 +44,10 @@ check_includes dsm 'base/|pathd/|dsm/'
 check_includes policies 'base/|pathd/|policies/'
 check_includes tools 'base/|pathd/'
 
-for folder in include/base include/pathd initiator dsm policies tools; do
-	[ -d "$source/$folder" ] || continue
-	findings=$(grep -rnE '^#include "pathd/(manager|kernel|engine|control|state)/' "$source/$folder" --include='*.[ch]')
-	result "$folder does not look into the daemon" "$findings"
+for directory in include/base include/pathd initiator dsm policies tools; do
+	[ -d "$source/$directory" ] || continue
+	findings=$(grep -rnE '^#include "pathd/(manager|kernel|engine|control|state)/' "$source/$directory" --include='*.[ch]')
+	result "$directory does not look into the daemon" "$findings"
 done
 
 findings=$(grep -rnE '#include "([a-z/]*/)?sessions/' "$source/pathd/maps")

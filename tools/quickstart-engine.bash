@@ -14,18 +14,18 @@ finish() {
 	fi
 	targets_end
 	if [ $status -ne 0 ] && [ $failed = no ]; then
-		echo "quickstart: failed: ended with status $status"
+		echo "quickstart: failed: exited with status $status"
 	fi
 	exit $status
 }
 trap finish EXIT
 
 ctl() { "$build/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
-tell_proxy() { proxy "$@" || fail "the fault proxy did not answer"; }
+proxy_command() { proxy "$@" || fail "the fault proxy did not respond"; }
 
 begin() {
 	local lun
-	say "a target: tgtd with two LUNs on four portals"
+	heading "a target: tgtd with two LUNs on four portals"
 	iqn=iqn.2026-01.org.example:quickstart
 	start_tgtd 4 && tgt_target 1 $iqn || fail "tgtd did not start: $(tail -1 "$work/tgtd.log")"
 	for lun in 1 2; do
@@ -75,7 +75,7 @@ begin_traffic() {
 	fio_pid=$!
 	targets_pids+=($fio_pid)
 }
-traffic_lives() { kill -0 $fio_pid 2>/dev/null; }
+traffic_is_running() { kill -0 $fio_pid 2>/dev/null; }
 end_fio() {
 	kill -TERM $fio_pid
 	wait $fio_pid
@@ -84,11 +84,11 @@ end_fio() {
 		printf "%.0f", part[2] - from; exit } }' "$proxy_log")
 }
 
-reset_path() { tell_proxy "p$1" reset; }
-silence_path() { tell_proxy "p$1" blackhole; }
+reset_path() { proxy_command "p$1" reset; }
+silence_path() { proxy_command "p$1" blackhole; }
 heal_path() {
 	local line
-	line=$(tell_proxy "p$1" pass)
+	line=$(proxy_command "p$1" pass)
 	echo "$line"
 	healed=$(echo "$line" | sed -E 's/.* at ([0-9]+)(\.[0-9]+)?.*/\1/')
 }

@@ -8,7 +8,7 @@ if [ "${PATHD_GUEST:-}" != yes ]; then
 	ln -sfn .. "$build/guest/release"
 	options=()
 	[ $keep = no ] || options+=(--keep)
-	say "a kernel of its own boots"
+	heading "booting a guest kernel"
 	KERNEL=qemu PATHD_TEST_BUILD=$build/guest exec "$source/tests/kernel/boot" "${options[@]}" --limit 240 "$0" --kernel
 fi
 # shellcheck source=tests/kernel/lib.sh
@@ -18,7 +18,7 @@ finish() {
 	local status=$?
 	trap - EXIT
 	if [ $status -ne 0 ] && [ $failed = no ]; then
-		echo "quickstart: failed: ended with status $status"
+		echo "quickstart: failed: exited with status $status"
 	fi
 	exit $status
 }
@@ -27,7 +27,7 @@ trap finish EXIT # everything else stops with the guest
 begin() {
 	uname -sr
 	start_udev
-	say "a target: LIO with two LUNs on four portals"
+	heading "a target: LIO with two LUNs on four portals"
 	network 4
 	lio_disk one 64
 	lio_disk two 64
@@ -37,8 +37,8 @@ begin() {
 	echo "$iqn on ${portals[*]}"
 }
 start_daemon() { start_pathd; }
-wait_for_maps() { wait_until 10 maps_are_whole "$1"; }
-maps_are_whole() { # N
+wait_for_maps() { wait_until 10 maps_have_all_paths "$1"; }
+maps_have_all_paths() { # N
 	local name
 	[ "$(dmsetup ls --target multipath | wc -l)" = "$1" ] || return
 	for name in $(ctl map list --names); do
@@ -51,7 +51,7 @@ begin_traffic() {
 	dmsetup table "$map"
 	start_traffic 600 || fail "fio: $(tail -1 "$work/fio.log")"
 }
-traffic_lives() { kill -0 "$fio_pid" 2>/dev/null; }
+traffic_is_running() { kill -0 "$fio_pid" 2>/dev/null; }
 end_fio() {
 	kill -TERM "$fio_pid"
 	wait "$fio_pid"

@@ -151,7 +151,7 @@ static int read_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *
 
 	*out = (struct keys){ 0 };
 	if (scsi_pr_keys_decode(event->data, event->data_length, &keys) < 0)
-		return fault_set(fault, -EPROTO, "%s: no list of keys came", reading);
+		return fault_set(fault, -EPROTO, "%s: invalid key list in the response", reading);
 	out->others = keys.count < keys.total;
 	for (uint32_t i = 0; i < keys.count; i++) {
 		const uint64_t key = scsi_pr_key_at(event->data, i);
@@ -184,7 +184,8 @@ static int on_initial_keys(struct dsm_probe_key *probe, const struct keys *keys,
 		return go_to(probe, STATUS_KNOWN);
 	if (keys->own || keys->others)
 		return fault_set(fault, -EBUSY,
-				 "there are reservation keys, so none can be left as a mark");
+				 "cannot register a probe key: the LUN already has "
+				 "reservation keys");
 	if (probe->step == KEYS_KNOWN)
 		return go_to(probe, KEYS_NEW);
 	probe->key = choose_key(probe);
@@ -217,10 +218,12 @@ static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_ev
 	}
 	if (probe->step == STATUS_NEW)
 		return fault_set(fault, -EXDEV,
-				 "it does not show the reservation key that the map's path has");
+				 "the new path does not report the reservation key of the "
+				 "map's existing path");
 	return nameless ? fault_set(fault, -EOPNOTSUPP,
-				    "the unit does not say which path has a reservation key")
-			: fault_set(fault, -EAGAIN, "the map's path has no reservation key yet");
+				    "the LUN does not report which I_T nexus registered a key")
+			: fault_set(fault, -EAGAIN,
+				    "the map's existing path has no reservation key yet");
 }
 
 /* Preempt stale probe keys now, because PREEMPT requires a registration. */
@@ -235,10 +238,9 @@ static int on_search(struct dsm_probe_key *probe, const struct keys *keys, uint6
 	if (!keys->has_probe_key && ++probe->looks < SEARCHES_MAX)
 		return series_sleep(&probe->series, now_ms + SEARCH_DELAY_MS);
 	if (!keys->has_probe_key)
-		fault_set(
-			&probe->found, -EXDEV,
-			"a reservation key that is registered through it is not seen through the map's "
-			"path");
+		fault_set(&probe->found, -EXDEV,
+			  "a probe key registered on the new path is not visible on the map's "
+			  "existing path");
 	return go_to(probe, REMOVE);
 }
 
@@ -259,9 +261,9 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 		return probe->step == SEARCH ? go_to(probe, REMOVE) : -EPROTO;
 	switch (probe->step) {
 	case CONFIRM:
-		return keys.has_probe_key
-			       ? sweep(probe, 0)
-			       : fault_set(fault, -EOPNOTSUPP, "the unit takes no reservation key");
+		return keys.has_probe_key ? sweep(probe, 0)
+					  : fault_set(fault, -EOPNOTSUPP,
+						      "the LUN did not accept the probe key");
 	case SEARCH:
 		return on_search(probe, &keys, event->now_ms);
 	case CHECK:
@@ -269,8 +271,9 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 			return finish(probe, fault);
 		return ++probe->removals < REMOVALS_MAX
 			       ? go_to(probe, REMOVE)
-			       : fault_set(fault, -EIO,
-					   "the unit keeps a reservation key that was removed");
+			       : fault_set(
+					 fault, -EIO,
+					 "cannot unregister the probe key: the LUN still reports it");
 	default:
 		return on_initial_keys(probe, &keys, fault);
 	}
@@ -306,13 +309,13 @@ static int on_read_failed(struct dsm_probe_key *probe, const struct probe_comman
 		return go_to(probe, REMOVE);
 	}
 	if (result->answer == PROBE_STATUS_CONFLICT)
-		return fault_set(fault, -EBUSY, "somebody has reserved the unit");
+		return fault_set(fault, -EBUSY, "the LUN is reserved by another initiator");
 	if (result->answer != PROBE_STATUS_REFUSED)
 		return probe_fault(result, &event->outcome, reading, fault);
 	return fault_set(fault, -EOPNOTSUPP, "%s",
 			 is_full_status_step(probe)
-				 ? "the unit does not say whose reservation keys it has"
-				 : "the unit has no persistent reservations");
+				 ? "the LUN does not support READ FULL STATUS"
+				 : "the LUN does not support persistent reservations");
 }
 
 static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *event,

@@ -23,9 +23,11 @@ static bool ensure_commands_finished(struct dsm_reservation *pr,
 	    (config->abort == DSM_RESERVATION_ABORT_NONE && !config->checks_at_execution))
 		return true;
 	if (request->failed_aborts >= ABORT_ATTEMPTS_MAX)
-		reservation_end(pr, -EIO, "its key is gone, but perhaps not its commands: %s",
-				config->checks_at_execution ? "the unit did not flush"
-							    : "the unit refused a reset");
+		reservation_end(
+			pr, -EIO,
+			"the key was removed, but the node's commands may still be running: %s",
+			config->checks_at_execution ? "SYNCHRONIZE CACHE failed"
+						    : "the LUN reset failed");
 	else
 		reservation_send_change(pr, config->checks_at_execution ? STEP_FLUSH : STEP_RESET,
 					through);
@@ -48,7 +50,8 @@ static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexu
 
 	if (step == STEP_NONE)
 		reservation_end(pr, -EOPNOTSUPP,
-				"the unit has no PREEMPT AND ABORT, and abort=require");
+				"the LUN does not support PREEMPT AND ABORT, which "
+				"abort=require demands");
 	else
 		reservation_send_change(pr, step, through);
 }
@@ -94,13 +97,14 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 	/* The peer may still write with a key from before the cluster ID changed. */
 	if (pr->facts.peer_in_other_cluster && !certain)
 		reservation_end(pr, -ENODATA,
-				"%s has no key, but one with its node id has another cluster id: "
-				"`pathctl pr rekey` on every node",
+				"%s has no key, but a key with its node ID and a different "
+				"cluster ID is registered; run `pathctl pr rekey` on every "
+				"node",
 				peer);
 	else if (!certain && reservation_may_hide(pr, request->order.key))
 		reservation_end(pr, -ENODATA,
-				"%s has no key that can be seen, but may have one again when it "
-				"comes back: --force if it is off",
+				"%s has no visible key, but its key may reappear when it "
+				"reconnects; use --force if the node is powered off",
 				peer);
 	else
 		reservation_end(pr, 0, "%s has no key%s", peer, request->met ? " any more" : "");
@@ -116,13 +120,16 @@ bool reservation_preempt(struct dsm_reservation *pr)
 	reservation_describe(pr, pr->cur_request.order.key, peer);
 	if (pr->cur_request.order.key == pr->record.key) {
 		reservation_end(pr, -EBADE,
-				"this node still has that key here: `pathctl pr rekey` first");
+				"this node still uses that key on this LUN; run `pathctl pr "
+				"rekey` first");
 		return false;
 	}
 	if (pr->cur_request.order.verb == DSM_RESERVATION_FENCE &&
 	    pr->facts.reservation.type == SCSI_PR_TYPE_NONE) {
 		reservation_end(pr, -EBADE,
-				"no reservation keeps %s out: `pathctl pr reserve` first", peer);
+				"cannot fence %s: the LUN has no reservation; run `pathctl "
+				"pr reserve` first",
+				peer);
 		return false;
 	}
 	if (!pr->record.fenced_peer) {

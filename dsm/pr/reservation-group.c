@@ -158,7 +158,9 @@ void reservation_drop_unlisted(struct dsm_reservation *pr)
 
 		if (nexus->registration == DSM_REGISTRATION_YES && nexus->group == GROUP_SEEN &&
 		    !nexus->group_own)
-			reservation_backoff(pr, nexus, "its port group does not show the key");
+			reservation_backoff(
+				pr, nexus,
+				"the key is not visible in this path's target port group");
 	}
 }
 

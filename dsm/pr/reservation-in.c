@@ -54,8 +54,8 @@ bool reservation_on_lost(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
-	reservation_enter(pr, DSM_RESERVATION_STATE_LOST, "the unit has forgotten all keys%s",
-			  none ? "" : ", and another node has this node's now");
+	reservation_enter(pr, DSM_RESERVATION_STATE_LOST, "the LUN has lost all registrations%s",
+			  none ? "" : ", and another node has registered this node's key");
 	return reservation_on_stable(pr);
 }
 
@@ -190,11 +190,12 @@ static bool on_joined(struct dsm_reservation *pr)
 	if (pr->split) {
 		reservation_enter(
 			pr, DSM_RESERVATION_STATE_SPLIT,
-			"its target port groups show different keys: no fence holds there");
+			"the LUN's target port groups report different keys, so fencing is "
+			"not reliable");
 		return reservation_on_stable(pr);
 	}
 	if (confirmed == 0) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "no path has the key yet");
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "no path is registered yet");
 		return reservation_on_stable(pr);
 	}
 	if (remove_old_key(pr, &again) || maintain_reservation(pr, &again))
@@ -203,16 +204,16 @@ static bool on_joined(struct dsm_reservation *pr)
 		return false;
 	if (reservation->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_shared(reservation->type))
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
-				  "reserved as %s by key %016llx: one path of one node may write",
+				  "reserved as %s by key %016llx: only one path can write",
 				  scsi_pr_type_name(reservation->type),
 				  (unsigned long long)reservation->key);
 	else if (pr->reserve_refused)
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
-				  "the unit does not have reservations of type %s",
+				  "the LUN does not support reservation type %s",
 				  scsi_pr_type_name(pr->record.type));
 	else if (pr->record.key != pr->config->key)
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
-				  "the node's key is another one now: rekey");
+				  "this node's key has changed; run `pathctl pr rekey`");
 	else
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", "");
 	return reservation_on_stable(pr);

@@ -138,7 +138,7 @@ struct reservation_request_state {
 	unsigned int failed_aborts;
 	uint32_t released; /* number of paths on which RELEASE succeeded */
 	int result;
-	char text[160];
+	char text[200];
 };
 
 #define RESERVATION_SEEN_MAX 64 /* pathd's limit: more than the nodes that share a LUN */
@@ -149,7 +149,7 @@ struct dsm_reservation {
 	bool unstored; /* ->record must be written to disk */
 	bool storing;
 	enum dsm_reservation_state state;
-	char reason[96];
+	char reason[128];
 	struct reservation_facts facts;
 	struct reservation_lun_support support;
 	bool unsupported;         /* READ KEYS was rejected */

@@ -24,7 +24,7 @@ static const struct {
 	{ 0xffff000000000000, 0x5646000000000000, "Veritas" }, /* "VF": coordinator disks */
 	{ 0x00ffffff00000000, 0x0056435300000000, "Veritas" }, /* node letter, "VCS" */
 	{ 0x00ffffff00000000, 0x0050475200000000, "Veritas" }, /* node letter, "PGR" */
-	{ RESERVATION_PROBE_KEY_MASK, RESERVATION_PROBE_KEY_BITS, "a mark of pathd" },
+	{ RESERVATION_PROBE_KEY_MASK, RESERVATION_PROBE_KEY_BITS, "pathd probe key" },
 };
 
 const char *reservation_key_maker(uint64_t key)
@@ -57,7 +57,7 @@ void reservation_key_describe(uint64_t key, uint64_t own, char *text, size_t siz
 	const char *maker = reservation_key_maker(key);
 
 	if (own != 0 && key == reservation_key(reservation_key_cluster(own), 0)) {
-		snprintf(text, size, "a node that has left");
+		snprintf(text, size, "an unregistered node");
 		return;
 	}
 	switch (reservation_key_owner(key, own)) {
@@ -149,7 +149,7 @@ int reservation_cluster_parse(const char *text, uint64_t *cluster_id, struct fau
 		}
 	}
 	return fault_set(fault, -EINVAL,
-			 "cluster id %.60s: must be 12 hexadecimal digits, not all 0", text);
+			 "cluster ID %.60s: must be 12 hexadecimal digits, not all 0", text);
 }
 
 int reservation_node_parse(const char *text, uint16_t *node_id, struct fault *fault)
@@ -160,7 +160,8 @@ int reservation_node_parse(const char *text, uint16_t *node_id, struct fault *fa
 
 	if (!read_number(digits, base, UINT16_MAX, &number) || number == 0)
 		return fault_set(fault, -EINVAL,
-				 "node id %.60s: must be 1 to 65535, or hexadecimal after 0x",
+				 "node ID %.60s: must be 1 to 65535, in decimal or in "
+				 "hexadecimal with 0x",
 				 text);
 	*node_id = (uint16_t)number;
 	return 0;

@@ -23,7 +23,8 @@ static bool on_foreign(struct dsm_reservation *pr)
 	char owner[32];
 
 	reservation_key_describe(pr->facts.foreign_key, pr->config->key, owner, sizeof(owner));
-	reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN, "it has the key %016llx: %s",
+	reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
+			  "the LUN has the foreign key %016llx (%s)",
 			  (unsigned long long)pr->facts.foreign_key, owner);
 	return exclude_lun(pr, DSM_RESERVATION_FOREIGN);
 }
@@ -40,7 +41,8 @@ bool reservation_too_many_keys(struct dsm_reservation *pr)
 	if (!pr->facts.cut || pr->any_unit)
 		return false;
 	reservation_enter(pr, DSM_RESERVATION_STATE_BLOCKED,
-			  "it has more keys than can be read: `join --force` if none is of others");
+			  "the LUN has too many keys to read; if none is foreign, run "
+			  "`pathctl pr join --force`");
 	return true;
 }
 
@@ -61,9 +63,9 @@ bool reservation_on_new(struct dsm_reservation *pr)
 	}
 	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_unit) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-				  "key %016llx is registered already%s",
+				  "key %016llx is already registered%s",
 				  (unsigned long long)config->key,
-				  pr->facts.twin ? ", by another node" : "");
+				  pr->facts.twin ? " by another node" : "");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
 	if (reservation_request_leaves(pr)) {
@@ -126,15 +128,17 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	}
 	if (duplicate_id && pr->facts.own == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-				  "another node had this node's key; `join` if that is over");
+				  "another node was using this node's key; once that is "
+				  "fixed, run `pathctl pr join`");
 	else if (!duplicate_id && pr->facts.foreign_key == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
-				  "it had keys of others; `join` if it is not theirs any more");
+				  "the LUN had foreign keys; if their owner no longer uses "
+				  "it, run `pathctl pr join`");
 	else if (!duplicate_id)
 		return on_foreign(pr);
 	else if (pr->state != DSM_RESERVATION_STATE_DUPLICATE_ID)
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-				  "key %016llx is registered already",
+				  "key %016llx is already registered",
 				  (unsigned long long)pr->record.key);
 	return reservation_on_stable(pr);
 }

@@ -70,7 +70,7 @@ void reservation_fenced(struct dsm_reservation *pr)
 {
 	pr->record.intent = DSM_RESERVATION_FENCED;
 	reservation_change_record(pr);
-	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
+	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");
 }
 
 /*
@@ -98,10 +98,11 @@ static bool on_fenced(struct dsm_reservation *pr)
 {
 	if (strcmp(pr->record.boot, pr->config->boot) != 0) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
-				  "it was fenced before this boot; `join` to return");
+				  "this node was fenced before this boot; run `pathctl pr "
+				  "join` to register again");
 		return reservation_on_stable(pr);
 	}
-	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
+	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");
 	/* Remove the registrations made before the fence was detected. */
 	if (pr->facts.own > 0 && reservation_unregister_next(pr, true))
 		return false;
@@ -118,7 +119,8 @@ static bool read_next(struct dsm_reservation *pr)
 
 	if (!reader) {
 		if (!facts->keys_known)
-			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN, "no path answers");
+			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN,
+					  "no path is responding");
 		return false;
 	}
 	if (!facts->keys_fresh)
@@ -137,7 +139,7 @@ static bool evaluate(struct dsm_reservation *pr)
 	pr->cur_request.read = true;
 	if (pr->unsupported) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNSUPPORTED,
-				  "the unit has no persistent reservations");
+				  "the LUN does not support persistent reservations");
 		return reservation_on_stable(pr);
 	}
 	if (pr->cur_request.anew)

@@ -136,7 +136,7 @@ bool reservation_register_next(struct dsm_reservation *pr)
 		if (step == STEP_NONE) {
 			reservation_backoff(
 				pr, nexus,
-				"it has another key: `pathctl pr unfence` puts ours there");
+				"path has another key; run `pathctl pr unfence` to replace it");
 			continue;
 		}
 		if (!reservation_step_registers(step) || !reservation_note_unconfirmed(pr, nexus))

@@ -19,7 +19,7 @@ bool reservation_on_out(struct dsm_reservation *pr)
 	}
 	if (reservation_awaits_holder(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING,
-				  "until another node holds the reservation");
+				  "waiting for another node to take over the reservation");
 		return reservation_poll_holder(pr) || reservation_on_stable(pr);
 	}
 	if (reservation_may_be_fenced(pr))

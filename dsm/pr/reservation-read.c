@@ -276,7 +276,8 @@ static void read_refused(struct dsm_reservation *pr, struct dsm_reservation_nexu
 		reservation_pause_reading(pr, nexus);
 		if (pr->record.intent == DSM_RESERVATION_IN)
 			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN,
-					  "it had keys, and does not tell them any more");
+					  "the LUN previously reported keys, but now rejects "
+					  "PERSISTENT RESERVE IN");
 	} else {
 		pr->unsupported = true;
 		pr->facts.keys_fresh = pr->facts.reservation_fresh = true;
@@ -295,7 +296,7 @@ void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexu
 		break;
 	case PR_STATUS_CONFLICT: /* no persistent reservation blocks PERSISTENT RESERVE IN */
 		reservation_enter(pr, DSM_RESERVATION_STATE_BLOCKED,
-				  "a SCSI-2 reservation is in the way");
+				  "the LUN has a conflicting SCSI-2 reservation");
 		pr->pause_until_ms = pr->now_ms + BLOCKED_PAUSE_MS;
 		break;
 	case PR_STATUS_UNSUPPORTED:

@@ -58,7 +58,9 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 			     struct dsm_reservation_nexus *through)
 {
 	if (++pr->cur_request.tries > TRIES_MAX)
-		reservation_end(pr, -ENODATA, "the unit does not do it: see `pathctl pr status`");
+		reservation_end(
+			pr, -ENODATA,
+			"the request had no effect after repeated attempts; see `pathctl pr status`");
 	else
 		reservation_send(pr, step, through);
 }
@@ -87,7 +89,8 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	}
 	if (order->verb == DSM_RESERVATION_JOIN && is_fenced_this_boot(pr)) {
-		reservation_end(pr, -EKEYREVOKED, "this node is fenced: `pathctl pr unfence`");
+		reservation_end(pr, -EKEYREVOKED,
+				"this node is fenced; use `pathctl pr unfence` to register again");
 		return;
 	}
 	pr->any_unit = order->force;
@@ -147,7 +150,8 @@ static const struct state_error {
 	int result;
 	const char *text;
 } state_errors[] = {
-	[DSM_RESERVATION_STATE_LEFT] = { -ENOKEY, "not registered: `pathctl pr join` first" },
+	[DSM_RESERVATION_STATE_LEFT] = { -ENOKEY,
+					 "this node is not registered; run `pathctl pr join` first" },
 	[DSM_RESERVATION_STATE_FENCED] = { -EKEYREVOKED, "this node is fenced" },
 	[DSM_RESERVATION_STATE_FOREIGN] = { -EKEYREJECTED, NULL },
 	[DSM_RESERVATION_STATE_DUPLICATE_ID] = { -EKEYREJECTED, NULL },
@@ -168,7 +172,7 @@ static bool finish_if_impossible(struct dsm_reservation *pr)
 	}
 	/* A node that is fenced during its own fence has lost the race. */
 	if (pr->state == DSM_RESERVATION_STATE_FENCED && pr->cur_request.tries > 0) {
-		reservation_end(pr, -ENOKEY, "another node was faster: this node is fenced");
+		reservation_end(pr, -ENOKEY, "another node fenced this node first");
 		return true;
 	}
 	if (pr->state >= sizeof(state_errors) / sizeof(state_errors[0]))
@@ -211,12 +215,13 @@ static bool reserve(struct dsm_reservation *pr)
 	reservation_describe(pr, present->key, holder);
 	if (present->type == SCSI_PR_TYPE_NONE) {
 		if (pr->reserve_refused)
-			reservation_end(pr, -EOPNOTSUPP, "the unit does not have type %s",
+			reservation_end(pr, -EOPNOTSUPP,
+					"the LUN does not support reservation type %s",
 					scsi_pr_type_name(wanted));
 		return false;
 	}
 	if (present->type != wanted) {
-		reservation_end(pr, -EBADE, "it is reserved as %s",
+		reservation_end(pr, -EBADE, "the LUN is already reserved as %s",
 				scsi_pr_type_name(present->type));
 		return false;
 	}
@@ -262,25 +267,27 @@ static bool release(struct dsm_reservation *pr)
 
 	if (pr->cur_request.released > 0 && present->type != SCSI_PR_TYPE_NONE &&
 	    present->key != pr->record.key) {
-		reservation_end(pr, 0, "released; another node has reserved the unit since");
+		reservation_end(pr, 0, "released; another node has since reserved the LUN");
 		return false;
 	}
 	if (present->type != SCSI_PR_TYPE_NONE && scsi_pr_type_all_hold(present->type) &&
 	    !pr->cur_request.order.force) {
 		reservation_end(pr, -EBUSY,
-				"all nodes hold this reservation: releasing it ends the protection "
-				"of the whole cluster; --force does it");
+				"all nodes hold this reservation, and releasing it disables "
+				"fencing for the whole cluster; use --force to release it "
+				"anyway");
 		return false;
 	}
 	if (present->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_all_hold(present->type) &&
 	    present->key != pr->record.key) {
 		reservation_describe(pr, present->key, holder);
-		reservation_end(pr, -EBADE, "it is held by %s, and stays", holder);
+		reservation_end(pr, -EBADE, "cannot release the reservation: it is held by %s",
+				holder);
 		return false;
 	}
 	if (pr->cur_request.order.type != SCSI_PR_TYPE_NONE && present->type != SCSI_PR_TYPE_NONE &&
 	    pr->cur_request.order.type != present->type) {
-		reservation_end(pr, -EBADE, "its type is %s, and it stays",
+		reservation_end(pr, -EBADE, "cannot release the reservation: its type is %s",
 				scsi_pr_type_name(present->type));
 		return false;
 	}
@@ -312,7 +319,7 @@ bool reservation_request_cleared(struct dsm_reservation *pr)
 	pr->unstored = true;
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
 	reservation_confirm_all(pr);
-	reservation_end(pr, 0, "no keys and no reservation are left");
+	reservation_end(pr, 0, "all keys and the reservation were removed");
 	return true;
 }
 
@@ -323,7 +330,8 @@ static bool clear(struct dsm_reservation *pr)
 
 	if ((facts->peers > 0 || facts->foreign_key != 0) && !pr->cur_request.order.force)
 		reservation_end(pr, -EBUSY,
-				"%u registrations of others would go, too; --force does it",
+				"this would also remove %u registrations of other nodes; "
+				"use --force to clear anyway",
 				facts->total - facts->own);
 	else if (through)
 		reservation_send_change(pr, STEP_CLEAR, through);
@@ -345,17 +353,19 @@ static bool rekey(struct dsm_reservation *pr)
 
 	if (pr->record.key == key) {
 		if (pr->record.old_key == 0)
-			reservation_end(pr, 0, "its key is %016llx", (unsigned long long)key);
+			reservation_end(pr, 0, "this node's key is %016llx",
+					(unsigned long long)key);
 		return false;
 	}
 	if (pr->facts.victim > 0) {
-		reservation_end(pr, -EKEYREJECTED, "key %016llx is registered already",
+		reservation_end(pr, -EKEYREJECTED, "key %016llx is already registered",
 				(unsigned long long)key);
 		return false;
 	}
 	if (!all_registered(pr) && !pr->cur_request.order.force) {
 		reservation_end(pr, -EBUSY,
-				"a path that is down would keep the old key; --force does it");
+				"a path that is down would keep the old key; use --force to "
+				"rekey anyway");
 		return false;
 	}
 	pr->record.old_key = pr->record.key;
@@ -401,12 +411,13 @@ bool reservation_request_next(struct dsm_reservation *pr)
 void reservation_request_proceed(struct dsm_reservation *pr, int error)
 {
 	if (pr->cur_request.running && error == -ENODATA)
-		reservation_end(pr, -ENODATA, "no path answers; nobody knows how far it went");
+		reservation_end(pr, -ENODATA,
+				"no path is responding; the request may be partly applied");
 	if (!pr->cur_request.running || !pr->cur_request.order.await_proceed)
 		return;
 	pr->cur_request.order.await_proceed = false;
 	if (error < 0)
-		reservation_end(pr, error, "nothing was done");
+		reservation_end(pr, error, "nothing was changed");
 }
 
 /* False while a command that changes the LUN is outstanding: its result is worth waiting for. */
@@ -427,12 +438,13 @@ void reservation_request_tick(struct dsm_reservation *pr)
 	if (!request->running)
 		return;
 	if (!request->read && pr->now_ms >= request->since_ms + NO_RESPONSE_MS)
-		reservation_end(pr, -ENODATA, "its keys cannot be read: %s",
-				pr->reason[0] ? pr->reason : "no path answers");
+		reservation_end(pr, -ENODATA, "cannot read the reservation keys: %s",
+				pr->reason[0] ? pr->reason : "no path is responding");
 	else if (is_unresponsive(pr))
 		reservation_end(pr, -ENODATA,
-				"the unit has ceased to answer; nobody knows how far it went");
+				"the LUN stopped responding; the request may be partly applied");
 	else if (pr->now_ms >= request->since_ms + REQUEST_TIMEOUT_MS)
-		reservation_end(pr, -ENODATA, "not done within %d s; nobody knows how far it went",
+		reservation_end(pr, -ENODATA,
+				"reservation request timed out after %d s and may be partly applied",
 				REQUEST_TIMEOUT_MS / 1000);
 }

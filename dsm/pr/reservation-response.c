@@ -120,7 +120,7 @@ static void register_refused(struct dsm_reservation *pr, struct dsm_reservation_
 	if (pr->config->aptpl && pr->support.aptpl)
 		pr->support.aptpl = false; /* retry without APTPL */
 	else
-		reservation_backoff(pr, nexus, "the unit refuses registrations");
+		reservation_backoff(pr, nexus, "the LUN rejects registrations");
 }
 
 static void on_register(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
@@ -137,7 +137,7 @@ static void on_register(struct dsm_reservation *pr, struct dsm_reservation_nexus
 		register_refused(pr, nexus);
 		break;
 	case PR_STATUS_FULL:
-		reservation_backoff(pr, nexus, "the unit has no room for another registration");
+		reservation_backoff(pr, nexus, "the LUN has insufficient registration resources");
 		break;
 	case PR_STATUS_ATTENTION:
 		reservation_invalidate(pr);

@@ -113,7 +113,8 @@ static void on_suspect(struct dsm_reservation *pr, const struct dsm_reservation_
 	nexus->confirmed = false;
 	/* With two sessions to one portal group, LIO allows I/O on only one of them. */
 	if (++nexus->conflicts >= CONFLICTS_MAX)
-		reservation_backoff(pr, nexus, "the unit refuses I/O although it has the key");
+		reservation_backoff(pr, nexus,
+				    "reservation conflict although the path is registered");
 }
 
 static void on_stored(struct dsm_reservation *pr, int error)
@@ -126,7 +127,7 @@ static void on_stored(struct dsm_reservation *pr, int error)
 	pr->unstored = true;
 	pr->pause_until_ms = pr->now_ms + STORE_PAUSE_MS;
 	if (pr->cur_request.running)
-		reservation_end(pr, -EIO, "the state database cannot be written");
+		reservation_end(pr, -EIO, "cannot write to the state database");
 }
 
 static uint64_t check_at(const struct dsm_reservation *pr)

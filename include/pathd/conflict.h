@@ -7,7 +7,7 @@
  * exits. If its blacklist matches the paths, it drops them and removes the map. It ignores a map
  * only if the UUID has another prefix and its blacklist matches the paths. The kernel data plane
  * therefore does not start alongside multipathd unless the administrator allows it
- * (beside-multipathd in pathd.conf, which gives pathd's maps another UUID prefix).
+ * (coexist-with-multipathd in pathd.conf, which gives pathd's maps another UUID prefix).
  *
  * Each time iscsid starts, it logs in again every kernel session that has a creator. pathd's
  * sessions have none, so each daemon manages only its own. pathd does not adopt iscsid's sessions

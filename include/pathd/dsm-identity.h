@@ -111,5 +111,12 @@ bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm
 
 /** Return a static description such as "its only designator is vendor specific"; never NULL. */
 const char *dsm_identity_weakness_text(enum dsm_identity_weakness weakness);
-/** Return a static description of why a comparison was refused; never NULL. */
-const char *dsm_identity_reason_text(enum dsm_identity_reason reason);
+
+/**
+ * dsm_identity_describe_refusal - explain why dsm_identity_compare() refused to match @path to @map.
+ *
+ * The text includes the designators or serial numbers that differ. It is truncated to @size, which
+ * must be at least 1.
+ */
+void dsm_identity_describe_refusal(const struct dsm_identity *map, const struct dsm_identity *path,
+				   enum dsm_identity_reason reason, char *text, size_t size);

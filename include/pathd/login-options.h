@@ -26,19 +26,19 @@
 /* clang-format off */
 #define LOGIN_OPTION_ROWS(ROW)                                                                       \
 	ROW(HEADER_DIGEST, 0, "header-digest", "header_digest", "header_digest", 0, 3, login_digests, \
-	    "WHICH", "none, crc32c, prefer-none or prefer-crc32c")                                    \
+	    "WHICH", "header digest: none, crc32c, prefer-none or prefer-crc32c")                     \
 	ROW(DATA_DIGEST, 1, "data-digest", "data_digest", "data_digest", 0, 3, login_digests,         \
-	    "WHICH", "the same for the data")                                                         \
+	    "WHICH", "data digest: none, crc32c, prefer-none or prefer-crc32c")                       \
 	ROW(TIME2WAIT, 3, "time2wait", "time2wait", "time2wait_s", 0, 3600, NULL,                     \
-	    "SECONDS", "least pause before a reconnect: 0 to 3600")                                   \
+	    "SECONDS", "minimum delay before reconnecting: 0 to 3600")                                \
 	ROW(TIME2RETAIN, 4, "time2retain", "time2retain", "time2retain_s", 0, 3600, NULL,             \
-	    "SECONDS", "how long tasks outlive a connection: 0 to 3600")                              \
+	    "SECONDS", "how long the target keeps tasks after a connection fails: 0 to 3600")         \
 	ROW(PATH_TIMEOUT, 9, "path-timeout", "path_timeout_ms", "path_timeout_ms", 100, 600000, NULL, \
-	    "MS", "silence after which a connection is dead: 100 to 600000")                          \
+	    "MS", "fail a connection after this long without a response: 100 to 600000")              \
 	ROW(SCAN, 8, "scan", "scan", "scan", 0, 1, login_scans,                                       \
-	    "WHICH", "units that become maps: all, or those that are wanted, see `pathctl unit`")     \
+	    "WHICH", "all: create a map for every LUN; manual: only after `pathctl lun attach`")      \
 	ROW(QUEUE_DEPTH, 10, "queue-depth", "queue_depth", "queue_depth", 1, 4096, NULL,              \
-	    "N", "commands outstanding on one session: 1 to 4096")
+	    "N", "maximum outstanding commands per session: 1 to 4096")
 /* clang-format on */
 
 enum login_option_number {
@@ -70,10 +70,10 @@ static const char *const login_digests[] = { "none", "prefer-none", "prefer-crc3
 /** Which LUNs of the target get paths. */
 enum login_scan_which {
 	LOGIN_SCANS_ALL,    /* all except detached LUNs */
-	LOGIN_SCANS_WANTED, /* only LUNs attached by command or by a scan of the SCSI host */
+	LOGIN_SCANS_MANUAL, /* only LUNs attached by command or by a scan of the SCSI host */
 };
 
-static const char *const login_scans[] = { "all", "wanted" };
+static const char *const login_scans[] = { "all", "manual" };
 
 static const struct login_option login_option_table[] = {
 #define LOGIN_OPTION_ROW(name, number, option, member, column, least, most, words, ...) \

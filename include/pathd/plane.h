@@ -471,11 +471,13 @@ struct plane_ops {
 				const uint64_t *lun);
 
 	/**
-	 * Optional: the plane holds lost writes until session_drained(), however long that takes.
-	 * If the engine's no-path policy fails them first, it holds all new writes to the map instead.
-	 * Units that lost writes with the session's last connection; valid from session_down() to
-	 * the next attach. Returns how many there are, of which @max (up to PLANE_UNACKED_LUNS_MAX) are filled.
-	 * Of more than that any unit may be one.
+	 * Optional: list the LUNs that had unacknowledged writes when the session's last connection
+	 * failed. Valid from session_down() until the next attach. Returns their number and fills
+	 * in at most @max (up to PLANE_UNACKED_LUNS_MAX). If the number is larger, any LUN may be
+	 * affected.
+	 *
+	 * The data plane holds these writes until session_drained(), without a time limit. If the
+	 * engine's no-path policy fails them first, it holds all new writes to the map instead.
 	 */
 	size_t (*session_unacked_luns)(struct plane *plane, uint32_t session_id, uint64_t *luns,
 				       size_t max);

@@ -8,40 +8,40 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: pathd does not answer on {{ $labels.instance }}
-          description: Lost paths do not come back until it runs. On the host, `pathd-metrics --check` says why.
+          summary: pathd is not responding on {{ $labels.instance }}
+          description: Failed paths are not restored while pathd is down. Run `pathd-metrics --check` on the host to see the error.
       - alert: PathdMapWithoutPath
         expr: pathd_map_state{state=~"queueing|failing"} == 1
         labels: {severity: critical}
         annotations:
-          summary: No path to {{ $labels.map }} on {{ $labels.instance }}
-          description: I/O {{ if eq $labels.state "failing" }}fails{{ else }}waits, and will fail{{ end }}. `pathctl map show {{ $labels.map }}` shows its paths.
+          summary: No usable path to {{ $labels.map }} on {{ $labels.instance }}
+          description: I/O {{ if eq $labels.state "failing" }}is failing{{ else }}is queued until a path recovers or no-path-timeout expires{{ end }}. Run `pathctl map show {{ $labels.map }}` to see the paths.
       - alert: PathdMapMissing
         expr: pathd_maps_missing > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} maps are not there on {{ $labels.instance }}"
-          description: No portal of their targets has let this host in since pathd was started. `pathctl status` names them.
+          summary: "{{ $value }} maps are missing on {{ $labels.instance }}"
+          description: No login to their targets has succeeded since pathd started. Run `pathctl status` to list the maps.
       - alert: PathdNodeFenced
         expr: pathd_reservation_state{state="fenced"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is fenced on {{ $labels.map }}"
-          description: Another node has taken its key away, and all its I/O there fails. See pathd-cluster(7).
-      - alert: PathdFenceOpen
+          description: Another node has preempted this node's reservation key, so all I/O to the map fails. See pathd-cluster(7).
+      - alert: PathdFencePending
         expr: pathd_fence_state{state="open"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The fence of node {{ $labels.node }} on {{ $labels.map }} is not carried out
-          description: It may still write. `pathctl pr status {{ $labels.map }}` tells more.
+          summary: The fence of node {{ $labels.node }} on {{ $labels.map }} is still pending
+          description: The node may still be able to write. Run `pathctl pr status {{ $labels.map }}` for details.
       - alert: PathdIoErrors
         expr: increase(pathd_map_errors_total[5m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: I/O on {{ $labels.map }} has failed on {{ $labels.instance }}
-          description: Look after what got the errors, as a file system may be read-only now.
+          summary: I/O errors on map {{ $labels.map }} on {{ $labels.instance }}
+          description: Check the applications that use the map. A file system may have been remounted read-only.
       - alert: PathdWriteDrainTimeout
         expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
         labels: {severity: warning}
@@ -53,24 +53,24 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.map }} lacks a path on {{ $labels.instance }}"
-          description: One more fault may end its I/O. `pathctl map show {{ $labels.map }}` tells which path it is, and why.
+          summary: "{{ $labels.map }} is degraded on {{ $labels.instance }}"
+          description: Another path failure may stop its I/O. Run `pathctl map show {{ $labels.map }}` to see which path is down and why.
       - alert: PathdLoginRefused
         expr: pathd_session_state{state="failed"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.target }} refuses {{ $labels.instance }} at {{ $labels.portal }}"
-          description: Another attempt alone will not help. `pathctl status` says what does.
+          summary: "{{ $labels.target }} rejects logins from {{ $labels.instance }} at {{ $labels.portal }}"
+          description: Retrying will not fix this. Run `pathctl status` for the cause and a suggested fix.
       - alert: PathdSessionFlaps
         expr: increase(pathd_session_drops_total[1h]) > 5
         labels: {severity: warning}
         annotations:
-          summary: The session to {{ $labels.portal }} comes and goes on {{ $labels.instance }}
-          description: Look for a bad cable, port or optic, and at the storage's log.
-      - alert: PathdDamagedData
+          summary: The session to {{ $labels.portal }} is flapping on {{ $labels.instance }}
+          description: Check for a bad cable, port or transceiver, and check the array's log.
+      - alert: PathdDigestErrors
         expr: increase(pathd_session_digest_errors_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: Data from {{ $labels.portal }} came damaged to {{ $labels.instance }}
-          description: The digests have found it, and it was sent again. Something on the way changes bytes.
+          summary: Digest errors in data from {{ $labels.portal }} on {{ $labels.instance }}
+          description: The corrupted data was detected and the commands were retried. Check the NICs, cables and switches on this path.

@@ -20,8 +20,9 @@
 
 static int early_boot_error(struct fault *fault)
 {
-	return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
-			       "only the early daemon runs, which does not know what is bound");
+	return fault_set_cause(fault, CAUSE_EARLY_BOOT_INSTANCE, -EAGAIN,
+			       "the list of required maps is not available in the early-boot "
+			       "instance of pathd");
 }
 
 /* ---- describing volumes ---- */
@@ -33,19 +34,19 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	const struct map *map = record->map;
 	enum dsm_reservation_state state;
 	const char *obstacle = map ? reservation_why_denied(map, &state) : NULL;
-	const char *what = map ? "no path can be used" : "its unit is not there";
+	const char *what = map ? "no usable path" : "LUN not present";
 	struct manager_loss loss;
 
 	if (map_record_excluded(record))
-		return "the configuration says that it is not to be used";
+		return "excluded by the configuration";
 	if (map && map->refused)
 		return map->trouble;
 	if (map && map->hidden)
-		return "removed by command";
+		return "removed by the administrator";
 	if (obstacle)
-		return *obstacle ? obstacle : "this node has left it";
+		return *obstacle ? obstacle : "this node has unregistered from the LUN";
 	if (map && map_usable(map, NULL) > 0)
-		return "its device is not there yet";
+		return "the device is not ready yet";
 	if (map)
 		map_fill_loss(map, &loss);
 	else
@@ -53,7 +54,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	if (loss.sessions == 0)
 		return what;
 	snprintf(buffer, REASON_SIZE, "%s: portal %s %s", what, loss.portal,
-		 loss.refused ? "refuses the login" : "does not answer");
+		 loss.refused ? "rejects the login" : "does not respond");
 	return buffer;
 }
 
@@ -67,12 +68,12 @@ static struct json_object *describe(const struct manager *manager, const char *n
 
 	put_text(out, "name", record ? record->stored.name : name);
 	put_text(out, "identity", record ? record->stored.wwid : "");
-	put_flag(out, "bound", record && record->bound);
+	put_flag(out, "required", record && record->bound);
 	put_enum(out, "state", ready ? "ready" : "missing");
 	put_text(out, "reason",
 		 ready    ? ""
 		 : record ? missing_reason(manager, record, buffer)
-			  : "no map has this name");
+			  : "no such map");
 	return out;
 }
 
@@ -133,10 +134,10 @@ static bool lacks_login(const struct manager *manager, const struct map_record *
 static const char *change_detail(const struct manager *manager, const struct map_record *record)
 {
 	if (!record->bound)
-		return "not bound any more";
+		return "no longer required";
 	return lacks_login(manager, record)
-		       ? "bound; but no persistent login brings it at the next boot"
-		       : "bound";
+		       ? "required, but no persistent login will attach it at the next boot"
+		       : "required";
 }
 
 static void on_stored(void *owner, int code, const struct fault *fault)
@@ -184,7 +185,7 @@ static int store(struct binding_change *change, struct fault *fault)
 		count += put_record(map_record_find(change->manager, change->wwids[i]), NULL);
 	changes = calloc(count, sizeof(*changes));
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	count = 0;
 	for (size_t i = 0; i < change->count; i++) {
 		if (change->bound)
@@ -216,11 +217,13 @@ static int handle_unknown_map(struct manager *manager, const char *name, bool bo
 		if (bound || record->bound)
 			removed_suggest(&others, record->stored.name);
 	if (!bound && removed_before(manager, "map", name))
-		return command_reply_unchanged(manager, reply, name, "was not bound", fault);
-	return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %.100s%s%s%s", name,
+		return command_reply_unchanged(manager, reply, name, "the map is not required",
+					       fault);
+	return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %.100s not found%s%s%s",
+			       name,
 			       !*others.text ? ""
-			       : bound       ? "; there are: "
-					     : "; bound are: ",
+			       : bound       ? "; known maps: "
+					     : "; required maps: ",
 			       others.text, others.left_out > 0 ? " and more" : "");
 }
 
@@ -241,11 +244,12 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 		count += changes(record, named, bound);
 	if (count == 0 && named)
 		return command_reply_unchanged(manager, reply, named->stored.name,
-					       bound ? "was bound already" : "was not bound",
+					       bound ? "the map is already required"
+						     : "the map is not required",
 					       fault);
 	change = calloc(1, sizeof(*change) + count * STORE_WWID_SIZE);
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	change->manager = manager;
 	change->bound = bound;
 	list_for_each(record, &manager->map_records, node)

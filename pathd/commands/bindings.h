@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Bound maps are maps that services depend on (`pathctl bind`). As in manager.h, all functions run
+ * Bound maps are maps that services depend on (`pathctl require`). As in manager.h, all functions run
  * in the main event loop and never block.
  */
 #pragma once

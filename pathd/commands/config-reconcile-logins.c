@@ -30,8 +30,9 @@ void reconcile_report_unknown(struct manager *manager, struct command *whole)
 		if (wish->kind != CONFIG_OBJECT_LOGIN ||
 		    (target && (target_is_reported(target) || !list_empty(&target->sessions))))
 			continue;
-		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no portal has told of it, %s:%u",
-				wish->file, wish->line);
+		fault_set_cause(&fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
+				"no portal has reported this target, %s:%u", wish->file,
+				wish->line);
 		command_part(whole, wish->name, NULL, &fault);
 	}
 }
@@ -353,8 +354,8 @@ static void log_out(struct manager *manager, const struct login_record *record,
 	const struct session *session = session_of(record);
 	struct reconcile_step *step =
 		reconcile_step_new(manager, whole,
-				   session ? "logged out: no file says it any more"
-					   : "forgotten: no file says it any more");
+				   session ? "logged out: no longer in the configuration"
+					   : "removed: no longer in the configuration");
 	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
 	struct manager_reply reply;
 	struct fault fault = { 0 };
@@ -402,7 +403,8 @@ void reconcile_remove_logins(struct manager *manager, struct command *whole)
 				whole, record->target->name, NULL,
 				&(struct fault){
 					.code = -EBUSY,
-					.text = "no file says this login any more, but it is "
-						"not known yet who uses its maps: reload again" });
+					.text = "cannot remove this login, which is no longer in the "
+						"configuration, until pathd has checked whether its maps "
+						"are in use; reload again" });
 	}
 }

@@ -15,8 +15,10 @@ struct reconcile_step *reconcile_step_new(struct manager *manager, struct comman
 	struct reconcile_step *step = calloc(1, sizeof(*step));
 
 	if (!step) {
-		command_fail(whole, &(struct fault){ .code = -ENOMEM,
-						     .text = "no memory for what the files say" });
+		command_fail(whole,
+			     &(struct fault){
+				     .code = -ENOMEM,
+				     .text = "cannot apply the configuration: out of memory" });
 		return NULL;
 	}
 	step->manager = manager;
@@ -90,7 +92,7 @@ struct manager_login_options reconcile_interfaces(const struct config_object_log
 						  const char *from[LOGIN_INTERFACES_MAX])
 {
 	_Static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX,
-		       "a file says as many as a command");
+		       "files and commands must allow the same number of interfaces");
 	for (size_t i = 0; i < login->from_count; i++)
 		from[i] = login->from[i];
 	return (struct manager_login_options){ .from = from, .from_count = login->from_count };

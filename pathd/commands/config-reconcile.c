@@ -46,8 +46,7 @@ static void add_portal(struct manager *manager, const struct config_object *wish
 		       struct command *whole)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
-	struct reconcile_step *step = reconcile_step_new(manager, whole,
-							 "is asked for its targets");
+	struct reconcile_step *step = reconcile_step_new(manager, whole, "queried for targets");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	int code;
@@ -114,7 +113,8 @@ static void remove_undeclared_portals(struct manager *manager, struct command *w
 					 portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL,
 					 portal->name)))
 			continue;
-		step = reconcile_step_new(manager, whole, "forgotten: no file says it any more");
+		step = reconcile_step_new(manager, whole,
+					  "removed: no longer in the configuration");
 		if (!step)
 			return;
 		name_portal(step, portal->isns != NULL, portal->name);
@@ -168,8 +168,7 @@ static void rename_others(struct reconcile_step *step)
 static void rename_map(struct manager *manager, const struct map_record *record, const char *name,
 		       struct command *whole)
 {
-	struct reconcile_step *step = map_step(manager, record->stored.name, whole,
-					       "has another name");
+	struct reconcile_step *step = map_step(manager, record->stored.name, whole, "renamed");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
@@ -211,7 +210,7 @@ static void exclude_map(struct manager *manager, const struct map_record *record
 			struct command *whole)
 {
 	struct reconcile_step *step = map_step(manager, record->stored.name, whole,
-					       "ended: it is not to be used");
+					       "removed: disabled in the configuration");
 	const struct manager_reply reply = step ? reconcile_step_reply(step)
 						: (struct manager_reply){ 0 };
 	struct fault fault = { 0 };
@@ -236,7 +235,7 @@ void reconcile_map_settings(struct manager *manager, struct command *whole)
 
 		snprintf(object, sizeof(object), "map %s", record->stored.name);
 		if (record->config_changed)
-			command_part(whole, object, "has other settings", NULL);
+			command_part(whole, object, "settings changed", NULL);
 		record->config_changed = false;
 		if (!record->map)
 			continue;

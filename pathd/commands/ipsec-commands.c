@@ -14,7 +14,7 @@
 #include "core/removed.h"
 #include "sessions/sessions.h"
 
-#define NOUN "portal with IPsec"
+#define NOUN "IPsec portal"
 
 struct ipsec_change {
 	struct manager *manager;
@@ -33,10 +33,10 @@ static int read_address(const char *text, struct iscsi_address *out, union resol
 	    (numeric->any.sa_family == AF_INET6 &&
 	     (IN6_IS_ADDR_V4MAPPED(&numeric->in6.sin6_addr) ||
 	      IN6_IS_ADDR_LINKLOCAL(&numeric->in6.sin6_addr))))
-		return fault_set(
-			fault, -EINVAL,
-			"%.100s: IPsec is for an IPv4 or IPv6 address; no name, no link-local or mapped one",
-			text);
+		return fault_set(fault, -EINVAL,
+				 "%.100s: IPsec requires an IPv4 or IPv6 address; host names, "
+				 "link-local and IPv4-mapped addresses are not supported",
+				 text);
 	out->has_tag = false;
 	return 0;
 }
@@ -44,10 +44,11 @@ static int read_address(const char *text, struct iscsi_address *out, union resol
 static int check_can_change(const struct manager *manager, struct fault *fault)
 {
 	if (manager->setup.early)
-		return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
-				       "only the early daemon runs, which knows nothing of IPsec");
+		return fault_set_cause(fault, CAUSE_EARLY_BOOT_INSTANCE, -EAGAIN,
+				       "only the early-boot instance of pathd is running, and it "
+				       "does not support IPsec");
 	if (manager->ipsec_changing)
-		return fault_set(fault, -EALREADY, "another command changes IPsec at this moment");
+		return fault_set(fault, -EALREADY, "another IPsec change is in progress");
 	return 0;
 }
 
@@ -61,11 +62,10 @@ static int check_sessions(const struct ipsec_portal *portal, const char *then, s
 
 	list_for_each(session, &portal->manager->sessions, node)
 		if (session->nexus.number != 0 && ipsec_applies_to(portal, session))
-			return fault_set_cause(
-				fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				"session %u is logged in there: it would be cut, and stay out until the "
-				"portal %s",
-				session->nexus.id, then);
+			return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+					       "session %u is logged in to this portal; it would be "
+					       "disconnected until the portal %s",
+					       session->nexus.id, then);
 	return 0;
 }
 
@@ -81,11 +81,13 @@ static void on_protection(struct ipsec_wait *wait, const struct xfrm_protection 
 
 	if (fault) {
 		prefixed = *fault;
-		fault_prefix(&prefixed, "nothing goes there until this is mended");
+		fault_prefix(&prefixed,
+			     "traffic to the portal is blocked until IPsec is established");
 	} else if (!protection->own) {
 		detail = change->stored.key.length > 0
-				 ? "protected by others already: the key is kept, but not used"
-				 : "protected by others";
+				 ? "already protected by an external IPsec policy; the key is "
+				   "stored but not used"
+				 : "protected by an external IPsec policy";
 	}
 	command_part(change->command, iscsi_address_format(&change->stored.address, false, name),
 		     fault ? NULL : detail, fault ? &prefixed : NULL);
@@ -94,8 +96,9 @@ static void on_protection(struct ipsec_wait *wait, const struct xfrm_protection 
 
 static void on_added(void *owner, int code, const struct fault *fault)
 {
-	static const struct fault no_memory = { .code = -ENOMEM,
-						.text = "no memory for the portal" };
+	static const struct fault no_memory = {
+		.code = -ENOMEM, .text = "cannot add the IPsec portal: out of memory"
+	};
 	cleanup(freep) struct ipsec_change *change = owner;
 	struct manager *manager = change->manager;
 	struct ipsec_portal *portal = code < 0 ? NULL
@@ -133,7 +136,8 @@ static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
 			    ipsec_applies_to(wanted, session))
 				return fault_set(
 					fault, -EINVAL,
-					"the system itself is on map %s there: IPsec is for other portals",
+					"cannot enable IPsec on this portal: it provides a path "
+					"to map %s, which holds the operating system",
 					path->map->record->stored.name);
 	return 0;
 }
@@ -149,12 +153,13 @@ static int check_new(const struct ipsec_portal *wanted, bool force, struct fault
 		other.port = portal->stored.address.port;
 		if (ipsec_find_named(wanted->manager, &other) == portal)
 			return fault_set(fault, -EEXIST,
-					 "%s has IPsec already, and only one port of an address can",
+					 "%s already uses IPsec; only one port per address is "
+					 "supported",
 					 portal->name);
 	}
 	if (check_system(wanted, fault) < 0)
 		return fault->code;
-	return force ? 0 : check_sessions(wanted, "speaks IPsec", fault);
+	return force ? 0 : check_sessions(wanted, "accepts IPsec", fault);
 }
 
 int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key,
@@ -166,7 +171,7 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 	const struct ipsec_portal *found;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot change the IPsec settings: out of memory");
 	if (check_can_change(manager, fault) < 0 ||
 	    read_address(portal, &wanted.stored.address, &wanted.address, fault) < 0)
 		return fault->code;
@@ -258,7 +263,7 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 	struct iscsi_address address;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot change the IPsec settings: out of memory");
 	if (check_can_change(manager, fault) < 0 ||
 	    read_address(portal, &address, &numeric, fault) < 0)
 		return fault->code;
@@ -266,12 +271,12 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 	change->portal = ipsec_find(manager, &numeric);
 	if (!change->portal)
 		return reply_not_found(manager, &address, reply, fault);
-	if ((!force && check_sessions(change->portal, "takes plain text", fault) < 0) ||
+	if ((!force && check_sessions(change->portal, "accepts unencrypted traffic", fault) < 0) ||
 	    command_new(manager, reply, &change->command, fault) < 0)
 		return fault->code;
 	if (ipsec_teardown(change->portal, on_left, change) < 0) {
 		command_drop(change->command);
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot change the IPsec settings: out of memory");
 	}
 	manager->ipsec_changing = true;
 	take(change);

@@ -26,7 +26,7 @@ static void on_added(void *owner, int code, const struct fault *fault)
 {
 	cleanup(freep) struct server_change *change = owner;
 	struct portal *portal = portal_find(change->manager, &change->stored.address);
-	struct fault own = { .code = -ENOMEM, .text = "no memory for the server" };
+	struct fault own = { .code = -ENOMEM, .text = "cannot add the iSNS server: out of memory" };
 
 	if (code == 0 && !portal)
 		portal = portal_new(change->manager, &change->stored, true);
@@ -49,10 +49,11 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a server");
+		return fault_set(fault, -ENOMEM, "cannot add the iSNS server: out of memory");
 	if (manager->setup.early)
 		return fault_set(fault, -EPERM,
-				 "the early daemon asks no iSNS server; the one after it does");
+				 "the early-boot instance of pathd does not support iSNS; "
+				 "try again after the main daemon has started");
 	if (isns_address_parse(server, &put.portal.address, fault) < 0 ||
 	    iscsi_address_check(&put.portal.address, fault) < 0)
 		return -EINVAL;
@@ -70,7 +71,7 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 	change->stored = put.portal;
 	change->transient = transient && (!found || found->transient);
 	if (found)
-		command_part(change->command, found->name, "there already", NULL);
+		command_part(change->command, found->name, "already exists", NULL);
 	if (change->transient) {
 		on_added(take(change), 0, NULL);
 		return 0;
@@ -103,7 +104,7 @@ int manager_isns_remove(struct manager *manager, const char *server,
 			removed_suggest(&others, portal->name);
 	return removed_reply(manager, reply, "iSNS server",
 			     iscsi_address_format(&address, false, name), &others,
-			     CAUSE_NO_ISNS_SERVER, fault);
+			     CAUSE_ISNS_SERVER_NOT_FOUND, fault);
 }
 
 int manager_isns_refresh(struct manager *manager, const char *server,
@@ -117,8 +118,8 @@ int manager_isns_refresh(struct manager *manager, const char *server,
 	if (server && isns_address_parse(server, &address, fault) < 0)
 		return -EINVAL;
 	if (server && !find_server(manager, &address))
-		return fault_set_cause(fault, CAUSE_NO_ISNS_SERVER, -ENOENT,
-				       "there is no iSNS server %s", server);
+		return fault_set_cause(fault, CAUSE_ISNS_SERVER_NOT_FOUND, -ENOENT,
+				       "iSNS server %s not found", server);
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;

@@ -47,7 +47,8 @@ static void start_sessions(struct login_change *change)
 		};
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 		struct session *session;
-		struct fault fault = { .code = -ENOMEM, .text = "no memory for a session" };
+		struct fault fault = { .code = -ENOMEM,
+				       .text = "cannot create the session: out of memory" };
 
 		if (wanted->session_id != 0)
 			continue;
@@ -114,7 +115,7 @@ static void finish(struct login_change *change, int code, const struct fault *fa
 			command_part(change->command, change->target_name, "stored", NULL);
 		else
 			command_part_unchanged(change->command, change->target_name,
-					       "stored already; nothing changed");
+					       "already stored; nothing changed");
 	}
 	command_release(change->command);
 	free_change(change);
@@ -156,7 +157,7 @@ static int store_logins(struct login_change *change, const struct target *target
 	size_t count = 0;
 
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "no memory for the login");
+		return fault_set(fault, -ENOMEM, "cannot store the login: out of memory");
 	for (size_t i = 0; i < change->count; i++) {
 		const struct session *session = session_by_id(change->manager,
 							      change->wanted[i].session_id);
@@ -224,8 +225,9 @@ static int check_initiator(const struct login_change *change, const struct targe
 		    (!*identity->from || login_interfaces_include(&change->ways, identity->from)) &&
 		    strcmp(session->options->own_name, change->said.own_name) != 0)
 			return fault_set(fault, -EOPNOTSUPP,
-					 "session %u to %s is that of %.100s, and a portal has one "
-					 "initiator name for each interface: log out first",
+					 "session %u to %s uses the initiator name %.100s; only "
+					 "one name is allowed per portal and interface, so log out "
+					 "first",
 					 session->nexus.id, identity->portal,
 					 identity->initiator_name);
 	}
@@ -259,8 +261,7 @@ static int check_secrets(const struct login_change *change, const struct target 
 		same |= equals_target_secret(change, &record->address, record->options);
 	list_for_each(session, &target->sessions, of_target)
 		same |= equals_target_secret(change, &session->identity.address, session->options);
-	return same ? fault_set(fault, -EINVAL,
-				"the target's secret is the same as ours: both must differ")
+	return same ? fault_set(fault, -EINVAL, "the initiator and target CHAP secrets must differ")
 		    : 0;
 }
 
@@ -288,8 +289,9 @@ static int begin(struct login_change *change, struct fault *fault)
 	if (!target ||
 	    (!target_is_reported(target) && list_empty(&target->sessions) && !change->unlisted))
 		return fault_set_cause(
-			fault, CAUSE_NO_TARGET, -ENOENT,
-			"%s is not known; add a portal that reports it, or the target",
+			fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
+			"target %s is not known; add a portal that reports it, or add the "
+			"target manually",
 			change->target_name);
 	code = check_files(change, target, fault);
 	if (code == 0)
@@ -343,7 +345,7 @@ static int read_portals(struct login_change *change, const char *const *portals,
 
 	change->portals = calloc(count + 1, sizeof(*change->portals));
 	if (!change->portals)
-		return fault_set(fault, -ENOMEM, "no memory for a login");
+		return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 	for (size_t i = 0; i < count && code == 0; i++)
 		code = iscsi_address_parse(portals[i], &change->portals[i], fault);
 	change->portal_count = count;
@@ -368,10 +370,9 @@ static int read_interfaces(struct login_change *change, const struct manager_log
 static int read_target(struct login_change *change, const char *target, struct fault *fault)
 {
 	if (scsi_port_find(change->manager, target))
-		return fault_set_cause(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
-				       "%s is a port of another transport than iSCSI: the kernel "
-				       "owns it",
-				       target);
+		return fault_set_cause(
+			fault, CAUSE_NON_ISCSI_TRANSPORT, -EOPNOTSUPP,
+			"%s is not an iSCSI target but a port that the kernel manages", target);
 	if (iscsi_target_fold(target, change->target_name, fault) < 0)
 		return fault ? fault->code : -EINVAL;
 	snprintf(change->spelling, sizeof(change->spelling), "%s", target);
@@ -386,7 +387,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a login");
+		return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 	list_append(&manager->login_changes, &change->node);
 	change->manager = manager;
 	change->sessions = options && options->sessions > 0 ? options->sessions : 1;

@@ -21,12 +21,13 @@ static void join_or_report_login(struct session *session, bool changed, struct c
 
 	if (is_up && changed) {
 		command_part_session(command, session->identity.name,
-				     "logged in already; what is new counts from its next login on",
+				     "already logged in; the new settings take effect at the "
+				     "next login",
 				     session->nexus.id, NULL);
 		return;
 	}
 	if (is_up) {
-		command_part_session_unchanged(command, session->identity.name, "logged in already",
+		command_part_session_unchanged(command, session->identity.name, "already logged in",
 					       session->nexus.id);
 		return;
 	}
@@ -291,7 +292,7 @@ static bool skip_unusable_portal(struct login_change *change, const struct targe
 
 	if (!reason)
 		return false;
-	snprintf(detail, sizeof(detail), "not for this host: %s", reason);
+	snprintf(detail, sizeof(detail), "unusable from this host: %s", reason);
 	command_part(change->command, iscsi_address_format(address, false, portal), detail, NULL);
 	return true;
 }
@@ -312,13 +313,14 @@ static int plan_all_portals(struct login_change *change, struct target *target, 
 			}
 			portals++;
 			if (plan_portal(change, target, &instance->addresses[i]) < 0)
-				return fault_set(fault, -ENOMEM, "no memory for the login");
+				return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 		}
 	if (portals == 0)
 		return fault_set_cause(fault,
-				       skipped > 0 ? CAUSE_NO_USABLE_PORTAL : CAUSE_NO_TARGET,
+				       skipped > 0 ? CAUSE_NO_USABLE_PORTAL
+						   : CAUSE_TARGET_NOT_FOUND,
 				       -ENOENT, "no portal of %s is %s", target->name,
-				       skipped > 0 ? "meant for this host" : "known");
+				       skipped > 0 ? "usable from this host" : "known");
 	return 0;
 }
 
@@ -348,7 +350,7 @@ static int plan_session_portals(struct login_change *change, const struct target
 
 		if (find_session_address(target, address) == address &&
 		    plan_portal(change, session->target, address) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for the login");
+			return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 	}
 	return 0;
 }
@@ -365,13 +367,13 @@ static int plan_listed_portals(struct login_change *change, struct target *targe
 		if (!known && change->unlisted)
 			known = &change->portals[i];
 		if (!known)
-			return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
-					       "%s is no portal of %s",
+			return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
+					       "%s is not a portal of %s",
 					       iscsi_address_format(&change->portals[i], false,
 								    portal),
 					       target->name);
 		if (plan_portal(change, target, known) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for the login");
+			return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 	}
 	return 0;
 }

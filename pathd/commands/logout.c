@@ -127,12 +127,12 @@ static int fail_path_in_use(const struct map *map, struct fault *fault)
 	if (map->looking || map->clients == 0)
 		return fault_set_cause(
 			fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-			"map %s has a path through it, and it is not known yet whether "
-			"somebody uses it",
+			"the session provides a path to map %s, and pathd has not yet "
+			"determined whether the map is in use",
 			name);
 	return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-			       "map %s has %u user%s and a path through it", name, map->clients,
-			       map->clients == 1 ? "" : "s");
+			       "map %s has %u user%s and a path through this session", name,
+			       map->clients, map->clients == 1 ? "" : "s");
 }
 
 /*
@@ -153,7 +153,7 @@ static int check_unscanned_sessions(const struct manager *manager,
 			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
 				return fault_set_cause(
 					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-					"map %s may come back through it, and have users",
+					"map %s may be in use and may recover through this session",
 					record->stored.name);
 	}
 	return 0;
@@ -163,8 +163,8 @@ static int fail_last_path(const struct map *map, struct fault *fault)
 {
 	if (map->looking || map->clients == 0)
 		return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
-				       "map %s would lose its last path, and it is not known yet "
-				       "whether somebody uses it",
+				       "map %s would lose its last path, and pathd has not yet "
+				       "determined whether the map is in use",
 				       map->record->stored.name);
 	return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
 			       "map %s has %u user%s and would lose its last path",
@@ -236,7 +236,7 @@ static void log_out(struct manager *manager, const struct manager_session_select
 			continue;
 		if (session->logout_command)
 			command_part_session(command, session->identity.name,
-					     "a logout is under way", session->nexus.id, NULL);
+					     "logout already in progress", session->nexus.id, NULL);
 		else
 			session->logout_command = command_hold(command);
 		removed_note(manager, "session at", session->identity.portal);
@@ -320,7 +320,7 @@ static int check_session(const struct nexus *nexus, const struct manager_session
 	if (code < 0)
 		fault_set_cause(fault,
 				which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE,
-				-EBUSY, "session %u stays: %s", nexus->id, why.text);
+				-EBUSY, "cannot log out session %u: %s", nexus->id, why.text);
 	return code;
 }
 
@@ -360,7 +360,7 @@ static int skip_busy_sessions(struct logout_wait *wait, struct fault *fault)
 			continue;
 		grown = reallocarray(wait->skipped, wait->skipped_count + 1, sizeof(*grown));
 		if (!grown)
-			return fault_set(fault, -ENOMEM, "no memory for a logout");
+			return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
 		wait->skipped = grown;
 		grown[wait->skipped_count++] = skipped;
 	}
@@ -463,7 +463,7 @@ static int wait_for_users(struct manager *manager, const struct manager_session_
 	struct logout_wait *wait = calloc(1, sizeof(*wait));
 
 	if (!wait)
-		return fault_set(fault, -ENOMEM, "no memory for a logout");
+		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
 	list_append(&manager->logouts, &wait->node);
 	wait->manager = manager;
 	wait->command = command;
@@ -476,7 +476,7 @@ static int wait_for_users(struct manager *manager, const struct manager_session_
 	if ((which->target && !wait->target) || (which->portal && !wait->portal) ||
 	    timer_new(manager->setup.event, on_poll_timer, wait, &wait->timer, NULL) < 0) {
 		free_wait(wait);
-		return fault_set(fault, -ENOMEM, "no memory for a logout");
+		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
 	}
 	timer_set(wait->timer, manager_now_ms(manager) + FIRST_POLL_MS);
 	return 0;
@@ -518,7 +518,7 @@ static int check_name(struct manager *manager, const char *name, struct fault *f
 	if (target_find(manager, folded) || isids_has_target(manager->isids, folded))
 		return 0;
 	near = closest_target_name(manager, folded);
-	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT,
+	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
 			       "this host has never logged in to %s%s%s", folded,
 			       near ? "; did you mean " : "", near ? near : "");
 }
@@ -550,7 +550,8 @@ static int reply_no_portal_session(struct manager *manager,
 		return command_reply_unchanged(manager, reply, name, "not logged in", fault);
 	list_for_each(session, &manager->sessions, node)
 		removed_suggest(&others, session->identity.portal);
-	return removed_reply(manager, reply, "session at", name, &others, CAUSE_NO_SESSION, fault);
+	return removed_reply(manager, reply, "session at", name, &others, CAUSE_SESSION_NOT_FOUND,
+			     fault);
 }
 
 int manager_logout(struct manager *manager, const struct manager_session_selector *which,

@@ -82,7 +82,7 @@ bool lun_attach_is_storing(const struct manager *manager, const struct lun_locat
 
 void lun_attach_cancel(struct manager *manager, const struct lun_locations *places, bool begun)
 {
-	const struct fault fault = { .code = -ECANCELED, .text = "the unit is being detached" };
+	const struct fault fault = { .code = -ECANCELED, .text = "the LUN is being detached" };
 	const enum attach_stage stage = begun ? ATTACH_PROBING : ATTACH_WAITING;
 	struct lun_attach_op *attach;
 	struct lun_attach_op *after;
@@ -216,26 +216,29 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 	const struct map *map = progress->map;
 
 	if (progress->sessions == 0)
-		fault_set(fault, -ETIMEDOUT, "no session to %.100s is in", location->target_name);
+		fault_set(fault, -ETIMEDOUT, "no session to %.100s is logged in",
+			  location->target_name);
 	else if (!progress->path || (!map && has_no_logical_unit(progress->path)))
-		fault_set_cause(fault, CAUSE_NO_LUN, -ENOENT, "%.100s has no unit at LUN %u",
-				location->target_name, location->lun);
+		fault_set_cause(fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
+				"target %.100s does not present LUN %u", location->target_name,
+				location->lun);
 	else if (lun_location_is_reused(location, progress->path))
-		fault_set(fault, -ENOENT, "LUN %u of %.100s leads to another unit now, %.100s",
+		fault_set(fault, -ENOENT,
+			  "LUN %u of %.100s is now a different logical unit, with WWID %.100s",
 			  location->lun, location->target_name,
 			  progress->path->dsm.unit.identity.wwid);
 	else if (!map)
-		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s is in no map: %s", location->lun,
+		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s has no map: %s", location->lun,
 			  location->target_name, progress->path->last_event);
 	else if (!map_can_be_opened(map) && !map->trouble[0] && map_usable(map, NULL) > 0)
-		fault_set_cause(fault, CAUSE_NO_DEVICE, -ETIMEDOUT, "map %s cannot be opened yet",
-				map->record->stored.name);
+		fault_set_cause(fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
+				"the device of map %s is not ready yet", map->record->stored.name);
 	else if (!map_can_be_opened(map))
-		fault_set(fault, -ETIMEDOUT, "map %s cannot be opened yet%s%s",
+		fault_set(fault, -ETIMEDOUT, "map %s is not ready yet%s%s",
 			  map->record->stored.name, map->trouble[0] ? ": " : "", map->trouble);
 	else
-		fault_set(fault, -ETIMEDOUT, "map %s has %u of %u paths", map->record->stored.name,
-			  progress->paths, attach->paths_wanted);
+		fault_set(fault, -ETIMEDOUT, "map %s has only %u of %u paths",
+			  map->record->stored.name, progress->paths, attach->paths_wanted);
 }
 
 static void fail_on_timeout(struct lun_attach_op *attach, const struct progress *progress)
@@ -259,7 +262,7 @@ static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path
 	struct fault fault = { 0 };
 
 	hand_over(attach, false);
-	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s",
+	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but has no map: %s",
 		  location->lun, location->target_name, path->last_event);
 	fail(attach, &fault);
 }
@@ -328,7 +331,7 @@ static int store(struct lun_attach_op *attach, struct fault *fault)
 	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
 
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < count; i++) {
 		struct store_lun *location = &attach->places.places[i];
 
@@ -349,7 +352,7 @@ static int try_start(struct lun_attach_op *attach, struct fault *fault)
 	if (!lun_is_detaching(attach->manager, &attach->places))
 		return store(attach, fault);
 	if (now_ms >= attach->deadline_ms)
-		return fault_set(fault, -EALREADY, "the unit is still being detached");
+		return fault_set(fault, -EALREADY, "the LUN is still being detached");
 	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
 	return 0;
 }
@@ -373,13 +376,14 @@ static int check_sessions(const struct manager *manager, const struct lun_locati
 
 	if (places->count == 0)
 		return fault_set_cause(
-			fault, CAUSE_NO_LUN, -ENOENT,
-			"no iSCSI target is known to have the unit: name its target and LUN");
+			fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
+			"no known iSCSI target presents this logical unit; specify the "
+			"target and LUN");
 	list_for_each(nexus, &manager->nexuses, node)
 		for (size_t i = 0; i < places->count; i++)
 			if (lun_location_is_on(&places->places[i], nexus))
 				return 0;
-	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN, "not logged in to %.150s",
+	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN, "not logged in to %.150s",
 			       places->places[0].target_name);
 }
 
@@ -398,7 +402,7 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, 
 	if (!attach ||
 	    timer_new(manager->setup.event, on_timer, attach, &attach->timer, NULL) < 0) {
 		free(attach);
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	}
 	list_append(&manager->lun_attaches, &attach->node);
 	attach->manager = manager;

@@ -86,8 +86,9 @@ static void report_remaining_key(const struct lun_detach_op *detach, struct comm
 	if (detach->key == 0)
 		return;
 	snprintf(text, sizeof(text),
-		 "this node's key %016llx is registered there still: before hosts outside the cluster get the "
-		 "unit, `pathctl unit attach` it, and `pathctl pr leave %s`",
+		 "this node's key %016llx is still registered on the LUN; before presenting "
+		 "the LUN to hosts outside the cluster, run `pathctl lun attach` and "
+		 "`pathctl pr leave %s`",
 		 (unsigned long long)detach->key, detach->name);
 	command_part(command, "", text, NULL);
 	events_emit(detach->manager->events,
@@ -191,10 +192,10 @@ static void await_disks(struct lun_detach_op *detach)
 		return;
 	}
 	if (disk)
-		fault_set(
-			&fault, -ETIMEDOUT,
-			"%s is detached, but the kernel has not ended its disk on session %u yet%s%s",
-			detach->name, disk->nexus_id, unflushed[0] ? "; " : "", unflushed);
+		fault_set(&fault, -ETIMEDOUT,
+			  "%s is detached, but the kernel has not yet removed its SCSI device "
+			  "on session %u%s%s",
+			  detach->name, disk->nexus_id, unflushed[0] ? "; " : "", unflushed);
 	finish(detach, disk ? &fault : NULL);
 }
 
@@ -329,7 +330,7 @@ static void store(struct lun_detach_op *detach)
 {
 	const size_t count = detach->places.count;
 	cleanup(freep) struct store_change *changes = calloc(count + 1, sizeof(*changes));
-	struct fault fault = { .code = -ENOMEM, .text = "no memory for a command" };
+	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
 
 	for (size_t i = 0; changes && i < count; i++) {
 		fill_wwid(detach->manager, &detach->places.places[i]);
@@ -375,7 +376,8 @@ static void continue_in_background(struct lun_detach_op *detach)
 	struct fault fault = { 0 };
 
 	fault_set(&fault, -ETIMEDOUT,
-		  "the kernel has not ended map %s yet; the detach goes on, ask again",
+		  "the kernel has not yet removed map %s; the detach continues in the "
+		  "background, repeat the command to wait for it",
 		  detach->name);
 	command_part(detach->command, detach->name, NULL, &fault);
 	command_release(take(detach->command));
@@ -435,7 +437,7 @@ static void on_removed(void *owner, const struct fault *fault)
 	told = *fault;
 	if (map && map_usable(map, NULL) == 0)
 		snprintf(told.text + strlen(told.text), sizeof(told.text) - strlen(told.text),
-			 "; it has no path, and what they wrote last was not flushed");
+			 "; the map has no usable path, so recent writes were not flushed");
 	finish(detach, &told);
 }
 
@@ -507,7 +509,7 @@ const char *manager_lun_map(struct manager *manager, const struct manager_lun *u
 		return NULL;
 	map = find_map(manager, &places);
 	if (!map)
-		fault_set(fault, -ENOENT, "the unit is in no map");
+		fault_set(fault, -ENOENT, "the LUN has no map");
 	return map ? map->record->stored.wwid : NULL;
 }
 
@@ -630,7 +632,7 @@ static struct lun_detach_op *new_detach(struct manager *manager, struct lun_loca
 	if (!detach ||
 	    timer_new(manager->setup.event, on_timer, detach, &detach->timer, NULL) < 0) {
 		free(detach);
-		fault_set(fault, -ENOMEM, "no memory for a command");
+		fault_set(fault, -ENOMEM, "out of memory");
 		return NULL;
 	}
 	list_append(&manager->lun_detaches, &detach->node);
@@ -692,7 +694,7 @@ static int wait_for_disks(struct lun_detach_op *detach, const struct map *map,
 						       : detach->busy_ms;
 
 	if (manager_now_ms(detach->manager) >= until_ms)
-		return fault_set_cause(fault, CAUSE_DISK_IN_USE, -EBUSY, "%s stays: %s",
+		return fault_set_cause(fault, CAUSE_DISK_IN_USE, -EBUSY, "cannot detach %s: %s",
 				       map ? map->record->stored.name : detach->name, why->text);
 	poll_later(detach);
 	return 0;
@@ -708,11 +710,13 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 
 	if (!is_first_in_queue(detach))
 		return wait_or_fail(detach, -EALREADY,
-				    "the unit is still being attached or detached", fault);
+				    "another attach or detach of the LUN is still in progress",
+				    fault);
 	if (awaits_map(detach))
 		return wait_or_fail(
 			detach, -EBUSY,
-			"its map was there before the daemon's start, and no path has led to it since",
+			"the LUN's map existed before pathd started, and none of its paths "
+			"has been verified since",
 			fault);
 	if (!map && detach->wwid[0])
 		map = map_find(manager, detach->wwid);
@@ -729,7 +733,8 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 		if (!is_late(detach) || detach->places.count == 0)
 			return wait_or_fail(
 				detach, -ETIMEDOUT,
-				"no session to its target is in, so its LUN is not known: name target and LUN",
+				"cannot determine the LUN because no session to its target "
+				"is logged in; specify the target and LUN",
 				fault);
 		detach->flush.has_cache = true;
 	}
@@ -754,7 +759,7 @@ void lun_detach_in_background(struct manager *manager, struct lun_locations *pla
 	if (detach && try_start(detach, &fault) < 0)
 		free_detach(detach);
 	if (fault.code < 0)
-		log_line(LOG_LEVEL_WARNING, "a unit that was attached in vain stays: %s",
+		log_line(LOG_LEVEL_WARNING, "cannot detach a LUN after a failed attach: %s",
 			 fault.text);
 }
 
@@ -772,8 +777,8 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, 
 		return code;
 	/* A mistyped target name must not be reported as a successful detach. */
 	if (!unit->map && !lun_location_is_known(manager, &places.places[0]))
-		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN,
-				       "not logged in to %.150s, and no unit of it is known",
+		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN,
+				       "not logged in to %.150s, and none of its LUNs is known",
 				       places.places[0].target_name);
 	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
 	/*
@@ -783,15 +788,16 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, 
 	if (!map && named && places.count == 0 && is_logged_out(manager, named) &&
 	    !map_awaits_adoption(manager, wwid))
 		return fault_set_cause(
-			fault, CAUSE_NO_SESSION, -ENOTCONN,
-			"not logged in to the target of %s, so its LUN is not known: name target and LUN",
+			fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN,
+			"cannot determine the LUN of %s: not logged in to its target; "
+			"specify the target and LUN",
 			named->stored.name);
 	lun_attach_cancel(manager, &places, false);
 	if (!map && !needs_detach(manager, &places) && !lun_is_detaching(manager, &places) &&
 	    !lun_attach_is_storing(manager, &places) && !map_awaits_adoption(manager, wwid) &&
 	    !is_presence_unknown(manager, &places, wwid) && !was_left_unflushed(manager, &places))
 		return command_reply_unchanged(manager, reply, unit->map ? unit->map : unit->target,
-					       "it is detached", fault);
+					       "the LUN is already detached", fault);
 	detach = new_detach(manager, &places, within_ms, fault);
 	if (!detach)
 		return fault->code;

@@ -42,7 +42,7 @@ static struct map *find(struct manager *manager, const char *name, struct fault 
 	struct map *map = map_find(manager, name);
 
 	if (!map)
-		fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
+		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found", name);
 	return map;
 }
 
@@ -142,7 +142,7 @@ static int store(struct map_change *change, const struct manager_reply *reply, s
 	int code;
 
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	changes[0].kind = STORE_PUT_MAP;
 	changes[0].map = change->stored;
 	if (change->with_paths) {
@@ -184,7 +184,7 @@ static int submit(struct map_change **change, const struct manager_reply *reply,
 	if (memcmp(&(*change)->stored, &record->stored, sizeof(record->stored)) == 0 &&
 	    !changes_paths(*change))
 		return command_reply_unchanged((*change)->manager, reply, record->stored.name,
-					       "the map is so already", fault);
+					       "the map already has these settings", fault);
 	code = store(*change, reply, fault);
 	if (code == 0)
 		take(*change);
@@ -200,10 +200,11 @@ static int change_new(struct manager *manager, struct map_record *record, const 
 	struct map_change *change;
 
 	if (record->changing)
-		return fault_set(fault, -EALREADY, "map %s is being changed", record->stored.name);
+		return fault_set(fault, -EALREADY, "another change to map %s is in progress",
+				 record->stored.name);
 	change = calloc(1, sizeof(*change));
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	change->manager = manager;
 	change->record = record;
 	change->stored = record->stored;
@@ -217,12 +218,12 @@ static int change_new(struct manager *manager, struct map_record *record, const 
 static int check_name(const struct map *map, const char *name, struct fault *fault)
 {
 	if (!plane_name_is_valid(name))
-		return fault_set(
-			fault, -EINVAL,
-			"'%.40s' is no name for map %s: 1 to %d of a-z A-Z 0-9 . _ - with no dot in front",
-			name, map->record->stored.name, PLANE_NAME_MAX - 1);
+		return fault_set(fault, -EINVAL,
+				 "invalid name '%.40s' for map %s: use 1 to %d characters from a-z "
+				 "A-Z 0-9 . _ - and no leading dot",
+				 name, map->record->stored.name, PLANE_NAME_MAX - 1);
 	if (map_name_taken(map->manager, name, map->record))
-		return fault_set(fault, -EEXIST, "the name %s is taken", name);
+		return fault_set(fault, -EEXIST, "the name %s is already in use", name);
 	return 0;
 }
 
@@ -254,7 +255,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	 */
 	if (named && strcmp(named->record->stored.name, name) == 0 &&
 	    removed_before(manager, "name", old_name(map, named->record, old)))
-		return command_reply_unchanged(manager, reply, name, "was renamed already", fault);
+		return command_reply_unchanged(manager, reply, name, "already renamed", fault);
 	found = find(manager, map, fault);
 	if (!found)
 		return -ENOENT;
@@ -297,7 +298,7 @@ void map_on_removed(struct map *map)
 	refusal_clear(&map->second_user);
 	free(take(map->published));
 	if (map->hidden && !map->leaving)
-		map_note(map, "removed by command");
+		map_note(map, "removed by the administrator");
 	command_release(take(map->removal));
 	if (map_record_excluded(map->record))
 		map_release_paths(map);
@@ -311,7 +312,7 @@ void map_on_remove_failed(struct map *map, struct fault *fault)
 	map->removing = false;
 	map->hidden = false;
 	map->kept = true;
-	fault_prefix(fault, "map %s stays", map->record->stored.name);
+	fault_prefix(fault, "cannot remove map %s", map->record->stored.name);
 	map_note(map, fault->text);
 	if (map->removal)
 		command_fail(map->removal, fault);
@@ -374,16 +375,17 @@ static int reply_to_missing_map(struct manager *manager, const char *name,
 	const struct map *map;
 
 	if (record && map_is_preexisting(manager, record->stored.wwid))
-		return fault_set(
-			fault, -EBUSY,
-			"map %s was there before the daemon's start, and no path has led to it since: it ends "
-			"with the logout of its sessions",
-			record->stored.name);
+		return fault_set(fault, -EBUSY,
+				 "cannot remove map %s: it existed before pathd started and none of "
+				 "its paths has been verified since; log out of its sessions to "
+				 "remove it",
+				 record->stored.name);
 	if (record)
-		return command_reply_unchanged(manager, reply, name, "it is not there", fault);
+		return command_reply_unchanged(manager, reply, name, "the map is not present",
+					       fault);
 	list_for_each(map, &manager->maps, node)
 		removed_suggest(&others, map->record->stored.name);
-	return removed_reply(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
+	return removed_reply(manager, reply, "map", name, &others, CAUSE_MAP_NOT_FOUND, fault);
 }
 
 int manager_map_remove(struct manager *manager, const char *map, bool force,
@@ -395,17 +397,15 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	if (!found)
 		return reply_to_missing_map(manager, map, reply, fault);
 	if (found->hidden && !found->removing)
-		return command_reply_unchanged(manager, reply, map, "it was removed already",
-					       fault);
+		return command_reply_unchanged(manager, reply, map, "already removed", fault);
 	if (found->removing)
-		return fault_set(fault, -EALREADY, "map %s is being removed",
+		return fault_set(fault, -EALREADY, "map %s is already being removed",
 				 found->record->stored.name);
 	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
-		return fault_set(
-			fault, -EBUSY,
-			"map %s was there before the daemon's start, and is not taken over yet: try "
-			"it again",
-			found->record->stored.name);
+		return fault_set(fault, -EBUSY,
+				 "cannot remove map %s: it existed before pathd started and has not "
+				 "been adopted yet; retry the command",
+				 found->record->stored.name);
 	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->clients > 0 && !force && !can_refuse(manager))
 		return fault_set_cause(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
@@ -444,7 +444,7 @@ static int copy_path_settings(struct map_change *change, const struct map *map,
 		return 0;
 	change->paths = calloc(count, sizeof(*change->paths));
 	if (!change->paths)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < count; i++) {
 		const struct path *path = map_path(map, settings[i].path_id);
 		struct store_path *kept = &change->paths[change->path_count];
@@ -479,8 +479,8 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 	ops = policy ? policy_find(policy) : found->policy;
 	if (!ops)
 		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
-				       "there is no policy %s; there are %s", policy ? policy : "",
-				       policy_names());
+				       "unknown policy %s; valid policies: %s",
+				       policy ? policy : "", policy_names());
 	code = policy_check(ops, paths, fill_policy_paths(found, paths), settings, setting_count,
 			    fault);
 	if (code < 0 && fault)
@@ -509,7 +509,7 @@ int manager_policy_reset(struct manager *manager, const char *map,
 		return -ENOENT;
 	if (map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
 		return -EPERM;
-	code = change_new(manager, found->record, "policy back to the default", &change, fault);
+	code = change_new(manager, found->record, "policy reset to the default", &change, fault);
 	if (code < 0)
 		return code;
 	change->stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
@@ -531,13 +531,13 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	struct command *command;
 
 	if (!awaited && record->map->no_queueing == !on)
-		return command_reply_unchanged(manager, reply, name, "the map is so already",
-					       fault);
+		return command_reply_unchanged(manager, reply, name,
+					       "the map already has these settings", fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
 	events_emit(manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
-		    "queueing is %s by command", on ? "restored" : "disabled");
+		    "queueing %s by the administrator", on ? "restored" : "disabled");
 	if (!awaited) {
 		record->map->no_queueing = !on;
 		map_touch(record->map);
@@ -581,7 +581,7 @@ int manager_map_set(struct manager *manager, const char *map,
 		return set_queueing(manager, record, *options->queueing, reply, fault);
 	if (options->no_path && *options->no_path == PLANE_NO_PATH_TIMEOUT &&
 	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > max_timeout_ms))
-		return fault_set(fault, -EINVAL, "no_path_timeout=%u: must be 1 to %u ms",
+		return fault_set(fault, -EINVAL, "invalid no_path_timeout %u: must be 1 to %u ms",
 				 options->no_path_timeout_ms, max_timeout_ms);
 	if ((options->failback &&
 	     map_record_may_set(record, STORE_MAP_FAILBACK, "failback", fault) < 0) ||
@@ -640,8 +640,9 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 
 void map_on_outside_user(struct map *map, const struct fault *fault)
 {
-	static const char hint[] = "end that, and use the map; allow-second-user = yes in [map] of "
-				   "pathd.conf ends this check";
+	static const char hint[] =
+		"use the map instead of the disk; to disable this check, set allow-second-user = "
+		"yes in [map] of pathd.conf";
 	const char *name = map->record->stored.name;
 	const struct event_subject subject = { fault->code < 0 ? MANAGER_EVENT_ERROR
 							       : MANAGER_EVENT_NOTICE,
@@ -651,17 +652,18 @@ void map_on_outside_user(struct map *map, const struct fault *fault)
 	if (fault->code == 0) {
 		refusal_clear(&map->second_user);
 		events_emit(map->manager->events, &subject,
-			    "its unit has no user beside it any more");
+			    "the LUN is no longer in use outside the map");
 		return;
 	}
 	if (map->config->allow_second_user) { /* map_on_load_error() emits the event */
-		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s",
+		snprintf(why, sizeof(why), "one path is unavailable for failover: %.200s",
 			 fault->text);
 		refusal_set(map->manager, &map->second_user, EVENT_MAP_LOAD_FAILED, "map", name,
-			    why, "it takes that path when this use has ended");
+			    why, "pathd adds the path when its disk is no longer in use");
 		return;
 	}
-	snprintf(why, sizeof(why), "its unit has another user, which destroys data: %.200s",
+	snprintf(why, sizeof(why),
+		 "the LUN is also in use outside the map, which can corrupt data: %.200s",
 		 fault->text);
 	refusal_set(map->manager, &map->second_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why,
 		    hint);

@@ -70,19 +70,19 @@ static const char *find_purge_blocker(const struct manager *manager,
 {
 	switch (record->reservation.intent) {
 	case DSM_RESERVATION_IN:
-		return "this node has a key";
+		return "this node is registered";
 	case DSM_RESERVATION_FENCED:
 		return "this node is fenced";
 	case DSM_RESERVATION_LOST:
-		return "this node has lost its key";
+		return "this node has lost its registration";
 	case DSM_RESERVATION_FOREIGN:
 	case DSM_RESERVATION_DUPLICATE_ID:
-		return "others have keys";
+		return "other nodes are registered";
 	case DSM_RESERVATION_NEW:
 	case DSM_RESERVATION_OUT:
 		break;
 	}
-	return reservation_pending_fence(manager, record) ? "a fence is open" : NULL;
+	return reservation_pending_fence(manager, record) ? "a fence is pending" : NULL;
 }
 
 static int check(const struct manager *manager, const struct map_record *record, bool force,
@@ -92,15 +92,16 @@ static int check(const struct manager *manager, const struct map_record *record,
 
 	if (record->map)
 		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY,
-				       "the unit of map %s is there", record->stored.name);
+				       "the LUN of map %s is still present", record->stored.name);
 	if (record->changing)
-		return fault_set(fault, -EALREADY, "map %s is being changed", record->stored.name);
+		return fault_set(fault, -EALREADY, "another change to map %s is in progress",
+				 record->stored.name);
 	blocker = force ? NULL : find_purge_blocker(manager, record);
 	if (blocker)
-		return fault_set_cause(
-			fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			"%s on the unit of map %s; if that is gone for good, force it", blocker,
-			record->stored.name);
+		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+				       "%s on the LUN of map %s; use --force only if the LUN is "
+				       "permanently gone",
+				       blocker, record->stored.name);
 	return 0;
 }
 
@@ -113,7 +114,7 @@ static int reply_to_unknown_map(struct manager *manager, const char *name,
 	list_for_each(record, &manager->map_records, node)
 		if (!record->map)
 			removed_suggest(&others, record->stored.name);
-	return removed_reply(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
+	return removed_reply(manager, reply, "map", name, &others, CAUSE_MAP_NOT_FOUND, fault);
 }
 
 int manager_map_purge(struct manager *manager, const char *map, bool force,
@@ -131,7 +132,7 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 	if (code < 0)
 		return code;
 	if (!purge)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	purge->manager = manager;
 	purge->record = record;
 	removals[0].map = record->stored;

@@ -47,7 +47,8 @@ void pings_free(struct manager *manager)
 static bool is_refusal(const struct fault *fault)
 {
 	return (fault->cause >= CAUSE_LOGIN_REFUSED && fault->cause <= CAUSE_LOGIN_NO_RESOURCES) ||
-	       fault->cause == CAUSE_TARGET_WITHOUT_CHAP || fault->cause == CAUSE_DIGEST;
+	       fault->cause == CAUSE_TARGET_WITHOUT_CHAP ||
+	       fault->cause == CAUSE_DIGEST_NEGOTIATION_FAILED;
 }
 
 static void on_login(void *owner, const struct login_result *result)
@@ -102,7 +103,7 @@ int manager_ping(struct manager *manager, const char *portal, const char *from,
 	struct login_plan plan;
 
 	if (!ping)
-		return fault_set(fault, -ENOMEM, "no memory for a ping");
+		return fault_set(fault, -ENOMEM, "cannot start the ping: out of memory");
 	*ping = (struct ping){ .begun_us = now_us(), .done = done, .owner = owner };
 	if (make_plan(manager, portal, from, &plan, fault) < 0 ||
 	    login_driver_start(manager->setup.event, manager->setup.pool, &plan, on_login, ping,

@@ -27,15 +27,15 @@ bool nexus_selected(const struct nexus *nexus, const struct manager_session_sele
 
 int nexus_error_not_found(struct fault *fault)
 {
-	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no such session");
+	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT, "no such session");
 }
 
 int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
 {
 	return fault_set_cause(
-		fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
-		"session %u is the port %s of transport %s: the kernel owns it, pathd "
-		"did not log in there",
+		fault, CAUSE_NON_ISCSI_TRANSPORT, -EOPNOTSUPP,
+		"session %u is port %s of transport %s, which the kernel manages; it is not "
+		"an iSCSI session of pathd",
 		nexus->id, nexus->target, nexus->transport);
 }
 
@@ -51,7 +51,7 @@ static void rescan(struct nexus *nexus, struct command *command)
 		return;
 	}
 	if (nexus->rescan_command) /* the scan restarts and serves both commands */
-		command_part_session(command, name, "another command looks there, too", nexus->id,
+		command_part_session(command, name, "scan restarted by another command", nexus->id,
 				     NULL);
 	else
 		nexus->rescan_command = command_hold(command);
@@ -97,8 +97,8 @@ int manager_session_drop(struct manager *manager, uint32_t session_id, struct fa
 	const struct nexus *nexus = nexus_by_id(manager, session_id);
 
 	if (!nexus)
-		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
-				       session_id);
+		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
+				       "session %u not found", session_id);
 	if (nexus->kind != NEXUS_ISCSI)
 		return nexus_error_unmanaged(nexus, fault);
 	if (nexus->number == 0)

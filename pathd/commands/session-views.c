@@ -32,7 +32,8 @@ static const char *last_error(const struct session *session)
 	if (session->retry.fault.code < 0)
 		return session->retry.fault.text;
 	return session->former.told
-		       ? "the target refuses what is new, and takes name and credentials of before"
+		       ? "the target rejected the new initiator name or credentials; using the "
+			 "previous settings"
 		       : "";
 }
 
@@ -135,13 +136,13 @@ static void put_auth(struct json_object *out, const struct session *session)
 						      : session->options;
 
 	put_text(out, "initiator", session->identity.initiator_name);
-	put_text_if(out, "own_initiator", options ? options->own_name : NULL);
+	put_text_if(out, "initiator_override", options ? options->own_name : NULL);
 	put_text(out, "auth", options ? auth_of(session, options) : "unset");
 	put_text(out, "chap_user",
 		 options ? options_user(options, session->identity.initiator_name) : "");
 	put_text(out, "auth_source",
 		 options ? source_of(options, STORE_FROM_AUTH, options->has_auth) : "login");
-	put_flag(out, "former", uses_previous_credentials(session));
+	put_flag(out, "uses_previous_credentials", uses_previous_credentials(session));
 }
 
 static void put_options(struct json_object *out, const struct session *session)
@@ -219,7 +220,7 @@ static void put_names(struct json_object *out, const struct session *session)
 	snprintf(text, sizeof(text), "%02x%02x%02x%02x%02x%02x", isid[0], isid[1], isid[2], isid[3],
 		 isid[4], isid[5]);
 	if (session->target && session->target->spelling)
-		put_text(out, "spelling", session->target->spelling);
+		put_text(out, "reported_name", session->target->spelling);
 	put_text(out, "from", identity->from);
 	put_flag(out, "redirected", session->link.redirected);
 	put_flag(out, "ipsec", session->link.ipsec && session->nexus.number != 0);
@@ -269,7 +270,8 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_options(out, session);
 	put_attempts(out, session, nexus);
 	put_number(out, "paths", nexus->paths_by_lun.count);
-	put_text(out, "left_out", left_out);
+	put_text(out, "skipped_luns", left_out);
+	put_text(out, "left_out", left_out); /* name in 0.1.0 */
 	put_number(out, "error_recovery_level", agreed->error_recovery_level);
 	if (nexus->number != 0)
 		put(out, "agreed", describe_negotiated(agreed));

@@ -25,12 +25,13 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 	if (change->stored.hidden && count > 0)
 		return fault_set_cause(
 			fault, CAUSE_BAD_TARGET, -EINVAL,
-			"a hidden target has only options: its portals come from discovery");
+			"a hidden target cannot have portals: it only stores options, and "
+			"its portals come from discovery");
 	if (change->stored.hidden)
 		return 0;
 	if (count == 0 || count > INSTANCE_PORTALS_MAX)
 		return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
-				       "a static target has 1 to %d portals, not %zu",
+				       "a static target must have 1 to %d portals, not %zu",
 				       INSTANCE_PORTALS_MAX, count);
 	for (size_t i = 0; i < count; i++) {
 		struct iscsi_address *address = &change->addresses[i];
@@ -47,7 +48,8 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 		for (size_t j = 0; j < i; j++)
 			if (iscsi_address_equal(&change->addresses[j], address))
 				return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
-						       "portal %.100s is given twice", portals[i]);
+						       "portal %.100s is specified twice",
+						       portals[i]);
 	}
 	change->address_count = count;
 	change->stored.has_address = true;
@@ -66,7 +68,7 @@ static void apply(struct target_change *change)
 		options_unshare(options);
 		command_fail(change->command,
 			     &(struct fault){ .code = -ENOMEM,
-					      .text = "no memory for the target" });
+					      .text = "cannot add the target: out of memory" });
 		return;
 	}
 	options_unshare(instance->options);
@@ -83,7 +85,7 @@ static void apply(struct target_change *change)
 	events_emit(manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_INFO, "target", target->name, NULL,
 					     NULL },
-		    "added by hand");
+		    "added manually");
 }
 
 static void on_added(void *owner, int code, const struct fault *fault)
@@ -104,7 +106,7 @@ static int store_static_target(struct target_change *change, struct fault *fault
 	cleanup(freep) struct store_change *puts = calloc(count + 1, sizeof(*puts));
 
 	if (!puts)
-		return fault_set(fault, -ENOMEM, "no memory for a target");
+		return fault_set(fault, -ENOMEM, "cannot add the target: out of memory");
 	puts[0].kind = STORE_PUT_TARGET;
 	puts[0].target = change->stored;
 	for (size_t i = 1; i < change->address_count; i++) {
@@ -173,7 +175,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a target");
+		return fault_set(fault, -ENOMEM, "cannot add the target: out of memory");
 	change->manager = manager;
 	change->transient = options && options->transient;
 	change->stored.hidden = options && options->hidden;
@@ -187,7 +189,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 		merge_existing(change, options);
 	if (code == 0 && is_unchanged(change))
 		return command_reply_unchanged(manager, reply, change->stored.name,
-					       "it was added so already", fault);
+					       "already exists; nothing changed", fault);
 	if (code == 0)
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
@@ -229,14 +231,15 @@ static int reply_not_found(struct manager *manager, const char *name,
 	struct target *target = target_find(manager, name);
 
 	if (target && !target_is_hidden(target) && !removed_before(manager, "target", name))
-		return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
-				       "%s was found by discovery, not added by hand; remove its "
-				       "portal or iSNS server",
+		return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
+				       "%s was discovered, not added manually; remove its portal "
+				       "or iSNS server instead",
 				       name);
 	list_for_each(target, &manager->targets, node)
 		if (static_instance(target))
 			removed_suggest(&others, target->name);
-	return removed_reply(manager, reply, "target", name, &others, CAUSE_NO_TARGET, fault);
+	return removed_reply(manager, reply, "target", name, &others, CAUSE_TARGET_NOT_FOUND,
+			     fault);
 }
 
 int manager_target_remove(struct manager *manager, const char *target,
@@ -248,7 +251,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot remove the target: out of memory");
 	change->manager = manager;
 	code = iscsi_target_fold(target, change->stored.name, fault);
 	if (code < 0)

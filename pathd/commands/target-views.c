@@ -105,7 +105,8 @@ static void add_address(struct json_object *portals, const struct target_instanc
 	put_number(out, "tag", address->has_tag ? address->tag : 0);
 	put_text(out, "mechanism", instance->mechanism);
 	put_flag(out, "logged_in", logged_in);
-	put_text(out, "obstacle", address_unusable_reason(instance->target, address, logged_in));
+	put_text(out, "unusable_reason",
+		 address_unusable_reason(instance->target, address, logged_in));
 	json_object_array_add(portals, out);
 }
 
@@ -216,7 +217,7 @@ static struct json_object *describe_login(const struct login_record *record)
 	put_text(out, "auth", options_auth_name(options));
 	put_text(out, "chap_user",
 		 options_user(options, options_initiator(record->target->manager, options)));
-	put_text_if(out, "own_initiator", options->own_name);
+	put_text_if(out, "initiator_override", options->own_name);
 	put_values(out, &options->values);
 	put_number(out, "sessions", count_sessions(record));
 	return out;

@@ -316,7 +316,8 @@ int config_backup_files(struct config *config, const char *backup_dir, struct fa
 	int code = 0;
 
 	if (config->file_count > 1 && mkdir(backup_dir, 0700) < 0 && errno != EEXIST)
-		code = fault_set(fault, -errno, "cannot make %s: %s", backup_dir, strerror(errno));
+		code = fault_set(fault, -errno, "cannot create %s: %s", backup_dir,
+				 strerror(errno));
 	for (size_t i = 1; i < config->file_count && code == 0; i++) {
 		snprintf(path, sizeof(path), "%s/%s", backup_dir, base_name(config->files[i].name));
 		if (config->files[i].text)

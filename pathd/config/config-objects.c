@@ -21,7 +21,7 @@ static const struct {
 } sections[] = {
 	{ "portal ", CONFIG_OBJECT_PORTAL }, { "isns ", CONFIG_OBJECT_ISNS },
 	{ "login ", CONFIG_OBJECT_LOGIN },   { "map ", CONFIG_OBJECT_MAP },
-	{ "unit ", CONFIG_OBJECT_LUN },
+	{ "lun ", CONFIG_OBJECT_LUN },
 };
 
 static const char *kind_name(enum config_object_kind kind)
@@ -36,7 +36,7 @@ static const char *kind_name(enum config_object_kind kind)
 	case CONFIG_OBJECT_MAP:
 		return "map";
 	case CONFIG_OBJECT_LUN:
-		return "unit";
+		return "lun";
 	}
 	return "";
 }
@@ -121,7 +121,8 @@ static int parse_portal_name(const char *text, bool isns, char out[CONFIG_OBJECT
 	    iscsi_address_check(&address, fault) < 0)
 		return fault->code;
 	if (address.has_tag)
-		return fault_set(fault, -EINVAL, "a portal that is asked has no group tag");
+		return fault_set(fault, -EINVAL,
+				 "a discovery portal must not have a portal group tag");
 	iscsi_address_format(&address, false, name);
 	if (strlen(name) >= CONFIG_OBJECT_NAME_SIZE)
 		return fault_set(fault, -EINVAL, "the address is too long");
@@ -137,7 +138,7 @@ static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], s
 	char spelling[CONFIG_OBJECT_NAME_SIZE], target[ISCSI_NAME_SIZE];
 
 	if (!*digits || digits[strspn(digits, "0123456789")] || lun > SCSI_LUN_NUMBER_MAX)
-		return fault_set(fault, -EINVAL, "must be a target and a LUN, 0 to %d",
+		return fault_set(fault, -EINVAL, "must be a target name and a LUN from 0 to %d",
 				 SCSI_LUN_NUMBER_MAX);
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
 	if (iscsi_target_fold(spelling, target, fault) < 0)
@@ -174,7 +175,7 @@ static int parse_name(struct config_object *wish, const char *text, struct fault
 	case CONFIG_OBJECT_MAP:
 		if (strlen(text) >= STORE_WWID_SIZE || text[strcspn(text, " \t\"")])
 			return fault_set(fault, -EINVAL,
-					 "must be the identity that `pathctl map show` shows");
+					 "must be a WWID, as shown by `pathctl map show`");
 		strcpy(wish->name, text);
 		if (is_hex_wwid(text))
 			for (char *c = wish->name; *c; c++)
@@ -212,7 +213,7 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 		return fault_prefix(fault, "[%s %.60s]", kind_name(wish->kind), section);
 	other = config_objects_find(config_objects, wish->kind, wish->name);
 	if (other)
-		return fault_set(fault, -EEXIST, "[%s %s]: stands in %s:%u, too",
+		return fault_set(fault, -EEXIST, "[%s %s]: already declared in %s:%u",
 				 kind_name(wish->kind), wish->name, other->file, other->line);
 	config_objects->count++;
 	return 0;
@@ -313,8 +314,8 @@ static int unknown_option(const struct config_object *wish, const char *key, str
 		snprintf(others + strlen(others), sizeof(others) - strlen(others), ", %s",
 			 login_option_table[i].option);
 	return fault_set(fault, -EINVAL,
-			 "%s: unknown option of [%s %.60s]; there are %suser, secret-file, one-way, "
-			 "target-user, target-secret-file%s",
+			 "%s: unknown option in [%s %.60s]; valid options: %suser, "
+			 "secret-file, one-way, target-user, target-secret-file%s",
 			 key, kind_name(wish->kind), wish->name,
 			 wish->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "",
 			 others);
@@ -423,7 +424,8 @@ static int set_map(struct config_object *wish, const char *key, const char *valu
 		if (!plane_name_is_valid(value))
 			return fault_set(
 				fault, -EINVAL,
-				"name=%.60s: must be 1 to %zu of a-z A-Z 0-9 . _ - with no dot in front",
+				"name=%.60s: must be 1 to %zu characters from a-z A-Z 0-9 . "
+				"_ - and must not start with a dot",
 				value, sizeof(map->name) - 1);
 		return set_text(key, value, map->name, sizeof(map->name), fault);
 	}
@@ -445,11 +447,11 @@ static int set_map(struct config_object *wish, const char *key, const char *valu
 			map->timers |= 1U << i;
 			return set_map_option(map, key, value, fault);
 		}
-	return fault_set(
-		fault, -EINVAL,
-		"%s: unknown option of [map %s]; there are name, use, policy, failback, no-path, "
-		"no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval",
-		key, wish->name);
+	return fault_set(fault, -EINVAL,
+			 "%s: unknown option in [map %s]; valid options: name, use, policy, "
+			 "failback, no-path, no-path-timeout, verify-interval, recovery-interval, "
+			 "retry-count, retry-interval",
+			 key, wish->name);
 }
 
 int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
@@ -467,7 +469,8 @@ int config_objects_set(struct config_objects *config_objects, const char *key, c
 	case CONFIG_OBJECT_LUN:
 		if (strcmp(key, "name") != 0)
 			return fault_set(fault, -EINVAL,
-					 "%s: unknown option of [unit %.60s]; there is only name",
+					 "%s: unknown option in [lun %.60s]; the only valid option "
+					 "is name",
 					 key, wish->name);
 		break;
 	case CONFIG_OBJECT_MAP:
@@ -498,13 +501,15 @@ int config_objects_check(const struct config_objects *config_objects, struct fau
 			return fail(wish, fault);
 		}
 		if (login->one_way && (login->target_user[0] || login->target_secret_file[0])) {
-			fault_set(fault, -EINVAL, "one-way: the target is to prove itself with %s",
+			fault_set(fault, -EINVAL,
+				  "one-way: cannot be combined with %s, which requires mutual CHAP",
 				  login->target_user[0] ? "target-user" : "target-secret-file");
 			return fail(wish, fault);
 		}
 		for (size_t j = 0; j < i && wish->map.name[0]; j++)
 			if (strcmp(wish->map.name, config_objects->all[j].map.name) == 0) {
-				fault_set(fault, -EINVAL, "name=%s: %s:%u gives it to another map",
+				fault_set(fault, -EINVAL,
+					  "name=%s: already assigned to another map in %s:%u",
 					  wish->map.name, config_objects->all[j].file,
 					  config_objects->all[j].line);
 				return fail(wish, fault);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Objects declared in configuration files rather than created by commands: the sections [portal
- * ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and [unit TARGET LUN] of pathd.conf(5). They
+ * ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and [lun TARGET LUN] of pathd.conf(5). They
  * are parsed together with the other sections; see config.h.
  */
 #pragma once
@@ -105,14 +105,14 @@ const struct config_object *config_objects_find(const struct config_objects *con
 						enum config_object_kind kind, const char *name);
 
 /**
- * config_objects_find_lun - look up a [unit TARGET LUN] section. NULL: not found.
+ * config_objects_find_lun - look up a [lun TARGET LUN] section. NULL: not found.
  * @target: normalized name
  * @lun: plain LUN number, not SAM-encoded
  */
 const struct config_object *config_objects_find_lun(const struct config_objects *config_objects,
 						    const char *target, uint32_t lun);
 
-/** config_objects_has_map_name - return whether a [map] or [unit] section assigns @name. */
+/** config_objects_has_map_name - return whether a [map] or [lun] section assigns @name. */
 bool config_objects_has_map_name(const struct config_objects *config_objects, const char *name);
 
 /** config_object_apply_timers - override the timers in @config with those that @map specifies. */

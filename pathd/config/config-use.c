@@ -251,16 +251,20 @@ void config_print_help(FILE *out)
 	struct config_option_info info;
 	const char *section = "";
 
-	fprintf(out,
-		"# All options of pathd.conf with their defaults. See pathd.conf(5).\n"
-		"# [device \"VENDOR/PRODUCT\"] takes the options of [map] for such units.\n"
-		"# [portal ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and [unit TARGET LUN] say what\n"
-		"# there should be.\n");
+	fprintf(out, "# All options of pathd.conf with their defaults. See pathd.conf(5).\n"
+		     "# [device \"VENDOR/PRODUCT\"] overrides options of [map] for matching LUNs.\n"
+		     "# [portal ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and\n"
+		     "# [lun TARGET LUN] declare portals, logins and per-map settings.\n");
 	for (size_t i = 0; config_option_at(i, &info); i++) {
+		const char *old_name = option_old_name(&option_table[i]);
+
 		if (strcmp(section, info.section) != 0)
 			fprintf(out, "\n[%s]\n", info.section);
 		section = info.section;
-		fprintf(out, "# %s\n# %s%s%s%s%s\n#%s =%s%s\n", info.help, info.values,
+		fprintf(out, "# %s", info.help);
+		if (old_name)
+			fprintf(out, " (formerly %s)", old_name);
+		fprintf(out, "\n# %s%s%s%s%s\n#%s =%s%s\n", info.values,
 			info.live ? "" : "; at start only", info.plane ? "; " : "",
 			info.plane ? info.plane : "", info.plane ? " plane only" : "", info.key,
 			info.default_value[0] ? " " : "", info.default_value);

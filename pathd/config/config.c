@@ -52,7 +52,7 @@ struct config *config_new(void)
 		return NULL;
 	for (size_t i = 0; i < option_count; i++)
 		if (option_set(&option_table[i], config, option_table[i].default_value, &fault) < 0)
-			assert(!"the default of an option is refused");
+			assert(!"invalid default value of an option");
 	return config;
 }
 
@@ -193,10 +193,11 @@ static void on_section(struct parser *parser, const char *line)
 			result = add_device(parser, section);
 		else if (!known_section(section))
 			result = fault_set(parser->fault, -EINVAL,
-					   "[%s]: unknown section; there are daemon, initiator, "
-					   "session, chap, map, device \"VENDOR/PRODUCT\", claim, "
-					   "reservation, nbd, portal ADDRESS, isns ADDRESS, "
-					   "login TARGET, map WWID, unit TARGET LUN",
+					   "[%s]: unknown section; valid sections: daemon, "
+					   "initiator, session, chap, map, device "
+					   "\"VENDOR/PRODUCT\", claim, reservation, nbd, portal "
+					   "ADDRESS, isns ADDRESS, login TARGET, map WWID, lun "
+					   "TARGET LUN",
 					   section);
 	}
 	if (result < 0)
@@ -254,9 +255,9 @@ static int unknown_key(struct parser *parser, const char *section, const char *s
 
 	if (near)
 		return fault_set(parser->fault, -EINVAL,
-				 "%s: unknown option of [%s]; did you mean %s", key, shown, near);
+				 "%s: unknown option in [%s]; did you mean %s", key, shown, near);
 	return fault_set(parser->fault, -EINVAL,
-			 "%s: unknown option of [%s]; pathd --help-config shows them all", key,
+			 "%s: unknown option in [%s]; pathd --help-config lists all options", key,
 			 shown);
 }
 
@@ -315,7 +316,7 @@ static int read_text(struct parser *parser, const char *name, const char *text, 
 	int bad_line;
 
 	if (memchr(text, '\0', length))
-		return fault_set(parser->fault, -EINVAL, "%.50s: is not a text file", name);
+		return fault_set(parser->fault, -EINVAL, "%.50s: not a text file", name);
 	parser->name = name;
 	parser->text = text;
 	parser->line = 0;

@@ -353,11 +353,11 @@ bool config_claims_others(const struct config *config);
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
 				       const char *product, const char *transport);
 
-/** config_same_array - return whether same-storage lists both targets as one array. */
+/** config_same_array - return whether same-array lists both targets as one array. */
 bool config_same_array(const struct config *config, const char *target, const char *other);
 
 /**
- * config_optional_for_fence - return whether may-be-missing matches @name.
+ * config_optional_for_fence - return whether optional-for-fencing matches @name.
  * @name: a target name or a map's WWID
  */
 bool config_optional_for_fence(const struct config *config, const char *name);

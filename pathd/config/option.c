@@ -18,7 +18,14 @@ static const struct option_alias {
 	const char *old_key;
 	const char *new_key;
 } option_aliases[] = {
+	{ "daemon", "beside-multipathd", "coexist-with-multipathd" },
+	{ "daemon", "watch-neighbours", "detect-conflicts" },
+	{ "daemon", "others-read", "allow-unprivileged-status" },
+	{ "session", "ask-all-units", "revalidate-all-sessions" },
 	{ "session", "fence-timeout", "reinstate-timeout" },
+	{ "claim", "same-storage", "same-array" },
+	{ "claim", "management-units", "management-luns" },
+	{ "reservation", "may-be-missing", "optional-for-fencing" },
 };
 
 static const char *current_name(const char *section, const char *key)
@@ -28,6 +35,15 @@ static const char *current_name(const char *section, const char *key)
 		    strcmp(option_aliases[i].old_key, key) == 0)
 			return option_aliases[i].new_key;
 	return key;
+}
+
+const char *option_old_name(const struct option *option)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(option_aliases); i++)
+		if (strcmp(option_aliases[i].section, option->section) == 0 &&
+		    strcmp(option_aliases[i].new_key, option->key) == 0)
+			return option_aliases[i].old_key;
+	return NULL;
 }
 
 const struct option *option_find(const char *section, const char *key)
@@ -78,7 +94,7 @@ static void list_words(const struct option_word *words, const char *last, char *
 
 void option_values(const struct option *option, char *text, size_t size)
 {
-	const char *empty = option->low == 0 ? " or nothing" : "";
+	const char *empty = option->low == 0 ? " or empty" : "";
 
 	text[0] = '\0';
 	switch (option->type) {
@@ -98,7 +114,7 @@ void option_values(const struct option *option, char *text, size_t size)
 		list_words(option->words, " or ", text, size);
 		break;
 	case OPTION_WORDS:
-		append(text, size, "one or more, separated by commas, of ");
+		append(text, size, "a comma-separated list of ");
 		list_words(option->words, ", ", text, size);
 		break;
 	case OPTION_TEXT:
@@ -109,7 +125,7 @@ void option_values(const struct option *option, char *text, size_t size)
 			 empty);
 		break;
 	case OPTION_GROUP:
-		snprintf(text, size, "the name of a group%s", empty);
+		snprintf(text, size, "a group name%s", empty);
 		break;
 	case OPTION_NODE_NAME:
 		snprintf(text, size, "an iSCSI name (iqn., eui. or naa.)%s", empty);
@@ -118,16 +134,16 @@ void option_values(const struct option *option, char *text, size_t size)
 		snprintf(text, size, "default, %s", policy_names());
 		break;
 	case OPTION_CLUSTER_ID:
-		snprintf(text, size, "12 hexadecimal digits, not all 0, or nothing");
+		snprintf(text, size, "12 hexadecimal digits, not all 0, or empty");
 		break;
 	case OPTION_NODE_ID:
-		snprintf(text, size, "1 to 65535 or nothing");
+		snprintf(text, size, "1 to 65535 or empty");
 		break;
 	case OPTION_PATTERN:
 		snprintf(text, size, "VENDOR/PRODUCT or TRANSPORT:VENDOR/PRODUCT, with * and ?");
 		break;
 	case OPTION_TARGET_LIST:
-		snprintf(text, size, "names of targets, separated by blanks, with * and ?");
+		snprintf(text, size, "space-separated target names, with * and ?");
 		break;
 	}
 }
@@ -266,8 +282,7 @@ static bool add_line(const struct option *option, void *field, const char *value
 	if (!parsed)
 		return false;
 	if (*count == option->size / size) {
-		fault_set(fault, -EINVAL, "there are %zu such lines already, which is the most",
-			  *count);
+		fault_set(fault, -EINVAL, "this option can be set at most %zu times", *count);
 		return false;
 	}
 	memcpy((char *)field + (*count)++ * size, parsed, size);

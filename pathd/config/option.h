@@ -69,5 +69,8 @@ void option_values(const struct option *option, char *text, size_t size);
 /** option_find - look up an option by its current or an old name. NULL: not found. */
 const struct option *option_find(const char *section, const char *key);
 
+/** option_old_name - return the name that @option had in an earlier release, or NULL. */
+const char *option_old_name(const struct option *option);
+
 /** option_suggest - return the key in @section most similar to @key, or NULL if none is close. */
 const char *option_suggest(const char *section, const char *key);

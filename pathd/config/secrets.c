@@ -46,7 +46,7 @@ static int parse_hex(const char *text, size_t length, struct secret *out, struct
 		const int digit = hex_digit(text[i]);
 
 		if (digit < 0)
-			return fault_set(fault, -EINVAL, "has more than hex digits after 0x");
+			return fault_set(fault, -EINVAL, "has non-hexadecimal characters after 0x");
 		out->bytes[i / 2] = (uint8_t)(out->bytes[i / 2] << 4 | digit);
 	}
 	out->length = (uint8_t)(length / 2);
@@ -58,7 +58,8 @@ static int parse_text(const char *text, size_t length, struct secret *out, struc
 	if (length > SECRET_MAX)
 		return fault_set(fault, -EINVAL, "is longer than %u bytes", SECRET_MAX);
 	if (memchr(text, '\0', length) || memchr(text, '\n', length))
-		return fault_set(fault, -EINVAL, "must be one line of text, or hex after 0x");
+		return fault_set(fault, -EINVAL,
+				 "must be one line of text, or 0x followed by hex digits");
 	memcpy(out->bytes, text, length);
 	out->length = (uint8_t)length;
 	return 0;
@@ -70,11 +71,13 @@ static int check_length(const struct secret *secret, unsigned int exceptions, st
 		return fault_set(fault, -EINVAL, "is empty");
 	if (secret->length < COMMON_MIN && !(exceptions & SECRET_ALLOW_SHORT))
 		return fault_set(fault, -EINVAL,
-				 "is shorter than %u bytes; allow-short-secret in [chap] takes it",
+				 "is shorter than %u bytes; set allow-short-secret in [chap] "
+				 "to accept it",
 				 COMMON_MIN);
 	if (secret->length > COMMON_MAX && !(exceptions & SECRET_ALLOW_LONG))
 		return fault_set(fault, -EINVAL,
-				 "is longer than %u bytes; allow-long-secret in [chap] takes it",
+				 "is longer than %u bytes; set allow-long-secret in [chap] "
+				 "to accept it",
 				 COMMON_MAX);
 	return 0;
 }
@@ -146,8 +149,11 @@ int secret_read_file(const char *path, unsigned int exceptions, struct secret *o
 	if (fd < 0 || fstat(fd, &status) < 0)
 		return fault_set(fault, -errno, "cannot open %s: %s", path, strerror(errno));
 	if (S_ISREG(status.st_mode) && (status.st_mode & (S_IROTH | S_IWOTH)))
-		return fault_set(fault, -EPERM, "%s: every user can read this secret; chmod o= it",
-				 path);
+		return fault_set(
+			fault, -EPERM,
+			"%s: a secret file must not be world-readable or world-writable; fix it "
+			"with chmod o=",
+			path);
 	if (secret_read_fd(fd, exceptions, out, &own) < 0)
 		return fault_set(fault, own.code, "the secret in %s %s", path, own.text);
 	return 0;
@@ -192,15 +198,15 @@ static int load_key(int fd, const char *path, struct secret_key *key, struct fau
 	struct stat status;
 
 	if (fstat(fd, &status) < 0)
-		return fault_set(fault, -errno, "cannot look at %s: %s", path, strerror(errno));
+		return fault_set(fault, -errno, "cannot stat %s: %s", path, strerror(errno));
 	if (status.st_mode & (S_IRWXG | S_IRWXO))
-		return fault_set(fault, -EPERM, "%s: has rights %04o; must be 0600", path,
+		return fault_set(fault, -EPERM, "%s: has mode %04o; must be 0600", path,
 				 status.st_mode & 07777);
 	if (read_all(fd, (char *)key->bytes, KEY_BYTES) != KEY_BYTES ||
 	    read_all(fd, (char *)&surplus, 1) != 0)
 		return fault_set(fault, -EUCLEAN,
-				 "%s: must hold %u bytes; restore it, or move it "
-				 "away and set the secrets again",
+				 "%s: must contain exactly %u bytes; restore it, or remove "
+				 "it and set the secrets again",
 				 path, KEY_BYTES);
 	return 0;
 }
@@ -220,11 +226,11 @@ static int make_key(int directory, const char *path, struct secret_key *key, str
 	int result;
 
 	if (getentropy(key->bytes, KEY_BYTES) < 0)
-		return fault_set(fault, -EIO, "%s: no random bytes", path);
+		return fault_set(fault, -EIO, "cannot create %s: no random data available", path);
 	fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
 		    0600);
 	if (fd < 0)
-		return fault_set(fault, -errno, "cannot make %s: %s", path, strerror(errno));
+		return fault_set(fault, -errno, "cannot create %s: %s", path, strerror(errno));
 	result = fchmod(fd, 0600) < 0 ? -errno : write_key(fd, key);
 	if (result == 0 &&
 	    (renameat(directory, temporary, directory, "secret.key") < 0 || fsync(directory) < 0))
@@ -276,7 +282,8 @@ int secret_seal(const struct secret_key *key, const struct secret *secret,
 	struct gcm_aes256_ctx cipher;
 
 	if (getentropy(sealed.nonce, sizeof(sealed.nonce)) < 0)
-		return fault_set(fault, -EIO, "secret: no random bytes");
+		return fault_set(fault, -EIO,
+				 "cannot encrypt the secret: no random data available");
 	start_cipher(&cipher, key, &sealed);
 	gcm_aes256_encrypt(&cipher, secret->length, sealed.bytes, secret->bytes);
 	gcm_aes256_digest(&cipher, sizeof(sealed.tag), sealed.tag);
@@ -301,7 +308,8 @@ int secret_unseal(const struct secret_key *key, const struct secret_sealed *seal
 	if (!memeql_sec(tag, sealed->tag, sizeof(tag))) {
 		secret_wipe(out);
 		return fault_set(fault, -EBADMSG,
-				 "secret: cannot be decrypted with the present key; set it again");
+				 "cannot decrypt the stored secret with the current "
+				 "secret.key; set the secret again");
 	}
 	out->length = sealed->length;
 	return 0;

@@ -54,6 +54,6 @@ const char *address_unusable_reason(const struct target *target,
 				    const struct iscsi_address *address, bool bound)
 {
 	if (!bound && !strchr(address->host, '%') && is_link_local(address))
-		return "link-local, and nothing tells on which interface";
-	return is_remote_loopback(target, address) ? "the target's own loopback" : NULL;
+		return "link-local address without an interface";
+	return is_remote_loopback(target, address) ? "loopback address of a remote target" : NULL;
 }

@@ -75,8 +75,7 @@ static int send_all(struct barrier *barrier, struct fault *fault)
 							  &bytes)) > 0) {
 		sent = sendmsg(barrier->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
 		if (sent < 0 && errno != EAGAIN && errno != EINTR)
-			return fault_set(fault, -errno, "the connection has ended: %s",
-					 strerror(errno));
+			return fault_set(fault, -errno, "connection lost: %s", strerror(errno));
 		iscsi_session_sent(barrier->session, sent < 0 ? 0 : (size_t)sent);
 		if (sent < (ssize_t)bytes)
 			break;
@@ -234,7 +233,7 @@ static int receive_all(struct barrier *barrier, struct fault *fault)
 	if (got == 0)
 		return fault_set(fault, -ECONNRESET, "the target closed the connection");
 	if (errno != EAGAIN && errno != EINTR)
-		return fault_set(fault, -errno, "the connection has ended: %s", strerror(errno));
+		return fault_set(fault, -errno, "connection lost: %s", strerror(errno));
 	return 0;
 }
 
@@ -339,7 +338,7 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 
 	if (!barrier) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "no memory for a barrier");
+		return fault_set(fault, -ENOMEM, "cannot start the write drain: out of memory");
 	}
 	barrier->fd = fd;
 	barrier->events = events;
@@ -348,7 +347,7 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 	if (code == 0)
 		code = iscsi_session_new(&config, negotiated, &barrier->session, fault);
 	if (code == 0 && sd_event_add_io(event, &barrier->io, fd, EPOLLIN, on_io, barrier) < 0)
-		code = fault_set(fault, -ENOMEM, "no memory for a barrier");
+		code = fault_set(fault, -ENOMEM, "cannot start the write drain: out of memory");
 	if (code < 0) {
 		barrier_cancel(barrier);
 		return code;

@@ -58,14 +58,16 @@ static const struct refusal {
 	enum cause cause;
 	const char *text;
 } refusals[] = {
-	{ "AUTHENTICATION_FAILED", CAUSE_IPSEC_KEY,
-	  "the portal does not take the IPsec key from this address" },
-	{ "MAC mismatched", CAUSE_IPSEC_KEY, "the portal has another IPsec key" },
-	{ "NO_PROPOSAL_CHOSEN", CAUSE_IPSEC_FAILED,
-	  "the portal has no IPsec for this host, or other algorithms" },
-	{ "TS_UNACCEPTABLE", CAUSE_IPSEC_FAILED, "the portal has no IPsec for TCP to this port" },
-	{ "unable to install", CAUSE_IPSEC_KERNEL,
-	  "the kernel does not take the keys that were agreed on" },
+	{ "AUTHENTICATION_FAILED", CAUSE_IPSEC_KEY_REJECTED,
+	  "the portal rejected the IPsec pre-shared key for this host's address" },
+	{ "MAC mismatched", CAUSE_IPSEC_KEY_REJECTED,
+	  "the portal uses a different IPsec pre-shared key" },
+	{ "NO_PROPOSAL_CHOSEN", CAUSE_IPSEC_NEGOTIATION_FAILED,
+	  "the portal has no IPsec configuration for this host, or requires different algorithms" },
+	{ "TS_UNACCEPTABLE", CAUSE_IPSEC_NEGOTIATION_FAILED,
+	  "the portal has no IPsec policy for this TCP port" },
+	{ "unable to install", CAUSE_IPSEC_UNAVAILABLE,
+	  "cannot install the negotiated IPsec keys in the kernel" },
 };
 
 /* ---- requests ---- */
@@ -181,8 +183,8 @@ static void encode_step(struct charon_exchange *exchange)
 static int fail_no_daemon(struct fault *fault, int error)
 {
 	return fault_set_cause(
-		fault, CAUSE_IPSEC_NO_DAEMON, -ENOLINK,
-		"IPsec needs strongSwan's key daemon, which does not answer at " CHARON_SOCKET
+		fault, CAUSE_IPSEC_NO_IKE_DAEMON, -ENOLINK,
+		"cannot reach strongSwan's IKE daemon, which IPsec requires, at " CHARON_SOCKET
 		": %s",
 		strerror(error));
 }
@@ -208,15 +210,15 @@ static void note_failure(struct charon_exchange *exchange, const uint8_t *bytes,
 		fault_set_cause(&exchange->fault, exchange->refusal->cause, -EPROTO, "%s",
 				exchange->refusal->text);
 	else if (exchange->step != STEP_INITIATE)
-		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO,
-				"strongSwan does not take the %s",
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_NEGOTIATION_FAILED, -EPROTO,
+				"strongSwan rejected the IPsec %s",
 				exchange->step == STEP_LOAD_KEY ? "key" : "connection");
 	else if (memmem(bytes, size, late, sizeof(late) - 1))
-		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
-				"the portal's key daemon does not answer");
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_NEGOTIATION_FAILED, -ETIMEDOUT,
+				"no response from the portal's IKE daemon");
 	else
-		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO,
-				"no IPsec keys were agreed on");
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_NEGOTIATION_FAILED, -EPROTO,
+				"IPsec key negotiation failed");
 }
 
 /*
@@ -353,7 +355,7 @@ static int connect_socket(struct sd_event *event, struct charon_exchange *exchan
 	if (sd_event_add_io(event, &exchange->io, exchange->fd, EPOLLIN, on_readable, exchange) <
 		    0 ||
 	    timer_new(event, on_timer, exchange, &exchange->timer, NULL) < 0)
-		return fault_set(fault, -ENOMEM, "no memory to ask the key daemon");
+		return fault_set(fault, -ENOMEM, "cannot contact the IKE daemon: out of memory");
 	timer_set(exchange->timer, loop_now_ms(event) + TOTAL_TIMEOUT_MS);
 	return 0;
 }
@@ -369,7 +371,7 @@ static int start(struct sd_event *event, const struct xfrm_sources *sources,
 	int code;
 
 	if (!exchange)
-		return fault_set(fault, -ENOMEM, "no memory to ask the key daemon");
+		return fault_set(fault, -ENOMEM, "cannot contact the IKE daemon: out of memory");
 	exchange->done = done;
 	exchange->owner = owner;
 	exchange->sources = *sources;

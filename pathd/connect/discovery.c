@@ -159,14 +159,16 @@ static int begin(struct discovery_run *run, const struct login_result *result, s
 
 	run->machine = iscsi_discovery_new();
 	if (!run->machine)
-		return fault_set(fault, -ENOMEM, "no memory for a discovery");
+		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
 	action = iscsi_discovery_start(run->machine, &config, result->negotiated,
 				       loop_now_ms(run->event), fault);
 	if (action < 0)
 		return action;
 	code = sd_event_add_io(run->event, &run->io, run->fd, EPOLLIN | EPOLLOUT, on_io, run);
 	if (code < 0)
-		return fault_set(fault, code, "cannot watch a socket: %s", strerror(-code));
+		return fault_set(fault, code,
+				 "cannot add the discovery socket to the event loop: %s",
+				 strerror(-code));
 	timer_set(run->timer, iscsi_discovery_deadline_ms(run->machine));
 	return 0;
 }
@@ -193,7 +195,7 @@ int discovery_run_start(struct sd_event *event, struct pool *pool, const struct 
 	struct discovery_run *run = calloc(1, sizeof(*run));
 
 	if (!run)
-		return fault_set(fault, -ENOMEM, "no memory for a discovery");
+		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
 	run->event = event;
 	run->response_timeout_ms = plan->response_timeout_ms;
 	run->done = done;

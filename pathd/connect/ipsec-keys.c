@@ -23,7 +23,8 @@
  */
 #define STALE_KEYS_MS 10000
 
-static const struct fault no_memory = { .code = -ENOMEM, .text = "no memory to look for IPsec" };
+static const struct fault no_memory = { .code = -ENOMEM,
+					.text = "cannot check the IPsec policies: out of memory" };
 
 /** An XFRM request to the kernel. Owned by the pool. */
 struct ipsec_check {
@@ -50,7 +51,7 @@ static int find_source(struct ipsec_check *look)
 		return look->fault.code;
 	if (fd < 0 || connect(fd, &look->address.any, sizeof(look->address)) < 0 ||
 	    getsockname(fd, &look->source.any, &length) < 0)
-		return fault_set(&look->fault, -errno, "no way leads to the portal: %s",
+		return fault_set(&look->fault, -errno, "no route to the portal: %s",
 				 strerror(errno));
 	interface_of(fd, look->interface);
 	return 0;
@@ -127,10 +128,9 @@ static void on_unloaded(void *owner, const struct fault *fault)
 
 	portal->run.talk = NULL;
 	if (fault && portal->stored.key.length > 0) {
-		fault_set(
-			&error, -EAGAIN,
-			"IPsec stays: strongSwan does not answer, and may have the key still; restart or end it, "
-			"and try again");
+		fault_set(&error, -EAGAIN,
+			  "cannot remove IPsec: strongSwan does not respond and may still "
+			  "have the key; restart or stop strongSwan and try again");
 		portal->on_left(portal->teardown_owner, &error);
 	} else if (submit(portal, remove_policies, on_policies_removed) < 0) {
 		portal->on_left(portal->teardown_owner, &no_memory);
@@ -197,11 +197,11 @@ static void set_state(struct ipsec_portal *portal, enum ipsec_state state,
 	if (fault)
 		portal->fault = *fault;
 	if (changed && fault)
-		events_emit(portal->manager->events, &subject, "nothing goes there: %s",
-			    fault->text);
+		events_emit(portal->manager->events, &subject,
+			    "traffic is blocked until IPsec is established: %s", fault->text);
 	else if (changed)
 		events_emit(portal->manager->events, &subject, "protected by IPsec%s",
-			    state == IPSEC_EXTERNAL ? " that others have set up" : "");
+			    state == IPSEC_EXTERNAL ? " (external policy)" : "");
 }
 
 /*
@@ -276,10 +276,11 @@ static int negotiate_keys(struct ipsec_portal *portal, const union resolve_addre
 	if (portal->run.agreed)
 		return fault_set_cause(
 			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
-			"IPsec keys were agreed on, but a policy that does not encrypt comes first");
+			"IPsec keys were negotiated, but a policy that does not encrypt "
+			"takes precedence");
 	if (secret_unseal(setup->secret_key, &portal->stored.key, &key, fault) < 0)
-		return fault_set_cause(fault, CAUSE_IPSEC_KEY, -EBADMSG,
-				       "the stored IPsec key cannot be read");
+		return fault_set_cause(fault, CAUSE_IPSEC_KEY_REJECTED, -EBADMSG,
+				       "cannot decrypt the stored IPsec key");
 	return charon_negotiate(setup->event, source, &portal->address, &key, on_negotiated, portal,
 				&portal->run.talk, fault);
 }
@@ -316,7 +317,7 @@ static void on_policy_checked(struct pool_job *job)
 	if (!portal)
 		return;
 	portal->run.look = NULL;
-	if (look->fault.code < 0 && look->fault.cause != CAUSE_IPSEC_KERNEL) {
+	if (look->fault.code < 0 && look->fault.cause != CAUSE_IPSEC_UNAVAILABLE) {
 		/* a routing error, which says nothing about IPsec */
 		complete_waiters(portal, NULL, &look->fault);
 		start_next_request(portal);
@@ -357,8 +358,8 @@ void ipsec_wait_stop(struct ipsec_wait *wait)
 int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault)
 {
 	if (wait->portal->state != IPSEC_FAILED)
-		return fault_set_cause(fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
-				       "no IPsec keys were agreed on in time");
+		return fault_set_cause(fault, CAUSE_IPSEC_NEGOTIATION_FAILED, -ETIMEDOUT,
+				       "IPsec key negotiation timed out");
 	*fault = wait->portal->fault;
 	return fault->code;
 }

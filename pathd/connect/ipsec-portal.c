@@ -137,8 +137,9 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 
 void ipsec_portal_free(struct ipsec_portal *portal)
 {
-	static const struct fault gone = { .code = -ECANCELED,
-					   .text = "IPsec was taken from it meanwhile" };
+	static const struct fault gone = {
+		.code = -ECANCELED, .text = "IPsec was removed from the portal during the operation"
+	};
 
 	ipsec_run_stop(portal);
 	list_remove(&portal->node);
@@ -157,7 +158,8 @@ int ipsec_load(struct manager *manager, const struct store_image *image, struct 
 		struct ipsec_portal *portal = ipsec_portal_new(manager, &image->ipsecs[i]);
 
 		if (!portal)
-			return fault_set(fault, -ENOMEM, "cannot load that %s needs IPsec",
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the IPsec settings of %s: out of memory",
 					 image->ipsecs[i].address.host);
 		/*
 		 * Install the drop policy now, because the kernel may already have sessions.
@@ -210,7 +212,7 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 			 failed                        ? "failed"
 			 : portal->state == IPSEC_IDLE ? "idle"
 						       : "protected");
-		put_enum(out, "keys", own ? "pathd" : "others");
+		put_enum(out, "keys", own ? "pathd" : "external");
 		put_flag(out, "has_key", has_key);
 		put_number(out, "sessions", count_sessions(portal));
 		put_text(out, "last_error", failed ? portal->fault.text : "");

@@ -11,7 +11,7 @@
 #include "isns-sockets.h"
 #include "util/timer.h"
 
-/* our limit, for a server that answers each request just before its timeout */
+/* our limit, for a server that responds just before each request times out */
 #define QUERY_MAX_MS 600000
 
 struct isns_run {
@@ -116,7 +116,7 @@ static int transfer(struct isns_run *run, struct fault *fault)
 					 ? isns_read(run->socket, wire, bytes, sizeof(bytes))
 					 : 0;
 		if (length < 0)
-			return fault_set(fault, (int)length, "the connection ended: %s",
+			return fault_set(fault, (int)length, "connection lost: %s",
 					 strerror((int)-length));
 		if (length == 0)
 			return ISNS_QUERY_WAIT;
@@ -234,10 +234,11 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	if (loop_now_ms(run->event) >= run->end_ms)
-		fault_set(&fault, -ETIMEDOUT, "server takes more than %d s", QUERY_MAX_MS / 1000);
+		fault_set(&fault, -ETIMEDOUT, "query did not complete within %d s",
+			  QUERY_MAX_MS / 1000);
 	else
-		fault_set(&fault, -ETIMEDOUT, "no answer %swithin %u ms",
-			  run->resolve ? "of a name server " : "", run->plan.timeout_ms);
+		fault_set(&fault, -ETIMEDOUT, "no response %swithin %u ms",
+			  run->resolve ? "from the DNS server " : "", run->plan.timeout_ms);
 	finish(run, &fault);
 	return 0;
 }
@@ -249,7 +250,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 	const struct iscsi_address *server = &plan->server;
 
 	if (!run)
-		return fault_set(fault, -ENOMEM, "no memory for a connection");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	run->event = event;
 	run->plan = *plan;
 	run->end_ms = loop_now_ms(event) + QUERY_MAX_MS;
@@ -264,7 +265,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 	}
 	if (run->address_count == 0 && !run->resolve) {
 		sd_event_source_disable_unref(run->timer);
-		return fault_set(fault, -ENOMEM, "no memory to look its name up");
+		return fault_set(fault, -ENOMEM, "cannot resolve the host name: out of memory");
 	}
 	list_append(runs, &run->node);
 	*out = take(run);

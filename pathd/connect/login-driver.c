@@ -241,7 +241,9 @@ static void begin_login(struct login_driver *driver)
 	if (config.auth.incoming.secret &&
 	    getrandom(config.auth.random, sizeof(config.auth.random), GRND_NONBLOCK) !=
 		    (ssize_t)sizeof(config.auth.random)) {
-		fault_set(&driver->fault, -EAGAIN, "no random bytes for the CHAP challenge yet");
+		fault_set(&driver->fault, -EAGAIN,
+			  "cannot generate the CHAP challenge: the kernel's random number generator "
+			  "is not ready");
 		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
 		return;
 	}
@@ -430,7 +432,7 @@ static void reject_redirect(struct login_driver *driver)
 	char where[ISCSI_ADDRESS_TEXT_SIZE];
 
 	fault_set_cause(&driver->fault, CAUSE_IPSEC_REDIRECT, -ENOLINK,
-			"a portal with IPsec sends the login to %s, which has none",
+			"the portal uses IPsec but redirected the login to %s, which does not",
 			iscsi_address_format(&driver->address, false, where));
 	login_end(driver, ISCSI_LOGIN_RETRY_LATER);
 }
@@ -524,7 +526,7 @@ static void begin_hop(struct login_driver *driver)
 	link->resolve = resolve_start(driver->pool, driver->address.host, driver->address.port,
 				      on_resolved, driver);
 	if (!link->resolve)
-		login_fail(driver, ENOMEM, "cannot look up");
+		login_fail(driver, ENOMEM, "cannot resolve");
 	else
 		login_arm_timer(driver);
 }
@@ -553,7 +555,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	driver->slow = driver->phase == LOGIN_PHASE_LOGGING_IN;
 	if (now_ms >= driver->deadline_ms) {
 		login_fail(driver, ETIMEDOUT,
-			   driver->phase == LOGIN_PHASE_LOGGING_IN ? "login at"
+			   driver->phase == LOGIN_PHASE_LOGGING_IN ? "cannot complete the login at"
 								   : "cannot connect to");
 		return 0;
 	}
@@ -580,7 +582,7 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 	struct login_driver *driver = secret_memory_new(sizeof(*driver));
 
 	if (!driver)
-		return fault_set(fault, -ENOMEM, "no memory for a login");
+		return fault_set(fault, -ENOMEM, "cannot start the login: out of memory");
 	driver->event = event;
 	driver->pool = pool;
 	driver->plan = *plan;
@@ -592,7 +594,7 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 	driver->login = iscsi_login_new();
 	if (!driver->login || timer_new(event, on_timer, driver, &driver->timer, NULL) < 0) {
 		free_driver(driver);
-		return fault_set(fault, -ENOMEM, "no memory for a login");
+		return fault_set(fault, -ENOMEM, "cannot start the login: out of memory");
 	}
 	iscsi_redirects_start(&driver->redirects, &plan->address, plan->auth_methods);
 	*out = driver;

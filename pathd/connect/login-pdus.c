@@ -114,7 +114,7 @@ static void send_whole(struct login_driver *driver)
 	iscsi_login_output(driver->login, &bytes, &length);
 	code = carrier->ops->login_send(carrier->plane, carrier->session_id, bytes, length);
 	if (code < 0) {
-		login_fail(driver, -code, "cannot hand a Login Request to the kernel for");
+		login_fail(driver, -code, "cannot pass a Login Request to the kernel for");
 		return;
 	}
 	iscsi_login_sent(driver->login, length);
@@ -132,7 +132,7 @@ static void on_received(void *owner, const uint8_t *pdu, size_t length)
 		const size_t piece = MIN_OF(iscsi_login_want(driver->login), length);
 
 		if (piece == 0) {
-			login_fail(driver, EPROTO, "unasked data during login from");
+			login_fail(driver, EPROTO, "received unexpected data during login from");
 			return;
 		}
 		more = process_input(driver, pdu, piece);

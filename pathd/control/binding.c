@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Varlink methods that mark maps as required by services (`pathctl bind`). */
+/* Varlink methods that mark maps as required by services (`pathctl require`). */
 #include "commands/bindings.h"
 
 #include "methods.h"
@@ -12,7 +12,10 @@ static void change(struct call *call, bool bound)
 	struct fault fault = { 0 };
 
 	if ((map != NULL) == call_flag(call, "everything")) {
-		call_invalid_parameter(call, "map", map ? "excludes everything" : "is missing", "");
+		call_invalid_parameter(call, "map",
+				       map ? "cannot be combined with \"everything\""
+					   : "is missing",
+				       "");
 		return;
 	}
 	reply = call_await_parts(call, "map", what, "results");
@@ -39,12 +42,12 @@ static void on_list(struct call *call)
 	if (volumes)
 		call_reply_with(call, "volumes", volumes);
 	else
-		call_fault(call, "map", "bound maps", &fault);
+		call_fault(call, "map", "required maps", &fault);
 }
 
 const struct method methods_binding[] = {
-	{ .name = "BindMaps", .handle = on_bind },
-	{ .name = "UnbindMaps", .handle = on_unbind },
+	{ .name = "AddRequiredMaps", .handle = on_bind },
+	{ .name = "RemoveRequiredMaps", .handle = on_unbind },
 	{ .name = "ListVolumes", .handle = on_list, .read = true },
 	{ 0 },
 };

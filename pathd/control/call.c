@@ -255,7 +255,7 @@ void call_slow_subscriber(struct call *call)
 	if (call->client)
 		client_drop_unsent(call->client);
 	fault_set_cause(&fault, CAUSE_SLOW_SUBSCRIBER, -ENOBUFS,
-			"the subscriber does not read its events fast enough");
+			"event subscriber is not reading events fast enough");
 	call_fault(call, "events", "subscription", &fault);
 }
 

@@ -187,7 +187,7 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 
 	if (!client) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "no memory for a client");
+		return fault_set(fault, -ENOMEM, "cannot accept a client: out of memory");
 	}
 	client->control = control;
 	client->access = access;
@@ -197,7 +197,8 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 	result = sd_event_add_io(control_event(control), &client->io, fd, EPOLLIN, on_io, client);
 	if (result < 0) {
 		client_free(client);
-		return fault_set(fault, result, "cannot watch a client: %s", strerror(-result));
+		return fault_set(fault, result, "cannot add a client to the event loop: %s",
+				 strerror(-result));
 	}
 	sd_event_source_set_priority(client->io, SD_EVENT_PRIORITY_NORMAL - 1);
 	*out = client;

@@ -114,7 +114,7 @@ void dispatch_message(struct control *control, struct client *client, const char
 		varlink_call_free(&parsed);
 		client_finish(client);
 	} else if (request.upgrade) {
-		call_invalid_parameter(call, "upgrade", "is not offered", "");
+		call_invalid_parameter(call, "upgrade", "is not supported", "");
 	} else if (varlink_call_interface_is(&request, SERVICE_INTERFACE)) {
 		service_handle(call, &request);
 	} else if (varlink_call_interface_is(&request, CONTROL_INTERFACE)) {

@@ -141,7 +141,9 @@ static int start_subscription(struct subscriber *subscriber, uint64_t after, str
 	if (result >= 0)
 		result = sd_event_source_set_enabled(subscriber->end, SD_EVENT_OFF);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch: %s", strerror(-result));
+		return fault_set(fault, result,
+				 "cannot create an event source for the subscription: %s",
+				 strerror(-result));
 	result = manager_subscribe(call_manager(call), after, on_event, subscriber,
 				   &subscriber->subscription, fault);
 	if (result < 0)
@@ -163,13 +165,13 @@ static void on_subscribe(struct call *call)
 		return;
 	if (subscribers_count(control) >= CONTROL_SUBSCRIBERS_MAX) {
 		fault_set_cause(&fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
-				"there are %d subscribers already", CONTROL_SUBSCRIBERS_MAX);
+				"limit of %d event subscribers reached", CONTROL_SUBSCRIBERS_MAX);
 		call_fault(call, "events", "subscription", &fault);
 		return;
 	}
 	subscriber = calloc(1, sizeof(*subscriber));
 	if (!subscriber) {
-		fault_set(&fault, -ENOMEM, "no memory for a subscription");
+		fault_set(&fault, -ENOMEM, "cannot subscribe to events: out of memory");
 		call_fault(call, "events", "subscription", &fault);
 		return;
 	}

@@ -69,18 +69,19 @@ static bool read_auth(struct call *call, struct json_object *options, struct log
 	const bool chap = manager->auth == STORE_AUTH_CHAP || mutual;
 
 	if (chap && !has_secret)
-		return reject_parameter(call, "options.secret", "is missing: CHAP needs it");
+		return reject_parameter(call, "options.secret", "is required for CHAP");
 	if (!chap && (manager->user || has_secret))
 		return reject_parameter(call, "options.auth",
-					"is not chap or mutual_chap: user and secret need it");
+					"must be chap or mutual_chap if user or secret is set");
 	if (mutual && !has_target_secret)
 		return reject_parameter(call, "options.target_secret",
-					"is missing: mutual CHAP needs it");
+					"is required for mutual CHAP");
 	if (manager->one_way && manager->auth != STORE_AUTH_CHAP)
-		return reject_parameter(call, "options.auth", "is not chap: one_way needs it");
+		return reject_parameter(call, "options.auth", "must be chap if one_way is set");
 	if (!mutual && (manager->target_user || has_target_secret))
-		return reject_parameter(call, "options.auth",
-					"is not mutual_chap: target_user and target_secret need it");
+		return reject_parameter(
+			call, "options.auth",
+			"must be mutual_chap if target_user or target_secret is set");
 	if (!secret_read(call, options, "secret", "options.secret", &out->secret) ||
 	    !secret_read(call, options, "target_secret", "options.target_secret",
 			 &out->target_secret))

@@ -27,7 +27,7 @@ static bool read_lun(struct call *call, const char *name, struct manager_lun *ou
 	if (!call_number(call, "lun", 0, SCSI_LUN_NUMBER_MAX, &lun))
 		return false;
 	if (out->map && (out->target || lun >= 0)) {
-		call_invalid_parameter(call, name, "excludes target and lun", "");
+		call_invalid_parameter(call, name, "cannot be combined with target or lun", "");
 		return false;
 	}
 	if (!out->map && !out->target) {
@@ -46,7 +46,7 @@ static bool read_wait_ms(struct call *call, uint32_t *within_ms)
 {
 	int64_t number = DEFAULT_WAIT_MS;
 
-	if (!call_number(call, "within_ms", 100, 600000, &number))
+	if (!call_number(call, "wait_ms", 100, 600000, &number))
 		return false;
 	*within_ms = (uint32_t)number;
 	return true;
@@ -70,7 +70,7 @@ static void reply_map(struct call *call)
 	if (map)
 		call_reply_map(call, map);
 	else
-		call_fault(call, "unit", name_of(&lun_spec), &fault);
+		call_fault(call, "lun", name_of(&lun_spec), &fault);
 }
 
 static void on_attach(struct call *call)
@@ -84,10 +84,10 @@ static void on_attach(struct call *call)
 	if (!read_lun(call, "identity", &lun_spec) || !read_wait_ms(call, &within_ms) ||
 	    !call_number(call, "paths", 1, POLICY_PATHS_MAX, &paths))
 		return;
-	reply = call_await_then(call, "unit", name_of(&lun_spec), reply_map);
+	reply = call_await_then(call, "lun", name_of(&lun_spec), reply_map);
 	if (manager_lun_attach(call_manager(call), &lun_spec, (uint32_t)paths, within_ms, &reply,
 			       &fault) < 0)
-		call_fault(call, "unit", name_of(&lun_spec), &fault);
+		call_fault(call, "lun", name_of(&lun_spec), &fault);
 }
 
 /*
@@ -99,8 +99,8 @@ static void on_part(void *owner, const struct manager_part *part)
 	if (!part->fault)
 		call_add_text(owner,
 			      part->unneeded    ? "unchanged"
-			      : part->object[0] ? "unflushed"
-						: "key_left",
+			      : part->object[0] ? "flush_error"
+						: "key_warning",
 			      part->detail);
 }
 
@@ -113,15 +113,15 @@ static void on_detach(struct call *call)
 
 	if (!read_lun(call, "map", &lun_spec) || !read_wait_ms(call, &within_ms))
 		return;
-	reply = call_await(call, "unit", name_of(&lun_spec));
+	reply = call_await(call, "lun", name_of(&lun_spec));
 	reply.part = on_part;
 	if (manager_lun_detach(call_manager(call), &lun_spec, call_flag(call, "force"), within_ms,
 			       &reply, &fault) < 0)
-		call_fault(call, "unit", name_of(&lun_spec), &fault);
+		call_fault(call, "lun", name_of(&lun_spec), &fault);
 }
 
 const struct method methods_lun[] = {
-	{ .name = "AttachUnit", .handle = on_attach },
-	{ .name = "DetachUnit", .handle = on_detach },
+	{ .name = "AttachLun", .handle = on_attach },
+	{ .name = "DetachLun", .handle = on_detach },
 	{ 0 },
 };

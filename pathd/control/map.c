@@ -67,8 +67,8 @@ static void on_alias(struct call *call)
 	manager_status(call_manager(call), &status);
 	if (alias && strcmp(status.plane, "kernel") == 0)
 		fault_set_cause(&fault, CAUSE_ENGINE_ONLY, -EOPNOTSUPP,
-				"a device has one name: an alias is for NBD clients, which the "
-				"engine plane serves; `pathctl map rename` changes the name");
+				"aliases are NBD export names and require the engine data "
+				"plane; use `pathctl map rename` to rename the device");
 	else
 		manager_map_alias(call_manager(call), map, alias, &reply, &fault);
 	if (fault.code < 0)
@@ -117,15 +117,18 @@ static void on_set(struct call *call)
 	}
 	if ((no_path_name && strcmp(no_path_name, "timeout") == 0) != (timeout_ms > 0)) {
 		call_invalid_parameter(call, "no_path_timeout_ms",
-				       "goes with no_path=timeout, and only with it", "");
+				       "is required with no_path=timeout, and not allowed otherwise",
+				       "");
 		return;
 	}
 	if (options.queueing && (options.failback || no_path_name)) {
-		call_invalid_parameter(call, "queueing", "excludes failback and no_path", "");
+		call_invalid_parameter(call, "queueing",
+				       "cannot be combined with failback or no_path", "");
 		return;
 	}
 	if (!options.failback && !no_path_name && !options.queueing) {
-		call_invalid_parameter(call, "failback", "is missing, and so is no_path", "");
+		call_invalid_parameter(call, "failback",
+				       "is required unless no_path or queueing is set", "");
 		return;
 	}
 

@@ -75,7 +75,7 @@ static void on_get(struct call *call)
 static void reply_set(struct call *call, struct json_object *parameters)
 {
 	if (!call_changed(call))
-		put_text(parameters, "unchanged", "the node is so already");
+		put_text(parameters, "unchanged", "the node already has these settings");
 	call_reply(call, parameters);
 }
 
@@ -134,10 +134,10 @@ static void on_set_ids(struct call *call)
 	if (!call_number(call, "node_id", 1, UINT16_MAX, &node_id))
 		return;
 	if (text && reservation_cluster_parse(text, &cluster_id, NULL) < 0)
-		call_invalid_parameter(call, "cluster_id", "is not a cluster id",
+		call_invalid_parameter(call, "cluster_id", "is not a valid cluster ID",
 				       "12 hexadecimal digits, not all 0");
 	else if (!text && node_id == 0)
-		call_invalid_parameter(call, "cluster_id", "is missing, and so is node_id", "");
+		call_invalid_parameter(call, "cluster_id", "is required unless node_id is set", "");
 	else if (manager_node_set_ids(call_manager(call), cluster_id, (uint16_t)node_id, &reply,
 				      &fault) < 0)
 		call_fault(call, "node", "ids", &fault);

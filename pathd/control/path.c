@@ -59,10 +59,11 @@ static int find(struct manager *manager, const char *map, struct lookup *lookup,
 {
 	manager_visit_paths(manager, map, find_path, lookup);
 	if (lookup->count == 0)
-		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %s%s%s",
-				       lookup->name, map ? " of map " : "", map ? map : "");
+		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT,
+				       "path %s%s%s not found", lookup->name, map ? " of map " : "",
+				       map ? map : "");
 	if (lookup->count > 1)
-		return fault_set(fault, -EINVAL, "%s means several paths: %s", lookup->name,
+		return fault_set(fault, -EINVAL, "%s matches several paths: %s", lookup->name,
 				 lookup->found);
 	return 0;
 }
@@ -110,7 +111,7 @@ static void on_fail(struct call *call)
 	const int code = find(manager, NULL, &path, &fault);
 
 	if (code == 0 && path.state == MANAGER_PATH_ADMIN_FAILED)
-		reply_unchanged(call, "the path was failed already");
+		reply_unchanged(call, "the path is already failed");
 	else if (code < 0 ||
 		 manager_path_fail(manager, path.id, call_flag(call, "force"), &fault) < 0)
 		call_fault(call, "path", path.name, &fault);
@@ -128,7 +129,7 @@ static void on_reinstate(struct call *call)
 	    manager_path_reinstate(manager, path.id, &fault) < 0)
 		call_fault(call, "path", path.name, &fault);
 	else if (path.state == MANAGER_PATH_UP || path.state == MANAGER_PATH_READY)
-		reply_unchanged(call, "the path is usable");
+		reply_unchanged(call, "the path is already usable");
 	else
 		call_reply(call, NULL);
 }

@@ -109,7 +109,7 @@ static void on_set(struct call *call)
 	if (policy && !policy_find(policy)) {
 		char reason[80];
 
-		snprintf(reason, sizeof(reason), "%.60s is not known", policy);
+		snprintf(reason, sizeof(reason), "%.60s is unknown", policy);
 		call_invalid_parameter(call, "policy", reason, policy_names());
 		return;
 	}
@@ -120,7 +120,7 @@ static void on_set(struct call *call)
 			set_failback(call);
 		else
 			call_invalid_parameter(call, "policy",
-					       "is missing, and so are paths and failback", "");
+					       "is required unless paths or failback is set", "");
 		return;
 	}
 	reply = failback_read(call, &failback) ? call_await_then(call, "policy", map, set_failback)

@@ -82,7 +82,7 @@ static void on_pinged(void *owner, const struct manager_ping_result *answer,
 	put_number(parameters, "time_us", answer->time_us);
 	put_text_if(parameters, "local", answer->local);
 	put_text_if(parameters, "interface", answer->interface);
-	put_text_if(parameters, "refusal", answer->refusal);
+	put_text_if(parameters, "login_error", answer->refusal);
 	call_reply(owner, parameters);
 }
 

@@ -33,7 +33,7 @@ static void on_list_fences(struct call *call)
 	struct fault fault = { 0 };
 
 	if (!fences) {
-		fault_set_cause(&fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", map);
+		fault_set_cause(&fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found", map);
 		call_fault(call, "map", map, &fault);
 		return;
 	}
@@ -68,7 +68,9 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 	if (node == 0)
 		return true;
 	if (ids->cluster_id == 0) {
-		call_invalid_parameter(call, "node", "has no key: the cluster id is not set", "");
+		call_invalid_parameter(call, "node",
+				       "cannot be converted to a key: the cluster ID is not set",
+				       "");
 		return false;
 	}
 	*key = reservation_key(ids->cluster_id, (uint16_t)node);
@@ -85,15 +87,17 @@ static bool read_key_to_preempt(struct call *call, const struct manager_node_ids
 	struct fault fault = { 0 };
 
 	if (call_object(call, "node") && (text || request->verb != DSM_RESERVATION_FENCE)) {
-		call_invalid_parameter(call, "node", "goes with fence only, and not with key", "");
+		call_invalid_parameter(call, "node",
+				       "is valid only for fence, and cannot be combined with key",
+				       "");
 		return false;
 	}
 	if (text && !takes_key) {
-		call_invalid_parameter(call, "key", "goes with preempt and fence only", "");
+		call_invalid_parameter(call, "key", "is valid only for preempt and fence", "");
 		return false;
 	}
 	if (text && reservation_key_parse(text, &request->key, &fault) < 0) {
-		call_invalid_parameter(call, "key", "is not a key",
+		call_invalid_parameter(call, "key", "is not a valid reservation key",
 				       "1 to 16 hexadecimal digits, not all 0");
 		return false;
 	}
@@ -104,8 +108,9 @@ static bool read_key_to_preempt(struct call *call, const struct manager_node_ids
 		return false;
 	}
 	if (takes_key && request->key == manager_ids_key(ids)) {
-		call_invalid_parameter(call, text ? "key" : "node",
-				       "is this node itself: that is leave", "");
+		call_invalid_parameter(
+			call, text ? "key" : "node",
+			"refers to this node; use `pathctl pr leave` to unregister it", "");
 		return false;
 	}
 	return true;
@@ -122,12 +127,13 @@ static bool read_type(struct call *call, struct dsm_reservation_request *request
 	if (!text)
 		return true;
 	if (request->verb != DSM_RESERVATION_RESERVE && request->verb != DSM_RESERVATION_RELEASE) {
-		call_invalid_parameter(call, "type", "goes with reserve and release only", "");
+		call_invalid_parameter(call, "type", "is valid only for reserve and release", "");
 		return false;
 	}
 	if (scsi_pr_type_parse(text, &request->type) == 0 && scsi_pr_type_shared(request->type))
 		return true;
-	call_invalid_parameter(call, "type", "is not a type that several paths can use",
+	call_invalid_parameter(call, "type",
+			       "is not a reservation type that supports multiple paths",
 			       "write-exclusive-registrants, exclusive-access-registrants, "
 			       "write-exclusive-all-registrants, exclusive-access-all-registrants");
 	return false;
@@ -145,15 +151,15 @@ static int check_force_required(const struct manager_node_ids *ids,
 		return 0;
 	if (request->verb == DSM_RESERVATION_CLEAR)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				       "clear takes away the keys of all nodes, and what is "
-				       "reserved");
+				       "clear removes the reservation and the keys of all nodes");
 	if (request->verb != DSM_RESERVATION_PREEMPT ||
 	    reservation_key_owner(request->key, manager_ids_key(ids)) == RESERVATION_KEY_PEER)
 		return 0;
 	reservation_key_describe(request->key, manager_ids_key(ids), owner_text,
 				 sizeof(owner_text));
 	return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			       "the key is not of this cluster, but of: %s", owner_text);
+			       "the key does not belong to a node of this cluster (owner: %s)",
+			       owner_text);
 }
 
 static void on_change(struct call *call)

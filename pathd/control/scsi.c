@@ -32,7 +32,7 @@ static void reply_error(struct call *call, const struct fault *fault)
 	snprintf(lun_name, sizeof(lun_name), "%d:%d",
 		 json_object_get_int(json_object_object_get(parameters, "session")),
 		 json_object_get_int(json_object_object_get(parameters, "lun")));
-	call_fault(call, map ? "map" : "unit", map ? map : lun_name, fault);
+	call_fault(call, map ? "map" : "lun", map ? map : lun_name, fault);
 }
 
 static void on_done(void *owner, const struct manager_scsi_response *answer,
@@ -59,7 +59,7 @@ static bool read_bytes(struct call *call, const char *name, uint8_t *bytes, size
 	const ssize_t length = text ? hex_parse(text, bytes, room) : 0;
 
 	if (length < 0) {
-		call_invalid_parameter(call, name, "is too long or not in hex", HEX);
+		call_invalid_parameter(call, name, "is too long or not hexadecimal", HEX);
 		return false;
 	}
 	*count = (size_t)length;
@@ -76,8 +76,9 @@ static bool read_lun(struct call *call, struct manager_scsi_command *command)
 		return false;
 	if (command->map ? session >= 0 || lun >= 0 : session < 0 || lun < 0) {
 		call_invalid_parameter(call, "map",
-				       command->map ? "excludes session and lun"
-						    : "is missing, or session and lun",
+				       command->map
+					       ? "cannot be combined with session or lun"
+					       : "is required unless both session and lun are set",
 				       "");
 		return false;
 	}
@@ -103,7 +104,8 @@ static void on_command(struct call *call)
 	    !call_number(call, "data_in_length", 0, MANAGER_SCSI_DATA_MAX, &data_in_length))
 		return;
 	if (command.data_out_length > 0 && data_in_length > 0) {
-		call_invalid_parameter(call, "data_in_length", "excludes data_out", "");
+		call_invalid_parameter(call, "data_in_length", "cannot be combined with data_out",
+				       "");
 		return;
 	}
 	command.data_out = data;

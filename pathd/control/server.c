@@ -175,7 +175,8 @@ static void reject_connection(int fd)
 	parameters = fault_parameters("daemon", "pathd", &fault);
 	bytes = varlink_reply_format(parameters, CONTROL_INTERFACE ".LimitReached", false, &length);
 	if (bytes && send(fd, bytes, length, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-		log_line(LOG_LEVEL_DEBUG, "control: a client turned away did not hear why");
+		log_line(LOG_LEVEL_DEBUG,
+			 "control: cannot send the error reply to a rejected client");
 	free(bytes);
 	close(fd);
 }
@@ -193,7 +194,7 @@ static void accept_without_descriptors(struct control *control, int listener)
 	if (fd >= 0)
 		reject_connection(fd);
 	control->spare_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	log_line(LOG_LEVEL_WARNING, "control: no descriptors left: a client was turned away");
+	log_line(LOG_LEVEL_WARNING, "control: rejected a client: out of file descriptors");
 }
 
 static int on_connection(sd_event_source *source, int listener, uint32_t revents, void *owner)
@@ -229,9 +230,9 @@ static int remove_stale_socket(const struct sockaddr_un *address, struct fault *
 	cleanup(closep) int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (fd < 0)
-		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 || errno == EAGAIN)
-		return fault_set(fault, -EADDRINUSE, "another daemon answers on %s",
+		return fault_set(fault, -EADDRINUSE, "another daemon is already listening on %s",
 				 address->sun_path);
 	if (errno == ECONNREFUSED && unlink(address->sun_path) < 0)
 		return fault_set(fault, -errno, "cannot remove %s: %s", address->sun_path,
@@ -244,8 +245,8 @@ void control_set_group(struct control *control, uint32_t gid)
 	control->rule.group = gid;
 	control->rule.has_group = true;
 	if (chown(control->path, (uid_t)-1, gid) < 0)
-		log_line(LOG_LEVEL_NOTICE, "control: cannot give %s to group %u: %s", control->path,
-			 gid, strerror(errno));
+		log_line(LOG_LEVEL_NOTICE, "control: cannot change the group of %s to %u: %s",
+			 control->path, gid, strerror(errno));
 }
 
 static int listen_on_path(struct control *control, const struct config_daemon *config,
@@ -256,7 +257,7 @@ static int listen_on_path(struct control *control, const struct config_daemon *c
 
 	result = snprintf(control->path, sizeof(control->path), "%s/pathd.sock", config->run_dir);
 	if ((size_t)result >= sizeof(address.sun_path))
-		return fault_set(fault, -ENAMETOOLONG, "%s: the path is longer than %zu bytes",
+		return fault_set(fault, -ENAMETOOLONG, "socket path %s is longer than %zu bytes",
 				 control->path, sizeof(address.sun_path) - 1);
 	memcpy(address.sun_path, control->path, (size_t)result + 1);
 	if (remove_stale_socket(&address, fault) < 0)
@@ -267,7 +268,7 @@ static int listen_on_path(struct control *control, const struct config_daemon *c
 	 * final mode is set.
 	 */
 	if (control->fd < 0 || fchmod(control->fd, 0600) < 0)
-		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	if (bind(control->fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
 		result = -errno;
 		control->path[0] = '\0'; /* so that control_close() does not unlink it */
@@ -278,8 +279,8 @@ static int listen_on_path(struct control *control, const struct config_daemon *c
 		return fault_set(fault, -errno, "cannot listen on %s: %s", control->path,
 				 strerror(errno));
 	if (chmod(control->path, config->unprivileged_status ? 0666 : 0660) < 0)
-		return fault_set(fault, -errno, "cannot set the rights of %s: %s", control->path,
-				 strerror(errno));
+		return fault_set(fault, -errno, "cannot set the permissions of %s: %s",
+				 control->path, strerror(errno));
 	return 0;
 }
 
@@ -305,8 +306,8 @@ static int start(struct control *control, const struct config *config, struct fa
 		result = sd_event_add_io(control->event, &control->listener, control->fd, EPOLLIN,
 					 on_connection, control);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch %s: %s", control->path,
-				 strerror(-result));
+		return fault_set(fault, result, "cannot add %s to the event loop: %s",
+				 control->path, strerror(-result));
 	/* Limit the retry rate in case accept4() keeps failing with an error other than EMFILE. */
 	sd_event_source_set_ratelimit(control->listener, 1000000, CONNECTIONS_PER_SECOND);
 	return 0;
@@ -319,7 +320,7 @@ int control_open(struct sd_event *event, struct manager *manager, const struct c
 	int result;
 
 	if (!control)
-		return fault_set(fault, -ENOMEM, "no memory for the control socket");
+		return fault_set(fault, -ENOMEM, "cannot open the control socket: out of memory");
 	control->event = sd_event_ref(event);
 	control->manager = manager;
 	control->fd = -1;

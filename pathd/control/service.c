@@ -11,7 +11,7 @@
 
 /* Source: https://varlink.org/Service. The members `reason` and `allowed` are pathd extensions. */
 const char interface_service_text[] =
-	"# What every Varlink service offers.\n"
+	"# The interface that every Varlink service implements.\n"
 	"interface org.varlink.service\n"
 	"\n"
 	"method GetInfo() -> (\n"
@@ -27,7 +27,7 @@ const char interface_service_text[] =
 	"error InterfaceNotFound (interface: string)\n"
 	"error MethodNotFound (method: string)\n"
 	"error MethodNotImplemented (method: string)\n"
-	"# allowed: the values that would be, separated by \", \"; empty when they cannot be listed\n"
+	"# allowed: the valid values, separated by \", \"; empty when they cannot be listed\n"
 	"error InvalidParameter (parameter: string, reason: string, allowed: string)\n"
 	"error PermissionDenied ()\n"
 	"error ExpectedMore ()\n";

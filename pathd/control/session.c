@@ -26,7 +26,7 @@ static bool has_session(struct call *call, int64_t session, struct json_object *
 		return true;
 	json_object_put(list);
 	snprintf(name, sizeof(name), "%lld", (long long)session);
-	fault_set_cause(&fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %s", name);
+	fault_set_cause(&fault, CAUSE_SESSION_NOT_FOUND, -ENOENT, "session %s not found", name);
 	call_fault(call, "session", name, &fault);
 	return false;
 }
@@ -86,7 +86,7 @@ static void on_login(struct call *call)
 	options.manager.from = from;
 	options.manager.initiator = call_text(call, "initiator");
 	options.manager.amend = call_flag(call, "amend");
-	options.manager.unlisted = call_flag(call, "unlisted");
+	options.manager.unlisted = call_flag(call, "no_discovery");
 	options.manager.persistent_only = call_flag(call, "persistent_only");
 	options.manager.persistent = call_flag(call, "persistent") ||
 				     options.manager.persistent_only;
@@ -116,7 +116,7 @@ static bool read_selector(struct call *call, struct manager_session_selector *se
 	if (selector->target || selector->portal || selector->has_session || selector->all)
 		return true;
 	call_invalid_parameter(call, "target",
-			       "is missing, and so are portal, session and everything", "");
+			       "is required unless portal, session or \"everything\" is set", "");
 	return false;
 }
 

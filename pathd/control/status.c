@@ -87,15 +87,15 @@ static void put_cause(struct json_object *problem, const struct fault *fault)
  */
 static void format_session_loss(const struct manager_loss *loss, char *out, size_t size)
 {
-	const char *what = loss->refused ? "refuses the login" : "does not answer";
+	const char *what = loss->refused ? "rejects the login" : "is not responding";
 
 	if (loss->sessions == 0)
 		*out = '\0';
 	else if (loss->sessions == 1)
 		snprintf(out, size, ": portal %s %s", loss->portal, what);
 	else
-		snprintf(out, size, ": %zu sessions are not in; portal %s %s", loss->sessions,
-			 loss->portal, what);
+		snprintf(out, size, ": %zu sessions are not logged in; portal %s %s",
+			 loss->sessions, loss->portal, what);
 }
 
 static void put_since(struct json_object *problem, const struct manager_loss *loss)
@@ -112,19 +112,18 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 	char loss[LOSS_TEXT_SIZE];
 
 	snprintf(what, sizeof(what), "map %s", view->name);
-	snprintf(hint, sizeof(hint), "`pathctl map show %s` shows its paths", view->name);
+	snprintf(hint, sizeof(hint), "run `pathctl map show %s` to see its paths", view->name);
 	format_session_loss(&view->loss, loss, sizeof(loss));
 	if (view->usable_count > 0 || view->non_owner_count == 0)
 		put_since(add_problem(problems, code, hint, what, "%s%s", reason, loss),
 			  &view->loss);
 	else
-		add_problem(
-			problems, code,
-			"if that lasts, move the unit to them with the storage's own "
-			"tools, or set this host up there as one that uses ALUA or AVT: then the "
-			"storage moves it by itself",
-			what, "%s; %zu of %zu paths lead to controllers that do not own the unit",
-			reason, view->non_owner_count, view->path_count);
+		add_problem(problems, code,
+			    "if this persists, move the LUN to a reachable controller with the "
+			    "array's tools, or enable ALUA or AVT for this host so that the "
+			    "array moves it automatically",
+			    what, "%s; %zu of %zu paths go to controllers that do not own the LUN",
+			    reason, view->non_owner_count, view->path_count);
 }
 
 /* Report a map that could not be created, usually because the LUN is in use outside the map. */
@@ -138,7 +137,8 @@ static void add_map_load_failure(struct json_object *problems, const struct mana
 	if (strncmp(reason, what, strlen(what)) == 0)
 		reason += strlen(what) + 1;
 	snprintf(hint, sizeof(hint),
-		 "when that has ended the map is made by itself; use /dev/mapper/%s from then on",
+		 "the map is created automatically once this is resolved; then use "
+		 "/dev/mapper/%s",
 		 view->name);
 	put_event(add_problem(problems, EBUSY, hint, what, "%s", reason), EVENT_MAP_LOAD_FAILED);
 }
@@ -148,11 +148,10 @@ static void add_removed(struct json_object *problems, const struct manager_map_v
 	char what[PLANE_NAME_MAX + 8];
 
 	snprintf(what, sizeof(what), "map %s", view->name);
-	add_problem(
-		problems, ENODEV,
-		"`pathctl rescan --all` brings it back; `use = no` in its section of pathd.conf is for "
-		"units that are to have none",
-		what, "removed by command: nobody can use it");
+	add_problem(problems, ENODEV,
+		    "run `pathctl rescan --all` to recreate it, or set `use = no` in its "
+		    "section of pathd.conf if the LUN should have no map",
+		    what, "removed by an administrator");
 }
 
 /* Report a map that a persistent reservation makes unusable, regardless of its path states. */
@@ -160,19 +159,20 @@ static void add_reservation_problem(struct json_object *problems,
 				    const struct manager_map_view *view)
 {
 	static const char *const hints[] = {
-		[DSM_RESERVATION_STATE_LEFT] = "`pathctl pr join` registers this node",
-		[DSM_RESERVATION_STATE_FOREIGN] = "if the unit is yours, the others must leave it; "
-						  "then `pathctl pr join`",
+		[DSM_RESERVATION_STATE_LEFT] = "run `pathctl pr join` to register this node",
+		[DSM_RESERVATION_STATE_FOREIGN] =
+			"if the LUN belongs to this cluster, unregister the foreign keys, then run "
+			"`pathctl pr join`",
 		[DSM_RESERVATION_STATE_DUPLICATE_ID] =
-			"give one of the two nodes another id (`pathctl node "
-			"id`); then `pathctl pr join`",
+			"change the ID of one of the two nodes with `pathctl node id`, then "
+			"run `pathctl pr join`",
 		[DSM_RESERVATION_STATE_LOST] =
-			"see to it that no fenced node runs; then `pathctl pr "
-			"join --all` on each of the others",
-		[DSM_RESERVATION_STATE_BLOCKED] = "`pathctl pr status` shows what is reserved; see "
-						  "pathd-cluster(7)",
+			"make sure that no fenced node is running, then run `pathctl pr "
+			"join --all` on each remaining node",
+		[DSM_RESERVATION_STATE_BLOCKED] =
+			"run `pathctl pr status` to see the reservation; see pathd-cluster(7)",
 		[DSM_RESERVATION_STATE_SPLIT] =
-			"stop what uses it, then `pathctl pr leave` on all nodes, and "
+			"stop using the map, run `pathctl pr leave` on all nodes, then "
 			"`pathctl pr join`; see pathd-cluster(7)",
 	};
 	char what[PLANE_NAME_MAX + 8];
@@ -181,7 +181,7 @@ static void add_reservation_problem(struct json_object *problems,
 		return; /* add_fence() reports this once for all maps */
 	snprintf(what, sizeof(what), "map %s", view->name);
 	add_problem(problems, ENOKEY, hints[view->reservation], what, "%s",
-		    *view->obstacle ? view->obstacle : "this node has left it");
+		    *view->obstacle ? view->obstacle : "this node is not registered on the LUN");
 }
 
 static void format_queueing(const struct manager_map_view *view, char *out, size_t size)
@@ -189,9 +189,9 @@ static void format_queueing(const struct manager_map_view *view, char *out, size
 	const uint64_t now_us = wall_clock_us();
 
 	if (view->held_until_us == 0)
-		snprintf(out, size, "no path can be used; I/O waits for ever");
+		snprintf(out, size, "no usable path; I/O is queued indefinitely");
 	else
-		snprintf(out, size, "no path can be used; I/O waits, and fails in %" PRIu64 " s",
+		snprintf(out, size, "no usable path; I/O is queued and will fail in %" PRIu64 " s",
 			 view->held_until_us > now_us ? (view->held_until_us - now_us) / 1000000
 						      : 0);
 }
@@ -216,10 +216,10 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 	case MANAGER_MAP_OK:
 		break;
 	case MANAGER_MAP_NEW:
-		add_map(owner, view, ENETDOWN, "no path can be used");
+		add_map(owner, view, ENETDOWN, "no usable path");
 		break;
 	case MANAGER_MAP_DEGRADED:
-		snprintf(reason, sizeof(reason), "%zu of %zu paths can be used", view->usable_count,
+		snprintf(reason, sizeof(reason), "%zu of %zu paths are usable", view->usable_count,
 			 view->path_count);
 		add_map(owner, view, ENOLINK, reason);
 		break;
@@ -228,7 +228,7 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 		add_map(owner, view, ENETDOWN, reason);
 		break;
 	case MANAGER_MAP_FAILING:
-		add_map(owner, view, EIO, "no path can be used; I/O fails");
+		add_map(owner, view, EIO, "no usable path; I/O fails");
 		break;
 	}
 }
@@ -242,13 +242,13 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 	snprintf(what, sizeof(what), "map %s", view->name);
 	if (view->bound)
 		snprintf(hint, sizeof(hint),
-			 "if no service needs it any more: `pathctl bind remove %s`", view->name);
+			 "if it is no longer needed, run `pathctl require remove %s`", view->name);
 	else
 		snprintf(hint, sizeof(hint),
-			 "if its unit will not come back: `pathctl map forget %s`", view->name);
+			 "if its LUN is permanently gone, run `pathctl map purge %s`", view->name);
 	format_session_loss(&view->loss, loss, sizeof(loss));
-	put_since(add_problem(owner, ENETDOWN, hint, what, "%snot there%s",
-			      view->bound ? "bound, but " : "", loss),
+	put_since(add_problem(owner, ENETDOWN, hint, what, "%smissing%s",
+			      view->bound ? "required but " : "", loss),
 		  &view->loss);
 }
 
@@ -271,7 +271,7 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	if (!is_logged_out(view) || !view->awaited || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "session %u", view->id);
-	snprintf(more, sizeof(more), "`pathctl session show %u` tells more", view->id);
+	snprintf(more, sizeof(more), "run `pathctl session show %u` for details", view->id);
 	problem = add_problem(owner, ENOTCONN,
 			      view->last_fault ? cause_row(view->last_fault)->remedy : more, what,
 			      "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
@@ -287,14 +287,14 @@ static void unmet_login_problem(void *owner, const struct manager_missing_login_
 	if (!has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "login %s", view->target);
-	add_problem(
-		owner, ENOTCONN,
-		view->known
-			? "`pathctl reload` logs in"
-			: "compare its name with `pathctl target list`; `pathctl portal refresh` asks again",
-		what, "%s:%u says that there should be one%s%s, but %s", view->file, view->line,
-		view->portal ? " at " : "", view->portal ? view->portal : "",
-		view->known ? "there is no session" : "no portal has told of the target");
+	add_problem(owner, ENOTCONN,
+		    view->known
+			    ? "run `pathctl reload` to log in"
+			    : "check the name against `pathctl target list`; run `pathctl portal "
+			      "refresh` to repeat discovery",
+		    what, "%s:%u declares this login%s%s, but %s", view->file, view->line,
+		    view->portal ? " at " : "", view->portal ? view->portal : "",
+		    view->known ? "there is no session" : "the target has not been discovered");
 }
 
 static void portal_problem(void *owner, const struct manager_portal_view *view)
@@ -307,12 +307,12 @@ static void portal_problem(void *owner, const struct manager_portal_view *view)
 		return;
 	snprintf(what, sizeof(what), "%s %s", noun, view->name);
 	snprintf(hint, sizeof(hint),
-		 "`pathctl %s refresh` asks it again, `pathctl %s remove %s` forgets it", noun,
+		 "retry with `pathctl %s refresh`, or remove it with `pathctl %s remove %s`", noun,
 		 noun, view->name);
 	if (view->state == MANAGER_PORTAL_FAILED)
 		add_problem(owner, ENOTCONN, hint, what, "discovery failed: %s", view->last_error);
 	else
-		add_problem(owner, ENOTCONN, hint, what, "has not answered yet");
+		add_problem(owner, ENOTCONN, hint, what, "has not responded yet");
 }
 
 static void ipsec_problem(void *owner, const char *portal, const struct fault *fault)
@@ -340,8 +340,8 @@ static void refusal_problem(void *owner, const struct manager_refusal_view *view
 static void conflict_problem(void *owner, const char *text)
 {
 	put_event(add_problem(owner, EBUSY,
-			      "`pathctl doctor` tells more about others who manage disks",
-			      "neighbours", "%s", text),
+			      "run `pathctl doctor` for details on conflicting services",
+			      "conflicts", "%s", text),
 		  EVENT_CONFLICTING_SERVICE);
 }
 
@@ -351,15 +351,15 @@ static void conflict_problem(void *owner, const char *text)
 static void add_fence(struct json_object *problems, const struct manager_status *status)
 {
 	char more[40] = "";
-	char hint[200];
+	char hint[PLANE_NAME_MAX + 200];
 
 	if (status->maps_fenced == 0)
 		return;
 	if (status->maps_fenced > 1)
 		snprintf(more, sizeof(more), " and %zu more", status->maps_fenced - 1);
 	snprintf(hint, sizeof(hint),
-		 "all I/O fails on map %s%s; when nothing of before can still write: "
-		 "`pathctl pr unfence --all`",
+		 "all I/O fails on map %s%s; stop all applications that were using the maps, "
+		 "then run `pathctl pr unfence --all`",
 		 status->fenced_map, more);
 	add_problem(problems, EKEYREVOKED, hint, "this node", "fenced by %s",
 		    *status->fenced_by ? status->fenced_by : "another node");
@@ -386,13 +386,11 @@ static void on_status(struct call *call)
 	manager_status(manager, &status);
 	add_fence(problems, &status);
 	if (status.config_error_text && *status.config_error_text)
-		put_event(
-			add_problem(
-				problems, EINVAL,
-				"mend the file, then `pathctl reload`; until then nothing new in it "
-				"counts",
-				"configuration", "%s", status.config_error_text),
-			EVENT_CONFIG_INVALID);
+		put_event(add_problem(problems, EINVAL,
+				      "fix the file, then run `pathctl reload`; until then, the "
+				      "last valid configuration applies",
+				      "configuration", "%s", status.config_error_text),
+			  EVENT_CONFIGURATION_INVALID);
 	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem,
 						problems);
 	manager_visit_unhealthy_maps(manager, PROBLEMS_MAX, map_problem, problems);
@@ -405,7 +403,8 @@ static void on_status(struct call *call)
 	put_text(parameters, "version", PATHD_VERSION);
 	put_text(parameters, "plane", status.plane);
 	put_text(parameters, "plane_reason", status.plane_reason);
-	put_text(parameters, "idle_options", status.ignored_options);
+	put_text(parameters, "ignored_options", status.ignored_options);
+	put_text(parameters, "idle_options", status.ignored_options); /* name in 0.1.0 */
 	put_text(parameters, "node", status.node_name);
 	put_number(parameters, "pid", (uint64_t)getpid());
 	put_number(parameters, "started_us", status.started_us);

@@ -34,7 +34,8 @@ static void on_list(struct call *call)
 
 	if (name && json_object_array_length(targets) == 0) {
 		json_object_put(targets);
-		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no target %s is known", name);
+		fault_set_cause(&fault, CAUSE_TARGET_NOT_FOUND, -ENOENT, "target %s not found",
+				name);
 		call_fault(call, "target", name, &fault);
 		return;
 	}

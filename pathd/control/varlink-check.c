@@ -45,7 +45,7 @@ static int check_enum(const struct idl_type *type, struct json_object *value, co
 				return 0;
 	for (size_t i = 0; i < type->field_count; i++)
 		append_allowed(violation, type->fields[i].name);
-	return set_violation(violation, parameter, "is not one of the values allowed");
+	return set_violation(violation, parameter, "is not an allowed value");
 }
 
 static const struct idl_field *find_field(const struct idl_type *type, const char *name)
@@ -69,7 +69,7 @@ static int check_struct(const struct idl_type *type, struct json_object *object,
 		for (size_t i = 0; i < type->field_count; i++)
 			append_allowed(violation, type->fields[i].name);
 		snprintf(path, sizeof(path), "%s%s%.40s", prefix, dot, name);
-		return set_violation(violation, path, "is not known here");
+		return set_violation(violation, path, "is not a known parameter");
 	}
 	for (size_t i = 0; i < type->field_count; i++) {
 		const struct idl_field *field = &type->fields[i];
@@ -94,7 +94,7 @@ static int check_element(const struct idl_type *type, struct json_object *value,
 		return 0;
 	case IDL_INT:
 		if (!json_object_is_type(value, json_type_int))
-			return set_violation(violation, parameter, "is not a whole number");
+			return set_violation(violation, parameter, "is not an integer");
 		if (json_object_get_uint64(value) > INT64_MAX)
 			return set_violation(violation, parameter, "is too large");
 		return 0;
@@ -105,7 +105,7 @@ static int check_element(const struct idl_type *type, struct json_object *value,
 		return 0;
 	case IDL_STRING:
 		if (!text_ok(value))
-			return set_violation(violation, parameter, "is not a text");
+			return set_violation(violation, parameter, "is not a string");
 		return 0;
 	case IDL_OBJECT:
 	case IDL_STRUCT:
@@ -127,7 +127,7 @@ static int check_array(const struct idl_type *type, struct json_object *array,
 	char path[IDL_PARAMETER_MAX];
 
 	if (!json_object_is_type(array, json_type_array))
-		return set_violation(violation, parameter, "is not a list");
+		return set_violation(violation, parameter, "is not an array");
 	for (size_t i = 0; i < json_object_array_length(array); i++) {
 		struct json_object *value = json_object_array_get_idx(array, i);
 
@@ -179,7 +179,7 @@ int idl_check(const struct idl_type *type, struct json_object *object,
 		return check_struct(type, object, "", violation);
 	empty = json_object_new_object();
 	if (!empty)
-		return set_violation(violation, "", "no memory");
+		return set_violation(violation, "", "out of memory");
 	result = check_struct(type, empty, "", violation);
 	json_object_put(empty);
 	return result;

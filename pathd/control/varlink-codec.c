@@ -45,7 +45,7 @@ char *varlink_input_space(struct varlink_input *input, size_t *space, struct fau
 		return NULL;
 	}
 	if (input->length == input->capacity && grow(input) < 0) {
-		fault_set(fault, -ENOMEM, "no memory for a message");
+		fault_set(fault, -ENOMEM, "cannot receive a message: out of memory");
 		return NULL;
 	}
 	*space = input->capacity - input->length;
@@ -131,7 +131,7 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 	 * copies.
 	 */
 	if (!tokener || printbuf_memset(tokener->pb, 0, 0, (int)length + 1) < 0) {
-		fault_set(fault, -ENOMEM, "no memory for a message");
+		fault_set(fault, -ENOMEM, "cannot receive a message: out of memory");
 		return NULL;
 	}
 	printbuf_reset(tokener->pb);
@@ -142,7 +142,7 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 	if (error != json_tokener_success) {
 		json_object_put(object);
 		fault_set(fault, -EBADMSG, "message is not JSON: %s at byte %zu",
-			  error == json_tokener_continue ? "it ends too early"
+			  error == json_tokener_continue ? "unexpected end of input"
 							 : json_tokener_error_desc(error),
 			  json_tokener_get_parse_end(tokener));
 		return NULL;
@@ -229,7 +229,7 @@ int varlink_call_parse(const char *message, size_t length, struct varlink_call *
 	if (!call.method)
 		return fault_set(fault, -EBADMSG, "member \"method\" is missing");
 	if (call.more && call.oneway)
-		return fault_set(fault, -EBADMSG, "\"more\" and \"oneway\" exclude each other");
+		return fault_set(fault, -EBADMSG, "\"more\" and \"oneway\" are mutually exclusive");
 	call.message = take(object);
 	*out = call;
 	return 0;

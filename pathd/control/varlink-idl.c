@@ -43,7 +43,7 @@ static int syntax_error(struct parser *parser, const char *what)
 
 static int no_memory(struct parser *parser)
 {
-	return fault_set(parser->fault, -ENOMEM, "no memory for the interface");
+	return fault_set(parser->fault, -ENOMEM, "out of memory");
 }
 
 /*
@@ -139,9 +139,9 @@ static int read_fields(struct parser *parser, struct idl_type *type, unsigned in
 			return syntax_error(parser, "expected a field name");
 		for (size_t i = 0; i < type->field_count; i++)
 			if (strcmp(type->fields[i].name, name) == 0)
-				return syntax_error(parser, "two fields have one name");
+				return syntax_error(parser, "duplicate field name");
 		if (type->field_count > 0 && typed != (type->kind == IDL_STRUCT))
-			return syntax_error(parser, "fields and values are mixed");
+			return syntax_error(parser, "struct fields and enum values are mixed");
 		type->kind = typed ? IDL_STRUCT : IDL_ENUM;
 		field = grow(&type->fields, &type->field_count, sizeof(*field));
 		if (!field)

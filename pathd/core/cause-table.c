@@ -10,116 +10,121 @@ static const struct cause_row rows[] = {
 	/* Errors that have only an errno. */
 	{ CAUSE_OF_CODE, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED, "check the name" },
 	{ CAUSE_OF_CODE, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
-	  "choose another name, or remove the present one first" },
+	  "choose another name, or remove the existing object first" },
 	{ CAUSE_OF_CODE, EBUSY, "busy", "Busy", CAUSE_STATUS_FAILED,
-	  "wait until it is free, or use --force" },
-	{ CAUSE_OF_CODE, EALREADY, "under-way", "Busy", CAUSE_STATUS_FAILED,
-	  "the same is being done already; wait for it" },
+	  "wait until it is no longer in use, or use --force" },
+	{ CAUSE_OF_CODE, EALREADY, "in-progress", "Busy", CAUSE_STATUS_FAILED,
+	  "the same operation is already in progress; wait for it to finish" },
 	{ CAUSE_OF_CODE, EINVAL, "invalid", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "the same command with --help tells what it takes" },
+	  "run the command with --help to see the valid arguments" },
 	{ CAUSE_OF_CODE, ERANGE, "out-of-range", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "the same command with --help tells what it takes" },
+	  "run the command with --help to see the valid arguments" },
 	{ CAUSE_OF_CODE, EPERM, "not-permitted", "PermissionDenied", CAUSE_STATUS_FAILED,
 	  "only root and members of the control group may do this" },
-	{ CAUSE_OF_CODE, EACCES, "refused", "AuthenticationFailed", CAUSE_STATUS_FAILED,
-	  "the target must let in this host's name (`pathctl node show`), and have the same "
-	  "user and secrets (--user, --secret-file)" },
+	{ CAUSE_OF_CODE, EACCES, "access-denied", "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	  "check that the target allows this host's initiator name (`pathctl node show`) and "
+	  "has the same CHAP credentials (--user, --secret-file)" },
 	{ CAUSE_OF_CODE, ETIMEDOUT, "timed-out", "TimedOut", CAUSE_STATUS_UNKNOWN,
-	  "check that the portal can be reached and that nothing in between drops packets" },
-	{ CAUSE_OF_CODE, ECONNREFUSED, "nobody-listens", "Failed", CAUSE_STATUS_FAILED,
-	  "nothing listens there: check address, port and the target" },
+	  "check that the portal is reachable and that no firewall drops the packets" },
+	{ CAUSE_OF_CODE, ECONNREFUSED, "connection-refused", "Failed", CAUSE_STATUS_FAILED,
+	  "check the address and port, and that the target is running" },
 	{ CAUSE_OF_CODE, EHOSTUNREACH, "no-route", "Failed", CAUSE_STATUS_FAILED,
-	  "no route to that address: check the network" },
+	  "there is no route to that address; check the network configuration" },
 	{ CAUSE_OF_CODE, ENETUNREACH, "no-network", "Failed", CAUSE_STATUS_FAILED,
-	  "no route to that address: check the network" },
+	  "there is no route to that address; check the network configuration" },
 	{ CAUSE_OF_CODE, ELOOP, "redirect-loop", "Failed", CAUSE_STATUS_FAILED,
-	  "the storage sends logins from one portal to the other: look at its settings for that" },
+	  "the portals redirect the login in a loop; check the array's redirection settings" },
 	{ CAUSE_OF_CODE, ECONNRESET, "connection-lost", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "the other side ended the connection: its log may tell why" },
-	{ CAUSE_OF_CODE, EPIPE, "connection-ended", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "`pathctl events` and the journal of pathd tell more" },
+	  "the peer closed the connection; check its log" },
+	{ CAUSE_OF_CODE, EPIPE, "connection-closed", "Failed", CAUSE_STATUS_UNKNOWN,
+	  "see `pathctl events` and `journalctl -u pathd` for details" },
 	{ CAUSE_OF_CODE, EPROTO, "protocol-error", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "is that an iSCSI target? If so its maker may want what `pathctl support` prints" },
-	{ CAUSE_OF_CODE, ENOMEM, "no-memory", "Failed", CAUSE_STATUS_FAILED,
-	  "this host is short of memory: `free -h` shows how it is, `pathctl support` what "
-	  "pathd has" },
+	  "check that the peer is an iSCSI target; if it is, send the output of `pathctl "
+	  "support` to its vendor" },
+	{ CAUSE_OF_CODE, ENOMEM, "out-of-memory", "Failed", CAUSE_STATUS_FAILED,
+	  "check the host's free memory with `free -h`, and pathd's usage with `pathctl support`" },
 	{ CAUSE_OF_CODE, ENOSPC, "limit-reached", "LimitReached", CAUSE_STATUS_FAILED,
-	  "remove what is not needed: files where the disk is full, else what pathd has on "
-	  "record" },
+	  "free disk space if a file system is full; otherwise remove pathd objects that are "
+	  "no longer needed" },
 	{ CAUSE_OF_CODE, EOPNOTSUPP, "not-supported", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "this daemon cannot do that; `pathctl status` shows its version" },
+	  "this daemon does not support the operation; `pathctl status` shows its version" },
 
 	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_OF_CODE, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
-	  "another node took our key away; when this node may write again: `pathctl pr unfence`" },
+	  "another node preempted this node's key; once it is safe for this node to write "
+	  "again, run `pathctl pr unfence`" },
 	{ CAUSE_OF_CODE, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
-	  "`pathctl pr status` shows the keys there are; `pathctl pr join` registers, after a "
-	  "fence `pathctl pr unfence`" },
-	{ CAUSE_OF_CODE, ENODATA, "not-known", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "nobody was told yes or no: `pathctl pr verify` looks again" },
+	  "list the keys with `pathctl pr status`; register with `pathctl pr join`, or with "
+	  "`pathctl pr unfence` if this node was fenced" },
+	{ CAUSE_OF_CODE, ENODATA, "outcome-unknown", "Failed", CAUSE_STATUS_UNKNOWN,
+	  "the outcome is unknown; run `pathctl pr verify` to read the current state" },
 	{ CAUSE_OF_CODE, EKEYREJECTED, "foreign-keys", "Failed", CAUSE_STATUS_FOREIGN,
-	  "`pathctl pr keys` shows whose keys there are; `pathctl node show` which ids we use" },
+	  "compare the key owners in `pathctl pr keys` with this node's IDs in `pathctl node "
+	  "show`" },
 	{ CAUSE_OF_CODE, EBADE, "reserved", "Failed", CAUSE_STATUS_CONFLICT,
-	  "`pathctl pr status` shows what is reserved, and by whom" },
+	  "run `pathctl pr status` to see the reservation and its holder" },
 
 	/* Login status codes from the target. */
 	{ CAUSE_LOGIN_REFUSED, 0, "login-refused", "Failed", CAUSE_STATUS_FAILED,
-	  "the target says no more than that: its log tells why" },
+	  "the target gave no specific reason; check its log" },
 	{ CAUSE_LOGIN_UNAUTHENTICATED, 0, "login-unauthenticated", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "user and secret must be those that the target has for this host: `pathctl login` "
-	  "with --user and --secret-file" },
+	  "run `pathctl login` with the CHAP credentials (--user, --secret-file) that the "
+	  "target has for this host" },
 	{ CAUSE_LOGIN_NOT_ALLOWED, 0, "login-not-allowed", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "let this host's name in at the target (`pathctl node show` tells it); a password "
-	  "would change nothing" },
+	  "add this host's initiator name (`pathctl node show`) to the target's ACL; this is "
+	  "not a CHAP failure" },
 	{ CAUSE_LOGIN_NOT_FOUND, 0, "login-not-found", "NotFound", CAUSE_STATUS_FAILED,
-	  "the storage has no such target at this portal, or hides it from this host: `pathctl "
-	  "portal refresh` asks what it has" },
+	  "the target does not exist at this portal, or is hidden from this host; run "
+	  "`pathctl portal refresh` to repeat discovery" },
 	{ CAUSE_LOGIN_REMOVED, 0, "login-removed", "Failed", CAUSE_STATUS_FAILED,
-	  "the storage has given the target up: `pathctl portal refresh` asks what it has now, "
-	  "`pathctl logout` ends the attempts" },
+	  "the target was removed from the array; run `pathctl portal refresh` to repeat "
+	  "discovery, or `pathctl logout` to stop retrying" },
 	{ CAUSE_LOGIN_VERSION, 0, "login-version", "Failed", CAUSE_STATUS_FAILED,
-	  "the target speaks another version of iSCSI than RFC 7143: update the storage" },
+	  "the target does not support the iSCSI version of RFC 7143; update the array's software" },
 	{ CAUSE_LOGIN_TOO_MANY, 0, "login-too-many", "Failed", CAUSE_STATUS_FAILED,
-	  "the target has as many sessions as it takes: end some of other hosts, or allow more "
-	  "there" },
+	  "the target has reached its session limit; raise the limit, or log out sessions of "
+	  "other hosts" },
 	{ CAUSE_LOGIN_PARAMETER, 0, "login-parameter", "Failed", CAUSE_STATUS_FAILED,
-	  "the target wants another kind of login: its log tells what it misses" },
+	  "the target requires different login parameters; check its log" },
 	{ CAUSE_LOGIN_NO_SESSION, 0, "login-no-session", "Failed", CAUSE_STATUS_FAILED,
-	  "the target has forgotten the session; a new one is tried by itself" },
+	  "the session no longer exists on the target; pathd retries with a new session" },
 	{ CAUSE_LOGIN_TARGET_ERROR, 0, "login-target-error", "Failed", CAUSE_STATUS_FAILED,
-	  "the storage itself has failed: its log tells why; a persistent login goes on trying" },
+	  "the target had an internal error; check its log. Persistent logins keep retrying" },
 	{ CAUSE_LOGIN_UNAVAILABLE, 0, "login-unavailable", "Failed", CAUSE_STATUS_FAILED,
-	  "the target is not in service now, as while it starts or is maintained; a persistent "
-	  "login goes on trying" },
+	  "the target is unavailable, for example during startup or maintenance; persistent "
+	  "logins keep retrying" },
 	{ CAUSE_LOGIN_NO_RESOURCES, 0, "login-no-resources", "Failed", CAUSE_STATUS_FAILED,
-	  "the storage is short of memory or sessions; a persistent login goes on trying" },
+	  "the target is out of memory or sessions; persistent logins keep retrying" },
 
 	/* Errors that pathd detects before or during a login. */
 	{ CAUSE_SECRET_MISSING, 0, "secret-missing", "AuthenticationFailed", CAUSE_STATUS_FAILED,
-	  "give them with --user and --secret-file, or see `required` in [chap] of pathd.conf" },
+	  "specify CHAP credentials with --user and --secret-file, or see `required` in "
+	  "[chap] of pathd.conf" },
 	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "give it with --target-secret-file, or for all targets: `pathctl chap set`" },
+	  "specify the target's secret with --target-secret-file, or set it for all targets "
+	  "with `pathctl chap set`" },
 	{ CAUSE_TARGET_WITHOUT_CHAP, 0, "target-without-chap", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "switch CHAP on at the target for this host, or log in without a secret" },
-	{ CAUSE_TARGET_AUTH_FAILED, 0, "target-unproven", "AuthenticationFailed",
+	  "enable CHAP for this host on the target, or log in without a secret" },
+	{ CAUSE_TARGET_AUTH_FAILED, 0, "target-auth-failed", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "compare the secret that the target proves itself with (--target-user, "
-	  "--target-secret-file); if they are the same, somebody else may answer there" },
+	  "check the target's mutual CHAP credentials (--target-user, --target-secret-file); "
+	  "if they are correct, another host may be impersonating the target" },
 	{ CAUSE_CHAP_ALGORITHMS, 0, "chap-algorithms", "AuthenticationFailed", CAUSE_STATUS_FAILED,
-	  "allow one that the target has: `algorithms` in [chap] of pathd.conf" },
-	{ CAUSE_NO_INTERFACE, 0, "no-interface", "NotFound", CAUSE_STATUS_FAILED,
-	  "`ip address` shows interfaces and addresses; a persistent login waits for its own" },
-	{ CAUSE_INTERFACE_IS_MEMBER, 0, "part-of-interface", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "name the whole in --from" },
-	{ CAUSE_NO_USABLE_PORTAL, 0, "portals-elsewhere", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl target show` says why; --from names the interface that a link-local portal lacks" },
-	{ CAUSE_NO_ADDRESS, 0, "no-address", "Failed", CAUSE_STATUS_FAILED,
-	  "check the spelling, and whether `getent hosts` finds the name; an address needs no name "
-	  "service" },
+	  "add an algorithm that the target supports to `algorithms` in [chap] of pathd.conf" },
+	{ CAUSE_INTERFACE_NOT_FOUND, 0, "interface-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list interfaces and addresses with `ip address`; a persistent login waits until "
+	  "its interface appears" },
+	{ CAUSE_INTERFACE_IS_MEMBER, 0, "interface-is-member", "InvalidValue", CAUSE_STATUS_FAILED,
+	  "specify the bond or bridge in --from, not its member interface" },
+	{ CAUSE_NO_USABLE_PORTAL, 0, "no-usable-portal", "NotFound", CAUSE_STATUS_FAILED,
+	  "run `pathctl target show` to see why; for a link-local portal, specify the "
+	  "interface with --from" },
+	{ CAUSE_NAME_NOT_RESOLVED, 0, "name-not-resolved", "Failed", CAUSE_STATUS_FAILED,
+	  "check that `getent hosts` resolves the name, or use an IP address" },
 
 	/*
 	 * The hints mention that the portal or server stays stored, in case its address was
@@ -127,122 +132,136 @@ static const struct cause_row rows[] = {
 	 */
 	{ CAUSE_DISCOVERY_REFUSED, 0, "discovery-refused", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "it must let in this host's name (`pathctl node show`); where it wants a password: "
-	  "`pathctl portal remove`, then add it with --user and --secret-file" },
+	  "check that the portal allows this host's initiator name (`pathctl node show`); if "
+	  "it requires CHAP, run `pathctl portal remove`, then add it again with --user and "
+	  "--secret-file" },
 	{ CAUSE_DISCOVERY_FAILED, 0, "discovery-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "is the address right? The portal is kept: `pathctl portal refresh` asks it again, "
-	  "`pathctl portal remove` forgets it" },
+	  "check the address. The portal remains configured: retry with `pathctl portal "
+	  "refresh`, or remove it with `pathctl portal remove`" },
 	{ CAUSE_ISNS_FAILED, 0, "isns-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "is the address right, and may this host (`pathctl node show`) ask there? The server is kept: "
-	  "`pathctl isns refresh` asks it again, `pathctl isns remove` forgets it" },
+	  "check the address, and that the server allows this host (`pathctl node show`). The "
+	  "server remains configured: retry with `pathctl isns refresh`, or remove it with "
+	  "`pathctl isns remove`" },
 
-	{ CAUSE_DIGEST, 0, "digest-not-agreed", "Failed", CAUSE_STATUS_FAILED,
-	  "prefer-crc32c takes digests where the target has them: --header-digest and --data-digest, or "
-	  "in pathd.conf" },
-	{ CAUSE_IPSEC_NO_DAEMON, 0, "ipsec-no-key-daemon", "Failed", CAUSE_STATUS_FAILED,
-	  "install strongSwan with its swanctl, and `systemctl start strongswan`" },
-	{ CAUSE_IPSEC_KEY, 0, "ipsec-key-refused", "AuthenticationFailed", CAUSE_STATUS_FAILED,
-	  "give the key that the storage has for this host's address: `pathctl ipsec add ADDRESS --key-file FILE`" },
-	{ CAUSE_IPSEC_FAILED, 0, "ipsec-not-agreed", "Failed", CAUSE_STATUS_FAILED,
-	  "the storage needs IKEv2 and transport mode for this port, and UDP 500 and ESP must get there; "
-	  "`journalctl -u strongswan` tells more" },
+	{ CAUSE_DIGEST_NEGOTIATION_FAILED, 0, "digest-negotiation-failed", "Failed",
+	  CAUSE_STATUS_FAILED,
+	  "to use digests only if the target supports them, set --header-digest and "
+	  "--data-digest (or the options in pathd.conf) to prefer-crc32c" },
+	{ CAUSE_IPSEC_NO_IKE_DAEMON, 0, "ipsec-no-ike-daemon", "Failed", CAUSE_STATUS_FAILED,
+	  "install strongSwan with swanctl, then run `systemctl start strongswan`" },
+	{ CAUSE_IPSEC_KEY_REJECTED, 0, "ipsec-key-rejected", "AuthenticationFailed",
+	  CAUSE_STATUS_FAILED,
+	  "set the pre-shared key that the array has for this host's address: `pathctl ipsec "
+	  "add ADDRESS --key-file FILE`" },
+	{ CAUSE_IPSEC_NEGOTIATION_FAILED, 0, "ipsec-negotiation-failed", "Failed",
+	  CAUSE_STATUS_FAILED,
+	  "check that the array uses IKEv2 and transport mode for this port, and that UDP "
+	  "port 500 and ESP are not blocked; see `journalctl -u strongswan`" },
 	{ CAUSE_IPSEC_NO_POLICY, 0, "ipsec-no-policy", "Failed", CAUSE_STATUS_FAILED,
-	  "`ip xfrm policy` shows what there is; start what protects the portal, or give pathd a key: "
-	  "`pathctl ipsec add ADDRESS --key-file FILE`" },
-	{ CAUSE_IPSEC_KERNEL, 0, "ipsec-not-possible", "Failed", CAUSE_STATUS_FAILED,
-	  "pathd needs the right CAP_NET_ADMIN for IPsec, and the kernel its modules xfrm_user and esp4 or esp6" },
+	  "check `ip xfrm policy`; start the service that sets up IPsec for the portal, or "
+	  "run `pathctl ipsec add ADDRESS --key-file FILE`" },
+	{ CAUSE_IPSEC_UNAVAILABLE, 0, "ipsec-unavailable", "Failed", CAUSE_STATUS_FAILED,
+	  "IPsec requires CAP_NET_ADMIN and the kernel modules xfrm_user and esp4 or esp6" },
 	{ CAUSE_IPSEC_REDIRECT, 0, "ipsec-redirected", "Failed", CAUSE_STATUS_FAILED,
-	  "`pathctl ipsec add` each address that the storage sends logins to" },
+	  "run `pathctl ipsec add` for each address that the array redirects logins to" },
 	{ CAUSE_BAD_CONFIGURATION, 0, "bad-configuration", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "nothing was changed; `man pathd.conf` tells what may stand there" },
+	  "nothing was changed; see pathd.conf(5) for the valid options" },
 
 	/* The specified object does not exist. */
-	{ CAUSE_NO_PORTAL, 0, "no-portal", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl portal list` shows the portals there are" },
-	{ CAUSE_NO_ISNS_SERVER, 0, "no-isns-server", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl isns list` shows the servers there are" },
-	{ CAUSE_NO_TARGET, 0, "no-target", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl target list` shows the targets there are; `pathctl portal add ADDRESS` "
-	  "looks for more" },
-	{ CAUSE_NO_SESSION, 0, "no-session", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl session list` shows the sessions there are" },
-	{ CAUSE_NO_MAP, 0, "no-map", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl map list` shows the maps there are" },
-	{ CAUSE_NO_PATH, 0, "no-path", "NotFound", CAUSE_STATUS_FAILED,
-	  "`pathctl path list` shows the paths there are" },
-	{ CAUSE_NO_LUN, 0, "no-unit", "NotFound", CAUSE_STATUS_FAILED,
-	  "the storage must show this LUN to this host's name: `pathctl node show`" },
-	{ CAUSE_NO_DEVICE, 0, "no-device", "TimedOut", CAUSE_STATUS_UNKNOWN,
-	  "its paths are there, so udev may be behind: `udevadm settle` waits for it, then ask again" },
+	{ CAUSE_PORTAL_NOT_FOUND, 0, "portal-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list the portals with `pathctl portal list`" },
+	{ CAUSE_ISNS_SERVER_NOT_FOUND, 0, "isns-server-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list the iSNS servers with `pathctl isns list`" },
+	{ CAUSE_TARGET_NOT_FOUND, 0, "target-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list the targets with `pathctl target list`; discover more with `pathctl portal "
+	  "add ADDRESS`" },
+	{ CAUSE_SESSION_NOT_FOUND, 0, "session-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list the sessions with `pathctl session list`" },
+	{ CAUSE_MAP_NOT_FOUND, 0, "map-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list the maps with `pathctl map list`" },
+	{ CAUSE_PATH_NOT_FOUND, 0, "path-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "list the paths with `pathctl path list`" },
+	{ CAUSE_LUN_NOT_FOUND, 0, "lun-not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "check that the array presents this LUN to this host's initiator name (`pathctl "
+	  "node show`)" },
+	{ CAUSE_DEVICE_NOT_READY, 0, "device-not-ready", "TimedOut", CAUSE_STATUS_UNKNOWN,
+	  "the paths exist, so udev may still be busy; run `udevadm settle`, then retry" },
 
 	/* The request would disrupt users of a map or disk. */
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "disconnect its clients first, or use --force" },
 	{ CAUSE_DISK_IN_USE, 0, "disk-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "whoever uses the disk must end first; a logout or detach with --force fails his I/O" },
+	  "unmount the disk or stop the process that uses it; a logout or detach with --force "
+	  "proceeds anyway and fails its I/O" },
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
 	  "disconnect the clients of its maps first (`pathctl map list`), or use --force" },
-	{ CAUSE_LOGIN_IN_USE, 0, "still-used", "Busy", CAUSE_STATUS_FAILED,
-	  "it stays, in case its file is missing by mistake; `pathctl logout` ends it, and the next "
-	  "`pathctl reload` forgets it" },
+	{ CAUSE_LOGIN_IN_USE, 0, "login-in-use", "Busy", CAUSE_STATUS_FAILED,
+	  "the login is kept in case its file is missing by mistake; to remove it, run "
+	  "`pathctl logout`, then `pathctl reload`" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
-	  "bring up another path of the map first, or use --force" },
+	  "restore another path of the map first, or use --force" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
-	  "--force does it all the same" },
-	{ CAUSE_LUN_STILL_PRESENT, 0, "unit-there", "Busy", CAUSE_STATUS_FAILED,
-	  "only a map whose unit is gone can be forgotten: log out from its targets first" },
+	  "use --force to proceed anyway" },
+	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
+	  "a map can be purged only after its LUN is gone; log out of its targets first" },
 
 	/* Usage errors. */
 	{ CAUSE_BAD_POLICY, 0, "bad-policy", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "`pathctl policy list` shows the policies, `pathctl path list MAP` the paths" },
+	  "list the policies with `pathctl policy list`, and the paths with `pathctl path "
+	  "list MAP`" },
 	{ CAUSE_BAD_TARGET, 0, "bad-target", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "`pathctl target list` shows the targets there are; `--help` explains the options" },
-	{ CAUSE_SET_BY_CONFIGURATION, 0, "set-elsewhere", "PermissionDenied", CAUSE_STATUS_FAILED,
-	  "change it where it is set, then `pathctl reload`" },
-	{ CAUSE_CREDENTIALS_NOT_GLOBAL, 0, "given-elsewhere", "NotSupported",
+	  "list the targets with `pathctl target list`; see --help for the options" },
+	{ CAUSE_SET_BY_CONFIGURATION, 0, "set-by-configuration", "PermissionDenied",
+	  CAUSE_STATUS_FAILED,
+	  "change the setting in the configuration file, then run `pathctl reload`" },
+	{ CAUSE_CREDENTIALS_NOT_GLOBAL, 0, "credentials-not-global", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
-	  "--user and --secret-file of `pathctl portal add`, `target add` and `login` say who we "
-	  "are" },
+	  "pass the initiator's credentials (--user, --secret-file) to `pathctl portal add`, "
+	  "`target add` or `login`" },
 	{ CAUSE_ENGINE_ONLY, 0, "engine-only", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "`pathctl status` shows which plane carries I/O, and why" },
-	{ CAUSE_OTHER_TRANSPORT, 0, "other-transport", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "the switch or the adapter decides who is connected there; `pathctl path list` shows "
-	  "what leads over it" },
-	{ CAUSE_NO_RESERVATIONS, 0, "no-reservations", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "`pathctl pr status` shows what the unit can; see [reservation] in pathd.conf(5)" },
+	  "run `pathctl status` to see which data plane is in use, and why" },
+	{ CAUSE_NON_ISCSI_TRANSPORT, 0, "non-iscsi-transport", "NotSupported",
+	  CAUSE_STATUS_UNSUPPORTED,
+	  "the fabric or the HBA controls non-iSCSI connections; `pathctl path list` shows "
+	  "the paths that use them" },
+	{ CAUSE_RESERVATIONS_UNAVAILABLE, 0, "reservations-unavailable", "NotSupported",
+	  CAUSE_STATUS_UNSUPPORTED,
+	  "run `pathctl pr status` to see what the LUN supports; see [reservation] in "
+	  "pathd.conf(5)" },
 
 	/*
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.
 	 */
 	{ CAUSE_NO_DAEMON, 0, "no-daemon", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "start it with `systemctl start pathd`, or `pathd` in the foreground; --socket names "
-	  "another socket" },
-	{ CAUSE_EARLY_DAEMON, 0, "early-daemon", "Busy", CAUSE_STATUS_UNKNOWN,
-	  "`systemctl start pathd` takes over from it; see pathd-boot(7)" },
+	  "start it with `systemctl start pathd`, or run `pathd` in the foreground; use "
+	  "--socket if it listens on another socket" },
+	{ CAUSE_EARLY_BOOT_INSTANCE, 0, "early-boot-instance", "Busy", CAUSE_STATUS_UNKNOWN,
+	  "run `systemctl start pathd` to replace the early-boot instance; see pathd-boot(7)" },
 	{ CAUSE_BAD_SOCKET, 0, "bad-socket", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "--socket names the daemon's socket" },
-	{ CAUSE_DAEMON_TIMEOUT, 0, "daemon-silent", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "`pathctl doctor` looks into it" },
+	  "specify the daemon's control socket with --socket" },
+	{ CAUSE_DAEMON_TIMEOUT, 0, "daemon-timeout", "Failed", CAUSE_STATUS_UNKNOWN,
+	  "run `pathctl doctor` to diagnose the daemon" },
 	{ CAUSE_NOT_IN_GROUP, 0, "not-in-group", "PermissionDenied", CAUSE_STATUS_FAILED,
-	  "run it as root or add the user to group pathd; others-read=yes in pathd.conf lets "
-	  "everybody ask, not change" },
+	  "run the command as root, or add the user to group pathd; allow-unprivileged-status "
+	  "= yes in pathd.conf gives all users read-only access" },
 	{ CAUSE_TOO_MANY_CONNECTIONS, 0, "too-many-connections", "LimitReached",
-	  CAUSE_STATUS_FAILED, "end some of the programs that are connected to it" },
+	  CAUSE_STATUS_FAILED, "stop some of the programs that are connected to pathd" },
 	{ CAUSE_TOO_MANY_SUBSCRIBERS, 0, "too-many-subscribers", "LimitReached",
-	  CAUSE_STATUS_FAILED, "end some of the programs that wait for events" },
+	  CAUSE_STATUS_FAILED, "stop some of the programs that subscribe to events" },
 	{ CAUSE_SLOW_SUBSCRIBER, 0, "slow-subscriber", "SlowSubscriber", CAUSE_STATUS_FAILED,
 	  "subscribe again with `after` set to the last event read" },
-	{ CAUSE_STORE_FULL, 0, "store-full", "LimitReached", CAUSE_STATUS_FAILED,
-	  "make room on the disk of the state folder (/var/lib/pathd); nothing was changed" },
-	{ CAUSE_STORE_DAMAGED, 0, "store-damaged", "Failed", CAUSE_STATUS_FAILED,
-	  "`pathd --restore-state` goes back to the copy that is kept: see pathd(8)" },
-	{ CAUSE_STORE_FAILED, 0, "store-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "look at the disk and the rights of the state folder (/var/lib/pathd); nothing was "
-	  "changed" },
+	{ CAUSE_DATABASE_FULL, 0, "database-full", "LimitReached", CAUSE_STATUS_FAILED,
+	  "nothing was changed; free space in the file system of the state directory "
+	  "(/var/lib/pathd)" },
+	{ CAUSE_DATABASE_CORRUPT, 0, "database-corrupt", "Failed", CAUSE_STATUS_FAILED,
+	  "restore the backup with `pathd --restore-state`; see pathd(8)" },
+	{ CAUSE_DATABASE_ERROR, 0, "database-error", "Failed", CAUSE_STATUS_FAILED,
+	  "nothing was changed; check the disk and the permissions of the state directory "
+	  "(/var/lib/pathd)" },
 
 	/* Default for all other errors. It must be the last entry. */
 	{ CAUSE_OF_CODE, 0, "failed", "Failed", CAUSE_STATUS_FAILED,
-	  "`pathctl events` and the journal of pathd tell more" },
+	  "see `pathctl events` and `journalctl -u pathd` for details" },
 };
 
 static const struct cause_row *row_of_code(int code)

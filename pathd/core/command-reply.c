@@ -52,7 +52,7 @@ static bool waits_for_device(struct command *command)
 	const bool any = command->awaits_maps || command->map_id != 0;
 	const struct map *map = any ? map_without_device(manager, awaits_map, command) : NULL;
 	const uint64_t now_ms = manager_now_ms(manager);
-	char text[PLANE_NAME_MAX + 96];
+	char text[PLANE_NAME_MAX + 128];
 
 	if (!map)
 		return false;
@@ -61,7 +61,8 @@ static bool waits_for_device(struct command *command)
 	if (now_ms < command->give_up_ms && map_devices_poll_later(manager))
 		return true;
 	snprintf(text, sizeof(text),
-		 "/dev/mapper/%s is not there yet, or lacks a path: `udevadm settle` waits for udev",
+		 "/dev/mapper/%s does not exist yet or lacks a path; run `udevadm settle` to "
+		 "wait for udev",
 		 map->record->stored.name);
 	command_part(command, map->record->stored.name, text, NULL);
 	deliver_parts(command);

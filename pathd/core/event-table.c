@@ -14,131 +14,141 @@ static const struct event_row rows[] = {
 	/* State changes, by noun and new state. */
 	{ EVENT_STATE_CHANGE, "map", "degraded", "map-degraded", "6dc2dc51b3334e2fb8e2fd93e4a4f8db",
 	  "Map @PATHD_OBJECT@ has lost a path",
-	  "I/O goes on over the paths that are left; one more fault may end it. `pathctl map show "
-	  "@PATHD_OBJECT@` tells which path is missing and why. It comes back by itself when what "
-	  "is behind it works again: look at the portal, the cable, the switch and the storage's "
-	  "controller." },
+	  "I/O continues on the remaining paths, with less redundancy. `pathctl map show "
+	  "@PATHD_OBJECT@` shows which path is unusable and why. pathd restores the path "
+	  "automatically when it works again. Check the portal, the cable, the switch and the "
+	  "array controller." },
 	{ EVENT_STATE_CHANGE, "map", "queueing", "map-queueing", "8c0eb71df67d49c5bf82cc5d246c5e93",
-	  "Map @PATHD_OBJECT@ has no path: I/O waits",
-	  "No path to the unit can be used. I/O is held, not failed, for as long as `no-path` of "
-	  "the map says; programs that use it stand still meanwhile. `pathctl map show "
-	  "@PATHD_OBJECT@` tells what is wrong with each path. As soon as one works I/O goes on, "
-	  "and nothing is lost." },
+	  "Map @PATHD_OBJECT@ has no usable path: I/O is queued",
+	  "I/O is queued for as long as the map's `no-path` setting allows, and applications "
+	  "that use the map block. `pathctl map show @PATHD_OBJECT@` shows the state of each "
+	  "path. If a path recovers in time, the queued I/O completes without errors." },
 	{ EVENT_STATE_CHANGE, "map", "failing", "map-failing", "a9389977d24441199c6992e9300e4d5a",
-	  "Map @PATHD_OBJECT@ has no path: I/O fails",
-	  "No path to the unit can be used, and the time for which I/O was held is over: programs "
-	  "and file systems get errors. Bring back a path first (`pathctl map show "
-	  "@PATHD_OBJECT@`), then look after what got the errors: a file system may have gone "
-	  "read-only." },
+	  "Map @PATHD_OBJECT@ has no usable path: I/O fails",
+	  "Queueing has timed out or is disabled, so applications and file systems get I/O "
+	  "errors. Restore a path first (see `pathctl map show @PATHD_OBJECT@`). Then check "
+	  "the users of the map: a file system may have become read-only." },
 	{ EVENT_STATE_CHANGE, "map", "ok", "map-ok", "e4e22a96943742a7a83785215e78e436",
-	  "Map @PATHD_OBJECT@ has all its paths",
-	  "All paths of the map can be used. There is nothing to do." },
+	  "All paths of map @PATHD_OBJECT@ are usable", "No action is needed." },
 	{ EVENT_STATE_CHANGE, "path", "failed", "path-failed", "f7af0bc4a2b0459faa4e6f121da0ed0d",
 	  "Path @PATHD_OBJECT@ has failed",
-	  "It carries no I/O until it has answered again, which pathd tries by itself. `pathctl "
-	  "path list` shows the others of its map." },
+	  "The path handles no I/O until it passes a path check, which pathd repeats "
+	  "automatically. `pathctl path list` shows the other paths of the map." },
 	{ EVENT_STATE_CHANGE, "path", "marginal", "path-marginal",
 	  "ba97049593eb48e7a5e60d5270cbf5c0",
-	  "Path @PATHD_OBJECT@ is held back: it fails too often",
-	  "A path that comes and goes slows down the whole map, so it is used only where no other "
-	  "is left. Look for a bad cable, port or optic. `pathctl path reinstate @PATHD_OBJECT@` "
-	  "lets it in at once; marginal-failures in pathd.conf(5) says how much is too often." },
+	  "Path @PATHD_OBJECT@ is marginal: it has failed repeatedly",
+	  "A flapping path slows down the whole map, so pathd uses it only if no other path "
+	  "is usable. Check for a bad cable, port or transceiver. `pathctl path reinstate "
+	  "@PATHD_OBJECT@` returns the path to service immediately. marginal-failures in "
+	  "pathd.conf(5) sets the threshold." },
 	{ EVENT_STATE_CHANGE, "session", "waiting", "session-lost",
-	  "f3f671b6308a4093ba88ae967f30f408", "Session @PATHD_OBJECT@ is lost",
-	  "The connection to the target has ended, or a login did not succeed. pathd logs in "
-	  "again by itself, with growing pauses. `pathctl session show @PATHD_OBJECT@` tells the "
-	  "last error." },
+	  "f3f671b6308a4093ba88ae967f30f408", "Session @PATHD_OBJECT@ is reconnecting",
+	  "The connection to the target was lost, or a login failed. pathd retries the login "
+	  "with increasing delays. `pathctl session show @PATHD_OBJECT@` shows the last "
+	  "error." },
 	{ EVENT_STATE_CHANGE, "session", "failed", "session-refused",
 	  "14b6834ca6e542e1b934337e93589b74", "Session @PATHD_OBJECT@ cannot log in",
-	  "The target answers, but does not let this host in, and another attempt alone will not "
-	  "change that. `pathctl status` tells what helps: mostly the target has another secret, "
-	  "or does not know this host's name (`pathctl node show`). Or a login that is not persistent "
-	  "has failed at its first attempt, for whatever reason the line gives, and is not tried again." },
+	  "The target rejected the login with an error that a retry alone will not fix. "
+	  "Usually the CHAP secret is wrong, or the target's ACL lacks this host's initiator "
+	  "name (`pathctl node show`). `pathctl status` suggests a fix. This event also "
+	  "occurs if the first attempt of a non-persistent login fails for any reason; pathd "
+	  "does not retry such a login." },
 	{ EVENT_STATE_CHANGE, "portal", "failed", "portal-failed",
-	  "deb0b3f4a7b2411db3a0217c607fe13d", "Portal @PATHD_OBJECT@ does not tell its targets",
-	  "Sessions that are there do not need it; new targets are not found. It is asked again "
-	  "by itself. If the address is wrong, `pathctl portal remove @PATHD_OBJECT@` forgets it." },
+	  "deb0b3f4a7b2411db3a0217c607fe13d", "Discovery on portal @PATHD_OBJECT@ failed",
+	  "Existing sessions are not affected, but new targets are not discovered. pathd "
+	  "retries the discovery. If the address is wrong, run `pathctl portal remove "
+	  "@PATHD_OBJECT@`." },
 	{ EVENT_STATE_CHANGE, "isns", "failed", "isns-failed", "ec9922394a6a4682ab838a10590bf21c",
-	  "iSNS server @PATHD_OBJECT@ does not tell its targets",
-	  "Sessions do not need it, and the targets that it has told stay; new ones are not found. It is "
-	  "asked again by itself. If the address is wrong, `pathctl isns remove @PATHD_OBJECT@` forgets it." },
+	  "Discovery through iSNS server @PATHD_OBJECT@ failed",
+	  "Existing sessions and known targets are not affected, but new targets are not "
+	  "discovered. pathd retries the query. If the address is wrong, run `pathctl isns "
+	  "remove @PATHD_OBJECT@`." },
 	{ EVENT_STATE_CHANGE, "reservation", "fenced", "node-fenced",
 	  "41c73a268004459f85ddc79aa6f4aae2", "This node is fenced on map @PATHD_OBJECT@",
-	  "Another node has taken this one's key away: all I/O on the map fails, and nothing of "
-	  "this node can write there any more. That is what a cluster does with a node that it "
-	  "has given up. When nothing of before can still write, `pathctl pr unfence "
-	  "@PATHD_OBJECT@` lets this node in again. See pathd-cluster(7)." },
+	  "Another node has preempted this node's reservation key, so all I/O on the map "
+	  "fails. A cluster does this to a node that it considers failed. Make sure that no "
+	  "application or file system from before the fence can still write, then run "
+	  "`pathctl pr unfence @PATHD_OBJECT@`. See pathd-cluster(7)." },
 	{ EVENT_STATE_CHANGE, "reservation", "lost", "keys-lost",
 	  "97774d9ab38f4960a684d2bfd41d49eb",
-	  "The unit of map @PATHD_OBJECT@ has forgotten all keys",
-	  "The target was mostly started anew without keeping them (aptpl). Until nodes have "
-	  "joined again nobody is kept out, also no node that was fenced: see to it that none of "
-	  "those runs, then `pathctl pr join @PATHD_OBJECT@` on each of the others." },
+	  "The LUN of map @PATHD_OBJECT@ has lost all reservation keys",
+	  "Usually the target has restarted without preserving its registrations (see aptpl "
+	  "in pathd.conf(5)). Until a node joins again, the LUN is not reserved, and even "
+	  "fenced nodes can write to it. Make sure that no fenced node is running, then run "
+	  "`pathctl pr join @PATHD_OBJECT@` on each of the other nodes." },
 	{ EVENT_STATE_CHANGE, "reservation", "foreign", "keys-foreign",
-	  "41513cf56d2d4c66b96f632f593c1f77", "The unit of map @PATHD_OBJECT@ belongs to others",
-	  "It has keys of another cluster or of other software, and pathd changes nothing there. "
-	  "`pathctl pr keys @PATHD_OBJECT@` shows whose they are. If the unit is yours, end the "
-	  "others first; then `pathctl pr join @PATHD_OBJECT@`." },
-	{ EVENT_STATE_CHANGE, "reservation", "twin", "node-twin",
+	  "41513cf56d2d4c66b96f632f593c1f77",
+	  "The LUN of map @PATHD_OBJECT@ has foreign reservation keys",
+	  "The keys belong to another cluster or to other software, so pathd does not change "
+	  "the LUN's reservations. `pathctl pr keys @PATHD_OBJECT@` lists them. If this "
+	  "cluster should use the LUN, stop its other users and remove their keys, then run "
+	  "`pathctl pr join @PATHD_OBJECT@`." },
+	{ EVENT_STATE_CHANGE, "reservation", "twin", "duplicate-node-id",
 	  "24070fbf77c64a52931bdd4859037b60",
-	  "Another node has the id of this one on map @PATHD_OBJECT@",
-	  "Two nodes with one id could not fence each other. Give one of them another id "
-	  "(`pathctl node id`), then `pathctl pr join @PATHD_OBJECT@`." },
-	{ EVENT_STATE_CHANGE, "reservation", "blocked", "unit-blocked",
+	  "Another node uses this node's ID on map @PATHD_OBJECT@",
+	  "Two nodes with the same ID cannot fence each other. Change the ID of one of them "
+	  "with `pathctl node id`, then run `pathctl pr join @PATHD_OBJECT@`." },
+	{ EVENT_STATE_CHANGE, "reservation", "blocked", "lun-reservation-incompatible",
 	  "4bd74a05495e4653bced023946444be9",
-	  "The unit of map @PATHD_OBJECT@ is reserved in another way",
-	  "Somebody else holds a reservation that does not let this node write. `pathctl pr "
-	  "status @PATHD_OBJECT@` shows which, and by whom." },
+	  "The LUN of map @PATHD_OBJECT@ has an incompatible reservation",
+	  "Another initiator holds a reservation that does not allow this node to write. "
+	  "`pathctl pr status @PATHD_OBJECT@` shows its type and holder." },
 
 	/* Other events. */
-	{ EVENT_LUN_OUT_OF_SPACE, NULL, NULL, "unit-full", "3f176d88454f42259302508ad6ea9972",
-	  "The unit of map @PATHD_OBJECT@ has no space left",
-	  "The unit is thin, and the storage behind it is full: writes to blocks that were never "
-	  "written fail with \"no space left on device\", whatever the file system has free. Add "
-	  "space at the storage, or delete there what nobody needs. `fstrim` gives back what file "
-	  "systems have freed. pathd tells when writes succeed again." },
-	{ EVENT_LUN_SPACE_LOW, NULL, NULL, "unit-fills", "8919289b5ed348c79fd4ae15decebe70",
-	  "The unit of map @PATHD_OBJECT@ will be full soon",
-	  "The unit is thin, and the storage behind it has passed the mark at which it warns. "
-	  "When it is full, writes fail. Add space at the storage in time; `fstrim` gives back "
-	  "what file systems have freed." },
-	{ EVENT_LUN_FAILURE_PREDICTED, NULL, NULL, "unit-health",
-	  "a3912d0d72ad41ce98b4a809882affaf", "The unit of map @PATHD_OBJECT@ predicts its failure",
-	  "The data is good still, but the unit says of itself that it may fail. Make sure that "
-	  "there is a copy, and look at the disks on the storage." },
-	{ EVENT_LUN_MEDIUM_ERROR, NULL, NULL, "unit-medium", "e4165f41503a4fc89070eaf6c4a3e756",
-	  "The unit of map @PATHD_OBJECT@ has blocks that cannot be read or written",
-	  "It is the same on each path: the fault is in the storage. What lies on these blocks is "
-	  "lost unless the storage can bring it back. Look at its disks, and check the file "
-	  "system." },
-	{ EVENT_LUN_RESERVATION_CONFLICT, NULL, NULL, "unit-reserved",
+	{ EVENT_LUN_OUT_OF_SPACE, NULL, NULL, "lun-out-of-space",
+	  "3f176d88454f42259302508ad6ea9972", "The LUN of map @PATHD_OBJECT@ is out of space",
+	  "The LUN is thin-provisioned and its storage pool is full. Writes to unallocated "
+	  "blocks fail with \"No space left on device\", even if the file system has free "
+	  "space. Add or free space on the array. `fstrim` releases blocks that file systems "
+	  "no longer use. pathd logs lun-writable when writes succeed again." },
+	{ EVENT_LUN_SPACE_LOW, NULL, NULL, "lun-space-low", "8919289b5ed348c79fd4ae15decebe70",
+	  "The LUN of map @PATHD_OBJECT@ is low on space",
+	  "The LUN is thin-provisioned and has reached its soft threshold. Writes will fail "
+	  "when the storage pool is full. Add space on the array, or run `fstrim` to release "
+	  "blocks that file systems no longer use." },
+	{ EVENT_LUN_FAILURE_PREDICTED, NULL, NULL, "lun-failure-predicted",
+	  "a3912d0d72ad41ce98b4a809882affaf",
+	  "The LUN of map @PATHD_OBJECT@ reports a predicted failure",
+	  "The LUN still works, but reports that it may fail. Make sure that you have a "
+	  "backup, and check the disks of the array." },
+	{ EVENT_LUN_MEDIUM_ERROR, NULL, NULL, "lun-medium-error",
+	  "e4165f41503a4fc89070eaf6c4a3e756",
+	  "The LUN of map @PATHD_OBJECT@ reports a medium error",
+	  "Some blocks cannot be read or written. The error is in the array, so another path "
+	  "does not help. The data in these blocks is lost unless the array can recover it. "
+	  "Check the disks of the array and the file system." },
+	{ EVENT_LUN_RESERVATION_CONFLICT, NULL, NULL, "lun-reservation-conflict",
 	  "2417233a7fa242f7b7b29c9dd10aef41",
-	  "The unit of map @PATHD_OBJECT@ is reserved by others",
-	  "I/O of this node fails, as somebody else holds a reservation on the unit. `pathctl pr "
-	  "keys @PATHD_OBJECT@` shows whose keys there are. Mostly a cluster uses the unit, or "
-	  "one that is gone has left its reservation behind." },
-	{ EVENT_LUN_WRITABLE, NULL, NULL, "unit-well", "bfe9c83cd72146b1ac62b5efd3fb7769",
-	  "The unit of map @PATHD_OBJECT@ takes writes again",
-	  "What the unit said before is over. Look after programs that got errors meanwhile: a "
-	  "file system may have gone read-only." },
-	{ EVENT_LUN_WWID_CHANGED, NULL, NULL, "unit-replaced", "fb34f55f2f24462799119f321a3b09ce",
-	  "Another unit answers at path @PATHD_OBJECT@",
-	  "The storage has given the number of a unit to another one. No I/O of the old map goes "
-	  "there; the new unit gets a map of its own. If that was not meant, undo it at the "
-	  "storage: the old unit comes back to its map by itself." },
-	{ EVENT_LUN_SKIPPED, NULL, NULL, "unit-left-out", "c7497594621e4781b2bbf198b6ad2f8f",
-	  "The unit at path @PATHD_OBJECT@ is in no map",
-	  "It cannot be told for sure that it is the unit that it seems to be, or somebody else "
-	  "uses it. The line says why, and what helps." },
-	{ EVENT_LUN_DUPLICATE_WWID, NULL, NULL, "unit-lookalike",
-	  "7d3b9b734b24457db70a6aecbf04dfba",
-	  "The unit of map @PATHD_OBJECT@ looks like another one",
-	  "Two storages show units with one identity, and nobody can tell whether it is the same "
-	  "data: they stay two maps. The line says what helps." },
-	{ EVENT_LUN_USED_OUTSIDE_MAP, NULL, NULL, "unit-shared", "6524dd9fc75a4ae6b079fda4e855eabe",
-	  "The unit of map @PATHD_OBJECT@ has another user on this host",
-	  "Something uses one of its disks beside the map. Two users destroy each other's data: "
-	  "end the other one at once, and use the map." },
+	  "I/O to map @PATHD_OBJECT@ fails with a reservation conflict",
+	  "Another initiator holds a reservation on the LUN. Usually a cluster is using the "
+	  "LUN, or a former cluster has left its reservation behind. `pathctl pr keys "
+	  "@PATHD_OBJECT@` lists the registered keys." },
+	{ EVENT_LUN_WRITABLE, NULL, NULL, "lun-writable", "bfe9c83cd72146b1ac62b5efd3fb7769",
+	  "The LUN of map @PATHD_OBJECT@ accepts writes again",
+	  "The out-of-space condition or reservation conflict has cleared. Check applications "
+	  "that got I/O errors in the meantime: a file system may have become read-only." },
+	{ EVENT_LUN_WWID_CHANGED, NULL, NULL, "lun-wwid-changed",
+	  "fb34f55f2f24462799119f321a3b09ce", "The WWID of path @PATHD_OBJECT@ has changed",
+	  "The array has assigned the LUN to a different logical unit. pathd removes the path "
+	  "from the old map, and the new logical unit gets a separate map. If the change was "
+	  "unintended, undo it on the array; the path then returns to the old map "
+	  "automatically." },
+	{ EVENT_LUN_SKIPPED, NULL, NULL, "lun-skipped", "c7497594621e4781b2bbf198b6ad2f8f",
+	  "Path @PATHD_OBJECT@ was not added to a map",
+	  "pathd cannot identify the LUN reliably, or cannot use the path for another reason, "
+	  "for example because its disk is in use. The message gives the reason and a "
+	  "suggested fix." },
+	{ EVENT_LUN_DUPLICATE_WWID, NULL, NULL, "lun-duplicate-wwid",
+	  "7d3b9b734b24457db70a6aecbf04dfba", "The LUN of map @PATHD_OBJECT@ has a duplicate WWID",
+	  "Two targets present LUNs with the same WWID, and that WWID is not globally unique. "
+	  "pathd cannot determine whether they are the same logical unit, so it does not "
+	  "combine them in one map. The message suggests a fix." },
+	{ EVENT_LUN_USED_OUTSIDE_MAP, NULL, NULL, "lun-used-outside-map",
+	  "6524dd9fc75a4ae6b079fda4e855eabe",
+	  "The LUN of map @PATHD_OBJECT@ is also in use outside the map",
+	  "A file system, device or process on this host uses one of the LUN's SCSI disks "
+	  "directly, bypassing the map. This can corrupt data. Stop using that disk "
+	  "immediately, and use the map instead." },
 	{ EVENT_PATH_MISMATCH, NULL, NULL, "path-mismatch", "ba96b6351c8a43a5a5d93bb3d487eb32",
 	  "Path @PATHD_OBJECT@ does not match the size or write protection of its map",
 	  "The path reports a smaller LUN than another path of the map, or it is write-protected "
@@ -154,21 +164,21 @@ static const struct event_row rows[] = {
 	  "were any. To make this less likely, give each portal group more than one portal "
 	  "(`pathctl doctor` lists those with only one), or raise reinstate-timeout in "
 	  "pathd.conf(5)." },
-	{ EVENT_MAP_LOAD_FAILED, NULL, NULL, "map-not-made", "fe35f12bec80430996560b216af56630",
-	  "Map @PATHD_OBJECT@ is not as it should be in the kernel",
-	  "The kernel has no device for the map, or one with older paths. Mostly something uses "
-	  "one of its disks already: the line says what. When that has ended the map is made by "
-	  "itself." },
-	{ EVENT_MAP_CLIENT_LIMIT, NULL, NULL, "map-crowded", "59a61070de5f4deea6ffad095c7d50d7",
-	  "Map @PATHD_OBJECT@ turns clients away",
-	  "It has as many clients as it may have. End those that nobody needs, or set a greater "
-	  "limit in pathd.conf(5)." },
+	{ EVENT_MAP_LOAD_FAILED, NULL, NULL, "map-load-failed", "fe35f12bec80430996560b216af56630",
+	  "The table of map @PATHD_OBJECT@ cannot be loaded into the kernel",
+	  "The map has no device-mapper device, or its device has an outdated set of paths. "
+	  "Usually one of its disks is already in use; the message gives the reason. pathd "
+	  "loads the table automatically once the disk is free." },
+	{ EVENT_MAP_CLIENT_LIMIT, NULL, NULL, "map-client-limit",
+	  "59a61070de5f4deea6ffad095c7d50d7", "Map @PATHD_OBJECT@ has reached the NBD client limit",
+	  "New clients are rejected. Disconnect unused clients, or raise max-clients or "
+	  "memory in [nbd] and restart pathd. See pathd.conf(5)." },
 	{ EVENT_MAP_UNPROTECTED, NULL, NULL, "map-unprotected", "11f45fab27144290ace3918bb5a28d7c",
-	  "Map @PATHD_OBJECT@ ought to be protected by reservations and is not",
-	  "Nobody could keep this node out of the unit, so only one path is used at a time: what "
-	  "was sent over another could land late. Mostly the node has no ids yet (`pathctl node "
-	  "show`); `pathctl pr status @PATHD_OBJECT@` tells what is missing. See "
-	  "pathd-cluster(7)." },
+	  "Map @PATHD_OBJECT@ cannot use the configured persistent reservations",
+	  "This node cannot be fenced from the LUN. pathd restricts the map to the failover "
+	  "policy, which uses one path at a time, to limit the risk of delayed writes. "
+	  "Usually the cluster ID or node ID is not set (`pathctl node show`). `pathctl pr "
+	  "status @PATHD_OBJECT@` shows the reason. See pathd-cluster(7)." },
 	{ EVENT_PORT_GROUP_SWITCHED, NULL, NULL, "port-group-switched",
 	  "249839f05b1049b3a98d5d99f31a518c",
 	  "Map @PATHD_OBJECT@ has switched to another target port group",
@@ -208,7 +218,7 @@ static const struct event_row rows[] = {
 	{ EVENT_LUN_REASSIGNED, NULL, NULL, "lun-reassigned", "2267b00902b2406caf9758e1ab39404b",
 	  "Path @PATHD_OBJECT@ has a different WWID than when it was attached or detached",
 	  "The array has assigned the LUN to a different logical unit, so the earlier `pathctl "
-	  "unit attach` or `pathctl unit detach` no longer applies. Repeat the command if it "
+	  "lun attach` or `pathctl lun detach` no longer applies. Repeat the command if it "
 	  "should apply to the new logical unit." },
 	{ EVENT_WWID_MISMATCH, NULL, NULL, "wwid-mismatch", "e734343fcad44c6687f900f8cc76c945",
 	  "The kernel reports a different WWID for path @PATHD_OBJECT@",
@@ -254,21 +264,22 @@ static const struct event_row rows[] = {
 	  "A node that may be fenced is still registered on map @PATHD_OBJECT@",
 	  "The LUN is available again, but has the key of a node that is not registered on the "
 	  "LUNs that decide fencing. pathd does not use the map until that node is fenced on it "
-	  "or joins again. See may-be-missing in pathd.conf(5)." },
+	  "or joins again. See optional-for-fencing in pathd.conf(5)." },
 	{ EVENT_MISSING_LUN_SKIPPED, NULL, NULL, "missing-lun-skipped",
 	  "94e0edec51974d6884a2408419557ed5",
 	  "An unfence or a forced reservation request skipped the missing map @PATHD_OBJECT@",
-	  "The LUN is unavailable and is listed in may-be-missing, so the request completed without "
+	  "The LUN is unavailable and is listed in optional-for-fencing, so the request completed without "
 	  "it. Check `pathctl pr status @PATHD_OBJECT@` when the LUN is available again." },
-	{ EVENT_CONFLICTING_SERVICE, NULL, NULL, "neighbour", "29022e08ad5e42b7bcfc80710bbddf24",
-	  "Another program manages disks of pathd",
-	  "Two programs that manage the same disks undo each other's work. `pathctl doctor` tells "
-	  "which one it is, and what to do." },
-	{ EVENT_CONFIG_INVALID, NULL, NULL, "configuration-refused",
-	  "884030d4b326461cbfc99076beb40be7", "A configuration file of pathd has a mistake",
-	  "The line names the file and what would be right there. Nothing that the files say now "
-	  "counts: after a reload all is as before, after a start each file of conf.d says what it "
-	  "said when it was right last. Mend the file, then `pathctl reload`. See pathd.conf(5)." },
+	{ EVENT_CONFLICTING_SERVICE, NULL, NULL, "conflicting-service",
+	  "29022e08ad5e42b7bcfc80710bbddf24", "Another service manages the same disks as pathd",
+	  "Two services that manage the same disks undo each other's changes. `pathctl "
+	  "doctor` identifies the service and suggests a fix." },
+	{ EVENT_CONFIGURATION_INVALID, NULL, NULL, "configuration-invalid",
+	  "884030d4b326461cbfc99076beb40be7", "A configuration file of pathd is invalid",
+	  "The message identifies the file and the error. None of the changes are applied: "
+	  "after a reload, the previous configuration stays in effect; at startup, pathd uses "
+	  "the last valid version of each file in conf.d. Correct the file, then run `pathctl "
+	  "reload`. See pathd.conf(5)." },
 };
 
 const struct event_row *event_row(enum event event, const char *noun, const char *to)

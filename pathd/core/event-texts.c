@@ -39,7 +39,7 @@ static void print_catalog(void)
 {
 	const struct event_row *row;
 
-	printf("# Made of pathd's table of events. See pathd-events(7).\n");
+	printf("# Generated from pathd/core/event-table.c. See pathd-events(7).\n");
 	for (size_t i = 0; (row = event_row_at(i)); i++) {
 		printf("\n-- %s\nSubject: %s\nDefined-By: pathd\n"
 		       "Documentation: man:pathd-events(7)\n\n",
@@ -101,25 +101,28 @@ static void print_manual(void)
 {
 	printf(".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n"
 	       ".TH PATHD-EVENTS 7 \"\" \"pathd\" \"Miscellaneous\"\n"
-	       ".SH NAME\npathd\\-events \\- what pathd tells, and what to do about it\n"
+	       ".SH NAME\npathd\\-events \\- events and error causes reported by pathd\n"
 	       ".SH DESCRIPTION\n"
-	       "What happens is told by\n.BR \"pathctl events\" ,\nand in the journal, where\n"
-	       ".B journalctl \\-x\nexplains the events below, and their fields find them:\n"
+	       "pathd reports events through\n.B pathctl events\nand in the journal.\n"
+	       ".B journalctl \\-x\nshows the explanations below. To filter by journal field:\n"
 	       ".PP\n.nf\n"
 	       "journalctl PATHD_MAP=mpath0\n"
 	       "journalctl PATHD_EVENT=map\\-queueing\n"
 	       "journalctl \\-F PATHD_MAP\n.fi\n.PP\n"
-	       "Other fields are PATHD_PATH, PATHD_SESSION, PATHD_TARGET, PATHD_PORTAL and PATHD_NODE, as "
-	       "what it is about; PATHD_OBJECT and PATHD_NOUN, which all have; and PATHD_FROM and "
-	       "PATHD_TO, the states where one changed.\n"
+	       "PATHD_PATH, PATHD_SESSION, PATHD_TARGET, PATHD_PORTAL and PATHD_NODE identify other "
+	       "objects. Every event has PATHD_NOUN and PATHD_OBJECT, the type and name of its object. "
+	       "A state change also has PATHD_FROM and PATHD_TO, the old and new state.\n"
 	       ".PP\nMatch events by name, not by their text, which may change. In the output of\n"
 	       ".BR \"pathctl status \\-\\-json\" ,\nsome problems have the name of their event in the field\n"
 	       ".BR event ,\nor the cause of a failed login in the field\n.BR cause .\n"
 	       ".SH EVENTS\n");
 	print_events();
-	printf(".SH CAUSES OF FAILURES\n"
-	       "A command that fails says what helps. Programs find the cause as\n.B cause\n"
-	       "in the output of\n.BR \"pathctl \\-\\-json\" .\n");
+	printf(".SH ERROR CAUSES\n"
+	       "A command that fails prints one of the hints below. Scripts can read the name of "
+	       "the cause from the field\n"
+	       ".B cause\n"
+	       "in the output of\n"
+	       ".BR \"pathctl \\-\\-json\" .\n");
 	print_causes();
 	printf(".SH SEE ALSO\n.BR journalctl (1),\n.BR pathctl (1),\n.BR pathd (8)\n");
 }

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "sessions/sessions.h"
 #include "util/log.h"
+#include "pathd/state-names.h"
 #include "util/timer.h"
 
 #define EVENT_TEXT_MAX 512
@@ -154,8 +155,8 @@ static void log_event(const struct event_subject *subject, const char *map,
 	char line[EVENT_TEXT_MAX + 400];
 
 	snprintf(line, sizeof(line), "%s %s: %s%s%s%s%s", subject->noun, subject->object,
-		 changed ? subject->from : "", changed ? " -> " : "", changed ? subject->to : "",
-		 changed ? ": " : "", text);
+		 changed ? state_display_name(subject->from) : "", changed ? " -> " : "",
+		 changed ? state_display_name(subject->to) : "", changed ? ": " : "", text);
 	log_fields(levels[subject->level], fields, ARRAY_SIZE(fields), line);
 }
 
@@ -214,7 +215,7 @@ int manager_subscribe(struct manager *manager, uint64_t after,
 	uint64_t sequence = 1;
 
 	if (!subscription)
-		return fault_set(fault, -ENOMEM, "no memory for a subscription");
+		return fault_set(fault, -ENOMEM, "cannot subscribe to events: out of memory");
 	subscription->on_event = on_event;
 	subscription->owner = owner;
 	if (events->last > MANAGER_EVENTS_KEPT)

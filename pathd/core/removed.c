@@ -80,10 +80,9 @@ int removed_reply(struct manager *manager, const struct manager_reply *reply, co
 	char more[32] = "";
 
 	if (removed_before(manager, noun, name))
-		return command_reply_unchanged(manager, reply, name, "was removed already", fault);
+		return command_reply_unchanged(manager, reply, name, "already removed", fault);
 	if (others->left_out > 0)
 		snprintf(more, sizeof(more), " and %zu more", others->left_out);
-	return fault_set_cause(fault, cause, -ENOENT, "there is no %s %.100s%s%s%s", noun, name,
-			       *others->text ? "; there are: " : ", nor any other", others->text,
-			       more);
+	return fault_set_cause(fault, cause, -ENOENT, "%s %.100s not found%s%s%s", noun, name,
+			       *others->text ? "; known: " : "; none exist", others->text, more);
 }

@@ -41,7 +41,7 @@ void manager_on_config(struct manager *manager, const struct fault *error, const
 	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s",
 		 error ? error->text : "");
 	if (error)
-		events_report(manager->events, EVENT_CONFIG_INVALID,
+		events_report(manager->events, EVENT_CONFIGURATION_INVALID,
 			      &(struct event_subject){ MANAGER_EVENT_ERROR, "daemon",
 						       "configuration", NULL, NULL },
 			      "%s; %s", error->text, fallback);
@@ -57,8 +57,7 @@ void manager_schedule_backup(struct manager *manager)
 static void log_store_error(void *owner, int code, const struct fault *fault)
 {
 	if (code < 0)
-		log_line(LOG_LEVEL_ERROR, "the state database did not take a change: %s",
-			 fault->text);
+		log_line(LOG_LEVEL_ERROR, "cannot update the state database: %s", fault->text);
 }
 
 int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
@@ -68,7 +67,7 @@ int manager_store(struct manager *manager, const struct store_change *changes, s
 				owner);
 
 	if (code < 0)
-		return fault_set(fault, code, "no memory to keep a change");
+		return fault_set(fault, code, "cannot update the state database: out of memory");
 	manager_schedule_backup(manager);
 	return 0;
 }

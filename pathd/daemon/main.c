@@ -105,25 +105,26 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 		return report_plane(daemon, &plane_engine, "as configured", "");
 	missing = plane_kernel_missing();
 	if (plane == CONFIG_PLANE_KERNEL && missing) {
-		fault_set(fault, -EOPNOTSUPP, "plane=kernel: %s; plane=engine needs none of it",
+		fault_set(fault, -EOPNOTSUPP,
+			  "cannot use plane=kernel: %s; plane=engine does not require this",
 			  missing);
 		return NULL;
 	}
 	if (daemon->options.early)
 		return report_plane(daemon, &plane_kernel,
-				    "early, until pathd.service takes over: ",
-				    "nothing that is set now is kept");
+				    "early-boot instance, until pathd.service takes over; ",
+				    "settings changed now are not saved");
 	if (plane == CONFIG_PLANE_KERNEL)
 		return report_plane(daemon, &plane_kernel, "as configured", "");
 	if (missing)
 		return report_plane(daemon, &plane_engine, "chosen because ", missing);
-	return report_plane(daemon, &plane_kernel, "chosen because the kernel has all it needs",
-			    "");
+	return report_plane(daemon, &plane_kernel, "chosen because the kernel supports it", "");
 }
 
 static void check_conflicts(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
 {
-	_Static_assert(MANAGER_CONFLICTS_MAX == CONFLICT_SERVICES, "each has a place");
+	_Static_assert(MANAGER_CONFLICTS_MAX == CONFLICT_SERVICES,
+		       "one array element for each conflicting service");
 	conflict_check_services("", beside_multipathd, found);
 }
 
@@ -155,7 +156,8 @@ static void backup_files(struct config *config, const char *backup_dir)
 	struct fault fault = { 0 };
 
 	if (config_backup_files(config, backup_dir, &fault) < 0)
-		log_line(LOG_LEVEL_WARNING, "the configuration files are not kept: %s", fault.text);
+		log_line(LOG_LEVEL_WARNING, "cannot back up the configuration files: %s",
+			 fault.text);
 }
 
 static void run_reload(struct pool_job *job)
@@ -208,7 +210,7 @@ static void on_config_read(struct pool_job *job)
 	if (reload->fault.code == 0)
 		apply_config(reload->daemon, reload->config, &outcome);
 	manager_on_config(reload->daemon->manager, reload->fault.code < 0 ? &reload->fault : NULL,
-			  "the old configuration stays");
+			  "keeping the previous configuration");
 	reload->done(reload->waiter, &outcome, reload->fault.code < 0 ? &reload->fault : NULL);
 }
 
@@ -219,7 +221,8 @@ static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 
 	if (!reload) {
 		done(waiter, NULL,
-		     &(struct fault){ .code = -ENOMEM, .text = "no memory for a reload" });
+		     &(struct fault){ .code = -ENOMEM,
+				      .text = "cannot reload the configuration: out of memory" });
 		return;
 	}
 	reload->daemon = daemon;
@@ -252,7 +255,7 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 	struct daemon *daemon = waiter;
 
 	if (!fault && outcome->needs_restart)
-		log_line(LOG_LEVEL_WARNING, "reload: %s changes at the next start only",
+		log_line(LOG_LEVEL_WARNING, "reload: restart pathd to apply the change to %s",
 			 outcome->needs_restart);
 	else if (!fault)
 		log_line(LOG_LEVEL_INFO, "configuration reloaded");
@@ -289,7 +292,8 @@ static int watch_signals(struct daemon *daemon, struct fault *fault)
 	if (result >= 0)
 		result = sd_event_add_signal(daemon->event, NULL, SIGHUP, on_reload_signal, daemon);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch signals: %s", strerror(-result));
+		return fault_set(fault, result, "cannot set up signal handling: %s",
+				 strerror(-result));
 	return 0;
 }
 
@@ -339,8 +343,8 @@ static int take_over(struct daemon *daemon, struct fault *fault)
 	if (early_import_state(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key,
 			       &import_error) < 0)
 		log_line(LOG_LEVEL_ERROR,
-			 "logins of the boot are not known: %s; sessions that are lost may not "
-			 "come back before the daemon is started again",
+			 "cannot import the logins of the early-boot instance: %s; failed "
+			 "sessions may not reconnect until pathd is restarted",
 			 import_error.text);
 	return 0;
 }
@@ -382,7 +386,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 	}
 	result = sd_event_default(&daemon->event);
 	if (result < 0)
-		return fault_set(fault, result, "cannot make the event loop: %s",
+		return fault_set(fault, result, "cannot create the event loop: %s",
 				 strerror(-result));
 	if (watch_signals(daemon, fault) < 0 ||
 	    pool_new(daemon->event, POOL_THREADS, true, &daemon->pool, fault) < 0 ||
@@ -413,7 +417,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		return fault->code;
 	if (daemon->config_error.code < 0)
 		manager_on_config(daemon->manager, &daemon->config_error,
-				  "what was right last counts");
+				  "using the last valid configuration");
 	else
 		backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
 	control_on_reload(daemon->control, start_reload, daemon);
@@ -528,7 +532,10 @@ int main(int argc, char **argv)
 	 */
 	mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
 	if (options_parse(argc, argv, &options, &fault) < 0) {
-		fprintf(stderr, "pathd: %s\nhint: pathd --help shows the options\n", fault.text);
+		fprintf(stderr,
+			"pathd: %s\n"
+			"hint: run `pathd --help` to list the options\n",
+			fault.text);
 		return 2;
 	}
 	switch (options.action) {

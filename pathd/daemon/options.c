@@ -48,20 +48,20 @@ static const struct option long_options[] = {
 void options_print_help(void)
 {
 	printf("usage: pathd [options]\n"
-	       "Storage path manager with an embedded iSCSI initiator; runs in the foreground.\n"
+	       "iSCSI initiator and multipath daemon. Runs in the foreground.\n"
 	       "\n"
 	       "  --config FILE       read FILE instead of " DEFAULT_CONFIG "\n"
-	       "  --plane PLANE       auto, engine or kernel\n"
-	       "  --run-dir DIR       where the sockets are (/run/pathd)\n"
-	       "  --state-dir DIR     where the state database is (/var/lib/pathd)\n"
+	       "  --plane PLANE       data plane: auto, engine or kernel\n"
+	       "  --run-dir DIR       directory for sockets (default: /run/pathd)\n"
+	       "  --state-dir DIR     directory for the state database (default: /var/lib/pathd)\n"
 	       "  --log-level LEVEL   error, warning, notice, info or debug\n"
-	       "  --early             at boot: run without the state folder, until another takes over\n"
-	       "  --check-config      say what would keep it from starting here, and exit\n"
-	       "  --check-secret      say why it would refuse the secret on standard input, and exit\n"
+	       "  --early             run as the early-boot instance, without the state directory\n"
+	       "  --check-config      check the configuration and state database version, and exit\n"
+	       "  --check-secret      validate the CHAP secret on standard input, and exit\n"
 	       "  --help-config       print all configuration options, and exit\n"
-	       "  --restore-state     go back to the copy of a damaged state database, and exit\n"
+	       "  --restore-state     restore a damaged state database from its backup, and exit\n"
 	       "  --version           print the version, and exit\n"
-	       "  --help              print this, and exit\n"
+	       "  --help              print this help, and exit\n"
 	       "\n"
 	       "See pathd(8), pathd.conf(5) and pathctl(1).\n");
 }
@@ -195,7 +195,7 @@ static int find_locations(const struct options *options, struct locations *out, 
 {
 	out->file = options->config ? options->config : DEFAULT_CONFIG;
 	if (strlen(out->file) >= PATH_MAX)
-		return fault_set(fault, -ENAMETOOLONG, "--config: the name is too long");
+		return fault_set(fault, -ENAMETOOLONG, "--config: the path is too long");
 	sibling_path(out->file, "conf.d", out->dropins);
 	return 0;
 }

@@ -90,7 +90,8 @@ static void on_rt_limit(int signal)
 	setpriority(PRIO_PROCESS, 0, NICE);
 	switches_at_demotion = count_voluntary_switches();
 	demoted = true;
-	log_signal("pathd: a thread does not rest: it leaves real time\n");
+	log_signal(
+		"pathd: a thread exceeded its real-time CPU limit; switching it to normal scheduling\n");
 	errno = saved_errno;
 }
 
@@ -152,11 +153,12 @@ void realtime_enable(void)
 	result = lock_memory();
 	if (result < 0)
 		log_line(LOG_LEVEL_WARNING,
-			 "cannot keep pathd in memory (%s): with swap or the root file system on a map, "
-			 "a failover may hang",
+			 "cannot lock pathd in memory: %s; a failover may hang if swap or "
+			 "the root file system is on a map",
 			 strerror(-result));
 	if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0) < 0)
 		log_line(LOG_LEVEL_INFO,
-			 "memory for pathd may have to be written to a map first: %s",
+			 "cannot set PR_SET_IO_FLUSHER: %s; pathd's memory allocations may "
+			 "wait for writes to a map",
 			 strerror(errno));
 }

@@ -58,11 +58,12 @@ static int check_start_order(const char *run_dir, enum run_lock_role role, struc
 	run_file_path(run_dir, "has-run", path); /* pathd-early.service also checks this file */
 	if (role == RUN_LOCK_EARLY && access(path, F_OK) == 0)
 		return fault_set(fault, -EALREADY,
-				 "--early: it is too late, pathd has run since the boot");
+				 "cannot start with --early: the main daemon has already run "
+				 "since boot");
 	if (role == RUN_LOCK_EARLY)
 		return 0;
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	return fd < 0 ? fault_set(fault, -errno, "cannot make %s: %s", path, strerror(errno)) : 0;
+	return fd < 0 ? fault_set(fault, -errno, "cannot create %s: %s", path, strerror(errno)) : 0;
 }
 
 int run_lock_take(const char *run_dir, enum run_lock_role role, struct fault *fault)
@@ -72,7 +73,7 @@ int run_lock_take(const char *run_dir, enum run_lock_role role, struct fault *fa
 	int code;
 
 	if (mkdir(run_dir, 0755) < 0 && errno != EEXIST)
-		return fault_set(fault, -errno, "cannot make %s: %s", run_dir, strerror(errno));
+		return fault_set(fault, -errno, "cannot create %s: %s", run_dir, strerror(errno));
 	fd = open(run_file_path(run_dir, "pathd.lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot open %s: %s", path, strerror(errno));
@@ -80,7 +81,7 @@ int run_lock_take(const char *run_dir, enum run_lock_role role, struct fault *fa
 	if (code == -EWOULDBLOCK && role == RUN_LOCK_SUCCESSOR)
 		code = stop_early_instance(fd);
 	if (code == -EWOULDBLOCK)
-		return fault_set(fault, -EBUSY, "another pathd runs on %s", run_dir);
+		return fault_set(fault, -EBUSY, "another pathd is already running in %s", run_dir);
 	if (code == 0 && check_start_order(run_dir, role, fault) < 0)
 		return fault->code;
 	if (code == 0 && (ftruncate(fd, 0) < 0 ||

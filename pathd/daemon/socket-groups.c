@@ -24,13 +24,13 @@ static void set_control_group(void *owner, const char *name, int code, uint32_t 
 		control_set_group(groups->control, gid);
 	else if (code == -ENOENT)
 		log_line(LOG_LEVEL_NOTICE,
-			 "control: there is no group %s: only root may use the control socket",
+			 "control: group %s does not exist; only root can use the control socket",
 			 name);
 	else
-		log_line(
-			LOG_LEVEL_WARNING,
-			"control: cannot look up group %s: %s: only root may use the control socket",
-			name, strerror(-code));
+		log_line(LOG_LEVEL_WARNING,
+			 "control: cannot look up group %s: %s; only root can use the "
+			 "control socket",
+			 name, strerror(-code));
 }
 
 static int set_nbd_group(const struct socket_groups *groups, const char *name, int code,
@@ -39,8 +39,8 @@ static int set_nbd_group(const struct socket_groups *groups, const char *name, i
 	if (code == 0)
 		return manager_set_socket_group(groups->manager, gid, fault);
 	if (code == -ENOENT)
-		return fault_set(fault, -EINVAL, "socket-group=%s: there is no such group", name);
-	return fault_set(fault, code, "socket-group=%s: cannot look it up: %s", name,
+		return fault_set(fault, -EINVAL, "socket-group=%s: no such group", name);
+	return fault_set(fault, code, "socket-group=%s: cannot look up the group: %s", name,
 			 strerror(-code));
 }
 
@@ -51,15 +51,15 @@ static void on_late_nbd_group(void *owner, const char *name, int code, uint32_t 
 
 	if (groups->manager && set_nbd_group(groups, name, code, gid, &fault) < 0)
 		log_line(LOG_LEVEL_ERROR, "%s%s", fault.text,
-			 code < 0 ? "; sockets of maps stay as they are" : "");
+			 code < 0 ? "; the group of the NBD sockets is unchanged" : "");
 }
 
 static void log_slow_lookup(const char *option, const char *name)
 {
-	log_line(
-		LOG_LEVEL_WARNING,
-		"%s=%s: the name service does not answer; until it does only root may use these sockets",
-		option, name);
+	log_line(LOG_LEVEL_WARNING,
+		 "%s=%s: the group lookup has not finished; until it does, only root can use "
+		 "these sockets",
+		 option, name);
 }
 
 int socket_groups_apply(struct socket_groups *groups, struct pool *pool,

@@ -66,7 +66,7 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 			return;
 	}
 	if (fault) {
-		fault_prefix(&prefixed, "cannot ask %s for its targets",
+		fault_prefix(&prefixed, "cannot discover targets at %s",
 			     iscsi_address_format(&oneshot->portal, false, portal));
 		command_fail(command, &prefixed);
 	} else {
@@ -100,7 +100,7 @@ int manager_discover(struct manager *manager, const char *portal,
 	int code;
 
 	if (!oneshot)
-		return fault_set(fault, -ENOMEM, "no memory for a discovery");
+		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
 	list_append(&manager->questions, &oneshot->node);
 	oneshot->manager = manager;
 	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */

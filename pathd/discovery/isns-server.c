@@ -175,7 +175,8 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 		events_emit(portal->manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "isns", portal->name,
 						     NULL, NULL },
-			    "changes are found late: %s", summary->refusal);
+			    "no change notifications, so changes are detected only by polling: %s",
+			    summary->refusal);
 	server->last = *summary;
 	server->registered = summary->registered;
 	if (!summary->registered) /* possibly because an old entity still has the listener's port */
@@ -185,8 +186,10 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 		portal->discovered_us = wall_clock_us();
 		isns_server_schedule_query(portal);
 	} else if (portal_result_begin(portal, isns_query_take_targets(query)) < 0) {
-		portal_fail(portal, &(struct fault){ .code = -ENOMEM,
-						     .text = "no memory for its targets" });
+		portal_fail(portal,
+			    &(struct fault){
+				    .code = -ENOMEM,
+				    .text = "cannot store the discovered targets: out of memory" });
 	}
 }
 
@@ -195,7 +198,7 @@ static void fail(struct portal *portal, const struct fault *fault)
 	struct fault prefixed = *fault;
 
 	portal->isns->registered = false;
-	fault_prefix(&prefixed, "cannot ask the iSNS server %s", portal->name);
+	fault_prefix(&prefixed, "cannot query iSNS server %s", portal->name);
 	prefixed.cause = CAUSE_ISNS_FAILED;
 	portal_fail(portal, &prefixed);
 }

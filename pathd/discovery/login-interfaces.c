@@ -17,7 +17,8 @@ int login_interfaces_check(const struct manager_login_options *options, struct f
 	if (!options)
 		return 0;
 	if (options->from_count > LOGIN_INTERFACES_MAX)
-		return fault_set(fault, -EINVAL, "%zu interfaces: at most %d are allowed",
+		return fault_set(fault, -EINVAL,
+				 "too many interfaces (%zu): at most %d are allowed",
 				 options->from_count, LOGIN_INTERFACES_MAX);
 	for (size_t i = 0; i < options->from_count; i++)
 		if (!is_all(options->from[i]) && interface_check(options->from[i], fault) < 0)

@@ -51,7 +51,8 @@ static void store_ids(struct manager *manager, const struct query *query)
 	node.cluster_id = query->cluster_id;
 	node.node_id = query->node_id;
 	if (node_store(manager, &node, NULL, &fault) < 0)
-		log_line(LOG_LEVEL_ERROR, "corosync's ids are not taken: %s", fault.text);
+		log_line(LOG_LEVEL_ERROR, "cannot store the cluster and node IDs from corosync: %s",
+			 fault.text);
 }
 
 static void handle_result(struct corosync_watch *watch, const struct query *query)
@@ -61,7 +62,9 @@ static void handle_result(struct corosync_watch *watch, const struct query *quer
 	if (fault->code == 0)
 		store_ids(watch->manager, query);
 	else if (fault->code != watch->logged_error)
-		log_line(LOG_LEVEL_WARNING, "no new ids for reservation keys: %s", fault->text);
+		log_line(LOG_LEVEL_WARNING,
+			 "cannot update the cluster and node IDs for reservation keys: %s",
+			 fault->text);
 	watch->logged_error = fault->code;
 	watch->answered |= fault->code != -EAGAIN;
 	timer_set(watch->timer, manager_now_ms(watch->manager) +
@@ -101,7 +104,7 @@ int corosync_watch_new(struct manager *manager, struct corosync_watch **out, str
 	cleanup(freep) struct corosync_watch *watch = calloc(1, sizeof(*watch));
 
 	if (!watch)
-		return fault_set(fault, -ENOMEM, "no memory for the ids of corosync");
+		return fault_set(fault, -ENOMEM, "cannot monitor corosync: out of memory");
 	watch->manager = manager;
 	if (timer_new(manager->setup.event, on_timer, watch, &watch->timer, fault) < 0)
 		return fault->code;

@@ -51,7 +51,8 @@ static void warn_key_changed(struct manager *manager, uint64_t before)
 	events_report(manager->events, EVENT_RESERVATION_KEY_CHANGED,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
 					       old_key, new_key },
-		      "another reservation key; %zu maps keep theirs until `pathctl pr rekey`",
+		      "the reservation key changed; %zu maps use the previous key until you run "
+		      "`pathctl pr rekey`",
 		      registered);
 }
 
@@ -77,8 +78,8 @@ void node_ids_load(struct manager *manager)
 {
 	if (!machine_read_boot(manager->node.boot, sizeof(manager->node.boot)))
 		log_line(LOG_LEVEL_WARNING,
-			 "cannot read the kernel's boot_id: a fenced node is known as "
-			 "such after a reboot, too");
+			 "cannot read the kernel's boot_id, so reboots are not detected: if "
+			 "this node is fenced, it remains marked as fenced after a reboot");
 	node_ids_read(manager);
 }
 
@@ -90,10 +91,10 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 
 	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "pathd.conf sets it; change it there");
+				       "the ID is set in pathd.conf; change it there");
 	if (manager->node.corosync)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "it comes from corosync: see ids-from in pathd.conf");
+				       "the ID comes from corosync; see ids-from in pathd.conf");
 	if (cluster_id)
 		node.cluster_id = cluster_id;
 	if (node_id)

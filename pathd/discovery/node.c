@@ -58,7 +58,7 @@ static int find_name(const struct manager *manager, const struct store_image *im
 		if (code == 0)
 			return 0;
 		if (code != -ENOENT)
-			log_line(LOG_LEVEL_WARNING, "the name in %s is not used: %s", file,
+			log_line(LOG_LEVEL_WARNING, "ignoring the initiator name in %s: %s", file,
 				 unusable.text);
 	}
 	return host_name_make(out, fault);
@@ -77,7 +77,7 @@ static int store_first_name(struct manager *manager, const struct store_image *i
 	    store_apply(manager->setup.store, &put, 1, fault) < 0)
 		return fault->code;
 	manager->node.stored = put.node;
-	log_line(LOG_LEVEL_INFO, "this host is %s from now on", put.node.name);
+	log_line(LOG_LEVEL_INFO, "initiator name set to %s", put.node.name);
 	return 0;
 }
 
@@ -149,13 +149,13 @@ static int apply_secrets(struct manager *manager, const struct file_secrets *sec
  */
 static void warn_state_copied(struct manager *manager)
 {
-	events_emit(
-		manager->events,
-		&(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name, NULL,
-					 NULL },
-		"the state folder comes from another machine, or /etc/machine-id was made anew (see "
-		"NOTES in pathd(8)): new ISIDs from now on; if another machine has this name, too, give "
-		"this one another (`pathctl node set-name`), and another node id, and log in anew");
+	events_emit(manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
+					     NULL, NULL },
+		    "the state directory was copied from another host, or /etc/machine-id "
+		    "changed (see NOTES in pathd(8)); using new ISIDs. If another host has the "
+		    "same initiator name, change this host's name (`pathctl node set-name`) and "
+		    "node ID, then log in again");
 }
 
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault)
@@ -185,7 +185,7 @@ int node_load(struct manager *manager, const struct store_image *image, struct f
 		return code;
 	manager->node.target_secret = image->node.file_secret;
 	if (code < 0) {
-		manager_on_config(manager, fault, "what targets prove is as before");
+		manager_on_config(manager, fault, "using the previous target secret");
 		return 0;
 	}
 	if (manager->node.stored.target_secret.length == 0)
@@ -216,7 +216,7 @@ static void finish_secrets_job(struct manager *manager, struct secrets_job *read
 	manager->node.reading = NULL;
 	if (reading->fault.code < 0 ||
 	    apply_secrets(manager, &reading->secrets, &reading->fault) < 0)
-		manager_on_config(manager, &reading->fault, "the CHAP secrets stay as they were");
+		manager_on_config(manager, &reading->fault, "using the previous CHAP secrets");
 }
 
 static void on_secrets(struct pool_job *job)
@@ -317,7 +317,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		events_emit(manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_NOTICE, "node",
 						     manager->node.name, NULL, NULL },
-			    "the node's settings were changed");
+			    "node settings changed");
 	}
 	command_release(change->command);
 	free(change);
@@ -331,7 +331,7 @@ int node_store(struct manager *manager, const struct store_node *node,
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot change the node settings: out of memory");
 	change->manager = manager;
 	change->node = *node;
 	code = command_new(manager, reply, &change->command, fault);
@@ -361,8 +361,8 @@ int node_set(struct manager *manager, const struct store_node *node,
 	     const struct manager_reply *reply, struct fault *fault)
 {
 	if (is_stored(manager, node))
-		return command_reply_unchanged(manager, reply, "node", "the node is so already",
-					       fault);
+		return command_reply_unchanged(manager, reply, "node",
+					       "already set; nothing changed", fault);
 	return node_store(manager, node, reply, fault);
 }
 
@@ -374,7 +374,7 @@ int manager_node_set_name(struct manager *manager, const char *name,
 
 	if (manager->node.source == MANAGER_NAME_CONFIGURED)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "pathd.conf sets the name; change it there");
+				       "the initiator name is set in pathd.conf; change it there");
 	code = iscsi_name_fold(name, node.name, fault);
 	if (code < 0)
 		return code;
@@ -402,9 +402,11 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 	if (chap->target)
 		return fault_set_cause(
 			fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
-			"give the credentials of one target with target add or login");
+			"set the credentials for a specific target with `pathctl target "
+			"add` or `pathctl login`");
 	if (!chap->incoming)
 		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
-				       "give our user and secret with the portal, target or login");
+				       "the initiator's CHAP user and secret cannot be set "
+				       "globally; set them for a portal, target or login");
 	return set_target_secret(manager, chap, reply, fault);
 }

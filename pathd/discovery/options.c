@@ -50,8 +50,9 @@ static int copy_user(const char *what, const char *from, char to[ISCSI_CHAP_USER
 	const size_t length = from ? strlen(from) : 0;
 
 	if (length > ISCSI_CHAP_USER_MAX)
-		return fault_set(fault, -EINVAL, "%s has %zu bytes; at most %d are allowed", what,
-				 length, ISCSI_CHAP_USER_MAX);
+		return fault_set(fault, -EINVAL,
+				 "%s is too long (%zu bytes); at most %d are allowed", what, length,
+				 ISCSI_CHAP_USER_MAX);
 	memcpy(to, from ? from : "", length);
 	to[length] = '\0';
 	return 0;
@@ -62,11 +63,11 @@ static int check_auth(const struct manager_login_options *from, struct fault *fa
 	if (from->auth == STORE_AUTH_NONE)
 		return 0;
 	if (!from->secret || from->secret->length == 0)
-		return fault_set(fault, -EINVAL, "CHAP needs a secret");
+		return fault_set(fault, -EINVAL, "CHAP requires a secret");
 	if (from->auth == STORE_AUTH_MUTUAL && from->target_secret &&
 	    secret_equal(from->secret, from->target_secret))
 		return fault_set(fault, -EINVAL,
-				 "the target's secret is the same as ours: both must differ");
+				 "the initiator and target CHAP secrets must differ");
 	return 0;
 }
 
@@ -86,11 +87,11 @@ static int seal_auth(struct manager *manager, const struct manager_login_options
 			   ? STORE_AUTH_MUTUAL
 			   : STORE_AUTH_CHAP;
 	to->one_way = from->one_way && !from->file;
-	code = copy_user("the CHAP user", from->user, to->user, fault);
+	code = copy_user("the CHAP user name", from->user, to->user, fault);
 	if (code == 0)
 		code = secret_seal(key, from->secret, &to->secret, fault);
 	if (code == 0 && from->auth == STORE_AUTH_MUTUAL) {
-		code = copy_user("the target's CHAP user", from->target_user, to->target_user,
+		code = copy_user("the target's CHAP user name", from->target_user, to->target_user,
 				 fault);
 		if (code == 0 && from->target_secret && from->target_secret->length > 0)
 			code = secret_seal(key, from->target_secret, &to->target_secret, fault);
@@ -114,7 +115,7 @@ int options_from_login(struct manager *manager, const struct manager_login_optio
 	}
 	if (from->initiator && *from->initiator &&
 	    iscsi_name_fold(from->initiator, to->own_name, fault) < 0)
-		return fault_set(fault, -EINVAL, "initiator '%.100s': is no iSCSI name",
+		return fault_set(fault, -EINVAL, "initiator '%.100s': not a valid iSCSI name",
 				 from->initiator);
 	to->values = from->values;
 	if (!from->has_auth)
@@ -277,9 +278,8 @@ static int unseal(struct manager *manager, const struct store_credentials *crede
 	if (credentials->target_secret.length > 0)
 		return secret_unseal(key, &credentials->target_secret, &plan->target_secret, fault);
 	if (node_target_secret(manager)->length == 0)
-		return fault_set_cause(
-			fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
-			"mutual CHAP is asked for, but no secret of the target is known");
+		return fault_set_cause(fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
+				       "mutual CHAP is configured, but no target secret is set");
 	return secret_unseal(key, node_target_secret(manager), &plan->target_secret, fault);
 }
 
@@ -294,8 +294,7 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 		if (chap->required)
 			return fault_set_cause(
 				fault, CAUSE_SECRET_MISSING, -EACCES,
-				"pathd.conf requires CHAP, but no secret is known for "
-				"it");
+				"pathd.conf requires CHAP, but no secret is set for this login");
 		plan->auth_methods = ISCSI_AUTH_NONE;
 		return 0;
 	}
@@ -308,7 +307,7 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 						 auth_attempt, plan->algorithms);
 	if (plan->algorithm_count == 0)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
-				       "the target refuses every CHAP algorithm allowed");
+				       "the target rejected all allowed CHAP algorithms");
 	code = unseal(manager, &options->credentials, plan, fault);
 	if (code < 0)
 		login_plan_wipe(plan);

@@ -57,7 +57,9 @@ static void on_batch_stored(void *owner, int code, const struct fault *fault)
 	struct portal *portal = portal_find(kept->manager, &kept->portal);
 
 	if (code < 0)
-		log_line(LOG_LEVEL_ERROR, "the next start will not know all targets: %s",
+		log_line(LOG_LEVEL_ERROR,
+			 "cannot store the discovered targets, so some will be unknown after a "
+			 "restart: %s",
 			 fault->text);
 	if (!portal || portal->kept != kept) /* portal removed, or a newer result exists */
 		free_writer(kept);
@@ -130,7 +132,7 @@ static void warn_duplicate_name(const struct portal *portal, const struct target
 		    &(struct event_subject){ MANAGER_EVENT_WARNING,
 					     portal->isns ? "isns" : "portal", portal->name, NULL,
 					     NULL },
-		    "%s is left out: %s has the same name but for capital letters", spelling,
+		    "ignoring target %s: its name differs from %s only in case", spelling,
 		    target_spelling(target));
 }
 

@@ -48,7 +48,8 @@ int portal_check_kind(const struct portal *portal, bool isns, struct fault *faul
 {
 	if (!portal || (portal->isns != NULL) == isns)
 		return 0;
-	return fault_set(fault, -EEXIST, "%s is there as %s; `pathctl %s remove` forgets that",
+	return fault_set(fault, -EEXIST,
+			 "%s already exists as %s; remove it first with `pathctl %s remove`",
 			 portal->name, isns ? "a discovery portal" : "an iSNS server",
 			 isns ? "portal" : "isns");
 }
@@ -125,7 +126,7 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 	if (portal->isns)
 		isns_server_schedule_query(portal);
 	if (summary->dropped > 0)
-		snprintf(text, sizeof(text), "%zu targets; %zu left out: %s", summary->targets,
+		snprintf(text, sizeof(text), "%zu targets; %zu skipped: %s", summary->targets,
 			 summary->dropped, summary->first_dropped);
 	else
 		snprintf(text, sizeof(text), "%zu targets", summary->targets);
@@ -205,15 +206,17 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 	if (fault) {
 		struct fault told = *fault;
 
-		fault_prefix(&told, "cannot ask %s for its targets", portal->name);
+		fault_prefix(&told, "cannot discover targets at %s", portal->name);
 		told.cause = told.code == -EACCES ? CAUSE_DISCOVERY_REFUSED
 						  : CAUSE_DISCOVERY_FAILED;
 		portal_fail(portal, &told);
 		return;
 	}
 	if (portal_result_begin(portal, found) < 0)
-		portal_fail(portal, &(struct fault){ .code = -ENOMEM,
-						     .text = "no memory for its targets" });
+		portal_fail(portal,
+			    &(struct fault){
+				    .code = -ENOMEM,
+				    .text = "cannot store the discovered targets: out of memory" });
 }
 
 /*
@@ -306,11 +309,13 @@ int portals_load(struct manager *manager, const struct store_image *image, struc
 {
 	for (size_t i = 0; i < image->portal_count; i++)
 		if (!portal_new(manager, &image->portals[i], false))
-			return fault_set(fault, -ENOMEM, "no memory for the stored portals");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored portals: out of memory");
 	for (size_t i = 0; i < image->isns_server_count; i++)
 		if (!portal_find(manager, &image->isns_servers[i].address) &&
 		    !portal_new(manager, &image->isns_servers[i], true))
-			return fault_set(fault, -ENOMEM, "no memory for the stored iSNS servers");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored iSNS servers: out of memory");
 	return 0;
 }
 
@@ -358,7 +363,8 @@ static void on_added(void *owner, int code, const struct fault *fault)
 		command_fail(change->command, fault);
 	} else if (!portal) {
 		command_fail(change->command,
-			     &(struct fault){ .code = -ENOMEM, .text = "no memory" });
+			     &(struct fault){ .code = -ENOMEM,
+					      .text = "cannot add the portal: out of memory" });
 	} else {
 		portal->transient = change->transient;
 		portal_rediscover(portal, change->command);
@@ -381,7 +387,7 @@ static bool prepare_update(struct portal *portal, const struct manager_login_opt
 		options_keep_omitted(&change->stored.options, given, &portal->options);
 	changes = by_file ||
 		  !options_same(portal->manager, &change->stored.options, &portal->options);
-	command_part(change->command, portal->name, changes ? "has new options" : "there already",
+	command_part(change->command, portal->name, changes ? "options updated" : "already exists",
 		     NULL);
 	if (!by_file)
 		memcpy(change->stored.file, portal->file, sizeof(portal->file));
@@ -399,7 +405,7 @@ int manager_portal_add(struct manager *manager, const char *portal,
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a portal");
+		return fault_set(fault, -ENOMEM, "cannot add the portal: out of memory");
 	change->manager = manager;
 	change->transient = options && options->transient;
 	code = iscsi_address_parse(portal, &change->stored.address, fault);
@@ -465,7 +471,7 @@ static struct portal *find_by_text(struct manager *manager, const char *text, st
 	portal = portal_find(manager, &address);
 	if (portal && !portal->isns)
 		return portal;
-	fault_set_cause(fault, CAUSE_NO_PORTAL, -ENOENT, "there is no portal %s", text);
+	fault_set_cause(fault, CAUSE_PORTAL_NOT_FOUND, -ENOENT, "portal %s not found", text);
 	return NULL;
 }
 
@@ -478,7 +484,7 @@ int portal_remove(const struct portal *portal, const struct manager_reply *reply
 	int code;
 
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot remove the portal: out of memory");
 	change->manager = manager;
 	change->stored.address = portal->address;
 	code = command_new(manager, reply, &change->command, fault);
@@ -508,7 +514,7 @@ static int reply_not_found(struct manager *manager, const char *text,
 		if (!portal->isns)
 			removed_suggest(&others, portal->name);
 	return removed_reply(manager, reply, "portal", iscsi_address_format(&address, false, name),
-			     &others, CAUSE_NO_PORTAL, fault);
+			     &others, CAUSE_PORTAL_NOT_FOUND, fault);
 }
 
 int manager_portal_remove(struct manager *manager, const char *portal,

@@ -301,6 +301,6 @@ int targets_load(struct manager *manager, const struct store_image *image, struc
 			code = -ENOMEM;
 	}
 	if (code == -ENOMEM)
-		return fault_set(fault, code, "no memory for the stored targets");
+		return fault_set(fault, code, "cannot load the stored targets: out of memory");
 	return 0;
 }

@@ -70,10 +70,11 @@ static int make_socket_dir(struct plane *plane, const char *run_dir, struct faul
 {
 	if (asprintf(&plane->socket_dir, "%s/nbd", run_dir) < 0) {
 		plane->socket_dir = NULL;
-		return fault_set(fault, -ENOMEM, "no memory for the engine");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the engine data plane: out of memory");
 	}
 	if (mkdir(plane->socket_dir, 0755) < 0 && errno != EEXIST)
-		return fault_set(fault, -errno, "cannot make %s: %s", plane->socket_dir,
+		return fault_set(fault, -errno, "cannot create %s: %s", plane->socket_dir,
 				 strerror(errno));
 	return 0;
 }
@@ -84,7 +85,8 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	int result;
 
 	if (!plane)
-		return fault_set(fault, -ENOMEM, "no memory for the engine");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the engine data plane: out of memory");
 	plane->events = config->events;
 	plane->owner = config->owner;
 	plane->nbd = config->nbd ? *config->nbd : nbd_defaults;
@@ -94,7 +96,8 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct session_entry *));
 	plane->reserve = malloc(RESERVE_BYTES);
 	if (!plane->sessions || !plane->reserve)
-		return fault_set(fault, -ENOMEM, "no memory for the engine");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the engine data plane: out of memory");
 	result = make_socket_dir(plane, config->run_dir, fault);
 	if (result < 0)
 		return result;
@@ -105,11 +108,12 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	urcu_memb_get_default_call_rcu_data();
 	result = mailbox_open(&plane->inbox);
 	if (result < 0)
-		return fault_set(fault, result, "cannot make an eventfd: %s", strerror(-result));
+		return fault_set(fault, result, "cannot create an eventfd: %s", strerror(-result));
 	result = sd_event_add_io(config->event, &plane->source, plane->inbox.fd, EPOLLIN, on_inbox,
 				 plane);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the engine: %s", strerror(-result));
+		return fault_set(fault, result, "cannot add the engine to the event loop: %s",
+				 strerror(-result));
 	result = worker_start(&plane->worker, &plane->inbox, config->busy_poll_us,
 			      (size_t)plane->nbd.memory_mib << 20);
 	if (result < 0)

@@ -51,8 +51,7 @@ static void on_timeout(struct worker *worker, struct link *link, uint32_t task)
 
 	if (iscsi_session_abort(link->session, task) >= 0)
 		return;
-	fault_set(&fault, -ETIMEDOUT,
-		  "a command was not answered within %u ms and cannot be aborted",
+	fault_set(&fault, -ETIMEDOUT, "a command timed out after %u ms and cannot be aborted",
 		  link->timers.command_timeout_ms);
 	link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 }
@@ -90,11 +89,11 @@ static void on_management_done(struct worker *worker, struct link *link,
 	}
 	if (management->answered)
 		fault_set(&fault, -EREMOTEIO,
-			  "the target does not abort a command that it left unanswered (answer %u)",
+			  "the target did not abort a timed-out command (task management "
+			  "response %u)",
 			  (unsigned int)management->answer);
 	else
-		fault_set(&fault, -ETIMEDOUT,
-			  "the target left an abort or reset unanswered for %u ms",
+		fault_set(&fault, -ETIMEDOUT, "no response to an abort or LUN reset within %u ms",
 			  link->timers.abort_timeout_ms);
 	link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 }
@@ -115,7 +114,7 @@ static void on_async(struct worker *worker, struct link *link,
 	engine_notify_async(worker, link, &notice);
 	if (async->event != ISCSI_ASYNC_CONNECTION_DROP && async->event != ISCSI_ASYNC_SESSION_DROP)
 		return;
-	fault_set(&fault, -ECONNRESET, "the target announced that it drops the %s",
+	fault_set(&fault, -ECONNRESET, "the target announced that it will drop the %s",
 		  async->event == ISCSI_ASYNC_SESSION_DROP ? "session" : "connection");
 	link_down(worker, link, PLANE_DOWN_TARGET, &fault);
 }
@@ -161,7 +160,7 @@ static void on_socket_error(struct worker *worker, struct link *link, int error)
 {
 	struct fault fault = { 0 };
 
-	fault_set(&fault, -error, "the connection broke: %s", errno_text(error));
+	fault_set(&fault, -error, "the connection failed: %s", errno_text(error));
 	link_down(worker, link, error == ETIMEDOUT ? PLANE_DOWN_TIMEOUT : PLANE_DOWN_RESET, &fault);
 }
 

@@ -59,14 +59,15 @@ static int check_ranges(const struct plane_session_config *config, struct fault 
 
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || config->slots == 0 ||
 	    config->slots > ISCSI_SESSION_SLOTS_MAX - LINK_SPARE_SLOTS)
-		return fault_set(fault, -EINVAL, "session %u: %u slots: must be 1 to %u",
+		return fault_set(fault, -EINVAL, "session %u: queue depth %u must be 1 to %u",
 				 config->session_id, config->slots,
 				 ISCSI_SESSION_SLOTS_MAX - LINK_SPARE_SLOTS);
 	if (timers->path_timeout_ms < 100 || timers->path_timeout_ms > 600000 ||
 	    timers->nop_interval_ms < 100 || timers->nop_interval_ms > 600000 ||
 	    timers->command_timeout_ms < 1000 || timers->command_timeout_ms > 600000 ||
 	    timers->abort_timeout_ms < 1 || timers->abort_timeout_ms > 600000)
-		return fault_set(fault, -EINVAL, "session %u: a timer is out of range",
+		return fault_set(fault, -EINVAL,
+				 "session %u: a timeout or interval is out of range",
 				 config->session_id);
 	return 0;
 }
@@ -89,7 +90,7 @@ int link_new(const struct plane_session_config *config, const struct iscsi_negot
 
 	if (!link) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "no memory for a session");
+		return fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
 	}
 	link->watch.fd = fd;
 	link->watch.ready = link_on_ready;
@@ -147,7 +148,7 @@ static void on_drain_timer(void *context, struct timer *timer)
 	struct fault fault = { 0 };
 
 	if (outstanding > 0) {
-		fault_set(&fault, -ETIME, "%u commands had not ended when it was to be logged out",
+		fault_set(&fault, -ETIME, "%u commands were still outstanding at logout",
 			  outstanding);
 		link_down(context, link, PLANE_DOWN_DROPPED, &fault);
 		return;
@@ -174,7 +175,7 @@ void link_start(struct worker *worker, struct link *link)
 	if (result == 0)
 		result = worker_watch(worker, &link->watch, EPOLLIN);
 	if (result < 0) {
-		fault_set(&fault, result, "cannot run the session: %s", errno_text(-result));
+		fault_set(&fault, result, "cannot start the session: %s", errno_text(-result));
 		link_down(worker, link, PLANE_DOWN_RESET, &fault);
 		return;
 	}
@@ -340,7 +341,7 @@ void links_stop(struct worker *worker)
 {
 	struct fault fault = { 0 };
 
-	fault_set(&fault, -ESHUTDOWN, "the engine stops");
+	fault_set(&fault, -ESHUTDOWN, "the engine is shutting down");
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++) {
 		if (worker->links[i])
 			link_down(worker, worker->links[i], PLANE_DOWN_DROPPED, &fault);

@@ -87,11 +87,11 @@ static int check_lun(const struct plane_map_config *config, struct fault *fault)
 
 	if (block_size < 512 || block_size > 65536 || (block_size & (block_size - 1)))
 		return fault_set(fault, -EINVAL,
-				 "map %s: block size %u: must be a power of two, 512 to 65536",
+				 "map %s: block size %u must be a power of two from 512 to 65536",
 				 config->name, block_size);
 	if (config->unit.capacity_blocks > INT64_MAX / block_size)
-		return fault_set(fault, -EINVAL, "map %s: %llu blocks are too many", config->name,
-				 (unsigned long long)config->unit.capacity_blocks);
+		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
+				 config->name, (unsigned long long)config->unit.capacity_blocks);
 	return 0;
 }
 
@@ -100,14 +100,15 @@ static int check_config(const struct plane_map_config *config, struct fault *fau
 	if (!plane_name_is_valid(config->name))
 		return fault_set(
 			fault, -EINVAL,
-			"map name %.40s: must be 1 to %d of [a-zA-Z0-9._-], no dot in front",
+			"map name %.40s: must be 1 to %d characters from [a-zA-Z0-9._-] and "
+			"not start with a dot",
 			config->name, PLANE_NAME_MAX - 1);
 	if (config->path_count > POLICY_PATHS_MAX)
-		return fault_set(fault, -EINVAL, "map %s: %zu paths: at most %d are possible",
+		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
 				 config->name, config->path_count, POLICY_PATHS_MAX);
 	for (size_t i = 0; i < config->path_count; i++) {
 		if (config->paths[i].session_id >= PLANE_SESSIONS_MAX)
-			return fault_set(fault, -EINVAL, "map %s: path %u: no session %u",
+			return fault_set(fault, -EINVAL, "map %s: path %u: invalid session %u",
 					 config->name, config->paths[i].path_id,
 					 config->paths[i].session_id);
 	}
@@ -154,7 +155,7 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 	strcpy(address.sun_path, path);
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
-		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	/* Remove a stale socket that a killed daemon has left behind. */
 	unlink(path);
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
@@ -291,11 +292,13 @@ static int create(struct plane *plane, const struct plane_map_config *config, st
 	cleanup(free_mapp) struct engine_map *map = new_map(plane, config);
 
 	if (!map)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	map->table = new_table(plane, config, map);
 	if (!map->table ||
 	    asprintf(&map->socket_path, "%s/%s.sock", plane->socket_dir, config->name) < 0)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	map->service.listener.fd = open_socket(plane, map->socket_path, fault);
 	if (map->service.listener.fd < 0)
 		return fault->code;
@@ -344,7 +347,7 @@ static int move_socket(struct plane *plane, struct engine_map *map, const char *
 
 	if (asprintf(&path, "%s/%s.sock", plane->socket_dir, name) < 0) {
 		path = NULL;
-		return fault_set(fault, -ENOMEM, "no memory for map %s", name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory", name);
 	}
 	fd = open_socket(plane, path, fault);
 	if (fd < 0)
@@ -366,7 +369,8 @@ static int rename_map(struct plane *plane, struct engine_map *map,
 		return 0;
 	renaming = calloc(1, sizeof(*renaming));
 	if (!renaming)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	renaming->message.run = run_renaming;
 	renaming->message.discard = discard_renaming;
 	renaming->map = map;
@@ -388,12 +392,13 @@ static int replace(struct plane *plane, struct engine_map *map,
 	struct engine_table *table, *before;
 
 	if (map->table->unit.block_size != config->unit.block_size)
-		return fault_set(fault, -EINVAL, "map %s: block size %u cannot become %u",
-				 config->name, map->table->unit.block_size,
-				 config->unit.block_size);
+		return fault_set(fault, -EINVAL,
+				 "map %s: cannot change the block size from %u to %u", config->name,
+				 map->table->unit.block_size, config->unit.block_size);
 	table = new_table(plane, config, map);
 	if (!table)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	map_table_handover(table);
 	before = rcu_xchg_pointer(&map->table, table);
 	map_table_handover(before);

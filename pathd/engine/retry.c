@@ -17,7 +17,7 @@
 #define REPORT_INTERVAL_MS 10
 
 _Static_assert(DSM_RETRIES_MAX *DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
-	       "after the last repetition there is time for another path");
+	       "the retries must leave time to try another path");
 
 static enum dsm_command_class class_of(const struct io *io)
 {

@@ -69,9 +69,9 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 	entry = entry_of(plane, config->session_id);
 	if (!entry || entry->attached) {
 		link_free(link);
-		return entry ? fault_set(fault, -EBUSY, "session %u is attached already",
+		return entry ? fault_set(fault, -EBUSY, "session %u is already attached",
 					 config->session_id)
-			     : fault_set(fault, -ENOMEM, "no memory for a session");
+			     : fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
 	}
 	entry->attached = true;
 	link->counters = &entry->counters;
@@ -133,7 +133,7 @@ static void run_drop(void *context, struct message *message)
 	struct fault fault = { 0 };
 
 	if (link) {
-		fault_set(&fault, -ECONNABORTED, "the connection was dropped as asked");
+		fault_set(&fault, -ECONNABORTED, "the connection was closed by pathd");
 		link_down(worker, link, PLANE_DOWN_DROPPED, &fault);
 	}
 	free(operation);

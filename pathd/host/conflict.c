@@ -148,12 +148,12 @@ int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *
 {
 	if (conflict->multipathd == CONFLICT_ABSENT || beside)
 		return 0;
-	return fault_set(
-		fault, -EBUSY,
-		"multipathd %s, which would take over or remove pathd's maps: `systemctl "
-		"mask --now multipathd.socket multipathd.service` (its maps stay as they are), "
-		"or set beside-multipathd = yes, or plane = engine",
-		conflict->multipathd == CONFLICT_RUNS ? "runs" : "is started by its socket");
+	return fault_set(fault, -EBUSY,
+			 "multipathd %s and would take over or remove pathd's maps; run `systemctl "
+			 "mask --now multipathd.socket multipathd.service` (its maps are not "
+			 "affected), or set coexist-with-multipathd = yes or plane = engine",
+			 conflict->multipathd == CONFLICT_RUNS ? "is running"
+							       : "is socket-activated");
 }
 
 const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports)
@@ -161,11 +161,11 @@ const char *conflict_warning(const struct conflict *conflict, bool beside, bool 
 	if (conflict->multipathd == CONFLICT_ABSENT || !beside)
 		return NULL;
 	if (!conflict->blacklists_iscsi)
-		return "multipathd may take the same disks: put `protocol \"scsi:iscsi\"` into the "
-		       "section blacklist of /etc/multipath.conf";
+		return "multipathd may claim the same disks; add `protocol \"scsi:iscsi\"` to the "
+		       "blacklist section of /etc/multipath.conf";
 	if (all_transports && !conflict->blacklists_all)
-		return "multipathd may take the same disks of other transports than iSCSI: name "
-		       "none of them by include in the section [claim] of pathd.conf";
+		return "multipathd may claim the same non-iSCSI disks; make sure that no include "
+		       "rule in [claim] of pathd.conf matches a disk that multipathd manages";
 	return NULL;
 }
 
@@ -179,7 +179,7 @@ static bool is_started(const char *root, const char *service)
 	return lstat(path, &status) == 0;
 }
 
-/* The remedy is a file that takes its end away. */
+/* The service is harmless if the drop-in that disables its ExecStop= is installed. */
 static bool is_harmless(const char *root)
 {
 	char path[PATH_MAX];
@@ -196,10 +196,9 @@ void conflict_check_services(const char *root, bool beside, struct fault found[C
 	conflict_detect(root, &conflict);
 	conflict_refuse(&conflict, beside, &found[0]);
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
-		fault_set(
-			&found[1], -EBUSY,
-			"open-iscsi.service is started: its stop unmounts what is on pathd's maps and "
-			"removes them; write `[Service]` and `ExecStop=` to %s, then `systemctl "
-			"daemon-reload`",
-			OPEN_ISCSI_REMEDY);
+		fault_set(&found[1], -EBUSY,
+			  "open-iscsi.service is active; stopping it would unmount and remove "
+			  "pathd's maps; write `[Service]` and `ExecStop=` to %s, then run "
+			  "`systemctl daemon-reload`",
+			  OPEN_ISCSI_REMEDY);
 }

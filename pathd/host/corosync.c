@@ -20,13 +20,13 @@ int corosync_ids(const struct corosync_values *facts, uint64_t *cluster_id, uint
 	struct sha256_ctx state;
 
 	if (!name || !*name)
-		return fault_set(fault, -ENODATA, "corosync's cluster has no name");
+		return fault_set(fault, -ENODATA, "the corosync cluster has no name");
 	if (facts->node_id == 0)
-		return fault_set(fault, -ENODATA, "corosync does not know this node's id");
+		return fault_set(fault, -ENODATA, "corosync reports no ID for this node");
 	if (facts->node_id > UINT16_MAX)
 		return fault_set(fault, -ERANGE,
-				 "corosync's id of this node is %u: must be 1 to 65535; set nodeid "
-				 "in corosync.conf, or node-id in pathd.conf",
+				 "corosync node ID %u is out of range (1 to 65535); set "
+				 "nodeid in corosync.conf or node-id in pathd.conf",
 				 facts->node_id);
 	sha256_init(&state);
 	sha256_update(&state, strlen(name), (const uint8_t *)name);
@@ -77,7 +77,7 @@ int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fau
 	const cs_error_t error = cmap_initialize(&opened);
 
 	if (error != CS_OK)
-		return fault_set(fault, -EAGAIN, "corosync does not answer (%d)", error);
+		return fault_set(fault, -EAGAIN, "cannot connect to corosync (error %d)", error);
 
 	cleanup(finalize) const cmap_handle_t handle = opened;
 	cleanup(freep) char *uuid = read_text(handle, "totem.cluster_uuid");

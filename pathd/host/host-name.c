@@ -69,7 +69,7 @@ int host_name_make(char out[ISCSI_NAME_SIZE], struct fault *fault)
 			       out, NULL) == 0)
 		return 0;
 	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
-		return fault_set(fault, -errno, "no random bytes for an initiator name: %s",
+		return fault_set(fault, -errno, "cannot generate a random initiator name: %s",
 				 strerror(errno));
 	iscsi_name_local(random, out);
 	return 0;

@@ -32,7 +32,7 @@ int interface_check(const char *from, struct fault *fault)
 	if (is_name(from) || resolve_numeric(from, 0, &address) == 0)
 		return 0;
 	return fault_set(fault, -EINVAL,
-			 "'%s' is neither the name of an interface (1 to %d bytes) nor an address",
+			 "'%s' is neither an interface name (1 to %d bytes) nor an IP address",
 			 from, PLANE_FROM_SIZE - 1);
 }
 
@@ -51,7 +51,7 @@ static int reject_member(const char *name, struct fault *fault)
 		if (readlink(path, whole, sizeof(whole) - 1) < 0)
 			return 0;
 		return fault_set_cause(fault, CAUSE_INTERFACE_IS_MEMBER, -ENOTUNIQ,
-				       "interface %s is a part of %s, which has the addresses",
+				       "interface %s is a member of %s, which has the IP addresses",
 				       name, strrchr(whole, '/') ? strrchr(whole, '/') + 1 : whole);
 	}
 	return 0;
@@ -66,7 +66,7 @@ static int find_owner(const char *from, const union resolve_address *address,
 	const int interface = fd < 0 ? 0 : route_owner(fd, &host);
 
 	if (interface == 0 || !if_indextoname((unsigned int)interface, name))
-		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
+		return fault_set_cause(fault, CAUSE_INTERFACE_NOT_FOUND, -ENODEV,
 				       "no interface has the address %s", from);
 	return 0;
 }
@@ -82,8 +82,8 @@ static int find_named(const char *from, char name[IF_NAMESIZE], struct fault *fa
 	}
 	fd = route_open();
 	if (fd < 0 || !if_indextoname((unsigned int)route_find_altname(fd, from), name))
-		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
-				       "interface %s is not there", from);
+		return fault_set_cause(fault, CAUSE_INTERFACE_NOT_FOUND, -ENODEV,
+				       "interface %s does not exist", from);
 	return 0;
 }
 
@@ -105,14 +105,14 @@ int interface_bind(int fd, const char *from, struct fault *fault)
 		return fault->code;
 	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, (socklen_t)strlen(name)) < 0) {
 		if (errno == ENODEV)
-			return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
-					       "interface %s is not there", name);
+			return fault_set_cause(fault, CAUSE_INTERFACE_NOT_FOUND, -ENODEV,
+					       "interface %s does not exist", name);
 		if (errno == EPERM)
 			return fault_set(
 				fault, -EPERM,
-				"to leave by interface %s needs Linux 5.7, or the right CAP_NET_RAW",
+				"cannot bind to interface %s: requires Linux 5.7 or CAP_NET_RAW",
 				name);
-		return fault_set(fault, -errno, "cannot leave by interface %s: %s", name,
+		return fault_set(fault, -errno, "cannot bind to interface %s: %s", name,
 				 strerror(errno));
 	}
 	/* Read the primary name back, because @from may have been an alternative name. */
@@ -133,11 +133,13 @@ int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault
 	cleanup(closep) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
-		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	if (interface_bind(fd, from, fault) < 0)
 		return fault->code;
-	return read_bound(fd, name) < 0 ? fault_set(fault, -errno, "cannot ask for an interface")
-					: 0;
+	return read_bound(fd, name) < 0
+		       ? fault_set(fault, -errno, "cannot determine the interface of %s: %s", from,
+				   strerror(errno))
+		       : 0;
 }
 
 bool interface_same(const char *a, const char *b)

@@ -95,9 +95,9 @@ static void run(struct pool_job *job)
 	error = look_up(resolve->host, resolve->port, 0, resolve->addresses, RESOLVE_ADDRESSES_MAX,
 			&resolve->count);
 	if (error)
-		resolve->code = fault_set_cause(&resolve->fault, CAUSE_NO_ADDRESS, code_of(error),
-						"cannot resolve %s: %s", resolve->host,
-						gai_strerror(error));
+		resolve->code = fault_set_cause(&resolve->fault, CAUSE_NAME_NOT_RESOLVED,
+						code_of(error), "cannot resolve %s: %s",
+						resolve->host, gai_strerror(error));
 }
 
 static void on_done(struct pool_job *job)
@@ -107,7 +107,8 @@ static void on_done(struct pool_job *job)
 
 	if (job->cancelled)
 		resolve->code = fault_set(&resolve->fault, -ECANCELED,
-					  "cannot resolve %s: pathd is ending", resolve->host);
+					  "cannot resolve %s: pathd is shutting down",
+					  resolve->host);
 	result = (struct resolve_result){
 		.code = resolve->code,
 		.fault = &resolve->fault,

@@ -38,7 +38,7 @@ typedef void (*policy_fn)(void *owner, const struct policy *policy);
 
 static int set_error(struct fault *fault, int code, const char *what)
 {
-	return fault_set_cause(fault, CAUSE_IPSEC_KERNEL, code, "cannot %s: %s", what,
+	return fault_set_cause(fault, CAUSE_IPSEC_UNAVAILABLE, code, "cannot %s: %s", what,
 			       strerror(-code));
 }
 
@@ -191,8 +191,8 @@ int xfrm_set_drop_policy(const union resolve_address *portal, bool wanted, struc
 
 	if (code < 0)
 		return set_error(fault, code,
-				 wanted ? "have the kernel drop plain text"
-					: "have the kernel pass plain text");
+				 wanted ? "install the IPsec drop policy for unencrypted traffic"
+					: "remove the IPsec policies");
 	return out > 0 || code > 0;
 }
 
@@ -357,8 +357,7 @@ int xfrm_remove_own(const union resolve_address *portal, struct fault *fault)
 	struct sweep sweep = { .portal = portal };
 	const int code = visit_policies(remove_if_own, &sweep, fault);
 
-	return sweep.code < 0 ? set_error(fault, sweep.code, "have the kernel pass plain text")
-			      : code;
+	return sweep.code < 0 ? set_error(fault, sweep.code, "remove the IPsec policies") : code;
 }
 
 /* ---- per-socket policies ---- */
@@ -390,6 +389,6 @@ int xfrm_pin(int fd, int family, const struct xfrm_protection *protection, struc
 	assert(protection->encrypts);
 	if (pin(fd, family, XFRM_POLICY_OUT, &protection->out) < 0 ||
 	    pin(fd, family, XFRM_POLICY_IN, &protection->in) < 0)
-		return set_error(fault, -errno, "tie the connection to IPsec");
+		return set_error(fault, -errno, "bind the connection to its IPsec policy");
 	return 0;
 }

@@ -103,7 +103,7 @@ void kernel_on_target(struct plane *plane, const struct disk_target *target)
 	if (session && session->kind != PLANE_FOUND_SCSI)
 		return;
 	if (session && session->state == KERNEL_SESSION_UP && !has_disks) {
-		fault_set(&fault, -ENODEV, "the last disk of %s is gone", target->name);
+		fault_set(&fault, -ENODEV, "the last disk of %s was removed", target->name);
 		kernel_session_down(plane, session, PLANE_DOWN_RESET, &fault);
 	} else if (session && session->state == KERNEL_SESSION_UP) {
 		plane->events->nexus_luns(plane->owner, session->session_id);
@@ -146,7 +146,8 @@ static int adopt_scsi(struct plane *plane, const struct kernel_found *found,
 		      struct kernel_session *session, struct fault *fault)
 {
 	if (disks_luns(plane->disks, &found->port, NULL, 0) == 0)
-		return fault_set(fault, -ENOENT, "its disks are gone");
+		return fault_set(fault, -ENOENT,
+				 "cannot adopt the target port: its disks were removed");
 	session->kind = PLANE_FOUND_SCSI;
 	kernel_session_set_port(plane, session, &found->port);
 	session->state = KERNEL_SESSION_UP;
@@ -161,13 +162,14 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 	int result;
 
 	if (key == 0 || key > plane->found_count)
-		return fault_set(fault, -ENOENT, "there is no nexus %u to adopt", key);
+		return fault_set(fault, -ENOENT, "cannot adopt I_T nexus %u: not found", key);
 	found = &plane->found[key - 1];
 	session = kernel_session_get(plane, config->session_id);
 	if (!session)
-		return fault_set(fault, -ENOMEM, "no memory for session %u", config->session_id);
+		return fault_set(fault, -ENOMEM, "cannot adopt session %u: out of memory",
+				 config->session_id);
 	if (session->state != KERNEL_SESSION_DOWN)
-		return fault_set(fault, -EBUSY, "session %u is attached already",
+		return fault_set(fault, -EBUSY, "session %u is already attached",
 				 config->session_id);
 	session->nexus = config->nexus;
 	session->target = config->target;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the kernel does with the I/O of a lost session. Below a map it is held until the manager says
- * that old copies are over: dm-multipath sends lost writes again at once, newer data follows, and an
- * old copy that the target still had would land on it. It is let go before the next login through the
- * kernel, which would send it on a nexus that nobody has verified yet.
- * The kernel's own time for it is short, as I/O must go on where no daemon is; here it is made longer.
+ * Controls how long the kernel holds the I/O of a failed session.
+ *
+ * The I/O of a map is held until the manager reports that the write drain has finished. Otherwise
+ * dm-multipath would resend unacknowledged writes immediately, and an original write that is still
+ * queued in the target could later overwrite newer data. The I/O is released before the next login
+ * through the kernel, which would send it on a nexus that has not been verified yet. The kernel's
+ * recovery timeout is short so that I/O fails over while the daemon is not running; this file
+ * extends it.
  *
  * The recovery timeout applies to the whole session, and releasing the I/O of the maps fails the I/O of
  * all its disks. So a session with a plain disk, one that is in use without a map, is an exception: it
@@ -282,8 +285,7 @@ static void report_hold_expired(struct plane *plane, const struct kernel_session
 	const uint64_t late_ms = now - session->held_until_ms + HOLD_MARGIN_MS;
 	struct fault fault;
 
-	fault_set(&fault, -ETIME, "this daemon stood still for %llu ms",
-		  (unsigned long long)late_ms);
+	fault_set(&fault, -ETIME, "pathd was stalled for %llu ms", (unsigned long long)late_ms);
 	kernel_hold_failed(plane, session, &fault);
 }
 

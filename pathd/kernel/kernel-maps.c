@@ -132,7 +132,8 @@ static int copy_config(struct plane *plane, struct kernel_map *map,
 	cleanup(freep) struct kernel_path *paths = merge_paths(map, config);
 
 	if (!name || !identity || !paths)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	for (size_t i = 0; i < map->path_count; i++) {
 		if (!find_path(paths, config->path_count, map->paths[i].path.path_id))
 			unclaim(plane, &map->paths[i]);
@@ -404,15 +405,15 @@ static int check_config(const struct plane_map_config *config, struct fault *fau
 	const uint32_t block_size = config->unit.block_size;
 
 	if (config->path_count > POLICY_PATHS_MAX)
-		return fault_set(fault, -EINVAL, "map %s: %zu paths: at most %d are possible",
+		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
 				 config->name, config->path_count, POLICY_PATHS_MAX);
 	if (block_size < SECTOR_BYTES || block_size > 65536 || (block_size & (block_size - 1)))
 		return fault_set(fault, -EINVAL,
-				 "map %s: block size %u: must be a power of two, 512 to 65536",
+				 "map %s: block size %u must be a power of two from 512 to 65536",
 				 config->name, block_size);
 	if (config->unit.capacity_blocks > INT64_MAX / block_size)
-		return fault_set(fault, -EINVAL, "map %s: %llu blocks are too many", config->name,
-				 (unsigned long long)config->unit.capacity_blocks);
+		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
+				 config->name, (unsigned long long)config->unit.capacity_blocks);
 	return 0;
 }
 
@@ -431,7 +432,8 @@ int kernel_map_publish(struct plane *plane, const struct plane_map_config *confi
 	if (!map)
 		map = new_map(plane, config->map_id);
 	if (!map)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	result = copy_config(plane, map, config, fault);
 	if (result == 0)
 		result = publish_and_claim(plane, map, fault);

@@ -38,12 +38,13 @@ static const char *transport_missing(void)
 	if (fd < 0 && errno == EPROTONOSUPPORT)
 		return "the kernel has no iSCSI transport (module scsi_transport_iscsi)";
 	if (fd < 0)
-		return "sockets of the kernel's iSCSI transport are not allowed here";
+		return "iSCSI netlink sockets are not permitted";
 	if (sendto(fd, &nothing, sizeof(nothing), 0, (struct sockaddr *)&kernel, sizeof(kernel)) <
 	    0) {
 		if (errno == ECONNREFUSED)
-			return "the kernel's iSCSI transport is in the first network namespace only";
-		return "the kernel's iSCSI transport takes no commands from here (CAP_SYS_ADMIN)";
+			return "the kernel's iSCSI transport is available only in the initial "
+			       "network namespace";
+		return "the kernel's iSCSI transport rejects commands (CAP_SYS_ADMIN is required)";
 	}
 	module_load("iscsi_tcp", NULL);
 	if (access("/sys/class/iscsi_transport/tcp", F_OK) < 0)
@@ -95,12 +96,12 @@ static const char *mapper_missing(void)
 	module_load("dm_mod", NULL);
 	fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 	if (fd < 0 && (errno == EACCES || errno == EPERM))
-		return "device-mapper is not allowed here (CAP_SYS_ADMIN)";
+		return "access to device-mapper is denied (CAP_SYS_ADMIN is required)";
 	if (fd < 0)
 		return "the kernel has no device-mapper (/dev/mapper/control, module dm_mod)";
 	module_load("dm_multipath", NULL);
 	if (ioctl(fd, DM_LIST_VERSIONS, &buffer) < 0)
-		return "device-mapper takes no commands from here (CAP_SYS_ADMIN)";
+		return "device-mapper rejects commands (CAP_SYS_ADMIN is required)";
 	if (!has_target(&buffer.list, "multipath"))
 		return "device-mapper has no multipath target (module dm_multipath)";
 	load_selectors();
@@ -113,7 +114,7 @@ const char *plane_kernel_missing(void)
 
 	/* Do not try to load modules for a user who could not use them. */
 	if (geteuid() != 0)
-		return "the kernel takes its commands from root only";
+		return "pathd is not running as root";
 	missing = transport_missing();
 	return missing ? missing : mapper_missing();
 }

@@ -206,7 +206,7 @@ static void on_gone(void *owner, uint32_t session_id)
 			kernel_session_free(plane, session);
 		return;
 	}
-	fault_set(&fault, -ENODEV, "somebody ended the session in the kernel");
+	fault_set(&fault, -ENODEV, "the kernel session was removed by another program");
 	kernel_session_down(plane, session, PLANE_DOWN_RESET, &fault);
 }
 
@@ -236,11 +236,12 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 
 	if (!session) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "no memory for session %u", config->session_id);
+		return fault_set(fault, -ENOMEM, "cannot attach session %u: out of memory",
+				 config->session_id);
 	}
 	if (session->state != KERNEL_SESSION_DOWN) {
 		close(fd);
-		return fault_set(fault, -EBUSY, "session %u is attached already",
+		return fault_set(fault, -EBUSY, "session %u is already attached",
 				 config->session_id);
 	}
 	result = netlink_sessions_attach(plane->kernel_sessions, config, negotiated, fd, fault);

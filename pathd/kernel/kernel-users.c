@@ -24,11 +24,13 @@ static int check_disk(struct plane *plane, const struct kernel_session *session,
 	code = disks_check_free(plane->disks, disk.device, since_ms);
 	if (code == -EBUSY)
 		fault_set(fault, code,
-			  "%s is held by a program, or mounted in another mount namespace",
+			  "%s is opened exclusively by a process, or mounted in another mount "
+			  "namespace",
 			  disk.name);
 	else if (code < 0)
 		fault_set(fault, code,
-			  "the kernel has not told yet whether somebody uses %s: ask again",
+			  "cannot determine whether %s is in use: the check has not finished; "
+			  "retry the command",
 			  disk.name);
 	return code;
 }
@@ -48,7 +50,8 @@ int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 	count = disks_luns(plane->disks, &session->port, NULL, 0);
 	luns = calloc(count + 1, sizeof(*luns));
 	if (!luns)
-		return fault_set(fault, -EAGAIN, "no memory to look who uses the disks");
+		return fault_set(fault, -EAGAIN,
+				 "cannot determine whether the disks are in use: out of memory");
 	disks_luns(plane->disks, &session->port, luns, count);
 	/* Continue after -EAGAIN, so that the checks of all disks run concurrently. */
 	for (size_t i = 0; i < count && result != -EBUSY; i++)

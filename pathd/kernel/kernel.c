@@ -83,7 +83,8 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 		result = timer_new(event, kernel_plain_disks_on_timer, plane, &plane->plain_poll,
 				   NULL);
 	if (result < 0)
-		return fault_set(fault, result, "cannot use the event loop: %s", strerror(-result));
+		return fault_set(fault, result, "cannot create an event source: %s",
+				 strerror(-result));
 	return 0;
 }
 
@@ -110,7 +111,8 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	struct fault read_limit = { 0 };
 
 	if (!plane)
-		return fault_set(fault, -ENOMEM, "no memory for the kernel plane");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the kernel data plane: out of memory");
 	plane->events = config->events;
 	plane->owner = config->owner;
 	plane->all_transports = config->all_transports;
@@ -124,7 +126,8 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	list_init(&plane->crowd.sessions);
 	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct kernel_session *));
 	if (!plane->sessions)
-		return fault_set(fault, -ENOMEM, "no memory for the kernel plane");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the kernel data plane: out of memory");
 	if (check_other_daemons(plane, config, fault) < 0 ||
 	    add_sources(plane, config->event, fault) < 0 ||
 	    dm_maps_open(config->event, config->beside_multipathd ? "pathd-" : "mpath-",

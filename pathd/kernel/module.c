@@ -37,13 +37,15 @@ int module_load(const char *name, struct fault *fault)
 		return 0;
 	result = -posix_spawnp(&child, arguments[0], NULL, NULL, arguments, environ);
 	if (result < 0)
-		return fault_set(fault, result, "cannot load the kernel module %s: no modprobe: %s",
-				 name, strerror(-result));
+		return fault_set(fault, result,
+				 "cannot load kernel module %s: cannot run modprobe: %s", name,
+				 strerror(-result));
 	while (waitpid(child, &status, 0) < 0 && errno == EINTR)
 		;
 	if (status != 0)
 		return fault_set(fault, -ENOENT,
-				 "cannot load the kernel module %s: it is not there, or blacklisted",
+				 "cannot load kernel module %s: it is not installed, or is "
+				 "blacklisted",
 				 name);
 	return 0;
 }

@@ -65,7 +65,7 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 	iscsi_target_fold(names->target_name, name, NULL);
 	target = target_get(manager, name);
 	if (!target)
-		return fault_set(fault, -ENOMEM, "no memory for a target");
+		return fault_set(fault, -ENOMEM, "cannot create a target record: out of memory");
 	target_set_spelling(target, names->target_name);
 	request.target = target;
 	/* The early-boot instance numbers its slots independently, so look the slot up by ISID. */
@@ -167,7 +167,7 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	struct fault fault = { 0 };
 
 	if (create_session(manager, found, &session, &fault) < 0) {
-		log_line(LOG_LEVEL_ERROR, "a session to %s stays as it is: %s",
+		log_line(LOG_LEVEL_ERROR, "cannot adopt a session to %s, leaving it unmanaged: %s",
 			 found->names.target_name, fault.text);
 		return;
 	}
@@ -175,7 +175,7 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	session_fill_config(session, &names, &config);
 	if (manager->setup.plane_ops->nexus_adopt(manager->plane, &config, found->key, &fault) <
 	    0) {
-		log_line(LOG_LEVEL_WARNING, "cannot take over a session to %s at %s: %s",
+		log_line(LOG_LEVEL_WARNING, "cannot adopt the session to %s at %s: %s",
 			 session->nexus.target, session->nexus.portal, fault.text);
 		session->forgotten = true; /* the data plane never knew this session ID */
 		session_free(session);
@@ -185,8 +185,8 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	events_emit(manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", session->nexus.portal,
 					     NULL, NULL },
-		    "session to %s taken over, %s", session->nexus.target,
-		    found->running ? "running" : "waiting for a login");
+		    "adopted the session to %s, %s", session->nexus.target,
+		    found->running ? "running" : "not logged in");
 	resume_session(session, found, config.nexus);
 }
 
@@ -198,8 +198,7 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 
 	iscsi_address_format(&found->names.address, false, portal);
 	if (iscsi_target_fold(found->names.target_name, name, &fault) < 0) {
-		log_line(LOG_LEVEL_WARNING, "a session in the kernel is left alone: %s",
-			 fault.text);
+		log_line(LOG_LEVEL_WARNING, "ignoring a kernel session: %s", fault.text);
 		return false;
 	}
 	if (found->ours || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
@@ -207,8 +206,8 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 	events_report(manager->events, EVENT_SESSION_NOT_ADOPTED,
 		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL,
 					       NULL },
-		      "the kernel's session to %s is not pathd's and is left alone; to take such "
-		      "sessions over, end iscsid and set adopt=all in [daemon] of pathd.conf",
+		      "ignoring the kernel session to %s, which pathd did not create; to adopt "
+		      "such sessions, stop iscsid and set adopt=all in [daemon] of pathd.conf",
 		      found->names.target_name);
 	return false;
 }
@@ -248,7 +247,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	}
 	if (manager->adopting > 0)
 		log_line(LOG_LEVEL_WARNING,
-			 "%u sessions from before have not come up; maps go on without them",
+			 "timed out waiting for %u adopted sessions; setting up maps without "
+			 "them",
 			 manager->adopting);
 	adoption->late = true;
 	manager_settle_soon(manager);

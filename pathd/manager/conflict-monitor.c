@@ -53,8 +53,9 @@ static void apply_result(struct neighbours *neighbours, const struct check_job *
 		if (found->code < 0 && neighbours->found[i].code == 0)
 			events_report(neighbours->manager->events, EVENT_CONFLICTING_SERVICE,
 				      &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
-							       "neighbours", NULL, NULL },
-				      "%s (watch-neighbours = no in [daemon] ends this check)",
+							       "conflicts", NULL, NULL },
+				      "%s (to disable this check, set detect-conflicts = no in "
+				      "[daemon])",
 				      found->text);
 		neighbours->found[i] = *found;
 	}
@@ -137,7 +138,8 @@ int conflict_monitor_new(struct manager *manager, struct neighbours **out, struc
 		return 0;
 	neighbours = calloc(1, sizeof(*neighbours));
 	if (!neighbours)
-		return fault_set(fault, -ENOMEM, "no memory to look for neighbours");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the check for conflicting services: out of memory");
 	neighbours->manager = manager;
 	if (timer_new(manager->setup.event, on_timer, neighbours, &neighbours->timer, fault) < 0)
 		return fault->code;

@@ -193,7 +193,7 @@ static int load(struct manager *manager, struct fault *fault)
 	manager->next_login_id = store_next_login_id(manager->setup.store);
 	manager->isids = isids_new(image.node.host_random, image.isids, image.isid_count);
 	if (!manager->isids)
-		code = fault_set(fault, -ENOMEM, "no memory for the stored ISIDs");
+		code = fault_set(fault, -ENOMEM, "cannot load the stored ISIDs: out of memory");
 	if (code == 0) {
 		load_session_numbers(manager, &image);
 		code = node_load(manager, &image, fault);
@@ -237,7 +237,7 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	int code;
 
 	if (!manager)
-		return fault_set(fault, -ENOMEM, "no memory for the manager");
+		return fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	manager->setup = *setup;
 	manager->started_us = wall_clock_us();
 	init_lists(manager);
@@ -246,12 +246,12 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	manager->by_id = calloc(PLANE_SESSIONS_MAX, sizeof(struct nexus *));
 	if (!manager->admission || !manager->events || !manager->by_id) {
 		manager_close(manager);
-		return fault_set(fault, -ENOMEM, "no memory for the manager");
+		return fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	}
 	read_config(manager);
 	code = loop_add_work(setup->event, &manager->settle, on_settle, manager);
 	if (code < 0)
-		fault_set(fault, code, "cannot use the event loop: %s", strerror(-code));
+		fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
 	if (code >= 0)
 		code = timer_new(setup->event, on_trim, manager, &manager->trim, fault);
 	if (code == 0)

@@ -22,7 +22,7 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 		session_on_down(session, nexus, reason, fault);
 	else if (port && port->number == nexus)
 		scsi_port_remove(container_of(port, struct scsi_port, nexus),
-				 fault ? fault->text : "it has ended");
+				 fault ? fault->text : "the port is no longer available");
 }
 
 static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
@@ -161,9 +161,8 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 		refusal_clear(&map->full);
 		return;
 	}
-	refusal_set(
-		owner, &map->full, EVENT_MAP_CLIENT_LIMIT, "map", map->record->stored.name, why,
-		"end clients that nobody needs, or set a greater number there and start pathd anew");
+	refusal_set(owner, &map->full, EVENT_MAP_CLIENT_LIMIT, "map", map->record->stored.name, why,
+		    "disconnect unused clients, or raise that limit and restart pathd");
 	if (map->client_limit_event_ms != 0 &&
 	    now_ms < map->client_limit_event_ms + CLIENT_LIMIT_EVENT_MS)
 		return;
@@ -171,7 +170,7 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 	events_report(map->manager->events, EVENT_MAP_CLIENT_LIMIT,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map",
 					       map->record->stored.name, NULL, NULL },
-		      "clients are turned away: %s", why);
+		      "rejecting new clients: %s", why);
 }
 
 static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)

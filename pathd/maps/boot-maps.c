@@ -109,7 +109,8 @@ static void on_written(struct pool_job *job)
 	writer->manager->known_writer = NULL;
 	if (writer->code < 0)
 		log_line(LOG_LEVEL_WARNING,
-			 "cannot write %s: %s; at the next boot disks may be taken by one path",
+			 "cannot write %s: %s; at the next boot, disks may be opened "
+			 "directly before their maps exist",
 			 writer->path, strerror(-writer->code));
 	if (writer->outdated)
 		write_file(writer->manager);
@@ -149,7 +150,7 @@ static int read_line(struct manager *manager, const char *line)
 	char wwid[PLANE_NAME_MAX], name[PLANE_NAME_MAX] = "", word[16] = "";
 	struct known *known;
 
-	_Static_assert(PLANE_NAME_MAX >= 128, "the format's widths");
+	_Static_assert(PLANE_NAME_MAX >= 128, "the sscanf() field widths must fit the buffers");
 	if (sscanf(line, "%127s %127s %15s", wwid, name, word) < 1 || wwid[0] == '#' ||
 	    find(manager, wwid))
 		return 0;
@@ -176,7 +177,7 @@ int boot_maps_load(struct manager *manager, struct fault *fault)
 
 	while (file && getline(&line, &room, file) > 0)
 		if (read_line(manager, line) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for %s",
+			return fault_set(fault, -ENOMEM, "cannot load %s: out of memory",
 					 manager->setup.known_file);
 	return 0;
 }

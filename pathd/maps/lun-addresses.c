@@ -192,7 +192,7 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
 	int code = 0;
 
 	if (unit->lun > SCSI_LUN_NUMBER_MAX)
-		return fault_set(fault, -EINVAL, "LUN %u: must be 0 to %d", unit->lun,
+		return fault_set(fault, -EINVAL, "invalid LUN %u: must be 0 to %d", unit->lun,
 				 SCSI_LUN_NUMBER_MAX);
 	if (!unit->map) {
 		code = iscsi_target_fold(unit->target, target, fault);
@@ -205,9 +205,9 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
 			code = add_records(manager, record, unit->map, out);
 	}
 	if (code < 0)
-		return fault_set(fault, code, "no memory for a command");
+		return fault_set(fault, code, "out of memory");
 	if (out->count == 0 && !record)
-		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map or unit %s",
-				       unit->map);
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
+				       "map or WWID %s not found", unit->map);
 	return 0;
 }

@@ -24,7 +24,7 @@ static bool is_late(const struct lun_flush *flush)
 static void note(struct lun_flush *flush, const char *why)
 {
 	snprintf(flush->unflushed, sizeof(flush->unflushed),
-		 "what the unit had in its cache was not flushed: %s", why);
+		 "the LUN's write cache was not flushed: %s", why);
 }
 
 static void fail(struct lun_flush *flush, const char *why)
@@ -66,11 +66,11 @@ static void on_flushed(struct task *task, const struct plane_result *result)
 	flush->task = NULL;
 	task_free(task);
 	if (result->outcome != PLANE_OUTCOME_RESPONSE)
-		fail(flush, "the unit did not answer");
+		fail(flush, "no response from the LUN");
 	else if (result->status == SCSI_GOOD || is_unknown_command(&outcome.sense))
 		verify_wwid(flush);
 	else
-		fail(flush, "the unit refused it");
+		fail(flush, "SYNCHRONIZE CACHE failed");
 }
 
 static const struct task_ops flush_ops = { .step = on_flushed };
@@ -109,10 +109,10 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
 
 	flush->task = path ? task_new(path->nexus, &flush_ops) : NULL;
 	if (!flush->task) {
-		fail(flush, path ? "no memory for a command" : "no path leads to it");
+		fail(flush, path ? "out of memory" : "no usable path");
 		return;
 	}
-	note(flush, "the unit did not answer");
+	note(flush, "no response from the LUN");
 	flush->task->owner = flush;
 	flush->path_id = path->id;
 	flush->answer_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
@@ -153,7 +153,7 @@ void lun_flush_try(struct lun_flush *flush)
 	if (!(map ? lun_has_write_cache(map) : flush->has_cache)) {
 		succeed(flush);
 	} else if (!map) {
-		note(flush, "no path leads to it");
+		note(flush, "no usable path");
 		flush->tried(flush, false);
 	} else if (flush->path_id != 0 && is_late(flush)) {
 		flush->tried(flush, false);

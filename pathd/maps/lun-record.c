@@ -84,7 +84,8 @@ int lun_records_load(struct manager *manager, const struct store_image *image, s
 {
 	for (size_t i = 0; i < image->unit_count; i++)
 		if (lun_record_set(manager, &image->units[i], true) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for the stored units");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored LUNs: out of memory");
 	return 0;
 }
 
@@ -156,8 +157,9 @@ bool lun_may_keep_path(const struct path *path)
 	path_name(path, name);
 	events_report(manager->events, EVENT_LUN_REASSIGNED,
 		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "path", name, NULL, NULL },
-		      "LUN %u of %s leads to another unit than when it was %s", record->stored.lun,
-		      path->nexus->target, record->stored.wanted ? "attached" : "detached");
+		      "LUN %u of %s is a different logical unit than when it was %s",
+		      record->stored.lun, path->nexus->target,
+		      record->stored.wanted ? "attached" : "detached");
 	lun_record_delete(manager, record);
 	return !path->nexus->manual_scan;
 }

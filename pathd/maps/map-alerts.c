@@ -23,20 +23,22 @@ static const struct {
 	const char *hint;
 } alert_messages[] = {
 	[LUN_ALERT_OUT_OF_SPACE] = { EVENT_LUN_OUT_OF_SPACE, MANAGER_EVENT_ERROR,
-				     "its unit has no space left, so writes fail",
-				     "add space at the storage, or delete there what nobody needs" },
+				     "writes fail because the LUN is out of space",
+				     "add or free space on the array" },
 	[LUN_ALERT_RESERVED] = { EVENT_LUN_RESERVATION_CONFLICT, MANAGER_EVENT_ERROR,
-				 "its unit is reserved by others, so I/O fails",
-				 "`pathctl pr keys` shows whose keys there are; who has reserved it must release it" },
+				 "I/O fails because another initiator has reserved the LUN",
+				 "the holder must release the reservation; `pathctl pr keys` "
+				 "lists the registered keys" },
 	[LUN_ALERT_SPACE_LOW] = { EVENT_LUN_SPACE_LOW, MANAGER_EVENT_WARNING,
-				  "its unit warns that it will be full soon",
-				  "add space at the storage in time; `fstrim` gives back what file systems have freed" },
+				  "the thin-provisioned LUN is low on space",
+				  "add space on the array, or run `fstrim` to release unused "
+				  "blocks" },
 	[LUN_ALERT_HEALTH] = { EVENT_LUN_FAILURE_PREDICTED, MANAGER_EVENT_WARNING,
-			       "its unit predicts that it will fail",
-			       "make sure that there is a copy, and look at the disks on the storage" },
+			       "the LUN reports a predicted failure",
+			       "make sure that you have a backup, and check the disks of the array" },
 	[LUN_ALERT_MEDIUM] = { EVENT_LUN_MEDIUM_ERROR, MANAGER_EVENT_ERROR,
-			       "its unit has blocks that cannot be read or written",
-			       "look at the disks on the storage, and check what lies on the map" },
+			       "the LUN reports a medium error: some blocks cannot be read or written",
+			       "check the disks of the array and the data on the map" },
 };
 
 /*
@@ -73,7 +75,7 @@ static void clear_alert(struct map *map, enum lun_alert alert)
 	refusal_clear(&map->complaints->status_entries[alert]);
 	if (lun_alert_fails_writes(alert))
 		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
-			   "its unit takes writes again", NULL);
+			   "the LUN accepts writes again", NULL);
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)

@@ -217,7 +217,7 @@ int map_identity_new(struct manager *manager, const struct path *path, char wwid
 		length = snprintf(wwid, STORE_WWID_SIZE, "%s-%08x", reported, number++);
 	if (length < STORE_WWID_SIZE)
 		return 0;
-	return fault_set(fault, -ENAMETOOLONG, "its identity is longer than pathd can keep");
+	return fault_set(fault, -ENAMETOOLONG, "the LUN's WWID is too long");
 }
 
 static const char *first_target(const struct map *map)

@@ -11,8 +11,9 @@
 #include "util/log.h"
 
 static const char duplicate_wwid_hint[] =
-	"if they are two units, give one another serial number on the storage; if they are one, name "
-	"both targets in same-storage of [claim] in pathd.conf, log out from one and in again";
+	"if these are different LUNs, change the serial number of one on the array; if they "
+	"are the same LUN, list both targets in same-array in [claim] of pathd.conf, then "
+	"log out of one and log in again";
 
 void map_refuse_path(struct path *path, const char *why, const char *hint)
 {
@@ -30,7 +31,7 @@ void map_refuse_path(struct path *path, const char *why, const char *hint)
 	path_note(path, why);
 	events_report(path->nexus->manager->events, EVENT_LUN_SKIPPED,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-		      "in no map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
+		      "not added to a map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
 }
 
 static void read_setting(struct path *path)
@@ -48,7 +49,7 @@ static void join(struct map *map, struct path *path)
 {
 	path->map = map;
 	if (path->unplaced) /* replace the reason why it was in no map */
-		path_note(path, "has joined its map");
+		path_note(path, "added to its map");
 	path->unplaced = false;
 	refusal_clear(&path->refusal);
 	map_verify_lun_end(path);
@@ -87,8 +88,8 @@ static void describe_duplicate(const struct map *lookalike, const struct path *p
 			       char why[FAULT_TEXT_MAX])
 {
 	snprintf(why, FAULT_TEXT_MAX,
-		 "not joined with map %s: %.100s shows the same identity, but none that is unique in "
-		 "the world",
+		 "not merged with map %s: %.100s reports the same WWID, which is not "
+		 "globally unique",
 		 lookalike->record->stored.name, path->nexus->target);
 }
 
@@ -102,9 +103,9 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 
 	leave_unused(path,
 		     another == DSM_JOIN_DUPLICATE_WWID
-			     ? "left alone: another disk shows the same identity, but none that is "
-			       "unique in the world: see same-storage"
-			     : "left alone: its unit has no other path");
+			     ? "not claimed: another disk has the same WWID, which is not globally "
+			       "unique; see same-array in pathd.conf(5)"
+			     : "not claimed: the LUN has only one path");
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
 	if (!lookalike)
 		return;
@@ -186,17 +187,17 @@ static const char *refusal_hint(int code)
 {
 	switch (code) {
 	case -EFBIG:
-		return "`pathctl rescan` asks for the sizes again";
+		return "run `pathctl rescan` to reread the sizes";
 	case -ENOMEM:
-		return "log out from the target and in again when there is memory";
+		return "free some memory, then log out of the target and log in again";
 	case -EXDEV:
 		return verify_lun_hint;
 	case -EACCES:
-		return "if it is no impostor, log in to all targets of the unit in the same way, or set "
-		       "join = any in [map] of pathd.conf";
+		return "if you trust this target, use the same authentication for all targets of "
+		       "the LUN, or set join = any in [map] of pathd.conf";
 	default:
-		return "each unit needs an identity of its own, which the storage gives it; see also "
-		       "allow-weak-id in pathd.conf(5)";
+		return "give each LUN a unique WWID on the array; see also allow-weak-id in "
+		       "pathd.conf(5)";
 	}
 }
 
@@ -290,10 +291,9 @@ static int check_new_map(struct path *path, struct fault *fault)
 		return 0;
 	lun_index_put(&path->nexus->manager->waiting_by_lun, &path->waiting,
 		      &path->dsm.unit.identity, path);
-	return fault_set(
-		fault, -EXDEV,
-		"%.100s is new to map %s, and none of its paths is there to compare it with",
-		path->nexus->target, record->stored.name);
+	return fault_set(fault, -EXDEV,
+			 "target %.100s is new to map %s, which has no path to verify it against",
+			 path->nexus->target, record->stored.name);
 }
 
 static void create_map(struct path *path, const struct map *lookalike)
@@ -389,7 +389,7 @@ void map_place_path(struct path *path)
 	if (claim_result == CONFIG_CLAIM_NO && !found.map)
 		boot_maps_remove(manager, path->dsm.unit.identity.wwid);
 	if (boot_maps_should_defer(path)) {
-		leave_unused(path, "left alone until pathd.service takes over");
+		leave_unused(path, "not claimed until pathd.service starts");
 	} else if (claim_result == CONFIG_CLAIM_NO && path->nexus->kind != NEXUS_ISCSI) {
 		leave_unused(path, not_claimed);
 	} else if (claim_result == CONFIG_CLAIM_NO) {
@@ -404,8 +404,8 @@ void map_place_path(struct path *path)
 		if (found.fault.code == -EFBIG && first)
 			map_reprobe_paths(found.map);
 	} else if (found.map && found.map->path_count == POLICY_PATHS_MAX) {
-		map_refuse_path(path, "its map has the most paths a map can have",
-				"log out from the target where other sessions reach the same unit");
+		map_refuse_path(path, "the map already has the maximum number of paths",
+				"log out of redundant sessions to this LUN");
 	} else if (found.map &&
 		   map_record_must_verify(found.map->record, found.map->config, path)) {
 		map_verify_lun_begin(found.map, path);

@@ -21,7 +21,7 @@ const char duplicate_lun_hint[] =
 
 static const char missing_lun_hint[] =
 	"restore the original LUN; if it was renumbered, set allow-duplicate-luns = yes in [map] of "
-	"pathd.conf; to use a clone instead, run `pathctl map forget` and `pathctl rescan`";
+	"pathd.conf; to use a clone instead, run `pathctl map purge` and `pathctl rescan`";
 
 /* ---- stored LUN numbers ---- */
 

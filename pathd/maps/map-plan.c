@@ -44,7 +44,8 @@ static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, b
  */
 static void restrict_to_failover(struct map *map)
 {
-	static const char hint[] = "reservation = no in [map] of pathd.conf ends this";
+	static const char hint[] =
+		"if the map needs no reservations, set reservation = no in [map] of pathd.conf";
 	const char *missing = reservation_why_unavailable(map);
 	const char *name = map->record->stored.name;
 	char why[200];
@@ -56,7 +57,8 @@ static void restrict_to_failover(struct map *map)
 	map->policy = policy_find("failover");
 	if (map->unprotected)
 		return;
-	snprintf(why, sizeof(why), "policy held to failover: it ought to be protected, but %s",
+	snprintf(why, sizeof(why),
+		 "policy restricted to failover: persistent reservations are configured, but %s",
 		 missing);
 	refusal_set(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
 	events_report(map->manager->events, EVENT_MAP_UNPROTECTED,
@@ -373,7 +375,7 @@ bool map_publish(struct map *map)
 		events_emit(map->manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_ERROR, "map",
 						     map->record->stored.name, NULL, NULL },
-			    "cannot publish: %s", fault.text);
+			    "cannot create the map's device or export: %s", fault.text);
 		return false;
 	}
 	if (!map->published || !map->served || map->renamed ||

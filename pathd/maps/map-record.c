@@ -217,13 +217,13 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 	cleanup(freep) struct map_record *record = calloc(1, sizeof(*record));
 
 	if (!record) {
-		fault_set(fault, -ENOMEM, "no memory for a map");
+		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		return NULL;
 	}
 	if (map_identity_new(manager, path, record->stored.wwid, fault) < 0)
 		return NULL;
 	if (!map_record_add_target(record, path->nexus)) {
-		fault_set(fault, -ENOMEM, "no memory for a map");
+		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		return NULL;
 	}
 	map_record_link_config(manager, record);
@@ -265,7 +265,8 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		struct map_record *record = calloc(1, sizeof(*record));
 
 		if (!record)
-			return fault_set(fault, -ENOMEM, "no memory for the stored maps");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored maps: out of memory");
 		record->stored = image->maps[i];
 		map_record_register(manager, record);
 	}
@@ -273,14 +274,15 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		struct map_record *record = map_record_find(manager, image->paths[i].wwid);
 
 		if (record && add_path(record, &image->paths[i]) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for the stored paths");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored paths: out of memory");
 	}
 	for (size_t i = 0; i < image->map_target_count; i++) {
 		struct map_record *record = map_record_find(manager, image->map_targets[i].wwid);
 
 		if (record && !add_target(record, &image->map_targets[i]))
 			return fault_set(fault, -ENOMEM,
-					 "no memory for the stored targets of maps");
+					 "cannot load the targets of maps: out of memory");
 	}
 	for (size_t i = 0; i < image->map_lun_count; i++) {
 		struct map_record *record = map_record_find(manager, image->map_luns[i].wwid);
@@ -305,7 +307,8 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		struct map_record *record = map_record_find(manager, image->fences[i].wwid);
 
 		if (record && map_record_add_fence(record, &image->fences[i]) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for the stored fences");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored fences: out of memory");
 	}
 	return 0;
 }

@@ -6,7 +6,7 @@
  * logins after a restart does not matter.
  *
  * A known target may use a weaker method than before if no other path of the map uses a stronger
- * one: only an administrator can have made that change. With join = proven, a new target must also
+ * one: only an administrator can have made that change. With join = verified, a new target must also
  * pass the verification in map-verify-lun.c.
  */
 #include <errno.h>
@@ -91,7 +91,8 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 	if (known && auth < known->auth && has_stronger(map, path->nexus))
 		return fault_set(
 			fault, -EACCES,
-			"%.100s is logged in to %s, and was %s when it showed map %s before",
+			"target %.100s is logged in %s, but was previously logged in %s for "
+			"map %s",
 			path->nexus->target, auth_text(auth), auth_text(known->auth),
 			record->stored.name);
 	/*
@@ -101,7 +102,8 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 	if (!known &&
 	    (auth < strongest || (auth != STORE_AUTH_NONE && strongest == STORE_AUTH_NONE)))
 		return fault_set(fault, -EACCES,
-				 "%.100s is logged in to %s, the other targets of map %s are %s",
+				 "target %.100s is logged in %s, but the other targets of "
+				 "map %s are logged in %s",
 				 path->nexus->target, auth_text(auth), record->stored.name,
 				 auth_text(strongest));
 	return 0;
@@ -138,7 +140,7 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 	events_report(map->manager->events, EVENT_TARGET_SHARES_LUNS,
 		      &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
 					       NULL },
-		      "shows units that other targets show, too; the first is map %s",
+		      "presents the same LUNs as another target, including that of map %s",
 		      map->record->stored.name);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * With join = proven, verifies that a target that is new to a map reaches the same logical unit.
+ * With join = verified, verifies that a target that is new to a map reaches the same logical unit.
  * dsm-probe-key.h does this with a temporary probe key. Only one path at a time is verified against a
  * map, so that a probe key that is seen must belong to that path.
  */
@@ -16,10 +16,10 @@
 #define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */
 
 const char verify_lun_hint[] =
-	"if it is the same unit, name both targets in same-storage of [claim] in pathd.conf; if not, give it "
-	"another identity on the storage";
+	"if it is the same LUN, list both targets in same-array in [claim] of pathd.conf; "
+	"otherwise give it a different WWID on the array";
 
-static const char retry_hint[] = "it is asked again in a moment";
+static const char retry_hint[] = "pathd will retry the verification";
 
 struct mark {
 	struct path *path;
@@ -80,7 +80,7 @@ static void finish_verification(struct mark *mark, struct fault *fault)
 		map_remember_target(map, path->nexus);
 		map_verify_lun_end(path);
 	} else {
-		fault_prefix(fault, "not joined with map %s", map->record->stored.name);
+		fault_prefix(fault, "not merged with map %s", map->record->stored.name);
 		refuse(mark, fault);
 	}
 	map_place_waiting(map);

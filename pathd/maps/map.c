@@ -152,7 +152,7 @@ static void on_recorded(void *owner, int code, const struct fault *fault)
 	if (!map)
 		return;
 	if (code < 0) /* publish anyway: a name that may change is better than no map */
-		log_line(LOG_LEVEL_ERROR, "map %s: its name is not kept: %s",
+		log_line(LOG_LEVEL_ERROR, "cannot store the name of map %s: %s",
 			 map->record->stored.name, fault->text);
 	map->recorded = true;
 	map_touch(map);
@@ -187,7 +187,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	bool is_new = false;
 
 	if (!map) {
-		fault_set(fault, -ENOMEM, "no memory for a map");
+		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		return NULL;
 	}
 	map->manager = manager;
@@ -207,7 +207,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	}
 	if (map->record &&
 	    !lun_index_put(&manager->maps_by_lun, &map->keys, &unit->identity, map)) {
-		fault_set(fault, -ENOMEM, "no memory for a map");
+		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		map->record = NULL;
 	}
 	if (!map->record) {
@@ -246,7 +246,7 @@ void map_free(struct map *map)
 		events_emit(manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_INFO, "map",
 						     map->record->stored.name, NULL, NULL },
-			    "ended: no path is left");
+			    "removed: no paths remain");
 	list_remove(&map->dirty);
 	list_remove(&map->gathered);
 	list_remove(&map->awaited);
@@ -377,8 +377,8 @@ static void update_state(struct map *map)
 		snprintf(text, sizeof(text), "%s", map->trouble);
 	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
-			 "0 of %zu paths usable; %zu lead to controllers that do not own the unit: "
-			 "if that lasts, have the storage move it there",
+			 "0 of %zu paths usable; %zu go to controllers that do not own the "
+			 "LUN; if this persists, move the LUN to one of them on the array",
 			 map->path_count, map_count_non_owners(map));
 	else
 		snprintf(text, sizeof(text), "%s", count);

@@ -59,7 +59,7 @@ static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, str
 			return 0;
 		}
 	}
-	return fault_set(fault, -ENOSPC, "there are %d sessions, the most pathd can have",
+	return fault_set(fault, -ENOSPC, "the limit of %d sessions has been reached",
 			 PLANE_SESSIONS_MAX - 1);
 }
 
@@ -277,7 +277,7 @@ void nexus_take_down(struct nexus *nexus)
 	nexus->checks.out = nexus->checks.unanswered = 0;
 	nexus->rechecks.out = nexus->rechecks.unanswered = 0;
 	complete_rescan(nexus, NULL,
-			&(struct fault){ .code = -ENOTCONN, .text = "the connection has ended" });
+			&(struct fault){ .code = -ENOTCONN, .text = "the connection was closed" });
 }
 
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])

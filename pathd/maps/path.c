@@ -272,7 +272,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 
 	if (!path || timer_new(manager->setup.event, on_timer, path, &path->timer, fault) < 0) {
 		free(path);
-		fault_set(fault, -ENOMEM, "no memory for a path");
+		fault_set(fault, -ENOMEM, "cannot create a path: out of memory");
 		return NULL;
 	}
 	path->nexus = nexus;
@@ -351,7 +351,7 @@ static void compare_identity(struct path *path)
 	path_name(path, name);
 	events_report(manager->events, EVENT_WWID_MISMATCH,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-		      "the unit says that it is %s, the kernel takes it for %s", wwid, text);
+		      "the LUN reports WWID %s, but the kernel has %s", wwid, text);
 }
 
 void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *unit, uint32_t events,
@@ -486,16 +486,16 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	const struct map *map;
 
 	if (!path)
-		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u",
+		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
 				       path_id);
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_usable(map, path) == 0 &&
 	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_refresh_clients)))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
-				       "it is the last usable path of map %s, which %s users",
+				       "this is the last usable path of map %s, which %s in use",
 				       map->record->stored.name,
-				       map->clients > 0 ? "has" : "may have");
+				       map->clients > 0 ? "is" : "may be");
 	path_event(path, &event);
 	return 0;
 }
@@ -506,7 +506,7 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	struct dsm_path_event event = { .kind = DSM_PATH_ADMIN_REINSTATE };
 
 	if (!path)
-		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u",
+		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
 				       path_id);
 	path_event(path, &event);
 	return 0;

@@ -8,9 +8,9 @@
 #include "port-switch.h"
 
 static const char *const reasons[] = {
-	[DSM_SWITCH_FAILOVER] = "no path was left in an active one",
-	[DSM_SWITCH_FAILBACK] = "the preferred one is back",
-	[DSM_SWITCH_MANUAL] = "by command",
+	[DSM_SWITCH_FAILOVER] = "no active port group had a usable path",
+	[DSM_SWITCH_FAILBACK] = "the preferred port group is available again",
+	[DSM_SWITCH_MANUAL] = "requested by the administrator",
 };
 
 static void emit(struct map *map, enum event event, enum manager_event_level level,
@@ -48,8 +48,9 @@ static void report_failed(struct map *map)
 
 	fault_set(&fault, -EREMOTEIO, "cannot switch to port group %u: %s%s", attempt->group_id,
 		  port_switch->answer,
-		  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN ? "; the unit may do it all the same"
-							       : "");
+		  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN
+			  ? "; the switch may still take effect"
+			  : "");
 	if (attempt->reason == DSM_SWITCH_MANUAL)
 		complete_request(port_switch, &fault);
 	else if (attempt->failures == 1) /* it is retried, so log only the first failure */
@@ -57,21 +58,21 @@ static void report_failed(struct map *map)
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
 		refusal_set(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
 			    "map", map->record->stored.name, fault.text,
-			    "pathd asks again; bring back a path to the active group, or have the "
-			    "storage move the unit");
+			    "pathd will retry; restore a path to the active port group, or move "
+			    "the LUN with the array's own tools");
 }
 
 static void report_yielded(struct map *map)
 {
 	static const char why[] =
-		"its unit is switched away again and again: another host needs it in "
-		"a port group that this one has no path to, and keeps it now";
+		"stopped switching port groups: another host repeatedly moves the LUN to a "
+		"port group to which this host has no path";
 
 	emit(map, EVENT_PORT_GROUP_CONTENDED, MANAGER_EVENT_ERROR, why);
-	refusal_set(
-		map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
-		map->record->stored.name, why,
-		"give all hosts paths to the same port groups; `pathctl map switch` takes the unit");
+	refusal_set(map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
+		    map->record->stored.name, why,
+		    "give all hosts paths to the same port groups; `pathctl map switch` "
+		    "switches the LUN anyway");
 }
 
 static void report_abandoned(struct map *map)
@@ -79,8 +80,8 @@ static void report_abandoned(struct map *map)
 	struct fault fault = { 0 };
 
 	fault_set(&fault, -EAGAIN,
-		  "port group %u was not asked for: its paths went, or for a minute the unit was in "
-		  "transition, had lost writes or did not answer",
+		  "cannot switch to port group %u: its paths were lost, or for one minute the "
+		  "LUN was in transition, had unacknowledged writes or did not respond",
 		  map->port_switch->machine.requested_group);
 	complete_request(map->port_switch, &fault);
 }
@@ -104,7 +105,7 @@ void port_switch_report(struct map *map, uint32_t todo)
 		report_abandoned(map);
 	if (todo & DSM_SWITCH_DO_UNNEEDED) {
 		command_part_unchanged(port_switch->order, map->record->stored.name,
-				       "that port group is optimized already");
+				       "the port group is already active/optimized");
 		complete_request(port_switch, NULL);
 	}
 }
@@ -142,13 +143,15 @@ static int check_map(const struct map *map, struct fault *fault)
 	if (!map->port_switch)
 		return fault_set(
 			fault, -EOPNOTSUPP,
-			"the unit of map %s has no port groups that can be switched (explicit ALUA)",
+			"the LUN of map %s does not support switching port groups (explicit "
+			"ALUA)",
 			name);
 	if (map->port_switch->order)
-		return fault_set(fault, -EALREADY, "map %s is being switched", name);
+		return fault_set(fault, -EALREADY,
+				 "a port group switch of map %s is already in progress", name);
 	if (obstacle)
-		return fault_set(fault, -EACCES, "this node may not switch map %s: %s", name,
-				 obstacle);
+		return fault_set(fault, -EACCES, "this node is not allowed to switch map %s: %s",
+				 name, obstacle);
 	return 0;
 }
 
@@ -161,7 +164,8 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 	int code;
 
 	if (!map)
-		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       name);
 	code = check_map(map, fault);
 	if (code < 0)
 		return code;
@@ -169,13 +173,13 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 	if (!path)
 		return fault_set(fault, -EINVAL,
 				 path_id ? "map %s has no such path in a port group"
-					 : "map %s has no preferred port group: name a path",
+					 : "map %s has no preferred port group; specify a path",
 				 name);
 	if (path->reach != DSM_SWITCH_READY)
-		return fault_set(
-			fault, -ENOTCONN,
-			"the path to port group %u of map %s is down, failed or without its key",
-			path->group_id, name);
+		return fault_set(fault, -ENOTCONN,
+				 "the path to port group %u of map %s is down, has failed or has no "
+				 "registered key",
+				 path->group_id, name);
 	code = command_new(manager, reply, &map->port_switch->order, fault);
 	if (code < 0)
 		return code;

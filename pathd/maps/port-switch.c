@@ -165,7 +165,7 @@ static void save_result_text(struct port_switch *port_switch, const struct dsm_o
 		return;
 	}
 	if (outcome->transport == DSM_TRANSPORT_DELIVERED && outcome->status == SCSI_GOOD)
-		text = "the unit has agreed, but not done it";
+		text = "the command succeeded, but the port group did not become active";
 	else if (outcome->transport == DSM_TRANSPORT_DELIVERED &&
 		 outcome->status == SCSI_RESERVATION_CONFLICT)
 		text = "reservation conflict";
@@ -209,8 +209,7 @@ static void send_command(struct map *map)
 	unsigned int length;
 
 	if (!task) {
-		snprintf(port_switch->answer, sizeof(port_switch->answer),
-			 "no memory for a command");
+		snprintf(port_switch->answer, sizeof(port_switch->answer), "out of memory");
 		dsm_switch_completed(&port_switch->machine, DSM_SWITCH_RESULT_REFUSED,
 				     manager_now_ms(map->manager));
 		map_touch(map);
@@ -301,7 +300,7 @@ void port_switch_free(struct map *map)
 		return;
 	if (port_switch->task)
 		task_orphan(port_switch->task);
-	fault_set(&fault, -ENODEV, "map %s has ended", map->record->stored.name);
+	fault_set(&fault, -ENODEV, "map %s was removed", map->record->stored.name);
 	command_fail(port_switch->order, &fault);
 	command_release(port_switch->order);
 	refusal_clear(&port_switch->refusal);

@@ -21,7 +21,8 @@ void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced)
 	struct lun_deletion *deletion = calloc(1, sizeof(*deletion));
 
 	if (!deletion) {
-		log_line(LOG_LEVEL_ERROR, "session %u: no memory to end a unit", nexus->id);
+		log_line(LOG_LEVEL_ERROR, "session %u: cannot remove a LUN: out of memory",
+			 nexus->id);
 		return;
 	}
 	deletion->nexus_id = nexus->id;

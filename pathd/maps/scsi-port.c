@@ -36,11 +36,12 @@ void scsi_port_list(struct scsi_port *port)
 	const ssize_t count = read_luns(nexus, &luns);
 
 	if (count < 0) {
-		log_line(LOG_LEVEL_ERROR, "port %s: no memory to list its units", port->name);
+		log_line(LOG_LEVEL_ERROR, "port %s: cannot list its LUNs: out of memory",
+			 port->name);
 		return;
 	}
 	if (count == 0) {
-		scsi_port_remove(port, "it has no units any more");
+		scsi_port_remove(port, "no LUNs remain");
 		return;
 	}
 	path_on_scan(nexus, luns, (size_t)count);
@@ -86,7 +87,7 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_found *found)
 {
 	struct scsi_port *port = calloc(1, sizeof(*port));
-	struct fault fault = { .code = -ENOMEM, .text = "no memory for a port" };
+	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
 
 	if (port) {
 		snprintf(port->transport, sizeof(port->transport), "%s", found->transport);

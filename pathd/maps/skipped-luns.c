@@ -69,8 +69,8 @@ static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun 
 	char text[200];
 
 	scsi_lun_number(entry->lun, &number);
-	snprintf(text, sizeof(text), "LUN %u is left out: %s%s", number, entry->why,
-		 is_management ? "; management-units = yes in [claim] takes it" : "");
+	snprintf(text, sizeof(text), "skipping LUN %u: %s%s", number, entry->why,
+		 is_management ? "; to use it, set management-luns = yes in [claim]" : "");
 	if (nexus->kind == NEXUS_ISCSI && !gone && (number != 0 || is_management))
 		emit_event(nexus, MANAGER_EVENT_INFO, text);
 	else
@@ -85,7 +85,7 @@ void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_produc
 	char why[sizeof(entry->why)];
 
 	if (is_management)
-		snprintf(why, sizeof(why), "%s %s, for managing the array", product->vendor,
+		snprintf(why, sizeof(why), "%s %s, a management LUN", product->vendor,
 			 product->product);
 	else if (product->device_type != 0)
 		snprintf(why, sizeof(why), "%s", dsm_device_type_name(product->device_type));
@@ -189,15 +189,13 @@ void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unkn
 	char text[160];
 
 	if (beyond > 0 && left->beyond == 0) {
-		snprintf(text, sizeof(text), "%u LUNs are left out: a session has %u at most",
+		snprintf(text, sizeof(text), "skipping %u LUNs: the limit is %u per session",
 			 beyond, DSM_SCAN_LUNS_MAX);
 		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
 	if (unknown > 0 && left->unknown == 0) {
-		snprintf(
-			text, sizeof(text),
-			"%u LUNs are left out: they are addressed in a way that pathd does not know",
-			unknown);
+		snprintf(text, sizeof(text), "skipping %u LUNs: unsupported addressing method",
+			 unknown);
 		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
 	left->beyond = beyond;
@@ -253,11 +251,11 @@ void skipped_luns_format(const struct nexus *nexus, char *text, size_t size)
 			add(text, size, "LUN %u: %s", number, entry->why);
 	}
 	if (count > SHOWN_MAX)
-		add(text, size, "%zu more that are no disks", count - SHOWN_MAX);
+		add(text, size, "%zu more that are not disks", count - SHOWN_MAX);
 	if (left->unwanted > 0)
 		add(text, size, "%u not attached", left->unwanted);
 	if (left->beyond > 0)
-		add(text, size, "%u beyond the first %u", left->beyond, DSM_SCAN_LUNS_MAX);
+		add(text, size, "%u over the limit of %u", left->beyond, DSM_SCAN_LUNS_MAX);
 	if (left->unknown > 0)
-		add(text, size, "%u addressed in an unknown way", left->unknown);
+		add(text, size, "%u with an unsupported addressing method", left->unknown);
 }

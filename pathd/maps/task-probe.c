@@ -121,7 +121,7 @@ static bool step(struct task *task, const struct dsm_probe_event *event)
 		probe_batch->count = probe_batch->next;
 		if (task_sleep_until(task, task->room->probe.series.wake_ms))
 			return true;
-		fault_set(&fault, -ENOMEM, "no memory for a timer");
+		fault_set(&fault, -ENOMEM, "cannot create a timer: out of memory");
 	}
 	if (action == DSM_PROBE_IDLE)
 		return true;

@@ -179,7 +179,7 @@ static void finish_scan(struct task *task, const struct fault *fault)
 		events_report(nexus->manager->events, EVENT_LUN_SCAN_FAILED,
 			      &(struct event_subject){ MANAGER_EVENT_WARNING, "session",
 						       nexus->portal, NULL, NULL },
-			      "cannot list the units of %s: %s", nexus->target, fault->text);
+			      "cannot list the LUNs of %s: %s", nexus->target, fault->text);
 		nexus_scan_later(nexus, SCAN_RETRY_MS);
 		nexus->scanned = true;
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */
@@ -210,7 +210,8 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 	else if (action == DSM_PROBE_SLEEP &&
 		 !task_sleep_until(task, task->room->scan.series.wake_ms))
 		finish_scan(task,
-			    &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
+			    &(struct fault){ .code = -ENOMEM,
+					     .text = "cannot create a timer: out of memory" });
 }
 
 static void on_scan_command(struct task *task, const struct plane_result *result)

@@ -48,7 +48,8 @@ struct json_object *reservation_describe_key(uint64_t key, uint32_t registration
 	reservation_put_key(out, "key", key);
 	put_number(out, "registrations", registrations);
 	put_text(out, "owner", owner_name(reservation_key_owner(key, own)));
-	put_text(out, "whose", owner_text);
+	put_text(out, "owner_text", owner_text);
+	put_text(out, "whose", owner_text); /* name in 0.1.0 */
 	put_node(out, key, own);
 	return out;
 }
@@ -115,11 +116,13 @@ static void add_fence(void *owner, const char *map, const struct store_fence *fe
 	reservation_put_key(out, "victim", fence->victim);
 	put_node(out, fence->victim, listing->own);
 	put_text(out, "state", fence_state_name(fence->state));
-	put_text(out, "who", fence->who);
+	put_text(out, "requested_by", fence->who);
+	put_text(out, "who", fence->who); /* name in 0.1.0 */
 	put_number(out, "ordered_us", fence->requested_us);
 	if (fence->ended_us != 0)
 		put_number(out, "ended_us", fence->ended_us);
-	put_text(out, "ending", abort_method_name(fence->ending));
+	put_text(out, "abort_method", abort_method_name(fence->ending));
+	put_text(out, "ending", abort_method_name(fence->ending)); /* name in 0.1.0 */
 	put_text(out, "result", fence->result);
 	put(out, "before", describe_keys(&fence->before, listing->own));
 	put(out, "after", describe_keys(&fence->after, listing->own));

@@ -117,13 +117,13 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 	const char *missing;
 
 	if (!map)
-		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       order->map);
 	missing = reservation_why_unavailable(map);
 	if (!accepts_request(map, &order->order))
-		return fault_set_cause(fault, CAUSE_NO_RESERVATIONS, -EOPNOTSUPP,
-				       "it is not protected%s%s", missing ? ": " : "",
-				       missing ? missing : "");
+		return fault_set_cause(fault, CAUSE_RESERVATIONS_UNAVAILABLE, -EOPNOTSUPP,
+				       "the map does not use persistent reservations%s%s",
+				       missing ? ": " : "", missing ? missing : "");
 	*out = map;
 	return reservation_may_begin(map->reservation, fault);
 }
@@ -151,7 +151,7 @@ int reservation_choose(struct manager *manager, const struct manager_reservation
 		all++;
 	*out = calloc(all, sizeof(**out));
 	if (!*out)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	*count = 1;
 	if (order->map)
 		return choose_one(manager, order, *out, fault);
@@ -160,8 +160,8 @@ int reservation_choose(struct manager *manager, const struct manager_reservation
 		return fault_set(fault,
 				 manager->setup.config->reservation.use ? -ENOENT : -EOPNOTSUPP,
 				 manager->setup.config->reservation.use
-					 ? "no map is protected"
-					 : "reservations are not in use: see [reservation] in "
-					   "pathd.conf");
+					 ? "no map uses persistent reservations"
+					 : "persistent reservations are disabled; see [reservation] "
+					   "in pathd.conf");
 	return 0;
 }

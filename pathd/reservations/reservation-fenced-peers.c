@@ -19,8 +19,8 @@ static bool is_required_lun(const struct map *map)
 }
 
 /*
- * Also requires that this node is joined or fenced there, so that the LUN's keys show who is
- * fenced.
+ * Also requires that this node is joined or fenced there, so that the LUN's keys show which
+ * nodes are fenced.
  */
 static bool shows_fence_state(const struct map *map)
 {
@@ -146,14 +146,13 @@ static void log_fenced_peer(struct reservation *reservation)
 		return;
 	reservation->outcast = outcast;
 	reservation_key_describe(outcast, reservation->config.key, owner_text, sizeof(owner_text));
-	events_report(
-		reservation->map->manager->events, EVENT_FENCED_NODE_REGISTERED,
-		&(struct event_subject){ .level = MANAGER_EVENT_WARNING,
-					 .noun = "reservation",
-					 .object = reservation->map->record->stored.name },
-		"it is back, and not used yet: %s has a key there, and on no unit that decides "
-		"fences",
-		owner_text);
+	events_report(reservation->map->manager->events, EVENT_FENCED_NODE_REGISTERED,
+		      &(struct event_subject){ .level = MANAGER_EVENT_WARNING,
+					       .noun = "reservation",
+					       .object = reservation->map->record->stored.name },
+		      "the LUN is available again but not used yet: %s is registered on it, but "
+		      "not on any of the LUNs that decide fencing",
+		      owner_text);
 }
 
 void reservation_recheck_returned(const struct reservation *read)

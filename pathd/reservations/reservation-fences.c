@@ -62,7 +62,7 @@ static int save_fence(struct manager *manager, struct map_record *record,
 
 	memcpy(put.fence.wwid, record->stored.wwid, sizeof(put.fence.wwid));
 	if (map_record_add_fence(record, &put.fence) < 0)
-		return fault_set(fault, -ENOMEM, "no memory to keep a fence");
+		return fault_set(fault, -ENOMEM, "cannot record the fence: out of memory");
 	return manager_store(manager, &put, 1, done, owner, fault);
 }
 
@@ -104,13 +104,13 @@ static void log_cancelled_fence(struct manager *manager, const struct map_record
 		    &(struct event_subject){ .level = MANAGER_EVENT_WARNING,
 					     .noun = "reservation",
 					     .object = record->stored.name },
-		    "the open fence of %s is %s", owner_text, why);
+		    "pending fence of %s: %s", owner_text, why);
 }
 
 /* Cancels the pending fences of the same key that were requested no later than @done. */
 static void cancel_pending_fences_of(struct manager *manager, const struct store_fence *done)
 {
-	static const char why[] = "over: it was let in again on another unit";
+	static const char why[] = "cancelled because the node was unfenced on another LUN";
 	const uint64_t victim = done->victim;
 	const uint64_t requested_us = done->requested_us;
 	struct map_record *record;
@@ -300,7 +300,8 @@ void reservation_cancel_deferred(struct manager *manager, const struct reservati
 
 		if (pending && pending->state == STORE_FENCE_PENDING &&
 		    pending->requested_us == order->requested_us)
-			cancel_fence(manager, record, pending, "the whole fence was incomplete");
+			cancel_fence(manager, record, pending,
+				     "cancelled because the fence request as a whole failed");
 	}
 }
 
@@ -312,7 +313,7 @@ void reservation_cancel_fences(struct reservation *reservation, const char *who)
 	char why[100];
 
 	reservation->returns = false;
-	snprintf(why, sizeof(why), "given up by %s", who);
+	snprintf(why, sizeof(why), "cancelled by %s", who);
 	while ((pending = reservation_pending_fence(manager, record))) {
 		const uint64_t victim = pending->victim;
 

@@ -12,6 +12,7 @@
 
 #include "pathd/cause.h"
 #include "pathd/dsm-fence-order.h"
+#include "pathd/state-names.h"
 
 #include "reservation.h"
 #include "util/timer.h"
@@ -120,17 +121,19 @@ static void complete_run(struct reservation_run *run)
 	 */
 	if (run->deferred_fence && !run->fenced_on_required)
 		fault_set(&fault, -ENODATA,
-			  "units are missing, and no other one that both nodes use has decided");
+			  "some LUNs are missing, and the fence did not succeed on any "
+			  "non-optional LUN that both nodes use");
 	else if (run->deferred_fence && !dsm_fence_order_won(&run->result))
-		fault_set(
-			&fault, -ENODATA,
-			"%zu units are missing, and the other node may do without the %zu that are "
-			"left",
-			run->result.missing, run->result.fenced);
+		fault_set(&fault, -ENODATA,
+			  "%zu LUNs are missing and only %zu were fenced: the other node "
+			  "could continue on the missing LUNs",
+			  run->result.missing, run->result.fenced);
 	else if (run->all && !run->counted && reservation_is_fence(&run->order))
-		fault_set(&fault, -ENOKEY, "this node is in on no unit, so nobody was fenced");
+		fault_set(&fault, -ENOKEY,
+			  "nothing was fenced: this node is not registered on any LUN");
 	else if (run->all && !run->counted)
-		fault_set(&fault, -EKEYREJECTED, "all units are of others: nothing was done");
+		fault_set(&fault, -EKEYREJECTED,
+			  "nothing was changed: all LUNs belong to other clusters or hosts");
 	if (run->deferred_fence && (run->failed || fault.code < 0))
 		reservation_cancel_deferred(run->manager, &fence);
 	if (fault.code < 0)
@@ -145,14 +148,17 @@ static void complete_run(struct reservation_run *run)
 static bool skip_exempt(struct reservation_run *run, const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
-	char text[200];
+	char text[256];
 
 	dsm_reservation_view(reservation->unit, &view);
 	if (!run->all || !reservation_is_exempt(reservation, &run->order))
 		return false;
-	snprintf(text, sizeof(text), "not touched, as this node is not in: %s%s%s%s",
-		 dsm_reservation_state_name(view.state), *view.reason ? ", " : "", view.reason,
-		 reservation_has_key(reservation, run->order.key) ? "; the key is there" : "");
+	snprintf(text, sizeof(text), "skipped because this node is not registered: %s%s%s%s",
+		 state_display_name(dsm_reservation_state_name(view.state)),
+		 *view.reason ? ", " : "", view.reason,
+		 reservation_has_key(reservation, run->order.key)
+			 ? "; the key to fence is still registered"
+			 : "");
 	tell(run, reservation->map->record->stored.name, text, NULL);
 	return true;
 }
@@ -172,7 +178,8 @@ static void on_fence_deferred(void *owner, int code, const struct fault *fault)
 	struct reservation_run *run = context->run;
 
 	tell(run, context->map,
-	     code < 0 ? NULL : "missing, as it may be: to be done before this node uses it again",
+	     code < 0 ? NULL
+		      : "optional LUN is missing: it will be fenced before this node uses it again",
 	     code < 0 ? fault : NULL);
 	run->running--;
 	advance(run);
@@ -206,7 +213,7 @@ static void defer_fence(struct reservation_run *run, struct map_record *record)
 		run->running--;
 		free(context);
 	} else {
-		fault_set(&fault, -ENOMEM, "no memory for a fence");
+		fault_set(&fault, -ENOMEM, "cannot record the fence: out of memory");
 	}
 	tell(run, record->stored.name, NULL, &fault);
 }
@@ -251,7 +258,7 @@ static bool skip_missing(struct reservation_run *run, const struct map *map)
 	}
 	run->counted = true;
 	report_result(run, EVENT_MISSING_LUN_SKIPPED, map->record->stored.name,
-		      "missing, as it may be: nothing was done", NULL);
+		      "optional LUN is missing: skipped", NULL);
 	return true;
 }
 
@@ -271,8 +278,8 @@ int reservation_may_begin(const struct reservation *reservation, struct fault *f
 		return 0;
 	if (run)
 		format_request(run, order);
-	return fault_set(fault, -EALREADY, "another order runs there: %s%s%s", order,
-			 run ? " by " : "", run ? run->who : "");
+	return fault_set(fault, -EALREADY, "another reservation request is in progress: %s%s%s",
+			 order, run ? " by " : "", run ? run->who : "");
 }
 
 /* ---- running on each map ---- */
@@ -289,7 +296,8 @@ static void begin_map(struct reservation_run *run, struct map *map)
 		return;
 	if (run->all && reservation_must_be_named(map->reservation, &run->order))
 		fault_set_cause(&fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				"others have keys there, or may have: name this map to force it");
+				"the LUN has or may have foreign keys; to force the "
+				"request, specify this map by name");
 	else
 		reservation_may_begin(map->reservation, &fault);
 	if (fault.code < 0) {
@@ -420,8 +428,9 @@ static void begin(struct reservation_run *run)
 			begin_map(run, map);
 		else
 			tell(run, "a map", NULL,
-			     &(struct fault){ .code = -ENOENT,
-					      .text = "it ended before its turn" });
+			     &(struct fault){
+				     .code = -ENOENT,
+				     .text = "the map was removed before the request started" });
 	}
 	run->busy = false;
 	advance(run);
@@ -503,7 +512,7 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 static enum cause cause_of(int result)
 {
 	return result == -EBUSY        ? CAUSE_NEEDS_FORCE
-	       : result == -EOPNOTSUPP ? CAUSE_NO_RESERVATIONS
+	       : result == -EOPNOTSUPP ? CAUSE_RESERVATIONS_UNAVAILABLE
 				       : CAUSE_OF_CODE;
 }
 
@@ -534,7 +543,7 @@ static void abort_on_map(struct reservation *reservation)
 			free_run(run);
 		return;
 	}
-	fault_set(&fault, -ENOENT, "the map has ended");
+	fault_set(&fault, -ENOENT, "the map was removed");
 	finish_map(reservation, NULL, &fault);
 }
 
@@ -605,7 +614,7 @@ static void report_unreached(struct reservation_run *run)
 {
 	const struct fault fault = {
 		.code = -ENODATA,
-		.text = "not logged in since the start, so its units are not known"
+		.text = "the target's LUNs are unknown: no login has succeeded since pathd started"
 	};
 	const struct nexus *nexus;
 
@@ -644,8 +653,8 @@ static void prepare_ordered_fence(struct reservation_run *run)
 		run->delay_preempt = true;
 		tell(run, arbiter,
 		     map_record_find(run->manager, arbiter)
-			     ? "no arbiter, as several units show this identity"
-			     : "the arbiter is not in sight: nodes that see it come first",
+			     ? "cannot be the arbiter: several LUNs report this WWID"
+			     : "the arbiter is unavailable: nodes that can reach it take precedence",
 		     NULL);
 	}
 	timer_set(run->timer, run->begun_ms + DSM_FENCE_NO_PATH_MS);
@@ -658,14 +667,14 @@ static int new_run(struct manager *manager, size_t count, const struct manager_r
 	int code;
 
 	if (!run)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	run->manager = manager;
 	run->begun_ms = manager_now_ms(manager);
 	run->count = count;
 	run->units = calloc(count, sizeof(*run->units));
 	code = run->units
 		       ? timer_new(manager->setup.event, on_wait_expired, run, &run->timer, fault)
-		       : fault_set(fault, -ENOMEM, "no memory for a command");
+		       : fault_set(fault, -ENOMEM, "out of memory");
 	if (code == 0)
 		code = command_new(manager, reply, &run->command, fault);
 	if (code < 0)
@@ -685,7 +694,7 @@ int manager_reservation_change(struct manager *manager,
 	int code;
 
 	if (reservation_is_fence(&order->order) && order->order.key == manager->node.key)
-		return fault_set(fault, -EINVAL, "that is this node's own key");
+		return fault_set(fault, -EINVAL, "cannot fence or preempt this node's own key");
 	if (order->order.verb == DSM_RESERVATION_LEAVE)
 		prepare_leave(manager, order->map);
 	code = reservation_choose(manager, order, &maps, &count, fault);

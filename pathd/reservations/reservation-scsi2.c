@@ -99,7 +99,7 @@ bool reservation_translate(struct reservation *reservation,
 
 void reservation_abort_scsi2(struct reservation *reservation)
 {
-	const struct fault fault = { .code = -ENOENT, .text = "the map has ended" };
+	const struct fault fault = { .code = -ENOENT, .text = "the map was removed" };
 	const manager_scsi_fn done = take(reservation->above.done);
 
 	if (done && !reservation->map->manager->closing)

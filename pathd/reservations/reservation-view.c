@@ -17,11 +17,11 @@ const char *reservation_why_unavailable(const struct map *map)
 		return NULL;
 	if (!map->reservation)
 		return map->manager->node.corosync
-			       ? "corosync has not told the ids that make a key"
+			       ? "corosync has not provided the cluster and node IDs"
 			       : "this node has no key: set cluster-id and node-id";
 	dsm_reservation_view(map->reservation->unit, &view);
 	return view.state == DSM_RESERVATION_STATE_UNSUPPORTED
-		       ? "the unit has no persistent reservations"
+		       ? "the LUN does not support persistent reservations"
 		       : NULL;
 }
 
@@ -190,14 +190,15 @@ static const char *why_not_protected(const struct map *map)
 	const char *missing = reservation_why_unavailable(map);
 
 	if (!missing && reservation_is_left_over(map))
-		return "not wanted any more, but this node's key is still there: `pathctl pr leave`";
+		return "reservations are disabled, but this node's key is still registered; run "
+		       "`pathctl pr leave`";
 	if (!map->manager->setup.config->reservation.use)
 		return "use = no in [reservation]";
 	if (map->config->reservation == CONFIG_PROTECTION_NO)
 		return "reservation = no in [map]";
 	if (map_record_is_system(map->manager, map->record))
-		return "the system itself is on it";
-	return missing ? missing : "no memory";
+		return "the map holds the operating system";
+	return missing ? missing : "out of memory";
 }
 
 static void describe_pending_fence(const struct map *map, char text[160])
@@ -212,10 +213,12 @@ static void describe_pending_fence(const struct map *map, char text[160])
 	reservation_key_describe(pending ? pending->victim : outcast, map->manager->node.key,
 				 owner_text, sizeof(owner_text));
 	if (pending)
-		snprintf(text, 160, "not used before %s is fenced there, as %s ordered", owner_text,
-			 pending->who);
+		snprintf(text, 160, "not used until %s is fenced on this LUN, as requested by %s",
+			 owner_text, pending->who);
 	else
-		snprintf(text, 160, "not used before %s is in elsewhere, too, or has no key here",
+		snprintf(text, 160,
+			 "not used until %s registers on a deciding LUN or its key is "
+			 "removed from this LUN",
 			 owner_text);
 }
 
@@ -242,7 +245,7 @@ static void put_reason(struct json_object *out, const struct map *map,
 	if (!*reason)
 		reason = pending;
 	if (!*reason && all_are_down(map, unit))
-		reason = "as last read: no path answers now";
+		reason = "last known state: all paths are down";
 	put_text(out, "reason", reason);
 }
 

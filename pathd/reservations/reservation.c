@@ -44,13 +44,16 @@ static enum manager_event_level level_of(enum dsm_reservation_state state)
 static const char *hint_for(const struct map *map, enum dsm_reservation_state state)
 {
 	if (state == DSM_RESERVATION_STATE_LOST && map->manager->setup.config->reservation.rejoin)
-		return "; registered again soon, unless this node was fenced somewhere or has fenced others";
+		return "; pathd will register again, unless this node was fenced or has fenced "
+		       "another node";
 	if (state == DSM_RESERVATION_STATE_FOREIGN)
-		return "; reservation = no in [map] uses the unit all the same";
+		return "; to use the LUN anyway, set reservation = no in [map]";
 	if (state == DSM_RESERVATION_STATE_LOST)
-		return "; `pathctl pr join` registers again, rejoin = yes in [reservation] always does";
+		return "; run `pathctl pr join` to register again, or set rejoin = yes in "
+		       "[reservation] to do so automatically";
 	if (state == DSM_RESERVATION_STATE_SPLIT)
-		return "; stop what uses it, then `pathctl pr leave` on all nodes, and `pathctl pr join`";
+		return "; stop all users of the map, run `pathctl pr leave` on all nodes, then "
+		       "`pathctl pr join`";
 	return "";
 }
 
@@ -161,8 +164,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_STORED, .error = code };
 
 	if (code < 0)
-		log_line(LOG_LEVEL_ERROR, "the intent of a reservation is not kept: %s",
-			 fault->text);
+		log_line(LOG_LEVEL_ERROR, "cannot store the reservation state: %s", fault->text);
 	if (map && map->reservation)
 		reservation_feed(map->reservation, &event);
 }

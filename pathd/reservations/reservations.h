@@ -59,7 +59,7 @@ struct manager_reservation_request {
  * If this node loses a fence race on one map (-ENOKEY, -EKEYREVOKED), the remaining maps are not
  * tried. A request for all maps skips those with foreign keys, and a fence also skips those on
  * which this node is not registered. Their parts report this and are not failures. A fence
- * completes without absent LUNs that are configured as may-be-missing, and is executed on them when
+ * completes without absent LUNs that are configured as optional-for-fencing, and is executed on them when
  * they return.
  *
  * Reports one part per map, with the errors of dsm-reservation.h. Immediate errors:

@@ -82,13 +82,14 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 	if (result->outcome == PLANE_OUTCOME_RESPONSE)
 		forward_unit_attention(pass, result);
 	if (result->outcome == PLANE_OUTCOME_NOT_SENT && pass->is_query)
-		fault_set_cause(
-			&fault, CAUSE_NO_LUN, -ENOENT,
-			"the command was not sent: no unit is there, or the session was lost");
+		fault_set_cause(&fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
+				"the command was not sent: the LUN does not exist, or the session "
+				"was lost");
 	else if (result->outcome == PLANE_OUTCOME_NOT_SENT)
 		fault_set(&fault, -ENOTCONN, "the path was lost before the command was sent");
 	else if (result->outcome != PLANE_OUTCOME_RESPONSE)
-		fault_set(&fault, -ENODATA, "no answer: it may have been carried out, or not");
+		fault_set(&fault, -ENODATA,
+			  "no response: the command may or may not have been executed");
 	pass->done(pass->owner, fault.code < 0 ? NULL : &answer, fault.code < 0 ? &fault : NULL);
 }
 
@@ -131,7 +132,7 @@ static int send_command(const struct nexus *nexus, uint64_t lun,
 	struct scsi_pass *pass = calloc(1, sizeof(*pass) + length);
 
 	if (!pass)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	pass->manager = manager;
 	pass->number = nexus->number;
 	pass->is_query = !from->map;
@@ -199,11 +200,12 @@ static int check(const struct manager_scsi_command *command, struct fault *fault
 	if (!command->reset &&
 	    (command->cdb_length == 0 || command->cdb_length != cdb_length_for(command->cdb[0])))
 		return fault_set(fault, -EINVAL,
-				 "a command block has 6, 10, 12 or 16 bytes, as its "
-				 "first byte says");
+				 "invalid CDB length: must be 6, 10, 12 or 16 bytes and "
+				 "match the operation code");
 	if (command->data_out_length > MANAGER_SCSI_DATA_MAX ||
 	    command->data_in_length > MANAGER_SCSI_DATA_MAX)
-		return fault_set(fault, -EINVAL, "at most %d bytes of data", MANAGER_SCSI_DATA_MAX);
+		return fault_set(fault, -EINVAL, "the data length exceeds the limit of %d bytes",
+				 MANAGER_SCSI_DATA_MAX);
 	return 0;
 }
 
@@ -235,7 +237,7 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	const struct path *path;
 
 	if (!map)
-		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       command->map);
 	if (code < 0)
 		return code;
@@ -247,10 +249,10 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	}
 	if (!only_reads(command) && !command->force)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				       "this does not only read; --force sends it");
+				       "the command may modify the LUN; use --force to send it");
 	path = choose_path(map);
 	if (!path)
-		return fault_set(fault, -ENOTCONN, "the map has no path now");
+		return fault_set(fault, -ENOTCONN, "the map has no usable path");
 	return send_command(path->nexus, path->lun, command, done, owner, fault);
 }
 
@@ -281,16 +283,16 @@ static int send_to_lun(struct manager *manager, const struct manager_scsi_comman
 	const int code = check(command, fault);
 
 	if (!nexus)
-		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
-				       command->session_id);
+		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
+				       "session %u not found", command->session_id);
 	if (code < 0)
 		return code;
 	if (!is_harmless_query(command))
 		return fault_set(fault, -EINVAL,
-				 "a LUN of a session takes only ready, inquiry, capacity and "
-				 "luns; all else goes to its map");
+				 "only ready, inquiry, capacity and luns can be sent to a "
+				 "LUN of a session; send other commands to its map");
 	if (nexus->number == 0)
-		return fault_set(fault, -ENOTCONN, "session %u is not logged in now", nexus->id);
+		return fault_set(fault, -ENOTCONN, "session %u is not logged in", nexus->id);
 	luns_sync_disks(nexus); /* disks that exist before this query count as attached */
 	if (command->cdb[0] == SCSI_REPORT_LUNS && !list_empty(&nexus->paths) &&
 	    nexus->state == MANAGER_SESSION_UP && !nexus->doubted)

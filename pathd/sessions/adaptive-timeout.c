@@ -25,8 +25,8 @@ static void warn_timeout_extended(struct map *map, uint32_t timeout_ms)
 	char text[160];
 
 	snprintf(text, sizeof(text),
-		 "retried commands met silence again; a disk of the target may be slow: extending "
-		 "path-timeout beyond %u ms",
+		 "retried commands timed out again; a disk on the target may be slow: "
+		 "extending path-timeout beyond %u ms",
 		 timeout_ms);
 	map_note(map, text);
 	events_report(map->manager->events, EVENT_PATH_TIMEOUT_EXTENDED,

@@ -40,7 +40,7 @@ static void restart_timer(struct manager *manager)
 {
 	if (!manager->unlisted_luns_timer && timer_new(manager->setup.event, on_timer, manager,
 						       &manager->unlisted_luns_timer, NULL) < 0) {
-		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
+		log_line(LOG_LEVEL_ERROR, "cannot start the crash recovery timer: out of memory");
 		return;
 	}
 	timer_set(manager->unlisted_luns_timer,

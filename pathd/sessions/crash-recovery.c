@@ -188,7 +188,8 @@ void crash_recovery_start(struct manager *manager, const struct store_image *ima
 	unlisted_luns_init(manager);
 	for (size_t i = 0; i < image->open_nexus_count; i++)
 		if (crash_recovery_add_drain(manager, &image->open_nexuses[i]) < 0)
-			log_line(LOG_LEVEL_ERROR, "no memory to ask %s about writes of before",
+			log_line(LOG_LEVEL_ERROR,
+				 "cannot start crash recovery for target %s: out of memory",
 				 image->open_nexuses[i].key.target_name);
 }
 

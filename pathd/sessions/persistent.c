@@ -266,7 +266,8 @@ int logins_load(struct manager *manager, const struct store_image *image, struct
 {
 	for (enum stored_kind kind = PERSISTENT; kind < STORED_KINDS; kind++)
 		if (add_kind(manager, image, kind) < 0)
-			return fault_set(fault, -ENOMEM, "no memory for the stored logins");
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored logins: out of memory");
 	return 0;
 }
 
@@ -300,8 +301,8 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 			return code;
 		/* A login that cannot be created must not prevent the others. */
 		if (code < 0)
-			log_line(LOG_LEVEL_ERROR, "no login to %s: %s", stored->target_name,
-				 fault->text);
+			log_line(LOG_LEVEL_ERROR, "cannot start the persistent login to %s: %s",
+				 stored->target_name, fault->text);
 	}
 	drop_unclaimed(manager);
 	return 0;
@@ -376,7 +377,7 @@ static int submit(struct removal *removal, size_t count, struct fault *fault)
 	size_t next = 0;
 
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
 	list_for_each(record, &removal->manager->login_records, node)
 		if (matches(removal, record)) {
 			changes[next].kind = STORE_REMOVE_LOGIN;
@@ -401,14 +402,13 @@ static int reply_not_found(const struct removal *removal, const struct manager_r
 	/* It is not an error if a known target or portal has no stored login. */
 	if (removal->has_address ? target && target_address(target, &removal->address)
 				 : target || isids_has_target(manager->isids, removal->target_name))
-		return command_reply_unchanged(manager, reply, name, "there is no stored login",
-					       fault);
+		return command_reply_unchanged(manager, reply, name, "no stored login", fault);
 	list_for_each(record, &manager->login_records, node) {
 		iscsi_address_format(&record->address, false, portal);
 		removed_suggest(&others, removal->has_address ? portal : record->target->name);
 	}
-	return removed_reply(manager, reply, "stored login to", name, &others, CAUSE_NO_TARGET,
-			     fault);
+	return removed_reply(manager, reply, "stored login to", name, &others,
+			     CAUSE_TARGET_NOT_FOUND, fault);
 }
 
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
@@ -421,7 +421,7 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 	int code;
 
 	if (!removal)
-		return fault_set(fault, -ENOMEM, "no memory for a command");
+		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
 	removal->manager = manager;
 	removal->has_address = portal != NULL;
 	removal->has_from = from != NULL;

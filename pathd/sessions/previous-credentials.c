@@ -208,10 +208,9 @@ bool previous_name_on_settled(struct session *session)
 	former->way = USE_OLD_NAME;
 	nexus_set_state(
 		&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-		former->told
-			? NULL
-			: "it shows no units to the new name of this node, which logs in by the "
-			  "one of before: change it there, too");
+		former->told ? NULL
+			     : "the target presents no LUNs to the new initiator name; logging in "
+			       "with the previous name. Update the target's configuration");
 	former->told = true;
 	session_log_out(session, manager->setup.config->session.logout_drain_ms);
 	return false;
@@ -255,19 +254,19 @@ static void warn_fallback(struct session *session)
 {
 	struct session_previous *former = &session->former;
 	const char *what = former->way == USE_OLD_CREDENTIALS ? "credentials"
-			   : former->way == USE_OLD_NAME      ? "name of this node"
-							 : "name of this node, and new credentials";
+			   : former->way == USE_OLD_NAME      ? "initiator name"
+							      : "initiator name and credentials";
 	char name[16];
 
 	if (former->way == 0 || former->told)
 		return;
 	former->told = true;
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_report(
-		session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
-		&(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
-		"%s at %s refuses the new %s, and takes what was there before: change it there, too",
-		session->target->name, session->identity.portal, what);
+	events_report(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
+		      &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
+		      "target %s at %s rejected the new %s; logged in with the previous settings. "
+		      "Update the target's configuration",
+		      session->target->name, session->identity.portal, what);
 }
 
 void previous_credentials_on_login(struct session *session)

@@ -106,7 +106,7 @@ static void apply_scan_mode(struct session *session)
 {
 	nexus_set_manual_scan(&session->nexus,
 			      options_value(session->nexus.manager, session->options, LOGIN_SCAN) ==
-				      LOGIN_SCANS_WANTED);
+				      LOGIN_SCANS_MANUAL);
 }
 
 void session_retime(struct session *session)
@@ -335,8 +335,9 @@ static bool lacks_required_ipsec(const struct session *session, const struct log
 
 static void reject_unencrypted(struct session *session, const struct login_result *result)
 {
-	static const struct fault fault = { .code = -ECANCELED,
-					    .text = "the portal needs IPsec now" };
+	static const struct fault fault = {
+		.code = -ECANCELED, .text = "IPsec was enabled for the portal during the login"
+	};
 
 	close(result->fd);
 	write_drain_on_login_failure(session, false);

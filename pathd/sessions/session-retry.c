@@ -186,12 +186,13 @@ static void log_session_flapping(const struct session *session, enum plane_down 
 		return;
 	if (by_target)
 		snprintf(why, sizeof(why),
-			 "the target ends it; does another host log in as %s with the ISID "
-			 "%02x%02x%02x%02x%02x%02x? Each needs a name of its own",
+			 "the target closes the connection; another host may be using the "
+			 "same initiator name %s and ISID %02x%02x%02x%02x%02x%02x. Each "
+			 "host needs a unique name",
 			 session->identity.initiator_name, isid[0], isid[1], isid[2], isid[3],
 			 isid[4], isid[5]);
 	else
-		snprintf(why, sizeof(why), "%s", fault ? fault->text : "connection ended");
+		snprintf(why, sizeof(why), "%s", fault ? fault->text : "connection closed");
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
 	events_report(session->nexus.manager->events,
 		      by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
@@ -200,8 +201,8 @@ static void log_session_flapping(const struct session *session, enum plane_down 
 			      .noun = "session",
 			      .object = name,
 		      },
-		      "%s at %s: lost %u times in a row soon after its login, tried with growing "
-		      "pauses: %s",
+		      "%s at %s: connection lost soon after login %u times in a row, increasing "
+		      "the reconnect delay: %s",
 		      session->target->name, session->identity.name,
 		      session->retry.flap_state.short_lived_count, why);
 }
@@ -288,7 +289,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->retry.fault.code = 0;
 	session->nexus.refused = false;
 	nexus_set_state(&session->nexus, MANAGER_SESSION_WAITING,
-			fault && fault->code < 0 ? fault->text : "connection ended");
+			fault && fault->code < 0 ? fault->text : "connection closed");
 	reconnect(session, reason, now_ms);
 	log_session_flapping(session, reason, fault);
 }

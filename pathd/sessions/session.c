@@ -54,7 +54,8 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	session->identity.isid_pending = false;
 	/* A full local disk must not prevent the login. The session then has no crash recovery. */
 	if (code < 0 && session->identity.isid_stored)
-		log_line(LOG_LEVEL_WARNING, "session %u: cannot note that it may have writes: %s",
+		log_line(LOG_LEVEL_WARNING,
+			 "session %u: cannot record the session for crash recovery: %s",
 			 session->nexus.id, fault->text);
 	session->identity.open = code == 0 || session->identity.isid_stored;
 	session->identity.isid_stored |= code == 0;
@@ -64,7 +65,7 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	if (code < 0) {
 		struct fault prefixed = *fault;
 
-		fault_prefix(&prefixed, "cannot keep the session's ISID");
+		fault_prefix(&prefixed, "cannot store the session's ISID");
 		session_on_failure(session, &prefixed, ISCSI_LOGIN_RETRY_NEVER);
 	} else {
 		session_connect(session, false);
@@ -88,7 +89,7 @@ int session_store_isid(struct session *session, struct fault *fault)
 		return 0;
 	change = calloc(1, sizeof(*change));
 	if (!change)
-		return fault_set(fault, -ENOMEM, "no memory for a session");
+		return fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
 	change->manager = session->nexus.manager;
 	change->session_id = session->nexus.id;
 	fill_isid_record(session, &session->identity.isid, &change->isid);
@@ -131,8 +132,8 @@ static int choose_isid(struct session *session, const struct iscsi_isid *kept, s
 	int code = find_isid(session, kept, &isid, &is_new);
 
 	if (code < 0)
-		return fault_set(fault, code, "no ISID is left for %s: %s", session->target->name,
-				 strerror(-code));
+		return fault_set(fault, code, "cannot allocate an ISID for %s: %s",
+				 session->target->name, strerror(-code));
 	identity->isid = isid.isid;
 	identity->isid_stored = !is_new;
 	return is_new ? session_store_isid(session, fault) : 0;
@@ -185,7 +186,8 @@ int session_rename(struct session *session, const char *name, struct fault *faul
 	const char *kept = node_intern_name(session->nexus.manager, name);
 
 	if (!kept)
-		return fault_set(fault, -ENOMEM, "no memory for a name");
+		return fault_set(fault, -ENOMEM,
+				 "cannot change the session's initiator name: out of memory");
 	session_close_nexus(session);
 	session->identity.initiator_name = kept;
 	session->nexus.initiator = kept;
@@ -201,7 +203,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	int code;
 
 	if (!session)
-		return fault_set(fault, -ENOMEM, "no memory for a session");
+		return fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
 	options_for_session(request->target, request->address, request->options, &options);
 	iscsi_address_format(request->address, false, portal);
 	list_init(&session->login_commands);
@@ -233,7 +235,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	if (code == 0 &&
 	    (!session->options || !session->identity.portal || !session->identity.initiator_name ||
 	     session_set_interface(session, request->from ? request->from : "") < 0))
-		code = fault_set(fault, -ENOMEM, "no memory for a session");
+		code = fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
 	if (code == 0)
 		code = timer_new(manager->setup.event, session_on_timer, session,
 				 &session->retry.timer, fault);
@@ -334,7 +336,7 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 	struct path *after;
 
 	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-			session->nexus.wanted ? "as the target asks" : "logging out");
+			session->nexus.wanted ? "requested by the target" : "logging out");
 	list_for_each_safe(path, after, &session->nexus.paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 
@@ -352,12 +354,13 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 static void report_logged_out(struct session *session)
 {
 	command_part_session(session->logout_command, session->identity.name,
-			     session->login_id ? "logged out, until the next start (persistent)"
-					       : "logged out",
+			     session->login_id
+				     ? "logged out until pathd restarts (persistent login)"
+				     : "logged out",
 			     session->nexus.id, NULL);
 	session_reply_to_logins(session, NULL,
 				&(struct fault){ .code = -ECANCELED,
-						 .text = "logged out meanwhile" });
+						 .text = "cancelled by a logout" });
 }
 
 void session_remove(struct session *session)
@@ -414,7 +417,7 @@ void session_cancel_removal(struct session *session)
 	command_part_session(session->logout_command, session->identity.name, NULL,
 			     session->nexus.id,
 			     &(struct fault){ .code = -ECANCELED,
-					      .text = "logged in again meanwhile" });
+					      .text = "cancelled by a new login" });
 	command_release(take(session->logout_command));
 	list_for_each(path, &session->nexus.paths, node)
 		map_touch(path->map);

@@ -44,7 +44,8 @@ static void finish_barrier(struct task *task, const struct fault *fault)
 	if (fault)
 		write_drain_set_barrier(drain, entry, false);
 	if (fault)
-		log_line(LOG_LEVEL_INFO, "session %u cannot tell whether lost writes are over: %s",
+		log_line(LOG_LEVEL_INFO,
+			 "session %u: cannot confirm that unacknowledged writes have finished: %s",
 			 drain->session_id, fault->text);
 	else
 		write_drain_finish_lun(drain, entry, true);
@@ -72,7 +73,8 @@ static void step(struct task *task, const struct dsm_probe_event *event)
 		finish_barrier(task, &fault);
 	else if (action == DSM_PROBE_SLEEP && !task_sleep_until(task, barrier->series.wake_ms))
 		finish_barrier(task,
-			       &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
+			       &(struct fault){ .code = -ENOMEM,
+						.text = "cannot create a timer: out of memory" });
 }
 
 static void tick(struct task *task)

@@ -156,7 +156,8 @@ static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
 		write_drain_finish_lun(drain, entry, true);
 	if (fault)
 		log_line(LOG_LEVEL_INFO,
-			 "session %u: %s cannot tell whether lost writes are over: %s",
+			 "session %u: cannot confirm through %s that unacknowledged writes "
+			 "have finished: %s",
 			 drain->session_id, portal_name(drain), fault->text);
 }
 
@@ -176,8 +177,8 @@ static void on_barrier(void *owner, const struct fault *fault)
 	snprintf(name, sizeof(name), "%u", drain->session_id);
 	events_report(drain->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
 		      &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
-		      "%s gave up nexus %u, told through %s", session->target->name, drain->nexus,
-		      portal_name(drain));
+		      "%s closed nexus %u after session reinstatement through %s",
+		      session->target->name, drain->nexus, portal_name(drain));
 	session->retry.other_portal_done = true;
 	write_drain_check_done(drain);
 	session_on_drain_attempt(session);

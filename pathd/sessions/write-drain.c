@@ -227,10 +227,10 @@ static void warn_if_slow(struct write_drain *drain)
 		return;
 	drain->told = true;
 	snprintf(text, sizeof(text),
-		 "%s wait, as the target answers but has not said yet that %s are over; a forced logout of "
-		 "this session ends that",
-		 drain->recalled ? "maps" : "lost writes",
-		 drain->recalled ? "writes of before the daemon's start" : "their old copies");
+		 "delaying %s: the target responds but has not yet confirmed that %s have "
+		 "finished; a forced logout of this session cancels the wait",
+		 drain->recalled ? "maps" : "writes",
+		 drain->recalled ? "writes of the previous daemon" : "unacknowledged writes");
 	emit(drain, EVENT_STATE_CHANGE, text);
 }
 
@@ -483,7 +483,8 @@ void write_drain_begin(struct session *session, uint32_t nexus)
 	session->drain->nexus = nexus;
 	if (add_unacked_luns(session->drain, luns, count) < 0)
 		log_line(LOG_LEVEL_ERROR,
-			 "session %u: no memory to ask all units about lost writes",
+			 "session %u: cannot drain unacknowledged writes on all LUNs: out of "
+			 "memory",
 			 session->nexus.id);
 }
 

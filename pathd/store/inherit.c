@@ -203,7 +203,8 @@ int inherit_logins(const struct inherit_side *early, const struct inherit_side *
 					  early_image->spelling_count + 1,
 				  sizeof(*transfer.changes));
 	if (!transfer.changes)
-		return fault_set(fault, -ENOMEM, "no memory for the early logins");
+		return fault_set(fault, -ENOMEM,
+				 "cannot adopt the early-boot logins: out of memory");
 	for (size_t i = 0; i < early_image->login_count; i++)
 		if (inherit_login(&transfer, &early_image->logins[i], fault) < 0)
 			return fault->code;

@@ -83,8 +83,8 @@ static int check_same_isid(sqlite3 *database, const struct store_isid *isid, str
 	if (sqlite3_step(sql.statement) == SQLITE_ROW)
 		return 0;
 	return fault_set(fault, -EEXIST,
-			 "state database: slot %u of %.100s has another ISID, or "
-			 "its ISID another slot; an ISID never changes",
+			 "state database: cannot change an ISID: slot %u of %.100s has a "
+			 "different ISID, or another slot uses this one",
 			 isid->slot, isid->target_name);
 }
 
@@ -275,5 +275,6 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_PUT_FILE_SECRET:
 		return put_file_secret(database, &change->node.file_secret, fault);
 	}
-	return fault_set(fault, -EINVAL, "state database: unknown change %d", (int)change->kind);
+	return fault_set(fault, -EINVAL, "state database: unknown change type %d",
+			 (int)change->kind);
 }

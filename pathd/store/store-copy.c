@@ -69,7 +69,8 @@ static int write_temp(sqlite3 *database, const struct names *names, struct fault
 	unlink(names->temp);
 	fd = open(names->temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
-		return fault_set(fault, -errno, "cannot make %s: %s", names->temp, strerror(errno));
+		return fault_set(fault, -errno, "cannot create %s: %s", names->temp,
+				 strerror(errno));
 	if (sql_prepare(database, "VACUUM INTO ?", &sql, fault) < 0)
 		return fault->code;
 	sql_put_text(&sql, names->temp);
@@ -160,15 +161,16 @@ void store_restore_hint(const char *state_dir, char *text, size_t size)
 	name_files(state_dir, &names);
 	if (stat(names.copy, &status) < 0) {
 		snprintf(text, size,
-			 "there is no copy of it yet; who wants to begin anew moves it away, and adds portals "
-			 "and logins again (a cluster node that was fenced would join again)");
+			 "no backup exists yet; to start with an empty database, move the "
+			 "file away and add the portals and logins again (a fenced cluster "
+			 "node would then rejoin)");
 		return;
 	}
 	if (localtime_r(&status.st_mtime, &when))
 		strftime(day, sizeof(day), "%F %H:%M", &when);
 	snprintf(text, size,
-		 "`pathd --restore-state` goes back to the copy of %s; sessions and maps of the kernel "
-		 "stay as they are",
+		 "`pathd --restore-state` restores the backup from %s; kernel sessions and "
+		 "maps are not affected",
 		 day);
 }
 
@@ -191,7 +193,7 @@ static int restore(const struct names *names, struct fault *fault)
 	cleanup(close_database) sqlite3 *temp = NULL;
 
 	if (access(names->copy, F_OK) < 0)
-		return fault_set(fault, -ENOENT, "there is no copy (%s)", strerror(errno));
+		return fault_set(fault, -ENOENT, "no backup found (%s)", strerror(errno));
 	if (sqlite3_open_v2(names->copy, &copy, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
 		return sql_fault(copy, fault);
 	if (write_temp(copy, names, fault) < 0 || open_temp(names, &temp, fault) < 0)
@@ -213,7 +215,7 @@ int store_restore(const char *state_dir, struct fault *fault)
 	snprintf(damaged_wal, sizeof(damaged_wal), "%s-wal", names.damaged);
 	if ((rename(names.database, names.damaged) < 0 && errno != ENOENT) ||
 	    (rename(wal, damaged_wal) < 0 && errno != ENOENT))
-		return fault_set(fault, -errno, "cannot put %s away: %s", names.database,
+		return fault_set(fault, -errno, "cannot rename %s: %s", names.database,
 				 strerror(errno));
 	return commit_temp(&names, names.database, fault);
 }

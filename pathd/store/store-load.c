@@ -24,8 +24,7 @@ static int invalid_row(const char *table, const struct sql *sql, struct fault *f
 	for (char *c = text; *c; c++)
 		if (*c < ' ' || *c > '~')
 			*c = '?';
-	return fault_set(fault, -EUCLEAN,
-			 "state database: row %lld of %s (%s '%s') is not as pathd writes them",
+	return fault_set(fault, -EUCLEAN, "state database: row %lld of %s (%s '%s') is invalid",
 			 (long long)sqlite3_column_int64(sql->statement, last), table,
 			 sqlite3_column_name(sql->statement, 0), text);
 }
@@ -42,7 +41,7 @@ static int read_node(sqlite3 *database, struct store_node *node, struct fault *f
 		return fault->code;
 	code = sqlite3_step(sql.statement);
 	if (code == SQLITE_DONE)
-		return fault_set(fault, -EUCLEAN, "state database: has no node record");
+		return fault_set(fault, -EUCLEAN, "state database: the node record is missing");
 	if (code != SQLITE_ROW)
 		return sql_fault(database, fault);
 	sql_get_text(&sql, node->name, sizeof(node->name));

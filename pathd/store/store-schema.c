@@ -137,7 +137,8 @@ static int make_node(sqlite3 *database, const struct machine *machine, struct fa
 	uint32_t host_random;
 
 	if (machine_isid_random(machine, &host_random) < 0)
-		return fault_set(fault, -EIO, "state database: no random bytes");
+		return fault_set(fault, -EIO,
+				 "state database: no random data available for new ISIDs");
 	if (sql_prepare(
 		    database,
 		    "INSERT INTO node (id, name, host_random, next_login_id) VALUES (1, '', ?, 1)",
@@ -266,10 +267,11 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 
 static int refuse_version(int64_t version, struct fault *fault)
 {
-	return fault_set(fault, -ENOTSUP,
-			 "state database: has version %lld, this pathd knows %zu; use the "
-			 "newer pathd that wrote it",
-			 (long long)version, ARRAY_SIZE(versions));
+	return fault_set(
+		fault, -ENOTSUP,
+		"state database: schema version %lld is not supported (maximum %zu); use the "
+		"newer pathd that wrote it",
+		(long long)version, ARRAY_SIZE(versions));
 }
 
 /*
@@ -302,7 +304,7 @@ int store_migrate(sqlite3 *database, const struct machine *machine, struct fault
 	    sql_number(database, "SELECT count(*) FROM sqlite_schema", &tables, fault) < 0)
 		return fault->code;
 	if (tables > 0 && application != APPLICATION_ID)
-		return fault_set(fault, -EUCLEAN, "state database: was not made by pathd");
+		return fault_set(fault, -EUCLEAN, "state database: not created by pathd");
 	if (version > (int64_t)ARRAY_SIZE(versions) || version < 0)
 		return refuse_version(version, fault);
 	if (version == (int64_t)ARRAY_SIZE(versions))

@@ -45,17 +45,17 @@ static enum cause cause_of(int extended)
 {
 	switch (extended & 0xff) {
 	case SQLITE_FULL:
-		return CAUSE_STORE_FULL;
+		return CAUSE_DATABASE_FULL;
 	case SQLITE_CORRUPT:
 	case SQLITE_NOTADB:
-		return CAUSE_STORE_DAMAGED;
+		return CAUSE_DATABASE_CORRUPT;
 	case SQLITE_NOMEM:
 	case SQLITE_BUSY:
 	case SQLITE_LOCKED:
 	case SQLITE_CONSTRAINT:
 		return CAUSE_OF_CODE;
 	default:
-		return CAUSE_STORE_FAILED;
+		return CAUSE_DATABASE_ERROR;
 	}
 }
 

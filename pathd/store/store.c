@@ -59,7 +59,7 @@ static int make_file(const char *state_dir, const char *path, struct fault *faul
 	cleanup(closep) int fd = -1;
 
 	if (mkdir(state_dir, 0700) < 0 && errno != EEXIST)
-		return fault_set(fault, -errno, "cannot make %s: %s", state_dir, strerror(errno));
+		return fault_set(fault, -errno, "cannot create %s: %s", state_dir, strerror(errno));
 	directory = open(state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (directory < 0)
 		return fault_set(fault, -errno, "cannot open %s: %s", state_dir, strerror(errno));
@@ -80,8 +80,8 @@ static int check_integrity(sqlite3 *database, struct fault *fault)
 		return sql_fault(database, fault);
 	snprintf(text, sizeof(text), "%s", (const char *)sqlite3_column_text(sql.statement, 0));
 	if (strcmp(text, "ok") != 0)
-		return fault_set_cause(fault, CAUSE_STORE_DAMAGED, -EUCLEAN,
-				       "state database: is damaged: %s", text);
+		return fault_set_cause(fault, CAUSE_DATABASE_CORRUPT, -EUCLEAN,
+				       "state database: integrity check failed: %s", text);
 	return 0;
 }
 
@@ -116,7 +116,8 @@ static int discard_sessions(sqlite3 *database, const struct machine *here, struc
 	char text[160];
 
 	if (machine_isid_random(here, &host_random) < 0)
-		return fault_set(fault, -EIO, "state database: no random bytes");
+		return fault_set(fault, -EIO,
+				 "state database: no random data available for new ISIDs");
 	snprintf(text, sizeof(text),
 		 "DELETE FROM isids; DELETE FROM open_nexuses; DELETE FROM session_numbers; "
 		 "UPDATE node SET host_random = %u",
@@ -233,15 +234,14 @@ static int open_database(const char *state_dir, const struct machine *machine, s
 	char path[PATH_SIZE];
 
 	if (snprintf(path, sizeof(path), "%s/pathd.db", state_dir) >= (int)sizeof(path))
-		return fault_set(fault, -ENAMETOOLONG, "%s: is too long", state_dir);
+		return fault_set(fault, -ENAMETOOLONG, "%s: path is too long", state_dir);
 	snprintf(store->state_dir, sizeof(store->state_dir), "%s", state_dir);
 	/* A new, empty database would readmit a fenced node and soon overwrite the backup. */
 	if (store_backup_is_orphaned(state_dir))
-		return fault_set(
-			fault, -EUCLEAN,
-			"%s: is gone or empty, but its copy is there; who wants to begin anew "
-			"removes pathd.db.copy, too",
-			path);
+		return fault_set(fault, -EUCLEAN,
+				 "%s is missing or empty, but a backup exists; to start with an "
+				 "empty database, also remove pathd.db.copy",
+				 path);
 	store->keep_old_backup = store_backup_is_stale(state_dir);
 	if (make_file(state_dir, path, fault) < 0)
 		return fault->code;
@@ -384,8 +384,8 @@ static void run_batch(struct pool_job *job)
 	 * After a full disk or an I/O error, SQLite has already rolled back the whole transaction.
 	 */
 	if (sqlite3_get_autocommit(store->database)) {
-		fault_set_cause(&fault, CAUSE_STORE_FAILED, -EIO,
-				"state database: the disk is full or failed");
+		fault_set_cause(&fault, CAUSE_DATABASE_ERROR, -EIO,
+				"state database: disk full or I/O error");
 		fail_batch(store, &fault);
 	} else if (commit(store->database, &fault) < 0) {
 		fail_batch(store, &fault);

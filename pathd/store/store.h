@@ -194,7 +194,7 @@ struct store_map_lun {
 	bool duplicated; /* the target also presents another LUN with this WWID */
 };
 
-/** A map that services depend on (`pathctl bind`). Key: wwid. */
+/** A map that services depend on (`pathctl require`). Key: wwid. */
 struct store_binding {
 	char wwid[STORE_WWID_SIZE];
 };

@@ -221,7 +221,7 @@ static bool report_dropped_lines(int fd)
 		return true;
 	length = format_prefix(line, LOG_LEVEL_WARNING);
 	length += snprintf(line + length, sizeof(line) - (size_t)length,
-			   "%u line%s lost here: nobody took them\n", lost,
+			   "%u log line%s dropped because the log output was blocked\n", lost,
 			   lost == 1 ? " was" : "s were");
 	if (try_write(fd, line, (size_t)length))
 		return true;

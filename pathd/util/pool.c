@@ -161,7 +161,7 @@ static int start_threads(struct pool *pool, unsigned int threads, struct fault *
 			pool->alive--;
 			pool->references--;
 			pthread_mutex_unlock(&pool->lock);
-			return fault_set(fault, -error, "cannot start a pool thread: %s",
+			return fault_set(fault, -error, "cannot start a worker thread: %s",
 					 strerror(error));
 		}
 		pool->thread_count++;
@@ -180,10 +180,11 @@ static int prepare(struct pool *pool, struct sd_event *event, struct fault *faul
 
 	pool->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (pool->fd < 0)
-		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create an eventfd: %s", strerror(errno));
 	result = sd_event_add_io(event, &pool->source, pool->fd, EPOLLIN, on_finished, pool);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the pool: %s", strerror(-result));
+		return fault_set(fault, result, "cannot add the worker pool to the event loop: %s",
+				 strerror(-result));
 	return 0;
 }
 

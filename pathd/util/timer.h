@@ -48,7 +48,7 @@ static inline int timer_new(struct sd_event *event, sd_event_time_handler_t hand
 				       owner);
 
 	if (result < 0)
-		return fault_set(fault, result, "cannot make a timer: %s", strerror(-result));
+		return fault_set(fault, result, "cannot create a timer: %s", strerror(-result));
 	sd_event_source_set_enabled(*out, SD_EVENT_OFF);
 	return 0;
 }

@@ -2,7 +2,7 @@
 # Measures the CPU time of the server process for I/O from an NBD client through to the target. Source this
 # file after lib.sh. It needs $portals and $target_iqn of the running target.
 
-ctl() { "$bench_folder/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
+ctl() { "$bench_build_dir/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
 
 # Starts pathd with one map over the given portals. Sets $pathd_pid and $map_socket.
 start_pathd() { # CONFIG-TEXT PORTAL…
@@ -10,12 +10,12 @@ start_pathd() { # CONFIG-TEXT PORTAL…
 	rm -f "$work/state/"*
 	printf '[daemon]\nlog-level = warning\n%s\n' "$1" >"$work/pathd.conf"
 	shift
-	spawn pathd.log taskset -c $client_cpu "$bench_folder/pathd/pathd" \
+	spawn pathd.log taskset -c $client_cpu "$bench_build_dir/pathd/pathd" \
 		--config "$work/pathd.conf" --run-dir "$work/run" --state-dir "$work/state"
 	pathd_pid=$spawned
 	wait_until 10 ctl status || { echo "pathd: $(tail -1 "$work/pathd.log")" >&2; return 1; }
 	ctl portal add "$1" >/dev/null && ctl login "$target_iqn" >/dev/null || return 1
-	wait_until 10 find_map || { echo "pathd: no map came" >&2; return 1; }
+	wait_until 10 find_map || { echo "pathd: no map appeared within 10 s" >&2; return 1; }
 }
 
 find_map() {
@@ -47,7 +47,7 @@ start_nbdkit() {
 daemon_case() { # NAME GOAL PEER-FUNCTION LOAD-OPTION…
 	local name=$1 goal=$2 peer=$3
 	shift 3
-	wanted "$name" || return 0
+	is_selected "$name" || return 0
 	load_options=("$@")
 	compare pathd_load "$peer"
 	figure "$name-pathd" "$value_a" us -
@@ -64,13 +64,13 @@ daemon_null_cases() {
 		daemon_case daemon-null-write-4k-qd32 0.25 qemu_load --depth 32 --write
 		end_spawned "$qemu_pid"
 	else
-		skip daemon-null-qemu-nbd "packages qemu-utils and qemu-block-extra"
+		skip daemon-null-qemu-nbd "requires the packages qemu-utils and qemu-block-extra"
 	fi
 	if start_nbdkit; then # for reference only: nbdkit serves from memory, without a target
 		daemon_case daemon-null-read-4k-qd32-nbdkit - nbdkit_load --depth 32
 		end_spawned "$nbdkit_pid"
 	else
-		skip daemon-nbdkit "package nbdkit"
+		skip daemon-nbdkit "requires the package nbdkit"
 	fi
 	end_spawned "$pathd_pid"
 	rm -f "$work/qemu.sock"

@@ -293,7 +293,7 @@ static void publish(struct plane *plane, const struct load_options *options)
 static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 			    enum plane_down reason, const struct fault *fault)
 {
-	fprintf(stderr, "engine-load: session %u ended: %s\n", session_id,
+	fprintf(stderr, "engine-load: session %u went down: %s\n", session_id,
 		fault ? fault->text : "");
 }
 

@@ -51,14 +51,14 @@ kernel_faults() {
 	shift 3
 	for item; do
 		fault=${item%%=*}
-		! wanted "kernel-$fault${suffix:-}" || list+=("$fault:$times:$(seconds_of "$peer" "$fault")")
+		! is_selected "kernel-$fault${suffix:-}" || list+=("$fault:$times:$(seconds_of "$peer" "$fault")")
 	done
 	[ ${#list[@]} -gt 0 ] || return 0
 	# shellcheck disable=SC2086
 	guest "$peer" 290 512 failover.sh $options "${list[@]}"
 	for item; do
 		fault=${item%%=*}
-		wanted "kernel-$fault${suffix:-}" || continue
+		is_selected "kernel-$fault${suffix:-}" || continue
 		goals=-,-,-,-
 		[[ $item != *=* ]] || goals=${item#*=}
 		IFS=, read -ra goals <<<"$goals"

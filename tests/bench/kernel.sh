@@ -4,33 +4,33 @@
 
 kernel_begin() { # NAME: prints the reason and returns 1 if guests cannot run
 	if ! command -v qemu-system-x86_64 >/dev/null; then
-		skip "$1" "package qemu-system-x86"
+		skip "$1" "requires the package qemu-system-x86"
 		return 1
 	fi
-	mkdir -p "$bench_folder/kernel"
-	ln -sfn .. "$bench_folder/kernel/release" # the same layout as in tests/run
+	mkdir -p "$bench_build_dir/kernel"
+	ln -sfn .. "$bench_build_dir/kernel/release" # the same layout as in tests/run
 }
 # guest PEER SECONDS MIB SCENARIO ARGUMENT…: runs the scenario in a guest. Its result lines go to
 # $work/guest.out, all other output to standard error.
 guest() {
-	local peer=$1 limit=$2 memory=$3 rested=''
+	local peer=$1 limit=$2 memory=$3 idle_line=''
 	shift 3
-	KERNEL=${KERNEL:-qemu} PATHD_TEST_BUILD=$bench_folder/kernel PEER=$peer "$bench_source/tests/kernel/boot" \
+	KERNEL=${KERNEL:-qemu} PATHD_TEST_BUILD=$bench_build_dir/kernel PEER=$peer "$bench_source/tests/kernel/boot" \
 		--limit "$limit" --mem "$memory" "$bench_source/tests/bench/kernel/$1" "${@:2}" \
 		>"$work/guest.out" &
-	[ "${watches_rests:-no}" = no ] || watch_rests $!
+	[ "${measures_idle:-no}" = no ] || measure_idle_periods $!
 	wait $!
-	printf %s "$rested" >>"$work/guest.out"
+	printf %s "$idle_line" >>"$work/guest.out"
 	grep -vE '^(ok|sample) ' "$work/guest.out" >&2
 	! grep -q '^not ok' "$work/guest.out"
 }
 # A guest charges a whole tick to the process that runs when the tick ends, so it cannot measure a daemon
-# that mostly sleeps. These functions measure the guest's CPU time on the host instead. If $watches_rests is
+# that mostly sleeps. These functions measure the guest's CPU time on the host instead. If $measures_idle is
 # "yes", each line "sample rest of=WHAT seconds=S" from the guest adds a line "sample rested WHAT=MS".
 guest_cpu_ms() { # BOOT
 	sed 's/.*) //' "/proc/$(pgrep -P "$1" -x qemu-system-x86)/stat" | awk '{ print ($12 + $13) * 10 }'
 }
-watch_rests() { # BOOT
+measure_idle_periods() { # BOOT
 	local seen=0 before what seconds
 	while kill -0 "$1" 2>/dev/null; do
 		sleep 1
@@ -40,7 +40,7 @@ watch_rests() { # BOOT
 		seconds=$(samples rest seconds | sed -n ${seen}p)
 		before=$(guest_cpu_ms "$1")
 		sleep "$seconds"
-		rested+="sample rested $what=$(($(guest_cpu_ms "$1") - before))"$'\n'
+		idle_line+="sample rested $what=$(($(guest_cpu_ms "$1") - before))"$'\n'
 	done
 }
 # Prints the values of KEY in the samples of NAME, one per line. "-" is a sample without a value.

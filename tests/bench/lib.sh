@@ -7,7 +7,7 @@
 set -u
 
 bench_source=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-bench_folder=${PATHD_BENCH_BUILD:-$bench_source/build-bench}
+bench_build_dir=${PATHD_BENCH_BUILD:-$bench_source/build-bench}
 rounds=3
 seconds=1
 only=''
@@ -19,10 +19,10 @@ bench_usage() {
 	cat <<-TEXT
 	usage: tests/bench/$(basename "$0") [--build DIR] [--rounds N] [--seconds S] [--only PATTERN]
 	$bench_about
-	  --build DIR     a release build there (default build-bench)
-	  --rounds N      rounds of both orders, the median counts (default $rounds)
-	  --seconds S     of each measurement (default $seconds)
-	  --only PATTERN  figures whose name matches, as in a shell
+	  --build DIR     directory of the release build (default build-bench)
+	  --rounds N      rounds, each run in both orders; the median is reported (default $rounds)
+	  --seconds S     duration of each measurement (default $seconds)
+	  --only PATTERN  measure only the figures whose name matches this shell pattern
 	TEXT
 	[ -z "${bench_options:-}" ] || echo "$bench_options"
 }
@@ -30,7 +30,7 @@ bench_usage() {
 bench_begin() { # ARGUMENT…
 	while [ $# -gt 0 ]; do
 		case $1 in
-		--build) bench_folder=${2:?"--build needs a folder"}; shift ;;
+		--build) bench_build_dir=${2:?"--build needs a directory"}; shift ;;
 		--rounds) rounds=${2:?"--rounds needs a number"}; shift ;;
 		--seconds) seconds=${2:?"--seconds needs a number"}; shift ;;
 		--only) only=${2:?"--only needs a pattern"}; shift ;;
@@ -48,28 +48,28 @@ bench_begin() { # ARGUMENT…
 	done
 	bench_build
 	[ "$(nproc)" -gt 1 ] || target_cpu=0
-	. "$bench_source/tests/targets/targets.sh" "$bench_folder"
+	. "$bench_source/tests/targets/targets.sh" "$bench_build_dir"
 	targets_begin
-	bench_bin=$bench_folder/tests/bench
+	bench_bin=$bench_build_dir/tests/bench
 }
 
 bench_build() {
-	mkdir -p "$bench_folder"
-	bench_folder=$(cd "$bench_folder" && pwd)
-	if [ ! -f "$bench_folder/build.ninja" ]; then
+	mkdir -p "$bench_build_dir"
+	bench_build_dir=$(cd "$bench_build_dir" && pwd)
+	if [ ! -f "$bench_build_dir/build.ninja" ]; then
 		"$bench_source/tools/packages" build demo test ||
-			echo "some packages are missing; what needs them is skipped" >&2
-		meson setup "$bench_folder" "$bench_source" -Dbuildtype=release \
-			>"$bench_folder/setup.log" 2>&1 ||
-			{ echo "meson: $(tail -1 "$bench_folder/setup.log")" >&2; exit 1; }
+			echo "some packages are missing; benchmarks that need them are skipped" >&2
+		meson setup "$bench_build_dir" "$bench_source" -Dbuildtype=release \
+			>"$bench_build_dir/setup.log" 2>&1 ||
+			{ echo "meson: $(tail -1 "$bench_build_dir/setup.log")" >&2; exit 1; }
 	fi
-	ninja -C "$bench_folder" >"$bench_folder/ninja.log" 2>&1 ||
-		{ echo "build: $(grep -m1 -E 'error:|FAILED' "$bench_folder/ninja.log")" >&2; exit 1; }
+	ninja -C "$bench_build_dir" >"$bench_build_dir/ninja.log" 2>&1 ||
+		{ echo "build: $(grep -m1 -E 'error:|FAILED' "$bench_build_dir/ninja.log")" >&2; exit 1; }
 }
 
 bench_end() { [ $missed -eq 0 ]; }
 
-wanted() { [ -z "$only" ] || [[ $1 == $only ]]; }
+is_selected() { [ -z "$only" ] || [[ $1 == $only ]]; }
 
 figure() { # NAME VALUE UNIT GOAL: passes if VALUE is at most GOAL; "-" only requires a value
 	local verdict=ok

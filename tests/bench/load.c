@@ -9,13 +9,13 @@
 #include <time.h>
 
 static const char usage[] =
-	"Options of the load generators (each uses what it needs):\n"
-	"  --portal ADDRESS:PORT --target IQN --lun N    iSCSI; several portals: several paths\n"
+	"Options of the load generators (each ignores those that do not apply):\n"
+	"  --portal ADDRESS:PORT --target IQN --lun N    iSCSI; one path per --portal\n"
 	"  --socket PATH --export NAME                   NBD\n"
 	"  --block BYTES --depth N --write --sequential --size BYTES\n"
 	"  --seconds S | --count N\n"
 	"  --policy NAME --coalesce --header-digest --data-digest --busy-poll US\n"
-	"  --cpu-of PID                                  whose CPU time is measured\n";
+	"  --cpu-of PID                                  process whose CPU time is measured\n";
 
 enum {
 	PORTAL = 1,
@@ -164,7 +164,7 @@ double load_cpu_us(int pid)
 	clockid_t clock = CLOCK_PROCESS_CPUTIME_ID;
 
 	if (pid && clock_getcpuclockid(pid, &clock)) {
-		fprintf(stderr, "load: no process %d\n", pid);
+		fprintf(stderr, "load: cannot read the CPU clock of process %d\n", pid);
 		exit(1);
 	}
 	clock_gettime(clock, &used);

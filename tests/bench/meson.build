@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Load generators and micro-benchmarks; the commands beside them run them.
+# Load generators and micro-benchmarks; the scripts in this directory run them.
 libiscsi_dep = dependency('libiscsi', required : false)
 
 executable('nbd-load', files('load.c', 'nbd-load.c'))

@@ -99,7 +99,8 @@ static void negotiate(struct load *load)
 	if (size < load->options.size_bytes)
 		load->options.size_bytes = size;
 	if (size < load->options.block_bytes) {
-		fprintf(stderr, "nbd-load: the export has %lu bytes\n", size);
+		fprintf(stderr, "nbd-load: the export has only %lu bytes, less than --block\n",
+			size);
 		exit(1);
 	}
 }
@@ -161,8 +162,8 @@ static void parse_replies(struct load *load, size_t bytes)
 		memcpy(&magic, load->receive_buffer + at, 4);
 		memcpy(&error, load->receive_buffer + at + 4, 4);
 		if (be32toh(magic) != REPLY_MAGIC || error) {
-			fprintf(stderr, "nbd-load: reply %08x error %u\n", be32toh(magic),
-				be32toh(error));
+			fprintf(stderr, "nbd-load: bad reply: magic %08x, error %u\n",
+				be32toh(magic), be32toh(error));
 			exit(1);
 		}
 		at += REPLY_BYTES;

@@ -16,8 +16,8 @@ mkdir -p "$2/kernel" && ln -sfn ../../linux "$2/kernel/linux" # the kernel that 
 status=$?
 cat "$work/figures" "$work/errors" >&2
 grep -h '^\(skip\|not ok\) ' "$work/figures" "$work/errors"
-at_least "it prints figures" "$(grep -c '^figure ' "$work/figures")" 1
+at_least "the benchmark prints figures" "$(grep -c '^figure ' "$work/figures")" 1
 equals "every figure has a value" "$(awk -v optional="${OPTIONAL:-^$}" \
 	'$1 == "figure" && $3 == "none" && $2 !~ optional { print $2 }' "$work/figures" | xargs)" ""
 equals "the shell reports no error" "$(grep -m1 -E ': line [0-9]+: [^ ]' "$work/errors")" ""
-equals "its exit status agrees with its figures" $status "$(grep -cm1 '^figure .* miss$' "$work/figures")"
+equals "the exit status agrees with the figures" $status "$(grep -cm1 '^figure .* miss$' "$work/figures")"

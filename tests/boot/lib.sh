@@ -9,7 +9,7 @@
 #   make_root FILE               copies $root to the first partition of this image, with UUID $root_uuid
 #   power_on PARAMETERS [QEMU-OPTION…]
 #   guest COMMAND…               runs COMMAND in the guest, like `on` in tests/lib/guest-commands.sh
-#   goes_down COMMAND            shuts the guest down cleanly; COMMAND is reboot or poweroff
+#   shut_down COMMAND            shuts the guest down cleanly; COMMAND is reboot or poweroff
 boot_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 source=$(cd "$boot_lib/../.." && pwd)
 # shellcheck source=tests/scenarios/lib.sh
@@ -24,7 +24,7 @@ boot_arguments=("$0" "$@")
 root=${PATHD_BOOT_DEBIAN:-$work/root}
 root_uuid=0b007000-0000-4000-8000-000000000001
 root_offset=1048576
-orders_seconds=600
+reply_timeout_s=600
 macs=(52:54:00:00:01:01 52:54:00:00:02:01)
 
 keep_logs() {
@@ -45,21 +45,21 @@ trap boot_end EXIT
 install_debian() { # PACKAGE…
 	[ -z "${PATHD_BOOT_DEBIAN:-}" ] || return 0
 	needs tgtd tgtadm sfdisk mkfs.ext4 debugfs
-	check "the test kernel" "$source/tests/kernel/linux" "$linux" &&
-		check "packages and a bare Debian" bash "$source/tests/package/build" "$build/package" || exit
+	check "the test kernel is available" "$source/tests/kernel/linux" "$linux" &&
+		check "the packages and a minimal Debian system are built" bash "$source/tests/package/build" "$build/package" || exit
 	mkdir "$root" && tar x -C "$root" -f "$build/package/debian.tar" || exit 1
 	cp "$build"/package/pathd{,-initramfs}_*.deb "$root/tmp"
-	let_debian_fetch "$root"
+	copy_download_settings "$root"
 	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/quick"
-	check "apt installs it" in_debian "$root" sh -c \
+	check "apt installs the packages" in_debian "$root" sh -c \
 		"apt-get update -q && apt-get install -q -y --no-install-recommends /tmp/pathd*.deb $*" || exit
 	rm -r "$root"/tmp/*.deb "$root"/var/cache/apt "$root"/var/lib/apt/lists
 	cp -r "$linux/lib/modules" "$root/lib/"
 	cp "$linux"/boot/config-* "$root/boot/"
 	echo "UUID=$root_uuid / ext4 defaults 0 0" >"$root/etc/fstab"
-	add_orders
+	add_command_service
 }
-add_orders() {
+add_command_service() {
 	local units=$root/etc/systemd/system
 	cp "$boot_lib/guest" "$root/usr/local/sbin/"
 	cat >"$units/orders.service" <<-UNIT
@@ -71,7 +71,7 @@ add_orders() {
 	mkdir -p "$units"/{multi-user.target.wants,../system.conf.d,../journald.conf.d}
 	ln -s ../orders.service "$units/multi-user.target.wants/"
 	# The guest is slow, and needs no login services.
-	printf '%s\n' '[Manager]' DefaultDeviceTimeoutSec=500 DefaultTimeoutStartSec=500 >"$units/../system.conf.d/patience.conf"
+	printf '%s\n' '[Manager]' DefaultDeviceTimeoutSec=500 DefaultTimeoutStartSec=500 >"$units/../system.conf.d/timeouts.conf"
 	printf '%s\n' '[Journal]' Storage=volatile ForwardToConsole=yes MaxLevelConsole=info >"$units/../journald.conf.d/console.conf"
 	for unit in getty.target serial-getty@.service timers.target {e2scrub_reap,systemd-logind,mdadm-shutdown}.service; do
 		ln -sf /dev/null "$units/$unit"
@@ -117,17 +117,17 @@ is_clean() { # FILE[?offset=BYTES]: true if the file system was cleanly unmounte
 # ---- the guest ----
 
 power_on() { # PARAMETERS [QEMU-OPTION…]
-	local in out k cards=()
+	local in out k nics=()
 	local usual=(console=ttyS0 loglevel=5 panic=1 rd.shell=0 rd.emergency=poweroff net.ifnames=0
 		mitigations=off nokaslr norandmaps sysctl.kernel.sched_rt_runtime_us=-1) # see tests/kernel/
 	for k in 1 2; do
-		cards+=(-netdev "user,id=net$k,net=10.0.$k.0/24,ipv6=off" -device "virtio-net-pci,netdev=net$k,mac=${macs[k - 1]},romfile=")
+		nics+=(-netdev "user,id=net$k,net=10.0.$k.0/24,ipv6=off" -device "virtio-net-pci,netdev=net$k,mac=${macs[k - 1]},romfile=")
 	done
 	rm -f "$work"/orders.{in,out}
 	mkfifo "$work"/orders.{in,out}
 	qemu-system-x86_64 -accel tcg,tb-size=256 -cpu Nehalem,+rdrand -m 1024 -nodefaults -no-reboot -display none \
 		-chardev "file,id=console,path=$work/console.log,append=on" -serial chardev:console \
-		-chardev stdio,id=orders,signal=off -serial chardev:orders "${cards[@]}" "${@:2}" \
+		-chardev stdio,id=orders,signal=off -serial chardev:orders "${nics[@]}" "${@:2}" \
 		-kernel "$linux/vmlinux" -initrd "$work/initrd" \
 		-append "${usual[*]} $1" \
 		<"$work/orders.in" >"$work/orders.out" 2>>"$work/qemu.log" &
@@ -135,11 +135,11 @@ power_on() { # PARAMETERS [QEMU-OPTION…]
 	targets_pids+=("$machine")
 	exec {in}>"$work/orders.in" {out}<"$work/orders.out"
 	guest_in[machine]=$in guest_out[machine]=$out
-	hear machine
+	guest_reply machine
 }
 guest() { on machine "$@"; }
-has_ended() { ! kill -0 "$machine" 2>/dev/null; }
-goes_down() { # reboot|poweroff
-	ask machine systemctl "$1"
-	wait_until 600 has_ended && tail -n 3 "$work/console.log" | grep -E 'reboot: (Restarting system|Power down)'
+guest_has_exited() { ! kill -0 "$machine" 2>/dev/null; }
+shut_down() { # reboot|poweroff
+	guest_send machine systemctl "$1"
+	wait_until 600 guest_has_exited && tail -n 3 "$work/console.log" | grep -E 'reboot: (Restarting system|Power down)'
 }

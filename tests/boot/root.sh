@@ -29,14 +29,14 @@ if [ "$maker" = dracut ]; then
 	sed -i '$d' "$root/etc/pathd/boot"
 	parameters+=" netroot=iscsi:${portals[1]/:/::}::$system rd.iscsi.username=host1 rd.iscsi.password=secretsecret1"
 fi
-check "an initramfs" make_initramfs || exit
-[ "$maker" = dracut ] || equals "which only root can read" "$(stat -c %a "$work/initrd")" 600
+check "the initramfs is built" make_initramfs || exit
+[ "$maker" = dracut ] || equals "only root can read the initramfs" "$(stat -c %a "$work/initrd")" 600
 # Configure a cluster node. Exclude the disk that qemu emulates, which does not support reservations.
 printf '%s\n' '[reservation]' 'use = yes' 'cluster-id = aabbccccbbaa' 'node-id = 1' '[device "QEMU/*"]' \
 	'reservation = no' >"$root/etc/pathd/conf.d/cluster.conf"
 echo "LABEL=var /var ext4 defaults 0 0" >>"$root/etc/fstab"
-check "a disk with /var" mkfs.ext4 -q -L var -d "$root/var" "$work/var.img" 200m || exit
-check "a disk with the system" make_root "$work/root.img" || exit
+check "the disk image for /var is created" mkfs.ext4 -q -L var -d "$root/var" "$work/var.img" 200m || exit
+check "the root disk image is created" make_root "$work/root.img" || exit
 truncate -s 32M "$work"/{lvm,md1,md2,luks,local}.img
 tgt_target 1 "$system" && tgt_lun 1 1 "$work/root.img" && tgt_lun 1 2 "$work/var.img" &&
 	tgt_chap 1 host1 secretsecret1 && tgt_target 2 "$data" || exit 1
@@ -54,76 +54,76 @@ done
 # ---- with one portal ----
 
 proxy p0 down >/dev/null
-check "it boots with a portal dead" power_on "$parameters" "${local_disk[@]}" || exit
-equals "from a partition of a map" "$(guest layers /)" "part mpath disk"
-equals "with /var on another" "$(guest layers /var)" "mpath disk"
-check "pathd.service has taken over, without being enabled" guest eval \
+check "the guest boots with one portal down" power_on "$parameters" "${local_disk[@]}" || exit
+equals "the root file system is on a partition of a map" "$(guest layers /)" "part mpath disk"
+equals "/var is on another map" "$(guest layers /var)" "mpath disk"
+check "pathd.service replaces the early-boot instance although it is not enabled" guest eval \
 	'systemctl is-active pathd && ! systemctl is-active pathd-early && [ ! -e /run/pathd/early ]'
-equals "the host has the name of the boot" "$(guest pathctl node show | sed -n 1p)" "$host"
-check "the portal is missed" guest within 60 status_says "${portals[0]}"
+equals "the initiator name is the one from the boot parameters" "$(guest pathctl node show | sed -n 1p)" "$host"
+check "status reports the unreachable portal" guest within 60 status_matches "${portals[0]}"
 proxy p0 pass >/dev/null
-check "and used when it answers" guest within 120 eval '[ "$(layers /)" = "part mpath disk disk" ]'
+check "the root map gets a second path when the portal recovers" guest within 120 eval '[ "$(layers /)" = "part mpath disk disk" ]'
 root_map=$(guest map_below /)
-check "the system's map queues without a limit" guest eval "pathctl map show $root_map --json | grep '\"no_path\": *\"queue\"'"
-check "and has no key" guest eval "pathctl pr status $root_map | grep 'the system itself is on it'"
+check "the root map has no-path = queue" guest eval "pathctl map show $root_map --json | grep '\"no_path\": *\"queue\"'"
+check "no reservation key is registered on the root map" guest eval "pathctl pr status $root_map | grep 'holds the operating system'"
 
 # Drop the caches: path recovery must not need to read anything from the root disk.
 guest eval 'sync; echo 3 >/proc/sys/vm/drop_caches'
 proxy all down >/dev/null
-ask machine writes
+guest_send machine writes
 sleep 8
 proxy all pass >/dev/null
-check "all paths are lost and come back, with the secret of the boot" hear machine || exit
+check "a write completes after all paths fail and log in again with the boot CHAP secret" guest_reply machine || exit
 
 # ---- more volumes ----
 
-unit() { guest pathctl unit attach "$data" "$1"; } # LUN: attaches it and prints its map
-log_in() { guest pathctl login "$@" --portal "${portals[0]}" --portal "${portals[1]}" --unlisted --persistent; }
+attach_lun() { guest pathctl lun attach "$data" "$1"; } # LUN: attaches it and prints its map
+log_in() { guest pathctl login "$@" --portal "${portals[0]}" --portal "${portals[1]}" --no-discovery --persistent; }
 use() { # NAME DEVICE OPTIONS
 	guest eval "mkfs.ext4 -q $2 && mkdir /srv/$1 && mount $2 /srv/$1 && echo $1 >/srv/$1/name &&
 		echo $2 /srv/$1 ext4 $3 0 0 >>/etc/fstab"
 }
-check "a persistent login to the system's target" log_in "$system"
-check "and to another" log_in "$data"
-check "LVM on a map" eval 'guest vgcreate -qq far "$(unit 1)" && guest lvcreate -qq -n lv -l 100%FREE far &&
+check "a persistent login to the boot target succeeds" log_in "$system"
+check "a persistent login to the data target succeeds" log_in "$data"
+check "an LVM volume is created on a map" eval 'guest vgcreate -qq far "$(attach_lun 1)" && guest lvcreate -qq -n lv -l 100%FREE far &&
 	use lvm /dev/far/lv _netdev'
-check "MD on two" eval 'guest mdadm --create /dev/md/pair --run --level=1 --metadata=1.2 --assume-clean --raid-devices=2 \
-	"$(unit 2)" "$(unit 3)" && use md /dev/md/pair _netdev'
-luks=$(unit 4)
-check "LUKS on one" eval 'guest eval "echo key >/etc/key && chmod 600 /etc/key &&
+check "an MD array is created on two maps" eval 'guest mdadm --create /dev/md/pair --run --level=1 --metadata=1.2 --assume-clean --raid-devices=2 \
+	"$(attach_lun 2)" "$(attach_lun 3)" && use md /dev/md/pair _netdev'
+luks=$(attach_lun 4)
+check "a LUKS volume is created on a map" eval 'guest eval "echo key >/etc/key && chmod 600 /etc/key &&
 	cryptsetup -q luksFormat --type luks1 --pbkdf-force-iterations 1000 $luks /etc/key &&
 	cryptsetup open -d /etc/key $luks secret && echo secret $luks /etc/key luks,_netdev >/etc/crypttab" &&
 	use luks /dev/mapper/secret _netdev'
-check "the unit behind two adapters has a map" guest within 60 pathctl map rename 35000c50000000001 near
-check "LVM on that, as a local disk" eval 'guest within 60 vgcreate -qq local /dev/mapper/near &&
+check "the LUN behind two HBAs has a map" guest within 60 pathctl map rename 35000c50000000001 near
+check "an LVM volume without _netdev is created on the HBA map" eval 'guest within 60 vgcreate -qq local /dev/mapper/near &&
 	guest lvcreate -qq -n lv -l 100%FREE local && use local /dev/local/lv defaults'
-check "the system's map gets a name" guest pathctl map rename "$root_map" system
-check "all is well" guest within 60 pathctl status --check
-check "it reboots" goes_down reboot || exit
-check "with its file systems unmounted" eval 'is_clean "$work/root.img?offset=$root_offset" && is_clean "$work/var.img"'
-equals "and nobody has waited for that before its time" "$(grep -aE 'pathd-shutdown: (.* )?/(var)?([ :,;]|$)' "$work/console.log")" ""
+check "the root map is renamed" guest pathctl map rename "$root_map" system
+check "status reports no problem" guest within 60 pathctl status --check
+check "the guest reboots" shut_down reboot || exit
+check "the reboot unmounts / and /var cleanly" eval 'is_clean "$work/root.img?offset=$root_offset" && is_clean "$work/var.img"'
+equals "pathd-shutdown does not wait for / or /var to be unmounted" "$(grep -aE 'pathd-shutdown: (.* )?/(var)?([ :,;]|$)' "$work/console.log")" ""
 
 # ---- boot from the iBFT ----
 
 rm "$root/etc/pathd/boot"
 debugfs -R "dump /etc/pathd/known-maps $root/etc/pathd/known-maps" "$work/root.img?offset=$root_offset" 2>/dev/null
-check "an initramfs without parameters" make_initramfs virtio_scsi || exit
+check "an initramfs without boot parameters is built" make_initramfs virtio_scsi || exit
 "$boot_lib/ibft.py" "$host" "$system" host1 secretsecret1 "${macs[1]},10.0.2.21,10.0.2.2,${proxy_ports[1]}" \
 	"${macs[0]},10.0.1.21,10.0.1.2,${proxy_ports[0]}" >"$work/ibft"
-check "it boots as the firmware has" power_on "root=UUID=$root_uuid ro pathd.ibft" "${local_disk[@]}" \
+check "the guest boots from the iBFT" power_on "root=UUID=$root_uuid ro pathd.ibft" "${local_disk[@]}" \
 	-acpitable "sig=iBFT,rev=1,oem_id=TEST,data=$work/ibft" || exit
-check "all is well again" guest within 120 pathctl status --check
-equals "the system is on its map, by its name" "$(guest map_below /) $(guest layers /)" "system part mpath disk disk"
-equals "each portal has one session to a target" "$(guest eval 'ls /sys/class/iscsi_session | wc -l')" 4
+check "status reports no problem after the iBFT boot" guest within 120 pathctl status --check
+equals "the root map keeps its name and has two paths" "$(guest map_below /) $(guest layers /)" "system part mpath disk disk"
+equals "there is one session per portal and target" "$(guest eval 'ls /sys/class/iscsi_session | wc -l')" 4
 for volume in lvm md luks local; do
-	check "$volume is there by itself" guest within 300 grep -x $volume /srv/$volume/name
+	check "the $volume volume is mounted automatically" guest within 300 grep -x $volume /srv/$volume/name
 done
-equals "the local one is on its map" "$(guest map_below /srv/local) $(guest layers /srv/local)" "near lvm mpath disk disk"
-equals "no unit has failed" "$(guest systemctl --failed --no-legend)" ""
+equals "the local volume is on its map" "$(guest map_below /srv/local) $(guest layers /srv/local)" "near lvm mpath disk disk"
+equals "no systemd unit has failed" "$(guest systemctl --failed --no-legend)" ""
 proxy all reset >/dev/null
-check "connections are cut, and it goes on" guest writes
-check "the daemon starts anew, and the early one does not" guest eval \
+check "a write completes after all connections are reset" guest writes
+check "a restart of pathd does not start the early-boot instance" guest eval \
 	'systemctl restart pathd && ! systemctl is-active pathd-early && within 120 pathctl status --check'
-refused "the package that it boots by stays" "would not find its root" 1 guest dpkg -r pathd-initramfs
-check "it is switched off" goes_down poweroff
-check "with its file system unmounted again" is_clean "$work/root.img?offset=$root_offset"
+refused "removal of pathd-initramfs is refused on a host that boots from iSCSI" "would not find its root" 1 guest dpkg -r pathd-initramfs
+check "the guest powers off" shut_down poweroff
+check "the power-off unmounts / cleanly" is_clean "$work/root.img?offset=$root_offset"

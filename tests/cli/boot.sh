@@ -22,32 +22,32 @@ plan() { # KIND PARAMETERS: print the plan records of that type, separated by se
 }
 logs_in() { equals "$1" "$(plan login "$2")" "$3"; } # NAME PARAMETERS ROWS
 
-logs_in "no parameter, no login" "root=/dev/sda1 ro *" ""
-logs_in "two portals" "pathd.login=192.0.2.1,$target pathd.login=[2001:db8::1]:860,$target" \
+logs_in "no login is planned without a boot parameter" "root=/dev/sda1 ro *" ""
+logs_in "pathd.login= can be repeated for two portals" "pathd.login=192.0.2.1,$target pathd.login=[2001:db8::1]:860,$target" \
 	"192.0.2.1 $target - - - - ;[2001:db8::1]:860 $target - - - - ;"
-logs_in "secrets may have an @" "pathd.login=me:se@cret:it:its@192.0.2.1,$target" "192.0.2.1 $target me se@cret it its ;"
-logs_in "switched off" "pathd.login=192.0.2.1,$target pathd=off" ""
-logs_in "a root path" "netroot=iscsi:me:secret@192.0.2.1::::$target" "192.0.2.1:3260 $target me secret - - ;"
-logs_in "with all its fields" "root=iscsi:[2001:db8::1]:6:860:iface:eth0:1:$target" "[2001:db8::1]:860 $target - - - - ;"
-theirs="iscsi_target_ip=192.0.2.1 iscsi_target_ip=2001:db8::1 iscsi_target_name=$target iscsi_username=me iscsi_password=secret"
-logs_in "those of Debian's open-iscsi" "$theirs" "192.0.2.1:3260 $target me secret - - ;[2001:db8::1]:3260 $target me secret - - ;"
-logs_in "those of dracut's" "rd.iscsi.target.name=$target rd.iscsi.target.ip=192.0.2.1 rd.iscsi.target.port=860" \
+logs_in "pathd.login= accepts @ in a secret" "pathd.login=me:se@cret:it:its@192.0.2.1,$target" "192.0.2.1 $target me se@cret it its ;"
+logs_in "pathd=off disables the logins" "pathd.login=192.0.2.1,$target pathd=off" ""
+logs_in "netroot=iscsi: is parsed" "netroot=iscsi:me:secret@192.0.2.1::::$target" "192.0.2.1:3260 $target me secret - - ;"
+logs_in "root=iscsi: is parsed with all fields" "root=iscsi:[2001:db8::1]:6:860:iface:eth0:1:$target" "[2001:db8::1]:860 $target - - - - ;"
+compat_parameters="iscsi_target_ip=192.0.2.1 iscsi_target_ip=2001:db8::1 iscsi_target_name=$target iscsi_username=me iscsi_password=secret"
+logs_in "the parameters of Debian's open-iscsi are parsed" "$compat_parameters" "192.0.2.1:3260 $target me secret - - ;[2001:db8::1]:3260 $target me secret - - ;"
+logs_in "dracut's rd.iscsi parameters are parsed" "rd.iscsi.target.name=$target rd.iscsi.target.ip=192.0.2.1 rd.iscsi.target.port=860" \
 	"192.0.2.1:860 $target - - - - ;"
-logs_in "a root path with credentials beside it" \
+logs_in "rd.iscsi credentials apply to a netroot= without credentials" \
 	"netroot=iscsi:@192.0.2.1::::$target netroot=iscsi:own:its@192.0.2.2::::$target rd.iscsi.username=me rd.iscsi.password=secret" \
 	"192.0.2.1:3260 $target me secret - - ;192.0.2.2:3260 $target own its - - ;"
-logs_in "their secrets are never hex" "netroot=iscsi:me:0x1z@192.0.2.1::::$target pathd.login=me:0x31@192.0.2.2,$target" \
+logs_in "a secret in netroot= is never interpreted as hexadecimal" "netroot=iscsi:me:0x1z@192.0.2.1::::$target pathd.login=me:0x31@192.0.2.2,$target" \
 	"192.0.2.2 $target me 0x31 - - ;192.0.2.1:3260 $target me 0x3078317a - - ;"
 put sbin/iscsistart
-logs_in "which are its own where it is" "$theirs" ""
+logs_in "open-iscsi's parameters are ignored if iscsistart is present" "$compat_parameters" ""
 mv "$work/root/sbin/iscsistart" "$work/root/sbin/iscsid"
-logs_in "also as dracut has it" "$theirs" ""
+logs_in "open-iscsi's parameters are ignored if iscsid is present" "$compat_parameters" ""
 rm "$work/root/sbin/iscsid"
 for wrong in pathd.login=me:hidden@192.0.2.1 pathd.timeout=3s pathd.logn=x netroot=iscsi:me:hidden@192.0.2.1::::; do
 	put proc/cmdline "$wrong"
-	refused "$wrong is refused" "^pathd-boot: ${wrong%%=*}: must be" 1 "$boot" plan
+	refused "$wrong is rejected" "^pathd-boot: ${wrong%%=*}: must be" 1 "$boot" plan
 done
-equals "and no secret is told" "$("$boot" plan 2>&1 | grep hidden)" ""
+equals "the error message contains no secret" "$("$boot" plan 2>&1 | grep hidden)" ""
 
 block() { # DIRECTORY NAME=VALUE…
 	for pair in "${@:2}"; do
@@ -61,15 +61,15 @@ block target0 flags=3 ip-addr=192.0.2.1 port=3260 target-name=$target nic-assoc=
 	rev-chap-name=left rev-chap-name-secret=over
 block target1 flags=1 ip-addr=198.51.100.1 port=860 target-name=$target nic-assoc=1 chap-type=0 chap-name=me
 block target2 flags=0 ip-addr=192.0.2.3 port=3260 target-name=$target nic-assoc=0
-logs_in "the firmware's are not taken unasked" "" ""
-logs_in "those that are valid are" pathd.ibft "192.0.2.1:3260 $target me a b - - ;198.51.100.1:860 $target - - - - ;"
-equals "with their interfaces" "$(plan card iscsi_auto)" \
+logs_in "the iBFT is ignored unless requested" "" ""
+logs_in "pathd.ibft uses the valid iBFT targets" pathd.ibft "192.0.2.1:3260 $target me a b - - ;198.51.100.1:860 $target - - - - ;"
+equals "iscsi_auto uses the iBFT interfaces" "$(plan card iscsi_auto)" \
 	"52:54:00:00:00:01 192.0.2.9/24 - - 192.0.2.1 ;52:54:00:00:00:02 dhcp 192.0.2.254 100 198.51.100.1 ;"
-equals "or those alone" "$(plan login ip=ibft)$(plan initiator ip=ibft)$(plan card ip=ibft)" "- ;$(plan card iscsi_firmware)"
+equals "ip=ibft uses only the iBFT interfaces" "$(plan login ip=ibft)$(plan initiator ip=ibft)$(plan card ip=ibft)" "- ;$(plan card iscsi_firmware)"
 
 # A fake ip command with one directly connected subnet and a router for all other addresses.
 put bin/ip '#!/bin/sh' 'case $* in' '*"match 192.0.2."*) echo 192.0.2.0/24 ;;' '*match*) echo default via 192.0.2.254 ;;' \
-	'*) echo "$*" >>"$0.told" ;;' esac
+	'*) echo "$*" >>"$0.calls" ;;' esac
 chmod +x "$work/root/bin/ip"
 card() { # NAME NUMBER
 	put "sys/class/net/$1/address" "52:54:00:00:00:0$2"
@@ -86,57 +86,57 @@ block ethernet0 vlan=100 gateway=192.0.2.254
 block ethernet1 ip-addr=2001:db8::9 prefix-len=64 gateway=fe80::1
 block target1 ip-addr=2001:db8:1::1
 put proc/cmdline pathd.ibft
-equals "interfaces come up" "$(PATH=$work/root/bin:$PATH "$boot" network 2>&1)" "" # the pipe closes when the last background job exits
-told() { grep -E "$1" "$work/root/bin/ip.told" | tr '\n' ';'; } # PATTERN
-equals "each with a VLAN of its own, and the way to its portal" "$(told 'eno1\.')" \
+equals "the iBFT interfaces are configured without errors" "$(PATH=$work/root/bin:$PATH "$boot" network 2>&1)" "" # the pipe closes when the last background job exits
+ip_calls() { grep -E "$1" "$work/root/bin/ip.calls" | tr '\n' ';'; } # PATTERN
+equals "an iBFT interface gets its VLAN and a route to its portal" "$(ip_calls 'eno1\.')" \
 	"link add link eno1 name eno1.100 type vlan id 100;link set eno1.100 up;address add 192.0.2.9/24 dev eno1.100;-4 route append 192.0.2.1 dev eno1.100;"
-equals "or to its router" "$(told 'dev vlan100.2')" \
+equals "a portal in another subnet is routed through the gateway" "$(ip_calls 'dev vlan100.2')" \
 	"address add 2001:db8::9/64 dev vlan100.2;-6 route append 2001:db8:1::1 via fe80::1 dev vlan100.2;"
-equals "which is not taken without a carrier" "$(cat "$work"/root/proc/sys/net/*/conf/*/* | xargs)" "1 1"
+equals "routes are ignored while their link is down" "$(cat "$work"/root/proc/sys/net/*/conf/*/* | xargs)" "1 1"
 
-rm "$work/root/bin/ip.told"
+rm "$work/root/bin/ip.calls"
 put proc/sys/net/ipv6/conf/eno1/ignore_routes_with_linkdown 0
 ipv6() { # SPECIFICATION…
 	put proc/cmdline "pathd.login=[2001:db8:1::1],$target ${*/#/ip=}"
 	PATH=$work/root/bin:$PATH "$boot" network 2>&1
 }
 install /bin/false "$work/root/bin/ipconfig"
-equals "ip= takes IPv6" "$(ipv6 '[2001:db8::9]::[fe80::1]:56:host:eno1:none' '[2001:db8:2::9]:::::enp129s0f1np1:none')" ""
-equals "with a router" "$(told eno1)" \
+equals "ip= accepts IPv6 addresses" "$(ipv6 '[2001:db8::9]::[fe80::1]:56:host:eno1:none' '[2001:db8:2::9]:::::enp129s0f1np1:none')" ""
+equals "ip= with an IPv6 gateway adds a default route" "$(ip_calls eno1)" \
 	"link set eno1 up;address add 2001:db8::9/56 dev eno1;-6 route append ::/0 via fe80::1 dev eno1;"
-equals "or without" "$(told enp129)" "link set enp129s0f1np1 up;address add 2001:db8:2::9/64 dev enp129s0f1np1;"
-equals "but not without an interface" "$(ipv6 '[2001:db8::9]:::64')" "pathd-boot: ip=[2001:db8::9]:::64: must name its interface"
+equals "ip= without an IPv6 gateway adds no route" "$(ip_calls enp129)" "link set enp129s0f1np1 up;address add 2001:db8:2::9/64 dev enp129s0f1np1;"
+equals "ip= with IPv6 requires an interface" "$(ipv6 '[2001:db8::9]:::64')" "pathd-boot: ip=[2001:db8::9]:::64: must specify an interface"
 # Create the interface once it has been reported as missing, or after a minute.
 {
-	read -rt 60 said
+	read -rt 60 reply
 	card late0 3
 	cat
 } < <(ipv6 '[2001:db8:3::9]:::::late0:none')
-equals "an interface that is not there is told of" "$said" \
-	"pathd-boot: ip=[2001:db8:3::9]:::::late0:none: no interface has the name late0; still waiting"
-equals "and set up when it comes" "$(told late0)" "link set late0 up;address add 2001:db8:3::9/64 dev late0;"
+equals "a missing interface is reported" "$reply" \
+	"pathd-boot: ip=[2001:db8:3::9]:::::late0:none: interface late0 not found; still waiting"
+equals "a missing interface is configured when it appears" "$(ip_calls late0)" "link set late0 up;address add 2001:db8:3::9/64 dev late0;"
 
 put etc/iscsi/initiatorname.iscsi "# its own" InitiatorName=iqn.2026-01.org.example:host
 put etc/pathd/known-maps "35000c50000000001 near" "20010a5b6c7d8e9f0 far protected" "3600-1a2b3c4d weak"
 put etc/pathd/boot "# a comment" "  pathd.login=me:a b@192.0.2.1,$target"
 put proc/cmdline "netroot=iscsi:me:seventeen-letters@192.0.2.1::::$target"
-refused "no image is made for a secret that is refused at the boot" allow-short-secret 1 "$boot" prepare "$work/image"
+refused "prepare rejects a secret that is too short" allow-short-secret 1 "$boot" prepare "$work/image"
 put etc/pathd/pathd.conf "[chap]" "allow-short-secret = yes"
-refused "nor for one of the kernel's command line" allow-long-secret 1 "$boot" prepare "$work/image"
+refused "prepare rejects a secret on the kernel command line that is too long" allow-long-secret 1 "$boot" prepare "$work/image"
 put proc/cmdline "pathd.login=me:0x000102030405060708090a0b0c0d0e0g@192.0.2.1,$target"
-refused "nor for one that is no hex" "$target at 192.0.2.1: the secret has more than hex" 1 "$boot" prepare "$work/image"
+refused "prepare rejects an invalid hexadecimal secret" "$target at 192.0.2.1: the secret has non-hexadecimal" 1 "$boot" prepare "$work/image"
 put proc/cmdline "pathd.login=me:secretsecret:it:secretsecret@192.0.2.1,$target"
-refused "nor for one in both directions" "another one than the host's" 1 "$boot" prepare "$work/image"
+refused "prepare rejects the same secret for both directions" "different from the initiator's" 1 "$boot" prepare "$work/image"
 put proc/cmdline "pathd.login=me:0x000102030405060708090a0b0c0d0e0f@192.0.2.1,$target"
-check "an image" "$boot" prepare "$work/image"
-equals "udev knows its units" "$(grep -oE '(naa|eui)\.[^"]*' "$work/image/etc/udev/rules.d/58-pathd-known.rules" | xargs)" \
+check "prepare succeeds with valid parameters" "$boot" prepare "$work/image"
+equals "the image's udev rules list the known LUNs" "$(grep -oE '(naa|eui)\.[^"]*' "$work/image/etc/udev/rules.d/58-pathd-known.rules" | xargs)" \
 	"naa.5000c50000000001 eui.0010a5b6c7d8e9f0"
 cp "$work/image/etc/pathd/boot-initiator" "$work/root/etc/pathd/"
-logs_in "the file's secrets may have blanks" "" "192.0.2.1 $target me a b - - ;"
-equals "the host's name comes last" "$(plan initiator "")$(plan initiator pathd.ibft)$(plan initiator "pathd.ibft pathd.initiator=x")" \
+logs_in "a secret in /etc/pathd/boot may contain spaces" "" "192.0.2.1 $target me a b - - ;"
+equals "initiator name precedence: pathd.initiator=, iBFT, host" "$(plan initiator "")$(plan initiator pathd.ibft)$(plan initiator "pathd.ibft pathd.initiator=x")" \
 	"iqn.2026-01.org.example:host ;iqn.2026-01.org.example:firmware ;x ;"
 put etc/pathd/boot pathd.login=192.0.2.1
-refused "none is made with a wrong parameter" "pathd.login: must be" 1 "$boot" prepare "$work/image"
+refused "prepare rejects an invalid boot parameter" "pathd.login: must be" 1 "$boot" prepare "$work/image"
 rm "$work/root/etc/pathd/boot" "$work/image/etc/pathd/boot"
 put etc/pathd/conf.d/wrong.conf "[sesion]"
-refused "nor with a wrong option" "wrong.conf:1" 1 "$boot" prepare "$work/image"
+refused "prepare rejects an invalid configuration file" "wrong.conf:1" 1 "$boot" prepare "$work/image"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests the error handling of `pathctl import` and `pathctl leave` on a fake host with one session and one
+# Tests the error handling of `pathctl import` and `pathctl import --revert` on a fake host with one session and one
 # map. The kernel scenarios cover the successful cases. Usage: changeover.sh BUILD
 set -u
 build=$1
@@ -20,7 +20,7 @@ mkdir -p "$work"/{bin,run/pathd,etc/iscsi,etc/pathd/conf.d,class/iscsi_session/s
 echo -1 >"$work/class/iscsi_host/host1/device/session1/iscsi_session/session1/creator"
 program() { { echo '#!/bin/bash'; echo 'cd "${0%/*}"'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME: reads the script from standard input
 program systemctl <<'SCRIPT'
-echo "$*" >>told
+echo "$*" >>calls
 case "$*" in
 "is-active --quiet multipathd.service") [ ! -e no-multipathd ] ;;
 "is-active --quiet pathd.service") [ -e pathd-runs ] ;;
@@ -30,7 +30,7 @@ case "$*" in
 esac
 SCRIPT
 program pathctl <<'SCRIPT'
-echo "pathctl $*" >>told
+echo "pathctl $*" >>calls
 [ ! -e "no-$1" ] || exit 1
 case $1 in
 session)
@@ -59,19 +59,19 @@ program dmsetup <<'SCRIPT'
 [ "$1" != info ] || exec printf '%s\n' dm-0:one dm-1:volume
 echo "one: 0 8 multipath 2 0 0 0 1 1 A 0 2 0 8:0 A 0 8:16 A 0"
 SCRIPT
-program iscsiadm <<<'echo "iscsiadm $*" >>told; [ ! -e no-record ] || [ $# != 6 ]'
+program iscsiadm <<<'echo "iscsiadm $*" >>calls; [ ! -e no-record ] || [ $# != 6 ]'
 program multipathd <<<'[ "$1" != show ] || [ -e blacklisted ] || echo 3600a one'
 program lsblk <<<'printf "%s\n" disk "part /mnt"'
 for name in pathd iscsid udevadm; do program $name </dev/null; done
 
 changeover() { # import|leave
-	PATH=$work/bin:$PATH PATIENCE=1 unshare --mount bash -c '
+	PATH=$work/bin:$PATH PATHD_CHANGEOVER_TIMEOUT=1 unshare --mount bash -c '
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/compat/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/bin"/{told,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
-told() { grep -c -- "$1" "$work/bin/told"; } # PATTERN
-is_told() { [ "$(told "$1")" != 0 ]; }
+begin() { rm -f "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
+call_count() { grep -c -- "$1" "$work/bin/calls"; } # PATTERN
+was_called() { [ "$(call_count "$1")" != 0 ]; }
 wait_for() { # COMMAND…
 	for ((i = 0; i < 300; i++)); do
 		"$@" && return
@@ -84,30 +84,30 @@ wait_for() { # COMMAND…
 
 begin
 touch "$work/etc/pathd/conf.d/zz-leave.conf"
-check "import" changeover import
-equals "pathd does not go on leaving" "$(ls "$work/etc/pathd/conf.d")" ""
-equals "it is enabled before the others end" "$(grep -m 1 '^enable\|^mask' "$work/bin/told")" "enable pathd.service"
+check "import succeeds" changeover import
+equals "import removes the configuration file left by a revert" "$(ls "$work/etc/pathd/conf.d")" ""
+equals "import enables pathd before it masks the other services" "$(grep -m 1 '^enable\|^mask' "$work/bin/calls")" "enable pathd.service"
 
 begin unmade
-equals "a map that is not made does not count, and is named" "$(changeover import)" "pathd has 1 sessions and 1 maps; iscsid and multipathd have ended
-map two is not made yet: \`pathctl status\` says why"
+equals "import reports a map that is not loaded and does not count it" "$(changeover import)" "pathd has 1 sessions and 1 maps; iscsid and multipathd are stopped
+map two has not been created yet; see \`pathctl status\` for the reason"
 
 begin no-iscsi
-refused "ports of other transports are no sessions" "who had them has them again" 1 changeover import
+refused "import rolls back if pathd has only non-iSCSI ports" "previous services were restored" 1 changeover import
 begin no-maps
-refused "a map that pathd does not take is given back" "who had them has them again" 1 changeover import
-equals "to multipathd" "$(told '^start multipathd')" 1
+refused "import rolls back if pathd does not adopt a map" "previous services were restored" 1 changeover import
+equals "the rollback restarts multipathd" "$(call_count '^start multipathd')" 1
 begin no-maps no-multipathd
-refused "where no multipathd ran" "who had them has them again" 1 changeover import
-equals "none is started" "$(told '^start multipathd')" 0
+refused "import rolls back if multipathd was not running" "previous services were restored" 1 changeover import
+equals "the rollback does not start multipathd if it was not running" "$(call_count '^start multipathd')" 0
 begin other-map
 mkdir "$work/run/pathd/claimed" && touch "$work/run/pathd/claimed/naa.600a"
-refused "another map does not stand for it, and it is named" "map one: " 1 changeover import
-equals "its disks are not pathd's any more" "$(ls "$work/run/pathd/claimed")" ""
+refused "import reports the missing map even if pathd has another map" "map one: " 1 changeover import
+equals "the rollback removes the claim markers" "$(ls "$work/run/pathd/claimed")" ""
 begin other-map pathd-runs
-refused "a pathd that had maps goes on" "and goes on" 1 changeover import
+refused "a failed import keeps pathd running if it already had maps" "but keeps running" 1 changeover import
 begin engine no-maps-at-all
-refused "the engine plane takes nothing over" "not run with the kernel plane" 1 changeover import
+refused "import fails with the engine data plane" "not running with the kernel data plane" 1 changeover import
 
 begin
 for session in 2 3; do
@@ -115,63 +115,63 @@ for session in 2 3; do
 	ln -s "../../iscsi_host/host$session/session" "$work/class/iscsi_session/session$session/device"
 	echo qla4xxx >"$work/class/iscsi_host/host$session/scsi_host/host/proc_name"
 done
-check "sessions of cards are nobody's to take" changeover import
+check "import ignores the sessions of HBAs" changeover import
 
 begin slow
 setsid bash -c "$(declare -f changeover); work=$work source=$source; changeover import" >/dev/null 2>&1 &
 terminal=$!
-wait_for is_told "^restart pathd"
-refused "one at a time" "another .* runs" 1 changeover leave
+wait_for was_called "^restart pathd"
+refused "a second migration is rejected while one is running" "another .* is already running" 1 changeover leave
 disown $terminal
 kill -HUP -- "-$terminal"
 touch "$work/bin/go"
-check "who closes the terminal does not end it" wait_for is_told "^pathctl map list"
+check "import continues after the terminal is closed" wait_for was_called "^pathctl map list"
 wait_for flock --nonblock "$work/run/pathd-changeover" true # that import has exited
 
 # ---- migration back ----
 
 for what in session path; do
 	begin "no-$what"
-	refused "without a list of each $what nothing is given away" "pathd does not" 1 changeover leave
-	equals "no session ends" "$(told logout)$(told '^restart\|^mask')" 00
+	refused "revert fails if the $what list is unavailable" "pathd does not respond|cannot list pathd's sessions" 1 changeover leave
+	equals "the failed revert logs out of no session" "$(call_count logout)$(call_count '^restart\|^mask')" 00
 done
 
 begin
 touch "$work/run/pathd/boot.log"
-refused "a host that boots by pathd stays" "in the initramfs" 1 changeover leave
+refused "revert fails on a host that boots with pathd" "in the initramfs" 1 changeover leave
 rm "$work/run/pathd/boot.log"
 
-for case in "engine:engine plane" "ipsec:need IPsec" "beside:made beside it" "mounted:sdb is used as it is"; do
+for case in "engine:engine data plane" "ipsec:require IPsec" "beside:created with coexist-with-multipathd" "mounted:sdb is in use without a map"; do
 	begin "${case%:*}"
-	refused "${case%:*}: what the others cannot go on with stays" "${case#*:}" 1 changeover leave
-	equals "as it is" "$(told 'logout\|^restart\|mask')" 0
+	refused "${case%:*}: revert rejects a setup that open-iscsi and multipathd cannot adopt" "${case#*:}" 1 changeover leave
+	equals "${case%:*}: the rejected revert changes nothing" "$(call_count 'logout\|^restart\|mask')" 0
 done
 
 begin blacklisted no-multipathd
-refused "a map that multipathd does not look after" "pathd has them again" 1 changeover leave
-equals "keeps its sessions, and multipathd ends" "$(told 'logout --session') $(told '^mask.*multipathd')" "0 1"
+refused "revert rolls back if multipathd does not adopt a map" "pathd manages them again" 1 changeover leave
+equals "the rollback keeps the sessions and masks multipathd" "$(call_count 'logout --session') $(call_count '^mask.*multipathd')" "0 1"
 begin blacklisted
 changeover leave 2>/dev/null
-equals "unless it ran before" "$(told '^mask.*multipathd')" 0
+equals "the rollback does not mask multipathd if it was already running" "$(call_count '^mask.*multipathd')" 0
 
 begin no-logout
-refused "a session that is refused at the end" "pathctl leave. again" 1 changeover leave
+refused "revert fails if the final logout fails" "pathctl import --revert. again" 1 changeover leave
 begin iscsid-runs
-check "ends at the next try" changeover leave
-equals "which does nothing else" "$(told 'logout --session') $(told '^iscsiadm\|^restart')" "2 0"
+check "a second revert succeeds" changeover leave
+equals "the second revert only repeats the logouts" "$(call_count 'logout --session') $(call_count '^iscsiadm\|^restart')" "2 0"
 
 begin no-record
-check "leave" changeover leave
-equals "a new record has as many sessions" "$(told 'nr_sessions -v 2')" 1
-equals "the others are enabled before pathd is not" "$(sed -n 's/^\(en\|dis\)able //p' "$work/bin/told" | xargs)" \
+check "revert succeeds" changeover leave
+equals "revert sets nr_sessions in a new node record" "$(call_count 'nr_sessions -v 2')" 1
+equals "revert enables the other services before it disables pathd" "$(sed -n 's/^\(en\|dis\)able //p' "$work/bin/calls" | xargs)" \
 	"multipathd.service iscsid.service open-iscsi.service --now pathd.service"
 
 begin no-maps no-maps-at-all
 printf '%s\n' "InitiatorName = iqn.old" >"$work/etc/iscsi/initiatorname.iscsi"
-check "leave, without maps" changeover leave
-equals "iscsid logs in once to a portal with two sessions" "$(told --login)" 1
-equals "under pathd's name" "$(cat "$work/etc/iscsi/initiatorname.iscsi")" InitiatorName=iqn.2026-01.org.example:host
-equals "a port of another transport is not logged out" "$(told 'logout --session [12]') $(told 'logout --session 3')" "2 0"
+check "revert succeeds without maps" changeover leave
+equals "revert logs in once to a portal with two sessions" "$(call_count --login)" 1
+equals "revert gives open-iscsi the initiator name of pathd" "$(cat "$work/etc/iscsi/initiatorname.iscsi")" InitiatorName=iqn.2026-01.org.example:host
+equals "revert does not log out of a non-iSCSI port" "$(call_count 'logout --session [12]') $(call_count 'logout --session 3')" "2 0"
 
 # ---- what an import would lose ----
 
@@ -186,11 +186,11 @@ node() { # TRANSPORT
 }
 logins() { cat "$work"/etc/pathd/conf.d/*import.conf 2>/dev/null | grep -c '^\[login'; }
 node iser
-refused "a login that would be lost keeps the others at work" "nothing was changed: a login" 1 import
+refused "import changes nothing if a login cannot be imported" "cannot import a required login" 1 import
 node tcp
-check "one that is taken" import --files-only
+check "import --files-only imports a TCP login" import --files-only
 rm -r "$work/etc/iscsi/nodes"
-refused "stays when open-iscsi is gone" "has logins that open-iscsi has no more" 1 import --files-only
-equals "in its file" "$(logins)" 1
-check "unless that is meant" eval 'import --files-only --force && [ "$(logins)" = 0 ]'
+refused "import --files-only fails if it would drop an imported login" "would remove logins" 1 import --files-only
+equals "the imported login remains in its file" "$(logins)" 1
+check "import --files-only --force drops the login" eval 'import --files-only --force && [ "$(logins)" = 0 ]'
 [ -z "${scenario_failed:-}" ]

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests `pathctl instance list` on a fake sysfs tree. Usage: instance.sh BUILD
+# Tests `pathctl adapter list` on a fake sysfs tree. Usage: instance.sh BUILD
 set -u
 . "$(dirname "$0")/../lib/checks.sh"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 pathctl=$1/tools/pathctl
 
-list() { "$pathctl" --socket "$work/nobody" instance list --root "$work" "$@"; }
+list() { "$pathctl" --socket "$work/nobody" adapter list --root "$work" "$@"; }
 host() { # NAME DRIVER [ATTRIBUTE=VALUE…]
 	local pair
 	mkdir -p "$work"/sys/class/{iscsi,scsi}_host/"$1"
@@ -17,21 +17,21 @@ host() { # NAME DRIVER [ATTRIBUTE=VALUE…]
 	done
 }
 
-equals "the software initiator is always there" "$(list --names)" sw0
+equals "the software initiator is always listed" "$(list --names)" sw0
 host host2 iscsi_tcp ipaddress=192.0.2.1
 host host3 iscsi_iser
 host host4 be2iscsi hwaddress=00:00:5e:00:53:01 ipaddress=192.0.2.4 'port_state=LINK UP' \
 	initiatorname=iqn.2026-01.org.example:card
 host host5 bnx2i hwaddress=00:00:5e:00:53:02 ipaddress= 'initiatorname=(null)'
 mkdir "$work/sys/class/iscsi_host/host6" # a host that is being removed
-equals "hosts of software sessions are no instances" "$(list --names | xargs)" "sw0 host4 host5"
-equals "a card tells what it has" "$(list | sed -n '3,$s/  \+/|/gp' | xargs)" \
+equals "SCSI hosts of software sessions are not listed as adapters" "$(list --names | xargs)" "sw0 host4 host5"
+equals "adapter list prints the attributes of an HBA" "$(list | sed -n '3,$s/  \+/|/gp' | xargs)" \
 	"host4|offload|be2iscsi|LINK UP|192.0.2.4|00:00:5e:00:53:01|iqn.2026-01.org.example:card host5|offload|bnx2i|-|-|00:00:5e:00:53:02|-"
-equals "to programs, too" "$(list --json | jq -c '.instances[2]')" \
+equals "adapter list --json prints the attributes of an HBA" "$(list --json | jq -c '.adapters[2]')" \
 	'{"name":"host5","kind":"offload","driver":"bnx2i","mac":"00:00:5e:00:53:02"}'
 
 # Flash node entries in the layout of scsi_transport_iscsi, with values in the formats of qla4xxx.
-targets() { "$pathctl" --socket "$work/nobody" instance targets --root "$work" "$@"; }
+targets() { "$pathctl" --socket "$work/nobody" adapter targets --root "$work" "$@"; }
 entry() { # HOST:INDEX TARGET TAG ADDRESS PORT
 	local devices=$work/sys/bus/iscsi_flashnode/devices
 	local session=$work/sys/devices/flashnode_sess-$1
@@ -43,14 +43,14 @@ entry() { # HOST:INDEX TARGET TAG ADDRESS PORT
 	echo "$4" >"$connection/ipaddress"
 	echo "$5" >"$connection/port"
 }
-equals "without a card there are no targets of cards" "$(targets --json | jq -c .)" '{"targets":[]}'
+equals "adapter targets is empty without flash node entries" "$(targets --json | jq -c .)" '{"targets":[]}'
 entry 7:0 '' 0 192.0.2.10 3260
 entry 7:1 iqn.2026-01.org.example:vol0 1 192.0.2.10 3260
 entry 7:2 iqn.2026-01.org.example:vol0 2 2001:0db8:0000:0000:0000:0000:0000:0010 3261
 entry 8:0 $'iqn.2026-01.org.example:\e[2J' 1 0.0.0.0 0
-equals "a card tells its targets, not the portals that it asks" "$(targets | sed -n '2,$s/  \+/|/gp')" \
+equals "adapter targets lists targets but not discovery entries" "$(targets | sed -n '2,$s/  \+/|/gp')" \
 	"host7|1|iqn.2026-01.org.example:vol0|192.0.2.10:3260|1
 host7|2|iqn.2026-01.org.example:vol0|[2001:0db8:0000:0000:0000:0000:0000:0010]:3261|2
 host8|0|iqn.2026-01.org.example:?[2J|-|1"
-equals "those to programs, too" "$(targets --json | jq -c '.targets[0]')" \
-	'{"name":"iqn.2026-01.org.example:vol0","instance":"host7","entry":1,"portal":"192.0.2.10:3260","tag":1}'
+equals "adapter targets --json prints the flash node entries" "$(targets --json | jq -c '.targets[0]')" \
+	'{"name":"iqn.2026-01.org.example:vol0","adapter":"host7","entry":1,"portal":"192.0.2.10:3260","tag":1}'

@@ -27,29 +27,29 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations:
-              summary: pathd does not answer on a
-              description: Lost paths do not come back until it runs. On the host, `pathd-metrics --check` says why.
+              summary: pathd is not responding on a
+              description: Failed paths are not restored while pathd is down. Run `pathd-metrics --check` on the host to see the error.
       - {eval_time: 4m, alertname: PathdMapDegraded, exp_alerts: []}
       - eval_time: 5m
         alertname: PathdMapDegraded
         exp_alerts:
           - exp_labels: {instance: a, map: data, state: degraded, severity: warning}
             exp_annotations:
-              summary: data lacks a path on a
-              description: One more fault may end its I/O. `pathctl map show data` tells which path it is, and why.
+              summary: data is degraded on a
+              description: Another path failure may stop its I/O. Run `pathctl map show data` to see which path is down and why.
       - eval_time: 13m
         alertname: PathdMapWithoutPath
         exp_alerts:
           - exp_labels: {instance: a, map: data, state: queueing, severity: critical}
             exp_annotations:
-              summary: No path to data on a
-              description: I/O waits, and will fail. `pathctl map show data` shows its paths.
+              summary: No usable path to data on a
+              description: I/O is queued until a path recovers or no-path-timeout expires. Run `pathctl map show data` to see the paths.
       - {eval_time: 8m, alertname: PathdIoErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: PathdIoErrors
         exp_alerts:
           - exp_labels: {instance: a, map: data, severity: critical}
             exp_annotations:
-              summary: I/O on data has failed on a
-              description: Look after what got the errors, as a file system may be read-only now.
+              summary: I/O errors on map data on a
+              description: Check the applications that use the map. A file system may have been remounted read-only.
       - {eval_time: 2m, alertname: PathdSessionFlaps, exp_alerts: []}

@@ -9,9 +9,9 @@ pathctl=$build/tools/pathctl
 PATH=$build/tools:$PATH
 page=$(tr -d '\\' <"$source/docs/man/pathctl.1" | sed -E 's/^\.[A-Z]+ //; s/"//g')
 list=$("$pathctl" help --list)
-nobody=$(mktemp -d)
-trap 'rm -rf "$nobody"' EXIT
-export PATHD_SOCKET=$nobody/pathd.sock
+unprivileged_dir=$(mktemp -d)
+trap 'rm -rf "$unprivileged_dir"' EXIT
+export PATHD_SOCKET=$unprivileged_dir/pathd.sock
 
 compare() { # NAME WHAT-IS-MISSING
 	if [ -z "$2" ]; then
@@ -28,7 +28,7 @@ status_is() { # NAME STATUS PATTERN COMMAND…
 	if [ $status -ne "$expected" ]; then
 		echo "not ok $name: exit status $status, not $expected: $(echo "$output" | head -1)"
 	elif ! grep -qE -- "$pattern" <<<"$output"; then
-		echo "not ok $name: it does not say $pattern: $(echo "$output" | head -1)"
+		echo "not ok $name: output does not match $pattern: $(echo "$output" | head -1)"
 	else
 		echo "ok $name"
 	fi
@@ -36,18 +36,43 @@ status_is() { # NAME STATUS PATTERN COMMAND…
 
 # ---- help ----
 
-[ "$(wc -l <<<"$list")" -gt 30 ] || echo "not ok help --list: it has $(wc -l <<<"$list") lines only"
+[ "$(wc -l <<<"$list")" -gt 30 ] || echo "not ok help --list: only $(wc -l <<<"$list") lines"
 missing=''
 while read -r noun verb options; do
 	[ "$verb" != - ] || verb=''
 	help=$("$pathctl" $noun $verb --help) || missing+=" '$noun $verb --help fails'"
 	[ "$help" = "$("$pathctl" help $noun $verb)" ] || missing+=" 'help $noun $verb differs'"
-	"$pathctl" help | grep -qE "^  $noun${verb:+ $verb}( |$)" || missing+=" 'help: $noun $verb'"
+	"$pathctl" help --all | grep -qE "^  $noun${verb:+ $verb}( |$)" || missing+=" 'help: $noun $verb'"
 	for option in $options; do
 		grep -qE -- "^  ${option%=}( |$)" <<<"$help" || missing+=" '$noun $verb: $option'"
 	done
 done <<<"$list"
-compare "the help has every verb and option" "$missing"
+compare "the help lists every subcommand and option" "$missing"
+
+overview=$("$pathctl" help)
+compare "the overview fits in 24 lines" "$(sed -n '25,$p' <<<"$overview")"
+compare "the overview and the full list fit in 80 columns" "$({ echo "$overview"; "$pathctl" help --all; } | grep -E '^.{81}')"
+compare "the help of every subcommand fits in 80 columns" \
+	"$(while read -r noun verb _; do "$pathctl" help "$noun" ${verb#-}; done <<<"$list" | grep -E '^.{81}')"
+missing=''
+for noun in $(cut -d' ' -f1 <<<"$list" | sort -u); do
+	sed -n '/^All commands/,/^$/p' <<<"$overview" | grep -qE " $noun(,|$)" || missing+=" $noun"
+done
+compare "the overview names every command" "$missing"
+missing=''
+while read -r noun verb _; do
+	grep -qE "^$noun (${verb:--}|-) " <<<"$list" || missing+=" '$noun $verb'"
+done < <(sed -n '/^Common commands/,/^$/s/^  \([a-z]\+\( [a-z]\+\)\?\).*/\1/p' <<<"$overview")
+compare "the common commands in the overview exist" "$missing"
+compare "former names are hidden from the help and from completion" \
+	"$({ echo "$list"; "$pathctl" help --all; } | grep -E '^ *(map gone|map forget|pr certificate) ')"
+
+status_is "a mistyped command gets a suggestion" 2 "did you mean 'status'" "$pathctl" stauts
+status_is "an abbreviated command gets a suggestion" 2 "did you mean 'persistent'" "$pathctl" pers list
+status_is "a mistyped subcommand gets a suggestion" 2 "did you mean 'map show'" "$pathctl" map shwo
+status_is "a mistyped help topic gets a suggestion" 2 "did you mean 'session'" "$pathctl" help sessions
+status_is "an unrelated word gets no suggestion" 2 "^pathctl: unknown command 'xyz'$" "$pathctl" xyz
+status_is "import --revert rejects --dry-run" 2 "revert.*--dry-run" "$pathctl" import --revert --dry-run
 
 # ---- man page ----
 
@@ -60,7 +85,7 @@ while read -r noun verb options; do
 		grep -qE -- "${option%=}([^a-z0-9-]|$)" <<<"$page" || missing+=" '$noun $verb: $option'"
 	done
 done <<<"$list"
-compare "the man page has every verb and option" "$missing"
+compare "the man page lists every subcommand and option" "$missing"
 
 missing=''
 for option in $(grep -oE -- '--[a-z][a-z0-9-]*' <<<"$page" | sort -u); do
@@ -73,7 +98,7 @@ for verb in $(grep -oE '^(\.[A-Z]+ )?pathctl [a-z]+ [a-z-]+' <<<"$page" | sed -E
 	case $verb in help+*) continue ;; esac
 	grep -qE "^(${verb/+/ }|${verb%%+*} -) " <<<"$list" || missing+=" '${verb/+/ }'"
 done
-compare "the man page has nothing else" "$missing"
+compare "the man page lists no unknown subcommand or option" "$missing"
 
 # ---- completion ----
 
@@ -86,7 +111,7 @@ complete_words() { # WORD…: print the completion candidates
 }
 # shellcheck source=packaging/completion/pathctl
 . "$source/packaging/completion/pathctl"
-compare "nouns are completed" \
+compare "commands are completed" \
 	"$(comm -3 <(complete_words '') <({ cut -d' ' -f1 <<<"$list"; echo help; } | sort -u))"
 missing=''
 while read -r noun verb options; do
@@ -100,7 +125,7 @@ while read -r noun verb options; do
 		complete_words "${words[@]}" -- | grep -qx -- "${option%=}" || missing+=" '${words[*]} ${option%=}'"
 	done
 done <<<"$list"
-compare "verbs and options are completed" "$missing"
+compare "subcommands and options are completed" "$missing"
 compare "columns are completed" \
 	"$(comm -3 <(complete_words policy list -o '') <(printf '%s\n' alias number policy))"
 compare "the next column is completed" \
@@ -110,59 +135,59 @@ compare "values are completed" \
 
 # ---- exit statuses ----
 
-mkdir -p "$nobody/proc/sys/kernel"
-echo lab >"$nobody/proc/sys/kernel/osrelease"
+mkdir -p "$unprivileged_dir/proc/sys/kernel"
+echo lab >"$unprivileged_dir/proc/sys/kernel/osrelease"
 
-status_is "no daemon: 3" 3 "hint: .*systemctl start pathd" "$pathctl" status
-status_is "no daemon says nothing about reservations: 5" 5 "hint: .*systemctl start pathd" "$pathctl" pr status
-status_is "a change of no map: 2" 2 "--all" "$pathctl" pr leave
-status_is "a map and all maps: 2" 2 "--all" "$pathctl" pr leave data --all
-status_is "a node id out of range: 2" 2 "65535" "$pathctl" pr fence 65536 --all
-status_is "a key that is none: 2" 2 "16 hex" "$pathctl" pr preempt 0 data
-status_is "a short cluster id: 2" 2 "12 hex" "$pathctl" node cluster-id aabb
-status_is "doctor without a daemon: 1" 1 "^problem: daemon: .*systemctl start pathd" \
+status_is "status without a daemon: exit status 3" 3 "hint: .*systemctl start pathd" "$pathctl" status
+status_is "pr status without a daemon: exit status 5" 5 "hint: .*systemctl start pathd" "$pathctl" pr status
+status_is "pr leave without a map: exit status 2" 2 "--all" "$pathctl" pr leave
+status_is "pr leave with both a map and --all: exit status 2" 2 "--all" "$pathctl" pr leave data --all
+status_is "node ID out of range: exit status 2" 2 "65535" "$pathctl" pr fence 65536 --all
+status_is "invalid reservation key: exit status 2" 2 "16 hex" "$pathctl" pr preempt 0 data
+status_is "cluster ID too short: exit status 2" 2 "12 hex" "$pathctl" node cluster-id aabb
+status_is "doctor without a daemon: exit status 1" 1 "^problem: daemon: .*systemctl start pathd" \
 	"$pathctl" doctor
 if [ "$(id -u)" = 0 ]; then
 	sent=$("$pathctl" doctor --json | jq -c '.findings[] | select(.what == "device-mapper" and (.remedy // "" | test("root")))' 2>&1)
-	[ -z "$sent" ] && echo "ok doctor does not send root to root" || echo "not ok doctor does not send root to root: $sent"
+	[ -z "$sent" ] && echo "ok doctor does not advise root to run it as root" || echo "not ok doctor does not advise root to run it as root: $sent"
 fi
-status_is "doctor of another machine" 1 "^ok: kernel: Linux lab$" "$pathctl" doctor --root "$nobody"
-status_is "a report of a fault without a daemon" 0 "^problem: daemon: .*$nobody/no" \
-	"$pathctl" support --socket "$nobody/no"
-status_is "no noun: 2" 2 "Usage" "$pathctl"
-status_is "an unknown noun: 2" 2 "^pathctl: .*'maps'" "$pathctl" maps
-status_is "an unknown verb names the verbs: 2" 2 "hint: .*show.*rename" "$pathctl" map frobnicate
-status_is "an unknown option: 2" 2 "^pathctl: .*--frobnicate" "$pathctl" status --frobnicate
-status_is "a missing word: 2" 2 "^pathctl: .*TARGET" "$pathctl" login
-status_is "a word too many: 2" 2 "^pathctl: .*more" "$pathctl" status more
-status_is "a missing value: 2" 2 "^pathctl: .*--portal" "$pathctl" login iqn.a --portal
-status_is "an option twice: 2" 2 "^pathctl: .*--timeout" "$pathctl" status --timeout 1 --timeout 2
-status_is "a flag with a value: 2" 2 "^pathctl: .*--json" "$pathctl" status --json=yes
-status_is "a column that there is not names the columns: 2" 2 "hint: .*map, device, state, " \
+status_is "doctor --root inspects another root directory" 1 "^ok: kernel: Linux lab$" "$pathctl" doctor --root "$unprivileged_dir"
+status_is "support works without a daemon" 0 "^problem: daemon: .*$unprivileged_dir/no" \
+	"$pathctl" support --socket "$unprivileged_dir/no"
+status_is "no command: exit status 2" 2 "Usage" "$pathctl"
+status_is "unknown command: exit status 2" 2 "^pathctl: .*'maps'" "$pathctl" maps
+status_is "unknown subcommand: lists the subcommands, exit status 2" 2 "hint: .*show.*rename" "$pathctl" map frobnicate
+status_is "unknown option: exit status 2" 2 "^pathctl: .*--frobnicate" "$pathctl" status --frobnicate
+status_is "missing argument: exit status 2" 2 "^pathctl: .*TARGET" "$pathctl" login
+status_is "extra argument: exit status 2" 2 "^pathctl: .*more" "$pathctl" status more
+status_is "missing option value: exit status 2" 2 "^pathctl: .*--portal" "$pathctl" login iqn.a --portal
+status_is "repeated option: exit status 2" 2 "^pathctl: .*--timeout" "$pathctl" status --timeout 1 --timeout 2
+status_is "flag with a value: exit status 2" 2 "^pathctl: .*--json" "$pathctl" status --json=yes
+status_is "unknown column: lists the columns, exit status 2" 2 "hint: .*map, device, state, " \
 	"$pathctl" map list -o map,wwid
-status_is "no column: 2" 2 "^pathctl: .*--output" "$pathctl" map list --output=
-status_is "a number out of range names the range: 2" 2 "0.* 3600" \
+status_is "empty column list: exit status 2" 2 "^pathctl: .*--output" "$pathctl" map list --output=
+status_is "number out of range: prints the range, exit status 2" 2 "0.* 3600" \
 	"$pathctl" login iqn.a --time2wait 3601
-status_is "a wrong digest names the digests: 2" 2 "none, prefer-none, prefer-crc32c, crc32c" \
+status_is "invalid digest: lists the digests, exit status 2" 2 "none, prefer-none, prefer-crc32c, crc32c" \
 	"$pathctl" login iqn.a --header-digest md5
-status_is "a user without a secret: 2" 2 "^pathctl: .*secret-file" "$pathctl" login iqn.a --user joe
-status_is "logout of nothing: 2" 2 "--all" "$pathctl" logout
-status_is "an empty secret: 1" 1 "standard input: empty" "$pathctl" chap set --secret-file -
-printf 'twelve bytes' >"$nobody/secret"
-chmod 644 "$nobody/secret"
-status_is "a secret for everybody: 1" 1 "$nobody/secret" \
-	"$pathctl" chap set --secret-file "$nobody/secret"
-chmod 640 "$nobody/secret"
-status_is "a secret for owner and group: as far as the daemon" 3 "systemctl start pathd" \
-	"$pathctl" chap set --secret-file "$nobody/secret"
-status_is "a socket path that is too long: 1" 1 "." \
+status_is "--user without a secret: exit status 2" 2 "^pathctl: .*secret-file" "$pathctl" login iqn.a --user joe
+status_is "logout without a target: exit status 2" 2 "--all" "$pathctl" logout
+status_is "empty secret: exit status 1" 1 "standard input: empty" "$pathctl" chap set --secret-file -
+printf 'twelve bytes' >"$unprivileged_dir/secret"
+chmod 644 "$unprivileged_dir/secret"
+status_is "world-readable secret file: exit status 1" 1 "$unprivileged_dir/secret" \
+	"$pathctl" chap set --secret-file "$unprivileged_dir/secret"
+chmod 640 "$unprivileged_dir/secret"
+status_is "a group-readable secret file is accepted" 3 "systemctl start pathd" \
+	"$pathctl" chap set --secret-file "$unprivileged_dir/secret"
+status_is "socket path too long: exit status 1" 1 "." \
 	"$pathctl" status --socket "$(printf 'x%.0s' $(seq 200))"
-status_is "version: 0" 0 "^pathctl [0-9]" "$pathctl" --version
-status_is "options before the noun: 3" 3 "/tmp/nowhere" "$pathctl" --socket /tmp/nowhere status
+status_is "--version: exit status 0" 0 "^pathctl [0-9]" "$pathctl" --version
+status_is "options are accepted before the command" 3 "/tmp/nowhere" "$pathctl" --socket /tmp/nowhere status
 if [ -w /dev/full ]; then
 	if "$pathctl" help >/dev/full 2>/dev/null; then
-		echo "not ok a full disk is a failure: exit status 0"
+		echo "not ok a write error on stdout is a failure: exit status 0"
 	else
-		echo "ok a full disk is a failure"
+		echo "ok a write error on stdout is a failure"
 	fi
 fi

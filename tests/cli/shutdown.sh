@@ -31,7 +31,7 @@ program lsblk <<'SCRIPT'
 [ "${!#}" != /dev/block/4095:9 ] || printf '%s\n' root sda
 SCRIPT
 program pathctl <<'SCRIPT'
-echo "pathctl $*" >>"${0%/*}/told"
+echo "pathctl $*" >>"${0%/*}/calls"
 exit 1
 SCRIPT
 program dmsetup <<'SCRIPT'
@@ -40,9 +40,9 @@ status)
 	echo "busy: 0 8 multipath 2 0 0 0 1 1 A 0 1 0 8:0 A 0"
 	echo "lost: 0 8 multipath 2 0 0 0 1 1 E 0 1 0 8:16 F 1"
 	echo "root: 0 8 multipath 2 0 0 0 1 1 E 0 1 0 8:32 F 1" ;;
-table) grep -qsx "$2 fail_if_no_path" "${0%/*}/told" || echo "0 8 multipath 1 queue_if_no_path 0 1 1" ;;
+table) grep -qsx "$2 fail_if_no_path" "${0%/*}/calls" || echo "0 8 multipath 1 queue_if_no_path 0 1 1" ;;
 info) echo 1 ;; # time open
-message) echo "$2 $4" >>"${0%/*}/told" ;;
+message) echo "$2 $4" >>"${0%/*}/calls" ;;
 esac
 SCRIPT
 unwritten() { printf '%s\n' "MemTotal: 8000000 kB" "Dirty: $1 kB" "Writeback: 0 kB" >"$work/meminfo"; } # KIB
@@ -64,14 +64,14 @@ PATH=$work/bin:$PATH setsid unshare --mount bash -c '
 ' - "$work" "$source/tools/shutdown/pathd-shutdown" >&2 &
 script=$!
 sleep 9
-check "it waits while much is in memory" kill -0 $script
+check "pathd-shutdown waits while there is much dirty data" kill -0 $script
 unwritten 100
 for ((i = 0; i < 60; i++)); do
 	kill -0 $script 2>/dev/null || break
 	sleep 1
 done
-refused "but not for who never ends" "No such process" 1 kill -0 $script
-equals "a lost map stops queueing, the system's own does not" "$(grep -v pathctl "$work/bin/told" | sort -u)" \
+refused "pathd-shutdown does not wait indefinitely for a continuous writer" "No such process" 1 kill -0 $script
+equals "queueing is disabled on a map without paths, except on the root map" "$(grep -v pathctl "$work/bin/calls" | sort -u)" \
 	"lost fail_if_no_path"
-equals "the daemon logs out" "$(grep pathctl "$work/bin/told")" "pathctl logout --all"
+equals "pathd-shutdown runs logout --all" "$(grep pathctl "$work/bin/calls")" "pathctl logout --all"
 [ -z "${scenario_failed:-}" ]

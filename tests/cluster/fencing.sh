@@ -13,64 +13,64 @@ start_cluster
 for turn in "a 1 b" "b 2 a"; do
 	read -r writer area reader <<<"$turn"
 	written=$(on "$writer" stamps write one "$area" 40)
-	same_stamps "$reader finds what $writer wrote" "$(on "$reader" stamps read one "$area")" "$written"
+	same_stamps "node $reader reads the data that node $writer wrote" "$(on "$reader" stamps read one "$area")" "$written"
 done
 
 # ---- a fence under load ----
 
-ask a stamps write one 1 1000000
-check "a writes" on b advances one 1
-exits "b fences a" 0 b pr fence 1 --all
+guest_send a stamps write one 1 1000000
+check "node a is writing" on b advances one 1
+exits "node b fences node a" 0 b pr fence 1 --all
 began=$SECONDS
 medium=$(on b stamps read one 1)
-written=$(hear a)
-equals "all writes of a fail" $? 1
-at_most "at once, not when they time out (s)" $((SECONDS - began)) 25
+written=$(guest_reply a)
+equals "all writers on the fenced node fail" $? 1
+at_most "the writes fail without waiting for a timeout (s)" $((SECONDS - began)) 25
 written=${written##*$'\n'} # skip the error messages of the writers
-check "what was acknowledged is there, and at most one more of each writer" \
+check "the medium has all acknowledged writes, and at most one more per writer" \
 	are_next "$written" "$medium" || report_wrong_stamps "$written" "$medium"
 sleep 2
-same_stamps "none lands after the fence" "$(on b stamps read one 1)" "$medium"
-held_by "a has no key" b:2
-check "a knows" all_are a fenced 0
-exits "a cannot join" 3 a pr join --all
-exits "unfenced, it can" 0 a pr unfence --all
-check "a is in again" all_are a joined 2
-check "and writes" on a stamps write one 1 40
+same_stamps "no write reaches the medium after the fence" "$(on b stamps read one 1)" "$medium"
+held_by "the fenced node has no registration" b:2
+check "node a reports that it is fenced" all_are a fenced 0
+exits "pr join fails on the fenced node" 3 a pr join --all
+exits "pr unfence succeeds on the fenced node" 0 a pr unfence --all
+check "node a is joined again after pr unfence" all_are a joined 2
+check "node a can write after pr unfence" on a stamps write one 1 40
 
 # ---- a node of another cluster ----
 
 start_guest c 13 node
-check "c boots" hear c
-check "c, of another cluster, logs in" on c start_node c 3 112233445566
-check "it is refused" all_are c foreign 0
-exits "pr status says so" 6 c pr status
-fatal_on_success exits "it cannot write" 1 c stamps write one 3 40
+check "node c boots" guest_reply c
+check "node c logs in with another cluster ID" on c start_node c 3 112233445566
+check "node c reports a foreign reservation and enables no path" all_are c foreign 0
+exits "pr status exits with 6 for a foreign reservation" 6 c pr status
+fatal_on_success exits "writes from the other cluster's node fail" 1 c stamps write one 3 40
 on c end_pathd
-check "c, with the node id of a, logs in" on c start_node c 1
-check "it is refused, too" all_are c twin 0
-held_by "neither left a key" a:2 b:2
+check "node c logs in with the node ID of node a" on c start_node c 1
+check "node c reports a duplicate node ID and enables no path" all_are c twin 0
+held_by "neither attempt by node c leaves a registration" a:2 b:2
 on c end_pathd
-check "c, as the third node, logs in" on c start_node c 3
-check "it joins" all_are c joined 2
-held_by "three nodes" a:2 b:2 c:2
+check "node c logs in with node ID 3" on c start_node c 3
+check "node c joins on all paths" all_are c joined 2
+held_by "all three nodes are registered" a:2 b:2 c:2
 
 # ---- a node that crashes ----
 
-ask a stamps write one 1 1000000
-check "a writes" on b advances one 1
+guest_send a stamps write one 1 1000000
+check "node a is writing" on b advances one 1
 kill_guest a
-held_by "a crashes: its keys stay" a:2 b:2 c:2
-exits "b fences it" 0 b pr fence 1 --all
-held_by "a crashed: its keys are gone" b:2 c:2
+held_by "node a stays registered after it crashes" a:2 b:2 c:2
+exits "node b fences the crashed node" 0 b pr fence 1 --all
+held_by "the fence removes the registrations of the crashed node" b:2 c:2
 start_guest a 11 node
-check "a boots again" hear a
-check "it logs in" on a start_node a 1
-check "it does not join by itself" all_are a left 0
-fatal_on_success exits "nor does it write" 1 a stamps write one 1 40
-held_by "the others have their keys" b:2 c:2
-exits "pr join brings it back" 0 a pr join --all
-check "on all paths" all_are a joined 2
-held_by "it has its keys again" a:2 b:2 c:2
-check "it writes" on a stamps write one 1 40
+check "node a boots again" guest_reply a
+check "node a logs in after the reboot" on a start_node a 1
+check "node a does not join automatically after the reboot" all_are a left 0
+fatal_on_success exits "writes from the unregistered node fail" 1 a stamps write one 1 40
+held_by "nodes b and c stay registered" b:2 c:2
+exits "pr join succeeds on the rebooted node" 0 a pr join --all
+check "the rebooted node is joined on all paths" all_are a joined 2
+held_by "all three nodes are registered again" a:2 b:2 c:2
+check "the rebooted node can write" on a stamps write one 1 40
 end_guests

@@ -14,26 +14,26 @@
 # The network, processes and directories are removed however the scenario exits.
 
 cluster_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
-kernel_folder=$cluster_lib/../kernel
+kernel_tests_dir=$cluster_lib/../kernel
 if [ "${PATHD_CLUSTER:-}" != yes ]; then
 	# shellcheck source=tests/kernel/guard.sh
-	. "$kernel_folder/guard.sh"
+	. "$kernel_tests_dir/guard.sh"
 	# Download the kernel first, because the namespace has no external network.
 	linux=${PATHD_TEST_BUILD:-$cluster_lib/../../build-test}/linux${KERNEL_SUITE:+-$KERNEL_SUITE}
-	KERNEL=$("$kernel_folder/choose") || exit 2
+	KERNEL=$("$kernel_tests_dir/choose") || exit 2
 	export KERNEL
-	if [ "$KERNEL" = qemu ] && ! problem=$("$kernel_folder/linux" "$linux" 2>&1); then
+	if [ "$KERNEL" = qemu ] && ! problem=$("$kernel_tests_dir/linux" "$linux" 2>&1); then
 		echo "skip $(basename "$0" .sh): $(tail -n 1 <<<"$problem")"
 		exit 77
 	fi
-	folder=$(mktemp -d "${TMPDIR:-/tmp}/pathd-cluster.XXXXXX") || exit 1
+	directory=$(mktemp -d "${TMPDIR:-/tmp}/pathd-cluster.XXXXXX") || exit 1
 	start_guard
-	echo "$folder" >&"$guard_fd"
+	echo "$directory" >&"$guard_fd"
 	trap 'end_guard' EXIT
 	trap 'exit 143' INT TERM HUP
 	export PATHD_KERNEL_LOGS=${PATHD_KERNEL_LOGS:-${TMPDIR:-/tmp}/pathd-cluster-logs}
 	# The PID namespace ends with its first process, and the network namespace with its last.
-	PATHD_CLUSTER=yes TMPDIR=$folder setsid unshare --net --pid --fork --kill-child --mount-proc \
+	PATHD_CLUSTER=yes TMPDIR=$directory setsid unshare --net --pid --fork --kill-child --mount-proc \
 		bash "$0" "$@" {guard_fd}>&- &
 	echo $! >&"$guard_fd"
 	wait $!
@@ -52,7 +52,7 @@ ip link add hub type bridge
 ip link set hub up
 
 wait_until() { # SECONDS COMMAND…: true when the command succeeded within that time
-	local end=$((SECONDS + $1 * checks_patience))
+	local end=$((SECONDS + $1 * checks_timeout_factor))
 	shift
 	until "$@" >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] || return 1
@@ -67,14 +67,14 @@ start_guest() { # NAME NUMBER ROLE [MIB]
 	mkdir -p "$work/$name"
 	rm -f "$work/$name.in" "$work/$name.out"
 	mkfifo "$work/$name.in" "$work/$name.out"
-	"$kernel_folder/boot" --name "$name" --mem "${4:-384}" --tap "tap$number" --input \
+	"$kernel_tests_dir/boot" --name "$name" --mem "${4:-384}" --tap "tap$number" --input \
 		--share "$work/$name" --limit "${cluster_limit:-500}" "$cluster_lib/guest" "$number" \
 		"$cluster_lib/$role" <"$work/$name.in" >"$work/$name.out" 2>"$work/$name.boot" &
 	guest_pid[$name]=$!
 	exec {in}>"$work/$name.in" {out}<"$work/$name.out"
 	guest_in[$name]=$in guest_out[$name]=$out
 }
-forget_guest() { # NAME
+release_guest() { # NAME
 	local in=${guest_in[$1]} out=${guest_out[$1]}
 	exec {in}>&- {out}<&-
 	unset "guest_pid[$1]"
@@ -82,7 +82,7 @@ forget_guest() { # NAME
 kill_guest() { # NAME
 	kill -TERM "${guest_pid[$1]}"
 	wait "${guest_pid[$1]}"
-	forget_guest "$1"
+	release_guest "$1"
 	# The tap device is busy until the guest's last process has exited.
 	wait_until 20 ip tuntap del "${guest_tap[$1]}" mode tap
 }
@@ -91,12 +91,12 @@ end_guests() {
 	local name status=0
 	[ -z "${scenario_failed:-}" ] || status=1
 	for name in "${!guest_pid[@]}"; do
-		ask "$name" exit $status
+		guest_send "$name" exit $status
 	done
 	for name in "${!guest_pid[@]}"; do
 		grep -E '^(not ok|fatal:) ' <&"${guest_out[$name]}" && scenario_failed=yes
 		wait "${guest_pid[$name]}"
-		forget_guest "$name"
+		release_guest "$name"
 	done
 }
 
@@ -108,15 +108,15 @@ start_cluster() {
 	start_guest a 11 node
 	start_guest b 12 node
 	for name in target a b; do
-		check "$name boots" hear $name || exit
+		check "guest $name boots" guest_reply $name || exit
 	done
-	ask a start_node a 1
-	ask b start_node b 2
-	check "a logs in" hear a
-	check "b logs in" hear b
-	check "a joins by itself, on both paths of three units" all_are a joined 2
-	check "so does b" all_are b joined 2
-	held_by "the target has their keys" a:2 b:2
+	guest_send a start_node a 1
+	guest_send b start_node b 2
+	check "node a logs in" guest_reply a
+	check "node b logs in" guest_reply b
+	check "node a joins automatically on both paths of all three LUNs" all_are a joined 2
+	check "node b joins automatically on both paths of all three LUNs" all_are b joined 2
+	held_by "the target reports the registrations of both nodes" a:2 b:2
 }
 exits() { # NAME STATUS GUEST COMMAND…
 	local name=$1 wanted=$2 status output

@@ -11,7 +11,7 @@ examples_of() { # SECTION
 		sed -E -e '/^\.nf$/d; s/^\.fi$//; s/\\-/-/g; s/\\e/\\/g' \
 			-e 's/192\.0\.2\.10/10.0.1.2/; s/198\.51\.100\.10/10.0.2.2/; s/org\.example:vol0/org.example:test/'
 }
-play() { # SECTION
+run_examples() { # SECTION
 	local line file='' prompt='' command shown=() count=0
 	while IFS= read -r line; do
 		if [[ $line == "# /"* ]]; then
@@ -30,32 +30,32 @@ play() { # SECTION
 			prompt=''
 		fi
 	done < <(examples_of "$1")
-	at_least "$1: commands" $count 1
+	at_least "$1: the section contains commands" $count 1
 }
 write_file() { # on all nodes
 	local node text
 	printf -v text '%s\n' "${shown[@]}"
 	for node in "${nodes[@]}"; do
-		check "$file on $node" on "${guest_of[$node]}" eval "echo ${text@Q} >$file"
+		check "$file is written on $node" on "${guest_of[$node]}" eval "echo ${text@Q} >$file"
 	done
 }
-try() { # runs the command that play read last
+try() { # runs the command that run_examples read last
 	local node where=("$prompt")
 	[ "$prompt" != each ] || where=("${nodes[@]}")
 	count=$((count + 1))
 	for node in "${where[@]}"; do
-		[ -z "${boots[$node]:-}" ] || come_back "$node"
-		ask "${guest_of[$node]}" eval "$command 2>&1"
+		[ -z "${boots[$node]:-}" ] || finish_reboot "$node"
+		guest_send "${guest_of[$node]}" eval "$command 2>&1"
 	done
 	for node in "${where[@]}"; do
-		check "$node# $command" answers "${guest_of[$node]}"
+		check "$node# $command" output_matches "${guest_of[$node]}"
 	done
 }
 # Checks that the output contains the lines of the example in order, ignoring other lines and times of day.
 # Status queries are retried, because they may run too early.
-answers() { # GUEST
+output_matches() { # GUEST
 	local output status end=$((SECONDS + 30))
-	output=$(hear "$1")
+	output=$(guest_reply "$1")
 	status=$?
 	while ! shows "$output"; do
 		if [[ ! $command =~ ^pathctl\ (status|pr\ (status|keys)) ]] || [ $SECONDS -ge $end ]; then
@@ -86,32 +86,32 @@ for name in "${nodes[@]}"; do
 	guest_of[$name]=$name
 done
 for name in target "${nodes[@]}"; do
-	check "$name boots" hear "$name" || exit
+	check "guest $name boots" guest_reply "$name" || exit
 done
 for name in "${nodes[@]}"; do
-	on "$name" be "$name"
+	on "$name" set_host_name "$name"
 done
-play "THREE NODES"
+run_examples "SETTING UP A CLUSTER"
 
 # The node's last action has reached the target's disk. It rejoins when the man page next uses it.
 kill_guest gamma
 start_guest gamma 13 reader
 boots[gamma]=yes
-come_back() { # NODE: finishes its reboot and starts pathd, as if the service were enabled
-	check "$1 boots again" hear "$1"
+finish_reboot() { # NODE: finishes its reboot and starts pathd, as if the service were enabled
+	check "guest $1 boots again" guest_reply "$1"
 	unset "boots[$1]"
-	on "$1" be "$1"
+	on "$1" set_host_name "$1"
 	on "$1" systemctl
 }
-play "A NODE IS LOST"
+run_examples "FENCING A FAILED NODE"
 
-check "beta is thrown away" on beta be_new delta
+check "beta is replaced by the new host delta" on beta become_new_host delta
 guest_of[delta]=beta
 nodes=(alpha gamma delta)
-play "A NODE IS REPLACED"
+run_examples "REPLACING A NODE"
 
-check "gamma goes to another cluster" on gamma be_stranger omega
+check "gamma moves to another cluster" on gamma become_foreign_node omega
 guest_of[omega]=gamma
 nodes=(alpha delta)
-play "A DISK GOES TO ANOTHER CLUSTER"
+run_examples "MOVING A LUN TO ANOTHER CLUSTER"
 end_guests

@@ -13,13 +13,13 @@ RANDOM=${PATHD_TEST_SEED:-1}
 
 # The loser exits with status 3 or 4, depending on whether it was fenced before or during its request.
 race() { # sets $winner and $loser, or prints an error
-	local pause=$((1000 + RANDOM % head_start_ms)) status_a status_b said_a said_b holders
+	local pause=$((1000 + RANDOM % head_start_ms)) status_a status_b output_a output_b holders
 	# The previous loser starts first, because it has more state to write before it can fence.
-	ask "$loser" pr fence "${ids[$winner]}" --all
+	guest_send "$loser" pr fence "${ids[$winner]}" --all
 	read -r -t "0.${pause:1}" -u "$nap_fd" _
-	ask "$winner" pr fence "${ids[$loser]}" --all
-	said_a=$(hear a) status_a=$?
-	said_b=$(hear b) status_b=$?
+	guest_send "$winner" pr fence "${ids[$loser]}" --all
+	output_a=$(guest_reply a) status_a=$?
+	output_b=$(guest_reply b) status_b=$?
 	case $status_a,$status_b in
 	0,3 | 0,4) winner=a loser=b ;;
 	3,0 | 4,0) winner=b loser=a ;;
@@ -28,7 +28,7 @@ race() { # sets $winner and $loser, or prints an error
 	[[ $status_a$status_b != *4* ]] || close=$((close + 1))
 	holders=$(on target holders)
 	[ "$holders" = "$winner:2" ] && return
-	echo "a: $status_a: $said_a; b: $status_b: $said_b; keys: $holders"
+	echo "a: $status_a: $output_a; b: $status_b: $output_b; keys: $holders"
 	return 1
 }
 mkfifo "$work/nap"
@@ -36,17 +36,17 @@ exec {nap_fd}<>"$work/nap"
 declare -A wins=([a]=0 [b]=0) ids=([a]=1 [b]=2)
 winner=a loser=b close=0
 for ((round = 0; round < rounds; round++)); do
-	race >"$work/race" || { not_ok "round $round: one winner, on all units" "$(tr '\n' ' ' <"$work/race")"; break; }
+	race >"$work/race" || { not_ok "round $round: the same node wins on all LUNs" "$(tr '\n' ' ' <"$work/race")"; break; }
 	wins[$winner]=$((wins[$winner] + 1))
 	# Wait until the loser has detected the fence. Otherwise its first unfence only reports the fence
 	# and leaves the node fenced.
 	{ all_are $loser fenced 0 && on $loser pr unfence --all; } >"$work/race" ||
-		{ not_ok "round $round: $loser comes back" "$(tr '\n' ' ' <"$work/race") $(on $loser pr status)"; break; }
+		{ not_ok "round $round: node $loser rejoins" "$(tr '\n' ' ' <"$work/race") $(on $loser pr status)"; break; }
 done
 equals "every round has one winner on all LUNs" "$round" "$rounds"
-at_least "each wins now and then: a" "${wins[a]}" 1
-at_least "each wins now and then: b" "${wins[b]}" 1
-echo "$round rounds: a won ${wins[a]}, b ${wins[b]}; the loser had begun in $close" >&2
-check "in the end both are in" all_are a joined 2
-held_by "on all units" a:2 b:2
+at_least "node a wins at least one round" "${wins[a]}" 1
+at_least "node b wins at least one round" "${wins[b]}" 1
+echo "$round rounds: node a won ${wins[a]}, node b won ${wins[b]}; the loser was fenced during its own request in $close" >&2
+check "node a is joined after the last round" all_are a joined 2
+held_by "both nodes are registered on all LUNs" a:2 b:2
 end_guests

@@ -21,24 +21,24 @@ STAMP = struct.Struct("<4Q")  # magic, area, writer, sequence number
 MAGIC = 0x7061746864
 
 
-def place(area, writer, sequence=0):
+def offset_of(area, writer, sequence=0):
     return area * AREA + (writer * BLOCKS + sequence % BLOCKS) * SIZE
 
 
 def last_of(fd, area, writer):
     blocks = mmap.mmap(-1, BLOCKS * SIZE)  # page-aligned for O_DIRECT
-    os.preadv(fd, [blocks], place(area, writer))
+    os.preadv(fd, [blocks], offset_of(area, writer))
     found = []
     for index in range(BLOCKS):
         block = blocks[index * SIZE : (index + 1) * SIZE]
         stamp = block[: STAMP.size]
         if block != stamp * (SIZE // STAMP.size):
-            sys.exit(f"writer {writer}, block {index}: torn")
+            sys.exit(f"writer {writer}, block {index}: torn write")
         magic, *whose, sequence = STAMP.unpack(stamp)
         if magic == 0:
             continue
         if whose != [area, writer] or sequence % BLOCKS != index:
-            sys.exit(f"writer {writer}, block {index}: a stamp of {whose}, {sequence}")
+            sys.exit(f"writer {writer}, block {index}: unexpected stamp (area and writer {whose}, sequence {sequence})")
         found.append(sequence)
     last = max(found, default=0)
     if sorted(found) != list(range(max(1, last - BLOCKS + 1), last + 1)):
@@ -51,7 +51,7 @@ def write(fd, area, writer, count, acknowledged):
     (last,) = struct.unpack_from("<Q", acknowledged, writer * 8)
     for sequence in range(last + 1, last + count + 1):
         block[:] = STAMP.pack(MAGIC, area, writer, sequence) * (SIZE // STAMP.size)
-        os.pwritev(fd, [block], place(area, writer, sequence))
+        os.pwritev(fd, [block], offset_of(area, writer, sequence))
         struct.pack_into("<Q", acknowledged, writer * 8, sequence)
 
 

@@ -14,13 +14,13 @@ commands_of() { # PAGE
 		END { count = split(text, spans, "`"); for (i = 2; i <= count; i += 2) print spans[i] }' "$1" |
 		grep -oE '(^|[ (])pathctl [^|;&<>)]*' | sed -E 's/^[ (]*pathctl +//'
 }
-mistake() { # WORD…: print what is wrong with a command
+usage_error_of() { # WORD…: print what is wrong with a command
 	local known word
 	[ "$1" != help ] && [[ $1 != --* ]] || return
-	known=$(grep -E -- "^$1 (${2:--}|-) " <<<"$list") || { echo "no verb '$1 ${2:-}'"; return; }
+	known=$(grep -E -- "^$1 (${2:--}|-) " <<<"$list") || { echo "unknown subcommand '$1 ${2:-}'"; return; }
 	for word in "$@"; do
 		if [[ $word == --* ]] && ! grep -qE -- " ${word%%=*}(=| |$)" <<<"$known"; then
-			echo "no option $word"
+			echo "unknown option $word"
 		fi
 	done
 }
@@ -31,13 +31,13 @@ for page in "$source"/README.md "$source"/docs/{microsoft,tutorial}.md "$source"
 	wrong=''
 	while read -ra words; do
 		count=$((count + 1))
-		why=$(mistake "${words[@]}")
+		why=$(usage_error_of "${words[@]}")
 		[ -z "$why" ] || wrong+=" '${words[*]}': $why;"
 	done < <(commands_of "$page")
 	[ $count -gt 0 ] || continue
 	if [ -z "$wrong" ]; then
-		echo "ok $name: pathctl has its $count commands"
+		echo "ok $name: all $count pathctl commands are valid"
 	else
-		echo "not ok $name: pathctl has its $count commands:$wrong"
+		echo "not ok $name: all $count pathctl commands are valid:$wrong"
 	fi
 done

@@ -28,25 +28,25 @@ mkdir -p /run/tgtd
 tgt_control=1
 spawn tgtd.log tgtd -f -C $tgt_control --iscsi portal=192.0.2.10:3260
 wait_until 10 tgt --op show --mode sys && tgt --op new --mode portal --param portal=198.51.100.10:3260 &&
-	tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || { not_ok "a target" "$(tail -1 "$work/tgtd.log")"; exit 1; }
+	tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || { not_ok "the target starts" "$(tail -1 "$work/tgtd.log")"; exit 1; }
 
 # ---- the pages ----
 
-play_row() { # LINE: run the commands in the last column of a table row
+run_table_row() { # LINE: run the commands in the last column of a table row
 	local cell=${1%|*} command
 	while read -r command <&4; do
 		check "$page: $command" eval "${command//TARGET/$iqn}"
 	done 4< <(grep -oE '`pathctl [^`]*`' <<<"${cell##*|}" | tr -d '`')
 }
-play() { # PAGE
+run_page() { # PAGE
 	local line block='' text=''
 	while IFS= read -r line <&3; do
 		case $block:$line in
 		:'```'*) block=${line#'```'} text='' ;;
-		:'|'*) play_row "$line" ;;
+		:'|'*) run_table_row "$line" ;;
 		:*) ;;
-		'python engine:```') check "$page: the program" python3 -c "$text" ;;&
-		'text:```') equals "$page: what it says" "$(cat "$work/check.out")"$'\n' "$text" ;;&
+		'python engine:```') check "$page: the Python example runs" python3 -c "$text" ;;&
+		'text:```') equals "$page: the output matches the page" "$(cat "$work/check.out")"$'\n' "$text" ;;&
 		*:'```') block='' ;;
 		'sh engine':?*) check "$page: $line" eval "$line" ;;
 		*) text+=$line$'\n' ;;
@@ -60,6 +60,6 @@ for file in "$pages"/*.md; do
 	page=$(basename "$file" .md)
 	rm -rf "$work/state" /run/pathd
 	start_pathd
-	play "$file"
+	run_page "$file"
 	end_pathd
 done

@@ -21,26 +21,26 @@ done
 
 for option in $("$build/pathd/pathd" --help | grep -oE '^  --[a-z-]+'); do
 	if grep -qF -- "${option//-/\\-}" "$source/docs/man/pathd.8"; then
-		echo "ok pathd(8) has $option"
+		echo "ok pathd(8) documents $option"
 	else
-		echo "not ok pathd(8) has $option: it does not"
+		echo "not ok pathd(8) documents $option: not found"
 	fi
 done
 for option in $(sed 's/pathctl .*//' "$source/docs/man/pathd.8" | grep -oE '\\-\\-[a-z\\-]+' | tr -d '\\' | sort -u); do
 	if "$build/pathd/pathd" --help | grep -qF -- "$option"; then
-		echo "ok pathd --help has $option"
+		echo "ok pathd --help lists $option"
 	else
-		echo "not ok pathd --help has $option: it does not"
+		echo "not ok pathd --help lists $option: not found"
 	fi
 done
 
 # Every state that `pathctl pr status` can print must be documented.
 for state in $(sed -n '/^type Reservation /,/^)/p' "$source/include/org.pathd.varlink" | tr -d ' \n' |
 	sed -E 's/.*,state:\(([^)]*)\).*/\1/; s/,/ /g'); do
-	if sed -n '/^\.SH WHAT IT SAYS/,$p' "$source/docs/man/pathd-cluster.7" | grep -qE "^\.BR? ([a-z]+ \", \" )?$state\b"; then
+	if sed -n '/^\.SH STATES AND RESULTS/,$p' "$source/docs/man/pathd-cluster.7" | grep -qE "^\.BR? (\S+ \"(, | \()\" )?$state\b"; then
 		echo "ok pathd-cluster(7) explains the state $state"
 	else
-		echo "not ok pathd-cluster(7) explains the state $state: it does not"
+		echo "not ok pathd-cluster(7) explains the state $state: not found"
 	fi
 done
 
@@ -51,9 +51,9 @@ compare_options() { # PROGRAM PAGE
 	help=$("$1" --help 2>&1 | grep -oE -- '--[a-z][a-z-]*' | sort -u)
 	page=$(sed -n '/^\.SH OPTIONS/,/^\.SH/p' "$source/docs/man/$2" | tr -d '\\' | grep -oE -- '--[a-z][a-z-]*' | sort -u)
 	if [ -n "$help" ] && [ "$help" = "$page" ]; then
-		echo "ok $2 has the options of $name"
+		echo "ok $2 documents the options of $name"
 	else
-		echo "not ok $2 has the options of $name: these differ:" \
+		echo "not ok $2 documents the options of $name: these differ:" \
 			$(comm -3 <(echo "$help") <(echo "$page"))
 	fi
 }
@@ -64,7 +64,7 @@ compare_options "$build/tools/pathd-metrics" pathd-metrics.8
 
 unknown=$("$build/pathd/pathd" --no-such-option 2>&1)
 if [ $? -eq 2 ] && [[ $unknown == *"'--no-such-option'"* ]]; then
-	echo "ok a wrong option is named, exit status 2"
+	echo "ok pathd reports an unknown option with exit status 2"
 else
-	echo "not ok a wrong option is named, exit status 2: $unknown"
+	echo "not ok pathd reports an unknown option with exit status 2: $unknown"
 fi

@@ -84,15 +84,15 @@ not_once() { diff <(printf "$1\n" $(seq "$2") | sort) <(sort) | grep '^[<>]'; } 
 
 read_page
 read_tests
-equals "no two rows begin alike" "${twice[*]}" ""
-equals "rows that work have a test, others have none" "$(rows_without_test | xargs -d '\n')" ""
-equals "each test has its row" "$(tests_without_row | xargs -d '\n')" ""
-equals "the checks that are named exist" "$(checks_that_are_gone | xargs -d '\n')" ""
-equals "so do the events" "$(unknown event core/event-table.c | xargs)" ""
-equals "and the causes" "$(unknown cause core/cause-table.c | xargs)" ""
-equals "each setting is taken" "$(wrong_settings | xargs -d '\n')" ""
-equals "each error code is there once" "$(grep -oP '0x[AE]FFF\K\w+' "$page" | not_once %04X 102 | xargs)" ""
-equals "each event of iScsiPrt is" "$(grep -oP '^\| iScsiPrt \K[^:]*' "$page" | grep -oE '[0-9]+' | not_once %d 42 | xargs)" ""
+equals "all rows have unique keys" "${twice[*]}" ""
+equals "exactly the supported rows have tests" "$(rows_without_test | xargs -d '\n')" ""
+equals "each test matches a row" "$(tests_without_row | xargs -d '\n')" ""
+equals "all referenced checks exist" "$(checks_that_are_gone | xargs -d '\n')" ""
+equals "all referenced events exist" "$(unknown event core/event-table.c | xargs)" ""
+equals "all referenced causes exist" "$(unknown cause core/cause-table.c | xargs)" ""
+equals "pathd accepts every setting on the page" "$(wrong_settings | xargs -d '\n')" ""
+equals "each error code is listed exactly once" "$(grep -oP '0x[AE]FFF\K\w+' "$page" | not_once %04X 102 | xargs)" ""
+equals "each iScsiPrt event is listed exactly once" "$(grep -oP '^\| iScsiPrt \K[^:]*' "$page" | grep -oE '[0-9]+' | not_once %d 42 | xargs)" ""
 
 # ---- the rows ----
 
@@ -105,19 +105,19 @@ chosen() {
 		printf '%s\n' "${keys[@]}" | grep -E -- "$choice"
 	fi
 }
-play() { # KEY
+run_row() { # KEY
 	begin_row "${cells[$1]}"
 	if ! eval "${scripts[$1]}" >"$work/row.out" 2>&1; then
 		not_ok "$1" "$(tail -n 8 "$work/row.out" | tr -s '\n ' ' ' | tail -c 600)"
 	elif [ ${#steps[@]} -gt 0 ] || [ -n "$misread" ]; then
-		not_ok "$1" "its test does not follow the page: $misread${steps[*]}"
+		not_ok "$1" "the test does not match the page: $misread${steps[*]}"
 	else
 		ok "$1"
 	fi
 	end_row
 }
 
-start_storage || { not_ok "the storage starts" "$(tail -qn 1 "$work"/*.log | xargs)"; exit 1; }
+start_storage || { not_ok "the targets start" "$(tail -qn 1 "$work"/*.log | xargs)"; exit 1; }
 while IFS= read -r key <&3; do
-	[ -z "${scripts[$key]:-}" ] || play "$key"
+	[ -z "${scripts[$key]:-}" ] || run_row "$key"
 done 3< <(chosen)

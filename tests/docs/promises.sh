@@ -10,7 +10,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 print_names() { # BUILD
 	"$1/pathd/pathd" --help-config | sed -nE 's/^\[([a-z]+)\]$/\1/; T option; h; b
 		:option; s/^#([a-z0-9-]+) =.*/\1/; t name; s/^# .*\(formerly ([a-z0-9-]+)\)$/\1/; T; :name; G; s/(.*)\n(.*)/pathd.conf [\2] \1/p'
-	"$1/tools/pathctl" help --list | while read -r noun verb options; do
+	"$1/tools/pathctl" help --list --all | while read -r noun verb options; do
 		[ "$verb" != - ] || verb=''
 		printf '%s\n' "pathctl $noun${verb:+ $verb}"
 		for option in $options; do
@@ -40,7 +40,7 @@ if [ "${2:-}" = --print ]; then
 fi
 gone=$(comm -13 <(echo "$names") <(sort "$here/promised-names"))
 if [ -z "$gone" ]; then
-	echo "ok all names that were promised are there"
+	echo "ok all stable names exist"
 else
-	echo "not ok all names that were promised are there: gone: $(echo "$gone" | paste -sd,)"
+	echo "not ok all stable names exist: missing: $(echo "$gone" | paste -sd,)"
 fi

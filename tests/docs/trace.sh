@@ -16,8 +16,8 @@ if grep -q PATHD_WITHOUT_USDT "$build/compile_commands.json"; then
 fi
 
 # NAME COUNT-OF-ARGUMENTS
-probes=$(LC_ALL=C readelf --notes "$build/pathd/pathd" | awk '$1 == "Provider:" { ours = $2 == "pathd" }
-	$1 == "Name:" { name = $2 } ours && $1 == "Arguments:" { print name, gsub(/@/, "") }' | sort -u)
+probes=$(LC_ALL=C readelf --notes "$build/pathd/pathd" | awk '$1 == "Provider:" { is_pathd = $2 == "pathd" }
+	$1 == "Name:" { name = $2 } is_pathd && $1 == "Arguments:" { print name, gsub(/@/, "") }' | sort -u)
 for script in "$source"/packaging/trace/*.bt.in; do
 	name=$(basename "$script" .in)
 	used=$(awk -F: '/^usdt:/ { probe = $4; count[probe] = 0 }
@@ -25,11 +25,11 @@ for script in "$source"/packaging/trace/*.bt.in; do
 		END { for (probe in count) if (probe != "") print probe, count[probe] }' "$build/$name")
 	check "$name traces the installed daemon" grep -qE '^usdt:/.*/pathd:pathd:' "$build/$name"
 	while read -r probe count; do
-		at_least "$name: the daemon has $probe, with its arguments" \
+		at_least "$name: the daemon has probe $probe with the arguments used" \
 			"$(awk -v probe="$probe" '$1 == probe { print $2 }' <<<"$probes")" "$count"
 	done <<<"$used"
 done
-equals "pathd(8) has all probes, with their arguments" \
+equals "pathd(8) documents all probes and their arguments" \
 	"$(sed -n '/^\.SH TRACING/,/^\.SH/p' "$source/docs/man/pathd.8" | tr -d '"' |
 		awk '$1 == ".BI" { print $2, NF - 2 }' | sort | xargs)" "$(xargs <<<"$probes")"
 [ -z "${scenario_failed:-}" ]

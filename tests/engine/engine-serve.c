@@ -14,7 +14,7 @@ static const char usage[] =
 	"Usage: engine-serve --target IQN --portal ADDRESS:PORT [--portal …] --run DIR [OPTION]…\n"
 	"  --policy NAME --path-timeout MS --no-path-timeout MS|fail|queue --reinstate-timeout MS\n"
 	"  --coalesce --slots N --read-only --quiet --write-same --unmap --max-transfer BLOCKS\n"
-	"  --rr-min-io N --no-proof --stay-down --claim N[M]\n"
+	"  --rr-min-io N --no-drain-on-login --stay-down --claim N[M]\n"
 	"Prints \"ready DIR/nbd/rig.sock\", then events; SIGUSR1: statistics.\n";
 
 enum {
@@ -54,7 +54,7 @@ static const struct option options[] = {
 	{ "rr-min-io", 1, NULL, RR_MIN_IO },
 	{ "unmap", 0, NULL, UNMAP },
 	{ "max-transfer", 1, NULL, MAX_TRANSFER },
-	{ "no-proof", 0, NULL, NO_PROOF },
+	{ "no-drain-on-login", 0, NULL, NO_PROOF },
 	{ "stay-down", 0, NULL, STAY_DOWN },
 	{ "claim", 1, NULL, CLAIM },
 	{ 0 },

@@ -38,10 +38,10 @@ done
 kill -TERM "$fio_pid"
 end_fio
 status=$? # 128: stopped by this script, with no other error
-check "fio finds no error and no wrong byte" "$(grep -m1 -E 'error|verify' "$work/fio.log")" test $status -eq 128
+check "fio reports no I/O error or data corruption" "$(grep -m1 -E 'error|verify' "$work/fio.log")" test $status -eq 128
 echo "# longest I/O: reset $reset_ms ms, black hole $black_ms ms with path-timeout $path_timeout_ms"
-check "a reset path is left at once" "$reset_ms ms" test "$reset_ms" -le "$slack_ms"
-check "a swallowed path is left after path-timeout" "$black_ms ms" \
+check "failover from a reset path is immediate" "$reset_ms ms" test "$reset_ms" -le "$slack_ms"
+check "failover from a path that drops all packets takes path-timeout" "$black_ms ms" \
 	test "$black_ms" -le $((path_timeout_ms + slack_ms)) -a "$black_ms" -ge $((path_timeout_ms / 3))
 stop_engine failover
 finish

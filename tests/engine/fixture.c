@@ -134,7 +134,7 @@ bool rig_login(struct rig *rig, size_t index)
 	session_fd = fd;
 	fd = -1;
 	if (attach(rig, index, login, session_fd, &fault) < 0) {
-		fprintf(stderr, "attach: %s\n", fault.text);
+		fprintf(stderr, "cannot attach the session: %s\n", fault.text);
 		return false;
 	}
 	rig->paths[index].up = true;
@@ -398,7 +398,7 @@ bool rig_publish(struct rig *rig)
 			};
 	}
 	if (plane_engine.map_publish(rig->plane, &config, &fault) < 0) {
-		fprintf(stderr, "publish: %s\n", fault.text);
+		fprintf(stderr, "cannot publish the map: %s\n", fault.text);
 		return false;
 	}
 	return true;
@@ -438,7 +438,7 @@ bool rig_start(struct rig *rig)
 	sd_event_default(&rig->event);
 	config.event = rig->event;
 	if (plane_engine.open(&config, &rig->plane, &fault) < 0) {
-		fprintf(stderr, "open: %s\n", fault.text);
+		fprintf(stderr, "cannot open the data plane: %s\n", fault.text);
 		return false;
 	}
 	for (size_t i = 0; i < rig->options.portal_count; i++) {
@@ -447,7 +447,7 @@ bool rig_start(struct rig *rig)
 			return false;
 	}
 	if (!read_capacity(rig)) {
-		fprintf(stderr, "no capacity\n");
+		fprintf(stderr, "cannot read the LUN's capacity\n");
 		return false;
 	}
 	return rig_publish(rig);

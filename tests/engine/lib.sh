@@ -37,7 +37,7 @@ need() { # COMMAND…
 }
 
 finish() { # call at the end of a test
-	kill -0 "$null_pid" 2>/dev/null || fail "the target saw a violation: $(tail -2 "$work/null.log")"
+	kill -0 "$null_pid" 2>/dev/null || fail "the target detected a protocol violation: $(tail -2 "$work/null.log")"
 	[ $failures -eq 0 ]
 	exit
 }
@@ -55,7 +55,7 @@ start_engine() { # ARGUMENT…
 	engine_pid=$spawned
 	engine_socket=$work/run/nbd/rig.sock
 	engine_uri="nbd+unix:///?socket=$engine_socket"
-	if ! wait_until ${engine_patience:-5} grep -q ^ready "$work/engine.log"; then
+	if ! wait_until ${engine_start_timeout:-5} grep -q ^ready "$work/engine.log"; then
 		echo "engine-serve: $(tail -3 "$work/engine.log")" >&2
 		fail "the engine starts"
 		return 1
@@ -65,9 +65,9 @@ start_engine() { # ARGUMENT…
 # Stop the engine. Its exit status reveals a leak, a data race or a failed assertion.
 stop_engine() { # NAME
 	if kill -TERM "$engine_pid" 2>/dev/null && wait "$engine_pid"; then
-		ok "$1: the engine ends in order"
+		ok "$1: the engine shuts down cleanly"
 	else
-		fail "$1: the engine ended badly: $(grep -m1 -E 'ERROR|WARNING|assert|runtime' "$work/engine.log")"
+		fail "$1: the engine did not shut down cleanly: $(grep -m1 -E 'ERROR|WARNING|assert|runtime' "$work/engine.log")"
 		sed 's/^/engine: /' "$work/engine.log" | tail -30 >&2
 	fi
 	mv "$work/engine.log" "$work/engine-$engine_pid.log"

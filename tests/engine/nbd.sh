@@ -18,7 +18,7 @@ round() { # NAME CHECK-OPTION ENGINE-ARGUMENT…
 	status=$?
 	check "$name" "$(grep -m1 -E 'ERROR|LINE' "$work/check.log")" test $status -eq 0
 	stop_engine "$name"
-	check "$name: the socket goes with the engine" "it is still there" \
+	check "$name: the socket is removed when the engine exits" "the socket still exists" \
 		test ! -e "$engine_socket"
 }
 null_portals=2 start_null --memory --size 256M || exit 1

@@ -20,40 +20,40 @@ start_proxy "${null_ports[@]}" || exit 1
 start_engine --no-path-timeout fail || exit 1
 cut
 read -r result error ms < <(one)
-check "fail: an I/O fails at once" "$result $error $ms" test "$result $error" = "errno 5" -a "${ms:-9999}" -lt 1500
+check "fail: I/O fails immediately" "$result $error $ms" test "$result $error" = "errno 5" -a "${ms:-9999}" -lt 1500
 proxy p0 pass >/dev/null
 wait_until 3 grep -q fed "$work/engine.log"
 read -r result ms < <(one)
-check "fail: the path's return ends it" "$result" test "$result" = ok
+check "fail: I/O succeeds after the path recovers" "$result" test "$result" = ok
 stop_engine "fail"
 
 start_engine --no-path-timeout 4000 || exit 1
 cut
 read -r result error ms < <(one)
-check "timeout: an I/O waits that long, then fails" "$result $error $ms" \
+check "timeout: I/O fails after the no-path timeout" "$result $error $ms" \
 	test "$result $error" = "errno 5" -a "${ms:-0}" -ge 2000 -a "${ms:-9999}" -lt 12000
-check "timeout: the loop is told" "no word" grep -q expired "$work/engine.log"
+check "timeout: the main event loop is notified" "no notification" grep -q expired "$work/engine.log"
 read -r result error ms < <(one)
-check "timeout: the next one fails at once" "$result $error $ms" \
+check "timeout: later I/O fails immediately" "$result $error $ms" \
 	test "$result $error" = "errno 5" -a "${ms:-9999}" -lt 1500
 proxy p0 pass >/dev/null
 wait_until 3 grep -q fed "$work/engine.log"
 read -r result ms < <(one)
-check "timeout: the path's return ends it" "$result" test "$result" = ok
+check "timeout: I/O succeeds after the path recovers" "$result" test "$result" = ok
 stop_engine "timeout"
 
 start_engine --no-path-timeout 60000 || exit 1
 cut
 (sleep 0.7; proxy p0 pass >/dev/null) &
 read -r result ms < <(one)
-check "timeout: a path that is back in time saves the I/O" "$result ${ms:-}" test "$result" = ok
-stop_engine "in time"
+check "timeout: queued I/O succeeds if the path recovers in time" "$result ${ms:-}" test "$result" = ok
+stop_engine "recovery before the timeout"
 
 start_engine --no-path-timeout queue || exit 1
 cut
 (sleep 2.5; proxy p0 pass >/dev/null) &
 read -r result ms < <(one)
-check "queue: an I/O waits for the path" "$result ${ms:-}" test "$result" = ok -a "${ms:-0}" -gt 500
+check "queue: I/O waits for the path" "$result ${ms:-}" test "$result" = ok -a "${ms:-0}" -gt 500
 rm -f "$work/before"
 grep -c starved "$work/engine.log" >"$work/before"
 proxy p0 down >/dev/null
@@ -61,7 +61,7 @@ wait_until 3 sh -c "[ \$(grep -c starved '$work/engine.log') -gt $(cat "$work/be
 PATHD_NBD_SOCKET=$engine_socket timeout 0.5 "$build/tests/engine/nbd-one" write
 wait_until 3 sh -c "tail -1 '$work/engine.log' | grep -q 'clients 0'"
 longest >/dev/null
-check "queue: a client that goes takes its waiting I/O along" "$(grep longest "$work/engine.log" | tail -1)" \
+check "queue: queued I/O is discarded when its client disconnects" "$(grep longest "$work/engine.log" | tail -1)" \
 	grep -q "queued 0" <(grep longest "$work/engine.log" | tail -1)
 stop_engine "queue"
 finish

@@ -16,7 +16,7 @@ start_engine --policy failover --path-timeout 1000 --reinstate-timeout 5000 --st
 proxy p0 blackhole >/dev/null
 PATHD_NBD_SOCKET=$engine_socket timeout 60 "$build/tests/engine/order-check" >"$work/check.log" 2>&1
 status=$?
-check "overlapping I/O waits behind a lost write" "$(grep -m2 -E 'ERROR|LINE' "$work/check.log")" \
+check "overlapping I/O waits for an unacknowledged write" "$(grep -m2 -E 'ERROR|LINE' "$work/check.log")" \
 	test $status -eq 0
 stop_engine "order"
 
@@ -27,11 +27,11 @@ proxy p0 blackhole >/dev/null
 PATHD_NBD_SOCKET=$engine_socket "$build/tests/engine/nbd-one" write >"$work/one.log" &
 one_pid=$!
 sleep 2
-check "a lost write is held while its nexus may live" "$(cat "$work/one.log")" test ! -s "$work/one.log"
+check "an unacknowledged write is held while its I_T nexus may still exist" "$(cat "$work/one.log")" test ! -s "$work/one.log"
 proxy p0 pass >/dev/null
 wait $one_pid
 read -r result ms <"$work/one.log"
-check "and goes when the nexus was reinstated" "$result $ms" \
+check "the write is resent after session reinstatement" "$result $ms" \
 	test "$result" = ok -a "${ms:-99999}" -lt 20000
 stop_engine "reinstatement"
 
@@ -42,7 +42,7 @@ engine_ports=("${proxy_ports[0]}")
 start_engine --no-path-timeout fail --path-timeout 300 --reinstate-timeout 600000 --stay-down || exit 1
 proxy p0 blackhole >/dev/null
 read -r result error ms < <(PATHD_NBD_SOCKET=$engine_socket timeout 30 "$build/tests/engine/nbd-one" write)
-check "without a path, it fails before reinstate-timeout" "$result $error $ms" \
+check "without a path, a held write fails before reinstate-timeout" "$result $error $ms" \
 	test "$result $error" = "errno 5"
 stop_engine "error"
 finish

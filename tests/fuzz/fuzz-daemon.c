@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Manager and engine as a game; see simulation/simulation.h. The daemon logs in over three portals, and may be killed
- * and started again. Its target always tells when older commands are over.
+ * Simulation of the manager and the engine; see simulation/simulation.h. The daemon logs in through three
+ * portals and may be killed and restarted. The target always supports the write drain.
  *
  * With a reinstate-timeout that is longer than the run, no late write may overwrite newer data. With the
  * default one, that is excused only after a write-drain-timeout event, and the event is allowed only

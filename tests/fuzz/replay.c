@@ -98,14 +98,14 @@ int main(int argc, char **argv)
 		if (strncmp(option, artifact_option, strlen(artifact_option)) == 0) {
 			artifact_fd = creat(option + strlen(artifact_option), 0644);
 			if (artifact_fd < 0)
-				err(2, "cannot create the file of %s", option);
+				err(2, "cannot create the file given by %s", option);
 		} else if (sscanf(option, "-runs=%u", &runs) != 1 &&
 			   sscanf(option, "-seed=%u", &seed) != 1) {
 			errx(2, "unknown option %s", option);
 		}
 	}
 	if (first == argc)
-		errx(2, "name at least one input file");
+		errx(2, "specify at least one input file");
 
 	random_state[1] = (unsigned short)seed;
 	random_state[2] = (unsigned short)(seed >> 16);

@@ -66,7 +66,7 @@ start_null --size 1G || exit 1
 at_32=$(best_instructions 32)
 at_128=$(best_instructions 128)
 verdict "instructions per 4 KiB read at depth 32" "$at_32" $limit_instructions
-verdict "instructions at depth 128 as part of those at 32" \
+verdict "ratio of instructions at depth 128 to depth 32" \
 	"$(awk -v a="$at_128" -v b="$at_32" 'BEGIN { printf "%.2f", a / b }')" 1.1
 verdict "system calls per 4 KiB read at depth 32" "$(difference calls_of 32)" $limit_calls
 verdict "allocations per 4 KiB read at depth 32" "$(difference allocations_of 32)" 0

@@ -152,7 +152,7 @@ static void finish_run(struct run *run)
 
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
-	static const char *const outcomes[] = { "answered", "not-sent", "lost", "timeout",
+	static const char *const outcomes[] = { "completed", "not-sent", "lost", "timeout",
 						"digest" };
 	struct request *request = container_of(command, struct request, command);
 	struct run *run = request->run;
@@ -290,7 +290,7 @@ static void do_find(struct drive *drive, const struct disk_port *port, const cha
 	}
 	if (disk.device != 0 && (!disks_by_device(drive->disks, disk.device, &same) ||
 				 same.lun != lun || same.port.host != port->host))
-		printf("not the same by its device number\n");
+		printf("lookup by device number returns a different disk\n");
 	disks_identity(drive->disks, port, lun, identity);
 	print_disk("found", &disk);
 	printf("identity %s\n", identity);
@@ -318,7 +318,7 @@ static void do_forget(struct drive *drive, const struct disk_port *port, const c
 }
 
 /*
- * forget-and-ask PORT NAME LUN: call disks_delete() and then send INQUIRY, in the same event loop
+ * forget-then-inquiry PORT NAME LUN: call disks_delete() and then send INQUIRY, in the same event loop
  * iteration.
  */
 static void do_forget_then_inquiry(struct drive *drive, const struct disk_port *port,
@@ -335,7 +335,7 @@ static void do_forget_then_inquiry(struct drive *drive, const struct disk_port *
 }
 
 /*
- * ask-and-forget PORT NAME LUN: send INQUIRY and then call disks_delete(), in the same event loop
+ * inquiry-then-forget PORT NAME LUN: send INQUIRY and then call disks_delete(), in the same event loop
  * iteration.
  */
 static void do_inquiry_then_forget(struct drive *drive, const struct disk_port *port,
@@ -377,7 +377,7 @@ static void do_claim(struct drive *drive, const struct disk_port *port, const ch
 	disks_claim(drive->disks, port, strcmp(rest, "yes") == 0);
 }
 
-/* claim-unit PORT LUN yes|no */
+/* claim-lun PORT LUN yes|no */
 static void do_claim_lun(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	char *answer;
@@ -419,11 +419,11 @@ static void do_line(struct drive *drive, const char *line)
 		{ "luns", do_luns },
 		{ "rescan", do_rescan },
 		{ "forget", do_forget },
-		{ "forget-and-ask", do_forget_then_inquiry },
-		{ "ask-and-forget", do_inquiry_then_forget },
+		{ "forget-then-inquiry", do_forget_then_inquiry },
+		{ "inquiry-then-forget", do_inquiry_then_forget },
 		{ "revive", do_revive },
 		{ "claim", do_claim },
-		{ "claim-unit", do_claim_lun },
+		{ "claim-lun", do_claim_lun },
 		{ "targets", do_targets },
 		{ "counts", do_counts },
 		{ "quiet", do_quiet },

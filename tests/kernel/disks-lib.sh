@@ -8,7 +8,7 @@ start_drive() { # all|iscsi [COMMAND…]: COMMAND is a wrapper for the program
 	coproc drive { exec "$@" "$scenario_build/tests/kernel/disks-drive" /run/pathd "$which" 2>&1; }
 	exec {drive_out}<&"${drive[0]}" {drive_in}>&"${drive[1]}"
 	drive_pid=$drive_PID
-	hear '^open$' 20 || not_ok "disks_open" "$heard"
+	await_line '^open$' 20 || not_ok "the test program starts" "$last_line"
 }
 end_drive() {
 	close_drive
@@ -17,34 +17,35 @@ end_drive() {
 close_drive() {
 	lines=()
 	exec {drive_in}>&- {drive[1]}>&-
-	hear '^closed$' 20 || not_ok "disks_close" "$heard"
+	await_line '^closed$' 20 || not_ok "the test program shuts down" "$last_line"
 }
 reap_drive() {
 	wait "$drive_pid" 2>/dev/null
 	exec {drive_out}<&-
 }
-ask() { # LINE
+send_line() { # LINE
 	lines=()
 	echo "$*" >&"$drive_in"
 }
-# hear PATTERN SECONDS: waits for a matching line since the last ask (or lines=()) and stores it in $heard.
-hear() {
-	local end=$((${EPOCHREALTIME/[.,]/} + $2 * checks_patience * 1000000)) left
-	for heard in "${lines[@]}"; do
-		[[ $heard =~ $1 ]] && return 0
+# await_line PATTERN SECONDS: waits for a matching line since the last send_line (or lines=()) and stores it
+# in $last_line.
+await_line() {
+	local end=$((${EPOCHREALTIME/[.,]/} + $2 * checks_timeout_factor * 1000000)) left
+	for last_line in "${lines[@]}"; do
+		[[ $last_line =~ $1 ]] && return 0
 	done
 	while left=$((end - ${EPOCHREALTIME/[.,]/})) && [ $left -gt 0 ]; do
-		read -r -t $((left / 1000000)).$(printf %06d $((left % 1000000))) -u "$drive_out" heard ||
+		read -r -t $((left / 1000000)).$(printf %06d $((left % 1000000))) -u "$drive_out" last_line ||
 			break
-		echo "drive: $heard" >&2
-		lines+=("$heard")
-		[[ $heard =~ $1 ]] && return 0
+		echo "drive: $last_line" >&2
+		lines+=("$last_line")
+		[[ $last_line =~ $1 ]] && return 0
 	done
-	heard=${lines[*]:0:3}
+	last_line=${lines[*]:0:3}
 	return 1
 }
-hears() { # NAME PATTERN SECONDS
-	if hear "$2" "$3"; then ok "$1"; else not_ok "$1" "no '$2': $heard"; fi
+expect_line() { # NAME PATTERN SECONDS
+	if await_line "$2" "$3"; then ok "$1"; else not_ok "$1" "no line matches '$2': $last_line"; fi
 }
 host() { local path=(/sys/bus/pseudo/drivers/scsi_debug/adapter"$1"/host*); echo "${path[0]##*host}"; } # ADAPTER
 device() { echo "/sys/class/scsi_device/$1/device"; } # H:C:T:L

@@ -5,22 +5,22 @@
 start_drive() { # [COMMAND…]: a wrapper for the program
 	coproc drive { exec "$@" "$scenario_build/tests/kernel/sessions-drive" "$iqn" 2>&1; }
 	drive_rest='' drive_out=${drive[0]} drive_in=${drive[1]} drive_pid=$drive_PID
-	hear ' ready$' 20 || not_ok "sessions_open" "$heard"
+	await_line ' ready$' 20 || not_ok "the test program starts" "$last_line"
 }
 quiet() { # NAME SECONDS: checks that the program prints nothing
-	if checks_patience=1 hear . "$2"; then not_ok "$1" "$heard"; else ok "$1"; fi
+	if checks_timeout_factor=1 await_line . "$2"; then not_ok "$1" "$last_line"; else ok "$1"; fi
 }
 within() { # NAME MS LIMIT_MS
-	if [ "$2" -le "$3" ] 2>/dev/null; then ok "$1 ($2 ms)"; else not_ok "$1" "$2 ms, more than $3"; fi
+	if [ "$2" -le "$3" ] 2>/dev/null; then ok "$1 ($2 ms)"; else not_ok "$1" "took $2 ms, at most $3 expected"; fi
 }
 mark() { # stores the current time in $began, without forking
 	local seconds
 	read -r seconds _ </proc/uptime
 	began=$((10#${seconds/./} * 10))
 }
-since() { # prints the ms from $began to the line in $heard
-	local at=${heard%% *}
-	[[ $at =~ ^[0-9]+$ ]] && echo $((at - began)) || echo "$heard"
+since() { # prints the ms from $began to the line in $last_line
+	local at=${last_line%% *}
+	[[ $at =~ ^[0-9]+$ ]] && echo $((at - began)) || echo "$last_line"
 }
 scan() { # K: scans session K and sets $disk
 	local host
@@ -39,7 +39,7 @@ start_reader() { # four continuous readers, rate-limited to leave CPU time
 		--numjobs=4 --thread --rate_iops=100 --time_based --runtime=600 --ignore_error=EIO \
 		>"$work/reader.log" 2>&1 &
 	reader=$!
-	check "a reader runs" wait_until 20 eval \
+	check "the background reader is running" wait_until 20 eval \
 		'read -r now _ <"/sys/block/$disk/stat"; [ $((now - before)) -gt 50 ]'
 }
 end_reader() {
@@ -61,16 +61,16 @@ black() { # NAME K PATH_TIMEOUT
 		switch to on "$2" # packets are dropped from here on; the host may stall before the next line
 		mark
 		switch from on "$2"
-		hear " down $2 nexus [0-9]+ timeout" 8
+		await_line " down $2 nexus [0-9]+ timeout" 8
 		sockets_left=$(grep -c " 020${2}000A:0CBC 0[^26]" /proc/net/tcp)
 		fault black off "$2"
-		at=${heard%% *}
+		at=${last_line%% *}
 		[[ $at =~ ^[0-9]+$ && ($((at - earliest)) -lt $(($3 - 30)) || $((at - began)) -gt $limit) ]] || break
-		hear " attached $2" 10
+		await_line " attached $2" 10
 	done
-	equals "$1: nothing is on its way any more" "$sockets_left" 0
-	[[ $heard == *timeout* ]] && ok "$1: told" || not_ok "$1: told" "$heard"
-	within "$1: in time" "$(since)" $limit
+	equals "$1: no socket is left that could send data" "$sockets_left" 0
+	[[ $last_line == *timeout* ]] && ok "$1: a timeout is reported" || not_ok "$1: a timeout is reported" "$last_line"
+	within "$1: the timeout is not late" "$(since)" $limit
 	began=$earliest
-	at_least "$1: not too early" "$(since)" $(($3 - 30))
+	at_least "$1: the timeout is not early" "$(since)" $(($3 - 30))
 }

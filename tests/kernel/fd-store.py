@@ -30,7 +30,7 @@ def start(store):
     os.execv(sys.argv[2], sys.argv[2:])
 
 
-def hear(notify, store):
+def receive_notification(notify, store):
     size = socket.CMSG_LEN(64 * 4)
     text, parts, _, _ = notify.recvmsg(4096, size)
     words = dict(line.split("=", 1) for line in text.decode().splitlines() if "=" in line)
@@ -66,7 +66,7 @@ def main():
     while True:
         ready, _, _ = select.select([notify, wake_read], [], [])
         if notify in ready:
-            hear(notify, store)
+            receive_notification(notify, store)
             continue
         os.read(wake_read, 64)
         ended, status = os.waitpid(child, os.WNOHANG)

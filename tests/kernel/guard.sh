@@ -8,14 +8,14 @@
 
 # Runs as a separate process that waits for the script to exit, even by SIGKILL, and then cleans up.
 guard() {
-	local guest='' folder=''
+	local guest='' directory=''
 	trap '' INT TERM HUP
-	read -r folder
+	read -r directory
 	read -r guest && read -r _
 	# The guest leads a session that contains all its processes. It has no state to save, so use
 	# SIGKILL.
 	[ -z "$guest" ] || kill -KILL -- "-$guest" 2>/dev/null
-	[ -z "$folder" ] || rm -rf "$folder"
+	[ -z "$directory" ] || rm -rf "$directory"
 }
 start_guard() {
 	exec {guard_fd}> >(guard >/dev/null 2>&1)

@@ -47,10 +47,10 @@ uptime_ms() {
 	echo $((10#${seconds/./} * 10))
 }
 wait_until() { # SECONDS COMMAND…: true when the command succeeded within that time
-	local end=$((${EPOCHREALTIME/[.,]/} + $1 * checks_patience * 1000000))
+	local end=$((${EPOCHREALTIME/[.,]/} + $1 * checks_timeout_factor * 1000000))
 	shift
 	until "$@" >/dev/null 2>&1; do
-		[ "${EPOCHREALTIME/[.,]/}" -lt $end ] || { echo "waited in vain for: $*" >&2; return 1; }
+		[ "${EPOCHREALTIME/[.,]/}" -lt $end ] || { echo "timed out waiting for: $*" >&2; return 1; }
 		nap 0.1 # polling also uses the guest's only CPU
 	done
 	return 0 # not the status of nap
@@ -67,7 +67,7 @@ spawn() { # LOG COMMAND…: runs COMMAND in the background and sets $spawned to 
 echo -1 >/proc/sys/kernel/sched_rt_runtime_us
 
 # Loads all modules with a single modprobe process.
-load_modules() { modprobe -a "$@" || not_ok "modules" "cannot load all of $*"; }
+load_modules() { modprobe -a "$@" || not_ok "kernel modules are loaded" "cannot load one or more of: $*"; }
 
 start_udev() {
 	local package rule
@@ -124,13 +124,13 @@ has_active() { # MAP N
 }
 # Print the kernel's sessions to 10.0.K.2 ("3 5") and their disks ("sdb sdc").
 kernel_sessions() { # [K]
-	local folder address found=()
-	for folder in /sys/class/iscsi_connection/connection*; do
-		[ -e "$folder/persistent_address" ] || continue
-		read -r address <"$folder/persistent_address"
+	local directory address found=()
+	for directory in /sys/class/iscsi_connection/connection*; do
+		[ -e "$directory/persistent_address" ] || continue
+		read -r address <"$directory/persistent_address"
 		[[ $address == 10.0.${1:-*}.* ]] || continue
-		folder=${folder##*/connection}
-		found+=("${folder%:*}")
+		directory=${directory##*/connection}
+		found+=("${directory%:*}")
 	done
 	echo "${found[*]}"
 }

@@ -8,7 +8,7 @@
  * CLOCK_MONOTONIC in milliseconds. Commands:
  * - publish ID NAME WWID SECTORS POLICY fail|queue|TIMEOUT_MS PATH…
  * - remove ID | force ID | fail DEVICE… | forget DEVICE | uses DEVICE | hold | release | found
- * - expect WWID fail|queue|TIMEOUT_MS | look ID | device ID | stats ID
+ * - expect WWID fail|queue|TIMEOUT_MS | refresh-users ID | device ID | stats ID
  * - path-stats ID PATH | sync WORD
  *
  * In "publish", the prefix "ro:" on POLICY makes the map read-only. PATH is
@@ -57,7 +57,7 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 
 static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
-	print_line("starved %" PRIu32 " %s", map_id, starved ? "yes" : "no");
+	print_line("no_usable_path %" PRIu32 " %s", map_id, starved ? "yes" : "no");
 }
 
 static void on_expired(void *owner, uint32_t map_id)
@@ -77,7 +77,7 @@ static void on_loaded(void *owner, uint32_t map_id)
 
 static void on_map_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	print_line("trouble %" PRIu32 " %d %s", map_id, fault->code, fault->text);
+	print_line("map_error %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
 static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
@@ -87,7 +87,7 @@ static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
 
 static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	print_line("kept %" PRIu32 " %d %s", map_id, fault->code, fault->text);
+	print_line("remove_failed %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
 static void on_removed(void *owner, uint32_t map_id)
@@ -249,7 +249,7 @@ static void dispatch_command(struct drive *drive, char **words, size_t count)
 		dm_maps_visit_found(maps, print_found, NULL);
 	else if (strcmp(word, "expect") == 0 && count > 2)
 		do_expect(drive, words);
-	else if (strcmp(word, "look") == 0)
+	else if (strcmp(word, "refresh-users") == 0)
 		dm_maps_refresh_users(maps, map_id, NULL, 0);
 	else if (strcmp(word, "device") == 0)
 		do_device(drive, words, count);
@@ -260,7 +260,7 @@ static void dispatch_command(struct drive *drive, char **words, size_t count)
 	else if (strcmp(word, "sync") == 0)
 		print_line("sync %s", first);
 	else
-		print_line("what is %s", word);
+		print_line("unknown command %s", word);
 }
 
 static void do_line(struct drive *drive, char *line)

@@ -6,19 +6,19 @@ start_drive() { # [PREFIX]
 	mkdir -p /run/pathd/claimed # like the daemon; the udev rules wait for this directory
 	coproc drive { exec "$scenario_build/tests/kernel/maps-drive" "$@" 2>&1; }
 	drive_rest='' drive_out=${drive[0]} drive_in=${drive[1]} drive_pid=$drive_PID
-	hear ' open$' 20 || not_ok "maps_open" "$heard"
+	await_line ' open$' 20 || not_ok "the test program starts" "$last_line"
 }
 # Reads all pending output and checks that no line matches PATTERN.
-not_heard() { # NAME PATTERN
-	ask "sync $RANDOM$RANDOM"
+expect_no_line() { # NAME PATTERN
+	send_line "sync $RANDOM$RANDOM"
 	local found=''
-	while hear . 5 && [[ ! $heard =~ ' sync ' ]]; do
-		[[ $heard =~ $2 ]] && found=$heard
+	while await_line . 5 && [[ ! $last_line =~ ' sync ' ]]; do
+		[[ $last_line =~ $2 ]] && found=$last_line
 	done
 	equals "$1" "$found" ''
 }
 numbers() { cat "/sys/block/$1/dev"; } # DISK: "8:16"
-soon() { wait_until 5 "$@"; }
+eventually() { wait_until 5 "$@"; }
 states_are() { [ "$(path_states "$1")" = "$2" ]; } # MAP STATES
 table_is() { [ "$(dmsetup table "$1" 2>/dev/null)" = "$2 " ] || [ "$(dmsetup table "$1" 2>/dev/null)" = "$2" ]; }
 is_gone() { ! dmsetup info "$1" >/dev/null 2>&1; }

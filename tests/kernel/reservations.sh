@@ -38,13 +38,13 @@ attach() { # [LOGIN-OPTION…]: uses all portals; an unresponsive portal is retr
 	log_in 1 --persistent "$@" >"$work/login.log" 2>&1 || :
 }
 start_node() { # NAME ID [LINE…]
-	local folder=$work/$1 node=$1
-	mkdir -p "$folder"
-	node_conf "$@" >"$folder/pathd.conf"
+	local directory=$work/$1 node=$1
+	mkdir -p "$directory"
+	node_conf "$@" >"$directory/pathd.conf"
 	spawn "$node.log" "$scenario_build/pathd/pathd" --plane engine \
-		--config "$folder/pathd.conf" --run-dir "$folder/run" --state-dir "$folder/state"
+		--config "$directory/pathd.conf" --run-dir "$directory/run" --state-dir "$directory/state"
 	eval "pid_$node=\$spawned"
-	on "$node" wait_until 60 ctl status || not_ok "$node starts" "$(tail -1 "$work/$node.log")"
+	on "$node" wait_until 60 ctl status || not_ok "node $node starts" "$(tail -1 "$work/$node.log")"
 }
 end_node() { # NAME [SIGNAL]
 	local pid="pid_$1"

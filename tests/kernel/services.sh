@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Installs a minimal systemctl replacement for `pathctl import` and `pathctl leave`, and provides the
+# Installs a minimal systemctl replacement for `pathctl import` and `pathctl import --revert`, and provides the
 # functions `runs PROGRAM` and `log_on_failure`. Source this file after lib.sh.
 
 mkdir -p /usr/libexec /etc/pathd

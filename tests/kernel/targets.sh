@@ -55,7 +55,7 @@ start_lio() {
 	mountpoint -q /sys/kernel/config || mount -t configfs none /sys/kernel/config
 }
 lio_disk() { # NAME MIB [file|loop]
-	local folder=$lio/core/fileio_0/$1 file=/tmp/$1.img
+	local directory=$lio/core/fileio_0/$1 file=/tmp/$1.img
 	start_lio
 	truncate -s "$2M" "$file"
 	if [ "${3:-file}" = loop ]; then
@@ -63,10 +63,10 @@ lio_disk() { # NAME MIB [file|loop]
 		file=$(losetup --find --show "$file")
 		echo "$file" >"$work/$1.loop"
 	fi
-	mkdir -p "$folder"
-	echo "fd_dev_name=$file,fd_dev_size=$(($2 << 20))" >"$folder/control"
-	echo 1 >"$folder/enable"
-	echo "serial-$1" >"$folder/wwn/vpd_unit_serial"
+	mkdir -p "$directory"
+	echo "fd_dev_name=$file,fd_dev_size=$(($2 << 20))" >"$directory/control"
+	echo 1 >"$directory/enable"
+	echo "serial-$1" >"$directory/wwn/vpd_unit_serial"
 }
 # LIO raises no unit attention. Initiators see the new size when they next read the capacity.
 lio_resize() { # NAME MIB
@@ -75,20 +75,20 @@ lio_resize() { # NAME MIB
 }
 lio_tpg() { echo "$lio/iscsi/$lio_iqn/tpgt_$1"; } # TPG
 lio_target() { # IQN TPGS DISK…
-	local k lun disk tpg folders=() links=() portals=()
+	local k lun disk tpg directories=() links=() portals=()
 	lio_iqn=$1 lio_tpgs=$2
 	shift 2
 	for k in $(seq "$lio_tpgs"); do
 		lun=0
 		for disk in "$@"; do
-			folders+=("$(lio_tpg "$k")/lun/lun_$lun")
+			directories+=("$(lio_tpg "$k")/lun/lun_$lun")
 			links+=("$lio/core/fileio_0/$disk" "$(lio_tpg "$k")/lun/lun_$lun/disk")
 			lun=$((lun + 1))
 		done
-		[ $# -gt 0 ] || folders+=("$(lio_tpg "$k")")
+		[ $# -gt 0 ] || directories+=("$(lio_tpg "$k")")
 		portals+=("$(lio_tpg "$k")/np/10.0.$k.2:3260")
 	done
-	mkdir -p "${folders[@]}"
+	mkdir -p "${directories[@]}"
 	# Create all links in one process, which is faster.
 	perl -e 'while (@ARGV) { symlink shift, shift or die "$!\n" }' "${links[@]}"
 	# LIO creates the socket in the network namespace of the process that creates the directory.
@@ -103,14 +103,14 @@ lio_target() { # IQN TPGS DISK…
 	done
 }
 lio_lun() { # TPG LUN DISK
-	local folder
-	folder=$(lio_tpg "$1")/lun/lun_$2
-	mkdir "$folder" && ln -s "$lio/core/fileio_0/$3" "$folder/disk"
+	local directory
+	directory=$(lio_tpg "$1")/lun/lun_$2
+	mkdir "$directory" && ln -s "$lio/core/fileio_0/$3" "$directory/disk"
 }
 lio_no_lun() { # TPG LUN
-	local folder
-	folder=$(lio_tpg "$1")/lun/lun_$2
-	rm "$folder/disk" && rmdir "$folder"
+	local directory
+	directory=$(lio_tpg "$1")/lun/lun_$2
+	rm "$directory/disk" && rmdir "$directory"
 }
 lio_portal() { in_target mkdir "$(lio_tpg "$1")/np/$2:3260"; }
 lio_no_portal() { rmdir "$(lio_tpg "$1")/np/$2:3260"; }
@@ -123,14 +123,14 @@ lio_chap() { # TPG USER SECRET [USER SECRET]
 	[ -z "${5:-}" ] || echo -n "$5" >"$tpg/auth/password_mutual"
 	echo 1 >"$tpg/attrib/authentication"
 }
-lio_set() { echo "$3" >"$(lio_tpg "$1")/$2"; } # TPG FOLDER/NAME VALUE
+lio_set() { echo "$3" >"$(lio_tpg "$1")/$2"; } # TPG DIRECTORY/NAME VALUE
 lio_end() {
-	local folder
-	for folder in "$lio"/iscsi/iqn.*/tpgt_*; do
-		[ -d "$folder" ] || continue
-		echo 0 >"$folder/enable"
-		rm -f "$folder"/lun/lun_*/disk
-		rmdir "$folder"/np/*:* "$folder"/lun/lun_* "$folder"
+	local directory
+	for directory in "$lio"/iscsi/iqn.*/tpgt_*; do
+		[ -d "$directory" ] || continue
+		echo 0 >"$directory/enable"
+		rm -f "$directory"/lun/lun_*/disk
+		rmdir "$directory"/np/*:* "$directory"/lun/lun_* "$directory"
 	done
 	rmdir "$lio"/iscsi/iqn.*
 	rmdir "$lio"/core/*/*/

@@ -7,7 +7,7 @@ use Socket;
 
 $^F = 3; # keep descriptor 3 open across exec
 socket(my $control, AF_UNIX, SOCK_SEQPACKET, 0) or die "socket: $!\n";
-fileno($control) == 3 or die "descriptor 3 is taken\n";
+fileno($control) == 3 or die "descriptor 3 is already in use\n";
 setsockopt($control, SOL_SOCKET, SO_PASSCRED, 1) or die "SO_PASSCRED: $!\n";
 bind($control, pack_sockaddr_un("/run/udev/control")) && listen($control, SOMAXCONN) or die "listen: $!\n";
 @ENV{qw(LISTEN_PID LISTEN_FDS)} = ($$, 1);

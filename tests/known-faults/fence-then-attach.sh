@@ -19,7 +19,7 @@ data=$(map_of a 12)
 if [ "${1:-}" = left ]; then
 	release=(pr leave "$data") acquire=(pr join "$data")
 else
-	release=(unit detach "$data") acquire=(unit attach iqn.2026-01.org.example:one 2 --within 10s)
+	release=(lun detach "$data") acquire=(lun attach iqn.2026-01.org.example:one 2 --wait 10s)
 fi
 setup on a ctl "${release[@]}"
 setup agent a off beta

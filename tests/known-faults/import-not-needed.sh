@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Situation: `pathctl import` finds settings that change the behaviour of the host and that pathd does
 # not implement.
-# Right result: the report lists each setting as imported or as lost, and none as unnecessary.
+# Right result: the report lists each setting as imported or as not imported, and none as unnecessary.
 . "$(dirname "$0")/lib/host.sh"
 fails_today {devnode,find_multipaths,hardware_handler,path_grouping_policy,replacement_timeout}=not,needed
 
-expect_imported_or_lost() { expect "$1" "$(import_verdict "$1")" 'taken|lost'; } # SETTING
+expect_imported_or_lost() { expect "$1" "$(import_verdict "$1")" 'imported|not imported'; } # SETTING
 
 # Excludes all future SCSI disks from multipath. This is usual on Longhorn nodes.
 expect_imported_or_lost devnode <<<$'blacklist {\ndevnode "^sd[a-z0-9]+"\n}'

@@ -8,7 +8,7 @@ fails_today {alternatives,classes,anchored}=unlisted
 
 expect_imported() { # NAME PRODUCT
 	local section='devices {\ndevice {\nvendor "EXAMPLE"\nproduct "%s"\nno_path_retry 18\n}\n}\n'
-	expect "$1" "$(printf "$section" "$2" | import_verdict no_path_retry)" taken
+	expect "$1" "$(printf "$section" "$2" | import_verdict no_path_retry)" imported
 }
 expect_imported literal ME4
 expect_imported alternatives 'ME(4|5)'

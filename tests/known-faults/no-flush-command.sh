@@ -20,5 +20,5 @@ io 20 "write 0 4k" flush
 expect flush "$result" ok
 io 20 "write -f 0 4k"
 expect fua-write "$result" ok
-expect_success detach ctl unit detach "$map"
+expect_success detach ctl lun detach "$map"
 finish

@@ -13,7 +13,7 @@ class Case(Target):
         self.luns = (0,) if link.group <= 2 else ()
         return super().execute(link, command)
 PY
-setup log_in 127.0.0.1 --scan wanted
-expect_success attach timeout 10 "${pathctl[@]}" unit attach "$iqn" 0
+setup log_in 127.0.0.1 --scan manual
+expect_success attach timeout 10 "${pathctl[@]}" lun attach "$iqn" 0
 expect usable-paths "$(usable_paths "$(maps)")" 2
 finish

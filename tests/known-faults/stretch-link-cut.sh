@@ -12,8 +12,8 @@ fails_today winner-states=fenced,joined winner-watchdog=128 loser-writes=yes
 start_array one 1 1
 start_array two 1 2
 setup start_proxy "${portal_two##*:}" "${portal_one##*:}"
-start_node a 1 "may-be-missing = iqn.2026-01.org.example:two"
-start_node b 2 "may-be-missing = iqn.2026-01.org.example:two"
+start_node a 1 "optional-for-fencing = iqn.2026-01.org.example:two"
+start_node b 2 "optional-for-fencing = iqn.2026-01.org.example:two"
 setup node_log_in a one
 setup node_log_in a two "127.0.0.1:${proxy_ports[0]}"
 setup node_log_in b two

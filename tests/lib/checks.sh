@@ -62,13 +62,13 @@ equals() {
 }
 # Functions that wait for a state multiply their timeout by this factor. Such a timeout only guards
 # against a hang. To show that a timer is not awaited, set that timer to longer than the guard.
-checks_patience=10
+checks_timeout_factor=10
 # at_most NAME FOUND LIMIT (integers)
 at_most() {
 	if [ -n "$2" ] && [ "$2" -le "$3" ]; then
 		ok "$1"
 	else
-		not_ok "$1" "found '$2', at most $3 expected"
+		not_ok "$1" "found '$2', expected at most $3"
 	fi
 }
 # at_least NAME FOUND LIMIT (integers)
@@ -76,7 +76,7 @@ at_least() {
 	if [ -n "$2" ] && [ "$2" -ge "$3" ]; then
 		ok "$1"
 	else
-		not_ok "$1" "found '$2', at least $3 expected"
+		not_ok "$1" "found '$2', expected at least $3"
 	fi
 }
 needs() { # PROGRAM…: skip the scenario if a program is missing

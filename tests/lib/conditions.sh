@@ -5,12 +5,14 @@
 # A PATTERN is an extended regular expression. Use it only for names and values, such as a device.
 # To assert that a condition is absent, compare event_count or problem_count with 0; do not negate
 # has_event or has_problem. The counts print an error message instead of a number if the name is
-# unknown or the daemon does not respond, so that the comparison fails.
+# unknown or the daemon does not respond, so that the comparison fails. tests/condition-names.sh
+# checks these rules and all literal names without running the tests.
 
 conditions_source=${PATHD_SOURCE:-$(readlink -e "$(dirname "${BASH_SOURCE[0]}")/../..")}/pathd
 
-is_event_name() { grep -qF "\"$1\"," "$conditions_source/core/event-table.c"; } # NAME
-is_cause_name() { grep -qF "\"$1\"," "$conditions_source/core/cause-table.c"; } # NAME
+# Match only the name column: the tables also contain nouns, states and Varlink errors.
+is_event_name() { grep -qzP "\{ EVENT_\w+,(\s+(NULL|\"[a-z-]+\"),){2}\s+\"\Q$1\E\"," "$conditions_source/core/event-table.c"; } # NAME
+is_cause_name() { grep -qzP "\{ CAUSE_\w+,\s+\w+,\s+\"\Q$1\E\"," "$conditions_source/core/cause-table.c"; }                     # NAME
 is_positive_count() { [[ $1 =~ ^[1-9][0-9]*$ ]] || { echo "count: $1"; return 1; }; } # COUNT
 
 # event_count NAME [PATTERN]: print the number of such events. PATTERN applies to the JSON object.

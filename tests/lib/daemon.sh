@@ -32,7 +32,7 @@ end_pathd() {
 	kill -9 "$pathd_pid" 2>/dev/null
 	wait "$pathd_pid" 2>/dev/null
 	status=$?
-	[ $status -eq 0 ] || not_ok "pathd ends in order" "exit status $status: $(tail -1 "$work/pathd.log")"
+	[ $status -eq 0 ] || not_ok "pathd shuts down cleanly" "exit status $status: $(tail -1 "$work/pathd.log")"
 	report_crash $status
 	pathd_pid=''
 }

@@ -2,25 +2,26 @@
 # Runs commands in guests that read them from standard input. The code that starts a guest stores its file
 # descriptors in guest_in and guest_out.
 #   on NAME COMMAND…                 run COMMAND in that guest; pass on its output and exit status
-#   ask NAME COMMAND… ; hear NAME    the same in two steps, to use several guests concurrently
+#   guest_send NAME COMMAND…         the same in two steps, to use several guests concurrently
+#   guest_reply NAME
 declare -A guest_in=() guest_out=()
 
-ask() { # NAME COMMAND…
+guest_send() { # NAME COMMAND…
 	local fd=${guest_in[$1]}
 	shift
 	echo "${*@Q}" >&"$fd"
 }
 # Print the guest's reply, which ends with a line "= STATUS". The guest applies its own timeouts to commands.
-hear() { # NAME
+guest_reply() { # NAME
 	local line
-	while read -r -t "${orders_seconds:-200}" -u "${guest_out[$1]}" line; do
+	while read -r -t "${reply_timeout_s:-200}" -u "${guest_out[$1]}" line; do
 		[[ $line != "= "* ]] || return "${line#= }"
 		echo "$line"
 	done
-	echo "$1 does not answer"
+	echo "no reply from guest $1"
 	return 99
 }
 on() { # NAME COMMAND…
-	ask "$@"
-	hear "$1"
+	guest_send "$@"
+	guest_reply "$1"
 }

@@ -67,7 +67,7 @@ read_result() { # NAME
 
 # Runs a failed script once more, alone, and keeps the logs of both attempts.
 retry() { # NAME
-	echo "$1: running it again, alone"
+	echo "$1: retrying with no other test running"
 	mv "$PATHD_TEST_LOGS/$1" "$PATHD_TEST_LOGS/$1.first"
 	meson_test release retry 1 --timeout-multiplier $((${PATHD_TEST_SECONDS:-60} / 60)) "$1"
 	read_result "$1"
@@ -96,7 +96,7 @@ run_round() {
 		read_result "$name"
 		case $result in
 		ok) ;;
-		missing) echo "$name: not ok it left no result; see $PATHD_TEST_LOGS/meson-*.log" ;;
+		missing) echo "$name: not ok no result was recorded; see $PATHD_TEST_LOGS/meson-*.log" ;;
 		failed) show_failure "$name"; retry "$name" ;;
 		*) show_failure "$name" ;;
 		esac

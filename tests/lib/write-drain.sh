@@ -34,7 +34,7 @@ delay_has_passed() { [ "$(epoch_ms)" -gt "$delayed_until" ]; }
 overwrite() { # NAME
 	check "$1: newer data is written" wait_until 20 write_block "$work/new" $block || return
 	wait_until 20 delay_has_passed
-	intact check "$1: the newer data stays" cmp -n 4096 -i $((block * 4096)):0 "$disk" "$work/new"
+	intact check "$1: the delayed write does not overwrite the newer data" cmp -n 4096 -i $((block * 4096)):0 "$disk" "$work/new"
 	equals "$1: no write-drain-timeout event" "$(drain_timeouts)" 0
 	check "$1: both paths recover" wait_until 20 has_usable "$map" 2
 }

@@ -12,31 +12,31 @@ readme_commands() {
 # in_debian DIRECTORY [--net] COMMAND…: run COMMAND with DIRECTORY as its root; with --net, in a new network
 # namespace. Any processes that it leaves running are killed.
 in_debian() {
-	local folder=$1 net=()
+	local directory=$1 net=()
 	shift
 	[ "$1" != --net ] || { net=(--net); shift; }
 	unshare --mount --pid --fork --kill-child "${net[@]}" sh -c '
 		mount -t proc proc "$0/proc"
 		ip link set lo up
 		exec env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-			LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive chroot "$0" "$@"' "$folder" "$@"
+			LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive chroot "$0" "$@"' "$directory" "$@"
 }
 
-# let_debian_fetch DIRECTORY: let that Debian download packages in the same way as this host.
-let_debian_fetch() {
+# copy_download_settings DIRECTORY: let that Debian download packages in the same way as this host.
+copy_download_settings() {
 	apt-config dump | sed -n '/^Acquire::.*Proxy/p' >"$1/etc/apt/apt.conf.d/90proxy"
 }
 
 # next_version DIRECTORY VERSION FILE…: repack the packages with only their version changed.
 next_version() {
-	local folder=$1 version=$2 file unpacked
+	local directory=$1 version=$2 file unpacked
 	shift 2
 	unpacked=$(mktemp -d) || return
 	for file in "$@"; do
 		rm -rf "${unpacked:?}"/*
 		dpkg-deb -R "$file" "$unpacked/package" &&
 			sed -i -E "s/^(Version: |Depends: pathd \(= )[^)]*/\1$version/" "$unpacked/package/DEBIAN/control" &&
-			dpkg-deb -b "$unpacked/package" "$folder/$(basename "${file%%_*}").deb" || return
+			dpkg-deb -b "$unpacked/package" "$directory/$(basename "${file%%_*}").deb" || return
 	done >/dev/null
 	rm -rf "$unpacked"
 }

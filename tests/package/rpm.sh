@@ -12,22 +12,22 @@ trap 'rm -rf "$work"' EXIT
 . "$source/tests/lib/checks.sh"
 
 # Fedora's systemd-rpm-macros.
-folders=(--define '_unitdir /usr/lib/systemd/system' --define '_udevrulesdir /usr/lib/udev/rules.d'
+directories=(--define '_unitdir /usr/lib/systemd/system' --define '_udevrulesdir /usr/lib/udev/rules.d'
 	--define '_sysusersdir /usr/lib/sysusers.d'
 	--define '_journalcatalogdir /usr/lib/systemd/catalog')
-check "the spec can be read" eval 'rpmspec "${folders[@]}" -P "$spec" >"$work/spec"' || exit
-equals "its version is meson.build's" "$(sed -nE 's/^Version: +//p' "$work/spec")" \
+check "rpmspec parses the spec file" eval 'rpmspec "${directories[@]}" -P "$spec" >"$work/spec"' || exit
+equals "the spec version matches meson.build" "$(sed -nE 's/^Version: +//p' "$work/spec")" \
 	"$(meson introspect "$build" --projectinfo | jq -r .version)"
 # Ignore two warnings: the source has no download URL, and the BuildRoot tag is obsolete.
-equals "rpmlint has nothing to say" \
+equals "rpmlint reports no issues" \
 	"$(rpmlint "$spec" | grep -E ' [EW]: ' | grep -vE 'invalid-url Source0|no-buildroot-tag')" ""
 check "meson install" env DESTDIR="$work/root" meson install -C "$build" --no-rebuild
-equals "its files are what meson installs" \
+equals "%files matches the files that meson installs" \
 	"$(diff <(sed -nE '/^%files/,$s/^(%config\(noreplace\) |%exclude )?(\/[^*]*).*/\2/p' "$work/spec" | sort) \
 		<(find "$work/root" -type f -printf '/%P\n' | sed 's,^/lib/,/usr/lib/,' | sort))" ""
 refusals() { # FILE: print the code that refuses to remove the package, including its messages
 	sed -nE '/clients=/,/logout --all/{s/^\s*//; /^#/d; s/ \|\| .*//; p}' "$1"
 }
-check "it refuses to go when Debian's does" [ -n "$(refusals "$spec")" ]
-equals "and says the same" "$(refusals "$spec")" "$(refusals "$source/debian/pathd.prerm")"
+check "the spec file checks for maps in use before removal" [ -n "$(refusals "$spec")" ]
+equals "the removal check matches debian/pathd.prerm" "$(refusals "$spec")" "$(refusals "$source/debian/pathd.prerm")"
 [ -z "${scenario_failed:-}" ]

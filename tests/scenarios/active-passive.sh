@@ -15,15 +15,15 @@ start_pathd - <<CONF
 [session]
 scan-interval = 1000
 CONF
-check "attach" attach "${scripted_ports[0]}"
+check "login creates a map" attach "${scripted_ports[0]}"
 luns() { ctl path list --json | jq -c '[.paths[].lun] | unique'; }
 luns_are() { [ "$(luns)" = "$1" ]; }
-check "two units have paths" wait_until 10 luns_are "[0,300]"
-check "the third is there to manage the array by" \
+check "the two data LUNs have paths" wait_until 10 luns_are "[0,300]"
+check "session show lists the management LUN" \
 	eval 'ctl session show 1 | grep -q "LUN 31.*PATHD Universal Xport"'
-equals "it is told once" "$(event_count lun-unsupported "LUN 31")" 2
+equals "the management LUN is reported once per session" "$(event_count lun-unsupported "LUN 31")" 2
 scripted add 7 late 8388608 >/dev/null
-check "a unit that nobody told of is found" wait_until 20 luns_are "[0,7,300]"
+check "the periodic scan finds an unannounced LUN" wait_until 20 luns_are "[0,7,300]"
 
 map=$(ctl path list --json | jq -r '.paths[] | select(.lun == 0) | .map' | head -1)
 write_all() { # BYTE: write in small pieces, so that every path is used
@@ -35,16 +35,16 @@ write_all() { # BYTE: write in small pieces, so that every path is used
 		! grep -qi error "$work/io.log"
 }
 path_is() { [ "$(ctl path list "$map" --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$1\") | .state")" = "$2" ]; }
-check "writes go through the controller that takes them" write_all 17 || report_wrong_data
-check "the other one stands by" wait_until 10 path_is "${scripted_ports[1]}" standby
-check "and the map is in order" map_is state ok
+check "writes succeed through the active controller" write_all 17 || report_wrong_data
+check "the path to the other controller is in standby" wait_until 10 path_is "${scripted_ports[1]}" standby
+check "the map state is ok with a standby path" map_is state ok
 
 # The array moves the LUN to the other controller. For a while, neither accepts I/O.
 scripted portal "${scripted_ports[0]}" foreign true >/dev/null
 write_all 34 &
 writer=$!
-check "neither controller: I/O waits" wait_until 10 path_is "${scripted_ports[0]}" standby
-check "the status says what to do about it" eval 'ctl status | grep -q "hint: .*AVT"'
+check "no active controller: the former active path enters standby" wait_until 10 path_is "${scripted_ports[0]}" standby
+check "no active controller: status suggests enabling AVT" eval 'ctl status | grep -q "hint: .*AVT"'
 scripted portal "${scripted_ports[1]}" foreign false >/dev/null
-check "the other controller: it goes on without an error" wait "$writer"
-check "they have changed places" eval 'wait_until 10 path_is "${scripted_ports[1]}" up'
+check "the writes succeed once the other controller is active" wait "$writer"
+check "the path to the newly active controller is up" eval 'wait_until 10 path_is "${scripted_ports[1]}" up'

@@ -29,22 +29,22 @@ for what in "portal add $portal" "target add $spelled $portal"; do
 	ctl "${add[@]}" --user alice --secret-file "$work/other" --queue-depth 7 >/dev/null
 	ctl "${add[@]}" --secret-file "$work/first" >/dev/null
 	ctl "${add[@]}" --path-timeout 77000 >/dev/null
-	equals "$noun add keeps what is not said" "$(login_has)" "alice 7 77000"
-	refused "$noun add: what it has is no change" "there already|nothing changed" 0 ctl "${add[@]}" --queue-depth 7
+	equals "$noun add keeps the settings that are not specified" "$(login_has)" "alice 7 77000"
+	refused "$noun add with the current value reports no change" "already exists|nothing changed" 0 ctl "${add[@]}" --queue-depth 7
 	ctl "${add[@]}" --queue-depth 9 --volatile >/dev/null
 	crash
-	equals "$noun add: one that was kept is so with its change" "$(login_has)" "alice 9 77000"
+	equals "$noun add --volatile on a stored record: the change survives a crash" "$(login_has)" "alice 9 77000"
 	ctl "${add[@]}" --no-auth >/dev/null
-	fails_with "$noun add --no-auth ends CHAP" login-unauthenticated ctl login "$folded"
+	fails_with "$noun add --no-auth disables CHAP" login-unauthenticated ctl login "$folded"
 	ctl "$noun" remove "${add[2]}"
 done
 
 # ---- removed objects ----
 
 crash
-equals "a removed target that had CHAP is not back after a start" \
+equals "a removed target with CHAP credentials does not reappear after a restart" \
 	"$(ctl target list --all --names)$(ctl status --json | jq .counts.targets)" 0
 ctl target add "$spelled-2" "$portal" && ctl target remove "$folded-2" && ctl target add "$folded-2" "$portal"
 crash
-check_json "nor is its spelling" 0 "$unchanged" ctl target add "$folded-2" "$portal"
-fails_with "a portal that is given twice" "bad-target:$portal,2" ctl target add "$folded" "$portal" "$portal,2"
+check_json "the spelling of a removed target's name is not restored after a restart" 0 "$unchanged" ctl target add "$folded-2" "$portal"
+fails_with "target add rejects a duplicate portal" "bad-target:$portal,2" ctl target add "$folded" "$portal" "$portal,2"

@@ -15,12 +15,12 @@ path-timeout = 10000
 [map]
 marginal-failures = 0
 CONF
-check "attach" attach "${scripted_ports[0]}"
-check "two paths" wait_until 5 has_usable "$map" 2
+check "login creates a map" attach "${scripted_ports[0]}"
+check "two paths are usable" wait_until 5 has_usable "$map" 2
 
 # Count the logins made only for a write drain. Each is followed by a logout.
-proofs() { event_count session-reinstated-elsewhere; }
-logouts() { echo $(($(grep -c "^logout" "$work/scripted.log") - $(proofs))); } # excluding write drain logins
+drain_logins() { event_count session-reinstated-elsewhere; }
+logouts() { echo $(($(grep -c "^logout" "$work/scripted.log") - $(drain_logins))); } # excluding write drain logins
 # NAME EVENT P1 P2 P3 LOGOUTS: send the message, then check that both sessions recover with one login each.
 announced() {
 	local name=$1 logouts=$6 before gone
@@ -28,10 +28,10 @@ announced() {
 	gone=$(logouts)
 	light_traffic 300 || return
 	scripted async "$2" "$3" "$4" "$5" >/dev/null
-	check "$name: both log in anew" wait_until 8 eval '[ "$(logins)" -ge $((before + 2)) ]'
-	check "$name: both paths come back" wait_until 8 has_usable "$map" 2
+	check "$name: both sessions log in again" wait_until 8 eval '[ "$(logins)" -ge $((before + 2)) ]'
+	check "$name: both paths recover" wait_until 8 has_usable "$map" 2
 	stop_traffic "$name: no I/O error"
-	equals "$name: logouts" $(($(logouts) - gone)) "$logouts"
+	equals "$name: number of logouts" $(($(logouts) - gone)) "$logouts"
 }
 announced "logout request" 1 0 0 3 2
 announced "negotiation request" 4 0 0 3 2
@@ -39,22 +39,22 @@ announced "connection dropped" 2 0 0 0 0
 announced "session dropped" 3 0 0 0 0
 
 # The message's Time2Wait delays the login, but not I/O that can use another path.
-before=$(($(logins) - $(proofs)))
+before=$(($(logins) - $(drain_logins)))
 light_traffic 300 || exit 1
-asked=$(scripted async 3 0 2 0 | sed 's/.* at \([0-9]*\)\..*/\1/')
-check "session dropped with Time2Wait 2 s: both log in anew" wait_until 8 eval '[ $(($(logins) - $(proofs))) -ge $((before + 2)) ]'
-first=$(grep -E "^login" "$work/scripted.log" | sed -n "$((before + $(proofs) + 1))s/.* at \([0-9]*\)\..*/\1/p")
-at_least "session dropped with Time2Wait 2 s: no login before (ms)" $((first - asked)) 1990
-check "session dropped with Time2Wait 2 s: back after it" wait_until 8 has_usable "$map" 2
+requested_ms=$(scripted async 3 0 2 0 | sed 's/.* at \([0-9]*\)\..*/\1/')
+check "session dropped with Time2Wait 2 s: both sessions log in again" wait_until 8 eval '[ $(($(logins) - $(drain_logins))) -ge $((before + 2)) ]'
+first=$(grep -E "^login" "$work/scripted.log" | sed -n "$((before + $(drain_logins) + 1))s/.* at \([0-9]*\)\..*/\1/p")
+at_least "session dropped with Time2Wait 2 s: delay before the first login (ms)" $((first - requested_ms)) 1990
+check "session dropped with Time2Wait 2 s: both paths recover" wait_until 8 has_usable "$map" 2
 stop_traffic "session dropped with Time2Wait 2 s: I/O waits and does not fail"
 
 scripted add 1 unit-b 16777216 >/dev/null
 scripted async 0 >/dev/null
-check "SCSI event: the new unit is found" wait_until 5 eval '[ "$(maps | wc -l)" = 2 ]'
+check "SCSI event: the new LUN is found" wait_until 5 eval '[ "$(maps | wc -l)" = 2 ]'
 
 drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
 before=$(drops)
 scripted async 255 1 2 3 >/dev/null
 sleep 0.3
-check "an event of the vendor is survived" has_usable "$map" 2
-equals "an event of the vendor costs no connection" "$(drops)" "$before"
+check "vendor-specific event: both paths stay usable" has_usable "$map" 2
+equals "vendor-specific event: no connection is dropped" "$(drops)" "$before"

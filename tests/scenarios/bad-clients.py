@@ -15,14 +15,14 @@ import time
 MIB = 1 << 20
 OWN = 8 * MIB  # lower offsets belong to other writers
 MOST = 24      # concurrent clients per socket
-READ, WRITE, LEAVE, FLUSH, TRIM, ZERO = 0, 1, 2, 3, 4, 6
+READ, WRITE, DISCONNECT, FLUSH, TRIM, ZERO = 0, 1, 2, 3, 4, 6
 
 
 def request(command, offset, length, flags=0, data=b""):
     return struct.pack(">IHHQQI", 0x25609513, flags, command, random.randrange(1 << 64), offset, length) + data
 
 
-def place(length):
+def random_offset(length):
     return OWN + random.randrange((8 * MIB - length) // 4096 + 1) * 4096
 
 
@@ -34,20 +34,20 @@ def idle(link):
 
 def reads_nothing(link):
     for _ in range(random.randrange(1, 65)):
-        link.sendall(request(READ, place(MIB), MIB))
+        link.sendall(request(READ, random_offset(MIB), MIB))
 
 
-def writes_and_goes(link):
+def writes_and_disconnects(link):
     for _ in range(random.randrange(1, 200)):
-        link.sendall(request(WRITE, place(4096), 4096, 0, b"x" * 4096))
+        link.sendall(request(WRITE, random_offset(4096), 4096, 0, b"x" * 4096))
     link.close()
 
 
 def stops_in_a_write(link):
-    link.sendall(request(WRITE, place(MIB), MIB, 0, b"x" * random.randrange(MIB)))
+    link.sendall(request(WRITE, random_offset(MIB), MIB, 0, b"x" * random.randrange(MIB)))
 
 
-def wants_the_impossible(link):
+def sends_invalid_requests(link):
     for _ in range(random.randrange(1, 30)):
         offset = random.choice([OWN, OWN + 1, 1 << 40, (1 << 64) - 512])
         length = random.choice([0, 1, 511, 4096, 33 * MIB, (1 << 32) - 1])
@@ -56,25 +56,25 @@ def wants_the_impossible(link):
     link.recv(MIB)
 
 
-def empties(link):
+def trims_and_zeroes(link):
     for _ in range(random.randrange(1, 30)):
         length = random.choice([4096, 65536, MIB])
-        link.sendall(request(random.choice([TRIM, ZERO, FLUSH]), place(length), length))
+        link.sendall(request(random.choice([TRIM, ZERO, FLUSH]), random_offset(length), length))
     link.recv(MIB)
 
 
-def talks_nonsense(link):
+def sends_garbage(link):
     link.sendall(os.urandom(random.randrange(1, 5000)))
 
 
-def leaves_in_order(link):
-    link.sendall(request(READ, place(65536), 65536) + request(LEAVE, 0, 0))
+def disconnects_cleanly(link):
+    link.sendall(request(READ, random_offset(65536), 65536) + request(DISCONNECT, 0, 0))
     link.recv(MIB)
     link.close()
 
 
-HABITS = [idle, reads_nothing, writes_and_goes, stops_in_a_write, wants_the_impossible, empties, talks_nonsense,
-          leaves_in_order]
+BEHAVIORS = [idle, reads_nothing, writes_and_disconnects, stops_in_a_write, sends_invalid_requests, trims_and_zeroes, sends_garbage,
+          disconnects_cleanly]
 
 
 def enter_nbd(link):
@@ -84,7 +84,7 @@ def enter_nbd(link):
     link.recv(18, socket.MSG_WAITALL)
     link.sendall(struct.pack(">IQII", 3, 0x49484156454F5054, 1, 0))
     link.recv(10, socket.MSG_WAITALL)
-    random.choice(HABITS)(link)
+    random.choice(BEHAVIORS)(link)
 
 
 # ---- control ----

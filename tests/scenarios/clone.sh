@@ -22,9 +22,9 @@ copy_to() { # NODE: fails if this host has no machine ID, because a copy cannot 
 
 start_array disks 1 1
 start_node a 1
-check "a node logs in" on a log_in_to disks
+check "the original node logs in" on a log_in_to disks
 map=$(on a maps)
-check "and joins" on a wait_until 20 is_state joined
+check "the original node joins" on a wait_until 20 is_state joined
 end_node a
 cp -a "$work/a/state" "$work/image"
 if ! copy_to clone || ! copy_to heir; then
@@ -33,26 +33,26 @@ if ! copy_to clone || ! copy_to heir; then
 fi
 start_node a 1
 on a log_in_to disks
-check "the original runs on" on a wait_until 20 is_state joined
+check "the original node rejoins after a restart" on a wait_until 20 is_state joined
 
 start_node clone 1
 on clone log_in_to disks
-check "its clone stays out" on clone wait_until 20 is_state twin
-equals "with no path" "$(on clone registered)" 0
-check "the original writes" on a wait_until 20 writes
+check "a clone with the same node ID does not join" on clone wait_until 20 is_state twin
+equals "the clone registers no path" "$(on clone registered)" 0
+check "the original node can write while the clone runs" on a wait_until 20 writes
 end_node clone
 start_node clone 2
 on clone log_in_to disks
-check "with an id of its own the clone joins" on clone wait_until 20 is_state joined
-check "and the original stays" on a wait_until 20 writes
+check "the clone joins with a different node ID" on clone wait_until 20 is_state joined
+check "the original node can write after the clone has joined" on a wait_until 20 writes
 
 end_node a KILL
 start_node heir 1
 on heir log_in_to disks
-check "a machine in its place stays out, too" on heir wait_until 20 is_state twin
+check "a clone that replaces the crashed original does not join" on heir wait_until 20 is_state twin
 on heir pr join --all >/dev/null 2>&1
-check "a join without force changes nothing" on heir is_state twin
-check "until it is told" on heir pr join --all --force
-check "then it writes" on heir wait_until 20 writes
+check "pr join without --force does not join the replacement" on heir is_state twin
+check "pr join --force joins the replacement" on heir pr join --all --force
+check "the replacement can write after joining" on heir wait_until 20 writes
 end_node heir
 end_node clone

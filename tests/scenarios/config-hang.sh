@@ -5,15 +5,15 @@ set -u
 . "$(dirname "$0")/lib.sh" "$1"
 
 start_pathd - <<<'[session]'
-ctl_soon() { timeout 30 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
-check "the configuration is read again" ctl_soon reload
+ctl_with_timeout() { timeout 30 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
+check "reload succeeds" ctl_with_timeout reload
 # Opening a FIFO blocks until a writer opens it.
 rm "$work/pathd.conf"
 mkfifo "$work/pathd.conf"
 for reload in 1 2 3 4 5; do
 	kill -HUP "$pathd_pid"
-	check "reload $reload hangs, and the daemon answers" ctl_soon status
+	check "the daemon responds while reload $reload hangs" ctl_with_timeout status
 done
-check "what a command changes is stored" ctl_soon node set-name iqn.2026-01.org.example:other
-check "the next one, too" ctl_soon node set-name iqn.2026-01.org.example:third
+check "a change is stored while reloads hang" ctl_with_timeout node set-name iqn.2026-01.org.example:other
+check "a second change is stored while reloads hang" ctl_with_timeout node set-name iqn.2026-01.org.example:third
 end_pathd

@@ -16,15 +16,15 @@ login-timeout = 600000
 response-timeout = 600000
 nop-interval = 100
 CONF
-check "attach" attach "${proxy_ports[@]}"
+check "login creates a map" attach "${proxy_ports[@]}"
 equals "event_count rejects an unknown event name" "$(event_count no-such-event)" "unknown event no-such-event"
 equals "problem_count rejects an unknown name" "$(problem_count no-such-name)" "unknown event or cause no-such-name"
 equals "event_count fails without a daemon" "$(pathd_run=$work/none event_count path-failed 2>/dev/null)" "cannot read the events"
-refused "has_cause rejects a different cause" no-map 1 has_cause no-path '' ctl map show unknown
+refused "has_cause rejects a different cause" map-not-found 1 has_cause path-not-found '' ctl map show unknown
 refused "json_matches rejects empty output" . 1 json_matches 0 true true
-refused "a wrong verb: exit status 2" "." 2 ctl map frobnicate
-fails_with "an unknown map: exit status 1" no-map:nobody ctl map show nobody
-check "help" ctl help
+refused "unknown subcommand: exit status 2" "." 2 ctl map frobnicate
+fails_with "unknown map: exit status 1" map-not-found:nobody ctl map show nobody
+check "help succeeds" ctl help
 (timeout 600 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" events >"$work/events.out" 2>&1) &
 follower=$!
 targets_pids+=("$follower")
@@ -38,25 +38,27 @@ status_replies() {
 }
 proxy all blackhole >/dev/null
 check "status replies while pings are unanswered" status_replies
-check "no path has timed out before that" has_usable "$map" 4
+check "no path has timed out yet" has_usable "$map" 4
 proxy all reset >/dev/null
-check "all paths are lost" wait_until 5 has_usable "$map" 0
+check "all paths fail after a reset" wait_until 5 has_usable "$map" 0
 check "status replies while logins are unanswered" status_replies
 proxy all pass >/dev/null
-check "paths come back" wait_until 10 has_usable "$map" 4
+check "all paths recover" wait_until 10 has_usable "$map" 4
 wait_until 5 grep -q path "$work/events.out"
 kill "$follower" 2>/dev/null
 wait "$follower" 2>/dev/null
-check "events tell of paths" grep -q path "$work/events.out"
+check "pathctl events shows path events" grep -q path "$work/events.out"
+check "the log uses the new name of a renamed state" grep -q 'up -> reconnecting' "$work/pathd.log"
+check "--json keeps the released value of that state" has_event session-lost '"to":"waiting"'
 if [ -n "$(getent passwd nobody)" ]; then
 	chmod 755 "$work" "$work/run"
 	chmod 666 "$work/run/pathd.sock"
-	fails_with "others may not change" not-in-group \
+	fails_with "an unprivileged user cannot make changes" not-in-group \
 		setpriv --reuid=nobody --regid=nogroup --clear-groups "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" path fail 0:1
-	fails_with "others may not read by default" not-in-group \
+	fails_with "an unprivileged user cannot read the status by default" not-in-group \
 		setpriv --reuid=nobody --regid=nogroup --clear-groups "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" status
 else
-	echo "skip others may not change: the user nobody"
+	echo "skip an unprivileged user cannot make changes: the user nobody"
 fi
-refused "a second daemon on the same folder" "$work/run" 1 "$scenario_build/pathd/pathd" --config "$work/pathd.conf" \
+refused "a second daemon with the same run directory does not start" "$work/run" 1 "$scenario_build/pathd/pathd" --config "$work/pathd.conf" \
 	--run-dir "$work/run" --state-dir "$work/state"

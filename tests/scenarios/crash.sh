@@ -8,12 +8,12 @@ needs tgtd fio qemu-io nbdcopy jq
 truncate -s 128M "$work/disk.img"
 start_tgtd 4 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_pathd
-check "attach, persistent" attach "${tgt_ports[@]}" --persistent
-check "a policy" ctl policy set "$map" least-blocks
-check "an alias" ctl map alias "$map" keep
+check "persistent login creates a map" attach "${tgt_ports[@]}" --persistent
+check "set a policy" ctl policy set "$map" least-blocks
+check "set an alias" ctl map alias "$map" keep
 isids=$(ctl session list --json | jq -r '[.sessions[] | .isid] | sort | join(" ")')
 head -c 16M /dev/urandom >"$work/random"
-check "data before" nbdcopy --flush "$work/random" "$(uri "$map")" || exit 1
+check "write data before the crashes" nbdcopy --flush "$work/random" "$(uri "$map")" || exit 1
 for round in 1 2 3; do
 	fio --name=t --ioengine=nbd --uri="$(uri "$map")" --rw=randrw --bs=4k --offset=32M --size=32M --iodepth=32 --time_based \
 		--runtime=10 --output="$work/killed.out" >/dev/null 2>&1 &
@@ -23,25 +23,25 @@ for round in 1 2 3; do
 	kill_pathd
 	wait $fio_pid
 	start_pathd
-	check "kill $round: the sessions come back" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
-	check "kill $round: the map comes back" wait_until 8 has_usable "$map" 4
-	equals "kill $round: policy kept" "$(map_field "$map" policy)" least-blocks
-	equals "kill $round: alias kept" "$(map_field "$map" alias)" keep
-	equals "kill $round: the same ISIDs" "$(ctl session list --json | jq -r '[.sessions[] | .isid] | sort | join(" ")')" "$isids"
-	check "kill $round: a client that reconnects" nbdcopy "$(uri "$map")" "$work/copy" &&
-		intact check "kill $round: finds its data" cmp -n $((16 << 20)) "$work/random" "$work/copy"
+	check "kill $round: the sessions are restored" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
+	check "kill $round: the map is restored" wait_until 8 has_usable "$map" 4
+	equals "kill $round: the policy persists" "$(map_field "$map" policy)" least-blocks
+	equals "kill $round: the alias persists" "$(map_field "$map" alias)" keep
+	equals "kill $round: the ISIDs are unchanged" "$(ctl session list --json | jq -r '[.sessions[] | .isid] | sort | join(" ")')" "$isids"
+	check "kill $round: a client can reconnect and read" nbdcopy "$(uri "$map")" "$work/copy" &&
+		intact check "kill $round: the data is intact" cmp -n $((16 << 20)) "$work/random" "$work/copy"
 done
-check "logout keeps the record" ctl logout "$iqn"
-equals "the record is there" "$(ctl persistent list --json | jq '.records | length > 0')" true
+check "logout of a persistent login succeeds" ctl logout "$iqn"
+equals "logout keeps the persistent record" "$(ctl persistent list --json | jq '.records | length > 0')" true
 end_pathd
 start_pathd
-check "so it comes back at the next start" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
-check "forget it" ctl persistent remove "$iqn"
+check "the persistent login is restored at the next start" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
+check "persistent remove succeeds" ctl persistent remove "$iqn"
 end_pathd
 start_pathd
-check "it comes back all the same, as it was logged in" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
-check "log out" ctl logout "$iqn"
+check "an active login is restored after a restart without a persistent record" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
+check "logout without a persistent record succeeds" ctl logout "$iqn"
 end_pathd
 start_pathd
 sleep 1
-equals "then it does not" "$(sessions_up)" 0
+equals "no session is restored after logout and persistent remove" "$(sessions_up)" 0

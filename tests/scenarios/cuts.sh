@@ -11,9 +11,9 @@ traffic_iops=2000 # most cuts must hit a command in flight
 truncate -s 128M "$work/disk.img"
 fill_tgtd() { tgt_closed 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" && tgt_open 1; }
 # tgtd occasionally crashes when connections close.
-mend_tgtd() {
+restart_crashed_tgtd() {
 	kill -0 "$tgtd_pid" 2>/dev/null && return
-	echo "tgtd has ended after $i cuts: $(tail -1 "$work/tgtd.log")" >&2
+	echo "tgtd exited after $i disconnects: $(tail -1 "$work/tgtd.log")" >&2
 	start_tgtd 4 again && fill_tgtd
 }
 start_tgtd 4 && fill_tgtd || exit 1
@@ -26,12 +26,12 @@ reconnect-max = 80
 [map]
 marginal-failures = 0
 CONF
-check "attach" attach "${proxy_ports[@]}"
+check "login creates a map" attach "${proxy_ports[@]}"
 resident() { awk '/^VmRSS/ { print $2 }' "/proc/$pathd_pid/status"; }
 descriptors() { find "/proc/$pathd_pid/fd" -mindepth 1 | wc -l; }
 no_clients() { [ "$(map_field "$map" stats.clients)" = 0 ]; }
 start_traffic 3000 || exit 1
-stop_traffic "traffic before"
+stop_traffic "no I/O error before the disconnects"
 wait_until 5 no_clients
 resident_before=$(resident)
 descriptors_before=$(descriptors)
@@ -45,14 +45,14 @@ for ((i = 0; i < cuts; i++)); do
 		proxy $path cut $((RANDOM % 20000 + 1)) >/dev/null
 	fi
 	sleep 0.0$((RANDOM % 5))
-	mend_tgtd
+	restart_crashed_tgtd
 	[ -d "/proc/$fio_pid" ] || break
 done
-equals "$cuts cuts were made under traffic" "$i" "$cuts"
+equals "I/O runs through all $cuts disconnects" "$i" "$cuts"
 proxy all pass >/dev/null
-check "all paths come back" wait_until 10 eval 'mend_tgtd; has_usable "$map" 4'
-stop_traffic "$cuts cuts: no error, no wrong byte"
+check "all paths recover" wait_until 10 eval 'restart_crashed_tgtd; has_usable "$map" 4'
+stop_traffic "$cuts disconnects: no I/O error or data corruption"
 wait_until 5 no_clients
 wait_until 3 eval '[ "$(descriptors)" = "$descriptors_before" ]'
-equals "no descriptor left behind" "$(descriptors)" "$descriptors_before"
-at_most "no memory left behind (kB grown)" $(($(resident) - resident_before)) 8192
+equals "no file descriptor leak" "$(descriptors)" "$descriptors_before"
+at_most "no memory leak: RSS growth (kB)" $(($(resident) - resident_before)) 8192

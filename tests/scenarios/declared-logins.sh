@@ -13,7 +13,7 @@ printf another-secret >"$work/new-secret"
 chmod 600 "$work"/{secret,new-secret}
 mkdir "$work/conf.d"
 storage=$work/conf.d/storage.conf
-say_portals() { # write the configuration that all nodes share
+write_shared_config() { # write the configuration that all nodes share
 	cat >"$storage" <<-CONF
 	[portal 127.0.0.1:${tgt_ports[0]}]
 	[portal 127.0.0.1:${tgt_ports[1]}]
@@ -25,142 +25,142 @@ say_portals() { # write the configuration that all nodes share
 }
 reload() { # NAME PATTERN: the output must match, and a second reload must change nothing
 	refused "$1" "$2" 0 ctl reload
-	check_json "$1: once" 0 '.changes == []' ctl reload
+	check_json "$1: a second reload changes nothing" 0 '.changes == []' ctl reload
 }
 
 start_pathd
-check_json "nothing is said, and nothing changes" 0 '.changes == []' ctl reload
-say_portals
-reload "portals and logins come" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
-equals "with a session through each portal" "$(sessions_up)" 2
-equals "and two maps" "$(maps | wc -l)" 2
+check_json "reload without declarations changes nothing" 0 '.changes == []' ctl reload
+write_shared_config
+reload "reload adds the declared portals and login" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
+equals "the declared login has one session per portal" "$(sessions_up)" 2
+equals "the declared login creates two maps" "$(maps | wc -l)" 2
 map=$(maps | head -1)
 wwid=$(map_field "$map" identity)
 
-fails_with "a command does not take back what a file says" set-elsewhere:conf.d/storage.conf ctl portal remove "127.0.0.1:${tgt_ports[0]}"
-fails_with "nor a login" set-elsewhere:conf.d/storage.conf ctl persistent remove "$iqn"
-check "logged out for now" ctl logout "$iqn" --portal "127.0.0.1:${tgt_ports[1]}"
-refused "the status misses that portal" "login $iqn: .*conf.d/storage.conf:3.* 127.0.0.1:${tgt_ports[1]}" 0 ctl status
-refused "and so does monitoring" "^pathd degraded" 1 ctl status --check
+fails_with "portal remove fails for a declared portal" set-by-configuration:conf.d/storage.conf ctl portal remove "127.0.0.1:${tgt_ports[0]}"
+fails_with "persistent remove fails for a declared login" set-by-configuration:conf.d/storage.conf ctl persistent remove "$iqn"
+check "logout from one portal of a declared login succeeds" ctl logout "$iqn" --portal "127.0.0.1:${tgt_ports[1]}"
+refused "status reports the portal without a session" "login $iqn: .*conf.d/storage.conf:3.* 127.0.0.1:${tgt_ports[1]}" 0 ctl status
+refused "status --check reports degraded for the portal without a session" "^pathd degraded" 1 ctl status --check
 reload "a reload logs in again" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged in"
 
 tgt --op unbind --mode account --tid 1 --user alice
 tgt --op delete --mode account --user alice
 tgt_chap 1 alice another-secret
 secret=new-secret
-say_portals
-reload "a rotated secret" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
+write_shared_config
+reload "reload applies a rotated secret" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
 for session in $(ctl session list --names); do
-	check "session $session is lost" ctl session drop "$session"
+	check "session $session is dropped" ctl session drop "$session"
 done
-check "and is back with the new secret" wait_until 10 eval '[ "$(ctl session list --json | jq "[.sessions[] | select(.logins > 1 and .state == \"up\")] | length")" = 2 ]'
+check "the sessions reconnect with the new secret" wait_until 10 eval '[ "$(ctl session list --json | jq "[.sessions[] | select(.logins > 1 and .state == \"up\")] | length")" = 2 ]'
 
 cat >"$work/conf.d/maps.conf" <<CONF
 [map $wwid]
 name = data
 policy = failover
 CONF
-reload "a map gets its name and its policy" "^map $map: has another name"
-equals "which count" "$(map_field data policy)" failover
-fails_with "a command does not change that" set-elsewhere:conf.d/maps.conf:1 ctl policy set data round-robin
-fails_with "nor the name" set-elsewhere:conf.d/maps.conf:1 ctl map rename data other
+reload "reload applies a declared map name" "^map $map: renamed"
+equals "reload applies a declared policy" "$(map_field data policy)" failover
+fails_with "policy set fails for a declared policy" set-by-configuration:conf.d/maps.conf:1 ctl policy set data round-robin
+fails_with "map rename fails for a declared name" set-by-configuration:conf.d/maps.conf:1 ctl map rename data other
 rm "$work/conf.d/maps.conf"
-reload "without the file" "^map data: has other settings"
-equals "the policy is the usual one" "$(map_field data policy)" least-queue-depth
+reload "reload applies the removal of a [map WWID] section" "^map data: settings changed"
+equals "the policy reverts to the default" "$(map_field data policy)" least-queue-depth
 
-say_portals
+write_shared_config
 echo "data-digest = md5" >>"$storage"
-fails_with "a mistake is named" 'bad-configuration:data-digest=md5.*none.*storage.conf:7' ctl reload
-equals "and nothing is changed" "$(sessions_up)" 2
-say_portals
+fails_with "reload reports an invalid value with its file and line" 'bad-configuration:data-digest=md5.*none.*storage.conf:7' ctl reload
+equals "a failed reload leaves the sessions unchanged" "$(sessions_up)" 2
+write_shared_config
 sed -i "s/^secret-file.*/secret-file = \/nowhere/" "$storage"
-refused "a secret that is not there is named" "/nowhere" 1 ctl reload
-say_portals
+refused "reload reports a missing secret file" "/nowhere" 1 ctl reload
+write_shared_config
 
 # Session numbers depend on which portal responded first, and the order of the list is not stable.
 session_numbers() { ctl session list --json | jq -er '.sessions[] | "\(.id) \(.portal)"' | sort | xargs; }
 numbers=$(session_numbers) # a login after a logout gets new session numbers
 end_pathd
 start_pathd
-check "all is there after a restart" wait_until 20 eval '[ "$(sessions_up)" = 2 ]'
-equals "sessions have the same numbers" "$(session_numbers)" "$numbers"
-check_json "and nothing is to be done" 0 '.changes == []' ctl reload
+check "the declared sessions are restored after a restart" wait_until 20 eval '[ "$(sessions_up)" = 2 ]'
+equals "the sessions keep their numbers across a restart" "$(session_numbers)" "$numbers"
+check_json "reload changes nothing after a restart" 0 '.changes == []' ctl reload
 
-check "logged out everywhere" ctl logout "$iqn"
-refused "the status misses the login" "^pathd degraded: login $iqn: .*conf.d/storage.conf:3" 1 ctl status --check
+check "logout from all portals of a declared login succeeds" ctl logout "$iqn"
+refused "status reports the declared login without sessions" "^pathd degraded: login $iqn: .*conf.d/storage.conf:3" 1 ctl status --check
 echo "[login $iqn-mistyped]" >"$work/conf.d/typo.conf"
-fails_with "a target that nobody has is an error" no-target:conf.d/typo.conf:1 ctl reload
-refused "that stays in the status" "login $iqn-mistyped: .*conf.d/typo.conf:1" 0 ctl status
+fails_with "reload fails for a login to an unknown target" target-not-found:conf.d/typo.conf:1 ctl reload
+refused "status reports the login to the unknown target" "login $iqn-mistyped: .*conf.d/typo.conf:1" 0 ctl status
 rm "$work/conf.d/typo.conf"
-check "until its file is gone" eval 'ctl reload && wait_until 10 ctl status --check'
+check "status is ok after that login is removed from the files" eval 'ctl reload && wait_until 10 ctl status --check'
 
 echo "[map $wwid]
 use = no" >>"$storage"
-reload "a unit that is not to be used" "^map data: ended"
-equals "has no map" "$(maps | grep -c data)" 0
-say_portals
-check "it is wanted again" ctl reload
-check "and there" wait_until 20 has_usable data 2
+reload "reload with use = no removes the map" "^map data: removed"
+equals "a LUN with use = no has no map" "$(maps | grep -c data)" 0
+write_shared_config
+check "reload succeeds after use = no is removed" ctl reload
+check "the map is restored after use = no is removed" wait_until 20 has_usable data 2
 
 qemu-io -f raw -c "sleep 60000" "$(uri data)" >/dev/null 2>&1 &
 client=$!
 targets_pids+=("$client")
-check "a client comes" wait_until 10 eval '[ "$(map_field data stats.clients)" -gt 0 ]'
+check "an NBD client connects" wait_until 10 eval '[ "$(map_field data stats.clients)" -gt 0 ]'
 rm "$storage"
-fails_with "what is in use is not logged out" still-used:data ctl reload
-check "and stays, with all its paths" has_usable data 2
+fails_with "reload does not log out while a map is in use" login-in-use:data ctl reload
+check "the map in use keeps all its paths" has_usable data 2
 end_spawned "$client"
-check "its user goes" wait_until 10 eval '[ "$(map_field data stats.clients)" = 0 ]'
-reload "then the next reload does it" "no file says it any more"
-equals "no session is left" "$(ctl session list --json | jq '.sessions | length')" 0
-equals "and no portal" "$(ctl portal list --json | jq '.portals | length')" 0
+check "the NBD client disconnects" wait_until 10 eval '[ "$(map_field data stats.clients)" = 0 ]'
+reload "the next reload removes the undeclared login" "no longer in the configuration"
+equals "no session remains after the file is removed" "$(ctl session list --json | jq '.sessions | length')" 0
+equals "no portal remains after the file is removed" "$(ctl portal list --json | jq '.portals | length')" 0
 
 # ---- entries removed from the file ----
 
 logins() { ctl persistent list --json | jq "[.records[] | select($1)] | length"; } # CONDITION
-say_portals
-reload "they are said again" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
+write_shared_config
+reload "reload restores the login when the file is recreated" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
 rm "$storage"
-check "and no more" ctl reload
-say_portals
+check "reload succeeds when the file is removed again" ctl reload
+write_shared_config
 printf '%s\n' "[map $wwid]" "name = again" >>"$storage"
-reload "a map that comes back with its login has its new name at once" "^map data: has another name"
-say_portals
+reload "a map restored with its login gets its new name in the same reload" "^map data: renamed"
+write_shared_config
 printf 'sessions = 2\nqueue-depth = 16\n' >>"$storage"
-reload "more sessions come" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
-equals "two through each portal" "$(sessions_up)" 4
-equals "with what the file says" "$(logins ".queue_depth == 16")" 4
-say_portals
-reload "those that it says no more go" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged out"
-equals "and no others" "$(sessions_up)" 2
-equals "and so does an option" "$(logins ".queue_depth == 16")" 0
+reload "reload with sessions = 2 logs in" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
+equals "sessions = 2 creates two sessions per portal" "$(sessions_up)" 4
+equals "all sessions have the declared queue-depth" "$(logins ".queue_depth == 16")" 4
+write_shared_config
+reload "reload without sessions = 2 logs out of the extra sessions" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged out"
+equals "one session per portal remains" "$(sessions_up)" 2
+equals "an option removed from the file no longer applies" "$(logins ".queue_depth == 16")" 0
 rm "$storage"
-check "all goes" ctl reload
+check "reload succeeds without any declaration" ctl reload
 printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "user = alice" "secret-file = $work/secret" "[login $iqn]" >"$storage"
-fails_with "the portal's secret counts for its targets" login-unauthenticated ctl reload
+fails_with "targets inherit the portal's secret" login-unauthenticated ctl reload
 sed -i "s/^secret-file.*/secret-file = ${work//\//\\/}\/new-secret/" "$storage"
-reload "a new one is read" "^portal 127.0.0.1:${tgt_ports[0]}: is asked"
-check "and counts for them, too" wait_until 10 eval '[ "$(sessions_up)" = 1 ]'
+reload "reload repeats discovery when the portal's secret changes" "^portal 127.0.0.1:${tgt_ports[0]}: queried"
+check "targets inherit the portal's new secret" wait_until 10 eval '[ "$(sessions_up)" = 1 ]'
 printf '%s\n' "[login $iqn]" "portal = 127.0.0.1:${tgt_ports[1]}" "user = alice" "secret-file = $work/new-secret" >"$storage"
-reload "a portal that only the login names" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged in"
+reload "reload logs in to a portal specified only in [login]" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged in"
 rm "$storage"
-reload "is forgotten with it" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged out"
-equals "and no target is left" "$(ctl target list --names)" ""
+reload "reload logs out of that portal when [login] is removed" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged out"
+equals "no target remains after [login] is removed" "$(ctl target list --names)" ""
 
-say_portals
-check "two portals" ctl reload
+write_shared_config
+check "reload with two declared portals succeeds" ctl reload
 cp "$storage" "$work/right"
 echo "data-digest = md5" >>"$storage"
 printf '[sesion]\n' >"$work/conf.d/zone.conf"
 end_pathd
 start_pathd
-check "a mistake in a file hinders no start" wait_until 20 eval '[ "$(ctl portal list --json | jq ".portals | length")" = 2 ]'
-check "the status names it" has_problem configuration-refused data-digest=md5
-check "and so does an event" eval 'ctl events --past --json | grep -q "\"configuration-refused\""'
-refused "a reload changes nothing before it is mended" "data-digest=md5" 1 ctl reload
+check "pathd starts despite an invalid file" wait_until 20 eval '[ "$(ctl portal list --json | jq ".portals | length")" = 2 ]'
+check "status reports the invalid value" has_problem configuration-invalid data-digest=md5
+check "a configuration-invalid event is raised" eval 'ctl events --past --json | grep -q "\"configuration-invalid\""'
+refused "reload fails until the file is fixed" "data-digest=md5" 1 ctl reload
 rm "$work/conf.d/zone.conf"
 cp "$work/right" "$storage"
-check_json "then all is as it was" 0 '.changes == []' ctl reload
-equals "and the status is content with it" "$(problem_count configuration-refused)" 0
+check_json "reload changes nothing after the file is fixed" 0 '.changes == []' ctl reload
+equals "status clears the problem after the file is fixed" "$(problem_count configuration-invalid)" 0
 printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "time2wait = 1" >"$storage"
-equals "when one goes the other one is asked once" "$(ctl reload | grep -c "^portal 127.0.0.1:${tgt_ports[0]}: ")" 1
+equals "removing one portal triggers one discovery on the remaining portal" "$(ctl reload | grep -c "^portal 127.0.0.1:${tgt_ports[0]}: ")" 1

@@ -17,8 +17,8 @@ reinstate-timeout = 600000
 [map]
 marginal-failures = 0
 CONF
-check "attach" attach "${proxy_ports[@]}"
-equals "four paths" "$(usable_paths "$map")" 4
+check "login creates a map" attach "${proxy_ports[@]}"
+equals "four paths are usable" "$(usable_paths "$map")" 4
 
 portal=127.0.0.1:${proxy_ports[1]}
 p1_session() { ctl session list --json | jq -r ".sessions[] | select(.portal == \"$portal\") | $1"; } # FILTER
@@ -39,7 +39,7 @@ fail_over() { # NAME PROXY-COMMAND...
 	check "$name: the connection fails" wait_until 5 p1_dropped_since "$drops"
 	check "$name: I/O completes during the fault" io_completes
 	inject pass
-	check "$name: the path comes back" wait_until 8 has_usable "$map" 4
+	check "$name: the path recovers" wait_until 8 has_usable "$map" 4
 }
 declare -A began=() lasted=()
 time_out() { # NAME PROXY-COMMAND...: a fault that only path-timeout detects
@@ -58,8 +58,8 @@ slow_down() { # NAME PROXY-COMMAND: the path is slow but alive
 start_traffic 3000 || exit 1
 fail_over "reset" reset
 fail_over "refused" down
-fail_over "closed in order" fin
-fail_over "cut inside a PDU" "cut 10001"
+fail_over "orderly close (FIN)" fin
+fail_over "disconnect in the middle of a PDU" "cut 10001"
 stop_traffic "closed connections: no I/O error"
 
 cat >"$work/pathd.conf" <<CONF
@@ -71,17 +71,17 @@ marginal-failures = 0
 CONF
 check "reload with a short path-timeout" ctl reload
 start_traffic 3000 || exit 1
-time_out "silent portal" silent "stop c2s"
+time_out "unresponsive portal" silent "stop c2s"
 time_out "black hole" blackhole
-time_out "loss towards the target" "lose c2s"
-time_out "loss towards us" "lose s2c"
-time_out "standing still" "stop s2c"
+time_out "data loss towards the target" "lose c2s"
+time_out "data loss towards the initiator" "lose s2c"
+time_out "stalled responses" "stop s2c"
 slow_down "delay" "delay 30"
-slow_down "slow drip" "drip s2c 64"
-stop_traffic "silent and slow connections: no I/O error"
+slow_down "low bandwidth" "drip s2c 64"
+stop_traffic "unresponsive and slow connections: no I/O error"
 # test-session-time.c checks the exact timeout. This limit, eight times path-timeout, shows that the
 # configured value reaches the session and that failover adds no long wait.
 for name in "${!began[@]}"; do
-	at_most "$name: the longest I/O (ms)" "$(stall "${began[$name]}" "${lasted[$name]}")" 4000
+	at_most "$name: maximum I/O latency (ms)" "$(stall "${began[$name]}" "${lasted[$name]}")" 4000
 done
-equals "pathd is whole" "$(ctl status --json | jq -r .counts.paths_usable)" 4
+equals "status reports four usable paths at the end" "$(ctl status --json | jq -r .counts.paths_usable)" 4

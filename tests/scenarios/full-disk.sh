@@ -13,7 +13,7 @@ mkdir "$work/state" && mount -t tmpfs -o size=4m,mode=700 state "$work/state" ||
 trap 'status=$?; umount -l "$work/state"; (exit $status); scenario_end' EXIT
 start_scripted --lun 0=base,8388608 || exit 1
 start_pathd
-check "attach" attach "${scripted_ports[0]}" --persistent || exit 1
+check "login creates a map" attach "${scripted_ports[0]}" --persistent || exit 1
 
 cat /dev/zero >"$work/state/filling" 2>/dev/null
 # The database file may still have free space.
@@ -22,11 +22,11 @@ filled=0
 wait_until 60 fill_database
 scripted add 1 late 8388608 >/dev/null
 ctl rescan --all >/dev/null
-check "a new unit is served" ctl wait mpath1
-fails_with "it cannot be bound" store-full ctl bind add mpath1
+check "state disk full: a new LUN gets a map" ctl wait mpath1
+fails_with "state disk full: require add fails" database-full ctl require add mpath1
 rm "$work/state/filling"
-check "until there is room" ctl bind add mpath1
+check "require add succeeds once space is available" ctl require add mpath1
 kill_pathd
 start_pathd
-equals "which lasts" "$(ctl bind list --names)" mpath1
-check "and it is there" ctl bind wait
+equals "the map is still required after a crash" "$(ctl require list --names)" mpath1
+check "require wait finds the map after a crash" ctl require wait

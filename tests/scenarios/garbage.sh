@@ -17,7 +17,7 @@ reinstate-timeout = 20000
 [map]
 marginal-failures = 0
 CONF
-check "attach with digests" attach "${proxy_ports[@]}" --header-digest crc32c --data-digest crc32c
+check "login with digests creates a map" attach "${proxy_ports[@]}" --header-digest crc32c --data-digest crc32c
 drops() { # N: print how often the session through proxy path N has dropped
 	ctl session list --json | jq ".sessions[] | select(.portal == \"127.0.0.1:${proxy_ports[$1]}\") | .drops"
 }
@@ -27,11 +27,11 @@ for round in 1 2 3 4 5; do
 	before=("$(drops 1)" "$(drops 2)")
 	proxy p1 garbage s2c 50000 >/dev/null
 	proxy p2 inject s2c 40 >/dev/null
-	check "round $round: both damaged connections are dropped" wait_until 8 both_dropped_since "${before[@]}"
+	check "round $round: both corrupted connections are dropped" wait_until 8 both_dropped_since "${before[@]}"
 	proxy p1 pass >/dev/null
 	proxy p2 pass >/dev/null
-	check "round $round: the paths come back" wait_until 8 has_usable "$map" 4
+	check "round $round: the paths recover" wait_until 8 has_usable "$map" 4
 done
 check "I/O completes" io_completes
-stop_traffic "garbage from the target: no error, no wrong byte"
-check "all paths come back" wait_until 8 has_usable "$map" 4
+stop_traffic "corrupt bytes from the target cause no I/O error or data corruption"
+check "all paths recover" wait_until 8 has_usable "$map" 4

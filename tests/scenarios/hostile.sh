@@ -16,9 +16,9 @@ path-timeout = 10000
 [map]
 marginal-failures = 0
 CONF
-check "attach" attach "${scripted_ports[0]}"
-check "two paths" wait_until 5 has_usable "$map" 2
-equals "digests are on" "$(ctl session list --json | jq '[.sessions[].agreed | select(.header_digest and .data_digest)] | length')" 2
+check "login creates a map" attach "${scripted_ports[0]}"
+check "two paths are usable" wait_until 5 has_usable "$map" 2
+equals "digests are negotiated" "$(ctl session list --json | jq '[.sessions[].agreed | select(.header_digest and .data_digest)] | length')" 2
 drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
 digest_errors() { ctl session list --json | jq '[.sessions[].stats.digest_errors] | add'; }
 
@@ -34,21 +34,21 @@ broken() { # NAME LOST-CONNECTIONS WHAT: inject the violation three times under 
 		[ "$lost" = 0 ] || wait_until 5 lost_since "$before" "$round"
 		wait_until 5 has_usable "$map" 2
 	done
-	check "$name: both paths come back" wait_until 8 has_usable "$map" 2
+	check "$name: both paths recover" wait_until 8 has_usable "$map" 2
 	stop_traffic "$name: no I/O error"
-	equals "$name: connections given up" $(($(drops) - before)) "$lost"
+	equals "$name: number of dropped connections" $(($(drops) - before)) "$lost"
 }
-broken "Reject of a request" 0 reject
-broken "StatSN with a gap" 3 wrong-statsn
-broken "header digest wrong" 3 header-digest
-broken "data digest wrong" 0 data-digest
+broken "Reject PDU" 0 reject
+broken "StatSN gap" 3 wrong-statsn
+broken "header digest error" 3 header-digest
+broken "data digest error" 0 data-digest
 check "digest errors are counted" eval '[ "$(digest_errors)" -ge 3 ]'
 
 # A target that rejects every command must not block a client indefinitely.
-check "no-path: 1000 ms" ctl map set "$map" --no-path 1000
+check "set the no-path timeout to 1000 ms" ctl map set "$map" --no-path 1000
 scripted once reject 1000000 >/dev/null
-refused "a target that rejects everything: a client gets an error" "rror" 1 \
+refused "a read fails if the target rejects every command" "rror" 1 \
 	timeout 60 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"
 scripted once reject 0 >/dev/null
-check "and is served when that ends" wait_until 10 timeout 5 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"
-check "both paths are back in the end" wait_until 10 has_usable "$map" 2
+check "reads succeed once the target stops rejecting commands" wait_until 10 timeout 5 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"
+check "both paths recover after the rejections" wait_until 10 has_usable "$map" 2

@@ -8,9 +8,9 @@ set -u
 needs fio jq python3 qemu-io
 
 scripted_portals=4 start_scripted --lun 0=unit-a,33554432 || exit 1
-good=${scripted_ports[0]} other=${scripted_ports[1]} doubtful=${scripted_ports[2]} moving=${scripted_ports[3]}
+good=${scripted_ports[0]} other=${scripted_ports[1]} unverified=${scripted_ports[2]} moving=${scripted_ports[3]}
 scripted portal "$other" identity unit-x >/dev/null
-scripted portal "$doubtful" serial another-serial >/dev/null
+scripted portal "$unverified" serial another-serial >/dev/null
 # Make the polling interval very long: the target's notifications must be sufficient.
 start_pathd - <<CONF
 [session]
@@ -20,7 +20,7 @@ nop-interval = 600000
 marginal-failures = 0
 CONF
 # The first path defines the map's identity, so the other portals are logged in to afterwards.
-check "attach" attach "$good" --portal "127.0.0.1:$good"
+check "login creates a map" attach "$good" --portal "127.0.0.1:$good"
 check "log in to the other portals" ctl login "$attach_target"
 check "all sessions are up" wait_until 5 sessions_are_up 4
 map=$(ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$good\") | .map")
@@ -29,28 +29,28 @@ commands() { # PORT: print the number of commands of all types that the map sent
 	ctl path list --json | jq "[.paths[] | select(.portal == \"127.0.0.1:$1\" and .map == \"$map\") | .stats |
 		.reads + .writes + .others + .errors] | add // 0"
 }
-check "two paths are the unit" wait_until 5 has_usable "$map" 2
-check "another identity at login: another map" eval '[ "$(map_of $other)" != "$map" ] && [ -n "$(map_of $other)" ]'
-check "70: same name, other serial number: in no map" eval '[ -z "$(map_of $doubtful)" ]'
-check "and why is told" has_event unit-left-out
+check "the map has only the two paths to the right LUN" wait_until 5 has_usable "$map" 2
+check "a path with a different WWID at login goes into another map" eval '[ "$(map_of $other)" != "$map" ] && [ -n "$(map_of $other)" ]'
+check "a path with the same WWID but a different serial number is in no map" eval '[ -z "$(map_of $unverified)" ]'
+check "a lun-skipped event reports that path" has_event lun-skipped
 
 # ---- the LUN changes on a path that is in use ----
 
 light_traffic 300 || exit 1
 sleep 1
 scripted replace 0 unit-y "$moving" 3f 05 >/dev/null
-check "device identifier changed: the path leaves" wait_until 5 eval '[ "$(map_of $moving)" != "$map" ]'
-check "it is a map of its own" wait_until 5 eval '[ -n "$(map_of $moving)" ]'
+check "device identifier changed: the path is removed from the map" wait_until 5 eval '[ "$(map_of $moving)" != "$map" ]'
+check "device identifier changed: the path goes into a separate map" wait_until 5 eval '[ -n "$(map_of $moving)" ]'
 from=$(commands "$moving")
 stop_traffic "device identifier changed: no I/O error"
-equals "nothing goes over it any more" "$(commands "$moving")" "$from"
+equals "device identifier changed: the old map sends no more commands on the path" "$(commands "$moving")" "$from"
 scripted reset "$moving" >/dev/null
 sleep 1
-check "not after a reconnect either" eval '[ "$(map_of $moving)" != "$map" ]'
-equals "one path is left" "$(usable_paths "$map")" 1
+check "device identifier changed: the path does not return after a reconnect" eval '[ "$(map_of $moving)" != "$map" ]'
+equals "device identifier changed: one path remains" "$(usable_paths "$map")" 1
 scripted portal "$moving" identity unit-a >/dev/null
 scripted reset "$moving" >/dev/null
-check "the right unit there again is a new path" wait_until 5 has_usable "$map" 2
+check "the path returns when it reaches the original LUN again" wait_until 5 has_usable "$map" 2
 
 # ---- changes while the session is down, and other notifications from the target ----
 
@@ -61,17 +61,17 @@ changed() {
 	shift
 	light_traffic 300 || return
 	"$@" >/dev/null
-	check "$name: the path leaves" wait_until 5 eval '[ "$(map_of $moving)" != "$map" ]'
+	check "$name: the path is removed from the map" wait_until 5 eval '[ "$(map_of $moving)" != "$map" ]'
 	stop_traffic "$name: no I/O error"
 	scripted portal "$moving" identity unit-a >/dev/null
 	scripted reset "$moving" >/dev/null
-	check "$name: the right unit is taken in again" wait_until 5 has_usable "$map" 2
+	check "$name: the path returns with the original LUN" wait_until 5 has_usable "$map" 2
 }
-away() {
+switch_to_other_lun() {
 	scripted portal "$moving" login stall && scripted reset "$moving" &&
 		scripted portal "$moving" identity unit-z && scripted portal "$moving" login normal
 }
-changed "while the session was away" away
+changed "LUN replaced while the session was down" switch_to_other_lun
 changed "INQUIRY data changed" scripted replace 0 unit-z "$moving" 3f 03
 changed "medium may have changed" scripted replace 0 unit-z "$moving" 28 00
 changed "device identifier changed again" scripted replace 0 unit-z "$moving" 3f 05
@@ -85,19 +85,19 @@ many() { # COMMAND: issue 16 concurrently at offset 1 MiB and print qemu-io's ou
 	done
 	timeout 60 qemu-io -f raw "${arguments[@]}" -c aio_flush "$(uri "$map")" 2>&1
 }
-back() { scripted portal "$moving" identity unit-a && scripted reset "$moving" && wait_until 5 has_usable "$map" 2; }
-check "many writes" many "aio_write -P 17"
+switch_to_original_lun() { scripted portal "$moving" identity unit-a && scripted reset "$moving" && wait_until 5 has_usable "$map" 2; }
+check "concurrent writes succeed" many "aio_write -P 17"
 scripted replace 0 unit-r "$moving" 3f 05 >/dev/null
-equals "reads under way get nothing of the other unit" "$(many "aio_read -P 17" | tee -a "$work/io.log" | grep -c "failed")" 0
-check "the path is back for writes" back
+equals "reads in flight return no data from the replacement LUN" "$(many "aio_read -P 17" | tee -a "$work/io.log" | grep -c "failed")" 0
+check "the path returns after the read test" switch_to_original_lun
 scripted replace 0 unit-w "$moving" 3f 05 >/dev/null
-check "writes under way end well" many "aio_write -P 18"
-equals "writes under way are in the right unit" "$(many "aio_read -P 18" | tee -a "$work/io.log" | grep -c "failed")" 0
-check "the path is back at the end" back
+check "writes in flight succeed when the LUN is replaced" many "aio_write -P 18"
+equals "writes in flight reach the original LUN" "$(many "aio_read -P 18" | tee -a "$work/io.log" | grep -c "failed")" 0
+check "the path returns after the write test" switch_to_original_lun
 
 # ---- the last path ----
 
-check "keep I/O waiting for 500 ms" ctl map set "$map" --no-path 500
+check "set the no-path timeout to 500 ms" ctl map set "$map" --no-path 500
 # Connect the client first: a map without clients is removed as soon as a path check finds the other LUN.
 change_and_write() {
 	wait_until 10 grep -q 'read 4096/' "$work/client.out"
@@ -115,5 +115,5 @@ write_late() {
 	cat "$work/client.out"
 	return $status
 }
-refused "both paths changed: I/O fails, it does not go to another unit" "write failed" 1 write_late
-intact check "no write has reached the other unit" eval '! grep -q "^write" "$work/scripted.log"'
+refused "LUN replaced on both paths: a write fails" "write failed" 1 write_late
+intact check "LUN replaced on both paths: no write reaches the replacement LUN" eval '! grep -q "^write" "$work/scripted.log"'

@@ -14,33 +14,33 @@ needs tgtd tgtadm fio jq ip nsenter
 
 spawn network.log unshare --net sleep infinity
 network=/proc/$spawned/ns/net
-there() { nsenter --net="$network" "$@"; }
+in_target_netns() { nsenter --net="$network" "$@"; }
 wait_until 5 eval '[ "$(readlink $network)" != "$(readlink /proc/self/ns/net)" ]' || exit 1
 ip link set lo up
-there ip link set lo up
-there ip link add br0 type bridge
+in_target_netns ip link set lo up
+in_target_netns ip link add br0 type bridge
 for i in 0 1; do
 	ip link add "i$i" type veth peer name "t$i"
 	ip link set "t$i" netns "$spawned"
-	there ip link set "t$i" master br0 up
+	in_target_netns ip link set "t$i" master br0 up
 	ip addr add "10.9.0.$((i + 1))/24" dev "i$i"
 	ip addr add "fd00:9::$((i + 1))/64" dev "i$i" nodad
 	ip link set "i$i" up
-	there ip addr add "10.9.0.1$i/24" dev br0
+	in_target_netns ip addr add "10.9.0.1$i/24" dev br0
 done
-there ip link set br0 up
+in_target_netns ip link set br0 up
 arp_ignore() { echo "$1" >/proc/sys/net/ipv4/conf/all/arp_ignore; }
 rp_filter() { echo "$2" >"/proc/sys/net/ipv4/conf/$1/rp_filter"; }
 arp_ignore 1
 for i in all i0 i1; do rp_filter "$i" 0; done
-says() { # NAME PATTERN COMMAND…: the output must match; the exit status is ignored
+output_has() { # NAME PATTERN COMMAND…: the output must match; the exit status is ignored
 	local name=$1 pattern=$2
 	shift 2
-	"$@" >"$work/said" 2>&1
-	check "$name" grep -E -- "$pattern" "$work/said"
+	"$@" >"$work/last-output" 2>&1
+	check "$name" grep -E -- "$pattern" "$work/last-output"
 }
-pull() { there ip link set "t$1" down; }
-plug() { there ip link set "t$1" up; }
+pull() { in_target_netns ip link set "t$1" down; }
+plug() { in_target_netns ip link set "t$1" up; }
 
 truncate -s 128M "$work/disk.img"
 reserve_tgt_control || exit 1
@@ -60,34 +60,34 @@ from() { # INTERFACE STATE: print the number of such sessions
 }
 has_from() { [ "$(from "$1" "$2")" = "$3" ]; }
 for i in 0 1; do
-	check "portal $i" ctl portal add "10.9.0.1$i"
+	check "discovery on portal $i" ctl portal add "10.9.0.1$i"
 done
-check "login as the routes say" ctl login "$iqn" --persistent
-equals "makes a session for each portal" "$(sessions_up)" 2
-check "login by all interfaces" ctl login "$iqn" --persistent --from all
-equals "makes four of them" "$(sessions_up)" 4
-equals "two leave by i0" "$(from i0 up)" 2
-equals "two leave by i1" "$(from i1 up)" 2
-equals "each has an ISID" "$(ctl session list --json | jq '[.sessions[].isid] | unique | length')" 4
+check "login without --from succeeds" ctl login "$iqn" --persistent
+equals "login without --from creates one session per portal" "$(sessions_up)" 2
+check "login --from all succeeds" ctl login "$iqn" --persistent --from all
+equals "login --from all creates four sessions" "$(sessions_up)" 4
+equals "two sessions use i0" "$(from i0 up)" 2
+equals "two sessions use i1" "$(from i1 up)" 2
+equals "each session has a unique ISID" "$(ctl session list --json | jq '[.sessions[].isid] | unique | length')" 4
 ip link property add dev i1 altname the-second-storage-network
-check "a further name of an interface is as good" ctl login "$iqn" --from i0 --from the-second-storage-network
-equals "and makes no other session" "$(sessions_up)" 4
+check "--from accepts an alternative interface name" ctl login "$iqn" --from i0 --from the-second-storage-network
+equals "an alternative interface name creates no duplicate session" "$(sessions_up)" 4
 map=$(maps)
 check "the map has four paths" has_usable "$map" 4
 equals "paths show their interfaces" "$(ctl path list --output interface | sort | uniq -c | tr -s ' \n' ' ')" " 1 INTERFACE 2 i0 2 i1 "
 
 # ---- one interface is disconnected ----
 
-check "traffic" start_traffic 600
+check "I/O starts" start_traffic 600
 pull 0
-check "sessions of the pulled interface are lost" wait_until 20 has_from i0 up 0
-equals "the others stay" "$(from i1 up)" 2
-check "I/O continues" io_completes
-check "the status says which" wait_until 20 json_matches 0 \
+check "i0 disconnected: its sessions fail" wait_until 20 has_from i0 up 0
+equals "i0 disconnected: the sessions on i1 stay up" "$(from i1 up)" 2
+check "i0 disconnected: I/O continues" io_completes
+check "i0 disconnected: status reports the portal and interface" wait_until 20 json_matches 0 \
 	'any(.problems[]; (.what | startswith("session ")) and (.reason | test("10.9.0.10:3260.* i0")))' ctl status
 plug 0
-check "they come back by the same" wait_until 30 has_from i0 up 2
-stop_traffic "no I/O error in all of it"
+check "i0 reconnected: its sessions recover on i0" wait_until 30 has_from i0 up 2
+stop_traffic "no I/O error while i0 fails and recovers"
 
 # ---- a restart, with one interface missing ----
 
@@ -97,26 +97,26 @@ end_pathd
 ip link set i1 down
 ip link set i1 name other
 start_pathd
-check "the sessions of i0 are back" wait_until 20 has_from i0 up 2
-equals "those of i1 wait" "$(from i1 up)" 0
-check "and say for what" wait_until 20 has_problem no-interface i1
-equals "each has its ISID again" "$(isids)" "$stored"
+check "restart without i1: the sessions on i0 are restored" wait_until 20 has_from i0 up 2
+equals "restart without i1: the sessions on i1 stay down" "$(from i1 up)" 0
+check "restart without i1: status reports the missing interface" wait_until 20 has_problem interface-not-found i1
+equals "restart without i1: all sessions keep their ISIDs" "$(isids)" "$stored"
 ip link set other name i1
 ip link set i1 up
-check "it is there again" wait_until 30 has_from i1 up 2
+check "the sessions on i1 recover when the interface reappears" wait_until 30 has_from i1 up 2
 
 # ---- errors that must be reported ----
 
-fails_with "an interface that is not there is told" no-interface:eth5 \
+fails_with "login fails on an interface that does not exist" interface-not-found:eth5 \
 	ctl login "$iqn" --portal 10.9.0.10 --from eth5
 ip link add br1 type bridge
 ip link add p0 type veth peer name p1
 ip link set p0 master br1
-fails_with "a part of a bridge, too" 'part-of-interface:p0.*br1' ctl login "$iqn" --portal 10.9.0.10 --from p0
+fails_with "login fails on an interface that is a bridge port" 'interface-is-member:p0.*br1' ctl login "$iqn" --portal 10.9.0.10 --from p0
 arp_ignore 0
 rp_filter i1 1
-says "doctor finds interfaces that take each other's packets" "^warning: i0: .*i1.*arp_ignore" ctl doctor
-says "and a filter" "^warning: i1: .*i0.*rp_filter" ctl doctor
+output_has "doctor warns about arp_ignore for interfaces in one subnet" "^warning: i0: .*i1.*arp_ignore" ctl doctor
+output_has "doctor warns about rp_filter for interfaces in one subnet" "^warning: i1: .*i0.*rp_filter" ctl doctor
 arp_ignore 1
 rp_filter i1 0
 
@@ -124,31 +124,31 @@ rp_filter i1 0
 
 ctl logout "$iqn" --force >/dev/null
 ctl persistent remove "$iqn" >/dev/null
-check "one portal, two interfaces" ctl login "$iqn" --portal 10.9.0.10 --from i0 --from 10.9.0.2
-equals "are two sessions" "$(sessions_up)" 2
+check "one portal: login from two interfaces succeeds" ctl login "$iqn" --portal 10.9.0.10 --from i0 --from 10.9.0.2
+equals "one portal: there are two sessions" "$(sessions_up)" 2
 map=$(maps)
-check "traffic over both" start_traffic 600
-proofs() { event_count session-reinstated-elsewhere; }
-proofs_after() { [ "$(proofs)" -gt "$1" ]; } # N
-proofs=$(proofs)
+check "one portal: I/O starts" start_traffic 600
+drain_logins() { event_count session-reinstated-elsewhere; }
+drain_logins_exceed() { [ "$(drain_logins)" -gt "$1" ]; } # N
+drain_logins_before=$(drain_logins)
 pull 0
-check "one is lost" wait_until 20 has_usable "$map" 1
-check "writes that were lost are proven over" wait_until 4 proofs_after "$proofs"
-check "I/O continues over the other" io_completes
+check "one portal: a path fails when i0 is disconnected" wait_until 20 has_usable "$map" 1
+check "one portal: the write drain uses the other interface" wait_until 4 drain_logins_exceed "$drain_logins_before"
+check "one portal: I/O continues on the other interface" io_completes
 plug 0
-stop_traffic "no I/O error with one portal"
+stop_traffic "one portal: no I/O error"
 
 # ---- an address moves, an interface is renamed ----
 
-leaves_by() { # FROM INTERFACE
+uses_interface() { # FROM INTERFACE
 	ctl session list --json | jq -e ".sessions[] | select(.from == \"$1\" and .interface == \"$2\")"
 }
-check "an address means its interface" leaves_by 10.9.0.2 i1
+check "--from ADDRESS uses the interface that has the address" uses_interface 10.9.0.2 i1
 ip addr del 10.9.0.2/24 dev i1
 ip addr add 10.9.0.2/24 dev i0
 ctl session drop "$(ctl session list --json | jq '.sessions[] | select(.from == "10.9.0.2") | .id')"
-check "or the one to which it has moved" wait_until 30 leaves_by 10.9.0.2 i0
+check "--from ADDRESS follows the address to another interface" wait_until 30 uses_interface 10.9.0.2 i0
 ip link property add dev i1 altname storage1
 ip addr add 10.9.0.3/24 dev i1
-check "an interface is known by its other names" ctl login "$iqn" --portal 10.9.0.11 --from storage1
-check "and shown by its first" leaves_by storage1 i1
+check "login with a short alternative interface name succeeds" ctl login "$iqn" --portal 10.9.0.11 --from storage1
+check "the session shows the interface's primary name" uses_interface storage1 i1

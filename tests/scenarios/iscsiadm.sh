@@ -40,126 +40,126 @@ exits() {
 		ok "$name"
 	fi
 }
-# says NAME PATTERN: a line of $out must match PATTERN.
-says() {
+# output_has NAME PATTERN: a line of $out must match PATTERN.
+output_has() {
 	if grep -qE "^$2\$" "$work/out"; then ok "$1"; else not_ok "$1" "no line '$2' in: $out"; fi
 }
 
-exits "without sessions: 21" 21 -m session
-equals "which Proxmox knows by its last words" "${err##*: }" "No active sessions."
-exits "without records: 21" 21 -m node
+exits "no sessions: exit status 21" 21 -m session
+equals "no sessions: the message ends as Proxmox expects" "${err##*: }" "No active sessions."
+exits "no records: exit status 21" 21 -m node
 
 # If a login creates no disk, callers would wait for one.
-exits "a target is put on record" 0 -m node -T "$iqn" -p "$a" -o new
-exits "a login is refused in the engine plane" 12 -m node -T "$iqn" -p "$a" --login
+exits "a node record is created" 0 -m node -T "$iqn" -p "$a" -o new
+exits "login is rejected by default with the engine data plane" 12 -m node -T "$iqn" -p "$a" --login
 echo 'pathd.engine_logins = Yes' >"$root/etc/iscsi/iscsid.conf"
 exits "the record is deleted" 0 -m node -T "$iqn" -p "$a" -o delete
 
 # ---- os-brick: one record per portal, settings one at a time, any output on stderr means failure ----
 for portal in "$a" "$b"; do
-	exits "os-brick: no record yet" 21 -m node -T "$iqn" -p "$portal"
-	exits "os-brick: new" 0 -m node -T "$iqn" -p "$portal" --interface default --op new
-	exits "os-brick: scan" 0 -m node -T "$iqn" -p "$portal" --op update -n node.session.scan -v manual
+	exits "os-brick: missing record: exit status 21" 21 -m node -T "$iqn" -p "$portal"
+	exits "os-brick: create the record" 0 -m node -T "$iqn" -p "$portal" --interface default --op new
+	exits "os-brick: set node.session.scan" 0 -m node -T "$iqn" -p "$portal" --op update -n node.session.scan -v manual
 	exits "os-brick: login" 0 -m node -T "$iqn" -p "$portal" --login
-	exits "os-brick: startup" 0 -m node -T "$iqn" -p "$portal" --op update -n node.startup -v automatic
+	exits "os-brick: set node.startup" 0 -m node -T "$iqn" -p "$portal" --op update -n node.startup -v automatic
 done
-equals "pathd logs in at the next start, too" "$(ctl persistent list --json | jq '.records | length')" 2
-exits "os-brick: a second login: 15" 15 -m node -T "$iqn" -p "$a" --login
-exits "os-brick: sessions" 0 -m session
-equals "as fields: transport, number, portal, target" \
+equals "node.startup = automatic creates persistent logins" "$(ctl persistent list --json | jq '.records | length')" 2
+exits "os-brick: second login: exit status 15" 15 -m node -T "$iqn" -p "$a" --login
+exits "os-brick: list sessions" 0 -m session
+equals "os-brick: session lines have transport, SID, portal and target" \
 	"$(awk '$1 == "tcp:" && $2 ~ /^\[[0-9]+\]$/ { split($3, p, ","); print p[1], $4 }' "$work/out" | sort)" \
 	"$(printf '%s\n' "$a $iqn" "$b $iqn" | sort)"
-exits "an unknown key: 7" 7 -m node -T "$iqn" -p "$a" --op update -n node.session.nosuch -v 1
-exits "a record that is used: 15" 15 -m node -T "$iqn" -p "$a" -o delete
+exits "unknown key: exit status 7" 7 -m node -T "$iqn" -p "$a" --op update -n node.session.nosuch -v 1
+exits "deleting a record in use: exit status 15" 15 -m node -T "$iqn" -p "$a" -o delete
 for portal in "$a" "$b"; do
-	exits "os-brick: startup" 0 -m node -T "$iqn" -p "$portal" --op update -n node.startup -v manual
+	exits "os-brick: set node.startup" 0 -m node -T "$iqn" -p "$portal" --op update -n node.startup -v manual
 	exits "os-brick: logout" 0 -m node -T "$iqn" -p "$portal" --logout
-	exits "os-brick: delete" 0 -m node -T "$iqn" -p "$portal" --op delete
+	exits "os-brick: delete the record" 0 -m node -T "$iqn" -p "$portal" --op delete
 done
-equals "nothing is left for the next start" "$(ctl persistent list --json | jq '.records | length')" 0
-equals "and no target" "$(ctl target list --json | jq '.targets | length')" 0
+equals "deleting the records leaves no persistent login" "$(ctl persistent list --json | jq '.records | length')" 0
+equals "deleting the records leaves no target" "$(ctl target list --json | jq '.targets | length')" 0
 
 # ---- csi-lib-iscsi: credentials in several calls, 3 s for each ----
-exits "csi: interface" 0 -m iface -I default -o show
-says "csi: transport" 'iface.transport_name = tcp'
-exits "csi: source" 0 -m discoverydb -t sendtargets -p "$a" -I default -o new
+exits "csi: show the default interface" 0 -m iface -I default -o show
+output_has "csi: the transport is tcp" 'iface.transport_name = tcp'
+exits "csi: create the discovery record" 0 -m discoverydb -t sendtargets -p "$a" -I default -o new
 begun=$(epoch_ms)
 exits "csi: discovery" 0 -m discoverydb -t sendtargets -p "$a" -I default --discover
-says "csi: the target" "$a,1 ${iqn//./\\.}\\.chap"
-exits "csi: no secret: 24" 24 -m node -T "$iqn.chap" -p "$a" -l
-exits "csi: user and secret" 0 -m node -T "$iqn.chap" -p "$a" -o update -n node.session.auth.authmethod -v CHAP \
+output_has "csi: discovery lists the target" "$a,1 ${iqn//./\\.}\\.chap"
+exits "csi: login without a secret: exit status 24" 24 -m node -T "$iqn.chap" -p "$a" -l
+exits "csi: set the CHAP user and secret" 0 -m node -T "$iqn.chap" -p "$a" -o update -n node.session.auth.authmethod -v CHAP \
 	-n node.session.auth.username -v alice -n node.session.auth.password -v one-way-secret
-exits "csi: record" 0 -m node -T "$iqn.chap" -p "$a"
-says "the secret is not shown" 'node.session.auth.password = \*+'
+exits "csi: show the record" 0 -m node -T "$iqn.chap" -p "$a"
+output_has "the secret is not shown" 'node.session.auth.password = \*+'
 exits "csi: login" 0 -m node -T "$iqn.chap" -p "$a" -l
-at_most "csi: discovery and two logins within (ms)" $(($(epoch_ms) - begun)) 3000
+at_most "csi: time for discovery and two logins (ms)" $(($(epoch_ms) - begun)) 3000
 exits "csi: rescan" 0 -m node -T "$iqn.chap" -p "$a" -R
-exits "csi: wrong secret" 0 -m node -T "$iqn.chap" -p "$a" -o update -n node.session.auth.password -v another-secret
+exits "csi: set a wrong secret" 0 -m node -T "$iqn.chap" -p "$a" -o update -n node.session.auth.password -v another-secret
 exits "csi: logout" 0 -m node -T "$iqn.chap" -p "$a" -u
-says "HPE: logout ends in successful." 'Logout of .* successful\.'
-exits "csi: which is refused: 24" 24 -m node -T "$iqn.chap" -p "$a" -l
-exits "csi: delete" 0 -m node -T "$iqn.chap" -p "$a" -o delete
+output_has "HPE: the logout message ends in 'successful.'" 'Logout of .* successful\.'
+exits "csi: login with a wrong secret: exit status 24" 24 -m node -T "$iqn.chap" -p "$a" -l
+exits "csi: delete the record" 0 -m node -T "$iqn.chap" -p "$a" -o delete
 
 # ---- Proxmox: discovery every time, login by target, five fields per session ----
 exits "Proxmox: discovery" 0 -m discovery -t sendtargets -p "$b"
-says "Proxmox: two fields" "$b,[0-9]+ ${iqn//./\\.}"
-exits "Proxmox: retries" 0 -m node -T "$iqn" -o update -n node.session.initial_login_retry_max -v 0
+output_has "Proxmox: discovery lines have portal and target" "$b,[0-9]+ ${iqn//./\\.}"
+exits "Proxmox: set initial_login_retry_max" 0 -m node -T "$iqn" -o update -n node.session.initial_login_retry_max -v 0
 exits "Proxmox: login" 0 -m node -T "$iqn" --login
-exits "Proxmox: sessions" 0 -m session
-says "Proxmox: number, portal, target and a word" 'tcp: +\[[0-9]+\] +[^ ]+:[0-9]+,[0-9]+ +[^ ]+ +\S.*'
+exits "Proxmox: list sessions" 0 -m session
+output_has "Proxmox: session lines have five fields" 'tcp: +\[[0-9]+\] +[^ ]+:[0-9]+,[0-9]+ +[^ ]+ +\S.*'
 sid=$(sed -nE 's/^tcp: \[([0-9]+)\].*/\1/p' "$work/out" | head -1)
 exits "Proxmox: rescan" 0 -m session --sid "$sid" --rescan
-exits "Dell: a tree" 0 -m session -P 2
-says "Dell: connection" $'\t\tiSCSI Connection State: LOGGED IN'
-says "Dell: session" $'\t\tiSCSI Session State: LOGGED_IN'
+exits "Dell: list sessions with -P 2" 0 -m session -P 2
+output_has "Dell: the connection state is LOGGED IN" $'\t\tiSCSI Connection State: LOGGED IN'
+output_has "Dell: the session state is LOGGED_IN" $'\t\tiSCSI Session State: LOGGED_IN'
 exits "Proxmox: logout" 0 -m node -T "$iqn" --logout
-exits "a second one: 21" 21 -m node -T "$iqn" --logout
-exits "an unknown session: 22" 22 -m session -r 4711 -R
+exits "second logout: exit status 21" 21 -m node -T "$iqn" --logout
+exits "unknown session: exit status 22" 22 -m session -r 4711 -R
 
 # ---- libvirt: portals with a tag, a dedicated interface ----
-exits "libvirt: record" 0 --mode node --portal "$a,1" --targetname "$iqn" --op new
-exits "libvirt: startup" 0 --mode node --portal "$a,1" --target "$iqn" --op update --name node.startup --value manual
+exits "libvirt: create the record" 0 --mode node --portal "$a,1" --targetname "$iqn" --op new
+exits "libvirt: set node.startup" 0 --mode node --portal "$a,1" --target "$iqn" --op update --name node.startup --value manual
 exits "libvirt: login" 0 --mode node --portal "$a,1" --targetname "$iqn" --login
-exits "libvirt: sessions" 0 --mode session
-says "libvirt: number and target" '[^ ]+: \[[0-9]+\] [^ ]+ '"${iqn//./\\.}"' .*'
+exits "libvirt: list sessions" 0 --mode session
+output_has "libvirt: session lines have SID and target" '[^ ]+: \[[0-9]+\] [^ ]+ '"${iqn//./\\.}"' .*'
 exits "libvirt: logout" 0 --mode node --portal "$a,1" --targetname "$iqn" --logout
-exits "libvirt: targets" 0 --mode discovery --type sendtargets --portal "$a" --op nonpersistent
-says "libvirt: two fields" '[^ ]+ '"${iqn//./\\.}"
+exits "libvirt: nonpersistent discovery" 0 --mode discovery --type sendtargets --portal "$a" --op nonpersistent
+output_has "libvirt: discovery lines have portal and target" '[^ ]+ '"${iqn//./\\.}"
 
 # ---- an interface with an initiator name, and a target that is visible only to that name ----
 own=iqn.2026-01.org.example:pool
 node=(-m node -T "$iqn.own" -p "$a")
 tgt --op new --mode target --tid 3 --targetname "$iqn.own" && tgt_lun 3 1 "$work/disk.img" "" own-disk &&
 	tgt --op bind --mode target --tid 3 --initiator-name "$own" || exit 1
-exits "own name: interface" 0 -m iface -I pool -o new
-exits "own name: its name" 0 -m iface -I pool -o update -n iface.initiatorname -v "$own"
-exits "own name: discovery" 0 -m discovery -t st -p "$a" -I pool
-says "own name: the target shows itself" "$a,1 ${iqn//./\\.}\\.own"
-exits "own name: login" 0 "${node[@]}" -I pool -l
-exits "own name: a tree" 0 -m session -P 1
-says "own name: which has the interface" $'\t\tIface Name: pool'
-says "own name: and the name" $'\t\tIface Initiatorname: '"$own"
-exits "own name: a second login: 15" 15 "${node[@]}" -I pool -l
-exits "own name: the kubelet makes its interface again: 15" 15 -m iface -I pool -o new
-exits "own name: a record of the host's" 0 "${node[@]}" -I default -o new
-exits "own name: whose login is not that session: 27" 27 "${node[@]}" -I default -l
-exits "own name: nor is its logout: 21" 21 "${node[@]}" -I default -u
-exits "own name: logout" 0 "${node[@]}" -I pool -u
-exits "own name: its records go" 0 -m node -I pool -o delete
+exits "iface initiator name: create the interface" 0 -m iface -I pool -o new
+exits "iface initiator name: set iface.initiatorname" 0 -m iface -I pool -o update -n iface.initiatorname -v "$own"
+exits "iface initiator name: discovery" 0 -m discovery -t st -p "$a" -I pool
+output_has "iface initiator name: discovery lists the restricted target" "$a,1 ${iqn//./\\.}\\.own"
+exits "iface initiator name: login" 0 "${node[@]}" -I pool -l
+exits "iface initiator name: list sessions with -P 1" 0 -m session -P 1
+output_has "iface initiator name: the session shows the interface" $'\t\tIface Name: pool'
+output_has "iface initiator name: the session shows the initiator name" $'\t\tIface Initiatorname: '"$own"
+exits "iface initiator name: second login: exit status 15" 15 "${node[@]}" -I pool -l
+exits "iface initiator name: recreating the interface, as kubelet does: exit status 15" 15 -m iface -I pool -o new
+exits "iface initiator name: create a record on the default interface" 0 "${node[@]}" -I default -o new
+exits "iface initiator name: login on the default interface: exit status 27" 27 "${node[@]}" -I default -l
+exits "iface initiator name: logout on the default interface: exit status 21" 21 "${node[@]}" -I default -u
+exits "iface initiator name: logout" 0 "${node[@]}" -I pool -u
+exits "iface initiator name: delete the records" 0 -m node -I pool -o delete
 
 # ---- two sessions for one record ----
-exits "two sessions: their number" 0 -m node -T "$iqn" -p "$a" -o update -n node.session.nr_sessions -v 2
+exits "two sessions: set nr_sessions" 0 -m node -T "$iqn" -p "$a" -o update -n node.session.nr_sessions -v 2
 exits "two sessions: login" 0 -m node -T "$iqn" -p "$a" -l
-check "two sessions: they are in" wait_until 60 eval 'adm -m session && [ "$(wc -l <"$work/out")" = 2 ]'
-exits "two sessions: all are logged out" 0 -m node -U all
-exits "two sessions: none is left: 21" 21 -m session
+check "two sessions: both are logged in" wait_until 60 eval 'adm -m session && [ "$(wc -l <"$work/out")" = 2 ]'
+exits "two sessions: log out of all" 0 -m node -U all
+exits "two sessions: none remains: exit status 21" 21 -m session
 
 # ---- the target is unavailable ----
 end_spawned "$tgtd_pid"
-exits "nobody listens: 4" 4 -m node -T "$iqn" -p "$a" -l
-exits "nor for a discovery" 4 -m discovery -t st -p "$a"
+exits "login with connection refused: exit status 4" 4 -m node -T "$iqn" -p "$a" -l
+exits "discovery with connection refused: exit status 4" 4 -m discovery -t st -p "$a"
 if grep -rqE 'one-way-secret|another-secret' "$work/pathd.log" "$work/state" "$work/run" 2>/dev/null; then
-	not_ok "no secret in logs or state" "there is one"
+	not_ok "no secret in logs or state" "a secret was found"
 else
 	ok "no secret in logs or state"
 fi

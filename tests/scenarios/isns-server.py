@@ -25,8 +25,8 @@ def attributes(payload):
         payload = payload[8 + length:]
 
 
-def answer(function, asked, targets):
-    source, key = asked[0][1], asked[1]
+def response_for(function, query, targets):
+    source, key = query[0][1], query[1]
     if function == 1:
         known.add(source)
     if function == 1 or (function == 2 and key[1] == source):
@@ -39,26 +39,26 @@ def answer(function, asked, targets):
     return attribute(48, key[1]) + attribute(49, address) + attribute(50, 3260) + attribute(51, 1)
 
 
-def serve(connection, manner):
+def serve(connection, behavior):
     stream = connection.makefile("rb")
     while len(header := stream.read(12)) == 12:
         _, function, length, _, transaction, _ = struct.unpack(">6H", header)
-        asked = list(attributes(stream.read(length)))
+        query = list(attributes(stream.read(length)))
 
         def send(piece, flags, sequence):
             connection.sendall(struct.pack(">6H", 1, function | 0x8000, len(piece), 0x4000 | flags,
                                            transaction, sequence) + piece)
 
         print("function", function, flush=True)
-        if manner[0] == "garbage":
+        if behavior[0] == "garbage":
             connection.sendall(b"HTTP/1.1 400 Bad Request\r\n\r\n")
-        elif manner[0] == "endless":
+        elif behavior[0] == "endless":
             for sequence in range(65536):
                 send(bytes(65532), 0, sequence)
-        elif manner[0] == "targets":
-            whole = bytes(4) + attribute(0) + answer(function, asked, int(manner[1]))
-            for at in range(0, len(whole), 1000):
-                send(whole[at:at + 1000], 0x400 * (at == 0) | 0x800 * (at + 1000 >= len(whole)), at // 1000)
+        elif behavior[0] == "targets":
+            message_body = bytes(4) + attribute(0) + response_for(function, query, int(behavior[1]))
+            for at in range(0, len(message_body), 1000):
+                send(message_body[at:at + 1000], 0x400 * (at == 0) | 0x800 * (at + 1000 >= len(message_body)), at // 1000)
 
 
 signal.signal(signal.SIGUSR1, lambda *_: known.clear())

@@ -18,14 +18,14 @@ rounds() { # NAME PROXY-COMMAND…
 	local name=$1 round late=0
 	shift
 	for round in 1 2 3 4 5; do
-		wait_until 8 has_usable "$map" 4 || { not_ok "$name" "round $round: not four paths"; return; }
+		wait_until 8 has_usable "$map" 4 || { not_ok "$name" "round $round: fewer than four usable paths"; return; }
 		proxy p1 "$@" >/dev/null
 		write_all $((round * 2)) && write_all $((round * 2 + 1)) || { not_ok "$name" "$(tail -1 "$work/fio.log")"; return; }
 		proxy p1 pass >/dev/null
 		sleep 0.3
 		all_is $((round * 2 + 1)) || late=$((late + 1))
 	done
-	equals "$name: old writes that came through" "$late" 0
+	equals "$name: no delayed write overwrites newer data" "$late" 0
 }
 
 try() { # NAME PORT…: run the test through proxies in front of these ports
@@ -43,10 +43,10 @@ try() { # NAME PORT…: run the test through proxies in front of these ports
 	[map]
 	marginal-failures = 0
 	CONF
-	check "$name: attach" attach "${proxy_ports[@]}"
+	check "$name: login creates a map" attach "${proxy_ports[@]}"
 	rounds "$name, black hole" blackhole
-	rounds "$name, requests stand still" stop c2s
-	rounds "$name, answers lost" lose s2c
+	rounds "$name, requests stalled" stop c2s
+	rounds "$name, responses lost" lose s2c
 	end_pathd
 	end_spawned "$proxy_pid"
 }

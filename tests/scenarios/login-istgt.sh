@@ -23,20 +23,20 @@ for auth in None CHAP "CHAP Mutual"; do
 	esac
 	check "discovery, istgt $auth" ctl portal add "$portal"
 	[ "$auth" = None ] ||
-		fails_with "a wrong secret, istgt $auth" login-unauthenticated ctl login "$istgt_iqn" --portal "$portal" --user carol --secret-file "$work/wrong"
+		fails_with "login with a wrong secret fails, istgt $auth" login-unauthenticated ctl login "$istgt_iqn" --portal "$portal" --user carol --secret-file "$work/wrong"
 	check "login, istgt $auth" ctl login "$istgt_iqn" "${options[@]}"
 	map=$(maps | head -1)
 	equals "two paths, istgt $auth" "$(usable_paths "$map")" 2
 	check "verified data, istgt $auth" fio --name=d --ioengine=nbd --uri="$(uri "$map")" --rw=randwrite --bs=8k \
 		--size=16M --iodepth=16 --verify=crc32c --do_verify=1 --verify_fatal=1 --output="$work/fio.out" --aux-path="$work"
 	check "logout, istgt $auth" ctl logout "$istgt_iqn"
-	check "forget the portal, istgt $auth" ctl portal remove "$portal"
+	check "portal remove, istgt $auth" ctl portal remove "$portal"
 	end_spawned "$istgt_pid"
 done
 start_istgt "$work/disk.img" None || exit 1
-check "discovery for digests" ctl portal add "127.0.0.1:${istgt_ports[0]}"
+check "discovery before the digest test" ctl portal add "127.0.0.1:${istgt_ports[0]}"
 check "login with digests" ctl login "$istgt_iqn" --header-digest crc32c --data-digest crc32c
-equals "digests agreed" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].agreed | "\(.header_digest) \(.data_digest)"')" "true true"
+equals "digests are negotiated" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].agreed | "\(.header_digest) \(.data_digest)"')" "true true"
 map=$(maps | head -1)
 check "verified data with digests" fio --name=d --ioengine=nbd --uri="$(uri "$map")" --rw=randwrite --bs=64k \
 	--size=16M --iodepth=8 --verify=crc32c --do_verify=1 --verify_fatal=1 --output="$work/fio.out" --aux-path="$work"

@@ -18,14 +18,14 @@ start_pathd - <<CONF
 login-timeout = 5000
 response-timeout = 4000
 CONF
-check "the target is known" ctl target add "$attach_target" "127.0.0.1:${scripted_ports[0]}"
+check "target add succeeds" ctl target add "$attach_target" "127.0.0.1:${scripted_ports[0]}"
 
 log_in_and_out() { ctl login "$attach_target" "$@" && ctl logout "$attach_target"; }
 cheat() { # NAME CAUSE[:PATTERN] KEY VALUE: with this script setting, the login must fail with CAUSE
 	scripted set "$3" "$4" >/dev/null
 	fails_with "$1" "$2" ctl login "$attach_target" "${mutual[@]}"
 	scripted unset "$3" >/dev/null
-	equals "$1: no session is left" "$(sessions_up)" 0
+	equals "$1: no session remains" "$(sessions_up)" 0
 }
 
 for algorithm in 5 6 7 8; do
@@ -35,23 +35,23 @@ done
 scripted set chap_algorithms '"5,6,7,8"' >/dev/null
 scripted set chap_base64 true >/dev/null
 scripted set chap_challenge_bytes 1024 >/dev/null
-check "a challenge of 1024 bytes in base64" log_in_and_out "${mutual[@]}"
-cheat "an algorithm that was not offered" chap-algorithms chap_force '"9"'
-cheat "our own secret as the target's proof" "target-unproven:our own secret" mutual_reflect true
-cheat "no proof" target-unproven skip_mutual true
-cheat "no authentication" target-without-chap skip_chap true
-cheat "another secret as proof" target-unproven:CHAP_R mutual_secret another-secret-1
+check "a 1024-byte CHAP challenge in base64 is accepted" log_in_and_out "${mutual[@]}"
+cheat "login fails if the target selects a CHAP algorithm that was not offered" chap-algorithms chap_force '"9"'
+cheat "login fails if the target authenticates with the initiator's secret" "target-auth-failed:reflection" mutual_reflect true
+cheat "login fails if the target skips mutual CHAP" target-auth-failed skip_mutual true
+cheat "login fails if the target skips CHAP" target-without-chap skip_chap true
+cheat "login fails if the target uses the wrong secret" 'target-auth-failed:CHAP response is wrong' mutual_secret another-secret-1
 scripted set mutual_secret targets-secret-1 >/dev/null
-cheat "a login that never comes to an end" 'redirect-loop:16 Login Requests' login loop
-cheat "no answer" timed-out login stall
-cheat "not found" login-not-found:0x0203 login "status 0x0203"
-cheat "out of resources" login-no-resources:0x0302 login "status 0x0302"
+cheat "login fails if the negotiation never completes" 'redirect-loop:16 Login Requests' login loop
+cheat "login times out if the target does not respond" timed-out login stall
+cheat "login status 0x0203 is reported as not found" login-not-found:0x0203 login "status 0x0203"
+cheat "login status 0x0302 is reported as out of resources" login-no-resources:0x0302 login "status 0x0302"
 scripted set login cbit >/dev/null
-check "answers in pieces with the C bit" log_in_and_out "${mutual[@]}"
+check "Login Responses split with the C bit are accepted" log_in_and_out "${mutual[@]}"
 scripted set login normal >/dev/null
-check "an honest login after all that" log_in_and_out "${mutual[@]}"
+check "a normal login succeeds after the failures" log_in_and_out "${mutual[@]}"
 if grep -qE "joes-secret|targets-secret" "$work/pathd.log"; then
-	not_ok "no secret in the log" "$(grep -m1 -oE '.{20}(joes|targets)-secret' "$work/pathd.log")"
+	not_ok "the log contains no secret" "$(grep -m1 -oE '.{20}(joes|targets)-secret' "$work/pathd.log")"
 else
-	ok "no secret in the log"
+	ok "the log contains no secret"
 fi

@@ -24,72 +24,72 @@ drop_each() { # one session at a time, so that the map always has a path
 	for session in $(ctl session list --json | jq '.sessions[].id'); do
 		logins=$(ctl session show "$session" --json | jq .session.logins)
 		ctl session drop "$session" || return 1
-		wait_until 20 came_back "$session" "$logins" || return 1
+		wait_until 20 has_reconnected "$session" "$logins" || return 1
 	done
 	wait_until 20 has_usable "$map" 2
 }
-came_back() { # SESSION LOGINS
+has_reconnected() { # SESSION LOGINS
 	ctl session show "$1" --json | jq -e ".session | .logins > $2 and .state == \"up\""
 }
 
 set_secret first-secret
 start_pathd
-check "attach with CHAP" attach "${tgt_ports[@]}" --user host --secret-file "$work/first-secret"
+check "login with CHAP creates a map" attach "${tgt_ports[@]}" --user host --secret-file "$work/first-secret"
 start_traffic 120 || exit 1
 
 set_secret second-secret
-check "a secret that the target has already" log_in second-secret
-check "counts from the next login on" drop_each
-check "a secret that the target does not have yet" log_in third-secret
-check "hinders no login" drop_each
-check "and the session says so" json_matches 0 '.session | .former and .last_error != ""' ctl session show 1
+check "secret changed on the target first: login accepts the new secret" log_in second-secret
+check "secret changed on the target first: the sessions reconnect" drop_each
+check "secret changed on the host first: login accepts the new secret" log_in third-secret
+check "secret changed on the host first: the sessions reconnect with the previous secret" drop_each
+check "the session reports that it uses the previous credentials" json_matches 0 '.session | .uses_previous_credentials and .last_error != ""' ctl session show 1
 set_secret third-secret
-check "until the target has it" drop_each
-equals "and all is well" "$(ctl session list --json | jq -r '[.sessions[].last_error] | join("")')" ""
+check "the sessions reconnect once the target has the new secret" drop_each
+equals "the sessions report no error once the target has the new secret" "$(ctl session list --json | jq -r '[.sessions[].last_error] | join("")')" ""
 
 name=iqn.2026-01.org.example:renamed
 before=$(ctl node show --json | jq -r .name)
 tgt --op bind --mode target --tid 1 -Q "$before" && tgt --op unbind --mode target --tid 1 -I ALL
-check "the node gets another name" ctl node set-name $name
-check "which the target does not know yet" drop_each
-equals "and so it is the old one there" "$(ctl session list --json | jq -r '[.sessions[].initiator] | unique | join(" ")')" "$before"
+check "the initiator name is changed" ctl node set-name $name
+check "new name not in the target's ACL: the sessions reconnect" drop_each
+equals "new name not in the target's ACL: the sessions use the old name" "$(ctl session list --json | jq -r '[.sessions[].initiator] | unique | join(" ")')" "$before"
 tgt --op bind --mode target --tid 1 -Q $name && tgt --op unbind --mode target --tid 1 -Q "$before"
-check "until the target knows it" drop_each
-equals "and then the new one" "$(ctl session list --json | jq -r '[.sessions[].initiator] | unique | join(" ")')" "$name"
-stop_traffic "no I/O error all the while"
+check "new name in the target's ACL: the sessions reconnect" drop_each
+equals "new name in the target's ACL: the sessions use the new name" "$(ctl session list --json | jq -r '[.sessions[].initiator] | unique | join(" ")')" "$name"
+stop_traffic "no I/O error while the secret and name change"
 
 end_pathd
 start_pathd
-check "a daemon that is started again logs in as before" wait_until 20 has_usable "$map" 2
+check "the sessions are restored after a restart" wait_until 20 has_usable "$map" 2
 kill_pathd
 start_pathd
-check "one that was killed, too" wait_until 60 has_usable "$map" 2
+check "the sessions are restored after a crash" wait_until 60 has_usable "$map" 2
 
-check "a login for each start" ctl login "$iqn" --persistent
+check "the login is made persistent" ctl login "$iqn" --persistent
 end_pathd
 end_spawned "$tgtd_pid"
 start_pathd
-check "a host without its storage waits" wait_until 20 eval 'ctl portal list --json | jq -e "[.portals[].state] | all(. == \"failed\")"'
+check "start without the target: its portals are reported as failed" wait_until 20 eval 'ctl portal list --json | jq -e "[.portals[].state] | all(. == \"failed\")"'
 start_tgtd 2 again && target && set_secret third-secret && tgt --op bind --mode target --tid 1 -Q $name || exit 1
-check "the storage comes, and with it the map" wait_until 60 has_usable "$map" 2
-check "and its portals are asked" wait_until 60 eval 'ctl portal list --json | jq -e "[.portals[].state] | all(. == \"ok\")"'
+check "the map appears when the target starts after pathd" wait_until 60 has_usable "$map" 2
+check "discovery is retried when the target starts after pathd" wait_until 60 eval 'ctl portal list --json | jq -e "[.portals[].state] | all(. == \"ok\")"'
 
-check "logout" ctl logout "$iqn"
-check "the target proves itself" tgt_chap 1 target its-first-secret outgoing
+check "logout succeeds" ctl logout "$iqn"
+check "mutual CHAP is enabled on the target" tgt_chap 1 target its-first-secret outgoing
 end_pathd
 printf its-first-secret >"$work/theirs"
-proof="[chap]
+mutual_config="[chap]
 target-secret-file = $work/theirs"
-start_pathd - <<<"$proof"
-check "a login asks for that" log_in third-secret
-equals "of each session" "$(ctl session list --json | jq -r '[.sessions[].auth] | unique | join(" ")')" mutual_chap
+start_pathd - <<<"$mutual_config"
+check "login with [chap] target-secret-file succeeds" log_in third-secret
+equals "all sessions use mutual CHAP" "$(ctl session list --json | jq -r '[.sessions[].auth] | unique | join(" ")')" mutual_chap
 end_pathd
 printf its-next-secret >"$work/theirs"
-start_pathd - <<<"$proof"
-check "what it proves changes in the file while no daemon runs: it is let in as before" \
+start_pathd - <<<"$mutual_config"
+check "target secret file changed while pathd is stopped: the sessions log in with the previous secret" \
 	wait_until 20 has_usable "$map" 2
-check "and the session says so" json_matches 0 '.session | .former and .last_error != ""' ctl session show 1
-check "logout of that" ctl logout "$iqn"
+check "the session reports that it uses the previous credentials" json_matches 0 '.session | .uses_previous_credentials and .last_error != ""' ctl session show 1
+check "logout of the mutual CHAP sessions" ctl logout "$iqn"
 tgt --op unbind --mode account --tid 1 --user target --outgoing
 end_pathd
 start_pathd - </dev/null
@@ -101,31 +101,31 @@ failed=0
 for pid in "${logins[@]}"; do
 	wait "$pid" || failed=$((failed + 1))
 done
-equals "five logins at once succeed" $failed 0
-equals "and make one session for each portal" "$(ctl session list --json | jq '.sessions | length')" 2
+equals "five concurrent logins succeed" $failed 0
+equals "concurrent logins create one session per portal" "$(ctl session list --json | jq '.sessions | length')" 2
 
 # ---- credentials that are not specified keep their values ----
 
 rotate() { ctl login "$iqn" --secret-file "$work/$1" "${@:2}"; } # SECRET [OPTION…]
 auths() { ctl session list --json | jq -r '[.sessions[].auth] | unique | join(" ")'; }
-anew() { ctl logout "$iqn" && end_pathd && start_pathd && wait_until 20 has_usable "$map" 2; } # log in again without any previous session or in-memory state
+log_in_afresh() { ctl logout "$iqn" && end_pathd && start_pathd && wait_until 20 has_usable "$map" 2; } # log in again without any previous session or in-memory state
 printf its-first-secret >"$work/theirs"
 tgt --op bind --mode account --tid 1 --user target --outgoing
-check "a secret of the target for this login" rotate third-secret --user host --target-user target --target-secret-file "$work/theirs"
+check "login with a per-login target secret succeeds" rotate third-secret --user host --target-user target --target-secret-file "$work/theirs"
 set_secret first-secret
-check "a new secret alone" rotate first-secret
-equals "leaves the rest as it was" "$(rotate first-secret --user host --target-user target \
+check "login with only a new secret succeeds" rotate first-secret
+equals "a new secret leaves the other credentials unchanged" "$(rotate first-secret --user host --target-user target \
 	--target-secret-file "$work/theirs" --json | jq '[.results[] | select(.unchanged)] | length')" 2
-fails_with "and must not be the target's" invalid rotate theirs
-check "logged out" ctl logout "$iqn"
+fails_with "a new secret equal to the target's secret is rejected" invalid rotate theirs
+check "logout before changing the stored login" ctl logout "$iqn"
 set_secret second-secret
-check "so it is for a login that is only stored" rotate second-secret --persistent-only
-check "which gets in" anew
-equals "and has the target prove itself" "$(auths)" mutual_chap
-check "that ends on purpose" rotate second-secret --one-way
-check "a secret for all targets" ctl chap set --secret-file "$work/theirs"
-check "logged in anew" anew
+check "login --persistent-only accepts a new secret" rotate second-secret --persistent-only
+check "the stored login succeeds with the new secret" log_in_afresh
+equals "the stored login still uses mutual CHAP" "$(auths)" mutual_chap
+check "login --one-way succeeds" rotate second-secret --one-way
+check "chap set stores a global secret" ctl chap set --secret-file "$work/theirs"
+check "the one-way login succeeds after a restart" log_in_afresh
 set_secret third-secret
-check "one more secret" rotate third-secret
-check "gets in" anew
-equals "and is one way still" "$(auths)" chap
+check "the one-way login accepts a new secret" rotate third-secret
+check "the one-way login succeeds with the new secret" log_in_afresh
+equals "the login remains one-way after the secret changes" "$(auths)" chap

@@ -17,8 +17,8 @@ marginal-failures = 3
 marginal-window = 20000
 marginal-hold = 15000
 CONF
-check "attach" attach "$steady"
-check "two paths" wait_until 5 has_usable "$map" 2
+check "login creates a map" attach "$steady"
+check "two paths are usable" wait_until 5 has_usable "$map" 2
 in_use() { # PORT: succeeds if that path handles I/O of the map
 	local before
 	before=$(done_by "$1")
@@ -26,7 +26,7 @@ in_use() { # PORT: succeeds if that path handles I/O of the map
 	[ "$(done_by "$1")" -gt "$before" ]
 }
 done_by() { ctl path list --json | jq ".paths[] | select(.portal == \"127.0.0.1:$1\") | .stats | .reads + .writes"; }
-carries_nothing() { ! in_use "$1"; }
+is_unused() { ! in_use "$1"; }
 flap() { # PORT TIMES
 	local before
 	for _ in $(seq "$2"); do
@@ -39,28 +39,28 @@ flap() { # PORT TIMES
 
 light_traffic 600 || exit 1
 flap "$flapping" 2
-check "two failures: still used" path_state_is "$flapping" up
-check "two failures: it carries I/O" in_use "$flapping"
+check "two failures: the path is up" path_state_is "$flapping" up
+check "two failures: the path handles I/O" in_use "$flapping"
 held=$(epoch_ms) # take the time first, because detecting the failure can take arbitrarily long
 flap "$flapping" 1
-check "three failures: marginal" wait_until 2 path_state_is "$flapping" marginal
-check "and which option does that" eval 'ctl path list --json | grep -q "(marginal-failures)"'
-check "a marginal path carries no I/O" wait_until 2 carries_nothing "$flapping"
-equals "the map is served by the other" "$(usable_paths "$map")" 1
+check "three failures: the path is marginal" wait_until 2 path_state_is "$flapping" marginal
+check "path list mentions marginal-failures" eval 'ctl path list --json | grep -q "(marginal-failures)"'
+check "a marginal path handles no I/O" wait_until 2 is_unused "$flapping"
+equals "only the other path counts as usable" "$(usable_paths "$map")" 1
 
 scripted set login stall >/dev/null
 scripted reset "$steady" >/dev/null
-check "it is the last: it is used though marginal" wait_until 2 in_use "$flapping"
+check "a marginal path is used if it is the last path" wait_until 2 in_use "$flapping"
 scripted set login normal >/dev/null
-check "the other is back" wait_until 6 path_state_is "$steady" up
-check "and takes the I/O alone again" wait_until 2 carries_nothing "$flapping"
-check "when its time is over it is up" wait_until 18 path_state_is "$flapping" up
-at_least "not before its time (ms)" $(($(epoch_ms) - held)) 14990
-check "and carries I/O" in_use "$flapping"
-stop_traffic "no I/O error through all of it"
+check "the healthy path recovers" wait_until 6 path_state_is "$steady" up
+check "the marginal path is idle again after the healthy path recovers" wait_until 2 is_unused "$flapping"
+check "the path is up after marginal-hold" wait_until 18 path_state_is "$flapping" up
+at_least "the path stays marginal for marginal-hold (ms)" $(($(epoch_ms) - held)) 14990
+check "the path handles I/O after marginal-hold" in_use "$flapping"
+stop_traffic "no I/O error while paths flap"
 
 flap "$steady" 3
-check "the flapping one is held back again" wait_until 2 path_state_is "$steady" marginal
-check "the administrator lets it in at once" ctl path reinstate \
+check "the other path becomes marginal when it flaps" wait_until 2 path_state_is "$steady" marginal
+check "path reinstate succeeds on a marginal path" ctl path reinstate \
 	"$(ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$steady\") | .name")"
-check "reinstated: up" wait_until 2 path_state_is "$steady" up
+check "the reinstated path is up immediately" wait_until 2 path_state_is "$steady" up

@@ -12,7 +12,7 @@ start_pathd - <<CONF
 [nbd]
 memory = 128
 CONF
-check "attach" attach "${tgt_ports[@]}"
+check "login creates a map" attach "${tgt_ports[@]}"
 
 # hoard CLIENTS: each client requests 64 MiB, reports that it did, and reads nothing until standard input closes.
 hoard() {
@@ -41,16 +41,16 @@ idle() { [ "$(ctl map list --json | jq .maps[0].stats.inflight)" = 0 ]; }
 
 before=$(memory_mib VmRSS)
 hoard 60
-check "all that can be answered is" wait_until 30 idle
-check "another client reads" reads
-at_most "memory in MiB" $(($(memory_mib VmRSS) - before)) 200
+check "clients that read no replies: no I/O remains in flight" wait_until 30 idle
+check "clients that read no replies: another client can read" reads
+at_most "clients that read no replies: RSS growth (MiB)" $(($(memory_mib VmRSS) - before)) 200
 release
-check "and reads when they are gone" reads
+check "a read succeeds after those clients disconnect" reads
 
 prlimit --pid "$pathd_pid" --as=$((($(memory_mib VmSize) + 60) << 20))
 hoard 20
-check "without memory a session is lost" ctl session drop 1
+check "out of memory: a session is dropped" ctl session drop 1
 sessions_up() { [ "$(ctl status --json | jq .counts.sessions_up)" = 2 ]; }
 release
-check "it comes back" wait_until 30 sessions_up
-check "and I/O goes on" reads
+check "the session recovers when memory is available" wait_until 30 sessions_up
+check "a read succeeds when memory is available" reads

@@ -17,29 +17,29 @@ start_pathd - <<CONF
 [session]
 path-timeout = 500
 CONF
-refused "nobody answers for multipathd" "cannot reach multipathd" 1 multipathd show daemon
-check "multipath needs no service" multipath -l
+refused "the multipathd command fails without the service" "cannot reach multipathd" 1 multipathd show daemon
+check "multipath -l works without the service" multipath -l
 spawn multipathd.log "$scenario_build/tools/multipathd" -d -s
 multipathd_pid=$spawned
 targets_pids+=("$multipathd_pid")
-check "it answers" wait_until 5 multipathd show daemon
-equals "without a path it is idle" "$(multipathd show daemon)" "pid $multipathd_pid idle"
+check "the multipathd service responds" wait_until 5 multipathd show daemon
+equals "show daemon reports idle without paths" "$(multipathd show daemon)" "pid $multipathd_pid idle"
 
-check "log in" attach "${proxy_ports[@]}"
+check "login creates a map" attach "${proxy_ports[@]}"
 wwid=$(map_field "$map" identity)
-equals "then it runs" "$(multipathd show daemon)" "pid $multipathd_pid running"
-equals "a map" "$(multipathd show maps raw format "%n %w %N")" "$map $wwid 2"
-equals "the same in one argument" "$(multipathd "-kshow maps raw format %w")" "$wwid"
-equals "a dialogue" "$(printf 'show maps raw format %%N\nquit\n' | multipathd -k)" \
+equals "show daemon reports running with paths" "$(multipathd show daemon)" "pid $multipathd_pid running"
+equals "show maps prints the name, WWID and path count" "$(multipathd show maps raw format "%n %w %N")" "$map $wwid 2"
+equals "-kCOMMAND is accepted as one argument" "$(multipathd "-kshow maps raw format %w")" "$wwid"
+equals "-k runs an interactive shell" "$(printf 'show maps raw format %%N\nquit\n' | multipathd -k)" \
 	"multipathd> 2"$'\n'"multipathd> "
-equals "its paths" "$(multipathd show maps json | jq -c '[.maps[0].path_groups[].paths[].chk_st]')" \
+equals "show maps json lists both paths as ready" "$(multipathd show maps json | jq -c '[.maps[0].path_groups[].paths[].chk_st]')" \
 	'["ready","ready"]'
-check "one path has a place in the tree" eval 'multipath -ll | grep -q "^  .- .* active ready running$"'
-check "a usable path" multipath -C "$wwid"
+check "multipath -ll shows a path in the topology" eval 'multipath -ll | grep -q "^  .- .* active ready running$"'
+check "multipath -C finds a usable path" multipath -C "$wwid"
 
 # Use libmpathcmd's format: a length in host byte order, then the text with its NUL. Send several commands on
 # one connection.
-check "the socket's own protocol" python3 - "$MULTIPATHD_SOCKET" "$wwid" <<'PYTHON'
+check "the socket implements the libmpathcmd protocol" python3 - "$MULTIPATHD_SOCKET" "$wwid" <<'PYTHON'
 import socket, struct, sys
 connection = socket.socket(socket.AF_UNIX)
 connection.settimeout(20)
@@ -48,27 +48,27 @@ def read(length):
     data = b""
     while len(data) < length:
         part = connection.recv(length - len(data))
-        assert part, "hung up"
+        assert part, "connection closed"
         data += part
     return data
 for _ in range(3):
     command = b"show maps raw format %w\0"
     connection.sendall(struct.pack("@N", len(command)) + command)
-    answer = read(struct.unpack("@N", read(8))[0])
-    assert answer == sys.argv[2].encode() + b"\n\0", answer
+    reply = read(struct.unpack("@N", read(8))[0])
+    assert reply == sys.argv[2].encode() + b"\n\0", reply
 connection.sendall(struct.pack("@N", 1 << 40))
-assert connection.recv(1) == b"", "a length that cannot be is no reason to hang up"
+assert connection.recv(1) == b"", "the connection stayed open after an invalid length"
 PYTHON
 
 proxy p1 down >/dev/null
 has_words() { [ "$(multipathd show paths raw format "%t %T" | sort | tr '\n' ' ')" = "$1" ]; }
-check "a path that is lost is faulty" wait_until 10 has_words "active ready failed faulty "
-check "and counted" eval 'multipathd show status | grep -qx "down                1"'
+check "a failed path is shown as faulty" wait_until 10 has_words "active ready failed faulty "
+check "show status counts the failed path" eval 'multipathd show status | grep -qx "down                1"'
 iscsiadm() { PATHD_ISCSI_ROOT=$work/root "$scenario_build/tools/iscsiadm" "$@"; }
-equals "vdsm rescans meanwhile" "$(iscsiadm -m session -R 2>&1 >/dev/null; echo $?)" 0
-equals "others have maps made" "$(multipath -r 2>&1; echo $?)" 0
+equals "iscsiadm -R (vdsm) succeeds with a failed path" "$(iscsiadm -m session -R 2>&1 >/dev/null; echo $?)" 0
+equals "multipath -r succeeds with a failed path" "$(multipath -r 2>&1; echo $?)" 0
 chmod a+x "$work"
-check "only root changes something" eval \
+check "reconfigure requires root" eval \
 	'[ "$(setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" reconfigure)" = "permission deny: need to be root" ]'
 # A client that holds hundreds of idle connections until it is killed.
 cat >"$work/bad-clients.py" <<'PYTHON'
@@ -83,26 +83,26 @@ time.sleep(600)
 PYTHON
 spawn crowd.log python3 "$work/bad-clients.py" "$MULTIPATHD_SOCKET"
 targets_pids+=("$spawned")
-check "a user comes in a crowd" wait_until 20 grep -q there "$work/crowd.log"
-check "and does not keep root out" timeout 20 "$scenario_build/tools/multipathd" show daemon
+check "an unprivileged user opens 350 connections" wait_until 20 grep -q there "$work/crowd.log"
+check "idle unprivileged connections do not block root" timeout 20 "$scenario_build/tools/multipathd" show daemon
 kill "$spawned"
 proxy all pass >/dev/null
-check "it comes back" wait_until 20 has_words "active ready active ready "
+check "the failed path recovers" wait_until 20 has_words "active ready active ready "
 
 # Storage drivers disable queueing before they remove a map. That must not replace the administrator's setting
 # for the LUN.
-check "a map is to queue" ctl map set "$map" --no-path queue
-check "a driver ends that" multipathd disablequeueing map "$map"
-equals "I/O would fail" "$(map_field "$map" no_path)" fail
-check "it thinks better of it" multipathd restorequeueing map "$map"
-equals "the map is as it was set" "$(map_field "$map" no_path)" queue
-check "the map goes and comes" eval 'multipathd disablequeueing map "$map" && multipath -f "$map" && multipath -r'
-equals "as it was set" "$(map_field "$map" no_path)" queue
-check "the administrator has the last word" eval \
+check "set no-path to queue" ctl map set "$map" --no-path queue
+check "disablequeueing succeeds" multipathd disablequeueing map "$map"
+equals "disablequeueing sets no-path to fail" "$(map_field "$map" no_path)" fail
+check "restorequeueing succeeds" multipathd restorequeueing map "$map"
+equals "restorequeueing restores the configured policy" "$(map_field "$map" no_path)" queue
+check "the map is flushed and recreated after disablequeueing" eval 'multipathd disablequeueing map "$map" && multipath -f "$map" && multipath -r'
+equals "the recreated map has the configured policy" "$(map_field "$map" no_path)" queue
+check "map set succeeds after disablequeueing" eval \
 	'multipathd disablequeueing map "$map" && ctl map set "$map" --no-path queue'
-equals "though he repeats it" "$(map_field "$map" no_path)" queue
+equals "map set with the unchanged value overrides disablequeueing" "$(map_field "$map" no_path)" queue
 
 kill "$multipathd_pid"
-check "it ends" wait "$multipathd_pid"
-check "with its socket" test ! -e "$MULTIPATHD_SOCKET"
+check "the service exits cleanly on SIGTERM" wait "$multipathd_pid"
+check "the service removes its socket" test ! -e "$MULTIPATHD_SOCKET"
 end_pathd

@@ -14,7 +14,7 @@ try() { # NAME LOGIN-OPTIONS NULL-TARGET-OPTION…
 	null_portals=3 start_null --memory --size 64M --unit-attention "$@" || return
 	start_pathd
 	# shellcheck disable=SC2086
-	check "$name: attach" attach "${null_ports[0]}" $login &&
+	check "$name: login creates a map" attach "${null_ports[0]}" $login &&
 		equals "$name: three paths" "$(usable_paths "$map")" 3 &&
 		check "$name: verified writes" fio --name=n --ioengine=nbd --uri="$(uri "$map")" \
 			--rw=randwrite --bsrange="${smallest:-512}-256k" --size=24M --iodepth=16 --verify=crc32c \
@@ -22,27 +22,27 @@ try() { # NAME LOGIN-OPTIONS NULL-TARGET-OPTION…
 	end_pathd
 	end_spawned "$null_pid"
 	if grep -q ' 0 violations' "$work/null.log"; then
-		ok "$name: nothing breaks RFC 7143"
+		ok "$name: no RFC 7143 violation"
 	else
-		not_ok "$name: nothing breaks RFC 7143" "$(grep -m1 violation "$work/null.log")"
+		not_ok "$name: no RFC 7143 violation" "$(grep -m1 violation "$work/null.log")"
 	fi
 }
-try "as it is" ""
+try "default parameters" ""
 try "InitialR2T=Yes" "" --initial-r2t yes
 try "ImmediateData=No" "" --immediate no
-try "neither unsolicited nor immediate" "" --immediate no --initial-r2t yes
+try "no unsolicited or immediate data" "" --immediate no --initial-r2t yes
 try "smallest segments and bursts" "" --max-recv 512 --first-burst 512 --max-burst 1024
-try "one R2T at a time" "" --max-r2t 1 --first-burst 4096 --max-burst 8192
-try "a window of one command" "" --window 1
-try "StatSN that wraps" "" --first-stat-sn 4294967280
+try "MaxOutstandingR2T=1" "" --max-r2t 1 --first-burst 4096 --max-burst 8192
+try "command window of 1" "" --window 1
+try "StatSN wraparound" "" --first-stat-sn 4294967280
 try "digests" "--header-digest crc32c --data-digest crc32c" --header-digest require --data-digest require
 try "digests and small segments" "--header-digest crc32c --data-digest crc32c" \
 	--header-digest require --data-digest require --max-recv 512 --first-burst 1024 --max-burst 4096
-smallest=4096 try "blocks of 4 KiB" "" --block 4096
+smallest=4096 try "4 KiB blocks" "" --block 4096
 
 rm -rf "$work/state"
 null_portals=8 start_null --targets 500 || exit 1
 start_pathd
 check "discovery of 500 targets with 8 portals each" ctl portal add "127.0.0.1:${null_ports[0]}"
-equals "all targets are there" "$(ctl target list --json | jq '.targets | length')" 500
-equals "with all portals" "$(ctl target list --json | jq '[.targets[].portals | length] | add')" 4000
+equals "discovery finds all 500 targets" "$(ctl target list --json | jq '.targets | length')" 500
+equals "discovery finds all 4000 portals" "$(ctl target list --json | jq '[.targets[].portals | length] | add')" 4000

@@ -12,7 +12,7 @@ start_pathd - <<CONF
 [map]
 marginal-failures = 0
 CONF
-check "the target is known" ctl target add "$attach_target" "127.0.0.1:$first"
+check "target add succeeds" ctl target add "$attach_target" "127.0.0.1:$first"
 
 redirect() { # PORT temporary|permanent TO
 	scripted portal "$1" redirect_to "127.0.0.1:$3" >/dev/null
@@ -22,27 +22,27 @@ address_is() { [ "$(ctl session list --json | jq -r '.sessions[] | select(.state
 
 redirect "$first" temporary "$second"
 check "a temporary redirect is followed" ctl login "$attach_target"
-check "the session is at the new address" address_is "$second"
+check "the session uses the temporary address" address_is "$second"
 scripted portal "$first" login normal >/dev/null
 scripted reset "$second" >/dev/null
-check "the next login begins at the old address" wait_until 5 address_is "$first"
+check "a reconnect starts at the original address" wait_until 5 address_is "$first"
 ctl logout "$attach_target" >/dev/null
 
 redirect "$first" temporary "$second"
 redirect "$second" temporary "$third"
-check "two hops" ctl login "$attach_target"
-check "the session is behind two hops" address_is "$third"
+check "two consecutive redirects are followed" ctl login "$attach_target"
+check "the session uses the address from the second redirect" address_is "$third"
 ctl logout "$attach_target" >/dev/null
 
 redirect "$third" temporary "$first"
-fails_with "redirects in a circle end" redirect-loop ctl login "$attach_target"
+fails_with "login fails on a redirect loop" redirect-loop ctl login "$attach_target"
 ctl logout "$attach_target" >/dev/null 2>&1
 scripted portal "$second" login normal >/dev/null
 scripted portal "$third" login normal >/dev/null
 
 redirect "$first" permanent "$second"
 check "a permanent redirect is followed" ctl login "$attach_target"
-check "the session is at the permanent address" address_is "$second"
+check "the session uses the permanent address" address_is "$second"
 scripted portal "$first" login "status 0x0301" >/dev/null
 scripted reset "$second" >/dev/null
-check "a permanent redirect is remembered" wait_until 5 address_is "$second"
+check "a reconnect uses the permanent address" wait_until 5 address_is "$second"

@@ -34,7 +34,7 @@ light_traffic() {
 	run_traffic
 }
 
-said() { # COUNT PATTERN: the target's log has at least COUNT matching lines
+target_log_has() { # COUNT PATTERN: the target's log has at least COUNT matching lines
 	[ "$(grep -cE -- "$2" "$work/scripted.log")" -ge "$1" ]
 }
 logins() { grep -cE "^login ${1:-}" "$work/scripted.log"; } # [PORT]: count the successful logins

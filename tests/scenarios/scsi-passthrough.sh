@@ -15,16 +15,16 @@ scan-interval = 0
 [map]
 verify-interval = 0
 CONF
-check "attach" attach "${scripted_ports[0]}" || exit 1
-unit=$(ctl session list --names):0
+check "login creates a map" attach "${scripted_ports[0]}" || exit 1
+lun_address=$(ctl session list --names):0
 resize() { scripted size 0 "$1" >/dev/null && scripted attention 0 2a 09 >/dev/null; } # BYTES
 
 resize 16777216
-check "a LUN is asked while it has news" ctl scsi "$unit" ready
-check "its map has heard them" wait_until 10 map_is size_bytes 16777216
+check "pathctl scsi SESSION:LUN succeeds with a pending unit attention" ctl scsi "$lun_address" ready
+check "pathctl scsi SESSION:LUN passes the unit attention on to the map" wait_until 10 map_is size_bytes 16777216
 resize 4194304
 ctl scsi "$map" ready >/dev/null 2>&1
-check "so it has when the map is asked" wait_until 10 map_is size_bytes 4194304
+check "pathctl scsi MAP passes the unit attention on to the map" wait_until 10 map_is size_bytes 4194304
 
 scripted product 0 $'A\e[2JB' >/dev/null
-refused "control characters of a product are not passed on" 'A\?\[2JB' 0 ctl scsi "$unit" inquiry
+refused "control characters in the product ID are replaced" 'A\?\[2JB' 0 ctl scsi "$lun_address" inquiry

@@ -49,48 +49,48 @@ truncate -s 64M "$work/disk"
 tgt_target 1 "$iqn"
 tgt_lun 1 1 "$work/disk"
 start_node a 1
-check "a attaches" on a attach "${tgt_ports[@]}"
+check "node a logs in" on a attach "${tgt_ports[@]}"
 start_node b 2
-check "b attaches" on b attach "${tgt_ports[@]}"
+check "node b logs in" on b attach "${tgt_ports[@]}"
 map=$(on a maps | head -1)
 
 # ---- one owner ----
 
-equals "its size is told" "$(on a scsi capacity)" "131072 blocks of 512 bytes"
-check "nobody has a key" on a has_keys
-check "a unit without an owner is everybody's" on a io "write -P 17 1M 4k"
-exits "57: RESERVE on a" 0 on a scsi reserve
-check "57: a has its key on both paths" on a wait_until 5 has_keys aabbccccbbaa0001 2
-check "57: it writes" on a io "write -P 34 1M 4k"
-exits "57: RESERVE on b: conflict" 8 on b scsi reserve
-exits "57: READ on b: conflict" 8 on b scsi cdb $read_10
-refused "57: so do I/Os of b's map" "not permitted|ermission|failed" 1 on b io "read 1M 4k"
-exits "57: TEST UNIT READY on b" 0 on b scsi ready
-exits "57: INQUIRY on b" 0 on b scsi inquiry
-exits "57: RELEASE on b does nothing" 0 on b scsi release
-exits "57: PERSISTENT RESERVE OUT on b: conflict" 8 on b scsi --force cdb 5f060000000000001800
-check "57: a goes on" on a io "read -P 34 1M 4k"
-exits "57: RELEASE on a" 0 on a scsi release
-check "57: no key is left" on b wait_until 5 has_keys
-exits "57: then b can reserve it" 0 on b scsi reserve
-check "57: b writes" on b io "write -P 51 1M 4k"
-exits "57: and a cannot" 8 on a scsi reserve
+equals "scsi capacity prints the size" "$(on a scsi capacity)" "131072 blocks of 512 bytes"
+check "no key is registered initially" on a has_keys
+check "an unreserved LUN is writable" on a io "write -P 17 1M 4k"
+exits "RESERVE succeeds on a" 0 on a scsi reserve
+check "reserved by a: its key is registered on both paths" on a wait_until 5 has_keys aabbccccbbaa0001 2
+check "reserved by a: a can write" on a io "write -P 34 1M 4k"
+exits "reserved by a: RESERVE on b returns RESERVATION CONFLICT" 8 on b scsi reserve
+exits "reserved by a: READ on b returns RESERVATION CONFLICT" 8 on b scsi cdb $read_10
+refused "reserved by a: a read of the map on b fails" "not permitted|ermission|failed" 1 on b io "read 1M 4k"
+exits "reserved by a: TEST UNIT READY succeeds on b" 0 on b scsi ready
+exits "reserved by a: INQUIRY succeeds on b" 0 on b scsi inquiry
+exits "reserved by a: RELEASE on b succeeds without effect" 0 on b scsi release
+exits "reserved by a: PERSISTENT RESERVE OUT on b returns RESERVATION CONFLICT" 8 on b scsi --force cdb 5f060000000000001800
+check "reserved by a: a can still read its data" on a io "read -P 34 1M 4k"
+exits "RELEASE succeeds on a" 0 on a scsi release
+check "RELEASE removes the key" on b wait_until 5 has_keys
+exits "RESERVE succeeds on b after the release" 0 on b scsi reserve
+check "reserved by b: b can write" on b io "write -P 51 1M 4k"
+exits "reserved by b: RESERVE on a returns RESERVATION CONFLICT" 8 on a scsi reserve
 
 # ---- a reset releases the reservation ----
 
-exits "58: a reset on a" 0 on a scsi reset
-check "58: no key is left" on a wait_until 5 has_keys
-exits "58: a hears of it once" 1 on a scsi ready
-exits "58: a can reserve it" 0 on a scsi reserve
-check "58: a writes" on a io "write -P 68 1M 4k"
-fatal_on_success refused "58: b does not" "not permitted|ermission|failed" 1 on b io "write -P 85 1M 4k"
-exits "58: b hears of it" 1 on b scsi ready
-exits "58: and finds it reserved" 8 on b scsi reserve
-check "58: what a wrote is there" on a io "read -P 68 1M 4k"
-exits "58: RELEASE on a" 0 on a scsi release
-exits "58: b can have it back" 0 on b scsi reserve
-check "58: b writes again" on b io "write -P 85 1M 4k"
-exits "58: RELEASE on b" 0 on b scsi release
-check "58: no keys left" on a wait_until 5 has_keys
+exits "a reset succeeds on a" 0 on a scsi reset
+check "after the reset: no key remains" on a wait_until 5 has_keys
+exits "after the reset: a receives a unit attention" 1 on a scsi ready
+exits "after the reset: RESERVE succeeds on a" 0 on a scsi reserve
+check "after the reset: a can write" on a io "write -P 68 1M 4k"
+fatal_on_success refused "after the reset: b cannot write" "not permitted|ermission|failed" 1 on b io "write -P 85 1M 4k"
+exits "after the reset: b receives a unit attention" 1 on b scsi ready
+exits "after the reset: RESERVE on b returns RESERVATION CONFLICT" 8 on b scsi reserve
+check "after the reset: the data written by a is intact" on a io "read -P 68 1M 4k"
+exits "after the reset: RELEASE succeeds on a" 0 on a scsi release
+exits "after the reset: b can reserve the LUN again" 0 on b scsi reserve
+check "after the reset: b can write again" on b io "write -P 85 1M 4k"
+exits "after the reset: RELEASE succeeds on b" 0 on b scsi release
+check "no key remains after the last RELEASE" on a wait_until 5 has_keys
 end_node a
 end_node b

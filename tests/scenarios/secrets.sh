@@ -36,8 +36,8 @@ in_memory() {
 	print(*sorted(text.decode() for text in found))
 	PYTHON
 }
-# say TEXT: send TEXT to the daemon verbatim and disconnect.
-say() {
+# send_raw TEXT: send TEXT to the daemon verbatim and disconnect.
+send_raw() {
 	python3 - "$work/run/pathd.sock" "$1" <<-'PYTHON'
 	import os, socket, sys
 	client = socket.socket(socket.AF_UNIX)
@@ -55,24 +55,24 @@ discovery-user = finder
 discovery-secret-file = $work/discovery
 target-secret-file = $work/theirs
 CONF
-check "a discovery with a password that nobody asks for" ctl portal add "127.0.0.1:${tgt_ports[0]}"
-check "the target is known" ctl target add "$iqn" "127.0.0.1:${tgt_ports[0]}"
-fails_with "a login with a wrong secret" login-unauthenticated \
+check "discovery succeeds with a secret that the target does not request" ctl portal add "127.0.0.1:${tgt_ports[0]}"
+check "target add succeeds" ctl target add "$iqn" "127.0.0.1:${tgt_ports[0]}"
+fails_with "login with a wrong secret fails" login-unauthenticated \
 	ctl login "$iqn" --user bob --secret-file "$work/wrong" --target-secret-file "$work/theirs"
-check "a login with the right ones" \
+check "login with mutual CHAP succeeds" \
 	ctl login "$iqn" --user bob --secret-file "$work/ours" --target-secret-file "$work/theirs"
-check "one for all targets" ctl chap set --secret-file "$work/theirs"
+check "chap set stores a global secret" ctl chap set --secret-file "$work/theirs"
 login='{"method":"org.pathd.Login","parameters":{"target":"x","options":{"auth":"chap","secret":'
-say "$login\"marked-unknown\",\"what\":1}}}@"
-say "$login\"marked-cut\",\"user\":@"
-say "$login\"marked-syntax\"}}]@"
-say "$login\"marked-list\",\"user\":[\"marked-inner\",\"marked-\\u00e9\"}@"
-say "$login\"marked-latin"$'\xe9'"\"}}}@"
-say "$login\"marked-long-$(printf '%0500d' 0)\"}}}@"
-say "$login\"marked-$(printf '%0500d' 0)\",\"user\":\"$(printf '%05000d' 0)\"}}}@"
-say "$login\"marked-half"
-say "{\"method\":\"org.pathd.GetStatus\"}@$login\"marked-second\"}}}@$login\"marked-third"
-equals "none is in memory after its use" "$(in_memory all)" ""
+send_raw "$login\"marked-unknown\",\"what\":1}}}@"
+send_raw "$login\"marked-cut\",\"user\":@"
+send_raw "$login\"marked-syntax\"}}]@"
+send_raw "$login\"marked-list\",\"user\":[\"marked-inner\",\"marked-\\u00e9\"}@"
+send_raw "$login\"marked-latin"$'\xe9'"\"}}}@"
+send_raw "$login\"marked-long-$(printf '%0500d' 0)\"}}}@"
+send_raw "$login\"marked-$(printf '%0500d' 0)\",\"user\":\"$(printf '%05000d' 0)\"}}}@"
+send_raw "$login\"marked-half"
+send_raw "{\"method\":\"org.pathd.GetStatus\"}@$login\"marked-second\"}}}@$login\"marked-third"
+equals "no secret remains in memory after use" "$(in_memory all)" ""
 
 # A portal that never responds keeps a login in progress, and its secrets in memory, for a long time.
 reserve_port || exit 1
@@ -85,6 +85,6 @@ time.sleep(3600)"
 wait_until 20 grep -q there "$work/silent.log"
 ctl portal add "127.0.0.1:$port" --user bob --secret-file "$work/ours" >"$work/waits.out" 2>&1 &
 targets_pids+=($!)
-check "a login waits" wait_until 20 grep -q here "$work/silent.log"
-equals "a login has its secret" "$(in_memory all)" "marked-ours"
-equals "a core dump has not" "$(in_memory core)" ""
+check "a login to an unresponsive portal is in progress" wait_until 20 grep -q here "$work/silent.log"
+equals "a login in progress holds only its own secret in memory" "$(in_memory all)" "marked-ours"
+equals "a core dump would contain no secret during a login" "$(in_memory core)" ""

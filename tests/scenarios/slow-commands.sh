@@ -15,12 +15,12 @@ try() { # NAME PATHS OPCODE COMMAND
 	[session]
 	path-timeout = 500
 	CONF
-	check "$1: log in" attach "${scripted_ports[0]}"
+	check "$1: login creates a map" attach "${scripted_ports[0]}"
 	check "$1: all paths are usable" wait_until 10 has_usable "$map" "$2"
 	scripted set slow_opcode_ms 800 >/dev/null
 	scripted set slow_opcode $(($3)) >/dev/null
 	check "$1: the command completes" timeout 60 qemu-io -f raw -c "write 0 4k" -c "$4" "$(uri "$map")"
-	check "$1: it had exceeded path-timeout" has_dropped
+	check "$1: the command exceeded path-timeout" has_dropped
 	end_pathd
 	end_spawned "$scripted_pid"
 }

@@ -15,7 +15,7 @@ export LD_PRELOAD=$targets_bin/slow-disk.so
 start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 unset LD_PRELOAD
 start_pathd
-check "attach, persistent" attach "${tgt_ports[@]}" --persistent
+check "persistent login creates a map" attach "${tgt_ports[@]}" --persistent
 
 # ---- one write, 2 s late ----
 
@@ -30,8 +30,8 @@ late_write() { # the client writes the old data, then the new data, while the se
 	done
 	wait $client
 }
-check "a write that is slow is cut off, and a newer one follows" late_write && sleep 2.5 &&
-	intact equals "the newer one stays" "$(xxd -s 1048576 -l 4 -p "$work/disk.img")" 22222222
+check "a slow write interrupted by a disconnect and a newer write both succeed" late_write && sleep 2.5 &&
+	intact equals "the slow write does not overwrite the newer data" "$(xxd -s 1048576 -l 4 -p "$work/disk.img")" 22222222
 
 # ---- many writes ----
 
@@ -40,7 +40,7 @@ stamp() { # start the stamped writes
 	"$(dirname "$0")/stamps.py" "$work/run/nbd/$map.sock" 48 >"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
 	targets_pids+=("$stamps_pid")
-	wait_until 20 grep -q begun "$work/stamps.out" || not_ok "stamped writes begin" "$(tail -1 "$work/stamps.log")"
+	wait_until 20 grep -q begun "$work/stamps.out" || not_ok "stamped writes start" "$(tail -1 "$work/stamps.log")"
 }
 end_stamps() { # NAME
 	kill -TERM "$stamps_pid"
@@ -59,19 +59,19 @@ RANDOM=${PATHD_TEST_SEED:-1}
 stamp
 for ((cut = 0; cut < cuts; cut++)); do
 	sleep "0.$((RANDOM % 4))"
-	wait_until 20 both_up || not_ok "cut $cut" "the sessions do not come back"
+	wait_until 20 both_up || not_ok "disconnect $cut" "the sessions did not recover"
 	ctl session drop "$(ctl session list --json | jq -r ".sessions[$((cut % 2))].id")" >/dev/null
 done
-end_stamps "$cuts cuts: no old copy"
+end_stamps "$cuts disconnects: no block reverts to old data"
 
 stamp
 for ((kill = 0; kill < kills; kill++)); do
 	sleep "0.$((3 + RANDOM % 5))"
 	kill_pathd
 	start_pathd
-	wait_until 20 has_usable "$map" 2 || not_ok "kill $kill" "the paths do not come back"
+	wait_until 20 has_usable "$map" 2 || not_ok "kill $kill" "the paths did not recover"
 done
-end_stamps "$kills times killed: no old copy"
+end_stamps "$kills daemon crashes: no block reverts to old data"
 end_pathd
 
 # ---- a target that does not respond during the write, like LIO ----
@@ -83,10 +83,10 @@ start_pathd - <<CONF
 [session]
 path-timeout = 500
 CONF
-check "attach to a target that answers nothing while it writes" attach "${scripted_ports[0]}"
-check "two paths there" wait_until 10 has_usable "$map" 2
+check "target unresponsive during writes: login creates a map" attach "${scripted_ports[0]}"
+check "target unresponsive during writes: two paths are usable" wait_until 10 has_usable "$map" 2
 scripted set slow_writes 1500 >/dev/null
-check "a write that takes longer than path-timeout is done in the end" \
+check "a write that exceeds path-timeout eventually succeeds" \
 	timeout 100 qemu-io -f raw -c "write -P 5 1M 4k" "$(uri "$map")"
 scripted set slow_writes 0 >/dev/null
-check "an event says why it took so long" has_event path-timeout-extended
+check "a path-timeout-extended event is raised" has_event path-timeout-extended

@@ -29,7 +29,7 @@ fail() { # NAME REASON: keeps the files for inspection
 	exit 1
 }
 
-is_over() { ! kill -0 "$1" 2>/dev/null; } # PID
+process_has_exited() { ! kill -0 "$1" 2>/dev/null; } # PID
 
 # ---- targets, with a proxy in front of each portal ----
 
@@ -50,20 +50,20 @@ start_proxy "${tgt_ports[@]}" "${scripted_ports[@]}" "${istgt_ports[@]}" || exit
 kill_tgtd() {
 	end_spawned "$tgtd_pid" KILL
 	nap "$1"
-	LD_PRELOAD=$targets_bin/slow-disk.so start_tgtd 3 again && fill_tgtd || fail "tgtd starts again" "$(tail -1 "$work/tgtd.log")"
+	LD_PRELOAD=$targets_bin/slow-disk.so start_tgtd 3 again && fill_tgtd || fail "tgtd restarts" "$(tail -1 "$work/tgtd.log")"
 }
 kill_istgt() {
 	[ -n "${istgt_pid:-}" ] || return
 	end_spawned "$istgt_pid" KILL
 	nap "$1"
-	LD_PRELOAD=$targets_bin/slow-disk.so start_istgt_again || fail "istgt starts again" "$(tail -1 "$work/istgt.log")"
+	LD_PRELOAD=$targets_bin/slow-disk.so start_istgt_again || fail "istgt restarts" "$(tail -1 "$work/istgt.log")"
 }
 
 # Occasionally tgtd crashes when connections close, and istgt hangs.
-istgt_answers() { timeout 20 iscsi-ls --show-luns "iscsi://127.0.0.1:${istgt_ports[0]}"; }
-mend_targets() {
-	is_over "$tgtd_pid" && kill_tgtd 0
-	[ -z "${istgt_pid:-}" ] || wait_until 12 all_up || istgt_answers >/dev/null 2>&1 || kill_istgt 0
+istgt_responds() { timeout 20 iscsi-ls --show-luns "iscsi://127.0.0.1:${istgt_ports[0]}"; }
+restart_failed_targets() {
+	process_has_exited "$tgtd_pid" && kill_tgtd 0
+	[ -z "${istgt_pid:-}" ] || wait_until 12 all_up || istgt_responds >/dev/null 2>&1 || kill_istgt 0
 }
 
 # ---- the daemon: its log is a pipe, its state is on a small disk ----
@@ -74,7 +74,7 @@ cat <>"$work/pathd.pipe" >>"$work/pathd.log" &
 reader=$!
 targets_pids+=("$reader")
 mkdir "$work/state"
-mount -t tmpfs -o size=16M tmpfs "$work/state" 2>/dev/null || echo "# its disk is never full: no right to mount one"
+mount -t tmpfs -o size=16M tmpfs "$work/state" 2>/dev/null || echo "# not testing a full state disk: cannot mount a tmpfs"
 start_pathd - <<CONF
 [session]
 reinstate-timeout = 600000
@@ -83,15 +83,15 @@ reconnect-max = 1000
 memory = 128
 CONF
 for port in "${proxy_ports[@]}"; do
-	check "targets at $port" ctl portal add "127.0.0.1:$port" || exit 1
+	check "discovery on port $port" ctl portal add "127.0.0.1:$port" || exit 1
 done
 for target in $(ctl target list --names); do
 	check "login to $target" ctl login "$target" --persistent || exit 1
 done
-units=$(maps)
+map_names=$(maps)
 all_up() { [ "$(ctl path list --json | jq '[.paths[] | select(.usable)] | length')" = "$paths" ]; }
 paths=$((2 * 3 + ${#scripted_ports[@]} + ${#istgt_ports[@]}))
-check "$(wc -w <<<"$units") maps with $paths paths" wait_until 20 all_up || exit 1
+check "$(wc -w <<<"$map_names") maps with $paths paths" wait_until 20 all_up || exit 1
 
 # ---- clients ----
 
@@ -105,41 +105,41 @@ write_stamps() { # MAP BYTES BLOCKS FIRST
 }
 end_stamps() { # MAP-BYTES: a writer that has been signalled to stop
 	local pid=${writers[$1]} out
-	wait_until 60 is_over "$pid" || fail "all I/O of $1 ends" "$(ctl status 2>&1)"
+	wait_until 60 process_has_exited "$pid" || fail "all I/O on $1 completes" "$(ctl status 2>&1)"
 	wait "$pid"
 	unset "writers[$1]"
 	out=$(tail -1 "$work/$1.out")
 	[[ $out =~ ^writes\ ([0-9]+)\ reads\ ([0-9]+)\ old\ 0\ connections\ ([0-9]+)\ errors\ 0\  ]] ||
-		fail "no old block and no error on $1" "$out $(head -3 "$work/$1.err" | tr '\n' ' ')"
+		fail "no stale block or I/O error on $1" "$out $(head -3 "$work/$1.err" | tr '\n' ' ')"
 	for i in 0 1 2; do
 		counts[i]=$((counts[i] + BASH_REMATCH[i + 1]))
 	done
 }
-crowd() { # begin|end
+hostile_clients() { # begin|end
 	if [ "$1" = begin ]; then
 		local seed=$RANDOM
 		"$tools/bad-clients.py" $seed "$work/run/pathd.sock" "$work"/run/nbd/*.sock >>"$work/crowd.out" 2>&1 &
-		crowd=$!
+		hostile_clients_pid=$!
 		targets_pids+=($!)
 	else
-		end_spawned "$crowd"
+		end_spawned "$hostile_clients_pid"
 	fi
 }
 administrator() { # SEED: run random commands, including invalid ones
 	local verbs nouns=(map path session target portal policy) odd words i
 	RANDOM=$1
 	odd=(--json --nonsense "" -1 99999999999999999999 "$(printf '%5000s' x)" $'\e[31m' ../../etc)
-	# Skip import and leave, which change this host's files and services regardless of the daemon
+	# Skip import, which changes this host's files and services regardless of the daemon
 	# addressed. Skip wait, which would run longer than the round.
 	mapfile -t verbs < <(ctl help --list | cut -d' ' -f1,2 | tr -d - |
-		grep -vE '^(logout|scsi|pr|chap|node|reload|doctor|support|events|import|leave)|remove|forget|detach|gone|rename|alias|wait|add$')
+		grep -vE '^(logout|scsi|pr|chap|node|reload|doctor|support|events|import)|remove|purge|detach|rename|alias|wait|add$')
 	while :; do
 		mapfile -t words < <(ctl "${nouns[RANDOM % ${#nouns[@]}]}" list --names)
 		words+=("${odd[RANDOM % ${#odd[@]}]}")
 		for i in {1..8}; do
 			timeout 60 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" ${verbs[RANDOM % ${#verbs[@]}]} \
 				"${words[@]:RANDOM % ${#words[@]}:RANDOM % 3}"
-			[ $? != 124 ] || echo "no answer" >>"$work/administrator.err"
+			[ $? != 124 ] || echo "timed out" >>"$work/administrator.err"
 			sleep 0.$((RANDOM % 5))
 		done
 	done >"$work/administrator.out" 2>&1
@@ -158,7 +158,7 @@ restart() { # kill_pathd or end_pathd
 	kills=$((kills + 1))
 	: >"$work/figures"
 }
-happen() { # cause one event; the random choices do not depend on the results of earlier events
+random_event() { # cause one event; the random choices do not depend on the results of earlier events
 	local what=$((RANDOM % 42)) which=$((RANDOM % ${#proxy_ports[@]})) pause=0.$((RANDOM % 10))
 	local fault=${faults[RANDOM % ${#faults[@]}]} target=${targets[RANDOM % ${#targets[@]}]}
 	case $what in
@@ -171,8 +171,8 @@ happen() { # cause one event; the random choices do not depend on the results of
 	2[89]) proxy all pass ;;
 	30) kill_tgtd "$pause" && kills=$((kills + 1)) ;;
 	31) kill_istgt "$pause" && kills=$((kills + 1)) ;;
-	32 | 33) [ $SECONDS -gt $daemon_lives ] || restart kill_pathd ;;
-	34) [ $SECONDS -gt $daemon_lives ] || restart end_pathd ;;
+	32 | 33) [ $SECONDS -gt $last_restart_s ] || restart kill_pathd ;;
+	34) [ $SECONDS -gt $last_restart_s ] || restart end_pathd ;;
 	35) head -c 32M /dev/zero >"$work/state/other" ;;
 	36) rm -f "$work/state/other" ;;
 	37) kill -STOP "$reader" ;;
@@ -247,36 +247,36 @@ no_clients() { [ "$(ctl status --json | jq .counts.clients)" = 0 ]; }
 
 round() {
 	local map i
-	for map in $units; do
+	for map in $map_names; do
 		write_stamps "$map" 4096 64 0
 		write_stamps "$map" 262144 16 16 # more than a target accepts as unsolicited data
 	done
-	crowd begin
+	hostile_clients begin
 	local seed=$RANDOM
 	administrator $seed &
 	targets_pids+=($!)
 	administrator=$!
 	for i in {1..30}; do
-		happen
+		random_event
 	done
 	heal
 	end_spawned "$administrator"
-	crowd end
+	hostile_clients end
 	for i in $(ctl path list --names); do
 		ctl path reinstate "$i" >/dev/null
 	done
-	mend_targets
-	wait_until 60 all_up || fail "all paths come back" "$(ctl status 2>&1)"
+	restart_failed_targets
+	wait_until 60 all_up || fail "all paths recover" "$(ctl status 2>&1)"
 	kill -TERM "${writers[@]}"
 	for i in "${!writers[@]}"; do
 		end_stamps "$i"
 	done
-	[ ! -e "$work/administrator.err" ] || fail "each command has its answer within a minute" "not in this round"
-	wait_until 20 no_clients || fail "clients that are gone are forgotten" "$(ctl status 2>&1)"
+	[ ! -e "$work/administrator.err" ] || fail "every pathctl command completes within a minute" "a command timed out in this round"
+	wait_until 20 no_clients || fail "disconnected clients are released" "$(ctl status 2>&1)"
 }
 
 SECONDS=0
-daemon_lives=$((seconds / 4)) # from then on, the daemon is not restarted
+last_restart_s=$((seconds / 4)) # from then on, the daemon is not restarted
 RANDOM=$seed
 rounds=0
 : >"$work/figures"
@@ -286,9 +286,9 @@ while [ $SECONDS -lt "$seconds" ]; do
 	echo "# round $rounds, $SECONDS s: ${counts[0]} writes, $cuts faults, $kills kills;" \
 		"kB, descriptors, threads, pages, ms: $(measure | tee -a "$work/figures")"
 done
-ok "$rounds rounds: no old block, no I/O error"
+ok "$rounds rounds: no stale block or I/O error"
 echo "# the last daemon grew by $(grown 1) kB, $(grown 2) descriptors, $(grown 3) threads, $(grown 4) pages"
-at_most "memory that the last daemon grew by (kB)" "$(grown 1)" $((rounds < 12 ? 16384 : 4096)) # short runs vary by several MB
-at_most "descriptors" "$(grown 2)" 0
-at_most "threads" "$(grown 3)" 0
-at_most "pages of its database" "$(grown 4)" 4
+at_most "growth of the last daemon: memory (kB)" "$(grown 1)" $((rounds < 12 ? 16384 : 4096)) # short runs vary by several MB
+at_most "growth of the last daemon: file descriptors" "$(grown 2)" 0
+at_most "growth of the last daemon: threads" "$(grown 3)" 0
+at_most "growth of the last daemon: database pages" "$(grown 4)" 4

@@ -117,10 +117,10 @@ class Stamps:
             self.written[block] = stamp
         else:
             self.client.counts["reads"] += 1
-            self.look(block, data)
+            self.verify(block, data)
         return block
 
-    def look(self, block, data):
+    def verify(self, block, data):
         found = stamp_of(data)
         if found != self.written[block]:
             self.client.counts["old"] += 1
@@ -140,7 +140,7 @@ class Stamps:
                     if again:
                         self.begin(block)
                     if self.leaves and random.random() < LEAVES:
-                        raise ConnectionError("gone without a word")
+                        raise ConnectionError("simulated abrupt disconnect")
             except BlockingIOError:
                 pass
             except OSError:

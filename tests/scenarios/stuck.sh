@@ -17,26 +17,26 @@ policy = failover
 no-path = queue
 verify-interval = 0
 CONF
-check "attach" attach "${scripted_ports[0]}"
-check "two paths" wait_until 5 has_usable "$map" 2
+check "login creates a map" attach "${scripted_ports[0]}"
+check "two paths are usable" wait_until 5 has_usable "$map" 2
 read_block() { timeout 30 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"; }
 in_use() { ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal | split(":")[1]'; }
-check "a read" read_block
+check "a read succeeds with the command window open" read_block
 
 # The target does not shrink a window that it has already granted, so one or two reads still go to it.
 first=$(in_use)
 scripted portal "$first" window 0 >/dev/null
 for read in 1 2 3 4; do
-	check "read $read after the window of one path closed" read_block
+	check "read $read succeeds after the command window of one path closes" read_block
 done
 check "the other path is used" eval '[ "$(in_use)" != "$first" ]'
-check "an event says why" has_event session-lost "command window.* 2000 ms"
+check "the session-lost event reports the closed command window" has_event session-lost "command window.* 2000 ms"
 
 scripted set window 0 >/dev/null
 read_block >"$work/read.out" 2>&1 &
 reader=$!
-check "both paths are given up" wait_until 20 has_usable "$map" 0
+check "both paths fail when both command windows close" wait_until 20 has_usable "$map" 0
 scripted portal "$first" window 2 >/dev/null
 scripted set window 2 >/dev/null
-check "a read that came meanwhile is answered" wait "$reader"
-check "both paths come back" wait_until 20 has_usable "$map" 2
+check "a queued read succeeds when the window opens" wait "$reader"
+check "both paths recover" wait_until 20 has_usable "$map" 2

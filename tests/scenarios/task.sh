@@ -17,46 +17,46 @@ start() { # LINE…: start pathd with these session options
 	[map]
 	marginal-failures = 0
 	CONF
-	check "attach" attach "${scripted_ports[0]}"
-	check "two paths" wait_until 5 has_usable "$map" 2
+	check "login creates a map" attach "${scripted_ports[0]}"
+	check "two paths are usable" wait_until 5 has_usable "$map" 2
 }
 drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
 tasks() { grep -cE "^task $1 " "$work/scripted.log"; } # FUNCTION
 
 # NAME DROPS: make two commands hang under I/O.
-unanswered() {
+hang_commands() {
 	local name=$1 before
 	before=$(drops)
 	: >"$work/scripted.log"
 	light_traffic 300 || return
 	scripted fault 0 88 1 hang >/dev/null
 	scripted fault 0 8a 1 hang >/dev/null
-	check "$name: they are left unanswered" wait_until 3 said 2 "^no answer"
+	check "$name: two commands get no response" wait_until 3 target_log_has 2 "^no response"
 	stop_traffic "$name: no I/O error"
-	check "$name: both paths come back" wait_until 8 has_usable "$map" 2
+	check "$name: both paths are usable afterwards" wait_until 8 has_usable "$map" 2
 	if [ "$2" = none ]; then
-		equals "$name: no connection is given up" $(($(drops) - before)) 0
+		equals "$name: no connection is dropped" $(($(drops) - before)) 0
 	else
-		check "$name: the connection is given up" eval '[ $(($(drops) - '"$before"')) -ge 1 ]'
+		check "$name: the connection is dropped" eval '[ $(($(drops) - '"$before"')) -ge 1 ]'
 	fi
 }
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 start
-unanswered "abort works" none
-check "abort works: two aborts" eval '[ "$(tasks 1)" -ge 2 ]'
-scripted set abort_answer 5 >/dev/null
-unanswered "abort not supported" some
-scripted set abort_answer none >/dev/null
-unanswered "abort unanswered too" some
-equals "no reset without leave" "$(tasks 5)" 0
+hang_commands "abort succeeds" none
+check "abort succeeds: ABORT TASK is sent for both commands" eval '[ "$(tasks 1)" -ge 2 ]'
+scripted set abort_response 5 >/dev/null
+hang_commands "abort not supported" some
+scripted set abort_response none >/dev/null
+hang_commands "abort times out" some
+equals "no LUN reset is sent without lun-reset = yes" "$(tasks 5)" 0
 end_pathd
 rm -rf "$work/state"
 
 start 'lun-reset = yes'
-scripted set abort_answer 255 >/dev/null
-unanswered "abort rejected, reset allowed" none
-check "the unit was reset" eval '[ "$(tasks 5)" -ge 1 ]'
-scripted set reset_answer none >/dev/null
-unanswered "reset unanswered" some
-check "the reset was tried" eval '[ "$(tasks 5)" -ge 1 ]'
+scripted set abort_response 255 >/dev/null
+hang_commands "abort rejected, reset allowed" none
+check "a LUN reset is sent after a rejected abort" eval '[ "$(tasks 5)" -ge 1 ]'
+scripted set reset_response none >/dev/null
+hang_commands "reset times out" some
+check "reset times out: a LUN reset was sent" eval '[ "$(tasks 5)" -ge 1 ]'

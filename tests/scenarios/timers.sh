@@ -18,10 +18,10 @@ verify-interval = 0
 recovery-interval = 600000
 no-path-timeout = 500000'
 start_pathd - <<<"$general"
-check "attach" attach "${scripted_ports[0]}"
+check "login creates a map" attach "${scripted_ports[0]}"
 map_at() { ctl path list --json | jq -r ".paths[] | select(.lun == $1) | .map"; } # LUN
 three_maps() { [ "$(maps | wc -l)" = 3 ]; }
-check "three maps" wait_until 20 three_maps
+check "three maps are created" wait_until 20 three_maps
 plain=$(map_at 0) kind=$(map_at 1) one=$(map_at 2)
 wwid=$(map_field "$one" identity)
 timers() { # MAP
@@ -36,25 +36,25 @@ reload() { # LINE…
 # ---- precedence of the settings ----
 
 device=('[device "*/SPECIAL"]' 'verify-interval = 70000' 'recovery-interval = 3000' 'retry-count = 4' 'no-path-timeout = 400000')
-check "reload" reload "${device[@]}" "[map $wwid]" 'recovery-interval = 2000' 'retry-count = auto' 'retry-interval = 50' \
+check "reload with [device] and [map WWID] timers succeeds" reload "${device[@]}" "[map $wwid]" 'recovery-interval = 2000' 'retry-count = auto' 'retry-interval = 50' \
 	'no-path-timeout = 300000'
-equals "timers of all maps" "$(timers "$plain")" "0 600000 auto auto 500000"
-equals "timers of a device come before those" "$(timers "$kind")" "70000 3000 4 auto 400000"
-equals "timers of a map come before the device's, each by itself" "$(timers "$one")" "70000 2000 auto 50 300000"
-check "map show tells the timers" grep -E 'timers.* verify-interval 70000 ms, recovery-interval 3000 ms, retry-count 4$' \
+equals "the global timers apply by default" "$(timers "$plain")" "0 600000 auto auto 500000"
+equals "[device] timers override the global timers" "$(timers "$kind")" "70000 3000 4 auto 400000"
+equals "each [map WWID] timer overrides its [device] timer" "$(timers "$one")" "70000 2000 auto 50 300000"
+check "map show prints the timers" grep -E 'timers.* verify-interval 70000 ms, recovery-interval 3000 ms, retry-count 4$' \
 	<(ctl map show "$kind")
 end_pathd
 start_pathd
-check "attach again" attach "${scripted_ports[0]}"
+check "login succeeds after a restart" attach "${scripted_ports[0]}"
 wait_until 20 three_maps
-equals "a map has its own timers from its start" "$(timers "$one")" "70000 2000 auto 50 300000"
+equals "a new map starts with its [map WWID] timers" "$(timers "$one")" "70000 2000 auto 50 300000"
 reload "[map $wwid]" 'retry-count = 2' >/dev/null
-check "a reload names a map whose timers change" grep "$one" <(reload "[map $wwid]" 'retry-count = 3')
-equals "and not when they stay" "$(ctl reload | grep -c "$one")" 0
-refused "a timer out of range" 'retry-count=31.*auto.* 30.*pathd.conf:9' 1 \
+check "reload lists a map whose timers change" grep "$one" <(reload "[map $wwid]" 'retry-count = 3')
+equals "reload does not list a map whose timers are unchanged" "$(ctl reload | grep -c "$one")" 0
+refused "reload rejects a timer that is out of range" 'retry-count=31.*auto.* 30.*pathd.conf:9' 1 \
 	reload "[map $wwid]" 'retry-count = 31'
 reload >/dev/null
-equals "timers that no file says any more" "$(timers "$one")" "0 600000 auto auto 500000"
+equals "timers removed from the file revert to the global values" "$(timers "$one")" "0 600000 auto auto 500000"
 
 # ---- effects of the timers ----
 
@@ -62,19 +62,19 @@ read_block() { timeout 120 qemu-io -r -f raw -c "read 32k 4k" "$(uri "$1")"; } #
 fail_reads() { scripted fault "$1" 88 "$2" 02 4 44 00 64 71 >/dev/null; }      # LUN COUNT: internal target failure
 reload '[device "*/SPECIAL"]' 'retry-count = 4' "[map $wwid]" 'retry-interval = 400' >/dev/null
 fail_reads 0 2
-refused "retry-count = auto: the second failure is the client's" 'read failed' 1 read_block "$plain"
+refused "retry-count = auto: the second failure is returned to the client" 'read failed' 1 read_block "$plain"
 fail_reads 1 4
-check "retry-count: so many failures are not seen" read_block "$kind"
+check "retry-count = 4: a read succeeds after four failures" read_block "$kind"
 fail_reads 1 5
-refused "retry-count: one more is" 'read failed' 1 read_block "$kind"
+refused "retry-count = 4: a read fails after five failures" 'read failed' 1 read_block "$kind"
 fail_reads 2 4
 began=$(epoch_ms)
-check "retry-interval: the read is done" read_block "$one"
-at_least "retry-interval: with a pause before each repetition" $(($(epoch_ms) - began)) 1500
+check "retry-interval: the read succeeds" read_block "$one"
+at_least "retry-interval: each retry is delayed" $(($(epoch_ms) - began)) 1500
 
 # If the backoff kept doubling, these failures would take a quarter of an hour.
 scripted fault 2 00 12 02 4 44 00 >/dev/null # TEST UNIT READY
 reload "[map $wwid]" 'verify-interval = 100' 'recovery-interval = 250' >/dev/null
 has_failed() { [ "$(ctl path list --json | jq '.paths[] | select(.lun == 2) | .failures')" -gt 0 ]; }
-check "verify-interval: a reload starts the tests of an idle path" wait_until 20 has_failed
-check "recovery-interval: a failed path is tested so often" wait_until 20 has_usable "$one" 1
+check "verify-interval: a reload starts the checks of an idle path" wait_until 20 has_failed
+check "recovery-interval: a failed path is checked at this interval" wait_until 20 has_usable "$one" 1

@@ -1,97 +1,97 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests `pathctl bind`: maps that services need are bound, reported while they are missing, and waited for,
+# Tests `pathctl require`: required maps are reported while they are missing and are waited for,
 # even across daemon restarts.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
 needs jq python3
 
-says() { # NAME PATTERN COMMAND…
+succeeds_with() { # NAME PATTERN COMMAND…
 	refused "$1" "$2" 0 "${@:3}"
 }
-bound() { ctl bind list --json | jq -r '[.volumes[] | .name + " " + .state] | sort | join(", ")'; }
+required_volumes() { ctl require list --json | jq -r '[.volumes[] | .name + " " + .state] | sort | join(", ")'; }
 waiter() { # NAME ARGUMENT…: sets $spawned
 	spawn "$1.log" "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" --timeout 600 "${@:2}"
 }
 
 start_scripted --lun 0=base,8388608 --lun 5=five,8388608 || exit 1
 target=$attach_target
-refused "without a daemon waiting ends" "pathd.sock" 3 ctl wait data --timeout 1
+refused "wait times out without a daemon" "pathd.sock" 3 ctl wait data --timeout 1
 waiter one wait data
 one=$spawned
 start_pathd
-check_json "nothing is bound: nothing is waited for" 0 '.volumes == []' ctl bind wait
-check_json "a map that nobody knows is missing" 1 '.volumes[0] | .state == "missing" and .identity == ""' \
+check_json "require wait succeeds if no map is required" 0 '.volumes == []' ctl require wait
+check_json "wait reports an unknown map as missing" 1 '.volumes[0] | .state == "missing" and .identity == ""' \
 	ctl wait data --timeout 1
-check "log in" attach "${scripted_ports[0]}" || exit 1
-check "who began before the daemon waits still" kill -0 "$one"
+check "login creates a map" attach "${scripted_ports[0]}" || exit 1
+check "a wait that started before the daemon is still running" kill -0 "$one"
 ctl map rename mpath0 data
-check "until his map is there" wait "$one"
+check "wait succeeds when the map appears" wait "$one"
 wwid=$(ctl wait data --json | jq -r '.volumes[0].identity')
-check "a WWID may have capitals, as on a label" ctl wait "${wwid^^}"
-check "for other commands, too" ctl map show "${wwid^^}"
-check_json "a name may not" 1 '.volumes[0] | .state == "missing" and .identity == ""' ctl wait DATA --timeout 1
+check "wait accepts an upper-case WWID" ctl wait "${wwid^^}"
+check "map show accepts an upper-case WWID" ctl map show "${wwid^^}"
+check_json "map names are case-sensitive" 1 '.volumes[0] | .state == "missing" and .identity == ""' ctl wait DATA --timeout 1
 
 # ---- binding ----
 
-fails_with "a mistyped name is not bound" 'no-map:date.*data' ctl bind add date
-refused "nor is no name" "--all" 2 ctl bind add
-says "a map that would not come back is told" "data: bound; but no persistent login" ctl bind add data
-check_json "again: nothing changed" 0 "$unchanged" ctl bind add data
+fails_with "require add rejects an unknown map and lists the existing ones" 'map-not-found:date.*data' ctl require add date
+refused "require add needs a map or --all" "--all" 2 ctl require add
+succeeds_with "require add warns if the map has no persistent login" "data: required, but no persistent login" ctl require add data
+check_json "repeating the command reports no change" 0 "$unchanged" ctl require add data
 ctl login "$target" --persistent >/dev/null
-equals "all: the other one" "$(ctl bind add --all --json | jq -r '.results[].what')" mpath1
-check_json "again: nothing changed" 0 '.results == []' ctl bind add --all
+equals "require add --all adds the remaining map" "$(ctl require add --all --json | jq -r '.results[].what')" mpath1
+check_json "repeating the command reports no change" 0 '.results == []' ctl require add --all
 ctl map rename mpath1 logs
-equals "a binding follows its unit" "$(bound)" "data ready, logs ready"
-check_json "both are there" 0 '[.volumes[].state] == ["ready", "ready"]' ctl bind wait
-says "the status is content" "ok" ctl status --check
+equals "a required map stays required after a rename" "$(required_volumes)" "data ready, logs ready"
+check_json "require wait reports both maps as ready" 0 '[.volumes[].state] == ["ready", "ready"]' ctl require wait
+succeeds_with "status is ok when all required maps are ready" "ok" ctl status --check
 
 # ---- missing ----
 
-check "one goes" ctl unit detach logs
-equals "it is missing" "$(bound)" "data ready, logs missing"
-check_json "waiting fails, and says why" 1 'any(.volumes[]; .name == "logs" and .state == "missing" and .reason != "")' \
-	ctl bind wait --timeout 1
-equals "of this one only" "$(ctl bind wait --timeout 1 2>&1 | grep -c '^pathctl: ')" 1
-check_json "the status misses it" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120
-waiter all bind wait
+check "lun detach succeeds on a required map" ctl lun detach logs
+equals "require list shows the detached map as missing" "$(required_volumes)" "data ready, logs missing"
+check_json "require wait fails with a reason for the missing map" 1 'any(.volumes[]; .name == "logs" and .state == "missing" and .reason != "")' \
+	ctl require wait --timeout 1
+equals "require wait prints an error only for the missing map" "$(ctl require wait --timeout 1 2>&1 | grep -c '^pathctl: ')" 1
+check_json "status reports the missing map" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120
+waiter all require wait
 all=$spawned
 kill_pathd
 start_pathd
-check "the other one is back after a crash" ctl wait data
-equals "both are bound still" "$(bound)" "data ready, logs missing"
-check "who waited before waits still" kill -0 "$all"
-check "it comes" ctl unit attach "$(ctl bind list --json | jq -r '.volumes[] | select(.name == "logs") | .identity')"
-check "and he goes on" wait "$all"
+check "the other required map is restored after a crash" ctl wait data
+equals "both maps are still required after a crash" "$(required_volumes)" "data ready, logs missing"
+check "require wait keeps waiting across a crash" kill -0 "$all"
+check "lun attach restores the missing map by WWID" ctl lun attach "$(ctl require list --json | jq -r '.volumes[] | select(.name == "logs") | .identity')"
+check "require wait succeeds once the map is restored" wait "$all"
 path=$(ctl map show logs --json | jq -r '.paths[0].name')
 ctl path fail "$path" --force
-check_json "a map without a path is not ready" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1
+check_json "wait reports a map without a usable path as missing" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1
 ctl path reinstate "$path"
 
 # ---- removing a binding ----
 
-check_json "a binding ends" 0 "$unchanged | not" ctl bind remove data
-check_json "again: nothing changed" 0 "$unchanged" ctl bind remove data
-fails_with "a mistyped name is told what is bound" no-map:logs ctl bind remove log
+check_json "require remove reports a change" 0 "$unchanged | not" ctl require remove data
+check_json "repeating the command reports no change" 0 "$unchanged" ctl require remove data
+fails_with "require remove rejects an unknown map and lists the required ones" map-not-found:logs ctl require remove log
 end_pathd
 start_pathd
-equals "also after a restart" "$(ctl bind list --names)" logs
-check "a bound map is forgotten" eval 'ctl wait data && ctl wait logs && ctl unit detach logs && ctl map forget logs'
+equals "require remove persists across a restart" "$(ctl require list --names)" logs
+check "map purge succeeds on a required map" eval 'ctl wait data && ctl wait logs && ctl lun detach logs && ctl map purge logs'
 end_pathd
 start_pathd
-check "its unit comes as a new one" ctl wait mpath0
-equals "which is not bound" "$(ctl bind list --names)" ""
-ctl bind add --all >/dev/null
-check "all bindings end" ctl bind remove --all
-check_json "again: nothing changed" 0 '.results == []' ctl bind remove --all
+check "the LUN of a purged map gets a new map" ctl wait mpath0
+equals "the new map is not required" "$(ctl require list --names)" ""
+ctl require add --all >/dev/null
+check "require remove --all succeeds" ctl require remove --all
+check_json "repeating the command reports no change" 0 '.results == []' ctl require remove --all
 
 # ---- at boot ----
 
 # A fake daemon that replies twice as the early-boot instance, then as its successor.
 cat >"$work/early.py" <<'PYTHON'
 import json, socket, sys
-early = {"error": "org.pathd.Busy", "parameters": {"reason": "early", "cause": "early-daemon"}}
+early = {"error": "org.pathd.Busy", "parameters": {"reason": "early", "cause": "early-boot-instance"}}
 server = socket.socket(socket.AF_UNIX)
 server.bind(sys.argv[1])
 server.listen()
@@ -101,4 +101,4 @@ for answer in early, early, {"parameters": {"volumes": [{"name": "data", "state"
         client.sendall(json.dumps(answer).encode() + b"\0")
 PYTHON
 spawn early.log python3 "$work/early.py" "$work/early.sock"
-check_json "the early daemon is waited out" 0 '.volumes | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" bind wait
+check_json "require wait retries until the early-boot instance is replaced" 0 '.volumes | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" require wait

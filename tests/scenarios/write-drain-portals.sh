@@ -58,33 +58,33 @@ before() { # NAME PATTERN PATTERN: both are in the target's log, in that order
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 configure
-check "attach" attach "${scripted_ports[0]}"
-check "two paths" wait_until 5 has_usable "$map" 2
+check "login creates a map" attach "${scripted_ports[0]}"
+check "two paths are usable" wait_until 5 has_usable "$map" 2
 begin
 isid=$(isid_of "$lost")
-check "the client's writes end well, long before reinstate-timeout is over" write_twice
-equals "there is no write-drain-timeout event" "$(drain_timeouts)" 0
-before "the target had taken the write in" "^kept 0 2048 8 11 through $lost" "^login $left isid $isid"
-before "the same ISID through the other portal makes it give that up" "^given up [0-9]+ through $lost" "^login $left isid $isid"
-before "only then the write goes out again" "^login $left isid $isid" "^write 0 2048 8 11 through $left"
-before "the newer one after it" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
+check "same portal group: the writes succeed without waiting for reinstate-timeout" write_twice
+equals "same portal group: no write-drain-timeout event" "$(drain_timeouts)" 0
+before "same portal group: the target received the write before the reinstatement" "^held 0 2048 8 11 through $lost" "^login $left isid $isid"
+before "same portal group: reinstatement through the other portal aborts the held write" "^aborted [0-9]+ through $lost" "^login $left isid $isid"
+before "same portal group: the write is resent only after the reinstatement" "^login $left isid $isid" "^write 0 2048 8 11 through $left"
+before "same portal group: the overlapping newer write follows the resent write" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
 scripted portal "$lost" hold false >/dev/null
 sleep 0.3
-intact check "nothing comes late" eval '! grep -q "^write.*through '"$lost"'" "$work/scripted.log"'
-has_byte "the newest content is there" 2048 22
-has_byte "the other block too" 4096 33
-check "the path comes back" wait_until 10 has_usable "$map" 2
+intact check "same portal group: the held write is never executed" eval '! grep -q "^write.*through '"$lost"'" "$work/scripted.log"'
+has_byte "same portal group: the block has the newest data" 2048 22
+has_byte "same portal group: the unrelated block is written" 4096 33
+check "same portal group: the path recovers" wait_until 10 has_usable "$map" 2
 
 # ---- a logout requested by the target interrupts a write; the next login drains it ----
 
 scripted fault 0 8a 1 hang >/dev/null
 timeout 120 qemu-io -f raw -c "write -P 68 1M 4k" "$(uri "$map")" >"$work/writes.out" 2>&1 &
 writer=$!
-check "a write is left unanswered" wait_until 3 said 1 "^no answer"
+check "logout request: a write is outstanding" wait_until 3 target_log_has 1 "^no response"
 scripted async 1 0 0 1 >/dev/null
-check "it ends well when the target asks for a logout, without reinstate-timeout" wait "$writer" &&
-	intact check "its content is there" grep -q "ok byte 44 " <(scripted byte 0 2048)
-check "the sessions come back" wait_until 10 has_usable "$map" 2
+check "logout request: the write succeeds without waiting for reinstate-timeout" wait "$writer" &&
+	intact check "logout request: the data is written" grep -q "ok byte 44 " <(scripted byte 0 2048)
+check "logout request: the sessions recover" wait_until 10 has_usable "$map" 2
 end_pathd
 end_spawned "$scripted_pid"
 rm -rf "$work/state"
@@ -94,31 +94,31 @@ rm -rf "$work/state"
 scripted_portals=2 start_scripted --tag-per-portal --lun 0=unit-a,33554432 || exit 1
 reinstate_ms=6000
 configure
-check "attach with a group for each portal" attach "${scripted_ports[0]}"
-check "two paths of two groups" wait_until 5 has_usable "$map" 2
+check "separate portal groups: login creates a map" attach "${scripted_ports[0]}"
+check "separate portal groups: two paths are usable" wait_until 5 has_usable "$map" 2
 begin
 scripted portal "$lost" login gone >/dev/null # pathd would keep waiting for a portal that responds, however slowly
-check "the client's writes end well without a proof" write_twice
-equals "a write-drain-timeout event reports it" "$(drain_timeouts)" 1
-before "the target had taken it in there too" "^kept 0 2048 8 11 through $lost" "^write 0 2048 8 11 through $left"
-waited=$(($(at "^write 0 2048 8 11 through $left") - $(at "^kept 0 2048 8 11 through $lost")))
-at_least "it goes out again when reinstate-timeout is over (ms)" $waited $reinstate_ms
-at_most "and before twice that time (ms)" $waited $((2 * reinstate_ms))
-before "the one that overlaps it waited behind it" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
-has_byte "the newest content is there then" 2048 22
+check "separate portal groups: the writes succeed without a confirmed drain" write_twice
+equals "separate portal groups: a write-drain-timeout event is raised" "$(drain_timeouts)" 1
+before "separate portal groups: the target received the write before it was resent" "^held 0 2048 8 11 through $lost" "^write 0 2048 8 11 through $left"
+waited=$(($(at "^write 0 2048 8 11 through $left") - $(at "^held 0 2048 8 11 through $lost")))
+at_least "separate portal groups: the write is not resent before reinstate-timeout (ms)" $waited $reinstate_ms
+at_most "separate portal groups: the write is resent within twice reinstate-timeout (ms)" $waited $((2 * reinstate_ms))
+before "separate portal groups: the overlapping newer write follows the resent write" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
+has_byte "separate portal groups: the block has the newest data" 2048 22
 scripted portal "$lost" login normal >/dev/null
 scripted portal "$lost" hold false >/dev/null
-check "the path comes back there too" wait_until 10 has_usable "$map" 2
+check "separate portal groups: the path recovers" wait_until 10 has_usable "$map" 2
 
 # ---- reads do not wait ----
 
 end_pathd
 reinstate_ms=600000 configure
-check "two paths again" wait_until 10 has_usable "$map" 2
+check "reads: two paths are usable" wait_until 10 has_usable "$map" 2
 begin
-check "a read is sent again, without reinstate-timeout" timeout 60 qemu-io -f raw -c "read 3M 4k" "$(uri "$map")"
+check "reads: a read is resent without waiting for reinstate-timeout" timeout 60 qemu-io -f raw -c "read 3M 4k" "$(uri "$map")"
 scripted portal "$lost" hold false >/dev/null
-check "the path comes back a third time" wait_until 10 has_usable "$map" 2
+check "reads: the path recovers" wait_until 10 has_usable "$map" 2
 end_pathd
 end_spawned "$scripted_pid"
 rm -rf "$work/state"
@@ -127,17 +127,17 @@ rm -rf "$work/state"
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 configure
-check "attach a third time" attach "${scripted_ports[0]}"
-check "two paths once more" wait_until 5 has_usable "$map" 2
+check "no portal responds: login creates a map" attach "${scripted_ports[0]}"
+check "no portal responds: two paths are usable at first" wait_until 5 has_usable "$map" 2
 begin
 scripted portal "$left" hold true >/dev/null
 write_twice &
 writer=$!
-check "both paths fail" wait_until 10 has_usable "$map" 0
-check "the client still waits" kill -0 "$writer"
-check "no write has gone through anywhere" eval '! grep -q "^write" "$work/scripted.log"'
+check "no portal responds: both paths fail" wait_until 10 has_usable "$map" 0
+check "no portal responds: the client is still waiting" kill -0 "$writer"
+check "no portal responds: no write is executed" eval '! grep -q "^write" "$work/scripted.log"'
 scripted portal "$left" hold false >/dev/null
-check "they end well when a portal answers again" wait "$writer"
-has_byte "the newest content is there after all" 2048 22
+check "one portal responds again: the writes succeed" wait "$writer"
+has_byte "one portal responds again: the block has the newest data" 2048 22
 scripted portal "$lost" hold false >/dev/null
-check "both paths come back" wait_until 10 has_usable "$map" 2
+check "both portals respond again: both paths recover" wait_until 10 has_usable "$map" 2

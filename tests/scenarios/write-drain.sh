@@ -17,8 +17,8 @@ start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$disk" || exit 1
 unset LD_PRELOAD
 start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<<"$write_drain_config"
-check "log in" attach "${proxy_ports[@]}" --persistent || exit 1
-check "two paths" wait_until 10 has_usable "$map" 2
+check "login creates a map" attach "${proxy_ports[@]}" --persistent || exit 1
+check "two paths are usable" wait_until 10 has_usable "$map" 2
 
 check_queued_write
 check_failed_write

@@ -15,7 +15,7 @@
 #   start_scripted ARGUMENT…  sets $scripted_pid, scripted_ports; control it with scripted COMMAND…
 # On failure, each start_… function prints the reason to stderr and returns 1.
 
-targets_build=${1:?"targets.sh needs the build folder"}
+targets_build=${1:?"targets.sh requires the build directory as its argument"}
 targets_bin=$targets_build/tests/targets
 targets_source=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 targets_pids=()
@@ -75,12 +75,12 @@ end_spawned() { # PID [SIGNAL]
 
 # SECONDS applies to an idle host and is multiplied by this factor to allow for a busy one. A wait returns as
 # soon as its condition holds, so the factor only slows down failing tests.
-targets_patience=${PATHD_TEST_PATIENCE:-10}
+targets_timeout_factor=${PATHD_TEST_TIMEOUT_FACTOR:-10}
 wait_until() { # SECONDS COMMAND…: retry COMMAND until it succeeds; fail on timeout
-	local end=$((SECONDS + $1 * targets_patience + 1)) polls=0
+	local end=$((SECONDS + $1 * targets_timeout_factor + 1)) polls=0
 	shift
 	until "$@" >/dev/null 2>&1; do
-		[ $SECONDS -lt $end ] || { echo "waited in vain for: $*" >&2; return 1; }
+		[ $SECONDS -lt $end ] || { echo "timed out waiting for: $*" >&2; return 1; }
 		# Most commands start pathctl and jq, so a long wait at a short interval would occupy a core.
 		if ((++polls <= 3)); then sleep 0.02; else sleep 0.1; fi
 	done
@@ -88,16 +88,16 @@ wait_until() { # SECONDS COMMAND…: retry COMMAND until it succeeds; fail on ti
 
 # Reserve NAME by creating a directory. It contains the owner's PID, so that a stale reservation is detected.
 reserve() { # NAME
-	local folder=$targets_reservations/$1 owner
+	local directory=$targets_reservations/$1 owner
 	mkdir -p "$targets_reservations"
-	if ! mkdir "$folder" 2>/dev/null; then
-		owner=$(cat "$folder/owner" 2>/dev/null) || return 1
+	if ! mkdir "$directory" 2>/dev/null; then
+		owner=$(cat "$directory/owner" 2>/dev/null) || return 1
 		[ -n "$owner" ] && kill -0 "$owner" 2>/dev/null && return 1
-		rm -rf "$folder"
-		mkdir "$folder" 2>/dev/null || return 1
+		rm -rf "$directory"
+		mkdir "$directory" 2>/dev/null || return 1
 	fi
-	echo $$ >"$folder/owner"
-	targets_reserved+=("$folder")
+	echo $$ >"$directory/owner"
+	targets_reserved+=("$directory")
 }
 
 reserve_port() {
@@ -151,7 +151,7 @@ reserve_tgt_control() {
 		targets_reserved+=("/var/run/tgtd/socket.$tgt_control"{.lock,}) # tgtd does not remove these
 		return 0
 	done
-	echo "no free control socket of tgtd: remove those in /var/run/tgtd that nobody has" >&2
+	echo "no free tgtd control socket: remove unused sockets from /var/run/tgtd" >&2
 	return 1
 }
 
@@ -199,22 +199,22 @@ tgt_chap() { # TID USER SECRET [incoming|outgoing]
 # AUTH is None, CHAP or "CHAP Mutual". The credentials are $istgt_user and $istgt_secret, and for mutual CHAP
 # $istgt_mutual_user and $istgt_mutual_secret.
 start_istgt() { # FILE [AUTH]
-	local file=$1 auth=${2:-None} i=0 folder=$work/istgt uctl
+	local file=$1 auth=${2:-None} i=0 directory=$work/istgt uctl
 	reserve_ports "${istgt_portals:-1}" istgt_ports && reserve_port || return 1
 	uctl=$port
-	mkdir -p "$folder"
-	cat >"$folder/auth.conf" <<-CONF
+	mkdir -p "$directory"
+	cat >"$directory/auth.conf" <<-CONF
 	[AuthGroup1]
 	  Auth "${istgt_user:-nobody}" "${istgt_secret:-no-secret-here}"${istgt_mutual_user:+ "$istgt_mutual_user" "$istgt_mutual_secret"}
 	CONF
-	chmod 600 "$folder/auth.conf"
+	chmod 600 "$directory/auth.conf"
 	{
 		cat <<-CONF
 		[Global]
 		  NodeBase "iqn.2026-01.org.example"
-		  PidFile $folder/istgt.pid
-		  AuthFile $folder/auth.conf
-		  MediaDirectory $folder
+		  PidFile $directory/istgt.pid
+		  AuthFile $directory/auth.conf
+		  MediaDirectory $directory
 		  LogFacility "local7"
 		  Timeout 30
 		  NopInInterval 20
@@ -258,7 +258,7 @@ start_istgt() { # FILE [AUTH]
 		  BlockLength ${istgt_block:-512}
 		  LUN0 Storage $file Auto
 		CONF
-	} >"$folder/istgt.conf"
+	} >"$directory/istgt.conf"
 	istgt_iqn=iqn.2026-01.org.example:disk1
 	start_istgt_again
 }

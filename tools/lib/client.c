@@ -128,7 +128,7 @@ static unsigned int severity_of(int result)
 /* Appends the names of the maps after @first that failed with the same error. */
 static void append_other_maps(struct json_object *reply, size_t first, struct fault *fault)
 {
-	const char *before = "; the same with ";
+	const char *before = "; same error on ";
 
 	for (size_t i = first + 1; i < length_of(reply, "results"); i++) {
 		struct json_object *result = element_of(reply, "results", i);
@@ -174,7 +174,7 @@ int reservation_change(const char *socket, const struct reservation_change *chan
 	if (member_of(reply, "fault"))
 		return fault_of(member_of(reply, "fault"), fault);
 	if (count == 0)
-		return fault_set(fault, -ENOENT, "no map is protected by reservations");
+		return fault_set(fault, -ENOENT, "no map uses persistent reservations");
 	return 0;
 }
 
@@ -198,7 +198,7 @@ int reservation_read(const char *socket, const char *map, int timeout_ms,
 	 * "none".
 	 */
 	if (!has(first, "generation") || !*text_of(first, "type"))
-		return fault_set(fault, -ENODATA, "%s: it cannot be read now", map);
+		return fault_set(fault, -ENODATA, "%s: cannot read the reservation state", map);
 	*reservation = json_object_get(first);
 	return 0;
 }
@@ -211,8 +211,8 @@ int own_key(const char *socket, int timeout_ms, uint64_t *key, struct fault *fau
 		return fault->code;
 	if (!*text_of(reply, "key"))
 		return fault_set(fault, -ENOKEY,
-				 "this node has no key: `pathctl node` sets its "
-				 "ids");
+				 "this node has no reservation key; set its cluster ID and "
+				 "node ID with `pathctl node`");
 	return reservation_key_parse(text_of(reply, "key"), key, fault);
 }
 
@@ -227,7 +227,7 @@ int map_of_device(const char *socket, dev_t device, int timeout_ms, char *name, 
 	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
 	length = readlink(link, target, sizeof(target) - 1);
 	if (length < 0)
-		return fault_set(fault, -ENODEV, "%u:%u is no block device", major(device),
+		return fault_set(fault, -ENODEV, "%u:%u is not a block device", major(device),
 				 minor(device));
 	target[length] = '\0';
 	kernel_name = basename(target);
@@ -241,5 +241,5 @@ int map_of_device(const char *socket, dev_t device, int timeout_ms, char *name, 
 			return 0;
 		}
 	}
-	return fault_set(fault, -ENODEV, "%s is no map of pathd", kernel_name);
+	return fault_set(fault, -ENODEV, "%s is not a map managed by pathd", kernel_name);
 }

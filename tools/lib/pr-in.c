@@ -42,7 +42,9 @@ int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault)
 					 header.status, header.host_status);
 		scsi_sense_decode(sense, header.sb_len_wr, &decoded);
 		if (decoded.key == SCSI_KEY_ILLEGAL_REQUEST)
-			return fault_set(fault, -EOPNOTSUPP, "the unit does not support this");
+			return fault_set(
+				fault, -EOPNOTSUPP,
+				"the LUN does not support this service action (ILLEGAL REQUEST)");
 		if (decoded.key != SCSI_KEY_UNIT_ATTENTION || attempt == ATTEMPTS)
 			return fault_set(fault, -EIO, "sense key 0x%x", decoded.key);
 	}

@@ -14,8 +14,8 @@ static int plan_register(const struct pr_out *out, uint64_t own, struct reservat
 	if (out->service_key && out->service_key != own)
 		return fault_set(fault, -EINVAL,
 				 "0x%" PRIx64 " is not this node's key, which is 0x%" PRIx64
-				 ": it is made of the cluster id and the node id that "
-				 "`pathctl node` sets",
+				 "; the key is derived from the cluster ID and node ID (see "
+				 "`pathctl node`)",
 				 out->service_key, own);
 	if (out->action == SCSI_PR_REGISTER && wrong)
 		return fault_set(fault, -EBADE, "0x%" PRIx64 " is not the registered key",
@@ -34,7 +34,8 @@ static int plan_reserve(const struct pr_out *out, struct reservation_change *cha
 
 	if (!scsi_pr_type_shared(type) || type > SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS)
 		return fault_set(fault, -EINVAL,
-				 "type %u: must be 5 to 8; the others let one path write only",
+				 "reservation type %u is not supported: must be 5 to 8, "
+				 "because the other types allow only one path to write",
 				 out->type);
 	change->action = "reserve";
 	change->type = scsi_pr_type_name(type);

@@ -43,7 +43,7 @@ static enum cause cause_of(int error)
 static int timeout_error(int timeout_ms, struct fault *fault)
 {
 	return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ETIMEDOUT,
-			       "pathd did not answer within %d seconds", timeout_ms / 1000);
+			       "pathd did not reply within %d s", timeout_ms / 1000);
 }
 
 /* SO_SNDTIMEO limits send(), and also connect() while the daemon's listen backlog is full. */
@@ -64,7 +64,7 @@ int client_open(const char *path, int timeout_ms, struct client **out, struct fa
 
 	if (strlen(path) >= sizeof(address.sun_path))
 		return fault_set_cause(fault, CAUSE_BAD_SOCKET, -ENAMETOOLONG,
-				       "%s: longer than %zu bytes", path,
+				       "socket path %s is longer than %zu bytes", path,
 				       sizeof(address.sun_path) - 1);
 	strcpy(address.sun_path, path);
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -74,7 +74,7 @@ int client_open(const char *path, int timeout_ms, struct client **out, struct fa
 		if (errno == EAGAIN)
 			return timeout_error(timeout_ms, fault);
 		return fault_set_cause(fault, cause_of(errno), -errno,
-				       "cannot reach pathd at %s: %s", path, strerror(errno));
+				       "cannot connect to pathd at %s: %s", path, strerror(errno));
 	}
 	client = calloc(1, sizeof(*client));
 	if (!client)
@@ -127,7 +127,8 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		}
 		if (count < 0) {
 			result = fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
-						 "cannot ask pathd: %s", strerror(errno));
+						 "cannot send the request to pathd: %s",
+						 strerror(errno));
 			break;
 		}
 		sent += (size_t)count;
@@ -149,7 +150,7 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 			free(bytes);
 			client->bytes = NULL;
 			return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ENOMEM,
-					       "the answer is too large");
+					       "the reply from pathd is too large");
 		}
 		client->bytes = bytes;
 		client->capacity = client->capacity * 2 + READ_STEP;
@@ -166,7 +167,7 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 				       "pathd closed the connection");
 	if (count < 0 && errno != EINTR)
 		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
-				       "cannot read pathd's answer: %s", strerror(errno));
+				       "cannot read the reply from pathd: %s", strerror(errno));
 	client->length += count > 0 ? (size_t)count : 0;
 	return 0;
 }
@@ -209,6 +210,6 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **r
 	client->scanned = 0;
 	if (!*reply)
 		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -EPROTO,
-				       "pathd's answer is not Varlink");
+				       "the reply from pathd is not a valid Varlink message");
 	return 0;
 }

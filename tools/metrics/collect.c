@@ -26,7 +26,7 @@ static int fetch_source(enum metric_source source, const struct metrics_request 
 		return 0;
 	}
 	if (left_ms == 0)
-		return fault_set(fault, -ETIMEDOUT, "pathd is too slow");
+		return fault_set(fault, -ETIMEDOUT, "pathd did not respond in time");
 	if (source == METRIC_SOURCE_PATHS && request->histograms) {
 		parameters = json_object_new_object();
 		json_add_flag(parameters, "latency", true);

@@ -21,13 +21,13 @@
 
 static const char help[] =
 	"usage: pathd-metrics [--no-histograms] [--textfile FILE | --check]\n"
-	"Metrics of pathd as Prometheus reads them: for a scraper whose connection is standard "
-	"input\n"
-	"(see pathd-metrics.socket), else on standard output.\n\n"
-	"      --no-histograms  Leave out latencies by buckets, which are most of the text\n"
-	"      --textfile FILE  Put them into FILE, as a whole, for node_exporter\n"
-	"      --check          Only tell whether pathd answers\n"
-	"  -h, --help           This text\n";
+	"Print the metrics of pathd in the Prometheus text format. If standard input is a "
+	"socket\n"
+	"(see pathd-metrics.socket), serve one HTTP request on it instead.\n\n"
+	"      --no-histograms  Omit the latency histograms, which are most of the output\n"
+	"      --textfile FILE  Write the metrics atomically to FILE, for node_exporter\n"
+	"      --check          Only check that pathd responds\n"
+	"  -h, --help           Show this help\n";
 
 struct options {
 	const char *textfile; /* NULL if not given */
@@ -96,7 +96,7 @@ static int write_file(const char *path, const char *text, struct fault *fault)
 
 	/* Otherwise, root could replace something like /dev/stdout with a regular file. */
 	if (lstat(path, &existing) == 0 && !S_ISREG(existing.st_mode))
-		return fault_set(fault, -EINVAL, "cannot write %s: it is no regular file", path);
+		return fault_set(fault, -EINVAL, "cannot write %s: not a regular file", path);
 	/*
 	 * The PID suffix avoids conflicts with a concurrent run, and hides the temporary file from
 	 * node_exporter, which reads only names that end in .prom.
@@ -112,7 +112,7 @@ static int output_metrics(const struct options *options, FILE *out, struct fault
 	cleanup(freep) char *text = make_text(&(struct job){ options, fault });
 
 	if (!text)
-		return fault_set(fault, -ENOMEM, "no memory");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	if (options->textfile)
 		return write_file(options->textfile, text, fault);
 	if (!options->check && (fputs(text, out) == EOF || fflush(out) != 0))

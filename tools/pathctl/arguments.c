@@ -4,12 +4,12 @@
 #include "command.h"
 
 const struct option_spec global_options[] = {
-	{ "json", NULL, "print the daemon's answer as JSON", false },
-	{ "socket", "PATH", "the daemon's socket (default: $PATHD_SOCKET, /run/pathd/pathd.sock)",
+	{ "json", NULL, "print the daemon's reply as JSON", false },
+	{ "socket", "PATH", "control socket (default: $PATHD_SOCKET or /run/pathd/pathd.sock)",
 	  false },
-	{ "timeout", "SECONDS", "wait this long for an answer (default: 120)", false },
+	{ "timeout", "SECONDS", "time to wait for a reply (default: 120)", false },
 	{ "ascii", NULL, "draw trees with ASCII characters only", false },
-	{ "help", NULL, "explain", false },
+	{ "help", NULL, "show this help", false },
 	{ 0 },
 };
 
@@ -44,8 +44,8 @@ static enum status reject_argument(const struct noun *noun, const struct verb *v
 				   const char *subject, const char *reason)
 {
 	fprintf(errors, "pathctl: %s: %s\n", subject, reason);
-	fprintf(errors, "hint: pathctl %s%s%s --help shows what it takes\n", noun->name,
-		*verb->name ? " " : "", verb->name);
+	fprintf(errors, "hint: see `pathctl %s%s%s --help`\n", noun->name, *verb->name ? " " : "",
+		verb->name);
 	return STATUS_USAGE;
 }
 
@@ -71,16 +71,16 @@ static enum status read_option(const struct noun *noun, const struct verb *verb,
 	if (!spec)
 		spec = find_in(global_options, name, length);
 	if (!spec)
-		return reject_argument(noun, verb, errors, text, "no such option");
+		return reject_argument(noun, verb, errors, text, "unknown option");
 	if (spec->value && !value) {
 		if (*at + 1 == count)
-			return reject_argument(noun, verb, errors, text, "a value must follow");
+			return reject_argument(noun, verb, errors, text, "option requires a value");
 		value = given[++*at];
 	} else if (!spec->value && value) {
-		return reject_argument(noun, verb, errors, text, "takes no value");
+		return reject_argument(noun, verb, errors, text, "option does not take a value");
 	}
 	if (!spec->many && arguments_flag(out, spec->name))
-		return reject_argument(noun, verb, errors, text, "given twice");
+		return reject_argument(noun, verb, errors, text, "option specified more than once");
 	if (out->option_count == OPTIONS_MAX)
 		return reject_argument(noun, verb, errors, text, "too many options");
 	out->options[out->option_count].spec = spec;
@@ -109,8 +109,9 @@ enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 	if (arguments_flag(out, "help"))
 		return STATUS_DONE;
 	if (out->word_count < verb->least)
-		return reject_argument(noun, verb, errors, verb->words, "something is missing");
+		return reject_argument(noun, verb, errors, verb->words, "missing argument");
 	if (out->word_count > verb->most)
-		return reject_argument(noun, verb, errors, words[verb->most], "not expected here");
+		return reject_argument(noun, verb, errors, words[verb->most],
+				       "unexpected argument");
 	return STATUS_DONE;
 }

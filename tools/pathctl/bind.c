@@ -11,7 +11,7 @@ static const struct table volume_table = {
 	.list = "volumes",
 	.type = "Volume",
 	.name = "name",
-	.empty = "no map is bound; `pathctl bind add MAP` binds one",
+	.empty = "no required maps; add one with `pathctl require add MAP`",
 	.failed = "missing",
 	.columns = {
 		{ "MAP", "name", NULL, COLUMN_REQUIRED },
@@ -34,9 +34,9 @@ static enum status change(struct context *context, const struct arguments *argum
 	struct json_object *parameters;
 
 	if (!map && !all)
-		return usage_error(context, "name a MAP, or give --all", "which maps?");
+		return usage_error(context, "specify MAP or --all", "no map specified");
 	if (map && all)
-		return usage_error(context, NULL, "a map and --all exclude each other");
+		return usage_error(context, NULL, "MAP cannot be combined with --all");
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", map);
 	json_add_flag(parameters, "everything", all);
@@ -45,13 +45,14 @@ static enum status change(struct context *context, const struct arguments *argum
 
 static enum status run_add(struct context *context, const struct arguments *arguments)
 {
-	return change(context, arguments, "BindMaps",
-		      "nothing changed: no map is there that is not bound");
+	return change(context, arguments, "AddRequiredMaps",
+		      "nothing changed: there are no maps left to mark as required");
 }
 
 static enum status run_remove(struct context *context, const struct arguments *arguments)
 {
-	return change(context, arguments, "UnbindMaps", "nothing changed: no map is bound");
+	return change(context, arguments, "RemoveRequiredMaps",
+		      "nothing changed: no map is marked as required");
 }
 
 static enum status run_wait(struct context *context, const struct arguments *arguments)
@@ -60,27 +61,28 @@ static enum status run_wait(struct context *context, const struct arguments *arg
 }
 
 static const struct option_spec add_options[] = {
-	{ "all", NULL, "all maps that are there now", false },
+	{ "all", NULL, "mark all current maps", false },
 	{ 0 },
 };
 
 static const struct option_spec remove_options[] = {
-	{ "all", NULL, "all that are bound", false },
+	{ "all", NULL, "remove the mark from all required maps", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the maps that services need", NULL, list_options, run_list },
-	{ "add", "[MAP]", 0, 1, "Write down that services need a map",
-	  "pathd-volumes.service waits for it then, and `pathctl status` misses it while it is away.\n"
-	  "It is kept by its identity, whatever it is called later.",
+	{ "list", "", 0, 0, "List the required maps", NULL, list_options, run_list },
+	{ "add", "[MAP]", 0, 1, "Mark a map as required by services",
+	  "pathd-volumes.service waits for this map, and `pathctl status` reports it if it is "
+	  "missing. The mark is stored by WWID, so it survives a rename.",
 	  add_options, run_add },
-	{ "remove", "[MAP]", 0, 1, "Do not wait for a map any more", "The map stays as it is.",
+	{ "remove", "[MAP]", 0, 1, "Stop requiring a map", "The map itself is not affected.",
 	  remove_options, run_remove },
-	{ "wait", "", 0, 0, "Wait until all bound maps can be opened",
-	  "The daemon need not be there yet. After --timeout it fails, and says which are missing.",
+	{ "wait", "", 0, 0, "Wait until all required maps are ready",
+	  "Keeps waiting if pathd has not started yet. When --timeout expires, the command "
+	  "fails and lists the missing maps.",
 	  NULL, run_wait },
 	{ 0 },
 };
 
-const struct noun noun_bind = { "bind", "Maps that services need", verbs };
+const struct noun noun_bind = { "require", "Manage the maps that services require", verbs };

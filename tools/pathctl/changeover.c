@@ -37,24 +37,7 @@ enum status changeover_run(struct context *context, const char *direction)
 	if (child < 0 || waitpid(child, &status, 0) < 0)
 		return complain(context, NULL, "cannot run %s: %s", CHANGEOVER, strerror(errno));
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 127)
-		return complain(context, "it comes with pathd", "cannot run %s", CHANGEOVER);
+		return complain(context, "this program is part of pathd; check the installation",
+				"cannot run %s", CHANGEOVER);
 	return status == 0 ? STATUS_DONE : STATUS_FAILED;
 }
-
-static enum status run_leave(struct context *context, const struct arguments *arguments)
-{
-	return changeover_run(context, "leave");
-}
-
-static const struct verb verbs[] = {
-	{ "", "", 0, 0, "Give sessions and maps to iscsid and multipathd",
-	  "iscsid logs in beside pathd, multipathd takes the maps under their names, then pathd's "
-	  "sessions\n"
-	  "end one after the other, and pathd with them. I/O goes on. Where iscsid cannot log in, "
-	  "or\n"
-	  "multipathd does not take a map, pathd goes on as before.",
-	  NULL, run_leave },
-	{ 0 },
-};
-
-const struct noun noun_leave = { "leave", "Change back to open-iscsi and multipath-tools", verbs };

@@ -3,7 +3,7 @@
  * The pathctl command line, described by tables. A command has the form `pathctl NOUN [VERB]`:
  * struct noun is a group of subcommands, and struct verb is one subcommand with its options. The
  * dispatcher, the help, shell completion and the man page test all read these tables. To add a
- * subcommand, add an entry to the table in its noun's file.
+ * subcommand, add an entry to the table in its noun's file. To add a noun, list it in help.c.
  */
 #pragma once
 
@@ -67,7 +67,7 @@ struct verb {
 	size_t least;      /* minimum and maximum number of positional arguments */
 	size_t most;
 	const char *summary;               /* one line, no full stop */
-	const char *details;               /* paragraphs for --help, or NULL */
+	const char *details;               /* for --help, which wraps it; may be NULL */
 	const struct option_spec *options; /* may be NULL */
 	enum status (*run)(struct context *context, const struct arguments *arguments);
 };
@@ -77,9 +77,6 @@ struct noun {
 	const char *summary;
 	const struct verb *verbs; /* terminated by an entry with a NULL ->run */
 };
-
-/** All nouns, in the order in which the help lists them; NULL-terminated. */
-extern const struct noun *const nouns[];
 
 extern const struct noun noun_status;
 extern const struct noun noun_portal;
@@ -110,7 +107,6 @@ extern const struct noun noun_reload;
 extern const struct noun noun_doctor;
 extern const struct noun noun_what_if;
 extern const struct noun noun_import;
-extern const struct noun noun_leave;
 extern const struct noun noun_support;
 
 /** Options that every subcommand accepts. */
@@ -122,9 +118,18 @@ const struct noun *noun_find(const char *name);
  * verb_find - look up the subcommand @name of @noun.
  * @name: NULL selects the unnamed entry of a noun that has no subcommands
  *
- * Returns NULL if there is no match.
+ * Also accepts the former name of a subcommand. Returns NULL if there is no match.
  */
 const struct verb *verb_find(const struct noun *noun, const char *name);
+
+/** verb_implied_option - return the option that the former subcommand @name implies, or NULL. */
+const char *verb_implied_option(const struct noun *noun, const char *name);
+
+/** noun_suggest - return the noun that the mistyped @name most resembles, or NULL. */
+const struct noun *noun_suggest(const char *name);
+
+/** verb_suggest - return the subcommand of @noun that @name most resembles, or NULL. */
+const struct verb *verb_suggest(const struct noun *noun, const char *name);
 
 /* ---- parsed arguments ---- */
 
@@ -149,12 +154,17 @@ enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 
 /* ---- help ---- */
 
+/** help_overview - print the common commands and the names of all others, in 24 lines. */
+void help_overview(FILE *out);
 void help_all(FILE *out);
 void help_noun(FILE *out, const struct noun *noun);
 void help_verb(FILE *out, const struct noun *noun, const struct verb *verb);
 
-/** help_list - print one line per subcommand with its options, for shell completion. */
-void help_list(FILE *out);
+/**
+ * help_list - print one line per subcommand with its options, for shell completion.
+ * @with_aliases: also print the former names of subcommands
+ */
+void help_list(FILE *out, bool with_aliases);
 
 /** pathctl_main - run pathctl and return its exit status. Called by main() and by the tests. */
 int pathctl_main(int argc, const char *const *argv, FILE *out, FILE *errors);

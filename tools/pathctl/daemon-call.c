@@ -81,10 +81,8 @@ static enum status report_invalid_parameter(struct context *context, struct json
 	char hint[300];
 
 	snprintf(hint, sizeof(hint), "allowed: %s", allowed);
-	return complain(context,
-			*allowed ? hint : "the same command with --help tells what it takes",
-			"%s %s", point ? point + 1 : parameter,
-			*reason ? reason : "is not accepted");
+	return complain(context, *allowed ? hint : "run the command with --help to see its usage",
+			"%s %s", point ? point + 1 : parameter, *reason ? reason : "is invalid");
 }
 
 enum status report_daemon_error(struct context *context, const char *error,
@@ -98,8 +96,9 @@ enum status report_daemon_error(struct context *context, const char *error,
 		return report_invalid_parameter(context, parameters);
 	if (strncmp(error, SERVICE, strlen(SERVICE)) == 0)
 		return complain(context,
-				"pathctl and pathd may be of different versions: `pathctl doctor`",
-				"pathd does not understand this: %s", error + strlen(SERVICE));
+				"pathctl and pathd may be different versions; run `pathctl "
+				"doctor`",
+				"pathd does not support this request: %s", error + strlen(SERVICE));
 	if (!*reason)
 		return complain(context, hint, "%s: %s", *what ? what : "pathd", error);
 	if (*what && !strstr(reason, what))
@@ -143,8 +142,9 @@ static enum status report_no_reply(struct context *context, const struct fault *
 		return report_connection_error(context, fault);
 	context->error = ETIMEDOUT;
 	return complain(context,
-			"`pathctl status` shows how far it is; --timeout SECONDS waits longer",
-			"pathd is still at it after %u seconds, and may yet do it",
+			"check the progress with `pathctl status`; use --timeout to wait longer",
+			"timed out after %u s; pathd is still processing the request and "
+			"may complete it",
 			context->timeout_s);
 }
 

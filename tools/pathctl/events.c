@@ -2,6 +2,8 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "pathd/state-names.h"
+
 #include "context.h"
 #include "events.h"
 #include "lib/json.h"
@@ -18,8 +20,8 @@ void event_print(const struct screen *screen, struct json_object *event)
 	print_safe(screen->out, text_of(event, "object"), screen->utf8);
 	fputs(": ", screen->out);
 	if (has(event, "from") && has(event, "to"))
-		fprintf(screen->out, "%s %s %s: ", text_of(event, "from"),
-			screen->utf8 ? "→" : "->", text_of(event, "to"));
+		fprintf(screen->out, "%s %s %s: ", state_display_name(text_of(event, "from")),
+			screen->utf8 ? "→" : "->", state_display_name(text_of(event, "to")));
 	print_safe(screen->out, text_of(event, "text"), screen->utf8);
 	fputc('\n', screen->out);
 }
@@ -74,20 +76,22 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "after", "N", "first those kept with a number above N; 0: all that are kept", false },
-	{ "past", NULL, "only those that are kept, do not follow", false },
+	{ "after", "N", "first print stored events with a sequence number above N (0 for all)",
+	  false },
+	{ "past", NULL, "print the stored events and exit", false },
 	{ "noun", "NOUN",
-	  "only about portal, isns, target, session, path, map, reservation, node or daemon",
+	  "select by object type: portal, isns, target, session, path, map, reservation, node "
+	  "or daemon",
 	  true },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "", "", 0, 0, "Follow what happens, until interrupted",
-	  "One line for each change. The daemon keeps the last 1024 events; their numbers are in the\n"
-	  "JSON form, which has one object a line.",
+	{ "", "", 0, 0, "Print events as they occur",
+	  "Prints one line per event until interrupted. pathd stores the last 1024 events. "
+	  "With --json, each line is one object and includes the sequence number.",
 	  options, run },
 	{ 0 },
 };
 
-const struct noun noun_events = { "events", "What happens", verbs };
+const struct noun noun_events = { "events", "Show events", verbs };

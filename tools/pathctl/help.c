@@ -1,55 +1,189 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <string.h>
 
+#include "base/array.h"
+#include "base/near.h"
+
 #include "command.h"
 
-#define COLUMN 34
+#define WIDTH 80
+#define COLUMN 28         /* width of the left column in lists of subcommands and options */
+#define GROUP_NOUNS_MAX 8 /* including the terminating NULL */
 
-const struct noun *const nouns[] = {
-	&noun_status,   &noun_portal,  &noun_isns,       &noun_ipsec,
-	&noun_instance, &noun_target,  &noun_login,      &noun_logout,
-	&noun_rescan,   &noun_session, &noun_connection, &noun_persistent,
-	&noun_lun,      &noun_bind,    &noun_wait,       &noun_ping,
-	&noun_map,      &noun_path,    &noun_policy,     &noun_pr,
-	&noun_scsi,     &noun_node,    &noun_chap,       &noun_stats,
-	&noun_events,   &noun_reload,  &noun_doctor,     &noun_what_if,
-	&noun_import,   &noun_leave,   &noun_support,    NULL,
+/* All nouns, grouped by task, in the order in which the help lists them. */
+static const struct group {
+	const char *title;
+	const struct noun *nouns[GROUP_NOUNS_MAX];
+} groups[] = {
+	{ "Monitoring",
+	  { &noun_status, &noun_events, &noun_stats, &noun_doctor, &noun_ping, &noun_what_if,
+	    &noun_support } },
+	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_instance } },
+	{ "Sessions",
+	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_connection,
+	    &noun_persistent } },
+	{ "Multipath",
+	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_bind, &noun_wait, &noun_scsi } },
+	{ "Access control", { &noun_chap, &noun_ipsec, &noun_pr } },
+	{ "Host setup", { &noun_node, &noun_reload, &noun_import } },
 };
+
+/* Former names of released subcommands. They still work, but the help does not list them. */
+static const struct alias {
+	const struct noun *noun;
+	const char *name;
+	const char *verb;
+	const char *option; /* implied by the former name; may be NULL */
+} aliases[] = {
+	{ &noun_map, "gone", "list", "--absent" },
+	{ &noun_map, "forget", "purge", NULL },
+	{ &noun_pr, "certificate", "fences", NULL },
+};
+
+/* Returns noun number @index, counted across all groups, or NULL after the last. */
+static const struct noun *noun_at(size_t index)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
+		for (const struct noun *const *noun = groups[i].nouns; *noun; noun++)
+			if (index-- == 0)
+				return *noun;
+	return NULL;
+}
 
 const struct noun *noun_find(const char *name)
 {
-	for (size_t i = 0; nouns[i]; i++)
-		if (strcmp(nouns[i]->name, name) == 0)
-			return nouns[i];
+	const struct noun *noun;
+
+	for (size_t i = 0; (noun = noun_at(i)); i++)
+		if (strcmp(noun->name, name) == 0)
+			return noun;
+	return NULL;
+}
+
+static const struct alias *alias_find(const struct noun *noun, const char *name)
+{
+	for (size_t i = 0; name && i < ARRAY_SIZE(aliases); i++)
+		if (aliases[i].noun == noun && strcmp(aliases[i].name, name) == 0)
+			return &aliases[i];
 	return NULL;
 }
 
 const struct verb *verb_find(const struct noun *noun, const char *name)
 {
+	const struct alias *alias = alias_find(noun, name);
+
+	if (alias)
+		name = alias->verb;
 	for (const struct verb *verb = noun->verbs; verb->run; verb++)
 		if (strcmp(verb->name, name ? name : "") == 0)
 			return verb;
 	return NULL;
 }
 
+const char *verb_implied_option(const struct noun *noun, const char *name)
+{
+	const struct alias *alias = alias_find(noun, name);
+
+	return alias ? alias->option : NULL;
+}
+
+/* ---- suggestions ---- */
+
+/* Returns true if @a and @b differ only by two adjacent letters that are swapped. */
+static bool is_transposed(const char *a, const char *b)
+{
+	for (; *a && *a == *b; a++)
+		b++;
+	return a[0] && b[0] && a[0] == b[1] && a[1] == b[0] && strcmp(a + 2, b + 2) == 0;
+}
+
+/*
+ * Returns true, and updates @best, if @typed is a likely typo or abbreviation of @name and is
+ * closer to it than to all earlier candidates.
+ */
+static bool is_closer(const char *typed, const char *name, unsigned int *best)
+{
+	const size_t length = strlen(typed);
+	const bool abbreviated = length >= 3 && strncmp(typed, name, length) == 0;
+	const unsigned int distance = abbreviated || is_transposed(typed, name)
+					      ? 1
+					      : near_edit_distance(typed, name);
+
+	/* With two edits, almost any short word would match. */
+	if (distance > (length >= 4 ? 2U : 1U) || distance >= *best)
+		return false;
+	*best = distance;
+	return true;
+}
+
+const struct noun *noun_suggest(const char *name)
+{
+	unsigned int best = NEAR_NAME_MAX;
+	const struct noun *closest = NULL;
+	const struct noun *noun;
+
+	for (size_t i = 0; (noun = noun_at(i)); i++)
+		if (is_closer(name, noun->name, &best))
+			closest = noun;
+	return closest;
+}
+
+const struct verb *verb_suggest(const struct noun *noun, const char *name)
+{
+	unsigned int best = NEAR_NAME_MAX;
+	const struct verb *closest = NULL;
+
+	for (const struct verb *verb = noun->verbs; verb->run; verb++)
+		if (*verb->name && is_closer(name, verb->name, &best))
+			closest = verb;
+	return closest;
+}
+
+/* ---- help texts ---- */
+
+/*
+ * Prints @text and a newline, wrapped at spaces to fit WIDTH. The cursor must be in column @indent,
+ * where the following lines also start.
+ */
+static void print_wrapped(FILE *out, const char *text, int indent)
+{
+	const size_t width = (size_t)(WIDTH - indent);
+
+	for (;;) {
+		size_t length = strcspn(text, "\n");
+
+		if (length > width) {
+			const char *space = memrchr(text, ' ', width + 1);
+
+			length = space ? (size_t)(space - text) : strcspn(text, " \n");
+		}
+		fprintf(out, "%.*s\n", (int)length, text);
+		if (!text[length])
+			return;
+		text += length + 1;
+		fprintf(out, "%*s", indent, "");
+	}
+}
+
 /* Prints two aligned columns. If @left is too long, @right goes on the next line. */
 static void print_pair(FILE *out, const char *left, const char *right)
 {
-	const int length = (int)strlen(left);
-
-	if (length < COLUMN)
-		fprintf(out, "  %-*s%s\n", COLUMN, left, right);
+	if (strlen(left) + 2 <= COLUMN)
+		fprintf(out, "  %-*s", COLUMN, left);
 	else
-		fprintf(out, "  %s\n  %*s%s\n", left, COLUMN, "", right);
+		fprintf(out, "  %s\n  %*s", left, COLUMN, "");
+	print_wrapped(out, right, COLUMN + 2);
 }
 
-static void print_verb_line(FILE *out, const struct noun *noun, const struct verb *verb)
+static void print_verb_lines(FILE *out, const struct noun *noun)
 {
-	char left[160];
+	for (const struct verb *verb = noun->verbs; verb->run; verb++) {
+		char left[160];
 
-	snprintf(left, sizeof(left), "%s%s%s%s%s", noun->name, *verb->name ? " " : "", verb->name,
-		 *verb->words ? " " : "", verb->words);
-	print_pair(out, left, verb->summary);
+		snprintf(left, sizeof(left), "%s%s%s%s%s", noun->name, *verb->name ? " " : "",
+			 verb->name, *verb->words ? " " : "", verb->words);
+		print_pair(out, left, verb->summary);
+	}
 }
 
 static void print_options(FILE *out, const struct option_spec *options)
@@ -63,21 +197,48 @@ static void print_options(FILE *out, const struct option_spec *options)
 	}
 }
 
+static const char usage[] = "Usage: pathctl COMMAND [SUBCOMMAND] [ARGUMENT]... [OPTION]...\n"
+			    "Manage the iSCSI sessions and multipath devices (maps) of pathd.\n";
+
+void help_overview(FILE *out)
+{
+	fputs(usage, out);
+	fputs("\nCommon commands:\n", out);
+	print_pair(out, "status", "Show the overall state and any problems");
+	print_pair(out, "portal add ADDRESS", "Discover the targets at an address");
+	print_pair(out, "target list", "List the discovered targets");
+	print_pair(out, "login TARGET", "Log in; add --persistent to log in at every boot");
+	print_pair(out, "map list", "List the maps and their devices");
+	print_pair(out, "map show [MAP]", "Show the paths of a map and their states");
+	print_pair(out, "logout TARGET", "Log out of a target");
+	print_pair(out, "doctor", "Check this host for configuration problems");
+	fputs("\nAll commands, by task:\n", out);
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
+		fprintf(out, "  %-15s", groups[i].title);
+		for (size_t j = 0; groups[i].nouns[j]; j++)
+			fprintf(out, "%s %s", j > 0 ? "," : "", groups[i].nouns[j]->name);
+		fputc('\n', out);
+	}
+	fputs("\nRun `pathctl help COMMAND` for details, or `pathctl help --all` for a full list.\n",
+	      out);
+}
+
 void help_all(FILE *out)
 {
-	fputs("Usage: pathctl NOUN [VERB] [ARGUMENT]... [OPTION]...\n"
-	      "Look after pathd: portals, targets, sessions, maps and their paths.\n\n",
-	      out);
-	for (size_t i = 0; nouns[i]; i++)
-		for (const struct verb *verb = nouns[i]->verbs; verb->run; verb++)
-			print_verb_line(out, nouns[i], verb);
-	print_pair(out, "help [NOUN [VERB]]",
-		   "explain; --list: all verbs and options, for programs");
-	fputs("\nOptions of every verb:\n", out);
+	fputs(usage, out);
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
+		fprintf(out, "\n%s:\n", groups[i].title);
+		for (size_t j = 0; groups[i].nouns[j]; j++)
+			print_verb_lines(out, groups[i].nouns[j]);
+	}
+	fputs("\nHelp:\n", out);
+	print_pair(out, "help [COMMAND [SUBCOMMAND]]", "Show the help for a command");
+	print_pair(out, "help --list", "List commands and options for scripts");
+	print_pair(out, "--version", "Print the version of pathctl");
+	fputs("\nCommon options:\n", out);
 	print_options(out, global_options);
-	print_pair(out, "--version", "the version of this command");
-	fputs("\nExit status: 0 done, 1 failed, 2 usage, 3 the daemon does not run.\n"
-	      "The verbs of pr have their own: see pathctl(1).\n",
+	fputs("\nExit status: 0 success, 1 failure, 2 usage error, 3 pathd is not running.\n"
+	      "`status --check` and the pr commands use other values; see pathctl(1).\n",
 	      out);
 }
 
@@ -87,11 +248,10 @@ void help_noun(FILE *out, const struct noun *noun)
 		help_verb(out, noun, noun->verbs);
 		return;
 	}
-	fprintf(out, "Usage: pathctl %s VERB [ARGUMENT]... [OPTION]...\n%s.\n\n", noun->name,
+	fprintf(out, "Usage: pathctl %s SUBCOMMAND [ARGUMENT]... [OPTION]...\n%s.\n\n", noun->name,
 		noun->summary);
-	for (const struct verb *verb = noun->verbs; verb->run; verb++)
-		print_verb_line(out, noun, verb);
-	fprintf(out, "\npathctl %s VERB --help explains a verb.\n", noun->name);
+	print_verb_lines(out, noun);
+	fprintf(out, "\nRun `pathctl %s SUBCOMMAND --help` for details and options.\n", noun->name);
 }
 
 void help_verb(FILE *out, const struct noun *noun, const struct verb *verb)
@@ -99,28 +259,39 @@ void help_verb(FILE *out, const struct noun *noun, const struct verb *verb)
 	fprintf(out, "Usage: pathctl %s%s%s%s%s [OPTION]...\n%s.\n", noun->name,
 		*verb->name ? " " : "", verb->name, *verb->words ? " " : "", verb->words,
 		verb->summary);
-	if (verb->details)
-		fprintf(out, "\n%s\n", verb->details);
+	if (verb->details) {
+		fputc('\n', out);
+		print_wrapped(out, verb->details, 0);
+	}
 	if (verb->options) {
 		fputs("\nOptions:\n", out);
 		print_options(out, verb->options);
 	}
-	fputs("\nOptions of every verb:\n", out);
+	fputs("\nCommon options:\n", out);
 	print_options(out, global_options);
 }
 
-void help_list(FILE *out)
+static void print_option_names(FILE *out, const struct option_spec *options)
 {
-	for (size_t i = 0; nouns[i]; i++) {
-		for (const struct verb *verb = nouns[i]->verbs; verb->run; verb++) {
-			fprintf(out, "%s %s", nouns[i]->name, *verb->name ? verb->name : "-");
-			for (const struct option_spec *option = verb->options;
-			     option && option->name; option++)
-				fprintf(out, " --%s%s", option->name, option->value ? "=" : "");
-			for (const struct option_spec *option = global_options; option->name;
-			     option++)
-				fprintf(out, " --%s%s", option->name, option->value ? "=" : "");
-			fputc('\n', out);
-		}
-	}
+	for (; options && options->name; options++)
+		fprintf(out, " --%s%s", options->name, options->value ? "=" : "");
+}
+
+static void print_list_line(FILE *out, const struct noun *noun, const char *name)
+{
+	fprintf(out, "%s %s", noun->name, *name ? name : "-");
+	print_option_names(out, verb_find(noun, name)->options);
+	print_option_names(out, global_options);
+	fputc('\n', out);
+}
+
+void help_list(FILE *out, bool with_aliases)
+{
+	const struct noun *noun;
+
+	for (size_t i = 0; (noun = noun_at(i)); i++)
+		for (const struct verb *verb = noun->verbs; verb->run; verb++)
+			print_list_line(out, noun, verb->name);
+	for (size_t i = 0; with_aliases && i < ARRAY_SIZE(aliases); i++)
+		print_list_line(out, aliases[i].noun, aliases[i].name);
 }

@@ -14,9 +14,9 @@
 #include "pathctl/import/write.h"
 
 static const char *const verdicts[] = {
-	[PLAN_IMPORTED] = "taken",
+	[PLAN_IMPORTED] = "imported",
 	[PLAN_NOT_NEEDED] = "not needed",
-	[PLAN_NOT_IMPORTED] = "lost",
+	[PLAN_NOT_IMPORTED] = "not imported",
 };
 
 /* Settings that cannot be imported are printed last, where the user will notice them. */
@@ -35,8 +35,8 @@ static void print(const struct screen *screen, const struct plan *plan)
 			fputc('\n', screen->out);
 			counts[verdict]++;
 		}
-	fprintf(screen->out, "%zu taken, %zu not needed, %zu lost\n", counts[PLAN_IMPORTED],
-		counts[PLAN_NOT_NEEDED], counts[PLAN_NOT_IMPORTED]);
+	fprintf(screen->out, "%zu imported, %zu not needed, %zu not imported\n",
+		counts[PLAN_IMPORTED], counts[PLAN_NOT_NEEDED], counts[PLAN_NOT_IMPORTED]);
 }
 
 static void print_as_json(FILE *out, const struct plan *plan)
@@ -57,7 +57,7 @@ static void print_as_json(FILE *out, const struct plan *plan)
 	json_object_put(reply);
 }
 
-static enum status run(struct context *context, const struct arguments *arguments)
+static enum status run_import(struct context *context, const struct arguments *arguments)
 {
 	const char *root = arguments_value(arguments, "root");
 	const bool migrates = !(root && *root) && !arguments_flag(arguments, "files-only");
@@ -76,41 +76,63 @@ static enum status run(struct context *context, const struct arguments *argument
 	if (arguments_flag(arguments, "dry-run"))
 		return STATUS_DONE;
 	if (!forced && migrates && plan.lacks_login)
-		return complain(context, "--force does without",
-				"nothing was changed: a login that this host needs is lost, or its "
-				"credentials are");
+		return complain(context, "use --force to import anyway",
+				"cannot import a required login or its credentials; nothing "
+				"was changed");
 	if (!forced && migrates && plan.lacks_map)
-		return complain(
-			context, "--files-only leaves the maps to multipathd",
-			"nothing was changed: this host has a map that pathd does not drive");
+		return complain(context,
+				"use --files-only to convert the configuration and let multipathd "
+				"keep the maps",
+				"cannot import a map with disks that pathd does not manage; nothing "
+				"was changed");
 	if (!forced && import_drops_logins(&plan, root))
-		return complain(context, "--force does without",
-				"nothing was changed: " IMPORT_FILE
-				" has logins that open-iscsi has "
-				"no more");
+		return complain(context, "use --force to import anyway",
+				"the import would remove logins from " IMPORT_FILE
+				" that open-iscsi no longer has; nothing was changed");
 	if (import_write(&plan, root, &fault) < 0)
 		return complain(context, NULL, "%s", fault.text);
 	return migrates ? changeover_run(context, "import") : STATUS_DONE;
 }
 
+static enum status run_revert(struct context *context, const struct arguments *arguments)
+{
+	static const char *const import_only[] = { "dry-run", "files-only", "force", "root" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(import_only); i++)
+		if (arguments_flag(arguments, import_only[i]))
+			return usage_error(context, NULL, "--revert cannot be combined with --%s",
+					   import_only[i]);
+	return changeover_run(context, "leave");
+}
+
+static enum status run(struct context *context, const struct arguments *arguments)
+{
+	if (arguments_flag(arguments, "revert"))
+		return run_revert(context, arguments);
+	return run_import(context, arguments);
+}
+
 static const struct option_spec options[] = {
-	{ "dry-run", NULL, "only tell what would be taken", false },
-	{ "files-only", NULL, "write pathd's files, and leave sessions and maps to who has them",
-	  false },
-	{ "force", NULL, "also where logins or their credentials are lost by it", false },
-	{ "root", "DIR", "of a machine whose files are below DIR; its files only", false },
+	{ "dry-run", NULL, "only report what would be imported", false },
+	{ "files-only", NULL, "write the configuration, but do not switch daemons", false },
+	{ "force", NULL, "import even if logins or credentials would be lost", false },
+	{ "root", "DIR", "convert the system under DIR (implies --files-only)", false },
+	{ "revert", NULL, "migrate back to iscsid and multipathd", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "", "", 0, 0, "Take over from open-iscsi and multipath-tools",
-	  "Reads their records, credentials, names and settings, and writes what pathd needs of "
-	  "them to\n"
-	  "/etc/pathd/conf.d/00-import.conf, and secrets to /etc/pathd/import. Each line is "
-	  "`taken`, `not\n"
-	  "needed` or `lost`: what: how, or why not. Their files stay as they are.",
+	{ "", "", 0, 0, "Migrate from open-iscsi and multipath-tools",
+	  "Converts their node records, credentials, map names and settings to "
+	  "/etc/pathd/conf.d/00-import.conf, with the secrets in /etc/pathd/import. The "
+	  "original files are not modified. Each setting is reported as imported, not needed "
+	  "or not imported. pathd then takes over the sessions and maps from iscsid and "
+	  "multipathd without stopping I/O.\n\n"
+	  "With --revert, iscsid logs in alongside pathd and multipathd takes over the maps "
+	  "under the same names. pathd then logs out and is stopped. If iscsid cannot log in "
+	  "or multipathd does not accept a map, pathd keeps running.",
 	  options, run },
 	{ 0 },
 };
 
-const struct noun noun_import = { "import", "Change over to pathd", verbs };
+const struct noun noun_import = { "import", "Migrate to pathd, or back", verbs };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * `pathctl instance`: lists the initiators of this host, which are pathd itself and iSCSI offload
+ * `pathctl adapter`: lists the initiators of this host, which are pathd itself and iSCSI offload
  * HBAs. The data comes from sysfs, not from the daemon.
  */
 #include <json-c/json.h>
@@ -16,10 +16,10 @@
 #define FLASH "/sys/bus/iscsi_flashnode/devices" /* entries in the HBAs' flash memory */
 
 static const struct table instance_table = {
-	.list = "instances",
+	.list = "adapters",
 	.name = "name",
 	.columns = {
-		{ "INSTANCE", "name", NULL, COLUMN_REQUIRED },
+		{ "ADAPTER", "name", NULL, COLUMN_REQUIRED },
 		{ "KIND", "kind", NULL, COLUMN_REQUIRED },
 		{ "DRIVER", "driver", NULL, COLUMN_REQUIRED },
 		{ "LINK", "link", NULL, COLUMN_REQUIRED },
@@ -33,7 +33,7 @@ static const struct table target_table = {
 	.list = "targets",
 	.name = "name",
 	.columns = {
-		{ "INSTANCE", "instance", NULL, COLUMN_REQUIRED },
+		{ "ADAPTER", "adapter", NULL, COLUMN_REQUIRED },
 		{ "ENTRY", "entry", cell_number, COLUMN_REQUIRED },
 		{ "TARGET", "name", NULL, COLUMN_REQUIRED },
 		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
@@ -127,7 +127,7 @@ static void add_entry(struct doctor *machine, const char *session, void *rows)
 	json_object_array_add(rows, row);
 	json_add_text(row, "name", text);
 	snprintf(text, sizeof(text), "host%u", host);
-	json_add_text(row, "instance", text);
+	json_add_text(row, "adapter", text);
 	json_object_object_add(row, "entry", json_object_new_int64(entry));
 	snprintf(text, sizeof(text), FLASH "/flashnode_conn-%u:%u:0", host, entry);
 	add_portal(machine, row, text);
@@ -172,20 +172,22 @@ static enum status run_targets(struct context *context, const struct arguments *
 }
 
 static const struct option_spec options[] = {
-	{ "root", "DIR", "look at a machine whose files are below DIR", false },
-	{ "names", NULL, "only the names, one a line", false },
+	{ "root", "DIR", "inspect the system whose files are under DIR", false },
+	{ "names", NULL, "print only the names, one per line", false },
 	TABLE_OPTIONS,
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the software initiator and offload cards",
-	  "All logins of pathd are those of sw0; it makes none through a card. Needs no daemon.",
+	{ "list", "", 0, 0, "List the software initiator and iSCSI HBAs",
+	  "pathd uses the software initiator sw0 for all logins, and never logs in through an "
+	  "HBA. This command does not need the daemon.",
 	  options, run_list },
-	{ "targets", "", 0, 0, "Show the targets that offload cards keep in their flash memory",
-	  "The card logs in to them, not pathd. `pathctl target add` makes one known to sw0. Needs no daemon.",
+	{ "targets", "", 0, 0, "List the targets stored in HBA flash memory",
+	  "The HBA logs in to these targets independently of pathd. To reach one through "
+	  "pathd, use `pathctl target add`. This command does not need the daemon.",
 	  options, run_targets },
 	{ 0 },
 };
 
-const struct noun noun_instance = { "instance", "The initiators of this machine", verbs };
+const struct noun noun_instance = { "adapter", "Show the iSCSI initiators of this host", verbs };

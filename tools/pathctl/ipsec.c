@@ -11,7 +11,7 @@ static const struct table portal_table = {
 	.list = "portals",
 	.type = "IpsecPortal",
 	.name = "name",
-	.empty = "no portal needs IPsec; `pathctl ipsec add ADDRESS` says that one does",
+	.empty = "no portals require IPsec; add one with `pathctl ipsec add ADDRESS`",
 	.failed = "failed",
 	.columns = {
 		{ "PORTAL", "name", NULL, COLUMN_REQUIRED },
@@ -56,27 +56,27 @@ static enum status run_remove(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec add_options[] = {
-	{ "key-file", "FILE", "file with the key that both sides know; -: standard input", false },
-	{ "force", NULL, "cut the sessions that are there; they come back with IPsec", false },
+	{ "key-file", "FILE", "file with the pre-shared key, or - for standard input", false },
+	{ "force", NULL, "disconnect existing sessions; they reconnect with IPsec", false },
 	{ 0 },
 };
 
 static const struct option_spec remove_options[] = {
-	{ "force", NULL, "cut the sessions that are there; they come back in plain text", false },
+	{ "force", NULL, "disconnect existing sessions; they reconnect unencrypted", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the portals that need IPsec", NULL, list_options, run_list },
-	{ "add", "ADDRESS[:PORT]", 1, 1, "Speak to a portal through IPsec only",
-	  "Each login, discovery and ping there is encrypted, or does not happen. With a key, strongSwan is\n"
-	  "asked for what is needed, unless IPsec that others have set up protects the portal already.\n"
-	  "This is kept, also when it does not work now.",
+	{ "list", "", 0, 0, "List the portals that require IPsec", NULL, list_options, run_list },
+	{ "add", "ADDRESS[:PORT]", 1, 1, "Require IPsec for a portal",
+	  "pathd then allows only encrypted logins, discovery and pings to this portal. With "
+	  "a key, pathd sets up IPsec through strongSwan, unless another IPsec configuration "
+	  "already covers the portal. The requirement is stored even if IPsec cannot be "
+	  "established now.",
 	  add_options, run_add },
-	{ "remove", "ADDRESS[:PORT]", 1, 1,
-	  "Allow plain text to a portal again, and forget its key", NULL, remove_options,
-	  run_remove },
+	{ "remove", "ADDRESS[:PORT]", 1, 1, "Stop requiring IPsec and delete the portal's key",
+	  NULL, remove_options, run_remove },
 	{ 0 },
 };
 
-const struct noun noun_ipsec = { "ipsec", "Portals that are spoken to through IPsec", verbs };
+const struct noun noun_ipsec = { "ipsec", "Manage IPsec for portals", verbs };

@@ -27,14 +27,14 @@ static const struct table server_table = {
 	.list = "servers",
 	.type = "IsnsServer",
 	.name = "name",
-	.empty = "no iSNS servers; `pathctl isns add ADDRESS` adds one",
+	.empty = "no iSNS servers; add one with `pathctl isns add ADDRESS`",
 	.failed = "failed",
 	.columns = {
 		{ "SERVER", "name", NULL, COLUMN_REQUIRED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
-		{ "ASKED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
-		{ "CHANGES", "notification_port", format_changes, COLUMN_OPTIONAL },
+		{ "QUERIED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
+		{ "NOTIFICATIONS", "notification_port", format_changes, COLUMN_OPTIONAL },
 		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
 	},
 };
@@ -59,7 +59,7 @@ static enum status run_add(struct context *context, const struct arguments *argu
 	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
 	return show_results(
 		context, "AddIsnsServer", parameters, "targets",
-		"added; it reports no targets: is this host in a discovery domain with some?");
+		"added, but the server reports no targets; check this host's discovery domains");
 }
 
 static enum status run_remove(struct context *context, const struct arguments *arguments)
@@ -74,22 +74,24 @@ static enum status run_refresh(struct context *context, const struct arguments *
 }
 
 static const struct option_spec add_options[] = {
-	{ "volatile", NULL, "do not keep it over a restart of the daemon", false },
+	{ "volatile", NULL, "do not store the server across daemon restarts", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the iSNS servers", NULL, list_options, run_list },
-	{ "add", "ADDRESS[:PORT]", 1, 1, "Register at an iSNS server and ask it for targets",
-	  "The server is kept, also when it does not answer now. It is asked again at each start of the\n"
-	  "daemon, when it tells of a change, and at least every 5 minutes. The port is 3205 when left\n"
-	  "out; write IPv6 as [ADDRESS]:PORT.",
+	{ "list", "", 0, 0, "List iSNS servers", NULL, list_options, run_list },
+	{ "add", "ADDRESS[:PORT]", 1, 1, "Register with an iSNS server and query targets",
+	  "The server is added even if it does not respond. pathd repeats the query at "
+	  "startup, after a state change notification, and at least every 5 minutes. The "
+	  "default port is 3205. Write an IPv6 address as [ADDRESS]:PORT.",
 	  add_options, run_add },
-	{ "remove", "SERVER", 1, 1, "Forget a server and what only it reported",
-	  "This host's registration there ends. Sessions are not touched.", NULL, run_remove },
-	{ "refresh", "[SERVER]", 0, 1, "Ask a server, or all, for targets again", NULL, NULL,
+	{ "remove", "SERVER", 1, 1, "Deregister from an iSNS server and remove it",
+	  "Also removes the targets that only this server reported. Existing sessions are not "
+	  "affected.",
+	  NULL, run_remove },
+	{ "refresh", "[SERVER]", 0, 1, "Query one or all iSNS servers again", NULL, NULL,
 	  run_refresh },
 	{ 0 },
 };
 
-const struct noun noun_isns = { "isns", "Name servers that know targets (iSNS)", verbs };
+const struct noun noun_isns = { "isns", "Discover targets with iSNS", verbs };

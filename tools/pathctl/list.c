@@ -8,7 +8,7 @@
 #include "lib/text.h"
 
 const struct option_spec list_options[] = {
-	{ "names", NULL, "only the names, one a line", false },
+	{ "names", NULL, "print only the names, one per line", false },
 	TABLE_OPTIONS,
 	{ 0 },
 };

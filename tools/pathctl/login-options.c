@@ -31,7 +31,7 @@ enum status number_parse(struct context *context, const char *name, const char *
 		return STATUS_DONE;
 	}
 	snprintf(hint, sizeof(hint), "allowed: %lld to %lld", least, most);
-	return usage_error(context, hint, "%s %s: not accepted", name, text);
+	return usage_error(context, hint, "invalid value for %s: '%s'", name, text);
 }
 
 /* A file that every user on this host can read does not keep a secret. */
@@ -56,8 +56,8 @@ enum status secret_load(struct context *context, const char *path, struct json_o
 	if (fd < 0)
 		return complain(context, NULL, "cannot open %s: %s", path, strerror(errno));
 	if (!standard_input && readable_by_others(fd))
-		return complain(context, "take the right away: chmod o-rwx FILE",
-				"%s: everybody on this host can use it", path);
+		return complain(context, "restrict access with `chmod o-rwx FILE`",
+				"cannot use %s: the file is accessible to all users", path);
 	while ((count = read(fd, bytes + length, sizeof(bytes) - length)) > 0)
 		length += (size_t)count;
 	if (count < 0)
@@ -68,9 +68,10 @@ enum status secret_load(struct context *context, const char *path, struct json_o
 		length--;
 	if (length == 0 || length > SECRET_FILE_MAX || memchr(bytes, '\0', length)) {
 		explicit_bzero(bytes, sizeof(bytes));
-		return complain(context, "it holds the secret and at most one newline", "%s: %s",
-				standard_input ? "standard input" : path,
-				length == 0 ? "empty" : "not a secret");
+		return complain(context,
+				"provide only the secret, optionally followed by a newline",
+				"%s: %s", standard_input ? "standard input" : path,
+				length == 0 ? "empty" : "too long, or contains a NUL byte");
 	}
 	*out = json_object_new_string_len(bytes, (int)length);
 	explicit_bzero(bytes, sizeof(bytes));
@@ -92,7 +93,7 @@ static enum status add_enum_option(struct context *context, const struct login_o
 		snprintf(allowed + strlen(allowed), sizeof(allowed) - strlen(allowed), "%s %s",
 			 i > 0 ? "," : "", option->words[i]);
 	}
-	return usage_error(context, allowed, "--%s %s: not accepted", option->option, value);
+	return usage_error(context, allowed, "invalid value for --%s: '%s'", option->option, value);
 }
 
 static enum status add_option(struct context *context, const struct arguments *arguments,
@@ -123,25 +124,30 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 
 	if (arguments_flag(arguments, "no-auth")) {
 		if (secret || mutual || user)
-			return usage_error(context, NULL, "--no-auth excludes users and secrets");
+			return usage_error(
+				context, NULL,
+				"--no-auth cannot be combined with a CHAP user or secret");
 		json_add_text(options, "auth", "none");
 		return STATUS_DONE;
 	}
 	if (!secret) {
 		if (user || mutual || arguments_flag(arguments, "target-user") ||
 		    arguments_flag(arguments, "one-way"))
-			return usage_error(context,
-					   "the secret comes from a file or standard input (-)",
-					   "--secret-file is missing");
+			return usage_error(
+				context,
+				"specify the file that contains the CHAP secret, or - for "
+				"standard input",
+				"these CHAP options require --secret-file");
 		return STATUS_DONE;
 	}
 	if (mutual && strcmp(secret, "-") == 0 && strcmp(mutual, "-") == 0)
-		return usage_error(context, "put one of them into a file",
-				   "both secrets cannot come from standard input");
+		return usage_error(context, "put one of the secrets in a file",
+				   "cannot read both secrets from standard input");
 	if (!mutual && arguments_flag(arguments, "target-user"))
-		return usage_error(context, NULL, "--target-user needs --target-secret-file");
+		return usage_error(context, NULL, "--target-user requires --target-secret-file");
 	if (mutual && arguments_flag(arguments, "one-way"))
-		return usage_error(context, NULL, "--one-way excludes --target-secret-file");
+		return usage_error(context, NULL,
+				   "--one-way cannot be combined with --target-secret-file");
 	if (secret_load(context, secret, &text) != STATUS_DONE)
 		return STATUS_FAILED;
 	json_object_object_add(options, "secret", text);

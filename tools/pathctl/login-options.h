@@ -13,13 +13,13 @@ struct json_object;
 #define LOGIN_OPTION_SPEC(name, number, option, member, column, min, max, words, value, help) \
 	{ option, value, help, false },
 #define LOGIN_OPTIONS                                                                              \
-	{ "user", "NAME", "CHAP user name (default with a secret: the initiator name)", false },   \
-	{ "secret-file", "FILE", "file with the CHAP secret; -: standard input", false },           \
-	{ "target-user", "NAME", "the name the target must use to prove itself", false },           \
-	{ "target-secret-file", "FILE", "file with the target's secret: mutual CHAP", false },       \
-	{ "one-way", NULL, "the target need not prove what `pathctl chap set` says", false },        \
-	LOGIN_OPTION_ROWS(LOGIN_OPTION_SPEC)                                                        \
-	{ "no-auth", NULL, "no credentials from here; the portal's or target's count", false }
+	{ "user", "NAME", "CHAP user name (default: the initiator name)", false },                 \
+	{ "secret-file", "FILE", "file with the CHAP secret, or - for standard input", false },    \
+	{ "target-user", "NAME", "user name that the target must send (mutual CHAP)", false },     \
+	{ "target-secret-file", "FILE", "file with the target's secret (mutual CHAP)", false },    \
+	{ "one-way", NULL, "disable mutual CHAP, despite `pathctl chap set`", false },             \
+	LOGIN_OPTION_ROWS(LOGIN_OPTION_SPEC)                                                       \
+	{ "no-auth", NULL, "remove the credentials; inherited ones still apply", false }
 /* clang-format on */
 
 /**

@@ -35,7 +35,7 @@ static enum status run_login(struct context *context, const struct arguments *ar
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	add_option_values(parameters, "portals", arguments, "portal");
 	add_option_values(parameters, "from", arguments, "from");
-	json_add_flag(parameters, "unlisted", arguments_flag(arguments, "unlisted"));
+	json_add_flag(parameters, "no_discovery", arguments_flag(arguments, "no-discovery"));
 	json_add_flag(parameters, "persistent", arguments_flag(arguments, "persistent"));
 	json_add_flag(parameters, "persistent_only", arguments_flag(arguments, "persistent-only"));
 	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
@@ -68,20 +68,20 @@ static enum status run_rescan(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec login_options[] = {
-	{ "portal", "ADDRESS", "only this portal of the target", true },
-	{ "unlisted", NULL, "no discovery need have told of the target and of these portals",
-	  false },
-	{ "from", "INTERFACE", "leave by this interface: its name or address, or all", true },
-	{ "persistent", NULL, "keep the login: it comes back at each start", false },
-	{ "persistent-only", NULL, "only keep it, do not log in now", false },
-	{ "sessions", "N", "sessions for each portal: 1 to 1024", false },
+	{ "portal", "ADDRESS", "log in only through this portal", true },
+	{ "no-discovery", NULL,
+	  "accept a target and portals that have not been discovered (use with --portal)", false },
+	{ "from", "INTERFACE", "outgoing interface: a name, an address, or all", true },
+	{ "persistent", NULL, "store the login and restore it at every boot", false },
+	{ "persistent-only", NULL, "store the login, but do not log in now", false },
+	{ "sessions", "N", "sessions per portal, 1 to 1024", false },
 	LOGIN_OPTIONS,
 	{ 0 },
 };
 
 static const struct option_spec logout_options[] = {
 	SESSION_SELECTOR_OPTIONS,
-	{ "force", NULL, "also when a map in use loses its last path", false },
+	{ "force", NULL, "log out even if a map or disk is in use; its I/O fails", false },
 	{ 0 },
 };
 
@@ -91,32 +91,34 @@ static const struct option_spec rescan_options[] = {
 };
 
 static const struct verb login_verbs[] = {
-	{ "", "TARGET", 1, 1, "Log in to a target, over each of its portals",
-	  "One session for each portal that is known of the target, or for those named with\n"
-	  "--portal. A portal that is logged in already counts as done; options that are given count for\n"
-	  "it from its next login on, so that no I/O ends for them. With --from there is one for\n"
-	  "each interface named, or for all that have the portal on their link. With --persistent the login\n"
-	  "is written down first; one that fails now is then tried again until logout. CHAP is used\n"
-	  "when there is a secret; secrets come from a file or standard input, never from the\n"
-	  "command line.",
+	{ "", "TARGET", 1, 1, "Log in to a target through all of its portals",
+	  "Creates one session for each known portal of the target, or for each --portal. "
+	  "With --from, creates one for each interface; `all` selects the interfaces that "
+	  "have the portal on their link. Existing sessions stay connected, and most options "
+	  "apply to them at their next login.\n\n"
+	  "With --persistent, the login is stored first. If it fails, pathd retries it until "
+	  "you log out.\n\n"
+	  "CHAP is used if a secret is set. Secrets are read from a file or standard input, "
+	  "never from the command line.",
 	  login_options, run_login },
 	{ 0 },
 };
 
 static const struct verb logout_verbs[] = {
-	{ "", "[TARGET]", 0, 1, "Log out of a target, a portal, a session, or all",
-	  "Persistent logins stay on record (`pathctl persistent remove`) and come back at the next\n"
-	  "start. Refused when a map that has clients would lose its last usable path.",
+	{ "", "[TARGET]", 0, 1, "Log out of the selected sessions",
+	  "The logout is refused if a map that is in use would lose its last usable path. "
+	  "Persistent logins are restored when pathd next starts; delete them with `pathctl "
+	  "persistent remove`.",
 	  logout_options, run_logout },
 	{ 0 },
 };
 
 static const struct verb rescan_verbs[] = {
-	{ "", "[TARGET]", 0, 1, "Look for new units and check the known ones", NULL, rescan_options,
+	{ "", "[TARGET]", 0, 1, "Scan for new LUNs and recheck known LUNs", NULL, rescan_options,
 	  run_rescan },
 	{ 0 },
 };
 
 const struct noun noun_login = { "login", "Log in to targets", login_verbs };
 const struct noun noun_logout = { "logout", "Log out of targets", logout_verbs };
-const struct noun noun_rescan = { "rescan", "Look for units", rescan_verbs };
+const struct noun noun_rescan = { "rescan", "Scan for LUNs", rescan_verbs };

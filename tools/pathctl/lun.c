@@ -15,7 +15,7 @@
 #define WITHIN_MS 30000
 #define WITHIN_MAX_MS 600000
 
-/* Parses --within, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
+/* Parses --wait, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
 static enum status add_wait_time(struct context *context, const struct arguments *arguments,
 				 struct json_object *parameters)
 {
@@ -23,7 +23,7 @@ static enum status add_wait_time(struct context *context, const struct arguments
 		const char *unit;
 		long long ms;
 	} units[] = { { "ms", 1 }, { "s", 1000 }, { "", 1000 }, { "m", 60000 } };
-	const char *text = arguments_value(arguments, "within");
+	const char *text = arguments_value(arguments, "wait");
 	long long ms = text ? 0 : WITHIN_MS;
 	char *end = NULL;
 
@@ -35,10 +35,10 @@ static enum status add_wait_time(struct context *context, const struct arguments
 			ms = number * units[i].ms;
 	}
 	if (ms < 100 || ms > WITHIN_MAX_MS)
-		return usage_error(context, "allowed: 100ms to 10m, as 10s",
-				   "--within %s: not accepted", text);
+		return usage_error(context, "allowed: 100ms to 10m, for example 10s",
+				   "invalid value for --wait: '%s'", text);
 	if (text)
-		json_add_number(parameters, "within_ms", ms);
+		json_add_number(parameters, "wait_ms", ms);
 	/*
 	 * Wait longer than the daemon does, because its reply explains why the operation timed out.
 	 */
@@ -90,7 +90,7 @@ static enum status run_attach(struct context *context, const struct arguments *a
 	if (status == STATUS_DONE)
 		status = add_wait_time(context, arguments, parameters);
 	if (status == STATUS_DONE)
-		return show(context, "AttachUnit", parameters, print_node);
+		return show(context, "AttachLun", parameters, print_node);
 	json_object_put(parameters);
 	return status;
 }
@@ -107,8 +107,8 @@ static void print_message(const struct screen *screen, const char *before, const
 static void print_detached(const struct screen *screen, struct json_object *reply)
 {
 	print_message(screen, "nothing changed: ", text_of(reply, "unchanged"));
-	print_message(screen, "", text_of(reply, "unflushed"));
-	print_message(screen, "", text_of(reply, "key_left"));
+	print_message(screen, "", text_of(reply, "flush_error"));
+	print_message(screen, "", text_of(reply, "key_warning"));
 }
 
 static enum status run_detach(struct context *context, const struct arguments *arguments)
@@ -123,34 +123,35 @@ static enum status run_detach(struct context *context, const struct arguments *a
 		return status;
 	}
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "DetachUnit", parameters, print_detached);
+	return show(context, "DetachLun", parameters, print_detached);
 }
 
 static const struct option_spec attach_options[] = {
 	{ "paths", "N",
-	  "so many must work; else one on each session, or those that there are in the end",
+	  "require N usable paths (default: wait for one per session; at the timeout, accept "
+	  "fewer)",
 	  false },
-	{ "within", "TIME", "how long to wait: 10s, 500ms, 2m; 30s when left out", false },
+	{ "wait", "TIME", "time limit, such as 500ms or 2m (default: 30s)", false },
 	{ 0 },
 };
 
 static const struct option_spec detach_options[] = {
-	{ "force", NULL, "also while somebody uses it: his I/O fails", false },
-	{ "within", "TIME", "how long to wait: 10s, 500ms, 2m; 30s when left out", false },
+	{ "force", NULL, "detach even if the LUN is in use; its I/O fails", false },
+	{ "wait", "TIME", "time limit, such as 500ms or 2m (default: 30s)", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "attach", "TARGET LUN | WWID", 1, 2,
-	  "Bring one unit, and print what its map is opened by",
-	  "The target must be logged in to. WWID is the identity of a unit that was detached. What does not come\n"
-	  "in time is an error, and detached again if it was before.",
+	{ "attach", "TARGET LUN | WWID", 1, 2, "Attach a LUN and print its device or NBD socket",
+	  "Log in to the target first. You can use WWID for a LUN that has a map or was "
+	  "detached earlier. If the map is not ready in time, the command fails, and a LUN "
+	  "that was detached before is detached again.",
 	  attach_options, run_attach },
-	{ "detach", "MAP | WWID | TARGET LUN", 1, 2,
-	  "Flush a unit, and end its map, partitions and disks",
-	  "No scan brings it back: only `unit attach` does, or another unit at its LUN.",
+	{ "detach", "MAP | WWID | TARGET LUN", 1, 2, "Flush a LUN and remove its map and disks",
+	  "The LUN stays detached across scans, logins and restarts, until you run `pathctl "
+	  "lun attach` or the target assigns its number to another volume.",
 	  detach_options, run_detach },
 	{ 0 },
 };
 
-const struct noun noun_lun = { "unit", "One unit of a target, attached and detached", verbs };
+const struct noun noun_lun = { "lun", "Attach and detach individual LUNs", verbs };

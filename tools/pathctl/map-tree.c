@@ -33,10 +33,10 @@ static void note_no_path(struct json_object *map, char *out, size_t size)
 
 		format_duration(number_of(map, "no_path_timeout_ms") * 1000, duration,
 				sizeof(duration));
-		snprintf(out, size, "wait %s, then fail", duration);
+		snprintf(out, size, "queue for %s, then fail", duration);
 	} else {
 		snprintf(out, size, "%s",
-			 strcmp(no_path, "queue") == 0 ? "wait for ever" : "fail at once");
+			 strcmp(no_path, "queue") == 0 ? "queue indefinitely" : "fail immediately");
 	}
 }
 
@@ -88,13 +88,12 @@ static void print_wait_note(const struct screen *screen, struct json_object *map
 	if (strcmp(text_of(map, "state"), "queueing") != 0)
 		return;
 	if (until_us == 0) {
-		tree_note(screen, "", "waiting", "I/O is held until a path is back");
+		tree_note(screen, "", "waiting", "I/O is queued until a path recovers");
 		return;
 	}
 	format_duration(until_us - (int64_t)screen->now_us, left, sizeof(left));
 	format_time(until_us, time, sizeof(time));
-	snprintf(text, sizeof(text), "I/O is held for %s more, until %.19s; then it fails", left,
-		 time);
+	snprintf(text, sizeof(text), "I/O is queued and fails in %s, at %.19s", left, time);
 	tree_note(screen, "", "waiting", text);
 }
 
@@ -110,7 +109,7 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		 text_of(map, "product"), text_of(map, "revision"),
 		 *text_of(map, "serial") ? ", serial " : "", text_of(map, "serial"),
 		 flag_of(map, "alua") ? ", ALUA" : "");
-	tree_note(screen, "", "unit", text);
+	tree_note(screen, "", "product", text);
 	format_bytes(number_of(map, "size_bytes"), size, sizeof(size));
 	snprintf(text, sizeof(text), "%s in blocks of %lld B, %s", size,
 		 (long long)number_of(map, "block_size"),
@@ -184,7 +183,7 @@ static const char *print_group(const struct screen *screen, struct json_object *
 		in_use = in_use || flag_of(element_of(reply, "paths", i), "in_use");
 	tree_branch(screen, "", last_group);
 	if (group == NO_GROUP)
-		fputs("in no group", screen->out);
+		fputs("ungrouped", screen->out);
 	else
 		fprintf(screen->out, "group %lld%s", (long long)group, in_use ? "  in use" : "");
 	fputc('\n', screen->out);
@@ -245,7 +244,7 @@ const struct table map_table = {
 	.list = "maps",
 	.type = "Map",
 	.name = "name",
-	.empty = "no maps; `pathctl login TARGET` brings units",
+	.empty = "no maps; log in to a target with `pathctl login TARGET`",
 	.failed = "queueing failing",
 	.degraded = "new degraded",
 	.columns = {

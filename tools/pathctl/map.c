@@ -11,8 +11,22 @@
 
 #define NO_PATH_MAX_MS 86400000
 
+static const struct table gone_table = {
+	.list = "maps",
+	.type = "GoneMap",
+	.name = "name",
+	.empty = "no absent maps",
+	.columns = {
+		{ "MAP", "name", NULL, COLUMN_REQUIRED },
+		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
+		{ "IDENTITY", "identity", NULL, COLUMN_REQUIRED },
+	},
+};
+
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
+	if (arguments_flag(arguments, "absent"))
+		return show_list(context, arguments, "ListGoneMaps", NULL, &gone_table);
 	return show_list(context, arguments, "ListMaps", NULL, &map_table);
 }
 
@@ -107,7 +121,7 @@ static enum status add_no_path(struct context *context, const char *text,
 	if (text[0] < '0' || text[0] > '9')
 		return usage_error(context,
 				   "allowed: auto, fail, queue, or 1 to 86400000 milliseconds",
-				   "--no-path %s: not accepted", text);
+				   "invalid value for --no-path: '%s'", text);
 	if (number_parse(context, "--no-path", text, 1, NO_PATH_MAX_MS, &timeout_ms) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_text(parameters, "no_path", "timeout");
@@ -123,7 +137,8 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	enum status status = STATUS_DONE;
 
 	if (!no_path && !failback)
-		status = usage_error(context, "--failback or --no-path", "nothing to set");
+		status = usage_error(context, "specify --failback or --no-path",
+				     "no setting specified");
 	if (no_path)
 		status = add_no_path(context, no_path, parameters);
 	if (status != STATUS_DONE) {
@@ -134,23 +149,6 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	return show(context, "SetMap", parameters, NULL);
 }
 
-static const struct table gone_table = {
-	.list = "maps",
-	.type = "GoneMap",
-	.name = "name",
-	.empty = "none",
-	.columns = {
-		{ "MAP", "name", NULL, COLUMN_REQUIRED },
-		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
-		{ "IDENTITY", "identity", NULL, COLUMN_REQUIRED },
-	},
-};
-
-static enum status run_gone(struct context *context, const struct arguments *arguments)
-{
-	return show_list(context, arguments, "ListGoneMaps", NULL, &gone_table);
-}
-
 static enum status run_forget(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = map_parameters(arguments);
@@ -159,47 +157,59 @@ static enum status run_forget(struct context *context, const struct arguments *a
 	return show(context, "ForgetMap", parameters, NULL);
 }
 
+static const struct option_spec map_list_options[] = {
+	{ "absent", NULL, "list stored maps whose LUNs are not present", false },
+	{ "names", NULL, "print only the names, one per line", false },
+	TABLE_OPTIONS,
+	{ 0 },
+};
+
 static const struct option_spec remove_options[] = {
-	{ "force", NULL, "also when it has clients: their I/O fails", false },
+	{ "force", NULL, "remove the map even if it is in use; its I/O fails", false },
 	{ 0 },
 };
 
 static const struct option_spec forget_options[] = {
-	{ "force", NULL, "also this node's key and fences there", false },
+	{ "force", NULL,
+	  "also discard this node's reservation state and pending fences for the LUN", false },
 	{ 0 },
 };
 
 static const struct option_spec set_options[] = {
 	{ "failback", "WHEN", "immediate or manual", false },
 	{ "no-path", "WHAT",
-	  "without a path I/O: fail, queue, or waits this many milliseconds; auto: see pathd.conf",
+	  "what I/O does while no path is usable: fail, queue, a time to wait in "
+	  "milliseconds, or auto (as in pathd.conf)",
 	  false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the maps", NULL, list_options, run_list },
-	{ "show", "[MAP]", 0, 1, "Show a map as a tree: its groups and their paths",
-	  "MAP is a name, an alias or an identity; without it all maps are shown.", NULL,
-	  run_show },
-	{ "set", "MAP", 1, 1, "Change settings of a map, live", NULL, set_options, run_set },
-	{ "switch", "MAP [PATH]", 1, 2, "Move a unit to the port group of a path (explicit ALUA)",
-	  "That counts for all hosts of the unit. Without PATH: to the preferred group.", NULL,
-	  run_switch },
-	{ "rename", "MAP NAME", 2, 2, "Give a map another name",
-	  "Its socket gets the new name too; clients that are connected stay.", NULL, run_rename },
-	{ "alias", "MAP [ALIAS]", 1, 2, "Give a map a second name, or take it away", NULL, NULL,
+	{ "list", "", 0, 0, "List maps",
+	  "An absent map is a previously known map whose LUN is not present. pathd stores its "
+	  "name and settings, and uses them again if the LUN returns.",
+	  map_list_options, run_list },
+	{ "show", "[MAP]", 0, 1, "Show the path groups and paths of a map",
+	  "MAP is a name, alias or WWID. Without MAP, all maps are shown.", NULL, run_show },
+	{ "set", "MAP", 1, 1, "Change the settings of a map", NULL, set_options, run_set },
+	{ "switch", "MAP [PATH]", 1, 2, "Activate the target port group of a path (ALUA)",
+	  "Requires explicit ALUA, and affects all hosts that use the LUN. Without PATH, the "
+	  "preferred port group is activated.",
+	  NULL, run_switch },
+	{ "rename", "MAP NAME", 2, 2, "Rename a map",
+	  "Its device node or NBD socket is renamed too. Clients stay connected.", NULL,
+	  run_rename },
+	{ "alias", "MAP [ALIAS]", 1, 2, "Set or remove a second NBD export name", NULL, NULL,
 	  run_alias },
-	{ "remove", "MAP", 1, 1, "End a map",
-	  "It comes back when one of its paths is found again (login, rescan).", remove_options,
-	  run_remove },
-	{ "gone", "", 0, 0, "Show maps of before whose units are not there",
-	  "Their names and settings are kept: a unit that comes back is the same map again.",
-	  list_options, run_gone },
-	{ "forget", "MAP", 1, 1, "Forget a map whose unit will not come back",
-	  "Its name is free then. MAP is a name, an alias or an identity.", forget_options,
-	  run_forget },
+	{ "remove", "MAP", 1, 1, "Remove a map",
+	  "The map is created again when a login or rescan finds one of its paths. To prevent "
+	  "that, use `pathctl lun detach`.",
+	  remove_options, run_remove },
+	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
+	  "Use this if the LUN will not return. The name of the map becomes available again. "
+	  "MAP is a name, alias or WWID; see `pathctl map list --absent`.",
+	  forget_options, run_forget },
 	{ 0 },
 };
 
-const struct noun noun_map = { "map", "Units with all their paths", verbs };
+const struct noun noun_map = { "map", "Manage maps (multipath devices)", verbs };

@@ -32,7 +32,7 @@ static void print_node(const struct screen *screen, struct json_object *reply)
 
 	print_name(screen, reply);
 	if (*cluster_id || *node_id)
-		fprintf(screen->out, "cluster id %s, node id %s, reservation key %s\n",
+		fprintf(screen->out, "cluster ID %s, node ID %s, reservation key %s\n",
 			or_unset(cluster_id), or_unset(node_id), or_unset(text_of(reply, "key")));
 }
 
@@ -55,7 +55,7 @@ static void print_key(const struct screen *screen, struct json_object *reply)
 	const char *key = text_of(reply, "key");
 
 	fprintf(screen->out, "%s\n",
-		*key ? key : "no key yet: it is made of cluster id and node id");
+		*key ? key : "no reservation key yet: set both the cluster ID and the node ID");
 	print_unchanged(screen, reply);
 }
 
@@ -87,29 +87,29 @@ static enum status run_id(struct context *context, const struct arguments *argum
 }
 
 static const struct option_spec set_name_options[] = {
-	{ "force", NULL, "makes no difference any more: sessions are no hindrance", false },
+	{ "force", NULL, "has no effect; accepted for compatibility", false },
 	{ 0 },
 };
 
 static const struct verb node_verbs[] = {
-	{ "show", "", 0, 0, "Show the initiator name of this node, and its ids", NULL, NULL,
-	  run_show },
+	{ "show", "", 0, 0, "Show the initiator name and reservation IDs", NULL, NULL, run_show },
 	{ "set-name", "NAME", 1, 1, "Change the initiator name",
-	  "Targets know this node by its name: access lists there must have it. Sessions stay, and take\n"
-	  "it with their next login. A target that refuses it then gets the old name, so the lists may\n"
-	  "follow later. Units that have this node's reservation key know it by the old name: their\n"
-	  "sessions keep that until `pathctl pr leave`.",
+	  "Existing sessions stay connected and use the new name at their next login. If a "
+	  "target rejects it, pathd falls back to the old name, so you can update the "
+	  "target's ACLs later. Sessions to a target on which this node has a reservation key "
+	  "keep the old name until you run `pathctl pr leave`.",
 	  set_name_options, run_set_name },
-	{ "cluster-id", "HEX", 1, 1, "Set the cluster's part of this node's reservation key",
-	  "12 hexadecimal digits, the same on all nodes of a cluster. What is registered keeps its key\n"
-	  "until `pathctl pr rekey`.",
+	{ "cluster-id", "HEX", 1, 1, "Set the cluster ID for reservation keys",
+	  "HEX is 12 hexadecimal digits, the same on all nodes of a cluster. Existing "
+	  "registrations keep the old key until you run `pathctl pr rekey`.",
 	  NULL, run_cluster_id },
-	{ "id", "N", 1, 1, "Set this node's part of its reservation key",
-	  "1 to 65535, another on each node of the cluster.", NULL, run_id },
+	{ "id", "N", 1, 1, "Set the node ID for reservation keys",
+	  "N is 1 to 65535, and must be unique in the cluster.", NULL, run_id },
 	{ 0 },
 };
 
-const struct noun noun_node = { "node", "This node's iSCSI name, and its ids in the cluster",
+const struct noun noun_node = { "node",
+				"Manage the initiator name and reservation IDs of this host",
 				node_verbs };
 
 static enum status run_chap_set(struct context *context, const struct arguments *arguments)
@@ -120,8 +120,10 @@ static enum status run_chap_set(struct context *context, const struct arguments 
 	enum status status;
 
 	if (!file)
-		return usage_error(context, "the secret comes from a file or standard input (-)",
-				   "--secret-file is missing");
+		return usage_error(
+			context,
+			"specify the file that contains the CHAP secret, or - for standard input",
+			"--secret-file is required");
 	status = secret_load(context, file, &secret);
 	if (status != STATUS_DONE)
 		return status;
@@ -136,19 +138,20 @@ static enum status run_chap_remove(struct context *context, const struct argumen
 }
 
 static const struct option_spec chap_set_options[] = {
-	{ "secret-file", "FILE", "file with the secret; -: standard input", false },
+	{ "secret-file", "FILE", "file with the secret, or - for standard input", false },
 	{ 0 },
 };
 
 static const struct verb chap_verbs[] = {
-	{ "set", "", 0, 0, "Keep the secret that targets must prove to us (mutual CHAP)",
-	  "For logins with CHAP that bring no --target-secret-file of their own, from now on; a login\n"
-	  "with --one-way does without. 12 to 16 bytes unless pathd.conf\n"
-	  "allows others; bytes in hex after 0x. The file must not be readable by everybody. Secrets\n"
-	  "are kept encrypted and never shown.",
+	{ "set", "", 0, 0, "Set the default target secret for mutual CHAP",
+	  "Applies to subsequent CHAP logins that specify neither --target-secret-file nor "
+	  "--one-way. The secret is 12 to 16 bytes, unless pathd.conf allows other lengths, "
+	  "written as text or in hexadecimal with the prefix 0x. The file must not be "
+	  "accessible to all users. pathd stores secrets encrypted and never shows them.",
 	  chap_set_options, run_chap_set },
-	{ "remove", "", 0, 0, "Forget that secret", NULL, NULL, run_chap_remove },
+	{ "remove", "", 0, 0, "Delete the default target secret", NULL, NULL, run_chap_remove },
 	{ 0 },
 };
 
-const struct noun noun_chap = { "chap", "The secret of targets, for mutual CHAP", chap_verbs };
+const struct noun noun_chap = { "chap", "Manage the default target secret for mutual CHAP",
+				chap_verbs };

@@ -10,7 +10,7 @@
 
 void cell_path_state(struct cell *cell)
 {
-	const char *state = text_of(cell->row, "state");
+	const char *state = cell_state_name(cell);
 	const bool plain = strcmp(state, "up") == 0 || strcmp(state, "ready") == 0;
 	const char *reason = plain ? "" : text_of(cell->row, "reason");
 

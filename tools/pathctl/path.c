@@ -62,28 +62,29 @@ static enum status run_reinstate(struct context *context, const struct arguments
 }
 
 static const struct option_spec path_list_options[] = {
-	{ "names", NULL, "only the names, one a line", false },
+	{ "names", NULL, "print only the names, one per line", false },
 	TABLE_OPTIONS,
-	{ "session", "N", "only the paths of this session", false },
+	{ "session", "N", "list only the paths of this session", false },
 	{ 0 },
 };
 
 static const struct option_spec fail_options[] = {
-	{ "force", NULL, "also the last usable path of a map that has clients", false },
+	{ "force", NULL, "disable even the last usable path of a map", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "[MAP]", 0, 1, "Show the paths of all maps, or of one", NULL, path_list_options,
+	{ "list", "[MAP]", 0, 1, "List the paths of one or all maps", NULL, path_list_options,
 	  run_list },
-	{ "fail", "PATH", 1, 1, "Take a path out of use until it is reinstated",
-	  "PATH is SESSION:LUN as `pathctl path list` shows it, or PORTAL/LUN. I/O in flight on it is not lost; new\n"
-	  "I/O takes other paths.",
+	{ "fail", "PATH", 1, 1, "Disable a path until it is reinstated",
+	  "PATH is SESSION:LUN, as shown by `pathctl path list`, or PORTAL/LUN. I/O in flight "
+	  "on the path is not lost, and new I/O uses the other paths.",
 	  fail_options, run_fail },
-	{ "reinstate", "PATH", 1, 1, "Let a path be checked and used again",
-	  "For a path that was failed by hand, or is held back because it flaps.", NULL,
-	  run_reinstate },
+	{ "reinstate", "PATH", 1, 1, "Check a path and use it again if it works",
+	  "Applies to a path that was disabled with `pathctl path fail`, or that is marginal "
+	  "because it failed repeatedly.",
+	  NULL, run_reinstate },
 	{ 0 },
 };
 
-const struct noun noun_path = { "path", "One unit over one session", verbs };
+const struct noun noun_path = { "path", "Manage paths (one LUN on one session)", verbs };

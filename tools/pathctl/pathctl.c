@@ -18,15 +18,29 @@
 #define TIMEOUT_MAX_S 86400
 #define WIDTH_DEFAULT 80 /* for a terminal that reports no size, such as a serial line */
 
-static enum status unknown(FILE *errors, const char *kind, const char *name, const char *hint)
+static enum status unknown_noun(FILE *errors, const char *name)
 {
-	fprintf(errors, "pathctl: there is no %s '%s'\nhint: %s\n", kind, name, hint);
+	const struct noun *similar = noun_suggest(name);
+
+	fprintf(errors, "pathctl: unknown command '%s'", name);
+	if (similar)
+		fprintf(errors, "; did you mean '%s'?", similar->name);
+	fputs("\nhint: `pathctl help` lists the commands\n", errors);
 	return STATUS_USAGE;
 }
 
 static enum status unknown_verb(FILE *errors, const struct noun *noun, const char *name)
 {
-	fprintf(errors, "pathctl: %s has no verb '%s'\nhint: its verbs are", noun->name, name);
+	const struct verb *similar = verb_suggest(noun, name);
+
+	fprintf(errors, "pathctl: unknown command '%s %s'", noun->name, name);
+	if (similar)
+		fprintf(errors, "; did you mean '%s %s'?", noun->name, similar->name);
+	if (!*noun->verbs->name) {
+		fprintf(errors, "\nhint: %s has no subcommands\n", noun->name);
+		return STATUS_USAGE;
+	}
+	fprintf(errors, "\nhint: the subcommands of %s are", noun->name);
 	for (const struct verb *verb = noun->verbs; verb->run; verb++)
 		fprintf(errors, "%s %s", verb == noun->verbs ? "" : ",", verb->name);
 	fputc('\n', errors);
@@ -39,16 +53,20 @@ static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *
 	const struct verb *verb;
 
 	if (argc == 0 || strcmp(argv[0], "--help") == 0) {
+		help_overview(out);
+		return STATUS_DONE;
+	}
+	if (strcmp(argv[0], "--all") == 0) {
 		help_all(out);
 		return STATUS_DONE;
 	}
 	if (strcmp(argv[0], "--list") == 0) {
-		help_list(out);
+		help_list(out, argc > 1 && strcmp(argv[1], "--all") == 0);
 		return STATUS_DONE;
 	}
 	noun = noun_find(argv[0]);
 	if (!noun)
-		return unknown(errors, "noun", argv[0], "`pathctl help` shows all nouns");
+		return unknown_noun(errors, argv[0]);
 	if (argc == 1 || strcmp(argv[1], "--help") == 0) {
 		help_noun(out, noun);
 		return STATUS_DONE;
@@ -156,10 +174,12 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 	cleanup(freep) const char **given = calloc((size_t)argc + 1, sizeof(*given));
 	const struct noun *noun;
 	const struct verb *verb;
+	const char *implied = NULL;
+	size_t count = leading;
 	size_t used = 1;
 
 	if (rest_count == 0) {
-		help_all(errors);
+		help_overview(errors);
 		return STATUS_USAGE;
 	}
 	if (strcmp(rest[0], "help") == 0 || strcmp(rest[0], "--help") == 0 ||
@@ -171,7 +191,7 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 	}
 	noun = noun_find(rest[0]);
 	if (!noun)
-		return unknown(errors, "noun", rest[0], "`pathctl help` shows all nouns");
+		return unknown_noun(errors, rest[0]);
 	verb = verb_find(noun, NULL);
 	if (!verb) {
 		if (rest_count == 1 || strcmp(rest[1], "--help") == 0 ||
@@ -182,13 +202,16 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 		verb = verb_find(noun, rest[1]);
 		if (!verb)
 			return unknown_verb(errors, noun, rest[1]);
+		implied = verb_implied_option(noun, rest[1]);
 		used = 2;
 	}
 	if (!given)
 		return STATUS_FAILED;
 	memcpy(given, argv, leading * sizeof(*given));
-	memcpy(given + leading, rest + used, (rest_count - used) * sizeof(*given));
-	return run_verb(noun, verb, given, rest_count - used + leading, out, errors);
+	if (implied)
+		given[count++] = implied;
+	memcpy(given + count, rest + used, (rest_count - used) * sizeof(*given));
+	return run_verb(noun, verb, given, count + rest_count - used, out, errors);
 }
 
 /* ---- status --check ---- */
@@ -226,7 +249,7 @@ static int check(int argc, const char *const *argv, FILE *out)
 		return 0; /* --help */
 	if (status >= STATUS_CHECK_OK)
 		return fflush(out) == 0 ? (int)status - STATUS_CHECK_OK : CHECK_UNKNOWN;
-	text = error_text ? error_text : "no memory";
+	text = error_text ? error_text : "out of memory";
 	if (strncmp(text, prefix, strlen(prefix)) == 0)
 		text += strlen(prefix);
 	fprintf(out, "pathd unknown: %.*s\n", (int)strcspn(text, "\n"), text);

@@ -26,7 +26,7 @@ static const struct table persistent_table = {
 	.list = "records",
 	.type = "Persistent",
 	.name = "target",
-	.empty = "no persistent logins; `pathctl login TARGET --persistent` adds some",
+	.empty = "no persistent logins; add one with `pathctl login TARGET --persistent`",
 	.columns = {
 		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
 		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
@@ -51,20 +51,23 @@ static enum status run_remove(struct context *context, const struct arguments *a
 
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
-	return show_results(context, "RemovePersistent", parameters, "results", "no such record");
+	return show_results(context, "RemovePersistent", parameters, "results",
+			    "no matching persistent login");
 }
 
 static const struct option_spec remove_options[] = {
-	{ "portal", "ADDRESS", "only the login over this portal", false },
+	{ "portal", "ADDRESS", "delete only the login through this portal", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the logins that come back at each start", NULL, list_options,
+	{ "list", "", 0, 0, "List the logins that are restored at boot", NULL, list_options,
 	  run_list },
-	{ "remove", "TARGET", 1, 1, "Forget the persistent logins of a target",
+	{ "remove", "TARGET", 1, 1, "Delete the persistent logins of a target",
 	  "Its sessions stay logged in.", remove_options, run_remove },
 	{ 0 },
 };
 
-const struct noun noun_persistent = { "persistent", "Logins that come back at each start", verbs };
+const struct noun noun_persistent = { "persistent",
+				      "Manage persistent logins, which are restored at boot",
+				      verbs };

@@ -23,10 +23,11 @@ static void print_reply(const struct screen *screen, struct json_object *reply)
 	const long long time_us = number_of(reply, "time_us");
 
 	print_safe(screen->out, text_of(reply, "portal"), screen->utf8);
-	fprintf(screen->out, " answers in %lld.%03lld ms", time_us / 1000, time_us % 1000);
+	fprintf(screen->out, " responded in %lld.%03lld ms", time_us / 1000, time_us % 1000);
 	print_if(screen, ", from ", text_of(reply, "local"));
-	print_if(screen, " by ", text_of(reply, "interface"));
-	print_if(screen, "; it refuses a discovery without a secret: ", text_of(reply, "refusal"));
+	print_if(screen, " via ", text_of(reply, "interface"));
+	print_if(screen,
+		 "; it rejected discovery without credentials: ", text_of(reply, "login_error"));
 	fputc('\n', screen->out);
 }
 
@@ -57,22 +58,24 @@ static enum status run(struct context *context, const struct arguments *argument
 		context->client = NULL;
 	}
 	if (count > 1 && !context->json)
-		fprintf(context->screen.out, "%lld of %lld answered\n", responded, count);
+		fprintf(context->screen.out, "%lld of %lld pings got a response\n", responded,
+			count);
 	return responded == count ? STATUS_DONE : STATUS_FAILED;
 }
 
 static const struct option_spec options[] = {
-	{ "count", "N", "so many times, with a second between; once when left out", false },
-	{ "from", "INTERFACE", "leave by this one: a name, or an address that it has", false },
+	{ "count", "N", "ping N times, one second apart (default: 1)", false },
+	{ "from", "INTERFACE", "outgoing interface: a name or an address", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "", "ADDRESS[:PORT]", 1, 1, "See whether a portal answers in iSCSI, and how fast",
-	  "The daemon logs in as for a discovery, without any secret, and hangs up. A refusal is an\n"
-	  "answer, too. The portal need not be known, and nothing is kept of it.",
+	{ "", "ADDRESS[:PORT]", 1, 1, "Test whether a portal responds to iSCSI",
+	  "pathd starts a discovery login without credentials, measures the response time and "
+	  "disconnects. A rejected login is also a response. The portal does not have to be "
+	  "configured, and nothing is stored.",
 	  options, run },
 	{ 0 },
 };
 
-const struct noun noun_ping = { "ping", "Whether a portal answers", verbs };
+const struct noun noun_ping = { "ping", "Test a portal", verbs };

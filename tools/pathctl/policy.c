@@ -29,7 +29,7 @@ static const struct table policy_table = {
 
 static const struct table choice_table = {
 	.list = "paths",
-	.empty = "it has no paths",
+	.empty = "no paths",
 	.failed = PATH_STATES_FAILED,
 	.degraded = PATH_STATES_DEGRADED,
 	.columns = {
@@ -94,8 +94,8 @@ static enum status add_weight(struct context *context, const char *text,
 	long long weight;
 
 	if (!path || !*path)
-		return usage_error(context, "write it as PATH=N, like 0:1=10",
-				   "--weight %s: not accepted", text);
+		return usage_error(context, "use the form PATH=N, for example 0:1=10",
+				   "invalid value for --weight: '%s'", text);
 	if (number_parse(context, text, equals + 1, 0, WEIGHT_MAX, &weight) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_number(setting_of(settings, path, "weight"), "weight", weight);
@@ -153,24 +153,27 @@ static enum status run_reset(struct context *context, const struct arguments *ar
 }
 
 static const struct option_spec set_options[] = {
-	{ "preferred", "PATH", "this path takes its I/O back (failover)", false },
-	{ "primary", "PATH", "use this path first; commas separate several", true },
-	{ "standby", "PATH", "use this path when no primary is left", true },
-	{ "weight", "PATH=N", "weighted-paths: the lowest is used; 4294967295: never", true },
+	{ "preferred", "PATH", "path that the failover policy fails back to", false },
+	{ "primary", "PATH", "use these paths first (comma-separated)", true },
+	{ "standby", "PATH", "use these paths if no primary path is usable", true },
+	{ "weight", "PATH=N",
+	  "weight for weighted-paths, which uses the lowest; 4294967295 excludes the path", true },
 	{ "failback", "WHEN", "immediate or manual", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the policies there are", NULL, list_options, run_list },
-	{ "show", "MAP", 1, 1, "Show how a map chooses among its paths", NULL, NULL, run_show },
-	{ "set", "MAP [POLICY]", 1, 2, "Change how a map chooses, while I/O runs, and keep it",
-	  "POLICY is failover, round-robin, round-robin-subset, least-queue-depth, weighted-paths,\n"
-	  "least-blocks, or its number; without it only settings of paths change. PATH is\n"
-	  "SESSION:LUN. A path that is not named goes back to no role and weight 0.",
+	{ "list", "", 0, 0, "List the path selection policies", NULL, list_options, run_list },
+	{ "show", "MAP", 1, 1, "Show the policy and path settings of a map", NULL, NULL, run_show },
+	{ "set", "MAP [POLICY]", 1, 2, "Change the policy or path settings of a map",
+	  "The change is stored, and does not interrupt I/O. POLICY is failover, round-robin, "
+	  "round-robin-subset, least-queue-depth, weighted-paths, least-blocks, or the number "
+	  "of a policy. If you omit it, the policy stays the same. PATH is SESSION:LUN. Paths "
+	  "that you do not specify are reset to no role and weight 0, unless you specify only "
+	  "--failback.",
 	  set_options, run_set },
-	{ "reset", "MAP", 1, 1, "Back to what pathd.conf says", NULL, NULL, run_reset },
+	{ "reset", "MAP", 1, 1, "Return to the policy set in pathd.conf", NULL, NULL, run_reset },
 	{ 0 },
 };
 
-const struct noun noun_policy = { "policy", "How maps choose among their paths", verbs };
+const struct noun noun_policy = { "policy", "Manage path selection policies", verbs };

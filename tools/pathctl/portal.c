@@ -21,7 +21,7 @@ static const struct table portal_table = {
 	.list = "portals",
 	.type = "Portal",
 	.name = "name",
-	.empty = "no portals; `pathctl portal add ADDRESS` adds one",
+	.empty = "no portals; add one with `pathctl portal add ADDRESS`",
 	.failed = "failed",
 	.columns = {
 		{ "PORTAL", "name", NULL, COLUMN_REQUIRED },
@@ -50,7 +50,7 @@ static enum status run_add(struct context *context, const struct arguments *argu
 	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
 	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
 	return show_results(context, "AddPortal", parameters, "targets",
-			    "added; it reports no targets");
+			    "added, but the portal reports no targets");
 }
 
 static enum status run_remove(struct context *context, const struct arguments *arguments)
@@ -70,24 +70,26 @@ static enum status run_refresh(struct context *context, const struct arguments *
 }
 
 static const struct option_spec add_options[] = {
-	{ "volatile", NULL, "do not keep it over a restart of the daemon", false },
+	{ "volatile", NULL, "do not store the portal across daemon restarts", false },
 	LOGIN_OPTIONS,
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the discovery portals", NULL, list_options, run_list },
-	{ "add", "ADDRESS[:PORT]", 1, 1, "Add a discovery portal and ask it for its targets",
-	  "The portal is kept, also when it does not answer now: then it is asked again until it\n"
-	  "does; later at each start of the daemon and by `pathctl portal refresh`. The port is 3260\n"
-	  "when left out; write IPv6 as [ADDRESS]:PORT. Credentials and digests given here also count\n"
-	  "for logins to the targets that this portal reports.",
+	{ "list", "", 0, 0, "List discovery portals", NULL, list_options, run_list },
+	{ "add", "ADDRESS[:PORT]", 1, 1, "Add a portal and discover its targets",
+	  "If the portal does not respond, it is still added, and pathd retries until it "
+	  "responds. Discovery is repeated at startup and by `pathctl portal refresh`. The "
+	  "default port is 3260. Write an IPv6 address as [ADDRESS]:PORT. Login options also "
+	  "apply to logins to the targets that this portal reports.",
 	  add_options, run_add },
-	{ "remove", "PORTAL", 1, 1, "Forget a portal and what only it reported",
-	  "Sessions are not touched.", NULL, run_remove },
-	{ "refresh", "[PORTAL]", 0, 1, "Ask a portal, or all, for targets again", NULL, NULL,
+	{ "remove", "PORTAL", 1, 1, "Remove a discovery portal",
+	  "Also removes the targets that only this portal reported. Existing sessions are not "
+	  "affected.",
+	  NULL, run_remove },
+	{ "refresh", "[PORTAL]", 0, 1, "Repeat discovery on one or all portals", NULL, NULL,
 	  run_refresh },
 	{ 0 },
 };
 
-const struct noun noun_portal = { "portal", "Where targets are looked for (SendTargets)", verbs };
+const struct noun noun_portal = { "portal", "Discover targets with SendTargets", verbs };

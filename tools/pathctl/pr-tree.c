@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "pathd/state-names.h"
 
 #include "context.h"
 #include "lib/json.h"
@@ -18,7 +19,7 @@ static const char *key_owner(struct json_object *reservation, const char *key)
 		struct json_object *entry = element_of(reservation, "keys", i);
 
 		if (strcmp(text_of(entry, "key"), key) == 0)
-			return text_of(entry, "whose");
+			return text_of(entry, "owner_text");
 	}
 	return "not registered";
 }
@@ -30,7 +31,7 @@ static void print_reserved(const struct screen *screen, struct json_object *rese
 	char text[200];
 
 	if (!*type)
-		snprintf(text, sizeof(text), "not known");
+		snprintf(text, sizeof(text), "unknown");
 	else if (strcmp(type, "none") == 0)
 		snprintf(text, sizeof(text), "no");
 	else if (*holder)
@@ -66,14 +67,14 @@ static const struct table key_rows = {
 	.list = "keys",
 	.columns = {
 		{ "KEY", "key", NULL, COLUMN_REQUIRED },
-		{ "WHOSE", "whose", NULL, COLUMN_REQUIRED },
+		{ "WHOSE", "owner_text", NULL, COLUMN_REQUIRED },
 		{ "REGISTRATIONS", "registrations", format_registrations, COLUMN_REQUIRED },
 	},
 };
 
 static void print_keys(const struct screen *screen, struct json_object *reservation)
 {
-	char title[64] = "keys: not known";
+	char title[64] = "keys: unknown";
 
 	if (has(reservation, "generation"))
 		snprintf(title, sizeof(title), "keys: %zu, generation %lld",
@@ -88,7 +89,7 @@ static const char *registration_text(const char *registration)
 		return "registered";
 	if (strcmp(registration, "no") == 0)
 		return "not registered";
-	return strcmp(registration, "refused") == 0 ? "refused" : "not known";
+	return strcmp(registration, "refused") == 0 ? "refused" : "unknown";
 }
 
 static void format_registration(struct cell *cell)
@@ -130,7 +131,8 @@ static void print_state(const struct screen *screen, struct json_object *reserva
 	const char *reason = text_of(reservation, "reason");
 
 	print_safe(screen->out, text_of(reservation, "map"), screen->utf8);
-	fprintf(screen->out, "  %s", strcmp(state, "off") == 0 ? "not protected" : state);
+	fprintf(screen->out, "  %s",
+		strcmp(state, "off") == 0 ? "reservations not in use" : state_display_name(state));
 	if (*reason) {
 		fputs(" (", screen->out);
 		print_safe(screen->out, reason, screen->utf8);
@@ -144,7 +146,7 @@ static void print_tree(const struct screen *screen, struct json_object *reservat
 	print_state(screen, reservation);
 	if (strcmp(text_of(reservation, "state"), "off") == 0)
 		return;
-	tree_note(screen, "", "our key",
+	tree_note(screen, "", "node key",
 		  *text_of(reservation, "key") ? text_of(reservation, "key") : "none");
 	print_reserved(screen, reservation);
 	print_keys(screen, reservation);
@@ -178,7 +180,7 @@ static struct json_object *key_row(struct json_object *reservation, struct json_
 	json_add_text(row, "key", key ? text : "not known");
 	if (!key)
 		return row;
-	json_add_text(row, "whose", text_of(key, "whose"));
+	json_add_text(row, "owner_text", text_of(key, "owner_text"));
 	json_add_number(row, "registrations", number_of(key, "registrations"));
 	json_add_text(row, "holds",
 		      holds_reservation(reservation, text) ? text_of(reservation, "type") : "");
@@ -200,7 +202,7 @@ const struct table pr_key_table = {
 	.columns = {
 		{ "MAP", "map", NULL, COLUMN_WRAPPED },
 		{ "KEY", "key", NULL, COLUMN_REQUIRED },
-		{ "WHOSE", "whose", NULL, COLUMN_REQUIRED },
+		{ "WHOSE", "owner_text", NULL, COLUMN_REQUIRED },
 		{ "REGISTRATIONS", "registrations", cell_number, COLUMN_OPTIONAL },
 		{ "HOLDS", "holds", NULL, COLUMN_REQUIRED },
 	},

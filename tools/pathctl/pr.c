@@ -98,9 +98,10 @@ static enum status print_node_key(struct context *context, struct json_object *i
 	if (reservation_cluster_parse(text_of(ids, "cluster_id"), &cluster_id, NULL) < 0 ||
 	    node == 0)
 		return complain(context,
-				"`pathctl node cluster-id HEX` and `pathctl node id N` set them, or "
-				"[reservation] in pathd.conf(5)",
-				"there is no key: cluster id or node id is not set");
+				"set them with `pathctl node cluster-id HEX` and `pathctl "
+				"node id N`, or in [reservation] of pathd.conf(5)",
+				"cannot derive a reservation key: the cluster ID or node ID "
+				"is not set");
 	reservation_key_format(reservation_key(cluster_id, node), key);
 	if (context->json) {
 		struct json_object *object = json_object_new_object();
@@ -144,10 +145,13 @@ static enum status add_map_argument(struct context *context, const struct argume
 
 	json_add_text(parameters, "map", map);
 	if (map && all)
-		return usage_error(context, NULL, "%s and --all exclude each other", map);
+		return usage_error(context, NULL, "specify either a map (%s) or --all, not both",
+				   map);
 	if (!map && !all)
-		return usage_error(context, "name a map, or give --all for all that are protected",
-				   "which map?");
+		return usage_error(
+			context,
+			"specify a map, or --all for all maps that use persistent reservations",
+			"no map specified");
 	return STATUS_DONE;
 }
 
@@ -173,8 +177,10 @@ static enum status change(struct context *context, const struct arguments *argum
 		report_results(context, reply, "results", NULL);
 		status = pr_status_of_results(reply);
 		if (status == STATUS_DONE && length_of(reply, "results") == 0)
-			status = complain(context, "`pathctl pr status` shows them",
-					  "no map is protected: nothing was done");
+			status = complain(
+				context,
+				"`pathctl pr status` shows the reservation state of each map",
+				"no map uses persistent reservations; nothing was done");
 	}
 	json_object_put(reply);
 	return status;
@@ -229,14 +235,13 @@ static enum status run_verify(struct context *context, const struct arguments *a
 
 /* ---- subcommands ---- */
 
-#define ALL                                              \
-	{                                                \
-		"all", NULL, "all protected maps", false \
+#define ALL                                                                              \
+	{                                                                                \
+		"all", NULL, "apply to all maps that use persistent reservations", false \
 	}
-#define FORCE                                                                                 \
-	{                                                                                     \
-		"force", NULL, "do what is refused otherwise; the refusal says what that is", \
-			false                                                                 \
+#define FORCE                                                                                \
+	{                                                                                    \
+		"force", NULL, "override the safety check named in the error message", false \
 	}
 
 static const struct option_spec keys_options[] = {
@@ -245,72 +250,85 @@ static const struct option_spec keys_options[] = {
 };
 
 static const struct option_spec key_options[] = {
-	{ "of", "NODE", "the key of this node of our cluster", false },
+	{ "of", "NODE", "show the key of this cluster node instead", false },
 	{ 0 },
 };
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
 static const struct option_spec reserve_options[] = {
-	{ "type", "TYPE", "another type than the configured one, as in pathd.conf(5)", false },
+	{ "type", "TYPE",
+	  "use this reservation type instead of the configured one; see pathd.conf(5)", false },
 	ALL,
 	FORCE,
 	{ 0 },
 };
 static const struct option_spec release_options[] = {
-	{ "type", "TYPE", "only if it is of this type, as in pathd.conf(5)", false },
+	{ "type", "TYPE", "release only a reservation of this type; see pathd.conf(5)", false },
 	ALL,
 	FORCE,
 	{ 0 },
 };
 static const struct option_spec verify_options[] = {
-	{ "quick", NULL, "take what the daemon knows; done where nothing is protected", false },
+	{ "quick", NULL, "use the daemon's cached state; succeed if no map uses reservations",
+	  false },
 	ALL,
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "status", "[MAP]", 0, 1, "Show who may write to the units of maps",
-	  "The exit status says how it is: 0 registered, 3 this node is fenced, 4 not registered or\n"
-	  "the keys were lost, 5 not known, 6 another cluster's unit, 7 unsupported, 8 conflict. Of\n"
-	  "several maps the worst counts; without MAP one that is not to be protected is as it should be.",
+	{ "status", "[MAP]", 0, 1, "Show the reservation, keys and registered paths of maps",
+	  "Exit status: 0 registered, 3 this node is fenced, 4 not registered or the keys "
+	  "were lost, "
+	  "5 unknown, 6 the LUN belongs to another cluster, 7 unsupported, 8 conflict. With "
+	  "several maps, "
+	  "the worst state determines it. Without MAP, maps that do not use reservations are "
+	  "ignored.",
 	  NULL, run_status },
-	{ "keys", "[MAP]", 0, 1, "Show all keys on the units, and whose they are",
-	  "The exit status is that of `pr status`.", keys_options, run_keys },
-	{ "key", "", 0, 0, "Show the key of this node, and where it comes from", NULL, key_options,
-	  run_key },
-	{ "certificate", "[MAP]", 0, 1, "Show what is kept of fences, as JSON",
-	  "The last one of each node on each unit: who ordered it, when, keys before and after, how the\n"
-	  "victim's commands ended. Also of units that are missing now.",
+	{ "keys", "[MAP]", 0, 1, "List the registered keys and their owners",
+	  "The exit status is the same as for `pr status`.", keys_options, run_keys },
+	{ "key", "", 0, 0, "Show this node's reservation key and where it is configured", NULL,
+	  key_options, run_key },
+	{ "fences", "[MAP]", 0, 1, "Print the stored fence records as JSON",
+	  "Shows the latest fence of each node on each LUN: the requester, the time, the keys "
+	  "before and "
+	  "after, and how the fenced node's commands were aborted. Includes LUNs that are now "
+	  "missing.",
 	  NULL, run_certificate },
-	{ "join", "MAP|--all", 0, 1, "Register this node",
-	  "Refused while this node is fenced. Also after the unit forgot all keys.", change_options,
-	  run_change },
-	{ "leave", "MAP|--all", 0, 1, "Take this node's keys away: it cannot write any more", NULL,
+	{ "join", "MAP|--all", 0, 1, "Register this node's key",
+	  "Also use this after a LUN has lost all its keys. Fails while this node is fenced.",
 	  change_options, run_change },
-	{ "reserve", "MAP|--all", 0, 1, "Reserve the unit for all registered nodes", NULL,
+	{ "leave", "MAP|--all", 0, 1, "Unregister this node's key, giving up write access", NULL,
+	  change_options, run_change },
+	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes", NULL,
 	  reserve_options, run_with_type },
-	{ "release", "MAP|--all", 0, 1, "Give the reservation up; keys stay", NULL, release_options,
-	  run_with_type },
-	{ "preempt", "KEY MAP|--all", 1, 2, "Take a key away",
-	  "Its commands in the unit are not ended: use fence for a node that may still be writing. A\n"
-	  "key of another cluster or of other software needs --force.",
+	{ "release", "MAP|--all", 0, 1, "Release the reservation; keys stay registered", NULL,
+	  release_options, run_with_type },
+	{ "preempt", "KEY MAP|--all", 1, 2, "Remove a registered key",
+	  "Outstanding commands are not aborted: use `pr fence` for a node that may still be "
+	  "writing. "
+	  "Preempting a key of another cluster or of other software requires --force.",
 	  change_options, run_preempt },
-	{ "fence", "NODE MAP|--all", 1, 2, "Shut another node out: its key and its commands end",
-	  "NODE is a node id. Done means that the key is gone, which was read back. Where this node is\n"
-	  "fenced first, it ends with status 3 or 4 and touches no further map. --all: where this node is\n"
-	  "registered; other units are named and left as they are.",
+	{ "fence", "NODE MAP|--all", 1, 2,
+	  "Fence another node: remove its key and abort its commands",
+	  "NODE is a node ID. The command succeeds only after rereading the keys confirms the "
+	  "removal. If "
+	  "this node is fenced first, it exits with status 3 or 4 and changes no further "
+	  "maps. --all covers "
+	  "the LUNs on which this node is registered; other LUNs are listed and left unchanged.",
 	  change_options, run_fence },
-	{ "unfence", "MAP|--all", 0, 1, "Let this node write again after it was fenced", NULL,
+	{ "unfence", "MAP|--all", 0, 1, "Restore this node's access after it was fenced", NULL,
 	  change_options, run_change },
-	{ "clear", "MAP|--all", 0, 1, "Take away all keys and the reservation",
-	  "Of all nodes, which are shut out until they join again: needs --force.", change_options,
+	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
+	  "Requires --force, because every node loses access until it joins again.", change_options,
 	  run_change },
-	{ "rekey", "MAP|--all", 0, 1, "Go from the registered key to that of new ids", NULL,
+	{ "rekey", "MAP|--all", 0, 1,
+	  "Replace the registered key after a change of cluster ID or node ID", NULL,
 	  change_options, run_change },
-	{ "verify", "MAP|--all", 0, 1, "Read keys and reservation anew and say whether all is well",
-	  "With --quick no unit is asked: only what is not well is printed, and the exit status is that\n"
-	  "of `pr status`, for watchdogs.",
+	{ "verify", "MAP|--all", 0, 1, "Reread and check the keys and the reservation",
+	  "With --quick, no SCSI command is sent, only problems are printed, and the exit "
+	  "status is the "
+	  "same as for `pr status`. This is intended for watchdogs.",
 	  verify_options, run_verify },
 	{ 0 },
 };
 
-const struct noun noun_pr = { "pr", "Persistent reservations: who may write", verbs };
+const struct noun noun_pr = { "pr", "Manage persistent reservations and fencing", verbs };

@@ -34,7 +34,7 @@ static void print_inquiry(FILE *out, const uint8_t *data, size_t length)
 {
 	/* Peripheral qualifier 3 means that there is no LUN. SPC-4, "Standard INQUIRY data". */
 	if (length > 0 && data[0] >> 5 == 3)
-		fputs("no unit is there\n", out);
+		fputs("LUN not present\n", out);
 	else if (length >= 36)
 		print_product(out, data);
 }
@@ -122,9 +122,9 @@ static enum status check_scsi_status(struct context *context, struct json_object
 		scsi_sense_format(&sense, text, sizeof(text));
 		return complain(context, NULL, "check condition: %s", text);
 	case SCSI_BUSY:
-		return complain(context, "try again", "busy");
+		return complain(context, "retry the command", "the LUN is busy");
 	default:
-		return complain(context, NULL, "status %02llxh", (unsigned long long)status);
+		return complain(context, NULL, "SCSI status %02llxh", (unsigned long long)status);
 	}
 }
 
@@ -191,11 +191,13 @@ static enum status run(struct context *context, const struct arguments *argument
 	if (!request)
 		return usage_error(
 			context,
-			"ready, inquiry, capacity, luns, reserve, release, reset or cdb HEX",
-			"'%s' is no command", arguments_word(arguments, 1));
+			"allowed: ready, inquiry, capacity, luns, reserve, release, reset, "
+			"cdb HEX",
+			"unknown SCSI command '%s'", arguments_word(arguments, 1));
 	if ((block != NULL) != (strcmp(request->name, "cdb") == 0))
 		return usage_error(context, NULL,
-				   "a command block goes with cdb, and only with it");
+				   "cdb requires a HEX argument, and the other commands do not "
+				   "accept one");
 	parameters = json_object_new_object();
 	status = add_lun_argument(context, arguments_word(arguments, 0), parameters);
 	json_add_text(parameters, "cdb", block ? block : request->cdb);
@@ -211,19 +213,20 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "force", NULL, "also send what does not only read", false },
+	{ "force", NULL, "allow commands that are not known to be read-only", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "", "MAP|SESSION:LUN COMMAND [HEX]", 2, 3, "Send a SCSI command to a unit",
-	  "COMMAND is ready, inquiry, capacity, luns, reserve, release, reset, or cdb with the bytes of a\n"
-	  "command block in HEX. With reservation = scsi2, see pathd.conf(5), reserve, release and reset\n"
-	  "count for all paths of this node. A reservation conflict is exit status 8.\n"
-	  "SESSION:LUN takes only the first four. It needs no map, and makes none: so a target is looked\n"
-	  "at after `pathctl login --scan wanted`.",
+	{ "", "MAP|SESSION:LUN COMMAND [HEX]", 2, 3, "Send a SCSI command to a LUN",
+	  "COMMAND is ready, inquiry, capacity, luns, reserve, release, reset, or cdb "
+	  "followed by a command descriptor block in HEX. With `reservation = scsi2` in "
+	  "pathd.conf(5), reserve, release and reset apply to all paths of this node. A "
+	  "reservation conflict gives exit status 8.\n\n"
+	  "SESSION:LUN accepts only ready, inquiry, capacity and luns. It does not need or "
+	  "create a map, so you can inspect a target after `pathctl login --scan manual`.",
 	  options, run },
 	{ 0 },
 };
 
-const struct noun noun_scsi = { "scsi", "SCSI commands to a unit", verbs };
+const struct noun noun_scsi = { "scsi", "Send SCSI commands", verbs };

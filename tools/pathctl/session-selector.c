@@ -28,10 +28,11 @@ enum status session_selector_add(struct context *context, const struct arguments
 	const bool all = arguments_flag(arguments, "all");
 
 	if (!target && !portal && !session && !all)
-		return usage_error(context, "name a TARGET, --portal, --session, or --all",
-				   "which sessions?");
+		return usage_error(context, "specify TARGET, --portal, --session or --all",
+				   "no sessions specified");
 	if (all && (target || portal || session))
-		return usage_error(context, NULL, "--all excludes everything else");
+		return usage_error(context, NULL,
+				   "--all cannot be combined with TARGET, --portal or --session");
 	json_add_text(parameters, "target", target);
 	json_add_text(parameters, "portal", portal);
 	json_add_flag(parameters, "everything", all);

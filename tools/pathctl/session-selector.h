@@ -7,11 +7,11 @@
 struct context;
 struct json_object;
 
-#define SESSION_SELECTOR_OPTIONS                                             \
-	{ "portal", "ADDRESS", "only the session over this portal", false }, \
-		{ "session", "N", "only this session", false },              \
-	{                                                                    \
-		"all", NULL, "all sessions", false                           \
+#define SESSION_SELECTOR_OPTIONS                                                   \
+	{ "portal", "ADDRESS", "select the sessions through this portal", false }, \
+		{ "session", "N", "select this session", false },                  \
+	{                                                                          \
+		"all", NULL, "select all sessions", false                          \
 	}
 
 /**

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "pathd/state-names.h"
 
 #include "context.h"
 #include "lib/json.h"
@@ -16,7 +17,7 @@
 /* Replaces underscores with spaces, so that logging_out is shown as "logging out". */
 static void format_state(struct cell *cell)
 {
-	snprintf(cell->text, sizeof(cell->text), "%s", text_of(cell->row, "state"));
+	snprintf(cell->text, sizeof(cell->text), "%s", cell_state_name(cell));
 	for (char *c = cell->text; *c; c++)
 		if (*c == '_')
 			*c = ' ';
@@ -61,7 +62,7 @@ static const struct table session_table = {
 	.list = "sessions",
 	.type = "Session",
 	.name = "id",
-	.empty = "no sessions; `pathctl login TARGET` makes some",
+	.empty = "no sessions; log in with `pathctl login TARGET`",
 	.failed = "waiting failed",
 	.degraded = "connecting probing",
 	.columns = {
@@ -106,7 +107,7 @@ static void print_negotiated(const struct screen *screen, struct json_object *ag
 		(long long)number_of(agreed, "max_outstanding_r2t"),
 		(long long)number_of(agreed, "time2wait"),
 		(long long)number_of(agreed, "time2retain"));
-	tree_note(screen, "", "agreed", text);
+	tree_note(screen, "", "transfer", text);
 }
 
 static void print_traffic(const struct screen *screen, struct json_object *stats)
@@ -131,12 +132,12 @@ static const char *auth_remark(struct json_object *session)
 {
 	const char *auth = text_of(session, "auth");
 
-	if (flag_of(session, "former"))
-		return ", of before: what was given since has not let it in yet";
+	if (flag_of(session, "uses_previous_credentials"))
+		return ", previous credentials: no login with the new ones has succeeded yet";
 	if (strcmp(auth, "unknown") == 0)
-		return ": it was taken over, and the target need not have asked for the secret";
+		return ": adopted session; the target may not have required CHAP";
 	return strcmp(auth, "none") == 0 && *text_of(session, "chap_user")
-		       ? ": it came in without its secret"
+		       ? ": logged in without using the CHAP secret"
 		       : "";
 }
 
@@ -186,7 +187,7 @@ static void print_login(const struct screen *screen, struct json_object *session
 	snprintf(text, sizeof(text), "%s%s%s%s",
 		 *text_of(session, "interface") ? text_of(session, "interface") : "none",
 		 *text_of(session, "from") ? ", bound to " : "", text_of(session, "from"),
-		 *text_of(session, "from") ? "" : ", as the routes say");
+		 *text_of(session, "from") ? "" : ", selected by the routing table");
 	tree_note(screen, "", "interface", text);
 	snprintf(text, sizeof(text), "ISID %s, TSIH %lld, nexus %lld, %lld logins, %lld drops",
 		 text_of(session, "isid"), (long long)number_of(session, "tsih"),
@@ -207,8 +208,8 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 
 	format_ago(screen, number_of(session, "since_us"), ago, sizeof(ago));
 	fprintf(screen->out, "session %lld  %s, changed %s%s\n",
-		(long long)number_of(session, "id"), text_of(session, "state"), ago,
-		flag_of(session, "persistent") ? ", persistent" : "");
+		(long long)number_of(session, "id"), state_display_name(text_of(session, "state")),
+		ago, flag_of(session, "persistent") ? ", persistent" : "");
 	tree_note(screen, "", "target", text_of(session, "target"));
 	if (*text_of(session, "portal"))
 		print_login(screen, session);
@@ -216,8 +217,8 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 		tree_note(screen, "", "transport", text_of(session, "transport"));
 	if (*text_of(session, "device"))
 		tree_note(screen, "", "device", text_of(session, "device"));
-	if (*text_of(session, "left_out"))
-		tree_note(screen, "", "left out", text_of(session, "left_out"));
+	if (*text_of(session, "skipped_luns"))
+		tree_note(screen, "", "skipped", text_of(session, "skipped_luns"));
 	if (has(session, "agreed"))
 		print_negotiated(screen, member_of(session, "agreed"));
 	print_traffic(screen, member_of(session, "stats"));
@@ -266,15 +267,15 @@ static enum status run_drop(struct context *context, const struct arguments *arg
 }
 
 static const struct verb verbs[] = {
-	{ "list", "[TARGET]", 0, 1, "Show the sessions", NULL, list_options, run_list },
-	{ "show", "SESSION", 1, 1, "Show one session: what was agreed, its traffic, its paths",
-	  NULL, NULL, run_show },
-	{ "drop", "SESSION", 1, 1, "Close a session's connection and connect again",
-	  "Its I/O goes on over other paths.", NULL, run_drop },
+	{ "list", "[TARGET]", 0, 1, "List sessions", NULL, list_options, run_list },
+	{ "show", "SESSION", 1, 1, "Show the parameters and paths of a session", NULL, NULL,
+	  run_show },
+	{ "drop", "SESSION", 1, 1, "Disconnect a session and reconnect it",
+	  "Meanwhile its I/O uses the other paths.", NULL, run_drop },
 	{ 0 },
 };
 
-const struct noun noun_session = { "session", "Logins to targets", verbs };
+const struct noun noun_session = { "session", "Manage iSCSI sessions", verbs };
 
 static void format_digests(struct cell *cell)
 {
@@ -322,10 +323,10 @@ static const struct option_spec connection_options[] = {
 };
 
 static const struct verb connection_verbs[] = {
-	{ "list", "[SESSION]", 0, 1, "Show the TCP connections of the sessions", NULL,
+	{ "list", "[SESSION]", 0, 1, "List the TCP connections of sessions", NULL,
 	  connection_options, run_connections },
 	{ 0 },
 };
 
-const struct noun noun_connection = { "connection", "TCP connections of sessions",
+const struct noun noun_connection = { "connection", "Show the TCP connections of sessions",
 				      connection_verbs };

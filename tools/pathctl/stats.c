@@ -82,13 +82,14 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "reset", NULL, "measure the slowest I/O anew from now on", false },
+	{ "reset", NULL, "reset the slowest I/O time after printing it", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "", "[MAP]", 0, 1, "Show counters of maps, paths and sessions",
-	  "Counters run since the object exists, those of sessions since their last login.",
+	{ "", "[MAP]", 0, 1, "Show I/O counters of maps, paths and sessions",
+	  "Map and path counters start when the object is created. Session counters start at "
+	  "the last login.",
 	  options, run },
 	{ 0 },
 };

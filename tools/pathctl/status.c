@@ -20,9 +20,9 @@ static void print_counts(const struct screen *screen, struct json_object *counts
 
 	fprintf(screen->out, "portals   %lld\n", (long long)number_of(counts, "portals"));
 	if (number_of(counts, "ipsec_portals") > 0)
-		fprintf(screen->out, "ipsec     %lld %s no plain text\n",
+		fprintf(screen->out, "ipsec     required for %lld %s\n",
 			(long long)number_of(counts, "ipsec_portals"),
-			number_of(counts, "ipsec_portals") == 1 ? "portal gets" : "portals get");
+			number_of(counts, "ipsec_portals") == 1 ? "portal" : "portals");
 	fprintf(screen->out, "targets   %lld, %lld persistent logins\n",
 		(long long)number_of(counts, "targets"),
 		(long long)number_of(counts, "persistent"));
@@ -34,8 +34,7 @@ static void print_counts(const struct screen *screen, struct json_object *counts
 		(long long)number_of(counts, "maps_ok"),
 		maps - (long long)number_of(counts, "maps_ok") - no_path, no_path);
 	if (number_of(counts, "maps_absent") > 0)
-		fprintf(screen->out, "; %lld more ought to be there",
-			(long long)number_of(counts, "maps_absent"));
+		fprintf(screen->out, "; %lld missing", (long long)number_of(counts, "maps_absent"));
 	fputc('\n', screen->out);
 	fprintf(screen->out, "clients   %lld\n", (long long)number_of(counts, "clients"));
 }
@@ -111,7 +110,7 @@ void status_print(const struct screen *screen, struct json_object *reply)
 	format_duration((int64_t)screen->now_us - number_of(reply, "started_us"), uptime,
 			sizeof(uptime));
 	fprintf(screen->out, "pathd %s  %s\n", text_of(reply, "version"), text_of(reply, "state"));
-	fprintf(screen->out, "daemon    %s plane", text_of(reply, "plane"));
+	fprintf(screen->out, "daemon    %s data plane", text_of(reply, "plane"));
 	if (*text_of(reply, "plane_reason")) {
 		fputs(" (", screen->out);
 		print_safe(screen->out, text_of(reply, "plane_reason"), screen->utf8);
@@ -210,7 +209,8 @@ static enum status run_status(struct context *context, const struct arguments *a
 
 static const struct option_spec status_options[] = {
 	{ "check", NULL,
-	  "one line for monitoring; exit status 0 ok, 1 degraded, 2 failed, 3 unknown", false },
+	  "print one line for monitoring; exit status 0 ok, 1 degraded, 2 failed, 3 unknown",
+	  false },
 	{ 0 },
 };
 
@@ -222,7 +222,7 @@ static enum status run_reload(struct context *context, const struct arguments *a
 	if (status != STATUS_DONE)
 		return status;
 	if (has(reply, "needs_restart") && !context->json)
-		fprintf(context->screen.out, "%s changes at the next start only\n",
+		fprintf(context->screen.out, "restart pathd to apply the change of %s\n",
 			text_of(reply, "needs_restart"));
 	status = report_results(context, reply, "changes",
 				has(reply, "needs_restart") ? NULL : "nothing changed");
@@ -231,17 +231,18 @@ static enum status run_reload(struct context *context, const struct arguments *a
 }
 
 static const struct verb status_verbs[] = {
-	{ "", "", 0, 0, "Show how the daemon is, and what is not as it should be", NULL,
-	  status_options, run_status },
+	{ "", "", 0, 0, "Show the overall state and any problems", NULL, status_options,
+	  run_status },
 	{ 0 },
 };
 
 static const struct verb reload_verbs[] = {
-	{ "", "", 0, 0, "Read the configuration files again, and do what they say",
-	  "Portals, logins and maps become as the files say. Nothing changes when one of them is wrong.",
+	{ "", "", 0, 0, "Reload and apply the configuration files",
+	  "Updates portals, logins and maps to match the files. If a file is invalid, nothing "
+	  "changes.",
 	  NULL, run_reload },
 	{ 0 },
 };
 
-const struct noun noun_status = { "status", "How the daemon is", status_verbs };
-const struct noun noun_reload = { "reload", "Read the configuration again", reload_verbs };
+const struct noun noun_status = { "status", "Show the state of pathd", status_verbs };
+const struct noun noun_reload = { "reload", "Reload the configuration", reload_verbs };

@@ -27,13 +27,13 @@ static const char *const commands[] = {
 	"pathctl doctor",
 	"pathctl status",
 	"pathctl node show",
-	"pathctl instance list",
+	"pathctl adapter list",
 	"pathctl portal list",
 	"pathctl isns list",
 	"pathctl ipsec list",
 	"pathctl target list",
 	"pathctl persistent list",
-	"pathctl bind list",
+	"pathctl require list",
 	"pathctl session list --json",
 	"pathctl map list --json",
 	"pathctl path list --json",
@@ -107,7 +107,7 @@ static void add_command_output(const struct context *context, const char *comman
 	fprintf(out, "\n# %s\n", command);
 	fflush(out);
 	if (pipe2(pipe_fds, O_CLOEXEC) < 0) {
-		fprintf(out, "not run: %s\n", strerror(errno));
+		fprintf(out, "cannot run the command: %s\n", strerror(errno));
 		return;
 	}
 	child = fork();
@@ -115,12 +115,15 @@ static void add_command_output(const struct context *context, const char *comman
 		run_shell(context, command, pipe_fds[1]);
 	close(pipe_fds[1]);
 	if (child < 0) {
-		fprintf(out, "not run: %s\n", strerror(errno));
+		fprintf(out, "cannot run the command: %s\n", strerror(errno));
 	} else if (copy_output(pipe_fds[0], out)) {
 		waitpid(child, NULL, 0);
 	} else {
 		/* The command may be stuck in the kernel, so do not wait for it to exit. */
-		fprintf(out, "\nnot ended after %d s\n", COMMAND_LIMIT_MS / 1000);
+		fprintf(out,
+			"\n"
+			"timed out after %d s\n",
+			COMMAND_LIMIT_MS / 1000);
 		kill(-child, SIGKILL);
 	}
 	close(pipe_fds[0]);
@@ -131,7 +134,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	char program[4096] = "";
 
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
-		return complain(context, NULL, "cannot find this program: %s", strerror(errno));
+		return complain(context, NULL, "cannot read /proc/self/exe: %s", strerror(errno));
 	setenv("program", program, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
 		add_command_output(context, commands[i]);
@@ -139,12 +142,16 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct verb verbs[] = {
-	{ "", "", 0, 0, "Collect what is needed to look into a fault",
-	  "Prints one text: the daemon's and the kernel's view of sessions, paths and maps, settings, and\n"
-	  "the last lines of the journal. Works without the daemon too, and changes nothing. There are no\n"
-	  "secrets in it, but names and addresses: read it before you give it away.",
+	{ "", "", 0, 0, "Collect diagnostic information for a bug report",
+	  "Prints the state of sessions, paths and maps as seen by the daemon and by the "
+	  "kernel, the "
+	  "configuration, and recent journal entries. Works without the daemon and changes "
+	  "nothing. The "
+	  "output contains no secrets, but it does contain names and addresses: review it "
+	  "before sharing.",
 	  NULL, run },
 	{ 0 },
 };
 
-const struct noun noun_support = { "support", "What to send with a report of a fault", verbs };
+const struct noun noun_support = { "support", "Collect diagnostic information for a bug report",
+				   verbs };

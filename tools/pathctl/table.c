@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "pathd/state-names.h"
 
 #include "context.h"
 #include "fields.h"
@@ -147,8 +148,7 @@ enum status table_choose(struct context *context, const struct arguments *argume
 	}
 	if (choice.count == ARRAY_SIZE(choice.columns))
 		return usage_error(context, NULL, "--output: more than %d columns", CHOSEN_MAX);
-	return usage_error(context, allowed,
-			   "--output: there is no column '%.*s', nor such a field in --json",
+	return usage_error(context, allowed, "--output: unknown column or JSON field '%.*s'",
 			   (int)strcspn(wrong, ","), wrong);
 }
 
@@ -198,6 +198,13 @@ void cell_yes(struct cell *cell)
 {
 	snprintf(cell->text, sizeof(cell->text), "%s",
 		 json_object_get_boolean(value_of(cell)) ? "yes" : "no");
+}
+
+const char *cell_state_name(const struct cell *cell)
+{
+	const char *state = text_of(cell->row, "state");
+
+	return cell->screen->columns ? state : state_display_name(state);
 }
 
 static bool is_number(const struct column *column)

@@ -57,7 +57,7 @@ struct table {
 /** The option --output, for every subcommand that calls table_print(). */
 #define TABLE_OPTIONS                                                                    \
 	{                                                                                \
-		"output", "COLUMN,...", "only these columns, or fields of --json", false \
+		"output", "COLUMN,...", "print only these columns or JSON fields", false \
 	}
 
 /**
@@ -81,6 +81,9 @@ char *table_rows(const struct table *table, const struct screen *screen, struct 
 		 size_t indent);
 
 /* ---- cell formatters ---- */
+
+/** cell_state_name - return the row's state to print: with --output, the value of --json. */
+const char *cell_state_name(const struct cell *cell);
 
 void cell_number(struct cell *cell); /* right-aligned */
 void cell_length(struct cell *cell); /* length of an array; right-aligned */

@@ -27,7 +27,7 @@ static const struct table target_table = {
 	.list = "targets",
 	.type = "Target",
 	.name = "name",
-	.empty = "no targets; `pathctl portal add ADDRESS` looks for some",
+	.empty = "no targets; discover them with `pathctl portal add ADDRESS`",
 	.columns = {
 		{ "TARGET", "name", NULL, COLUMN_WRAPPED },
 		{ "PORTALS", "portals", cell_length, COLUMN_REQUIRED },
@@ -45,11 +45,11 @@ static void format_group(struct cell *cell)
 
 static void format_logged_in(struct cell *cell)
 {
-	const char *obstacle = text_of(cell->row, "obstacle");
+	const char *obstacle = text_of(cell->row, "unusable_reason");
 
 	snprintf(cell->text, sizeof(cell->text), "%s%s",
 		 flag_of(cell->row, "logged_in") ? "logged in"
-		 : *obstacle                     ? "not for this host: "
+		 : *obstacle                     ? "unusable: "
 						 : "not logged in",
 		 obstacle);
 }
@@ -104,10 +104,10 @@ static enum status run_add(struct context *context, const struct arguments *argu
 	enum status status;
 
 	if (hidden != (arguments->word_count == 1))
-		return usage_error(
-			context,
-			"a hidden target has only options: its portals come from discovery",
-			"target add needs either ADDRESS or --hidden");
+		return usage_error(context,
+				   "--hidden stores only login options; the portals then come from "
+				   "discovery",
+				   "target add requires either ADDRESS or --hidden, but not both");
 	parameters = json_object_new_object();
 	portals = json_object_new_array();
 	status = add_login_options(context, arguments, parameters);
@@ -134,32 +134,33 @@ static enum status run_remove(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec all_options[] = {
-	{ "all", NULL, "hidden ones, too", false },
-	{ "names", NULL, "only the names, one a line", false },
+	{ "all", NULL, "include hidden targets", false },
+	{ "names", NULL, "print only the names, one per line", false },
 	TABLE_OPTIONS,
 	{ 0 },
 };
 
 static const struct option_spec add_options[] = {
-	{ "hidden", NULL, "no portals, only options for when a discovery reports it", false },
-	{ "volatile", NULL, "do not keep it over a restart of the daemon", false },
+	{ "hidden", NULL, "store only login options, for a target that will be discovered later",
+	  false },
+	{ "volatile", NULL, "do not store the target across daemon restarts", false },
 	LOGIN_OPTIONS,
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "Show the targets that can be logged in to", NULL, all_options,
+	{ "list", "", 0, 0, "List the targets that are available for login", NULL, all_options,
 	  run_list },
-	{ "show", "TARGET", 1, 1, "Show the portals of a target and who reported them", NULL, NULL,
+	{ "show", "TARGET", 1, 1, "Show a target's portals and how they were found", NULL, NULL,
 	  run_show },
 	{ "add", "TARGET [ADDRESS[:PORT][,TAG]]...", 1, 65,
-	  "Add a target by hand, without discovery",
-	  "Up to 64 portals, in the place of those that were added by hand before; options that are not\n"
-	  "given stay. TAG is the target portal group tag, 1 when left out.",
+	  "Add a static target, without discovery",
+	  "Specify up to 64 portals. They replace those of an existing static entry; options "
+	  "that you omit keep their values. TAG is the target portal group tag (default: 1).",
 	  add_options, run_add },
-	{ "remove", "TARGET", 1, 1, "Remove a target that was added by hand",
-	  "What discovery reports stays.", NULL, run_remove },
+	{ "remove", "TARGET", 1, 1, "Remove a static target",
+	  "Portals that were found by discovery remain.", NULL, run_remove },
 	{ 0 },
 };
 
-const struct noun noun_target = { "target", "What can be logged in to", verbs };
+const struct noun noun_target = { "target", "Manage targets", verbs };

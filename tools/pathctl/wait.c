@@ -69,7 +69,7 @@ static bool is_final(struct json_object *reply)
 	const char *cause = text_of(parameters, "cause");
 
 	if (has(reply, "error"))
-		return strcmp(cause, "early-daemon") != 0 &&
+		return strcmp(cause, "early-boot-instance") != 0 &&
 		       strcmp(cause, "too-many-connections") != 0;
 	for (size_t i = 0; i < length_of(parameters, "volumes"); i++)
 		if (!is_ready(element_of(parameters, "volumes", i)))
@@ -95,13 +95,13 @@ static enum status report_volumes(struct context *context, struct json_object *p
 			 context->timeout_s, text_of(volume, "reason"));
 	}
 	if (missing > 0) {
-		fprintf(context->errors,
-			"hint: `pathctl status` tells what is not as it should be%s\n",
-			map ? "" : "; `pathctl bind remove MAP` if no service needs it any more");
+		fprintf(context->errors, "hint: run `pathctl status` to see the problems%s\n",
+			map ? ""
+			    : "; if a map is no longer needed, run `pathctl require remove MAP`");
 		return STATUS_FAILED;
 	}
 	if (!map && !context->json)
-		fprintf(context->screen.out, "%zu bound, none missing\n", count);
+		fprintf(context->screen.out, "%zu required, none missing\n", count);
 	return STATUS_DONE;
 }
 
@@ -151,10 +151,11 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct verb verbs[] = {
-	{ "", "MAP", 1, 1, "Wait until a map can be opened",
-	  "Neither the map nor the daemon need be there yet. After --timeout it fails, and says why.",
+	{ "", "MAP", 1, 1, "Wait until a map is ready",
+	  "Keeps waiting if the map does not exist yet or pathd has not started. When "
+	  "--timeout expires, the command fails and prints the reason.",
 	  NULL, run },
 	{ 0 },
 };
 
-const struct noun noun_wait = { "wait", "Until a map can be opened", verbs };
+const struct noun noun_wait = { "wait", "Wait for a map", verbs };

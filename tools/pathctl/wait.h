@@ -5,7 +5,7 @@
 
 /**
  * wait_for_volumes - wait until maps can be opened, or until --timeout expires.
- * @map: the map to wait for, or NULL for all maps that were added with `pathctl bind add`
+ * @map: the map to wait for, or NULL for all maps that were added with `pathctl require add`
  *
  * After a timeout, prints which maps are missing and why.
  */

@@ -125,7 +125,7 @@ void what_if_print(const struct screen *screen, struct json_object *reply)
 			fputs(": would lose all paths\n", screen->out);
 		else
 			fprintf(screen->out, ": %s, %lld of %lld paths left\n",
-				strcmp(loses, "some") == 0 ? "has no redundancy as it is"
+				strcmp(loses, "some") == 0 ? "already has no redundancy"
 							   : "would lose its redundancy",
 				(long long)number_of(row, "paths_left"),
 				(long long)number_of(row, "paths"));
@@ -220,7 +220,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	if (status == STATUS_DONE) {
 		choose(sessions, name, matches, lost_sessions);
 		if (lost_sessions->count == 0)
-			status = complain(context, "`pathctl session list` shows them",
+			status = complain(context, "`pathctl session list` shows the sessions",
 					  "no session uses %s %s", arguments->verb->name, name);
 	}
 	if (status == STATUS_DONE)
@@ -257,13 +257,19 @@ static enum status run_host(struct context *context, const struct arguments *arg
 
 static const struct verb verbs[] = {
 	{ "portal", "ADDRESS", 1, 1,
-	  "Maps that would lose redundancy or all paths without a portal", NULL, NULL, run_portal },
-	{ "nic", "INTERFACE", 1, 1, "The same without a network interface of this host",
-	  "Also of a VLAN or bridge on it; a bond ends with its last interface.", NULL, run_nic },
-	{ "host", "NAME", 1, 1, "The same without a storage host",
-	  "NAME is an address of it without port, or its target; or an adapter of this host, as host7.",
+	  "Show which maps would lose redundancy or all paths if a portal failed", NULL, NULL,
+	  run_portal },
+	{ "nic", "INTERFACE", 1, 1, "Show the effect of losing a local network interface",
+	  "Includes VLANs and bridges on the interface. A bond fails only if its last member "
+	  "fails.",
+	  NULL, run_nic },
+	{ "host", "NAME", 1, 1, "Show the effect of losing a storage host",
+	  "NAME is the host's address (without a port), a target name, or a local adapter "
+	  "such as host7.",
 	  NULL, run_host },
 	{ 0 },
 };
 
-const struct noun noun_what_if = { "what-if", "What would be lost with a part of the way", verbs };
+const struct noun noun_what_if = { "what-if",
+				   "Predict the effect of a portal, NIC or storage host failure",
+				   verbs };

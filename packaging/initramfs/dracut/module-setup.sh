@@ -17,5 +17,5 @@ install() {
 	inst_hook pre-trigger 90 "$moddir/pathd-start.sh"
 	inst_hook cleanup 90 "$moddir/pathd-stop.sh"
 	dracut_module_included iscsi || inst_script "$moddir/iscsiroot.sh" /sbin/iscsiroot
-	/usr/libexec/pathd-boot prepare "$initdir" || { dfatal "pathd: see above"; exit 1; }
+	/usr/libexec/pathd-boot prepare "$initdir" || { dfatal "pathd: cannot prepare the initramfs; see the errors above"; exit 1; }
 }

@@ -23,9 +23,10 @@ static const char *why_full(const struct worker *worker, const struct engine_map
 	const struct plane_nbd *settings = map->service.rules;
 
 	if (map->counters.clients >= settings->max_clients)
-		return "this map has as many clients as max-clients in [nbd] of pathd.conf allows";
+		return "this map has reached its client limit (max-clients in [nbd] of pathd.conf)";
 	if (worker->clients / CLIENTS_PER_MIB >= settings->memory_mib)
-		return "pathd has as many clients as memory in [nbd] of pathd.conf allows";
+		return "pathd has reached the client limit for its memory setting (memory in [nbd] "
+		       "of pathd.conf)";
 	return NULL;
 }
 

@@ -108,7 +108,7 @@ int callbacks_open(struct dm_maps *maps, struct fault *fault)
 	const int result = loop_add_work(maps->event, &maps->tell, on_callbacks_pending, maps);
 
 	if (result < 0)
-		return fault_set(fault, result, "cannot make an event source: %s",
+		return fault_set(fault, result, "cannot create an event source: %s",
 				 strerror(-result));
 	return 0;
 }

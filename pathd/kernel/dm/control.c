@@ -15,8 +15,10 @@
 #define LIST_FIRST_BYTES (16 * 1024)
 #define LIST_MAX_BYTES (64 * 1024 * 1024)
 
-_Static_assert(offsetof(struct dm_target_msg, message) == sizeof(uint64_t), "the kernel's message");
-_Static_assert(DM_UUID_MAX == DM_UUID_LEN && DM_NAME_MAX == DM_NAME_LEN, "the kernel's limits");
+_Static_assert(offsetof(struct dm_target_msg, message) == sizeof(uint64_t),
+	       "the message text follows the sector field");
+_Static_assert(DM_UUID_MAX == DM_UUID_LEN && DM_NAME_MAX == DM_NAME_LEN,
+	       "the limits match <linux/dm-ioctl.h>");
 
 int dm_control_open(struct fault *fault)
 {
@@ -92,7 +94,8 @@ static int query_device(int fd, unsigned long command, struct dm_ioctl *request,
 	if (ioctl(fd, command, request) < 0) {
 		if (errno == ENXIO)
 			return 0;
-		return fault_set(fault, -errno, "cannot look at a map: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot query a device-mapper device: %s",
+				 strerror(errno));
 	}
 	read_header(request, out);
 	return 0;
@@ -136,7 +139,8 @@ int dm_control_target(int fd, const char *uuid, bool table, struct device *out,
 
 	target->is_multipath = false;
 	if (!buffer)
-		return fault_set(fault, -ENOMEM, "no memory to look at a map");
+		return fault_set(fault, -ENOMEM,
+				 "cannot query a device-mapper device: out of memory");
 	dm_control_prepare(request, size, uuid);
 	/*
 	 * The first flag selects the table instead of the status; the second avoids waiting for
@@ -156,12 +160,12 @@ int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault)
 		struct dm_ioctl *request = (struct dm_ioctl *)buffer;
 
 		if (!buffer)
-			return fault_set(fault, -ENOMEM, "no memory for the list of maps");
+			return fault_set(fault, -ENOMEM,
+					 "cannot list device-mapper devices: out of memory");
 		dm_control_prepare(request, size, NULL);
 		request->flags = DM_UUID_FLAG; /* include UUIDs (since Linux 5.13) */
 		if (ioctl(fd, DM_LIST_DEVICES, buffer) < 0)
-			return fault_set(fault, -errno,
-					 "cannot list the device-mapper's devices: %s",
+			return fault_set(fault, -errno, "cannot list device-mapper devices: %s",
 					 strerror(errno));
 		if (request->flags & DM_BUFFER_FULL_FLAG)
 			continue;
@@ -171,7 +175,7 @@ int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault)
 		out->buffer = take(buffer);
 		return 0;
 	}
-	return fault_set(fault, -E2BIG, "more device-mapper devices than can be listed");
+	return fault_set(fault, -E2BIG, "cannot list device-mapper devices: too many devices");
 }
 
 /* Return the string at @offset, or NULL if it is not terminated within the buffer. */

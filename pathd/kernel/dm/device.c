@@ -139,7 +139,8 @@ int device_resume(int control_fd, const char *uuid, struct fault *fault)
 	const int result = resume(control_fd, uuid, false, UDEV_RELOAD);
 
 	if (result < 0)
-		return fault_set(fault, result, "cannot resume a map: %s", strerror(-result));
+		return fault_set(fault, result, "cannot resume the device-mapper device: %s",
+				 strerror(-result));
 	return 0;
 }
 
@@ -163,12 +164,14 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 	if (result == -ESTALE)
 		clear_inactive_table(control_fd, uuid);
 	if (result < 0)
-		return fault_set(fault, result, "cannot load a table: %s", strerror(-result));
+		return fault_set(fault, result, "cannot load the device-mapper table: %s",
+				 strerror(-result));
 	result = resume(control_fd, uuid, flush, flush ? 0 : UDEV_RELOAD);
 	if (result == 0)
 		return 0;
 	clear_inactive_table(control_fd, uuid);
-	return fault_set(fault, result, "cannot put a table into use: %s", strerror(-result));
+	return fault_set(fault, result, "cannot activate the device-mapper table: %s",
+			 strerror(-result));
 }
 
 int device_rename(int control_fd, const char *name, const char *new_name, struct fault *fault)

@@ -70,8 +70,9 @@ static void describe_holder(const char *name, const char *holder, char *text, si
 	else if (strncmp(name, "dm-", 3) != 0 && read_dm_attribute(holder, "uuid", uuid) &&
 		 strncmp(uuid, "LVM-", 4) == 0)
 		snprintf(text, size,
-			 "%s is used by %s (%s), which `vgchange -an --devices /dev/%s` ends", name,
-			 holder, map, name);
+			 "%s is used by %s (%s); deactivate it with `vgchange -an --devices "
+			 "/dev/%s`",
+			 name, holder, map, name);
 	else
 		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);
 }
@@ -138,7 +139,7 @@ bool holder_find(dev_t device, char *text, size_t size)
 	cleanup(closep) int at = open_device(device, name);
 
 	if (at < 0) {
-		snprintf(text, size, "%u:%u is gone", major(device), minor(device));
+		snprintf(text, size, "device %u:%u no longer exists", major(device), minor(device));
 		return true;
 	}
 	return is_held(at, name, device, text, size) || is_partition_held(at, name, text, size);
@@ -161,7 +162,8 @@ bool holder_is_exclusive(dev_t device, char *text, size_t size)
 	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
 	if (fd >= 0 || errno != EBUSY)
 		return false;
-	snprintf(text, size, "%s is held by a program, or mounted in another mount namespace",
+	snprintf(text, size,
+		 "%s is opened exclusively by a process, or mounted in another mount namespace",
 		 name);
 	return true;
 }

@@ -117,14 +117,16 @@ static bool is_held(const struct dm_table_path *path, char *why, size_t size)
 
 static bool is_gone(const struct dm_table_path *path, char *why, size_t size)
 {
-	snprintf(why, size, "%u:%u is gone", major(path->device), minor(path->device));
+	snprintf(why, size, "device %u:%u no longer exists", major(path->device),
+		 minor(path->device));
 	return holder_is_gone(path->device);
 }
 
 /* The intended disk was removed, and another disk has reused its device number. */
 static bool is_other_disk(const struct dm_table_path *path, char *why, size_t size)
 {
-	snprintf(why, size, "%u:%u is another disk now", major(path->device), minor(path->device));
+	snprintf(why, size, "device number %u:%u now belongs to a different disk",
+		 major(path->device), minor(path->device));
 	return holder_is_other_disk(path->device, path->sequence);
 }
 
@@ -167,8 +169,8 @@ static int name_is_free(struct job *job)
 	if (!other.exists || strcmp(other.uuid, job->request.uuid) == 0)
 		return 0;
 	return fault_set(&result->fault, -EEXIST,
-			 "the name %s is taken by another map, dm-%u (UUID \"%s\")",
-			 job->request.name, minor(other.device), other.uuid);
+			 "the name %s is already used by dm-%u (UUID \"%s\")", job->request.name,
+			 minor(other.device), other.uuid);
 }
 
 static bool verify_disks(void *owner)
@@ -180,9 +182,8 @@ static int no_usable_path_error(struct job *job)
 {
 	struct job_result *result = &job->result;
 
-	return fault_set(&result->fault, result->trouble.code,
-			 "map %s has no path that can be used: %s", job->request.name,
-			 result->trouble.text);
+	return fault_set(&result->fault, result->trouble.code, "map %s has no usable path: %s",
+			 job->request.name, result->trouble.text);
 }
 
 static int load_once(struct job *job, const struct dm_table *present)
@@ -226,14 +227,14 @@ static const char *second_user_hint(dev_t device)
 	char why[256];
 
 	return holder_find_map(device, is_map, NULL, why, sizeof(why))
-		       ? "adopt = all in [daemon] takes that map over, with its sessions"
-		       : "allow-second-user = yes in [map] ends this check";
+		       ? "set adopt = all in [daemon] to adopt that map and its sessions"
+		       : "allow-second-user = yes in [map] disables this check";
 }
 
 static int refuse_second_user(struct job *job, const char *user, const char *detail,
 			      const char *second_user_hint)
 {
-	return fault_set(&job->result.fault, -EBUSY, "map %s is not made: %s%s (%s)",
+	return fault_set(&job->result.fault, -EBUSY, "map %s was not created: %s%s (%s)",
 			 job->request.name, user, detail, second_user_hint);
 }
 
@@ -275,7 +276,7 @@ static int skip_held_paths(struct job *job, const struct dm_table *present)
 		return some_gone;
 	if (!result->device.exists && !job->request.shared)
 		return refuse_second_user(job, result->trouble.text, "",
-					  "allow-second-user = yes in [map] ends this check");
+					  "allow-second-user = yes in [map] disables this check");
 	result->shared = result->trouble;
 	return 1;
 }
@@ -308,7 +309,7 @@ static int find_other_users(struct job *job, const struct dm_table *present)
 		if (table_has_device(present, device) || !is_used(job, device, why, sizeof(why)))
 			continue;
 		if (!result->device.exists)
-			return refuse_second_user(job, why, ", and shows the same unit",
+			return refuse_second_user(job, why, ", and is a path to the same LUN",
 						  second_user_hint(device));
 		fault_set(&result->shared, -EBUSY, "%s", why);
 	}
@@ -450,7 +451,7 @@ static bool map_in_use(struct job *job, const struct partitions *partitions)
 	if (partitions->count == 0 && holder_find(device->device, why, sizeof(why)))
 		fault_set(&job->result.fault, -EBUSY, "%s", why);
 	else
-		fault_set(&job->result.fault, -EBUSY, "%s is open %zu times", device->name,
+		fault_set(&job->result.fault, -EBUSY, "%s is in use (open count %zu)", device->name,
 			  device->open_count - partitions->count);
 	return true;
 }
@@ -463,7 +464,8 @@ static int force_remove(struct job *job)
 	int result;
 
 	if (!empty)
-		return fault_set(&job->result.fault, -ENOMEM, "no memory for a table");
+		return fault_set(&job->result.fault, -ENOMEM,
+				 "cannot allocate a device-mapper table: out of memory");
 	empty->size_sectors = present ? present->size_sectors : 1;
 	empty->bio_mode = present && present->bio_mode;
 	result = device_load(job->control_fd, job->request.uuid, empty, false, NULL,

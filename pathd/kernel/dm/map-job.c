@@ -244,8 +244,7 @@ static void on_applied(struct pool_job *pool_job)
 	if (job->result.fault.code < 0) {
 		note_load_error(map, &job->result.fault);
 	} else if (job->result.skipped_count > 0) {
-		fault_prefix(&job->result.trouble, "a path is left out of map %s",
-			     job->request.name);
+		fault_prefix(&job->result.trouble, "skipped a path of map %s", job->request.name);
 		note_load_error(map, &job->result.trouble);
 	} else {
 		map->work.failures = 0;

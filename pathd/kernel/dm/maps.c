@@ -30,7 +30,7 @@ static int add_preexisting_map(struct dm_maps *maps, const struct dm_control_dev
 	int result;
 
 	if (!map)
-		return fault_set(fault, -ENOMEM, "no memory for a map that is there");
+		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
 	map->kernel.locked = true;
 	snprintf(map->kernel.found_name, sizeof(map->kernel.found_name), "%s", device->name);
 	result = dm_read(maps->control_fd, map->uuid, &found, &map->kernel.table, fault);
@@ -152,7 +152,8 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 
 	assert(dm_uuid_wwid(prefix));
 	if (!maps)
-		return fault_set(fault, -ENOMEM, "no memory for maps");
+		return fault_set(fault, -ENOMEM,
+				 "cannot set up device-mapper support: out of memory");
 	device_start();
 	maps->control_fd = dm_control_open(fault);
 	if (maps->control_fd < 0)
@@ -174,21 +175,21 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 static int check_config(const struct dm_maps_config *config, struct fault *fault)
 {
 	if (config->path_count > POLICY_PATHS_MAX)
-		return fault_set(fault, -EINVAL, "map %s: %zu paths, at most %d can be",
+		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
 				 config->name, config->path_count, POLICY_PATHS_MAX);
 	if (config->name[0] == '\0' || strlen(config->name) >= DM_NAME_MAX ||
 	    strchr(config->name, '/'))
-		return fault_set(fault, -EINVAL, "%s is no name for a map", config->name);
+		return fault_set(fault, -EINVAL, "invalid map name '%s'", config->name);
 	if (config->identity[0] == '\0' || strlen(config->identity) > 100)
-		return fault_set(fault, -EINVAL, "map %s: identity %s: must have 1 to 100 bytes",
+		return fault_set(fault, -EINVAL, "map %s: WWID %s must be 1 to 100 bytes long",
 				 config->name, config->identity);
 	if (config->size_sectors == 0)
-		return fault_set(fault, -EINVAL, "map %s has no size", config->name);
+		return fault_set(fault, -EINVAL, "map %s has a size of 0", config->name);
 	for (size_t i = 0; i < config->path_count; i++)
 		for (size_t j = 0; j < i; j++)
 			if (config->paths[i].device == config->paths[j].device)
 				return fault_set(fault, -EINVAL,
-						 "map %s: paths %u and %u are one device",
+						 "map %s: paths %u and %u are the same device",
 						 config->name, config->paths[j].path_id,
 						 config->paths[i].path_id);
 	return 0;
@@ -208,13 +209,14 @@ static int create_map(struct dm_maps *maps, const struct dm_maps_config *config,
 	snprintf(uuid, sizeof(uuid), "%s%s", maps->prefix, config->identity);
 	other = dm_map_by_uuid(maps, uuid);
 	if (other && !other->removal.wanted)
-		return fault_set(fault, -EEXIST, "map %s: its identity %s is that of map %s",
+		return fault_set(fault, -EEXIST, "map %s: WWID %s is already used by map %s",
 				 config->name, config->identity, other->desired.name);
 	if (other)
 		other->removal.superseded = true;
 	map = dm_map_new(maps, uuid);
 	if (!map)
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	dm_map_set_id(map, config->map_id);
 	*out = map;
 	return 0;
@@ -245,7 +247,8 @@ int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, s
 			list_remove(&map->by_id);
 		else if (!was_published)
 			dm_map_free(map);
-		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
+		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
+				 config->name);
 	}
 	if (changed) {
 		map->work.failures = 0;
@@ -560,9 +563,11 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 	char why[256];
 
 	if (holder_find_map(device, is_user, &search, why, sizeof(why)))
-		return search.unknown ? fault_set(fault, -EAGAIN,
-						  "%s, and its users are not known yet", why)
-				      : fault_set(fault, -EBUSY, "%s", why);
+		return search.unknown
+			       ? fault_set(fault, -EAGAIN,
+					   "%s; the check for users of that map has not finished",
+					   why)
+			       : fault_set(fault, -EBUSY, "%s", why);
 	if (search.mapped || holder_is_gone(device))
 		return 0;
 	/*

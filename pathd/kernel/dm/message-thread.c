@@ -291,20 +291,23 @@ int message_thread_new(struct sd_event *event, message_thread_done done, void *o
 	int result;
 
 	if (!lane)
-		return fault_set(fault, -ENOMEM, "no memory for the message lane");
+		return fault_set(fault, -ENOMEM,
+				 "cannot start the device-mapper message thread: out of memory");
 	lane->control_fd = dm_control_open(fault);
 	if (lane->control_fd < 0)
 		return lane->control_fd;
 	lane->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (lane->done_fd < 0)
-		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create an eventfd: %s", strerror(errno));
 	result = sd_event_add_io(event, &lane->source, lane->done_fd, EPOLLIN, on_finished, lane);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the message lane: %s",
+		return fault_set(fault, result,
+				 "cannot add the device-mapper message thread to the event loop: %s",
 				 strerror(-result));
 	result = pthread_create(&lane->thread, NULL, work, lane);
 	if (result)
-		return fault_set(fault, -result, "cannot start the message lane: %s",
+		return fault_set(fault, -result,
+				 "cannot start the device-mapper message thread: %s",
 				 strerror(result));
 	lane->running = true;
 	*out = take(lane);

@@ -43,7 +43,7 @@ static bool is_swap(const char *line, dev_t device, char *text, size_t size)
 {
 	char path[256];
 
-	snprintf(text, size, "swap space");
+	snprintf(text, size, "used as swap space");
 	return sscanf(line, "%255s", path) == 1 && is_node(path, device);
 }
 
@@ -79,7 +79,7 @@ static bool find_btrfs(dev_t device, char *text, size_t size)
 			makedev(upper, lower) == device;
 	}
 	globfree(&all);
-	snprintf(text, size, "part of a mounted btrfs");
+	snprintf(text, size, "part of a mounted btrfs file system");
 	return found;
 }
 

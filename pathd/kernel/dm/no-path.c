@@ -294,17 +294,18 @@ int no_path_new(struct sd_event *event, no_path_expired expired, void *owner, st
 	int result;
 
 	if (!no_path)
-		return fault_set(fault, -ENOMEM, "no memory for the no-path timer");
+		return fault_set(fault, -ENOMEM, "cannot start the no-path timer: out of memory");
 	no_path->control_fd = dm_control_open(fault);
 	if (no_path->control_fd < 0)
 		return no_path->control_fd;
 	no_path->fired_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (no_path->fired_fd < 0)
-		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create an eventfd: %s", strerror(errno));
 	result = sd_event_add_io(event, &no_path->source, no_path->fired_fd, EPOLLIN, on_fired,
 				 no_path);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the no-path timer: %s",
+		return fault_set(fault, result,
+				 "cannot add the no-path timer to the event loop: %s",
 				 strerror(-result));
 	result = pthread_create(&no_path->thread, NULL, work, no_path);
 	if (result)

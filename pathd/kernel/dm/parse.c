@@ -212,17 +212,18 @@ int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **ou
 	struct dm_table *exact;
 
 	if (!table)
-		return fault_set(fault, -ENOMEM, "no memory for a table");
+		return fault_set(fault, -ENOMEM, "cannot parse a multipath table: out of memory");
 	table->size_sectors = size_sectors;
 	table->plain = true;
 	parse_target(&words, &draft);
 	if (words.invalid || !at_end(&words))
 		return fault_set(fault, -EINVAL, "not a multipath table: %.200s", text);
 	if (draft.too_big)
-		return fault_set(fault, -E2BIG, "a table of more than %u paths", POLICY_PATHS_MAX);
+		return fault_set(fault, -E2BIG, "multipath table has more than %u paths",
+				 POLICY_PATHS_MAX);
 	exact = realloc(table, bytes_of(table->path_count));
 	if (!exact)
-		return fault_set(fault, -ENOMEM, "no memory for a table");
+		return fault_set(fault, -ENOMEM, "cannot parse a multipath table: out of memory");
 	table = NULL;
 	*out = exact;
 	return 0;
@@ -283,7 +284,7 @@ int dm_status_apply(struct dm_table *table, const char *text, struct fault *faul
 	size_t path = 0;
 
 	if (!draft)
-		return fault_set(fault, -ENOMEM, "no memory for a status");
+		return fault_set(fault, -ENOMEM, "cannot parse a multipath status: out of memory");
 	memcpy(draft, table, bytes);
 	skip_words(&words, next_number(&words, COUNT_MAX)); /* features */
 	skip_words(&words, next_number(&words, COUNT_MAX)); /* hardware handler */
@@ -294,7 +295,8 @@ int dm_status_apply(struct dm_table *table, const char *text, struct fault *faul
 	for (uint32_t i = 0; i < groups && !words.invalid; i++)
 		parse_group_status(&words, draft, i, &path);
 	if (words.invalid || path != draft->path_count || !at_end(&words))
-		return fault_set(fault, -EINVAL, "not the status of this table: %.200s", text);
+		return fault_set(fault, -EINVAL,
+				 "multipath status does not match the table: %.200s", text);
 	draft->current = current ? (uint32_t)current - 1 : 0;
 	memcpy(table, draft, bytes);
 	return 0;

@@ -74,7 +74,8 @@ int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_tabl
 	int result;
 
 	if (!target)
-		return fault_set(fault, -ENOMEM, "no memory to read a map");
+		return fault_set(fault, -ENOMEM,
+				 "cannot read a device-mapper table: out of memory");
 	result = read_both(&reader, table);
 	if (result == 0 && !out->exists)
 		free(take(*table));

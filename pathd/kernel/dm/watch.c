@@ -253,7 +253,8 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 	int result;
 
 	if (!watch)
-		return fault_set(fault, -ENOMEM, "no memory to watch maps");
+		return fault_set(fault, -ENOMEM,
+				 "cannot monitor device-mapper events: out of memory");
 	watch->maps = maps;
 	watch->uevent_fd = -1;
 	watch->control_fd = dm_control_open(fault);
@@ -263,7 +264,8 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 		return fault->code;
 	result = dm_control_arm(watch->control_fd);
 	if (result < 0)
-		return fault_set(fault, result, "this kernel does not tell events of maps: %s",
+		return fault_set(fault, result,
+				 "cannot poll for device-mapper events (DM_DEV_ARM_POLL): %s",
 				 strerror(-result));
 	result = sd_event_add_io(maps->event, &watch->events, watch->control_fd, EPOLLIN, on_event,
 				 watch);
@@ -273,7 +275,8 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 	if (result >= 0)
 		result = loop_add_work(maps->event, &watch->check_source, on_check_maps, watch);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch maps: %s", strerror(-result));
+		return fault_set(fault, result, "cannot monitor device-mapper events: %s",
+				 strerror(-result));
 	if (timer_new(maps->event, on_list_timer, watch, &watch->timer, fault) < 0)
 		return fault->code;
 	*out = take(watch);

@@ -168,8 +168,9 @@ int adopt_open(struct netlink_sessions *all, struct fault *fault)
 		if (all->found_count > 0)
 			qsort(all->found, all->found_count, sizeof(*all->found), by_number);
 		if (scan.result < 0)
-			result = fault_set(fault, scan.result,
-					   "no memory for the kernel's sessions");
+			result =
+				fault_set(fault, scan.result,
+					  "cannot list the kernel's iSCSI sessions: out of memory");
 	}
 	close_stored(&stored);
 	return result;
@@ -231,7 +232,7 @@ static int adopt_running(struct netlink_session *session, struct netlink_session
 	struct netlink_session_job *job = job_new(session->all, session, on_adopted);
 
 	if (!job)
-		return fault_set(fault, -ENOMEM, "no memory for a session");
+		return fault_set(fault, -ENOMEM, "cannot adopt a session: out of memory");
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	job->run = run_adopt;
@@ -263,12 +264,12 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 	int result = 0;
 
 	if (!found)
-		return fault_set(fault, -ENOENT, "the kernel has no session number %u", key);
+		return fault_set(fault, -ENOENT, "kernel iSCSI session %u not found", key);
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || !config->names)
-		return fault_set(fault, -EINVAL, "session %u cannot be adopted so",
+		return fault_set(fault, -EINVAL, "cannot adopt session %u: invalid parameters",
 				 config->session_id);
 	if (found->taken || netlink_session_find(sessions, config->session_id))
-		return fault_set(fault, -EBUSY, "session %u is adopted already",
+		return fault_set(fault, -EBUSY, "session %u is already adopted",
 				 config->session_id);
 	session = netlink_session_new(sessions, config->session_id, fault);
 	if (!session)

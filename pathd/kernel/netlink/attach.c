@@ -79,7 +79,8 @@ static void run_create(struct netlink_session_job *job)
 	struct netlink_reply reply = { 0 };
 
 	if (!batch) {
-		job->result = fault_set(&job->fault, -ENOMEM, "no memory for a session");
+		job->result = fault_set(&job->fault, -ENOMEM,
+					"cannot attach a session: out of memory");
 		return;
 	}
 	job->result = create(job, batch, &reply);
@@ -89,7 +90,8 @@ static void run_create(struct netlink_session_job *job)
 		job->result = create(job, batch, &reply);
 	if (job->result == 0 && reply.result < 0)
 		job->result = fault_set(&job->fault, reply.result,
-					"the kernel makes no session: %s", strerror(-reply.result));
+					"cannot create a kernel iSCSI session: %s",
+					strerror(-reply.result));
 	if (job->result < 0)
 		return;
 	job->sid = reply.sid;
@@ -203,10 +205,10 @@ static void on_created(struct netlink_session *session, struct netlink_session_j
 static int check_config(const struct plane_session_config *config, struct fault *fault)
 {
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || !config->names)
-		return fault_set(fault, -EINVAL, "session %u cannot be attached so",
+		return fault_set(fault, -EINVAL, "cannot attach session %u: invalid parameters",
 				 config->session_id);
 	if (config->slots < 1 || config->slots > 4096)
-		return fault_set(fault, -EINVAL, "session %u: %u slots: must be 1 to 4096",
+		return fault_set(fault, -EINVAL, "session %u: queue depth %u must be 1 to 4096",
 				 config->session_id, config->slots);
 	return 0;
 }
@@ -222,7 +224,7 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	job = job_new(all, session, on_created);
 	if (!job) {
 		netlink_session_release(session);
-		return fault_set(fault, -ENOMEM, "no memory for a session");
+		return fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
 	}
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
@@ -250,7 +252,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	struct netlink_session_job *job = job_new(session->all, session, on_started);
 
 	if (!job)
-		return fault_set(fault, -ENOMEM, "no memory for a session");
+		return fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
 	login_discard(session);
 	session->loss.happened = false; /* that was the previous connection */
 	session->state = NETLINK_SESSION_STARTING;
@@ -283,7 +285,9 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 	if (!session)
 		return attach_first(sessions, config, negotiated, &owned, fault);
 	if (session->state != NETLINK_SESSION_LOGIN)
-		return fault_set(fault, -EBUSY, "session %u is in the kernel's hands",
-				 config->session_id);
+		return fault_set(
+			fault, -EBUSY,
+			"cannot attach session %u: its kernel session is not in the login phase",
+			config->session_id);
 	return attach_again(session, config, negotiated, &owned, fault);
 }

@@ -155,7 +155,8 @@ int carrier_open(struct netlink_sessions *all, struct fault *fault)
 	result = sd_event_add_io(all->event, &all->route_source, all->route_fd, EPOLLIN,
 				 on_readable, all);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the kernel's link events: %s",
+		return fault_set(fault, result,
+				 "cannot add the link event socket to the event loop: %s",
 				 strerror(-result));
 	return 0;
 }

@@ -47,7 +47,9 @@ int command_open(struct command_socket *command, struct fault *fault)
 	cleanup(closep) int fd = -1;
 
 	if (!read_transport(&command->transport))
-		return fault_set(fault, -ENODEV, "the kernel has no iSCSI transport tcp");
+		return fault_set(
+			fault, -ENODEV,
+			"the kernel's iSCSI transport \"tcp\" is not available (module iscsi_tcp)");
 	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ISCSI);
 	if (fd < 0 || !bind_port(fd))
 		return fault_set(fault, -errno, "cannot open an iSCSI netlink socket: %s",
@@ -125,9 +127,10 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 		const ssize_t got = receive(command, bytes, sizeof(bytes));
 
 		if (got < 0)
-			result = fault_set(fault, -errno,
-					   "the kernel did not answer command %u: %s",
-					   batch->commands[i], strerror(errno));
+			result = fault_set(
+				fault, -errno,
+				"no reply from the kernel to iSCSI netlink command %u: %s",
+				batch->commands[i], strerror(errno));
 		else
 			result = netlink_reply_decode(bytes, (size_t)got, batch->commands[i],
 						      &replies[i], fault);

@@ -19,7 +19,7 @@ static void run_restart_timer(struct netlink_session_job *job)
 	cleanup(closep) int unconnected = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (unconnected < 0) {
-		job->result = fault_set(&job->fault, -errno, "cannot make a socket: %s",
+		job->result = fault_set(&job->fault, -errno, "cannot create a socket: %s",
 					strerror(errno));
 		return;
 	}

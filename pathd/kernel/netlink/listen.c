@@ -38,7 +38,7 @@ static void on_async(struct netlink_session *session, const uint8_t *pdu)
 	if (message.event != ISCSI_ASYNC_CONNECTION_DROP &&
 	    message.event != ISCSI_ASYNC_SESSION_DROP)
 		return;
-	fault_set(&fault, -ECONNRESET, "the target announced that it drops the %s",
+	fault_set(&fault, -ECONNRESET, "the target announced that it will drop the %s",
 		  message.event == ISCSI_ASYNC_SESSION_DROP ? "session" : "connection");
 	netlink_session_lost(session, PLANE_DOWN_TARGET, &fault);
 }
@@ -174,7 +174,8 @@ int listen_open(struct netlink_sessions *all, int stored_fd, struct fault *fault
 	result = sd_event_add_io(all->event, &all->event_source, all->event_fd, EPOLLIN,
 				 on_readable, all);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the kernel's iSCSI events: %s",
+		return fault_set(fault, result,
+				 "cannot add the iSCSI event socket to the event loop: %s",
 				 strerror(-result));
 	return 0;
 }

@@ -76,11 +76,13 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 	int copy;
 
 	if (!session)
-		return fault_set(fault, -ENOENT, "the kernel has no session %u", session_id);
+		return fault_set(fault, -ENOENT, "session %u has no kernel session", session_id);
 	if (session->state != NETLINK_SESSION_WAITING || session->ending)
-		return fault_set(fault, -EBUSY, "the kernel's session %u is %s", session_id,
+		return fault_set(fault, -EBUSY,
+				 "cannot log in: the kernel session of session %u is %s",
+				 session_id,
 				 session->ending || session->state == NETLINK_SESSION_DESTROYING
-					 ? "ending"
+					 ? "being removed"
 					 : "in use");
 	job = job_new(sessions, session, on_opened);
 	copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -90,7 +92,7 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 		if (job)
 			job_free(job);
 		closep(&copy);
-		return fault_set(fault, -error, "cannot begin a login: %s", strerror(error));
+		return fault_set(fault, -error, "cannot start a login: %s", strerror(error));
 	}
 	connection_prepare(fd, &session->timers);
 	/* The kernel accepts a new connection only after it has released the old one. */

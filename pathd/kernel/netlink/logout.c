@@ -61,7 +61,7 @@ void netlink_session_gone(struct netlink_session *session)
 	struct fault fault;
 
 	fault_set(&fault, requested ? -ESHUTDOWN : -ECONNRESET, "%s",
-		  requested ? "logged out" : "somebody else ended the kernel's session");
+		  requested ? "logged out" : "the kernel session was removed by another program");
 	connection_close(session);
 	session->state = NETLINK_SESSION_DESTROYING;
 	session->ending = true;
@@ -142,8 +142,7 @@ static void drain(struct netlink_session *session)
 	if (busy > 0 && now_ms < session->deadline_ms) {
 		netlink_session_set_timer(session, now_ms + DRAIN_POLL_MS);
 	} else if (busy > 0 && !session->ending) {
-		fault_set(&fault, -ETIME, "%u commands had not ended when it was to be logged out",
-			  busy);
+		fault_set(&fault, -ETIME, "%u commands were still outstanding at logout", busy);
 		netlink_session_lost(session, PLANE_DOWN_DROPPED, &fault);
 	} else if (session->ending || session->destroy_on_logout) {
 		session->ending = true;
@@ -219,7 +218,7 @@ void logout_on_unbound(struct netlink_session *session)
 
 /*
  * The timer performs the remaining steps. Callbacks must not run from inside this call, and I/O may
- * still be on its way down to the session.
+ * still be passing through the block layer to the session.
  */
 void netlink_session_start_logout(struct netlink_session *session, uint32_t drain_ms)
 {

@@ -104,10 +104,10 @@ static void refine_reason(const struct netlink_session *session, enum plane_down
 		return;
 	if (error == ETIMEDOUT) {
 		*reason = PLANE_DOWN_TIMEOUT;
-		fault_set(fault, -error, "the target was silent for %u ms",
+		fault_set(fault, -error, "no response from the target for %u ms",
 			  session->timers.path_timeout_ms);
 	} else {
-		fault_set(fault, -error, "the connection broke: %s", strerror(error));
+		fault_set(fault, -error, "the connection failed: %s", strerror(error));
 	}
 }
 
@@ -313,7 +313,7 @@ void netlink_session_check(struct netlink_session *session)
 		send_ping(session);
 		break;
 	case WATCH_DEAD:
-		fault_set(&fault, -ETIMEDOUT, "the target was silent for %u ms",
+		fault_set(&fault, -ETIMEDOUT, "no response from the target for %u ms",
 			  (unsigned int)watch_silence_ms(&session->watch, sample.now_ms));
 		netlink_session_lost(session, PLANE_DOWN_TIMEOUT, &fault);
 		break;

@@ -219,7 +219,8 @@ int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_comma
 	if (event == EVENT_IF_ERROR)
 		status = (int)get_u32(bytes + AT_IF_ERROR);
 	else if (event != (uint32_t)command)
-		return fault_set(fault, -EBADMSG, "netlink reply %u to command %u", event, command);
+		return fault_set(fault, -EBADMSG, "unexpected netlink reply %u to command %u",
+				 event, command);
 	else if (command == NETLINK_BIND || command == NETLINK_START || command == NETLINK_SEND_PDU)
 		status = (int)get_u32(bytes + AT_REPLY);
 	/* Report an error that has no valid errno as -EIO. */
@@ -241,11 +242,13 @@ static int decode_pdu(const uint8_t *bytes, struct netlink_event *out, struct fa
 	size_t data;
 
 	if (available < ISCSI_BHS_BYTES)
-		return fault_set(fault, -EBADMSG, "netlink message with a PDU of %zu bytes",
+		return fault_set(fault, -EBADMSG,
+				 "netlink message has a truncated PDU header (%zu bytes)",
 				 available);
 	data = get_be24(pdu + 5);
 	if (data > available - ISCSI_BHS_BYTES)
-		return fault_set(fault, -EBADMSG, "netlink message with %zu of %zu bytes of a PDU",
+		return fault_set(fault, -EBADMSG,
+				 "netlink message has a truncated PDU (%zu of %zu bytes)",
 				 available, data + ISCSI_BHS_BYTES);
 	out->kind = NETLINK_EVENT_PDU;
 	out->sid = get_u32(bytes + AT_REPLY);

@@ -60,7 +60,7 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 	struct netlink_session *session = calloc(1, sizeof(*session));
 
 	if (!session) {
-		fault_set(fault, -ENOMEM, "no memory for a session");
+		fault_set(fault, -ENOMEM, "cannot create a session: out of memory");
 		return NULL;
 	}
 	session->all = all;
@@ -71,7 +71,7 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 	list_init(&session->login.requests);
 	if (sd_event_add_time(all->event, &session->timer, CLOCK_MONOTONIC, 0, accuracy_us,
 			      on_timer, session) < 0) {
-		fault_set(fault, -ENOMEM, "cannot make a timer for a session");
+		fault_set(fault, -ENOMEM, "cannot create a session timer");
 		free(session);
 		return NULL;
 	}
@@ -168,7 +168,8 @@ void job_run_batch(struct netlink_session_job *job)
 		if (result == 0 || parameters_optional(&job->batch, i, result))
 			continue;
 		job->result = fault_set(&job->fault, result,
-					"the kernel refused command %u of %zu (%u): %s",
+					"the kernel rejected iSCSI netlink command %u of %zu "
+					"(type %u): %s",
 					(unsigned int)i + 1, job->batch.count,
 					job->batch.commands[i], strerror(-result));
 	}

@@ -32,7 +32,8 @@ static int open_command(struct netlink_sessions *sessions, struct fault *fault)
 	module_load("crc32c", NULL);
 	sessions->command = calloc(1, sizeof(*sessions->command));
 	if (!sessions->command)
-		return fault_set(fault, -ENOMEM, "no memory for the kernel's sessions");
+		return fault_set(fault, -ENOMEM,
+				 "cannot set up kernel iSCSI sessions: out of memory");
 	sessions->command->fd = -1;
 	return command_open(sessions->command, fault);
 }
@@ -52,7 +53,7 @@ static int open_all(struct netlink_sessions *sessions, struct fault *fault)
 	result = sd_event_add_time_relative(sessions->event, &sessions->resync_timer,
 					    CLOCK_MONOTONIC, RESYNC_AFTER_US, 0, on_resync,
 					    sessions);
-	return result < 0 ? fault_set(fault, result, "cannot make a timer") : 0;
+	return result < 0 ? fault_set(fault, result, "cannot create a timer") : 0;
 }
 
 int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
@@ -62,7 +63,8 @@ int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_
 	int result;
 
 	if (!sessions)
-		return fault_set(fault, -ENOMEM, "no memory for the kernel's sessions");
+		return fault_set(fault, -ENOMEM,
+				 "cannot set up kernel iSCSI sessions: out of memory");
 	sessions->event = event;
 	sessions->events = events;
 	sessions->owner = owner;

@@ -59,7 +59,7 @@ static int set_up(struct disks *disks, struct fault *fault)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	result = loop_add_work(disks->event, &disks->later, on_deferred, disks);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the disks: %s", strerror(-result));
+		return fault_set(fault, result, "cannot monitor SCSI disks: %s", strerror(-result));
 	result = worker_pool_new(disks->event, THREADS_MAX, &disks->worker_pool, fault);
 	if (result < 0)
 		return result;
@@ -114,7 +114,8 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	disks->opening = true;
 	if ((size_t)snprintf(disks->run_dir, sizeof(disks->run_dir), "%s", run_dir) >=
 	    sizeof(disks->run_dir))
-		return fault_set(fault, -ENAMETOOLONG, "%s: too long for the run folder", run_dir);
+		return fault_set(fault, -ENAMETOOLONG, "run directory path %s is too long",
+				 run_dir);
 	result = set_up(disks, fault);
 	if (result < 0)
 		return result;

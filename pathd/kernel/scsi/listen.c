@@ -170,16 +170,18 @@ static int open_kernel(struct disks *disks, struct fault *fault)
 	listen->kernel_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
 				   NETLINK_KOBJECT_UEVENT);
 	if (listen->kernel_fd < 0)
-		return fault_set(fault, -errno, "no socket for kernel events: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create a uevent socket: %s",
+				 strerror(errno));
 	if (setsockopt(listen->kernel_fd, SOL_SOCKET, SO_RCVBUFFORCE, &buffer, sizeof(buffer)) < 0)
 		setsockopt(listen->kernel_fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof(buffer));
 	if (bind(listen->kernel_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return fault_set(fault, -errno, "cannot listen to kernel events: %s",
+		return fault_set(fault, -errno, "cannot listen to kernel uevents: %s",
 				 strerror(errno));
 	result = sd_event_add_io(disks->event, &listen->kernel_source, listen->kernel_fd, EPOLLIN,
 				 on_kernel, disks);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch kernel events: %s",
+		return fault_set(fault, result,
+				 "cannot add the uevent socket to the event loop: %s",
 				 strerror(-result));
 	return 0;
 }

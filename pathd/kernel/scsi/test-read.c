@@ -360,8 +360,9 @@ bool disks_test_reads_limited(const struct disks *disks, struct fault *fault)
 	if (test_reads->error == 0)
 		return false;
 	fault_set(fault, test_reads->error,
-		  "%d asynchronous reads at a time instead of %d (%s): more paths than that are "
-		  "tested without their block devices; raise fs.aio-max-nr, and restart pathd",
+		  "only %d of %d concurrent asynchronous reads are available (%s); further "
+		  "paths are tested without reading their block devices; raise fs.aio-max-nr "
+		  "and restart pathd",
 		  test_reads->reads_max, READS_MAX, strerror(-test_reads->error));
 	return true;
 }
@@ -376,12 +377,14 @@ int test_reads_open(struct disks *disks, struct fault *fault)
 	disks->test_reads = test_reads;
 	test_reads->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (test_reads->fd < 0)
-		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create an eventfd: %s", strerror(errno));
 	setup_aio(test_reads);
 	result = sd_event_add_io(disks->event, &test_reads->source, test_reads->fd, EPOLLIN,
 				 on_reads_completed, disks);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch reads: %s", strerror(-result));
+		return fault_set(fault, result,
+				 "cannot add test read completions to the event loop: %s",
+				 strerror(-result));
 	return 0;
 }
 

@@ -226,11 +226,12 @@ int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct wor
 	pthread_condattr_destroy(&monotonic);
 	worker_pool->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (worker_pool->fd < 0)
-		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create an eventfd: %s", strerror(errno));
 	result = sd_event_add_io(event, &worker_pool->source, worker_pool->fd, EPOLLIN, on_finished,
 				 worker_pool);
 	if (result < 0)
-		return fault_set(fault, result, "cannot watch the crew: %s", strerror(-result));
+		return fault_set(fault, result, "cannot add the worker pool to the event loop: %s",
+				 strerror(-result));
 	/*
 	 * Start the first thread now, so that an inability to create threads is reported at
 	 * startup.

@@ -51,7 +51,7 @@ def read(path):
         return "gone"
 
 
-class Kept:
+class SysfsFile:
     """A sysfs file that is read repeatedly."""
 
     def __init__(self, path):
@@ -67,12 +67,12 @@ class Kept:
 def portals():
     """Return the path numbers, indexed by session state file and by device number of the disks."""
     sessions, disks = {}, {}
-    for folder in glob.glob("/sys/class/iscsi_session/session*"):
-        number = folder.rsplit("session", 1)[1]
+    for directory in glob.glob("/sys/class/iscsi_session/session*"):
+        number = directory.rsplit("session", 1)[1]
         address = read(f"/sys/class/iscsi_connection/connection{number}:0/persistent_address")
         path = int(address.split(".")[2])
-        sessions[Kept(folder + "/state")] = path
-        for disk in glob.glob(f"{folder}/device/target*/*:*/block/sd*/dev"):
+        sessions[SysfsFile(directory + "/state")] = path
+        for disk in glob.glob(f"{directory}/device/target*/*:*/block/sd*/dev"):
             disks[read(disk)] = path
     return sessions, disks
 
@@ -116,7 +116,7 @@ def last_change(events, fault, noun, state):
 
     Return 0 if the paths never left the state, and None if they did not reach it.
     """
-    states, came = {}, 0
+    states, arrived = {}, 0
     for at, kind, path, now in events:
         if kind != noun or path not in fault["paths"] or at >= fault["until"]:
             continue
@@ -124,8 +124,8 @@ def last_change(events, fault, noun, state):
             states[path] = now
             continue
         states[path] = now
-        came = at if all(item == state for item in states.values()) else None
-    return came
+        arrived = at if all(item == state for item in states.values()) else None
+    return arrived
 
 
 def failed_at(events, fault):

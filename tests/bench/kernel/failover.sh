@@ -50,7 +50,7 @@ start_scripted() {
 		--name "$iqn" "${portals[@]}" --lun "0=unit-a,$((64 << 20))"
 	wait_until 20 test -S "$work/scripted.sock"
 }
-harm() { # KIND on|off PATH…
+set_fault() { # KIND on|off PATH…
 	local k kind=$1 switch=$2
 	shift 2
 	for k; do
@@ -72,10 +72,10 @@ one_fault() { # FAULT TURN SECONDS
 	[ "$kind" = "$1" ] || k=$(seq -s ' ' "$paths")
 	mark harmed "$1" "$k"
 	# shellcheck disable=SC2086
-	harm "$kind" on $k
+	set_fault "$kind" on $k
 	nap "$3"
 	# shellcheck disable=SC2086
-	harm "$kind" off $k
+	set_fault "$kind" off $k
 	mark healed
 	wait_until 60 has_active "$map" $paths || not_ok "$1" "paths are $(path_states "$map")"
 	nap 1

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Guest side of tests/bench/reservations. Prints lines "sample NAME KEY=VALUE…".
-# Usage: reservations.sh UNITS     the number of LIO LUNs; each has four paths and is reserved by another node
+# Usage: reservations.sh LUNS     the number of LIO LUNs; each has four paths and is reserved by another node
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 . "$kernel_lib/reservations.sh"
-units=$1 paths=$(($1 * 4))
-key=aabbccccbbaa0001 victim=aabbccccbbaa0002
+lun_count=$1 paths=$(($1 * 4))
+key=aabbccccbbaa0001 fenced_key=aabbccccbbaa0002
 
 has_maps() { # ACTIVE-PATHS: the total over all maps
 	local state
@@ -14,10 +14,10 @@ has_maps() { # ACTIVE-PATHS: the total over all maps
 }
 has_nodes() {
 	local nodes=(/dev/mapper/mpath*)
-	[ ${#nodes[@]} = "$units" ]
+	[ ${#nodes[@]} = "$lun_count" ]
 }
 is_reserved() { # LIO reports a reservation by node b
-	[ "$(grep -l "$victim" "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | wc -l)" = "$units" ]
+	[ "$(grep -l "$fenced_key" "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | wc -l)" = "$lun_count" ]
 }
 all_registered() { # N: registrations with this node's key
 	[ "$(cat "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | grep -c "0x$key")" = "$1" ]
@@ -25,15 +25,15 @@ all_registered() { # N: registrations with this node's key
 
 # ---- commands for pathd and the other initiators ----
 
-knows_all() { # pathd creates no device until the node may use it
+has_all_maps() { # pathd creates no device until the node may use it
 	if [ "$PEER" = pathd ]; then
-		[ "$(ctl map list --json | jq "[.maps[] | select(.paths == 4)] | length")" = "$units" ]
+		[ "$(ctl map list --json | jq "[.maps[] | select(.paths == 4)] | length")" = "$lun_count" ]
 	else
 		has_maps $paths
 	fi
 }
 
-start_ours() {
+start_local_node() {
 	if [ "$PEER" = pathd ]; then
 		start_a 'join = no'
 	else
@@ -74,7 +74,7 @@ fence() {
 	if [ "$PEER" = pathd ]; then
 		pr fence 2 --all
 	else
-		mpathpersist_all --preempt-abort --param-rk=$key --param-sark=$victim --prout-type=5
+		mpathpersist_all --preempt-abort --param-rk=$key --param-sark=$fenced_key --prout-type=5
 	fi
 }
 timed() { # NAME COMMAND
@@ -87,24 +87,24 @@ timed() { # NAME COMMAND
 network 4
 start_udev
 disks=()
-for k in $(seq -f %03g "$units"); do # LIO derives the WWID from these digits
+for k in $(seq -f %03g "$lun_count"); do # LIO derives the WWID from these digits
 	lio_disk "disk$k" 4
 	disks+=("disk$k")
 done
 lio_target "$iqn" 4 "${disks[@]}"
 start_node b 2 'type = write-exclusive-registrants' 'check-interval = 60000'
 PEER=pathd on b log_in 1 --portal 10.0.1.2 >/dev/null
-check "another node has reserved all" wait_until 300 is_reserved || exit
-start_ours
-check "all maps" wait_until 600 knows_all || exit
+check "the other node has registered on all LUNs" wait_until 300 is_reserved || exit
+start_local_node
+check "all maps are discovered" wait_until 600 has_all_maps || exit
 settle 600 # udev runs programs for each disk
 
 timed register register
 check "registered on all paths" wait_until 60 all_registered $paths
-check "all paths carry I/O" wait_until 300 has_maps $paths
-check "udev has made all nodes" wait_until 300 has_nodes || exit
+check "all paths are active" wait_until 300 has_maps $paths
+check "udev has created all device nodes" wait_until 300 has_nodes || exit
 unregister >"$work/unregister.log" 2>&1
-check "none is registered" wait_until 60 all_registered 0
+check "all registrations are removed" wait_until 60 all_registered 0
 
 # ---- a path recovers while all LUNs are registered ----
 
@@ -115,7 +115,7 @@ fault refuse off 4
 register >"$work/again.log" 2>&1
 python3 "$PATHD_SOURCE/tests/bench/kernel/writes.py" 1000 10 2>"$work/writes.log" ||
 	not_ok "writes" "$(tail -n 1 "$work/writes.log")"
-check "all paths carry I/O again" wait_until 300 has_maps $paths
+check "all paths are active again" wait_until 300 has_maps $paths
 
 timed fence fence
 check "the other node has no key" eval '! is_reserved'

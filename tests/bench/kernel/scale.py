@@ -2,11 +2,11 @@
 """Wait for kernel state on behalf of scale.sh, polling by ioctl and sysfs without forking.
 
   reloads                      prints "listening"; on SIGTERM, prints the table reloads per map
-  maps UNITS [PATHS]           prints "listening", then the epoch time in ms when all maps have their paths
+  maps LUNS [PATHS]            prints "listening", then the epoch time in ms when all maps have their paths
   sessions COUNT               the same, when COUNT sessions are logged in
-  offline PID UNITS [SOCKET]   sets the first host's disks offline while all maps are being read, then
+  offline PID LUNS [SOCKET]    sets the first host's disks offline while all maps are being read, then
                                restores them: sample offline ms=… status_ms=… back_ms=…
-  detach SOCKET TARGET UNITS   makes pathd detach the LUNs from 0 on, concurrently; prints the start time
+  detach SOCKET TARGET LUNS    makes pathd detach the LUNs from 0 on, concurrently; prints the start time
   process PID                  sample process cpu_ms=… memory_kib=…
 status_ms is the longest response time of pathd's SOCKET during the test, or "-" without SOCKET.
 """
@@ -27,7 +27,7 @@ import time
 DM_HEADER = 312  # struct dm_ioctl
 DM_LIST_DEVICES = 0xC138FD02
 DM_TABLE_STATUS = 0xC138FD0C
-PATIENCE_S = 900
+TIMEOUT_S = 900
 CALLERS = 50
 PORTION = 16  # batch size for work that blocks other processes; they run between batches
 
@@ -81,7 +81,7 @@ class Dm:
 
 
 def wait_for(condition, pause=0.1):
-    end = time.monotonic() + PATIENCE_S
+    end = time.monotonic() + TIMEOUT_S
     while not condition():
         if time.monotonic() > end:
             return False
@@ -89,20 +89,20 @@ def wait_for(condition, pause=0.1):
     return True
 
 
-class Whole:
+class AllMapsInState:
     """Check whether all maps have @wanted paths in state @letter.
 
     To leave CPU time for the daemon, one call checks at most @portion maps and stops at the first mismatch.
     """
 
-    def __init__(self, dm, units, letter, wanted, portion=1 << 20):
-        self.dm, self.units, self.letter, self.wanted = dm, units, letter, wanted
+    def __init__(self, dm, lun_count, letter, wanted, portion=1 << 20):
+        self.dm, self.lun_count, self.letter, self.wanted = dm, lun_count, letter, wanted
         self.left, self.portion = [], portion
 
     def __call__(self):
         if not self.left:
             names = self.dm.names()
-            if len(names) < self.units:
+            if len(names) < self.lun_count:
                 return False
             self.left = names
         for name in self.left[:-self.portion - 1:-1]:
@@ -135,39 +135,39 @@ def reloads():
     print(f"{sum(resumed.values()) / max(len(resumed), 1) - 1:.2f}")
 
 
-def first_in_line():
+def set_realtime_priority():
     """Switch to real-time priority, so that this process waits only for the daemon."""
     os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(3))
 
 
-def tell_when(condition):
-    first_in_line()
+def print_time_when(condition):
+    set_realtime_priority()
     print("listening", flush=True)
-    came = wait_for(condition, 0.2)
-    print(round(now_ms()) if came else "-", flush=True)
+    reached = wait_for(condition, 0.2)
+    print(round(now_ms()) if reached else "-", flush=True)
 
 
-def maps(units, paths=4):
-    tell_when(Whole(Dm(), int(units), "A", int(paths)))
+def maps(lun_count, paths=4):
+    print_time_when(AllMapsInState(Dm(), int(lun_count), "A", int(paths)))
 
 
-def detach(path, target, units):
+def detach(path, target, lun_count):
     """Send all calls of each connection at once; pathd replies to them in sequence."""
     print(round(now_ms()))
-    shares = [range(first, int(units), CALLERS) for first in range(CALLERS)]
+    shares = [range(first, int(lun_count), CALLERS) for first in range(CALLERS)]
     clients = [socket.socket(socket.AF_UNIX) for _ in shares]
     for client, luns in zip(clients, shares):
         client.connect(path)
         for lun in luns:
-            parameters = {"target": target, "lun": lun, "within_ms": 600000}
-            client.sendall(json.dumps({"method": "org.pathd.DetachUnit", "parameters": parameters}).encode() + b"\0")
+            parameters = {"target": target, "lun": lun, "wait_ms": 600000}
+            client.sendall(json.dumps({"method": "org.pathd.DetachLun", "parameters": parameters}).encode() + b"\0")
     for client, luns in zip(clients, shares):
-        answers = b""
-        while answers.count(b"\0") < len(luns):
+        replies = b""
+        while replies.count(b"\0") < len(luns):
             more = client.recv(65536)
-            answers += more
-            if not more or b'"error"' in answers:
-                sys.exit(f"pathd answered {answers[-300:]}")
+            replies += more
+            if not more or b'"error"' in replies:
+                sys.exit(f"pathd replied {replies[-300:]}")
 
 
 def process(pid):
@@ -182,22 +182,22 @@ def read_all(names, stop):
             os.preadv(file, [buffer], 0)
 
 
-def ask(path, slowest, stop):
+def poll_status(path, slowest, stop):
     client = socket.socket(socket.AF_UNIX)
     client.connect(path)
     call = json.dumps({"method": "org.pathd.GetStatus"}).encode() + b"\0"
     while not stop.is_set():
-        asked = time.monotonic()
+        sent_at = time.monotonic()
         client.sendall(call)
-        answer = b""
-        while not answer.endswith(b"\0"):
+        reply = b""
+        while not reply.endswith(b"\0"):
             more = client.recv(65536)
             if not more:
-                raise ConnectionError(f"after {len(slowest)} answers pathd hung up, said {answer}")
-            answer += more
-        if b'"error"' in answer:
-            raise ConnectionError(f"pathd answered {answer}")
-        slowest.append((time.monotonic() - asked) * 1000)
+                raise ConnectionError(f"pathd closed the connection after {len(slowest)} replies; received {reply}")
+            reply += more
+        if b'"error"' in reply:
+            raise ConnectionError(f"pathd replied {reply}")
+        slowest.append((time.monotonic() - sent_at) * 1000)
         time.sleep(0.02)
 
 
@@ -206,14 +206,14 @@ def in_child(function, *arguments):
     reader, writer = os.pipe()
     child = os.fork()
     if child == 0:
-        first_in_line()
+        set_realtime_priority()
         stop, results = threading.Event(), []
         signal.signal(signal.SIGTERM, lambda *_: stop.set())
         try:
             function(*arguments, results, stop)
             os.write(writer, f"{max(results):.1f}".encode())
         except (OSError, ValueError) as error:
-            print(f"asking for status: {error}", file=sys.stderr, flush=True)
+            print(f"cannot query the status: {error}", file=sys.stderr, flush=True)
             os.write(writer, b"-")
         os._exit(0)
     os.close(writer)
@@ -233,9 +233,9 @@ def set_state(files, state):
     return began
 
 
-def offline(pid, units, path=""):
+def offline(pid, lun_count, path=""):
     resource.setrlimit(resource.RLIMIT_NOFILE, (65536, 65536))  # each map is open
-    dm, units, stop = Dm(), int(units), threading.Event()
+    dm, lun_count, stop = Dm(), int(lun_count), threading.Event()
     hosts = {}
     for disk in glob.glob("/sys/block/sd*"):
         host = os.path.realpath(disk + "/device").rsplit("/", 1)[1].split(":")[0]
@@ -243,17 +243,17 @@ def offline(pid, units, path=""):
     states = [os.open(f"{disk}/device/state", os.O_WRONLY) for disk in hosts[min(hosts)]]
     reader = threading.Thread(target=read_all, args=(dm.names(), stop), daemon=True)
     reader.start()
-    end_asking = in_child(ask, path) if path else None
+    stop_polling = in_child(poll_status, path) if path else None
     time.sleep(2)
-    first_in_line()
+    set_realtime_priority()
     began = set_state(states, b"offline\n")
-    failed = wait_for(Whole(dm, units, "F", 1, PORTION), 0.002)
+    failed = wait_for(AllMapsInState(dm, lun_count, "F", 1, PORTION), 0.002)
     took = now_ms() - began
     time.sleep(1)
-    status = end_asking() if end_asking else "-"
+    status = stop_polling() if stop_polling else "-"
     time.sleep(4)
     began = set_state(states, b"running\n")
-    back = wait_for(Whole(dm, units, "A", 4), 0.05)
+    back = wait_for(AllMapsInState(dm, lun_count, "A", 4), 0.05)
     sample("offline", ms=took if failed else "-", status_ms=status,
            back_ms=now_ms() - began if back else "-")
     stop.set()
@@ -261,19 +261,19 @@ def offline(pid, units, path=""):
 
 
 def sessions(count):
-    folder, done = "/sys/class/iscsi_session/", set()
+    directory, done = "/sys/class/iscsi_session/", set()
 
     def are_logged_in():  # skips sessions that were already seen logged in
-        for name in set(os.listdir(folder)) - done:
+        for name in set(os.listdir(directory)) - done:
             try:
-                with open(f"{folder}{name}/state") as file:
+                with open(f"{directory}{name}/state") as file:
                     if file.read().strip() == "LOGGED_IN":
                         done.add(name)
             except OSError:
                 pass
         return len(done) >= int(count)
 
-    tell_when(are_logged_in)
+    print_time_when(are_logged_in)
 
 
 if __name__ == "__main__":

@@ -16,18 +16,18 @@ without_waiting() { # COMMAND…
 	eval "$waiting"
 }
 # Starts scale.py in the background, before the events that it must observe.
-start_looking() { # WHAT [COUNT [PATHS]]
+start_observer() { # WHAT [COUNT [PATHS]]
 	: >"$work/$1" # discard the output of the previous run
 	python3 "$scale_py" "$@" >"$work/$1" &
-	looking_pid=$!
-	check "$1 are looked for" wait_until 60 grep -q listening "$work/$1"
+	observer_pid=$!
+	check "the watcher for $1 is listening" wait_until 60 grep -q listening "$work/$1"
 }
-looked_for() { # WHAT SINCE: prints "sample WHAT ms=…"; fails if not all appeared
-	local came
-	wait $looking_pid
-	came=$(tail -n 1 "$work/$1")
-	[ "$came" != - ] || { not_ok "$1" "not all came"; return 1; }
-	echo "sample $1 ms=$((came - $2))"
+report_observed() { # WHAT SINCE: prints "sample WHAT ms=…"; fails if not all appeared
+	local reached_ms
+	wait $observer_pid
+	reached_ms=$(tail -n 1 "$work/$1")
+	[ "$reached_ms" != - ] || { not_ok "$1" "not all of them appeared"; return 1; }
+	echo "sample $1 ms=$((reached_ms - $2))"
 }
 measure() { python3 "$scale_py" "$@"; }
 
@@ -57,8 +57,8 @@ disks() {
 	[ ${#found[@]} -ge "$1" ]
 }
 paths() { # N IDLE-SECONDS
-	local n=$1 units=$(($1 / 4)) targets=1 from
-	while [ $((units / targets)) -gt 256 ]; do
+	local n=$1 lun_count=$(($1 / 4)) targets=1 from
+	while [ $((lun_count / targets)) -gt 256 ]; do
 		targets=$((targets * 2))
 	done
 	few_udev_rules
@@ -66,24 +66,24 @@ paths() { # N IDLE-SECONDS
 	load_modules sd_mod sg dm-multipath dm-round-robin dm-service-time dm-queue-length
 	# Preallocated requests account for most of a map's kernel memory.
 	echo 64 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
-	scsi_debug dev_size_mb=8 vpd_use_hostno=0 num_tgts=$targets max_luns=$((units / targets)) \
+	scsi_debug dev_size_mb=8 vpd_use_hostno=0 num_tgts=$targets max_luns=$((lun_count / targets)) \
 		add_host=4 delay=0 removable=0
-	wait_until 900 disks "$n" || { not_ok "disks" "$n are not there"; exit 1; }
+	wait_until 900 disks "$n" || { not_ok "disks" "fewer than $n disks appeared"; exit 1; }
 	settle 900
 	rest without_ms "$2"
-	start_looking reloads
-	local reloads_pid=$looking_pid
-	start_looking maps "$units"
+	start_observer reloads
+	local reloads_pid=$observer_pid
+	start_observer maps "$lun_count"
 	from=$(epoch_ms)
 	if [ "$PEER" = pathd ]; then
-		printf '%s\n' "[claim]" "transports = auto" "same-storage = scsi_debug" >"$work/pathd.conf"
+		printf '%s\n' "[claim]" "transports = auto" "same-array = scsi_debug" >"$work/pathd.conf"
 		without_waiting start_pathd
 		pid=$pathd_pid
 	else
 		without_waiting start_multipathd
 		pid=$multipathd_pid
 	fi
-	looked_for maps "$from" || exit 1
+	report_observed maps "$from" || exit 1
 	settle 300
 	nap 3
 	kill -TERM $reloads_pid
@@ -91,7 +91,7 @@ paths() { # N IDLE-SECONDS
 	echo "sample reloads per_map=$(tail -n 1 "$work/reloads")"
 	rest with_ms "$2"
 	measure process "$pid"
-	measure offline "$pid" "$units" "$([ "$PEER" = pathd ] && echo "$pathd_run/pathd.sock")"
+	measure offline "$pid" "$lun_count" "$([ "$PEER" = pathd ] && echo "$pathd_run/pathd.sock")"
 }
 
 # ---- sessions ----
@@ -113,36 +113,36 @@ sessions() { # N
 			ctl login "$iqn$k" --persistent-only || not_ok "record" "$k"
 		done
 		end_pathd
-		start_looking sessions "$n"
+		start_observer sessions "$n"
 		from=$(epoch_ms)
 		without_waiting start_pathd
 		pid=$pathd_pid
 	else
 		start_iscsid
 		check "discovery" iscsiadm -m discovery -t st -p 10.0.1.2 || exit 1
-		start_looking sessions "$n"
+		start_observer sessions "$n"
 		from=$(epoch_ms)
 		iscsiadm -m node -L all >"$work/login.log" 2>&1 &
 		pid=$iscsid_pid
 	fi
-	looked_for sessions "$from" && measure process "$pid"
+	report_observed sessions "$from" && measure process "$pid"
 }
 
 # ---- detaching LUNs ----
 
 # Creates the LUNs in batches. A process for each step of each LUN would take minutes.
-many_units() { # N
-	local i names=() folder
+create_luns() { # N
+	local i names=() directory
 	for ((i = 0; i < $1; i++)); do
 		names+=("disk$((10000 + i))")
 	done
 	start_lio
 	mkdir -p "${names[@]/#/$lio/core/fileio_0/}"
 	for i in "${names[@]}"; do
-		folder=$lio/core/fileio_0/$i
-		echo "fd_dev_name=/tmp/$i.img,fd_dev_size=$((1 << 20))" >"$folder/control"
-		echo 1 >"$folder/enable"
-		echo "$i" >"$folder/wwn/vpd_unit_serial"
+		directory=$lio/core/fileio_0/$i
+		echo "fd_dev_name=/tmp/$i.img,fd_dev_size=$((1 << 20))" >"$directory/control"
+		echo 1 >"$directory/enable"
+		echo "$i" >"$directory/wwn/vpd_unit_serial"
 	done
 	lio_target "$iqn" 2 "${names[@]}"
 }
@@ -157,14 +157,14 @@ detach() { # N
 	start_udev
 	load_modules sd_mod sg iscsi_tcp dm-multipath dm-round-robin dm-service-time dm-queue-length
 	echo 64 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
-	many_units "$1"
+	create_luns "$1"
 	printf '%s\n' "[session]" "path-timeout = 60000" >"$work/pathd.conf" # target and initiator share one CPU
 	start_initiator
 	pid=${pathd_pid:-$multipathd_pid}
-	start_looking maps "$1" 2
+	start_observer maps "$1" 2
 	from=$(epoch_ms)
 	log_in 2 --timeout 3600 >&2
-	looked_for maps "$from" || exit 1
+	report_observed maps "$from" || exit 1
 	settle 900
 	cpu_ms=$(daemon_cpu_ms) from=$(epoch_ms)
 	if [ "$PEER" = pathd ]; then
@@ -176,7 +176,7 @@ detach() { # N
 	fi
 	settle 900
 	from=$(($(epoch_ms) - from))
-	check "nothing is left" test -z "$(compgen -G '/sys/block/dm-*')$(ls /sys/class/scsi_device)" &&
+	check "no maps or SCSI devices remain" test -z "$(compgen -G '/sys/block/dm-*')$(ls /sys/class/scsi_device)" &&
 		echo "sample detached ms=$from cpu_ms=$(($(daemon_cpu_ms) - cpu_ms))"
 }
 "$@"

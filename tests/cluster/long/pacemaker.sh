@@ -8,18 +8,18 @@ start_guest target 2 target
 start_guest a 11 member 512
 start_guest b 12 member 512
 for name in target a b; do
-	check "$name boots" hear $name || exit
+	check "guest $name boots" guest_reply $name || exit
 done
-ask a start_member a
-ask b start_member b
-check "a has its paths" hear a
-check "so has b" hear b
-check "a joins with the ids of corosync" all_are a joined 2
-check "so does b" all_are b joined 2
-held_by "the target has their keys" a:2 b:2
-check "a name for the unit" on a named one data
-check "the same on b" on b named one data
-check "a file system" on a mkfs.ext4 -q /dev/mapper/data
+guest_send a start_member a
+guest_send b start_member b
+check "node a starts and logs in" guest_reply a
+check "node b starts and logs in" guest_reply b
+check "node a joins with the IDs from corosync" all_are a joined 2
+check "node b joins with the IDs from corosync" all_are b joined 2
+held_by "the target reports the registrations of both nodes" a:2 b:2
+check "the map is renamed on node a" on a named one data
+check "the map is renamed on node b" on b named one data
+check "a file system is created on the map" on a mkfs.ext4 -q /dev/mapper/data
 
 configure() {
 	on a cibadmin --modify --allow-create --scope resources --xml-text '<resources>
@@ -43,13 +43,13 @@ configure() {
 }
 check "Pacemaker runs" on a wait_until 60 cibadmin --query
 check "both nodes are online" on a wait_until 60 eval 'crm_mon -1 | grep -E "Online:.* a b "'
-check "a fence device and a file system" configure || exit
-check "a mounts it" on a wait_until 60 mountpoint /srv || exit
-check "a writes" on a eval 'echo "from a" >/srv/file && sync /srv/file'
+check "the fence device and file system resources are configured" configure || exit
+check "node a mounts the file system" on a wait_until 60 mountpoint /srv || exit
+check "node a writes and syncs a file" on a eval 'echo "from a" >/srv/file && sync /srv/file'
 kill_guest a
-check "b mounts it when a has lost its power" on b wait_until 60 mountpoint /srv
-held_by "after a was fenced" b:2
-check "what a wrote is there" on b grep "from a" /srv/file ||
+check "node b mounts the file system after node a loses power" on b wait_until 60 mountpoint /srv
+held_by "node a is no longer registered" b:2
+check "node b reads the file that node a wrote" on b grep "from a" /srv/file ||
 	! on b mountpoint -q /srv || fatal "wrong data: the synced file is missing or differs"
-check "Pacemaker knows that a was fenced" on b eval 'stonith_admin --history a --verbose | grep "^reboot of a successful"'
+check "Pacemaker records that node a was fenced" on b eval 'stonith_admin --history a --verbose | grep "^reboot of a successful"'
 end_guests

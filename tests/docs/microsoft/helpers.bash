@@ -5,7 +5,7 @@ iqn=iqn.2026-01.org.example:vol0
 pathd_run=/run/pathd
 pathd_state=/run/state
 pathd_options=(--plane engine)
-said=$work/said
+output_file=$work/last-output
 # Python starts about a hundred times. Bypass any wrapper script, which could dominate the run time.
 PATH=$build/tools:$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$PATH
 
@@ -72,33 +72,33 @@ step() { # PREFIX: move the next step into $step; it must start with PREFIX
 	step=${steps[0]:-}
 	step=${step//TARGET/$target}
 	steps=("${steps[@]:1}")
-	[[ $step == "$1"* ]] || { misread="no '$1' at '$step' "; return 1; }
+	[[ $step == "$1"* ]] || { misread="expected a step '$1', found '$step' "; return 1; }
 }
 run() {
 	local status
 	step 'pathctl ' || return
-	eval "$step" >"$said" 2>&1
+	eval "$step" >"$output_file" 2>&1
 	status=$?
-	cat "$said"
+	cat "$output_file"
 	return $status
 }
 conf() { step '[' && configure "$step"; }
 event() { # PATTERN that the event's text must match
 	step 'event ' || return
-	wait_until 20 was_told "${step#* }" "$1" || { ctl events --past --json | jq -r '"\(.name): \(.text)"'; return 1; }
+	wait_until 20 event_was_logged "${step#* }" "$1" || { ctl events --past --json | jq -r '"\(.name): \(.text)"'; return 1; }
 }
-was_told() { # NAME PATTERN
+event_was_logged() { # NAME PATTERN
 	ctl events --past --after "$after" --json | jq -r "select(.name == \"$1\") | .text" | grep -E -- "$2"
 }
 from_now() { after=$(ctl status --json | jq .last_event); }
 cause() { # WORD…: a pathctl command that must fail with the row's cause
 	step 'cause ' || return
-	! ctl "$@" --json >"$said" 2>&1 && grep -F '"cause"' "$said" && says "\"cause\": \"${step#* }\""
+	! ctl "$@" --json >"$output_file" 2>&1 && grep -F '"cause"' "$output_file" && output_has "\"cause\": \"${step#* }\""
 }
 fields() { # the output must contain the fields that the row lists
 	local name
 	for name in $(grep -oP '`\K[a-z_]+(?=`)' <<<"$cell"); do
-		says "\"$name\":" || return
+		output_has "\"$name\":" || return
 	done
 }
 
@@ -113,19 +113,19 @@ login() { ctl login "$target" "$@"; }
 up() { found && login "$@"; }
 locked() { target=$iqn-locked; } # this target requires CHAP
 new_target() { target=$iqn-new tids=4 && tgt_target 3 "$target" && tgt_lun 3 1 "$work/disk.img"; }
-odd() { # ARGUMENT…: start a scripted target with two portals
+use_scripted_target() { # ARGUMENT…: start a scripted target with two portals
 	target=iqn.2026-01.org.example:scripted
 	scripted_portals=2 start_scripted "$@" || return
 	helpers+=("$scripted_pid")
 	ctl target add "$target" "${scripted_ports[@]/#/127.0.0.1:}"
 }
-cut_off() { scripted portal "${scripted_ports[$1]}" login gone && scripted close "${scripted_ports[$1]}"; } # 0|1
-let_in() { scripted portal "${scripted_ports[$1]}" login normal; }                                          # 0|1
-refusal() { odd --set "login=status $1" && cause login "$target"; }                                         # STATUS
+disable_portal() { scripted portal "${scripted_ports[$1]}" login gone && scripted close "${scripted_ports[$1]}"; } # 0|1
+enable_portal() { scripted portal "${scripted_ports[$1]}" login normal; }                                          # 0|1
+refusal() { use_scripted_target --set "login=status $1" && cause login "$target"; }                                         # STATUS
 disk_full() { # fill the disk and the database's free space; $target is the first target that does not fit
 	cat /dev/zero >"$pathd_state/filler"
 	for target in "$iqn"-{1..500}; do
-		login --unlisted --portal 192.0.2.10 --persistent-only || return 0
+		login --no-discovery --portal 192.0.2.10 --persistent-only || return 0
 	done
 }
 socket() { echo "nbd+unix:///?socket=$pathd_run/nbd/mpath0.sock"; }
@@ -142,28 +142,28 @@ s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); s.sendall(sys.argv[2]
 
 # ---- assertions ----
 
-says() { grep -qE -- "$1" "$said" || { echo "it does not say '$1'"; return 1; }; }
-soon() { wait_until 20 "$@" || "$@"; } # COMMAND…: retry it; it prints the reason if it fails
-is_now() { [ "$(ctl "${@:2}" --json | jq "$1")" = true ] || { echo "not so: $1"; return 1; }; }
-is() { soon is_now "$@"; }                                          # FILTER WORD…
+output_has() { grep -qE -- "$1" "$output_file" || { echo "the output does not match '$1'"; return 1; }; }
+eventually() { wait_until 20 "$@" || "$@"; } # COMMAND…: retry it; it prints the reason if it fails
+is_now() { [ "$(ctl "${@:2}" --json | jq "$1")" = true ] || { echo "condition is false: $1"; return 1; }; }
+is() { eventually is_now "$@"; }                                          # FILTER WORD…
 session() { is ".sessions | length > 0 and all($1)" session list; } # FILTER
 map() { is ".map | $1" map show mpath0; }                           # FILTER
 paths() { map ".paths_usable == $1"; }
-knows() { ctl target list --names | grep -xF "$target"; }
+target_is_listed() { ctl target list --names | grep -xF "$target"; }
 has_sessions() { [ "$(ctl session list -o state | grep -cx up)" = "$1" ]; }
-sessions() { soon has_sessions "$1"; }
+sessions() { eventually has_sessions "$1"; }
 logged_in_again() { is '.session | .state == "up" and .logins > 1' session show "$1"; }
 stored() { is ".records | length == $1" persistent list; }
-bound() { [ "$(ctl bind list --names)" = "$1" ]; }
+required_are() { [ "$(ctl require list --names)" = "$1" ]; }
 no_map() { is '.maps == []' map list; }
-takes() { ! ctl chap set --secret-file "$1" && conf && ctl chap set --secret-file "$1"; } # FILE: the secret is accepted only after the row's next setting
+secret_needs_setting() { ! ctl chap set --secret-file "$1" && conf && ctl chap set --secret-file "$1"; } # FILE: the secret is accepted only after the row's next setting
 reads() { qemu-io -f raw '-cread '{7..0}'00k 4k' "$(socket)" >/dev/null; }
 reads_of_paths() { ctl path list -o path,stats.reads | sort; }
-carry() { soon carry_now "$@"; } # PATH…: exactly these paths receive reads
-carry_now() {
-	local before carried
+reads_use() { eventually reads_use_now "$@"; } # PATH…: exactly these paths receive reads
+reads_use_now() {
+	local before used_paths
 	before=$(reads_of_paths)
 	reads || return
-	carried=$(comm -13 <(echo "$before") <(reads_of_paths) | cut -d ' ' -f 1 | xargs)
-	[ "$carried" = "$*" ] || { echo "'$carried' carried, not '$*'"; return 1; }
+	used_paths=$(comm -13 <(echo "$before") <(reads_of_paths) | cut -d ' ' -f 1 | xargs)
+	[ "$used_paths" = "$*" ] || { echo "I/O used paths '$used_paths', expected '$*'"; return 1; }
 }

@@ -202,7 +202,8 @@ static void check_block(struct users *users, uint32_t number, uint32_t oldest, c
 		fill(expected, number, version);
 	if (version < oldest || version > block->issued ||
 	    memcmp(data, expected, sizeof(expected)) != 0) {
-		fprintf(stderr, "WRONG DATA: block %u has version %u of block %u, not %u to %u\n",
+		fprintf(stderr,
+			"WRONG DATA: block %u has version %u of block %u, expected version %u to %u\n",
 			number, version, get_be32(data), oldest, block->issued);
 		abort();
 	}
@@ -301,8 +302,8 @@ void users_check_disk(const struct users *users, const uint8_t *disk)
 						    disk + (size_t)i * TARGET_BLOCK_BYTES);
 
 		if (version < users->blocks[i].oldest) {
-			fprintf(stderr, "LOST WRITE: block %u has version %u, not %u to %u\n", i,
-				version, users->blocks[i].oldest, users->blocks[i].issued);
+			fprintf(stderr, "LOST WRITE: block %u has version %u, expected %u to %u\n",
+				i, version, users->blocks[i].oldest, users->blocks[i].issued);
 			abort();
 		}
 	}

@@ -19,7 +19,7 @@ static void report_and_clean_up(void)
 {
 	char command[100];
 
-	fprintf(stderr, "%lu games: %lu reads, %lu writes, %lu errors, %lu late writes\n",
+	fprintf(stderr, "%lu simulations: %lu reads, %lu writes, %lu errors, %lu late writes\n",
 		totals.simulations, totals.reads, totals.writes, totals.errors, totals.late);
 	snprintf(command, sizeof(command), "rm -rf %s", totals.directory);
 	if (system(command) != 0)
@@ -180,7 +180,7 @@ void simulation_run_stalled(struct play *play, uint32_t rounds)
 static void check_final_state(const struct play *play)
 {
 	if (count_waiting(play) > 0) {
-		fprintf(stderr, "HANG: %u requests have no answer\n", count_waiting(play));
+		fprintf(stderr, "HANG: %u requests did not complete\n", count_waiting(play));
 		abort();
 	}
 	for (uint32_t i = 0; i < play->units; i++)

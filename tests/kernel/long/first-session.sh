@@ -21,17 +21,17 @@ if [ -z "${1:-}" ]; then
 	trap 'rm -rf "$work" "$share"' EXIT
 	# shellcheck source=tests/lib/checks.sh
 	. "$source/tests/lib/checks.sh"
-	check "packages and a bare Debian" bash "$source/tests/package/build" "$build/package" || exit
+	check "the packages and a minimal Debian system are built" bash "$source/tests/package/build" "$build/package" || exit
 	tar x -C "$work/root" -f "$build/package/debian.tar" || exit 1
 	cp "$build"/package/pathd_*.deb "$work/root/root"
-	folder_of() { sed -nE "s,^(.* \.)?(/.*)/$1$,\2,p"; } # FILE: prints its directory from the file list on standard input
-	equals "units are where this Debian has its own" "$(dpkg -c "$build"/package/pathd_*.deb | folder_of pathd.service)" \
-		"$(folder_of rescue.service <"$work/root/var/lib/dpkg/info/systemd.list")"
-	equals "so are udev's rules" "$(dpkg -c "$build"/package/pathd_*.deb | folder_of 59-pathd.rules)" \
-		"$(folder_of 50-udev-default.rules <"$work/root/var/lib/dpkg/info/udev.list")"
-	let_debian_fetch "$work/root"
+	directory_of() { sed -nE "s,^(.* \.)?(/.*)/$1$,\2,p"; } # FILE: prints its directory from the file list on standard input
+	equals "systemd units are installed in the directory that this Debian release uses" "$(dpkg -c "$build"/package/pathd_*.deb | directory_of pathd.service)" \
+		"$(directory_of rescue.service <"$work/root/var/lib/dpkg/info/systemd.list")"
+	equals "udev rules are installed in the directory that this Debian release uses" "$(dpkg -c "$build"/package/pathd_*.deb | directory_of 59-pathd.rules)" \
+		"$(directory_of 50-udev-default.rules <"$work/root/var/lib/dpkg/info/udev.list")"
+	copy_download_settings "$work/root"
 	# The guest cannot reach a mirror.
-	check "apt has what the package needs" in_debian "$work/root" sh -c \
+	check "apt downloads the package's dependencies" in_debian "$work/root" sh -c \
 		'apt-get update -q && apt-get install -q -y --download-only /root/pathd_*.deb' || exit
 	next_version "$work/root/root" 9.9 "$build"/package/pathd_*.deb || exit 1
 	truncate -s 64M "$share/vol0.img"
@@ -75,7 +75,7 @@ become_debian() { # ROOT
 	echo 'APT::Get::Assume-Yes "true";' >$debian/etc/apt/apt.conf.d/90yes
 	# The guest may take minutes to find its devices.
 	printf '%s\n' '[Manager]' DefaultDeviceTimeoutSec=900 DefaultTimeoutStartSec=900 \
-		>$debian/etc/systemd/system.conf.d/patience.conf
+		>$debian/etc/systemd/system.conf.d/timeouts.conf
 	cat >$debian/etc/systemd/system/first-session.service <<-UNIT
 		[Unit]
 		Requires=multi-user.target
@@ -110,7 +110,7 @@ mkdir -p $work
 # shellcheck source=tests/lib/checks.sh
 . "$source/tests/lib/checks.sh"
 
-play() { # HEADING [PATTERN]: runs the README.md commands below HEADING, or those that match PATTERN
+run_readme_section() { # HEADING [PATTERN]: runs the README.md commands below HEADING, or those that match PATTERN
 	local line began
 	while read -r line <&3; do
 		began=$(tenths)
@@ -124,23 +124,23 @@ seconds() { cut -d. -f1 /proc/uptime; }
 tenths() { sed -E 's/\.(.).*/\1/' /proc/uptime; }
 in_seconds() { echo "$(($1 / 10)).$(($1 % 10)) s"; }
 within() { # SECONDS COMMAND…: retries until COMMAND succeeds or the time expires
-	local end=$(($(seconds) + $1 * checks_patience))
+	local end=$(($(seconds) + $1 * checks_timeout_factor))
 	until "${@:2}" >/dev/null 2>&1; do
 		[ "$(seconds)" -lt $end ] || return 1
 		sleep 0.2
 	done
 }
-status_says() { pathctl status --check | grep -q "$1"; }
+status_matches() { pathctl status --check | grep -q "$1"; }
 
 first_session() {
 	local began
 	began=$(seconds)
-	play Install '^apt install' && play "A first session" || return
+	run_readme_section Install '^apt install' && run_readme_section "A first session" || return
 	echo "# the first session took $(($(seconds) - began)) s" >&2
-	check "nothing is wrong" pathctl status --check || pathctl status >&2
+	check "status reports no problem" pathctl status --check || pathctl status >&2
 	# Use the fstab line from pathd(8).
 	man_line=$(sed -n 's,^/dev/mapper/mpath0 ,&,p' docs/man/pathd.8)
-	check "the man page has a line for fstab" [ -n "$man_line" ] && echo "$man_line" >>/etc/fstab
+	check "pathd(8) contains an fstab line" [ -n "$man_line" ] && echo "$man_line" >>/etc/fstab
 	echo "from before" >/mnt/file
 	# The guest's disk is slow.
 	mkdir -p /etc/pathd/conf.d
@@ -155,32 +155,32 @@ start_writing() {
 	done &
 	writer=$!
 }
-goes_on() { # checks that the writer makes progress
+writer_progresses() { # checks that the writer makes progress
 	local before
 	before=$(wc -l <$work/rounds)
 	within 30 eval '[ "$(wc -l <$work/rounds)" -gt $((before + 1)) ]'
 }
 second_session() {
-	check "after a reboot it is mounted" eval '[ "$(cat /mnt/file)" = "from before" ]' || return
-	check "with all paths" within 30 pathctl status --check
+	check "the volume is mounted after a reboot" eval '[ "$(cat /mnt/file)" = "from before" ]' || return
+	check "status reports no problem after the reboot" within 30 pathctl status --check
 	start_writing
-	check "a path's cable is pulled: I/O goes on" eval 'ip link set i1 down && goes_on'
-	check "and the status says so" within 30 status_says 'paths_usable=1;;;0;2'
-	check "it comes back" eval 'ip link set i1 up && within 60 pathctl status --check'
-	check "the daemon starts anew: I/O goes on" eval 'systemctl restart pathd && goes_on'
-	check "an upgrade: I/O goes on" eval 'dpkg -i /root/pathd.deb && goes_on'
-	refused "a mounted volume is not logged out" 'in use|clients' 1 pathctl logout --all
-	refused "nor is the package removed" 'maps are in use' 100 apt remove pathd
-	check "I/O goes on after all that" goes_on
+	check "I/O continues when the link of one path goes down" eval 'ip link set i1 down && writer_progresses'
+	check "status reports one usable path of two" within 30 status_matches 'paths_usable=1;;;0;2'
+	check "the path recovers when the link comes up" eval 'ip link set i1 up && within 60 pathctl status --check'
+	check "I/O continues across a daemon restart" eval 'systemctl restart pathd && writer_progresses'
+	check "I/O continues across a package upgrade" eval 'dpkg -i /root/pathd.deb && writer_progresses'
+	refused "logout is refused while the volume is mounted" 'in use|clients' 1 pathctl logout --all
+	refused "package removal is refused while the volume is mounted" 'maps are in use' 100 apt remove pathd
+	check "I/O continues after the refused logout and removal" writer_progresses
 	systemctl stop pathd
-	refused "not even when the daemon was ended" 'systemctl start pathd' 100 apt remove pathd
-	check "I/O goes on without it" goes_on
+	refused "package removal is also refused while the daemon is stopped" 'systemctl start pathd' 100 apt remove pathd
+	check "I/O continues while the daemon is stopped" writer_progresses
 	touch $work/enough
 	check "no write failed" wait $writer
 	longest=$(awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }' $work/rounds)
 	echo "# the longest pause between writes: $(in_seconds "$longest")" >&2
-	check "unmounted and removed" eval 'umount /mnt && systemctl start pathd && apt purge pathd'
-	equals "nothing of it is left" "$(ls -d /sys/class/iscsi_session/* /sys/block/dm-* /etc/pathd /var/lib/pathd /run/pathd 2>/dev/null)" ""
+	check "the package is purged after the volume is unmounted" eval 'umount /mnt && systemctl start pathd && apt purge pathd'
+	equals "the purge leaves no session, map or directory" "$(ls -d /sys/class/iscsi_session/* /sys/block/dm-* /etc/pathd /var/lib/pathd /run/pathd 2>/dev/null)" ""
 }
 
 if [ -e /mnt/file ] || grep -q mpath0 /etc/fstab; then

@@ -8,11 +8,11 @@ kernel_memory=1024
 # shellcheck source=tests/kernel/maps.sh
 . "$kernel_lib/maps.sh"
 
-units=64
+lun_count=64
 load_modules dm-multipath dm-round-robin
-scsi_debug add_host=4 max_luns=$units vpd_use_hostno=0 dev_size_mb=64 delay=0
+scsi_debug add_host=4 max_luns=$lun_count vpd_use_hostno=0 dev_size_mb=64 delay=0
 hosts=(/sys/bus/pseudo/devices/adapter*/host*)
-wait_until 60 eval '[ $(ls /sys/block/sd*/dev | wc -l) = $((4 * units)) ]'
+wait_until 60 eval '[ $(ls /sys/block/sd*/dev | wc -l) = $((4 * lun_count)) ]'
 a=($(cat "${hosts[0]}"/target*/*/block/sd*/dev))
 b=($(cat "${hosts[1]}"/target*/*/block/sd*/dev))
 c=($(cat "${hosts[2]}"/target*/*/block/sd*/dev))
@@ -24,7 +24,7 @@ count=1024
 publish_all() {
 	local i u
 	for ((i = 1; i <= count; i++)); do
-		u=$((i % units))
+		u=$((i % lun_count))
 		echo "publish $i lun$i wwid$i $sectors round-robin queue ${a[u]}/0 ${b[u]}/0 ${c[u]}/0 ${d[u]}/0"
 	done >&"$drive_in"
 }
@@ -43,44 +43,44 @@ resident() { awk '/VmRSS/ { print $2 }' "/proc/$drive_pid/status"; }
 cpu() { awk '{ print ($14 + $15) * 10 }' "/proc/$drive_pid/stat"; } # ms
 within() { # NAME VALUE LIMIT UNIT
 	local limit=$3
-	if [ "$2" -le "$limit" ] 2>/dev/null; then ok "$1 ($2 $4)"; else not_ok "$1" "$2 $4, more than $limit"; fi
+	if [ "$2" -le "$limit" ] 2>/dev/null; then ok "$1 ($2 $4)"; else not_ok "$1" "found $2 $4, at most $limit expected"; fi
 }
 start_drive
-ask release
+send_line release
 before=$(resident)
 publish_all
-check "1024 maps are made" wait_state "A A A A" 120
+check "1024 maps are created" wait_state "A A A A" 120
 made=$took
-check "without udev their nodes are made too" test -b "/dev/mapper/lun$count"
-echo "made in $made ms, CPU $(cpu) ms, resident $before -> $(resident) kB" >&2
-within "memory of 4096 paths" $(($(resident) - before)) 6000 kB
+check "device nodes are created without udev" test -b "/dev/mapper/lun$count"
+echo "maps created in $made ms, CPU $(cpu) ms, resident $before -> $(resident) kB" >&2
+within "memory used for 4096 paths" $(($(resident) - before)) 6000 kB
 nap 3
 busy=$(cpu)
 nap 10
-within "CPU of 10 s without anything to do" $(($(cpu) - busy)) 50 ms
+within "CPU time in 10 idle seconds" $(($(cpu) - busy)) 50 ms
 
 from=$(cpu)
-ask "fail ${a[*]}"
-check "a host of 1024 paths is lost" wait_state "F A A A" 30
-echo "failed in $took ms" >&2
+send_line "fail ${a[*]}"
+check "all 1024 paths of one SCSI host are failed" wait_state "F A A A" 30
+echo "paths failed in $took ms" >&2
 nap 3
-within "CPU of that" $(($(cpu) - from)) 6000 ms
+within "CPU time to fail 1024 paths" $(($(cpu) - from)) 6000 ms
 publish_all
-check "it is back" wait_state "A A A A" 30
-echo "back in $took ms" >&2
-not_heard "nobody takes any of that for a failure" 'path_failed|trouble'
+check "all 1024 paths are reinstated" wait_state "A A A A" 30
+echo "paths reinstated in $took ms" >&2
+expect_no_line "no path failure or error is reported for these requested changes" 'path_failed|map_error'
 
 kill_drive
 start_drive
-ask found
+send_line found
 from=$(cpu)
 echo "opened with CPU $from ms" >&2
 publish_all
-ask release
+send_line release
 nap 3
-within "CPU of taking 1024 maps over" "$(cpu)" 5000 ms
+within "CPU time to adopt 1024 maps" "$(cpu)" 5000 ms
 listen
 for ((i = 1; i <= count; i++)); do echo "remove $i"; done >&"$drive_in"
-check "all are removed" wait_until 60 eval '[ "$(dmsetup ls 2>/dev/null | grep -c lun)" = 0 ]'
-check "and their nodes with them" wait_until 10 eval '[ "$(ls /dev/mapper)" = control ]'
+check "all maps are removed" wait_until 60 eval '[ "$(dmsetup ls 2>/dev/null | grep -c lun)" = 0 ]'
+check "all device nodes are removed" wait_until 10 eval '[ "$(ls /dev/mapper)" = control ]'
 end_drive

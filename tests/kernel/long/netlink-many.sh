@@ -8,10 +8,10 @@ kernel_memory=768
 . "$kernel_lib/drive.sh"
 many=${1:-32}
 
-count() { # PATTERN N SECONDS: waits for N matching lines; the last is in $heard
+count() { # PATTERN N SECONDS: waits for N matching lines; the last is in $last_line
 	local i
 	for ((i = 0; i < $2; i++)); do
-		hear "$1" "$3" || return 1
+		await_line "$1" "$3" || return 1
 	done
 }
 logged_in() { grep -l LOGGED_IN /sys/class/iscsi_session/session*/state 2>/dev/null | wc -l; }
@@ -32,11 +32,11 @@ kernel.bind((0, 0))
 body = struct.pack("=IIQIHH", 11, 0, handle, 1, 128, 32) + bytes(32)
 kernel.send(struct.pack("=IHHII", 16 + len(body), 11, 0, 0, 0) + body)
 HALF
-equals "a session without a connection" "$(ls /sys/class/iscsi_session)" session1
+equals "a session without a connection exists" "$(ls /sys/class/iscsi_session)" session1
 start_drive
-check "is ended when its maker is no more" wait_until 5 eval '[ -z "$(ls /sys/class/iscsi_session)" ]'
-ask "found"
-hears "and not found" ' found all' 5
+check "a partially created session is destroyed if its creator has exited" wait_until 5 eval '[ -z "$(ls /sys/class/iscsi_session)" ]'
+send_line "found"
+expect_line "the destroyed session is not listed" ' found all' 5
 end_drive
 
 # ---- many sessions ----
@@ -44,39 +44,39 @@ end_drive
 start_drive
 mark
 for ((i = 0; i < many; i++)); do echo "attach $i $((i % 4 + 1))"; done >&"$drive_in"
-check "$many sessions" count ' attached ' $many 60
-within "are made" "$(since)" $((many * 83)) # 128 in 10.6 s
-equals "logged in" "$(logged_in)" $many
+check "$many sessions are created" count ' attached ' $many 60
+within "the sessions are created in time" "$(since)" $((many * 83)) # 128 in 10.6 s
+equals "all sessions are logged in" "$(logged_in)" $many
 for ((i = 0; i < many; i++)); do echo "keep $i $((i % 4 + 1))"; done >&"$drive_in"
 mark
 for k in 1 2 3 4; do fault carrier on $k; done
-check "all are lost" count ' down ' $many 30
+check "all sessions fail on carrier loss" count ' down ' $many 30
 nap 1
 for k in 1 2 3 4; do fault carrier off $k; done
 mark
-check "all come back" count ' attached ' $many 40
-within "in time" "$(since)" 20000
-equals "the same ones" "$(kernel_sessions | wc -w)" $many
-ask "stats 0"
-hear ' stats 0' 5
-before=${heard##* }
+check "all sessions recover" count ' attached ' $many 40
+within "the sessions recover in time" "$(since)" 20000
+equals "recovery creates no additional kernel session" "$(kernel_sessions | wc -w)" $many
+send_line "stats 0"
+await_line ' stats 0' 5
+before=${last_line##* }
 nap 5
-ask "stats 0"
-hear ' stats 0' 5
-echo "idle: $((${heard##* } - before)) switches in 5 s" >&2
+send_line "stats 0"
+await_line ' stats 0' 5
+echo "idle: $((${last_line##* } - before)) context switches in 5 s" >&2
 kill_drive
 start_drive
-ask "found"
-check "all are found" count ' found [0-9]+ ours running' $many 10
+send_line "found"
+check "all sessions are found after a restart" count ' found [0-9]+ owned running' $many 10
 for sid in $(kernel_sessions); do
 	mark=$(cat "/sys/class/iscsi_session/session$sid/ifacename")
 	mark=${mark#*:*:}
 	echo "adopt ${mark%:*} $sid"
 done >&"$drive_in"
-check "and taken" count ' attached ' $many 30
+check "all sessions are adopted" count ' attached ' $many 30
 mark
 for ((i = 0; i < many; i++)); do echo "logout $i 100 end"; done >&"$drive_in"
-check "all end" count ' gone ' $many 60
-within "soon" "$(since)" 20000
-equals "nothing left" "$(kernel_sessions)" ""
+check "all sessions log out" count ' gone ' $many 60
+within "the sessions log out in time" "$(since)" 20000
+equals "no kernel session is left" "$(kernel_sessions)" ""
 end_drive

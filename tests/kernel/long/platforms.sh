@@ -42,10 +42,10 @@ has_line() { # PATTERN: matches a line of $out and sets BASH_REMATCH
 	while IFS= read -r line; do
 		[[ $line =~ $1 ]] && return
 	done <<<"$out"
-	echo "no line like $1 in: $out"
+	echo "no line matches $1 in: $out"
 	return 1
 }
-is() { [ "$2" = "$3" ] || { echo "$1: '$2', not '$3'"; return 1; }; } # WHAT FOUND WANTED
+is() { [ "$2" = "$3" ] || { echo "$1: found '$2', expected '$3'"; return 1; }; } # WHAT FOUND WANTED
 # Find the disks of a LUN on all sessions ($disks) and their holder ($dm).
 find_disks() { # LUN COUNT
 	local disk
@@ -53,7 +53,7 @@ find_disks() { # LUN COUNT
 	for disk in /sys/class/iscsi_session/session*/device/target*/*:0:0:"$1"/block/*; do
 		[ ! -e "$disk" ] || disks+=("${disk##*/}")
 	done
-	is "disks of LUN $1" "${#disks[@]}" "$2"
+	is "number of disks of LUN $1" "${#disks[@]}" "$2"
 }
 find_holder() {
 	local disk holder
@@ -87,7 +87,7 @@ is_empty() { ! compgen -G '/sys/class/iscsi_session/*' && ! compgen -G '/sys/blo
 
 # ---- Trident: scans for a single LUN and requires a map ----
 
-trident_look() {
+trident_preflight() {
 	adm -V && exits 0 pgrep multipathd && [[ $out =~ ^[0-9]+$ ]] &&
 		exits 0 multipathd show daemon && has_line 'pid [0-9]+ (running|idle)' &&
 		exits 0 multipathd show config &&
@@ -102,7 +102,7 @@ trident_login() { # PORTAL
 		adm "${node[@]}" --op=update --name 'node.conn[0].timeo.login_timeout' --value=10 &&
 		adm "${node[@]}" --op=update --name node.session.initial_login_retry_max --value=1 &&
 		adm "${node[@]}" --login && adm -m session && has_line "^tcp: \[([0-9]+)\] $1,[0-9]+ $iqn " &&
-		is "its state" "$(<"/sys/class/iscsi_session/session${BASH_REMATCH[1]}/state")" LOGGED_IN
+		is "session state" "$(<"/sys/class/iscsi_session/session${BASH_REMATCH[1]}/state")" LOGGED_IN
 }
 trident_connect() {
 	adm -m discoverydb -t st -p "${portals[0]}" -I default -D &&
@@ -112,12 +112,12 @@ trident_connect() {
 trident_attach() {
 	local host
 	for host in /sys/class/iscsi_host/host*; do
-		is "the target" "$(cat "$host"/device/session*/iscsi_session/session*/targetname)" "$iqn" &&
+		is "target name" "$(cat "$host"/device/session*/iscsi_session/session*/targetname)" "$iqn" &&
 			echo "0 0 1" >"/sys/class/scsi_host/${host##*/}/scan" || return
 	done
 	wait_until 20 find_disks 1 2 && grep -qa serial-volume "/sys/block/${disks[0]}/device/vpd_pg80" &&
 		wait_until 20 find_holder && wwid=$(scsi_id -g -u "/dev/${disks[0]}") &&
-		is "its UUID" "$(<"/sys/block/$dm/dm/uuid")" "mpath-$wwid" && wait_until 10 has_size "$dm"
+		is "map UUID" "$(<"/sys/block/$dm/dm/uuid")" "mpath-$wwid" && wait_until 10 has_size "$dm"
 }
 # Trident reads the credentials of all sessions and fails if one of these files is unreadable.
 trident_heal() {
@@ -138,22 +138,22 @@ trident_detach() {
 		out=$(multipath -f "/dev/$dm" 2>&1; echo "status $?") && has_line "'/dev/$dm' is not a valid argument|^status 0"
 }
 # Trident does not log out while the target's sysfs directory contains any entry.
-trident_leave() {
+trident_logout() {
 	! compgen -G '/sys/class/iscsi_host/host*/device/session*/target*:0:0/*' &&
 		adm -m node -T "$iqn" --portal "${portals[0]}" -u && adm -m node -T "$iqn" --portal "${portals[1]}" -u
 }
 
-check "Trident: the host will do" trident_look
-check "Trident: logins" trident_connect
-check "Trident: attach" trident_attach
+check "Trident: the host passes the prerequisite checks" trident_preflight
+check "Trident: logins succeed" trident_connect
+check "Trident: a volume is attached" trident_attach
 exec {user}<"/dev/$dm"
-check "Trident: a session is made anew below a volume in use" trident_heal
-check "Trident: grow" trident_grow
-check "Trident: data" keeps_data "/dev/$dm"
+check "Trident: a session is recreated while its volume is in use" trident_heal
+check "Trident: the volume is resized" trident_grow
+check "Trident: a write to the last block reaches the target" keeps_data "/dev/$dm"
 exec {user}<&-
-check "Trident: detach" trident_detach
-check "Trident: logouts" trident_leave
-check "Trident: nothing is left" wait_until 10 is_empty
+check "Trident: the volume is detached" trident_detach
+check "Trident: logouts succeed" trident_logout
+check "Trident: no session or map is left" wait_until 10 is_empty
 adm -m node -T "$iqn" -o delete
 
 # ---- csi-lib-iscsi: uses CHAP and all LUNs; keeps its sessions after a detach ----
@@ -177,7 +177,7 @@ csi_reconnect() {
 		adm -m node -T "$iqn" -p "${portal%:*}" -R || return
 	done
 	((SECONDS - begun < 10)) || wait_until 20 csi_is_consistent # a rescan waits at most 10 s
-	find_disks 1 2 && find_holder || { echo "no map has both disks when the rescan ends"; return 1; }
+	find_disks 1 2 && find_holder || { echo "no map has both disks after the rescan"; return 1; }
 	for portal in "${portals[@]}"; do
 		adm -m session && has_line "^tcp: [^ ]+ $portal,[0-9]+ $iqn " &&
 			wait_until 10 test -e "$(by_path "$portal" 1)" || return
@@ -215,16 +215,16 @@ csi_disconnect() {
 
 lio_chap 1 alice one-way-secret
 lio_chap 2 alice one-way-secret
-check "csi-lib-iscsi: attach" csi_attach
-check "csi-lib-iscsi: grow" csi_grow
-check "csi-lib-iscsi: data" keeps_data "/dev/mapper/$wwid"
-check "csi-lib-iscsi: detach" csi_detach
+check "csi-lib-iscsi: a volume is attached" csi_attach
+check "csi-lib-iscsi: the volume is resized" csi_grow
+check "csi-lib-iscsi: a write to the last block reaches the target" keeps_data "/dev/mapper/$wwid"
+check "csi-lib-iscsi: the volume is detached" csi_detach
 nap 2
-check "csi-lib-iscsi: its disks stay away" find_disks 1 0
-check "csi-lib-iscsi: attach again, on the sessions that are there" csi_attach_again
-check "csi-lib-iscsi: detach again" csi_detach
-check "csi-lib-iscsi: logouts" csi_disconnect
-check "csi-lib-iscsi: nothing is left" wait_until 10 is_empty
+check "csi-lib-iscsi: the deleted disks do not reappear" find_disks 1 0
+check "csi-lib-iscsi: the volume is attached again on the existing sessions" csi_attach_again
+check "csi-lib-iscsi: the volume is detached again" csi_detach
+check "csi-lib-iscsi: logouts succeed" csi_disconnect
+check "csi-lib-iscsi: no session or map is left" wait_until 10 is_empty
 lio_set 1 attrib/authentication 0
 lio_set 2 attrib/authentication 0
 
@@ -255,29 +255,29 @@ pve_has_volume() { # LUN
 	for link in /dev/disk/by-id/{dm-uuid-mpath,scsi}-*; do
 		[ ! "$link" -ef "/dev/$dm" ] || volume=${link##*/}
 	done
-	is "the volume" "$volume" "scsi-$(<"/sys/block/$dm/dm/name")"
+	is "volume link" "$volume" "scsi-$(<"/sys/block/$dm/dm/name")"
 }
 pve_activate() {
 	wait_until 20 pve_has_volume 1 && has_size "$dm" &&
 		exits 0 udevadm info --query=path "/dev/$dm" && has_line "^/devices/virtual/block/$dm\$" &&
 		exits 0 udevadm info --query=path "/dev/${disks[0]}" && has_line '/host[0-9]+/session([0-9]+)/target[0-9]+:0:0' &&
-		is "its target" "$(<"/sys/class/iscsi_session/session${BASH_REMATCH[1]}/targetname")" "$iqn"
+		is "target name of the session" "$(<"/sys/class/iscsi_session/session${BASH_REMATCH[1]}/targetname")" "$iqn"
 }
 pve_grow() { grow && pve_rescan && wait_until 20 has_size "${disks[@]}" "$dm"; }
 pve_add() { lio_lun 1 2 late && lio_lun 2 2 late && pve_rescan && wait_until 20 pve_has_volume 2; }
-pve_mend() { adm --mode session --sid "${sids[1]}" --logout && pve_login 15 && pve_activate; }
+pve_reconnect() { adm --mode session --sid "${sids[1]}" --logout && pve_login 15 && pve_activate; }
 
-refused "Proxmox: no session" ': No active sessions.$' 21 iscsiadm --mode session
-check "Proxmox: logins" pve_login 0
+refused "Proxmox: iscsiadm reports no active sessions initially" ': No active sessions.$' 21 iscsiadm --mode session
+check "Proxmox: logins succeed" pve_login 0
 check "Proxmox: a volume is activated" pve_activate
 exec {user}<"/dev/disk/by-id/$volume"
-check "Proxmox: a session that lacks is made, beside one that is there" pve_mend
-check "Proxmox: grow" pve_grow
-check "Proxmox: data" keeps_data "/dev/disk/by-id/$volume"
+check "Proxmox: a login recreates a missing session while the other exists" pve_reconnect
+check "Proxmox: the volume is resized" pve_grow
+check "Proxmox: a write to the last block reaches the target" keeps_data "/dev/disk/by-id/$volume"
 exec {user}<&-
-check "Proxmox: a new unit is a volume" pve_add
-check "Proxmox: logouts" adm --mode node --targetname "$iqn" --logout
-check "Proxmox: nothing is left" wait_until 10 is_empty
+check "Proxmox: a new LUN appears as a volume" pve_add
+check "Proxmox: logouts succeed" adm --mode node --targetname "$iqn" --logout
+check "Proxmox: no session or map is left" wait_until 10 is_empty
 adm -m node -T "$iqn" -o delete
 lio_no_lun 1 2
 lio_no_lun 2 2
@@ -295,17 +295,17 @@ libvirt_refresh() {
 	adm --mode session && has_line "^tcp: +\[([^ ]+)\] +[^ ]+ +$iqn( .*)?\$" &&
 		adm --mode session -r "${BASH_REMATCH[1]}" -R && settle && find_disks 0 1 && find_disks 1 1 &&
 		test "$(by_path "${portals[1]}" 1)" -ef "/dev/${disks[0]}" && has_size "${disks[0]}" &&
-		is "its key" "$(scsi_id --replace-whitespace --whitelisted --device "/dev/${disks[0]}")" "$wwid"
+		is "volume key" "$(scsi_id --replace-whitespace --whitelisted --device "/dev/${disks[0]}")" "$wwid"
 }
 libvirt_grow() { grow && libvirt_refresh; }
 
-check "libvirt: sources of pools" libvirt_find
+check "libvirt: discovery finds the pool source and creates no node record" libvirt_find
 check "libvirt: a pool is started" libvirt_start
-check "libvirt: its volumes" libvirt_refresh
-check "libvirt: grow" libvirt_grow
-check "libvirt: data" keeps_data "$(by_path "${portals[1]}" 1)"
+check "libvirt: a pool refresh finds the volumes" libvirt_refresh
+check "libvirt: the volume is resized" libvirt_grow
+check "libvirt: a write to the last block reaches the target" keeps_data "$(by_path "${portals[1]}" 1)"
 check "libvirt: the pool is stopped" adm "${pool[@]}" --logout
-check "libvirt: nothing is left" wait_until 10 is_empty
+check "libvirt: no session or map is left" wait_until 10 is_empty
 
 # A pool with <initiator>, on a target that accepts only this initiator name.
 initiator=iqn.2026-01.org.example:pool
@@ -320,12 +320,12 @@ libvirt_start_named() {
 for k in 1 2; do
 	lio_set $k attrib/generate_node_acls 0
 	for lun in 0 1; do
-		folder=$(lio_tpg $k)/acls/$initiator/lun_$lun
-		mkdir -p "$folder" && ln -s "$(lio_tpg $k)/lun/lun_$lun" "$folder/lun"
+		directory=$(lio_tpg $k)/acls/$initiator/lun_$lun
+		mkdir -p "$directory" && ln -s "$(lio_tpg $k)/lun/lun_$lun" "$directory/lun"
 	done
 done
-check "libvirt: a pool with a name of its own is started" libvirt_start_named
-check "libvirt: its volumes, too" libvirt_refresh
-equals "libvirt: by that name" "$(cat /sys/class/iscsi_session/session*/initiatorname)" "$initiator"
-check "libvirt: that pool is stopped" adm "${pool[@]}" --logout "${iface[@]}"
-check "libvirt: nothing is left again" wait_until 10 is_empty
+check "libvirt: a pool with a separate initiator name is started" libvirt_start_named
+check "libvirt: a refresh of the second pool finds the volumes" libvirt_refresh
+equals "libvirt: the session uses the pool's initiator name" "$(cat /sys/class/iscsi_session/session*/initiatorname)" "$initiator"
+check "libvirt: the second pool is stopped" adm "${pool[@]}" --logout "${iface[@]}"
+check "libvirt: no session or map of the second pool is left" wait_until 10 is_empty

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests ALUA access states that change during I/O, and two nodes that prefer different port groups. Numbers
-# in check names identify the reference scenarios.
+# Tests ALUA access states that change during I/O, and two nodes that prefer different port groups. Checks
+# with the same number belong to one test case.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -18,10 +18,10 @@ echo 1 >"$second/alua_access_state" # 0 is active/optimized, 1 is active/non-opt
 echo second >"$(lio_tpg 2)/lun/lun_0/alua_tg_pt_gp"
 start_a
 attach
-check "joined" wait_until 60 has_registrations a 2
+check "the node joins on both paths" wait_until 60 has_registrations a 2
 map=$(maps)
-check "two paths" wait_until 30 has_active "$map" 2
-carries() { # K: checks that the next writes use that portal
+check "both paths are active" wait_until 30 has_active "$map" 2
+handles_writes() { # K: checks that the next writes use that portal
 	local disk before after
 	disk=$(disks_of "$1")
 	read -r _ _ before <<<"$(sectors "/dev/$disk")"
@@ -29,7 +29,7 @@ carries() { # K: checks that the next writes use that portal
 	read -r _ _ after <<<"$(sectors "/dev/$disk")"
 	[ $((after - before)) -ge 8 ]
 }
-check "the optimized path carries I/O" wait_until 10 carries 1
+check "I/O uses the optimized path" wait_until 10 handles_writes 1
 
 # ---- an implicit transition that takes several seconds ----
 
@@ -42,40 +42,40 @@ swap() { # STATE-OF-FIRST STATE-OF-SECOND: both groups transition together for 5
 	waits+=($!)
 	wait "${waits[@]}"
 }
-check "traffic" start_traffic 600
+check "background I/O starts" start_traffic 600
 from=$(epoch_ms)
 swap 1 0
 ended=$(epoch_ms)
-check "64: 5 s in transition" [ $((ended - from)) -ge 4900 ]
-check "64: I/O completes after it" io_completes
-stop_traffic "64: in transition: no I/O error"
-check "64: over the path that is optimized now" wait_until 30 carries 2
+check "64: the ALUA transition takes 5 s" [ $((ended - from)) -ge 4900 ]
+check "64: I/O completes after the transition" io_completes
+stop_traffic "64: no I/O error during the transition"
+check "64: I/O uses the newly optimized path" wait_until 30 handles_writes 2
 
 # ---- two nodes prefer different port groups ----
 
 start_node b 2
 on b attach
-check "the other node joins" wait_until 60 has_registrations b 2
+check "node b joins" wait_until 60 has_registrations b 2
 prefer() { ctl policy set "$map" failover --preferred "$1"; } # PATH
-check "66: one prefers the first path" prefer "$(ctl path list --names | sed -n 1p)"
-check "66: the other the second" on b prefer "$(on b ctl path list --names | sed -n 2p)"
+check "66: node a prefers the first path" prefer "$(ctl path list --names | sed -n 1p)"
+check "66: node b prefers the second path" on b prefer "$(on b ctl path list --names | sed -n 2p)"
 for _ in 1 2 3 4 5; do
-	check "66: and it writes" write 8
+	check "66: node a can write" write 8
 	nap 1
 done
 for group in "$first" "$second"; do
-	equals "65: nobody but the target moves the unit: ${group##*/}" \
+	equals "65: neither node changes the ALUA state: ${group##*/}" \
 		"$(<"$group/alua_access_status")" "Altered by Implicit ALUA"
 done
 end_node b
 
 # ---- a key that was registered with ALL_TG_PT ----
 
-check "12: the node leaves" pr leave "$map"
-equals "12: without a key" "$(registrations a)" 0
-check "12: its key on all ports" sg_persist --out --register --param-sark=aabbccccbbaa0001 \
+check "12: pr leave succeeds" pr leave "$map"
+equals "12: no registration is left after pr leave" "$(registrations a)" 0
+check "12: sg_persist registers the node's key with ALL_TG_PT" sg_persist --out --register --param-sark=aabbccccbbaa0001 \
 	--param-alltgpt "/dev/$(disks_of 1)"
-check "12: it joins" pr join "$map"
-check "12: it writes" wait_until 30 write
-check "12: it leaves" pr leave "$map"
-equals "12: nothing is left" "$(registrations a)" 0
+check "12: pr join succeeds with the ALL_TG_PT registration" pr join "$map"
+check "12: a write succeeds" wait_until 30 write
+check "12: pr leave succeeds with the ALL_TG_PT registration" pr leave "$map"
+equals "12: the ALL_TG_PT registration is removed" "$(registrations a)" 0

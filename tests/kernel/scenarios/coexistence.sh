@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests coexistence with multipathd and iscsid. By default pathd refuses to start while multipathd runs, and
-# prints a hint. With beside-multipathd and a blacklist in multipath.conf, both work through restarts and
+# prints a hint. With coexist-with-multipathd and a blacklist in multipath.conf, both work through restarts and
 # faults. An iscsid that starts later does not touch pathd's sessions. Also checks the findings of pathctl
 # doctor.
 . "$(dirname "$0")/../lib.sh" "$@"
@@ -48,9 +48,9 @@ lio_target "$iqn" 2 one
 # ---- pathd refuses to start ----
 
 start_multipathd - <<<""
-refused "beside multipathd pathd does not start" \
+refused "pathd refuses to start while multipathd runs" \
 	"systemctl mask --now multipathd.socket multipathd.service" 1 pathd
-refused "doctor says so" "^problem: multipathd: .*$multipathd_pid" 1 doctor
+refused "doctor reports the running multipathd" "^problem: multipathd: .*$multipathd_pid" 1 doctor
 end_multipathd
 
 # ---- coexistence is enabled ----
@@ -58,48 +58,48 @@ end_multipathd
 start_multipathd - < <(blacklist)
 start_pathd - <<-CONF
 	[daemon]
-	beside-multipathd = yes
+	coexist-with-multipathd = yes
 	[claim]
 	transports = iscsi
 CONF
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 20 || exit
-equals "it has a name that multipathd does not take for its own" \
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 20 || exit
+equals "the map UUID has the prefix pathd-, which multipathd ignores" \
 	"$(dmsetup info -c --noheadings -o uuid "$map" | cut -c1-6)" "pathd-"
 check "doctor finds no problem" doctor
-equals "doctor finds both in order" \
-	"$(doctor | grep -c '^ok: multipathd: .*beside\|^ok: 59-pathd.rules\|^ok: plane: .*kernel')" 3
+equals "doctor accepts multipathd, the udev rules and the data plane" \
+	"$(doctor | grep -c '^ok: multipathd: .*coexist-with-multipathd\|^ok: 59-pathd.rules\|^ok: plane: .*kernel')" 3
 before=$(table)
-start_traffic 600 || not_ok "traffic" "$(tail -1 "$work/fio.log")"
+start_traffic 600 || not_ok "background I/O starts" "$(tail -1 "$work/fio.log")"
 multipathd reconfigure >/dev/null
 nap 2
 equals "multipathd has no map" "$(multipathd show maps format %n | sed 1d)" ""
 fault reset on 1
-check "a connection that is reset is seen" wait_until 20 drops 1
-check "its path comes back" wait_until 20 has_active "$map" 2
+check "a connection reset is detected" wait_until 20 drops 1
+check "the path recovers after the reset" wait_until 20 has_active "$map" 2
 end_multipathd
 nap 1
-equals "multipathd ended: the table is as it was" "$(table)" "$before"
+equals "stopping multipathd does not change the table" "$(table)" "$before"
 start_multipathd - < <(blacklist)
 nap 3
-equals "multipathd started: the table is as it was" "$(table)" "$before"
-equals "and both paths are active" "$(path_states "$map")" "A A"
-stop_traffic "no I/O error beside multipathd"
+equals "starting multipathd does not change the table" "$(table)" "$before"
+equals "both paths stay active" "$(path_states "$map")" "A A"
+stop_traffic "no I/O error while multipathd runs"
 end_multipathd
 
 # ---- iscsid ----
 
 logins() { ctl session list --json | jq '[.sessions[].logins] | add'; }
-equals "the kernel knows of no creator" "$(cat /sys/class/iscsi_session/session*/creator | sort -u)" "-1"
+equals "the kernel records no creator PID for pathd's sessions" "$(cat /sys/class/iscsi_session/session*/creator | sort -u)" "-1"
 before=$(logins)
-start_traffic 600 || not_ok "traffic" "$(tail -1 "$work/fio.log")"
+start_traffic 600 || not_ok "background I/O starts" "$(tail -1 "$work/fio.log")"
 start_iscsid
 nap 3
-equals "iscsid started: no session was logged in anew" "$(logins)" "$before"
-equals "and both paths are active" "$(path_states "$map")" "A A"
+equals "starting iscsid causes no new login" "$(logins)" "$before"
+equals "both paths stay active" "$(path_states "$map")" "A A"
 fault reset on 2
-check "a connection that is reset is seen" wait_until 20 drops 2
-check "its path comes back" wait_until 20 has_active "$map" 2
+check "a connection reset is detected" wait_until 20 drops 2
+check "the path recovers after the reset" wait_until 20 has_active "$map" 2
 kill "$iscsid_pid"
 wait "$iscsid_pid"
-stop_traffic "no I/O error beside iscsid"
+stop_traffic "no I/O error while iscsid runs"

@@ -19,15 +19,15 @@ start_pathd - <<CONF
 [session]
 reinstate-timeout = 600000
 CONF
-check "log in, persistent" log_in 2 --persistent
-check "a map with two paths" wait_map 2 20 || exit
-check "queue" ctl map set "$map" --no-path queue
+check "a persistent login succeeds" log_in 2 --persistent
+check "a map with two paths is created" wait_map 2 20 || exit
+check "no-path is set to queue" ctl map set "$map" --no-path queue
 # Raise a path's failure count. A table reload would reset it to 0.
 dmsetup message "$map" 0 fail_path "$(cat "/sys/block/$(disks_of 1)/dev")"
-check "a path that was failed by hand is let in again" wait_until 20 has_active "$map" 2
+check "a path that was failed with dmsetup is reinstated" wait_until 20 has_active "$map" 2
 counted=$(failures "$map")
 sessions=$(kernel_sessions)
-check "traffic" start_traffic 1800
+check "background I/O starts" start_traffic 1800
 
 # True if pathd reports two logged-in sessions and a map with two usable paths.
 adopted() { [ "$(sessions_up)" = 2 ] && has_usable "$map" 2; }
@@ -44,43 +44,43 @@ for round in $(seq "$kills"); do
 	start_pathd
 	# Every fifth daemon may complete adoption. The others are killed during adoption.
 	if [ $((round % 5)) = 0 ]; then
-		wait_until 20 adopted || { not_ok "round $round: adopted" "$(ctl status | tr '\n' ' ')"; break; }
+		wait_until 20 adopted || { not_ok "round $round: sessions and map are adopted" "$(ctl status | tr '\n' ' ')"; break; }
 		check "round $round: I/O completes" io_completes
 	fi
 done
-equals "killed and started $kills times" "$round" "$kills"
-check "in the end all is adopted" wait_until 20 adopted
-equals "the same sessions: nobody logged in" "$(kernel_sessions)" "$sessions"
-equals "the same table: nobody loaded one" "$(failures "$map")" "$counted"
+equals "the daemon is killed and restarted $kills times" "$round" "$kills"
+check "sessions and map are adopted after the last restart" wait_until 20 adopted
+equals "the restarts preserve the kernel sessions" "$(kernel_sessions)" "$sessions"
+equals "the restarts do not reload the table" "$(failures "$map")" "$counted"
 check "both paths are active" has_active "$map" 2
-stop_traffic "$kills kills under verified writes: no I/O error"
+stop_traffic "no I/O error during $kills kills with verified writes"
 
 # ---- events while no daemon is running ----
 
-check "traffic" start_traffic 1800
+check "background I/O starts" start_traffic 1800
 kill_pathd
 check "I/O completes without the daemon" io_completes
 : >"$work/pathd.conf"
 fault reset on 1
 nap 1
 start_pathd
-check "a connection lost meanwhile: logged in again" wait_until 20 adopted
-check "a connection lost meanwhile: both paths" wait_until 20 has_active "$map" 2
+check "connection reset while no daemon ran: the session logs in again" wait_until 20 adopted
+check "connection reset while no daemon ran: both paths are active" wait_until 20 has_active "$map" 2
 kill_pathd
 fault refuse on 2
 nap 1
 start_pathd
-check "a portal away at the start: one path" wait_until 20 has_active "$map" 1
+check "portal down at startup: one path is active" wait_until 20 has_active "$map" 1
 fault refuse off 2
-check "a portal away at the start: it comes back" wait_until 20 has_active "$map" 2
-stop_traffic "losses while nobody runs: no I/O error"
-equals "and still the same sessions" "$(kernel_sessions)" "$sessions"
+check "portal down at startup: its path recovers" wait_until 20 has_active "$map" 2
+stop_traffic "no I/O error from connection failures while no daemon ran"
+equals "the kernel sessions are unchanged after these failures" "$(kernel_sessions)" "$sessions"
 
 # ---- clean shutdown ----
 
 end_pathd
-equals "ended: the sessions stay" "$(kernel_sessions)" "$sessions"
-check "ended: the map stays" has_active "$map" 2
+equals "clean shutdown: the sessions remain" "$(kernel_sessions)" "$sessions"
+check "clean shutdown: the map remains" has_active "$map" 2
 start_pathd
-check "started: adopted" wait_until 20 adopted
-equals "started: the same sessions" "$(kernel_sessions)" "$sessions"
+check "restart: sessions and map are adopted" wait_until 20 adopted
+equals "restart: the kernel sessions are unchanged" "$(kernel_sessions)" "$sessions"

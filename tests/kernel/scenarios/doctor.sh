@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 
 doctor() { ctl doctor >"$work/doctor.log"; }
-says() { # NAME PATTERN
+doctor_reports() { # NAME PATTERN
 	if grep -qE -- "$2" "$work/doctor.log"; then
 		ok "$1"
 	else
@@ -25,16 +25,16 @@ ulimit -Hn 65536
 
 : >"$work/doctor.log"
 doctor
-says "before the first start: the daemon is missed" "^problem: daemon: .*systemctl start pathd"
-says "before the first start: the kernel plane would run" "^ok: plane: plane = auto.* kernel (data )?plane$"
+doctor_reports "before the first start: doctor reports that the daemon is not running" "^problem: daemon: .*systemctl start pathd"
+doctor_reports "before the first start: doctor predicts the kernel data plane" "^ok: plane: plane = auto.* kernel (data )?plane$"
 start_pathd
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 20 || exit
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 20 || exit
 settle
-check "no problem while all is in order" doctor
-says "the kernel's version of device-mapper is told" "^ok: device-mapper: version 4\."
-says "the daemon's limits are told" "^ok: open files: .*[0-9]"
-check_json "and nothing to warn of" 0 '.worst == "ok" or .worst == "note"' ctl doctor
+check "doctor reports no problem for a correct setup" doctor
+doctor_reports "doctor reports the device-mapper version" "^ok: device-mapper: version 4\."
+doctor_reports "doctor reports the daemon's open file limit" "^ok: open files: .*[0-9]"
+check_json "doctor reports no warning for a correct setup" 0 '.worst == "ok" or .worst == "note"' ctl doctor
 
 for session in /sys/class/iscsi_session/session*; do
 	echo 5 >"$session/recovery_tmo"
@@ -42,17 +42,17 @@ done
 disk=$(disks_of 1)
 echo 180 >"/sys/block/$disk/device/timeout"
 echo 7 >/sys/module/dm_multipath/parameters/queue_if_no_path_timeout_secs
-check "warnings are no problem" doctor
-says "a recovery_tmo of others" "^warning: recovery_tmo: .*session[0-9]+ 5 s.*multipathd"
-says "a timeout of others" "^warning: device/timeout: .*: $disk 180 s"
-says "the kernel's timer" "^warning: queue_if_no_path_timeout_secs: .* 7 s"
+check "doctor exits with 0 if there are only warnings" doctor
+doctor_reports "doctor warns about a recovery_tmo set by another program" "^warning: recovery_tmo: .*session[0-9]+ 5 s.*multipathd"
+doctor_reports "doctor warns about a disk timeout set by another program" "^warning: device/timeout: .*: $disk 180 s"
+doctor_reports "doctor warns about queue_if_no_path_timeout_secs" "^warning: queue_if_no_path_timeout_secs: .* 7 s"
 
 ctl map set "$map" --no-path queue
 doctor
-says "a map that waits for ever" "^note: map $map: no-path = queue"
+doctor_reports "doctor notes a map that queues indefinitely" "^note: map $map: no-path = queue"
 kill_pathd
 doctor
-says "a map that queues with nobody to end it" "^warning: map $map: .*fail_if_no_path"
+doctor_reports "doctor warns about a queueing map while no daemon runs" "^warning: map $map: .*fail_if_no_path"
 : >/etc/udev/rules.d/59-pathd.rules
 doctor
-says "rules that are hidden" "^problem: 59-pathd.rules: "
+doctor_reports "doctor reports masked udev rules" "^problem: 59-pathd.rules: "

@@ -66,39 +66,39 @@ detach() { # WWID DISK…
 		echo 1 >"/sys/block/$disk/device/delete"
 	done
 	for disk in "$@"; do
-		wait_until 10 eval '! is_listed "$disk"' || { echo "$disk is listed"; return 1; }
+		wait_until 10 eval '! is_listed "$disk"' || { echo "$disk is still listed"; return 1; }
 	done
 }
 
-check "log in" connect
-check "attach a volume" attach 0
+check "os-brick logs in" connect
+check "os-brick attaches a volume" attach 0
 first=("$wwid" "${disks[@]}")
-check "attach another" attach 1
+check "os-brick attaches a second volume" attach 1
 second=("$wwid" "${disks[@]}")
-equals "both are maps of two paths" "$(multipathd show maps raw format "%N" | paste -sd' ')" "2 2"
-check "data" dd if=/dev/urandom of="/dev/mapper/$wwid" bs=64k count=16 oflag=direct
-check "detach the first" detach "${first[@]}"
+equals "both maps have two paths" "$(multipathd show maps raw format "%N" | paste -sd' ')" "2 2"
+check "a write to the map succeeds" dd if=/dev/urandom of="/dev/mapper/$wwid" bs=64k count=16 oflag=direct
+check "os-brick detaches the first volume" detach "${first[@]}"
 nap 3
-equals "it stays away" "$(multipathd show maps raw format "%w"; ls /dev/mapper | grep -v control)" "$wwid"$'\n'"$wwid"
-check "attach it again" attach 0
-check "detach it again" detach "$wwid" "${disks[@]}"
-check "and the other one" detach "${second[@]}"
+equals "the detached volume does not reappear" "$(multipathd show maps raw format "%w"; ls /dev/mapper | grep -v control)" "$wwid"$'\n'"$wwid"
+check "os-brick attaches the first volume again" attach 0
+check "os-brick detaches the first volume again" detach "$wwid" "${disks[@]}"
+check "os-brick detaches the second volume" detach "${second[@]}"
 is_empty() { [ "$(cd /dev/mapper && echo *) $(cd /sys/class/iscsi_session && echo *)" = "control *" ]; }
-leave() { each_portal iscsiadm -m node -T "$iqn" --logout && each_portal iscsiadm -m node -T "$iqn" --op delete; }
-check "log out" leave
-check "nothing is left" wait_until 10 is_empty
+log_out_and_delete() { each_portal iscsiadm -m node -T "$iqn" --logout && each_portal iscsiadm -m node -T "$iqn" --op delete; }
+check "os-brick logs out" log_out_and_delete
+check "os-brick leaves no session or map" wait_until 10 is_empty
 
 # ---- LXD: attaches all LUNs and finds them by link name and in the output of multipath -ll ----
 
-take_all() { each_portal iscsiadm -m node -T "$iqn" -o new && each_portal iscsiadm -m node -T "$iqn" --login; }
-check "log in for all" take_all
-check "the link to a map" wait_until 30 eval '[[ $(readlink -e "/dev/disk/by-id/scsi-$wwid") == /dev/dm-* ]]'
-check "its paths work" wait_until 20 eval 'multipath -ll "$wwid" | grep -q "active ready running"'
+log_in_to_all() { each_portal iscsiadm -m node -T "$iqn" -o new && each_portal iscsiadm -m node -T "$iqn" --login; }
+check "LXD logs in with automatic scanning" log_in_to_all
+check "the by-id link points to a map" wait_until 30 eval '[[ $(readlink -e "/dev/disk/by-id/scsi-$wwid") == /dev/dm-* ]]'
+check "multipath -ll shows an active path" wait_until 20 eval 'multipath -ll "$wwid" | grep -q "active ready running"'
 device=$(readlink -e "/dev/disk/by-id/scsi-$wwid")
 read -ra disks <<<"$(cd "/sys/class/block/${device##*/}/slaves" && echo *)"
-check "a map is removed" multipath -f "$wwid"
+check "multipath -f removes a map" multipath -f "$wwid"
 for disk in "${disks[@]}"; do
 	echo 1 >"/sys/block/$disk/device/delete"
 done
-check "log out of all" leave
-check "nothing is left again" wait_until 10 is_empty
+check "LXD logs out" log_out_and_delete
+check "LXD leaves no session or map" wait_until 10 is_empty

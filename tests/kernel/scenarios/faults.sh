@@ -21,10 +21,10 @@ for k in 2 3; do
 	lio_portal 1 "10.0.$k.2"
 done
 start_initiator
-check "log in" log_in 4
-check "a map with four paths" wait_map 4 20 || exit
+check "login succeeds" log_in 4
+check "a map with four paths is created" wait_map 4 20 || exit
 
-start_traffic 600 || not_ok "traffic" "$(tail -1 "$work/fio.log")"
+start_traffic 600 || not_ok "background I/O starts" "$(tail -1 "$work/fio.log")"
 declare -A began=() lasted=() limits=()
 
 fail_over() { # KIND K
@@ -35,9 +35,9 @@ fail_over() { # KIND K
 	# A disabled portal group reports that it is out of service, so unacknowledged writes wait until it
 	# returns.
 	[ "$1" = disabled ] || check "$1: I/O completes during the fault" io_completes
-	at_least "$1: the other three stay" "$(active_paths "$map")" 3
+	at_least "$1: the other three paths stay active" "$(active_paths "$map")" 3
 	fault "$1" off "$2"
-	check "$1: the path comes back" wait_until 10 has_active "$map" 4
+	check "$1: the path recovers" wait_until 10 has_active "$map" 4
 	[ "$1" != disabled ] || check "$1: I/O completes afterwards" io_completes
 }
 time_out() { # KIND K [EXTRA-MS]: a fault that only path-timeout detects
@@ -48,7 +48,7 @@ time_out() { # KIND K [EXTRA-MS]: a fault that only path-timeout detects
 configure() { # LINE...: options for [session]
 	[ "$PEER" = pathd ] || return 0
 	printf '%s\n' '[session]' "$@" '[map]' 'marginal-failures = 0' >"$work/pathd.conf"
-	check "reload with ${*:-the default timers}" ctl reload
+	check "reload succeeds with ${*:-the default timers}" ctl reload
 }
 failed_since() { [ "$(failures "$map")" -gt "$1" ]; }
 # The kernel repeats its ARP request for the portal only every ten minutes, and ignores requests from the portal.
@@ -72,8 +72,8 @@ time_out black-from 1
 [ "$PEER" != pathd ] || slow_arp 2
 time_out carrier 2
 
-stop_traffic "no I/O error in all of it"
+stop_traffic "no I/O error during any of the faults"
 for kind in "${!began[@]}"; do
-	at_most "$kind: the longest I/O (ms)" "$(stall "${began[$kind]}" "${lasted[$kind]}")" "${limits[$kind]}"
+	at_most "$kind: longest I/O latency (ms)" "$(stall "${began[$kind]}" "${lasted[$kind]}")" "${limits[$kind]}"
 done
 equals "all sessions are logged in" "$(session_states)" "LOGGED_IN LOGGED_IN LOGGED_IN LOGGED_IN"

@@ -34,27 +34,27 @@ from() { # INTERFACE: counts the logged-in sessions that are bound to it and use
 	ctl session list --json | jq "[.sessions[] | select(.state == \"up\" and .from == \"$1\" and .interface == \"$1\")] | length"
 }
 has_from() { [ "$(from "$1")" = "$2" ]; }
-check "log in by all interfaces" log_in 2 --from all
-check "a map with four paths" wait_map 4 30 || exit
-equals "two leave by i1" "$(from i1)" 2
-equals "two leave by i2" "$(from i2)" 2
+check "login --from all succeeds" log_in 2 --from all
+check "a map with four paths is created" wait_map 4 30 || exit
+equals "two sessions use interface i1" "$(from i1)" 2
+equals "two sessions use interface i2" "$(from i2)" 2
 
-check "traffic" start_traffic 600
+check "background I/O starts" start_traffic 600
 fault carrier on 1
-check "the paths of the pulled interface are lost without a timeout, and no other" wait_until 10 has_active "$map" 2
-equals "two still leave by i2" "$(from i2)" 2
+check "carrier loss fails only the paths of that interface, without a timeout" wait_until 10 has_active "$map" 2
+equals "two sessions still use interface i2" "$(from i2)" 2
 fault carrier off 1
-check "they come back" wait_until 30 has_active "$map" 4
-check "by the same interface" wait_until 20 has_from i1 2
+check "the paths recover when the carrier returns" wait_until 30 has_active "$map" 4
+check "the recovered sessions use interface i1" wait_until 20 has_from i1 2
 
 sessions=$(kernel_sessions)
 kill_pathd
 start_pathd
-check "the next daemon knows the interfaces" wait_until 30 has_from i1 2
-equals "and the sessions are the same" "$(kernel_sessions)" "$sessions"
+check "adopted sessions keep their interface binding" wait_until 30 has_from i1 2
+equals "the restart preserves the kernel sessions" "$(kernel_sessions)" "$sessions"
 fault carrier on 1
-check "a pulled interface is noticed again" wait_until 10 has_active "$map" 2
+check "carrier loss is detected on adopted sessions" wait_until 10 has_active "$map" 2
 fault carrier off 1
-check "its sessions come back" wait_until 30 has_active "$map" 4
-check "and by no other" wait_until 20 has_from i1 2
-stop_traffic "no I/O error in all of it"
+check "the adopted sessions recover" wait_until 30 has_active "$map" 4
+check "the adopted sessions use interface i1 after recovery" wait_until 20 has_from i1 2
+stop_traffic "no I/O error during the carrier losses and the restart"

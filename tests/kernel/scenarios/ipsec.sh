@@ -10,8 +10,8 @@ key=a-key-that-both-sides-know
 
 # ---- two IKE daemons ----
 
-declare -A charon vici=([ours]=/run/charon.vici [theirs]=/run/theirs.vici)
-for side in ours theirs; do
+declare -A charon vici=([initiator]=/run/charon.vici [target]=/run/target.vici)
+for side in initiator target; do
 	cat >"/tmp/$side.conf" <<-CONF
 		charon-systemd {
 			load = random nonce openssl kdf kernel-netlink socket-default vici
@@ -26,12 +26,12 @@ done
 swan() { STRONGSWAN_CONF=/tmp/$1.conf swanctl "${@:2}" --uri "unix://${vici[$1]}"; } # SIDE ARGUMENT…
 start_charon() { # SIDE
 	local where=()
-	[ "$1" = ours ] || where=(nsenter --net=/run/netns/tgt)
+	[ "$1" = initiator ] || where=(nsenter --net=/run/netns/tgt)
 	rm -f "${vici[$1]}"
 	STRONGSWAN_CONF=/tmp/$1.conf spawn "charon-$1.log" "${where[@]}" charon-systemd
 	charon[$1]=$spawned
 	wait_until 60 test -S "${vici[$1]}" || not_ok "charon starts" "$(tail -1 "$work/charon-$1.log")"
-	[ "$1" = ours ] || soon load theirs %any 'dynamic[tcp/3260]' 'dynamic[tcp]' none
+	[ "$1" = initiator ] || eventually load target %any 'dynamic[tcp/3260]' 'dynamic[tcp]' none
 }
 end_charon() { # SIDE SIGNAL
 	kill "-$2" "${charon[$1]}"
@@ -60,9 +60,9 @@ load() { # SIDE PEER LOCAL-TRAFFIC REMOTE-TRAFFIC START: configures strongSwan m
 
 wire() { in_target iptables-legacy -t mangle "$@"; }
 plain() { wire -L PREROUTING -nvx | awk -v link="t$1" '$0 ~ " " link " " { sum += $1 } END { print sum + 0 }'; } # K
-says() { "${@:2}" >"$work/said" 2>&1; grep -qE -- "$1" "$work/said"; } # PATTERN COMMAND…
-soon_says() { wait_until 40 says "$@" || { cat "$work/said"; return 1; }; }
-soon() { wait_until 40 "$@" || "$@"; }
+output_has() { "${@:2}" >"$work/last-output" 2>&1; grep -qE -- "$1" "$work/last-output"; } # PATTERN COMMAND…
+eventually_prints() { wait_until 40 output_has "$@" || { cat "$work/last-output"; return 1; }; }
+eventually() { wait_until 40 "$@" || "$@"; }
 session() { # sets $id, $state and $ipsec for the session to $at (default 10.0.1.2)
 	local portal
 	while read -r id portal state ipsec; do
@@ -70,9 +70,9 @@ session() { # sets $id, $state and $ipsec for the session to $at (default 10.0.1
 	done < <(ctl session list --output id,portal,state,ipsec)
 	return 1
 }
-is_out() { session && [[ $state =~ waiting|connecting ]]; }
-is_in() { session && echo "$state $ipsec" && [ "$state $ipsec" = "up $1" ] && ctl scsi "$id:0" inquiry; } # true|false: whether IPsec is expected
-works() { is_in true; }
+is_logged_out() { session && [[ $state =~ waiting|connecting ]]; }
+is_logged_in() { session && echo "$state $ipsec" && [ "$state $ipsec" = "up $1" ] && ctl scsi "$id:0" inquiry; } # true|false: whether IPsec is expected
+works() { is_logged_in true; }
 
 load_modules xfrm_user esp4 esp6 gcm ctr seqiv echainiv authenc cbc ghash-generic drbg iptable_mangle xt_policy xt_length
 network 3
@@ -91,7 +91,7 @@ lio_disk a 64
 lio_target "$iqn" 2 a
 lio_portal 1 '[fd00::2]'
 start_udev
-start_charon theirs
+start_charon target
 # Use a short timeout only while waiting for a path failure, so that a busy host does not cause one.
 path_timeout() { printf '%s\n' '[session]' "path-timeout = $1" '[map]' 'no-path = queue' >"$work/pathd.conf"; }
 path_timeout 100000
@@ -99,119 +99,119 @@ start_pathd
 
 # ---- an existing session ----
 
-soon ctl portal add 10.0.1.2 >&2
-soon ctl login "$iqn" --portal 10.0.1.2 >&2
+eventually ctl portal add 10.0.1.2 >&2
+eventually ctl login "$iqn" --portal 10.0.1.2 >&2
 wait_map 1 60 >&2
-at_least "plain text is seen where there is some" "$(plain 1)" 1
-fails_with "a name is refused" invalid:storage.example.org ctl ipsec add storage.example.org
-fails_with "a link-local address is refused" invalid:fe80::1 ctl ipsec add '[fe80::1]'
-refused "a short key is refused" "16.* 255" 1 ctl ipsec add 10.0.1.2 --key-file <(echo 123456789012345)
-fails_with "sessions are not cut unasked" 'needs-force:session [0-9]+' ctl ipsec add 10.0.1.2 --key-file /tmp/key
-fails_with "without a key daemon the cause is told" ipsec-no-key-daemon \
+at_least "the firewall counts unencrypted traffic before IPsec is enabled" "$(plain 1)" 1
+fails_with "ipsec add rejects a host name" invalid:storage.example.org ctl ipsec add storage.example.org
+fails_with "ipsec add rejects a link-local address" invalid:fe80::1 ctl ipsec add '[fe80::1]'
+refused "ipsec add rejects a short key" "16.* 255" 1 ctl ipsec add 10.0.1.2 --key-file <(echo 123456789012345)
+fails_with "ipsec add needs --force while a session exists" 'needs-force:session [0-9]+' ctl ipsec add 10.0.1.2 --key-file /tmp/key
+fails_with "ipsec add reports that no IKE daemon is running" ipsec-no-ike-daemon \
 	ctl ipsec add 10.0.1.2 --key-file /tmp/wrong-key --force
 wire -Z
-check "a session in plain text is cut" soon is_out
-fails_with "a second port of the address is refused" exists ctl ipsec add 10.0.1.2:3261
-check "status has the remedy" has_problem ipsec-no-key-daemon "systemctl start strongswan"
-fails_with "no ping without a key daemon" ipsec-no-key-daemon ctl ping 10.0.1.2
-fails_with "no ping by a mapped address" ipsec-no-key-daemon ctl ping '[::ffff:10.0.1.2]'
-refused "no discovery without a key daemon" "charon.vici" 1 ctl portal refresh 10.0.1.2
-refused "other programs are kept out, too" "not permitted" 1 bash -c ': <>/dev/tcp/10.0.1.2/3260'
-check "other portals are as before" soon ctl ping 10.0.2.2
+check "ipsec add --force disconnects the unencrypted session" eventually is_logged_out
+fails_with "ipsec add rejects a second port on the same address" exists ctl ipsec add 10.0.1.2:3261
+check "status suggests starting the IKE daemon" has_problem ipsec-no-ike-daemon "systemctl start strongswan"
+fails_with "ping fails without an IKE daemon" ipsec-no-ike-daemon ctl ping 10.0.1.2
+fails_with "ping to the IPv4-mapped address also fails" ipsec-no-ike-daemon ctl ping '[::ffff:10.0.1.2]'
+refused "discovery fails without an IKE daemon" "charon.vici" 1 ctl portal refresh 10.0.1.2
+refused "the drop policy also blocks other programs" "not permitted" 1 bash -c ': <>/dev/tcp/10.0.1.2/3260'
+check "other portals are unaffected" eventually ctl ping 10.0.2.2
 
 # ---- keys ----
 
-start_charon ours
-check "a wrong key is told" soon has_cause ipsec-key-refused '' ctl ping 10.0.1.2
-check "the right key protects the portal" soon ctl ipsec add 10.0.1.2 --key-file /tmp/key
-check "the session comes back with IPsec" soon works
-check "discovery goes through IPsec" soon ctl portal refresh 10.0.1.2
-check "ping goes through IPsec" soon ctl ping 10.0.1.2 --from i1
+start_charon initiator
+check "a wrong pre-shared key is reported" eventually has_cause ipsec-key-rejected '' ctl ping 10.0.1.2
+check "ipsec add succeeds with the correct key" eventually ctl ipsec add 10.0.1.2 --key-file /tmp/key
+check "the session recovers with IPsec" eventually works
+check "discovery succeeds over IPsec" eventually ctl portal refresh 10.0.1.2
+check "ping succeeds over IPsec" eventually ctl ping 10.0.1.2 --from i1
 ctl ping 10.0.1.2 --from mistyped >&2
-check "the list shows the portal as protected" says "10.0.1.2:3260 +protected +pathd +1" ctl ipsec list
-check "status shows that a portal is protected" says "^ipsec +1 " ctl status
-check "session show says so" says IPsec ctl session show "$id"
+check "ipsec list shows the portal as protected" output_has "10.0.1.2:3260 +protected +pathd +1" ctl ipsec list
+check "status counts the IPsec portal" output_has "^ipsec +required for 1 " ctl status
+check "session show reports IPsec" output_has IPsec ctl session show "$id"
 logins=$(ctl session list --output logins)
-swan theirs --rekey --child storage >&2
-check "the portal may renew the keys" soon grep -q "outbound CHILD_SA" "$work/charon-ours.log"
-soon works >&2
-equals "which the session does not notice" "$(ctl session list --output logins)" "$logins"
+swan target --rekey --child storage >&2
+check "a rekey initiated by the target succeeds" eventually grep -q "outbound CHILD_SA" "$work/charon-initiator.log"
+eventually works >&2
+equals "the rekey causes no new login" "$(ctl session list --output logins)" "$logins"
 ctl ipsec add 10.0.1.2 --key-file /tmp/wrong-key >&2
-check "a new key is not tried on the keys of a session, however its way is named" soon ctl ping 10.0.1.2 --from i1
-soon ctl ipsec add 10.0.1.2 --key-file /tmp/key >&2
+check "ping --from reuses the session's SA after the pre-shared key changes" eventually ctl ping 10.0.1.2 --from i1
+eventually ctl ipsec add 10.0.1.2 --key-file /tmp/key >&2
 
 # ---- restarts of the IKE daemons and pathd ----
 
-end_charon ours KILL
-check "a killed key daemon leaves its keys" soon works
+end_charon initiator KILL
+check "the session still works after the IKE daemon is killed" eventually works
 ip xfrm policy flush
-check "a connection stays tied to IPsec without any policy" soon works
+check "the connection still uses IPsec after the policies are flushed" eventually works
 in_plain=(src 10.0.1.2 dst 10.0.1.0/24 proto tcp dir out)
-turned_away() { awk '$1 == "XfrmInTmplMismatch" { print $2 }' /proc/net/xfrm_stat; }
-has_turned_away() { [ "$(turned_away)" -gt "$1" ]; }
-before=$(turned_away)
+dropped_by_policy() { awk '$1 == "XfrmInTmplMismatch" { print $2 }' /proc/net/xfrm_stat; }
+has_dropped_by_policy() { [ "$(dropped_by_policy)" -gt "$1" ]; }
+before=$(dropped_by_policy)
 in_target ip xfrm policy add "${in_plain[@]}" priority 1
 spawn inquiry.log ctl scsi "$id:0" inquiry
-check "and takes no answer in plain text" soon has_turned_away "$before"
+check "the connection drops unencrypted responses" eventually has_dropped_by_policy "$before"
 in_target ip xfrm policy delete "${in_plain[@]}"
 wait "$spawned"
-soon works >&2
-start_charon ours
-check "new keys are agreed on after that" soon ctl ping 10.0.1.2
-check "and the guard is back" says "action block" ip xfrm policy
+eventually works >&2
+start_charon initiator
+check "a new SA is negotiated after the IKE daemon restarts" eventually ctl ping 10.0.1.2
+check "the drop policy is reinstalled" output_has "action block" ip xfrm policy
 
 kill_pathd
-end_charon ours TERM
+end_charon initiator TERM
 head -c 64k /dev/urandom >/tmp/data
 spawn dd.log dd if=/tmp/data of="/dev/mapper/$map" bs=64k oflag=direct
 writer=$spawned
 path_timeout 2000
 start_pathd
-check "the key daemon ends while pathd is away: the session is lost" soon is_out
-start_charon ours
-check "it is back with the key daemon, from the stored key" soon works
-check "a write of that time has waited" wait "$writer" &&
-	intact check "and has arrived" cmp -n 64k /tmp/data /tmp/a.img
+check "the session fails if the IKE daemon stops while pathd is not running" eventually is_logged_out
+start_charon initiator
+check "the session recovers with the stored key when the IKE daemon starts" eventually works
+check "a write that was queued during the outage completes" wait "$writer" &&
+	intact check "the queued write reaches the target" cmp -n 64k /tmp/data /tmp/a.img
 
-end_charon theirs KILL
+end_charon target KILL
 in_target ip xfrm state flush
 in_target ip xfrm policy flush
-start_charon theirs
-check "a portal that has forgotten its keys gets new ones" soon works
+start_charon target
+check "a new SA is negotiated after the target loses its SAs" eventually works
 path_timeout 100000
 ctl reload >&2
-equals "kernel plane: nothing went in plain text" "$(plain 1)" 0
+equals "kernel data plane: no unencrypted traffic was sent" "$(plain 1)" 0
 
 # ---- adopting an unencrypted session, left by a crash in `ipsec add` or by the early-boot instance ----
 
-soon works >&2
-soon ctl login "$iqn" --portal 10.0.2.2 >&2
+eventually works >&2
+eventually ctl login "$iqn" --portal 10.0.2.2 >&2
 kill_pathd
 python3 -c 'import sqlite3, sys
 with sqlite3.connect(sys.argv[1]) as state:
     state.execute("INSERT INTO ipsec_portals VALUES (?, 3260, NULL)", ["10.0.2.2"])' "$pathd_state/pathd.db"
 start_pathd
 at=10.0.2.2 session
-equals "a session that is found without the guard does not pass for protected" "$ipsec" false
-at=10.0.2.2 check "it is cut" soon is_out
-soon works >&2
-equals "one that is found with the guard is not" "$(ctl session list --output portal,logins | awk '/^10.0.1.2/ { print $2 }')" 0
+equals "an adopted session without an IPsec socket policy is reported as unencrypted" "$ipsec" false
+at=10.0.2.2 check "the adopted unencrypted session is disconnected" eventually is_logged_out
+eventually works >&2
+equals "the adopted IPsec session is not disconnected" "$(ctl session list --output portal,logins | awk '/^10.0.1.2/ { print $2 }')" 0
 ctl ipsec remove 10.0.2.2 >&2
-at=10.0.2.2 soon is_in false >&2
-soon ctl logout "$iqn" --portal 10.0.2.2 --force >&2
+at=10.0.2.2 eventually is_logged_in false >&2
+eventually ctl logout "$iqn" --portal 10.0.2.2 --force >&2
 
 # ---- a host name with two addresses, of which only the one without IPsec is reachable ----
 
 printf '%s mixed\n' 10.0.2.2 10.0.9.2 >>/etc/hosts
 ctl target add "$iqn" mixed >&2
-soon ctl login "$iqn" --portal mixed >&2
-fails_with "a session to a name counts for each of its addresses" needs-force ctl ipsec add 10.0.9.2
+eventually ctl login "$iqn" --portal mixed >&2
+fails_with "ipsec add needs --force if a session's host name resolves to the address" needs-force ctl ipsec add 10.0.9.2
 ctl ipsec add 10.0.9.2 --force >&2
 at=mixed session
-check "it does not go back to the address without IPsec" soon_says "Network is unreachable|No route to host" ctl session show "$id"
+check "the session does not fall back to the address without IPsec" eventually_prints "Network is unreachable|No route to host" ctl session show "$id"
 ctl ipsec remove 10.0.9.2 >&2
-at=mixed check "until no address needs it" soon is_in false
-soon ctl logout "$iqn" --portal mixed --force >&2
+at=mixed check "the session recovers once none of its addresses requires IPsec" eventually is_logged_in false
+eventually ctl logout "$iqn" --portal mixed --force >&2
 
 # ---- redirects ----
 
@@ -226,91 +226,91 @@ redirect() { # TID IQN
 }
 redirect 1 "$iqn.moved"
 redirect 2 "$iqn"
-soon ctl ipsec add 10.0.3.2 --key-file /tmp/key >&2
-soon ctl portal add 10.0.3.2 >&2
+eventually ctl ipsec add 10.0.3.2 --key-file /tmp/key >&2
+eventually ctl portal add 10.0.3.2 >&2
 wire -Z
-check "a redirect to a portal without IPsec is refused" soon has_cause ipsec-redirected 10.0.2.2:3260 ctl login "$iqn.moved"
-equals "and nothing went there" "$(plain 2)" 0
+check "a redirect to a portal without IPsec is refused" eventually has_cause ipsec-redirected 10.0.2.2:3260 ctl login "$iqn.moved"
+equals "no unencrypted traffic is sent to the redirect address" "$(plain 2)" 0
 
 # ---- IPsec that pathd does not manage ----
 
-fails_with "without key and policy the portal is shut" ipsec-no-policy ctl ipsec add 10.0.2.2
-soon load ours 10.0.2.2 'dynamic[tcp]' 'dynamic[tcp/3260]' trap
-check "a policy of others is used" soon ctl ping 10.0.2.2
+fails_with "ipsec add fails without a key or an existing policy" ipsec-no-policy ctl ipsec add 10.0.2.2
+eventually load initiator 10.0.2.2 'dynamic[tcp]' 'dynamic[tcp/3260]' trap
+check "an externally managed IPsec policy is used" eventually ctl ping 10.0.2.2
 ip xfrm policy add src 10.0.2.2 dst 10.0.2.0/24 dir in priority 1
-fails_with "but not where another lets plain text in" ipsec-no-policy ctl ping 10.0.2.2
+fails_with "ping fails if another policy accepts unencrypted traffic" ipsec-no-policy ctl ping 10.0.2.2
 ip xfrm policy delete src 10.0.2.2 dst 10.0.2.0/24 dir in
-check "then a key that is given is ignored" says "not used" ctl ipsec add 10.0.2.2 --key-file /tmp/wrong-key
-check "and the list says whose keys they are" says "10.0.2.2:3260 +protected +others" ctl ipsec list
+check "a key is ignored if an external policy exists" output_has "not used" ctl ipsec add 10.0.2.2 --key-file /tmp/wrong-key
+check "ipsec list shows that the keys are managed externally" output_has "10.0.2.2:3260 +protected +external" ctl ipsec list
 # LIO has no target of that name, so this login status proves that the redirect was followed.
-check "a redirect to a portal with IPsec is followed" soon has_cause login-unavailable 0x0301 ctl login "$iqn.moved"
-check "to the end" soon ctl login "$iqn" --portal 10.0.3.2
-check "a session that was sent on does not vouch for the first portal's keys" soon has_cause ipsec-key-refused '' \
+check "a redirect to a portal with IPsec is followed" eventually has_cause login-unavailable 0x0301 ctl login "$iqn.moved"
+check "a redirected login over IPsec succeeds" eventually ctl login "$iqn" --portal 10.0.3.2
+check "a redirected session does not hide a wrong key for the original portal" eventually has_cause ipsec-key-rejected '' \
 	ctl ipsec add 10.0.3.2 --key-file /tmp/wrong-key
 kill_pathd
 start_pathd
-check "the next daemon knows where it was sent" soon_says "10.0.2.2:3260 +protected +others +1" ctl ipsec list
-soon ctl logout "$iqn" --portal 10.0.3.2 --force >&2
-check "IPv6 is protected, too" soon ctl ipsec add '[fd00::2]' --key-file /tmp/key
-check "and answers" soon ctl ping '[fd00::2]'
+check "the redirect address is still known after a restart" eventually_prints "10.0.2.2:3260 +protected +external +1" ctl ipsec list
+eventually ctl logout "$iqn" --portal 10.0.3.2 --force >&2
+check "ipsec add succeeds for an IPv6 portal" eventually ctl ipsec add '[fd00::2]' --key-file /tmp/key
+check "ping succeeds over IPsec with IPv6" eventually ctl ping '[fd00::2]'
 
 # ---- secrets ----
 
-soon_says "10.0.1.2:3260 +protected" ctl support >&2
-cp "$work/said" "$work/support.txt"
+eventually_prints "10.0.1.2:3260 +protected" ctl support >&2
+cp "$work/last-output" "$work/support.txt"
 ctl ipsec list --json >>"$work/support.txt"
-check "support has the portals" grep -qE "10.0.1.2:3260 +protected" "$work/support.txt"
-equals "the key is in no output, log or file" \
-	"$(grep -rlaF "$key" "$work"/{support.txt,pathd.log,charon-ours.log} "$pathd_state" /etc/swanctl)" ""
+check "the support report lists the IPsec portals" grep -qE "10.0.1.2:3260 +protected" "$work/support.txt"
+equals "the key appears in no output, log or file" \
+	"$(grep -rlaF "$key" "$work"/{support.txt,pathd.log,charon-initiator.log} "$pathd_state" /etc/swanctl)" ""
 
 # ---- the engine data plane ----
 
 ctl logout --all --force >&2
 end_pathd
-end_charon ours TERM
+end_charon initiator TERM
 pathd_options=(--plane engine)
 path_timeout 2000
 start_pathd
-fails_with "engine plane: no login without a key daemon" ipsec-no-key-daemon ctl login "$iqn" --portal 10.0.1.2
-start_charon ours
-kill -STOP "${charon[ours]}"
+fails_with "engine: login fails without an IKE daemon" ipsec-no-ike-daemon ctl login "$iqn" --portal 10.0.1.2
+start_charon initiator
+kill -STOP "${charon[initiator]}"
 spawn ping.log ctl ping 10.0.1.2
-asks_charon() { [ "$(grep -c charon.vici /proc/net/unix)" -gt 1 ]; }
-wait_until 40 asks_charon
-check "a key daemon that hangs holds up nothing else" says "^ipsec " ctl status
-kill -CONT "${charon[ours]}"
-soon ctl login "$iqn" --portal 10.0.1.2 >&2
-check "engine plane: the session has IPsec" soon works
-end_charon ours TERM
-check "engine plane: it is lost with the key daemon" soon is_out
+is_connected_to_charon() { [ "$(grep -c charon.vici /proc/net/unix)" -gt 1 ]; }
+wait_until 40 is_connected_to_charon
+check "a hung IKE daemon does not block other commands" output_has "^ipsec " ctl status
+kill -CONT "${charon[initiator]}"
+eventually ctl login "$iqn" --portal 10.0.1.2 >&2
+check "engine: the session uses IPsec" eventually works
+end_charon initiator TERM
+check "engine: the session fails when the IKE daemon stops" eventually is_logged_out
 path_timeout 100000
 ctl reload >&2
-start_charon ours
-check "engine plane: and is back with it" soon works
-equals "engine plane: nothing went in plain text" "$(plain 1) $(plain 2)" "0 0"
+start_charon initiator
+check "engine: the session recovers when the IKE daemon starts" eventually works
+equals "engine: no unencrypted traffic was sent" "$(plain 1) $(plain 2)" "0 0"
 
 # ---- removing IPsec ----
 
-fails_with "removing does not cut sessions unasked" needs-force ctl ipsec remove 10.0.1.2
-check "IPsec is removed" ctl ipsec remove 10.0.1.2 --force
-check "the session goes on without" soon is_in false
-at_least "in plain text" "$(plain 1)" 1
-equals "nothing of it stays in kernel and key daemon" \
-	"$({ ip xfrm policy; swan ours --list-conns; swan ours --list-sas; } | grep -F 10.0.1.2)" ""
-soon ctl ping '[fd00::2]' >&2
-kill -STOP "${charon[ours]}"
+fails_with "ipsec remove needs --force while a session exists" needs-force ctl ipsec remove 10.0.1.2
+check "ipsec remove --force succeeds" ctl ipsec remove 10.0.1.2 --force
+check "the session recovers without IPsec" eventually is_logged_in false
+at_least "traffic is unencrypted after ipsec remove" "$(plain 1)" 1
+equals "ipsec remove leaves nothing in the kernel or the IKE daemon" \
+	"$({ ip xfrm policy; swan initiator --list-conns; swan initiator --list-sas; } | grep -F 10.0.1.2)" ""
+eventually ctl ping '[fd00::2]' >&2
+kill -STOP "${charon[initiator]}"
 spawn remove.log ctl ipsec remove '[fd00::2]' --json
-wait_until 40 asks_charon
-equals "the guard stays while a key daemon hangs" "$(ip xfrm policy | grep -A1 -F fd00::2 | grep -c "action block")" 2
-end_charon ours KILL
+wait_until 40 is_connected_to_charon
+equals "the drop policy remains while the IKE daemon hangs" "$(ip xfrm policy | grep -A1 -F fd00::2 | grep -c "action block")" 2
+end_charon initiator KILL
 wait "$spawned"
-equals "IPsec is not removed without its answer" "$? $(grep -c '"code": 11$' "$work/remove.log")" "1 1" # EAGAIN
-check "IPsec is removed after its key daemon was killed" ctl ipsec remove '[fd00::2]'
-equals "which leaves no policy either" "$(ip xfrm policy | grep -F fd00::2)" ""
-check "but those of other portals" says "dst 10.0.2.2/32 .*dport 3260" ip xfrm policy
+equals "ipsec remove fails if the IKE daemon exits without replying" "$? $(grep -c '"code": 11$' "$work/remove.log")" "1 1" # EAGAIN
+check "ipsec remove succeeds after the IKE daemon was killed" ctl ipsec remove '[fd00::2]'
+equals "ipsec remove without an IKE daemon leaves no policy" "$(ip xfrm policy | grep -F fd00::2)" ""
+check "the policies of other portals remain" output_has "dst 10.0.2.2/32 .*dport 3260" ip xfrm policy
 
 end_pathd
 spawn pathd.log setpriv --bounding-set -net_admin "$scenario_build/pathd/pathd" --plane engine \
 	--config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$pathd_state"
 pathd_pid=$spawned
-check "a daemon without the right says so, and stays away" soon_says CAP_NET_ADMIN ctl ping 10.0.2.2
+check "without CAP_NET_ADMIN, ping fails and names the capability" eventually_prints CAP_NET_ADMIN ctl ping 10.0.2.2

@@ -16,37 +16,37 @@ adm() { env -i PATH="$PATH" "$scenario_build/tools/iscsiadm" "$@"; }
 
 for k in 1 2; do
 	portal=10.0.$k.2:3260
-	check "record $k" adm -m node -T "$iqn" -p "$portal" -o new
-	check "scan $k" adm -m node -T "$iqn" -p "$portal" -o update -n node.session.scan -v manual
+	check "a node record is created for portal $k" adm -m node -T "$iqn" -p "$portal" -o new
+	check "manual scanning is set for portal $k" adm -m node -T "$iqn" -p "$portal" -o update -n node.session.scan -v manual
 	begun=$(uptime_ms)
-	check "login $k" adm -m node -T "$iqn" -p "$portal" --login
+	check "login at portal $k succeeds" adm -m node -T "$iqn" -p "$portal" --login
 	# csi-lib-iscsi kills iscsiadm after 3 s.
-	at_most "login $k takes (ms)" $(($(uptime_ms) - begun)) 3000
+	at_most "login time at portal $k (ms)" $(($(uptime_ms) - begun)) 3000
 done
 adm -m session >"$work/sessions"
-equals "two sessions" "$(grep -c "^tcp: .* $iqn (non-flash)$" "$work/sessions")" 2
-equals "nobody has scanned" "$(echo /sys/class/scsi_disk/*)" '/sys/class/scsi_disk/*'
+equals "iscsiadm lists two sessions" "$(grep -c "^tcp: .* $iqn (non-flash)$" "$work/sessions")" 2
+equals "no LUN is scanned at login" "$(echo /sys/class/scsi_disk/*)" '/sys/class/scsi_disk/*'
 disks=()
 for sid in $(sed -nE 's/^tcp: \[([0-9]+)\].*/\1/p' "$work/sessions"); do
 	host=$(readlink -e "/sys/class/iscsi_session/session$sid/device/..")
 	host=${host##*/host}
-	equals "session $sid is that of sysfs" "$(cat "/sys/class/iscsi_session/session$sid/targetname")" "$iqn"
+	equals "session ID $sid matches sysfs" "$(cat "/sys/class/iscsi_session/session$sid/targetname")" "$iqn"
 	echo "0 0 1" >"/sys/class/scsi_host/host$host/scan"
-	check "its disk" wait_until 10 eval 'compgen -G "/sys/class/scsi_disk/$host:0:0:1/device/block/sd*"'
+	check "a scan through sysfs creates the disk" wait_until 10 eval 'compgen -G "/sys/class/scsi_disk/$host:0:0:1/device/block/sd*"'
 	disk=$(echo "/sys/class/scsi_disk/$host:0:0:1/device/block/"sd*)
 	disks+=("${disk##*/}")
 done
-check "a map of both" wait_map 2 20
+check "a map with two paths is created" wait_map 2 20
 for disk in "${disks[@]}"; do
 	equals "the holder of $disk is the map" "$(cat "/sys/block/$disk/holders/"*/dm/name)" "$map"
 done
-check "the names callers wait for" wait_until 10 \
+check "the by-path link is created" wait_until 10 \
 	test -e "/dev/disk/by-path/ip-10.0.1.2:3260-iscsi-$iqn-lun-1"
-equals "no other unit came" "$(dmsetup ls --target multipath | grep -c '(')" 1
+equals "no other LUN gets a map" "$(dmsetup ls --target multipath | grep -c '(')" 1
 adm -m session -P 3 >"$work/tree"
-equals "the tree has the disks" "$(sed -nE 's/^\t\t\tAttached scsi disk (sd[a-z]+)\t\tState: running$/\1/p' "$work/tree" | sort | paste -sd' ')" \
+equals "iscsiadm -m session -P 3 lists the disks" "$(sed -nE 's/^\t\t\tAttached scsi disk (sd[a-z]+)\t\tState: running$/\1/p' "$work/tree" | sort | paste -sd' ')" \
 	"$(printf '%s\n' "${disks[@]}" | sort | paste -sd' ')"
-check "data" dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=16 oflag=direct
+check "a write to the map succeeds" dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=16 oflag=direct
 
 # ---- grow ----
 
@@ -54,8 +54,8 @@ lio_resize wanted 48
 for disk in "${disks[@]}"; do
 	echo 1 >"/sys/block/$disk/device/rescan"
 done
-check "the map is reloaded" wait_until 10 "$scenario_build/tools/multipath" -r "/dev/mapper/$map"
-equals "and has grown" "$(blockdev --getsize64 "/dev/mapper/$map")" $((48 << 20))
+check "multipath -r reloads the map" wait_until 10 "$scenario_build/tools/multipath" -r "/dev/mapper/$map"
+equals "the map has the new size" "$(blockdev --getsize64 "/dev/mapper/$map")" $((48 << 20))
 
 # ---- detach ----
 
@@ -63,13 +63,13 @@ settle
 for disk in "${disks[@]}"; do
 	echo 1 >"/sys/block/$disk/device/delete"
 done
-check "the map goes with its disks" wait_until 20 eval '! dmsetup info "$map"'
+check "the map is removed when its disks are deleted" wait_until 20 eval '! dmsetup info "$map"'
 nap 1
-equals "they stay away" "$(echo /sys/class/scsi_disk/*)" '/sys/class/scsi_disk/*'
-check "a rescan of the session" adm -m session -R
-check "brings all units, as open-iscsi's does" wait_until 20 eval '[ "$(ls /sys/class/scsi_disk | wc -l)" -gt 2 ]'
+equals "the deleted disks do not reappear" "$(echo /sys/class/scsi_disk/*)" '/sys/class/scsi_disk/*'
+check "a session rescan succeeds" adm -m session -R
+check "the rescan adds all LUNs, as in open-iscsi" wait_until 20 eval '[ "$(ls /sys/class/scsi_disk | wc -l)" -gt 2 ]'
 settle
-check "logout" adm -m node -T "$iqn" --logout
+check "logout succeeds" adm -m node -T "$iqn" --logout
 check "no session is left" wait_until 10 eval '[ "$(echo /sys/class/iscsi_session/*)" = "/sys/class/iscsi_session/*" ]'
-check "the records go" adm -m node -T "$iqn" -o delete
-equals "no file is left" "$(find /etc/iscsi/nodes /etc/iscsi/static -type f -o -type l 2>/dev/null)" ""
+check "the node records are deleted" adm -m node -T "$iqn" -o delete
+equals "no node record file is left" "$(find /etc/iscsi/nodes /etc/iscsi/static -type f -o -type l 2>/dev/null)" ""

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests "join = proven" with LIO in the kernel data plane. A second target that exports the same LUN joins
+# Tests "join = verified" with LIO in the kernel data plane. A second target that exports the same LUN joins
 # the map, and a target that exports a clone does not. Neither leaves a reservation key behind.
 . "$(dirname "$0")/../lib.sh" "$@"
 
@@ -16,22 +16,22 @@ keys() { grep -c "iqn" "$lio/core/fileio_0/$1/pr/res_pr_registered_i_pts"; } # D
 generation() { sed 's/.*: *//' "$lio/core/fileio_0/$1/pr/res_pr_generation"; } # DISK
 start_pathd - <<CONF
 [map]
-join = proven
+join = verified
 CONF
-check "the portal" ctl portal add 10.0.1.2
-check "the first target" ctl login "$iqn-a" --persistent
+check "the portal is added" ctl portal add 10.0.1.2
+check "login to the first target succeeds" ctl login "$iqn-a" --persistent
 map=$(maps | head -1)
-check "it makes the map" wait_until 30 has_active "$map" 1
-equals "nobody was asked" "$(generation one)" 0x00000000
-check "the second target" ctl login "$iqn-b" --persistent
-check "it has the same unit, and joins" wait_until 30 has_active "$map" 2
-check "the target of the clone" ctl login "$iqn-c" --persistent
-check "it does not join, and the status says why" wait_until 30 has_problem unit-left-out "$map.*reservation key.*same-storage"
-equals "two paths" "$(path_states "$map")" "A A"
-equals "no key is left on the unit" "$(keys one)" 0
-equals "nor on the clone" "$(keys clone)" 0
+check "a map is created for the first target" wait_until 30 has_active "$map" 1
+equals "no probe key is registered for the first target" "$(generation one)" 0x00000000
+check "login to the second target succeeds" ctl login "$iqn-b" --persistent
+check "the second target exports the same LUN and adds a path" wait_until 30 has_active "$map" 2
+check "login to the clone's target succeeds" ctl login "$iqn-c" --persistent
+check "the clone is skipped, and status reports the reason" wait_until 30 has_problem lun-skipped "$map.*reservation key.*same-array"
+equals "the map still has two paths" "$(path_states "$map")" "A A"
+equals "no probe key is left on the LUN" "$(keys one)" 0
+equals "no probe key is left on the clone" "$(keys clone)" 0
 before=$(generation one)
 end_pathd
 start_pathd
-check "after a restart both are in" wait_until 30 has_active "$map" 2
-equals "and nobody was asked again" "$(generation one)" "$before"
+check "both paths are active after a restart" wait_until 30 has_active "$map" 2
+equals "the restart registers no new probe key" "$(generation one)" "$before"

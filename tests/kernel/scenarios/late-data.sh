@@ -9,13 +9,13 @@ start_udev
 load_modules sch_netem
 # Each block always contains its own offset. There are enough blocks that a corrupted one is unlikely to be
 # overwritten before it is verified.
-places() { # FILE FIO-OPTION…
+fio_with_offsets() { # FILE FIO-OPTION…
 	fio --name=places --filename="$1" --size=64M --bs=4k --ioengine=psync --thread \
 		--verify=pattern --verify_pattern=%o --verify_fatal=1 "${@:2}"
 }
-check "each block has its place" places /tmp/disk.img --rw=write --do_verify=0
+check "each block is initialized with its offset" fio_with_offsets /tmp/disk.img --rw=write --do_verify=0
 for k in 1 2; do # a target for each path, so that one of them can be stopped
-	start_tgtd $k || not_ok "a target starts" "$k"
+	start_tgtd $k || not_ok "tgtd starts" "$k"
 	pids[k]=$tgtd_pid
 	tgt_target 1 "$iqn"
 	tgt --op update --mode target --tid 1 --name DataDigest --value CRC32C,None
@@ -23,24 +23,24 @@ for k in 1 2; do # a target for each path, so that one of them can be stopped
 	tgt_open 1
 done
 start_initiator
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 20 || exit
-equals "the target takes a digest" "$(cat /sys/class/iscsi_connection/*/data_digest | tr -d '\n')" 11
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 20 || exit
+equals "both connections use a data digest" "$(cat /sys/class/iscsi_connection/*/data_digest | tr -d '\n')" 11
 
-places "/dev/mapper/$map" --direct=1 --rw=randwrite --do_verify=0 --numjobs=8 --rate_iops=40 \
+fio_with_offsets "/dev/mapper/$map" --direct=1 --rw=randwrite --do_verify=0 --numjobs=8 --rate_iops=40 \
 	--time_based --runtime=600 >"$work/fio.log" 2>&1 &
 writer=$!
 nap 2
 for round in 1 2; do
-	check "$round: a queue holds what is sent" tc qdisc add dev i1 root netem delay 2500ms
+	check "$round: netem delays outgoing packets" tc qdisc add dev i1 root netem delay 2500ms
 	nap 4
 	tc qdisc del dev i1 root
-	check "$round: the path is back" wait_until 20 has_active "$map" 2
+	check "$round: the delayed path recovers" wait_until 20 has_active "$map" 2
 	kill -STOP "${pids[2]}"
 	nap 2.5
 	kill -CONT "${pids[2]}"
-	check "$round: the other is back" wait_until 20 has_active "$map" 2
+	check "$round: the path to the stopped target recovers" wait_until 20 has_active "$map" 2
 done
 kill $writer
 wait $writer
-check "each block has its place still" places /tmp/disk.img --rw=read
+check "each block still contains its offset" fio_with_offsets /tmp/disk.img --rw=read

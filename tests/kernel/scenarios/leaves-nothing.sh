@@ -22,41 +22,41 @@ left() { # prints the remains of a guest in $work
 	ps -eo stat,args | grep -v '^Z' | grep -F "$work/pathd-guest" | grep -v grep
 }
 gone() { [ -z "$(left)" ]; }
-soon() { # COMMAND…
-	for _ in $(seq $((600 * checks_patience))); do
+eventually() { # COMMAND…
+	for _ in $(seq $((600 * checks_timeout_factor))); do
 		"$@" && return
 		sleep 0.05
 	done
 	return 1
 }
 nothing_left() { # WHEN
-	if soon gone; then
-		ok "$1: no process and no folder is left"
+	if eventually gone; then
+		ok "$1: no process or directory is left"
 	else
-		not_ok "$1: no process and no folder is left" "$(left | head -3 | tr '\n' ' ')"
+		not_ok "$1: no process or directory is left" "$(left | head -3 | tr '\n' ' ')"
 	fi
 }
 
 "$kernel/boot" "$work/writes.sh" >"$work/out" 2>"$work/err"
-equals "its lines come through" "$(cat "$work/out")" "ok it began
+equals "the guest's result lines are forwarded" "$(cat "$work/out")" "ok it began
 ok it writes to /etc
 not ok it fails: as it should"
-check "no file of this machine is written" test ! -e $marker
-check "a failure leaves its logs" test -s "$work/logs/kernel-writes/dmesg"
-nothing_left "after the end"
+check "the guest does not modify host files" test ! -e $marker
+check "the logs are kept after a failure" test -s "$work/logs/kernel-writes/dmesg"
+nothing_left "after a normal exit"
 
 "$kernel/boot" --limit 20 "$work/writes.sh" "sleep 100" >"$work/out" 2>"$work/err"
-check "a limit of time is kept and told" grep -q '^not ok writes: it did not end within 20 s' "$work/out"
-check "with what ran then" grep -q 'sleep 100' "$work/logs/kernel-writes/processes"
-nothing_left "after the limit"
+check "the time limit is enforced and reported" grep -q '^not ok writes: the scenario did not finish within 20 s' "$work/out"
+check "the process list is saved at the time limit" grep -q 'sleep 100' "$work/logs/kernel-writes/processes"
+nothing_left "after the time limit"
 
 # Each guest has a separate output file. A line from an earlier guest would trigger the signal too early,
 # while the forked shell still has this script's trap.
 for signal in TERM KILL; do
 	"$kernel/boot" "$work/writes.sh" "sleep 1000" >"$work/out.$signal" 2>"$work/err" &
 	booted=$!
-	soon grep -qs "ok it writes" "$work/out.$signal" || not_ok "boots" "$(head -3 "$work/err")"
-	check "before SIG$signal: the guest is there" test -n "$(left)"
+	eventually grep -qs "ok it writes" "$work/out.$signal" || not_ok "the guest boots" "$(head -3 "$work/err")"
+	check "before SIG$signal: the guest is running" test -n "$(left)"
 	kill -$signal $booted
 	wait $booted 2>/dev/null
 	nothing_left "after SIG$signal"

@@ -11,33 +11,33 @@ lio_disk one 128
 lio_disk two 64
 lio_target "$iqn" 2 one two
 start_pathd
-check "log in" log_in 2
-check "two maps" wait_until 20 eval '[ "$(dmsetup ls --target multipath | wc -l)" = 2 ]'
+check "login succeeds" log_in 2
+check "two maps are created" wait_until 20 eval '[ "$(dmsetup ls --target multipath | wc -l)" = 2 ]'
 settle
 read -r volume other <<<"$(maps | tr '\n' ' ')"
 [ "$(blockdev --getsz "/dev/mapper/$volume")" = 262144 ] || read -r other volume <<<"$volume $other"
-check "each with two paths" eval 'wait_until 10 has_active "$volume" 2 && wait_until 10 has_active "$other" 2'
+check "each map has two paths" eval 'wait_until 10 has_active "$volume" 2 && wait_until 10 has_active "$other" 2'
 
 # ---- LVM and ext4, through a failover ----
 
 # LVM gets its devices from udev and would refuse duplicate physical volumes.
 quiet() { "$@" 2>"$work/lvm.err" && ! grep -E "WARNING|duplicate" "$work/lvm.err"; }
-check "pvcreate" quiet pvcreate "/dev/mapper/$volume"
-check "vgcreate" quiet vgcreate group "/dev/mapper/$volume"
-check "lvcreate" quiet lvcreate -y -L 64M -n files group
+check "pvcreate succeeds" quiet pvcreate "/dev/mapper/$volume"
+check "vgcreate succeeds" quiet vgcreate group "/dev/mapper/$volume"
+check "lvcreate succeeds" quiet lvcreate -y -L 64M -n files group
 settle
-equals "LVM sees one device, the map" "$(pvs --noheadings -o pv_name | tr -d ' ')" "/dev/mapper/$volume"
-check "mkfs" mkfs.ext4 -q /dev/group/files
+equals "LVM sees only the map" "$(pvs --noheadings -o pv_name | tr -d ' ')" "/dev/mapper/$volume"
+check "mkfs succeeds" mkfs.ext4 -q /dev/group/files
 settle
 mkdir /mnt/files
-check "mount" mount /dev/group/files /mnt/files
+check "mount succeeds" mount /dev/group/files /mnt/files
 for disk in $(disks_of); do
-	equals "$disk: udev keeps others away" \
+	equals "$disk: udev marks it as a multipath path" \
 		"$(udevadm info --query=property "/dev/$disk" | grep -E '^(ID_FS_TYPE|SYSTEMD_READY|DM_MULTIPATH_DEVICE_PATH)=' | sort | tr '\n' ' ')" \
 		"DM_MULTIPATH_DEVICE_PATH=1 ID_FS_TYPE=mpath_member SYSTEMD_READY=0 "
 done
-check "no link by its content leads to a path" eval '! find /dev/disk/by-uuid /dev/disk/by-label /dev/disk/by-partuuid -lname "*/sd*" 2>/dev/null | grep .'
-check "the map's content is known to udev" eval \
+check "no by-uuid, by-label or by-partuuid link points to a path" eval '! find /dev/disk/by-uuid /dev/disk/by-label /dev/disk/by-partuuid -lname "*/sd*" 2>/dev/null | grep .'
+check "udev identifies the map as a physical volume" eval \
 	'udevadm info --query=property "/dev/mapper/$volume" | grep -qx ID_FS_TYPE=LVM2_member'
 
 cat >"$work/files.conf" <<JOBS
@@ -61,55 +61,55 @@ JOBS
 writer=$!
 nap 2
 fault refuse on 1
-check "failover: a path goes" wait_until 10 has_active "$volume" 1
+check "failover: a path fails" wait_until 10 has_active "$volume" 1
 nap 1
 fault refuse off 1
-check "failover: it comes back" wait_until 10 has_active "$volume" 2
+check "failover: the path recovers" wait_until 10 has_active "$volume" 2
 fault reset on 2
 
 # ---- rename while mounted ----
 
-check "rename" ctl map rename "$volume" renamed
-check "rename: the new node" wait_until 5 test -b /dev/mapper/renamed
-check "rename: the old one is gone" wait_until 5 eval '! test -e "/dev/mapper/$volume"'
+check "map rename succeeds while mounted" ctl map rename "$volume" renamed
+check "rename: the new device node exists" wait_until 5 test -b /dev/mapper/renamed
+check "rename: the old device node is removed" wait_until 5 eval '! test -e "/dev/mapper/$volume"'
 volume=renamed
-check "rename: both paths" wait_until 10 has_active renamed 2
+check "rename: both paths are active" wait_until 10 has_active renamed 2
 wait $writer
-equals "verified files through all of that" "$?" 0
+equals "verified file I/O succeeds during the failover and the rename" "$?" 0
 
 # ---- removal while it is open ----
 
-fails_with "remove a map that is in use" busy ctl map remove renamed
-check "it is still there" has_active renamed 2
-fails_with "log out below it" last-session ctl logout "$iqn"
-check "files are there" eval 'echo lives >/mnt/files/word && sync -f /mnt/files/word && grep -q lives /mnt/files/word'
-check "umount" umount /mnt/files
-intact check "the file system is whole" fsck.ext4 -fn /dev/group/files
-check "the group ends" quiet vgchange -an group
+fails_with "map remove fails while the map is in use" busy ctl map remove renamed
+check "the map remains after the failed removal" has_active renamed 2
+fails_with "logout fails while the map is in use" last-session ctl logout "$iqn"
+check "the file system still works after the failed logout" eval 'echo lives >/mnt/files/word && sync -f /mnt/files/word && grep -q lives /mnt/files/word'
+check "umount succeeds" umount /mnt/files
+intact check "fsck finds no error" fsck.ext4 -fn /dev/group/files
+check "the volume group is deactivated" quiet vgchange -an group
 settle
-check "remove it now" ctl map remove renamed
-check "it is gone" wait_until 10 eval '! test -e /dev/mapper/renamed'
-check "the other is not" has_active "$other" 2
-check "it comes back when it is looked for" ctl rescan "$iqn"
-check "with both paths" wait_until 15 has_active renamed 2
-check "LVM finds its group again" wait_until 10 eval 'vgchange -ay group && test -b /dev/group/files'
-check "and the files" eval 'mount /dev/group/files /mnt/files && grep -q lives /mnt/files/word && umount /mnt/files'
+check "map remove succeeds once the map is unused" ctl map remove renamed
+check "the map's device node is removed" wait_until 10 eval '! test -e /dev/mapper/renamed'
+check "the other map is unaffected" has_active "$other" 2
+check "rescan succeeds after the removal" ctl rescan "$iqn"
+check "the rescan restores the map with both paths" wait_until 15 has_active renamed 2
+check "LVM activates the volume group again" wait_until 10 eval 'vgchange -ay group && test -b /dev/group/files'
+check "the files are intact" eval 'mount /dev/group/files /mnt/files && grep -q lives /mnt/files/word && umount /mnt/files'
 vgchange -an group >/dev/null 2>&1
 settle
 
 # ---- partitions ----
 
 # An MBR with one Linux partition of 16 MiB at offset 1 MiB.
-check "a partition table" eval 'perl -e "print qq(\0) x 446, pack(q(C8VV), 0, 0, 0, 0, 0x83, 0, 0, 0, 2048, 32768), qq(\0) x 48, qq(\x55\xaa)" |
+check "a partition table is written" eval 'perl -e "print qq(\0) x 446, pack(q(C8VV), 0, 0, 0, 0, 0x83, 0, 0, 0, 2048, 32768), qq(\0) x 48, qq(\x55\xaa)" |
 	dd of="/dev/mapper/$other" bs=512 conv=fsync 2>/dev/null'
 partition=/dev/mapper/$other-part1
-check "its partition becomes a map by itself" wait_until 15 test -b "$partition"
-equals "of its size" "$(blockdev --getsz "$partition")" 32768
-check "and carries data" dd if=/dev/zero of="$partition" bs=64k count=16 oflag=direct
+check "a device is created automatically for the partition" wait_until 15 test -b "$partition"
+equals "the partition device has the correct size" "$(blockdev --getsz "$partition")" 32768
+check "a write to the partition succeeds" dd if=/dev/zero of="$partition" bs=64k count=16 oflag=direct
 exec {held}<"$partition"
-fails_with "the map below an open partition cannot be removed" busy ctl map remove "$other"
-check "the partition is still there" blockdev --getsz "$partition"
+fails_with "map remove fails while a partition is open" busy ctl map remove "$other"
+check "the partition remains after the failed removal" blockdev --getsz "$partition"
 exec {held}<&-
 settle
-check "the map below an idle one can" ctl map remove "$other"
-check "both are gone" wait_until 10 eval '! compgen -G "/dev/mapper/$other*"'
+check "map remove succeeds after the partition is closed" ctl map remove "$other"
+check "the map and its partition are removed" wait_until 10 eval '! compgen -G "/dev/mapper/$other*"'

@@ -41,11 +41,11 @@ lio_target "$iqn" 2
 lio_lun 1 0 gateway1
 lio_lun 2 0 gateway2
 start_pathd
-check "log in" log_in 2
-check "a map of two paths" wait_map 2 30 || exit
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 30 || exit
 
 lio_resize gateway2 16
-check "smaller: rescan" ctl rescan "$iqn"
+check "smaller: rescan succeeds" ctl rescan "$iqn"
 expect_one_path smaller
 rescan_disks
 lio_resize gateway2 32
@@ -58,10 +58,10 @@ protect 2 0
 expect_two_paths "writable again"
 
 protect 1 1
-check "protected everywhere: the first path is reported" wait_until 30 has_problems 1
+check "write-protected on all paths: the first path is reported" wait_until 30 has_problems 1
 protect 2 1
-check "protected everywhere: the map is read-only" wait_until 30 is_read_only 1
-expect_two_paths "protected everywhere"
+check "write-protected on all paths: the map is read-only" wait_until 30 is_read_only 1
+expect_two_paths "write-protected on all paths"
 rescan_disks
 protect 1 0
 protect 2 0
@@ -70,7 +70,7 @@ expect_two_paths unprotected
 
 lio_lun 1 1 clone
 lio_lun 2 1 clone
-check "clone: rescan" ctl rescan "$iqn"
+check "clone: rescan succeeds" ctl rescan "$iqn"
 check "clone: both of its paths are reported" wait_until 30 has_problems 2
 equals "clone: the table has the paths of the original" "$(path_states "$map")" "A A"
 check "clone: the map is writable" write_end

@@ -23,15 +23,15 @@ lio_disk two 64
 lio_target "$iqn" 2 one two
 # Start multipathd as the systemd socket and service of multipath-tools do.
 spawn multipathd.log systemd-socket-activate --listen=@/org/kernel/linux/storage/multipathd /usr/sbin/multipathd -d -s
-check "its socket waits" wait_until 20 grep -q /storage/multipathd /proc/net/unix
-check "pathd starts beside it" start_pathd
-check "who asks starts it" multipathd show daemon
-check "then there is the other socket" wait_until 20 test -S /run/multipathd.socket
-check "pgrep finds it" pgrep -x multipathd
-check "log in" log_in 2
-check "two maps" wait_until 20 eval '[ "$(dmsetup ls --target multipath | wc -l)" = 2 ]'
+check "the multipathd socket is listening" wait_until 20 grep -q /storage/multipathd /proc/net/unix
+check "pathd starts while the socket is listening" start_pathd
+check "a client request starts the multipathd front end" multipathd show daemon
+check "the front end creates /run/multipathd.socket" wait_until 20 test -S /run/multipathd.socket
+check "pgrep finds a process named multipathd" pgrep -x multipathd
+check "login succeeds" log_in 2
+check "two maps are created" wait_until 20 eval '[ "$(dmsetup ls --target multipath | wc -l)" = 2 ]'
 map=$(maps | head -1)
-check "with two paths each" wait_until 20 eval \
+check "each map has two paths" wait_until 20 eval \
 	'[ "$(multipathd show maps raw format %N | sort -u)" = 2 ]'
 settle
 
@@ -39,18 +39,18 @@ settle
 
 # Ignore the known differences: column padding, policy names and the order of path groups.
 plain() { sed -e "s/policy='[^']*'//" -e 's/  *$//' -e 's/\([^ ]\)  */\1 /g' | sort; }
-their=$(multipath.original -ll 2>/dev/null | plain)
-equals "the tree is Debian's" "$(multipath -ll | plain)" "$their"
-equals "Debian's client speaks to ours" "$(multipathd.original show maps raw format "%n %d")" \
+original_output=$(multipath.original -ll 2>/dev/null | plain)
+equals "multipath -ll matches the output of multipath-tools" "$(multipath -ll | plain)" "$original_output"
+equals "the multipath-tools client works with the front end" "$(multipathd.original show maps raw format "%n %d")" \
 	"$(multipathd show maps raw format "%n %d")"
-equals "os-brick finds disks" "$(multipathd show paths raw format "%d" | sort | tr '\n' ' ')" \
+equals "show paths lists all disks, as os-brick expects" "$(multipathd show paths raw format "%d" | sort | tr '\n' ' ')" \
 	"$(disks_of | tr ' ' '\n' | sort | tr '\n' ' ')"
 wwid=$(map_field "$map" identity)
 disk=$(multipathd show paths raw format "%d %m" | awk -v map="$map" '$2 == map { print $1; exit }')
 device=$(multipathd show maps raw format "%n %d" | awk -v map="$map" '$1 == map { print $2 }')
-equals "udev and we name a unit alike" "$(/lib/udev/scsi_id --page 0x83 --whitelisted "/dev/$disk")" "$wwid"
-check "the map by its device" eval 'multipath -C "$device" && multipath -C "/dev/$device" && multipath -C "/dev/mapper/$map"'
-equals "a path" "$(multipath -c "/dev/$disk")" 'DM_MULTIPATH_DEVICE_PATH="1"'
+equals "the map's WWID matches scsi_id" "$(/lib/udev/scsi_id --page 0x83 --whitelisted "/dev/$disk")" "$wwid"
+check "multipath -C accepts each form of the map's device name" eval 'multipath -C "$device" && multipath -C "/dev/$device" && multipath -C "/dev/mapper/$map"'
+equals "multipath -c identifies a path" "$(multipath -c "/dev/$disk")" 'DM_MULTIPATH_DEVICE_PATH="1"'
 
 # ---- a volume grows ----
 
@@ -61,23 +61,23 @@ lio_resize one 96
 for name in $(disks_of); do
 	echo 1 >"/sys/block/$name/device/rescan"
 done
-equals "resized" "$(multipathd resize map "$grown")" ok
-equals "when it says so" "$(blockdev --getsize64 "/dev/mapper/$grown")" $((96 << 20))
+equals "resize map succeeds" "$(multipathd resize map "$grown")" ok
+equals "the map has the new size when resize map returns" "$(blockdev --getsize64 "/dev/mapper/$grown")" $((96 << 20))
 
 # ---- failing a path manually, and removing a volume ----
 
-equals "a path is failed" "$(multipathd fail path "$disk")" ok
-check "in the kernel" wait_until 10 has_active "$map" 1
-equals "and let in again" "$(multipathd reinstate path "$disk")" ok
-check "there, too" wait_until 20 has_active "$map" 2
+equals "fail path succeeds" "$(multipathd fail path "$disk")" ok
+check "the path is failed in the kernel" wait_until 10 has_active "$map" 1
+equals "reinstate path succeeds" "$(multipathd reinstate path "$disk")" ok
+check "the path is reinstated in the kernel" wait_until 20 has_active "$map" 2
 
-check "a file system" eval 'mkfs.ext4 -q "/dev/mapper/$map" && mount "/dev/mapper/$map" /mnt'
-refused "a map in use stays" "map in use" 1 multipath -f "$map"
-refused "the daemon says so, too" "^map or partition in use$" 1 multipathd del map "$map"
+check "a file system is created and mounted" eval 'mkfs.ext4 -q "/dev/mapper/$map" && mount "/dev/mapper/$map" /mnt'
+refused "multipath -f fails for a mounted map" "map in use" 1 multipath -f "$map"
+refused "multipathd del map fails for a mounted map" "^map or partition in use$" 1 multipathd del map "$map"
 umount /mnt
-check "then it goes" multipath -f "/dev/mapper/$map"
-check "from the kernel" eval '! dmsetup info "$map"'
-equals "and from all lists" "$(multipathd show maps raw format %n; multipath -l "$map")" "$(maps | grep -vx "$map")"
-refused "once more, and it is gone" "is not a valid argument" 1 multipath -f "/dev/$device"
-check "it is made again" multipath -r
-check "with its name" wait_until 20 test -b "/dev/mapper/$map"
+check "multipath -f succeeds after the map is unmounted" multipath -f "/dev/mapper/$map"
+check "the map is removed from the kernel" eval '! dmsetup info "$map"'
+equals "the removed map is no longer listed" "$(multipathd show maps raw format %n; multipath -l "$map")" "$(maps | grep -vx "$map")"
+refused "a second multipath -f reports an invalid argument" "is not a valid argument" 1 multipath -f "/dev/$device"
+check "multipath -r succeeds" multipath -r
+check "the map is recreated under its previous name" wait_until 20 test -b "/dev/mapper/$map"

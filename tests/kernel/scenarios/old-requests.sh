@@ -13,19 +13,19 @@ truncate -s 64M /tmp/disk.img
 dmsetup create slow --table "0 131072 delay $(losetup --find --show /tmp/disk.img) 0 0 /dev/loop0 0 500"
 lio_target "$iqn" 1
 lio_portal 1 10.0.2.2 # in the same portal group, so the write drain can start immediately
-unit=$lio/core/iblock_1/disk
-mkdir -p "$unit" "$(lio_tpg 1)/lun/lun_0"
-echo udev_path=/dev/mapper/slow >"$unit/control"
-echo 1 >"$unit/enable"
-echo serial-one >"$unit/wwn/vpd_unit_serial"
-ln -s "$unit" "$(lio_tpg 1)/lun/lun_0/disk"
+backstore_dir=$lio/core/iblock_1/disk
+mkdir -p "$backstore_dir" "$(lio_tpg 1)/lun/lun_0"
+echo udev_path=/dev/mapper/slow >"$backstore_dir/control"
+echo 1 >"$backstore_dir/enable"
+echo serial-one >"$backstore_dir/wwn/vpd_unit_serial"
+ln -s "$backstore_dir" "$(lio_tpg 1)/lun/lun_0/disk"
 start_pathd - <<-CONF
 	[map]
 	marginal-failures = 0
 CONF
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 60 || exit
-check "queue" ctl map set "$map" --no-path queue
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 60 || exit
+check "no-path is set to queue" ctl map set "$map" --no-path queue
 disk=$(disks_of 1)
 mount -t debugfs none /sys/kernel/debug
 
@@ -38,9 +38,9 @@ burst() {
 	fio --name=burst --filename="/dev/mapper/$map" --size=60M --direct=1 --ioengine=libaio --iodepth=64 \
 		--iodepth_batch=64 --rw=randwrite --bs=4k --number_ios=64 >>"$work/fio.log" 2>&1 &
 	burst_pid=$!
-	wait_until 20 all_out || not_ok "a burst of writes" "$(tail -n 1 "$work/fio.log")"
+	wait_until 20 all_in_flight || not_ok "a burst of writes is outstanding" "$(tail -n 1 "$work/fio.log")"
 }
-all_out() {
+all_in_flight() {
 	mapfile -t requests <"/sys/kernel/debug/block/$disk/hctx0/busy"
 	[ ${#requests[@]} -ge 24 ]
 }
@@ -67,31 +67,31 @@ lose_path() {
 	fault refuse on 1
 	wait $burst_pid
 	fault refuse off 1
-	check "$1: the path comes back" wait_until 30 has_active "$map" 2
-	check "$1: its disk gets new requests" wait_until 20 is_renewed
+	check "$1: the path recovers" wait_until 30 has_active "$map" 2
+	check "$1: the disk's block requests are reallocated" wait_until 20 is_renewed
 	nap 1
 }
 
 burst
 count_old
-equals "at first: old requests" $old 0
-lose_path "a loss"
+equals "before any path failure: no request has a stale age" $old 0
+lose_path "first path failure"
 burst
 count_old
-equals "after a loss: old requests among ${#requests[@]}" $old 0
+equals "after a path failure: none of ${#requests[@]} requests has a stale age" $old 0
 
 # Without a scheduler, the disk uses the requests of its SCSI host, which cannot be reallocated.
 wait $burst_pid
 echo none >"/sys/block/$disk/queue/scheduler"
-lose_path "a loss without a scheduler"
-check "the disk is lent a scheduler" grep -qF '[mq-deadline]' "/sys/block/$disk/queue/scheduler"
+lose_path "path failure without an I/O scheduler"
+check "pathd attaches mq-deadline to a disk without a scheduler" grep -qF '[mq-deadline]' "/sys/block/$disk/queue/scheduler"
 burst
 count_old
-equals "and has no old requests either" $old 0
+equals "no request has a stale age with the attached scheduler" $old 0
 
 # The kernel does not hold a command that is older than six times this timeout.
 wait $burst_pid
 echo 2 >"/sys/block/$disk/device/timeout"
 nap 13
-lose_path "the last loss"
-equals "lost writes that were not held" "$(dmesg | grep -c 'timing out command')" 0
+lose_path "path failure with a short disk timeout"
+equals "the kernel times out no unacknowledged write" "$(dmesg | grep -c 'timing out command')" 0

@@ -13,7 +13,7 @@ start_a
 attach
 start_node b 2
 on b attach
-check "both nodes have their keys" eval 'wait_until 60 has_registrations a 2 && wait_until 60 has_registrations b 2'
+check "both nodes are registered" eval 'wait_until 60 has_registrations a 2 && wait_until 60 has_registrations b 2'
 
 # ---- the fencing daemon ----
 
@@ -26,19 +26,19 @@ spawn fenced.log /usr/lib/pacemaker/pacemaker-fenced --stand-alone --logfile "$w
 fenced_pid=$spawned
 fencer() { stonith_admin --timeout 60 "$@"; }
 check "pacemaker-fenced runs" wait_until 30 fencer --list-registered
-check "it reads the agent's description" fencer --metadata --agent fence_pathd
-check "and finds the parameters in order" fencer --validate --agent fence_pathd "${parameters[@]}"
-check "a device" fencer --register storage --agent fence_pathd "${parameters[@]}"
-check "it asks the agent whom it can fence" eval 'fencer --list b | grep -w storage'
+check "Pacemaker reads the agent's metadata" fencer --metadata --agent fence_pathd
+check "Pacemaker validates the agent's parameters" fencer --validate --agent fence_pathd "${parameters[@]}"
+check "the fence device is registered" fencer --register storage --agent fence_pathd "${parameters[@]}"
+check "Pacemaker lists the device as able to fence node b" eval 'fencer --list b | grep -w storage'
 
 # ---- fencing ----
 
-check "b is fenced" fencer --fence b
-equals "the unit has no key of it" "$(registrations b)" 0
-equals "but all of a" "$(registrations a)" 2
-check "nobody can fence who is no node" eval '! fencer --fence c'
-check "a is let in, as when its cluster starts" fencer --unfence localhost
-check "a writes" eval 'map=$(maps) && wait_until 30 write'
+check "Pacemaker fences node b" fencer --fence b
+equals "node b has no registration" "$(registrations b)" 0
+equals "node a keeps both registrations" "$(registrations a)" 2
+check "fencing an unknown node fails" eval '! fencer --fence c'
+check "Pacemaker unfences node a, as at cluster startup" fencer --unfence localhost
+check "node a can write" eval 'map=$(maps) && wait_until 30 write'
 kill -TERM "$fenced_pid"
 wait "$fenced_pid"
 end_node b

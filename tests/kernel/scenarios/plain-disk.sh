@@ -41,13 +41,13 @@ lio_disk one 32
 lio_disk two 16
 lio_target "$iqn" 1 one two
 start_pathd - <<<$'[claim]\nexclude = */*'
-check "log in with both LUNs excluded" log_in 1
+check "login succeeds with both LUNs excluded" log_in 1
 check "a session with only excluded disks gets the long timeout" wait_until 10 timeout_is 120
 check "the disk of LUN 0 exists" wait_until 10 find_plain || exit
 settle
-check "create a file system" mkfs.ext4 -qF -E lazy_itable_init=0 "/dev/$plain"
+check "a file system is created on the plain disk" mkfs.ext4 -qF -E lazy_itable_init=0 "/dev/$plain"
 mkdir "$work/plain"
-check "mount it" mount "/dev/$plain" "$work/plain" || exit
+check "the plain disk is mounted" mount "/dev/$plain" "$work/plain" || exit
 
 printf '[map %s]\nuse = no\n' "$(sed 's/^naa\./3/' "/sys/block/$plain/device/wwid")" >"$work/pathd.conf"
 ctl reload >/dev/null
@@ -56,22 +56,22 @@ check "the session keeps the long timeout, and status reports the disk" is_slow 
 check "the file system and the map survive an outage" write_in_outage "$work/plain/file" "/dev/mapper/$map" || exit
 check "the path is active" wait_map 1 20
 
-check "begin an outage" begin_outage
+check "the session fails when the portal refuses connections" begin_outage
 dd if=/dev/zero of="$work/plain/file" bs=4k count=1 oflag=direct conv=fsync status=none &
 writer=$!
 kill_pathd
 start_pathd
-check "end it after a daemon restart" end_outage
-check "the write that waited succeeds" wait $writer
+check "the session recovers after a daemon restart" end_outage
+check "the write issued during the outage succeeds" wait $writer
 check "the path is active again" wait_map 1 20
 check "the new daemon keeps the long timeout" is_slow
 
-check "unmount" umount "$work/plain"
-check "an unused excluded disk leaves the short timeout" wait_until 10 is_fast
-check "mount again" mount "/dev/$plain" "$work/plain" || exit
+check "the plain disk is unmounted" umount "$work/plain"
+check "the session gets the short timeout when the excluded disk is unused" wait_until 10 is_fast
+check "the plain disk is mounted again" mount "/dev/$plain" "$work/plain" || exit
 check "a disk that has just come into use survives an outage" write_in_outage "$work/plain/file" || exit
-check "unmount again" umount "$work/plain"
-check "the short timeout returns" wait_until 10 is_fast
+check "the plain disk is unmounted again" umount "$work/plain"
+check "the short timeout is restored" wait_until 10 is_fast
 
 # A read-only mount in another namespace is visible only to an O_EXCL open.
 spawn container.log unshare -m sh -c "mount -o ro /dev/$plain $work/plain && exec sleep 3600"

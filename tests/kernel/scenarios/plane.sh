@@ -15,17 +15,17 @@ pathd() { # PLANE NAME [PREFIX…]
 	wait $!
 	status=$?
 }
-says() { grep -q "$2" "$work/$1.log" || { cat "$work/$1.log"; return 1; }; } # NAME TEXT
+log_has() { grep -q "$2" "$work/$1.log" || { cat "$work/$1.log"; return 1; }; } # NAME TEXT
 
 pathd auto first
-check "auto: the kernel plane where the kernel has all of it" says first 'kernel plane: chosen because'
-equals "and it ends in order" $status 0
+check "auto: the kernel data plane is selected if the kernel supports it" log_has first 'kernel plane: chosen because'
+equals "the daemon exits with 0 on SIGTERM" $status 0
 pathd engine second
-check "engine: as configured" says second 'engine plane: as configured'
+check "engine: the configured data plane is used" log_has second 'engine plane: as configured'
 pathd kernel third nsenter --net=/run/netns/tgt
-check "kernel, in another network namespace: refused, with the reason" says third \
-	'plane=kernel: the kernel.s iSCSI transport is in the first network namespace only'
-equals "and with a failure" $status 1
+check "kernel, in another network namespace: startup fails and logs the reason" log_has third \
+	'plane=kernel: the kernel.s iSCSI transport is available only in the initial network namespace'
+equals "the failed startup exits with 1" $status 1
 pathd auto fourth nsenter --net=/run/netns/tgt
-check "auto, in another network namespace: the engine, with the reason" says fourth \
-	'engine plane: chosen because the kernel.s iSCSI transport is in the first network namespace'
+check "auto, in another network namespace: the engine is selected and the reason is logged" log_has fourth \
+	'engine plane: chosen because the kernel.s iSCSI transport is available only in the initial network namespace'

@@ -11,12 +11,12 @@ lio_target "$iqn" 4 one
 start_pathd
 loaded=$(cut -d ' ' -f 1 /proc/modules)
 for selector in round_robin queue_length service_time; do
-	check "$selector is in memory before a table needs it" grep -qx "dm_$selector" <<<"$loaded"
+	check "the $selector module is loaded at startup" grep -qx "dm_$selector" <<<"$loaded"
 done
-check "log in" log_in 4
-check "a map with four paths" wait_map 4 20 || exit
+check "login succeeds" log_in 4
+check "a map with four paths is created" wait_map 4 20 || exit
 mapfile -t paths < <(ctl path list --names)
-equals "four names of paths" "${#paths[@]}" 4
+equals "path list prints four path names" "${#paths[@]}" 4
 
 # Prints the path groups of the kernel's table as "SELECTOR:PATHS SELECTOR:PATHS".
 groups() {
@@ -43,24 +43,24 @@ count_from_here() {
 	has_written 0
 	written_before=("${spread[@]}")
 }
-carrying() { # the number of disks that handled a significant share of the writes
+busy_disk_count() { # the number of disks that handled a significant share of the writes
 	local sectors n=0
 	for sectors in "${spread[@]}"; do
 		[ "$sectors" -lt 100 ] || n=$((n + 1))
 	done
 	echo $n
 }
-equals "the default is the least queue depth" "$(groups)" "queue-length:4"
-check "traffic" start_traffic 600
+equals "the default policy is least-queue-depth" "$(groups)" "queue-length:4"
+check "background I/O starts" start_traffic 600
 policy() { # NAME GROUPS DISKS [OPTION…]
 	local name=$1 groups=$2 disks=$3
 	shift 3
-	check "$name: set" ctl policy set "$map" "$name" "$@"
-	check "$name: its table" wait_until 5 eval '[[ $(groups) == $groups ]]'
+	check "$name: policy set succeeds" ctl policy set "$map" "$name" "$@"
+	check "$name: the table has the expected path groups" wait_until 5 eval '[[ $(groups) == $groups ]]'
 	equals "$name: four paths are active" "$(active_paths "$map")" 4
 	count_from_here
-	wait_until 10 has_written 2000 || not_ok "$name: writes go on" "${spread[*]}"
-	equals "$name: disks that carry the writes" "$(carrying)" "$disks"
+	wait_until 10 has_written 2000 || not_ok "$name: writes continue" "${spread[*]}"
+	equals "$name: the expected number of disks handle writes" "$(busy_disk_count)" "$disks"
 	echo "$name: $(groups); ${spread[*]}" >&2
 }
 policy round-robin "round-robin:4" 4
@@ -72,11 +72,11 @@ policy weighted-paths "*:1 *:1 *:1 *:1" 1 --weight "${paths[0]}=4" --weight "${p
 policy round-robin-subset "round-robin:2 *" 2 --primary "${paths[0]},${paths[1]}" \
 	--standby "${paths[2]},${paths[3]}"
 policy round-robin "round-robin:4" 4
-stop_traffic "policies switched under traffic: no I/O error"
+stop_traffic "policy changes during I/O: no I/O error"
 
 # ---- a path fails during a table load ----
 
-check "traffic again" start_traffic 600
+check "background I/O starts for the table load tests" start_traffic 600
 names=(failover round-robin least-blocks least-queue-depth)
 kinds=(reset refuse disabled)
 for round in $(seq 12); do
@@ -88,7 +88,7 @@ for round in $(seq 12); do
 	nap 0.3
 	fault "$kind" off $k
 	wait $setter
-	wait_until 15 has_active "$map" 4 || not_ok "round $round, $kind: all paths are back" "$(path_states "$map")"
+	wait_until 15 has_active "$map" 4 || not_ok "round $round, $kind: all paths recover" "$(path_states "$map")"
 done
-check "twelve tables loaded while a path dies: all paths are back" has_active "$map" 4
-stop_traffic "twelve tables loaded while a path dies: no I/O error"
+check "path failures during twelve table loads: all paths recover" has_active "$map" 4
+stop_traffic "path failures during twelve table loads: no I/O error"

@@ -39,42 +39,42 @@ mkdir -p "$PATHD_GUEST_WORK"
 . "$here/../lib.sh"
 
 status_of() { awk -v what="$1:" '$1 == what { print $2; exit }' "/proc/$(systemctl show -P MainPID pathd)/status"; }
-log_says() { journalctl -b -u pathd -o cat --no-pager | grep -E "$1"; }
-lacks_nothing() {
-	check "its log is there" log_says 'pathd .* is ready'
-	equals "it lacked no right" "$(log_says 'Operation not permitted|Permission denied|Cannot allocate memory|Resource temporarily unavailable')" "" # strerror(3)
+journal_matches() { journalctl -b -u pathd -o cat --no-pager | grep -E "$1"; }
+check_no_permission_errors() {
+	check "the journal contains the startup message" journal_matches 'pathd .* is ready'
+	equals "the journal contains no permission or resource limit error" "$(journal_matches 'Operation not permitted|Permission denied|Cannot allocate memory|Resource temporarily unavailable')" "" # strerror(3)
 }
 writes() { dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=4 oflag=direct status=none; }
 has_key() { ctl pr status | grep -q aabbccccbbaa0001; }
 
 kernel_plane() {
-	check "kernel plane: it starts" systemctl start pathd || return
-	equals "and is the kernel plane" "$(ctl status --json | jq -r .plane)" kernel
-	equals "what is not allowed is refused" "$(status_of Seccomp) $(status_of NoNewPrivs)" "2 1"
-	check "discovery and login, with a password" eval 'ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2 &&
+	check "kernel data plane: the service starts" systemctl start pathd || return
+	equals "status reports the kernel data plane" "$(ctl status --json | jq -r .plane)" kernel
+	equals "seccomp and NoNewPrivileges are active" "$(status_of Seccomp) $(status_of NoNewPrivs)" "2 1"
+	check "discovery and a CHAP login succeed" eval 'ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2 &&
 		ctl login "$iqn" --user bob --secret-file /etc/pathd/ours --persistent' || return
-	check "a map with two paths" wait_map 2 30 || return
-	check "its key is registered" wait_until 20 has_key
-	check "it is written to" writes
-	equals "before everybody else" "$(chrt -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 1
-	at_least "and in memory (KiB)" "$(status_of VmLck)" 1000
+	check "a map with two paths is created" wait_map 2 30 || return
+	check "the reservation key is registered" wait_until 20 has_key
+	check "a write to the map succeeds" writes
+	equals "the daemon uses SCHED_RR" "$(chrt -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 1
+	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000
 	fault carrier on 1
-	check "a path is lost" wait_until 30 has_active "$map" 1
-	check "I/O goes on" writes
+	check "a path fails on carrier loss" wait_until 30 has_active "$map" 1
+	check "I/O continues on the other path" writes
 	fault carrier off 1
-	check "it comes back" wait_until 60 has_active "$map" 2
+	check "the path recovers" wait_until 60 has_active "$map" 2
 	touch "$work/writing"
 	while [ -e "$work/writing" ]; do writes || exit 1; done &
 	writer=$!
 	sessions=$(kernel_sessions)
-	check "it starts anew under I/O" systemctl restart pathd
-	check "with the same sessions" eval '[ "$(kernel_sessions)" = "$sessions" ] && has_active "$map" 2'
-	check "it reads its configuration again" systemctl reload pathd
+	check "the service restarts during I/O" systemctl restart pathd
+	check "the restart preserves the sessions and paths" eval '[ "$(kernel_sessions)" = "$sessions" ] && has_active "$map" 2'
+	check "the service reloads its configuration" systemctl reload pathd
 	rm "$work/writing"
-	check "and no I/O fails" wait $writer
-	lacks_nothing
-	check "logout" ctl logout "$iqn"
-	check "it ends" systemctl stop pathd
+	check "no write fails during the restart and reload" wait $writer
+	check_no_permission_errors
+	check "logout succeeds" ctl logout "$iqn"
+	check "the service stops" systemctl stop pathd
 }
 
 nbd() { qemu-io -f raw -c "$1" "nbd+unix:///?socket=/run/pathd/nbd/$map.sock"; }
@@ -84,28 +84,28 @@ engine_plane() {
 	ln -s /usr/share/pathd/engine.conf /etc/systemd/system/pathd.service.d/
 	systemctl daemon-reload
 	usermod -aG disk pathd-engine
-	check "engine plane: it starts, with the state of before" systemctl start pathd || return
-	equals "as a user without rights" "$(stat -c %U "/proc/$(systemctl show -P MainPID pathd)") $(status_of CapBnd)" \
+	check "engine: the service starts with the kernel data plane's state" systemctl start pathd || return
+	equals "the daemon runs as pathd-engine without capabilities" "$(stat -c %U "/proc/$(systemctl show -P MainPID pathd)") $(status_of CapBnd)" \
 		"pathd-engine 0000000000000000"
-	equals "which has the state folder" "$(find /var/lib/pathd ! -user pathd-engine)" ""
-	equals "root's group may use the command" "$(stat -c '%G %a' /run/pathd/pathd.sock)" "pathd 660"
-	check "the persistent login is there" wait_until 60 eval 'map=$(maps) && [ -n "$map" ] && usable 2' || return
+	equals "pathd-engine owns the state directory" "$(find /var/lib/pathd ! -user pathd-engine)" ""
+	equals "the group pathd can use the control socket" "$(stat -c '%G %a' /run/pathd/pathd.sock)" "pathd 660"
+	check "the persistent login is restored" wait_until 60 eval 'map=$(maps) && [ -n "$map" ] && usable 2' || return
 	map=$(maps)
-	equals "a client's group may use the map" "$(stat -c '%G %a' "/run/pathd/nbd/$map.sock")" "disk 660"
-	check "its key is registered" wait_until 20 has_key
-	check "a client writes" nbd "write -P 7 0 64k"
+	equals "socket-group can use the NBD socket" "$(stat -c '%G %a' "/run/pathd/nbd/$map.sock")" "disk 660"
+	check "the reservation key is registered" wait_until 20 has_key
+	check "an NBD write succeeds" nbd "write -P 7 0 64k"
 	fault carrier on 1
-	check "a path is lost" wait_until 30 usable 1
-	check "I/O goes on" nbd "read -P 7 0 64k"
+	check "a path fails on carrier loss" wait_until 30 usable 1
+	check "I/O continues on the other path" nbd "read -P 7 0 64k"
 	fault carrier off 1
-	check "it comes back" wait_until 60 usable 2
-	check "it starts anew" systemctl restart pathd
-	check "and is there again" wait_until 60 usable 2
-	check "it reads its configuration again" systemctl reload pathd
-	check "its maps are waited for" eval 'ctl bind add "$map" && systemctl start pathd-volumes'
+	check "the path recovers" wait_until 60 usable 2
+	check "the service restarts with the engine" systemctl restart pathd
+	check "both paths are usable after the restart" wait_until 60 usable 2
+	check "the service reloads its configuration" systemctl reload pathd
+	check "pathd-volumes.service starts when the required map is available" eval 'ctl require add "$map" && systemctl start pathd-volumes'
 	systemctl stop pathd-volumes
-	lacks_nothing
-	check "it ends" systemctl stop pathd
+	check_no_permission_errors
+	check "the service stops" systemctl stop pathd
 }
 
 # Installs the drop-in that pathd(8) shows below "systemctl edit UNIT".
@@ -124,29 +124,29 @@ volumes() {
 	mkfs.ext4 -qF "/dev/mapper/$map" && mount "/dev/mapper/$map" /srv/data && touch /srv/data/rows && umount /srv/data
 	printf '[Mount]\nWhat=/dev/mapper/%s\nWhere=/srv/data\nOptions=_netdev\n' "$map" >/etc/systemd/system/srv-data.mount
 	mkdir -p "/etc/systemd/system/dev-mapper-$map.device.d"
-	printf '[Unit]\nJobRunningTimeoutSec=600\n' >"/etc/systemd/system/dev-mapper-$map.device.d/patience.conf"
+	printf '[Unit]\nJobRunningTimeoutSec=600\n' >"/etc/systemd/system/dev-mapper-$map.device.d/timeouts.conf"
 	service database "/usr/bin/test -f /srv/data/rows"
 	service vm "/usr/bin/test -b /dev/mapper/$map"
 	drop_in postgresql@.service database.service
 	drop_in vm.service vm.service "s/mpath0/$map/; s/120/600/; s/150/630/"
 	drop_in pathd-volumes.service pathd-volumes.service 's/600/1/'
 	systemctl daemon-reload
-	check "volumes: a bound map goes" wait_until 60 ctl unit detach "$iqn" 0 || return
-	check "the daemon does not wait for it" systemctl restart pathd
-	refused "a service does not start without it" "dependency job" 1 systemctl start database
-	check "the journal says what is missing" wait_until 60 eval \
+	check "volumes: a required map is detached" wait_until 60 ctl lun detach "$iqn" 0 || return
+	check "pathd.service starts without the required map" systemctl restart pathd
+	refused "a dependent service does not start without the required map" "dependency job" 1 systemctl start database
+	check "the journal names the missing map" wait_until 60 eval \
 		'journalctl -b -t pathctl -o cat --no-pager | grep -qw "$map"'
 	drop_in pathd-volumes.service pathd-volumes.service
 	systemctl daemon-reload
 	systemctl stop srv-data.mount "dev-mapper-$map.device"
 	systemctl start --no-block database vm
-	check "with more time they wait" wait_until 60 eval 'is pathd-volumes activating && is vm activating'
-	check "the volume comes" wait_until 60 ctl unit attach "$iqn" 0
-	check "the database starts, on its file system" wait_until 120 is database active
-	check "and so does the machine" wait_until 120 is vm active
+	check "with a longer timeout, the dependent services wait" wait_until 60 eval 'is pathd-volumes activating && is vm activating'
+	check "the volume is attached" wait_until 60 ctl lun attach "$iqn" 0
+	check "the database service starts once its file system is mounted" wait_until 120 is database active
+	check "the VM service starts once its map exists" wait_until 120 is vm active
 	started=$(systemctl show -P InvocationID database)
-	check "the daemon starts anew" systemctl restart pathd
-	equals "and the database does not" "$(systemctl show -P InvocationID database)" "$started"
+	check "pathd restarts while the dependent services run" systemctl restart pathd
+	equals "the database service is not restarted with pathd" "$(systemctl show -P InvocationID database)" "$started"
 	systemctl stop database vm srv-data.mount
 }
 
@@ -159,10 +159,10 @@ lio_chap 2 bob secret-of-ours
 kernel_plane && engine_plane && {
 	rm /etc/systemd/system/pathd.service.d/engine.conf
 	systemctl daemon-reload
-	check "and back: the kernel plane starts" systemctl start pathd
-	check "with its map" wait_map 2 60
-	equals "the state folder is root's again" "$(find /var/lib/pathd ! -user root)" ""
-	check "it is written to" writes
+	check "after the engine: the service starts with the kernel data plane" systemctl start pathd
+	check "the map has two paths after the switch back" wait_map 2 60
+	equals "root owns the state directory again" "$(find /var/lib/pathd ! -user root)" ""
+	check "a write to the map succeeds" writes
 	volumes
 }
 journalctl -b --no-pager >/out/journal

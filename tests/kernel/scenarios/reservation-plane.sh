@@ -16,7 +16,7 @@ for k in 1 2; do
 	mkdir "$tpg/lun/lun_0"
 	ln -s "$lio/core/fileio_0/one" "$tpg/lun/lun_0/one"
 done
-check "disks are there" wait_until 20 test -b /dev/sdb
+check "the disks appear" wait_until 20 test -b /dev/sdb
 settle
 first=$(echo /sys/class/scsi_device/*:0:1:0)
 first=${first##*/} first=${first%:0} second=${first%1}2
@@ -25,47 +25,47 @@ first=${first##*/} first=${first%:0} second=${first%1}2
 
 mkdir -p /run/pathd
 start_drive all
-be_ready() { # PORT: clears its unit attentions
+clear_attentions() { # PORT: clears its unit attentions
 	for _ in 1 2 3; do
-		ask "execute $1 attention 0 $ready 0 5000"
-		hear '^done attention answered' 5
+		send_line "execute $1 attention 0 $ready 0 5000"
+		await_line '^done attention completed' 5
 	done
 }
-be_ready "$first"
-be_ready "$second"
+clear_attentions "$first"
+clear_attentions "$second"
 spawn changes.log stdbuf -oL udevadm monitor --kernel --subsystem-match=block
-check "udev's events are heard" wait_until 10 grep -q 'KERNEL - ' "$work/changes.log"
+check "udevadm monitor starts" wait_until 10 grep -q 'KERNEL - ' "$work/changes.log"
 
 none=0000000000000000 key=00c1a5700000a001
 register=5f000000000000001800 reserve=5f010500000000001800 clear=5f030000000000001800
 read_keys=5e000000000000002000
-ask "execute $first register 0 $register -24 5000 $none$key$none"
-hears "REGISTER" '^done register answered 00 24' 5
-ask "execute $first reserve 0 $reserve -24 5000 $key$none$none"
-hears "RESERVE" '^done reserve answered 00 24' 5
-ask "execute $second keys 0 $read_keys 32 5000"
-hears "the key is there" "^done keys answered 00 .* data 0000000100000008$key" 5
-ask "execute $second reserve 0 $reserve -24 5000 $key$none$none"
-hears "a nexus without a key is refused" '^done reserve answered 18' 5
-ask "execute $second write 0 $write_block -512 5000"
-hears "and so is its write" '^done write answered 18' 5
-ask "execute $first write 0 $write_block -512 5000"
-hears "but not that of the holder" '^done write answered 00' 5
+send_line "execute $first register 0 $register -24 5000 $none$key$none"
+expect_line "REGISTER succeeds" '^done register completed 00 24' 5
+send_line "execute $first reserve 0 $reserve -24 5000 $key$none$none"
+expect_line "RESERVE succeeds" '^done reserve completed 00 24' 5
+send_line "execute $second keys 0 $read_keys 32 5000"
+expect_line "READ KEYS returns the registered key" "^done keys completed 00 .* data 0000000100000008$key" 5
+send_line "execute $second reserve 0 $reserve -24 5000 $key$none$none"
+expect_line "RESERVE from an unregistered nexus returns RESERVATION CONFLICT" '^done reserve completed 18' 5
+send_line "execute $second write 0 $write_block -512 5000"
+expect_line "a write from an unregistered nexus returns RESERVATION CONFLICT" '^done write completed 18' 5
+send_line "execute $first write 0 $write_block -512 5000"
+expect_line "a write from the reservation holder succeeds" '^done write completed 00' 5
 nap 0.3
-equals "for udev nothing has changed" "$(grep -c ' change ' "$work/changes.log")" 0
+equals "the commands cause no change uevent" "$(grep -c ' change ' "$work/changes.log")" 0
 
 # ---- resets ----
 
-ask "reset $first unit 0 20000"
-hears "a reset of the unit" '^done unit answered 00' 20
-ask "execute $second ready 0 $ready 0 5000"
-hears "the other nexus is told" '^done ready answered 02 0 sense 06/29/' 5
-ask "reset $first unit 7 20000"
-hears "a unit that is none" '^done unit not-sent' 5
-be_ready "$first"
-ask "execute $first clear 0 $clear -24 5000 $key$none$none"
-hears "CLEAR" '^done clear answered 00' 5
-be_ready "$second"
+send_line "reset $first lun 0 20000"
+expect_line "a LUN reset succeeds" '^done lun completed 00' 20
+send_line "execute $second ready 0 $ready 0 5000"
+expect_line "the other nexus receives a unit attention" '^done ready completed 02 0 sense 06/29/' 5
+send_line "reset $first lun 7 20000"
+expect_line "a reset of a nonexistent LUN is not sent" '^done lun not-sent' 5
+clear_attentions "$first"
+send_line "execute $first clear 0 $clear -24 5000 $key$none$none"
+expect_line "CLEAR succeeds" '^done clear completed 00' 5
+clear_attentions "$second"
 end_drive
 
 # ---- a blocked map ----
@@ -76,21 +76,21 @@ a=$(cat "${disks[0]}/dev") b=$(cat "${disks[1]}/dev")
 base="publish 1 disk wwid1 $(cat "${disks[0]}/size") round-robin"
 write() { dd if=/dev/zero of=/dev/mapper/disk bs=4k count=1 oflag=direct conv=nocreat 2>/dev/null; }
 start_drive
-ask release
-ask "$base queue $a/0 $b/0"
-check "a map is made" soon states_are disk "A A"
-check "and written" soon write
-ask "$base queue $a/0x $b/0x"
-check "its paths fail" soon states_are disk "F F"
+send_line release
+send_line "$base queue $a/0 $b/0"
+check "a map is created" eventually states_are disk "A A"
+check "a write to the map succeeds" eventually write
+send_line "$base queue $a/0x $b/0x"
+check "both paths are failed" eventually states_are disk "F F"
 write &
 queued=$!
 nap 0.5
 check "a write is queued" kill -0 $queued
-ask "$base fail $a/0x $b/0x"
+send_line "$base fail $a/0x $b/0x"
 wait $queued
-equals "blocked, it fails" $? 1
+equals "blocking the map fails the queued write" $? 1
 write
-equals "so does the next" $? 1
-ask "$base queue $a/0 $b/0"
-check "unblocked, it is written again" soon write
+equals "a new write to the blocked map fails" $? 1
+send_line "$base queue $a/0 $b/0"
+check "a write succeeds after the map is unblocked" eventually write
 end_drive

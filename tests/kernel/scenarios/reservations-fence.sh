@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a fenced node in the kernel data plane: I/O fails immediately and never hangs, no path registers the
-# key again, and a restart changes nothing. Numbers in check names identify the reference scenarios.
+# key again, and a restart changes nothing. Checks with the same number belong to one test case.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -11,15 +11,15 @@ lio_disk one 64
 lio_target "$iqn" 3 one
 start_a
 attach --portal 10.0.1.2 --portal 10.0.2.2
-check "a map with two paths" wait_map 2 60 || exit
+check "a map with two paths is created" wait_map 2 60 || exit
 ctl map set "$map" --no-path queue
 start_node b 2
 on b attach --portal 10.0.3.2
-check "both have keys" wait_until 60 has_registrations b 1
+check "node b is registered" wait_until 60 has_registrations b 1
 
-check "it writes" write
+check "a write succeeds before the fence" write
 # The map queues indefinitely, so a write that is queued ends with status 124 instead of 1.
-fails_at_once() { # NAME
+fails_immediately() { # NAME
 	fatal_on_success refused "$1" "error|denied|not permitted|exchange" 1 write
 }
 # Each registration increments PRGENERATION. Subtract those of the other node.
@@ -27,60 +27,60 @@ changes() { echo $(($(generation) - $(registrations b))); }
 
 # ---- fenced ----
 
-exits "36: fenced" 0 on b pr fence 1 "$map"
-fails_at_once "36: a write fails"
-check "40: it knows without I/O" wait_until 30 is_state fenced
-equals "36: no path carries I/O" "$(wait_until 2 has_active "$map" 0; active_paths "$map")" 0
-exits "47: fenced again" 0 on b pr fence 1 "$map"
+exits "36: node b fences node a" 0 on b pr fence 1 "$map"
+fails_immediately "36: a write fails"
+check "40: node a reports that it is fenced" wait_until 30 is_state fenced
+equals "36: no path is active" "$(wait_until 2 has_active "$map" 0; active_paths "$map")" 0
+exits "47: a repeated fence succeeds" 0 on b pr fence 1 "$map"
 before=$(changes)
-fails_at_once "36: the next, too"
+fails_immediately "36: a second write also fails"
 fault refuse on 1
 fault refuse on 2
-check "37: both sessions are lost" wait_until 30 eval '[ "$(sessions_up)" = 0 ]'
-fails_at_once "37: and without a path"
+check "37: both sessions fail" wait_until 30 eval '[ "$(sessions_up)" = 0 ]'
+fails_immediately "37: a write without a path fails instead of queueing"
 fault refuse off 1
 fault refuse off 2
 attach --portal 10.0.3.2
-check "42: three sessions" wait_until 60 eval '[ "$(sessions_up)" = 3 ]'
+check "42: three sessions log in" wait_until 60 eval '[ "$(sessions_up)" = 3 ]'
 nap 2
-equals "42: no path brings a key back" "$(registrations a) $(changes)" "0 $before"
+equals "42: no path registers the key again" "$(registrations a) $(changes)" "0 $before"
 kill_pathd
 start_pathd
-check "43: still fenced after a restart" wait_until 60 is_state fenced
-fails_at_once "43: a write fails"
+check "43: the node is still fenced after a daemon restart" wait_until 60 is_state fenced
+fails_immediately "43: a write fails"
 kill_pathd
 cat /proc/sys/kernel/random/uuid >"$work/boot_id"
 mount --bind "$work/boot_id" /proc/sys/kernel/random/boot_id
 start_pathd
-check "43: left after a boot of the node" wait_until 60 is_state left
-equals "43: no key" "$(registrations a) $(changes)" "0 $before"
-exits "43: unfenced" 0 pr unfence "$map"
-check "43: it writes" wait_until 30 write
+check "43: the node is unregistered after a reboot" wait_until 60 is_state left
+equals "43: the restarts register no key" "$(registrations a) $(changes)" "0 $before"
+exits "43: pr unfence succeeds" 0 pr unfence "$map"
+check "43: a write succeeds after pr unfence" wait_until 30 write
 
 # ---- fenced while pathd is not running ----
 
 kill_pathd
-exits "33: fenced while nobody runs" 0 on b pr fence 1 "$map"
+exits "33: node b fences node a while its daemon is not running" 0 on b pr fence 1 "$map"
 before=$(changes)
 start_pathd
-check "33: it knows" wait_until 60 is_state fenced
-equals "33: no key" "$(registrations a) $(changes)" "0 $before"
-exits "33: unfenced" 0 pr unfence "$map"
-check "33: it writes" wait_until 30 write
+check "33: the restarted daemon detects the fence" wait_until 60 is_state fenced
+equals "33: the restarted daemon registers no key" "$(registrations a) $(changes)" "0 $before"
+exits "33: pr unfence succeeds" 0 pr unfence "$map"
+check "33: a write succeeds after pr unfence" wait_until 30 write
 ctl logout "$iqn" --portal 10.0.3.2 >/dev/null
 fault refuse on 1
 fault refuse on 2
-check "48: no path" wait_until 60 has_active "$map" 0
+check "48: all paths fail" wait_until 60 has_active "$map" 0
 write >"$work/queued.log" 2>&1 &
 queued=$!
-exits "48: fenced without a path" 0 on b pr fence 1 "$map"
-check "48: a write waits" kill -0 $queued
+exits "48: node b fences node a while it has no path" 0 on b pr fence 1 "$map"
+check "48: a write is queued" kill -0 $queued
 fault refuse off 1
 fault refuse off 2
-check "48: it knows when it is back" wait_until 60 is_state fenced
+check "48: the fence is detected when the paths recover" wait_until 60 is_state fenced
 wait $queued
 status=$?
-equals "48: the write that waited fails" $status 1
+equals "48: the queued write fails" $status 1
 [ $status != 0 ] || fatal "a queued write of the fenced node was acknowledged"
-equals "48: no key" "$(registrations a)" 0
+equals "48: path recovery registers no key" "$(registrations a)" 0
 end_node b

@@ -11,22 +11,22 @@ start_lio
 load_modules loop dm-mod target_core_iblock
 truncate -s 64M /tmp/slow.img
 echo "0 $((64 << 11)) linear $(losetup --find --show /tmp/slow.img) 0" | dmsetup create slow
-unit=$lio/core/iblock_0/slow
-mkdir -p "$unit"
-echo udev_path=/dev/mapper/slow >"$unit/control"
-echo 1 >"$unit/enable"
-echo serial-slow >"$unit/wwn/vpd_unit_serial"
+backstore_dir=$lio/core/iblock_0/slow
+mkdir -p "$backstore_dir"
+echo udev_path=/dev/mapper/slow >"$backstore_dir/control"
+echo 1 >"$backstore_dir/enable"
+echo serial-slow >"$backstore_dir/wwn/vpd_unit_serial"
 lio_target "$iqn" 2
 for k in 1 2; do
 	mkdir "$(lio_tpg $k)/lun/lun_0"
-	ln -s "$unit" "$(lio_tpg $k)/lun/lun_0/disk"
+	ln -s "$backstore_dir" "$(lio_tpg $k)/lun/lun_0/disk"
 done
 start_a
 attach
-check "a map with two paths" wait_map 2 60 || exit
+check "a map with two paths is created" wait_map 2 60 || exit
 start_node b 2
 on b attach
-check "both are in" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
+check "both nodes are registered" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 socket="nbd+unix:///?socket=$work/b/run/nbd/$map.sock"
 
 dmsetup suspend --noflush --nolockfs slow
@@ -38,12 +38,12 @@ in_flight() {
 	read -r reads writes <"/sys/block/$(basename "$(readlink -e "/dev/mapper/$map")")/inflight"
 	[ "$writes" = 32 ]
 }
-check "32 writes are under way" wait_until 60 in_flight
+check "32 writes are in flight" wait_until 60 in_flight
 (nap 3; epoch_ms >"$work/resumed"; dmsetup resume slow) &
-exits "39: fenced" 0 on b pr fence 1 "$map"
-at_least "39: not before they had ended" "$(epoch_ms)" "$(cat "$work/resumed")"
-check "39: the other node writes" qemu-io -f raw -c "write -P 34 0 128k" "$socket" || { end_node b; exit 1; }
+exits "39: node b fences node a" 0 on b pr fence 1 "$map"
+at_least "39: the fence does not complete while the writes are blocked" "$(epoch_ms)" "$(cat "$work/resumed")"
+check "39: node b overwrites the same blocks" qemu-io -f raw -c "write -P 34 0 128k" "$socket" || { end_node b; exit 1; }
 wait $victim
 nap 2
-check "39: nothing else lands" qemu-io -f raw -c "read -P 34 0 128k" "$socket"
+check "39: no write of the fenced node overwrites node b's data" qemu-io -f raw -c "read -P 34 0 128k" "$socket"
 end_node b

@@ -19,10 +19,10 @@ lio_target "$iqn" 2 one
 medium=$(cat "$work/one.loop")
 start_a
 attach
-check "a map with two paths" wait_map 2 60 || exit
+check "a map with two paths is created" wait_map 2 60 || exit
 start_node b 2
 on b attach
-check "both are in" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
+check "both nodes are registered" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
 # ---- disruptions ----
 
@@ -39,14 +39,14 @@ restart() {
 	node_conf a $id >"$work/pathd.conf"
 	start_pathd
 }
-knows() { [ "$(state)" != unknown ]; }
+state_is_known() { [ "$(state)" != unknown ]; }
 change_key() { # changes the node ID; a fenced node registers the new key when it is unfenced
 	id=$((4 - id)) # 1 or 3
 	restart
-	wait_until 60 knows
-	is_state fenced || wait_until 60 pr rekey --all || fail "a changes its key" "$(pr rekey --all 2>&1)"
+	wait_until 60 state_is_known
+	is_state fenced || wait_until 60 pr rekey --all || fail "node a changes its key" "$(pr rekey --all 2>&1)"
 }
-happen() {
+random_event() {
 	case $((RANDOM % 6)) in
 	0) cut reset ;;
 	1) cut refuse ;;
@@ -63,30 +63,30 @@ writes() { [ "$(read_medium)" != "$before" ]; }
 fail() { not_ok "73: round $round: $1" "$2"; report_wrong_stamps "${3:-$2}" "${4:-}"; exit; } # NAME WHY [STAMPS STAMPS]
 round() {
 	local writer after fenced written why
-	before=$(read_medium) || fail "the medium" "$before"
+	before=$(read_medium) || fail "the stamps on the medium are valid" "$before"
 	nice -n 19 "$PATHD_SOURCE/tests/cluster/stamps.py" write "/dev/mapper/$map" 0 100000000 \
 		>"$work/written" 2>"$work/writer.log" &
 	writer=$!
-	wait_until 60 writes || fail "a writes" "$(tail -1 "$work/writer.log") $(state)"
-	happen
-	happen
+	wait_until 60 writes || fail "node a is writing" "$(tail -1 "$work/writer.log") $(state)"
+	random_event
+	random_event
 	# A fence with an unknown outcome has not completed, so b retries.
-	wait_until 60 on b pr fence $id "$map" || fail "b fences a" "$(on b pr fence $id "$map" 2>&1)"
-	fenced=$(read_medium) || fail "the medium" "$fenced"
+	wait_until 60 on b pr fence $id "$map" || fail "node b fences node a" "$(on b pr fence $id "$map" 2>&1)"
+	fenced=$(read_medium) || fail "the stamps on the medium are valid" "$fenced"
 	wait $writer
 	written=$(tail -1 "$work/written")
-	why=$(are_next "$written" "$fenced") || fail "what was acknowledged" "$why" "$written" "$fenced"
-	happen
+	why=$(are_next "$written" "$fenced") || fail "the medium has all acknowledged writes" "$why" "$written" "$fenced"
+	random_event
 	after=$(read_medium)
-	[ "$after" = "$fenced" ] || fail "a write after the fence" "found $after after $fenced" "$after" "$fenced"
-	wait_until 60 is_state fenced || fail "a knows" "$(state)"
-	wait_until 60 pr unfence "$map" || fail "a is let in" "$(pr unfence "$map" 2>&1)"
-	wait_until 60 has_active "$map" 2 || fail "on both paths" "$(path_states "$map")"
+	[ "$after" = "$fenced" ] || fail "no write reaches the medium after the fence" "found $after, expected $fenced" "$after" "$fenced"
+	wait_until 60 is_state fenced || fail "node a reports that it is fenced" "$(state)"
+	wait_until 60 pr unfence "$map" || fail "pr unfence succeeds on node a" "$(pr unfence "$map" 2>&1)"
+	wait_until 60 has_active "$map" 2 || fail "both paths are active after pr unfence" "$(path_states "$map")"
 }
 end=$((SECONDS + seconds))
 for ((round = 0; SECONDS < end || round < 3; round++)); do
 	round # exits the script on failure
 done
-ok "73: no write of a fenced node on the medium"
+ok "73: no write of a fenced node reaches the medium"
 echo "$round rounds in $seconds s" >&2
 end_node b

@@ -13,21 +13,21 @@ here=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 
 lvm_start=1048576 # offset of the first logical volume, after the LVM metadata
 
-look_after() {
+check_after_shutdown() {
 	local console=$work/logs/kernel-shutdown/console began ended
 	for image in plain.img mirror.img "volume.img?offset=$lvm_start"; do
-		check "${image%%.*}: all that was written is there" \
+		check "${image%%.*}: the written data is on the disk" \
 			cmp <(debugfs -R 'cat /data' "$work/$image" 2>/dev/null) "$work/data"
-		check "${image%%.*}: it was unmounted" eval \
+		check "${image%%.*}: the file system was unmounted cleanly" eval \
 			'! debugfs -R features "$work/$image" 2>/dev/null | grep -q needs_recovery'
 	done
-	equals "a service writes until its end" \
+	equals "a service can write while it is being stopped" \
 		"$(debugfs -R 'cat /last' "$work/plain.img" 2>/dev/null)" "the last word"
 	began=$(cat "$work/began")
 	ended=$(sed -nE 's/^\[ *([0-9]+)\..*reboot: (Power down|System halted).*/\1/p' "$console")
-	echo "# off after $((${ended:-9999} - began)) s" >&2
+	echo "# powered off after $((${ended:-9999} - began)) s" >&2
 	# pathd-shutdown waits 10 s for the lost path. A service that hangs costs systemd's timeout of 90 s.
-	at_most "off soon, though a target is gone (s)" $((${ended:-9999} - began)) 60
+	at_most "time to power off with one target unreachable (s)" $((${ended:-9999} - began)) 60
 }
 if [ "${PATHD_GUEST:-}" != yes ]; then
 	# Use tmpfs, because a target with a slow disk drops connections.
@@ -39,12 +39,12 @@ if [ "${PATHD_GUEST:-}" != yes ]; then
 	head -c 2M /dev/urandom >"$work/data"
 	# Create the file systems on the host, which is faster.
 	truncate -s 16M "$work"/{plain,volume,mirror,lost,lost-half}.img
-	check "file systems" eval 'mkfs.ext4 -q "$work/plain.img" && mkfs.ext4 -q "$work/lost.img" &&
+	check "the file systems are created" eval 'mkfs.ext4 -q "$work/plain.img" && mkfs.ext4 -q "$work/lost.img" &&
 		mkfs.ext4 -q "$work/mirror.img" 12m && cp "$work"/{mirror,lost-half}.img &&
 		mkfs.ext4 -q -E offset=$lvm_start "$work/volume.img" 12m' || exit
 	PATHD_KERNEL_LOGS=$work/logs "$here/../boot" --keep --init --mem 768 --limit 400 --share "$work" "$0" init
 	status=$?
-	[ $status -ne 0 ] || look_after
+	[ $status -ne 0 ] || check_after_shutdown
 	if [ $status -eq 1 ] || [ -n "${scenario_failed:-}" ]; then
 		tail -n 60 "$work/logs/kernel-shutdown/console" >&2
 		[ -z "${PATHD_KERNEL_LOGS:-}" ] || cp -r "$work/logs/." "$PATHD_KERNEL_LOGS"
@@ -98,20 +98,20 @@ prepare() {
 	printf '%s\n' '[session]' 'path-timeout = 5000' >/etc/pathd/pathd.conf # the disks are slow
 	check "pathd.service starts" systemctl start pathd.service || return
 	{ ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2; } >&2
-	check "log in" ctl login "$iqn" || return
-	check "log in to what will be lost" ctl login "$iqn-lost" --portal 10.0.2.2 || return
-	check "mounted by hand" eval 'wait_until 30 find_device aaaa0001 && mount_at plain "$device"' || return
+	check "login succeeds" ctl login "$iqn" || return
+	check "login to the target that will fail succeeds" ctl login "$iqn-lost" --portal 10.0.2.2 || return
+	check "a map is mounted manually" eval 'wait_until 30 find_device aaaa0001 && mount_at plain "$device"' || return
 	# Create the logical volume around the existing file system.
-	check "mounted on LVM" eval 'wait_until 30 find_device bbbb0002 &&
+	check "an LVM volume on a map is mounted" eval 'wait_until 30 find_device bbbb0002 &&
 		vgcreate -qq --config devices/data_alignment_detection=0 --dataalignment 1m group "$device" &&
 		lvcreate -qq -Wn -Zn -n volume -l 100%FREE group && mount_at volume /dev/group/volume' || return
 	# Metadata version 1.0 puts the RAID superblock after the file system.
-	check "mounted on a mirror" eval 'wait_until 30 find_device dddd0004 && half=$device &&
+	check "an MD mirror of two maps is mounted" eval 'wait_until 30 find_device dddd0004 && half=$device &&
 		wait_until 30 find_device eeee0005 && mdadm --create /dev/md0 --run --level=1 --metadata=1.0 \
 		--bitmap=none --assume-clean --raid-devices=2 "$half" "$device" && mount_at mirror /dev/md0' || return
-	check "mounted as behind the network" eval \
+	check "a map of the target that will fail is mounted with _netdev" eval \
 		'wait_until 30 find_device cccc0003 && mount_at lost "$device" -o _netdev' || return
-	check "queues without end" ctl map set "$(dmsetup info -c --noheadings -o name "$device")" --no-path queue
+	check "no-path is set to queue on the _netdev map" ctl map set "$(dmsetup info -c --noheadings -o name "$device")" --no-path queue
 }
 prepare
 if [ -n "${scenario_failed:-}" ]; then
@@ -119,8 +119,8 @@ if [ -n "${scenario_failed:-}" ]; then
 else
 	sync
 	sysctl -q vm.dirty_writeback_centisecs=0 vm.dirty_expire_centisecs=360000
-	for folder in plain volume mirror lost; do
-		cp /share/data "/mnt/$folder/data"
+	for directory in plain volume mirror lost; do
+		cp /share/data "/mnt/$directory/data"
 	done
 	systemctl start last-word.service
 	fault black on 2

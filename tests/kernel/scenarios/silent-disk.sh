@@ -9,24 +9,24 @@ start_udev
 load_modules loop dm-mod dm-delay
 truncate -s 64M /tmp/disk.img
 disk=$(losetup --find --show /tmp/disk.img)
-writes_take() { # MS
+set_write_delay() { # MS
 	dmsetup suspend slow 2>/dev/null
 	dmsetup "${2:-load}" slow --table "0 131072 delay $disk 0 0 $disk 0 $1" && dmsetup resume slow
 }
-check "a disk" writes_take 0 create
+check "the dm-delay disk is created" set_write_delay 0 create
 start_lio
-folder=$lio/core/fileio_0/slow
-mkdir -p "$folder"
-echo "fd_dev_name=/dev/mapper/slow" >"$folder/control"
-echo 1 >"$folder/enable"
-echo serial-slow >"$folder/wwn/vpd_unit_serial"
+directory=$lio/core/fileio_0/slow
+mkdir -p "$directory"
+echo "fd_dev_name=/dev/mapper/slow" >"$directory/control"
+echo 1 >"$directory/enable"
+echo serial-slow >"$directory/wwn/vpd_unit_serial"
 lio_target "$iqn" 2 slow
 start_initiator
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 20 || exit
-check "each write takes 3 s" writes_take 3000
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 20 || exit
+check "the write delay is set to 3 s" set_write_delay 3000
 begun=$(uptime_ms)
-check "a write is done in the end" timeout 200 dd if=/dev/zero of="/dev/mapper/$map" bs=4k count=1 oflag=direct
+check "a write that exceeds path-timeout completes" timeout 200 dd if=/dev/zero of="/dev/mapper/$map" bs=4k count=1 oflag=direct
 echo "# after $(($(uptime_ms) - begun)) ms, $(ctl session list --json | jq '[.sessions[].drops] | add') connections lost"
-writes_take 0
-check "both paths are back" wait_until 40 has_active "$map" 2
+set_write_delay 0
+check "both paths recover" wait_until 40 has_active "$map" 2

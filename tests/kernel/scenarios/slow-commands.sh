@@ -22,19 +22,19 @@ serve() {
 }
 has_dropped() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" -gt 0 ]; }
 
-check "start LIO" serve
+check "LIO starts" serve
 start_pathd - <<CONF
 [session]
 path-timeout = 500
 CONF
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 20 || exit
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 20 || exit
 settle
 
 # In the background, because a process that waits for the device cannot be killed.
-check "delay flushes" delay_flushes 1500
+check "the flush delay is set" delay_flushes 1500
 { sync "/dev/mapper/$map" && : >"$work/flushed"; } &
 check "the flush completes" wait_until 60 test -e "$work/flushed"
-check "it had exceeded path-timeout" has_dropped
-check "remove the delay" delay_flushes 0
+check "the flush exceeded path-timeout and caused a connection drop" has_dropped
+check "the flush delay is removed" delay_flushes 0
 check "both paths recover" wait_until 20 has_active "$map" 2

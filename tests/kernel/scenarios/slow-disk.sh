@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 needs qemu-nbd
 cuts=${1:-6} kills=${2:-2} target=${3:-lio} seed=${4:-${PATHD_TEST_SEED:-1}}
-echo "# $cuts cuts and $kills kills over $target, seed $seed"
+echo "# $cuts path failures and $kills daemon kills on $target, seed $seed"
 RANDOM=$seed
 
 # ---- targets: paths 1 and 2 are one portal group ----
@@ -20,7 +20,7 @@ serve_tgt() {
 }
 # Writes through the first portal group are delayed, so that writes through the second can overtake them.
 serve_lio() {
-	local disk k unit
+	local disk k backstore_dir
 	start_lio
 	load_modules loop dm-mod dm-delay target_core_iblock
 	truncate -s 64M /tmp/disk.img
@@ -32,18 +32,18 @@ serve_lio() {
 	lio_portal 1 10.0.2.2
 	lio_portal 2 10.0.3.2
 	for k in 1 2; do
-		unit=$lio/core/iblock_$k/disk
-		mkdir -p "$unit" "$(lio_tpg $k)/lun/lun_0"
-		echo "udev_path=/dev/mapper/disk$k" >"$unit/control"
-		echo 1 >"$unit/enable"
-		echo serial-one >"$unit/wwn/vpd_unit_serial"
-		ln -s "$unit" "$(lio_tpg $k)/lun/lun_0/disk"
+		backstore_dir=$lio/core/iblock_$k/disk
+		mkdir -p "$backstore_dir" "$(lio_tpg $k)/lun/lun_0"
+		echo "udev_path=/dev/mapper/disk$k" >"$backstore_dir/control"
+		echo 1 >"$backstore_dir/enable"
+		echo serial-one >"$backstore_dir/wwn/vpd_unit_serial"
+		ln -s "$backstore_dir" "$(lio_tpg $k)/lun/lun_0/disk"
 	done
 }
 
 network 3
 start_udev
-check "a target" "serve_$target" || exit
+check "the target starts" "serve_$target" || exit
 start_pathd - <<-CONF
 	[session]
 	path-timeout = 1000
@@ -51,9 +51,9 @@ start_pathd - <<-CONF
 	[map]
 	marginal-failures = 0
 CONF
-check "log in, persistent" log_in 3 --persistent
-check "a map with three paths" wait_map 3 60 || exit
-check "queue" ctl map set "$map" --no-path queue
+check "a persistent login succeeds" log_in 3 --persistent
+check "a map with three paths is created" wait_map 3 60 || exit
+check "no-path is set to queue" ctl map set "$map" --no-path queue
 
 # ---- stamped writes ----
 
@@ -66,7 +66,7 @@ begin_stamps() {
 	"$PATHD_SOURCE/tests/scenarios/stamps.py" "$work/nbd.sock" 32 "$seed" \
 		>"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
-	wait_until 60 grep -q begun "$work/stamps.out" || not_ok "stamped writes begin" "$(tail -1 "$work/stamps.log")"
+	wait_until 60 grep -q begun "$work/stamps.out" || not_ok "the stamped writes start" "$(tail -1 "$work/stamps.log")"
 }
 end_stamps() { # NAME
 	kill -TERM "$stamps_pid"
@@ -75,9 +75,9 @@ end_stamps() { # NAME
 	wait "$nbd_pid" # on exit it removes the socket, whose name the next qemu-nbd reuses
 	echo "# $(tail -1 "$work/stamps.out")"
 	if grep -qE '^writes [1-9].* old 0 .*errors 0 ' "$work/stamps.out"; then
-		ok "$1: no old copy"
+		ok "$1: no stale write overwrites newer data"
 	else
-		not_ok "$1: no old copy" "$(tail -3 "$work/stamps.log" | tr '\n' ' ')"
+		not_ok "$1: no stale write overwrites newer data" "$(tail -3 "$work/stamps.log" | tr '\n' ' ')"
 		report_wrong_data "$work/stamps.log"
 	fi
 }
@@ -90,7 +90,7 @@ nap_up_to() { # MS
 	printf -v ms '%d.%03d' $((ms / 1000)) $((ms % 1000))
 	nap "$ms"
 }
-end_by_target() {
+close_from_target() {
 	local ids
 	if [ "$target" = lio ]; then
 		lio_set $((1 + $1 / 3)) enable 0
@@ -112,7 +112,7 @@ cut() {
 	for k in "${paths[@]}"; do
 		case $kind in
 		drop) ctl session drop "$k" ;;
-		end) end_by_target "$k" ;;
+		end) close_from_target "$k" ;;
 		*) fault "$kind" on "$k" ;;
 		esac
 	done
@@ -134,7 +134,7 @@ are_up() { # MIN
 	fi
 	has_active "$map" 3 || [ "$active" -ge "$1" ]
 }
-came_back() { # NAME [MIN]
+paths_recover() { # NAME [MIN]
 	wait_until 40 are_up "${2:-3}" && [ ! -s "$work/stamps.log" ] && return
 	not_ok "$1" "paths $(path_states "$map") $(head -3 "$work/stamps.log")"
 	return 1
@@ -142,17 +142,17 @@ came_back() { # NAME [MIN]
 
 begin_stamps
 for ((cut = 1; cut <= cuts; cut++)); do
-	came_back "before cut $cut" $((RANDOM % 3 + 1)) || break # other paths may still be recovering
+	paths_recover "paths recover before failure $cut" $((RANDOM % 3 + 1)) || break # other paths may still be recovering
 	nap_up_to 400
 	cut
 done
-came_back "after all cuts" || exit
+paths_recover "paths recover after all failures" || exit
 echo "# $(ctl session list --json | jq '[.sessions[].drops] | add') connections lost"
-end_stamps "$cuts cuts"
+end_stamps "$cuts path failures"
 
 begin_stamps
 for ((kill = 1; kill <= kills; kill++)); do
-	came_back "before kill $kill" || break
+	paths_recover "paths recover before daemon kill $kill" || break
 	nap_up_to 500
 	[ $((RANDOM % 2)) = 0 ] || cut
 	nap_up_to 500
@@ -163,26 +163,26 @@ for ((kill = 1; kill <= kills; kill++)); do
 	start_pathd
 	log started
 done
-came_back "after all kills" || exit
-end_stamps "$kills kills"
+paths_recover "paths recover after all daemon kills" || exit
+end_stamps "$kills daemon kills"
 
 # ---- logouts of a path that has delayed writes ----
 
 begin_stamps
 for ((leave = 1; leave <= cuts; leave += 2)); do
-	came_back "before logout $leave" || break
+	paths_recover "paths recover before logout $leave" || break
 	nap_up_to 500
 	log logout
-	check "logout $leave" ctl logout "$iqn" --portal 10.0.1.2
+	check "logout $leave succeeds" ctl logout "$iqn" --portal 10.0.1.2
 	nap 0.5
-	check "login $leave" ctl login "$iqn" --portal 10.0.1.2 --persistent
+	check "login $leave succeeds" ctl login "$iqn" --portal 10.0.1.2 --persistent
 done
-came_back "after all logouts" || exit
+paths_recover "paths recover after all logouts" || exit
 end_stamps "logouts"
 
 # During a long write drain, each path has a queue depth of 1.
-at_their_depth() { ! grep -qx 1 /sys/block/sd*/device/queue_depth; }
-check "all disks take many commands again" wait_until 10 at_their_depth
+queue_depth_is_restored() { ! grep -qx 1 /sys/block/sd*/device/queue_depth; }
+check "the queue depth of all disks is restored" wait_until 10 queue_depth_is_restored
 drain_timeouts >>"$work/drain-timeouts"
 equals "no daemon reported a write-drain-timeout" "$(sort -u "$work/drain-timeouts")" 0
 [ $crashes = 0 ] || echo "# tgtd crashed $crashes times"

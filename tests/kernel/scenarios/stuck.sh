@@ -10,7 +10,7 @@ spawn scripted.log nsenter --net=/run/netns/tgt "$PATHD_SOURCE/tests/targets/scr
 	--control "$work/scripted" --port 10.0.1.2:3260 --port 10.0.2.2:3260 --name "$iqn" \
 	--lun 0=unit-a,33554432 --set window=8
 scripted() { "$PATHD_SOURCE/tests/targets/scripted/scripted-target" --send "$work/scripted" "$@"; }
-check "a target" wait_until 20 test -S "$work/scripted"
+check "the target starts" wait_until 20 test -S "$work/scripted"
 start_pathd - <<CONF
 [session]
 command-timeout = 6000
@@ -19,22 +19,22 @@ nop-interval = 2000
 policy = failover
 no-path = queue
 CONF
-check "log in" log_in 1
-check "a map with two paths" wait_map 2 30 || exit
+check "login succeeds" log_in 1
+check "a map with two paths is created" wait_map 2 30 || exit
 read_block() { timeout 100 dd if="/dev/mapper/$map" of=/dev/null bs=4k count=1 iflag=direct; }
 in_use() { ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal | split(":")[0]'; }
-check "a read" read_block
+check "a read succeeds" read_block
 
 first=$(in_use)
-check "the window of one path closes" scripted portal "$first" window 0
+check "the target closes the command window of the active path" scripted portal "$first" window 0
 begun=$(uptime_ms)
 # The window cannot shrink, so the first reads may still use this path.
 for read in 1 2 3 4 5 6 7 8 9 10; do
-	check "read $read" read_block
+	check "read $read succeeds with the window closed" read_block
 done
 echo "# after $(($(uptime_ms) - begun)) ms"
-check "the other path is used" eval '[ "$(in_use)" != "$first" ]'
-check "an event says why" wait_until 30 has_event session-lost "command window"
-check "the window opens" scripted portal "$first" window 8
-check "both paths are back" wait_until 90 has_active "$map" 2
+check "I/O fails over to the other path" eval '[ "$(in_use)" != "$first" ]'
+check "the session-lost event names the command window" wait_until 30 has_event session-lost "command window"
+check "the target opens the command window" scripted portal "$first" window 8
+check "both paths recover" wait_until 90 has_active "$map" 2
 ctl events --past --after 0 >&2

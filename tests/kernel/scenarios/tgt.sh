@@ -10,27 +10,27 @@ start_udev
 echo -n "the first block" >/tmp/disk.img
 truncate -s 64M /tmp/disk.img
 serve() { LD_PRELOAD=$scenario_build/tests/targets/slow-disk.so start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/disk.img tgt-one && tgt_open 1; }
-check "tgtd" serve
+check "tgtd starts" serve
 start_pathd - <<TEXT
 [map]
 verify-with = read
 verify-interval = 1000
 TEXT
-check "log in" log_in 2
-check "a map with two paths" wait_map 2 20 || exit
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 20 || exit
 first_block() { ctl scsi "$map" cdb 28000000000000000100 | head -c 44; }
-equals "a read that pathd sends by itself" "$(first_block)" \
+equals "a READ sent by pathctl scsi returns the first block" "$(first_block)" \
 	"$(echo -n "the first block" | od -An -v -tx1 | sed 's/^ //')"
-check "queue" ctl map set "$map" --no-path queue
-check "traffic" start_traffic 600
+check "no-path is set to queue" ctl map set "$map" --no-path queue
+check "background I/O starts" start_traffic 600
 fault reset on 1
-check "reset: both paths" wait_until 10 has_active "$map" 2
+check "reset: both paths are active" wait_until 10 has_active "$map" 2
 end_tgtd
-check "killed: no path is left" wait_until 10 has_active "$map" 0
+check "tgtd killed: no path is left" wait_until 10 has_active "$map" 0
 nap 1
-check "started again" serve
-check "both paths come back" wait_until 20 has_active "$map" 2
-stop_traffic "no I/O error"
+check "tgtd restarts" serve
+check "both paths recover after the tgtd restart" wait_until 20 has_active "$map" 2
+stop_traffic "no I/O error during the reset and the tgtd restart"
 
 # ---- stale writes ----
 
@@ -53,21 +53,21 @@ overtake() { # NAME COMMAND…
 			2>>"$work/writers.log" &
 		writers+=($!)
 	done
-	check "$name: writes are on their way" wait_until 10 writes_inflight 6
+	check "$name: the writes are in flight" wait_until 10 writes_inflight 6
 	"$@"
-	check "$name: all are acknowledged" wait "${writers[@]}" || severity=''
+	check "$name: all writes succeed" wait "${writers[@]}" || severity=''
 	nap 3
 	for k in 1 2 3 4 5 6; do
 		cmp -s -n 4096 -i $(((block + k) * 4096)):0 /tmp/disk.img "$work/new" || stale=$((stale + 1))
 	done
-	$severity equals "$name: old copies on newer data" $stale 0
+	$severity equals "$name: no stale write overwrites newer data" $stale 0
 	block=$((block + 10))
 }
 overtake "dropped" ctl session drop 1
-check "dropped: both paths come back" wait_until 20 has_active "$map" 2
+check "dropped: both paths recover" wait_until 20 has_active "$map" 2
 overtake "black hole" fault black on 1
 fault black off 1
-check "black hole: both paths come back" wait_until 20 has_active "$map" 2
+check "black hole: both paths recover" wait_until 20 has_active "$map" 2
 
-check "log out" ctl logout "$iqn"
+check "logout succeeds" ctl logout "$iqn"
 check "no session is left" wait_until 10 eval '[ -z "$(kernel_sessions)" ]'

@@ -22,10 +22,10 @@ start_udev
 disk=/tmp/disk.img
 delay_ms=12000 # the failure of both paths takes longer to detect than in the host scenario
 truncate -s 16M "$disk"
-check "start tgtd" serve
+check "tgtd starts" serve
 start_pathd - <<<"$write_drain_config"
-check "log in" log_in 2 --persistent
-check "a map with two paths" wait_map 2 20 || exit
+check "login succeeds" log_in 2 --persistent
+check "a map with two paths is created" wait_map 2 20 || exit
 device=$(basename "$(readlink -e "/dev/mapper/$map")")
 
 check_queued_write

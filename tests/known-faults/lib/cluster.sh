@@ -12,7 +12,7 @@ agent() { # NODE ACTION [NODE-NAME]
 }
 node_log_in() { # NODE ARRAY [PORTAL]
 	local portal="portal_$2"
-	on "$1" ctl login "iqn.2026-01.org.example:$2" --unlisted --portal "${3:-${!portal}}" --persistent
+	on "$1" ctl login "iqn.2026-01.org.example:$2" --no-discovery --portal "${3:-${!portal}}" --persistent
 }
 # Starts the daemon of a stopped node as after a reboot: a new boot ID and an empty run directory.
 boot_node() { # NODE

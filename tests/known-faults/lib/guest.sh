@@ -33,8 +33,8 @@ attach_lun() { # DATA-PLANE PATHS
 	pathd_options=(--plane "$1")
 	start_pathd - <<<$'[map]\nno-path-timeout = 10000'
 	setup log_in "$2"
-	setup wait_until 5 ctl unit attach "$iqn" 0
-	device=$(ctl unit attach "$iqn" 0)
+	setup wait_until 5 ctl lun attach "$iqn" 0
+	device=$(ctl lun attach "$iqn" 0)
 	[ "$1" = kernel ] || device="nbd+unix:///?socket=$device"
 	settle
 	setup io_succeeds 60 "write 0 64k"

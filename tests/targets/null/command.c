@@ -208,8 +208,8 @@ static bool in_sequence(struct target *target, struct connection *connection, co
 	const uint32_t exp_stat_sn = get32(bhs + AT_EXP_STAT_SN);
 
 	if (serial_before(connection->stat_sn, exp_stat_sn) && !target->options.lenient) {
-		violation(target, connection, "ExpStatSN %u, but the next is %u", exp_stat_sn,
-			  connection->stat_sn);
+		violation(target, connection, "ExpStatSN %u is beyond the next StatSN %u",
+			  exp_stat_sn, connection->stat_sn);
 		return false;
 	}
 	if ((bhs[0] & 0x3f) == DATA_OUT)

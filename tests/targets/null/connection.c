@@ -136,7 +136,8 @@ static void header_complete(struct target *target, struct connection *connection
 	}
 	arrival->data_bytes = get24(arrival->header + AT_DATA_LENGTH);
 	if (arrival->data_bytes > target->options.max_recv)
-		return violation(target, connection, "%u data bytes in a PDU, %u declared",
+		return violation(target, connection,
+				 "PDU has %u data bytes, but MaxRecvDataSegmentLength is %u",
 				 arrival->data_bytes, target->options.max_recv);
 	arrival->data_left = padded(arrival->data_bytes);
 	if (full && connection->parameters.data_digest && arrival->data_bytes)

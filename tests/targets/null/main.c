@@ -22,26 +22,26 @@ static const char usage[] =
 	"Usage: null-target --listen ADDRESS:PORT [--listen ...] [OPTION]...\n"
 	"Prints \"listening ADDRESS:PORT\" for each portal, then serves until SIGTERM.\n"
 	"  --name IQN             target name (default iqn.2026-01.org.example:null)\n"
-	"  --targets N            N targets, IQN:0 and on (default 1, plain IQN)\n"
-	"  --distinct             each target has its own logical units\n"
-	"  --luns N               logical units of a target (default 1)\n"
-	"  --size BYTES[K|M|G]    of each unit (default 1G)\n"
-	"  --block BYTES          512 or 4096 (default 512)\n"
-	"  --serial TEXT          what identities are made of (default null)\n"
-	"  --memory               keep written data; without it writes are swallowed\n"
-	"  --pattern constant|offset  what the null device reads (default constant)\n"
-	"  --read-only            write protected\n"
-	"  --mute BLOCK           I/O that begins there is never answered\n"
-	"  --unit-attention       29h/00h at the first command of a nexus\n"
-	"  --tpgt-per-portal      each portal is its own portal group\n"
+	"  --targets N            N targets named IQN:0, IQN:1, ... (default 1, named IQN)\n"
+	"  --distinct             give each target separate LUNs\n"
+	"  --luns N               LUNs per target (default 1)\n"
+	"  --size BYTES[K|M|G]    size of each LUN (default 1G)\n"
+	"  --block BYTES          block size: 512 or 4096 (default 512)\n"
+	"  --serial TEXT          base of the serial numbers and WWIDs (default null)\n"
+	"  --memory               keep written data in memory (default: discard it)\n"
+	"  --pattern constant|offset  data to read without --memory (default constant)\n"
+	"  --read-only            write-protect the LUNs\n"
+	"  --mute BLOCK           never respond to I/O that starts at this block\n"
+	"  --unit-attention       report 29h/00h on the first command of each nexus\n"
+	"  --tpgt-per-portal      put each portal in a separate portal group\n"
 	"  --header-digest none|accept|require\n"
 	"  --data-digest none|accept|require\n"
 	"  --immediate yes|no     ImmediateData (default yes)\n"
 	"  --initial-r2t yes|no   InitialR2T (default no)\n"
 	"  --max-recv N --first-burst N --max-burst N --max-r2t N --window N\n"
-	"  --first-stat-sn N      of each connection (default 1); 4294967280 soon wraps\n"
-	"  --lenient              forgive libiscsi its ExpStatSN\n"
-	"  --die-with-parent      end when the process that started this one ends\n";
+	"  --first-stat-sn N      initial StatSN (default 1); 4294967280 tests wraparound\n"
+	"  --lenient              accept the invalid ExpStatSN that libiscsi sends\n"
+	"  --die-with-parent      exit when the parent process exits\n";
 
 enum {
 	LISTEN = 1,
@@ -131,7 +131,7 @@ static unsigned int parse_keyword(const char *text, const char *const *words)
 	for (unsigned int i = 0; words[i]; i++)
 		if (!strcmp(words[i], text))
 			return i;
-	die("unknown word", text);
+	die("unknown option value", text);
 	return 0;
 }
 
@@ -242,7 +242,7 @@ static void open_listener(struct target *target, const char *text)
 	unsigned int port;
 
 	if (sscanf(text, "%63[0-9.]:%u", address, &port) != 2 || port > 65535)
-		die("not ADDRESS:PORT", text);
+		die("expected ADDRESS:PORT", text);
 	listener->address = (struct sockaddr_in){ .sin_family = AF_INET,
 						  .sin_port = htons((uint16_t)port) };
 	inet_pton(AF_INET, address, &listener->address.sin_addr);
@@ -274,7 +274,7 @@ static void create_luns(struct target *target)
 		target->units[i].data = mmap(NULL, options->size_bytes, PROT_READ | PROT_WRITE,
 					     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 		if (target->units[i].data == MAP_FAILED)
-			die("no memory for a unit of --size", strerror(errno));
+			die("cannot allocate --size bytes for a LUN", strerror(errno));
 	}
 }
 
@@ -316,8 +316,8 @@ static void report(const struct target *target)
 	us = (double)(usage_now.ru_utime.tv_sec + usage_now.ru_stime.tv_sec) * 1e6 +
 	     (double)(usage_now.ru_utime.tv_usec + usage_now.ru_stime.tv_usec);
 	fprintf(stderr,
-		"null-target: %lu commands, %lu reads, %lu writes, %lu passes, %lu sends, "
-		"%.2f us CPU a command, %lu violations\n",
+		"null-target: %lu commands, %lu reads, %lu writes, %lu loop iterations, %lu sends, "
+		"%.2f us CPU per command, %lu violations\n",
 		counters->commands, counters->reads, counters->writes, counters->passes,
 		counters->sends, counters->commands ? us / (double)counters->commands : 0.0,
 		counters->violations);
@@ -358,7 +358,7 @@ int main(int argc, char **argv)
 	target.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	create_luns(&target);
 	if (output_init(&target.output) < 0)
-		die("no memory", strerror(errno));
+		die("cannot allocate the output buffers", strerror(errno));
 	for (size_t i = 0; i < target.options.listen_count; i++)
 		open_listener(&target, target.options.listen[i]);
 	fflush(stdout);

@@ -36,7 +36,7 @@ void *output_scratch(struct target *target, size_t bytes)
 	void *at = output->arena + output->used;
 
 	if (output->used + bytes > ARENA_BYTES - (1u << 20)) {
-		fprintf(stderr, "null-target: one pass wants to answer more than 1 GiB\n");
+		fprintf(stderr, "null-target: the responses of one loop iteration exceed 1 GiB\n");
 		abort();
 	}
 	output->used += bytes;
@@ -52,7 +52,8 @@ static void append(struct output *output, const void *data, size_t bytes)
 		return;
 	}
 	if (output->count == IOV_MAX_ALL) {
-		fprintf(stderr, "null-target: one pass has too many pieces\n");
+		fprintf(stderr,
+			"null-target: the responses of one loop iteration need too many iovecs\n");
 		abort();
 	}
 	output->iov[output->count++] = (struct iovec){ (void *)data, bytes };

@@ -19,7 +19,7 @@ static struct write_task *new_task(struct target *target, struct connection *con
 		}
 	}
 	if (old == WRITES_MAX) {
-		violation(target, connection, "more than %u writes at once", WRITES_MAX);
+		violation(target, connection, "more than %u outstanding writes", WRITES_MAX);
 		return NULL;
 	}
 	connection->write_count = old ? old * 2 : 4;
@@ -77,7 +77,9 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 	if (arrival->data_bytes && !parameters->immediate_data)
 		violation(target, connection, "immediate data, but ImmediateData=No");
 	if (arrival->data_bytes > parameters->first_burst || arrival->data_bytes > expected)
-		violation(target, connection, "%u bytes of immediate data", arrival->data_bytes);
+		violation(target, connection,
+			  "%u bytes of immediate data exceed the first burst or the transfer length",
+			  arrival->data_bytes);
 	if (!(bhs[AT_FLAGS] & FLAG_FINAL) && parameters->initial_r2t)
 		violation(target, connection, "F=0 in a write, but InitialR2T=Yes");
 	if (connection->dead || (!blocks && !scsi_takes_parameters(cdb)) ||
@@ -102,7 +104,7 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 		task->length = expected;
 	if (!blocks) {
 		if (expected > TEXT_MAX)
-			return violation(target, connection, "64 KiB of parameters"), NULL;
+			return violation(target, connection, "parameter list exceeds 64 KiB"), NULL;
 		task->parameters = calloc(1, expected + 8192);
 	}
 	if (task->burst_end > task->length)
@@ -213,8 +215,8 @@ void write_begin_data_out(struct target *target, struct connection *connection)
 	}
 	if (unsolicited != task->unsolicited)
 		return violation(target, connection, "Data-Out %s",
-				 unsolicited ? "unasked, but the command was final"
-					     : "before the first burst ended");
+				 unsolicited ? "is unsolicited, but the command had the F bit set"
+					     : "is solicited, but the first burst is incomplete");
 	if (!unsolicited && !task->data_sn) {
 		task->burst_end = task->received + connection->parameters.max_burst;
 		if (task->burst_end > task->requested)
@@ -229,7 +231,8 @@ void write_begin_data_out(struct target *target, struct connection *connection)
 				 arrival->data_bytes, offset, task->received, task->burst_end);
 	if (!unsolicited &&
 	    !(bhs[AT_FLAGS] & FLAG_FINAL) != (offset + arrival->data_bytes < task->burst_end))
-		return violation(target, connection, "F bit at %u of a burst to %u",
+		return violation(target, connection,
+				 "wrong F bit at offset %u of a burst that ends at %u",
 				 offset + arrival->data_bytes, task->burst_end);
 	arrival->has_task = true;
 	arrival->task = (uint32_t)(task - connection->writes);

@@ -165,7 +165,8 @@ static void execute_line(struct proxy *proxy, FILE *out, char *line)
 			continue;
 		found = true;
 		if (run_command(proxy, path, words + 1, &count)) {
-			fprintf(out, "error %s: cannot \"%s\"\n", path->name, words[1]);
+			fprintf(out, "error %s: unknown command or invalid arguments: \"%s\"\n",
+				path->name, words[1]);
 			continue;
 		}
 		fprintf(out, "ok %s %s %u at %.3f", path->name, words[1], count, now_ms());

@@ -55,7 +55,7 @@ class Login:
             self.session.exp_cmd_sn = pdu.cmd_sn
             mode = self.session.portal_script("login", "normal")
             if mode == "gone":
-                raise Refused("as if nobody were there")
+                raise Refused("simulating an absent target")
             if mode == "stall" or self.session.portal_script("hold", False):
                 await asyncio.sleep(3600)
             if mode == "late":
@@ -76,30 +76,30 @@ class Login:
             self.identify(pdu, dict(keys))
         if mode.startswith("status "):
             await self.send(pdu, int(mode.split()[1], 0), 0, b"")
-            raise Refused("as the script says")
+            raise Refused("login status set by the script")
         if mode == "reserved":
             await self.send(pdu, 0, 2 << 2, b"")
-            raise Refused("in a stage that there is not")
+            raise Refused("responded with a reserved login stage")
         if mode.startswith("redirect-") and not self.session.discovery:
             self.target.log(f"redirect {self.session.portal['port']}")
             address = self.session.portal_script("redirect_to", "127.0.0.1:1")
             status = 0x0101 if mode == "redirect-temporary" else 0x0102
             await self.send(pdu, status, 0, wire.text_of([("TargetAddress", address)]))
             raise Refused("redirected")
-        answers = []
+        reply_keys = []
         transit = bool(pdu.flags & 0x80) and mode != "loop"
         if stage == 0:
-            transit = self.security(dict(keys), answers) and transit
+            transit = self.security(dict(keys), reply_keys) and transit
         else:
             if self.script.get("chap") and not self.authenticated:
                 await self.send(pdu, 0x0201, 0, b"")
                 raise Refused("no authentication")
-            self.operational(keys, answers)
+            self.operational(keys, reply_keys)
         if self.first and self.session.name:
-            answers.append(("TargetPortalGroupTag", str(self.session.tag)))
+            reply_keys.append(("TargetPortalGroupTag", str(self.session.tag)))
         self.first = False
         flags = stage << 2 | ((0x80 | following) if transit else 0)
-        await self.send_text(pdu, flags, wire.text_of(answers), mode)
+        await self.send_text(pdu, flags, wire.text_of(reply_keys), mode)
         return transit and following == 3
 
     def identify(self, pdu, keys):
@@ -110,16 +110,16 @@ class Login:
         session.name = keys.get("TargetName", "")
         session.tsih = self.target.next_tsih()
 
-    def security(self, keys, answers):
+    def security(self, keys, reply_keys):
         """Returns True when this stage may end."""
         script = self.script
         if "AuthMethod" in keys:
             if not script.get("chap") or script.get("skip_chap"):
-                answers.append(("AuthMethod", "None"))
+                reply_keys.append(("AuthMethod", "None"))
                 return True
             if "CHAP" not in keys["AuthMethod"].split(","):
                 raise_status(0x0201)
-            answers.append(("AuthMethod", "CHAP"))
+            reply_keys.append(("AuthMethod", "CHAP"))
             return False
         if "CHAP_A" in keys:
             offered = keys["CHAP_A"].split(",")
@@ -133,14 +133,14 @@ class Login:
             self.challenge = os.urandom(int(script.get("chap_challenge_bytes", 24)))
             form = "0b" + base64.b64encode(self.challenge).decode() \
                 if script.get("chap_base64") else "0x" + self.challenge.hex()
-            answers += [("CHAP_A", self.algorithm), ("CHAP_I", str(self.identifier)),
+            reply_keys += [("CHAP_A", self.algorithm), ("CHAP_I", str(self.identifier)),
                         ("CHAP_C", form)]
             return False
         if "CHAP_N" in keys:
-            self.check_response(keys, answers)
+            self.check_response(keys, reply_keys)
         return not script.get("chap") or self.authenticated
 
-    def check_response(self, keys, answers):
+    def check_response(self, keys, reply_keys):
         script = self.script
         right = response(self.algorithm, self.identifier, script["chap_secret"], self.challenge)
         if keys["CHAP_N"] != script["chap"] or decode_binary(keys.get("CHAP_R", "0x")) != right:
@@ -151,11 +151,11 @@ class Login:
         secret = script.get("mutual_secret", "")
         if script.get("mutual_reflect"):
             secret = script["chap_secret"]
-        proof = response(self.algorithm, int(keys["CHAP_I"]), secret,
+        chap_response = response(self.algorithm, int(keys["CHAP_I"]), secret,
                          decode_binary(keys["CHAP_C"]))
-        answers += [("CHAP_N", script.get("mutual", "target")), ("CHAP_R", "0x" + proof.hex())]
+        reply_keys += [("CHAP_N", script.get("mutual", "target")), ("CHAP_R", "0x" + chap_response.hex())]
 
-    def operational(self, keys, answers):
+    def operational(self, keys, reply_keys):
         parameters = self.session.parameters
         for key, value in keys:
             if key in ("InitiatorName", "InitiatorAlias", "TargetName", "SessionType"):
@@ -163,26 +163,26 @@ class Login:
             if key in ("HeaderDigest", "DataDigest"):
                 use = "CRC32C" in value.split(",") and self.script.get("digests")
                 parameters[key] = "CRC32C" if use else "None"
-                answers.append((key, parameters[key]))
+                reply_keys.append((key, parameters[key]))
             elif key == "MaxRecvDataSegmentLength":
                 parameters[key] = int(value, 0)
             elif key in ("MaxBurstLength", "FirstBurstLength", "MaxOutstandingR2T"):
                 limit = {"MaxBurstLength": 262144, "FirstBurstLength": 65536,
                          "MaxOutstandingR2T": 1}[key]
                 parameters[key] = min(int(value, 0), limit)
-                answers.append((key, str(parameters[key])))
+                reply_keys.append((key, str(parameters[key])))
             elif key in ("InitialR2T", "DataPDUInOrder", "DataSequenceInOrder"):
-                answers.append((key, "Yes"))
+                reply_keys.append((key, "Yes"))
             elif key == "ImmediateData":
                 parameters[key] = value
-                answers.append((key, value))
+                reply_keys.append((key, value))
             elif key in ("MaxConnections", "DefaultTime2Wait", "DefaultTime2Retain",
                          "ErrorRecoveryLevel"):
-                answers.append((key, "1" if key == "MaxConnections" else "0"))
+                reply_keys.append((key, "1" if key == "MaxConnections" else "0"))
             else:
-                answers.append((key, "NotUnderstood"))
+                reply_keys.append((key, "NotUnderstood"))
         if not self.declared:
-            answers.append(("MaxRecvDataSegmentLength", "65536"))
+            reply_keys.append(("MaxRecvDataSegmentLength", "65536"))
             self.declared = True
 
     async def send_text(self, pdu, flags, data, mode):
@@ -193,12 +193,12 @@ class Login:
         await self.send(pdu, 0, (flags & 0x0C) | 0x40, data[:half])
         more = await wire.read_pdu(self.session.reader, False, False)
         if more.data:
-            raise Refused("text in the answer to a C bit")
+            raise Refused("text in the response to a C bit")
         await self.send(more, 0, flags, data[half:])
 
     async def send(self, pdu, status, flags, data):
         session = self.session
-        header = wire.answer(0x23, flags, pdu.itt, [
+        header = wire.make_header(0x23, flags, pdu.itt, [
             (14, 2, session.tsih), (24, 4, session.stat_sn), (28, 4, session.exp_cmd_sn),
             (32, 4, session.max_cmd_sn()), (36, 2, status)], data)
         header[8:14] = session.isid

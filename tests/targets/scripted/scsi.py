@@ -16,7 +16,7 @@ def sense(key, asc, ascq):
     return bytes(data)
 
 
-class Unit:
+class LogicalUnit:
     def __init__(self, identity, size, block=512):
         self.identity = identity
         self.block = block
@@ -68,13 +68,13 @@ def transfer(cdb):
     return None
 
 
-def vital_page(unit, page, session):
+def vital_page(lu, page, session):
     if page == 0x00:
         body = bytes([0x00, 0x80, 0x83, 0xB0, 0xB2])
     elif page == 0x80:
-        body = session.portal_script("serial", unit.identity).encode()
+        body = session.portal_script("serial", lu.identity).encode()
     elif page == 0x83:
-        body = bytes([0x01, 0x03, 0, 16]) + designator(unit.identity)
+        body = bytes([0x01, 0x03, 0, 16]) + designator(lu.identity)
         body += bytes([0x51, 0x94, 0, 4]) + struct.pack(">I", session.tag)
         body += bytes([0x51, 0x95, 0, 4]) + struct.pack(">I", session.tag)
     elif page == 0xB0:
@@ -87,14 +87,14 @@ def vital_page(unit, page, session):
     return bytes([0, page]) + struct.pack(">H", len(body)) + bytes(body)
 
 
-def inquiry(unit, cdb, session):
+def inquiry(lu, cdb, session):
     if cdb[1] & 1:
-        return vital_page(unit, cdb[2], session)
+        return vital_page(lu, cdb[2], session)
     data = bytearray(36)
     data[2], data[3], data[4], data[7] = 0x06, 0x02, 31, 0x02
     if session.target.script.get("alua"):
         data[5] = session.target.script.get("tpgs", 1) << 4
-    data[8:16], data[16:32] = b"PATHD   ", unit.product.ljust(16).encode()
+    data[8:16], data[16:32] = b"PATHD   ", lu.product.ljust(16).encode()
     data[32:36] = b"1   "
     return bytes(data)
 
@@ -109,31 +109,31 @@ def target_port_groups(session):
     return struct.pack(">I", len(body)) + body
 
 
-def read_capacity(unit, cdb):
-    last = len(unit.data) // unit.block - 1
+def read_capacity(lu, cdb):
+    last = len(lu.data) // lu.block - 1
     if cdb[0] == 0x25:
-        return struct.pack(">II", min(last, 0xFFFFFFFF), unit.block)
-    return struct.pack(">QI", last, unit.block) + bytes(20)
+        return struct.pack(">II", min(last, 0xFFFFFFFF), lu.block)
+    return struct.pack(">QI", last, lu.block) + bytes(20)
 
 
 def execute(session, lun, cdb):
     """Execute a command that has no Data-Out. Return (status, sense, data)."""
     target = session.target
-    unit = session.unit(lun)
+    lu = session.lu(lun)
     opcode = cdb[0]
     illegal = CHECK, sense(5, 0x24, 0), b""
     if opcode == 0xA0:
-        luns = b"".join(struct.pack(">H6x", number) for number in sorted(target.units))
+        luns = b"".join(struct.pack(">H6x", number) for number in sorted(target.luns))
         return GOOD, b"", struct.pack(">I4x", len(luns)) + luns
-    if unit is None:
+    if lu is None:
         if opcode == 0x12:
             return GOOD, b"", bytes([0x7F]) + bytes(35)
         return CHECK, sense(5, 0x25, 0), b""
-    fault = unit.fault_for(cdb)
+    fault = lu.fault_for(cdb)
     if fault:
         return fault["status"], fault["sense"], b""
     if opcode == 0x12:
-        data = inquiry(unit, cdb, session)
+        data = inquiry(lu, cdb, session)
         return illegal if data is None else (GOOD, b"", data[:struct.unpack(">H", cdb[3:5])[0]])
     if opcode != 0xA0 and session.attentions.get(lun):
         return CHECK, sense(6, *session.attentions[lun].pop(0)), b""
@@ -142,9 +142,9 @@ def execute(session, lun, cdb):
     if opcode in (0x00, 0x35, 0x91):
         return GOOD, b"", b""
     if opcode == 0x25 or (opcode == 0x9E and cdb[1] & 0x1F == 0x10):
-        return GOOD, b"", read_capacity(unit, cdb)
+        return GOOD, b"", read_capacity(lu, cdb)
     if opcode in (0x1A, 0x5A):
-        protect = 0x80 if unit.read_only else 0
+        protect = 0x80 if lu.read_only else 0
         return GOOD, b"", bytes([3, 0, protect, 0]) if opcode == 0x1A else \
             bytes([0, 6, 0, protect, 0, 0, 0, 0])
     if opcode == 0xA3 and cdb[1] & 0x1F == 0x0A and target.script.get("alua"):
@@ -153,21 +153,21 @@ def execute(session, lun, cdb):
     if move and session.portal_script("foreign", False):
         return CHECK, sense(5, 0x94, 1), b""
     if move and not move[0]:
-        start = move[1] * unit.block
-        end = start + move[2] * unit.block
-        if end > len(unit.data):
+        start = move[1] * lu.block
+        end = start + move[2] * lu.block
+        if end > len(lu.data):
             return CHECK, sense(5, 0x21, 0), b""
-        return GOOD, b"", bytes(unit.data[start:end])
+        return GOOD, b"", bytes(lu.data[start:end])
     return CHECK, sense(5, 0x20, 0), b""
 
 
 def write(session, lun, cdb, data):
     """Execute a write whose data has been received completely. Return (status, sense)."""
-    unit = session.unit(lun)
+    lu = session.lu(lun)
     move = transfer(cdb)
-    if unit is None:
+    if lu is None:
         return CHECK, sense(5, 0x25, 0)
-    fault = unit.fault_for(cdb)
+    fault = lu.fault_for(cdb)
     if fault:
         return fault["status"], fault["sense"]
     if session.attentions.get(lun):
@@ -181,11 +181,11 @@ def write(session, lun, cdb, data):
         return CHECK, sense(*groups.refusal(session))
     if session.portal_script("foreign", False):
         return CHECK, sense(5, 0x94, 1)
-    if unit.read_only:
+    if lu.read_only:
         return CHECK, sense(7, 0x27, 0)
-    start = move[1] * unit.block
-    if start + move[2] * unit.block > len(unit.data):
+    start = move[1] * lu.block
+    if start + move[2] * lu.block > len(lu.data):
         return CHECK, sense(5, 0x21, 0)
-    unit.data[start:start + len(data)] = data
+    lu.data[start:start + len(data)] = data
     session.note(f"write {lun} {move[1]} {move[2]} {data[0]:02x}")
     return GOOD, b""

@@ -30,7 +30,7 @@ class Session:
         self.attentions = {}
         self.writes = {}
         self.held = []
-        self.kept = []   # requests received while "hold" was set
+        self.held_requests = []   # requests received while "hold" was set
         self.writing = False
 
     def portal_script(self, key, default):
@@ -45,37 +45,37 @@ class Session:
                     await asyncio.sleep(0.01)
                 other.close()
 
-    def unit(self, lun):
+    def lu(self, lun):
         """Return the LUN, or a substitute with separate data if the portal's script sets an identity."""
-        unit = self.target.units.get(lun)
+        lu = self.target.luns.get(lun)
         identity = self.portal_script("identity", None)
-        if unit is None or identity in (None, unit.identity):
-            return unit
-        return self.target.strangers.setdefault(
-            identity, scsi.Unit(identity, len(unit.data), unit.block))
+        if lu is None or identity in (None, lu.identity):
+            return lu
+        return self.target.substitutes.setdefault(
+            identity, scsi.LogicalUnit(identity, len(lu.data), lu.block))
 
     def note(self, text):
         if self.target.script.get("note"):
             self.target.log(f"{text} through {self.portal['port']}")
 
-    def note_kept(self, pdu):
+    def note_held(self, pdu):
         move = scsi.transfer(pdu.header[32:48]) if pdu.opcode == 0x01 else None
         if move and move[0]:
-            self.note(f"kept {pdu.lun} {move[1]} {move[2]} {pdu.data[0]:02x}")
+            self.note(f"held {pdu.lun} {move[1]} {move[2]} {pdu.data[0]:02x}")
 
-    def carry_out(self):
+    def execute_held(self):
         """Execute the held requests late, without responses: the initiator may have disconnected."""
-        kept, self.kept = self.kept, []
-        for pdu in kept:
+        requests, self.held_requests = self.held_requests, []
+        for pdu in requests:
             if pdu.opcode == 0x01 and pdu.flags & 0x20 and not self.discovery:
                 scsi.write(self, pdu.lun, pdu.header[32:48], pdu.data)
         if not self.full:
             self.close()
 
     def close(self):
-        if self.kept:
-            self.note(f"given up {len(self.kept)}")
-            self.kept = []
+        if self.held_requests:
+            self.note(f"aborted {len(self.held_requests)}")
+            self.held_requests = []
         self.full = False
         self.target.sessions.discard(self)
         self.writer.close()
@@ -90,7 +90,7 @@ class Session:
             if not self.discovery:
                 await self.reinstate()
                 if self.target.script.get("attention"):
-                    for lun in self.target.units:
+                    for lun in self.target.luns:
                         self.attentions[lun] = [(0x29, 0x00)]
             self.target.sessions.add(self)
             self.full = True
@@ -103,10 +103,10 @@ class Session:
             self.target.log(f"end {self.portal['port']}: {reason}")
         except login.Status as reason:
             self.target.log(f"refused {self.portal['port']}: {reason}")
-            header = wire.answer(0x23, 0, 0, [(36, 2, reason.code)])
+            header = wire.make_header(0x23, 0, 0, [(36, 2, reason.code)])
             self.writer.write(bytes(header))
         finally:
-            if self.kept and self.portal_script("hold", False):
+            if self.held_requests and self.portal_script("hold", False):
                 self.full = False  # the target has not noticed the disconnect yet
             else:
                 self.close()
@@ -146,11 +146,11 @@ class Session:
         if pdu.opcode != 0x05 and not pdu.immediate:
             self.exp_cmd_sn = (pdu.cmd_sn + 1) % (1 << 32)
         if self.portal_script("hold", False):
-            self.kept.append(pdu)
-            self.note_kept(pdu)
+            self.held_requests.append(pdu)
+            self.note_held(pdu)
             return
         if self.target.take("reject"):
-            self.send(wire.answer(0x3F, 0x80, wire.UNUSED, [(2, 1, 0x04)] + self.numbers(),
+            self.send(wire.make_header(0x3F, 0x80, wire.UNUSED, [(2, 1, 0x04)] + self.numbers(),
                                   pdu.header), bytes(pdu.header))
             return
         handler = {0x00: self.on_nop, 0x01: self.on_command, 0x02: self.on_task,
@@ -172,26 +172,26 @@ class Session:
             self.writing = False
 
     def on_nop(self, pdu):
-        if pdu.itt != wire.UNUSED and not self.portal_script("deaf_to_pings", False):
-            self.send(wire.answer(0x20, 0x80, pdu.itt, [(20, 4, wire.UNUSED)] + self.numbers(),
+        if pdu.itt != wire.UNUSED and not self.portal_script("ignore_pings", False):
+            self.send(wire.make_header(0x20, 0x80, pdu.itt, [(20, 4, wire.UNUSED)] + self.numbers(),
                                   pdu.data), pdu.data)
 
     def on_task(self, pdu):
         function = pdu.flags & 0x7F
-        answer = self.portal_script("abort_answer" if function == 1 else "reset_answer", 0)
+        code = self.portal_script("abort_response" if function == 1 else "reset_response", 0)
         self.target.log(f"task {function} {self.portal['port']}")
-        if answer == "none":
+        if code == "none":
             return
         self.writes.clear()
-        if function == 5 and answer == 0:
+        if function == 5 and code == 0:
             for other in self.target.sessions:
                 if other is not self:
                     other.attentions.setdefault(pdu.lun, []).append((0x29, 0x03))
-        self.send(wire.answer(0x22, 0x80, pdu.itt, self.numbers() + [(2, 1, answer)]))
+        self.send(wire.make_header(0x22, 0x80, pdu.itt, self.numbers() + [(2, 1, code)]))
 
     def on_logout(self, pdu):
         self.target.log(f"logout {self.portal['port']}")
-        self.send(wire.answer(0x26, 0x80, pdu.itt, self.numbers()))
+        self.send(wire.make_header(0x26, 0x80, pdu.itt, self.numbers()))
         self.full = False
 
     def on_text(self, pdu):
@@ -202,7 +202,7 @@ class Session:
                 keys.append(("TargetAddress",
                              f"{portal['address']}:{portal['port']},{portal['tag']}"))
         data = wire.text_of(keys)
-        self.send(wire.answer(0x24, 0x80, pdu.itt, [(20, 4, wire.UNUSED)] + self.numbers(), data),
+        self.send(wire.make_header(0x24, 0x80, pdu.itt, [(20, 4, wire.UNUSED)] + self.numbers(), data),
                   data)
 
     def on_command(self, pdu):
@@ -216,7 +216,7 @@ class Session:
         try:
             status, sense, data = scsi.execute(self, pdu.lun, cdb)
         except scsi.Hang:
-            self.target.log(f"no answer {self.portal['port']}")
+            self.target.log(f"no response {self.portal['port']}")
             return
         if status == scsi.GOOD and data and pdu.flags & 0x40:
             self.send_data(pdu.itt, data[:expected], expected, len(data))
@@ -234,12 +234,12 @@ class Session:
                 flags |= 0x02 if length < expected else 0x04
                 fields.append((44, 4, abs(expected - length)))
             fields += self.numbers(last)
-            self.send(wire.answer(0x25, flags, itt, fields, part), part)
+            self.send(wire.make_header(0x25, flags, itt, fields, part), part)
 
     def send_status(self, itt, status, sense, residual=0):
         data = struct.pack(">H", len(sense)) + sense if sense else b""
         flags = 0x82 if residual else 0x80
-        self.send(wire.answer(0x21, flags, itt, [(3, 1, status), (44, 4, residual)] +
+        self.send(wire.make_header(0x21, flags, itt, [(3, 1, status), (44, 4, residual)] +
                               self.numbers(), data), data)
 
     def on_data(self, pdu):
@@ -258,11 +258,11 @@ class Session:
             try:
                 status, sense = scsi.write(self, task["lun"], task["cdb"], task["data"])
             except scsi.Hang:
-                self.target.log(f"no answer {self.portal['port']}")
+                self.target.log(f"no response {self.portal['port']}")
                 return
             self.send_status(itt, status, sense)
             return
-        header = wire.answer(0x31, 0x80, itt, [
+        header = wire.make_header(0x31, 0x80, itt, [
             (20, 4, itt), (36, 4, task["r2ts"]), (40, 4, len(task["data"])),
             (44, 4, min(missing, self.parameters["MaxBurstLength"]))] + self.numbers(False))
         header[8:16] = task["header"][8:16]
@@ -270,5 +270,5 @@ class Session:
         self.send(header)
 
     def async_message(self, event, first=0, second=0, third=0):
-        self.send(wire.answer(0x32, 0x80, wire.UNUSED, self.numbers() + [
+        self.send(wire.make_header(0x32, 0x80, wire.UNUSED, self.numbers() + [
             (36, 1, event), (38, 2, first), (40, 2, second), (42, 2, third)]))

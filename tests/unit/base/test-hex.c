@@ -20,13 +20,13 @@ struct row {
 
 static const struct row rows[] = {
 	{ "nothing", "", 0 },
-	{ "a byte", "a5", 1 },
-	{ "either case", "aF09", 2 },
-	{ "all the room", "00ff10ee", 4 },
-	{ "no room", "00ff10ee00", -EINVAL },
-	{ "half a byte", "00f", -EINVAL },
-	{ "below the digits", "0/", -EINVAL },
-	{ "behind the letters", "g0", -EINVAL },
+	{ "one byte", "a5", 1 },
+	{ "mixed case", "aF09", 2 },
+	{ "input fills the buffer", "00ff10ee", 4 },
+	{ "input exceeds the buffer", "00ff10ee00", -EINVAL },
+	{ "odd number of digits", "00f", -EINVAL },
+	{ "character before '0'", "0/", -EINVAL },
+	{ "character after 'f'", "g0", -EINVAL },
 	{ "a space", "00 ff", -EINVAL },
 };
 

@@ -223,7 +223,7 @@ static void restore_disk(struct rig *rig, size_t index)
 		backups[index] = node->disk;
 		return;
 	}
-	rig_trace(rig, index, "has its disk of some time ago");
+	rig_trace(rig, index, "state database restored from an old backup");
 	rig_crash(rig, index, false);
 	node->disk = backups[index];
 	node->keys_uncertain = rig->keys_ambiguous = true; /* it may have left since the backup */
@@ -301,7 +301,7 @@ static void switch_on(struct rig *rig, size_t node)
 
 	issue_request(rig, node);
 	rig_crash(rig, last, false);
-	rig_trace(rig, last, "is new");
+	rig_trace(rig, last, "starts for the first time");
 	rig->nodes[last].absent = rig->nodes[last].has_disk = false;
 	rig_restart(rig, last, new_boot_id());
 	for (size_t i = 0; i < rig->nodes[last].path_count; i++)
@@ -320,7 +320,7 @@ static void change_pr_out_mode(struct rig *rig, size_t node)
 
 	rig->nodes[node].paths[path].pr_out_mode = (enum rig_pr_out_mode)choose(rig,
 										RIG_SILENT + 1);
-	rig_trace(rig, node, "path %zu has temper %d", path + 1,
+	rig_trace(rig, node, "path %zu has PR OUT mode %d", path + 1,
 		  rig->nodes[node].paths[path].pr_out_mode);
 }
 
@@ -350,21 +350,21 @@ static const struct kind {
 	/* optional; used for about one event in five */
 	void (*happen)(struct rig *rig, size_t node);
 } kinds[] = {
-	{ "kept keys", enable_aptpl, restart_lun },
+	{ "APTPL enabled", enable_aptpl, restart_lun },
 	{ "second cluster", use_foreign_cluster_id, NULL },
-	{ "twin", use_duplicate_id, NULL },
-	{ "cut list", NULL, toggle_filler_keys },
+	{ "duplicate node ID", use_duplicate_id, NULL },
+	{ "truncated key list", NULL, toggle_filler_keys },
 	{ "other software", NULL, preempt },
-	{ "end of generation", set_generation_near_wrap, restart_lun },
-	{ "old disk", clear_backups, restore_disk },
+	{ "PRgeneration wraparound", set_generation_near_wrap, restart_lun },
+	{ "restored backup", clear_backups, restore_disk },
 	{ "late commands", enable_late_commands, restart_lun },
-	{ "no attentions", hide_unit_attentions, NULL },
+	{ "no unit attentions", hide_unit_attentions, NULL },
 	{ "port groups", enable_port_groups, NULL },
 	{ "resets", NULL, reset },
-	{ "several at once", NULL, register_several },
-	{ "orders in a row", NULL, issue_two_requests },
+	{ "concurrent registrations", NULL, register_several },
+	{ "back-to-back requests", NULL, issue_two_requests },
 	{ "slow commands", enable_slow_commands, reset },
-	{ "new machine", keep_one_off, switch_on },
+	{ "new host", keep_one_off, switch_on },
 	{ "crashes at each step", NULL, crash_soon },
 	{ "busy paths", NULL, change_pr_out_mode },
 	{ "marks", NULL, leave_probe_key },

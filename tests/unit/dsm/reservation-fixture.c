@@ -132,7 +132,8 @@ static void complete_request(struct rig *rig, struct rig_node *node)
 	const char *text;
 
 	node->result = dsm_reservation_result(node->machine, &text);
-	rig_trace(rig, (size_t)(node - rig->nodes), "order ended with %d: %s", node->result, text);
+	rig_trace(rig, (size_t)(node - rig->nodes), "request completed with %d: %s", node->result,
+		  text);
 	rig_check_done(rig, node);
 	node->done = true;
 }
@@ -148,19 +149,21 @@ void rig_feed(struct rig *rig, struct rig_node *node, struct dsm_reservation_eve
 	note_wake(node);
 	dsm_reservation_view(node->machine, &view);
 	if (todo & DSM_RESERVATION_DO_LOG) {
-		rig_trace(rig, (size_t)(node - rig->nodes), "is %s: %s",
+		rig_trace(rig, (size_t)(node - rig->nodes), "state %s: %s",
 			  dsm_reservation_state_name(view.state), view.reason);
 		rig_check_state(rig, node);
 	}
 	rig_check_io_permission(rig, node, todo & DSM_RESERVATION_DO_GATE);
 	if (todo & DSM_RESERVATION_DO_STORE) {
 		if (node->storing)
-			rig_report_violation(rig, node, "two records at once are to be stored");
+			rig_report_violation(
+				rig, node,
+				"a record is stored while the previous store is in progress");
 		node->store = *view.record;
 		rig_trace(rig, (size_t)(node - rig->nodes),
-			  "stores intent %d%s, %u doubts, generation %u", view.record->intent,
-			  view.record->confirmed ? ", confirmed" : "", view.record->doubts,
-			  view.record->generation);
+			  "stores intent %d%s, %u unconfirmed registrations, generation %u",
+			  view.record->intent, view.record->confirmed ? ", confirmed" : "",
+			  view.record->doubts, view.record->generation);
 		node->storing = true;
 		node->stored_at_ms = rig_choose_due_ms(rig) + node->disk_ms;
 	}
@@ -270,7 +273,7 @@ void rig_down(struct rig *rig, size_t index, size_t path_index)
 
 void rig_power_cycle(struct rig *rig)
 {
-	rig_trace(rig, 0, "and all others: the unit restarts");
+	rig_trace(rig, 0, "LUN power cycle (affects all nodes)");
 	sim_lun_power_cycle(&rig->unit);
 	for (size_t i = 0; i < rig->node_count; i++) {
 		if (!rig->unit.aptpl)
@@ -310,7 +313,7 @@ void rig_restart(struct rig *rig, size_t index, const char *boot)
 
 	if (node->running || node->absent)
 		return;
-	rig_trace(rig, index, "daemon starts again");
+	rig_trace(rig, index, "daemon restarts");
 	if (boot[0] != '\0')
 		node->config.boot = boot;
 	rig_note_restart(node, boot[0] != '\0');
@@ -332,7 +335,7 @@ bool rig_request(struct rig *rig, size_t index, const struct dsm_reservation_req
 
 	if (!node->running || dsm_reservation_has_request(node->machine))
 		return false;
-	rig_trace(rig, index, "is told %d, key %016" PRIx64, order->verb, order->key);
+	rig_trace(rig, index, "receives request %d, key %016" PRIx64, order->verb, order->key);
 	node->order = *order;
 	node->done = false;
 	rig_note_request(rig, node);
@@ -431,7 +434,7 @@ static struct next find_next(struct rig *rig, uint64_t until_ms)
 static void check_wake_time(struct rig *rig, const struct rig_node *node)
 {
 	if (node->wake_ms <= rig->now_ms)
-		rig->broken = "a tick wants another one at once";
+		rig->broken = "a timer tick scheduled the next tick without a delay";
 }
 
 /* When ->steps_left reaches 0, crash the daemon mid-operation and restart it immediately. */

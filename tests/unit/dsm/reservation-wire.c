@@ -56,7 +56,7 @@ void rig_plan(struct rig *rig, const struct rig_plan *plan)
 			return;
 		}
 	}
-	rig->broken = "too many plans";
+	rig->broken = "too many planned faults";
 }
 
 static void set_outcome(struct rig_flight *flight, const struct sim_response *answer)
@@ -124,7 +124,8 @@ void rig_send(struct rig *rig, struct rig_node *node)
 
 	if (flight->phase != RIG_IDLE || !path) {
 		rig_report_violation(rig, node,
-				     "a second command, or one for a path that is not there");
+				     "command sent while another is outstanding, or on a path "
+				     "that does not exist");
 		return;
 	}
 	node->commands++;
@@ -269,9 +270,9 @@ void rig_on_late_command(struct rig *rig, struct rig_late_command *late_command)
 			     &answer))
 		return;
 	rig_trace(rig, late_command->node,
-		  "late comes %02x/%02x %016" PRIx64 " %016" PRIx64 ": %02x", command->cdb[0],
-		  command->cdb[1], get_be64(command->data_out), get_be64(command->data_out + 8),
-		  answer.status);
+		  "delayed command arrives: %02x/%02x %016" PRIx64 " %016" PRIx64 ": %02x",
+		  command->cdb[0], command->cdb[1], get_be64(command->data_out),
+		  get_be64(command->data_out + 8), answer.status);
 	rig_note_late_command(rig, node, late_command->nexus, &before);
 	rig_check_removed_keys(rig, node, &before);
 }
@@ -378,7 +379,7 @@ void rig_on_write(struct rig *rig, struct rig_node *node, struct rig_write *writ
 			return;
 		node->blocks++;
 		if (node->fenced)
-			rig_report_violation(rig, node, "a fenced node has changed a block");
+			rig_report_violation(rig, node, "a fenced node modified a block");
 		return;
 	}
 	scsi_cdb_write_16(cdb, 0, 1, false);

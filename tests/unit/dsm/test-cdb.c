@@ -45,7 +45,7 @@ static const struct row rows[] = {
 	{ "WRITE SAME (16), zeroes by unmapping",
 	  16,
 	  { 0x93, 0x09, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
-	{ "WRITE SAME (16), other bits are not passed on",
+	{ "WRITE SAME (16), unknown flags are masked",
 	  16,
 	  { 0x93, 0x01, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
 	{ "UNMAP", 10, { 0x42, 0, 0, 0, 0, 0, 0, 0, 24 } },

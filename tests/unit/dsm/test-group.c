@@ -81,7 +81,7 @@ static void path_with_other_geometry_or_product_is_refused(void **state)
 	candidate.geometry.capacity_blocks = 2000;
 	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_REFUSED);
 	assert_int_equal(fault.code, -EFBIG);
-	assert_string_equal(fault.text, "unit has 2000 blocks, the map has 1000");
+	assert_string_equal(fault.text, "the LUN has 2000 blocks, but the map has 1000");
 	candidate = sample();
 	candidate.geometry.block_bytes = 4096;
 	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_REFUSED);
@@ -89,8 +89,9 @@ static void path_with_other_geometry_or_product_is_refused(void **state)
 	candidate = sample();
 	strcpy(candidate.product.vendor, "ACME");
 	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_REFUSED);
-	assert_string_equal(fault.text,
-			    "unit is a ACME VIRTUAL-DISK, the map's is a IET VIRTUAL-DISK");
+	assert_string_equal(
+		fault.text,
+		"the LUN's vendor and product are ACME VIRTUAL-DISK, but the map's are IET VIRTUAL-DISK");
 	candidate = weak_sample();
 	assert_int_equal(dsm_group_join(&map, &candidate, true, &fault), DSM_JOIN_OTHER);
 }
@@ -103,7 +104,7 @@ static void weak_identifier_joins_only_if_allowed(void **state)
 
 	assert_int_equal(dsm_group_join(&map, &map, false, &fault), DSM_JOIN_REFUSED);
 	assert_int_equal(fault.code, -EUCLEAN);
-	assert_string_equal(fault.text, "the identities are equal but weak: "
+	assert_string_equal(fault.text, "the LUN's identifier matches, but may not be unique: "
 					"it has only a serial number (VPD 80h)");
 	assert_int_equal(dsm_group_join(&map, &map, true, &fault), DSM_JOIN_MEMBER);
 	assert_int_equal(dsm_group_check_new_map(&map, &fault), 0);
@@ -125,51 +126,55 @@ struct other_array_case {
 #define ONLY(text) (text), sizeof(text) - 1
 
 static const struct other_array_case other_array_cases[] = {
-	{ "NAA 6 of a company", ONLY(UNIT "\x10\x60\x01\x40\x5c\0\0\0\0\0\0\0\0\0\0\0\x01"),
-	  DSM_JOIN_MEMBER },
-	{ "NAA 6 without a company, as tgt has it",
+	{ "NAA 6 with an OUI is globally unique",
+	  ONLY(UNIT "\x10\x60\x01\x40\x5c\0\0\0\0\0\0\0\0\0\0\0\x01"), DSM_JOIN_MEMBER },
+	{ "NAA 6 without an OUI (tgt) is not globally unique",
 	  ONLY(UNIT "\x10\x60\0\0\0\0\0\0\0\x0e\0\0\0\0\x01\0\x01"), DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 6 of a company, without a number, as LIO has it without a serial number",
+	{ "NAA 6 with only an OUI (LIO without a serial number) is not globally unique",
 	  ONLY(UNIT "\x10\x60\x01\x40\x50\0\0\0\0\0\0\0\0\0\0\0\0"), DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 5", ONLY(UNIT "\x08\x50\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "NAA 5 without a company", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"),
-	  DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 3", ONLY(UNIT "\x08\x30\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 2", ONLY(UNIT "\x08\x20\0\0\x14\x05\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "NAA 2 without a company", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"),
-	  DSM_JOIN_DUPLICATE_WWID },
-	{ "EUI-64", ONLY("\x01\x02\0\x08\0\x14\x05\0\0\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "EUI-64 without a company", ONLY("\x01\x02\0\x08\0\0\0\0\0\0\0\x01"),
-	  DSM_JOIN_DUPLICATE_WWID },
-	{ "EUI-64 of 16 bytes", ONLY("\x01\x02\0\x10\0\0\0\0\0\0\0\x01\0\x14\x05\0\0\0\0\0"),
+	{ "NAA 5 with an OUI is globally unique", ONLY(UNIT "\x08\x50\x01\x40\x5c\0\0\0\x01"),
 	  DSM_JOIN_MEMBER },
-	{ "EUI-64 of 16 bytes without a company",
+	{ "NAA 5 without an OUI is not globally unique", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"),
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "NAA 3 is not globally unique", ONLY(UNIT "\x08\x30\x01\x40\x5c\0\0\0\x01"),
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "NAA 2 with an OUI is globally unique", ONLY(UNIT "\x08\x20\0\0\x14\x05\0\0\x01"),
+	  DSM_JOIN_MEMBER },
+	{ "NAA 2 without an OUI is not globally unique", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"),
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "EUI-64 with an OUI is globally unique", ONLY("\x01\x02\0\x08\0\x14\x05\0\0\0\0\x01"),
+	  DSM_JOIN_MEMBER },
+	{ "EUI-64 without an OUI is not globally unique", ONLY("\x01\x02\0\x08\0\0\0\0\0\0\0\x01"),
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "16-byte EUI-64 is globally unique",
+	  ONLY("\x01\x02\0\x10\0\0\0\0\0\0\0\x01\0\x14\x05\0\0\0\0\0"), DSM_JOIN_MEMBER },
+	{ "16-byte EUI-64 without an OUI is not globally unique",
 	  ONLY("\x01\x02\0\x10\0\x14\x05\0\0\0\0\x01\0\0\0\0\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
-	{ "a name that holds an NAA",
+	{ "naa. name string is globally unique",
 	  ONLY("\x03\x08\0\x14"
 	       "naa.5001405C00000001"),
 	  DSM_JOIN_MEMBER },
-	{ "a name that holds an NAA without a company",
+	{ "naa. name string without an OUI is not globally unique",
 	  ONLY("\x03\x08\0\x14"
 	       "naa.5000000C00000001"),
 	  DSM_JOIN_DUPLICATE_WWID },
-	{ "a name that holds no number",
+	{ "naa. name string with invalid digits is not globally unique",
 	  ONLY("\x03\x08\0\x08"
 	       "naa.5xyz"),
 	  DSM_JOIN_DUPLICATE_WWID },
-	{ "an iSCSI name",
+	{ "iqn. name string is globally unique",
 	  ONLY("\x03\x08\0\x10"
 	       "iqn.2026-01.x:1\0"),
 	  DSM_JOIN_MEMBER },
-	{ "a UUID",
+	{ "UUID is globally unique",
 	  ONLY("\x01\x0a\0\x12\x10\0"
 	       "0123456789abcdef"),
 	  DSM_JOIN_MEMBER },
-	{ "a vendor and a serial number",
+	{ "T10 vendor ID is not globally unique",
 	  ONLY("\x02\x01\0\x10"
 	       "FreeBSD 10000001"),
 	  DSM_JOIN_DUPLICATE_WWID },
-	{ "a serial number", NULL, 0, DSM_JOIN_DUPLICATE_WWID },
+	{ "serial number is not globally unique", NULL, 0, DSM_JOIN_DUPLICATE_WWID },
 };
 
 static void check_other_array_case(void **state)
@@ -221,22 +226,28 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "no rules: all are taken", { { "", "", "", false, false } }, 0, "IET", "X", true, -1 },
-	{ "including rules only: others are left alone",
+	{ "no rules: every LUN is claimed",
+	  { { "", "", "", false, false } },
+	  0,
+	  "IET",
+	  "X",
+	  true,
+	  -1 },
+	{ "only include rules: unmatched LUN is not claimed",
 	  { INCLUDE("ACME", "", "") },
 	  1,
 	  "IET",
 	  "X",
 	  false,
 	  -1 },
-	{ "excluding rules only: others are taken",
+	{ "only exclude rules: unmatched LUN is claimed",
 	  { EXCLUDE("ACME", "", "") },
 	  1,
 	  "IET",
 	  "X",
 	  true,
 	  -1 },
-	{ "prefix, without regard to case",
+	{ "rule matches a prefix, case-insensitively",
 	  { INCLUDE("ie", "virtual", "ISCSI") },
 	  1,
 	  "IET",
@@ -250,30 +261,36 @@ static const struct row rows[] = {
 	  "X",
 	  false,
 	  -1 },
-	{ "an underscore is no blank",
+	{ "underscore does not match a space",
 	  { INCLUDE("", "iSCSI_DISK", "") },
 	  1,
 	  "FreeBSD",
 	  "iSCSI DISK",
 	  false,
 	  -1 },
-	{ "another transport", { INCLUDE("", "", "fc") }, 1, "IET", "X", false, -1 },
-	{ "transport is a whole word", { INCLUDE("", "", "iscs") }, 1, "IET", "X", false, -1 },
-	{ "product counts more than vendor",
+	{ "rule for another transport does not match",
+	  { INCLUDE("", "", "fc") },
+	  1,
+	  "IET",
+	  "X",
+	  false,
+	  -1 },
+	{ "transport prefix does not match", { INCLUDE("", "", "iscs") }, 1, "IET", "X", false, -1 },
+	{ "product rule takes precedence over vendor rule",
 	  { INCLUDE("IET", "", ""), EXCLUDE("", "Contr", ""), INCLUDE("IET", "", "iscsi") },
 	  3,
 	  "IET",
 	  "Controller",
 	  false,
 	  1 },
-	{ "vendor counts more than transport",
+	{ "vendor rule takes precedence over transport rule",
 	  { EXCLUDE("IET", "", ""), INCLUDE("", "", "iscsi") },
 	  2,
 	  "IET",
 	  "X",
 	  false,
 	  0 },
-	{ "among equals the later rule",
+	{ "later rule wins among equally specific rules",
 	  { EXCLUDE("IET", "", ""), INCLUDE("IE", "", "") },
 	  2,
 	  "IET",

@@ -62,73 +62,73 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "NAA 6 before all",
+	{ "NAA 6 is preferred to all other designators",
 	  { PAGE(T10("ACME    1", "\x09") EUI_8 NAA_5 NAA_6("\x01")) },
 	  NULL,
 	  "36001405cafe001122334455667788901",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "NAA 5 before NAA 2",
+	{ "NAA 5 is preferred to NAA 2",
 	  { PAGE(NAA_2 NAA_5) },
 	  NULL,
 	  "35001405c00000005",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "NAA 2 before EUI-64",
+	{ "NAA 2 is preferred to EUI-64",
 	  { PAGE(EUI_8 NAA_2) },
 	  NULL,
 	  "32001405c00000002",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "EUI-64 before a name",
+	{ "EUI-64 is preferred to a name string",
 	  { PAGE(NAME("naa.6001405CAFE", "\x10") "\0" EUI_8) },
 	  NULL,
 	  "2aabbccddeeff0001",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "the first of two equals",
+	{ "first of two designators of one type is used",
 	  { PAGE(NAA_6("\x01") NAA_6("\x02")) },
 	  NULL,
 	  "36001405cafe001122334455667788901",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "a name that holds an NAA reads like one",
+	{ "naa. name string gives an NAA WWID",
 	  { PAGE(NAME("naa.6001405CAFE\0", "\x10")) },
 	  NULL,
 	  "36001405cafe",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "a name that holds an EUI",
+	{ "eui. name string gives an EUI WWID",
 	  { PAGE(NAME("eui.AABB\0\0\0\0", "\x0c")) },
 	  NULL,
 	  "2aabb",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "an iSCSI name",
+	{ "iqn. name string is used",
 	  { PAGE(NAME("iqn.2026-01.x:1\0", "\x10")) },
 	  NULL,
 	  "82026-01.x:1",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "a name before T10",
+	{ "name string is preferred to T10 vendor ID",
 	  { PAGE(T10("ACME    1", "\x09") NAME("iqn.x:1\0", "\x08")) },
 	  NULL,
 	  "8x:1",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "T10: runs of blanks become one _",
+	{ "T10 vendor ID: consecutive spaces become one underscore",
 	  { PAGE(T10("ACME    two  words  ", "\x14")) },
 	  NULL,
 	  "1ACME_two_words",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "T10: what does not print",
+	{ "T10 vendor ID: unprintable bytes are sanitized",
 	  { PAGE(T10("ACME    a\x1b/\xff\0z", "\x0e")) },
 	  NULL,
 	  "1ACME_a?/?",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "T10 before NAA 3",
+	{ "T10 vendor ID is preferred to NAA 3",
 	  { PAGE(NAA_3("\x01") T10("ACME    1", "\x09")) },
 	  NULL,
 	  "1ACME_1",
@@ -170,27 +170,27 @@ static const struct row rows[] = {
 	  "SACME_Super_Disk_12_34",
 	  DSM_IDENTITY_SERIAL_ONLY,
 	  false },
-	{ "port designators are not the unit",
+	{ "port designators are ignored",
 	  { PAGE(PORT) },
 	  "7",
 	  "SACME_Super_Disk_7",
 	  DSM_IDENTITY_SERIAL_ONLY,
 	  false },
 	{ "nothing", { PAGE("") }, NULL, "", DSM_IDENTITY_NONE, false },
-	{ "a serial number of zeroes is none",
+	{ "all-zero serial number is ignored",
 	  { PAGE("") },
 	  "00000000",
 	  "",
 	  DSM_IDENTITY_NONE,
 	  false },
-	{ "a blank NAA does not count",
+	{ "all-zero NAA and all-ones EUI-64 are ignored",
 	  { PAGE("\x01\x03\0\x08\x50\0\0\0\0\0\0\0"
 		 "\x01\x02\0\x08\xff\xff\xff\xff\xff\xff\xff\xff") },
 	  NULL,
 	  "",
 	  DSM_IDENTITY_BLANK,
 	  false },
-	{ "a UUID of zeroes does not count",
+	{ "all-zero UUID is ignored",
 	  { PAGE("\x01\x0a\0\x12\x10\0"
 		 "\0\0\0\0\0\0\0\0"
 		 "\0\0\0\0\0\0\0\0") },
@@ -198,31 +198,31 @@ static const struct row rows[] = {
 	  "",
 	  DSM_IDENTITY_BLANK,
 	  false },
-	{ "an NAA 6 of 8 bytes does not count",
+	{ "8-byte NAA 6 is ignored",
 	  { PAGE("\x01\x03\0\x08\x60\x01\x40\x5c\0\0\0\x01" EUI_8) },
 	  NULL,
 	  "2aabbccddeeff0001",
 	  DSM_IDENTITY_STRONG,
 	  false },
-	{ "a name of another naming authority does not count",
+	{ "name string with an unknown prefix is ignored",
 	  { PAGE(NAME("foo.1234", "\x08")) },
 	  "7",
 	  "SACME_Super_Disk_7",
 	  DSM_IDENTITY_SERIAL_ONLY,
 	  false },
-	{ "a designator that ends behind the page",
+	{ "designator that extends beyond the page is flagged",
 	  { PAGE(NAA_5 "\x01\x03\0\x10\x60\x01") },
 	  NULL,
 	  "35001405c00000005",
 	  DSM_IDENTITY_STRONG,
 	  true },
-	{ "a header that ends behind the page",
+	{ "designator header that extends beyond the page is flagged",
 	  { PAGE(NAA_5 "\x01\x03") },
 	  NULL,
 	  "35001405c00000005",
 	  DSM_IDENTITY_STRONG,
 	  true },
-	{ "a page without headers, as before SPC-3",
+	{ "pre-SPC-3 page without designator headers",
 	  { PAGE("ABCDEFGHIJKL") },
 	  "7",
 	  "SACME_Super_Disk_7",
@@ -264,7 +264,7 @@ static const struct pair pairs[] = {
 	  SAME,
 	  SAME,
 	  NO_REASON },
-	{ "one has more than the other",
+	{ "additional designator on one side: same LUN",
 	  { PAGE(NAA_6("\x01") EUI_8) },
 	  { PAGE(NAA_6("\x01")) },
 	  "1",
@@ -272,7 +272,7 @@ static const struct pair pairs[] = {
 	  SAME,
 	  SAME,
 	  NO_REASON },
-	{ "in another order",
+	{ "designators in a different order: same LUN",
 	  { PAGE(EUI_8 NAA_6("\x01")) },
 	  { PAGE(NAA_6("\x01") EUI_8) },
 	  NULL,
@@ -288,7 +288,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "a cloned NAA: T10 tells them apart",
+	{ "equal NAA 6, different T10 vendor ID: refused",
 	  { PAGE(NAA_6("\x01") T10("ACME    1", "\x09")) },
 	  { PAGE(NAA_6("\x01") T10("ACME    2", "\x09")) },
 	  NULL,
@@ -296,7 +296,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  REFUSED,
 	  DSM_IDENTITY_REASON_DESIGNATOR },
-	{ "a cloned NAA: NAA 3 tells them apart",
+	{ "equal NAA 6, different NAA 3: refused",
 	  { PAGE(NAA_6("\x01") NAA_3("\x01")) },
 	  { PAGE(NAA_6("\x01") NAA_3("\x02")) },
 	  NULL,
@@ -304,7 +304,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  REFUSED,
 	  DSM_IDENTITY_REASON_DESIGNATOR },
-	{ "a cloned NAA: the serial number tells them apart",
+	{ "equal NAA 6, different serial number: refused",
 	  { PAGE(NAA_6("\x01")) },
 	  { PAGE(NAA_6("\x01")) },
 	  "1",
@@ -312,7 +312,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  REFUSED,
 	  DSM_IDENTITY_REASON_SERIAL },
-	{ "NAA differs, NAA 3 equal",
+	{ "different NAA 6, equal NAA 3: different LUNs",
 	  { PAGE(NAA_6("\x01") NAA_3("\x01")) },
 	  { PAGE(NAA_6("\x02") NAA_3("\x01")) },
 	  "1",
@@ -320,7 +320,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "equal NAA 3 only",
+	{ "only NAA 3, equal: weak match",
 	  { PAGE(NAA_3("\x01")) },
 	  { PAGE(NAA_3("\x01")) },
 	  NULL,
@@ -328,7 +328,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  SAME,
 	  DSM_IDENTITY_REASON_WEAK },
-	{ "different NAA 3 only",
+	{ "only NAA 3, different: different LUNs",
 	  { PAGE(NAA_3("\x01")) },
 	  { PAGE(NAA_3("\x02")) },
 	  NULL,
@@ -336,7 +336,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "equal NAA 3, different serials",
+	{ "equal NAA 3, different serial numbers: different LUNs",
 	  { PAGE(NAA_3("\x01")) },
 	  { PAGE(NAA_3("\x01")) },
 	  "1",
@@ -344,7 +344,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "equal serials only",
+	{ "only serial numbers, equal: weak match",
 	  { PAGE("") },
 	  { PAGE("") },
 	  "1",
@@ -352,7 +352,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  SAME,
 	  DSM_IDENTITY_REASON_WEAK },
-	{ "different serials only",
+	{ "only serial numbers, different: different LUNs",
 	  { PAGE("") },
 	  { PAGE("") },
 	  "1",
@@ -360,7 +360,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "nothing at all is nobody",
+	{ "no identifiers: different LUNs",
 	  { PAGE("") },
 	  { PAGE("") },
 	  NULL,
@@ -368,7 +368,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "nothing in common but the serial",
+	{ "only the serial number in common: weak match",
 	  { PAGE(NAA_6("\x01")) },
 	  { PAGE(EUI_8) },
 	  "1",
@@ -376,7 +376,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  SAME,
 	  DSM_IDENTITY_REASON_WEAK },
-	{ "nothing in common",
+	{ "no designator type in common: different LUNs",
 	  { PAGE(NAA_6("\x01")) },
 	  { PAGE(EUI_8) },
 	  NULL,
@@ -384,7 +384,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "NAA 6 and NAA 5 are two kinds",
+	{ "NAA 6 and NAA 5: different LUNs",
 	  { PAGE(NAA_6("\x01")) },
 	  { PAGE(NAA_5) },
 	  NULL,
@@ -392,7 +392,7 @@ static const struct pair pairs[] = {
 	  DIFFERENT,
 	  DIFFERENT,
 	  NO_REASON },
-	{ "two of a kind here, one there",
+	{ "second NAA 6 on one side only: refused",
 	  { PAGE(NAA_6("\x01")) },
 	  { PAGE(NAA_6("\x01") NAA_6("\x02")) },
 	  NULL,
@@ -400,7 +400,7 @@ static const struct pair pairs[] = {
 	  REFUSED,
 	  REFUSED,
 	  DSM_IDENTITY_REASON_DESIGNATOR },
-	{ "two of a kind, one of them shared",
+	{ "two NAA 6 on each side, one in common: refused",
 	  { PAGE(NAA_6("\x01") NAA_6("\x02")) },
 	  { PAGE(NAA_6("\x01") NAA_6("\x03")) },
 	  NULL,
@@ -503,9 +503,55 @@ static void replaced_or_missing_lun_is_detected(void **state)
 	assert_false(dsm_lun_is_same(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
 }
 
+static void assert_refusal(struct page of_map, struct page of_path, const char *path_serial,
+			   const char *expected)
+{
+	enum dsm_identity_reason reason;
+	struct dsm_identity map, path;
+	char text[320];
+
+	decode(&of_map, "s1", &map);
+	decode(&of_path, path_serial, &path);
+	assert_int_equal(dsm_identity_compare(&map, &path, false, &reason), DSM_IDENTITY_REFUSED);
+	dsm_identity_describe_refusal(&map, &path, reason, text, sizeof(text));
+	assert_string_equal(text, expected);
+}
+
+#define WITH_NAA_5(designators) ((struct page){ PAGE(NAA_5 designators) })
+#define SOME_MATCH "only some designators (VPD 83h) match: "
+#define X16 "xxxxxxxxxxxxxxxx"
+
+static void refusal_shows_the_values_that_differ(void **state)
+{
+	/* Every designator that differs is listed; equal ones and types of one side only are not. */
+	assert_refusal(WITH_NAA_5(T10("ACME    vol1", "\x0c") NAA_3("\x01") EUI_8),
+		       WITH_NAA_5(T10("ACME    vol2", "\x0c") NAA_3("\x02")), "s1",
+		       SOME_MATCH
+		       "T10 vendor ID is 'ACME    vol2', but the map has 'ACME    vol1'; "
+		       "NAA is '3000000100000002', but the map has '3000000100000001'");
+	/* Of several designators of one type, those without a match are shown. */
+	assert_refusal(WITH_NAA_5(NAA_3("\x01") NAA_3("\x02")),
+		       WITH_NAA_5(NAA_3("\x01") NAA_3("\x03")), "s1",
+		       SOME_MATCH "NAA is '3000000100000003', but the map has '3000000100000002'");
+	assert_refusal(WITH_NAA_5(NAA_3("\x01") NAA_3("\x02")), WITH_NAA_5(NAA_3("\x01")), "s1",
+		       SOME_MATCH "NAA is '3000000100000001', but the map has '3000000100000002'");
+	/* Unprintable bytes and long common prefixes do not hide the difference. */
+	assert_refusal(
+		WITH_NAA_5(T10("ACME    \x01", "\x09")), WITH_NAA_5(T10("ACME    \x02", "\x09")),
+		"s1",
+		SOME_MATCH
+		"T10 vendor ID is '41434d452020202002', but the map has '41434d452020202001'");
+	assert_refusal(WITH_NAA_5(T10(X16 X16 X16 X16 X16 "1", "\x51")),
+		       WITH_NAA_5(T10(X16 X16 X16 X16 X16 "2", "\x51")), "s1",
+		       SOME_MATCH "T10 vendor ID is '..." X16 "2', but the map has '..." X16 "1'");
+	assert_refusal(
+		WITH_NAA_5(""), WITH_NAA_5(""), "s2",
+		"the designators (VPD 83h) match, but the serial number is 's2' and the map has 's1'");
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 3] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 4] = { 0 };
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -519,5 +565,6 @@ int main(void)
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(captured_pages_give_expected_wwids);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(too_many_designators_set_incomplete);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(replaced_or_missing_lun_is_detected);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(refusal_shows_the_values_that_differ);
 	return cmocka_run_group_tests_name("dsm identity", tests, NULL, NULL);
 }

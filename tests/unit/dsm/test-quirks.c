@@ -24,20 +24,21 @@ static const struct row {
 	bool lio;
 	bool tgt;
 } rows[] = {
-	{ "LIO by its designator", T10("\x0cLIO-ORG disk"), 16, "", true, false },
-	{ "LIO before Linux 5.0, whose designator has a 0 byte there", T10("\x0cLIO-ORG\0disk"), 16,
-	  "", true, false },
-	{ "LIO by its WWIDs, under another name",
+	{ "LIO is detected by its designator", T10("\x0cLIO-ORG disk"), 16, "", true, false },
+	{ "LIO before Linux 5.0 is detected despite the NUL in its designator",
+	  T10("\x0cLIO-ORG\0disk"), 16, "", true, false },
+	{ "rebranded LIO is detected by its OUI",
 	  NAA("\x60\x01\x40\x5c\xaf\xe0\x01\x12\x23\x34\x45\x56\x67\x78\x89\x90"), 20, "SYNOLOGY",
 	  true, false },
-	{ "a company's number that is almost LIO's",
+	{ "OUI similar to LIO's is not detected as LIO",
 	  NAA("\x60\x01\x40\x6c\xaf\xe0\x01\x12\x23\x34\x45\x56\x67\x78\x89\x90"), 20, "OTHER",
 	  false, false },
-	{ "tgt by its vendor",
+	{ "tgt is detected by its vendor",
 	  NAA("\x60\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x01\x00\x01"), 20, "IET", false,
 	  true },
-	{ "tgt by its designator", T10("\x10IET     00010001"), 20, "", false, true },
-	{ "a vendor that begins as tgt's", T10("\x10IETF    00010001"), 20, "IETF", false, false },
+	{ "tgt is detected by its designator", T10("\x10IET     00010001"), 20, "", false, true },
+	{ "vendor that starts with IET is not detected as tgt", T10("\x10IETF    00010001"), 20,
+	  "IETF", false, false },
 };
 
 static void check_row(void **state)

@@ -375,5 +375,5 @@ int main(void)
 		scenario(fence_of_own_previous_id_is_refused),
 	};
 
-	return cmocka_run_group_tests_name("whose key it is", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("reservation duplicate IDs", tests, NULL, NULL);
 }

@@ -61,14 +61,17 @@ static const struct scene {
 		enum node node;
 	} events[5];
 } scenes[] = {
-	{ "both fence", { { FENCE, A }, { FENCE, B } } },
-	{ "fenced while a path returns", { { DOWN, A }, { FENCE, B }, { UP, A } } },
-	{ "fenced while it leaves", { { LEAVE, A }, { FENCE, B }, { LEAVE, B } } },
-	{ "fenced while it joins again", { { LEAVE, A }, { JOIN, A }, { FENCE, B } } },
-	{ "fenced while its key changes", { { REKEY, A }, { FENCE, B } } },
-	{ "fenced while its daemon is away", { { CRASH, A }, { FENCE, B }, { RESTART, A } } },
-	{ "the unit forgets a fence", { { FENCE, B }, { POWER, A }, { UP, A }, { UP, B } } },
-	{ "released while a path is away", { { DOWN, A }, { RELEASE, A }, { UP, A } } },
+	{ "two nodes fence each other", { { FENCE, A }, { FENCE, B } } },
+	{ "node is fenced while a path recovers", { { DOWN, A }, { FENCE, B }, { UP, A } } },
+	{ "node is fenced while it unregisters", { { LEAVE, A }, { FENCE, B }, { LEAVE, B } } },
+	{ "node is fenced while it registers again", { { LEAVE, A }, { JOIN, A }, { FENCE, B } } },
+	{ "node is fenced while it changes its key", { { REKEY, A }, { FENCE, B } } },
+	{ "node is fenced while its daemon is down",
+	  { { CRASH, A }, { FENCE, B }, { RESTART, A } } },
+	{ "LUN loses its registrations after a fence",
+	  { { FENCE, B }, { POWER, A }, { UP, A }, { UP, B } } },
+	{ "reservation is released while a path is down",
+	  { { DOWN, A }, { RELEASE, A }, { UP, A } } },
 };
 
 static void issue_request(struct rig *rig, enum node node, enum dsm_reservation_op verb)
@@ -165,5 +168,5 @@ int main(void)
 		tests[i].test_func = check_scene;
 		tests[i].initial_state = (void *)&scenes[i];
 	}
-	return cmocka_run_group_tests_name("reservations in every order", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("reservation interleavings", tests, NULL, NULL);
 }

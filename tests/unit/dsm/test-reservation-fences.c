@@ -555,7 +555,7 @@ static void wait_for_pr_in(struct rig *rig, enum scsi_pr_in service_action)
 			return;
 		pass(rig, 1);
 	}
-	fail_msg("question %d is not asked", service_action);
+	fail_msg("PERSISTENT RESERVE IN service action %d was not sent", service_action);
 }
 
 static void wait_until(struct rig *rig, bool (*does)(const struct rig_node *node), const char *what)
@@ -565,7 +565,7 @@ static void wait_until(struct rig *rig, bool (*does)(const struct rig_node *node
 			return;
 		pass(rig, 1);
 	}
-	fail_msg("A never %s", what);
+	fail_msg("node A never %s", what);
 }
 
 /* Whether a read is in flight, which implies that the preceding change has completed. */
@@ -593,7 +593,7 @@ static void begin_to_join(struct rig *rig)
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 0);
 	wait_for_register(rig, 1);
-	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, is_reading, "rereads the keys");
 }
 
 /* Preempt A's keys through B, and discard the unit attentions so that A is not notified. */
@@ -682,8 +682,8 @@ static void preempt_of_first_key_found_later_is_a_fence(void **state)
 	pass(rig, 5);
 	rig_down(rig, A, 0);
 	rig_up(rig, A, 1);
-	wait_until(rig, sends_own_key, "names its key");
-	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, sends_own_key, "sends its key");
+	wait_until(rig, is_reading, "rereads the keys");
 	rig_down(rig, A, 1);
 	fence_without_notice(rig);
 	rig_up(rig, A, 0);
@@ -729,7 +729,7 @@ static void new_key_does_not_mask_preempt_of_seen_key(void **state)
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 0);
 	wait_for_register(rig, 1);
-	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, is_reading, "rereads the keys");
 	rig_crash(rig, A, true);
 	rig_plan(rig, &busy);
 	rig_restart(rig, A, "");
@@ -786,7 +786,7 @@ static void key_registered_after_fence_does_not_mask_it(void **state)
 	bring_up(rig, A);
 	wait_for_register(rig, 1);
 	rig_plan(rig, &busy);
-	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, is_reading, "rereads the keys");
 	wait_for_register(rig, 2);
 	fence_without_notice(rig);
 	for (int i = 0; i < SETTLE_MS && sim_lun_count(&rig->unit, KEY_A) == 0; i++)
@@ -811,8 +811,8 @@ static uint32_t join_with_foreign_key(struct rig *rig)
 	rig_up(rig, A, 0);
 	wait_for_register(rig, 1);
 	assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, 0, FOREIGN_KEY), 0);
-	wait_until(rig, is_reading, "reads the unit again");
-	wait_until(rig, is_storing, "stores what it sees");
+	wait_until(rig, is_reading, "rereads the keys");
+	wait_until(rig, is_storing, "stores the observed state");
 	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_FOREIGN);
 	return other;
 }
@@ -892,7 +892,7 @@ static void rejoin_while_leaving(struct rig *rig, uint32_t quirks, bool answered
 	rig_up(rig, A, 2);
 	wait_for_register(rig, 3);
 	if (answered)
-		wait_until(rig, is_reading, "reads the unit again");
+		wait_until(rig, is_reading, "rereads the keys");
 	/* This fails the request. A continues to leave once its disk works again. */
 	rig->nodes[A].disk_error = -EIO;
 	assert_true(rig_request(rig, A, &leave));
@@ -928,11 +928,11 @@ static void duplicate_node_unregistering_is_not_a_fence(void **state)
 	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
 	wait_for_register(rig, 1);
 	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
-	wait_until(rig, is_reading, "reads the unit again");
-	wait_until(rig, is_storing, "stores what it sees");
+	wait_until(rig, is_reading, "rereads the keys");
+	wait_until(rig, is_storing, "stores the observed state");
 	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_DUPLICATE_ID);
 	wait_for_register(rig, 1); /* to unregister */
-	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, is_reading, "rereads the keys");
 	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
 	pass(rig, 2 * SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
@@ -1052,9 +1052,9 @@ static void leave_clears_unconfirmed_registration(void **state)
 	pass(rig, SETTLE_MS);
 	rig_plan(rig, &busy);
 	rig_up(rig, A, 1);
-	wait_until(rig, has_unconfirmed_record, "notes a doubt");
+	wait_until(rig, has_unconfirmed_record, "records an unconfirmed registration");
 	assert_true(rig_request(rig, A, &leave));
-	wait_until(rig, is_unregistering, "takes its key back");
+	wait_until(rig, is_unregistering, "unregisters its key");
 	rig_crash(rig, A, true);
 	rig_restart(rig, A, "");
 	assert_true(rig_request(rig, A, &join));

@@ -43,7 +43,7 @@ static void key_owner_is_classified_and_described(void **state)
 		{ OWN, RESERVATION_KEY_OWN, "this node" },
 		{ 0xaabbccccbbaa0002, RESERVATION_KEY_PEER, "node 2" },
 		{ 0xaabbccccbbaaffff, RESERVATION_KEY_PEER, "node 65535" },
-		{ 0xaabbccccbbaa0000, RESERVATION_KEY_UNKNOWN, "a node that has left" },
+		{ 0xaabbccccbbaa0000, RESERVATION_KEY_UNKNOWN, "an unregistered node" },
 		{ 0xaabbccccbbab0001, RESERVATION_KEY_FOREIGN, "another cluster" },
 		{ 0x1122334455660001, RESERVATION_KEY_FOREIGN, "another cluster" },
 		{ 0x000000008bd10001, RESERVATION_KEY_UNKNOWN, "fence_scsi" },
@@ -53,7 +53,7 @@ static void key_owner_is_classified_and_described(void **state)
 		{ 0x5646000012340001, RESERVATION_KEY_UNKNOWN, "Veritas" },
 		{ 0x4256435300000000, RESERVATION_KEY_UNKNOWN, "Veritas" },
 		{ 0x4150475200000001, RESERVATION_KEY_UNKNOWN, "Veritas" },
-		{ 0x706dffffffff0000, RESERVATION_KEY_UNKNOWN, "a mark of pathd" },
+		{ 0x706dffffffff0000, RESERVATION_KEY_UNKNOWN, "pathd probe key" },
 		{ 0, RESERVATION_KEY_UNKNOWN, "other software" },
 	};
 	char text[32];

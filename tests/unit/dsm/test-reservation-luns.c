@@ -713,5 +713,5 @@ int main(void)
 		scenario(scenario_68_node_survives_unit_attention_storm),
 	};
 
-	return cmocka_run_group_tests_name("reservation units", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("reservation LUN behavior", tests, NULL, NULL);
 }

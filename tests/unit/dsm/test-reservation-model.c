@@ -114,11 +114,11 @@ static void check_steady_state(struct rig *rig)
 		rig_run(rig, QUIET_MS / 4);
 	}
 	if (!rig->broken && rig->unit.generation != generation)
-		rig->broken = "there is no end of changes";
+		rig->broken = "registrations keep changing in the steady state";
 	for (size_t i = 0; i < rig->node_count && !rig->broken; i++) {
 		rig->failed_node = i;
 		if (rig->nodes[i].commands - commands[i] > QUIET_COMMANDS)
-			rig->broken = "there is no end of commands";
+			rig->broken = "too many commands in the steady state";
 	}
 }
 
@@ -136,7 +136,7 @@ static void run(struct rig *rig, uint64_t seed, bool trace)
 	choose_types(rig);
 	model_prepare(rig);
 	rig->trace = trace;
-	rig_trace(rig, 0, "and %zu more, %zu paths each, the unit has quirks %#x; %s",
+	rig_trace(rig, 0, "and %zu more nodes, %zu paths each, LUN quirks %#x; %s",
 		  rig->node_count - 1, rig->nodes[0].path_count, rig->unit.quirks, model_kinds());
 	bring_up(rig);
 	rig_run(rig, 2000);
@@ -179,8 +179,7 @@ int main(int argc, char **argv)
 	for (uint64_t i = 0; i < runs; i++)
 		broken += !run_seed(rig, first + i, one);
 	rig_free(rig);
-	printf("%s 1 - clusters in which everything happens at every moment: %llu runs from seed %u, "
-	       "%llu broken\n",
+	printf("%s 1 - randomized cluster simulation: %llu runs from seed %u, %llu failed\n",
 	       broken == 0 ? "ok" : "not ok", (unsigned long long)runs, first,
 	       (unsigned long long)broken);
 	return broken == 0 ? 0 : 1;

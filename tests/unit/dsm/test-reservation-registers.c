@@ -343,7 +343,7 @@ static void scenario_14_full_registration_table_disables_path(void **state)
 	assert_true(admits(rig, A, 0) && !admits(rig, A, 1));
 	dsm_reservation_view(rig->nodes[A].machine, &view);
 	assert_int_equal(view.nexuses[1].registration, DSM_REGISTRATION_REFUSED);
-	assert_non_null(strstr(view.nexuses[1].reason, "room"));
+	assert_non_null(strstr(view.nexuses[1].reason, "resources"));
 }
 
 static void scenario_15_node_stays_joined_with_truncated_key_list(void **state)
@@ -499,5 +499,5 @@ int main(void)
 		scenario(scenario_16_no_writes_without_key_if_reserve_is_set),
 	};
 
-	return cmocka_run_group_tests_name("reservation registers", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("reservation registration", tests, NULL, NULL);
 }

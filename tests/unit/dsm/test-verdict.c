@@ -73,7 +73,7 @@ struct row {
 static const struct row rows[] = {
 	/* Transport errors. */
 	{ "no connection", TRANSPORT(R, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
-	{ "no connection, state-changing: never sent, so free to go elsewhere",
+	{ "no connection, state-changing: not sent, so retried on another path",
 	  TRANSPORT(S, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
 	{ "login refused", TRANSPORT(W, LOGIN_REFUSED), FAIL_PATH(0, EACCES), 0 },
 	{ "target moved", TRANSPORT(R, TARGET_MOVED), FAIL_PATH(0, EIO), 0 },
@@ -90,9 +90,9 @@ static const struct row rows[] = {
 	{ "path failed by the kernel, state-changing: read back", TRANSPORT(S, PATH_FAILED),
 	  READ_BACK(EIO), 0 },
 	{ "path failed by the kernel", TRANSPORT(W, PATH_FAILED), FAIL_PATH(0, EIO), 0 },
-	{ "damaged data, state-changing: read back", TRANSPORT(S, CORRUPT), READ_BACK(EIO), 0 },
-	{ "damaged data", TRANSPORT(R, CORRUPT), SAME(1, 0, RETRY_OTHER, EIO), PATH_ERROR },
-	{ "no memory here is no path failure", TRANSPORT(R, NO_MEMORY), BUSY, 0 },
+	{ "corrupted data, state-changing: read back", TRANSPORT(S, CORRUPT), READ_BACK(EIO), 0 },
+	{ "corrupted data", TRANSPORT(R, CORRUPT), SAME(1, 0, RETRY_OTHER, EIO), PATH_ERROR },
+	{ "local out of memory is not a path failure", TRANSPORT(R, NO_MEMORY), BUSY, 0 },
 
 	/* SCSI status. */
 	{ "good", STATUS(W, GOOD), OK, 0 },
@@ -102,19 +102,19 @@ static const struct row rows[] = {
 	{ "task aborted, state-changing: read back", STATUS(S, TASK_ABORTED), READ_BACK(EIO), 0 },
 	{ "task aborted", STATUS(W, TASK_ABORTED), SAME(5, 0, RETRY_OTHER, EIO), 0 },
 	{ "ACA active", STATUS(R, ACA_ACTIVE), SAME(3, 1000, CALLER, EIO), 0 },
-	{ "a conflict on a check is a path that is up", STATUS(P, RESERVATION_CONFLICT), OK,
-	  DSM_EVENT_RESV_CHECK },
-	{ "a conflict is not a path failure", STATUS(W, RESERVATION_CONFLICT),
+	{ "RESERVATION CONFLICT on a check means the path is up", STATUS(P, RESERVATION_CONFLICT),
+	  OK, DSM_EVENT_RESV_CHECK },
+	{ "RESERVATION CONFLICT is not a path failure", STATUS(W, RESERVATION_CONFLICT),
 	  DSM_ACTION_RESV_CHECK, DSM_ACTION_CALLER, 0, 0, 0, EBADE, DSM_EVENT_RESV_CHECK },
-	{ "no sense came, state-changing", STATUS(S, CHECK_CONDITION), READ_BACK(EIO), 0 },
-	{ "no sense came", STATUS(R, CHECK_CONDITION), FAIL_PATH(8, EIO), 0 },
+	{ "no sense data, state-changing", STATUS(S, CHECK_CONDITION), READ_BACK(EIO), 0 },
+	{ "no sense data", STATUS(R, CHECK_CONDITION), FAIL_PATH(8, EIO), 0 },
 	{ "deferred error",
 	  { .command = R,
 	    .status = SCSI_CHECK_CONDITION,
 	    .sense = { .valid = true, .deferred = true, .key = 3, .asc = 0x0c } },
 	  SAME(1, 0, RETRY_OTHER, EIO),
 	  DSM_EVENT_HEALTH },
-	{ "a status that nobody knows", { .command = R, .status = 0x7e }, FAIL_PATH(8, EIO), 0 },
+	{ "unknown status", { .command = R, .status = 0x7e }, FAIL_PATH(8, EIO), 0 },
 
 	/* Sense keys 0 no sense, 1 recovered error, F completed. */
 	{ "0/00/00, state-changing", SENSE(S, 0, 0, 0), READ_BACK(EIO), 0 },
@@ -151,7 +151,8 @@ static const struct row rows[] = {
 	{ "2/04/1D", SENSE(R, 2, 4, 0x1d), WAIT(180000, CALLER, EIO), 0 },
 	{ "2/04/24", SENSE(R, 2, 4, 0x24), CALLER(EIO), 0 },
 	{ "2/04/25", SENSE(R, 2, 4, 0x25), CALLER(EIO), 0 },
-	{ "2/08/00, state-changing: LIO may have done it", SENSE(S, 2, 8, 0), READ_BACK(EIO), 0 },
+	{ "2/08/00, state-changing: LIO may have executed it", SENSE(S, 2, 8, 0), READ_BACK(EIO),
+	  0 },
 	{ "2/08/00", SENSE(W, 2, 8, 0), SAME(2, 100, FAIL_PATH, EIO), 0 },
 	{ "2/3A", SENSE(R, 2, 0x3a, 1), CALLER(ENOMEDIUM), DSM_EVENT_MEDIUM },
 	{ "2/other", SENSE(R, 2, 0x05, 0), SAME(3, 1000, FAIL_PATH, EIO), 0 },
@@ -262,7 +263,7 @@ static void every_rule_has_a_test_case(void **state)
 		for (size_t j = 0; j < ARRAY_SIZE(rows); j++)
 			reached = reached || dsm_classify(&rows[j].outcome) == dsm_rule_at(i);
 		if (!reached)
-			fail_msg("no row reaches \"%s\"", dsm_rule_at(i)->name);
+			fail_msg("no test case covers rule \"%s\"", dsm_rule_at(i)->name);
 	}
 }
 
@@ -296,5 +297,5 @@ int main(void)
 	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(every_rule_has_a_test_case);
 	tests[ARRAY_SIZE(rows) + 1] =
 		(struct CMUnitTest)cmocka_unit_test(rules_are_consistent_and_bounded);
-	return cmocka_run_group_tests_name("dsm verdict", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("dsm command disposition", tests, NULL, NULL);
 }

@@ -135,7 +135,7 @@ static void equal_secrets_are_refused(void **state)
 	assert_int_equal(iscsi_auth_check(&auth, &fault), 0);
 	auth.incoming.secret = auth.outgoing.secret;
 	assert_int_equal(iscsi_auth_check(&auth, &fault), -EINVAL);
-	assert_non_null(strstr(fault.text, "same secret"));
+	assert_non_null(strstr(fault.text, "secrets must differ"));
 	assert_null(strstr(fault.text, "secretsecret1"));
 	auth.incoming.secret_length--;
 	assert_int_equal(iscsi_auth_check(&auth, &fault), 0);
@@ -314,12 +314,12 @@ static const struct challenge_row {
 	  0 },
 	{ "base64 is read", "5", "39", "0bAAECAwQFBgcICQoLDA0ODw==", 0 },
 	{ "base64 without padding is read", "5", "39", "0BAAECAwQFBgcICQoLDA0ODw", 0 },
-	{ "base64 of wrong padding is refused", "5", "39", "0bAAECAwQFBgcICQoLDA0ODw=", -EPROTO },
+	{ "base64 with wrong padding is refused", "5", "39", "0bAAECAwQFBgcICQoLDA0ODw=", -EPROTO },
 	{ "base64 of one digit is refused", "5", "39", "0bA", -EPROTO },
-	{ "base64 of three paddings is refused", "5", "39", "0bA===", -EPROTO },
-	{ "base64 with a foreign digit is refused", "5", "39", "0bAA*A", -EPROTO },
+	{ "base64 with three padding characters is refused", "5", "39", "0bA===", -EPROTO },
+	{ "base64 with an invalid digit is refused", "5", "39", "0bAA*A", -EPROTO },
 	{ "an odd number of hexadecimal digits is refused", "5", "39", "0x123", -EPROTO },
-	{ "a foreign hexadecimal digit is refused", "5", "39", "0x1g", -EPROTO },
+	{ "an invalid hexadecimal digit is refused", "5", "39", "0x1g", -EPROTO },
 	{ "a challenge without prefix is refused", "5", "39", "1234", -EPROTO },
 	{ "an empty challenge is refused", "5", "39", "0x", -EPROTO },
 	{ "a missing challenge is refused", "5", "39", NULL, -EPROTO },
@@ -330,9 +330,9 @@ static const struct challenge_row {
 	{ "identifier -1 is refused", "5", "-1", CHALLENGE, -EPROTO },
 	{ "an empty identifier is refused", "5", "", CHALLENGE, -EPROTO },
 	{ "an algorithm not offered is refused", "7", "39", CHALLENGE, -EACCES },
-	{ "an algorithm not known is refused", "4", "39", CHALLENGE, -EACCES },
+	{ "an unknown algorithm is refused", "4", "39", CHALLENGE, -EACCES },
 	{ "a list of algorithms is refused", "8,5", "39", CHALLENGE, -EPROTO },
-	{ "a rejected offer is a refusal", "Reject", NULL, NULL, -EACCES },
+	{ "CHAP_A=Reject fails the authentication", "Reject", NULL, NULL, -EACCES },
 };
 
 static void check_challenge(void **state)
@@ -459,7 +459,7 @@ static void reflection_attacks_are_rejected(void **state)
 		sprintf(text + 2 + 2 * i, "%02x", auth.random[1 + i]);
 	begin(&exchange, &auth);
 	assert_int_equal(respond(&exchange, "5", "1", text), -EACCES);
-	assert_non_null(strstr(exchange.fault.text, "back"));
+	assert_non_null(strstr(exchange.fault.text, "reflected"));
 	assert_null(written(&exchange, "CHAP_R"));
 
 	/*

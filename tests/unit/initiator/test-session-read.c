@@ -188,12 +188,12 @@ struct damage {
 };
 
 static const struct damage damages[] = {
-	{ "a damaged header ends the connection", 20, -EBADMSG },
-	{ "a damaged length ends the connection", 7, -EBADMSG },
-	{ "a damaged AHS length ends the connection", 4, -EBADMSG },
-	{ "a damaged header digest ends the connection", 49, -EBADMSG },
-	{ "damaged read data ends its task only", 60, 0 },
-	{ "a damaged data digest ends its task only", 93, 0 },
+	{ "a corrupted header closes the connection", 20, -EBADMSG },
+	{ "a corrupted length closes the connection", 7, -EBADMSG },
+	{ "a corrupted AHS length closes the connection", 4, -EBADMSG },
+	{ "a corrupted header digest closes the connection", 49, -EBADMSG },
+	{ "corrupted read data fails only its task", 60, 0 },
+	{ "a corrupted data digest fails only its task", 93, 0 },
 };
 
 static void check_damage(void **state)
@@ -277,15 +277,22 @@ struct residual_row {
 };
 
 static const struct residual_row residuals[] = {
-	{ "all of it", 512, 0, 0, 0, ISCSI_OUTCOME_STATUS, 512 },
-	{ "less, and said so", 100, 2, 412, 0, ISCSI_OUTCOME_STATUS, 100 },
-	{ "nothing, and said so", 0, 2, 512, 0, ISCSI_OUTCOME_STATUS, 0 },
-	{ "one byte less than said", 99, 2, 412, 0, ISCSI_OUTCOME_DATA_MISSING, 99 },
-	{ "less, and not said", 511, 0, 0, 0, ISCSI_OUTCOME_DATA_MISSING, 511 },
-	{ "a count without its flag is nothing", 100, 0, 412, 0, ISCSI_OUTCOME_DATA_MISSING, 100 },
-	{ "less with an error is no news", 0, 0, 0, 2, ISCSI_OUTCOME_STATUS, 0 },
-	{ "the unit had more", 512, 4, 7, 0, ISCSI_OUTCOME_STATUS, 512 },
-	{ "more sent than is said to be there", 512, 2, 12, 0, ISCSI_OUTCOME_STATUS, 500 },
+	{ "a full transfer succeeds", 512, 0, 0, 0, ISCSI_OUTCOME_STATUS, 512 },
+	{ "a short transfer with a matching residual succeeds", 100, 2, 412, 0,
+	  ISCSI_OUTCOME_STATUS, 100 },
+	{ "an empty transfer with a matching residual succeeds", 0, 2, 512, 0, ISCSI_OUTCOME_STATUS,
+	  0 },
+	{ "one byte less than the residual implies is missing data", 99, 2, 412, 0,
+	  ISCSI_OUTCOME_DATA_MISSING, 99 },
+	{ "a short transfer without a residual is missing data", 511, 0, 0, 0,
+	  ISCSI_OUTCOME_DATA_MISSING, 511 },
+	{ "a residual count without its flag is ignored", 100, 0, 412, 0,
+	  ISCSI_OUTCOME_DATA_MISSING, 100 },
+	{ "a short transfer with CHECK CONDITION returns the status", 0, 0, 0, 2,
+	  ISCSI_OUTCOME_STATUS, 0 },
+	{ "an overflow returns the requested length", 512, 4, 7, 0, ISCSI_OUTCOME_STATUS, 512 },
+	{ "the residual limits the length if more data was sent", 512, 2, 12, 0,
+	  ISCSI_OUTCOME_STATUS, 500 },
 };
 
 static void check_residual(void **state)

@@ -289,11 +289,12 @@ struct abort_row {
 };
 
 static const struct abort_row aborts[] = {
-	{ "an abort that is done ends the task", ISCSI_TASK_ANSWER_COMPLETE, true },
-	{ "an abort of a task unknown there ends it", ISCSI_TASK_ANSWER_NO_TASK, true },
-	{ "an unsupported abort leaves the task", ISCSI_TASK_ANSWER_UNSUPPORTED, false },
-	{ "a rejected abort leaves the task", ISCSI_TASK_ANSWER_REJECTED, false },
-	{ "an abort for no LUN leaves the task", ISCSI_TASK_ANSWER_NO_LUN, false },
+	{ "function complete finishes the aborted task", ISCSI_TASK_ANSWER_COMPLETE, true },
+	{ "task does not exist finishes the aborted task", ISCSI_TASK_ANSWER_NO_TASK, true },
+	{ "an unsupported abort leaves the task outstanding", ISCSI_TASK_ANSWER_UNSUPPORTED,
+	  false },
+	{ "a rejected abort leaves the task outstanding", ISCSI_TASK_ANSWER_REJECTED, false },
+	{ "LUN does not exist leaves the task outstanding", ISCSI_TASK_ANSWER_NO_LUN, false },
 };
 
 static void check_abort(void **state)

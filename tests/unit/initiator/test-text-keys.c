@@ -27,23 +27,23 @@ static const struct reader_row {
 	int pairs;
 	const char *reason; /* substring of the error; NULL: valid */
 } reader_rows[] = {
-	{ "no text has no pairs", "", 0, 0, NULL },
+	{ "empty text has no pairs", "", 0, 0, NULL },
 	{ "one pair", TEXT("A=b"), 1, NULL },
 	{ "two pairs", TEXT("A=b\0C=d"), 2, NULL },
 	{ "an empty value is legal", TEXT("A="), 1, NULL },
 	{ "a value may hold '='", TEXT("A=b=c="), 1, NULL },
-	{ "padding between and after pairs is passed over", TEXT("\0A=b\0\0\0C=d\0\0\0"), 2, NULL },
+	{ "padding between and after pairs is skipped", TEXT("\0A=b\0\0\0C=d\0\0\0"), 2, NULL },
 	{ "text without a NUL is refused", "A=b\0C=d", 7, 1, "NUL" },
 	{ "text without '=' is refused", TEXT("A=b\0Cd"), 1, "no '='" },
 	{ "an empty key is refused", TEXT("=d"), 0, "0 bytes" },
-	{ "a key of 63 bytes is taken", TEXT(K63 "=v"), 1, NULL },
+	{ "a key of 63 bytes is accepted", TEXT(K63 "=v"), 1, NULL },
 	{ "a key of 64 bytes is refused", TEXT(K63 "1=v"), 0, "64 bytes" },
-	{ "a value of 255 bytes is taken", TEXT("X-a=" V250 "vvvvv"), 1, NULL },
+	{ "a value of 255 bytes is accepted", TEXT("X-a=" V250 "vvvvv"), 1, NULL },
 	{ "a value of 256 bytes is refused", TEXT("X-a=" V250 "vvvvvv"), 0, "256 bytes" },
 	{ "a control character in a value is refused", TEXT("TargetAlias=a\nb"), 0, "control" },
 	{ "a space in a key is refused", TEXT("Target Alias=a"), 0, "illegal" },
 	{ "a key above 0x7f is refused", TEXT("\xc3\xa9=a"), 0, "illegal" },
-	{ "a value above 0x7f is taken", TEXT("TargetAlias=\xc3\xa9"), 1, NULL },
+	{ "a value above 0x7f is accepted", TEXT("TargetAlias=\xc3\xa9"), 1, NULL },
 };
 
 static void check_reader(void **state)
@@ -216,7 +216,7 @@ static void every_negotiable_key_has_value_rows(void **state)
 		for (size_t i = 0; i < ARRAY_SIZE(value_rows); i++)
 			rows += value_rows[i].id == id;
 		if (iscsi_key(id)->type != ISCSI_KEY_TEXT && rows < 2)
-			fail_msg("%s has no rows", iscsi_key(id)->name);
+			fail_msg("%s has fewer than two test cases", iscsi_key(id)->name);
 	}
 }
 

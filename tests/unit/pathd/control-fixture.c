@@ -160,7 +160,7 @@ void fixture_check_reply(const struct fixture *fixture, const char *method,
 	else if (strncmp(error, "org.pathd.", 10) == 0)
 		type = &idl_error_find(fixture->idl, error + 10)->parameters;
 	if (type && idl_check(type, parameters, &violation) < 0)
-		fail_msg("%s answers what its description does not say: %s %s", method,
+		fail_msg("the reply to %s does not match the interface description: %s %s", method,
 			 violation.parameter, violation.reason);
 }
 
@@ -172,7 +172,7 @@ struct json_object *fixture_request(struct fixture *fixture, int fd, const char 
 	fixture_call(fixture, fd, method, parameters);
 	reply = fixture_read(fixture, fd);
 	if (!reply)
-		fail_msg("%s did not answer", method);
+		fail_msg("no reply to %s", method);
 	fixture_check_reply(fixture, method, reply);
 	return reply;
 }

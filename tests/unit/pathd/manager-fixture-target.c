@@ -254,7 +254,8 @@ static void on_pdu(struct rig_connection *connection)
 		on_logout(connection);
 		break;
 	default:
-		fail_msg("the target got opcode 0x%02x", connection->bytes[0] & 0x3f);
+		fail_msg("the target received unexpected opcode 0x%02x",
+			 connection->bytes[0] & 0x3f);
 	}
 }
 

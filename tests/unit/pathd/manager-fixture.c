@@ -163,7 +163,7 @@ void rig_run(struct rig *rig, bool (*done)(struct rig *rig))
 		run_until_idle(rig);
 	while (done && !done(rig)) {
 		if (time(NULL) > begun + RUN_LIMIT_S)
-			fail_msg("what the test waits for does not come");
+			fail_msg("timed out waiting for the expected condition");
 		assert_true(sd_event_run(rig->event, 100000) >= 0);
 	}
 }
@@ -234,7 +234,7 @@ void rig_wait(struct rig *rig, struct rig_command_result *answer)
 	assert_false(answer->done); /* a command must never complete synchronously */
 	while (!answer->done) {
 		if (time(NULL) > begun + RUN_LIMIT_S)
-			fail_msg("the command does not end");
+			fail_msg("the command did not complete");
 		assert_true(sd_event_run(rig->event, 100000) >= 0);
 	}
 }
@@ -325,7 +325,7 @@ size_t rig_count(struct json_object *description, const char *path)
 	size_t count;
 
 	if (json_pointer_get(description, path, &list) < 0)
-		fail_msg("there is no %s", path);
+		fail_msg("the description has no member %s", path);
 	count = json_object_array_length(list);
 	json_object_put(description);
 	return count;

@@ -29,7 +29,7 @@ static void each_cause_has_one_unique_entry(void **state)
 	}
 	for (size_t i = CAUSE_OF_CODE + 1; i < CAUSE_COUNT; i++)
 		if (rows[i] != 1)
-			fail_msg("cause %zu has %u rows", i, rows[i]);
+			fail_msg("cause %zu has %u table entries, expected 1", i, rows[i]);
 }
 
 static void explicit_cause_overrides_errno(void **state)
@@ -43,7 +43,7 @@ static void explicit_cause_overrides_errno(void **state)
 	assert_string_equal(cause_row(&fault)->name, "login-too-many");
 	/* fault_set() clears the previous cause. */
 	fault_set(&fault, -ECONNREFUSED, "no");
-	assert_string_equal(cause_row(&fault)->name, "nobody-listens");
+	assert_string_equal(cause_row(&fault)->name, "connection-refused");
 	fault_set(&fault, -EXDEV, "no");
 	assert_string_equal(cause_row(&fault)->name, "failed");
 }

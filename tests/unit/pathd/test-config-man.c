@@ -56,7 +56,7 @@ static char *section_of(const char *page, const char *section)
 	snprintf(heading, sizeof(heading), "\n.SH [%s]\n", section);
 	start = strstr(page, heading);
 	if (!start)
-		fail_msg("the page has no section [%s]", section);
+		fail_msg("the man page has no section [%s]", section);
 	start += strlen(heading) - 1;
 	end = strstr(start, "\n.SH ");
 	assert_non_null(end);
@@ -66,7 +66,7 @@ static char *section_of(const char *page, const char *section)
 static void expect(const struct config_option_info *info, const char *entry, const char *what)
 {
 	if (!strstr(entry, what))
-		fail_msg("[%s] %s: the page lacks: %s", info->section, info->key, what);
+		fail_msg("[%s] %s: missing from the man page: %s", info->section, info->key, what);
 }
 
 static void check_option(const char *page, const struct config_option_info *info)
@@ -140,5 +140,5 @@ int main(void)
 		cmocka_unit_test(uncommented_example_file_is_valid),
 	};
 
-	return cmocka_run_group_tests_name("config, documented", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("config man page", tests, NULL, NULL);
 }

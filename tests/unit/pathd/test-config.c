@@ -28,171 +28,180 @@ static const struct row rows[] = {
 	{ "an empty file", "", NULL },
 	{ "comments", "# one\n; two\n\n[session]\n# three\npath-timeout = 100 ; four\n", NULL },
 	{ "no newline at the end", "[session]\npath-timeout = 100", NULL },
-	{ "DOS line ends", "[session]\r\npath-timeout = 100\r\n", NULL },
-	{ "a section behind a space and a byte order mark",
+	{ "DOS line endings", "[session]\r\npath-timeout = 100\r\n", NULL },
+	{ "a section after white space and byte order marks",
 	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nrr-min-io = 7\n", NULL },
 	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100\n", NULL },
 
-	{ "lowest path-timeout", "[session]\npath-timeout = 100\n", NULL },
-	{ "below the lowest", "[session]\npath-timeout = 99\n",
+	{ "minimum path-timeout is accepted", "[session]\npath-timeout = 100\n", NULL },
+	{ "path-timeout below the minimum is rejected", "[session]\npath-timeout = 99\n",
 	  "path-timeout=99: must be 100 to 600000 milliseconds, test.conf:2" },
 	{ "highest", "[session]\npath-timeout = 600000\n", NULL },
-	{ "above the highest", "\n[session]\n\npath-timeout = 600001\n",
+	{ "path-timeout above the maximum is rejected", "\n[session]\n\npath-timeout = 600001\n",
 	  "path-timeout=600001: must be 100 to 600000 milliseconds, test.conf:4" },
-	{ "larger than any number", "[session]\npath-timeout = 99999999999999999999\n",
+	{ "a number that overflows is rejected", "[session]\npath-timeout = 99999999999999999999\n",
 	  "path-timeout=99999999999999999999: must be 100 to 600000 milliseconds, test.conf:2" },
 	{ "a negative number", "[session]\npath-timeout = -1\n",
 	  "path-timeout=-1: must be 100 to 600000 milliseconds, test.conf:2" },
-	{ "a unit behind the number", "[session]\npath-timeout = 1s\n",
+	{ "a number with a suffix is rejected", "[session]\npath-timeout = 1s\n",
 	  "path-timeout=1s: must be 100 to 600000 milliseconds, test.conf:2" },
 	{ "no value", "[session]\npath-timeout =\n",
 	  "path-timeout=: must be 100 to 600000 milliseconds, test.conf:2" },
-	{ "as many failures as a path remembers", "[map]\nmarginal-failures = 16\n", NULL },
-	{ "more failures than a path remembers", "[map]\nmarginal-failures = 17\n",
+	{ "maximum marginal-failures is accepted", "[map]\nmarginal-failures = 16\n", NULL },
+	{ "marginal-failures above the maximum is rejected", "[map]\nmarginal-failures = 17\n",
 	  "marginal-failures=17: must be 0 to 16 failures, test.conf:2" },
-	{ "a zero where it is allowed", "[map]\nverify-interval = 0\n", NULL },
+	{ "verify-interval 0 is accepted", "[map]\nverify-interval = 0\n", NULL },
 
 	{ "yes", "[session]\ncoalesce = yes\n", NULL },
-	{ "true is not yes", "[session]\ncoalesce = true\n",
+	{ "true is rejected as a boolean", "[session]\ncoalesce = true\n",
 	  "coalesce=true: must be yes or no, test.conf:2" },
-	{ "a word", "[session]\ndata-digest = prefer-crc32c\n", NULL },
-	{ "another word", "[session]\ndata-digest = CRC32C\n",
+	{ "a valid keyword is accepted", "[session]\ndata-digest = prefer-crc32c\n", NULL },
+	{ "an invalid keyword is rejected", "[session]\ndata-digest = CRC32C\n",
 	  "data-digest=CRC32C: must be auto, none, crc32c, prefer-crc32c or prefer-none, test.conf:2" },
-	{ "several words", "[chap]\nalgorithms = sha3-256, md5\n", NULL },
-	{ "a wrong one among them", "[chap]\nalgorithms = md5 md4\n",
-	  "algorithms=md5 md4: must be one or more, separated by commas, of md5, sha1, sha256, "
+	{ "a list of keywords is accepted", "[chap]\nalgorithms = sha3-256, md5\n", NULL },
+	{ "a list with an invalid keyword is rejected", "[chap]\nalgorithms = md5 md4\n",
+	  "algorithms=md5 md4: must be a comma-separated list of md5, sha1, sha256, "
 	  "sha3-256, test.conf:2" },
-	{ "octal rights", "[nbd]\nsocket-mode = 0666\n", NULL },
-	{ "rights that lock the owner out", "[nbd]\nsocket-mode = 0066\n",
+	{ "an octal mode is accepted", "[nbd]\nsocket-mode = 0666\n", NULL },
+	{ "a mode without owner access is rejected", "[nbd]\nsocket-mode = 0066\n",
 	  "socket-mode=0066: must be octal, 0600 to 0777, test.conf:2" },
-	{ "rights with a digit 8", "[nbd]\nsocket-mode = 0680\n",
+	{ "a mode with the digit 8 is rejected", "[nbd]\nsocket-mode = 0680\n",
 	  "socket-mode=0680: must be octal, 0600 to 0777, test.conf:2" },
 	{ "an absolute path", "[daemon]\nrun-dir = /run/other\n", NULL },
 	{ "a relative path", "[daemon]\nrun-dir = run\n",
 	  "run-dir=run: must be an absolute path of at most 107 bytes, test.conf:2" },
-	{ "no path where one is needed", "[daemon]\nrun-dir =\n",
+	{ "an empty required path is rejected", "[daemon]\nrun-dir =\n",
 	  "run-dir=: must be an absolute path of at most 107 bytes, test.conf:2" },
-	{ "no path where none is needed", "[chap]\ntarget-secret-file =\n", NULL },
-	{ "a node name", "[initiator]\nname = iqn.2026-01.org.example:Host\n", NULL },
-	{ "not a node name", "[initiator]\nname = host\n",
-	  "name=host: a node name begins with iqn., eui. or naa., test.conf:2" },
+	{ "an empty optional path is accepted", "[chap]\ntarget-secret-file =\n", NULL },
+	{ "a valid initiator name is accepted",
+	  "[initiator]\nname = iqn.2026-01.org.example:Host\n", NULL },
+	{ "an invalid initiator name is rejected", "[initiator]\nname = host\n",
+	  "name=host: an iSCSI name must begin with iqn., eui. or naa., test.conf:2" },
 	{ "a policy", "[map]\npolicy = least-blocks\n", NULL },
 	{ "a policy by Microsoft's number", "[map]\npolicy = 4\n", NULL },
-	{ "no policy", "[map]\npolicy = fastest\n",
+	{ "an unknown policy is rejected", "[map]\npolicy = fastest\n",
 	  "policy=fastest: must be default, failover, round-robin, round-robin-subset, "
 	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
-	{ "no-path-timeout as long as is good", "[map]\nno-path-timeout = auto\n", NULL },
-	{ "no-path-timeout of nothing", "[map]\nno-path-timeout = 0\n",
+	{ "no-path-timeout auto is accepted", "[map]\nno-path-timeout = auto\n", NULL },
+	{ "no-path-timeout 0 is rejected", "[map]\nno-path-timeout = 0\n",
 	  "no-path-timeout=0: must be auto or 1 to 86400000 milliseconds, test.conf:2" },
 	{ "a claim pattern", "[claim]\ninclude = IET/*\nexclude = iscsi:LIO-ORG/ram*\n", NULL },
 	{ "a pattern without a product", "[claim]\ninclude = IET\n",
 	  "include=IET: must be VENDOR/PRODUCT or TRANSPORT:VENDOR/PRODUCT, with * and ?, "
 	  "test.conf:2" },
 
-	{ "a cluster id", "[reservation]\ncluster-id = AA:bb:cc:cc:bb:aa\n", NULL },
-	{ "no cluster id", "[reservation]\ncluster-id =\n", NULL },
-	{ "54: a short cluster id", "[reservation]\ncluster-id = aabbccccbba\n",
-	  "cluster-id=aabbccccbba: must be 12 hexadecimal digits, not all 0, or nothing, test.conf:2" },
-	{ "54: a cluster id of zeros", "[reservation]\ncluster-id = 000000000000\n",
-	  "cluster-id=000000000000: must be 12 hexadecimal digits, not all 0, or nothing, test.conf:2" },
-	{ "the highest node id", "[reservation]\nnode-id = 65535\n", NULL },
-	{ "no node id", "[reservation]\nnode-id =\n", NULL },
-	{ "54: node 0", "[reservation]\nnode-id = 0\n",
-	  "node-id=0: must be 1 to 65535 or nothing, test.conf:2" },
-	{ "54: a node id above the highest", "[reservation]\nnode-id = 65536\n",
-	  "node-id=65536: must be 1 to 65535 or nothing, test.conf:2" },
-	{ "reservations without ids", "[reservation]\nuse = yes\n", NULL },
-	{ "a type that one path alone can use", "[reservation]\ntype = write-exclusive\n",
+	{ "a valid cluster ID is accepted", "[reservation]\ncluster-id = AA:bb:cc:cc:bb:aa\n",
+	  NULL },
+	{ "an empty cluster ID is accepted", "[reservation]\ncluster-id =\n", NULL },
+	{ "54: a short cluster ID is rejected", "[reservation]\ncluster-id = aabbccccbba\n",
+	  "cluster-id=aabbccccbba: must be 12 hexadecimal digits, not all 0, or empty, test.conf:2" },
+	{ "54: an all-zero cluster ID is rejected", "[reservation]\ncluster-id = 000000000000\n",
+	  "cluster-id=000000000000: must be 12 hexadecimal digits, not all 0, or empty, test.conf:2" },
+	{ "the maximum node ID is accepted", "[reservation]\nnode-id = 65535\n", NULL },
+	{ "an empty node ID is accepted", "[reservation]\nnode-id =\n", NULL },
+	{ "54: node ID 0 is rejected", "[reservation]\nnode-id = 0\n",
+	  "node-id=0: must be 1 to 65535 or empty, test.conf:2" },
+	{ "54: a node ID above the maximum is rejected", "[reservation]\nnode-id = 65536\n",
+	  "node-id=65536: must be 1 to 65535 or empty, test.conf:2" },
+	{ "reservations without IDs are accepted", "[reservation]\nuse = yes\n", NULL },
+	{ "a single-nexus reservation type is rejected", "[reservation]\ntype = write-exclusive\n",
 	  "type=write-exclusive: must be auto, write-exclusive-registrants, "
 	  "exclusive-access-registrants, write-exclusive-all-registrants or "
 	  "exclusive-access-all-registrants, test.conf:2" },
-	{ "the shortest check-interval", "[reservation]\ncheck-interval = 1000\n", NULL },
-	{ "a shorter check-interval", "[reservation]\ncheck-interval = 999\n",
+	{ "minimum check-interval is accepted", "[reservation]\ncheck-interval = 1000\n", NULL },
+	{ "check-interval below the minimum is rejected", "[reservation]\ncheck-interval = 999\n",
 	  "check-interval=999: must be 1000 to 60000 milliseconds, test.conf:2" },
 
 	{ "an unknown section", "[sesion]\n",
-	  "[sesion]: unknown section; there are daemon, initiator, session, chap, map, "
+	  "[sesion]: unknown section; valid sections: daemon, initiator, session, chap, map, "
 	  "device \"VENDOR/PRODUCT\", claim, reservation, nbd, portal ADDRESS, isns ADDRESS, login TARGET, map WWID, "
-	  "unit TARGET LUN, "
+	  "lun TARGET LUN, "
 	  "test.conf:1" },
 	{ "a section without its bracket", "[session\n",
 	  "section without a closing bracket, test.conf:1" },
-	{ "an unknown option like a known one", "[session]\npath-timeot = 1\n",
-	  "path-timeot: unknown option of [session]; did you mean path-timeout, test.conf:2" },
-	{ "an unknown option like no other", "[session]\ncolour = 1\n",
-	  "colour: unknown option of [session]; pathd --help-config shows them all, test.conf:2" },
+	{ "a misspelled option gets a suggestion", "[session]\npath-timeot = 1\n",
+	  "path-timeot: unknown option in [session]; did you mean path-timeout, test.conf:2" },
+	{ "an unknown option without a similar name points to --help-config",
+	  "[session]\ncolour = 1\n",
+	  "colour: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
 	{ "an option of another section", "[session]\npolicy = failover\n",
-	  "policy: unknown option of [session]; pathd --help-config shows them all, test.conf:2" },
+	  "policy: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
 	{ "an option before any section", "path-timeout = 100\n",
 	  "path-timeout: option before the first section, test.conf:1" },
-	{ "a line that is nothing", "[session]\nhello\n",
+	{ "a line that is neither section nor option is rejected", "[session]\nhello\n",
 	  "line is neither [section] nor option = value, test.conf:2" },
-	{ "an indented option is an option", "[session]\npath-timeout = 100\n  nop-interval = 99\n",
+	{ "an indented option is not a continuation line",
+	  "[session]\npath-timeout = 100\n  nop-interval = 99\n",
 	  "nop-interval=99: must be 100 to 600000 milliseconds, test.conf:3" },
-	{ "control characters are not repeated", "[session]\n\033[2J = 1\n",
-	  "?[2J: unknown option of [session]; pathd --help-config shows them all, test.conf:2" },
-	{ "the first error is told", "[session]\nnop-interval = 99\npath-timeout = 99\n",
+	{ "control characters are replaced in the error", "[session]\n\033[2J = 1\n",
+	  "?[2J: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
+	{ "only the first error is reported", "[session]\nnop-interval = 99\npath-timeout = 99\n",
 	  "nop-interval=99: must be 100 to 600000 milliseconds, test.conf:2" },
 
 	{ "a device", "[device \"IET/VIRTUAL-DISK\"]\nrr-min-io = 1000\n", NULL },
 	{ "a device's value out of range", "[device \"IET/*\"]\nrr-min-io = 1001\n",
 	  "rr-min-io=1001: must be 1 to 1000 I/Os, test.conf:2" },
 	{ "a device's unknown option", "[device \"IET/*\"]\nrr-min = 1\n",
-	  "rr-min: unknown option of [device \"IET/*\"]; did you mean rr-min-io, test.conf:2" },
+	  "rr-min: unknown option in [device \"IET/*\"]; did you mean rr-min-io, test.conf:2" },
 	{ "a device without a product", "[device \"IET\"]\n",
 	  "[device \"IET\"]: must be [device \"VENDOR/PRODUCT\"], test.conf:1" },
 
-	{ "a portal, a login and a map that there should be",
+	{ "portal, login and map sections are accepted",
 	  "[portal 192.0.2.10]\nuser = joe\nsecret-file = /etc/pathd/joe\n"
 	  "[login iqn.2026-01.org.example:vol0]\nportal = 192.0.2.10\nportal = [2001:db8::1]:3261\n"
 	  "sessions = 2\nheader-digest = crc32c\npath-timeout = 3000\n"
 	  "[map 360014051234]\nname = data\npolicy = failover\nno-path = queue\nuse = yes\n",
 	  NULL },
-	{ "the same portal written otherwise", "[portal 192.0.2.10]\n[portal 192.0.2.10:3260]\n",
-	  "[portal 192.0.2.10:3260]: stands in test.conf:1, too, test.conf:2" },
-	{ "the same iSNS server written otherwise", "[isns [::1]]\n[isns [::1]:3205]\n",
-	  "[isns [::1]:3205]: stands in test.conf:1, too, test.conf:2" },
+	{ "a duplicate portal in another notation is rejected",
+	  "[portal 192.0.2.10]\n[portal 192.0.2.10:3260]\n",
+	  "[portal 192.0.2.10:3260]: already declared in test.conf:1, test.conf:2" },
+	{ "a duplicate iSNS server in another notation is rejected",
+	  "[isns [::1]]\n[isns [::1]:3205]\n",
+	  "[isns [::1]:3205]: already declared in test.conf:1, test.conf:2" },
 	{ "an iSNS server has no options", "[isns a]\nuser = joe\n",
 	  "user: [isns a:3205] has no options, test.conf:2" },
-	{ "a portal that is none", "[portal 192.0.2.10:99999]\n",
+	{ "a portal with an invalid port is rejected", "[portal 192.0.2.10:99999]\n",
 	  "[portal 192.0.2.10:99999]: the port must be 1 to 65535, test.conf:1" },
-	{ "a login to what is no target", "[login vol0]\n",
-	  "[login vol0]: a node name begins with iqn., eui. or naa., test.conf:1" },
-	{ "a login's digest", "[login iqn.2026-01.org.example:a]\ndata-digest = md5\n",
+	{ "a login with an invalid target name is rejected", "[login vol0]\n",
+	  "[login vol0]: an iSCSI name must begin with iqn., eui. or naa., test.conf:1" },
+	{ "a login with an invalid digest is rejected",
+	  "[login iqn.2026-01.org.example:a]\ndata-digest = md5\n",
 	  "data-digest=md5: must be none, prefer-none, prefer-crc32c, crc32c, test.conf:2" },
-	{ "a login's number", "[login iqn.2026-01.org.example:a]\ntime2wait = 3601\n",
+	{ "a login with time2wait out of range is rejected",
+	  "[login iqn.2026-01.org.example:a]\ntime2wait = 3601\n",
 	  "time2wait=3601: must be 0 to 3600, test.conf:2" },
-	{ "a secret in the text", "[login iqn.2026-01.org.example:a]\nsecret = abc\n",
-	  "secret: unknown option of [login iqn.2026-01.org.example:a]; there are portal, from, sessions, user, "
+	{ "an inline secret is rejected", "[login iqn.2026-01.org.example:a]\nsecret = abc\n",
+	  "secret: unknown option in [login iqn.2026-01.org.example:a]; valid options: portal, from, sessions, user, "
 	  "secret-file, one-way, target-user, target-secret-file, header-digest, data-digest, time2wait, time2retain, path-timeout, "
 	  "scan, queue-depth, test.conf:2" },
-	{ "an address with a mistake", "[portal 192.0.2.300]\n",
+	{ "an invalid IPv4 address is rejected", "[portal 192.0.2.300]\n",
 	  "[portal 192.0.2.300]: 192.0.2.300 is not an IPv4 address, test.conf:1" },
 	{ "a user without a secret", "[login iqn.2026-01.org.example:a]\nuser = joe\n",
 	  "[login iqn.2026-01.org.example:a]: secret-file is missing, test.conf:1" },
-	{ "an interface that is none", "[login iqn.2026-01.org.example:a]\nfrom = eth0/1\n",
-	  "from: 'eth0/1' is neither the name of an interface (1 to 63 bytes) nor an address, test.conf:2" },
-	{ "a proof from who need not prove itself",
+	{ "an invalid interface name is rejected",
+	  "[login iqn.2026-01.org.example:a]\nfrom = eth0/1\n",
+	  "from: 'eth0/1' is neither an interface name (1 to 63 bytes) nor an IP address, test.conf:2" },
+	{ "one-way with target-secret-file is rejected",
 	  "[login iqn.2026-01.org.example:a]\nsecret-file = /a\none-way = yes\ntarget-secret-file = /b\n",
-	  "[login iqn.2026-01.org.example:a]: one-way: the target is to prove itself with target-secret-file, "
+	  "[login iqn.2026-01.org.example:a]: one-way: cannot be combined with target-secret-file, which requires mutual CHAP, "
 	  "test.conf:1" },
-	{ "a map's policy", "[map 36]\npolicy = fastest\n",
+	{ "a map with an unknown policy is rejected", "[map 36]\npolicy = fastest\n",
 	  "policy=fastest: must be default, failover, round-robin, round-robin-subset, "
 	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
-	{ "an option of all maps", "[map 36]\nread-only = yes\n",
-	  "read-only: unknown option of [map 36]; there are name, use, policy, failback, no-path, "
+	{ "a global option in a section for one map is rejected", "[map 36]\nread-only = yes\n",
+	  "read-only: unknown option in [map 36]; valid options: name, use, policy, failback, no-path, "
 	  "no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval, test.conf:2" },
-	{ "a unit without a LUN", "[unit iqn.2026-01.org.example:a]\nname = a\n",
-	  "[unit iqn.2026-01.org.example:a]: must be a target and a LUN, 0 to 16383, test.conf:1" },
-	{ "a LUN that cannot be", "[unit iqn.2026-01.org.example:a 16384]\n",
-	  "[unit iqn.2026-01.org.example:a 16384]: must be a target and a LUN, 0 to 16383, test.conf:1" },
-	{ "a unit has only a name", "[unit iqn.2026-01.org.example:a 1]\nuse = no\n",
-	  "use: unknown option of [unit iqn.2026-01.org.example:a 1]; there is only name, test.conf:2" },
-	{ "a name for a map and a unit",
-	  "[map 36]\nname = a\n[unit iqn.2026-01.org.example:a 1]\nname = a\n",
-	  "[unit iqn.2026-01.org.example:a 1]: name=a: test.conf:1 gives it to another map, test.conf:3" },
-	{ "a name for two maps", "[map 36]\nname = a\n[map 37]\nname = a\n",
-	  "[map 37]: name=a: test.conf:1 gives it to another map, test.conf:3" },
+	{ "a lun section without a LUN is rejected", "[lun iqn.2026-01.org.example:a]\nname = a\n",
+	  "[lun iqn.2026-01.org.example:a]: must be a target name and a LUN from 0 to 16383, test.conf:1" },
+	{ "a LUN out of range is rejected", "[lun iqn.2026-01.org.example:a 16384]\n",
+	  "[lun iqn.2026-01.org.example:a 16384]: must be a target name and a LUN from 0 to 16383, test.conf:1" },
+	{ "a lun section accepts only name", "[lun iqn.2026-01.org.example:a 1]\nuse = no\n",
+	  "use: unknown option in [lun iqn.2026-01.org.example:a 1]; the only valid option is name, test.conf:2" },
+	{ "the same name for a map and a LUN is rejected",
+	  "[map 36]\nname = a\n[lun iqn.2026-01.org.example:a 1]\nname = a\n",
+	  "[lun iqn.2026-01.org.example:a 1]: name=a: already assigned to another map in test.conf:1, test.conf:3" },
+	{ "the same name for two maps is rejected", "[map 36]\nname = a\n[map 37]\nname = a\n",
+	  "[map 37]: name=a: already assigned to another map in test.conf:1, test.conf:3" },
 
 	{ "first-burst as large as max-burst", "[session]\nfirst-burst = 4096\nmax-burst = 4096\n",
 	  NULL },
@@ -320,9 +329,20 @@ static void options_are_parsed(void **state)
 
 static void old_option_name_is_accepted(void **state)
 {
-	cleanup(config_freep) struct config *config = load("[session]\nfence-timeout = 4321\n");
+	cleanup(config_freep) struct config *config = load(
+		"[daemon]\nbeside-multipathd = yes\nwatch-neighbours = no\nothers-read = yes\n"
+		"[session]\nfence-timeout = 4321\nask-all-units = no\n"
+		"[claim]\nsame-storage = iqn.a iqn.b\nmanagement-units = yes\n"
+		"[reservation]\nmay-be-missing = iqn.c\n");
 
+	assert_true(config->daemon.beside_multipathd);
+	assert_false(config->daemon.neighbours);
+	assert_true(config->daemon.unprivileged_status);
 	assert_int_equal(config->session.reinstate_timeout_ms, 4321);
+	assert_false(config->session.revalidate_all_sessions);
+	assert_string_equal(config->claim.same_arrays[0].targets, "iqn.a iqn.b");
+	assert_true(config->claim.management_luns);
+	assert_string_equal(config->reservation.missing[0].targets, "iqn.c");
 }
 
 static void only_hexadecimal_wwids_are_lowercased(void **state)
@@ -428,7 +448,8 @@ static void pattern_has_no_bytes_of_previous_pattern(void **state)
 static void claim_follows_transports_option(void **state)
 {
 	cleanup(config_freep) struct config *usual = load("");
-	cleanup(config_freep) struct config *beside = load("[daemon]\nbeside-multipathd = yes\n");
+	cleanup(config_freep) struct config *beside =
+		load("[daemon]\ncoexist-with-multipathd = yes\n");
 	cleanup(config_freep) struct config *iscsi = load("[claim]\ntransports = iscsi\n");
 	cleanup(config_freep) struct config *named =
 		load("[claim]\ntransports = iscsi\ninclude = */*\ninclude = fc:*/*\n");
@@ -463,15 +484,16 @@ static void reload_reports_changed_start_only_option(void **state)
 	assert_string_equal(config_keep_fixed(old, fixed), "daemon.busy-poll-us");
 }
 
-/* An administrator who revokes access must be told that it remains until a restart. */
+/* An administrator who revokes access must be warned that it remains until a restart. */
 static void reload_reports_changed_access_options(void **state)
 {
-	cleanup(config_freep) struct config *open = load("[daemon]\nothers-read = yes\n");
+	cleanup(config_freep) struct config *open =
+		load("[daemon]\nallow-unprivileged-status = yes\n");
 	cleanup(config_freep) struct config *closed = load("");
 	cleanup(config_freep) struct config *root_only = load("[daemon]\ncontrol-group =\n");
 
 	assert_string_equal(config_keep_fixed(closed, root_only), "daemon.control-group");
-	assert_string_equal(config_keep_fixed(open, closed), "daemon.others-read");
+	assert_string_equal(config_keep_fixed(open, closed), "daemon.allow-unprivileged-status");
 }
 
 /* A reload must not disable reservations on maps or change any other start-only option. */
@@ -686,5 +708,5 @@ int main(void)
 		tests[i].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("config", tests, NULL, NULL) +
-	       cmocka_run_group_tests_name("config, loaded", others, NULL, NULL);
+	       cmocka_run_group_tests_name("config loading", others, NULL, NULL);
 }

@@ -113,7 +113,7 @@ static void locked_pid_file_means_running(void **state)
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
 	assert_int_equal(conflict.multipathd_pid, pid);
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
-	assert_non_null(strstr(fault.text, "multipathd runs"));
+	assert_non_null(strstr(fault.text, "multipathd is running"));
 	assert_non_null(strstr(fault.text, "systemctl mask --now multipathd.socket"));
 	assert_non_null(strstr(fault.text, "plane = engine")); /* the message is not truncated */
 }
@@ -188,7 +188,7 @@ static void listening_socket_means_activatable(void **state)
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ACTIVATABLE);
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
-	assert_non_null(strstr(fault.text, "started by its socket"));
+	assert_non_null(strstr(fault.text, "socket-activated"));
 }
 
 static void coexist_option_allows_multipathd(void **state)
@@ -201,7 +201,7 @@ static void coexist_option_allows_multipathd(void **state)
 	assert_non_null(strstr(conflict_warning(&conflict, true, false), "\"scsi:iscsi\""));
 	conflict.blacklists_iscsi = true;
 	assert_null(conflict_warning(&conflict, true, false));
-	assert_non_null(strstr(conflict_warning(&conflict, true, true), "by include"));
+	assert_non_null(strstr(conflict_warning(&conflict, true, true), "include rule"));
 	conflict.blacklists_all = true;
 	assert_null(conflict_warning(&conflict, true, true));
 }
@@ -214,17 +214,20 @@ struct conf_row {
 };
 
 static const struct conf_row conf_rows[] = {
-	{ "no blacklist spares nothing", "defaults {\n\tfind_multipaths no\n}\n", false, false },
-	{ "a protocol spares its disks", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n", true,
-	  false },
-	{ "another protocol does not", "blacklist {\n\tprotocol \"scsi:fcp\"\n}\n", false, false },
+	{ "no blacklist excludes no disks", "defaults {\n\tfind_multipaths no\n}\n", false, false },
+	{ "blacklisted iSCSI protocol excludes iSCSI disks",
+	  "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n", true, false },
+	{ "blacklisted FC protocol does not exclude iSCSI disks",
+	  "blacklist {\n\tprotocol \"scsi:fcp\"\n}\n", false, false },
 	{ "all protocols", "blacklist {\n  protocol scsi:.*\n}\n", true, true },
-	{ "a section on one line is not read", "blacklist { protocol \"scsi:iscsi\" }\n", false,
+	{ "a section on one line is ignored", "blacklist { protocol \"scsi:iscsi\" }\n", false,
 	  false },
 	{ "all device names", "blacklist {\n\tdevnode \"^sd\"\n}\n", true, true },
 	{ "some device names", "blacklist {\n\tdevnode \"^sd[a-c]$\"\n}\n", false, false },
-	{ "all but others", "blacklist {\n\tdevnode \"!^nvme\"\n}\n", true, true },
-	{ "all but these", "blacklist {\n\tdevnode \"!^sd\"\n}\n", false, false },
+	{ "negated devnode pattern that matches SCSI disks",
+	  "blacklist {\n\tdevnode \"!^nvme\"\n}\n", true, true },
+	{ "negated devnode pattern that does not match SCSI disks",
+	  "blacklist {\n\tdevnode \"!^sd\"\n}\n", false, false },
 	{ "every wwid", "blacklist {\n\twwid .*\n}\n", true, true },
 	{ "one wwid", "blacklist {\n\twwid 36001405abd1000000000000000000000\n}\n", false, false },
 	{ "an exception of the same kind",
@@ -237,15 +240,15 @@ static const struct conf_row conf_rows[] = {
 	  true, true },
 	{ "a comment", "blacklist {\n#\tprotocol \"scsi:iscsi\"\n!\tdevnode .*\n}\n", false,
 	  false },
-	{ "a comment behind a value", "blacklist {\n\tprotocol scsi:iscsi # ours\n}\n", true,
+	{ "a comment after a value", "blacklist {\n\tprotocol scsi:iscsi # ours\n}\n", true,
 	  false },
 	{ "another section", "overrides {\n\tprotocol \"scsi:iscsi\"\n}\n", false, false },
-	{ "a section inside", "blacklist {\n\tdevice {\n\tdevnode .*\n\t}\n}\n", false, false },
-	{ "after a section inside", "blacklist {\n\tdevice {\n\tvendor x\n\t}\n\tdevnode .*\n}\n",
-	  true, true },
-	{ "a broken expression", "blacklist {\n\tdevnode \"[\"\n}\n", false, false },
-	{ "a lone brace", "}\n}\nblacklist {\n\tdevnode .*\n}\n", true, true },
-	{ "an unfinished quote", "blacklist {\n\tprotocol \"scsi:iscsi\n}\n", true, false },
+	{ "a nested section", "blacklist {\n\tdevice {\n\tdevnode .*\n\t}\n}\n", false, false },
+	{ "a keyword after a nested section",
+	  "blacklist {\n\tdevice {\n\tvendor x\n\t}\n\tdevnode .*\n}\n", true, true },
+	{ "an invalid regular expression", "blacklist {\n\tdevnode \"[\"\n}\n", false, false },
+	{ "an unmatched closing brace", "}\n}\nblacklist {\n\tdevnode .*\n}\n", true, true },
+	{ "an unterminated quote", "blacklist {\n\tprotocol \"scsi:iscsi\n}\n", true, false },
 	{ "an empty file", "", false, false },
 };
 

@@ -26,13 +26,16 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "root may do all", false, false, 0, 0, 0, ACCESS_ALL },
-	{ "the daemon's own user may do all", false, false, DAEMON, 5, 5, ACCESS_ALL },
-	{ "others may do nothing", true, false, 1000, 1000, 1000, ACCESS_NONE },
-	{ "others may read when allowed", true, true, 1000, 1000, 1000, ACCESS_READ },
-	{ "a member by primary group may do all", true, false, 1000, GROUP, 1000, ACCESS_ALL },
-	{ "a member by another group may do all", true, false, 1000, 1000, GROUP, ACCESS_ALL },
-	{ "without a control group its number means nothing", false, false, 1000, GROUP, GROUP,
+	{ "root has full access", false, false, 0, 0, 0, ACCESS_ALL },
+	{ "the daemon's user has full access", false, false, DAEMON, 5, 5, ACCESS_ALL },
+	{ "other users have no access", true, false, 1000, 1000, 1000, ACCESS_NONE },
+	{ "other users have read access with allow-unprivileged-status", true, true, 1000, 1000,
+	  1000, ACCESS_READ },
+	{ "control group as primary group gives full access", true, false, 1000, GROUP, 1000,
+	  ACCESS_ALL },
+	{ "control group as supplementary group gives full access", true, false, 1000, 1000, GROUP,
+	  ACCESS_ALL },
+	{ "the group ID is ignored if no control group is set", false, false, 1000, GROUP, GROUP,
 	  ACCESS_NONE },
 	{ "group 0 is not the control group", true, false, 1000, 0, 0, ACCESS_NONE },
 };

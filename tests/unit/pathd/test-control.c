@@ -35,13 +35,16 @@ static void method_table_matches_interface(void **state)
 	for (size_t i = 0; (description = idl_method_at(fixture->idl, i)); i++) {
 		method = method_find(description->name);
 		if (!method)
-			fail_msg("%s has no method", description->name);
+			fail_msg("%s is in the interface description but not in the method table",
+				 description->name);
 		if (method->read != description->marked_read)
-			fail_msg("%s is marked [read] in one place only", description->name);
+			fail_msg("%s is read-only in only one of the interface description and the "
+				 "method table",
+				 description->name);
 	}
 	for (size_t i = 0; (method = method_at(i)); i++)
 		if (!idl_method_find(fixture->idl, method->name))
-			fail_msg("%s is not described", method->name);
+			fail_msg("%s is missing from the interface description", method->name);
 }
 
 /* ---- queries ---- */
@@ -57,21 +60,22 @@ static const struct query queries[] = {
 	{ "GetStatus", NULL, "/parameters/state", "degraded" },
 	{ "GetStatus", NULL, "/parameters/problems/0/what", "map data" },
 	{ "GetStatus", NULL, "/parameters/problems/0/reason",
-	  "1 of 2 paths can be used: portal 127.0.0.2:3260 does not answer" },
+	  "1 of 2 paths are usable: portal 127.0.0.2:3260 is not responding" },
 	{ "GetStatus", NULL, "/parameters/problems/0/since_us", "1700000000000000" },
 	{ "GetStatus", NULL, "/parameters/problems/1/hint",
-	  "nothing listens there: check address, port and the target" },
+	  "check the address and port, and that the target is running" },
 	{ "GetStatus", NULL, "/parameters/problems/2/hint",
-	  "`pathctl portal refresh` asks it again, `pathctl portal remove 127.0.0.2:3260` forgets "
-	  "it" },
+	  "retry with `pathctl portal refresh`, or remove it with `pathctl portal remove "
+	  "127.0.0.2:3260`" },
 	{ "GetStatus", NULL, "/parameters/problems/3/what", "path 0:2" },
-	{ "GetStatus", NULL, "/parameters/problems/3/event", "unit-left-out" },
-	{ "GetStatus", NULL, "/parameters/problems/1/cause", "nobody-listens" },
+	{ "GetStatus", NULL, "/parameters/problems/3/event", "lun-skipped" },
+	{ "GetStatus", NULL, "/parameters/problems/1/cause", "connection-refused" },
 	{ "GetStatus", NULL, "/parameters/problems/3/hint", "look at it" },
 	{ "GetStatus", NULL, "/parameters/problems/3/since_us", "1234" },
 	{ "GetStatus", NULL, "/parameters/counts/control_clients", "1" },
 	{ "GetStatus", NULL, "/parameters/plane_reason", "asked for" },
-	{ "GetStatus", NULL, "/parameters/idle_options", "adopt" },
+	{ "GetStatus", NULL, "/parameters/ignored_options", "adopt" },
+	{ "GetStatus", NULL, "/parameters/idle_options", "adopt" }, /* name in 0.1.0 */
 	{ "GetVersion", NULL, "/parameters/interface", "org.pathd" },
 	{ "ListPortals", NULL, "/parameters/portals/0/name", "127.0.0.1:3260" },
 	{ "ListTargets", NULL, "/parameters/targets/0/name", "iqn.2026-01.org.example:vol0" },
@@ -122,7 +126,7 @@ static void queries_return_expected_values(void **state)
 							     row->parameters);
 
 		if (strcmp(reply_text(answer, row->path), row->text) != 0)
-			fail_msg("%s %s: %s is \"%s\", not \"%s\"", row->method,
+			fail_msg("%s %s: %s is \"%s\", expected \"%s\"", row->method,
 				 row->parameters ? row->parameters : "", row->path,
 				 reply_text(answer, row->path), row->text);
 		json_object_put(answer);
@@ -184,7 +188,7 @@ static const struct command commands[] = {
 	  "login iqn.a portals=1 first=p persistent=1 only=1 sessions=2 header=3 data=1 auth=2 "
 	  "user=u secret=initiator-sec target_user=t target_secret=target-secret t2w=1/0 from=2/eth0",
 	  LATER, NULL, NULL },
-	{ "Login", "{" T ",\"portals\":[\"p\"],\"unlisted\":true}",
+	{ "Login", "{" T ",\"portals\":[\"p\"],\"no_discovery\":true}",
 	  "login iqn.a portals=1 first=p persistent=0 only=0 sessions=0 header=-1 data=-1 auth=-1 "
 	  "user=- secret= target_user=- target_secret= t2w=0/0 from=0/- unlisted",
 	  LATER, NULL, NULL },
@@ -224,31 +228,30 @@ static const struct command commands[] = {
 	{ "FailPath", "{\"path\":\"12\",\"force\":true}", "path_fail 12 force=1", NOW, NULL, NULL },
 	{ "FailPath", "{\"path\":\"127.0.0.2/1\"}", "path_fail 13 force=0", NOW, NULL, NULL },
 	{ "FailPath", "{\"path\":\"127.0.0.2/2\"}", NULL, NOW, "/parameters/reason",
-	  "there is no path 127.0.0.2/2" },
+	  "path 127.0.0.2/2 not found" },
 	{ "FailPath", "{\"path\":\"127.0.0.3/1\"}", NULL, NOW, "/parameters/reason",
-	  "127.0.0.3/1 means several paths: 2:1 of map data, 3:1 of map data" },
-	{ "FailPath", "{\"path\":\"9:9\"}", NULL, NOW, "/parameters/reason",
-	  "there is no path 9:9" },
+	  "127.0.0.3/1 matches several paths: 2:1 of map data, 3:1 of map data" },
+	{ "FailPath", "{\"path\":\"9:9\"}", NULL, NOW, "/parameters/reason", "path 9:9 not found" },
 	{ "ReinstatePath", "{\"path\":\"0:1\"}", "path_reinstate 12", NOW, NULL, NULL },
 	{ "RenameMap", "{\"map\":\"data\",\"name\":\"db\"}", "map_rename data db", LATER, NULL,
 	  NULL },
 	{ "SwitchMap", "{\"map\":\"data\"}", "map_switch data path=0", LATER, NULL, NULL },
 	{ "SetMapAlias", "{\"map\":\"data\"}", "map_alias data -", LATER, NULL, NULL },
-	{ "AttachUnit", "{\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"within_ms\":5000}",
+	{ "AttachLun", "{\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"wait_ms\":5000}",
 	  "unit_attach iqn.a/7 paths=2 within=5000", LATER, NULL, NULL },
-	{ "AttachUnit", "{\"identity\":\"3600\"}", "unit_attach 3600 paths=0 within=30000", LATER,
+	{ "AttachLun", "{\"identity\":\"3600\"}", "unit_attach 3600 paths=0 within=30000", LATER,
 	  NULL, NULL },
-	{ "DetachUnit", "{\"map\":\"data\",\"force\":true}",
-	  "unit_detach data force=1 within=30000", LATER, NULL, NULL },
-	{ "DetachUnit", "{\"target\":\"iqn.a\",\"lun\":0}",
+	{ "DetachLun", "{\"map\":\"data\",\"force\":true}", "unit_detach data force=1 within=30000",
+	  LATER, NULL, NULL },
+	{ "DetachLun", "{\"target\":\"iqn.a\",\"lun\":0}",
 	  "unit_detach iqn.a/0 force=0 within=30000", LATER, NULL, NULL },
 	{ "RemoveMap", "{\"map\":\"data\",\"force\":true}", "map_remove data force=1", LATER, NULL,
 	  NULL },
-	{ "BindMaps", "{\"map\":\"data\"}", "bind data bound=1", LATER, NULL, NULL },
-	{ "UnbindMaps", "{\"everything\":true}", "bind - bound=0", LATER, NULL, NULL },
-	{ "UnbindMaps", NULL, NULL, NOW, "/parameters/reason", "is missing" },
-	{ "BindMaps", "{\"map\":\"data\",\"everything\":true}", NULL, NOW, "/parameters/reason",
-	  "excludes everything" },
+	{ "AddRequiredMaps", "{\"map\":\"data\"}", "bind data bound=1", LATER, NULL, NULL },
+	{ "RemoveRequiredMaps", "{\"everything\":true}", "bind - bound=0", LATER, NULL, NULL },
+	{ "RemoveRequiredMaps", NULL, NULL, NOW, "/parameters/reason", "is missing" },
+	{ "AddRequiredMaps", "{\"map\":\"data\",\"everything\":true}", NULL, NOW,
+	  "/parameters/reason", "cannot be combined with \"everything\"" },
 	{ "ForgetMap", "{\"map\":\"mpath7\"}", "map_forget mpath7 force=0", LATER, NULL, NULL },
 	{ "ForgetMap", "{\"map\":\"mpath7\",\"force\":true}", "map_forget mpath7 force=1", LATER,
 	  NULL, NULL },
@@ -276,7 +279,7 @@ static const struct command commands[] = {
 	  "\"weight\":4294967296}]}",
 	  NULL, NOW, "/parameters/parameter", "paths[0].weight" },
 	{ "SetPolicy", "{\"map\":\"data\",\"policy\":\"5\",\"paths\":[{\"path\":\"7:7\"}]}", NULL,
-	  NOW, "/parameters/reason", "there is no path 7:7 of map data" },
+	  NOW, "/parameters/reason", "path 7:7 of map data not found" },
 	{ "SetPolicy", "{\"map\":\"data\",\"policy\":\"fastest\"}", NULL, NOW,
 	  "/parameters/parameter", "policy" },
 	{ "SetPolicy", "{\"map\":\"nobody\",\"policy\":\"5\"}", NULL, NOW, "/error",
@@ -307,7 +310,7 @@ static const struct command commands[] = {
 	{ "ChangeReservation", "{\"action\":\"fence\",\"key\":\"0xAB\",\"force\":true}",
 	  "reservation - verb=6 key=00000000000000ab type=0 force=1", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":1}", NULL, NOW, "/parameters/reason",
-	  "is this node itself: that is leave" },
+	  "refers to this node; use `pathctl pr leave` to unregister it" },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":2,\"key\":\"ab\"}", NULL, NOW,
 	  "/parameters/parameter", "node" },
 	{ "ChangeReservation", "{\"action\":\"fence\"}", NULL, NOW, "/parameters/reason",
@@ -321,7 +324,7 @@ static const struct command commands[] = {
 	{ "ChangeReservation", "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}",
 	  "reservation - verb=5 key=aabbccccbbaa0002 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"preempt\",\"key\":\"1000000000000001\"}", NULL, NOW,
-	  "/parameters/reason", "the key is not of this cluster, but of: LVM" },
+	  "/parameters/reason", "the key does not belong to a node of this cluster (owner: LVM)" },
 	{ "ChangeReservation",
 	  "{\"action\":\"preempt\",\"key\":\"1000000000000001\",\"force\":true}",
 	  "reservation - verb=5 key=1000000000000001 type=0 force=1", LATER, NULL, NULL },
@@ -347,7 +350,7 @@ static const struct command commands[] = {
 	{ "ScsiCommand", "{\"map\":\"data\",\"data_in_length\":16385}", NULL, NOW,
 	  "/parameters/allowed", "0 to 16384" },
 	{ "ScsiCommand", "{\"map\":\"data\",\"data_out\":\"00\",\"data_in_length\":1}", NULL, NOW,
-	  "/parameters/reason", "excludes data_out" },
+	  "/parameters/reason", "cannot be combined with data_out" },
 	{ "SetMap", "{\"map\":\"data\",\"failback\":\"never\"}", NULL, NOW, "/parameters/allowed",
 	  "immediate, manual" },
 	{ "ResetStats", NULL, "reset_stats all", NOW, NULL, NULL },
@@ -361,7 +364,7 @@ static void check_command(struct fixture *fixture, int fd, const struct command 
 	fixture->manager.asked[0] = '\0';
 	fixture_call(fixture, fd, row->method, row->parameters);
 	if (strcmp(fixture->manager.asked, row->asked ? row->asked : "") != 0)
-		fail_msg("%s %s asked \"%s\", not \"%s\"", row->method,
+		fail_msg("%s %s: the manager received \"%s\", expected \"%s\"", row->method,
 			 row->parameters ? row->parameters : "", fixture->manager.asked,
 			 row->asked ? row->asked : "");
 	if (row->end == LATER) {
@@ -370,13 +373,13 @@ static void check_command(struct fixture *fixture, int fd, const struct command 
 	}
 	answer = fixture_read(fixture, fd);
 	if (!answer)
-		fail_msg("%s did not answer", row->method);
+		fail_msg("no reply to %s", row->method);
 	fixture_check_reply(fixture, row->method, answer);
 	if (row->asked)
 		assert_string_equal(reply_text(answer, "/error"), "");
 	else if (strcmp(reply_text(answer, row->path), row->text) != 0)
-		fail_msg("%s %s: %s is \"%s\", not \"%s\"", row->method, row->parameters, row->path,
-			 reply_text(answer, row->path), row->text);
+		fail_msg("%s %s: %s is \"%s\", expected \"%s\"", row->method, row->parameters,
+			 row->path, reply_text(answer, row->path), row->text);
 	json_object_put(answer);
 }
 
@@ -464,7 +467,7 @@ static void missing_map_sets_status_to_failed(void **state)
 	assert_string_equal(reply_text(answer, "/parameters/counts/maps_absent"), "1");
 	assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "map mpath7");
 	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
-			    "not there: portal 127.0.0.7:3260 refuses the login");
+			    "missing: portal 127.0.0.7:3260 rejects the login");
 	assert_string_equal(reply_text(answer, "/parameters/problems/0/since_us"),
 			    "1700000000000000");
 	json_object_put(answer);
@@ -690,7 +693,7 @@ static void fence_and_preempt_fail_without_cluster_id(void **state)
 	answer = fixture_request(fixture, fd, "ChangeReservation",
 				 "{\"action\":\"fence\",\"node\":2}");
 	assert_string_equal(reply_text(answer, "/parameters/reason"),
-			    "has no key: the cluster id is not set");
+			    "cannot be converted to a key: the cluster ID is not set");
 	json_object_put(answer);
 	answer = fixture_request(fixture, fd, "ChangeReservation",
 				 "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");

@@ -33,16 +33,20 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "the name's digest", { 12, NULL, "demo" }, 0, 0x2a97516c354b, 12 },
-	{ "the UUID is better than the name",
+	{ "the cluster ID is derived from the cluster name",
+	  { 12, NULL, "demo" },
+	  0,
+	  0x2a97516c354b,
+	  12 },
+	{ "the UUID takes precedence over the name",
 	  { 12, "6f1d7c0e-9a53-4f0e-8c55-0a2f8f3b1f10", "demo" },
 	  0,
 	  0x27ff2036e3de,
 	  12 },
-	{ "an empty UUID is none", { 65535, "", "demo" }, 0, 0x2a97516c354b, 65535 },
-	{ "an id that does not fit is not cut", { 65536 + 12, NULL, "demo" }, -ERANGE, 0, 0 },
-	{ "no node id", { 0, NULL, "demo" }, -ENODATA, 0, 0 },
-	{ "no name", { 12, NULL, "" }, -ENODATA, 0, 0 },
+	{ "an empty UUID is ignored", { 65535, "", "demo" }, 0, 0x2a97516c354b, 65535 },
+	{ "a node ID above 65535 is rejected", { 65536 + 12, NULL, "demo" }, -ERANGE, 0, 0 },
+	{ "a missing node ID is rejected", { 0, NULL, "demo" }, -ENODATA, 0, 0 },
+	{ "a missing cluster name is rejected", { 12, NULL, "" }, -ENODATA, 0, 0 },
 };
 
 static void check_row(void **state)

@@ -24,13 +24,13 @@ static const struct address_row address_rows[] = {
 	{ "an address", "2:0:1:3", true, { { 2, 0, 1 }, 0x0003000000000000 } },
 	{ "flat space addressing", "0:0:0:16385", true, { { 0, 0, 0 }, 0x4001000000000000 } },
 	{ "two levels", "0:0:0:131073", true, { { 0, 0, 0 }, 0x0001000200000000 } },
-	{ "the greatest LUN", "0:0:0:18446744073709551615", true, { { 0, 0, 0 }, UINT64_MAX } },
-	{ "one more", "0:0:0:18446744073709551616", false, { { 0, 0, 0 }, 0 } },
-	{ "the greatest host", "4294967295:0:0:0", true, { { UINT32_MAX, 0, 0 }, 0 } },
-	{ "one more host", "4294967296:0:0:0", false, { { 0, 0, 0 }, 0 } },
+	{ "the maximum LUN", "0:0:0:18446744073709551615", true, { { 0, 0, 0 }, UINT64_MAX } },
+	{ "a LUN above the maximum", "0:0:0:18446744073709551616", false, { { 0, 0, 0 }, 0 } },
+	{ "the maximum host number", "4294967295:0:0:0", true, { { UINT32_MAX, 0, 0 }, 0 } },
+	{ "a host number above the maximum", "4294967296:0:0:0", false, { { 0, 0, 0 }, 0 } },
 	{ "three numbers", "2:0:0", false, { { 0, 0, 0 }, 0 } },
 	{ "five numbers", "2:0:0:0:0", false, { { 0, 0, 0 }, 0 } },
-	{ "a number that is missing", "2::0:0", false, { { 0, 0, 0 }, 0 } },
+	{ "an empty field", "2::0:0", false, { { 0, 0, 0 }, 0 } },
 	{ "a sign", "2:0:0:-1", false, { { 0, 0, 0 }, 0 } },
 	{ "a space", "2:0:0: 1", false, { { 0, 0, 0 }, 0 } },
 	{ "a target", "target2:0:0", false, { { 0, 0, 0 }, 0 } },
@@ -75,10 +75,10 @@ struct path_row {
 static const struct path_row path_rows[] = {
 	{ "a disk of a session", "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb",
 	  true, 2 },
-	{ "its partition", "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb/sdb1",
+	{ "a partition", "/devices/platform/host2/session1/target2:0:0/2:0:0:0/block/sdb/sdb1",
 	  true, 2 },
-	{ "the device itself", "/devices/platform/host7/target7:0:0/7:0:0:5", true, 7 },
-	{ "the last one counts", "/devices/1:0:0:0/9:0:0:0/block/sda", true, 9 },
+	{ "a SCSI device", "/devices/platform/host7/target7:0:0/7:0:0:5", true, 7 },
+	{ "the last address in the path is used", "/devices/1:0:0:0/9:0:0:0/block/sda", true, 9 },
 	{ "a host", "/devices/platform/host2/scsi_host/host2", false, 0 },
 	{ "a map", "/devices/virtual/block/dm-0", false, 0 },
 };
@@ -177,12 +177,12 @@ static void test_wwid_is_globally_unique(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(address_rows) + ARRAY_SIZE(path_rows) + 5] = {
-		{ .name = "a LUN to the kernel's number and back",
+		{ .name = "LUNs convert to kernel LUN numbers and back",
 		  .test_func = test_lun_round_trip },
-		{ .name = "words of states", .test_func = test_states },
-		{ .name = "words of unit attentions", .test_func = test_attentions },
+		{ .name = "SCSI device state names are parsed", .test_func = test_states },
+		{ .name = "unit attention names are parsed", .test_func = test_attentions },
 		{ .name = "identities", .test_func = test_wwids },
-		{ .name = "identities that no other unit has",
+		{ .name = "globally unique WWIDs are recognized",
 		  .test_func = test_wwid_is_globally_unique },
 	};
 	size_t count = 5;
@@ -197,5 +197,5 @@ int main(void)
 		tests[count].test_func = check_path;
 		tests[count].initial_state = (void *)&path_rows[i];
 	}
-	return cmocka_run_group_tests_name("disks: addresses and words", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("disks: addresses and names", tests, NULL, NULL);
 }

@@ -278,5 +278,5 @@ int main(void)
 		ROW(only_disks_of_one_session_are_switched_concurrently),
 	};
 
-	return cmocka_run_group_tests_name("new requests for disks", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("disks: request reallocation", tests, NULL, NULL);
 }

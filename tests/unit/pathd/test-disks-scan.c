@@ -107,5 +107,5 @@ int main(void)
 		cmocka_unit_test(timeout_excludes_wait_for_earlier_scans),
 	};
 
-	return cmocka_run_group_tests_name("scans for disks", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("disks: scans", tests, NULL, NULL);
 }

@@ -53,15 +53,15 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "all of the data", { .dxfer_len = 512 }, PLANE_OUTCOME_RESPONSE, 0, 512, 0 },
-	{ "a part of it", { .dxfer_len = 255, .resid = 139 }, PLANE_OUTCOME_RESPONSE, 0, 116, 0 },
-	{ "less than nothing left",
+	{ "full transfer", { .dxfer_len = 512 }, PLANE_OUTCOME_RESPONSE, 0, 512, 0 },
+	{ "partial transfer", { .dxfer_len = 255, .resid = 139 }, PLANE_OUTCOME_RESPONSE, 0, 116, 0 },
+	{ "negative residual is treated as 0",
 	  { .dxfer_len = 8, .resid = -4 },
 	  PLANE_OUTCOME_RESPONSE,
 	  0,
 	  8,
 	  0 },
-	{ "more left than there was",
+	{ "residual above the length means no data",
 	  { .dxfer_len = 8, .resid = 9 },
 	  PLANE_OUTCOME_RESPONSE,
 	  0,
@@ -73,7 +73,7 @@ static const struct row rows[] = {
 	  2,
 	  0,
 	  18 },
-	{ "more sense than there is room",
+	{ "oversized sense data is truncated",
 	  { .status = 2, .sb_len_wr = 252 },
 	  PLANE_OUTCOME_RESPONSE,
 	  2,
@@ -92,8 +92,8 @@ static const struct row rows[] = {
 	  2,
 	  0,
 	  18 },
-	{ "time is out", { .host_status = 3 }, PLANE_OUTCOME_TIMEOUT, 0, 0, 0 },
-	{ "time is out, says the driver", { .driver_status = 6 }, PLANE_OUTCOME_TIMEOUT, 0, 0, 0 },
+	{ "timeout in the host status", { .host_status = 3 }, PLANE_OUTCOME_TIMEOUT, 0, 0, 0 },
+	{ "timeout in the driver status", { .driver_status = 6 }, PLANE_OUTCOME_TIMEOUT, 0, 0, 0 },
 	{ "damaged", { .host_status = 6 }, PLANE_OUTCOME_DIGEST, 0, 0, 0 },
 	/* The session failed, so it is unknown whether the command was sent. */
 	{ "no connection", { .host_status = 1, .dxfer_len = 8 }, PLANE_OUTCOME_LOST, 0, 0, 0 },
@@ -120,7 +120,7 @@ static void check_row(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		{ .name = "a command for sg", .test_func = test_encode },
+		{ .name = "commands are encoded for SG_IO", .test_func = test_encode },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

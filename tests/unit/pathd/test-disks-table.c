@@ -122,10 +122,11 @@ static void hash_chains_stay_short(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		{ "thousands are found by address and by device", test_find, NULL, NULL, NULL },
-		{ "a device number that is given again", reused_device_number_finds_new_disk, NULL,
+		{ "thousands of disks are found by address and by device number", test_find, NULL,
 		  NULL, NULL },
-		{ "chains stay short", hash_chains_stay_short, NULL, NULL, NULL },
+		{ "a reused device number finds the new disk", reused_device_number_finds_new_disk,
+		  NULL, NULL, NULL },
+		{ "hash chains stay short", hash_chains_stay_short, NULL, NULL, NULL },
 	};
 
 	return cmocka_run_group_tests_name("disks: table", tests, NULL, NULL);

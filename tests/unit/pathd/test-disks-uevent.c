@@ -28,40 +28,41 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "a SCSI disk comes",
+	{ "a SCSI disk is added",
 	  "add@" PATH "|ACTION=add|DEVPATH=" PATH
 	  "|SUBSYSTEM=scsi|DEVTYPE=scsi_device|MODALIAS=scsi:t-0x00|SEQNUM=1",
 	  0, UEVENT_ADD, UEVENT_SCSI_DEVICE, "", true, 0, 0 },
-	{ "an enclosure comes",
+	{ "an enclosure is added",
 	  "add@" PATH "|SUBSYSTEM=scsi|DEVTYPE=scsi_device|MODALIAS=scsi:t-0x0d", 0, UEVENT_ADD,
 	  UEVENT_SCSI_DEVICE, "", false, 0, 0 },
 	{ "a unit attention",
 	  "change@" PATH "|SUBSYSTEM=scsi|DEVTYPE=scsi_device|SDEV_UA=CAPACITY_DATA_HAS_CHANGED", 0,
 	  UEVENT_CHANGE, UEVENT_SCSI_DEVICE, "CAPACITY_DATA_HAS_CHANGED", false, 0, 0 },
-	{ "a change that somebody asked for",
+	{ "a synthetic change event",
 	  "change@" PATH "/block/sdb|MAJOR=8|MINOR=16|DEVTYPE=disk|SUBSYSTEM=block|SYNTH_UUID=0", 0,
 	  UEVENT_OTHER, UEVENT_DISK, "", false, 8, 16 },
-	{ "a target is none of ours",
+	{ "a SCSI target is ignored",
 	  "add@/devices/platform/host2/session1/target2:0:0|SUBSYSTEM=scsi|DEVTYPE=scsi_target", 0,
 	  UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 0, 0 },
-	{ "a host goes", "remove@/devices/platform/host2/scsi_host/host2|SUBSYSTEM=scsi_host", 0,
-	  UEVENT_REMOVE, UEVENT_SCSI_HOST, "", false, 0, 0 },
+	{ "a SCSI host is removed",
+	  "remove@/devices/platform/host2/scsi_host/host2|SUBSYSTEM=scsi_host", 0, UEVENT_REMOVE,
+	  UEVENT_SCSI_HOST, "", false, 0, 0 },
 	{ "an sg node",
 	  "add@" PATH "/scsi_generic/sg300|SUBSYSTEM=scsi_generic|MAJOR=21|MINOR=300|DEVNAME=sg300",
 	  0, UEVENT_ADD, UEVENT_SCSI_GENERIC, "", false, 21, 300 },
 	{ "a block device",
 	  "add@" PATH "/block/sdb|MAJOR=8|MINOR=16|DEVNAME=sdb|DEVTYPE=disk|SUBSYSTEM=block", 0,
 	  UEVENT_ADD, UEVENT_DISK, "", false, 8, 16 },
-	{ "a partition is none of ours",
+	{ "a partition is ignored",
 	  "add@" PATH "/block/sdb/sdb1|MAJOR=8|MINOR=17|DEVTYPE=partition|SUBSYSTEM=block", 0,
 	  UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 8, 17 },
-	{ "an action of no interest", "bind@" PATH "|SUBSYSTEM=scsi|DEVTYPE=scsi_device", 0,
+	{ "an irrelevant action", "bind@" PATH "|SUBSYSTEM=scsi|DEVTYPE=scsi_device", 0,
 	  UEVENT_OTHER, UEVENT_SCSI_DEVICE, "", false, 0, 0 },
-	{ "an action that only begins like one", "addition@" PATH "|SUBSYSTEM=scsi", 0,
+	{ "an action that only starts with add", "addition@" PATH "|SUBSYSTEM=scsi", 0,
 	  UEVENT_OTHER, UEVENT_IRRELEVANT, "", false, 0, 0 },
 	{ "no properties", "add@" PATH, 0, UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 0, 0 },
-	{ "a message of udev itself", "libudev|whatever@/x", -EBADMSG, 0, 0, "", false, 0, 0 },
-	{ "a path that is none", "add@devices", -EBADMSG, 0, 0, "", false, 0, 0 },
+	{ "a libudev message is rejected", "libudev|whatever@/x", -EBADMSG, 0, 0, "", false, 0, 0 },
+	{ "an invalid device path is rejected", "add@devices", -EBADMSG, 0, 0, "", false, 0, 0 },
 };
 
 static size_t build_message(const char *text, char *out)
@@ -121,7 +122,7 @@ static void truncated_uevent_is_decoded_in_bounds(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		{ .name = "messages that are cut short",
+		{ .name = "truncated messages are decoded within bounds",
 		  .test_func = truncated_uevent_is_decoded_in_bounds },
 	};
 

@@ -165,12 +165,13 @@ static void free_cancels_all_pending_jobs(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		{ "a lane runs its jobs one at a time, in order",
+		{ "jobs of one queue run serially in order",
 		  jobs_of_one_queue_run_serially_in_order, set_up, tear_down, NULL },
-		{ "a lane that is stuck holds no other", stuck_queue_does_not_block_other_queues,
+		{ "a stuck queue does not block other queues",
+		  stuck_queue_does_not_block_other_queues, set_up, tear_down, NULL },
+		{ "freeing the pool cancels all pending jobs", free_cancels_all_pending_jobs,
 		  set_up, tear_down, NULL },
-		{ "the end", free_cancels_all_pending_jobs, set_up, tear_down, NULL },
 	};
 
-	return cmocka_run_group_tests_name("disks: crew", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("disks: worker pool", tests, NULL, NULL);
 }

@@ -206,31 +206,34 @@ static void check(const char *root, const char *socket, int expected_status, con
 	free(errors);
 }
 
-#define GOOD_KERNEL                                \
-	"ok: kernel: Linux 6.1.0-test\n"           \
-	"ok: NETLINK_ISCSI: the kernel has it\n"   \
-	"ok: iscsi_tcp: the kernel has it\n"       \
-	"ok: SCSI disks: the kernel has it\n"      \
-	"ok: sg: the kernel has it\n"              \
-	"ok: device-mapper: the kernel has it\n"   \
-	"ok: dm-multipath: the kernel has it\n"    \
-	"ok: dm-round-robin: the kernel has it\n"  \
-	"ok: dm-queue-length: the kernel has it\n" \
-	"ok: dm-service-time: module dm_service_time is loaded when it is needed\n"
-#define NO_CONFLICTS                        \
-	"ok: multipathd: it does not run\n" \
-	"ok: iscsid: it does not run\n"
+#define GOOD_KERNEL                                      \
+	"ok: kernel: Linux 6.1.0-test\n"                 \
+	"ok: NETLINK_ISCSI: available in the kernel\n"   \
+	"ok: iscsi_tcp: available in the kernel\n"       \
+	"ok: SCSI disks: available in the kernel\n"      \
+	"ok: sg: available in the kernel\n"              \
+	"ok: device-mapper: available in the kernel\n"   \
+	"ok: dm-multipath: available in the kernel\n"    \
+	"ok: dm-round-robin: available in the kernel\n"  \
+	"ok: dm-queue-length: available in the kernel\n" \
+	"ok: dm-service-time: module dm_service_time will be loaded on demand\n"
+#define NO_CONFLICTS                    \
+	"ok: multipathd: not running\n" \
+	"ok: iscsid: not running\n"
 #define GOOD_UDEV             \
-	"ok: udev: it runs\n" \
-	"ok: 59-pathd.rules: in /usr/lib/udev/rules.d, of this version\n"
-#define GOOD_QUEUES "ok: queue_if_no_path_timeout_secs: off: pathd's own timer ends the waiting\n"
+	"ok: udev: running\n" \
+	"ok: 59-pathd.rules: installed in /usr/lib/udev/rules.d, version matches\n"
+#define GOOD_QUEUES                                                                    \
+	"ok: queue_if_no_path_timeout_secs: disabled; pathd's no-path setting limits " \
+	"how long I/O is queued\n"
 #define GOOD_HOST                                 \
 	"ok: control-group: group pathd exists\n" \
-	"ok: /var/lib/pathd: the state folder is there\n"
-#define NO_DAEMON(socket)                                                                          \
-	"problem: daemon: no daemon answers on " socket ": No such file or directory: `systemctl " \
-	"start pathd`, then `journalctl -u pathd` if it does not stay\n"
-#define WOULD_RUN_KERNEL "ok: plane: plane = auto: pathd, when started, runs the kernel plane\n"
+	"ok: /var/lib/pathd: the state directory exists\n"
+#define NO_DAEMON(socket)                                                             \
+	"problem: daemon: cannot reach pathd at " socket                              \
+	": No such file or directory: run `systemctl start pathd`; if it fails, see " \
+	"`journalctl -u pathd`\n"
+#define WOULD_RUN_KERNEL "ok: plane: plane = auto: pathd will use the kernel data plane\n"
 
 static void healthy_host_reports_only_missing_daemon(void **state)
 {
@@ -267,9 +270,10 @@ static void healthy_daemon_passes_all_checks(void **state)
 	put_good_daemon(*state);
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
-	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
-		      GOOD_QUEUES "ok: open files: the daemon may open 65536\n" GOOD_HOST);
+	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
+	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
+		      GOOD_UDEV GOOD_QUEUES
+	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
@@ -277,7 +281,7 @@ static void single_portal_is_reported(void **state)
 {
 	static const char *const answers[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
-		"\"plane_reason\":\"auto\",\"idle_options\":\"rr-min-io\",\"pid\":42,\"problems\":[]}}",
+		"\"plane_reason\":\"auto\",\"ignored_options\":\"rr-min-io\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
 		"{\"parameters\":{\"sessions\":[{\"target\":\"t\",\"portal\":\"a\",\"tag\":1}]}}",
 		NULL,
@@ -288,12 +292,15 @@ static void single_portal_is_reported(void **state)
 	put_good_daemon(*state);
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
-	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "note: configuration: the kernel plane does not look at these options: rr-min-io\n"
-	      "note: paths: all sessions are at a: when that fails, nothing takes over: `pathctl "
-	      "portal add` another address of the storage, then log in again\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
-		      GOOD_QUEUES "ok: open files: the daemon may open 65536\n" GOOD_HOST);
+	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
+	      "note: configuration: the kernel data plane ignores these options: "
+	      "rr-min-io\n"
+	      "note: paths: all sessions use portal a, which is a single point of failure: "
+	      "add another portal of the array with `pathctl portal add`, then log in "
+	      "again\n"
+	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
+		      GOOD_UDEV GOOD_QUEUES
+	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
@@ -384,12 +391,13 @@ static void maps_that_depend_on_one_interface_are_reported(void **state)
 	put_network(*state);
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
-	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
-		      GOOD_QUEUES
-	      "warning: eth0: all paths leave by it: when it fails, nothing takes over: one, vlan: `pathctl "
-	      "login TARGET --from all` uses each interface that has the portals on its link\n"
-	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
+	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
+	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
+		      GOOD_UDEV GOOD_QUEUES
+	      "warning: eth0: this NIC is a single point of failure, because all paths of "
+	      "these maps use it: one, vlan: `pathctl login TARGET --from all` uses every "
+	      "interface that is in the same subnet as a portal\n"
+	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
@@ -424,15 +432,18 @@ static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 	put(*state, "proc/sys/net/ipv4/conf/eth1/arp_ignore", "0\n");
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
-	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
-		      GOOD_QUEUES
-	      "warning: eth0: eth1 is in the same subnet and answers for its address, too: what comes in there "
-	      "does not reach a session that is bound to eth0: `sysctl -w net.ipv4.conf.all.arp_ignore=1`, "
-	      "and in /etc/sysctl.d\n"
-	      "warning: eth1: eth0 is in the same subnet, and rp_filter drops what comes in here but would be "
-	      "answered there: `sysctl -w net/ipv4/conf/eth1/rp_filter=2`, and in /etc/sysctl.d\n"
-	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
+	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
+	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
+		      GOOD_UDEV GOOD_QUEUES
+	      "warning: eth0: eth1 is in the same subnet and also replies to ARP requests "
+	      "for this interface's address; packets that arrive there do not reach "
+	      "sessions bound to eth0: run `sysctl -w net.ipv4.conf.all.arp_ignore=1`, and "
+	      "add the setting to /etc/sysctl.d\n"
+	      "warning: eth1: eth0 is in the same subnet, and strict rp_filter drops "
+	      "incoming packets whose replies would be routed through that interface: run "
+	      "`sysctl -w net/ipv4/conf/eth1/rp_filter=2`, and add the setting to "
+	      "/etc/sysctl.d\n"
+	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
@@ -457,24 +468,26 @@ static void missing_capabilities_and_low_limits_are_reported(void **state)
 	put(*state, "proc/42/status", "CapEff:\t0000000000201000\n"); /* no CAP_SYS_RAWIO */
 	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_FAILED,
-	      "problem: daemon: pathctl is " PATHD_VERSION
-	      ", pathd is 0.0.9: restart the daemon, or install both of one version\n"
+	      "problem: daemon: version mismatch: pathctl is " PATHD_VERSION
+	      ", pathd is 0.0.9: restart pathd, or install the same version of both "
+	      "programs\n"
 	      "problem: map data: 3 of 4 paths can be used: look\n"
-	      "note: portal groups: with a single portal: while it is dead, nobody can tell whether "
-	      "writes that were lost on it are over, and they are sent again after reinstate-timeout: a, "
-	      "b: log in to another portal of the group, or let the target put its ports into one; "
-	      "else a longer reinstate-timeout is safer\n"
-	      "ok: plane: the kernel plane runs\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
-	      "note: map data: no-path = queue: without a path its I/O waits for ever, and "
-	      "processes that wait cannot be ended: `pathctl map set data --no-path "
-	      "900000`\n" GOOD_QUEUES
-	      "warning: open files: the daemon may open 4096: not enough for 8192 sessions: "
-	      "LimitNOFILE=65536 in pathd.service\n"
-	      "note: memory: the kernel may end the daemon when memory is short (oom_score_adj "
-	      "0): OOMScoreAdjust=-1000 in pathd.service\n"
-	      "problem: CAP_SYS_RAWIO: the daemon does not have it: it needs it for SCSI "
-	      "commands to disks: run it as root, and let CapabilityBoundingSet= have "
-	      "it\n" GOOD_HOST);
+	      "note: portal groups: only one portal of the group is in use; if it fails, "
+	      "unacknowledged writes are resent after reinstate-timeout, and the originals "
+	      "may still overwrite newer data: a, b: log in to a second portal of the "
+	      "group, or put the target's ports into one portal group; otherwise, increase "
+	      "reinstate-timeout\n"
+	      "ok: plane: the kernel data plane is in use\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
+	      "note: map data: no-path = queue: if all paths fail, I/O is queued "
+	      "indefinitely, and the waiting processes cannot be killed: `pathctl map set "
+	      "data --no-path 900000`\n" GOOD_QUEUES
+	      "warning: open files: the daemon's limit is 4096, which is too low for 8192 "
+	      "sessions: set LimitNOFILE=65536 in pathd.service\n"
+	      "note: memory: the OOM killer may kill the daemon (oom_score_adj 0): set "
+	      "OOMScoreAdjust=-1000 in pathd.service\n"
+	      "problem: CAP_SYS_RAWIO: the daemon lacks this capability, which it needs for "
+	      "SCSI commands to disks: run pathd as root, and add the capability to "
+	      "CapabilityBoundingSet=\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
 
@@ -487,30 +500,35 @@ static void kernel_without_scsi_selects_engine_plane(void **state)
 	put(*state, "proc/813/comm", "iscsid\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON(
-		      "/nowhere") "ok: plane: plane = auto: pathd, when started, runs the engine plane, because this "
+		      "/nowhere") "ok: plane: plane = auto: pathd will use the engine data plane, because this "
 				  "kernel has no NETLINK_ISCSI\n"
 				  "ok: kernel: Linux 6.1.0-cloud\n"
-				  "note: NETLINK_ISCSI: this kernel does not have it: sessions cannot be handed to "
-				  "the kernel: `modprobe scsi_transport_iscsi`, or another kernel\n"
-				  "note: iscsi_tcp: this kernel does not have it: sessions cannot be handed to the "
-				  "kernel: `modprobe iscsi_tcp`, or another kernel\n"
-				  "note: SCSI disks: this kernel does not have it: units do not become disks: "
-				  "`modprobe sd_mod`, or another kernel\n"
-				  "note: sg: this kernel does not have it: disks cannot be asked who they are: "
-				  "`modprobe sg`, or another kernel\n"
-				  "ok: device-mapper: module dm_mod is loaded when it is needed\n"
-				  "note: dm-multipath: this kernel does not have it: there can be no maps: `modprobe "
-				  "dm_multipath`, or another kernel\n"
-				  "note: dm-round-robin: this kernel does not have it: policies failover, "
-				  "round-robin and weighted-paths do not work: `modprobe dm_round_robin`, or another kernel\n"
-				  "note: dm-queue-length: this kernel does not have it: the default policy, "
-				  "least-queue-depth, does not work: `modprobe dm_queue_length`, or another kernel\n"
-				  "note: dm-service-time: this kernel does not have it: the policy least-blocks does "
-				  "not work: `modprobe dm_service_time`, or another kernel\n"
-				  "note: multipathd: it runs (pid 812), which does not touch the engine plane\n"
-				  "note: iscsid: it runs; it keeps to its own sessions, as pathd does\n"
+				  "note: NETLINK_ISCSI: not available in this kernel: the kernel cannot run "
+				  "iSCSI sessions: run `modprobe scsi_transport_iscsi`, or use another kernel\n"
+				  "note: iscsi_tcp: not available in this kernel: the kernel cannot run iSCSI "
+				  "sessions: run `modprobe iscsi_tcp`, or use another kernel\n"
+				  "note: SCSI disks: not available in this kernel: LUNs do not appear as block "
+				  "devices: run `modprobe sd_mod`, or use another kernel\n"
+				  "note: sg: not available in this kernel: pathd cannot send INQUIRY to "
+				  "identify disks: run `modprobe sg`, or use another kernel\n"
+				  "ok: device-mapper: module dm_mod will be loaded on demand\n"
+				  "note: dm-multipath: not available in this kernel: multipath devices cannot "
+				  "be created: run `modprobe dm_multipath`, or use another kernel\n"
+				  "note: dm-round-robin: not available in this kernel: the policies failover, "
+				  "round-robin and weighted-paths do not work: run `modprobe dm_round_robin`, "
+				  "or use another kernel\n"
+				  "note: dm-queue-length: not available in this kernel: the default policy, "
+				  "least-queue-depth, does not work: run `modprobe dm_queue_length`, or use "
+				  "another kernel\n"
+				  "note: dm-service-time: not available in this kernel: the policy least-blocks "
+				  "does not work: run `modprobe dm_service_time`, or use another kernel\n"
+				  "note: multipathd: running (pid 812); this does not affect the engine data "
+				  "plane\n"
+				  "note: iscsid: running; iscsid and pathd each manage only their own "
+				  "sessions\n"
 				  "ok: control-group: group pathd exists\n"
-				  "note: /var/lib/pathd: the state folder is made when the daemon starts\n");
+				  "note: /var/lib/pathd: the state directory will be created when the daemon "
+				  "starts\n");
 }
 
 static void forced_kernel_plane_reports_missing_modules(void **state)
@@ -527,13 +545,13 @@ static void forced_kernel_plane_reports_missing_modules(void **state)
 	assert_int_equal(pathctl_main((int)ARRAY_SIZE(words), words, file, file), STATUS_FAILED);
 	fclose(file);
 	snprintf(line, sizeof(line),
-		 "problem: plane: plane = kernel, but this kernel has no NETLINK_ISCSI: plane = "
-		 "auto takes the engine plane\n");
+		 "problem: plane: plane = kernel, but this kernel has no NETLINK_ISCSI: set "
+		 "plane = auto to fall back to the engine data plane\n");
 	assert_non_null(strstr(out, line));
 	assert_non_null(strstr(out, "problem: sg: "));
 	assert_non_null(strstr(out, "warning: dm-service-time: "));
-	assert_non_null(strstr(out, "problem: udev: it does not run"));
-	assert_non_null(strstr(out, "problem: udev rules: pathd's are not there"));
+	assert_non_null(strstr(out, "problem: udev: not running"));
+	assert_non_null(strstr(out, "problem: udev rules: pathd's rules are not installed"));
 	free(out);
 }
 
@@ -552,22 +570,21 @@ static void multipathd_and_iscsid_are_reported(void **state)
 	put(*state, "lib/udev/rules.d/60-multipath.rules", "# multipath\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
-	      "problem: multipathd: it runs (pid 812), which takes over or removes pathd's maps: "
-	      "the kernel plane does not start beside it; maps it takes for its own: data: "
-	      "`systemctl mask --now multipathd.socket multipathd.service`, or beside-multipathd "
-	      "= yes\n"
-	      "note: iscsid: it is started by its socket; it keeps to its own sessions, as pathd "
-	      "does\n"
-	      "warning: next start: multipathd.service: enabled: after the next boot the kernel "
-	      "plane does not start beside it: `systemctl mask --now multipathd.socket "
+	      "problem: multipathd: running (pid 812); it would take over or remove pathd's "
+	      "maps, so the kernel data plane refuses to start; maps that multipathd would "
+	      "manage: data: `systemctl mask --now multipathd.socket multipathd.service`, "
+	      "or set coexist-with-multipathd = yes\n"
+	      "note: iscsid: can be started by socket activation; iscsid and pathd each "
+	      "manage only their own sessions\n"
+	      "warning: next boot: multipathd.service: enabled, which will prevent the "
+	      "kernel data plane from starting: `systemctl mask --now multipathd.socket "
 	      "multipathd.service`\n"
-	      "note: sessions of others: session1 to iqn.2026-01.org.example:t: `iscsiadm -m "
-	      "session` shows them; adopt = all lets pathd take them over at its next start, "
-	      "unless iscsid runs\n" GOOD_UDEV
-	      "note: 60-multipath.rules: it runs `multipath -u` for each event of each disk, "
-	      "which is slow and may start multipathd: `ln -s /dev/null "
-	      "/etc/udev/rules.d/60-multipath.rules` where multipathd is not used\n" GOOD_QUEUES
-		      GOOD_HOST);
+	      "note: sessions not managed by pathd: session1 to iqn.2026-01.org.example:t: "
+	      "see `iscsiadm -m session`; with adopt = all, pathd adopts them at its next "
+	      "start unless iscsid is running\n" GOOD_UDEV
+	      "note: 60-multipath.rules: these rules run `multipath -u` for every disk "
+	      "uevent, which is slow and may start multipathd: if multipathd is not used, "
+	      "run `ln -s /dev/null /etc/udev/rules.d/60-multipath.rules`\n" GOOD_QUEUES GOOD_HOST);
 }
 
 static void coexisting_multipathd_needs_blacklist(void **state)
@@ -575,18 +592,21 @@ static void coexisting_multipathd_needs_blacklist(void **state)
 	put_healthy_host(*state);
 	put(*state, "proc/812/comm", "multipathd\n");
 	put(*state, "etc/pathd/conf.d/beside.conf",
+	    "[daemon]\ncoexist-with-multipathd = yes\n[claim]\ntransports = iscsi\n");
+	check(*state, "/nowhere", STATUS_FAILED,
+	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
+	      "warning: multipathd: multipathd may claim the same disks; add `protocol "
+	      "\"scsi:iscsi\"` to the blacklist section of /etc/multipath.conf\n"
+	      "ok: iscsid: not running\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
+	put(*state, "etc/multipath.conf", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
+	/* The option's name in 0.1.0 has the same effect. */
+	put(*state, "etc/pathd/conf.d/beside.conf",
 	    "[daemon]\nbeside-multipathd = yes\n[claim]\ntransports = iscsi\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
-	      "warning: multipathd: multipathd may take the same disks: put `protocol "
-	      "\"scsi:iscsi\"` into the section blacklist of /etc/multipath.conf\n"
-	      "ok: iscsid: it does not run\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
-	put(*state, "etc/multipath.conf", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
-	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
-	      "ok: multipathd: it runs beside pathd, as beside-multipathd says, and its blacklist "
-	      "leaves pathd's disks alone\n"
-	      "ok: iscsid: it does not run\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
+	      "ok: multipathd: running alongside pathd (coexist-with-multipathd = yes); its "
+	      "blacklist excludes pathd's disks\n"
+	      "ok: iscsid: not running\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 }
 
 static void unsuitable_timeouts_and_queueing_are_reported(void **state)
@@ -608,39 +628,43 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	    "[session]\npath-timeout = 200\n[map]\nno-path-timeout = 4000\n[nbd]\nmax-clients = 2\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
-	      "ok: multipathd: it does not run\n"
-	      "warning: iscsid: it runs; when it is started it logs in anew what it once made "
-	      "itself, although pathd has it now: session1: `systemctl mask --now iscsid.socket "
-	      "iscsid.service`\n" GOOD_UDEV
-	      "warning: map data: it queues I/O while it has no path, and nobody is there to end "
-	      "that: start pathd, or `dmsetup message data 0 fail_if_no_path` to let its I/O "
-	      "fail\n"
-	      "warning: queue_if_no_path_timeout_secs: the kernel ends the waiting after 3 s, "
-	      "sooner than no-path in pathd.conf says: `echo 0 "
-	      ">/sys/module/dm_multipath/parameters/queue_if_no_path_timeout_secs`, or a larger "
-	      "number there\n"
-	      "problem: hung_task_panic: the machine panics when a process waits for 4 s, and "
-	      "I/O without a path may wait longer: `sysctl kernel.hung_task_panic=0`, or a "
-	      "shorter no-path-timeout\n"
-	      "warning: data digest: none: what is under way of a write when its path is lost may "
-	      "turn into later data, and overwrite a block that they are not meant for: session1: "
-	      "let the target take CRC32C, and keep data-digest = auto\n"
-	      "warning: no-path-timeout: 4000 ms: a map may fail its I/O before a lost session "
-	      "is tried again (path-timeout 200 ms, reconnect-max 5000 ms): no-path-timeout "
-	      "above path-timeout and reconnect-max together\n"
-	      "note: path-timeout: 200 ms: TCP sends a lost segment again after 200 ms at first, "
-	      "so that one lost segment costs the path: path-timeout of 250 ms or more\n"
-	      "note: [nbd]: options of the engine plane; the kernel plane does not read them\n"
-	      "warning: recovery_tmo: somebody wrote it, and pathd cannot say any more how long the "
-	      "kernel holds the I/O of a lost path: session1 5 s (multipathd writes 5 by "
-	      "default): keep multipathd from these disks, then log out and in again\n"
-	      "warning: device/timeout: a command without an answer ends when the kernel says, "
-	      "not after command-timeout (30000 ms): sdb 180 s: remove the udev rule that sets "
+	      "ok: multipathd: not running\n"
+	      "warning: iscsid: running; at its next start, iscsid will log in again on "
+	      "these sessions, which it created but pathd now manages: session1: `systemctl "
+	      "mask --now iscsid.socket iscsid.service`\n" GOOD_UDEV
+	      "warning: map data: queue_if_no_path is set, but no daemon manages this map; "
+	      "if all paths fail, I/O is queued indefinitely: start pathd, or run `dmsetup "
+	      "message data 0 fail_if_no_path` to fail the queued I/O\n"
+	      "warning: queue_if_no_path_timeout_secs: the kernel fails queued I/O after 3 "
+	      "s, earlier than no-path in pathd.conf specifies: run `echo 0 "
+	      ">/sys/module/dm_multipath/parameters/queue_if_no_path_timeout_secs`, or "
+	      "write a larger value\n"
+	      "problem: hung_task_panic: the kernel panics if a process is blocked for 4 s, "
+	      "but I/O may be queued for longer when all paths fail: run `sysctl "
+	      "kernel.hung_task_panic=0`, or set a shorter no-path-timeout\n"
+	      "warning: data digest: disabled; after a path failure, the old connection may "
+	      "still send a write from memory that has been reused, and the target would "
+	      "store unrelated data: session1: enable CRC32C data digests on the target, "
+	      "and keep data-digest = auto\n"
+	      "warning: no-path-timeout: 4000 ms: a map may fail its I/O before pathd tries "
+	      "to reconnect a failed session (path-timeout 200 ms, reconnect-max 5000 ms): "
+	      "set no-path-timeout higher than the sum of path-timeout and reconnect-max\n"
+	      "note: path-timeout: 200 ms: TCP waits at least 200 ms before it retransmits, "
+	      "so a single lost segment can fail the path: set path-timeout to 250 ms or "
+	      "more\n"
+	      "note: [nbd]: these options apply only to the engine data plane; the kernel "
+	      "data plane ignores them\n"
+	      "warning: recovery_tmo: set through sysfs by another program, so pathd no "
+	      "longer controls how long the kernel blocks the I/O of a failed path: "
+	      "session1 5 s (multipathd writes 5 by default): blacklist these disks in "
+	      "multipath.conf, then log out and log in again\n"
+	      "warning: device/timeout: the SCSI command timeout of these disks differs "
+	      "from command-timeout (30000 ms): sdb 180 s: remove the udev rule that sets "
 	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or set "
 	      "command-timeout\n"
-	      "note: eh_deadline: off: a unit that answers nothing on a living connection may "
-	      "hold the error handling of its host for minutes: host3: `echo 10 "
-	      ">/sys/class/scsi_host/HOST/eh_deadline` bounds it\n" GOOD_HOST);
+	      "note: eh_deadline: off: if a LUN stops responding while its connection stays "
+	      "up, SCSI error handling may block its SCSI host for minutes: host3: set a "
+	      "limit with `echo 10 >/sys/class/scsi_host/HOST/eh_deadline`\n" GOOD_HOST);
 }
 
 static void wrong_permissions_and_udev_rules_are_reported(void **state)
@@ -660,26 +684,29 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	    "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n23 22 254:2 / /var rw - ext4 /dev/dm-2 rw\n");
 	put(*state, "sys/dev/block/254:2/dm/uuid", "mpath-36001405\n");
 	check(*state, "/nowhere", STATUS_FAILED,
-	      "problem: configuration: /etc/pathd/pathd.conf, line 3: this is no option: `pathd "
-	      "--check-config` tells more\n" NO_DAEMON("/nowhere")
-		      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
-	      "ok: udev: it runs\n"
-	      "problem: 61-pathd-map.rules: an empty file hides it: LVM, md and blkid may take "
-	      "the disks below a map: remove the file of this name from /etc/udev/rules.d, then "
-	      "`udevadm control --reload`\n"
-	      "warning: 59-pathd.rules: /usr/lib/udev/rules.d/59-pathd.rules is of version 0.0.1, "
-	      "not " PATHD_VERSION ": install the file that came with this version\n"
-	      "note: partitions: 60-kpartx.rules is not there: partitions of maps get no devices: "
-	      "install the package kpartx where maps have partitions\n" GOOD_QUEUES
-	      "note: control-group: there is no group storage: only root can use pathctl: "
-	      "`systemd-sysusers`\n"
-	      "ok: /var/lib/pathd: the state folder is there\n"
-	      "warning: /var/lib/pathd: it lies on a map: while that map has no path, pathd "
-	      "cannot write what bringing it back needs: state-dir on a local disk\n"
-	      "problem: /etc/pathd/pathd.conf: others than its owner can write it (0666): `chmod "
-	      "go-w /etc/pathd/pathd.conf`\n"
-	      "problem: /var/lib/pathd/secret.key: others than its owner can read it (0640): `chmod "
-	      "go= /var/lib/pathd/secret.key`\n");
+	      "problem: configuration: /etc/pathd/pathd.conf, line 3: syntax error: "
+	      "expected [SECTION] or OPTION = VALUE: run `pathd --check-config` for "
+	      "details\n" NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
+	      "ok: udev: running\n"
+	      "problem: 61-pathd-map.rules: masked by an empty file, so LVM, md and blkid "
+	      "may use the individual paths of a map: remove the empty file from "
+	      "/etc/udev/rules.d, then run `udevadm control --reload`\n"
+	      "warning: 59-pathd.rules: /usr/lib/udev/rules.d/59-pathd.rules has version "
+	      "0.0.1, expected " PATHD_VERSION
+	      ": install the rules file from this version of pathd\n"
+	      "note: partitions: 60-kpartx.rules is not installed, so no devices are "
+	      "created for partitions of maps: install the kpartx package if any map has "
+	      "partitions\n" GOOD_QUEUES
+	      "note: control-group: group storage does not exist, so only root can use "
+	      "pathctl: `systemd-sysusers`\n"
+	      "ok: /var/lib/pathd: the state directory exists\n"
+	      "warning: /var/lib/pathd: the state directory is on a multipath device; if "
+	      "all its paths fail, pathd cannot write the state that it needs to restore "
+	      "them: set state-dir to a directory on a local disk\n"
+	      "problem: /etc/pathd/pathd.conf: writable by group or others (mode 0666): "
+	      "`chmod go-w /etc/pathd/pathd.conf`\n"
+	      "problem: /var/lib/pathd/secret.key: accessible by group or others (mode "
+	      "0640): `chmod go= /var/lib/pathd/secret.key`\n");
 }
 
 /* The defaults that the checks assume must equal the daemon's defaults. */

@@ -34,7 +34,8 @@ static void state_change_maps_to_event(void **state)
 	assert_string_equal(event_row(EVENT_STATE_CHANGE, "path", "failed")->name, "path-failed");
 	assert_null(event_row(EVENT_STATE_CHANGE, "map", "new"));
 	assert_null(event_row(EVENT_STATE_CHANGE, "map", NULL));
-	assert_string_equal(event_row(EVENT_LUN_OUT_OF_SPACE, "map", NULL)->name, "unit-full");
+	assert_string_equal(event_row(EVENT_LUN_OUT_OF_SPACE, "map", NULL)->name,
+			    "lun-out-of-space");
 }
 
 int main(void)

@@ -97,7 +97,7 @@ static void assert_reported(const struct plan *plan, enum plan_outcome verdict, 
 	for (size_t i = 0; i < plan->line_count; i++)
 		print_error("%u: %s: %s\n", plan->lines[i].verdict, plan->lines[i].what,
 			    plan->lines[i].how);
-	fail_msg("%u: %s: %s: is not told", verdict, what, how);
+	fail_msg("missing from the report: outcome %u: %s: %s", verdict, what, how);
 }
 
 /* ---- single options ---- */
@@ -132,15 +132,15 @@ static const struct row node_rows[] = {
 	{ "node.session.iscsi.MaxBurstLength = 65536", PLAN_IMPORTED, "first-burst = 65536" },
 	{ "node.session.iscsi.FirstBurstLength = 65536", PLAN_IMPORTED, "first-burst = 65536" },
 	{ "node.session.timeo.replacement_timeout = 5", PLAN_NOT_NEEDED, "no-path" },
-	{ "node.session.reopen_max = 3", PLAN_NOT_NEEDED, "until it has logged in" },
-	{ "node.session.scan = manual", PLAN_IMPORTED, "scan = wanted" },
+	{ "node.session.reopen_max = 3", PLAN_NOT_NEEDED, "until the login succeeds" },
+	{ "node.session.scan = manual", PLAN_IMPORTED, "scan = manual" },
 	{ "node.startup = manual\nnode.conn[0].startup = automatic", PLAN_IMPORTED, LOGIN },
 	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret",
 	  PLAN_IMPORTED, "allow-none = yes" },
 	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret\n"
 	  "node.session.auth.chap_algs = SHA3-256,SHA256",
 	  PLAN_NOT_IMPORTED, "algorithms in [chap]" },
-	{ "iface.transport_name = iser", PLAN_NOT_IMPORTED, "no other transport than tcp" },
+	{ "iface.transport_name = iser", PLAN_NOT_IMPORTED, "only the tcp transport" },
 	{ "iface.initiatorname = iqn.2026-01.org.example:b", PLAN_NOT_IMPORTED, "initiator name" },
 };
 
@@ -164,20 +164,20 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_IMPORTED, "no-path = queue\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_IMPORTED,
 	  "no-path = fail\n" },
-	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partitions" },
-	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "no such option" },
+	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partition devices" },
+	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "no equivalent option" },
 	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED,
 	  "max_sectors_kb" },
 	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED,
 	  "owner and mode" },
-	{ "defaults {\nfailback 30\n}", PLAN_NOT_IMPORTED, "immediate is taken" },
+	{ "defaults {\nfailback 30\n}", PLAN_NOT_IMPORTED, "using immediate" },
 	{ "defaults {\npath_checker directio\n}", PLAN_IMPORTED, "verify-with = read\n" },
 	{ "defaults {\nno_path_retry fail\n}\noverrides {\nno_path_retry queue\n}", PLAN_IMPORTED,
 	  "no-path = queue\n" },
 	{ "devices {\ndevice {\nvendor \"NETAPP\"\nproduct \"^LUN$\"\nfailback manual\n}\n}",
 	  PLAN_IMPORTED, "[device \"*NETAPP*/LUN\"]\nfailback = manual\n" },
 	{ "devices {\ndevice {\nvendor \"(A|B)\"\nfailback manual\n}\n}", PLAN_NOT_IMPORTED,
-	  "no regular expressions" },
+	  "regular expressions are not supported" },
 	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias data\n}\n}", PLAN_IMPORTED,
 	  "[map " WWID "]\nname = data\n" },
 	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias \"my data\"\n}\n}", PLAN_NOT_IMPORTED,
@@ -188,36 +188,38 @@ static const struct row conf_rows[] = {
 	{ "multipaths {\nmultipath {\nwwid 3600A\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
 	  "manual\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\nfailback = manual\n" },
-	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_NOT_IMPORTED, "single identities" },
-	{ "blacklist {\nwwid \"3600 a\"\n}", PLAN_NOT_IMPORTED, "cannot name" },
+	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_NOT_IMPORTED, "WWID patterns" },
+	{ "blacklist {\nwwid \"3600 a\"\n}", PLAN_NOT_IMPORTED, "WWID cannot be used" },
 	{ "blacklist {\nwwid " WWID "\n}", PLAN_IMPORTED, "[map " WWID "]\nuse = no\n" },
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid " WWID "\n}",
-	  PLAN_NOT_NEEDED, "an exception" },
-	{ "blacklist {\nwwid \".*\"\n}", PLAN_NOT_IMPORTED, "single identities" },
-	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_NOT_NEEDED, "left alone for its name" },
+	  PLAN_NOT_NEEDED, "overridden by blacklist_exceptions" },
+	{ "blacklist {\nwwid \".*\"\n}", PLAN_NOT_IMPORTED, "WWID patterns" },
+	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_NOT_NEEDED, "matches no disk" },
 	{ "blacklist {\nprotocol \"scsi:iscsi\"\n}", PLAN_NOT_IMPORTED, "transports = none" },
 	{ "blacklist {\nprotocol \"scsi:fcp\"\n}", PLAN_IMPORTED, "exclude = fc:*/*\n" },
 	{ "blacklist {\nprotocol \".*\"\n}", PLAN_NOT_IMPORTED, "transports = none" },
 	{ "blacklist {\nprotocol \".*\"\n}\nblacklist_exceptions {\nprotocol \"scsi:(fcp|iscsi)\"\n}",
 	  PLAN_IMPORTED, "[claim]\nexclude = sas:*/*\n" },
 	{ "blacklist {\nprotocol \"scsi:unspec\"\n}", PLAN_NOT_IMPORTED, "exclude = TRANSPORT" },
-	{ "blacklist {\nprotocol nvme\n}", PLAN_NOT_NEEDED, "leaves out nothing" },
+	{ "blacklist {\nprotocol nvme\n}", PLAN_NOT_NEEDED, "matches no protocol" },
 	{ "blacklist {\ndevice {\nvendor HP\nproduct \"A.C\" # tail\n}\n}", PLAN_IMPORTED,
 	  "exclude = *HP*/*A?C*\n" },
-	{ "blacklist_exceptions {\ndevnode \"^sda$\"\n}", PLAN_NOT_NEEDED, "becomes a map" },
+	{ "blacklist_exceptions {\ndevnode \"^sda$\"\n}", PLAN_NOT_NEEDED, "that is not excluded" },
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid ^36001405\n}",
-	  PLAN_NOT_NEEDED, "an exception" },
-	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_NOT_IMPORTED, "exclude of [claim]" },
+	  PLAN_NOT_NEEDED, "overridden by blacklist_exceptions" },
+	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_NOT_IMPORTED, "exclude in [claim]" },
 	{ "blacklist {\ndevnode \"^sd[a-z\"\n}", PLAN_NOT_IMPORTED,
-	  "no regular expression (Unmatched [" },
-	{ "blacklist {\nwwid \"(36\"\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	  "invalid regular expression (Unmatched [" },
+	{ "blacklist {\nwwid \"(36\"\n}", PLAN_NOT_IMPORTED, "invalid regular expression (" },
 	{ "blacklist {\ndevice {\nvendor HP\nproduct \"!(A\"\n}\n}", PLAN_NOT_IMPORTED,
-	  "no regular expression (" },
-	{ "blacklist_exceptions {\nwwid \"*36\"\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	  "invalid regular expression (" },
+	{ "blacklist_exceptions {\nwwid \"*36\"\n}", PLAN_NOT_IMPORTED,
+	  "invalid regular expression (" },
 	{ "blacklist_exceptions {\ndevice {\nvendor \"(A\"\n}\n}", PLAN_NOT_IMPORTED,
-	  "no regular expression (" },
-	{ "blacklist {\ndevnode \"*\"\n}", PLAN_NOT_NEEDED, "left alone for its name" },
-	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_NEEDED, "do not know it" },
+	  "invalid regular expression (" },
+	{ "blacklist {\ndevnode \"*\"\n}", PLAN_NOT_NEEDED, "matches no disk" },
+	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_NEEDED,
+	  "not a valid multipath-tools keyword" },
 	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 60000\n" },
 	{ "defaults\n{\nuser_friendly_names 1\n}", PLAN_IMPORTED, "name-prefix = mpath\n" },
 	{ "multipaths\n{\nmultipath\n{\nwwid 3600a\nalias a\n}\nmultipath{\nwwid 3600b\nalias b\n}\n}",
@@ -238,7 +240,7 @@ static void check_row(const char *root, const struct row *row)
 	if (row->verdict != PLAN_IMPORTED)
 		assert_reported(&plan, row->verdict, "", row->wanted);
 	else if (!strstr(text, row->wanted))
-		fail_msg("%s: no '%s' in:\n%s", row->given, row->wanted, text);
+		fail_msg("%s: missing '%s' in:\n%s", row->given, row->wanted, text);
 }
 
 static void node_options_are_converted(void **state)
@@ -320,7 +322,7 @@ static void two_interfaces_to_one_portal_are_imported(void **state)
 	put_bound(*state, 10, 2, 0);
 	text = import(*state, &plan);
 	assert_non_null(strstr(text, LOGIN "portal = 192.0.2.10:3260\nfrom = ens1\nfrom = ens2\n"));
-	assert_reported(&plan, PLAN_IMPORTED, "by san2", "from = ens2");
+	assert_reported(&plan, PLAN_IMPORTED, "via san2", "from = ens2");
 }
 
 static bool import_binds_interfaces(const char *root)
@@ -353,8 +355,8 @@ static void inexpressible_interface_bindings_are_reported(void **state)
 	put_bound(*state, 10, 2, 0);
 	put_bound(*state, 11, 1, 0);
 	free(import(*state, &plan));
-	assert_reported(&plan, PLAN_IMPORTED, "192.0.2.10:3260 by san1", "the routes");
-	assert_reported(&plan, PLAN_NOT_IMPORTED, "by san2", "--from");
+	assert_reported(&plan, PLAN_IMPORTED, "192.0.2.10:3260 via san1", "routing table");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "via san2", "--from");
 }
 
 static void secrets_are_written_to_separate_files(void **state)
@@ -411,7 +413,7 @@ static void manual_node_is_imported_only_if_logged_in(void **state)
 
 	put_node(*state, "192.0.2.10", manual);
 	free(import(*state, &before));
-	assert_reported(&before, PLAN_NOT_NEEDED, TARGET, "nobody is logged in");
+	assert_reported(&before, PLAN_NOT_NEEDED, TARGET, "no session and no automatic startup");
 	put_file(*state, "sys/class/iscsi_session/session3/targetname", TARGET "\n");
 	put_file(*state, "sys/class/iscsi_connection/connection3:0/persistent_address",
 		 "192.0.2.10\n");
@@ -426,7 +428,7 @@ static void assert_has(const char *root, const char *part, bool wanted)
 	cleanup(freep) char *text = import(root, &plan);
 
 	if ((strstr(text, part) != NULL) != wanted)
-		fail_msg("%s '%s' in:\n%s", wanted ? "no" : "unwanted", part, text);
+		fail_msg("%s '%s' in:\n%s", wanted ? "missing" : "unexpected", part, text);
 }
 
 static void put_session(const char *root, const char *iface, const char *secret)
@@ -631,7 +633,7 @@ static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 	assert_has(*state, "[map 35000]\nuse = no\n", true);
 	put_file(*state, "sys/block/sdb/device/wwid", "t10.LIO-ORG one\n");
 	free(import(*state, &plan));
-	assert_reported(&plan, PLAN_NOT_IMPORTED, "devnode", "sdb has no number");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "devnode", "sdb has no numeric WWID");
 	put_file(*state, "sys/block/sdb/holders/dm-0/dm/uuid", "mpath-1LIO-ORG_one\n");
 	plan_free(&plan);
 	free(import(*state, &plan));
@@ -701,7 +703,7 @@ static void limitations_of_non_iscsi_maps_are_reported(void **state)
 	} rows[] = {
 		{ "host2/rport-2:0-1/target2:0:0/2:0:0:1/block/sdc", "fc_remote_ports", false },
 		{ "ata1/host0/target0:0:0/0:0:0:0/block/sda", "ATA and USB", true },
-		{ "nvme/nvme0/nvme0n1", "SCSI disks only", true },
+		{ "nvme/nvme0/nvme0n1", "only SCSI disks", true },
 	};
 	char path[512], link[512];
 

@@ -25,19 +25,20 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "a name is taken", "lo", 0, "lo" },
-	{ "an address means its interface", "127.0.0.1", 0, "lo" },
-	{ "so does any address of a network that is local", "127.1.2.3", 0, "lo" },
-	{ "one that is not there is told", "gone0", -ENODEV, "interface gone0 is not there" },
-	{ "so is an address that nobody has", "192.0.2.77", -ENODEV,
+	{ "an interface name is accepted", "lo", 0, "lo" },
+	{ "an address resolves to its interface", "127.0.0.1", 0, "lo" },
+	{ "any address of a local network resolves to its interface", "127.1.2.3", 0, "lo" },
+	{ "a missing interface is reported", "gone0", -ENODEV, "interface gone0 does not exist" },
+	{ "an unassigned address is reported", "192.0.2.77", -ENODEV,
 	  "no interface has the address 192.0.2.77" },
-	{ "so is a further name, which may be long", "enp-of-the-first-network", -ENODEV,
-	  "interface enp-of-the-first-network is not there" },
+	{ "a missing interface with a long alternative name is reported",
+	  "enp-of-the-first-network", -ENODEV,
+	  "interface enp-of-the-first-network does not exist" },
 	{ "a name of 64 bytes is refused",
 	  "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", -EINVAL,
 	  "1 to 63 bytes" },
-	{ "a name with a slash is refused", "../lo", -EINVAL, "neither the name" },
-	{ "no name is refused", "", -EINVAL, "neither the name" },
+	{ "a name with a slash is refused", "../lo", -EINVAL, "neither an interface name" },
+	{ "an empty name is refused", "", -EINVAL, "neither an interface name" },
 };
 
 static void find(void **state)

@@ -68,7 +68,7 @@ struct row {
 #define KEY "-m node -T " T " -o update -n node.session."
 
 static const struct row rows[] = {
-	{ "its version", "", "-V", {}, 0, "iscsiadm version 2.1.8\n", "", "" },
+	{ "-V prints the version", "", "-V", {}, 0, "iscsiadm version 2.1.8\n", "", "" },
 	{ "sessions, one line each",
 	  "",
 	  "-m session",
@@ -78,17 +78,18 @@ static const struct row rows[] = {
 	  "tcp: [4] [2001:db8::5]:3260,2 " T " (non-flash)\n",
 	  "",
 	  "" },
-	{ "a target has the name that it has for itself, as callers compare bytes",
+	{ "the target name is printed as the target reported it",
 	  "",
 	  "-m session",
-	  { { "ListSessions", "{\"parameters\":{\"sessions\":[" SESSION(
-				      "0", "3", "192.0.2.10:3260", "1",
-				      ",\"spelling\":\"iqn.2026-01.org.example:Vol0\"") "]}}" } },
+	  { { "ListSessions",
+	      "{\"parameters\":{\"sessions\":[" SESSION(
+		      "0", "3", "192.0.2.10:3260", "1",
+		      ",\"reported_name\":\"iqn.2026-01.org.example:Vol0\"") "]}}" } },
 	  0,
 	  "tcp: [3] 192.0.2.10:3260,1 iqn.2026-01.org.example:Vol0 (non-flash)\n",
 	  "",
 	  "" },
-	{ "one that ends is none",
+	{ "a session that is logging out is not listed",
 	  "",
 	  "-m session",
 	  { { "ListSessions",
@@ -107,7 +108,7 @@ static const struct row rows[] = {
 	  "",
 	  "iscsiadm: No active sessions.\n",
 	  "" },
-	{ "a tree of one, with its disks",
+	{ "-P 3 prints one session with its disks",
 	  "",
 	  "-m session -r 3 -P 3",
 	  { TWO_SESSIONS,
@@ -159,7 +160,7 @@ static const struct row rows[] = {
 	  "",
 	  "Could not get session info for sid 5",
 	  "" },
-	{ "logout of one portal, by its own number for pathd",
+	{ "logout of one portal uses pathd's session number",
 	  "",
 	  "-m node -T " T " -p [2001:DB8:0::5] --logout",
 	  { TWO_SESSIONS, RESULT("Logout", "\"ok\":true") },
@@ -168,7 +169,7 @@ static const struct row rows[] = {
 	  "Logout of [sid: 4, target: " T ", portal: 2001:db8::5,3260] successful.\n",
 	  "",
 	  "{\"session\":1}" },
-	{ "logout below a map that is used",
+	{ "logout fails if the map is in use",
 	  "",
 	  "-m session --sid 3 -u",
 	  { TWO_SESSIONS,
@@ -205,7 +206,7 @@ static const struct row rows[] = {
 	  "\tPortal: [2001:db8::5]:3261,-1\n\t\tIface Name: default\n",
 	  "",
 	  "" },
-	{ "a name stands for its addresses",
+	{ "a host name matches records of its addresses",
 	  "-m node -T " T " -p 127.0.0.1 -o new;",
 	  "-m node -T " T " -p localhost -o delete",
 	  { NO_SESSIONS },
@@ -222,7 +223,7 @@ static const struct row rows[] = {
 	  "] added\n",
 	  "",
 	  "" },
-	{ "which may be there",
+	{ "creating an existing record succeeds",
 	  NEW,
 	  "--op new --portal=192.0.2.10 --targetname=" T " --mode=node",
 	  {},
@@ -230,7 +231,7 @@ static const struct row rows[] = {
 	  "New iSCSI node [tcp:[hw=,ip=,net_if=,iscsi_if=default] 192.0.2.10,3260,1 " T "] added\n",
 	  "",
 	  "" },
-	{ "one that gets its tag is the same node",
+	{ "adding a portal group tag does not duplicate the record",
 	  "-m node -T " T " -p 192.0.2.10 -o new;" NEW,
 	  "-m node",
 	  {},
@@ -238,7 +239,7 @@ static const struct row rows[] = {
 	  "192.0.2.10:3260,1 " T "\n",
 	  "",
 	  "" },
-	{ "also where a discovery tells it",
+	{ "a tag found by discovery does not duplicate the record",
 	  "-m node -T " T " -p 192.0.2.10 -o new;-m discovery -t st -p 192.0.2.10;",
 	  "-m node",
 	  { { "Discover", "{\"parameters\":{\"targets\":[{\"what\":\"" T
@@ -271,7 +272,7 @@ static const struct row rows[] = {
 	  "",
 	  "",
 	  "" },
-	{ "but not without one",
+	{ "a value without a key is rejected",
 	  NEW,
 	  "-m node -T " T " -o update -v manual",
 	  {},
@@ -279,7 +280,7 @@ static const struct row rows[] = {
 	  "",
 	  "update requires name and value",
 	  "" },
-	{ "where a record leads is not changed",
+	{ "the address of a record cannot be updated",
 	  NEW,
 	  "-m node -T " T " -o update -n node.conn[0].address -v 192.0.2.11",
 	  {},
@@ -295,7 +296,14 @@ static const struct row rows[] = {
 	  "",
 	  "unknown value format 'never' for parameter name 'node.session.scan'",
 	  "" },
-	{ "a known key of nobody", "", KEY "scan -v manual", {}, 21, "", "No records found", "" },
+	{ "updating a missing record fails",
+	  "",
+	  KEY "scan -v manual",
+	  {},
+	  21,
+	  "",
+	  "No records found",
+	  "" },
 	{ "an option that this mode does not have",
 	  "",
 	  "-m session -T " T,
@@ -304,16 +312,16 @@ static const struct row rows[] = {
 	  "",
 	  "session mode: option '-T' is not allowed/supported",
 	  "" },
-	{ "a startup that pathd has to know",
+	{ "node.startup automatic creates a persistent login",
 	  NEW,
 	  "-m node -T " T " -o update -n node.startup -v automatic",
 	  { RESULT("Login", "\"ok\":true") },
 	  0,
 	  "",
 	  "",
-	  "\"portals\":[\"192.0.2.10:3260,1\"],\"unlisted\":true,\"persistent\":true,"
+	  "\"portals\":[\"192.0.2.10:3260,1\"],\"no_discovery\":true,\"persistent\":true,"
 	  "\"persistent_only\":true" },
-	{ "or not any more, with other interfaces as before",
+	{ "node.startup manual removes the persistent login of that interface only",
 	  NEW "-m node -T " T " -o update -n node.startup -v automatic;",
 	  "-m node -T " T " -o update -n node.startup -v manual",
 	  { RESULT("Login", "\"ok\":true"), RESULT("RemovePersistent", "\"ok\":true") },
@@ -321,7 +329,7 @@ static const struct row rows[] = {
 	  "",
 	  "",
 	  "\"target\":\"" T "\",\"from\":\"\",\"portal\":\"192.0.2.10:3260\"}" },
-	{ "so does a record that is made anew",
+	{ "recreating a record removes its persistent login",
 	  NEW "-m node -T " T " -o update -n node.startup -v automatic;",
 	  "-m node -T " T " -p 192.0.2.10 -o new",
 	  { RESULT("Login", "\"ok\":true"), RESULT("RemovePersistent", "\"ok\":true") },
@@ -329,7 +337,7 @@ static const struct row rows[] = {
 	  "New iSCSI node [tcp:[hw=,ip=,net_if=,iscsi_if=default] 192.0.2.10,3260,1 " T "] added\n",
 	  "",
 	  "RemovePersistent" },
-	{ "a record that is used stays",
+	{ "a record in use cannot be deleted",
 	  NEW,
 	  "-m node -T " T " -o delete",
 	  { TWO_SESSIONS },
@@ -338,7 +346,7 @@ static const struct row rows[] = {
 	  "but a session is using it",
 	  "" },
 
-	{ "login with all that the record says",
+	{ "login passes all settings of the record",
 	  NEW KEY "auth.username -v u -n node.session.auth.password -v secret-secret;" KEY
 		  "scan -v manual;",
 	  "-m node -T " T " -p 192.0.2.10 -l",
@@ -347,8 +355,8 @@ static const struct row rows[] = {
 	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "\"options\":{\"auth\":\"chap\",\"user\":\"u\",\"secret\":\"secret-secret\","
-	  "\"scan\":\"wanted\"}" },
-	{ "a second login",
+	  "\"scan\":\"manual\"}" },
+	{ "a second login reports an existing session",
 	  NEW,
 	  "-m node -l",
 	  { KERNEL, TWO_SESSIONS },
@@ -356,7 +364,7 @@ static const struct row rows[] = {
 	  "",
 	  "default: 1 session requested, but 1 already present.",
 	  "" },
-	{ "one that came in between",
+	{ "a concurrent login reports an existing session",
 	  NEW,
 	  "-m node -l",
 	  { KERNEL, NO_SESSIONS, RESULT("Login", "\"ok\":true,\"unchanged\":true") },
@@ -374,7 +382,7 @@ static const struct row rows[] = {
 	  "Logging in to " NODE_LABEL "\n",
 	  "(24 - iSCSI login failed due to authorization failure)",
 	  "" },
-	{ "a session that is in before its maps",
+	{ "login returns once the session is up, before its maps",
 	  NEW,
 	  "-m node -l",
 	  { KERNEL,
@@ -385,7 +393,7 @@ static const struct row rows[] = {
 	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "" },
-	{ "one that takes longer to be in",
+	{ "login polls until the session is up",
 	  NEW,
 	  "-m node -l",
 	  { KERNEL,
@@ -397,7 +405,7 @@ static const struct row rows[] = {
 	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "" },
-	{ "a login that nobody waits for",
+	{ "--no_wait does not wait for the login",
 	  NEW,
 	  "-m node -l --no_wait",
 	  { KERNEL, NO_SESSIONS, { "Login", NULL } },
@@ -405,16 +413,16 @@ static const struct row rows[] = {
 	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "" },
-	{ "a login that gives no disk",
+	{ "login is refused with the engine data plane",
 	  NEW,
 	  "-m node -l",
 	  { { "GetVersion", "{\"parameters\":{\"plane\":\"engine\"}}" } },
 	  12,
 	  "",
-	  "a login gives no disk",
+	  "a login would create no block device",
 	  "" },
 
-	{ "discovery, which becomes records",
+	{ "discovery creates records",
 	  "",
 	  "-m discovery -t st -p 192.0.2.10",
 	  { { "Discover", "{\"parameters\":{\"targets\":[{\"what\":\"" T "\",\"ok\":true,\"detail\":"
@@ -424,11 +432,11 @@ static const struct row rows[] = {
 	  "192.0.2.10:3260,1 " T "\n[2001:db8::5]:3260,2 " T "\n",
 	  "",
 	  "\"portal\":\"192.0.2.10:3260\"" },
-	{ "an address where nobody listens",
+	{ "discovery reports a refused connection",
 	  "",
 	  "-m discovery -t st -p 192.0.2.10",
 	  { { "Discover", "{\"parameters\":{\"targets\":[],\"fault\":{\"reason\":\"no\","
-			  "\"cause\":\"nobody-listens\",\"code\":111}}}" } },
+			  "\"cause\":\"connection-refused\",\"code\":111}}}" } },
 	  4,
 	  "",
 	  "Could not perform SendTargets discovery: encountered connection failure",
@@ -441,7 +449,7 @@ static const struct row rows[] = {
 	  "",
 	  "Discovery record [192.0.2.10,3260] not found.",
 	  "" },
-	{ "a new one",
+	{ "a new discovery record",
 	  "",
 	  "-m discoverydb -t st -p 192.0.2.10 -o new",
 	  {},
@@ -449,7 +457,7 @@ static const struct row rows[] = {
 	  "New discovery record for [192.0.2.10,3260] added.\n",
 	  "",
 	  "" },
-	{ "where each was found, in this order",
+	{ "discoverydb lists targets by discovery method",
 	  "-m discoverydb -t st -p 192.0.2.10 -o new;" NEW,
 	  "-m discoverydb -o show -P 1",
 	  {},
@@ -470,7 +478,7 @@ static const struct row rows[] = {
 	  "iser iser,<empty>,<empty>,<empty>,<empty>\n",
 	  "",
 	  "" },
-	{ "an interface that sysfs tells",
+	{ "an interface name from sysfs resolves to the default interface",
 	  "",
 	  "-m iface -I pathd:80a1b2c30000:0:0001 -P 1",
 	  {},
@@ -479,7 +487,7 @@ static const struct row rows[] = {
 	  "",
 	  "" },
 	{ "no such interface", "", "-m iface -I nosuch", {}, 6, "", "Could not read iface info", "" },
-	{ "a login leaves by its interface",
+	{ "login uses the interface of the record",
 	  "-m iface -I san1 -o new;-m iface -I san1 -o update -n iface.net_ifacename -v ens1f0;"
 	  "-m node -T " T " -p 192.0.2.10 -I san1 -o new;",
 	  "-m node -T " T " -I san1 -l -W",
@@ -542,9 +550,9 @@ static void check_row(void **state)
 	assert_int_equal(system(command), 0);
 	assert_string_equal(out, row->out);
 	if (*row->errors ? !strstr(errors, row->errors) : *errors != '\0')
-		fail_msg("said '%s', not '%s'", errors, row->errors);
+		fail_msg("stderr is '%s', expected '%s'", errors, row->errors);
 	if (!strstr(calls, row->calls))
-		fail_msg("asked '%s', not '%s'", calls, row->calls);
+		fail_msg("daemon calls are '%s', expected '%s'", calls, row->calls);
 	assert_int_equal(status, row->status);
 	free(out);
 	free(errors);
@@ -562,7 +570,7 @@ static void check_scan(const char *which, const char *expected)
 		{ "ListSessions",
 		  "{\"parameters\":{\"sessions\":[" SESSION(
 			  "0", "3", "192.0.2.10:3260", "1",
-			  ",\"options\":[{\"option\":\"scan\",\"value\":\"wanted\"}]") "," SESSION("1",
+			  ",\"options\":[{\"option\":\"scan\",\"value\":\"manual\"}]") "," SESSION("1",
 												   "4",
 												   "192.0.2.11:3260",
 												   "1",
@@ -675,8 +683,8 @@ static void errors_map_to_exit_statuses(void **state)
 		const struct fault fault = { .code = faults[i].code, .cause = faults[i].cause };
 
 		if (adm_status_of(&fault) != faults[i].status)
-			fail_msg("cause %d, code %d: %d, not %d", fault.cause, fault.code,
-				 adm_status_of(&fault), faults[i].status);
+			fail_msg("cause %d, code %d: exit status %d, expected %d", fault.cause,
+				 fault.code, adm_status_of(&fault), faults[i].status);
 	}
 }
 

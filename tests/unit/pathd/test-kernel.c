@@ -676,7 +676,7 @@ static void disk_is_opened_only_if_no_user_is_known(void **state)
 	rig_assert_log(&rig, "open 1; open 3; ");
 	rig.disks[2].opens = -EBUSY;
 	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
-	assert_non_null(strstr(fault.text, "is held by a program"));
+	assert_non_null(strstr(fault.text, "is opened exclusively"));
 	rig.disks[0].held = true;
 	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_string_equal(fault.text, "mounted");
@@ -1461,5 +1461,5 @@ int main(void)
 		TEST_EMPTY(foreign_disks_of_a_shared_lun_are_not_claimed),
 	};
 
-	return cmocka_run_group_tests_name("kernel plane", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("kernel data plane", tests, NULL, NULL);
 }

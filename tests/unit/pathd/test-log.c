@@ -44,8 +44,8 @@ static int open_pipe(int ends[2])
 }
 
 static const struct sink sinks[] = {
-	{ "a journal that does not read costs lines, not time", open_socket },
-	{ "so does a pipe", open_pipe },
+	{ "a blocked journal drops lines instead of blocking", open_socket },
+	{ "a blocked pipe drops lines instead of blocking", open_pipe },
 };
 
 static void redirect(int fd)
@@ -109,10 +109,10 @@ static void stalled_reader_drops_lines_without_blocking(void **state)
 	restore();
 	close(ends[0]);
 	assert_in_range(count_lines(before, "pathd: one of many\n"), 10, LINES - 1);
-	assert_int_equal(sscanf(after, "pathd: %u lines were lost here", &lost), 1);
+	assert_int_equal(sscanf(after, "pathd: %u log lines were dropped", &lost), 1);
 	assert_int_equal(lost + count_lines(before, "one of many"), LINES);
 	assert_non_null(
-		strstr(after, "them\npathd: somebody reads again\npathd: and all is well\n"));
+		strstr(after, "blocked\npathd: somebody reads again\npathd: and all is well\n"));
 }
 
 static int contended_fd = -1; /* a pipe that poll() fills, to simulate a competing writer */
@@ -151,8 +151,9 @@ static void line_is_dropped_if_pipe_fills_after_poll(void **state)
 	restore();
 	text = read_all(ends[0]);
 	close(ends[0]);
-	assert_string_equal(text, "pathd: 1 line was lost here: nobody took them\n"
-				  "pathd: somebody reads again\n");
+	assert_string_equal(text,
+			    "pathd: 1 log line was dropped because the log output was blocked\n"
+			    "pathd: somebody reads again\n");
 }
 
 /* Replaces the C library's function: on a slow machine, log_stop() would abandon the writer thread. */
@@ -267,7 +268,7 @@ static void stalled_journal_drops_lines(void **state)
 	log_line(LOG_LEVEL_INFO, "the next");
 	lines = read_all(ends[0]);
 	end_journal(journal, ends[0]);
-	assert_int_equal(sscanf(lines, "<4>%u lines were lost here", &lost), 1);
+	assert_int_equal(sscanf(lines, "<4>%u log lines were dropped", &lost), 1);
 	assert_in_range(lost, 1, LINES - 1);
 }
 

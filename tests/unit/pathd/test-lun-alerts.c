@@ -96,5 +96,5 @@ int main(void)
 		cmocka_unit_test(low_space_warning_clears_after_a_day),
 	};
 
-	return cmocka_run_group_tests_name("unit complaints", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("LUN alerts", tests, NULL, NULL);
 }

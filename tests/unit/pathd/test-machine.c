@@ -48,19 +48,19 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "a machine is the same each time",
+	{ "the same host gets the same ID",
 	  { UUID, "PF2X", "a", STATE_DIR },
 	  { UUID, "PF2X", "a", STATE_DIR },
 	  false },
-	{ "another has another number",
+	{ "a different serial number changes the ID",
 	  { UUID, "PF2X", "a", STATE_DIR },
 	  { UUID, "PF2Y", "a", STATE_DIR },
 	  true },
-	{ "containers on one have names",
+	{ "a different host name changes the ID",
 	  { UUID, "PF2X", "a", STATE_DIR },
 	  { UUID, "PF2X", "b", STATE_DIR },
 	  true },
-	{ "daemons beside each other have folders",
+	{ "a different state directory changes the ID",
 	  { UUID, "PF2X", "a", STATE_DIR },
 	  { UUID, "PF2X", "a", "/srv" },
 	  true },

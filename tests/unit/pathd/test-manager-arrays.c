@@ -48,8 +48,8 @@ static void lun_without_identifier_is_reported_in_status(void **state)
 	log_in(rig, ALPHA, 0, &persistent);
 	assert_string_equal(search(rig, ALPHA).map, "");
 	assert_int_equal(refusals_of(rig).count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "cannot be told from others"));
-	assert_non_null(strstr(refusals_of(rig).hint, "an identity of its own"));
+	assert_non_null(strstr(refusals_of(rig).reason, "cannot identify the LUN"));
+	assert_non_null(strstr(refusals_of(rig).hint, "a unique WWID"));
 }
 
 /* Each map name stays with its target, whichever target logs in first after a restart. */
@@ -76,7 +76,7 @@ static void two_arrays_with_same_local_wwid_get_two_maps(void **state)
 	assert_int_equal(refusals.count, 1);
 	assert_string_equal(refusals.object + strlen("map "), beta.map);
 	assert_non_null(strstr(refusals.reason, alpha.map));
-	assert_non_null(strstr(refusals.hint, "same-storage"));
+	assert_non_null(strstr(refusals.hint, "same-array"));
 
 	rig->portals[0].behavior = RIG_REFUSES;
 	rig_restart(rig);
@@ -133,8 +133,7 @@ static void targets_configured_as_one_array_share_a_map(void **state)
 	struct rig *rig = *state;
 
 	rig->units[0].unregistered = true;
-	configure(rig,
-		  "[claim]\nsame-storage = iqn.*:other\nsame-storage = " ALPHA " IQN.*:b?ta\n");
+	configure(rig, "[claim]\nsame-array = iqn.*:other\nsame-array = " ALPHA " IQN.*:b?ta\n");
 	log_in(rig, ALPHA, 0, &persistent);
 	log_in(rig, BETA, 1, &persistent);
 	assert_int_equal(search(rig, ALPHA).maps, 1);
@@ -189,7 +188,7 @@ static void target_without_chap_cannot_join_map_with_chap(void **state)
 		assert_int_equal(rig_map(rig, search(rig, ALPHA).map)->path_count, 1);
 		refusals = refusals_of(rig);
 		assert_int_equal(refusals.count, 1);
-		assert_non_null(strstr(refusals.reason, BETA " is logged in to without CHAP"));
+		assert_non_null(strstr(refusals.reason, BETA " is logged in without CHAP"));
 		assert_non_null(strstr(refusals.hint, "join = any"));
 		assert_int_equal(events_about(rig, "path", "join = any"), 1);
 		if (turn == 1)
@@ -247,7 +246,7 @@ static void chap_can_be_switched_one_target_at_a_time(void **state)
 	log_out(rig, BETA);
 	log_in(rig, BETA, 1, &without);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "was with CHAP when it showed map"));
+	assert_non_null(strstr(refusals_of(rig).reason, "previously logged in with CHAP"));
 	log_out(rig, ALPHA);
 	log_in(rig, ALPHA, 0, &without);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
@@ -295,7 +294,7 @@ static void lost_session_configured_for_chap_counts_as_chap(void **state)
 	rig_wait(rig, &answer);
 	log_in(rig, BETA, 1, &without);
 	assert_int_equal(refusals_of(rig).count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "was with CHAP when it showed map"));
+	assert_non_null(strstr(refusals_of(rig).reason, "previously logged in with CHAP"));
 }
 
 static int set_up_kernel(void **state)
@@ -540,7 +539,7 @@ static void adopted_iscsid_chap_session_counts_as_chap(void **state)
 	rig_run(rig, NULL);
 	log_in(rig, BETA, 2, &without);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_non_null(strstr(refusals_of(rig).reason, BETA " is logged in to without CHAP"));
+	assert_non_null(strstr(refusals_of(rig).reason, BETA " is logged in without CHAP"));
 	rig_lose(rig, rig_map(rig, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
 	rig_run(rig, has_two_up);
 	rig_run(rig, has_three_up);
@@ -582,5 +581,5 @@ int main(void)
 						set_up_iscsid, tear_down),
 	};
 
-	return cmocka_run_group_tests_name("manager storages", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager arrays", tests, NULL, NULL);
 }

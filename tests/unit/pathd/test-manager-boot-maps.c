@@ -150,7 +150,7 @@ static void ipsec_is_refused_for_portals_of_a_system_map(void **state)
 	assert_int_equal(manager_ipsec_add(rig->manager, rig_portal_name(rig, 1, portal), NULL,
 					   true, NULL, &fault),
 			 -EINVAL);
-	assert_non_null(strstr(fault.text, "the system itself is on map mpath0"));
+	assert_non_null(strstr(fault.text, "path to map mpath0, which holds the operating system"));
 }
 
 static void use_of_reservations_is_recorded(void **state)
@@ -228,5 +228,5 @@ int main(void)
 		TEST(early_boot_instance_refuses_ipsec),
 	};
 
-	return cmocka_run_group_tests_name("manager known", tests, learn_wwid, NULL);
+	return cmocka_run_group_tests_name("manager boot maps", tests, learn_wwid, NULL);
 }

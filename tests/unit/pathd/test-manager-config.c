@@ -307,7 +307,8 @@ static void undiscovered_target_is_reported(void **state)
 	for (size_t i = 0; i < 2; i++) { /* first with a new portal, then with a known one */
 		answer = reload(rig, text);
 		assert_int_equal(answer.failed_parts, 1);
-		assert_string_equal(answer.text, "no portal has told of it, storage.conf:3");
+		assert_string_equal(answer.text,
+				    "no portal has reported this target, storage.conf:3");
 	}
 	assert_int_equal(status_of(rig).sessions_up, 4);
 }
@@ -478,5 +479,5 @@ int main(void)
 		ROW(default_target_secret_leaves_existing_logins_alone),
 	};
 
-	return cmocka_run_group_tests_name("manager wishes", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager declared configuration", tests, NULL, NULL);
 }

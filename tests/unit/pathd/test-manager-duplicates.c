@@ -53,7 +53,7 @@ static void the_lowest_lun_is_used_and_the_other_reported(void **state)
 	assert_uses(rig, 0, 2);
 	assert_string_equal(refusals_of(rig).object + strlen("path 1"), ":1");
 	rescan(rig, 0);
-	assert_int_equal(events_named(rig, "unit-left-out"), 2);
+	assert_int_equal(events_named(rig, "lun-skipped"), 2);
 }
 
 static void the_lowest_lun_is_used_although_it_responds_last(void **state)
@@ -198,7 +198,7 @@ static void portals_may_use_different_numbers(void **state)
 	RUN_UNTIL(rig, paths_at(rig, 0) == 1 && paths_at(rig, 5) == 1);
 	rig_restart(rig);
 	RUN_UNTIL(rig, paths_at(rig, 0) == 1 && paths_at(rig, 5) == 1);
-	assert_int_equal(events_named(rig, "unit-left-out"), 0);
+	assert_int_equal(events_named(rig, "lun-skipped"), 0);
 }
 
 static void targets_may_use_different_numbers(void **state)
@@ -211,7 +211,7 @@ static void targets_may_use_different_numbers(void **state)
 	log_in(rig, ALPHA, 0, NULL);
 	log_in(rig, BETA, 1, NULL);
 	RUN_UNTIL(rig, paths_at(rig, 0) == 1 && paths_at(rig, 5) == 1);
-	assert_int_equal(events_named(rig, "unit-left-out"), 0);
+	assert_int_equal(events_named(rig, "lun-skipped"), 0);
 }
 
 static void a_renumbered_lun_is_followed_and_stored(void **state)
@@ -222,7 +222,7 @@ static void a_renumbered_lun_is_followed_and_stored(void **state)
 	renumber(rig, 0, 3);
 	rescan(rig, 0);
 	assert_uses(rig, 3, 0);
-	assert_int_equal(events_named(rig, "unit-left-out"), 0);
+	assert_int_equal(events_named(rig, "lun-skipped"), 0);
 	add_lun(rig, 0); /* a clone gets the old number */
 	rig_restart(rig);
 	rig_run(rig, has_two_up);

@@ -218,6 +218,12 @@ static void many_dead_luns_do_not_block_fence_on_other_luns(void **state)
 	assert_int_equal(sim_lun_count(&reserve->units[MANY], FOREIGN_KEY), 1);
 }
 
+/* Return the value at JSON pointer @path in the fence records of LUN 1. */
+static const char *fence_field(const char *path)
+{
+	return rig_json_field(manager_describe_fences(reserve->rig->manager, name_of(1)), path);
+}
+
 /* ---- fence records ---- */
 
 static void fence_record_survives_a_restart(void **state)
@@ -246,10 +252,13 @@ static void fence_record_survives_a_restart(void **state)
 	assert_null(manager_describe_fences(reserve->rig->manager, "nothing"));
 	assert_true(rig_check_interface("ListFences", 0,
 					manager_describe_fences(reserve->rig->manager, NULL)) > 0);
-	assert_string_equal(rig_json_field(manager_describe_fences(reserve->rig->manager,
-								   name_of(1)),
-					   "/0/before/keys/1/whose"),
-			    "node 2");
+	assert_string_equal(fence_field("/0/before/keys/1/owner_text"), "node 2");
+	assert_string_equal(fence_field("/0/requested_by"), "the test");
+	assert_string_equal(fence_field("/0/abort_method"), "abort");
+	/* the names in 0.1.0 */
+	assert_string_equal(fence_field("/0/before/keys/1/whose"), "node 2");
+	assert_string_equal(fence_field("/0/who"), "the test");
+	assert_string_equal(fence_field("/0/ending"), "abort");
 }
 
 /* ---- LUNs that a fence does not apply to ---- */
@@ -419,7 +428,8 @@ static void forced_request_for_all_maps_skips_other_clusters(void **state)
 									   .force = true },
 					&answer);
 		assert_int_equal(answer.code, -EBUSY);
-		assert_true(has_event_text("by the test: failed: others have keys there"));
+		assert_true(has_event_text(
+			"by the test: failed: the LUN has or may have foreign keys"));
 		assert_int_equal(answer.failed_parts, 1);
 		assert_int_equal(answer.parts, 4);
 		assert_int_equal(registrations(3, 1), 0);

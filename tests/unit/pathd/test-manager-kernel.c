@@ -561,7 +561,7 @@ static void logout_with_directly_used_disk_needs_force(void **state)
 	rig->kernel.disks_unknown = 12 * RIG_PORTALS; /* longer than the wait for users */
 	log_out_all(rig, &answer, false);
 	assert_int_equal(answer.cause, CAUSE_DISK_IN_USE);
-	assert_string_equal(answer.text, "session 2 stays: sdb is mounted at /mnt");
+	assert_string_equal(answer.text, "cannot log out session 2: sdb is mounted at /mnt");
 	assert_true(has_four_up(rig));
 	log_out_all(rig, &answer, true);
 	assert_int_equal(status_of(rig).sessions, 0);
@@ -708,8 +708,9 @@ static void status_reports_second_user_while_it_exists(void **state)
 	rig_log_in(rig, NULL);
 	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
 	manager_visit_refusals(rig->manager, 9, note_reason, reported);
-	assert_string_equal(reported, "its unit has another user, which destroys data: "
-				      "sdb is mounted at /mnt");
+	assert_string_equal(reported,
+			    "the LUN is also in use outside the map, which can corrupt data: "
+			    "sdb is mounted at /mnt");
 	assert_int_equal(events_about(rig, "map", "allow-second-user = yes"), 1);
 	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ 0 });
 	reported[0] = '\0';
@@ -728,7 +729,7 @@ static void allowed_second_user_is_reported_as_unusable_path(void **state)
 	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
 	manager_visit_refusals(rig->manager, 9, note_reason, reported);
 	assert_string_equal(reported,
-			    "it cannot fail over to one of its paths: sdb is mounted at /mnt");
+			    "one path is unavailable for failover: sdb is mounted at /mnt");
 }
 
 static void find_multipathd(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
@@ -1202,5 +1203,5 @@ int main(void)
 					  tear_down),
 	};
 
-	return cmocka_run_group_tests_name("manager, kernel plane", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager kernel data plane", tests, NULL, NULL);
 }

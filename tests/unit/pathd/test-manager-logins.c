@@ -157,7 +157,8 @@ static size_t count_previous_credentials(struct rig *rig)
 	size_t count = 0;
 
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		count += strcmp(rig_session_field(rig, id, "former"), "true") == 0;
+		count += strcmp(rig_session_field(rig, id, "uses_previous_credentials"), "true") ==
+			 0;
 	return count;
 }
 
@@ -368,7 +369,7 @@ static void renamed_node_falls_back_if_new_name_sees_no_luns(void **state)
 
 	rename_and_reconnect(rig);
 	drop_and_reconnect(rig);
-	assert_int_equal(events_about(rig, "session", "shows no units to the new name"), 1);
+	assert_int_equal(events_about(rig, "session", "no LUNs to the new initiator name"), 1);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
 	rig->shown_to = NEW_NAME;
@@ -448,7 +449,7 @@ static void login_without_discovery_keeps_callers_name_case(void **state)
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(status_of(rig).sessions_up, 1);
-	assert_string_equal(rig_session_field(rig, 1, "spelling"), rig->spelling);
+	assert_string_equal(rig_session_field(rig, 1, "reported_name"), rig->spelling);
 }
 
 /* ---- discovery ---- */

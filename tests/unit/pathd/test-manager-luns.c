@@ -13,7 +13,7 @@
 #define LUN_COUNT 3
 
 static const struct manager_login_options manual_scan = {
-	.values = LOGIN_ONE(SCAN, LOGIN_SCANS_WANTED),
+	.values = LOGIN_ONE(SCAN, LOGIN_SCANS_MANUAL),
 };
 
 static void add_luns(struct rig *rig)
@@ -93,7 +93,7 @@ static void rescan(struct rig *rig)
 	rig_run(rig, NULL);
 }
 
-/* ---- scan = wanted ---- */
+/* ---- scan = manual ---- */
 
 static void manual_scan_starts_without_luns(void **state)
 {
@@ -588,7 +588,7 @@ static void attach_by_wwid_fails_if_lun_was_replaced(void **state)
 			rig->units[i].naa = 9;
 	answer = attach(rig, &former, 0, 1000);
 	assert_int_equal(answer.code, -ENOENT);
-	assert_non_null(strstr(answer.text, "leads to another unit now"));
+	assert_non_null(strstr(answer.text, "is now a different logical unit"));
 	rescan(rig);
 	assert_int_equal(count_maps(rig), LUN_COUNT);
 	rig_restart(rig);
@@ -775,7 +775,7 @@ static void lun_without_paths_is_detached_within_the_timeout(void **state)
 		rig_lose(rig, id, PLANE_DOWN_RESET);
 	answer = detach(rig, &lun_1, 300);
 	assert_int_equal(answer.code, 0);
-	assert_non_null(strstr(answer.last_detail, "no path leads to it"));
+	assert_non_null(strstr(answer.last_detail, "no usable path"));
 	for (unsigned int i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_two_maps);
@@ -881,7 +881,7 @@ static void lun_unseen_since_start_is_reported_as_unflushed(void **state)
 	assert_int_equal(detach(rig, &by_name, 100).code, -ETIMEDOUT);
 	answer = detach(rig, &lun_1, 100);
 	assert_int_equal(answer.code, 0);
-	assert_non_null(strstr(answer.last_detail, "no path leads to it"));
+	assert_non_null(strstr(answer.last_detail, "no usable path"));
 }
 
 static void lun_hung_since_start_is_reported_as_unflushed(void **state)
@@ -1110,7 +1110,7 @@ static void hanging_flush_times_out(void **state)
 
 	rig_log_in(rig, NULL);
 	rig->flushes_hang = ALL_SESSIONS;
-	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "did not answer"));
+	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "no response"));
 }
 
 static void replaced_lun_is_not_flushed(void **state)
@@ -1219,5 +1219,5 @@ int main(void)
 		KERNEL_TEST(detach_blocked_by_kernel_times_out_and_continues),
 	};
 
-	return cmocka_run_group_tests_name("manager, units", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager LUNs", tests, NULL, NULL);
 }

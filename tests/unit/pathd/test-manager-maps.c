@@ -445,7 +445,7 @@ static size_t sessions_with_skipped_luns(struct rig *rig)
 	size_t count = 0;
 
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		count += *rig_session_field(rig, id, "left_out") != '\0';
+		count += *rig_session_field(rig, id, "skipped_luns") != '\0';
 	return count;
 }
 
@@ -473,9 +473,11 @@ static void non_disk_luns_are_skipped(void **state)
 	assert_int_equal(status_of(rig).maps, 1);
 	assert_int_equal(status_of(rig).paths, 4);
 	assert_int_equal(sessions_with_skipped_luns(rig), 4);
-	assert_string_equal(
-		rig_session_field(rig, 1, "left_out"),
-		"LUN 1: EXAMPLE Universal Xport, for managing the array; LUN 2: enclosure");
+	assert_string_equal(rig_session_field(rig, 1, "skipped_luns"),
+			    "LUN 1: EXAMPLE Universal Xport, a management LUN; LUN 2: enclosure");
+	/* the name in 0.1.0 */
+	assert_string_equal(rig_session_field(rig, 1, "left_out"),
+			    "LUN 1: EXAMPLE Universal Xport, a management LUN; LUN 2: enclosure");
 	commands = rig->commands;
 	while (rig->commands < commands + 50) /* several scans */
 		assert_true(sd_event_run(rig->event, 1000000) >= 0);
@@ -625,7 +627,7 @@ static void lun_without_owning_controller_is_reported(void **state)
 	for (uint32_t id = 1; id <= 4; id++)
 		report_sense(rig, id, 5, 0x94, 1);
 	rig_run(rig, all_are_refused);
-	assert_int_equal(events_about(rig, "map", "do not own the unit"), 1);
+	assert_int_equal(events_about(rig, "map", "do not own the LUN"), 1);
 }
 
 /*
@@ -673,9 +675,10 @@ static void each_lun_alert_is_reported_once(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_LUN_OUT_OF_SPACE), 1);
 	assert_int_equal(count_events_of(rig, EVENT_LUN_MEDIUM_ERROR), 1);
 	manager_visit_refusals(rig->manager, 9, join_reasons, reported);
-	assert_string_equal(reported,
-			    "map mpath0: its unit has no space left, so writes fail\n"
-			    "map mpath0: its unit has blocks that cannot be read or written\n");
+	assert_string_equal(
+		reported,
+		"map mpath0: writes fail because the LUN is out of space\n"
+		"map mpath0: the LUN reports a medium error: some blocks cannot be read or written\n");
 	assert_int_equal(live_paths(rig), 4);
 }
 

@@ -204,7 +204,7 @@ static void early_boot_instance_cannot_list_bound_volumes(void **state)
 	rig->early = true;
 	rig_restart(rig);
 	assert_null(manager_describe_volumes(rig->manager, NULL, &fault));
-	assert_int_equal(fault.cause, CAUSE_EARLY_DAEMON);
+	assert_int_equal(fault.cause, CAUSE_EARLY_BOOT_INSTANCE);
 	assert_int_equal(manager_bind(rig->manager, NULL, true, NULL, &fault), -EAGAIN);
 	assert_string_equal(rig_json_field(manager_describe_volumes(rig->manager, "data", &fault),
 					   "/0/state"),
@@ -224,5 +224,5 @@ int main(void)
 		ROW(early_boot_instance_cannot_list_bound_volumes),
 	};
 
-	return cmocka_run_group_tests_name("manager absent", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager missing sessions", tests, NULL, NULL);
 }

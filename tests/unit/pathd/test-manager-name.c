@@ -129,9 +129,9 @@ static void per_login_name_survives_reconnect_and_reboot(void **state)
 	reboot(rig);
 	rig_run(rig, has_four_up);
 	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
-	assert_string_equal(rig_session_field(rig, 1, "own_initiator"), LOGIN_INITIATOR);
+	assert_string_equal(rig_session_field(rig, 1, "initiator_override"), LOGIN_INITIATOR);
 	assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager),
-					   "/0/own_initiator"),
+					   "/0/initiator_override"),
 			    LOGIN_INITIATOR);
 }
 
@@ -174,7 +174,7 @@ static void generated_names_are_unique(void **state)
 
 	(void)state;
 	if (iscsi_name_of_host("localhost.localdomain", 2026, 12, names[0], NULL) == 0)
-		fail_msg("a name that many hosts have is used");
+		fail_msg("the generated initiator name is not unique");
 	for (size_t i = 0; i < 2; i++)
 		assert_int_equal(host_name_make(names[i], &fault), 0);
 	if (strncmp(names[0], "naa.", 4) == 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Tests of fencing while an array that is optional for fencing ("may-be-missing") is unavailable,
+ * Tests of fencing while an array that is optional for fencing ("optional-for-fencing") is unavailable,
  * and of what happens when it returns.
  */
 #include <errno.h>
@@ -91,8 +91,7 @@ static void check_pending_fence_completes(void)
 static void pending_fence_completes_before_lun_is_used(void **state)
 {
 	lose_lun_2_and_fence();
-	assert_true(
-		has_event_text("missing, as it may be: to be done before this node uses it again"));
+	assert_true(has_event_text("it will be fenced before this node uses it again"));
 	make_lun_2_reachable();
 	check_pending_fence_completes();
 }
@@ -147,7 +146,7 @@ static void optional_lun_unseen_since_start_gets_pending_fence(void **state)
 
 static bool the_fence_has_failed(struct rig *rig)
 {
-	return has_event_text("failed: the unit has no PREEMPT AND ABORT");
+	return has_event_text("failed: the LUN does not support PREEMPT AND ABORT");
 }
 
 static void forced_join_cancels_a_failing_pending_fence(void **state)
@@ -176,7 +175,8 @@ static void forced_join_cancels_a_failing_pending_fence(void **state)
 
 static void count_failures(void *owner, const struct manager_event *event)
 {
-	*(unsigned int *)owner += strstr(event->text, "failed: the unit has no PREEMPT") != NULL;
+	*(unsigned int *)owner += strstr(event->text, "failed: the LUN does not support PREEMPT") !=
+				  NULL;
 }
 
 static void failing_pending_fence_is_reported_once(void **state)
@@ -463,7 +463,8 @@ static void pending_fence_is_cancelled_when_peer_rejoins(void **state)
 	while (registrations(0, 2) < 2) /* the first attempt gets the login's unit attention */
 		sim_lun_pr_out(unit, login, SCSI_PR_REGISTER, 0, 0, rig_node_key(2));
 	rig_run(reserve->rig, fence_is_cancelled);
-	assert_true(has_event_text("the open fence of node 2 is over: it was let in again"));
+	assert_true(
+		has_event_text("pending fence of node 2: cancelled because the node was unfenced"));
 	make_lun_2_reachable();
 	rig_run(reserve->rig, all_maps_have_all_paths);
 	run_event_loop_ms(100);

@@ -84,7 +84,7 @@ static void same_serial_number(struct rig *rig)
 static bool mentions_same_array_option(struct rig *rig, const char *path)
 {
 	return strstr(rig_json_field(manager_describe_paths(rig->manager, NULL, -1), path),
-		      "same-storage");
+		      "same-array");
 }
 
 static void disks_with_non_unique_wwid_get_no_map_and_a_hint(void **state)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Tests of "join = proven": a new target joins a map only after a temporary probe key has shown
+ * Tests of "join = verified": a new target joins a map only after a temporary probe key has shown
  * that it presents the same logical unit.
  */
 #include <errno.h>
@@ -13,7 +13,7 @@
 #include "manager-fixture-reserve.h"
 #include "manager-fixture-arrays.h"
 
-static const char verify_config[] = "[map]\njoin = proven\n";
+static const char verify_config[] = "[map]\njoin = verified\n";
 
 static struct rig_reserve *reserve;
 
@@ -77,10 +77,10 @@ static void other_lun_with_duplicate_wwid_is_refused(void **state)
 	rig_run(rig, one_is_refused);
 	assert_string_equal(search(rig, BETA).map, "");
 	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "not seen through the map's path"));
-	assert_non_null(strstr(refusals_of(rig).hint, "same-storage"));
+	assert_non_null(strstr(refusals_of(rig).reason, "not visible on the map's existing path"));
+	assert_non_null(strstr(refusals_of(rig).hint, "same-array"));
 	assert_int_equal(keys(), 0);
-	configure(rig, "[map]\njoin = proven\n[claim]\nsame-storage = " ALPHA " " BETA "\n");
+	configure(rig, "[map]\njoin = verified\n[claim]\nsame-array = " ALPHA " " BETA "\n");
 	rig_run(rig, map_has_two_paths);
 	assert_int_equal(refusals_of(rig).count, 0);
 }
@@ -96,7 +96,7 @@ static void new_target_waits_for_a_verified_path(void **state)
 	log_in(rig, BETA, 1, &persistent);
 	rig_run(rig, one_is_refused);
 	assert_null(rig_map(rig, NULL));
-	assert_non_null(strstr(refusals_of(rig).reason, "none of its paths is there"));
+	assert_non_null(strstr(refusals_of(rig).reason, "no path to verify it against"));
 	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, map_has_two_paths);
 	assert_int_equal(refusals_of(rig).count, 0);
@@ -151,7 +151,7 @@ static void verification_is_retried_when_a_path_recovers(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	log_in(rig, BETA, 1, &persistent);
 	rig_run(rig, one_is_refused);
-	assert_non_null(strstr(refusals_of(rig).hint, "asked again"));
+	assert_non_null(strstr(refusals_of(rig).hint, "will retry"));
 	assert_int_equal(reserve->changes, 0);
 	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, map_has_two_paths);
@@ -163,8 +163,9 @@ static void lun_with_reservations_needs_no_probe_key(void **state)
 {
 	struct rig *rig = reserve->rig;
 
-	configure(rig, "[map]\njoin = proven\n[reservation]\nuse = yes\ncluster-id = aabbccccbbaa\n"
-		       "node-id = 1\n");
+	configure(rig,
+		  "[map]\njoin = verified\n[reservation]\nuse = yes\ncluster-id = aabbccccbbaa\n"
+		  "node-id = 1\n");
 	log_in(rig, ALPHA, 0, &persistent);
 	log_in(rig, BETA, 1, &persistent);
 	rig_run(rig, map_has_two_paths);
@@ -216,5 +217,5 @@ int main(void)
 		VERIFY_TEST(a_second_lun_that_is_a_clone_fails_verification),
 	};
 
-	return cmocka_run_group_tests_name("manager marks", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager probe keys", tests, NULL, NULL);
 }

@@ -158,7 +158,7 @@ static void lun_with_foreign_key_is_not_joined(void **state)
 	run_event_loop_ms(200);
 	assert_int_equal(path_count(), 0);
 	assert_int_equal(reserve->changes, 0);
-	assert_true(has_event_text("it has the key 1122334455660001"));
+	assert_true(has_event_text("has the foreign key 1122334455660001"));
 	assert_true(has_event_text("reservation = no in [map]"));
 }
 
@@ -186,7 +186,7 @@ static void fenced_node_stays_blocked_after_reconnect(void **state)
 	manager_status(rig->manager, &status);
 	assert_int_equal(status.maps_fenced, 1);
 	assert_string_equal(status.fenced_by, "node 2");
-	assert_true(has_event_text("its key was taken away by node 2"));
+	assert_true(has_event_text("key was preempted by node 2"));
 	assert_int_equal(path_count(), 0);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_back);
@@ -231,8 +231,8 @@ static void without_a_key_one_path_is_used_at_a_time(void **state)
 	rig_log_in(reserve->rig, NULL);
 	assert_string_equal(rig_map(reserve->rig, NULL)->policy, "failover");
 	assert_true(has_event_text(
-		"policy held to failover: it ought to be protected, but this node has "
-		"no key: set cluster-id and node-id; reservation = no in [map]"));
+		"policy restricted to failover: persistent reservations are configured, but this node has "
+		"no key: set cluster-id and node-id; if the map needs no reservations, set reservation = no in [map]"));
 	manager_visit_refusals(reserve->rig->manager, 1, count_refusal, &warnings);
 	assert_int_equal(warnings, 1);
 	assert_int_equal(reserve->changes, 0);
@@ -245,8 +245,8 @@ static void without_reservations_one_path_is_used_at_a_time(void **state)
 	rig_run(reserve->rig, has_four_paths);
 	assert_string_equal(rig_map(reserve->rig, NULL)->policy, "failover");
 	assert_true(has_event_text(
-		"policy held to failover: it ought to be protected, but the unit has "
-		"no persistent reservations"));
+		"policy restricted to failover: persistent reservations are configured, but the LUN "
+		"does not support persistent reservations"));
 }
 
 static void reason_for_not_using_reservations_is_reported(void **state)
@@ -303,7 +303,7 @@ static void interface_lists_every_reservation_state(void **state)
 		const char *name = reservation_state_name((enum dsm_reservation_state)each);
 
 		if (!rig_interface_has_value("ListReservations", "state", name))
-			fail_msg("the interface does not know %s", name);
+			fail_msg("the interface description does not list state %s", name);
 	}
 }
 
@@ -325,8 +325,8 @@ static void leave_works_after_reservations_are_disabled(void **state)
 	rig_run(reserve->rig, has_four_paths);
 	run_event_loop_ms(100);
 	assert_int_equal(registrations(0, 1), 4);
-	assert_non_null(
-		strstr(reservation_field(NULL, "/0/reason"), "still there: `pathctl pr leave`"));
+	assert_non_null(strstr(reservation_field(NULL, "/0/reason"),
+			       "still registered; run `pathctl pr leave`"));
 	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
 	reserve->tables = 0;
@@ -620,7 +620,7 @@ static void timed_out_detach_reports_remaining_registration(void **state)
 			 0);
 	rig_wait(reserve->rig, &answer);
 	assert_int_equal(answer.code, -ETIMEDOUT);
-	assert_true(has_event_text("is registered there still"));
+	assert_true(has_event_text("is still registered on the LUN"));
 }
 
 int main(void)

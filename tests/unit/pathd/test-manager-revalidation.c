@@ -412,5 +412,5 @@ int main(void)
 		ROW(hung_luns_do_not_delay_checks_of_healthy_luns),
 	};
 
-	return cmocka_run_group_tests_name("manager doubts", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager LUN revalidation", tests, NULL, NULL);
 }

@@ -122,7 +122,7 @@ static void each_interface_has_a_session(void **state)
 	answer = log_in(rig, &bound_to_both);
 	assert_int_equal(answer.parts, 2);
 	assert_int_equal(answer.failed_parts, 1);
-	assert_int_equal(answer.cause, CAUSE_NO_INTERFACE);
+	assert_int_equal(answer.cause, CAUSE_INTERFACE_NOT_FOUND);
 	assert_non_null(strstr(answer.text, MISSING));
 	before = bound_to(rig, "lo");
 	missing = bound_to(rig, MISSING);
@@ -182,7 +182,7 @@ static void login_without_interfaces_uses_the_stored_ones(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 	answer = log_in(rig, NULL);
 	assert_int_equal(answer.parts, 2);
-	assert_int_equal(answer.cause, CAUSE_NO_INTERFACE);
+	assert_int_equal(answer.cause, CAUSE_INTERFACE_NOT_FOUND);
 	assert_non_null(strstr(answer.text, MISSING));
 	assert_int_equal(bound_to(rig, "lo").up, 1);
 	assert_int_equal(bound_to(rig, "").sessions, 0);
@@ -405,7 +405,7 @@ static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 						   "/0/portals/0/portal"),
 				    rows[i].portal);
 		obstacle = rig_json_field(manager_describe_targets(rig->manager, NULL),
-					  "/0/portals/0/obstacle");
+					  "/0/portals/0/unusable_reason");
 		assert_int_equal(*obstacle == '\0', rows[i].usable);
 		portal.kind = STORE_REMOVE_PORTAL;
 		rig_store(rig, &portal);
@@ -431,5 +431,5 @@ int main(void)
 		ROW(link_local_portal_uses_zone_of_discovery_portal),
 	};
 
-	return cmocka_run_group_tests_name("manager ways", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager login interfaces", tests, NULL, NULL);
 }

@@ -583,7 +583,7 @@ static bool second_map_is_published(struct rig *rig)
 
 static void count_replaced(void *owner, const struct manager_event *event)
 {
-	*(unsigned int *)owner += event->name && strcmp(event->name, "unit-replaced") == 0;
+	*(unsigned int *)owner += event->name && strcmp(event->name, "lun-wwid-changed") == 0;
 }
 
 static void replaced_lun_never_joins_the_old_map(void **state)
@@ -992,5 +992,5 @@ int main(void)
 		ROW(a_known_isid_is_not_written_again),
 	};
 
-	return cmocka_run_group_tests_name("manager losses", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("manager connection loss", tests, NULL, NULL);
 }

@@ -87,7 +87,7 @@ static const struct {
 	{ "GetStats", 0, describe_map_stats },
 	{ "GetStats", 1, describe_path_stats },
 	{ "GetStats", 2, manager_describe_session_stats },
-	{ "GetStatus", 9, manager_describe_login_failures },
+	{ "GetStatus", 10, manager_describe_login_failures },
 };
 
 /* Validate all lists, and record in @seen which of them are not empty. */
@@ -119,7 +119,7 @@ static void objects_have_the_members_of_the_interface(void **state)
 	check_lists(rig, seen);
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
 		if (!seen[i])
-			fail_msg("%s: there was nothing to check", lists[i].method);
+			fail_msg("%s returned no objects to check", lists[i].method);
 }
 
 /* ---- values ---- */

@@ -127,7 +127,7 @@ static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 		struct fault fault = { 0 };
 
 		assert_int_equal(remove_one(rig, i, wrong[i], &answer, &fault), -ENOENT);
-		assert_non_null(strstr(fault.text, i == 5 ? "nor any other" : right[i]));
+		assert_non_null(strstr(fault.text, i == 5 ? "none exist" : right[i]));
 	}
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(right); i++) {
 		assert_int_equal(remove_one(rig, i / 2, right[i / 2], &answer, NULL), 0);
@@ -843,7 +843,7 @@ static void a_login_is_stored_once(void **state)
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
-	assert_non_null(strstr(answer.last_detail, "until the next start"));
+	assert_non_null(strstr(answer.last_detail, "until pathd restarts"));
 	log_in_again(rig, &only_store);
 	log_in_again(rig, &only_store);
 	log_in_again(rig, &persistent);

@@ -553,8 +553,9 @@ static void replacement_of_only_disk_is_reported(void **state)
 	kernel.replaced = 1;
 	publish("A");
 	expect("", "");
-	assert_string_equal(trouble,
-			    "map disk has no path that can be used: 8:1 is another disk now");
+	assert_string_equal(
+		trouble,
+		"map disk has no usable path: device number 8:1 now belongs to a different disk");
 }
 
 static void set_used_disk(unsigned int disk)
@@ -580,8 +581,8 @@ static void directly_used_lun_gets_map_if_second_user_is_allowed(void **state)
 	set_used_disk(2);
 	publish("AAA");
 	expect("", "");
-	assert_string_equal(trouble, "map disk is not made: used "
-				     "(allow-second-user = yes in [map] ends this check)");
+	assert_string_equal(trouble, "map disk was not created: used "
+				     "(allow-second-user = yes in [map] disables this check)");
 	shared = true;
 	publish("AAA");
 	expect("create ac; ", "AC");
@@ -621,8 +622,9 @@ static void lun_used_through_non_path_disk_gets_no_map(void **state)
 	set_used_disk(3);
 	publish("AAo");
 	expect("", "");
-	assert_string_equal(trouble, "map disk is not made: used, and shows the same unit "
-				     "(allow-second-user = yes in [map] ends this check)");
+	assert_string_equal(trouble,
+			    "map disk was not created: used, and is a path to the same LUN "
+			    "(allow-second-user = yes in [map] disables this check)");
 	set_used_disk(0);
 	publish("AAoA");
 	expect("create abd; ", "ABD");
@@ -636,8 +638,8 @@ static void foreign_map_on_lun_suggests_adoption(void **state)
 	publish("AAo");
 	expect("", "");
 	assert_string_equal(trouble,
-			    "map disk is not made: used, and shows the same unit "
-			    "(adopt = all in [daemon] takes that map over, with its sessions)");
+			    "map disk was not created: used, and is a path to the same LUN "
+			    "(set adopt = all in [daemon] to adopt that map and its sessions)");
 	set_used_disk(0);
 }
 

@@ -43,7 +43,8 @@ static void metric_names_are_sorted_and_have_correct_suffix(void **state)
 			fail_msg("%s: only counters end in _total", metric->name);
 		if ((ends_with(metric->name, "_seconds") ||
 		     ends_with(metric->name, "_seconds_total")) != (metric->parts > 0))
-			fail_msg("%s: its unit is another", metric->name);
+			fail_msg("%s: the _seconds suffix does not match the unit of the value",
+				 metric->name);
 		before = metric;
 	}
 }
@@ -118,7 +119,7 @@ struct text_row {
 
 static const struct text_row text_rows[] = {
 	{ "a gauge without labels", METRIC_SOURCE_ITSELF, "{\"up\":1}",
-	  "# HELP pathd_up 1 if pathd answers.\n# TYPE pathd_up gauge\npathd_up 1\n" },
+	  "# HELP pathd_up 1 if pathd responds, otherwise 0.\n# TYPE pathd_up gauge\npathd_up 1\n" },
 	{ "a counter", METRIC_SOURCE_LOGIN_FAILURES,
 	  "{\"login_failures\":[{\"cause\":\"timed-out\",\"count\":3},"
 	  "{\"cause\":\"no-route\",\"count\":1}]}",
@@ -127,11 +128,12 @@ static const struct text_row text_rows[] = {
 	  "pathd_login_failures_total{cause=\"no-route\"} 1\n" },
 	{ "write drain timeouts are counted", METRIC_SOURCE_STATUS, "{\"write_drain_timeouts\":2}",
 	  "# TYPE pathd_write_drain_timeouts_total counter\npathd_write_drain_timeouts_total 2\n" },
-	{ "nothing to tell", METRIC_SOURCE_LOGIN_FAILURES, "{\"login_failures\":[]}", NULL },
-	{ "parts of a second", METRIC_SOURCE_MAPS,
+	{ "an empty list produces no output", METRIC_SOURCE_LOGIN_FAILURES,
+	  "{\"login_failures\":[]}", NULL },
+	{ "milliseconds are converted to seconds", METRIC_SOURCE_MAPS,
 	  "{\"maps\":[{\"name\":\"a\",\"stats\":{\"longest_ms\":1250}}]}",
 	  "\npathd_map_longest_io_seconds{map=\"a\"} 1.25\n" },
-	{ "a moment", METRIC_SOURCE_STATUS, "{\"started_us\":1766433021123456}",
+	{ "a timestamp", METRIC_SOURCE_STATUS, "{\"started_us\":1766433021123456}",
 	  "\npathd_start_time_seconds 1766433021.12346\n" },
 	{ "a large number", METRIC_SOURCE_MAPS,
 	  "{\"maps\":[{\"name\":\"a\",\"size_bytes\":9007199254740993}]}",
@@ -143,10 +145,10 @@ static const struct text_row text_rows[] = {
 	{ "a state", METRIC_SOURCE_PORTALS,
 	  "{\"portals\":[{\"name\":\"10.0.0.1:3260\",\"state\":\"ok\"}]}",
 	  "\npathd_portal_state{portal=\"10.0.0.1:3260\",state=\"ok\"} 1\n" },
-	{ "text that would break out", METRIC_SOURCE_PORTALS,
+	{ "label values are escaped", METRIC_SOURCE_PORTALS,
 	  "{\"portals\":[{\"name\":\"a\\\\b\\\"} 1\\nc\",\"state\":\"ok\"}]}",
 	  "\npathd_portal_state{portal=\"a\\\\b\\\"} 1\\nc\",state=\"ok\"} 1\n" },
-	{ "a bucket has those before it, too", METRIC_SOURCE_PATHS,
+	{ "histogram buckets are cumulative", METRIC_SOURCE_PATHS,
 	  "{\"paths\":[{\"lun\":3,\"io_latency\":"
 	  "{\"first_bound_ns\":65536,\"counts\":[2,0,5,1],\"sum_us\":1500}}]}",
 	  "\n# TYPE pathd_path_io_duration_seconds histogram\n"
@@ -156,7 +158,7 @@ static const struct text_row text_rows[] = {
 	  "pathd_path_io_duration_seconds_bucket{" LUN_3 ",le=\"+Inf\"} 8\n"
 	  "pathd_path_io_duration_seconds_sum{" LUN_3 "} 0.0015\n"
 	  "pathd_path_io_duration_seconds_count{" LUN_3 "} 8\n" },
-	{ "two sessions that look the same", METRIC_SOURCE_SESSIONS,
+	{ "two sessions with identical labels", METRIC_SOURCE_SESSIONS,
 	  "{\"sessions\":[{\"target\":\"t\",\"portal\":\"p\",\"drops\":5},"
 	  "{\"target\":\"t\",\"portal\":\"p\",\"drops\":6},"
 	  "{\"target\":\"t\",\"portal\":\"q\",\"drops\":7},"
@@ -181,7 +183,7 @@ static void check_text(void **state)
 	fclose(out);
 	json_object_put(answers.of[row->source]);
 	if (row->text ? !strstr(text, row->text) : *text != '\0')
-		fail_msg("not so: %s", text);
+		fail_msg("unexpected metrics output: %s", text);
 }
 
 /* ---- requests ---- */
@@ -213,7 +215,8 @@ static void requests_get_expected_http_status(void **state)
 		const int status = http_request_status(head, strlen(head));
 
 		if (status != request_rows[i].status)
-			fail_msg("%s: %d, not %d", head, status, request_rows[i].status);
+			fail_msg("%s: HTTP status %d, expected %d", head, status,
+				 request_rows[i].status);
 	}
 }
 
@@ -365,7 +368,7 @@ static void no_histograms_option_skips_latency_query(void **state)
 static void daemon_error_prints_only_pathd_up_0(void **state)
 {
 	static const char alone[] =
-		"# HELP pathd_up 1 if pathd answers.\n# TYPE pathd_up gauge\npathd_up 0\n";
+		"# HELP pathd_up 1 if pathd responds, otherwise 0.\n# TYPE pathd_up gauge\npathd_up 0\n";
 	struct fake_pathd *daemon = fake_pathd_start(denied_replies);
 	const struct run printed = run(NULL, NULL);
 	struct run gone;
@@ -437,7 +440,7 @@ static void only_a_regular_file_is_replaced(void **state)
 	unlink(path);
 	free(fake_pathd_stop(daemon));
 	assert_int_equal(refused.status, 1);
-	assert_true(ends_with(refused.errors, "it is no regular file\n"));
+	assert_true(ends_with(refused.errors, "not a regular file\n"));
 }
 
 static void wrong_arguments_are_refused(void **state)

@@ -34,9 +34,9 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "Trident wants two words about the daemon", "show daemon",
+	{ "show daemon prints the PID and state (Trident)", "show daemon",
 	  .pattern = "^pid [0-9]+ running\n$" },
-	{ "vdsm waits until nobody is busy", "show status",
+	{ "show status reports that the daemon is not busy (vdsm)", "show status",
 	  .answer = "path checker states:\ndown                1\nup                  3\npending   "
 		    "          1\n"
 		    "\npaths: 5\nbusy: False\n" },
@@ -44,16 +44,17 @@ static const struct row rows[] = {
 	  .answer = "name                              sysfs uuid                             \n"
 		    "data                              dm-3  " WWID "\n" OTHER_WWID
 		    " undef " OTHER_WWID "\n" },
-	{ "gobrick reads the second column", "list multipaths",
+	{ "list multipaths has the device in column two (gobrick)", "list multipaths",
 	  .pattern = "\ndata +dm-3 +" WWID "\n" },
 	{ "os-brick lists disks", "show paths raw format \"%d\"",
 	  .answer = "sdb\nsdc\nsdd\n-\nsde\n" },
 	{ "gobrick lists disks with their maps", "show paths raw format \"%d %w %m\"",
 	  .answer = "sdb " WWID " data\nsdc " WWID " data\nsdd " WWID " data\n- " OTHER_WWID
 		    " " OTHER_WWID "\nsde  [orphan]\n" },
-	{ "curtin reads words of a shell", "show paths raw format \"device='%d' multipath='%m'\"",
+	{ "a format with shell assignments (curtin)",
+	  "show paths raw format \"device='%d' multipath='%m'\"",
 	  .pattern = "^device='sdb' multipath='data'\n" },
-	{ "IBM's quotes stand alone", "show maps raw format \" %w,%d \"",
+	{ "a format with spaces inside the quotes (IBM)", "show maps raw format \" %w,%d \"",
 	  .answer = " " WWID ",dm-3 \n " OTHER_WWID ",undef \n" },
 	{ "a heading is padded, too", "show paths format \"%d %t %i|\"",
 	  .answer = "dev dm_st  hcil   |\nsdb active 7:0:0:1|\nsdc active #:#:#:#|\nsdd active "
@@ -62,19 +63,19 @@ static const struct row rows[] = {
 	{ "HPE reads nine columns", "show paths format \"%w %d %t %i %o %T %z %s %m\"",
 	  .pattern = "\n" WWID
 		     " sdb active 7:0:0:1 running ready +abc +EXAMPLE,DISK,1.0 data +\n" },
-	{ "an unknown wildcard is left out", "show maps raw format %n%y-",
+	{ "an unknown wildcard is omitted", "show maps raw format %n%y-",
 	  .answer = "data-\n" OTHER_WWID "-\n" },
-	{ "fields of maps", "show maps raw format \"%F %Q %N %r %t %S %f,%h %0 %x %s %v %p %e\"",
+	{ "map wildcards", "show maps raw format \"%F %Q %N %r %t %S %f,%h %0 %x %s %v %p %e\"",
 	  .answer = "immediate on 3 rw active 10G 1 queue_if_no_path,0 2 0 EXAMPLE,DISK "
 		    "EXAMPLE DISK 1.0\n"
 		    "manual off 0 ro active 1.5G 0,0 1 0 EXAMPLE,DISK EXAMPLE DISK 1.0\n" },
-	{ "fields of paths", "show paths raw format \"%L %a %n %r %R %P %p %0 %M %D %c %S\"",
+	{ "path wildcards", "show paths raw format \"%L %a %n %r %R %P %p %0 %M %D %c %S\"",
 	  .pattern = "^0x0001000000000000 192.0.2.1 iqn.2026-01.org.example:vol0 .undef. .undef. "
 		     "scsi:iscsi 50 0 normal 8:16 tur 10G\n" },
-	{ "addresses of IPv6", "show paths raw format %a", .pattern = "\n.2001:db8::1.\n" },
+	{ "IPv6 addresses", "show paths raw format %a", .pattern = "\n.2001:db8::1.\n" },
 	{ "one map by its device", "show map /dev/dm-3 raw format %n", .answer = "data\n" },
 	{ "one map has no heading", "show map data format %n", .answer = "data\n" },
-	{ "its tree", "show map " WWID " topology",
+	{ "topology of one map", "show map " WWID " topology",
 	  .answer = "data (" WWID ") dm-3 EXAMPLE,DISK\n"
 		    "size=10G features='1 queue_if_no_path' hwhandler='0' wp=rw\n"
 		    "|-+- policy='round-robin 0' prio=50 status=active\n"
@@ -82,7 +83,7 @@ static const struct row rows[] = {
 		    "| `- #:#:#:# sdc #:# active ready running\n"
 		    "`-+- policy='round-robin 0' prio=10 status=enabled\n"
 		    "  `- #:#:#:# sdd #:# active ready running\n" },
-	{ "all trees", "show topology",
+	{ "topology of all maps", "show topology",
 	  .pattern = "\n" OTHER_WWID
 		     " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
 		     "`-[+]- policy='service-time 0' prio=0 status=enabled\n"
@@ -91,20 +92,20 @@ static const struct row rows[] = {
 	  .pattern = "^.\n   \"major_version\": 0,\n.*\n      \"path_faults\" : 2,\n.*\n         "
 		     "\"group\" : 1,\n         \"paths\": ..\n            \"dev\" : \"sdb\",\n" },
 	{ "a path's state", "show path sdb", .answer = "running\n" },
-	{ "TR looks for find_multipaths", "show config",
+	{ "show config includes find_multipaths (Trident)", "show config",
 	  .pattern = "\n\tfind_multipaths \"no\"\n" },
-	{ "names are no friendly ones", "show config local",
+	{ "show config local reports user_friendly_names no", "show config local",
 	  .pattern = "\n\tuser_friendly_names \"no\"\n.*\t\twwid \"" WWID
 		     "\"\n\t\talias \"data\"\n" },
-	{ "wildcards are told", "show wildcards",
+	{ "show wildcards lists the wildcards", "show wildcards",
 	  .pattern = "^multipath format wildcards:\n%n  name\n" },
-	{ "nobody has such a map", "show map nothing topology",
+	{ "an unknown map fails", "show map nothing topology",
 	  .answer = "fail\ndevice not found\n" },
-	{ "nobody knows such a command", "show me",
+	{ "an unknown command fails and lists the commands", "show me",
 	  .pattern = "^fail\ncommands:\n.*show daemon\n" },
 	{ "an empty line", "", .pattern = "^fail\n" },
-	{ "a user may look", "show maps raw format %n", .answer = "data\n" OTHER_WWID "\n",
-	  .user = true },
+	{ "an unprivileged user can run show commands", "show maps raw format %n",
+	  .answer = "data\n" OTHER_WWID "\n", .user = true },
 };
 
 static struct fake_reply answers[4];
@@ -115,7 +116,9 @@ static void assert_matches(const char *text, const char *pattern)
 
 	assert_int_equal(regcomp(&regex, pattern, REG_EXTENDED | REG_NOSUB), 0);
 	if (regexec(&regex, text, 0, NULL, 0) != 0)
-		fail_msg("\"%s\" is not in:\n%s", pattern, text);
+		fail_msg("\"%s\" does not match:\n"
+			 "%s",
+			 pattern, text);
 	regfree(&regex);
 }
 

@@ -19,6 +19,7 @@
 #include "pathctl/interfaces.h"
 #include "lib/json.h"
 #include "pathctl/map.h"
+#include "pathctl/path-table.h"
 #include "pathctl/pr.h"
 #include "pathctl/status.h"
 #include "pathctl/table.h"
@@ -73,10 +74,10 @@ static void map_is_printed_as_tree(void **state)
 	check(map_print_tree, map_text, true,
 	      "data  degraded, 2 of 3 paths usable\n"
 	      "│  identity  360014051234, alias db\n"
-	      "│  unit      IET VIRTUAL-DISK 0001, serial b1\n"
+	      "│  product   IET VIRTUAL-DISK 0001, serial b1\n"
 	      "│  size      1.0 GiB in blocks of 512 B, read-write\n"
 	      "│  policy    round-robin (set for this map), failback immediate; without a path: "
-	      "wait 20 s, then fail\n"
+	      "queue for 20 s, then fail\n"
 	      "│  socket    /run/pathd/nbd/data.sock\n"
 	      "│  traffic   1 clients, 12 in flight, 0 waiting for a path, 0 errors, 0 retries\n"
 	      "│  event     2 of 3 paths usable, 3 s ago\n"
@@ -86,7 +87,7 @@ static void map_is_printed_as_tree(void **state)
 	      "├─ group 1\n"
 	      "│  └─ 11:1  ready                     10.0.0.22:3260 session 11  in flight 0   "
 	      "errors 0  active/non-optimized standby-role weight 7  -\n"
-	      "└─ in no group\n"
+	      "└─ ungrouped\n"
 	      "   └─ 2:1   failed (connection lost)  10.0.0.3:3260 session 2    in flight 0   "
 	      "errors 3  preferred                                   -\n");
 }
@@ -101,10 +102,10 @@ static void map_without_path_shows_queueing_deadline(void **state)
 	      false,
 	      "data  queueing, 0 of 0 paths usable\n"
 	      "|  identity  \n"
-	      "|  unit        \n"
+	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: wait 15m 0s, then fail\n"
-	      "|  waiting   I/O is held for 13m 20s more, until 2023-11-14 22:28:20; then it fails\n"
+	      "|  policy     (built in), failback ; without a path: queue for 15m 0s, then fail\n"
+	      "|  waiting   I/O is queued and fails in 13m 20s, at 2023-11-14 22:28:20\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n");
 }
 
@@ -116,9 +117,9 @@ static void a_tree_without_utf8_is_ascii(void **state)
 	      false,
 	      "d?ta  ok, 0 of 0 paths usable\n"
 	      "|  identity  \n"
-	      "|  unit        \n"
+	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: wait for ever\n"
+	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n"
 	      "`- group 0  in use\n"
 	      "   `- 0:1  up  session 0  in flight 0  errors 0  -  -\n");
@@ -134,9 +135,9 @@ static void kernel_map_shows_its_device(void **state)
 	      false,
 	      "data  ok, 0 of 0 paths usable\n"
 	      "|  identity  \n"
-	      "|  unit        \n"
+	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: wait for ever\n"
+	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
 	      "|  device    /dev/mapper/data (dm-3)\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n"
 	      "`- group 0  in use\n"
@@ -147,8 +148,8 @@ static const char reservations_text[] =
 	"{\"reservations\":[{\"map\":\"data\",\"state\":\"joined\",\"reason\":\"\","
 	"\"key\":\"aabbccccbbaa0001\",\"type\":\"write-exclusive-registrants\","
 	"\"holder\":\"aabbccccbbaa0002\",\"generation\":7,\"keys\":["
-	"{\"key\":\"aabbccccbbaa0001\",\"registrations\":2,\"whose\":\"this node\"},"
-	"{\"key\":\"aabbccccbbaa0002\",\"registrations\":1,\"whose\":\"node 2\"}],\"paths\":["
+	"{\"key\":\"aabbccccbbaa0001\",\"registrations\":2,\"owner_text\":\"this node\"},"
+	"{\"key\":\"aabbccccbbaa0002\",\"registrations\":1,\"owner_text\":\"node 2\"}],\"paths\":["
 	"{\"path\":\"0:1\",\"portal\":\"10.0.0.1:3260\",\"registration\":\"yes\",\"admitted\":true,"
 	"\"reason\":\"\"},{\"path\":\"1:1\",\"portal\":\"10.0.0.2:3260\",\"registration\":\"refused\","
 	"\"admitted\":false,\"reason\":\"it has another key\"}]},"
@@ -156,14 +157,14 @@ static const char reservations_text[] =
 	"\"holder\":\"\",\"keys\":[],\"paths\":[]},"
 	"{\"map\":\"all\",\"state\":\"joined\",\"key\":\"aabbccccbbaa0001\","
 	"\"type\":\"write-exclusive-all-registrants\",\"holder\":\"\",\"generation\":1,\"keys\":["
-	"{\"key\":\"aabbccccbbaa0001\",\"registrations\":2,\"whose\":\"this node\"}],\"paths\":[]},"
+	"{\"key\":\"aabbccccbbaa0001\",\"registrations\":2,\"owner_text\":\"this node\"}],\"paths\":[]},"
 	"{\"map\":\"local\",\"state\":\"off\"}]}";
 
 static void reservations_are_printed_as_trees(void **state)
 {
 	check(pr_print_trees, reservations_text, true,
 	      "data  joined\n"
-	      "│  our key   aabbccccbbaa0001\n"
+	      "│  node key  aabbccccbbaa0001\n"
 	      "│  reserved  write-exclusive-registrants, held by aabbccccbbaa0002 (node 2)\n"
 	      "├─ keys: 2, generation 7\n"
 	      "│  ├─ aabbccccbbaa0001  this node  2 registrations\n"
@@ -172,17 +173,17 @@ static void reservations_are_printed_as_trees(void **state)
 	      "   ├─ 0:1  10.0.0.1:3260  registered                    I/O\n"
 	      "   └─ 1:1  10.0.0.2:3260  refused (it has another key)  no I/O\n"
 	      "new  unknown (no path)\n"
-	      "│  our key   none\n"
-	      "│  reserved  not known\n"
-	      "├─ keys: not known\n"
+	      "│  node key  none\n"
+	      "│  reserved  unknown\n"
+	      "├─ keys: unknown\n"
 	      "└─ paths: 0\n"
 	      "all  joined\n"
-	      "│  our key   aabbccccbbaa0001\n"
+	      "│  node key  aabbccccbbaa0001\n"
 	      "│  reserved  write-exclusive-all-registrants, held by all registered paths\n"
 	      "├─ keys: 1, generation 1\n"
 	      "│  └─ aabbccccbbaa0001  this node  2 registrations\n"
 	      "└─ paths: 0\n"
-	      "local  not protected\n");
+	      "local  reservations not in use\n");
 }
 
 static void keys_are_printed_as_table(void **state)
@@ -216,7 +217,8 @@ static void maps_are_printed_as_table(void **state)
 	      true,
 	      "MAP   DEVICE  STATE  SIZE   PATHS  POLICY  CLIENTS  IN FLIGHT  UNIT  IDENTITY\n"
 	      "data  dm-3    ok     512 B  0/0    -             -          -  -     -\n");
-	check(print_maps, "{\"maps\":[]}", true, "no maps; `pathctl login TARGET` brings units\n");
+	check(print_maps, "{\"maps\":[]}", true,
+	      "no maps; log in to a target with `pathctl login TARGET`\n");
 }
 
 static void status_lists_problems_with_hints(void **state)
@@ -232,7 +234,7 @@ static void status_lists_problems_with_hints(void **state)
 	      "\"since_us\":1700000000000000}]}",
 	      true,
 	      "pathd 0.1.0  degraded\n"
-	      "daemon    engine plane (asked for), pid 7, up 1m 40s\n"
+	      "daemon    engine data plane (asked for), pid 7, up 1m 40s\n"
 	      "node      iqn.a\n"
 	      "portals   1\n"
 	      "targets   1, 0 persistent logins\n"
@@ -253,7 +255,7 @@ static void status_lists_sessions_with_slow_failover(void **state)
 	      "{\"session\":1,\"disk\":\"sdb\",\"timeout_s\":120},{\"session\":2,\"disk\":\"sdc\"}]}",
 	      true,
 	      "pathd 0.1.0  ok\n"
-	      "daemon    kernel plane, pid 7, up 1m 40s\n"
+	      "daemon    kernel data plane, pid 7, up 1m 40s\n"
 	      "node      iqn.a\n"
 	      "portals   0\n"
 	      "targets   0, 0 persistent logins\n"
@@ -281,7 +283,7 @@ static void status_of_fenced_node_starts_with_fence(void **state)
 	      true,
 	      "this node is fenced by node 2, 22:13\n"
 	      "pathd 0.1.0  failed\n"
-	      "daemon    engine plane, pid 7, up 1m 40s\n"
+	      "daemon    engine data plane, pid 7, up 1m 40s\n"
 	      "node      iqn.a\n"
 	      "portals   0\n"
 	      "targets   0, 0 persistent logins\n"
@@ -339,7 +341,7 @@ static void what_if_lists_affected_maps(void **state)
 	      "map all: would lose all paths\n"
 	      "map two: would lose its redundancy, 1 of 2 paths left\n"
 	      "map one-portal: would lose its redundancy, 2 of 3 paths left\n"
-	      "map never: has no redundancy as it is, 1 of 2 paths left\n"
+	      "map never: already has no redundancy, 1 of 2 paths left\n"
 	      "1 more map would lose paths and stay redundant\n");
 	check(print_what_if, "{\"paths\":[" PATH("other", "2", "b", USABLE) "]}", true,
 	      "no map would lose a path\n");
@@ -373,6 +375,35 @@ static void event_is_printed_on_one_line(void **state)
 	      "{\"time_us\":1700000000123456,\"level\":\"info\",\"noun\":\"map\","
 	      "\"object\":\"m\",\"text\":\"alias changed\"}",
 	      false, "2023-11-14 22:13:20.123  info     map m: alias changed\n");
+}
+
+static void print_path_states(const struct screen *screen, struct json_object *object)
+{
+	static const struct table table = {
+		.list = "paths",
+		.columns = { { "STATE", "state", cell_path_state, COLUMN_REQUIRED } },
+	};
+
+	table_print(&table, screen, object);
+}
+
+static void renamed_states_are_printed_with_new_names(void **state)
+{
+	setenv("TZ", "UTC", 1);
+	tzset();
+	check(event_print,
+	      "{\"time_us\":1700000000123456,\"level\":\"info\",\"noun\":\"session\","
+	      "\"object\":\"1\",\"from\":\"up\",\"to\":\"waiting\",\"text\":\"t\"}",
+	      false, "2023-11-14 22:13:20.123  info     session 1: up -> reconnecting: t\n");
+	check(event_print,
+	      "{\"time_us\":1700000000123456,\"level\":\"info\",\"noun\":\"reservation\","
+	      "\"object\":\"m\",\"from\":\"left\",\"to\":\"joined\",\"text\":\"t\"}",
+	      false,
+	      "2023-11-14 22:13:20.123  info     reservation m: unregistered -> joined: t\n");
+	check(pr_print_problems, "{\"reservations\":[{\"map\":\"m\",\"state\":\"twin\"}]}", false,
+	      "m  duplicate-id\n");
+	check(print_path_states, "{\"paths\":[{\"state\":\"gated\"}]}", false,
+	      "STATE\nawaiting-key\n");
 }
 
 /* ---- text formatting ---- */
@@ -466,6 +497,7 @@ int main(void)
 		cmocka_unit_test(what_if_lists_affected_maps),
 		cmocka_unit_test(reported_interface_overrides_local_address),
 		cmocka_unit_test(event_is_printed_on_one_line),
+		cmocka_unit_test(renamed_states_are_printed_with_new_names),
 		cmocka_unit_test(sizes_are_human_readable),
 		cmocka_unit_test(durations_are_human_readable),
 		cmocka_unit_test(control_characters_and_invalid_utf8_are_replaced),

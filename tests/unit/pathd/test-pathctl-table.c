@@ -182,7 +182,8 @@ static void interface_fields_can_be_selected_as_columns(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (fields_have(rows[i].type, rows[i].path, strlen(rows[i].path)) != rows[i].exists)
-			fail_msg("%s of %s", rows[i].path, rows[i].type);
+			fail_msg("unexpected result for column %s of type %s", rows[i].path,
+				 rows[i].type);
 	check("{\"rows\":[{\"id\":1,\"last_error\":\"gone\",\"agreed\":{\"data_digest\":true}},"
 	      "{\"id\":2,\"last_error\":\"\"}]}",
 	      (struct screen){ .columns = "agreed.data_digest,id,last_error" },

@@ -44,11 +44,11 @@ static const struct out_row out_rows[] = {
 	{ "register", 0, 0, 0, 24, 0 },
 	{ "register and ignore", 6, 0x05, 0, 24, 0 },
 	{ "register and move", 7, 0, 0, 24, 0x052400 },
-	{ "a scope that is no unit", 1, 0x15, 0, 24, 0x052400 },
+	{ "a scope other than LU_SCOPE is rejected", 1, 0x15, 0, 24, 0x052400 },
 	{ "no parameter list", 0, 0, 0, 0, 0x051a00 },
-	{ "a parameter list that was cut", 0, 0, 0, 23, 0x051a00 },
-	{ "ports of others", 0, 0, 0x08, 24, 0x052600 },
-	{ "keys that outlive a power loss", 0, 0, 0x01, 24, 0x052600 },
+	{ "a truncated parameter list is rejected", 0, 0, 0, 23, 0x051a00 },
+	{ "SPEC_I_PT is rejected", 0, 0, 0x08, 24, 0x052600 },
+	{ "APTPL is rejected", 0, 0, 0x01, 24, 0x052600 },
 };
 
 static void check_out(void **state)
@@ -221,16 +221,16 @@ struct protocol_row {
 };
 
 static const struct protocol_row protocol_rows[] = {
-	{ "it ends with QEMU", 0, { 0 }, 0, 0, 0, 0, false },
-	{ "features that nobody has", 1, { 0 }, 0, 0, 0, -EPROTO, false },
-	{ "a descriptor that is no disk", 0, { 0x5e, 0, [8] = 255 }, 16, 1, 0, 0, true },
+	{ "the helper returns when QEMU disconnects", 0, { 0 }, 0, 0, 0, 0, false },
+	{ "unknown features are rejected", 1, { 0 }, 0, 0, 0, -EPROTO, false },
+	{ "a descriptor that is not a disk", 0, { 0x5e, 0, [8] = 255 }, 16, 1, 0, 0, true },
 	{ "a parameter list is read", 0, { 0x5f, 0, [8] = 24 }, 16, 1, 24, 0, true },
 	{ "no descriptor", 0, { 0x5e, 0, [8] = 255 }, 16, 0, 0, -EPROTO, false },
 	{ "two descriptors", 0, { 0x5e, 0, [8] = 255 }, 16, 2, 0, -EPROTO, false },
 	{ "another command", 0, { 0x2a }, 16, 1, 0, -EPROTO, false },
 	{ "more than 8 KiB", 0, { 0x5f, 0, [7] = 0x20, [8] = 1 }, 16, 1, 0, -EPROTO, false },
-	{ "half a command", 0, { 0x5e }, 7, 1, 0, -EPROTO, false },
-	{ "half a parameter list", 0, { 0x5f, 0, [8] = 24 }, 16, 1, 23, -EPROTO, false },
+	{ "a truncated command", 0, { 0x5e }, 7, 1, 0, -EPROTO, false },
+	{ "a truncated parameter list", 0, { 0x5f, 0, [8] = 24 }, 16, 1, 23, -EPROTO, false },
 };
 
 static void check_protocol(void **state)
@@ -303,14 +303,14 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  SCSI_GOOD,
 	  0,
 	  "{\"action\":\"join\",\"map\":\"data\"}" },
-	{ "a guest registers a key of its own",
+	{ "a guest's own key is rejected",
 	  { MAPS("loop0"), NODE },
 	  { 0x5f, 0, [8] = 24 },
 	  0x123abc,
 	  SCSI_CHECK_CONDITION,
 	  0,
 	  "GetNode" },
-	{ "a guest preempts without the host's key",
+	{ "PREEMPT without the host's key is a conflict",
 	  { MAPS("loop0"), NODE },
 	  { 0x5f, 4, 5, [8] = 24 },
 	  OWN + 1,
@@ -327,7 +327,7 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  SCSI_GOOD,
 	  24,
 	  "{\"action\":\"verify\",\"map\":\"data\"}" },
-	{ "a disk that is not pathd's",
+	{ "a disk that pathd does not manage is rejected",
 	  { MAPS("dm-3") },
 	  { 0x5e, 0, [7] = 0x20 },
 	  0,
@@ -398,5 +398,5 @@ int main(void)
 		add(next++, protocol_rows[i].name, check_protocol, &protocol_rows[i]);
 	for (size_t i = 0; i < ARRAY_SIZE(end_to_end_rows); i++)
 		add(next++, end_to_end_rows[i].name, check_end_to_end, &end_to_end_rows[i]);
-	return cmocka_run_group_tests_name("QEMU's helper", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("QEMU pr-helper", tests, NULL, NULL);
 }

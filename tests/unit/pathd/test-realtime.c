@@ -31,7 +31,7 @@ static void spinning_thread_loses_realtime_until_it_sleeps(void **state)
 
 	realtime_enable();
 	if (sched_getscheduler(0) != SCHED_RR) {
-		print_message("real time is not allowed here\n");
+		print_message("real-time scheduling is not permitted here\n");
 		skip();
 	}
 	assert_int_equal(getrlimit(RLIMIT_RTTIME, &limit), 0);
@@ -73,7 +73,7 @@ static void background_thread_has_lower_priority_than_loop(void **state)
 
 	realtime_enable();
 	if (sched_getscheduler(0) != SCHED_RR) {
-		print_message("real time is not allowed here\n");
+		print_message("real-time scheduling is not permitted here\n");
 		skip();
 	}
 	assert_int_equal(pthread_create(&thread, NULL, work_in_background, &rank), 0);

@@ -136,7 +136,7 @@ static void wrong_settings_are_refused(void **state)
 	struct fault fault = { 0 };
 
 	assert_int_equal(record_set(record, "node.session.pasword", "x", &fault), -EINVAL);
-	assert_string_equal(fault.text, "node.session.pasword: no such key of open-iscsi's");
+	assert_string_equal(fault.text, "node.session.pasword: not a valid open-iscsi setting");
 	assert_int_equal(record_set(record, "node.startup", "a\nnode.name = b", &fault), -EINVAL);
 	assert_string_equal(fault.text, "node.startup: must be a single line");
 	assert_int_equal(record_parse(RECORD_NODE, "# BEGIN RECORD\n", &none, &fault), -EINVAL);
@@ -191,9 +191,9 @@ static void both_layouts_are_read(void **state)
 	assert_int_equal(list.count, 3);
 	assert_int_equal(list.complaint_count, 2);
 	assert_string_equal(list.complaints[0], "nodes/" TARGET "/192.0.2.12,3260,1/default: "
-						"has no node.conn[0].address");
+						"node.conn[0].address is missing");
 	assert_string_equal(list.complaints[1], "nodes/" TARGET "/192.0.2.13,3260,1/default: "
-						"has no line KEY = VALUE");
+						"contains no KEY = VALUE line");
 }
 
 static void discovery_records_are_read_without_node_links(void **state)
@@ -338,5 +338,5 @@ int main(void)
 						remove_dir),
 	};
 
-	return cmocka_run_group_tests_name("records of open-iscsi", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("open-iscsi records", tests, NULL, NULL);
 }

@@ -23,13 +23,15 @@ static const struct row {
 	enum run_lock_role second;
 	int code;
 } rows[] = {
-	{ "one daemon at a time", RUN_LOCK_PLAIN, true, RUN_LOCK_PLAIN, -EBUSY },
-	{ "an heir ends no daemon but an early one", RUN_LOCK_PLAIN, true, RUN_LOCK_SUCCESSOR,
-	  -EBUSY },
-	{ "a daemon starts anew", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_PLAIN, 0 },
-	{ "an early daemon starts anew", RUN_LOCK_EARLY, false, RUN_LOCK_EARLY, 0 },
-	{ "but not after its heir", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_EARLY, -EALREADY },
-	{ "nor after any other", RUN_LOCK_PLAIN, false, RUN_LOCK_EARLY, -EALREADY },
+	{ "a second daemon is refused", RUN_LOCK_PLAIN, true, RUN_LOCK_PLAIN, -EBUSY },
+	{ "a successor replaces only an early-boot instance", RUN_LOCK_PLAIN, true,
+	  RUN_LOCK_SUCCESSOR, -EBUSY },
+	{ "a daemon can restart", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_PLAIN, 0 },
+	{ "an early-boot instance can restart", RUN_LOCK_EARLY, false, RUN_LOCK_EARLY, 0 },
+	{ "an early-boot instance cannot start after its successor", RUN_LOCK_SUCCESSOR, false,
+	  RUN_LOCK_EARLY, -EALREADY },
+	{ "an early-boot instance cannot start after a normal daemon", RUN_LOCK_PLAIN, false,
+	  RUN_LOCK_EARLY, -EALREADY },
 };
 
 static void remove_dir(const char *dir)

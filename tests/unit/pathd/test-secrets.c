@@ -41,13 +41,13 @@ static const struct row rows[] = {
 	{ "nothing", TEXT(""), SHORT | LONG, NULL },
 	{ "a newline only", TEXT("\n"), SHORT | LONG, NULL },
 	{ "one newline at the end is dropped", TEXT("abcdefghijkl\n"), 0, "abcdefghijkl" },
-	{ "a DOS line end is dropped", TEXT("abcdefghijkl\r\n"), 0, "abcdefghijkl" },
-	{ "a second newline is not", TEXT("abcdefghijkl\n\n"), 0, NULL },
-	{ "blanks belong to the secret", TEXT(" abcdefghij "), 0, " abcdefghij " },
+	{ "a DOS line ending is dropped", TEXT("abcdefghijkl\r\n"), 0, "abcdefghijkl" },
+	{ "a second newline is rejected", TEXT("abcdefghijkl\n\n"), 0, NULL },
+	{ "spaces are part of the secret", TEXT(" abcdefghij "), 0, " abcdefghij " },
 	{ "a zero byte in text", TEXT("abcdef\0hijkl"), 0, NULL },
 	{ "hex", TEXT("0x6162636465666768696a6B6C\n"), 0, "abcdefghijkl" },
-	{ "hex with a large X", TEXT("0X6162636465666768696a6b6c"), 0, "abcdefghijkl" },
-	{ "hex counts in bytes, not digits", TEXT("0x616263646566"), 0, NULL },
+	{ "hex with an upper-case X", TEXT("0X6162636465666768696a6b6c"), 0, "abcdefghijkl" },
+	{ "the length of a hex secret is measured in bytes", TEXT("0x616263646566"), 0, NULL },
 	{ "an odd number of digits", TEXT("0x6162636465666768696a6b6c6"), 0, NULL },
 	{ "not a digit", TEXT("0x6162636465666768696a6b6g"), 0, NULL },
 	{ "nothing after 0x", TEXT("0x"), SHORT, NULL },
@@ -250,6 +250,6 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	return cmocka_run_group_tests_name("secrets, parsed", tests, NULL, NULL) +
-	       cmocka_run_group_tests_name("secrets, kept", others, NULL, NULL);
+	return cmocka_run_group_tests_name("secret parsing", tests, NULL, NULL) +
+	       cmocka_run_group_tests_name("secret storage", others, NULL, NULL);
 }

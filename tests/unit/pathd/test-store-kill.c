@@ -170,5 +170,5 @@ int main(void)
 		cmocka_unit_test(nothing_acknowledged_is_lost),
 	};
 
-	return cmocka_run_group_tests_name("store, killed", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("state database crash safety", tests, NULL, NULL);
 }

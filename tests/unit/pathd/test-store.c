@@ -575,9 +575,7 @@ static void invalid_map_row_is_rejected(void **state)
 	execute(fixture, "UPDATE maps SET failback = 2");
 	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), 0);
 	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
-	assert_string_equal(
-		fault.text,
-		"state database: row 1 of maps (wwid 'wwid1') is not as pathd writes them");
+	assert_string_equal(fault.text, "state database: row 1 of maps (wwid 'wwid1') is invalid");
 	assert_int_equal(image.map_count, 0);
 }
 
@@ -706,7 +704,7 @@ static void corrupt_database_is_restored_from_backup(void **state)
 
 	snprintf(fresh, sizeof(fresh), "%s.new", fixture->database);
 	store_restore_hint(fixture->state_dir, hint, sizeof(hint));
-	assert_non_null(strstr(hint, "there is no copy"));
+	assert_non_null(strstr(hint, "no backup exists"));
 	assert_int_equal(store_restore(fixture->state_dir, &fault), -ENOENT);
 	put_everything(fixture, all);
 	in.reservation.record.intent = DSM_RESERVATION_IN;

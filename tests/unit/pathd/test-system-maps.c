@@ -33,18 +33,18 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "a disk is no map", "1 0 8:0 / / rw - ext4 /dev/sda rw", "" },
+	{ "a plain disk has no map", "1 0 8:0 / / rw - ext4 /dev/sda rw", "" },
 	{ "a map", "1 0 254:0 / / rw - ext4 /dev/mapper/one rw", "3600a " },
 	{ "a partition of a map", "1 0 254:3 / / rw - ext4 /dev/root rw", "3600a " },
 	{ "a volume on a partition of a mirror", "1 0 254:4 / / rw - xfs /dev/dm-4 rw",
 	  "3600b 3600c " },
-	{ "btrfs names its device", "1 0 0:31 /@ / rw shared:1 - btrfs /dev/mapper/one rw",
-	  "3600a " },
-	{ "the nearest mount counts",
+	{ "btrfs is resolved by its source device",
+	  "1 0 0:31 /@ / rw shared:1 - btrfs /dev/mapper/one rw", "3600a " },
+	{ "the longest matching mount point is used",
 	  "2 1 254:1 / /var rw - ext4 x rw\n1 0 254:0 / / rw - ext4 x rw", "3600b " },
-	{ "the last one hides those before",
+	{ "a later mount hides an earlier one",
 	  "1 0 254:0 / /var rw - ext4 x rw\n2 1 0:9 / /var rw - tmpfs x rw", "" },
-	{ "a name that begins alike is another",
+	{ "a mount point that is only a string prefix does not match",
 	  "1 0 8:0 / / rw - ext4 x rw\n2 1 254:0 / /va rw - ext4 x rw", "" },
 };
 

@@ -29,14 +29,18 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "round-robin, depth 1: next to nothing", "round-robin", 1, 0, 2 },
-	{ "round-robin, depth 16: next to nothing", "round-robin", 16, 0, 2 },
-	{ "least-queue-depth, depth 1: nearly all", "least-queue-depth", 1, 97, 100 },
-	{ "least-queue-depth, depth 4: half", "least-queue-depth", 4, 48, 52 },
-	{ "least-queue-depth, depth 5: the odd one goes to the good path", "least-queue-depth", 5,
-	  58, 62 },
-	{ "least-queue-depth, depth 16: half", "least-queue-depth", 16, 48, 52 },
-	{ "least-queue-depth, depth 32: half", "least-queue-depth", 32, 48, 52 },
+	{ "round-robin, depth 1: a slow path stalls nearly all I/O", "round-robin", 1, 0, 2 },
+	{ "round-robin, depth 16: a slow path stalls nearly all I/O", "round-robin", 16, 0, 2 },
+	{ "least-queue-depth, depth 1: nearly all throughput remains", "least-queue-depth", 1, 97,
+	  100 },
+	{ "least-queue-depth, depth 4: half of the throughput remains", "least-queue-depth", 4, 48,
+	  52 },
+	{ "least-queue-depth, depth 5: the fifth command uses the fast path", "least-queue-depth",
+	  5, 58, 62 },
+	{ "least-queue-depth, depth 16: half of the throughput remains", "least-queue-depth", 16,
+	  48, 52 },
+	{ "least-queue-depth, depth 32: half of the throughput remains", "least-queue-depth", 32,
+	  48, 52 },
 };
 
 struct command {
@@ -116,5 +120,5 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	return cmocka_run_group_tests_name("a slow path", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("policy slow path", tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 
 #include "pathd/reservation-key.h"
+#include "pathd/state-names.h"
 
 #include "agent.h"
 #include "lib/client.h"
@@ -137,7 +138,8 @@ static int survey_maps(struct agent *agent, struct survey *survey, struct fault 
 		return fault->code;
 	if (survey->lun_count == 0)
 		return fault_set(fault, -ENOENT,
-				 "this node is in on no map that is protected by reservations");
+				 "this node is not registered on any map that uses "
+				 "persistent reservations");
 	return 0;
 }
 
@@ -179,8 +181,8 @@ static int switch_on(struct agent *agent, struct fault *fault)
 		return fault->code;
 	if (node && node != own)
 		return fault_set(fault, -EINVAL,
-				 "%s is not this node: a node registers its key "
-				 "itself",
+				 "cannot unfence %s from this node: each node must register "
+				 "its own key",
 				 agent->options.plug);
 	if (change(agent, "unfence", 0, fault) < 0 || change(agent, "reserve", 0, fault) < 0)
 		return fault->code;
@@ -280,15 +282,16 @@ static int switch_off(struct agent *agent, struct fault *fault)
 	if (resolve(agent, &node, &own, fault) < 0)
 		return fault->code;
 	if (!node)
-		return fault_set(fault, -EINVAL, "no node is given: plug=NODE");
+		return fault_set(fault, -EINVAL, "no node specified: use plug=NODE");
 	if (node == own)
-		return fault_set(fault, -EINVAL, "%s is this node: it cannot fence itself",
+		return fault_set(fault, -EINVAL, "cannot fence %s: a node cannot fence itself",
 				 agent->options.plug);
 	sleep(agent->options.delay_s);
 	agent->deadline_ms += agent->options.delay_s * 1000LL;
 	result = fence(agent, node, fault);
 	if (result == -ENODATA)
-		fault_prefix(fault, "incomplete, %s may still write", agent->options.plug);
+		fault_prefix(fault, "fencing is incomplete, %s may still be able to write",
+			     agent->options.plug);
 	return result;
 }
 
@@ -311,7 +314,8 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	survey->lun_count++;
 	survey->seen |= seen;
 	if (is_state(reservation, "unknown") || !has(reservation, "generation") || !*type)
-		fault_set(&survey->uncertainty, -ENODATA, "map %s: it cannot be read now", map);
+		fault_set(&survey->uncertainty, -ENODATA,
+			  "map %s: cannot read the reservation state", map);
 	/* Without a reservation, every initiator can write, whether it is registered or not. */
 	else if (strcmp(type, "none") == 0)
 		fault_set(&survey->uncertainty, -ENODATA,
@@ -361,11 +365,13 @@ static int check_health(struct survey *survey, struct json_object *reservation, 
 	if (reservation_key_parse(text_of(reservation, "key"), &key, fault) == 0 &&
 	    key != survey->key)
 		return fault_set(fault, -EIO,
-				 "its key is not of this node's ids: `pathctl pr rekey`");
+				 "the registered key does not match this node's cluster ID "
+				 "and node ID; run `pathctl pr rekey`");
 	for (size_t i = 0; i < ARRAY_SIZE(healthy_states); i++)
 		if (strcmp(state, healthy_states[i]) == 0)
 			return 0;
-	return fault_set(fault, -EIO, "%s%s%s", state, *reason ? ": " : "", reason);
+	return fault_set(fault, -EIO, "%s%s%s", state_display_name(state), *reason ? ": " : "",
+			 reason);
 }
 
 static int monitor(struct agent *agent, struct fault *fault)
@@ -400,7 +406,7 @@ static int validate(struct agent *agent, struct fault *fault)
 		return fault->code;
 	if (agent->nodes.count == 0)
 		return fault_set(fault, -ENOENT,
-				 "nobody could be fenced: neither %s nor corosync lists nodes",
+				 "no nodes to fence: neither %s nor corosync lists any",
 				 agent->options.nodes);
 	for (size_t i = 0; i < agent->nodes.count; i++) {
 		const struct node *each = &agent->nodes.list[i];

@@ -48,7 +48,9 @@ static int read_file(FILE *file, const char *path, struct nodes *out, struct fau
 		if (count < 1 || *id == '#')
 			continue;
 		if (count < 2)
-			return fault_set(fault, -EINVAL, "%s:%u: must be ID NAME", path, number);
+			return fault_set(fault, -EINVAL,
+					 "%s:%u: expected a line of the form ID NAME", path,
+					 number);
 		node = add(out, number);
 		if (!node)
 			return fault_set(fault, -ENOMEM, "out of memory");
@@ -100,10 +102,10 @@ static int check_unique(const struct node *a, const struct node *b, const char *
 	reservation_node_parse(a->id, &first, NULL);
 	reservation_node_parse(b->id, &second, NULL);
 	if (same_name && first != second)
-		return fault_set(fault, -EINVAL, "%s: %s has two ids, %s and %s", path, a->name,
-				 a->id, b->id);
+		return fault_set(fault, -EINVAL, "%s: node %s has two IDs, %s and %s", path,
+				 a->name, a->id, b->id);
 	if (!same_name && first == second && first != 0)
-		return fault_set(fault, -EINVAL, "%s: %s and %s have the same id, %s", path,
+		return fault_set(fault, -EINVAL, "%s: nodes %s and %s have the same ID, %s", path,
 				 a->name, b->name, a->id);
 	return 0;
 }
@@ -167,6 +169,7 @@ int nodes_find(const struct nodes *nodes, const char *text, uint16_t *id, struct
 			return 0;
 		}
 	return fault_set(fault, -ENOENT,
-			 "%s is neither a name nor an id in /etc/pathd/nodes or corosync's list",
+			 "unknown node %s: no such name or ID in /etc/pathd/nodes or in "
+			 "corosync's node list",
 			 text);
 }

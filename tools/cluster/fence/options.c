@@ -32,19 +32,20 @@ static const struct parameter parameters[] = {
 	{ "action", 'o', "ACTION", "string", "off",
 	  "on, off, reboot (the same as off), status, monitor, list, validate-all, metadata",
 	  FIELD(action) },
-	{ "plug", 'n', "NODE", "string", NULL, "The node: its name, or its id as 7 or 0x7",
+	{ "plug", 'n', "NODE", "string", NULL, "Node name, or node ID such as 7 or 0x7",
 	  FIELD(plug) },
-	{ "port", 0, NULL, "string", NULL, "The old name of plug", FIELD(plug) },
+	{ "port", 0, NULL, "string", NULL, "Deprecated name for plug", FIELD(plug) },
 	{ "luns", 'd', "MAP,...", "string", NULL,
-	  "Maps by name, alias or identity, the deciding one first; else all protected ones",
+	  "Maps (name, alias or WWID), tie-breaker first; default: all that use reservations",
 	  FIELD(luns) },
 	{ "nodes", 'f', "FILE", "string", "/etc/pathd/nodes",
-	  "Lines ID NAME; where there is no such file, corosync is asked", FIELD(nodes) },
-	{ "socket", 's', "PATH", "string", "/run/pathd/pathd.sock", "The daemon's socket",
+	  "File with ID NAME lines; if it does not exist, corosync's node list is used",
+	  FIELD(nodes) },
+	{ "socket", 's', "PATH", "string", "/run/pathd/pathd.sock", "Control socket of pathd",
 	  FIELD(socket) },
-	{ "delay", 'w', "SECONDS", "second", "0", "Wait so long before fencing", FIELD(delay) },
+	{ "delay", 'w', "SECONDS", "second", "0", "Delay before fencing", FIELD(delay) },
 	{ "power_timeout", 't', "SECONDS", "second", "30",
-	  "Give up after this time, without success", FIELD(timeout) },
+	  "Fail if the action takes longer than this", FIELD(timeout) },
 };
 
 /* Treats '-' and '_' as equal, so "power-timeout" matches "power_timeout". */
@@ -187,7 +188,8 @@ int fence_options_parse(int argc, char **argv, struct fence_options *out, struct
 		}
 		if (letter == '?' || letter == ':')
 			return fault_set(fault, -EINVAL, "%s '%s'",
-					 letter == '?' ? "unknown option" : "no value for option",
+					 letter == '?' ? "unknown option"
+						       : "missing value for option",
 					 argv[optind - 1]);
 		while (parameter->letter != letter)
 			parameter++;
@@ -202,8 +204,8 @@ int fence_options_parse(int argc, char **argv, struct fence_options *out, struct
 void fence_help(FILE *out)
 {
 	fputs("usage: fence_pathd [OPTION]...\n"
-	      "Takes a node's write access to shared units away, or gives this node its own back.\n"
-	      "Without options, lines NAME=VALUE are read from the standard input.\n\n",
+	      "Revoke another node's write access to shared LUNs, or restore this node's access.\n"
+	      "Without options, NAME=VALUE lines are read from standard input.\n\n",
 	      out);
 	for (size_t i = 0; i < ARRAY_SIZE(parameters); i++) {
 		char option[OPTION_SIZE];
@@ -217,8 +219,8 @@ void fence_help(FILE *out)
 			fprintf(out, " (default: %s)", parameters[i].default_value);
 		fputc('\n', out);
 	}
-	fputs("  -h, --help                   This text\n"
-	      "  -V, --version                The version\n",
+	fputs("  -h, --help                   Show this help\n"
+	      "  -V, --version                Show the version\n",
 	      out);
 }
 
@@ -247,9 +249,9 @@ void fence_metadata(FILE *out)
 	fputs("<?xml version=\"1.0\" ?>\n"
 	      "<resource-agent name=\"fence_pathd\" "
 	      "shortdesc=\"Fence agent for pathd's persistent reservations\">\n"
-	      "<longdesc>Takes the target node's reservation keys away from every protected unit, "
-	      "ends its commands there and verifies it. The node goes on running and cannot write: "
-	      "it needs meta provides=unfencing, and something that restarts it, such as "
+	      "<longdesc>Removes the target node's reservation keys from every shared LUN, "
+	      "aborts its commands and verifies the result. The node keeps running but cannot write. "
+	      "Set meta provides=unfencing, and arrange for a fenced node to reboot, for example with "
 	      "watchdog or sbd.</longdesc>\n"
 	      "<vendor-url></vendor-url>\n<parameters>\n",
 	      out);

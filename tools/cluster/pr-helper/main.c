@@ -7,9 +7,9 @@
 
 static const char help[] =
 	"usage: pathd-pr-helper\n"
-	"Persistent reservations for guests of QEMU, on maps of pathd. It serves one connection,\n"
-	"which is its standard input: see pathd-pr-helper.socket.\n\n"
-	"  -h, --help  This text\n";
+	"Execute persistent reservation commands of QEMU guests on pathd's maps. Serves one\n"
+	"connection on standard input; see pathd-pr-helper.socket.\n\n"
+	"  -h, --help  Show this help\n";
 
 int main(int argc, char **argv)
 {
@@ -24,11 +24,13 @@ int main(int argc, char **argv)
 		return known ? 0 : 2;
 	}
 	if (getsockname(0, &any, &length) < 0 || any.sa_family != AF_UNIX) {
-		fputs("pathd-pr-helper: the standard input is no connection of QEMU's\n", stderr);
+		fputs("pathd-pr-helper: standard input is not a Unix socket; start "
+		      "pathd-pr-helper.socket instead\n",
+		      stderr);
 		return 2;
 	}
 	result = pr_serve(0, stderr);
 	if (result < 0)
-		fprintf(stderr, "pathd-pr-helper: connection ended: %s\n", strerror(-result));
+		fprintf(stderr, "pathd-pr-helper: connection closed: %s\n", strerror(-result));
 	return result < 0;
 }

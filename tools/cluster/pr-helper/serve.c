@@ -137,7 +137,7 @@ static int execute_pr_out(const struct request *request, const char *map, struct
 	if (pr_out_decode(request->cdb, request->parameters, request->length, &out, reply) < 0)
 		return 0;
 	if ((fcntl(request->device, F_GETFL) & O_ACCMODE) == O_RDONLY)
-		return fault_set(fault, -EINVAL, "the device is open for reading only");
+		return fault_set(fault, -EINVAL, "the device was opened read-only");
 	if (own_key(pathd_socket(), TIMEOUT_MS, &own, fault) < 0 ||
 	    reservation_plan(&out, own, &change, fault) < 0 ||
 	    reservation_change(pathd_socket(), &change, TIMEOUT_MS, fault) < 0)
@@ -154,7 +154,8 @@ static void execute(const struct request *request, struct pr_reply *reply, FILE 
 	int result;
 
 	if (fstat(request->device, &status) < 0 || !S_ISBLK(status.st_mode))
-		result = fault_set(&fault, -ENODEV, "what QEMU passed is no block device");
+		result = fault_set(&fault, -ENODEV,
+				   "the file descriptor passed by QEMU is not a block device");
 	else
 		result = map_of_device(pathd_socket(), status.st_rdev, TIMEOUT_MS, map, &fault);
 	if (result == 0)

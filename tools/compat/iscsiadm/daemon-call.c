@@ -47,7 +47,7 @@ int adm_fault_read(struct json_object *object, struct fault *fault)
 		return fault_set(fault, -EINVAL, "%s %s", parameter, reason);
 	return fault_set_cause(fault, row ? (int)row->cause : CAUSE_OF_CODE,
 			       code > 0 && code < 4096 ? (int)-code : -known, "%s",
-			       *reason ? reason : "pathd does not say why");
+			       *reason ? reason : "pathd reported no reason");
 }
 
 bool adm_call_wait(struct adm_call *call, int timeout_ms)

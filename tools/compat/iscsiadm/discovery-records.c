@@ -41,7 +41,7 @@ static struct record *new_source(const struct adm *adm, const struct adm_portal 
 
 	snprintf(port, sizeof(port), "%u", portal->port);
 	if (!source) {
-		fault_set(fault, -ENOMEM, "no memory for a record");
+		fault_set(fault, -ENOMEM, "cannot allocate a record: out of memory");
 		return NULL;
 	}
 	if (record_read_defaults(source, adm->settings, fault) < 0 ||
@@ -216,7 +216,8 @@ static enum adm_status check_type(const struct adm *adm, const char *type)
 	return adm_error(adm,
 			 strcmp(type, "isns") == 0 || strcmp(type, "slp") == 0 ? ADM_NOT_SUPPORTED
 									       : ADM_INVALID,
-			 "type %s: this command has sendtargets only; see `pathctl isns` for iSNS",
+			 "discovery type %s is not supported, only sendtargets; for iSNS, "
+			 "see `pathctl isns`",
 			 type);
 }
 

@@ -86,7 +86,9 @@ static int send_targets(const struct adm *adm, const struct record *source,
 		if (adm_portal_parse(text_of(target, "detail"), &found->portal, NULL) == 0)
 			result->count++;
 	}
-	return result->items ? 0 : fault_set(fault, -ENOMEM, "no memory for the answer");
+	return result->items ? 0
+			     : fault_set(fault, -ENOMEM,
+					 "cannot store the discovery response: out of memory");
 }
 
 /* ---- node records for the result ---- */
@@ -134,7 +136,7 @@ static int save_node(const struct adm *adm, const struct adm_portal *discovery_p
 	if (existing && is_same(existing, record))
 		return 0;
 	if (existing && record_supersede(record, existing) < 0)
-		return fault_set(fault, -ENOMEM, "no memory for a record");
+		return fault_set(fault, -ENOMEM, "cannot allocate a record: out of memory");
 	if (record_save(adm->folder, record, fault) < 0)
 		return fault->code;
 	if (adm_login_is_persistent(record))

@@ -210,13 +210,14 @@ static int add_builtin(const struct adm *adm, struct record_list *ifaces, struct
 					     sizeof(struct record *));
 
 	if (!grown)
-		return fault_set(fault, -ENOMEM, "no memory for the interfaces");
+		return fault_set(fault, -ENOMEM, "cannot list the interfaces: out of memory");
 	ifaces->records = grown;
 	for (size_t i = 0; i < 2; i++) {
 		struct record *iface = adm_iface_builtin(names[i]);
 
 		if (!iface)
-			return fault_set(fault, -ENOMEM, "no memory for an interface");
+			return fault_set(fault, -ENOMEM,
+					 "cannot allocate an interface record: out of memory");
 		grown[ifaces->count++] = iface;
 	}
 	return 0;

@@ -41,7 +41,8 @@ static int find_by_hardware(const char *address, char interface[64], struct faul
 		}
 	if (dir)
 		closedir(dir);
-	return fault_set(fault, -EINVAL, "iface.hwaddress = %s: no interface has it", address);
+	return fault_set(fault, -EINVAL,
+			 "iface.hwaddress = %s: no network interface has this address", address);
 }
 
 /* Returns the value of @key. Some callers write "default" to mean that it is not set. */
@@ -77,8 +78,8 @@ int adm_iface_binding(const struct record *record, struct adm_binding *binding, 
 	const char *initiator = iface_value(record, "iface.initiatorname");
 
 	if (*transport && strcmp(transport, "tcp") != 0)
-		return fault_set(fault, -EINVAL, "iface.transport_name = %s: pathd has tcp only",
-				 transport);
+		return fault_set(fault, -EINVAL,
+				 "iface.transport_name = %s: pathd supports only tcp", transport);
 	snprintf(binding->initiator, sizeof(binding->initiator), "%.255s",
 		 *initiator && !is_host_initiator(initiator) ? initiator : "");
 	snprintf(binding->interface, sizeof(binding->interface), "%.63s",

@@ -37,7 +37,7 @@ bool adm_allows_engine(const struct adm *adm)
 static void help(FILE *out)
 {
 	fputs("usage: iscsiadm -m MODE [OPTION]...\n"
-	      "iscsiadm(8) of open-iscsi, for programs that call it, over pathd.\n\n"
+	      "A replacement for open-iscsi's iscsiadm(8) that uses pathd.\n\n"
 	      "  -m discovery [-t st -p PORTAL [-I IFACE]... [-o OPERATION]... [-P 1] [-l]]\n"
 	      "  -m discoverydb [-t st -p PORTAL [-D] [-o OPERATION] [-n NAME -v VALUE]...]\n"
 	      "  -m node [-T TARGET] [-p PORTAL] [-I IFACE] [-l | -u | -R | -s] [-P 1] [-S] [-W]\n"
@@ -47,7 +47,7 @@ static void help(FILE *out)
 	      "  -m iface [-I IFACE] [-o new | delete | update -n NAME -v VALUE... | show] [-P 1]\n"
 	      "  -V, --version\n"
 	      "  -h, --help\n\n"
-	      "pathd-iscsiadm(8) tells what differs. `pathctl` can do more.\n",
+	      "See pathd-iscsiadm(8) for the differences. `pathctl` has more features.\n",
 	      out);
 }
 

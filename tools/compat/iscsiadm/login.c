@@ -58,7 +58,7 @@ static struct json_object *options_of(const struct record *node)
 	add_digest(options, "header_digest", record_get(node, "node.conn[0].iscsi.HeaderDigest"));
 	add_digest(options, "data_digest", record_get(node, "node.conn[0].iscsi.DataDigest"));
 	if (strcmp(record_get(node, "node.session.scan"), "manual") == 0)
-		json_add_text(options, "scan", "wanted");
+		json_add_text(options, "scan", "manual");
 	if (sessions > 1)
 		json_add_number(options, "sessions", sessions);
 	return options;
@@ -76,13 +76,13 @@ static int build_parameters(const struct record *node, bool persist_only, struct
 	if (adm_iface_binding(node, &binding, fault) < 0)
 		return fault->code;
 	if (adm_node_portal(node, &portal) < 0)
-		return fault_set(fault, -EINVAL, "the record has no address");
+		return fault_set(fault, -EINVAL, "the node record has no portal address");
 	adm_portal_format(&portal, text);
 	snprintf(whole, sizeof(whole), portal.tag >= 0 ? "%s,%d" : "%s", text, portal.tag);
 	*out = json_object_new_object();
 	json_add_text(*out, "target", record_get(node, "node.name"));
 	add_one_element_list(*out, "portals", whole);
-	json_add_flag(*out, "unlisted", true);
+	json_add_flag(*out, "no_discovery", true);
 	if (*binding.interface)
 		add_one_element_list(*out, "from", binding.interface);
 	json_add_flag(*out, "persistent", adm_login_is_persistent(node));
@@ -155,8 +155,9 @@ static enum adm_status check_plane(const struct adm *adm)
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
 	    strcmp(text_of(call.answer, "plane"), "engine") == 0 && !adm_allows_engine(adm))
 		status = adm_error(adm, ADM_NO_DRIVER,
-				   "pathd runs without the kernel's iSCSI: a login gives no disk. "
-				   "`pathd.engine_logins = Yes` in %s allows it",
+				   "pathd uses the engine data plane, so a login would create "
+				   "no block device. To log in anyway, set "
+				   "`pathd.engine_logins = Yes` in %s",
 				   adm->settings);
 	adm_call_free(&call);
 	return status;

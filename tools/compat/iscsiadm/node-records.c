@@ -159,7 +159,7 @@ int adm_node_fill(const struct adm *adm, const struct adm_node_spec *spec, struc
 	cleanup(record_freep) struct record *record = record_new(RECORD_NODE);
 
 	if (!record)
-		return fault_set(fault, -ENOMEM, "no memory for a record");
+		return fault_set(fault, -ENOMEM, "cannot allocate a record: out of memory");
 	if (fill(adm, spec, record, fault) < 0)
 		return fault->code;
 	*out = take(record);
@@ -180,7 +180,7 @@ static int replace_untagged(const struct adm *adm, const struct adm_node_spec *s
 		return fault->code;
 	before = find_node(&list, spec, false);
 	return before && record_supersede(record, before) < 0
-		       ? fault_set(fault, -ENOMEM, "no memory for a record")
+		       ? fault_set(fault, -ENOMEM, "cannot allocate a record: out of memory")
 		       : 0;
 }
 

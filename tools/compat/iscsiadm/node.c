@@ -52,7 +52,7 @@ static enum adm_status create_node(const struct adm *adm)
 
 	if (!options->target || !options->portal)
 		return adm_error(adm, ADM_INVALID,
-				 "Error while adding record: it needs a target and a portal");
+				 "Error while adding record: a target and a portal are required");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
 		return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	/* The new record replaces any old one, so pathd must not keep the old persistent login. */

@@ -71,7 +71,8 @@ static int read_mode(const char *text, struct adm_options *out, struct fault *fa
 			return 0;
 		}
 	return fault_set(fault, -EINVAL,
-			 "mode '%s' is not known: discovery, discoverydb, node, session, iface",
+			 "unknown mode '%s': must be discovery, discoverydb, node, session "
+			 "or iface",
 			 text);
 }
 
@@ -94,7 +95,8 @@ static int read_setting(int letter, const char *text, struct adm_options *out, s
 
 	if (!last || (last->name && last->value)) {
 		if (out->setting_count == ADM_SETTINGS_MAX)
-			return fault_set(fault, -EINVAL, "more than %d names", ADM_SETTINGS_MAX);
+			return fault_set(fault, -EINVAL, "more than %d --name options",
+					 ADM_SETTINGS_MAX);
 		last = &out->settings[out->setting_count++];
 	}
 	half = letter == 'n' ? &last->name : &last->value;

@@ -32,7 +32,7 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 	*item = (struct adm_session_item){
 		.json = json,
 		.sid = number_of(json, has(json, "sid") ? "sid" : "id"),
-		.target = text_of(json, has(json, "spelling") ? "spelling" : "target"),
+		.target = text_of(json, has(json, "reported_name") ? "reported_name" : "target"),
 	};
 	if (!is_visible_session(json) ||
 	    adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
@@ -67,7 +67,7 @@ int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 	out->answer = call.answer;
 	out->items = calloc(length_of(call.answer, "sessions") + 1, sizeof(*out->items));
 	if (!out->items)
-		return fault_set(fault, -ENOMEM, "no memory for the sessions");
+		return fault_set(fault, -ENOMEM, "cannot list the sessions: out of memory");
 	for (size_t i = 0; i < length_of(call.answer, "sessions"); i++)
 		add_item(out, element_of(call.answer, "sessions", i));
 	return 0;
@@ -100,11 +100,11 @@ struct selection {
 
 /*
  * Compares a named initiator with the session's actual name, because a session adopted from iscsid
- * has its name without "own_initiator" being set.
+ * has its name without "initiator_override" being set.
  */
 static bool matches_binding(const struct adm_session_item *item, const struct adm_binding *binding)
 {
-	const char *member = *binding->initiator ? "initiator" : "own_initiator";
+	const char *member = *binding->initiator ? "initiator" : "initiator_override";
 
 	return strcmp(binding->interface, text_of(item->json, "from")) == 0 &&
 	       strcasecmp(binding->initiator, text_of(item->json, member)) == 0;

@@ -62,7 +62,7 @@ static void print_interface(const struct adm *adm, const struct adm_session_item
 	char name[65];
 	FILE *out = adm->out;
 
-	adm_iface_name(adm, from, text_of(item->json, "own_initiator"), name);
+	adm_iface_name(adm, from, text_of(item->json, "initiator_override"), name);
 	print_title(out, "Interface:", 10);
 	print_line(out, "Iface Name", name);
 	print_line(out, "Iface Transport", "tcp");

@@ -94,7 +94,7 @@ static bool has_manual_scan(struct json_object *session)
 		struct json_object *option = element_of(session, "options", i);
 
 		if (strcmp(text_of(option, "option"), "scan") == 0)
-			return strcmp(text_of(option, "value"), "wanted") == 0;
+			return strcmp(text_of(option, "value"), "manual") == 0;
 	}
 	return false;
 }
@@ -186,7 +186,7 @@ static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
 
 	if (options->operations & ~(unsigned int)ADM_SHOW)
 		return adm_error(adm, ADM_NOT_SUPPORTED,
-				 "session mode: pathd can only show, rescan and log out");
+				 "session mode: only show, rescan and logout are supported");
 	if (options->logout)
 		return adm_sessions_log_out(adm, sessions);
 	if (options->rescan)

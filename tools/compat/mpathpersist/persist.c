@@ -41,7 +41,8 @@ static int read_directly(const struct persist_options *options, FILE *out, struc
 	if ((options->read == SCSI_PR_REPORT_CAPABILITIES
 		     ? print_capabilities(out, data, (size_t)length)
 		     : print_full_status(out, data, (size_t)length)) < 0)
-		return fault_set(fault, -EPROTO, "the unit's answer cannot be read");
+		return fault_set(fault, -EPROTO,
+				 "the LUN returned a malformed PERSISTENT RESERVE IN response");
 	return 0;
 }
 
@@ -71,7 +72,7 @@ static int find_map(const char *device, char *name, struct fault *fault)
 	if (stat(device, &status) == 0 && S_ISBLK(status.st_mode))
 		return map_of_device(pathd_socket(), status.st_rdev, TIMEOUT_MS, name, fault);
 	if (*device == '/')
-		return fault_set(fault, -ENOTBLK, "%s is no block device", device);
+		return fault_set(fault, -ENOTBLK, "%s is not a block device", device);
 	snprintf(name, MAP_NAME_SIZE, "%s", device);
 	return 0;
 }
@@ -105,26 +106,26 @@ static enum persist_status status_of(int result)
 static void help(FILE *out)
 {
 	fputs("usage: pathd-mpathpersist [OPTION]... DEVICE\n"
-	      "mpathpersist(8) for maps of pathd. DEVICE is a map's device, or its name.\n\n"
-	      "  -i, --in                   Read, one of\n"
-	      "  -k, --read-keys              the registered keys\n"
-	      "  -r, --read-reservation       the reservation\n"
-	      "  -s, --read-full-status       both, with the nodes' ports\n"
-	      "  -c, --report-capabilities    what the unit can\n"
-	      "  -o, --out                  Change, one of\n"
-	      "  -G, --register               register this node's key, or take it away\n"
-	      "  -I, --register-ignore        the same, whatever is registered\n"
-	      "  -R, --reserve                reserve the unit\n"
-	      "  -L, --release                give the reservation up\n"
-	      "  -C, --clear                  take all keys and the reservation away\n"
-	      "  -P, --preempt                take another node's key away\n"
-	      "  -A, --preempt-abort          the same, and end its commands\n"
+	      "An mpathpersist(8) replacement for pathd. DEVICE is the device or name of a map.\n\n"
+	      "  -i, --in                   PERSISTENT RESERVE IN, with one of:\n"
+	      "  -k, --read-keys              show the registered keys\n"
+	      "  -r, --read-reservation       show the reservation\n"
+	      "  -s, --read-full-status       show both, with the initiator ports\n"
+	      "  -c, --report-capabilities    show the capabilities of the LUN\n"
+	      "  -o, --out                  PERSISTENT RESERVE OUT, with one of:\n"
+	      "  -G, --register               register or unregister this node's key\n"
+	      "  -I, --register-ignore        the same, ignoring any existing key\n"
+	      "  -R, --reserve                reserve the LUN\n"
+	      "  -L, --release                release the reservation\n"
+	      "  -C, --clear                  remove all keys and the reservation\n"
+	      "  -P, --preempt                remove another node's key\n"
+	      "  -A, --preempt-abort          the same, and abort its commands\n"
 	      "  -K, --param-rk=KEY         This node's key\n"
-	      "  -S, --param-sark=KEY       The new key, 0 for none; or the other node's\n"
-	      "  -T, --prout-type=TYPE      Type of the reservation: 5 to 8\n"
+	      "  -S, --param-sark=KEY       New key (0 to unregister), or the key to preempt\n"
+	      "  -T, --prout-type=TYPE      Reservation type: 5 to 8\n"
 	      "  -d, --device=DEVICE        The same as DEVICE\n"
-	      "  -h, --help                 This text\n"
-	      "Accepted without effect: -Z, --param-aptpl; -Y, --param-alltgpt;\n"
+	      "  -h, --help                 Show this help\n"
+	      "Accepted but ignored: -Z, --param-aptpl; -Y, --param-alltgpt;\n"
 	      "  -l, --alloc-length=BYTES; -v, --verbose=LEVEL\n",
 	      out);
 }

@@ -41,7 +41,7 @@ static int call_daemon(const char *socket, const char *method, struct json_objec
 
 static int no_map(const char *name, struct fault *fault)
 {
-	return fault_set(fault, -ENODEV, "%s is no map of pathd", name);
+	return fault_set(fault, -ENODEV, "%s is not a map managed by pathd", name);
 }
 
 static int remove_map(const char *socket, const struct multipath_map *map, struct fault *fault)
@@ -120,7 +120,8 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 			return 0;
 		usleep(RESIZE_POLL_US);
 	}
-	return fault_set(fault, -ETIMEDOUT, "%s has not the size of its disks yet", map);
+	return fault_set(fault, -ETIMEDOUT,
+			 "timed out waiting for map %s to reach the size of its paths", map);
 }
 
 int action_set_queueing(const char *socket, const struct multipath_view *view, const char *map,
@@ -188,13 +189,14 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 	multipath_disk_address(view, name, address, sizeof(address));
 	session = session_of(view, address);
 	if (!session)
-		return fault_set(fault, -EPERM, "%s is on no session of pathd", disk);
+		return fault_set(fault, -EPERM, "%s does not belong to a session managed by pathd",
+				 disk);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "target", text_of(session, "target"));
 	/* The top two bits of the kernel's 16-bit LUN are the address method. */
 	json_add_number(parameters, "lun", atoll(strrchr(address, ':') + 1) & 0x3fff);
 	json_add_number(parameters, "paths", 1);
-	return call_daemon(socket, "AttachUnit", parameters, fault);
+	return call_daemon(socket, "AttachLun", parameters, fault);
 }
 
 static int call_path_method(const char *socket, const struct multipath_view *view,
@@ -204,7 +206,7 @@ static int call_path_method(const char *socket, const struct multipath_view *vie
 	struct json_object *parameters;
 
 	if (!path || !path->map)
-		return fault_set(fault, -ENODEV, "%s is no path of a map", disk);
+		return fault_set(fault, -ENODEV, "%s is not a path of any map", disk);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "path", text_of(path->path, "name"));
 	return call_daemon(socket, method, parameters, fault);

@@ -24,13 +24,13 @@ struct options {
 
 static void help(FILE *out)
 {
-	fputs("usage: multipathd [-d] [-s] [-v LEVEL]    answer in multipathd's place for maps of "
-	      "pathd\n"
-	      "       multipathd COMMAND...              ask: show maps, resize map NAME, ...\n"
-	      "       multipathd -kCOMMAND               the same; -k alone reads commands\n\n"
+	fputs("usage: multipathd [-d] [-s] [-v LEVEL]    serve multipathd commands for pathd's maps\n"
+	      "       multipathd COMMAND...              send a command: show maps, resize map "
+	      "NAME, ...\n"
+	      "       multipathd -kCOMMAND               the same; -k alone reads standard input\n\n"
 	      "  -d       Stay in the foreground\n"
-	      "  -h       This text\n"
-	      "Accepted without effect: -s, -v LEVEL, -B, -n, -w\n",
+	      "  -h       Show this help\n"
+	      "Accepted but ignored: -s, -v LEVEL, -B, -n, -w\n",
 	      out);
 }
 

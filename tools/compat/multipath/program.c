@@ -215,19 +215,19 @@ static const struct mode modes[] = {
 static void help(FILE *out)
 {
 	fputs("usage: multipath [OPTION]... [DEVICE]\n"
-	      "multipath(8) for maps of pathd. DEVICE is a map's name, WWID or device, or a "
-	      "disk.\n\n"
-	      "  -l, -ll  Show maps and paths; -v1: only names\n"
-	      "  -f       Remove a map, flushed, that nobody uses\n"
-	      "  -F       Remove all that nobody uses\n"
+	      "A multipath(8) replacement for pathd. DEVICE is a map's name, WWID or device, or a "
+	      "path.\n\n"
+	      "  -l, -ll  Show maps and paths; with -v1, only names\n"
+	      "  -f       Flush and remove an unused map\n"
+	      "  -F       Flush and remove all unused maps\n"
 	      "  -C       Succeed if the map has a usable path\n"
 	      "  -c       Succeed if the disk is a path\n"
-	      "  -r       Look for new units, as without an option, or for the new size of a map\n"
-	      "  -a, -w   Add to, or remove from, the list of known WWIDs\n"
-	      "  -W       Make that list anew\n"
+	      "  -r       Scan for new LUNs (the default action), or update the size of a map\n"
+	      "  -a, -w   Add a WWID to the wwids file, or remove it\n"
+	      "  -W       Reset the wwids file to the current maps\n"
 	      "  -t, -T   Show the configuration\n"
-	      "  -h       This text\n"
-	      "Accepted without effect: -B, -d, -e, -i, -q, -b FILE, -p POLICY, -R RETRIES\n",
+	      "  -h       Show this help\n"
+	      "Accepted but ignored: -B, -d, -e, -i, -q, -b FILE, -p POLICY, -R RETRIES\n",
 	      out);
 }
 

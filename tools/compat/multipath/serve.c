@@ -111,7 +111,7 @@ static int hold_lock(struct fault *fault)
 
 	if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0)
 		return fault_set(fault, -errno, "%s: %s", CONFLICT_OWN_LOCK,
-				 errno == EAGAIN || errno == EACCES ? "another one runs"
+				 errno == EAGAIN || errno == EACCES ? "another instance is running"
 								    : strerror(errno));
 	return 0;
 }
@@ -160,7 +160,7 @@ int serve(struct fault *fault)
 
 		if (poll(polled, full ? 1 : (nfds_t)count + 1, full ? 100 : -1) < 0 &&
 		    errno != EINTR)
-			return fault_set(fault, -errno, "cannot wait: %s", strerror(errno));
+			return fault_set(fault, -errno, "poll failed: %s", strerror(errno));
 		if (polled[0].revents)
 			break;
 		for (int i = 1; i <= count && !full; i++)

@@ -71,14 +71,15 @@ int wire_listen(const char *name, struct fault *fault)
 	const socklen_t length = fill_address(name, &address);
 
 	if (listener < 0)
-		return fault_set(fault, -errno, "no socket: %s", strerror(errno));
+		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	if (*name != '@')
 		unlink(name);
 	/* Any user may connect. The peer's credentials determine whether it may change anything. */
 	if (bind(listener, (const struct sockaddr *)&address, length) < 0 ||
 	    (*name != '@' && chmod(name, 0666) < 0) || listen(listener, BACKLOG) < 0)
 		return fault_set(fault, -errno, "cannot listen on %s: %s", name,
-				 errno == EADDRINUSE ? "another multipathd runs" : strerror(errno));
+				 errno == EADDRINUSE ? "another multipathd is running"
+						     : strerror(errno));
 	return take_fd(&listener);
 }
 

@@ -48,7 +48,7 @@ static char *node_path(const struct record *record, struct fault *fault)
 		length = asprintf(&path, "nodes/%s/" NODE_DIR "/%s", target, address, port, tag,
 				  iface);
 	if (length < 0)
-		fault_set(fault, -ENOMEM, "no memory");
+		fault_set(fault, -ENOMEM, "out of memory");
 	return length < 0 ? NULL : path;
 }
 
@@ -59,7 +59,7 @@ static char *sendtargets_path(const struct record *record, struct fault *fault)
 	char *path = NULL;
 
 	if (port && asprintf(&path, "send_targets/%s,%s/st_config", address, port) < 0) {
-		fault_set(fault, -ENOMEM, "no memory");
+		fault_set(fault, -ENOMEM, "out of memory");
 		return NULL;
 	}
 	return path;
@@ -71,7 +71,7 @@ static char *iface_path(const struct record *record, struct fault *fault)
 	char *path = NULL;
 
 	if (name && asprintf(&path, "ifaces/%s", name) < 0) {
-		fault_set(fault, -ENOMEM, "no memory");
+		fault_set(fault, -ENOMEM, "out of memory");
 		return NULL;
 	}
 	return path;
@@ -210,7 +210,7 @@ int record_save(const char *dir, struct record *record, struct fault *fault)
 	if (!path)
 		return fault ? fault->code : -EINVAL;
 	if (!text)
-		return fault_set(fault, -ENOMEM, "no memory");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	at = open_dir(dir, fault);
 	if (at < 0)
 		return at;

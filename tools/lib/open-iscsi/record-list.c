@@ -102,7 +102,7 @@ static int read_record(int at, const char *path, enum record_kind kind, struct r
 	else
 		code = record_parse(kind, text, &record, &fault);
 	if (code == 0 && record_get(record, layouts[kind].required_key)[0] == '\0')
-		code = fault_set(&fault, -EINVAL, "has no %s", layouts[kind].required_key);
+		code = fault_set(&fault, -EINVAL, "%s is missing", layouts[kind].required_key);
 	if (code == -ENOMEM)
 		return code;
 	if (code < 0)

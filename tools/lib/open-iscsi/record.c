@@ -167,11 +167,11 @@ static int put_value(struct record *record, const char *key, const char *value, 
 int record_set(struct record *record, const char *key, const char *value, struct fault *fault)
 {
 	if (!record_is_valid_key(record->kind, key))
-		return fault_set(fault, -EINVAL, "%s: no such key of open-iscsi's", key);
+		return fault_set(fault, -EINVAL, "%s: not a valid open-iscsi setting", key);
 	if (strpbrk(value, "\r\n"))
 		return fault_set(fault, -EINVAL, "%s: must be a single line", key);
 	if (put_value(record, key, value, false) < 0)
-		return fault_set(fault, -ENOMEM, "%s: no memory", key);
+		return fault_set(fault, -ENOMEM, "%s: out of memory", key);
 	return 0;
 }
 
@@ -214,13 +214,13 @@ int record_parse(enum record_kind kind, const char *text, struct record **out, s
 	char *line;
 
 	if (!record || !copy)
-		return fault_set(fault, -ENOMEM, "no memory");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	record->kind = kind;
 	while ((line = strsep(&rest, "\r\n")))
 		if (parse_line(record, line, false) < 0)
-			return fault_set(fault, -ENOMEM, "no memory");
+			return fault_set(fault, -ENOMEM, "out of memory");
 	if (record->count == 0)
-		return fault_set(fault, -EINVAL, "has no line KEY = VALUE");
+		return fault_set(fault, -EINVAL, "contains no KEY = VALUE line");
 	*out = take(record);
 	return 0;
 }
@@ -235,7 +235,7 @@ int record_read_defaults(struct record *record, const char *path, struct fault *
 		return errno == ENOENT ? 0 : fault_set(fault, -errno, "%s: %m", path);
 	while (getline(&line, &size, file) > 0)
 		if (parse_line(record, line, true) < 0)
-			return fault_set(fault, -ENOMEM, "%s: no memory", path);
+			return fault_set(fault, -ENOMEM, "%s: out of memory", path);
 	return 0;
 }
 

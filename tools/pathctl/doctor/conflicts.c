@@ -33,9 +33,10 @@ static void report_multipathd(struct doctor *doctor, enum level level, const cha
 	machine_each(doctor, "/sys/block/dm-*", add_map, maps);
 	if (doctor->conflict.multipathd_pid > 0)
 		snprintf(pid, sizeof(pid), " (pid %d)", doctor->conflict.multipathd_pid);
-	found(doctor, level, "multipathd", remedy, "it %s%s%s%s%s",
-	      doctor->conflict.multipathd == CONFLICT_RUNS ? "runs" : "is started by its socket",
-	      pid, consequence, *maps ? "; maps it takes for its own: " : "", maps);
+	found(doctor, level, "multipathd", remedy, "%s%s%s%s%s",
+	      doctor->conflict.multipathd == CONFLICT_RUNS ? "running"
+							   : "can be started by socket activation",
+	      pid, consequence, *maps ? "; maps that multipathd would manage: " : "", maps);
 }
 
 static void check_multipathd(struct doctor *doctor)
@@ -45,21 +46,22 @@ static void check_multipathd(struct doctor *doctor)
 
 	if (conflict->multipathd == CONFLICT_ABSENT)
 		found(doctor, LEVEL_OK, "multipathd", NULL,
-		      conflict->replaced ? "pathd's own is in its place" : "it does not run");
+		      conflict->replaced ? "replaced by pathd's multipathd front end"
+					 : "not running");
 	else if (!doctor->kernel_plane)
 		report_multipathd(doctor, LEVEL_NOTE, NULL,
-				  ", which does not touch the engine plane");
+				  "; this does not affect the engine data plane");
 	else if (!doctor->settings.beside_multipathd)
-		report_multipathd(
-			doctor, LEVEL_PROBLEM, MASK_MULTIPATHD ", or beside-multipathd = yes",
-			", which takes over or removes pathd's maps: the kernel plane does "
-			"not start beside it");
+		report_multipathd(doctor, LEVEL_PROBLEM,
+				  MASK_MULTIPATHD ", or set coexist-with-multipathd = yes",
+				  "; it would take over or remove pathd's maps, so the kernel data "
+				  "plane refuses to start");
 	else if (danger)
 		found(doctor, LEVEL_WARNING, "multipathd", NULL, "%s", danger);
 	else
 		found(doctor, LEVEL_OK, "multipathd", NULL,
-		      "it runs beside pathd, as beside-multipathd says, and its blacklist leaves "
-		      "pathd's disks alone");
+		      "running alongside pathd (coexist-with-multipathd = yes); its blacklist "
+		      "excludes pathd's disks");
 }
 
 /* When iscsid starts, it logs in again on every session whose sysfs creator is not -1. */
@@ -75,19 +77,21 @@ static void check_iscsid(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_at_risk, at_risk);
 	if (doctor->conflict.iscsid == CONFLICT_ABSENT)
-		found(doctor, LEVEL_OK, "iscsid", NULL, "it does not run");
+		found(doctor, LEVEL_OK, "iscsid", NULL, "not running");
 	else if (*at_risk)
 		found(doctor, LEVEL_WARNING, "iscsid", MASK_ISCSID,
-		      "it %s; when it is started it logs in anew what it once made itself, although "
-		      "pathd has it now: %s",
-		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs"
-							       : "is started by its socket",
+		      "%s; at its next start, iscsid will log in again on these sessions, which "
+		      "it created but pathd now manages: %s",
+		      doctor->conflict.iscsid == CONFLICT_RUNS
+			      ? "running"
+			      : "can be started by socket activation",
 		      at_risk);
 	else
 		found(doctor, LEVEL_NOTE, "iscsid", NULL,
-		      "it %s; it keeps to its own sessions, as pathd does",
-		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs"
-							       : "is started by its socket");
+		      "%s; iscsid and pathd each manage only their own sessions",
+		      doctor->conflict.iscsid == CONFLICT_RUNS
+			      ? "running"
+			      : "can be started by socket activation");
 }
 
 static void check_open_iscsi(struct doctor *doctor)
@@ -125,9 +129,8 @@ static void check_next_boot(struct doctor *doctor)
 	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
 	if (*names && !doctor->conflict.replaced && doctor->kernel_plane &&
 	    !doctor->settings.beside_multipathd)
-		found(doctor, LEVEL_WARNING, "next start", MASK_MULTIPATHD,
-		      "%s: enabled: after the next boot the kernel plane does not start beside it",
-		      names);
+		found(doctor, LEVEL_WARNING, "next boot", MASK_MULTIPATHD,
+		      "%s: enabled, which will prevent the kernel data plane from starting", names);
 }
 
 static void add_session(struct doctor *doctor, const char *path, void *owner)
@@ -148,9 +151,9 @@ static void check_foreign_sessions(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session, sessions);
 	if (*sessions)
-		found(doctor, LEVEL_NOTE, "sessions of others",
-		      "`iscsiadm -m session` shows them; adopt = all lets pathd take them over at "
-		      "its next start, unless iscsid runs",
+		found(doctor, LEVEL_NOTE, "sessions not managed by pathd",
+		      "see `iscsiadm -m session`; with adopt = all, pathd adopts them at its next "
+		      "start unless iscsid is running",
 		      "%s", sessions);
 }
 

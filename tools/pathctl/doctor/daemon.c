@@ -16,8 +16,8 @@
 static void check_configuration(struct doctor *doctor)
 {
 	if (*doctor->settings_error)
-		found(doctor, LEVEL_PROBLEM, "configuration", "`pathd --check-config` tells more",
-		      "%s", doctor->settings_error);
+		found(doctor, LEVEL_PROBLEM, "configuration",
+		      "run `pathd --check-config` for details", "%s", doctor->settings_error);
 }
 
 static void check_daemon(struct doctor *doctor)
@@ -28,19 +28,19 @@ static void check_daemon(struct doctor *doctor)
 		found(doctor, LEVEL_PROBLEM, "daemon",
 		      doctor->context->error == EACCES
 			      ? "run pathctl as root, or add yourself to group pathd"
-			      : "`systemctl start pathd`, then `journalctl -u pathd` if it does not stay",
-		      "no daemon answers on %s: %s", doctor->context->socket_path,
+			      : "run `systemctl start pathd`; if it fails, see `journalctl -u pathd`",
+		      "cannot reach pathd at %s: %s", doctor->context->socket_path,
 		      strerror(doctor->context->error));
 		return;
 	}
 	version = text_of(doctor->status, "version");
 	if (strcmp(version, PATHD_VERSION) == 0)
-		found(doctor, LEVEL_OK, "daemon", NULL, "pathd %s answers, pid %lld", version,
+		found(doctor, LEVEL_OK, "daemon", NULL, "pathd %s is running, pid %lld", version,
 		      (long long)number_of(doctor->status, "pid"));
 	else
 		found(doctor, LEVEL_PROBLEM, "daemon",
-		      "restart the daemon, or install both of one version",
-		      "pathctl is %s, pathd is %s", PATHD_VERSION, version);
+		      "restart pathd, or install the same version of both programs",
+		      "version mismatch: pathctl is %s, pathd is %s", PATHD_VERSION, version);
 }
 
 static void check_reported_problems(struct doctor *doctor)
@@ -55,11 +55,11 @@ static void check_reported_problems(struct doctor *doctor)
 
 static void check_ignored_options(struct doctor *doctor)
 {
-	const char *options = text_of(doctor->status, "idle_options");
+	const char *options = text_of(doctor->status, "ignored_options");
 
 	if (*options)
 		found(doctor, LEVEL_NOTE, "configuration", NULL,
-		      "the %s plane does not look at these options: %s",
+		      "the %s data plane ignores these options: %s",
 		      text_of(doctor->status, "plane"), options);
 }
 
@@ -124,10 +124,11 @@ static void check_portal_groups(struct doctor *doctor)
 	}
 	if (*portals)
 		found(doctor, LEVEL_NOTE, "portal groups",
-		      "log in to another portal of the group, or let the target put its ports into "
-		      "one; else a longer reinstate-timeout is safer",
-		      "with a single portal: while it is dead, nobody can tell whether writes that "
-		      "were lost on it are over, and they are sent again after reinstate-timeout: %s",
+		      "log in to a second portal of the group, or put the target's ports into one "
+		      "portal group; otherwise, increase reinstate-timeout",
+		      "only one portal of the group is in use; if it fails, unacknowledged writes "
+		      "are resent after reinstate-timeout, and the originals may still overwrite "
+		      "newer data: %s",
 		      portals);
 }
 
@@ -145,8 +146,8 @@ static void check_portal_redundancy(struct doctor *doctor)
 		if (!same(first, element_of(doctor->sessions, "sessions", i), "portal"))
 			return;
 	found(doctor, LEVEL_NOTE, "paths",
-	      "`pathctl portal add` another address of the storage, then log in again",
-	      "all sessions are at %s: when that fails, nothing takes over",
+	      "add another portal of the array with `pathctl portal add`, then log in again",
+	      "all sessions use portal %s, which is a single point of failure",
 	      text_of(first, "portal"));
 }
 

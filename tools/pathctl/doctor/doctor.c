@@ -149,18 +149,22 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "root", "DIR", "look at a machine whose files are below DIR", false },
+	{ "root", "DIR", "check the system whose root directory is DIR", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
-	{ "", "", 0, 0, "Look for what may be wrong with this machine",
-	  "Looks at the daemon, at what the kernel offers, for iscsid and multipathd, at udev rules,\n"
-	  "queues without a timer, timers that fight each other, limits, rights and folders. Each line\n"
-	  "is `ok`, `note`, `warning` or `problem`: what: why: remedy. Exit status 1 when there is a\n"
-	  "problem. Works without the daemon too; changes nothing.",
+	{ "", "", 0, 0, "Check this host for configuration problems",
+	  "Checks the daemon, kernel features, conflicts with iscsid and multipathd, udev "
+	  "rules, I/O "
+	  "queueing, timeouts, the network, resource limits, permissions and directories. "
+	  "Each line has "
+	  "the form LEVEL: SUBJECT: FINDING: HINT, where LEVEL is `ok`, `note`, `warning` or "
+	  "`problem`. "
+	  "The exit status is 1 if a problem is found. Works without the daemon and changes "
+	  "nothing.",
 	  options, run },
 	{ 0 },
 };
 
-const struct noun noun_doctor = { "doctor", "What may be wrong", verbs };
+const struct noun noun_doctor = { "doctor", "Check this host for configuration problems", verbs };

@@ -60,15 +60,15 @@ static void check_limits(struct doctor *doctor)
 	    sscanf(line + strlen(prefix), "%*s %31s", hard) == 1) {
 		if (strcmp(hard, "unlimited") != 0 && atoll(hard) < DESCRIPTORS_MIN)
 			found(doctor, LEVEL_WARNING, "open files",
-			      "LimitNOFILE=65536 in pathd.service",
-			      "the daemon may open %s: not enough for 8192 sessions", hard);
+			      "set LimitNOFILE=65536 in pathd.service",
+			      "the daemon's limit is %s, which is too low for 8192 sessions", hard);
 		else
-			found(doctor, LEVEL_OK, "open files", NULL, "the daemon may open %s", hard);
+			found(doctor, LEVEL_OK, "open files", NULL, "the daemon's limit is %s",
+			      hard);
 	}
 	if (read_proc_line(doctor, "oom_score_adj", "", oom, sizeof(oom)) && atoi(oom) > -1000)
-		found(doctor, LEVEL_NOTE, "memory", "OOMScoreAdjust=-1000 in pathd.service",
-		      "the kernel may end the daemon when memory is short (oom_score_adj %d)",
-		      atoi(oom));
+		found(doctor, LEVEL_NOTE, "memory", "set OOMScoreAdjust=-1000 in pathd.service",
+		      "the OOM killer may kill the daemon (oom_score_adj %d)", atoi(oom));
 }
 
 static void check_capabilities(struct doctor *doctor)
@@ -80,7 +80,7 @@ static void check_capabilities(struct doctor *doctor)
 	} needed[] = {
 		{ CAP_SYS_ADMIN, "CAP_SYS_ADMIN", "sessions and device-mapper" },
 		{ CAP_SYS_RAWIO, "CAP_SYS_RAWIO", "SCSI commands to disks" },
-		{ CAP_NET_ADMIN, "CAP_NET_ADMIN", "buffers for many events" },
+		{ CAP_NET_ADMIN, "CAP_NET_ADMIN", "large netlink receive buffers" },
 	};
 	char line[200];
 	unsigned long long set;
@@ -92,8 +92,9 @@ static void check_capabilities(struct doctor *doctor)
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (!(set >> needed[i].number & 1))
 			found(doctor, LEVEL_PROBLEM, needed[i].name,
-			      "run it as root, and let CapabilityBoundingSet= have it",
-			      "the daemon does not have it: it needs it for %s", needed[i].use);
+			      "run pathd as root, and add the capability to CapabilityBoundingSet=",
+			      "the daemon lacks this capability, which it needs for %s",
+			      needed[i].use);
 }
 
 static void check_group(struct doctor *doctor)
@@ -116,7 +117,7 @@ static void check_group(struct doctor *doctor)
 		found(doctor, LEVEL_OK, "control-group", NULL, "group %s exists", name);
 	else
 		found(doctor, LEVEL_NOTE, "control-group", "`systemd-sysusers`",
-		      "there is no group %s: only root can use pathctl", name);
+		      "group %s does not exist, so only root can use pathctl", name);
 }
 
 /* Write access to this file or directory gives control over what runs as root. */
@@ -130,7 +131,7 @@ static void check_write_permission(struct doctor *doctor, const char *path, void
 	    (file.st_mode & (S_IWGRP | S_IWOTH)) == 0)
 		return;
 	snprintf(remedy, sizeof(remedy), "`chmod go-w %s`", path);
-	found(doctor, LEVEL_PROBLEM, path, remedy, "others than its owner can write it (%04o)",
+	found(doctor, LEVEL_PROBLEM, path, remedy, "writable by group or others (mode %04o)",
 	      file.st_mode & 07777);
 }
 
@@ -145,7 +146,7 @@ static void check_read_permission(struct doctor *doctor, const char *path, void 
 	    (file.st_mode & (S_IRWXG | S_IRWXO)) == 0)
 		return;
 	snprintf(remedy, sizeof(remedy), "`chmod go= %s`", path);
-	found(doctor, LEVEL_PROBLEM, path, remedy, "others than its owner can read it (%04o)",
+	found(doctor, LEVEL_PROBLEM, path, remedy, "accessible by group or others (mode %04o)",
 	      file.st_mode & 07777);
 }
 
@@ -199,9 +200,9 @@ static void check_state_device(struct doctor *doctor)
 	if (find_backing_device(doctor, dir, device) &&
 	    machine_read(doctor, uuid, sizeof(uuid), "/sys/dev/block/%s/dm/uuid", device) &&
 	    (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0))
-		found(doctor, LEVEL_WARNING, dir, "state-dir on a local disk",
-		      "it lies on a map: while that map has no path, pathd cannot write what "
-		      "bringing it back needs");
+		found(doctor, LEVEL_WARNING, dir, "set state-dir to a directory on a local disk",
+		      "the state directory is on a multipath device; if all its paths fail, pathd "
+		      "cannot write the state that it needs to restore them");
 }
 
 static void check_directories(struct doctor *doctor)
@@ -212,18 +213,18 @@ static void check_directories(struct doctor *doctor)
 	struct statvfs space;
 
 	if (machine_has(doctor, "%s", state))
-		found(doctor, LEVEL_OK, state, NULL, "the state folder is there");
+		found(doctor, LEVEL_OK, state, NULL, "the state directory exists");
 	else
 		found(doctor, LEVEL_NOTE, state, NULL,
-		      "the state folder is made when the daemon starts");
+		      "the state directory will be created when the daemon starts");
 	if (doctor->status && !machine_has(doctor, "%s", run_dir))
-		found(doctor, LEVEL_PROBLEM, run_dir, "start the daemon again",
-		      "the folder of its sockets is gone");
+		found(doctor, LEVEL_PROBLEM, run_dir, "restart pathd",
+		      "the runtime directory, which holds the daemon's sockets, is missing");
 	if (live(doctor) && machine_path(doctor, full, sizeof(full), "%s", state) &&
 	    statvfs(full, &space) == 0 &&
 	    (uint64_t)space.f_bavail * space.f_frsize < STATE_FREE_BYTES_MIN)
-		found(doctor, LEVEL_PROBLEM, state, "make room there",
-		      "its file system is full: nothing that commands create can be kept");
+		found(doctor, LEVEL_PROBLEM, state, "free up space on that file system",
+		      "the file system is almost full, so pathd may be unable to store changes");
 }
 
 /* A state database dated in the future means that the clock was set back or was wrong earlier. */
@@ -236,8 +237,8 @@ static void check_clock(struct doctor *doctor)
 	if (machine_path(doctor, full, sizeof(full), "%s/pathd.db", doctor->settings.state_dir) &&
 	    stat(full, &file) == 0 && file.st_mtime > now + CLOCK_SLACK_S)
 		found(doctor, LEVEL_NOTE, "clock", "set the clock (`timedatectl`)",
-		      "the state database was written in the future: times in events and logs "
-		      "do not fit");
+		      "the modification time of the state database is in the future, so "
+		      "timestamps in events and logs may be wrong");
 }
 
 const struct check host_checks[] = {

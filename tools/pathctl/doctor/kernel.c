@@ -33,17 +33,19 @@ struct feature {
 
 static const struct feature features[] = {
 	{ "NETLINK_ISCSI", "/sys/class/iscsi_transport", "scsi_transport_iscsi", true,
-	  "sessions cannot be handed to the kernel" },
+	  "the kernel cannot run iSCSI sessions" },
 	{ "iscsi_tcp", "/sys/class/iscsi_transport/tcp", "iscsi_tcp", true,
-	  "sessions cannot be handed to the kernel" },
-	{ "SCSI disks", "/sys/bus/scsi/drivers/sd", "sd_mod", true, "units do not become disks" },
-	{ "sg", "/sys/class/scsi_generic", "sg", true, "disks cannot be asked who they are" },
+	  "the kernel cannot run iSCSI sessions" },
+	{ "SCSI disks", "/sys/bus/scsi/drivers/sd", "sd_mod", true,
+	  "LUNs do not appear as block devices" },
+	{ "sg", "/sys/class/scsi_generic", "sg", true,
+	  "pathd cannot send INQUIRY to identify disks" },
 	{ "device-mapper", "/sys/class/misc/device-mapper", "dm_mod", true,
-	  "there can be no maps" },
+	  "multipath devices cannot be created" },
 	{ "dm-multipath", "/sys/module/dm_multipath", "dm_multipath", true,
-	  "there can be no maps" },
+	  "multipath devices cannot be created" },
 	{ "dm-round-robin", "/sys/module/dm_round_robin", "dm_round_robin", true,
-	  "policies failover, round-robin and weighted-paths do not work" },
+	  "the policies failover, round-robin and weighted-paths do not work" },
 	{ "dm-queue-length", "/sys/module/dm_queue_length", "dm_queue_length", true,
 	  "the default policy, least-queue-depth, does not work" },
 	{ "dm-service-time", "/sys/module/dm_service_time", "dm_service_time", false,
@@ -107,18 +109,19 @@ static void check_data_plane(struct doctor *doctor)
 
 	if (doctor->status) {
 		doctor->kernel_plane = strcmp(text_of(doctor->status, "plane"), "kernel") == 0;
-		found(doctor, LEVEL_OK, "plane", NULL, "the %s plane runs%s%s",
+		found(doctor, LEVEL_OK, "plane", NULL, "the %s data plane is in use%s%s",
 		      text_of(doctor->status, "plane"), *reason ? ": " : "", reason);
 		return;
 	}
 	doctor->kernel_plane = strcmp(configured, "kernel") == 0 ||
 			       (strcmp(configured, "auto") == 0 && !missing);
 	if (strcmp(configured, "kernel") == 0 && missing)
-		found(doctor, LEVEL_PROBLEM, "plane", "plane = auto takes the engine plane",
+		found(doctor, LEVEL_PROBLEM, "plane",
+		      "set plane = auto to fall back to the engine data plane",
 		      "plane = kernel, but this kernel has no %s", missing);
 	else
 		found(doctor, LEVEL_OK, "plane", NULL,
-		      "plane = %s: pathd, when started, runs the %s plane%s%s", configured,
+		      "plane = %s: pathd will use the %s data plane%s%s", configured,
 		      doctor->kernel_plane ? "kernel" : "engine",
 		      missing && strcmp(configured, "auto") == 0 ? ", because this kernel has no "
 								 : "",
@@ -128,7 +131,7 @@ static void check_data_plane(struct doctor *doctor)
 static void check_features(struct doctor *doctor)
 {
 	char release[128] = "";
-	char modprobe[64];
+	char modprobe[80];
 
 	machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease");
 	found(doctor, LEVEL_OK, "kernel", NULL, "Linux %s", release);
@@ -138,16 +141,16 @@ static void check_features(struct doctor *doctor)
 					 : feature->needed     ? LEVEL_PROBLEM
 							       : LEVEL_WARNING;
 
-		snprintf(modprobe, sizeof(modprobe), "`modprobe %s`, or another kernel",
+		snprintf(modprobe, sizeof(modprobe), "run `modprobe %s`, or use another kernel",
 			 feature->module);
 		if (machine_has(doctor, "%s", feature->sysfs_path))
-			found(doctor, LEVEL_OK, feature->what, NULL, "the kernel has it");
+			found(doctor, LEVEL_OK, feature->what, NULL, "available in the kernel");
 		else if (can_be_loaded(doctor, feature->module))
 			found(doctor, LEVEL_OK, feature->what, NULL,
-			      "module %s is loaded when it is needed", feature->module);
+			      "module %s will be loaded on demand", feature->module);
 		else
 			found(doctor, level, feature->what, modprobe,
-			      "this kernel does not have it: %s", feature->use);
+			      "not available in this kernel: %s", feature->use);
 	}
 }
 
@@ -168,9 +171,9 @@ static void check_netlink(struct doctor *doctor)
 		    0 &&
 	    errno == ECONNREFUSED)
 		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "NETLINK_ISCSI",
-		      "run pathd in the first network namespace (containers: host network), or "
-		      "plane = engine",
-		      "nobody listens in this network namespace");
+		      "run pathd in the initial network namespace (in a container, use host "
+		      "networking), or set plane = engine",
+		      "the kernel's iSCSI transport is not reachable from this network namespace");
 }
 
 static void check_device_mapper(struct doctor *doctor)
@@ -185,13 +188,13 @@ static void check_device_mapper(struct doctor *doctor)
 	if (fd < 0 && errno == ENODEV) /* node without a driver; check_features() reports this */
 		return;
 	if (fd < 0 || ioctl(fd, DM_VERSION, &request) < 0)
-		found(doctor, LEVEL_NOTE, "device-mapper", "ask as root",
-		      "its version is not told to this user: %s", strerror(errno));
+		found(doctor, LEVEL_NOTE, "device-mapper", "run `pathctl doctor` as root",
+		      "cannot query its version: %s", strerror(errno));
 	else if (request.version[0] < DM_MAJOR_MIN ||
 		 (request.version[0] == DM_MAJOR_MIN && request.version[1] < DM_MINOR_MIN))
 		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "device-mapper",
-		      "Linux 4.14 or newer, or plane = engine",
-		      "version %u.%u.%u does not tell of its events", request.version[0],
+		      "use Linux 4.14 or newer, or set plane = engine",
+		      "version %u.%u.%u does not support event polling", request.version[0],
 		      request.version[1], request.version[2]);
 	else
 		found(doctor, LEVEL_OK, "device-mapper", NULL, "version %u.%u.%u",
@@ -212,8 +215,8 @@ static void check_uevents(struct doctor *doctor)
 	while (file && fgets(line, sizeof(line), file))
 		if (strcmp(line, "# CONFIG_DM_UEVENT is not set\n") == 0)
 			found(doctor, LEVEL_NOTE, "device-mapper", NULL,
-			      "built without DM_UEVENT: which path failed is read from the status "
-			      "of the map");
+			      "the kernel was built without CONFIG_DM_UEVENT, so pathd reads the "
+			      "map's status to find out which path failed");
 	if (file)
 		fclose(file);
 }

@@ -106,11 +106,12 @@ static void check_nic_redundancy(struct doctor *doctor)
 	if (*maps)
 		found(doctor, has_other_nics ? LEVEL_WARNING : LEVEL_NOTE, single,
 		      has_other_nics
-			      ? "`pathctl login TARGET --from all` uses each interface that has the "
-				"portals on its link"
+			      ? "`pathctl login TARGET --from all` uses every interface that is in "
+				"the same subnet as a portal"
 			      : NULL,
-		      "all paths leave by it%s: when it fails, nothing takes over: %s",
-		      has_other_nics ? "" : ", the only one of this host", maps);
+		      "this NIC%s is a single point of failure, because all paths of these maps "
+		      "use it: %s",
+		      has_other_nics ? "" : " (the host's only NIC)", maps);
 }
 
 /* ---- several interfaces in one subnet ---- */
@@ -175,24 +176,27 @@ static int64_t read_ipv4_sysctl(const struct doctor *doctor, const char *interfa
 static void check_interface(struct doctor *doctor, const char *interface)
 {
 	char other[IF_NAMESIZE];
-	char remedy[120];
+	char remedy[160];
 
 	if (!find_same_subnet(doctor, interface, other))
 		return;
 	if (read_ipv4_sysctl(doctor, other, "arp_ignore") == 0)
 		found(doctor, LEVEL_WARNING, interface,
-		      "`sysctl -w net.ipv4.conf.all.arp_ignore=1`, and in "
+		      "run `sysctl -w net.ipv4.conf.all.arp_ignore=1`, and add the setting to "
 		      "/etc/sysctl.d",
-		      "%s is in the same subnet and answers for its address, too: what comes in there "
-		      "does not reach a session that is bound to %s",
+		      "%s is in the same subnet and also replies to ARP requests for this "
+		      "interface's address; packets that arrive there do not reach sessions bound "
+		      "to %s",
 		      other, interface);
 	if (read_ipv4_sysctl(doctor, interface, "rp_filter") != 1)
 		return;
 	snprintf(remedy, sizeof(remedy),
-		 "`sysctl -w net/ipv4/conf/%s/rp_filter=2`, and in /etc/sysctl.d", interface);
+		 "run `sysctl -w net/ipv4/conf/%s/rp_filter=2`, and add the setting to "
+		 "/etc/sysctl.d",
+		 interface);
 	found(doctor, LEVEL_WARNING, interface, remedy,
-	      "%s is in the same subnet, and rp_filter drops what comes in here but would be answered "
-	      "there",
+	      "%s is in the same subnet, and strict rp_filter drops incoming packets whose "
+	      "replies would be routed through that interface",
 	      other);
 }
 

@@ -71,7 +71,7 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 	char uuid[160];
 	char name[128];
 	char what[140];
-	char remedy[200];
+	char remedy[256];
 	char table[4096];
 
 	if (!machine_read(doctor, uuid, sizeof(uuid), "%s/dm/uuid", path) ||
@@ -81,11 +81,13 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 		return;
 	snprintf(what, sizeof(what), "map %s", name);
 	snprintf(remedy, sizeof(remedy),
-		 "start pathd, or `dmsetup message %s 0 fail_if_no_path` to let its I/O fail",
+		 "start pathd, or run `dmsetup message %s 0 fail_if_no_path` to fail the "
+		 "queued I/O",
 		 name);
 	if (!daemon_map(doctor, name) && doctor->conflict.multipathd != CONFLICT_RUNS)
 		found(doctor, LEVEL_WARNING, what, remedy,
-		      "it queues I/O while it has no path, and nobody is there to end that");
+		      "queue_if_no_path is set, but no daemon manages this map; if all paths "
+		      "fail, I/O is queued indefinitely");
 }
 
 static void check_unmanaged_maps(struct doctor *doctor)
@@ -107,8 +109,8 @@ static void check_indefinite_queueing(struct doctor *doctor)
 		snprintf(remedy, sizeof(remedy), "`pathctl map set %s --no-path 900000`",
 			 text_of(map, "name"));
 		found(doctor, LEVEL_NOTE, what, remedy,
-		      "no-path = queue: without a path its I/O waits for ever, and processes that "
-		      "wait cannot be ended");
+		      "no-path = queue: if all paths fail, I/O is queued indefinitely, and the "
+		      "waiting processes cannot be killed");
 	}
 }
 
@@ -123,19 +125,20 @@ static void check_kernel_timer(struct doctor *doctor)
 
 	if (timeout_s < 0)
 		return;
-	snprintf(remedy, sizeof(remedy), "`echo 0 >%s`, or a larger number there", file);
+	snprintf(remedy, sizeof(remedy), "run `echo 0 >%s`, or write a larger value", file);
 	if (timeout_s == 0)
 		found(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
-		      "off: pathd's own timer ends the waiting");
+		      "disabled; pathd's no-path setting limits how long I/O is queued");
 	else if (wait_ms < 0 || timeout_s * 1000 < wait_ms)
 		found(doctor, doctor->kernel_plane ? LEVEL_WARNING : LEVEL_NOTE,
 		      "queue_if_no_path_timeout_secs", remedy,
-		      "the kernel ends the waiting after %lld s, sooner than no-path in pathd.conf "
-		      "says",
+		      "the kernel fails queued I/O after %lld s, earlier than no-path in "
+		      "pathd.conf specifies",
 		      (long long)timeout_s);
 	else
 		found(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
-		      "%lld s: later than pathd's own timer", (long long)timeout_s);
+		      "%lld s, which does not expire before pathd's no-path-timeout",
+		      (long long)timeout_s);
 }
 
 static void check_hung_task_panic(struct doctor *doctor)
@@ -147,9 +150,9 @@ static void check_hung_task_panic(struct doctor *doctor)
 
 	if (panics > 0 && limit_s > 0 && (wait_ms < 0 || wait_ms >= limit_s * 1000))
 		found(doctor, LEVEL_PROBLEM, "hung_task_panic",
-		      "`sysctl kernel.hung_task_panic=0`, or a shorter no-path-timeout",
-		      "the machine panics when a process waits for %lld s, and I/O without a path "
-		      "may wait longer",
+		      "run `sysctl kernel.hung_task_panic=0`, or set a shorter no-path-timeout",
+		      "the kernel panics if a process is blocked for %lld s, but I/O may be "
+		      "queued for longer when all paths fail",
 		      (long long)limit_s);
 }
 
@@ -170,9 +173,10 @@ static void check_data_digests(struct doctor *doctor)
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_without_digest, sessions);
 	if (*sessions)
 		found(doctor, LEVEL_WARNING, "data digest",
-		      "let the target take CRC32C, and keep data-digest = auto",
-		      "none: what is under way of a write when its path is lost may turn into later "
-		      "data, and overwrite a block that they are not meant for: %s",
+		      "enable CRC32C data digests on the target, and keep data-digest = auto",
+		      "disabled; after a path failure, the old connection may still send a write "
+		      "from memory that has been reused, and the target would store unrelated "
+		      "data: %s",
 		      sessions);
 }
 

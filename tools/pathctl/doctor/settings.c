@@ -29,7 +29,8 @@ static const struct option options[] = {
 	{ "daemon", "run-dir", KIND_TEXT, MEMBER(run_dir) },
 	{ "daemon", "state-dir", KIND_TEXT, MEMBER(state_dir) },
 	{ "daemon", "control-group", KIND_TEXT, MEMBER(control_group) },
-	{ "daemon", "beside-multipathd", KIND_FLAG, MEMBER(beside_multipathd) },
+	{ "daemon", "coexist-with-multipathd", KIND_FLAG, MEMBER(beside_multipathd) },
+	{ "daemon", "beside-multipathd", KIND_FLAG, MEMBER(beside_multipathd) }, /* name in 0.1.0 */
 	{ "session", "path-timeout", KIND_NUMBER, MEMBER(path_timeout_ms) },
 	{ "session", "command-timeout", KIND_NUMBER, MEMBER(command_timeout_ms) },
 	{ "session", "reconnect-max", KIND_NUMBER, MEMBER(reconnect_max_ms) },
@@ -106,7 +107,8 @@ static void read_file(struct doctor *doctor, const char *path, void *owner)
 	fclose(file);
 	if (line > 0 && *doctor->settings_error == '\0')
 		snprintf(doctor->settings_error, sizeof(doctor->settings_error),
-			 "%s, line %d: this is no option", path, line);
+			 "%s, line %d: syntax error: expected [SECTION] or OPTION = VALUE", path,
+			 line);
 }
 
 void settings_read(struct doctor *doctor)

@@ -124,24 +124,24 @@ static void check_sessions(struct doctor *doctor)
 	if (*mismatches.sessions)
 		found(doctor, LEVEL_WARNING, "recovery_tmo",
 		      mismatches.by_multipathd
-			      ? "keep multipathd from these disks, then log out and in again"
-			      : "log out and in again",
-		      "somebody wrote it, and pathd cannot say any more how long the kernel holds the "
-		      "I/O of a lost path: %s%s",
+			      ? "blacklist these disks in multipath.conf, then log out and log in again"
+			      : "log out and log in again",
+		      "set through sysfs by another program, so pathd no longer controls how long "
+		      "the kernel blocks the I/O of a failed path: %s%s",
 		      mismatches.sessions,
 		      mismatches.by_multipathd ? " (multipathd writes 5 by default)" : "");
 	if (*mismatches.timeouts)
 		found(doctor, LEVEL_WARNING, "device/timeout",
 		      "remove the udev rule that sets it (`grep -r timeout /etc/udev/rules.d "
 		      "/lib/udev/rules.d`), or set command-timeout",
-		      "a command without an answer ends when the kernel says, not after "
-		      "command-timeout (%lld ms): %s",
+		      "the SCSI command timeout of these disks differs from command-timeout (%lld "
+		      "ms): %s",
 		      (long long)doctor->settings.command_timeout_ms, mismatches.timeouts);
 	if (*mismatches.hosts)
 		found(doctor, LEVEL_NOTE, "eh_deadline",
-		      "`echo 10 >/sys/class/scsi_host/HOST/eh_deadline` bounds it",
-		      "off: a unit that answers nothing on a living connection may hold the error "
-		      "handling of its host for minutes: %s",
+		      "set a limit with `echo 10 >/sys/class/scsi_host/HOST/eh_deadline`",
+		      "off: if a LUN stops responding while its connection stays up, SCSI error "
+		      "handling may block its SCSI host for minutes: %s",
 		      mismatches.hosts);
 }
 
@@ -152,26 +152,27 @@ static void check_settings(struct doctor *doctor)
 
 	if (settings->command_timeout_ms < settings->path_timeout_ms)
 		found(doctor, LEVEL_WARNING, "command-timeout",
-		      "command-timeout above path-timeout",
-		      "%lld ms are less than path-timeout, %lld ms: commands are aborted before a "
-		      "silent path is given up",
+		      "set command-timeout higher than path-timeout",
+		      "%lld ms is less than path-timeout (%lld ms), so commands are aborted "
+		      "before an unresponsive path is failed",
 		      (long long)settings->command_timeout_ms,
 		      (long long)settings->path_timeout_ms);
 	if (queue_ms > 0 && queue_ms < settings->path_timeout_ms + settings->reconnect_max_ms)
 		found(doctor, LEVEL_WARNING, "no-path-timeout",
-		      "no-path-timeout above path-timeout and reconnect-max together",
-		      "%lld ms: a map may fail its I/O before a lost session is tried again "
-		      "(path-timeout %lld ms, reconnect-max %lld ms)",
+		      "set no-path-timeout higher than the sum of path-timeout and reconnect-max",
+		      "%lld ms: a map may fail its I/O before pathd tries to reconnect a failed "
+		      "session (path-timeout %lld ms, reconnect-max %lld ms)",
 		      (long long)queue_ms, (long long)settings->path_timeout_ms,
 		      (long long)settings->reconnect_max_ms);
 	if (settings->path_timeout_ms < TCP_RTO_MIN_MS + TCP_RTO_MIN_MS / 4)
-		found(doctor, LEVEL_NOTE, "path-timeout", "path-timeout of 250 ms or more",
-		      "%lld ms: TCP sends a lost segment again after %d ms at first, so that one "
-		      "lost segment costs the path",
+		found(doctor, LEVEL_NOTE, "path-timeout", "set path-timeout to 250 ms or more",
+		      "%lld ms: TCP waits at least %d ms before it retransmits, so a single lost "
+		      "segment can fail the path",
 		      (long long)settings->path_timeout_ms, TCP_RTO_MIN_MS);
 	if (doctor->kernel_plane && settings->has_nbd_options)
 		found(doctor, LEVEL_NOTE, "[nbd]", NULL,
-		      "options of the engine plane; the kernel plane does not read them");
+		      "these options apply only to the engine data plane; the kernel data plane "
+		      "ignores them");
 }
 
 const struct check timer_checks[] = {

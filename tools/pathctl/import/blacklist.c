@@ -21,8 +21,9 @@
 
 #define REGEX_CHARS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */
 #define EXCEPTIONS "blacklist_exceptions"
-#define OTHER_TRANSPORTS \
-	"write `exclude = TRANSPORT:*/*` to [claim], as `pathctl session list` names it"
+#define OTHER_TRANSPORTS                                                                   \
+	"add `exclude = TRANSPORT:*/*` to [claim], with the transport name from `pathctl " \
+	"session list`"
 
 /** The attributes of a disk that entries are matched against. */
 struct disk {
@@ -104,7 +105,8 @@ static void exclude_wwid(struct plan *plan, const char *what, const char *wwid)
 	struct fault fault = { 0 };
 
 	if (!section)
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd cannot name such a unit");
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "this WWID cannot be used in a [map WWID] section");
 	else if (plan_set(plan, section, "use", "no", &fault) < 0)
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	else
@@ -192,10 +194,9 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 		if (wwid)
 			exclude_wwid(plan, what, wwid);
 		else
-			plan_report(
-				plan, PLAN_NOT_IMPORTED, what,
-				"%s has no number for an identity: write `exclude = %s/%s` to [claim]",
-				disk.name, vendor, product);
+			plan_report(plan, PLAN_NOT_IMPORTED, what,
+				    "%s has no numeric WWID: add `exclude = %s/%s` to [claim]",
+				    disk.name, vendor, product);
 		any = true;
 	}
 	free_identities(identities);
@@ -210,12 +211,11 @@ static void import_wwid(struct plan *plan, const struct conf *conf, const struct
 {
 	exclude_matching_luns(plan, conf, entry, root, what);
 	if (entry->value[strcspn(entry->value, REGEX_CHARS)])
-		plan_report(
-			plan, PLAN_NOT_IMPORTED, what,
-			"pathd takes single identities: [map WWID] use = no for each that comes, or "
-			"exclude in [claim]");
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "WWID patterns are not supported: set use = no in [map WWID] for "
+			    "each future LUN, or use exclude in [claim]");
 	else if (is_excepted(conf, entry, &(struct disk){ .wwid = entry->value }))
-		plan_report(plan, PLAN_NOT_NEEDED, what, "an exception takes it back");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "overridden by blacklist_exceptions");
 	else
 		exclude_wwid(plan, what, entry->value);
 }
@@ -230,10 +230,9 @@ static void import_device(struct plan *plan, const struct conf *conf,
 
 	if (!pattern || is_excepted(conf, entry, NULL)) {
 		exclude_matching_luns(plan, conf, entry, root, what);
-		plan_report(
-			plan, PLAN_NOT_IMPORTED, what,
-			"for units that come: write it to exclude of [claim], as VENDOR/PRODUCT, or "
-			"its exceptions to include");
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "to cover future LUNs, add it as VENDOR/PRODUCT to exclude in "
+			    "[claim], or add its exceptions to include");
 	} else if (plan_add(plan, "claim", "exclude", pattern, &fault) < 0) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	} else {
@@ -250,7 +249,8 @@ static void import_protocol(struct plan *plan, const struct conf *conf,
 		const char *why;
 	} rows[] = {
 		{ "scsi:iscsi", NULL,
-		  "pathd is for iSCSI: transports = none in [claim] ends all maps" },
+		  "this would exclude all iSCSI LUNs; to disable all maps, set transports = "
+		  "none in [claim]" },
 		{ "scsi:fcp", "fc:*/*", NULL },
 		{ "scsi:sas", "sas:*/*", NULL },
 		{ "scsi:srp", NULL, OTHER_TRANSPORTS },
@@ -274,7 +274,7 @@ static void import_protocol(struct plan *plan, const struct conf *conf,
 	}
 	if (!any)
 		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "it leaves out nothing that pathd makes maps of");
+			    "matches no protocol for which pathd creates maps");
 }
 
 /* Device names change between boots, so exclude the LUNs that currently have a matching name. */
@@ -283,7 +283,7 @@ static void import_devnode(struct plan *plan, const struct conf *conf,
 {
 	if (!exclude_matching_luns(plan, conf, entry, root, what))
 		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "no disk that would get a map is left alone for its name");
+			    "matches no disk for which pathd would create a map");
 }
 
 static void import_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
@@ -300,9 +300,11 @@ static void import_entry(struct plan *plan, const struct conf *conf, const struc
 	} else if (strcmp(entry->key, "protocol") == 0) {
 		import_protocol(plan, conf, entry, what);
 	} else if (strcmp(entry->key, "property") == 0) {
-		plan_report(plan, PLAN_NOT_NEEDED, what, "pathd does not ask udev");
+		plan_report(plan, PLAN_NOT_NEEDED, what,
+			    "pathd does not select disks by udev properties");
 	} else {
-		plan_report(plan, PLAN_NOT_NEEDED, what, "multipath-tools do not know it either");
+		plan_report(plan, PLAN_NOT_NEEDED, what,
+			    "not a valid multipath-tools keyword either");
 	}
 }
 
@@ -329,10 +331,9 @@ static bool report_invalid_regex(struct plan *plan, const struct conf_entry *ent
 		return false;
 	}
 	regerror(code, &regex, reason, sizeof(reason));
-	plan_report(
-		plan, PLAN_NOT_IMPORTED, what,
-		"is no regular expression (%s), and counts for no disk: mend it, and import again",
-		reason);
+	plan_report(plan, PLAN_NOT_IMPORTED, what,
+		    "invalid regular expression (%s), applied to no disk; fix it and import again",
+		    reason);
 	return true;
 }
 
@@ -352,6 +353,6 @@ void import_blacklist(struct plan *plan, const struct conf *conf, const char *ro
 			import_entry(plan, conf, entry, root, what);
 		else if (strcmp(entry->key, "wwid") != 0)
 			plan_report(plan, PLAN_NOT_NEEDED, what,
-				    "what is not left out becomes a map");
+				    "pathd creates a map for every LUN that is not excluded");
 	}
 }

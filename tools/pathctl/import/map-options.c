@@ -104,12 +104,12 @@ static void import_policy(const struct scope *scope)
 	if (policy)
 		set(scope, selector, "policy", policy);
 	else if (selector)
-		report(scope, PLAN_NOT_IMPORTED, selector, "pathd has no such policy");
+		report(scope, PLAN_NOT_IMPORTED, selector, "pathd has no equivalent policy");
 	if (grouping && strcmp(grouping->value, "multibus") == 0 && !policy)
 		set(scope, grouping, "policy", "round-robin");
 	else if (grouping)
 		report(scope, PLAN_NOT_NEEDED, grouping,
-		       "each policy uses the paths of the best access state");
+		       "all policies use the paths with the best ALUA state");
 }
 
 static uint64_t polling_s(const struct scope *scope)
@@ -132,14 +132,15 @@ static void import_no_path(const struct scope *scope)
 	if (features && !retry && strstr(features->value, "queue_if_no_path"))
 		set(scope, features, "no-path", "queue");
 	else if (features)
-		report(scope, PLAN_NOT_NEEDED, features, "pathd makes the table as it needs it");
+		report(scope, PLAN_NOT_NEEDED, features,
+		       "pathd sets the table features automatically");
 	if (!retry)
 		return;
 	if (strcmp(value, "queue") == 0 || strcmp(value, "fail") == 0) {
 		set(scope, retry, "no-path", value);
 	} else if (*end || !*value || count > NO_PATH_MAX_MS / 1000 / polling_s(scope)) {
 		report(scope, PLAN_NOT_IMPORTED, retry,
-		       "must be fail, queue or a number, a day at most");
+		       "must be fail, queue, or a retry count that amounts to at most one day");
 	} else if (count == 0) {
 		set(scope, retry, "no-path", "fail");
 	} else {
@@ -161,7 +162,7 @@ static void import_failback(const struct scope *scope)
 	}
 	set(scope, entry, "failback", "immediate");
 	report(scope, PLAN_NOT_IMPORTED, entry,
-	       "pathd knows immediate and manual only: immediate is taken");
+	       "pathd supports only immediate and manual; using immediate");
 }
 
 /* ---- independent options ---- */
@@ -179,8 +180,7 @@ static void import_checker(const struct scope *scope)
 	if (checker)
 		set(scope, entry, "verify-with", checker);
 	else if (entry)
-		report(scope, PLAN_NOT_NEEDED, entry,
-		       "pathd knows such arrays by what they answer");
+		report(scope, PLAN_NOT_NEEDED, entry, "pathd detects the array type automatically");
 }
 
 static void import_polling(const struct scope *scope)
@@ -192,7 +192,8 @@ static void import_polling(const struct scope *scope)
 		return;
 	snprintf(interval, sizeof(interval), "%" PRIu64, polling_s(scope) * 1000);
 	if (polling_s(scope) == POLLING_S || polling_s(scope) > 3600)
-		report(scope, PLAN_NOT_NEEDED, entry, "pathd hears of a lost path at once");
+		report(scope, PLAN_NOT_NEEDED, entry,
+		       "pathd detects path failures without polling");
 	else
 		set(scope, entry, "verify-interval", interval);
 }
@@ -202,28 +203,32 @@ static const struct {
 	enum plan_outcome outcome;
 	const char *why;
 } other_options[] = {
-	{ "prio", PLAN_NOT_NEEDED, "pathd asks the unit which of its ports are best" },
-	{ "prio_callout", PLAN_NOT_NEEDED, "pathd asks the unit which of its ports are best" },
+	{ "prio", PLAN_NOT_NEEDED, "pathd reads the path priorities from the LUN" },
+	{ "prio_callout", PLAN_NOT_NEEDED, "pathd reads the path priorities from the LUN" },
 	{ "prio_args", PLAN_NOT_IMPORTED,
-	  "`pathctl policy set MAP --preferred PATH` prefers a path" },
-	{ "hardware_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
-	{ "retain_attached_hw_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
+	  "to prefer a path, use `pathctl policy set MAP --preferred PATH`" },
+	{ "hardware_handler", PLAN_NOT_NEEDED, "the kernel attaches the handler automatically" },
+	{ "retain_attached_hw_handler", PLAN_NOT_NEEDED,
+	  "the kernel attaches the handler automatically" },
 	{ "find_multipaths", PLAN_NOT_NEEDED,
-	  "each iSCSI unit becomes a map, unless somebody uses its disk as it is" },
-	{ "dev_loss_tmo", PLAN_NOT_NEEDED, "iSCSI has no such timer" },
-	{ "fast_io_fail_tmo", PLAN_NOT_NEEDED, "path-timeout of [session] counts" },
-	{ "flush_on_last_del", PLAN_NOT_NEEDED, "a map whose last path was logged out ends" },
-	{ "queue_without_daemon", PLAN_NOT_NEEDED, "the kernel queues while pathd is away" },
+	  "every iSCSI LUN gets a map unless its disk is already in use directly" },
+	{ "dev_loss_tmo", PLAN_NOT_NEEDED, "does not apply to iSCSI" },
+	{ "fast_io_fail_tmo", PLAN_NOT_NEEDED, "path-timeout in [session] applies instead" },
+	{ "flush_on_last_del", PLAN_NOT_NEEDED,
+	  "a map is removed when its last path is logged out" },
+	{ "queue_without_daemon", PLAN_NOT_NEEDED,
+	  "the kernel keeps queueing I/O while pathd is not running" },
 	{ "uid_attribute", PLAN_NOT_IMPORTED,
-	  "pathd has the identity from the unit: see `pathctl map show`" },
+	  "pathd reads the WWID from the LUN; see `pathctl map show`" },
 	{ "getuid_callout", PLAN_NOT_IMPORTED,
-	  "pathd has the identity from the unit: see `pathctl map show`" },
+	  "pathd reads the WWID from the LUN; see `pathctl map show`" },
 	{ "reservation_key", PLAN_NOT_IMPORTED,
-	  "see [reservation] in pathd.conf(5): pathd makes keys of its own" },
+	  "pathd derives its keys from the cluster ID and node ID; see [reservation] in "
+	  "pathd.conf(5)" },
 	{ "vendor", PLAN_IMPORTED, NULL },
 	{ "product", PLAN_IMPORTED, NULL },
-	{ "revision", PLAN_NOT_IMPORTED, "pathd does not tell revisions apart" },
-	{ "product_blacklist", PLAN_NOT_IMPORTED, "write it to exclude of [claim]" },
+	{ "revision", PLAN_NOT_IMPORTED, "pathd does not match devices by revision" },
+	{ "product_blacklist", PLAN_NOT_IMPORTED, "add it to exclude in [claim]" },
 	{ "user_friendly_names", PLAN_IMPORTED, NULL },
 	{ "alias_prefix", PLAN_IMPORTED, NULL },
 	{ "bindings_file", PLAN_IMPORTED, NULL },
@@ -237,13 +242,13 @@ static const char *const handled_options[] = {
 	"path_checker",         "polling_interval",
 };
 
-#define MARGINAL "marginal-failures of [map] keeps a path back that fails often"
-#define OWNER "a rule of udev gives the map its owner and mode"
+#define MARGINAL "use marginal-failures in [map] to avoid paths that fail repeatedly"
+#define OWNER "use a udev rule to set the owner and mode of the map"
 
 /* Options that cannot be imported, and are reported only if they are enabled. */
 static const char *const switches[][2] = {
-	{ "skip_kpartx", "the rules of kpartx make devices of a map's partitions" },
-	{ "max_sectors_kb", "a rule of udev sets queue/max_sectors_kb of the disks" },
+	{ "skip_kpartx", "the kpartx udev rules create the partition devices of maps" },
+	{ "max_sectors_kb", "use a udev rule to set queue/max_sectors_kb of the disks" },
 	{ "uid", OWNER },
 	{ "gid", OWNER },
 	{ "mode", OWNER },
@@ -277,10 +282,10 @@ static void report_other_option(const struct scope *scope, const struct conf_ent
 		if (strcmp(handled_options[i], entry->key) == 0) {
 			if (scope->single && i >= 5)
 				report(scope, PLAN_NOT_IMPORTED, entry,
-				       "pathd has this for all maps only");
+				       "pathd supports this setting only globally, not per map");
 			return;
 		}
-	report(scope, PLAN_NOT_NEEDED, entry, "pathd has no such option");
+	report(scope, PLAN_NOT_NEEDED, entry, "pathd has no equivalent option");
 }
 
 void import_map_options(struct plan *plan, const struct conf *conf, const char *from,

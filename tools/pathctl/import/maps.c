@@ -28,7 +28,7 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 
 	if (!section || !plane_name_is_valid(name))
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "a map's name has letters, digits and . _ - only");
+			    "a map name may contain only letters, digits and . _ -");
 	else if (plan_uses(plan, "name", name, section))
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "another map has this name");
 	else if (plan_set(plan, section, "name", name, &fault) == 0)
@@ -77,8 +77,8 @@ static void import_device(struct plan *plan, const struct conf *conf, unsigned i
 				    product ? product->value : "", shown->file, shown->line);
 
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "write a section [device \"VENDOR/PRODUCT\"]: there are no regular "
-			    "expressions");
+			    "regular expressions are not supported; add a [device "
+			    "\"VENDOR/PRODUCT\"] section manually");
 	}
 }
 
@@ -181,10 +181,11 @@ static const char *unsupported_reason(const char *disk)
 	const char *device = real ? strstr(real, "/devices/") : NULL;
 
 	if (strncmp(strrchr(disk, '/'), "/sd", 3) != 0)
-		return "pathd drives SCSI disks only: keep multipathd, and set beside-multipathd = yes";
+		return "pathd supports only SCSI disks: keep multipathd, and set "
+		       "coexist-with-multipathd = yes";
 	if (device && (strstr(device, "/ata") || strstr(device, "/usb")))
-		return "pathd leaves disks of ATA and USB alone: use the disk as it is, put it into the "
-		       "blacklist and end the map with `multipath -f`";
+		return "pathd ignores ATA and USB disks: use the disk directly, blacklist it, and "
+		       "remove the map with `multipath -f`";
 	return NULL;
 }
 
@@ -194,18 +195,17 @@ static void report_fc_timeouts(struct plan *plan, const char *disk)
 	cleanup(freep) char *real = realpath(disk, NULL);
 
 	if (real && strstr(real, "/rport-"))
-		plan_report(
-			plan, PLAN_NOT_IMPORTED,
-			"fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
-			"pathd does not set them, so the driver's count from the next boot on: a "
-			"rule of udev for fc_remote_ports sets others");
+		plan_report(plan, PLAN_NOT_IMPORTED,
+			    "fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
+			    "pathd does not set them, so the driver's defaults apply from the "
+			    "next boot; to change them, use a udev rule for fc_remote_ports");
 }
 
 /* @map is the map's sysfs path. */
 static void import_transport(struct plan *plan, const char *map)
 {
 	cleanup(freep) char *name = machine_line("%s/dm/name", map);
-	cleanup(freep) char *what = plan_format("map %s, which is not of iSCSI", name);
+	cleanup(freep) char *what = plan_format("non-iSCSI map %s", name);
 	glob_t disks = machine_find("%s/slaves/*", map);
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {

@@ -155,7 +155,7 @@ static int read_file(struct conf *conf, const char *root, const char *path, stru
 		parser.line++;
 		code = parse_line(&parser, line);
 	}
-	return code < 0 ? fault_set(fault, code, "%s: no memory", path) : 0;
+	return code < 0 ? fault_set(fault, code, "%s: out of memory", path) : 0;
 }
 
 /*
@@ -192,7 +192,7 @@ static int merge_duplicate_blocks(struct conf *conf, struct fault *fault)
 	cleanup(freep) char **names = calloc(conf->blocks + 1, sizeof(*names));
 
 	if (!names)
-		return fault_set(fault, -ENOMEM, "no memory");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	for (unsigned int block = 1; block <= conf->blocks; block++) {
 		names[block] = block_identity(conf, block);
 		for (unsigned int earlier = 1; names[block] && earlier < block; earlier++)

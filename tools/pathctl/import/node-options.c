@@ -32,9 +32,9 @@ struct row {
 	uint64_t max;
 };
 
-#define RETRIES "pathd tries until it has logged in"
-#define RESETS "pathd ends its own connection and resets no unit"
-#define SOCKETS "the system's settings for sockets count"
+#define RETRIES "pathd retries until the login succeeds"
+#define RESETS "pathd recovers by closing the connection and sends no resets"
+#define SOCKETS "the system's socket settings apply"
 
 static const struct row rows[] = {
 	{ "node.session.nr_sessions", "1", MAPPING_LOGIN, "sessions", 1, 1, 1024 },
@@ -61,14 +61,14 @@ static const struct row rows[] = {
 	{ "node.conn[0].iscsi.MaxRecvDataSegmentLength", "262144", MAPPING_SHARED,
 	  "max-recv-segment", 1, 512, 16777215 },
 	{ "node.session.timeo.replacement_timeout", "120", MAPPING_NONE,
-	  "how long I/O waits without a path is said for the map: no-path", 0, 0, 0 },
+	  "no-path in [map] sets how long I/O waits for a path", 0, 0, 0 },
 	{ "node.session.initial_login_retry_max", "4 8", MAPPING_NONE, RETRIES, 0, 0, 0 },
 	{ "node.session.reopen_max", "0", MAPPING_NONE, RETRIES, 0, 0, 0 },
-	{ "node.leading_login", "No", MAPPING_NONE, "all portals are logged in to", 0, 0, 0 },
-	{ "node.session.queue_depth", "32", MAPPING_NONE, "the session's queue-depth counts", 0, 0,
-	  0 },
+	{ "node.leading_login", "No", MAPPING_NONE, "pathd logs in to all portals", 0, 0, 0 },
+	{ "node.session.queue_depth", "32", MAPPING_NONE,
+	  "the session's queue-depth applies instead", 0, 0, 0 },
 	{ "node.session.xmit_thread_priority", "-20", MAPPING_NONE,
-	  "the kernel has no such thread today", 0, 0, 0 },
+	  "current kernels have no transmit thread", 0, 0, 0 },
 	{ "node.session.iscsi.FastAbort", "Yes", MAPPING_NONE, RESETS, 0, 0, 0 },
 	{ "node.session.err_timeo.lu_reset_timeout", "30", MAPPING_NONE, RESETS, 0, 0, 0 },
 	{ "node.session.err_timeo.tgt_reset_timeout", "30", MAPPING_NONE, RESETS, 0, 0, 0 },
@@ -103,7 +103,7 @@ static const char *translate_keyword(const char *value)
 		{ "CRC32C", "crc32c" },
 		{ "CRC32C,None", "prefer-crc32c" },
 		{ "None,CRC32C", "prefer-none" },
-		{ "manual", "wanted" },
+		{ "manual", "manual" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
@@ -126,7 +126,7 @@ static int translate(const struct row *row, const char *value, char *out, size_t
 			       : strcmp(value, "No") == 0 ? "no"
 							  : NULL;
 		snprintf(out, size, "%s", word ? word : "");
-		return word ? 0 : fault_set(fault, -EINVAL, "is no value of open-iscsi's");
+		return word ? 0 : fault_set(fault, -EINVAL, "not a valid open-iscsi value");
 	}
 	if (*end || value[0] < '0' || value[0] > '9' || number > row->max / row->factor ||
 	    number * row->factor < row->min)

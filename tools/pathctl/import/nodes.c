@@ -102,7 +102,7 @@ static void allow_length(struct plan *plan, const char *what, const char *secret
 		return;
 	plan_set(plan, "chap", option, "yes", NULL);
 	plan_report(plan, PLAN_IMPORTED, what,
-		    "[chap] %s = yes, as the secret has not 12 to 16 bytes", option);
+		    "[chap] %s = yes, because the secret is not 12 to 16 bytes long", option);
 }
 
 static int set_direction(struct plan *plan, const char *section, bool target, const char *name,
@@ -125,7 +125,8 @@ static void import_mutual_chap(struct plan *plan, const struct record *record,
 
 	if (strcmp(secret, record_get(record, keys->password)) == 0) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "both directions have the same secret, which proves nothing");
+			    "both directions use the same secret, which cannot authenticate the "
+			    "target");
 		return;
 	}
 	if (set_direction(plan, section, true, name, record_get(record, keys->user_in), secret,
@@ -158,9 +159,9 @@ static void import_chap(struct plan *plan, const struct record *record,
 	allow_length(plan, what, secret);
 	if (keys == &node_auth &&
 	    !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
-		plan_report(
-			plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
-			"pathd offers it last: algorithms in [chap] says which, for all targets");
+		plan_report(plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
+			    "pathd offers MD5 last; to disable it for all targets, set "
+			    "algorithms in [chap]");
 	if (record_get(record, keys->password_in)[0]) {
 		import_mutual_chap(plan, record, keys, section, name);
 	} else if (keys == &node_auth) {
@@ -169,7 +170,7 @@ static void import_chap(struct plan *plan, const struct record *record,
 		 * targets require them.
 		 */
 		plan_set(plan, "chap", "allow-none", "yes", NULL);
-		plan_report(plan, PLAN_IMPORTED, "targets need not ask for CHAP",
+		plan_report(plan, PLAN_IMPORTED, "login to targets that do not require CHAP",
 			    "[chap] allow-none = yes");
 	}
 }
@@ -208,10 +209,9 @@ static void import_discovery_portal(struct plan *plan, const struct record *reco
 	}
 	plan_report(plan, PLAN_IMPORTED, what, "[%s]", section);
 	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
-		plan_report(
-			plan, PLAN_NOT_IMPORTED, what,
-			"use_discoveryd: pathd does not log in to targets that come; `pathctl login "
-			"--persistent` does");
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "use_discoveryd: pathd does not log in to new targets "
+			    "automatically; use `pathctl login --persistent`");
 	import_chap(plan, record, &discovery_auth, section, name);
 }
 
@@ -226,9 +226,10 @@ static const char *unsupported_reason(const struct record *record, const char *h
 	const char *own = record_get(record, "iface.initiatorname");
 
 	if (strcmp(record_get(record, "iface.transport_name"), "tcp") != 0)
-		return "pathd has no other transport than tcp";
+		return "pathd supports only the tcp transport";
 	if (own[0] && strcasecmp(own, host) != 0)
-		return "a login in a file has the host's initiator name; pathd-iscsiadm(8) can give another";
+		return "logins in pathd.conf always use the host's initiator name; to use another "
+		       "name, see pathd-iscsiadm(8)";
 	return NULL;
 }
 
@@ -249,7 +250,7 @@ static void report_imported_login(struct plan *plan, const char *what, const cha
 			    portal, binding);
 	else
 		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s%s", section, portal,
-			    binding[0] ? ", by the interface that the routes say" : "");
+			    binding[0] ? ", interface chosen by the routing table" : "");
 }
 
 /*
@@ -267,15 +268,15 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 						    record_get(record, "node.conn[0].port"));
 	cleanup(freep) char *section = plan_format("login %s", target);
 	cleanup(freep) char *what = plan_format("%s at %s%s%s", target, portal,
-						default_iface ? "" : " by ",
+						default_iface ? "" : " via ",
 						default_iface ? "" : iface);
 	char name[ISCSI_NAME_SIZE];
 	struct fault fault = { 0 };
 
 	if (!is_needed(binding)) {
 		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "nobody is logged in, nor will be at the next boot; when it is needed: "
-			    "`pathctl target add %s %s`, `pathctl login %s`",
+			    "no session and no automatic startup; to log in later, run `pathctl "
+			    "target add %s %s` and `pathctl login %s`",
 			    target, portal, target);
 		return;
 	}
@@ -283,12 +284,11 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 	    (iscsi_target_fold(target, name, &fault) < 0 || check_portal(portal, &fault) < 0))
 		reason = fault.text;
 	if (!reason && !bound && !duplicate && plan_has(plan, section, "portal", portal)) {
-		plan_report(
-			plan, PLAN_NOT_IMPORTED, what,
-			"not each interface leads to each portal, so one is taken for this one: "
-			"if it has more, give `pathctl login %s --portal %s --persistent` a --from "
-			"for each",
-			target, portal);
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "not every interface is bound to every portal, so only one is used "
+			    "for this portal; to use more, run `pathctl login %s --portal %s "
+			    "--persistent` with one --from per interface",
+			    target, portal);
 		import_chap(plan, record, &node_auth, section, target);
 		return;
 	}
@@ -353,7 +353,7 @@ static void report_isns(struct plan *plan, const char *directory)
 
 	for (size_t i = 0; i < servers.gl_pathc; i++)
 		plan_report(plan, PLAN_NOT_IMPORTED, servers.gl_pathv[i],
-			    "iSNS servers are not taken along: `pathctl isns add` adds one");
+			    "iSNS servers are not imported; add them with `pathctl isns add`");
 	globfree(&servers);
 }
 
@@ -367,10 +367,9 @@ static void report_boot(struct plan *plan, const char *root)
 		cleanup(freep) char *path = plan_format("%s%s", root, signs[i]);
 
 		if (access(path, F_OK) == 0)
-			plan_report(
-				plan, PLAN_NOT_IMPORTED, signs[i],
-				"the initramfs is not changed over: where this host boots by iSCSI, keep "
-				"open-iscsi installed, or see pathd-boot(7)");
+			plan_report(plan, PLAN_NOT_IMPORTED, signs[i],
+				    "the initramfs is not migrated; if this host boots from "
+				    "iSCSI, keep open-iscsi installed or see pathd-boot(7)");
 	}
 }
 

@@ -44,7 +44,7 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 	cleanup(freep) char *text = plan_text(plan);
 
 	if (!text)
-		return fault_set(fault, -ENOMEM, "no memory");
+		return fault_set(fault, -ENOMEM, "out of memory");
 	if (make_directory(root, "/etc/pathd", 0755, fault) < 0 ||
 	    make_directory(root, "/etc/pathd/conf.d", 0755, fault) < 0 ||
 	    make_directory(root, PLAN_SECRETS, 0700, fault) < 0)
