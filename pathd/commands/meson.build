@@ -3,7 +3,7 @@
 commands_lib = static_library(
   'commands',
   files(
-    'bindings.c',
+    'required-maps.c',
     'config-reconcile-logins.c',
     'config-reconcile-steps.c',
     'config-reconcile.c',

@@ -27,7 +27,7 @@ control_lib = static_library(
   files(
     'access.c',
     'reply.c',
-    'binding.c',
+    'required-maps.c',
     'call.c',
     'client.c',
     'dispatch.c',

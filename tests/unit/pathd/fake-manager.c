@@ -9,7 +9,7 @@
 
 #include "example.h"
 #include "fake-manager.h"
-#include "commands/bindings.h"
+#include "commands/required-maps.h"
 #include "core/describe.h"
 #include "commands/ipsec-commands.h"
 #include "commands/ping.h"

@@ -12,7 +12,7 @@
 
 #include "manager-fixture-checks.h"
 #include "pathd/cause.h"
-#include "commands/bindings.h"
+#include "commands/required-maps.h"
 
 struct seen {
 	struct manager_map_view map;

@@ -14,7 +14,7 @@
 #include "manager-fixture-checks.h"
 #include "manager-fixture-interface.h"
 #include "pathd/latency.h"
-#include "commands/bindings.h"
+#include "commands/required-maps.h"
 
 /* ---- the interface ---- */
 

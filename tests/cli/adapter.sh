@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests `pathctl adapter list` on a fake sysfs tree. Usage: instance.sh BUILD
+# Tests `pathctl adapter list` on a fake sysfs tree. Usage: adapter.sh BUILD
 set -u
 . "$(dirname "$0")/../lib/checks.sh"
 work=$(mktemp -d)

@@ -4,7 +4,7 @@
  * whether each map can be opened. pathctl does the waiting, because it survives a daemon restart
  * and may start before the daemon.
  */
-#include "bindings.h"
+#include "required-maps.h"
 
 #include <errno.h>
 #include <json-c/json.h>

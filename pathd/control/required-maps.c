@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Varlink methods that mark maps as required by services (`pathctl require`). */
-#include "commands/bindings.h"
+#include "commands/required-maps.h"
 
 #include "methods.h"
 
