@@ -117,7 +117,7 @@ static bool is_undelivered(const struct dsm_outcome *outcome)
 static bool in_transition(const struct dsm_barrier *barrier,
 			  const struct probe_command_result *result, uint64_t now_ms)
 {
-	return result->answer == PROBE_STATUS_INACTIVE && result->state == DSM_ALUA_TRANSITIONING &&
+	return result->result == PROBE_STATUS_INACTIVE && result->state == DSM_ALUA_TRANSITIONING &&
 	       now_ms < barrier->series.begun_ms + DSM_TRANSITION_MS;
 }
 
@@ -134,9 +134,9 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 	if (is_undelivered(&event->outcome) && event->now_ms < deadline_ms)
 		return series_sleep(&barrier->series, event->now_ms + UNDELIVERED_RETRY_MS);
 	result = probe_classify(event, deadline_ms, &barrier->attempts, &events);
-	if (result.answer == PROBE_STATUS_GOOD)
+	if (result.result == PROBE_STATUS_GOOD)
 		return prepares ? prepare(barrier, event, fault) : DSM_PROBE_DONE;
-	if (result.answer == PROBE_STATUS_RETRY)
+	if (result.result == PROBE_STATUS_RETRY)
 		return result.at_ms <= event->now_ms ? send_command(barrier, fault)
 						     : series_sleep(&barrier->series, result.at_ms);
 	if (in_transition(barrier, &result, event->now_ms))
@@ -148,7 +148,7 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 		return prepare(barrier, event, fault);
 	/* An old LUN may support only READ (10). If reads are denied, a flush may be allowed. */
 	return go_to(barrier,
-		     result.answer == PROBE_STATUS_REFUSED ? barrier->step + 1 : SYNCHRONIZE,
+		     result.result == PROBE_STATUS_REFUSED ? barrier->step + 1 : SYNCHRONIZE,
 		     fault);
 }
 

@@ -102,10 +102,10 @@ enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct
 		       : DSM_JOIN_OTHER;
 }
 
-int dsm_group_check_new_map(const struct dsm_lun *unit, struct fault *fault)
+int dsm_group_check_new_map(const struct dsm_lun *lun, struct fault *fault)
 {
-	if (unit->identity.wwid[0])
+	if (lun->identity.wwid[0])
 		return 0;
 	return fault_set(fault, -ENODATA, "cannot identify the LUN: %s",
-			 dsm_identity_weakness_text(unit->identity.weakness));
+			 dsm_identity_weakness_text(lun->identity.weakness));
 }

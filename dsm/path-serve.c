@@ -60,7 +60,7 @@ void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms)
 		path_serve(path, DSM_PATH_STANDBY, DSM_PATH_REASON_NOT_OWNER, now_ms);
 		return;
 	}
-	switch (path->unit.port.state) {
+	switch (path->lun.port.state) {
 	case DSM_ALUA_OPTIMIZED:
 	case DSM_ALUA_NON_OPTIMIZED:
 	case DSM_ALUA_LBA_DEPENDENT:

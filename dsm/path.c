@@ -45,7 +45,7 @@ bool dsm_path_in_service(const struct dsm_path *path)
 bool dsm_path_carries_io(const struct dsm_path *path)
 {
 	return dsm_path_in_service(path) && !path->not_owner &&
-	       dsm_alua_state_active(path->unit.port.state);
+	       dsm_alua_state_active(path->lun.port.state);
 }
 
 bool dsm_path_probe_pending(const struct dsm_path *path)
@@ -121,14 +121,14 @@ static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
 }
 
 /* Store the probe result. Preserve the known size if a standby port did not report one. */
-static void store_probe_result(struct dsm_path *path, const struct dsm_lun *unit)
+static void store_probe_result(struct dsm_path *path, const struct dsm_lun *lun)
 {
-	const struct dsm_geometry known = path->unit.geometry;
+	const struct dsm_geometry known = path->lun.geometry;
 
-	path->unit = *unit;
-	if (path->has_unit && !unit->geometry.capacity_blocks)
-		path->unit.geometry = known;
-	path->has_unit = true;
+	path->lun = *lun;
+	if (path->has_lun && !lun->geometry.capacity_blocks)
+		path->lun.geometry = known;
+	path->has_lun = true;
 	path->verified = true;
 }
 
@@ -139,13 +139,13 @@ static uint32_t on_probe_done(struct dsm_path *path, const struct dsm_path_event
 	path->probe_out = false;
 	if (path->probe_again)
 		return request_probe(path, event->now_ms);
-	if (path->has_unit)
-		changes = dsm_lun_compare(&path->unit, event->unit);
+	if (path->has_lun)
+		changes = dsm_lun_compare(&path->lun, event->lun);
 	if (changes & DSM_LUN_IDENTITY)
 		return remove_path(path, DSM_PATH_REASON_IDENTITY_CHANGED, event->now_ms);
 	if (changes & DSM_LUN_BLOCK_SIZE)
 		return remove_path(path, DSM_PATH_REASON_BLOCK_SIZE_CHANGED, event->now_ms);
-	store_probe_result(path, event->unit);
+	store_probe_result(path, event->lun);
 	path->retry_ms = path->config->retry_first_ms;
 	if (!path->admin_failed)
 		path_apply_alua_state(path, event->now_ms);
@@ -172,12 +172,11 @@ static uint32_t on_probe_failed(struct dsm_path *path, const struct dsm_path_eve
 /* Apply a port group state from sense data. With ALUA, use RTPG instead, which is more reliable. */
 static uint32_t on_group_sense(struct dsm_path *path, uint32_t events, uint64_t now_ms)
 {
-	if (path->has_unit && path->unit.port.alua)
+	if (path->has_lun && path->lun.port.alua)
 		return events & DSM_EVENT_PG_REFRESH ? DSM_PATH_DO_PG_REFRESH : 0;
 	if (!(events & (DSM_EVENT_STANDBY | DSM_EVENT_UNAVAILABLE)) || !path->verified)
 		return 0;
-	path->unit.port.state = events & DSM_EVENT_STANDBY ? DSM_ALUA_STANDBY
-							   : DSM_ALUA_UNAVAILABLE;
+	path->lun.port.state = events & DSM_EVENT_STANDBY ? DSM_ALUA_STANDBY : DSM_ALUA_UNAVAILABLE;
 	if (path->state != DSM_PATH_PROBING && !path->admin_failed)
 		path_apply_alua_state(path, now_ms);
 	return 0;
@@ -233,8 +232,8 @@ static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 
 	path->suspect = false;
 	path->not_owner = false;
-	if (!path->unit.port.alua)
-		path->unit.port.state = DSM_ALUA_OPTIMIZED;
+	if (!path->lun.port.alua)
+		path->lun.port.state = DSM_ALUA_OPTIMIZED;
 	path_apply_alua_state(path, now_ms);
 	return suspect ? DSM_PATH_DO_UPDATE : 0;
 }
@@ -242,13 +241,13 @@ static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 /* The LUN responds, but the port group accepts no I/O. With ALUA, RTPG determines the state. */
 static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rule, uint64_t now_ms)
 {
-	if (path->unit.port.alua && path->state != DSM_PATH_VERIFYING)
+	if (path->lun.port.alua && path->state != DSM_PATH_VERIFYING)
 		return DSM_PATH_DO_PG_REFRESH;
-	path->unit.port.state = rule->events & DSM_EVENT_STANDBY       ? DSM_ALUA_STANDBY
-				: rule->events & DSM_EVENT_UNAVAILABLE ? DSM_ALUA_UNAVAILABLE
-								       : DSM_ALUA_TRANSITIONING;
+	path->lun.port.state = rule->events & DSM_EVENT_STANDBY       ? DSM_ALUA_STANDBY
+			       : rule->events & DSM_EVENT_UNAVAILABLE ? DSM_ALUA_UNAVAILABLE
+								      : DSM_ALUA_TRANSITIONING;
 	path_apply_alua_state(path, now_ms);
-	return path->unit.port.alua ? DSM_PATH_DO_PG_REFRESH : 0;
+	return path->lun.port.alua ? DSM_PATH_DO_PG_REFRESH : 0;
 }
 
 /* The data plane may have disabled the path, and only a good check reinstates it: check again. */
@@ -265,7 +264,7 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 	path->check_out = false;
 	if (path->admin_failed || !path->verified)
 		return 0;
-	if (event->other_unit)
+	if (event->other_lun)
 		return stop_io_and_probe(path, event->now_ms);
 	if (!rule || rule->action == DSM_ACTION_OK)
 		return on_good_check(path, event->now_ms);
@@ -301,18 +300,18 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 
 static uint32_t on_alua(struct dsm_path *path, const struct dsm_path_event *event)
 {
-	const struct dsm_port before = path->unit.port;
+	const struct dsm_port before = path->lun.port;
 	const struct dsm_port *after = event->port;
 	const bool changed = before.state != after->state || before.preferred != after->preferred ||
 			     before.group_id != after->group_id;
 
-	if (!path->has_unit)
+	if (!path->has_lun)
 		return 0;
-	path->unit.port = *after;
+	path->lun.port = *after;
 	if (!path->verified || !path_follows_group(path))
 		return 0;
 	/* The port did not report the size while in standby. Probe before it handles I/O. */
-	if (!path->unit.geometry.capacity_blocks && dsm_alua_state_active(after->state))
+	if (!path->lun.geometry.capacity_blocks && dsm_alua_state_active(after->state))
 		return stop_io_and_probe(path, event->now_ms);
 	path_apply_alua_state(path, event->now_ms);
 	return changed ? DSM_PATH_DO_UPDATE : 0;
@@ -370,7 +369,7 @@ static uint32_t retry(struct dsm_path *path, uint64_t now_ms)
 {
 	const enum dsm_path_reason reason = path->reason;
 
-	if (path->verified && path->unit.port.alua && path_follows_group(path)) {
+	if (path->verified && path->lun.port.alua && path_follows_group(path)) {
 		if (reason == DSM_PATH_REASON_GROUP_TRANSITION)
 			path_timer_set(path, PATH_TIMER_RETRY,
 				       now_ms + path->config->transition_poll_ms);

@@ -153,7 +153,7 @@ static int accept_inquiry(struct dsm_probe *probe, const uint8_t *data, size_t l
 		return fault_set(fault, -ENODEV,
 				 "INQUIRY: no logical unit at this LUN (peripheral qualifier %u)",
 				 inquiry.qualifier);
-	probe->unit.product = inquiry.product;
+	probe->lun.product = inquiry.product;
 	if (inquiry.product.device_type != 0)
 		return fault_set(fault, -ENOTSUP, "INQUIRY: device type %02xh is not a disk",
 				 inquiry.product.device_type);
@@ -166,7 +166,7 @@ static int accept_inquiry(struct dsm_probe *probe, const uint8_t *data, size_t l
 static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t length,
 			   struct fault *fault)
 {
-	struct dsm_lun *lun = &probe->unit;
+	struct dsm_lun *lun = &probe->lun;
 	const bool sixteen = probe->step == DSM_PROBE_STEP_CAPACITY_16;
 	const int result = sixteen ? scsi_capacity_16_decode(data, length, &lun->geometry,
 							     &lun->limits)
@@ -192,10 +192,10 @@ static int accept_mode(struct dsm_probe *probe, const uint8_t *data, size_t leng
 
 	if (result < 0)
 		return PROBE_STEP_SKIPPED;
-	probe->unit.read_only = mode.write_protected;
-	probe->unit.limits.fua = mode.fua;
+	probe->lun.read_only = mode.write_protected;
+	probe->lun.limits.fua = mode.fua;
 	if (mode.has_cache)
-		probe->unit.limits.write_cache = mode.write_cache;
+		probe->lun.limits.write_cache = mode.write_cache;
 	return PROBE_STEP_ACCEPTED;
 }
 
@@ -208,27 +208,27 @@ static int accept_port_groups(struct dsm_probe *probe, const uint8_t *data, size
 
 	if (count <= 0)
 		return PROBE_STEP_SKIPPED;
-	scsi_rtpg_apply(groups, (size_t)count, transition_ms, &probe->unit.port);
+	scsi_rtpg_apply(groups, (size_t)count, transition_ms, &probe->lun.port);
 	return PROBE_STEP_ACCEPTED;
 }
 
 static int accept_page(struct dsm_probe *probe, const uint8_t *data, size_t length)
 {
-	struct dsm_limits *limits = &probe->unit.limits;
+	struct dsm_limits *limits = &probe->lun.limits;
 
 	switch (probe->step) {
 	case DSM_PROBE_STEP_VPD_00:
 		return scsi_vpd_00_decode(data, length, &probe->pages);
 	case DSM_PROBE_STEP_VPD_83:
-		if (scsi_vpd_83_port_decode(data, length, &probe->unit.port) < 0)
+		if (scsi_vpd_83_port_decode(data, length, &probe->lun.port) < 0)
 			return -EPROTO;
 		probe->page_83_length = (uint16_t)MIN_OF(length, sizeof(probe->page_83));
 		memcpy(probe->page_83, data, probe->page_83_length);
 		return 0;
 	case DSM_PROBE_STEP_VPD_80:
 		dsm_identity_decode(probe->page_83, probe->page_83_length, data, length,
-				    probe->unit.product.vendor, probe->unit.product.product,
-				    &probe->unit.identity);
+				    probe->lun.product.vendor, probe->lun.product.product,
+				    &probe->lun.identity);
 		return 0;
 	case DSM_PROBE_STEP_VPD_B0:
 		return scsi_vpd_b0_decode(data, length, limits);
@@ -305,7 +305,7 @@ static enum dsm_probe_step next_page(const struct dsm_probe *probe, enum dsm_pro
 
 static enum dsm_probe_step after_mode(const struct dsm_probe *probe)
 {
-	if (probe->unit.product.tpgs != 0 && probe->unit.port.has_group)
+	if (probe->lun.product.tpgs != 0 && probe->lun.port.has_group)
 		return DSM_PROBE_STEP_RTPG_EXTENDED;
 	return DSM_PROBE_STEP_READY;
 }
@@ -354,20 +354,20 @@ enum dsm_probe_step probe_step_predict(const struct dsm_probe *probe, enum dsm_p
 	 */
 	if (step == DSM_PROBE_STEP_VPD_00 && probe->step <= step)
 		return DSM_PROBE_STEP_END;
-	if (step == DSM_PROBE_STEP_MODE_SENSE && probe->unit.product.tpgs != 0)
+	if (step == DSM_PROBE_STEP_MODE_SENSE && probe->lun.product.tpgs != 0)
 		return DSM_PROBE_STEP_RTPG_EXTENDED;
 	return probe_step_after(probe, step, true);
 }
 
 void probe_set_sensed_state(struct dsm_probe *probe, enum dsm_alua_state state)
 {
-	if (!probe->unit.port.alua)
-		probe->unit.port.state = state;
+	if (!probe->lun.port.alua)
+		probe->lun.port.state = state;
 }
 
 void probe_finish(struct dsm_probe *probe)
 {
-	struct dsm_lun *lun = &probe->unit;
+	struct dsm_lun *lun = &probe->lun;
 	struct dsm_limits *limits = &lun->limits;
 
 	if (!lun->identity.wwid[0]) /* no page 80h: use page 83h alone */

@@ -56,7 +56,7 @@ static int transport_error(enum dsm_transport transport)
 
 static struct probe_command_result fatal(const struct dsm_rule *rule, int error)
 {
-	return (struct probe_command_result){ .answer = PROBE_STATUS_FATAL,
+	return (struct probe_command_result){ .result = PROBE_STATUS_FATAL,
 					      .rule = rule,
 					      .error = error };
 }
@@ -76,14 +76,14 @@ static struct probe_command_result classify_retry(const struct dsm_rule *rule,
 	const bool delivered = event->outcome.transport == DSM_TRANSPORT_DELIVERED;
 
 	if (step.kind == DSM_STEP_SAME || step.kind == DSM_STEP_OTHER)
-		return (struct probe_command_result){ .answer = PROBE_STATUS_RETRY,
+		return (struct probe_command_result){ .result = PROBE_STATUS_RETRY,
 						      .rule = rule,
 						      .at_ms = step.at_ms };
 	if (!delivered)
 		return fatal(rule, transport_error(event->outcome.transport));
 	if (step.kind == DSM_STEP_FAIL_PATH || rule->action != DSM_ACTION_CALLER)
 		return fatal(rule, -EAGAIN);
-	return (struct probe_command_result){ .answer = PROBE_STATUS_REFUSED,
+	return (struct probe_command_result){ .result = PROBE_STATUS_REFUSED,
 					      .rule = rule,
 					      .error = -EREMOTEIO };
 }
@@ -93,7 +93,7 @@ struct probe_command_result probe_classify(const struct dsm_probe_event *event,
 					   uint32_t *events)
 {
 	struct dsm_outcome outcome = event->outcome;
-	struct probe_command_result result = { .answer = PROBE_STATUS_GOOD };
+	struct probe_command_result result = { .result = PROBE_STATUS_GOOD };
 
 	outcome.command = DSM_COMMAND_PROBE;
 	result.rule = dsm_classify(&outcome);
@@ -101,7 +101,7 @@ struct probe_command_result probe_classify(const struct dsm_probe_event *event,
 	if (outcome.transport != DSM_TRANSPORT_DELIVERED)
 		return classify_retry(result.rule, event, deadline_ms, attempts);
 	if (outcome.status == SCSI_RESERVATION_CONFLICT) {
-		result.answer = PROBE_STATUS_CONFLICT;
+		result.result = PROBE_STATUS_CONFLICT;
 		result.error = -EBADE;
 		return result;
 	}
@@ -112,19 +112,19 @@ struct probe_command_result probe_classify(const struct dsm_probe_event *event,
 	if (result.rule->error == ENOMEDIUM)
 		return fatal(result.rule, -ENOMEDIUM);
 	if (result.rule->action == DSM_ACTION_START_UNIT) {
-		result.answer = PROBE_STATUS_STOPPED;
+		result.result = PROBE_STATUS_STOPPED;
 		result.error = -EAGAIN;
 		return result;
 	}
 	if (result.rule->events & DSM_EVENT_NOT_OWNER) {
-		result.answer = PROBE_STATUS_INACTIVE;
+		result.result = PROBE_STATUS_INACTIVE;
 		result.state = DSM_ALUA_STANDBY;
 		result.error = -EAGAIN;
 		return result;
 	}
 	if (outcome.status == SCSI_CHECK_CONDITION && outcome.sense.valid &&
 	    !outcome.sense.deferred && alua_state_from_sense(&outcome.sense, &result.state)) {
-		result.answer = PROBE_STATUS_INACTIVE;
+		result.result = PROBE_STATUS_INACTIVE;
 		result.error = -EAGAIN;
 		return result;
 	}

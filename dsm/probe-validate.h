@@ -17,7 +17,7 @@ enum probe_status {
 };
 
 struct probe_command_result {
-	enum probe_status answer;
+	enum probe_status result;
 	uint64_t at_ms;            /* valid for RETRY */
 	enum dsm_alua_state state; /* valid for INACTIVE */
 	int error;                 /* negative errno; valid unless GOOD or RETRY */

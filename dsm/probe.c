@@ -15,8 +15,8 @@ const struct dsm_probe_config dsm_probe_defaults = {
 /* Discard everything read so far, because it may belong to a different LUN. */
 static void reset_lun_data(struct dsm_probe *probe)
 {
-	memset(&probe->unit, 0, sizeof(probe->unit));
-	probe->unit.limits.write_cache = true; /* unless MODE SENSE reports otherwise */
+	memset(&probe->lun, 0, sizeof(probe->lun));
+	probe->lun.limits.write_cache = true; /* unless MODE SENSE reports otherwise */
 	probe->pages = 0;
 	probe->page_83_length = 0;
 }
@@ -57,17 +57,17 @@ static int try_again(struct dsm_probe *probe, const struct dsm_probe_event *even
 }
 
 /* Whether the probe may continue although the LUN did not execute this command. */
-static bool may_skip(const struct dsm_probe *probe, enum probe_status answer)
+static bool may_skip(const struct dsm_probe *probe, enum probe_status result)
 {
 	if (probe->step == DSM_PROBE_STEP_DRAIN || probe->step == DSM_PROBE_STEP_READY)
-		return answer == PROBE_STATUS_CONFLICT || answer == PROBE_STATUS_INACTIVE;
+		return result == PROBE_STATUS_CONFLICT || result == PROBE_STATUS_INACTIVE;
 	/*
 	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
 	 * unregistered nexuses while an exclusive access reservation is held.
 	 */
 	if (probe->step == DSM_PROBE_STEP_CAPACITY_16 || probe->step == DSM_PROBE_STEP_CAPACITY_10)
-		return answer == PROBE_STATUS_INACTIVE ||
-		       (answer == PROBE_STATUS_CONFLICT && probe->config.register_first);
+		return result == PROBE_STATUS_INACTIVE ||
+		       (result == PROBE_STATUS_CONFLICT && probe->config.register_first);
 	return probe_step_optional(probe->step);
 }
 
@@ -80,7 +80,7 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	const char *name = dsm_probe_step_name(probe->step);
 	int error;
 
-	switch (result.answer) {
+	switch (result.result) {
 	case PROBE_STATUS_RETRY:
 		if ((result.rule->events & DSM_EVENT_IDENT_FIRST) &&
 		    probe->step != DSM_PROBE_STEP_DRAIN) {
@@ -105,7 +105,7 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		/* fall through */
 	case PROBE_STATUS_CONFLICT:
 	case PROBE_STATUS_REFUSED:
-		if (probe_step_has_substitute(probe->step) || may_skip(probe, result.answer))
+		if (probe_step_has_substitute(probe->step) || may_skip(probe, result.result))
 			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_GOOD:

@@ -101,7 +101,7 @@ static int on_result(struct dsm_scan *scan, const struct dsm_probe_event *event,
 	const struct probe_command_result result = probe_classify(event, deadline_ms,
 								  &scan->attempts, &scan->events);
 
-	switch (result.answer) {
+	switch (result.result) {
 	case PROBE_STATUS_GOOD:
 		return accept(scan, event->data, event->data_length, fault);
 	case PROBE_STATUS_RETRY:

@@ -27,10 +27,10 @@ static void wake_at(struct dsm_switch *machine, uint64_t at_ms)
 /* Request REPORT TARGET PORT GROUPS if it is due, and schedule the next by @next_ms. */
 static uint32_t request_report(struct dsm_switch *machine, uint64_t now_ms, uint64_t next_ms)
 {
-	const bool due = now_ms >= machine->look_ms;
+	const bool due = now_ms >= machine->check_ms;
 
-	machine->look_ms = due ? next_ms : MIN_OF(machine->look_ms, next_ms);
-	wake_at(machine, machine->look_ms);
+	machine->check_ms = due ? next_ms : MIN_OF(machine->check_ms, next_ms);
+	wake_at(machine, machine->check_ms);
 	return due ? DSM_SWITCH_DO_REPORT : 0;
 }
 
@@ -63,7 +63,7 @@ static void update_active_path(struct dsm_switch *machine, const struct dsm_swit
 			machine->series.failovers = 0;
 		machine->attempt.failures = 0;
 		machine->attempt.again_ms = 0;
-		machine->look_ms = 0;
+		machine->check_ms = 0;
 	}
 }
 
@@ -118,8 +118,8 @@ static uint32_t succeed(struct dsm_switch *machine, uint64_t now_ms)
 {
 	struct dsm_switch_attempt *attempt = &machine->attempt;
 	struct dsm_switch_history *past = &machine->past;
-	const bool caused_by_us = attempt->answer == DSM_SWITCH_RESULT_GOOD ||
-				  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN;
+	const bool caused_by_us = attempt->result == DSM_SWITCH_RESULT_GOOD ||
+				  attempt->result == DSM_SWITCH_RESULT_UNKNOWN;
 
 	attempt->phase = DSM_SWITCH_IDLE;
 	attempt->failures = 0;
@@ -167,9 +167,9 @@ static bool is_group_unreachable(const struct dsm_switch_attempt *attempt,
 				 const struct dsm_switch_view *view)
 {
 	return !switch_group_is_ready(view, attempt->group_id) &&
-	       (attempt->answer == DSM_SWITCH_RESULT_REFUSED ||
+	       (attempt->result == DSM_SWITCH_RESULT_REFUSED ||
 		!switch_member(view, attempt->group_id) ||
-		view->now_ms - attempt->answered_ms >= DSM_SWITCH_PENDING_MS);
+		view->now_ms - attempt->responded_ms >= DSM_SWITCH_PENDING_MS);
 }
 
 /* The reported ALUA state decides, not the command's status: GOOD may precede the transition. */
@@ -177,22 +177,22 @@ static uint32_t check_attempt(struct dsm_switch *machine, const struct dsm_switc
 {
 	struct dsm_switch_attempt *attempt = &machine->attempt;
 	const struct dsm_switch_path *member = switch_member(view, attempt->group_id);
-	const uint64_t waited_ms = view->now_ms - attempt->answered_ms;
+	const uint64_t waited_ms = view->now_ms - attempt->responded_ms;
 
-	if (view->look && member &&
+	if (view->report && member &&
 	    (member->state == DSM_ALUA_OPTIMIZED ||
 	     (attempt->reason == DSM_SWITCH_FAILOVER && dsm_alua_state_active(member->state))))
 		return succeed(machine, view->now_ms);
-	if (attempt->answer == DSM_SWITCH_RESULT_ATTENTION &&
+	if (attempt->result == DSM_SWITCH_RESULT_ATTENTION &&
 	    ++attempt->attentions < ATTENTIONS_MAX) {
 		attempt->phase = DSM_SWITCH_IDLE;
 		return 0;
 	}
 	if (waited_ms >= DSM_TRANSITION_MS || is_group_unreachable(attempt, view) ||
-	    attempt->answer == DSM_SWITCH_RESULT_ATTENTION)
+	    attempt->result == DSM_SWITCH_RESULT_ATTENTION)
 		return fail(machine, view);
-	if (view->look && !view->look->transition &&
-	    (attempt->answer != DSM_SWITCH_RESULT_GOOD ||
+	if (view->report && !view->report->transition &&
+	    (attempt->result != DSM_SWITCH_RESULT_GOOD ||
 	     waited_ms >= 2 * (uint64_t)view->delay_ms))
 		return fail(machine, view);
 	return request_report(machine, view->now_ms, view->now_ms + SOON_MS);
@@ -214,17 +214,17 @@ static uint32_t attempt_at(struct dsm_switch *machine, const struct dsm_switch_v
 	if (now_ms < due_ms)
 		return request_report(machine, now_ms, MIN_OF(now_ms + POLL_MS, due_ms));
 	if (view->held) {
-		machine->look_ms = 0;
+		machine->check_ms = 0;
 		wake_at(machine, now_ms + SOON_MS);
 		return 0;
 	}
-	if (!view->look || (view->look->transition && now_ms - since_ms < DSM_TRANSITION_MS))
+	if (!view->report || (view->report->transition && now_ms - since_ms < DSM_TRANSITION_MS))
 		return request_report(machine, now_ms, now_ms + POLL_MS);
 	attempt->phase = DSM_SWITCH_SENT;
 	attempt->reason = reason;
 	attempt->path_id = path->id;
 	attempt->group_id = path->group_id;
-	attempt->takes = view->look->active;
+	attempt->takes = view->report->active;
 	attempt->lost_own_paths = machine->past.used &&
 				  !switch_group_is_ready(view, machine->past.used_group);
 	return DSM_SWITCH_DO_SEND;
@@ -238,7 +238,7 @@ static uint32_t run_manual_request(struct dsm_switch *machine, const struct dsm_
 		machine->ordered = false;
 		return DSM_SWITCH_DO_ABANDON;
 	}
-	if (view->look && path->state == DSM_ALUA_OPTIMIZED) {
+	if (view->report && path->state == DSM_ALUA_OPTIMIZED) {
 		machine->ordered = false;
 		machine->past.moved = false;
 		return DSM_SWITCH_DO_UNNEEDED;
@@ -289,8 +289,8 @@ static uint32_t fail_over(struct dsm_switch *machine, const struct dsm_switch_vi
 	/* If no group is active, a switch takes the LUN from no other node. */
 	if (lost_own_paths || past->takes < DSM_SWITCH_TAKEOVERS_MAX)
 		machine->yields = false;
-	else if (view->look && !view->look->transition)
-		machine->yields = path && view->look->active;
+	else if (view->report && !view->report->transition)
+		machine->yields = path && view->report->active;
 	if (!switch_has_readiness(view, DSM_SWITCH_READY))
 		return 0;
 	if (!path || machine->yields)
@@ -332,7 +332,7 @@ static bool switch_may_help(const struct dsm_switch *machine, const struct dsm_s
 		return false;
 	return switch_has_ready(view, DSM_ALUA_STANDBY) ||
 	       switch_has_ready(view, DSM_ALUA_TRANSITIONING) ||
-	       (machine->past.no_active_path && machine->attempt.answered_ms != 0 &&
+	       (machine->past.no_active_path && machine->attempt.responded_ms != 0 &&
 		switch_has_pending_active(view));
 }
 
@@ -358,14 +358,14 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
 	return todo;
 }
 
-void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer,
+void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result result,
 			  uint64_t now_ms)
 {
 	assert(machine->attempt.phase == DSM_SWITCH_SENT);
 	machine->attempt.phase = DSM_SWITCH_COMPLETED;
-	machine->attempt.answer = answer;
-	machine->attempt.answered_ms = now_ms;
-	machine->look_ms = 0;
+	machine->attempt.result = result;
+	machine->attempt.responded_ms = now_ms;
+	machine->check_ms = 0;
 }
 
 void dsm_switch_request(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms)
@@ -374,5 +374,5 @@ void dsm_switch_request(struct dsm_switch *machine, uint16_t group_id, uint64_t 
 	machine->ordered = true;
 	machine->requested_group = group_id;
 	machine->switch_requested_ms = now_ms;
-	machine->look_ms = 0;
+	machine->check_ms = 0;
 }

@@ -193,7 +193,7 @@ static size_t select_algorithms(const uint8_t *list, size_t length, unsigned int
 	return count;
 }
 
-size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attempt,
+size_t iscsi_chap_offer(unsigned int allowed, uint8_t authenticated, unsigned int attempt,
 			uint8_t out[ISCSI_CHAP_OFFER_MAX])
 {
 	/*
@@ -203,7 +203,8 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 		uint8_t algorithms[3];
 		uint8_t count;
 	} offers[] = { { { 8, 6, 5 }, 3 }, { { 7 }, 1 }, { { 5 }, 1 } };
-	const bool remembered = find_digest(proven) && (!allowed || allowed & 1U << proven);
+	const bool remembered = find_digest(authenticated) &&
+				(!allowed || allowed & 1U << authenticated);
 	size_t count = 0;
 
 	if (!allowed)
@@ -213,7 +214,7 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 	 * means a stronger algorithm.
 	 */
 	if (remembered && attempt == 0) {
-		out[0] = proven;
+		out[0] = authenticated;
 		return 1;
 	}
 	attempt -= remembered;
@@ -221,7 +222,7 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 		uint8_t is_repeat = i == 2 && !(allowed & (1U << 6 | 1U << 8));
 
 		count = select_algorithms(offers[i].algorithms, offers[i].count, allowed,
-					  remembered ? proven : 0, out);
+					  remembered ? authenticated : 0, out);
 		/*
 		 * If neither 6 nor 8 is allowed, the first offer was already 5 alone, so skip the
 		 * repeat.

@@ -72,7 +72,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 	const size_t count = offered(chap->auth, &algorithms);
 	uint8_t algorithm;
 
-	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
+	if (iscsi_key_response_kind(text) != ISCSI_KEY_RESPONSE_VALUE)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
 				       "target accepts none of the offered CHAP algorithms");
 	if (!read_octet(text, &algorithm))

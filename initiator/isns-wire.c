@@ -281,7 +281,7 @@ static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 		append(wire, attributes.bytes, attributes.length);
 	if (message->function != ISNS_SCN)
 		return 0;
-	wire->news = true;
+	wire->changed = true;
 	if (isns_attribute_next(&attributes, &first) && first.length <= ECHO_MAX)
 		isns_encode_bytes(wire, first.tag, first.value, first.length);
 	return 0;
@@ -318,10 +318,10 @@ int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t lengt
 
 bool isns_wire_take_scn(struct isns_wire *wire)
 {
-	const bool news = wire->news;
+	const bool changed = wire->changed;
 
-	wire->news = false;
-	return news;
+	wire->changed = false;
+	return changed;
 }
 
 /* ---- listener ---- */

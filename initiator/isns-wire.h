@@ -72,7 +72,7 @@ struct isns_wire {
 	size_t payload_left; /* bytes of the current PDU still to receive */
 	struct isns_message message;
 	unsigned int notices;
-	bool news;
+	bool changed;
 	size_t output_length;
 	size_t output_sent;
 	uint8_t output[ISNS_OUTPUT_MAX];

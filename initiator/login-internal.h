@@ -23,7 +23,7 @@ struct login_progress {
 	bool transit;              /* our last request has the T bit */
 	bool target_authenticated; /* the target's CHAP_R was correct */
 	bool offer_refused;        /* the target rejected all offered CHAP algorithms */
-	bool answered;             /* a Login Response has set the command window */
+	bool responded;            /* a Login Response has set the command window */
 	unsigned int requests;     /* requests sent or being sent */
 	uint64_t response_deadline_ms;
 	uint64_t login_deadline_ms;
@@ -47,10 +47,10 @@ struct iscsi_login {
 
 	/* Output: the text of a C-bit sequence, and the PDU being sent. */
 	struct iscsi_text_writer writer;
-	size_t told; /* bytes of the writer's text already put into PDUs */
+	size_t written; /* bytes of the writer's text already put into PDUs */
 	size_t output_length;
 	size_t output_sent;
-	char answer[ISCSI_LOGIN_TEXT_MAX];
+	char response[ISCSI_LOGIN_TEXT_MAX];
 	uint8_t output[ISCSI_BHS_BYTES + ISCSI_LOGIN_DATA_MAX];
 };
 

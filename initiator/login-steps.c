@@ -96,7 +96,7 @@ static int handle_unknown_key(struct iscsi_login *login, struct received_keys *r
 	if (++received_keys->unknown > UNKNOWN_KEYS_MAX)
 		return fault_set(fault, -EPROTO, "target sent more than %d unknown keys",
 				 UNKNOWN_KEYS_MAX);
-	if (iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE)
+	if (iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE)
 		return 0;
 	memcpy(key, pair->key, pair->key_length);
 	key[pair->key_length] = '\0';
@@ -166,7 +166,7 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 		received_keys->seen |= BIT(key->id);
 	/* A response such as "InitiatorAlias=NotUnderstood" is valid for an initiator's key. */
 	if (key->uses & ISCSI_KEY_INITIATOR_ONLY)
-		return iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE
+		return iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE
 			       ? 0
 			       : fault_set(fault, -EPROTO, "target sent the initiator-only key %s",
 					   key->name);
@@ -231,8 +231,8 @@ static int on_algorithm(struct iscsi_login *login, const struct received_keys *r
 	if (!received_keys->chap_a && !received_keys->chap_i && !received_keys->chap_c)
 		return 0;
 	login->progress.offer_refused = received_keys->chap_a &&
-					iscsi_answer_kind(received_keys->chap_a) !=
-						ISCSI_ANSWER_VALUE;
+					iscsi_key_response_kind(received_keys->chap_a) !=
+						ISCSI_KEY_RESPONSE_VALUE;
 	result = iscsi_chap_respond(&login->chap, received_keys->chap_a, received_keys->chap_i,
 				    received_keys->chap_c, &login->writer, fault);
 	if (result < 0)
@@ -358,7 +358,7 @@ static int enter_operational(struct iscsi_login *login, struct fault *fault)
 int login_on_response(struct iscsi_login *login, const struct iscsi_login_response *response,
 		      struct fault *fault)
 {
-	const bool was_more = login->told < login->writer.length;
+	const bool was_more = login->written < login->writer.length;
 	struct received_keys received_keys = { 0 };
 	int result = check_stage(login, response, fault);
 
@@ -376,7 +376,7 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 		return ISCSI_LOGIN_SEND;
 	}
 	login->writer.length = 0;
-	login->told = 0;
+	login->written = 0;
 	if (response->more)
 		return ISCSI_LOGIN_SEND; /* an empty request fetches the rest */
 	result = read_sequence(login, &received_keys, fault);

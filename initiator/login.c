@@ -54,7 +54,7 @@ static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault
 {
 	const struct iscsi_login_config *config = &login->config;
 	struct login_progress *progress = &login->progress;
-	const size_t left = login->writer.length - login->told;
+	const size_t left = login->writer.length - login->written;
 	const size_t length = MIN_OF(left, (size_t)ISCSI_LOGIN_DATA_MAX);
 	const bool more = length < left;
 	struct iscsi_login_request request = {
@@ -77,9 +77,9 @@ static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault
 	progress->requests++;
 	memcpy(request.isid, config->isid.bytes, sizeof(request.isid));
 	iscsi_login_request_encode(login->output, &request);
-	memcpy(login->output + ISCSI_BHS_BYTES, login->answer + login->told, length);
+	memcpy(login->output + ISCSI_BHS_BYTES, login->response + login->written, length);
 	memset(login->output + ISCSI_BHS_BYTES + length, 0, pad4((uint32_t)length));
-	login->told += length;
+	login->written += length;
 	login->output_length = ISCSI_BHS_BYTES + length + pad4((uint32_t)length);
 	login->output_sent = 0;
 	progress->response_deadline_ms = now_ms + config->response_timeout_ms;
@@ -139,9 +139,9 @@ static void reset(struct iscsi_login *login, const struct iscsi_login_config *co
 	login->negotiated.isid = config->isid;
 	login->negotiated.cid = config->cid;
 	login->negotiated.numbers.cmd_sn = config->cmd_sn;
-	login->writer = (struct iscsi_text_writer){ .bytes = login->answer,
-						    .size = sizeof(login->answer) };
-	login->told = 0;
+	login->writer = (struct iscsi_text_writer){ .bytes = login->response,
+						    .size = sizeof(login->response) };
+	login->written = 0;
 	login->progress.login_deadline_ms = now_ms + config->login_timeout_ms;
 	iscsi_chap_start(&login->chap, &login->config.auth);
 	negotiation_start(&login->negotiation, &config->offer, !config->target_name,
@@ -223,11 +223,11 @@ static void update_sequence_numbers(struct iscsi_login *login,
 	numbers->exp_stat_sn = response->stat_sn + 1;
 	if (serial_less(response->max_cmd_sn, response->exp_cmd_sn - 1))
 		return;
-	if (!login->progress.answered || serial_less(numbers->exp_cmd_sn, response->exp_cmd_sn))
+	if (!login->progress.responded || serial_less(numbers->exp_cmd_sn, response->exp_cmd_sn))
 		numbers->exp_cmd_sn = response->exp_cmd_sn;
-	if (!login->progress.answered || serial_less(numbers->max_cmd_sn, response->max_cmd_sn))
+	if (!login->progress.responded || serial_less(numbers->max_cmd_sn, response->max_cmd_sn))
 		numbers->max_cmd_sn = response->max_cmd_sn;
-	login->progress.answered = true;
+	login->progress.responded = true;
 }
 
 static int on_pdu(struct iscsi_login *login, uint64_t now_ms, struct fault *fault)

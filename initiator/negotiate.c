@@ -84,7 +84,7 @@ static void propose(struct negotiation *negotiation, enum iscsi_key_id id, uint3
 	    (key->uses & ISCSI_KEY_LEADING && !negotiation->leading))
 		return;
 	negotiation->offered |= BIT(id);
-	negotiation->ours[id] = value;
+	negotiation->local_values[id] = value;
 	/* If the target does not respond to the key, assume that it has the default value. */
 	if (key->combine)
 		negotiation->result[id] = key->combine(value, key->fallback);
@@ -135,7 +135,7 @@ int negotiation_write_offer(const struct negotiation *negotiation, struct iscsi_
 
 	for (enum iscsi_key_id id = 0; id < ISCSI_KEY_COUNT && result == 0; id++) {
 		const struct iscsi_key *key = iscsi_key(id);
-		const uint32_t value = negotiation->ours[id];
+		const uint32_t value = negotiation->local_values[id];
 
 		if (!(negotiation->offered & BIT(id)))
 			continue;
@@ -169,7 +169,7 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 	uint32_t value;
 
 	/* Treat NotUnderstood, Irrelevant and Reject like a missing response. RFC 7143, 6.2. */
-	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
+	if (iscsi_key_response_kind(text) != ISCSI_KEY_RESPONSE_VALUE)
 		return 0;
 	if (iscsi_key_read(key, text, &value, fault) < 0)
 		return -EPROTO;
@@ -180,10 +180,10 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 							      : CAUSE_OF_CODE,
 					       -EPROTO, "target chose %s=%s, which was not offered",
 					       key->name, key->words[value]);
-	} else if (!iscsi_key_agrees(key, negotiation->ours[key->id], value)) {
+	} else if (!iscsi_key_agrees(key, negotiation->local_values[key->id], value)) {
 		return fault_set(fault, -EPROTO,
 				 "target responded with %s=%u to the offered value %u", key->name,
-				 value, negotiation->ours[key->id]);
+				 value, negotiation->local_values[key->id]);
 	}
 	negotiation->result[key->id] = value;
 	return 0;
@@ -196,7 +196,7 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 {
 	uint32_t value;
 
-	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
+	if (iscsi_key_response_kind(text) != ISCSI_KEY_RESPONSE_VALUE)
 		return 0;
 	if ((key->uses & ISCSI_KEY_NORMAL && negotiation->discovery) ||
 	    (key->uses & ISCSI_KEY_LEADING && !negotiation->leading))
@@ -221,7 +221,7 @@ int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_t
 	const bool declared = !key->combine && key->type == ISCSI_KEY_NUMBER;
 
 	if (key->uses & ISCSI_KEY_OBSOLETE)
-		return iscsi_answer_kind(pair->value) == ISCSI_ANSWER_VALUE
+		return iscsi_key_response_kind(pair->value) == ISCSI_KEY_RESPONSE_VALUE
 			       ? iscsi_text_write(writer, fault, key->name, "Reject")
 			       : 0;
 	if (negotiation->settled & BIT(key->id) && !declared)
@@ -251,7 +251,7 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 		.data_pdu_in_order = result[ISCSI_KEY_DATA_PDU_IN_ORDER],
 		.data_sequence_in_order = result[ISCSI_KEY_DATA_SEQUENCE_IN_ORDER],
 		.max_recv_data_segment_length =
-			negotiation->ours[ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH],
+			negotiation->local_values[ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH],
 		.max_send_data_segment_length = result[ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH],
 		.max_burst_length = result[ISCSI_KEY_MAX_BURST_LENGTH],
 		/* Some targets lower MaxBurstLength but not FirstBurstLength. RFC 7143, 13.14. */

@@ -18,7 +18,7 @@ struct negotiation {
 	uint64_t settled; /* mask of the keys that the target has sent */
 	unsigned int header_digests; /* mask of 1 << word that our offer allows */
 	unsigned int data_digests;
-	uint32_t ours[ISCSI_KEY_COUNT];   /* valid if offered */
+	uint32_t local_values[ISCSI_KEY_COUNT]; /* valid if offered */
 	uint32_t result[ISCSI_KEY_COUNT]; /* value in effect; based on the default until settled */
 };
 

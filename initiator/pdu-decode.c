@@ -98,15 +98,15 @@ int iscsi_task_response_decode(struct iscsi_task_response *pdu, const uint8_t *b
 			       struct fault *fault)
 {
 	const int result = check_opcode(bhs, ISCSI_OPCODE_TASK_RESPONSE, fault);
-	const unsigned int answer = bhs[2];
+	const unsigned int response = bhs[2];
 
 	if (result < 0)
 		return result;
-	if (answer > ISCSI_TASK_ANSWER_SUCCEEDED && answer != ISCSI_TASK_ANSWER_REJECTED)
+	if (response > ISCSI_TASK_STATUS_SUCCEEDED && response != ISCSI_TASK_STATUS_REJECTED)
 		return fault_set(fault, -EPROTO,
 				 "target sent a Task Management Response with reserved response %u",
-				 answer);
-	pdu->answer = (enum iscsi_task_answer)answer;
+				 response);
+	pdu->response = (enum iscsi_task_status)response;
 	pdu->itt = get_be32(bhs + 16);
 	pdu->stat_sn = get_be32(bhs + 24);
 	pdu->exp_cmd_sn = get_be32(bhs + 28);
@@ -243,14 +243,15 @@ int iscsi_logout_response_decode(struct iscsi_logout_response *pdu, const uint8_
 				 struct fault *fault)
 {
 	const int result = check_opcode(bhs, ISCSI_OPCODE_LOGOUT_RESPONSE, fault);
-	const unsigned int answer = bhs[2];
+	const unsigned int response = bhs[2];
 
 	if (result < 0)
 		return result;
-	if (answer > ISCSI_LOGOUT_ANSWER_CLEANUP_FAILED)
+	if (response > ISCSI_LOGOUT_STATUS_CLEANUP_FAILED)
 		return fault_set(fault, -EPROTO,
-				 "target sent a Logout Response with reserved response %u", answer);
-	pdu->answer = (enum iscsi_logout_answer)answer;
+				 "target sent a Logout Response with reserved response %u",
+				 response);
+	pdu->response = (enum iscsi_logout_status)response;
 	pdu->itt = get_be32(bhs + 16);
 	pdu->stat_sn = get_be32(bhs + 24);
 	pdu->exp_cmd_sn = get_be32(bhs + 28);

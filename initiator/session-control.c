@@ -190,23 +190,24 @@ static void finish_abort(struct iscsi_session *session, bool aborted,
 	event->management = *result;
 }
 
-void session_finish_management(struct iscsi_session *session, bool answered,
-			       enum iscsi_task_answer answer, struct iscsi_event *event)
+void session_finish_management(struct iscsi_session *session, bool responded,
+			       enum iscsi_task_status response, struct iscsi_event *event)
 {
 	struct managements *managements = &session->managements;
 	const struct management *now = &managements->now;
-	const bool complete = answered && answer == ISCSI_TASK_ANSWER_COMPLETE;
+	const bool complete = responded && response == ISCSI_TASK_STATUS_COMPLETE;
 	const struct iscsi_management_result result = {
 		.function = now->function,
-		.answered = answered,
-		.answer = answer,
+		.responded = responded,
+		.response = response,
 		.cookie = now->cookie,
 		.task = now->task,
 	};
 
 	managements->request.out = false;
 	if (now->function == ISCSI_TASK_ABORT_TASK) {
-		finish_abort(session, complete || (answered && answer == ISCSI_TASK_ANSWER_NO_TASK),
+		finish_abort(session,
+			     complete || (responded && response == ISCSI_TASK_STATUS_NO_TASK),
 			     &result, event);
 		return;
 	}

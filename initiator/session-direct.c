@@ -70,5 +70,5 @@ void iscsi_session_received_direct(struct iscsi_session *session, size_t length)
 	slot_add_read_bytes(session, slot, (uint32_t)length);
 	input->data_left -= (uint32_t)length;
 	session->counters.bytes_received += length;
-	session->silence.heard = true;
+	session->silence.has_received = true;
 }

@@ -208,7 +208,7 @@ static int receive_whole_header(struct iscsi_session *session, struct stream *st
 	result = begin_header(session, bhs, fault);
 	if (UNLIKELY(result < 0))
 		return result;
-	stream->next += session->agreed.answer_bytes;
+	stream->next += session->agreed.response_bytes;
 	return begin_data(session, bhs, event, fault);
 }
 
@@ -237,7 +237,7 @@ static int receive_header(struct iscsi_session *session, struct stream *stream, 
 static int begin_pdu(struct iscsi_session *session, struct stream *stream,
 		     struct iscsi_event *event, struct fault *fault)
 {
-	if (LIKELY(available(stream) >= session->agreed.answer_bytes && stream->next[4] == 0))
+	if (LIKELY(available(stream) >= session->agreed.response_bytes && stream->next[4] == 0))
 		return receive_whole_header(session, stream, event, fault);
 	if (available(stream) == 0)
 		return 0;
@@ -423,7 +423,7 @@ int iscsi_session_receive(struct iscsi_session *session, const uint8_t *bytes, s
 	} while (result > 0 && event->kind == ISCSI_EVENT_NONE);
 	*used = (size_t)(stream.next - bytes);
 	session->counters.bytes_received += *used;
-	session->silence.heard |= *used > 0;
+	session->silence.has_received |= *used > 0;
 	if (UNLIKELY(result < 0)) {
 		session->state = SESSION_FAILED;
 		return result;

@@ -246,7 +246,7 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, s
 		return fault_set(fault, -EPROTO,
 				 "target responded to NOP-Out 0x%08x, which was not sent", pdu.itt);
 	session->ping.out = false;
-	session->counters.pings_answered++;
+	session->counters.ping_responses++;
 	event->kind = ISCSI_EVENT_PONG;
 	return 0;
 }
@@ -284,7 +284,7 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 	/* Ignore a late response to a request that has already timed out. */
 	if (!request->out || pdu.itt != request->itt)
 		return 0;
-	session_finish_management(session, true, pdu.answer, event);
+	session_finish_management(session, true, pdu.response, event);
 	return 0;
 }
 
@@ -303,7 +303,7 @@ static int on_logout_response(struct iscsi_session *session, struct iscsi_event 
 	session->logout.out = false;
 	event->kind = ISCSI_EVENT_LOGOUT_DONE;
 	event->logout = (struct iscsi_logout_result){
-		.answer = pdu.answer,
+		.response = pdu.response,
 		.time2wait_s = pdu.time2wait_s,
 		.time2retain_s = pdu.time2retain_s,
 	};
@@ -369,7 +369,7 @@ static int on_reject(struct iscsi_session *session, struct iscsi_event *event, s
 		return on_rejected_command(session, itt, pdu.reason, event);
 	case ISCSI_OPCODE_TASK_REQUEST:
 		if (session->managements.request.out && itt == session->managements.request.itt) {
-			session_finish_management(session, true, ISCSI_TASK_ANSWER_REJECTED, event);
+			session_finish_management(session, true, ISCSI_TASK_STATUS_REJECTED, event);
 			return 0;
 		}
 		break;

@@ -190,7 +190,7 @@ struct agreed {
 	uint32_t first_burst_bytes;
 	uint32_t max_r2ts;
 	uint16_t cid;
-	uint32_t answer_bytes; /* size of a response without data: BHS and header digest */
+	uint32_t response_bytes; /* size of a response without data: BHS and header digest */
 };
 
 struct numbers {
@@ -244,10 +244,10 @@ struct deferred {
 };
 
 struct silence {
-	bool known; /* the first tick has run */
-	bool heard; /* bytes were received since the last tick */
+	bool known;        /* the first tick has run */
+	bool has_received; /* bytes were received since the last tick */
 	bool awaiting;
-	uint64_t heard_ms;
+	uint64_t last_response_ms;
 	uint64_t awaiting_ms; /* when the wait began; valid while awaiting */
 	uint64_t next_ms;     /* time of the next tick */
 };
@@ -372,7 +372,7 @@ static inline void slot_release(struct iscsi_session *session, struct slot *slot
 {
 	const struct transfer *transfer = &slot->transfer;
 
-	session->pending_rx_bytes -= session->agreed.answer_bytes;
+	session->pending_rx_bytes -= session->agreed.response_bytes;
 	if (slot->flags & SLOT_READ)
 		session->pending_rx_bytes -= transfer->expected_bytes - transfer->done_bytes;
 	if (UNLIKELY(slot->flags & SLOT_WAITS_R2T))
@@ -463,8 +463,8 @@ void session_send_ping(struct iscsi_session *session);
 void session_start_management(struct iscsi_session *session);
 bool session_has_management(const struct iscsi_session *session);
 /** Handle the response to, or the timeout of, the outstanding task management request. */
-void session_finish_management(struct iscsi_session *session, bool answered,
-			       enum iscsi_task_answer answer, struct iscsi_event *event);
+void session_finish_management(struct iscsi_session *session, bool responded,
+			       enum iscsi_task_status response, struct iscsi_event *event);
 
 /* ---- session-responses.c ---- */
 

@@ -20,10 +20,10 @@ static void update_activity(struct iscsi_session *session, uint64_t now_ms)
 {
 	struct silence *silence = &session->silence;
 
-	if (silence->heard || !silence->known)
-		silence->heard_ms = now_ms;
+	if (silence->has_received || !silence->known)
+		silence->last_response_ms = now_ms;
 	silence->known = true;
-	silence->heard = false;
+	silence->has_received = false;
 	update_awaiting(session, now_ms);
 }
 
@@ -63,9 +63,9 @@ static bool next_timeout(struct iscsi_session *session, uint64_t now_ms, struct 
  */
 static uint64_t inactive_since_ms(const struct silence *silence)
 {
-	if (silence->awaiting && silence->awaiting_ms > silence->heard_ms)
+	if (silence->awaiting && silence->awaiting_ms > silence->last_response_ms)
 		return silence->awaiting_ms;
-	return silence->heard_ms;
+	return silence->last_response_ms;
 }
 
 static uint64_t ping_due_ms(const struct iscsi_session *session)
@@ -129,7 +129,7 @@ static int tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_eve
 				 "no response to the Logout Request within %u ms",
 				 session->timers.management_timeout_ms);
 	if (management->out && now_ms >= management->deadline_ms) {
-		session_finish_management(session, false, ISCSI_TASK_ANSWER_REJECTED, event);
+		session_finish_management(session, false, ISCSI_TASK_STATUS_REJECTED, event);
 		if (event->kind != ISCSI_EVENT_NONE)
 			return 0;
 	}

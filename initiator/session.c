@@ -55,8 +55,8 @@ static void copy_negotiated(struct agreed *agreed, const struct iscsi_negotiated
 	agreed->first_burst_bytes = parameters->first_burst_length;
 	agreed->max_r2ts = parameters->max_outstanding_r2t;
 	agreed->cid = negotiated->cid;
-	agreed->answer_bytes = ISCSI_BHS_BYTES +
-			       (parameters->header_digest ? ISCSI_DIGEST_BYTES : 0U);
+	agreed->response_bytes = ISCSI_BHS_BYTES +
+				 (parameters->header_digest ? ISCSI_DIGEST_BYTES : 0U);
 }
 
 static uint32_t power_of_two(uint32_t at_least)
@@ -141,7 +141,7 @@ int iscsi_session_new(const struct iscsi_session_config *config,
 		session->deadlines[i] = (struct slot_list){ NO_SLOT, NO_SLOT };
 	copy_negotiated(&session->agreed, negotiated);
 	session->agreed.plain = !session->agreed.header_digest && !session->agreed.data_digest;
-	session->ring.header_digest_bytes = session->agreed.answer_bytes - ISCSI_BHS_BYTES;
+	session->ring.header_digest_bytes = session->agreed.response_bytes - ISCSI_BHS_BYTES;
 	*out = session;
 	return 0;
 }
@@ -240,7 +240,7 @@ static void fill_slot(struct iscsi_session *session, struct slot *slot,
 		slot->buffers.iov = command->data;
 	}
 	session->outstanding++;
-	session->pending_rx_bytes += session->agreed.answer_bytes;
+	session->pending_rx_bytes += session->agreed.response_bytes;
 	if (command->direction == ISCSI_DIRECTION_READ)
 		session->pending_rx_bytes += command->expected_bytes;
 	if (command->deadline_ms != 0)

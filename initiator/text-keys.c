@@ -154,15 +154,15 @@ const struct iscsi_key *iscsi_key_find(const char *name, size_t length)
 	return NULL;
 }
 
-enum iscsi_answer iscsi_answer_kind(const char *value)
+enum iscsi_key_response iscsi_key_response_kind(const char *value)
 {
 	if (strcmp(value, "NotUnderstood") == 0)
-		return ISCSI_ANSWER_NOT_UNDERSTOOD;
+		return ISCSI_KEY_RESPONSE_NOT_UNDERSTOOD;
 	if (strcmp(value, "Irrelevant") == 0)
-		return ISCSI_ANSWER_IRRELEVANT;
+		return ISCSI_KEY_RESPONSE_IRRELEVANT;
 	if (strcmp(value, "Reject") == 0)
-		return ISCSI_ANSWER_REJECT;
-	return ISCSI_ANSWER_VALUE;
+		return ISCSI_KEY_RESPONSE_REJECT;
+	return ISCSI_KEY_RESPONSE_VALUE;
 }
 
 static int digit_value(char c)
@@ -264,7 +264,7 @@ int iscsi_key_choose(const struct iscsi_key *key, const char *list, unsigned int
 	}
 }
 
-bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t answer)
+bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t response)
 {
-	return !key->combine || key->combine(offer, answer) == answer;
+	return !key->combine || key->combine(offer, response) == response;
 }

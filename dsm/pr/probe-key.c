@@ -280,22 +280,22 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 }
 
 /* A command that failed may have been executed anyway, so check by reading the keys. */
-static int on_change(struct dsm_probe_key *probe, enum probe_status answer, struct fault *fault)
+static int on_change(struct dsm_probe_key *probe, enum probe_status result, struct fault *fault)
 {
 	switch (probe->step) {
 	case REGISTER:
 	case REPLACE:
-		if (answer == PROBE_STATUS_GOOD)
+		if (result == PROBE_STATUS_GOOD)
 			return sweep(probe, 0);
 		probe->stale_index += probe->step == REPLACE;
-		return go_to(probe, answer == PROBE_STATUS_CONFLICT &&
+		return go_to(probe, result == PROBE_STATUS_CONFLICT &&
 						    probe->stale_index < probe->stale_key_count
 					    ? REPLACE
 					    : CONFIRM);
 	case SWEEP:
 		return sweep(probe, probe->stale_index + 1);
 	default: /* REMOVE; a conflict means that all keys were already cleared */
-		return answer == PROBE_STATUS_GOOD || answer == PROBE_STATUS_CONFLICT
+		return result == PROBE_STATUS_GOOD || result == PROBE_STATUS_CONFLICT
 			       ? finish(probe, fault)
 			       : go_to(probe, CHECK);
 	}
@@ -308,9 +308,9 @@ static int on_read_failed(struct dsm_probe_key *probe, const struct probe_comman
 		probe_fault(result, &event->outcome, reading, &probe->found);
 		return go_to(probe, REMOVE);
 	}
-	if (result->answer == PROBE_STATUS_CONFLICT)
+	if (result->result == PROBE_STATUS_CONFLICT)
 		return fault_set(fault, -EBUSY, "the LUN is reserved by another initiator");
-	if (result->answer != PROBE_STATUS_REFUSED)
+	if (result->result != PROBE_STATUS_REFUSED)
 		return probe_fault(result, &event->outcome, reading, fault);
 	return fault_set(fault, -EOPNOTSUPP, "%s",
 			 is_full_status_step(probe)
@@ -326,12 +326,12 @@ static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *
 		probe_classify(event, probe->series.begun_ms + READY_TIMEOUT_MS, &probe->attempts,
 			       &events);
 
-	if (result.answer == PROBE_STATUS_RETRY)
+	if (result.result == PROBE_STATUS_RETRY)
 		return result.at_ms <= event->now_ms ? send_command(probe)
 						     : series_sleep(&probe->series, result.at_ms);
 	if (probe->command.data_out_length > 0)
-		return on_change(probe, result.answer, fault);
-	if (result.answer != PROBE_STATUS_GOOD)
+		return on_change(probe, result.result, fault);
+	if (result.result != PROBE_STATUS_GOOD)
 		return on_read_failed(probe, &result, event, fault);
 	return is_full_status_step(probe) ? on_full_status(probe, event, fault)
 					  : on_keys(probe, event, fault);

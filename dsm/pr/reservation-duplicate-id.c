@@ -21,9 +21,10 @@ static bool is_this_boot(const struct dsm_reservation *pr)
 static bool key_is_another_hosts(const struct dsm_reservation *pr)
 {
 	if (pr->facts.status_fresh)
-		return pr->facts.twin && (pr->facts.ours == 0 || !is_this_boot(pr));
+		return pr->facts.duplicate_id &&
+		       (pr->facts.local_entries == 0 || !is_this_boot(pr));
 	return !is_this_boot(pr) && reservation_count_registered(pr) == 0 &&
-	       reservation_gen_offset(pr) != pr->record.calm;
+	       reservation_gen_offset(pr) != pr->record.confirmed_offset;
 }
 
 /*
@@ -49,16 +50,17 @@ static bool test_own_port(struct dsm_reservation *pr)
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 {
 	const bool no_key_removed = pr->support.status != SUPPORT_YES ||
-				    (!pr->alarm && reservation_gen_offset(pr) == pr->calm);
+				    (!pr->alarm &&
+				     reservation_gen_offset(pr) == pr->confirmed_offset);
 	/*
 	 * The generation offset can look unchanged if another node registers several ports in one
 	 * command.
 	 */
 	const bool replaced = pr->facts.status_fresh && pr->facts.status_complete &&
-			      pr->facts.twin && pr->facts.ours == 0;
+			      pr->facts.duplicate_id && pr->facts.local_entries == 0;
 
 	*again = false;
-	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_unit ||
+	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_lun ||
 	    !pr->record.confirmed || pr->facts.own + pr->facts.old == 0)
 		return false;
 	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
@@ -92,10 +94,10 @@ bool reservation_store_offset(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_record *record = &pr->record;
 
-	if (!record->confirmed || record->doubts > 0 || record->calm == pr->calm ||
-	    pr->support.status == SUPPORT_YES)
+	if (!record->confirmed || record->unconfirmed > 0 ||
+	    record->confirmed_offset == pr->confirmed_offset || pr->support.status == SUPPORT_YES)
 		return false;
-	record->calm = pr->calm;
+	record->confirmed_offset = pr->confirmed_offset;
 	pr->unstored = true;
 	return true;
 }

@@ -140,7 +140,7 @@ void reservation_on_group(struct dsm_reservation *pr, struct dsm_reservation_nex
 {
 	if (pr_status == PR_STATUS_ATTENTION)
 		reservation_invalidate(pr);
-	if (pr->doubted)
+	if (pr->invalidated)
 		return; /* everything will be read again */
 	if (pr_status != PR_STATUS_GOOD)
 		nexus->group = GROUP_NO_RESPONSE;

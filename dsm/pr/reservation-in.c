@@ -48,7 +48,7 @@ bool reservation_on_lost(struct dsm_reservation *pr)
 		record->anchor_port = 0;
 		pr->restarted = false;
 		pr->made = 0;
-		pr->calm = reservation_gen_offset(pr);
+		pr->confirmed_offset = reservation_gen_offset(pr);
 		pr->alone = true;
 		reservation_confirm_all(pr);
 		reservation_change_record(pr);
@@ -92,7 +92,8 @@ static bool confirm(struct dsm_reservation *pr)
 static bool has_duplicate_node(const struct dsm_reservation *pr)
 {
 	if (pr->support.status != SUPPORT_NO)
-		return pr->facts.twin && (!pr->record.confirmed || pr->facts.ours == 0);
+		return pr->facts.duplicate_id &&
+		       (!pr->record.confirmed || pr->facts.local_entries == 0);
 	return pr->record.confirmed ? !reservation_uses_aptpl(pr) : pr->alone;
 }
 
@@ -107,13 +108,13 @@ static bool withdraw_on_collision(struct dsm_reservation *pr, bool *again)
 	struct dsm_reservation_record *record = &pr->record;
 	/* Another node may have registered between READ KEYS and READ FULL STATUS. */
 	const bool more = pr->facts.status_fresh
-				  ? pr->facts.twin
+				  ? pr->facts.duplicate_id
 				  : pr->facts.own > (pr->support.status == SUPPORT_NO
 							     ? pr->made
 							     : reservation_count_registered(pr));
 
 	*again = false;
-	if (pr->any_unit || (record->confirmed && !reservation_lun_lost_keys(pr)))
+	if (pr->any_lun || (record->confirmed && !reservation_lun_lost_keys(pr)))
 		return false;
 	if ((record->confirmed || pr->facts.foreign_key == 0) && more && !pr->facts.status_fresh &&
 	    pr->support.status != SUPPORT_NO) {
@@ -126,7 +127,7 @@ static bool withdraw_on_collision(struct dsm_reservation *pr, bool *again)
 		record->intent = DSM_RESERVATION_DUPLICATE_ID;
 	else
 		return false;
-	pr->inherited = record->doubts = pr->facts.own;
+	pr->inherited = record->unconfirmed = pr->facts.own;
 	/* the rest may belong to the duplicate node */
 	pr->made = MIN_OF(pr->made, reservation_count_registered(pr));
 	reservation_change_record(pr);
@@ -229,7 +230,7 @@ static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 	const bool had = pr->made > 0 || reservation_count_registered(pr) > 0 ||
 			 reservation_count_seen(pr) > 0;
 	/* The unit attention may predate the join. Then no key has been removed since. */
-	const bool offset_changed = reservation_gen_offset(pr) != pr->calm;
+	const bool offset_changed = reservation_gen_offset(pr) != pr->confirmed_offset;
 	const bool preempt_reported = pr->alarm && offset_changed;
 	/*
 	 * The unit attention may be lost with the registered paths, and the LUN cannot report which

@@ -103,16 +103,16 @@ struct reservation_facts {
 	bool cut; /* the key list was truncated */
 	bool reservation_fresh, reservation_known;
 	struct scsi_pr_reservation reservation;
-	bool status_fresh;    /* READ FULL STATUS was read after READ KEYS */
-	bool status_complete; /* not truncated; it holds fewer entries than READ KEYS */
-	uint32_t own_earlier; /* its entries with our key that predate the unconfirmed ones */
-	uint32_t shown;       /* all its entries with our key or old key */
-	uint32_t ours;        /* those of them under this node's initiator names */
-	bool twin;            /* it lists our key under another initiator's name */
+	bool status_fresh;      /* READ FULL STATUS was read after READ KEYS */
+	bool status_complete;   /* not truncated; it holds fewer entries than READ KEYS */
+	uint32_t own_earlier;   /* its entries with our key that predate the unconfirmed ones */
+	uint32_t shown;         /* all its entries with our key or old key */
+	uint32_t local_entries; /* those of them under this node's initiator names */
+	bool duplicate_id;      /* it lists our key under another initiator's name */
 };
 
 struct reservation_lun_support {
-	bool asked; /* REPORT CAPABILITIES has completed or was rejected */
+	bool queried; /* REPORT CAPABILITIES has completed or was rejected */
 	uint16_t types;
 	bool aptpl;
 	enum reservation_support status; /* READ FULL STATUS */
@@ -126,7 +126,7 @@ struct reservation_request_state {
 	uint64_t since_ms;
 	unsigned int tries; /* commands sent that change the LUN */
 	bool begun;         /* the record was updated for it */
-	bool anew;          /* join as if the LUN were new */
+	bool as_new;        /* join as if the LUN were new */
 	bool read;          /* the keys were read since it started */
 	bool ready;         /* ->order.await_proceed: now waiting for PROCEED */
 	bool met;           /* the peer key was registered */
@@ -155,7 +155,7 @@ struct dsm_reservation {
 	bool unsupported;         /* READ KEYS was rejected */
 	bool reserve_refused;     /* the LUN does not support the reservation type */
 	bool any_key;             /* UNFENCE or forced JOIN: replace any key on a nexus */
-	bool any_unit;            /* forced JOIN: ignore foreign keys and duplicate node IDs */
+	bool any_lun;             /* forced JOIN: ignore foreign keys and duplicate node IDs */
 	bool replaces_node;       /* forced JOIN: preempt another host that uses our key */
 	bool counted_again;       /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
 	bool own_key_verified;    /* the key found at startup or reconnect belongs to this node */
@@ -169,11 +169,11 @@ struct dsm_reservation {
 	uint32_t held_on;         /* nexus that the reservation was moved to; 0: none */
 	uint32_t vacant_on;       /* nexus on which this node left the vacant key; 0: none */
 	uint64_t vacant_until_ms;
-	bool swept;   /* stale registrations were already preempted once */
-	bool suspect; /* I/O is held until the state has been rechecked */
-	bool alarm;   /* keys were preempted: no I/O until our key is verified */
-	bool doubted; /* the state was invalidated after the current command was sent */
-	bool blocked; /* dsm_reservation_blocked() as last reported */
+	bool swept;       /* stale registrations were already preempted once */
+	bool suspect;     /* I/O is held until the state has been rechecked */
+	bool alarm;       /* keys were preempted: no I/O until our key is verified */
+	bool invalidated; /* the state was invalidated after the current command was sent */
+	bool blocked;     /* dsm_reservation_blocked() as last reported */
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
@@ -181,7 +181,7 @@ struct dsm_reservation {
 	uint32_t unconfirmed_removed; /* unconfirmed registrations of removed paths */
 	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
 	uint32_t made;      /* new registrations that must exist unless they were preempted */
-	uint32_t calm;      /* generation offset when no registration was unconfirmed */
+	uint32_t confirmed_offset; /* generation offset when no registration was unconfirmed */
 	/* Generation offset expected at the next read, unless another node removes keys. */
 	uint32_t expected_offset;
 	/*
@@ -189,17 +189,17 @@ struct dsm_reservation {
 	 * keys have finished.
 	 */
 	uint64_t key_removal_ms;
-	bool offset_changed; /* the generation offset changed during this join */
-	bool missed;         /* a path that had our key in this join accepted a new REGISTER */
-	uint32_t asked;      /* re-registrations of our key since the keys were read */
+	bool offset_changed;      /* the generation offset changed during this join */
+	bool missed;              /* a path that had our key in this join accepted a new REGISTER */
+	uint32_t reregistrations; /* re-registrations of our key since the keys were read */
 	enum reservation_step step; /* the outstanding command, or STEP_NONE */
 	uint32_t step_nexus;        /* nexus number on which it was sent */
 	struct dsm_reservation_command command;
 	struct reservation_request_state cur_request;
 	uint64_t now_ms;
-	uint64_t read_ms;  /* when the keys were last read */
-	uint64_t heard_ms; /* time of the LUN's last response */
-	bool silent;       /* the last command got no response */
+	uint64_t read_ms;          /* when the keys were last read */
+	uint64_t last_response_ms; /* time of the LUN's last response */
+	bool silent;               /* the last command got no response */
 	/* other nodes' keys seen since the target may have restarted */
 	uint64_t seen[RESERVATION_SEEN_MAX];
 	size_t seen_count;
@@ -219,7 +219,7 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 
 /* reservation-read.c */
 void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-			 enum reservation_step step, enum reservation_status answer,
+			 enum reservation_step step, enum reservation_status result,
 			 const struct dsm_reservation_event *event);
 /**
  * Whether the LUN may have preserved @key across a restart without listing it until its owner logs
@@ -245,7 +245,7 @@ void reservation_group_begin(struct dsm_reservation *pr,
 /** Send the next comparison read. Returns false if no port group remains to be compared. */
 bool reservation_group_next(struct dsm_reservation *pr);
 void reservation_on_group(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-			  enum reservation_step step, enum reservation_status answer,
+			  enum reservation_step step, enum reservation_status result,
 			  const struct dsm_reservation_event *event);
 /** Disable registered paths whose port group does not list our key. */
 void reservation_drop_unlisted(struct dsm_reservation *pr);

@@ -32,13 +32,13 @@ static bool on_foreign(struct dsm_reservation *pr)
 /* Our key is registered unexpectedly. Whether it must be treated as another node's. */
 static bool is_duplicate_id(struct dsm_reservation *pr)
 {
-	return pr->facts.twin || pr->support.status == SUPPORT_NO;
+	return pr->facts.duplicate_id || pr->support.status == SUPPORT_NO;
 }
 
 /* A joining node must see all keys, to rule out other clusters. */
 bool reservation_too_many_keys(struct dsm_reservation *pr)
 {
-	if (!pr->facts.cut || pr->any_unit)
+	if (!pr->facts.cut || pr->any_lun)
 		return false;
 	reservation_enter(pr, DSM_RESERVATION_STATE_BLOCKED,
 			  "the LUN has too many keys to read; if none is foreign, run "
@@ -53,7 +53,7 @@ bool reservation_on_new(struct dsm_reservation *pr)
 	const uint64_t left = pr->record.intent == DSM_RESERVATION_OUT ? pr->record.key : 0;
 	const bool key_is_expected = left == config->key || pr->facts.own == 0;
 
-	if (!pr->any_unit && pr->facts.foreign_key != 0)
+	if (!pr->any_lun && pr->facts.foreign_key != 0)
 		return on_foreign(pr);
 	if (reservation_too_many_keys(pr))
 		return reservation_on_stable(pr);
@@ -61,11 +61,11 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return false;
 	}
-	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_unit) {
+	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_lun) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
 				  "key %016llx is already registered%s",
 				  (unsigned long long)config->key,
-				  pr->facts.twin ? " by another node" : "");
+				  pr->facts.duplicate_id ? " by another node" : "");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
 	if (reservation_request_leaves(pr)) {
@@ -84,12 +84,12 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		.type = config->reserve ? reservation_type(pr) : SCSI_PR_TYPE_NONE,
 	};
 	pr->replaces_node = !key_is_expected && is_duplicate_id(pr);
-	pr->cur_request.anew = false;
+	pr->cur_request.as_new = false;
 	pr->restarted = false;
 	pr->vacant_on = 0;
 	pr->made = 0;
 	pr->inherited = 0;
-	pr->calm = reservation_gen_offset(pr);
+	pr->confirmed_offset = reservation_gen_offset(pr);
 	pr->alone = pr->facts.own == 0;
 	if (pr->alone)
 		reservation_confirm_all(pr);

@@ -19,7 +19,7 @@ void reservation_invalidate(struct dsm_reservation *pr)
 	pr->facts.keys_fresh = false;
 	pr->facts.reservation_fresh = false;
 	pr->facts.status_fresh = false;
-	pr->doubted = true;
+	pr->invalidated = true;
 }
 
 /*
@@ -125,7 +125,7 @@ static bool read_next(struct dsm_reservation *pr)
 	}
 	if (!facts->keys_fresh)
 		reservation_send(pr, STEP_KEYS, reader);
-	else if (!pr->unsupported && !pr->support.asked)
+	else if (!pr->unsupported && !pr->support.queried)
 		reservation_send(pr, STEP_CAPABILITIES, reader);
 	else if (!facts->reservation_fresh)
 		reservation_send(pr, STEP_RESERVATION, reader);
@@ -142,7 +142,7 @@ static bool evaluate(struct dsm_reservation *pr)
 				  "the LUN does not support persistent reservations");
 		return reservation_on_stable(pr);
 	}
-	if (pr->cur_request.anew)
+	if (pr->cur_request.as_new)
 		return reservation_on_new(pr);
 	switch (pr->record.intent) {
 	case DSM_RESERVATION_NEW:

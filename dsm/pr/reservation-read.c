@@ -15,7 +15,7 @@
 /* Return the key that this node has on the LUN, or is about to register. */
 static uint64_t own_key(const struct dsm_reservation *pr)
 {
-	return pr->record.key && !pr->cur_request.anew ? pr->record.key : pr->config->key;
+	return pr->record.key && !pr->cur_request.as_new ? pr->record.key : pr->config->key;
 }
 
 /* Remember each key once. If the table is full, further keys are treated as never seen. */
@@ -94,7 +94,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		if (!reservation_uses_aptpl(pr))
 			pr->made = 0;
 	}
-	pr->asked = 0;
+	pr->reregistrations = 0;
 	facts->generation = keys.generation;
 	facts->total = keys.total;
 	facts->cut = keys.count < keys.total;
@@ -115,7 +115,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 	pr->expected_offset = reservation_gen_offset(pr);
 	pr->cur_request.ended &= facts->victim == 0;
 	facts->keys_known = true;
-	facts->keys_fresh = !pr->doubted;
+	facts->keys_fresh = !pr->invalidated;
 	facts->status_fresh = false;
 	reservation_group_begin(pr, reader);
 	pr->read_ms = pr->now_ms;
@@ -130,7 +130,7 @@ static bool on_reservation(struct dsm_reservation *pr, const uint8_t *data, size
 	if (scsi_pr_reservation_decode(data, length, &facts->reservation) < 0)
 		return false;
 	facts->reservation_known = true;
-	facts->reservation_fresh = !pr->doubted;
+	facts->reservation_fresh = !pr->invalidated;
 	return true;
 }
 
@@ -138,7 +138,7 @@ static void on_capabilities(struct dsm_reservation *pr, const uint8_t *data, siz
 {
 	struct scsi_pr_capabilities capabilities;
 
-	pr->support.asked = true;
+	pr->support.queried = true;
 	if (scsi_pr_capabilities_decode(data, length, &capabilities) < 0)
 		return;
 	if (capabilities.type_mask_valid)
@@ -198,7 +198,7 @@ static void process_registration(struct dsm_reservation *pr,
 		reservation_set_anchor(pr, registration);
 	pr->facts.own_earlier += earlier;
 	pr->facts.shown += own;
-	pr->facts.ours += own && is_own_initiator(pr, registration->initiator);
+	pr->facts.local_entries += own && is_own_initiator(pr, registration->initiator);
 
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
@@ -219,7 +219,7 @@ static void process_registration(struct dsm_reservation *pr,
 	}
 	if (registration->protocol == 5 && !is_own_initiator(pr, registration->initiator) &&
 	    (own || registration->key == own_key(pr)))
-		pr->facts.twin = true;
+		pr->facts.duplicate_id = true;
 }
 
 static void on_status(struct dsm_reservation *pr, const uint8_t *data, size_t length)
@@ -228,9 +228,9 @@ static void on_status(struct dsm_reservation *pr, const uint8_t *data, size_t le
 	size_t offset = 0;
 	int more;
 
-	pr->facts.status_fresh = !pr->doubted;
-	pr->facts.twin = false;
-	pr->facts.own_earlier = pr->facts.ours = pr->facts.shown = 0;
+	pr->facts.status_fresh = !pr->invalidated;
+	pr->facts.duplicate_id = false;
+	pr->facts.own_earlier = pr->facts.local_entries = pr->facts.shown = 0;
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].listed = false;
 	while ((more = scsi_pr_status_next(data, length, &offset, &registration)) > 0)
@@ -268,7 +268,7 @@ static void read_refused(struct dsm_reservation *pr, struct dsm_reservation_nexu
 			 enum reservation_step step)
 {
 	if (step == STEP_CAPABILITIES) {
-		pr->support.asked = true;
+		pr->support.queried = true;
 	} else if (step == STEP_STATUS) {
 		pr->support.status = SUPPORT_NO;
 	} else if (pr->record.intent != DSM_RESERVATION_NEW) {

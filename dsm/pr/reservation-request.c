@@ -26,12 +26,12 @@ void reservation_end(struct dsm_reservation *pr, int result, const char *format,
 	va_start(arguments, format);
 	vsnprintf(request->text, sizeof(request->text), format, arguments);
 	va_end(arguments);
-	if (request->anew)
+	if (request->as_new)
 		reservation_invalidate(pr); /* the join was refused: return to the previous state */
 	request->result = result;
 	request->running = false;
 	pr->moving = false;
-	request->anew = false;
+	request->as_new = false;
 	pr->any_key = false;
 	pr->todo |= DSM_RESERVATION_DO_DONE;
 }
@@ -93,9 +93,9 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 				"this node is fenced; use `pathctl pr unfence` to register again");
 		return;
 	}
-	pr->any_unit = order->force;
+	pr->any_lun = order->force;
 	pr->any_key = order->verb == DSM_RESERVATION_UNFENCE || order->force;
-	pr->cur_request.anew = !in;
+	pr->cur_request.as_new = !in;
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].backoff_until_ms = 0;
 }
@@ -428,7 +428,8 @@ static bool is_unresponsive(const struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		attached |= pr->nexuses[i].path.nexus != 0;
 	return (pr->silent || !attached) && pr->step < STEP_REGISTER &&
-	       pr->now_ms >= MAX_OF(pr->heard_ms, pr->cur_request.since_ms) + NO_RESPONSE_MS;
+	       pr->now_ms >=
+		       MAX_OF(pr->last_response_ms, pr->cur_request.since_ms) + NO_RESPONSE_MS;
 }
 
 void reservation_request_tick(struct dsm_reservation *pr)

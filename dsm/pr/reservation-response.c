@@ -79,7 +79,7 @@ static void on_registered(struct dsm_reservation *pr, struct dsm_reservation_nex
 	}
 	if (step == STEP_REGISTER_SAME || step == STEP_REGISTER_OLD ||
 	    step == STEP_REGISTER_SPARE) {
-		pr->calm++; /* PRGENERATION increased without a new registration */
+		pr->confirmed_offset++; /* PRGENERATION increased without a new registration */
 		pr->expected_offset++;
 	}
 	pr->made += step == STEP_REGISTER || step == STEP_REGISTER_SPARE;
@@ -213,7 +213,7 @@ static void on_check_fenced(struct dsm_reservation *pr, struct dsm_reservation_n
 	} else if (pr_status == PR_STATUS_CONFLICT) {
 		/* the LUN drops keys with their session */
 		nexus->registration = DSM_REGISTRATION_NO;
-	} else if (pr_status == PR_STATUS_GOOD && pr->doubted) {
+	} else if (pr_status == PR_STATUS_GOOD && pr->invalidated) {
 		/* inconclusive: the state changed after it was sent */
 		reservation_note_reregister(pr);
 	} else if (pr_status == PR_STATUS_GOOD) {
@@ -421,7 +421,7 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 
 	pr->step = STEP_NONE;
 	if (responded)
-		pr->heard_ms = pr->now_ms;
+		pr->last_response_ms = pr->now_ms;
 	/* one hung controller does not imply a hung LUN */
 	if (responded || !reservation_is_group_read(step))
 		pr->silent = !responded;

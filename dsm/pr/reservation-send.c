@@ -160,7 +160,7 @@ void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 	if (pr->cur_request.running && reservation_is_group_read(step))
 		command->timeout_ms = COMPARE_TIMEOUT_MS;
 	pr->step = step;
-	pr->doubted = false;
+	pr->invalidated = false;
 	pr->step_nexus = through->path.nexus;
 	pr->restless++;
 	pr->todo |= DSM_RESERVATION_DO_SEND;

@@ -117,20 +117,20 @@ bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reserva
 	if (pr->anchor_port == port_of(&nexus->path))
 		pr->anchor_port = 0;
 	if (!pr->record.confirmed ||
-	    (pr->record.doubts > unconfirmed && pr->record.anchor_port == anchor_port))
+	    (pr->record.unconfirmed > unconfirmed && pr->record.anchor_port == anchor_port))
 		return false;
-	pr->record.doubts = MAX_OF(pr->record.doubts, unconfirmed + 1);
+	pr->record.unconfirmed = MAX_OF(pr->record.unconfirmed, unconfirmed + 1);
 	pr->record.anchor_port = anchor_port;
-	pr->record.calm = pr->calm;
+	pr->record.confirmed_offset = pr->confirmed_offset;
 	pr->unstored = true;
 	return true;
 }
 
 bool reservation_clear_unconfirmed(struct dsm_reservation *pr)
 {
-	if (pr->record.doubts == 0 || reservation_count_unconfirmed(pr) > 0)
+	if (pr->record.unconfirmed == 0 || reservation_count_unconfirmed(pr) > 0)
 		return false;
-	pr->record.doubts = 0;
+	pr->record.unconfirmed = 0;
 	pr->unstored = true;
 	return true;
 }
@@ -168,7 +168,8 @@ bool reservation_new_key_missing(const struct dsm_reservation *pr)
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		late += pr->nexuses[i].late;
-	return pr->missed && (pr->offset_changed || reservation_gen_offset(pr) != pr->calm) &&
+	return pr->missed &&
+	       (pr->offset_changed || reservation_gen_offset(pr) != pr->confirmed_offset) &&
 	       pr->facts.own + pr->facts.old < pr->made + late;
 }
 
@@ -176,8 +177,8 @@ bool reservation_status_lacks_key(const struct dsm_reservation *pr)
 {
 	const struct reservation_facts *facts = &pr->facts;
 
-	return facts->status_fresh && facts->ours == 0 &&
-	       (facts->twin || (facts->shown == 0 && facts->status_complete));
+	return facts->status_fresh && facts->local_entries == 0 &&
+	       (facts->duplicate_id || (facts->shown == 0 && facts->status_complete));
 }
 
 bool reservation_only_pending_keys(const struct dsm_reservation *pr)
@@ -206,12 +207,12 @@ uint32_t reservation_count_registered(const struct dsm_reservation *pr)
 
 uint32_t reservation_gen_offset(const struct dsm_reservation *pr)
 {
-	return pr->facts.generation - pr->facts.total + pr->asked;
+	return pr->facts.generation - pr->facts.total + pr->reregistrations;
 }
 
 void reservation_note_reregister(struct dsm_reservation *pr)
 {
-	pr->asked++;
+	pr->reregistrations++;
 	pr->expected_offset++;
 }
 
@@ -231,7 +232,7 @@ bool reservation_may_be_fenced(const struct dsm_reservation *pr)
 {
 	const struct reservation_facts *facts = &pr->facts;
 	const uint32_t unconfirmed = reservation_count_unconfirmed(pr);
-	const uint32_t uncounted = pr->calm - reservation_gen_offset(pr);
+	const uint32_t uncounted = pr->confirmed_offset - reservation_gen_offset(pr);
 	/* If the list is truncated, a missing reservation shows that the LUN lost all keys. */
 	const bool keys_lost = facts->cut && unconfirmed > 0 &&
 			       pr->record.type != SCSI_PR_TYPE_NONE &&
@@ -297,7 +298,7 @@ bool reservation_check_fenced(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_nexus *reader = reservation_pick_nexus(pr, false);
 	/* then counting our key is meaningless */
-	const bool duplicate_id = pr->facts.status_fresh && pr->facts.twin;
+	const bool duplicate_id = pr->facts.status_fresh && pr->facts.duplicate_id;
 	bool held;
 
 	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
@@ -339,8 +340,8 @@ void reservation_set_baseline(struct dsm_reservation *pr)
 		nexus->late &= nexus->registration != DSM_REGISTRATION_YES &&
 			       !(pr->facts.status_fresh && nexus->listed);
 	}
-	pr->offset_changed |= pr->calm != reservation_gen_offset(pr);
-	pr->calm = reservation_gen_offset(pr);
+	pr->offset_changed |= pr->confirmed_offset != reservation_gen_offset(pr);
+	pr->confirmed_offset = reservation_gen_offset(pr);
 	pr->alarm = false;
 	pr->restarted = false;
 }

@@ -26,8 +26,8 @@ void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservati
 	if (!record)
 		return;
 	pr->record = *record;
-	pr->inherited = record->doubts;
-	pr->calm = record->calm;
+	pr->inherited = record->unconfirmed;
+	pr->confirmed_offset = record->confirmed_offset;
 	pr->alone = !record->confirmed;
 }
 
@@ -63,7 +63,7 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 	};
 	reservation_invalidate(pr);
 	if (pr->unsupported)
-		pr->support.asked = false;
+		pr->support.queried = false;
 }
 
 static void on_path_down(struct dsm_reservation *pr, uint32_t path_id)
@@ -269,7 +269,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.reservation = pr->facts.reservation,
 		.nexuses = pr->nexuses,
 		.nexus_count = pr->nexus_count,
-		.heard_ms = pr->heard_ms,
+		.last_response_ms = pr->last_response_ms,
 		.checks = pr->checks,
 		.checking = pr->suspect,
 	};

@@ -29,15 +29,15 @@ bool dsm_scsi2_owns(const struct dsm_reservation_view *view)
 static enum dsm_scsi2_action respond(struct dsm_scsi2 *scsi2, enum scsi_status status)
 {
 	scsi2->phase = DSM_SCSI2_IDLE;
-	scsi2->answer = (struct dsm_scsi2_response){ .status = (uint8_t)status };
+	scsi2->response = (struct dsm_scsi2_response){ .status = (uint8_t)status };
 	return DSM_SCSI2_RESPOND;
 }
 
 static enum dsm_scsi2_action refuse(struct dsm_scsi2 *scsi2, enum scsi_sense_key key, uint8_t asc)
 {
 	respond(scsi2, SCSI_CHECK_CONDITION);
-	scsi2->answer.key = (uint8_t)key;
-	scsi2->answer.asc = asc;
+	scsi2->response.key = (uint8_t)key;
+	scsi2->response.asc = asc;
 	return DSM_SCSI2_RESPOND;
 }
 

@@ -52,12 +52,12 @@ void conflict_detect(const char *root, struct conflict *out);
 
 /**
  * conflict_refuse - check whether the kernel data plane may start.
- * @beside: the administrator allows running alongside multipathd
+ * @coexist: the administrator allows running alongside multipathd
  *
- * Returns 0, or -EBUSY if multipathd is running or socket-activated and @beside is false. @fault
+ * Returns 0, or -EBUSY if multipathd is running or socket-activated and @coexist is false. @fault
  * then contains the reason and a hint.
  */
-int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault);
+int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault *fault);
 
 /**
  * conflict_warning - describe the risk that remains if conflict_refuse() allowed the start.
@@ -65,7 +65,7 @@ int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *
  *
  * Returns a sentence that includes a hint, or NULL.
  */
-const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports);
+const char *conflict_warning(const struct conflict *conflict, bool coexist, bool all_transports);
 
 #define CONFLICT_SERVICES 2
 
@@ -78,4 +78,4 @@ const char *conflict_warning(const struct conflict *conflict, bool beside, bool 
  * regardless of which program created the sessions, and runs multipath to remove the maps. May
  * block briefly.
  */
-void conflict_check_services(const char *root, bool beside, struct fault found[CONFLICT_SERVICES]);
+void conflict_check_services(const char *root, bool coexist, struct fault found[CONFLICT_SERVICES]);

@@ -34,13 +34,13 @@ struct dsm_fence_order_lun {
 
 /**
  * dsm_fence_order_next - choose the LUN that gets DSM_RESERVATION_PROCEED now.
- * @units: in the order that all nodes use
+ * @luns: in the order that all nodes use
  * @waited_ms: time since the start of the fence
  * @won: the peer's key was preempted on the arbiter
  *
  * Returns its index, or @count if no LUN may proceed until a state changes or a timeout expires.
  */
-size_t dsm_fence_order_next(const struct dsm_fence_order_lun *units, size_t count,
+size_t dsm_fence_order_next(const struct dsm_fence_order_lun *luns, size_t count,
 			    uint64_t waited_ms, bool won);
 
 /**

@@ -61,9 +61,9 @@ enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct
 					 struct fault *fault);
 
 /**
- * dsm_group_check_new_map - check whether a new map may be created for a path to @unit.
+ * dsm_group_check_new_map - check whether a new map may be created for a path to @lun.
  *
  * Returns 0, or -ENODATA in @fault if the LUN has no device identifier at all. A weak identifier is
  * accepted, but the map then has only one path unless the claim sets allow_weak_id.
  */
-int dsm_group_check_new_map(const struct dsm_lun *unit, struct fault *fault);
+int dsm_group_check_new_map(const struct dsm_lun *lun, struct fault *fault);

@@ -79,8 +79,8 @@ struct dsm_path {
 	uint32_t slack_ms; /* allowed delay, to batch it with other paths */
 	bool nexus_up;
 	uint32_t nexus;            /* valid if nexus_up */
-	bool has_unit;             /* ->unit is valid: probed at least once */
-	bool verified;             /* ->unit was confirmed on this nexus */
+	bool has_lun;              /* ->lun is valid: probed at least once */
+	bool verified;             /* ->lun was confirmed on this nexus */
 	bool probe_out, check_out; /* requested; the result is outstanding */
 	bool probe_again;          /* the LUN may have changed during the probe */
 	bool admin_failed;
@@ -97,15 +97,15 @@ struct dsm_path {
 	uint64_t failures_ms[DSM_PATH_FAILURES_MAX]; /* most recent last */
 	uint64_t errors_since_ms;
 	uint32_t errors; /* errors since errors_since_ms */
-	struct dsm_lun unit;
+	struct dsm_lun lun;
 };
 
 enum dsm_path_event_kind {
 	DSM_PATH_NEXUS_UP, /* ->nexus */
 	DSM_PATH_NEXUS_DOWN,
-	DSM_PATH_PROBE_DONE,   /* ->unit, ->nexus */
+	DSM_PATH_PROBE_DONE,   /* ->lun, ->nexus */
 	DSM_PATH_PROBE_FAILED, /* ->error, ->nexus */
-	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_unit, ->nexus */
+	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_lun, ->nexus */
 	DSM_PATH_CHECK_RESULT,
 	DSM_PATH_IO_RESULT,     /* a command completed: ->rule, ->path_failed, ->nexus */
 	DSM_PATH_ALUA,          /* new RTPG data: ->port */
@@ -123,13 +123,13 @@ struct dsm_path_event {
 	uint64_t now_ms;
 	unsigned int other_usable; /* other USABLE paths of the map; set in every event */
 	uint32_t nexus;            /* results from an older nexus are ignored */
-	const struct dsm_lun *unit;
+	const struct dsm_lun *lun;
 	const struct dsm_port *port;
 	const struct dsm_rule *rule;
 	int error;        /* positive errno */
 	bool path_failed; /* IO_RESULT: the data plane has already failed the path */
 	bool before_io;
-	bool other_unit; /* the check did not confirm the WWID of the path's LUN */
+	bool other_lun; /* the check did not confirm the WWID of the path's LUN */
 };
 
 /** Actions for the caller, as bits. If several are set, perform them in this order. */
@@ -137,13 +137,13 @@ enum dsm_path_todo {
 	DSM_PATH_DO_WITHDRAW = 1 << 0, /* remove it from the published table immediately */
 	DSM_PATH_DO_PROBE = 1 << 1,    /* run dsm_probe on ->nexus; send PROBE_DONE or _FAILED */
 	/*
-	 * Check that the LUN is ready and still matches ->unit, and, if ->not_owner, that reads
+	 * Check that the LUN is ready and still matches ->lun, and, if ->not_owner, that reads
 	 * work. Send CHECK_RESULT.
 	 */
 	DSM_PATH_DO_CHECK = 1 << 2,
-	DSM_PATH_DO_ADMIT = 1 << 3,  /* add it to the published table, with state and ->unit.port */
+	DSM_PATH_DO_ADMIT = 1 << 3,  /* add it to the published table, with state and ->lun.port */
 	DSM_PATH_DO_UPDATE = 1 << 4, /* update its entry in the table */
-	DSM_PATH_DO_RESIZE = 1 << 5, /* new capacity in ->unit: the map resizes or rejects it */
+	DSM_PATH_DO_RESIZE = 1 << 5, /* new capacity in ->lun: the map resizes or rejects it */
 	DSM_PATH_DO_PG_REFRESH = 1 << 6, /* send RTPG, then DSM_PATH_ALUA to all paths of the LUN */
 	DSM_PATH_DO_SCAN = 1 << 7,       /* send REPORT LUNS on the session */
 	DSM_PATH_DO_LOG = 1 << 8,        /* state or reason changed: log it and emit an event */
@@ -174,7 +174,7 @@ bool dsm_path_in_service(const struct dsm_path *path);
 /** Whether @path may handle reads and writes: it is in service and its port group is active. */
 bool dsm_path_carries_io(const struct dsm_path *path);
 
-/** Returns whether a probe is running or scheduled, so that ->unit may be about to change. */
+/** Returns whether a probe is running or scheduled, so that ->lun may be about to change. */
 bool dsm_path_probe_pending(const struct dsm_path *path);
 
 /** Return the name that pathctl shows: "usable", "admin-failed", … */

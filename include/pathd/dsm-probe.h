@@ -66,7 +66,7 @@ struct dsm_probe_event {
 enum dsm_probe_action {
 	DSM_PROBE_SEND,  /* execute ->command */
 	DSM_PROBE_SLEEP, /* wait until ->series.wake_ms */
-	DSM_PROBE_DONE,  /* ->unit is filled in */
+	DSM_PROBE_DONE,  /* ->lun is filled in */
 	DSM_PROBE_IDLE,  /* the event was late or unexpected: do nothing */
 };
 
@@ -120,7 +120,7 @@ struct dsm_probe {
 	struct dsm_probe_command command;
 	uint8_t page_83[DSM_PROBE_PAGE_83_MAX]; /* stored until page 80h is read */
 	uint16_t page_83_length;
-	struct dsm_lun unit;
+	struct dsm_lun lun;
 };
 
 /** Initialize @probe. A NULL @config selects the defaults. Nothing to free. */

@@ -103,8 +103,8 @@ struct dsm_reservation_record {
 	uint32_t generation;    /* PRGENERATION at the last confirmation */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
 	/* Upper bound on this node's unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
-	uint32_t doubts;
-	uint32_t calm;        /* private: see reservation_gen_offset() */
+	uint32_t unconfirmed;
+	uint32_t confirmed_offset; /* private: see reservation_gen_offset() */
 	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones; 0: unknown */
 };
 
@@ -306,9 +306,9 @@ struct dsm_reservation_view {
 	struct scsi_pr_reservation reservation;
 	const struct dsm_reservation_nexus *nexuses;
 	size_t nexus_count;
-	uint64_t heard_ms; /* time of the LUN's last response; 0: never */
-	uint32_t checks;   /* incremented when the recheck after a SUSPECT event finishes */
-	bool checking;     /* that recheck is in progress */
+	uint64_t last_response_ms; /* time of the LUN's last response; 0: never */
+	uint32_t checks;           /* incremented when the recheck after a SUSPECT event finishes */
+	bool checking;             /* that recheck is in progress */
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);
 

@@ -51,7 +51,7 @@ struct dsm_scsi2 {
 	bool owner;     /* RESERVE returned GOOD, and no RELEASE has followed */
 	bool attention; /* the next command gets a reset unit attention */
 	struct dsm_reservation_request order;
-	struct dsm_scsi2_response answer;
+	struct dsm_scsi2_response response;
 };
 
 /** Whether this node owns the LUN. Only then may its registered paths handle I/O. */

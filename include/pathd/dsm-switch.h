@@ -58,7 +58,7 @@ struct dsm_switch_view {
 	uint64_t now_ms;
 	const struct dsm_switch_path *paths;
 	size_t count;
-	const struct dsm_switch_report *look; /* received since the last step; NULL: none */
+	const struct dsm_switch_report *report; /* received since the last step; NULL: none */
 	uint32_t delay_ms; /* failover delay and base of all other delays; 100 .. 30000 */
 	bool automatic;    /* false: switch only on manual requests */
 	bool failback;
@@ -84,8 +84,8 @@ struct dsm_switch_attempt {
 	uint16_t group_id;
 	bool takes;                    /* it takes the LUN from an active group */
 	bool lost_own_paths;           /* this node lost its paths to the group that it used */
-	enum dsm_switch_result answer; /* valid from DSM_SWITCH_COMPLETED on */
-	uint64_t answered_ms;
+	enum dsm_switch_result result; /* valid from DSM_SWITCH_COMPLETED on */
+	uint64_t responded_ms;
 	uint8_t attentions; /* consecutive unit attentions */
 	uint8_t failures;   /* consecutive failures */
 	uint64_t again_ms;  /* earliest time for the next attempt */
@@ -122,7 +122,7 @@ struct dsm_switch {
 	bool ordered;
 	uint16_t requested_group;     /* valid if ordered */
 	uint64_t switch_requested_ms; /* likewise */
-	uint64_t look_ms;             /* earliest time for the next REPORT TARGET PORT GROUPS */
+	uint64_t check_ms;            /* earliest time for the next REPORT TARGET PORT GROUPS */
 	bool yields;                  /* no active path, but the LUN is left to another node */
 	bool may_provide_path;        /* a switch may provide a path, so I/O should wait */
 	bool has_wake;
@@ -147,7 +147,7 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
  * Report that the command has completed. The caller then runs dsm_switch_step(), and discards any
  * REPORT TARGET PORT GROUPS that was started before this call.
  */
-void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer,
+void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result result,
 			  uint64_t now_ms);
 
 /**

@@ -301,21 +301,21 @@ int iscsi_scsi_response_decode(struct iscsi_scsi_response *pdu, const uint8_t *b
 size_t iscsi_sense_find(const uint8_t *data, size_t data_bytes, const uint8_t **sense);
 
 /** RFC 7143, 11.6.1; 7: RFC 7144, 4.4. */
-enum iscsi_task_answer {
-	ISCSI_TASK_ANSWER_COMPLETE = 0,
-	ISCSI_TASK_ANSWER_NO_TASK = 1,
-	ISCSI_TASK_ANSWER_NO_LUN = 2,
-	ISCSI_TASK_ANSWER_STILL_ALLEGIANT = 3,
-	ISCSI_TASK_ANSWER_NO_REASSIGN = 4,
-	ISCSI_TASK_ANSWER_UNSUPPORTED = 5,
-	ISCSI_TASK_ANSWER_UNAUTHORISED = 6,
-	ISCSI_TASK_ANSWER_SUCCEEDED = 7,
-	ISCSI_TASK_ANSWER_REJECTED = 255,
+enum iscsi_task_status {
+	ISCSI_TASK_STATUS_COMPLETE = 0,
+	ISCSI_TASK_STATUS_NO_TASK = 1,
+	ISCSI_TASK_STATUS_NO_LUN = 2,
+	ISCSI_TASK_STATUS_STILL_ALLEGIANT = 3,
+	ISCSI_TASK_STATUS_NO_REASSIGN = 4,
+	ISCSI_TASK_STATUS_UNSUPPORTED = 5,
+	ISCSI_TASK_STATUS_UNAUTHORISED = 6,
+	ISCSI_TASK_STATUS_SUCCEEDED = 7,
+	ISCSI_TASK_STATUS_REJECTED = 255,
 };
 
 /** Task Management Function Response. RFC 7143, 11.6. */
 struct iscsi_task_response {
-	enum iscsi_task_answer answer;
+	enum iscsi_task_status response;
 	uint32_t itt;
 	uint32_t stat_sn;
 	uint32_t exp_cmd_sn;
@@ -381,16 +381,16 @@ struct iscsi_data_in {
 int iscsi_data_in_decode(struct iscsi_data_in *pdu, const uint8_t *bhs, struct fault *fault);
 
 /** RFC 7143, 11.15.1. */
-enum iscsi_logout_answer {
-	ISCSI_LOGOUT_ANSWER_CLOSED = 0,
-	ISCSI_LOGOUT_ANSWER_NO_CID = 1,
-	ISCSI_LOGOUT_ANSWER_NO_RECOVERY = 2,
-	ISCSI_LOGOUT_ANSWER_CLEANUP_FAILED = 3,
+enum iscsi_logout_status {
+	ISCSI_LOGOUT_STATUS_CLOSED = 0,
+	ISCSI_LOGOUT_STATUS_NO_CID = 1,
+	ISCSI_LOGOUT_STATUS_NO_RECOVERY = 2,
+	ISCSI_LOGOUT_STATUS_CLEANUP_FAILED = 3,
 };
 
 /** RFC 7143, 11.15. */
 struct iscsi_logout_response {
-	enum iscsi_logout_answer answer;
+	enum iscsi_logout_status response;
 	uint32_t itt;
 	uint32_t stat_sn;
 	uint32_t exp_cmd_sn;

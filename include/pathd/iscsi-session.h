@@ -188,8 +188,8 @@ struct iscsi_task_result {
 /** The result of a task management function. An abort reports one only if it fails. */
 struct iscsi_management_result {
 	enum iscsi_task_function function;
-	bool answered;                 /* false: it timed out */
-	enum iscsi_task_answer answer; /* valid if answered */
+	bool responded;                  /* false: it timed out */
+	enum iscsi_task_status response; /* valid if answered */
 	void *cookie;  /* from iscsi_session_manage(), or the task's for ABORT TASK */
 	uint32_t task; /* the task's handle for ABORT TASK, otherwise ISCSI_TAG_NONE */
 };
@@ -213,7 +213,7 @@ struct iscsi_reject_notice {
 };
 
 struct iscsi_logout_result {
-	enum iscsi_logout_answer answer;
+	enum iscsi_logout_status response;
 	uint16_t time2wait_s;
 	uint16_t time2retain_s;
 };
@@ -395,7 +395,7 @@ struct iscsi_session_counters {
 	uint64_t bytes_sent;
 	uint64_t r2ts;
 	uint64_t pings; /* sent by us */
-	uint64_t pings_answered;
+	uint64_t ping_responses;
 	uint64_t pings_from_target;
 	uint64_t data_digest_errors;
 	uint64_t rejects;

@@ -115,15 +115,15 @@ const struct iscsi_key *iscsi_key(enum iscsi_key_id id);
 const struct iscsi_key *iscsi_key_find(const char *name, size_t length);
 
 /** Distinguishes an ordinary value from the reserved responses. */
-enum iscsi_answer {
-	ISCSI_ANSWER_VALUE,
-	ISCSI_ANSWER_NOT_UNDERSTOOD,
-	ISCSI_ANSWER_IRRELEVANT,
-	ISCSI_ANSWER_REJECT,
+enum iscsi_key_response {
+	ISCSI_KEY_RESPONSE_VALUE,
+	ISCSI_KEY_RESPONSE_NOT_UNDERSTOOD,
+	ISCSI_KEY_RESPONSE_IRRELEVANT,
+	ISCSI_KEY_RESPONSE_REJECT,
 };
 
 /** Classify @value as NotUnderstood, Irrelevant, Reject or an ordinary value. RFC 7143, 6.2. */
-enum iscsi_answer iscsi_answer_kind(const char *value);
+enum iscsi_key_response iscsi_key_response_kind(const char *value);
 
 /**
  * iscsi_key_read - parse a number, a boolean or a single list value.
@@ -145,12 +145,12 @@ int iscsi_key_choose(const struct iscsi_key *key, const char *list, unsigned int
 		     uint32_t *out);
 
 /**
- * iscsi_key_agrees - return true if @answer is a valid response to our @offer.
+ * iscsi_key_agrees - return true if @response is a valid response to our @offer.
  *
  * For example, the result of a minimum must not be above the offer, and the result of an OR must
  * not be below it. Keys without a result function accept any value.
  */
-bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t answer);
+bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t response);
 
 /** A received pair. @key is not NUL-terminated ('=' follows), @value is. */
 struct iscsi_text_pair {

@@ -149,9 +149,9 @@ struct plane_found {
 	char transport[16]; /* "iscsi", "fc", "sas", "virtio", "scsi_debug", … */
 	char name[64];      /* SCSI: target port name, stable across reboots if possible */
 	/* For PLANE_FOUND_ISCSI: */
-	bool ours;              /* created by pathd; if false, ->names has no ISID and no slot */
+	bool owned;             /* created by pathd; if false, ->names has no ISID and no slot */
 	bool running;           /* in full-feature phase; if false, it needs a login */
-	bool chap, mutual_chap; /* authentication used; not reported if ->ours is set */
+	bool chap, mutual_chap; /* authentication used; not reported if ->owned is set */
 	struct plane_session_names names;
 	char reached[64];      /* numeric address of the connection; "": unknown */
 	uint16_t reached_port; /* valid with ->reached; a redirect can change both */
@@ -237,7 +237,7 @@ struct plane_path {
 	bool mismatched;    /* too small for the map, or write-protected; never with ->usable */
 	uint32_t nexus;     /* see "Nexus numbers" above; 0 while not usable */
 	uint32_t admission; /* increases after a good probe or check; reinstates a failed path */
-	uint64_t doubts;    /* last revalidation number before its WWID was read; 0: none */
+	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
 	uint64_t lun;
 	uint32_t group;  /* from policy_ops.plan(); never POLICY_GROUP_NONE here */
 	uint32_t weight; /* for weighted-paths */
@@ -268,7 +268,7 @@ struct plane_map_config {
 	const char *name;  /* NBD export name, socket NAME.sock; [a-zA-Z0-9._-], < PLANE_NAME_MAX */
 	const char *alias; /* second export name, or NULL */
 	const char *identity; /* WWID: third export name */
-	struct plane_lun unit;
+	struct plane_lun lun;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -328,10 +328,10 @@ struct plane_events {
 	/**
 	 * The session's target reported that its LUN mapping may have changed, in response to I/O
 	 * or to a command that is not part of a probe. None of its paths handles I/O until it is
-	 * published with a ->doubts of at least @doubts. Notifications for the sessions of one
-	 * target arrive in any order; the highest @doubts applies.
+	 * published with a ->revalidation_seq of at least @revalidation_seq. Notifications for the sessions of one
+	 * target arrive in any order; the highest @revalidation_seq applies.
 	 */
-	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t doubts);
+	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t revalidation_seq);
 	/** An I/O result needs the manager's attention: rule->events is set, or the path failed. */
 	void (*path_io_result)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			       const struct dsm_rule *rule);
@@ -387,11 +387,11 @@ struct plane_nbd {
 
 struct plane_config {
 	struct sd_event *event;
-	const char *run_dir;         /* NBD sockets are created in RUN_DIR/nbd/ */
-	uint32_t busy_poll_us;       /* 0 .. 1000 */
-	const struct plane_nbd *nbd; /* copied; NULL: the defaults of pathd.conf(5) */
-	bool beside_multipathd;      /* kernel: start even if multipathd or iscsid is running */
-	bool all_transports;         /* kernel: also manage SCSI disks of non-iSCSI transports */
+	const char *run_dir;          /* NBD sockets are created in RUN_DIR/nbd/ */
+	uint32_t busy_poll_us;        /* 0 .. 1000 */
+	const struct plane_nbd *nbd;  /* copied; NULL: the defaults of pathd.conf(5) */
+	bool coexist_with_multipathd; /* kernel: start even if multipathd or iscsid is running */
+	bool all_transports;          /* kernel: also manage SCSI disks of non-iSCSI transports */
 	const struct plane_events *events;
 	void *owner;
 };
@@ -582,7 +582,7 @@ struct plane_ops {
 	 * Is the LUN's disk in a map that cannot send I/O, because each of its paths is failed or belongs
 	 * to a session that is down? Also covers maps that existed before open() and are not published.
 	 */
-	bool (*unit_stalled)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	bool (*lun_stalled)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Refresh the map's open count. map_clients() follows even if it is unchanged. */
 	void (*map_refresh_clients)(struct plane *plane, uint32_t map_id);
 	/**

@@ -22,18 +22,18 @@ void reconcile_report_unknown(struct manager *manager, struct command *whole)
 		if (step->whole == whole)
 			return;
 	for (size_t i = 0; whole && config_objects && i < config_objects->count; i++) {
-		const struct config_object *wish = &config_objects->all[i];
-		const struct target *target = wish->kind == CONFIG_OBJECT_LOGIN
-						      ? target_find(manager, wish->name)
+		const struct config_object *declared = &config_objects->all[i];
+		const struct target *target = declared->kind == CONFIG_OBJECT_LOGIN
+						      ? target_find(manager, declared->name)
 						      : NULL;
 
-		if (wish->kind != CONFIG_OBJECT_LOGIN ||
+		if (declared->kind != CONFIG_OBJECT_LOGIN ||
 		    (target && (target_is_reported(target) || !list_empty(&target->sessions))))
 			continue;
 		fault_set_cause(&fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
-				"no portal has reported this target, %s:%u", wish->file,
-				wish->line);
-		command_part(whole, wish->name, NULL, &fault);
+				"no portal has reported this target, %s:%u", declared->file,
+				declared->line);
+		command_part(whole, declared->name, NULL, &fault);
 	}
 }
 
@@ -80,20 +80,20 @@ void manager_visit_missing_logins(struct manager *manager,
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
 	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
-		const struct config_object *wish = &config_objects->all[i];
-		const struct target *target = wish->kind == CONFIG_OBJECT_LOGIN
-						      ? target_find(manager, wish->name)
+		const struct config_object *declared = &config_objects->all[i];
+		const struct target *target = declared->kind == CONFIG_OBJECT_LOGIN
+						      ? target_find(manager, declared->name)
 						      : NULL;
 		const struct manager_missing_login_view view = {
-			.target = wish->name,
-			.file = wish->file,
-			.line = wish->line,
+			.target = declared->name,
+			.file = declared->file,
+			.line = declared->line,
 			.known = target && !list_empty(&target->instances),
 		};
 
 		if (target && !list_empty(&target->sessions))
 			visit_logged_out(target, view, visit, owner);
-		else if (wish->kind == CONFIG_OBJECT_LOGIN)
+		else if (declared->kind == CONFIG_OBJECT_LOGIN)
 			visit(owner, &view);
 	}
 }
@@ -123,8 +123,8 @@ static bool has_pending_step(const struct manager *manager, const char *target_n
  * counts all.
  */
 static size_t count_logins(struct manager *manager, const struct target *target,
-			   const struct iscsi_address *address, const struct config_object *wish,
-			   const char *from)
+			   const struct iscsi_address *address,
+			   const struct config_object *declared, const char *from)
 {
 	const struct login_record *record;
 	const struct session *session;
@@ -132,15 +132,15 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 
 	list_for_each(record, &target->login_records, of_target)
 		if (iscsi_address_equal(&record->address, address) &&
-		    strcmp(record->file, wish->file) == 0 &&
+		    strcmp(record->file, declared->file) == 0 &&
 		    (!from || login_interfaces_same(record->from, from)) &&
-		    reconcile_options_match(manager, record->options, wish))
+		    reconcile_options_match(manager, record->options, declared))
 			list_for_each(session, &target->sessions, of_target)
 				count += session->login_id == record->id && session->nexus.wanted;
 	return count;
 }
 
-static void log_in(struct manager *manager, const struct config_object *wish,
+static void log_in(struct manager *manager, const struct config_object *declaration,
 		   const struct iscsi_address *address, struct command *whole)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
@@ -154,10 +154,10 @@ static void log_in(struct manager *manager, const struct config_object *wish,
 		return;
 	portal = iscsi_address_format(address, false, step->portal);
 	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1,
-		 wish->name);
+		 declaration->name);
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name, portal);
 	reply = reconcile_step_reply(step);
-	code = reconcile_options_read(manager, wish, &declared, &fault);
+	code = reconcile_options_read(manager, declaration, &declared, &fault);
 	if (code == 0)
 		code = manager_login(manager, step->target_name, &portal, 1, &declared.options,
 				     &reply, &fault);
@@ -185,10 +185,10 @@ static bool is_usable_portal(const struct target *target, const struct config_ob
 			     const struct iscsi_address *address)
 {
 	const char *from[LOGIN_INTERFACES_MAX];
-	const struct manager_login_options ways = reconcile_interfaces(login, from);
+	const struct manager_login_options interfaces = reconcile_interfaces(login, from);
 
 	return login->portal_count > 0 ||
-	       !address_unusable_reason(target, address, login_interfaces_explicit(&ways));
+	       !address_unusable_reason(target, address, login_interfaces_explicit(&interfaces));
 }
 
 static bool is_portal_selected(const struct config_object_login *login,
@@ -200,25 +200,25 @@ static bool is_portal_selected(const struct config_object_login *login,
 	return login->portal_count == 0;
 }
 
-static size_t declared_sessions(const struct config_object *wish)
+static size_t declared_sessions(const struct config_object *declared)
 {
-	return wish->login.sessions > 0 ? wish->login.sessions : 1;
+	return declared->login.sessions > 0 ? declared->login.sessions : 1;
 }
 
 static bool has_logins(struct manager *manager, const struct target *target,
-		       const struct iscsi_address *address, const struct config_object *wish)
+		       const struct iscsi_address *address, const struct config_object *declared)
 {
 	const char *from[LOGIN_INTERFACES_MAX];
-	const struct manager_login_options requested = reconcile_interfaces(&wish->login, from);
-	struct login_interfaces ways;
+	const struct manager_login_options requested = reconcile_interfaces(&declared->login, from);
+	struct login_interfaces interfaces;
 
 	if (requested.from_count == 0)
-		return count_logins(manager, target, address, wish, NULL) >=
-		       declared_sessions(wish);
-	login_interfaces_find(target, address, &requested, &ways);
-	for (size_t i = 0; i < ways.count; i++)
-		if (count_logins(manager, target, address, wish, ways.from[i]) <
-		    declared_sessions(wish))
+		return count_logins(manager, target, address, declared, NULL) >=
+		       declared_sessions(declared);
+	login_interfaces_find(target, address, &requested, &interfaces);
+	for (size_t i = 0; i < interfaces.count; i++)
+		if (count_logins(manager, target, address, declared, interfaces.from[i]) <
+		    declared_sessions(declared))
 			return false;
 	return true;
 }
@@ -227,27 +227,27 @@ static bool has_logins(struct manager *manager, const struct target *target,
  * The spelling in the file is used only for a new target, because an earlier source is more
  * reliable.
  */
-static struct target *declared_target(struct manager *manager, const struct config_object *wish)
+static struct target *declared_target(struct manager *manager, const struct config_object *declared)
 {
-	struct target *target = target_find(manager, wish->name);
+	struct target *target = target_find(manager, declared->name);
 
-	if (target || wish->login.portal_count == 0)
+	if (target || declared->login.portal_count == 0)
 		return target;
-	target = target_get(manager, wish->name);
+	target = target_get(manager, declared->name);
 	if (target)
-		target_set_spelling(target, wish->login.spelling);
+		target_set_spelling(target, declared->login.spelling);
 	return target;
 }
 
-static void log_in_all_portals(struct manager *manager, const struct config_object *wish,
+static void log_in_all_portals(struct manager *manager, const struct config_object *declared,
 			       struct command *whole)
 {
-	struct target *target = declared_target(manager, wish);
+	struct target *target = declared_target(manager, declared);
 	const struct target_instance *instance;
 
-	if (!target || !reconcile_has_secrets(wish))
+	if (!target || !reconcile_has_secrets(declared))
 		return;
-	add_declared_portals(target, &wish->login);
+	add_declared_portals(target, &declared->login);
 	list_for_each(instance, &target->instances, node)
 		for (size_t i = 0; i < instance->address_count; i++) {
 			const struct iscsi_address *address = &instance->addresses[i];
@@ -255,11 +255,11 @@ static void log_in_all_portals(struct manager *manager, const struct config_obje
 
 			iscsi_address_format(address, false, portal);
 			if (target_address(target, address) == address &&
-			    is_portal_selected(&wish->login, address) &&
-			    is_usable_portal(target, &wish->login, address) &&
-			    !has_pending_step(manager, wish->name, portal, 0) &&
-			    !has_logins(manager, target, address, wish))
-				log_in(manager, wish, address, whole);
+			    is_portal_selected(&declared->login, address) &&
+			    is_usable_portal(target, &declared->login, address) &&
+			    !has_pending_step(manager, declared->name, portal, 0) &&
+			    !has_logins(manager, target, address, declared))
+				log_in(manager, declared, address, whole);
 		}
 }
 
@@ -293,20 +293,20 @@ static size_t index_on_interface(const struct login_record *record)
 static bool is_declared(const struct manager *manager, const struct login_record *record)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
-	const struct config_object *wish = config_objects
-						   ? config_objects_find(config_objects,
-									 CONFIG_OBJECT_LOGIN,
-									 record->target->name)
-						   : NULL;
+	const struct config_object *declared = config_objects
+						       ? config_objects_find(config_objects,
+									     CONFIG_OBJECT_LOGIN,
+									     record->target->name)
+						       : NULL;
 	const char *from[LOGIN_INTERFACES_MAX];
-	struct manager_login_options ways;
+	struct manager_login_options interfaces;
 
-	if (!wish || !is_portal_selected(&wish->login, &record->address) ||
-	    index_on_interface(record) >= declared_sessions(wish))
+	if (!declared || !is_portal_selected(&declared->login, &record->address) ||
+	    index_on_interface(record) >= declared_sessions(declared))
 		return false;
-	ways = reconcile_interfaces(&wish->login, from);
+	interfaces = reconcile_interfaces(&declared->login, from);
 	/* an unbound login is bound later */
-	return !*record->from || login_interfaces_include(&ways, record->from);
+	return !*record->from || login_interfaces_include(&interfaces, record->from);
 }
 
 /*

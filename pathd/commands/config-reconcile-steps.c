@@ -109,17 +109,17 @@ static bool is_mutual(const struct config_object_login *login)
 	return login->target_user[0] || login->target_secret_file[0];
 }
 
-int reconcile_options_read(const struct manager *manager, const struct config_object *wish,
+int reconcile_options_read(const struct manager *manager, const struct config_object *declared,
 			   struct reconcile_options *out, struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
-	const struct config_object_login *login = &wish->login;
+	const struct config_object_login *login = &declared->login;
 
 	out->options = reconcile_interfaces(login, out->from);
 	out->options.values = login->values;
 	out->options.sessions = login->sessions;
 	out->options.persistent = true;
-	out->options.file = wish->file;
+	out->options.file = declared->file;
 	out->options.found = login->portal_count == 0;
 	out->options.one_way = login->one_way;
 	if (!login->secret_file[0])
@@ -136,26 +136,26 @@ int reconcile_options_read(const struct manager *manager, const struct config_ob
 }
 
 bool reconcile_options_match(struct manager *manager, const struct store_options *options,
-			     const struct config_object *wish)
+			     const struct config_object *declaration)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
 	struct store_options requested;
 
-	if (reconcile_options_read(manager, wish, &declared, NULL) < 0 ||
+	if (reconcile_options_read(manager, declaration, &declared, NULL) < 0 ||
 	    options_from_login(manager, &declared.options, &requested, NULL) < 0)
 		return false;
 	/*
 	 * The default target secret may have been set or removed since the login. That does not
 	 * change existing logins.
 	 */
-	if (!is_mutual(&wish->login) && !wish->login.one_way &&
+	if (!is_mutual(&declaration->login) && !declaration->login.one_way &&
 	    options->credentials.auth != STORE_AUTH_NONE)
 		requested.credentials.auth = options->credentials.auth;
 	return options_omitted(options, &requested) == 0 &&
 	       options_contain(manager, options, &requested);
 }
 
-bool reconcile_has_secrets(const struct config_object *wish)
+bool reconcile_has_secrets(const struct config_object *declared)
 {
-	return !wish->login.secret_file[0] || wish->login.secret.length > 0;
+	return !declared->login.secret_file[0] || declared->login.secret.length > 0;
 }

@@ -59,13 +59,13 @@ struct reconcile_options {
 struct manager_login_options reconcile_interfaces(const struct config_object_login *login,
 						  const char *from[LOGIN_INTERFACES_MAX]);
 void reconcile_options_wipe(struct reconcile_options *wished);
-int reconcile_options_read(const struct manager *manager, const struct config_object *wish,
+int reconcile_options_read(const struct manager *manager, const struct config_object *declared,
 			   struct reconcile_options *out, struct fault *fault);
-/** Returns true if @options already match what the configuration file declares in @wish. */
+/** Returns true if @options already match what the configuration file declares in @declared. */
 bool reconcile_options_match(struct manager *manager, const struct store_options *options,
-			     const struct config_object *wish);
-/** Returns true if @wish needs no secret, or its secret file was read successfully. */
-bool reconcile_has_secrets(const struct config_object *wish);
+			     const struct config_object *declared);
+/** Returns true if @declared needs no secret, or its secret file was read successfully. */
+bool reconcile_has_secrets(const struct config_object *declared);
 
 /* config-reconcile-logins.c */
 /** Logs out and deletes the logins that are no longer declared in any configuration file. */

@@ -42,7 +42,7 @@ static bool is_being_added(const struct manager *manager, const struct command *
 	return false;
 }
 
-static void add_portal(struct manager *manager, const struct config_object *wish,
+static void add_portal(struct manager *manager, const struct config_object *declaration,
 		       struct command *whole)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
@@ -53,15 +53,17 @@ static void add_portal(struct manager *manager, const struct config_object *wish
 
 	if (!step)
 		return;
-	name_portal(step, wish->kind == CONFIG_OBJECT_ISNS, wish->name);
+	name_portal(step, declaration->kind == CONFIG_OBJECT_ISNS, declaration->name);
 	step->then = log_in_after_discovery;
 	step->always = true; /* an unresponsive portal must not block logins through others */
 	reply = reconcile_step_reply(step);
-	code = reconcile_options_read(manager, wish, &declared, &fault);
-	if (code == 0 && wish->kind == CONFIG_OBJECT_ISNS)
-		code = manager_isns_add(manager, wish->name, wish->file, false, &reply, &fault);
+	code = reconcile_options_read(manager, declaration, &declared, &fault);
+	if (code == 0 && declaration->kind == CONFIG_OBJECT_ISNS)
+		code = manager_isns_add(manager, declaration->name, declaration->file, false,
+					&reply, &fault);
 	else if (code == 0)
-		code = manager_portal_add(manager, wish->name, &declared.options, &reply, &fault);
+		code = manager_portal_add(manager, declaration->name, &declared.options, &reply,
+					  &fault);
 	reconcile_step_started(step, code, &fault);
 }
 
@@ -72,19 +74,21 @@ static bool add_portals(struct manager *manager, struct command *whole)
 	bool any = false;
 
 	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
-		const struct config_object *wish = &config_objects->all[i];
+		const struct config_object *declared = &config_objects->all[i];
 		const struct portal *portal;
 		struct iscsi_address address;
 
-		if ((wish->kind != CONFIG_OBJECT_PORTAL && wish->kind != CONFIG_OBJECT_ISNS) ||
-		    !reconcile_has_secrets(wish) || is_being_added(manager, whole, wish->name) ||
-		    iscsi_address_parse(wish->name, &address, NULL) < 0)
+		if ((declared->kind != CONFIG_OBJECT_PORTAL &&
+		     declared->kind != CONFIG_OBJECT_ISNS) ||
+		    !reconcile_has_secrets(declared) ||
+		    is_being_added(manager, whole, declared->name) ||
+		    iscsi_address_parse(declared->name, &address, NULL) < 0)
 			continue;
 		portal = portal_find(manager, &address);
-		if (!portal || strcmp(portal->file, wish->file) != 0 ||
-		    portal->options.has_auth != (wish->login.secret_file[0] != '\0') ||
-		    !reconcile_options_match(manager, &portal->options, wish)) {
-			add_portal(manager, wish, whole);
+		if (!portal || strcmp(portal->file, declared->file) != 0 ||
+		    portal->options.has_auth != (declared->login.secret_file[0] != '\0') ||
+		    !reconcile_options_match(manager, &portal->options, declared)) {
+			add_portal(manager, declared, whole);
 			any = true;
 		}
 	}
@@ -141,9 +145,9 @@ static struct reconcile_step *map_step(struct manager *manager, const char *name
 /* Returns true if the configuration specifies a different name than the map has. */
 static bool is_misnamed(const struct map_record *record)
 {
-	return record->map && record->wish && !map_record_excluded(record) &&
-	       record->wish->map.name[0] &&
-	       strcmp(record->wish->map.name, record->stored.name) != 0;
+	return record->map && record->declared && !map_record_excluded(record) &&
+	       record->declared->map.name[0] &&
+	       strcmp(record->declared->map.name, record->stored.name) != 0;
 }
 
 /* Returns true if the new name still belongs to another map that is also to be renamed. */
@@ -153,7 +157,7 @@ static bool waits_for_name(const struct manager *manager, const struct map_recor
 
 	list_for_each(other, &manager->map_records, node)
 		if (other != record && is_misnamed(other) &&
-		    strcmp(other->stored.name, record->wish->map.name) == 0)
+		    strcmp(other->stored.name, record->declared->map.name) == 0)
 			return true;
 	return false;
 }
@@ -197,7 +201,7 @@ static void rename_maps(struct manager *manager, struct command *whole)
 			waits = record;
 		} else {
 			any = true;
-			rename_map(manager, record, record->wish->map.name, whole);
+			rename_map(manager, record, record->declared->map.name, whole);
 		}
 	}
 	if (!waits || any)

@@ -109,7 +109,8 @@ static void on_added(void *owner, int code, const struct fault *fault)
 		portal = ipsec_portal_new(manager, &change->stored);
 	if (portal) {
 		portal->stored.key = change->stored.key;
-		portal->doubted = true; /* try a new key now, unless a session uses the old SA */
+		portal->keys_suspect =
+			true; /* try a new key now, unless a session uses the old SA */
 		ipsec_drop_plain(manager);
 	}
 	change->wait.done = on_protection;

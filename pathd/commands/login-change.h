@@ -29,11 +29,11 @@ struct login_change {
 	char spelling[ISCSI_NAME_SIZE]; /* target name as the caller wrote it */
 	struct iscsi_address *portals;  /* empty: all portals of the target */
 	size_t portal_count;
-	struct manager_login_options ways; /* only its list of outgoing interfaces is set */
+	struct manager_login_options interfaces; /* only its list of outgoing interfaces is set */
 	const char *from[LOGIN_INTERFACES_MAX];
 	char from_texts[LOGIN_INTERFACES_MAX][PLANE_FROM_SIZE];
 	uint32_t sessions; /* per portal and interface */
-	struct store_options said;
+	struct store_options explicit_options;
 	bool sets_initiator; /* an initiator name was given, even if it selects the node's name */
 	struct credentials_omitted stays;
 	bool named;                 /* the user listed the portals explicitly */

@@ -197,7 +197,7 @@ static int check_files(const struct login_change *change, const struct target *t
 {
 	const struct login_record *record;
 
-	if (change->file[0] || !has_any_option(&change->said))
+	if (change->file[0] || !has_any_option(&change->explicit_options))
 		return 0;
 	list_for_each(record, &target->login_records, of_target)
 		if (is_portal_selected(change, &record->address) &&
@@ -222,8 +222,9 @@ static int check_initiator(const struct login_change *change, const struct targe
 
 		if ((session->nexus.wanted || session_can_cancel_removal(session)) &&
 		    is_portal_selected(change, &identity->address) &&
-		    (!*identity->from || login_interfaces_include(&change->ways, identity->from)) &&
-		    strcmp(session->options->own_name, change->said.own_name) != 0)
+		    (!*identity->from ||
+		     login_interfaces_include(&change->interfaces, identity->from)) &&
+		    strcmp(session->options->own_name, change->explicit_options.own_name) != 0)
 			return fault_set(fault, -EOPNOTSUPP,
 					 "session %u to %s uses the initiator name %.100s; only "
 					 "one name is allowed per portal and interface, so log out "
@@ -240,7 +241,8 @@ static bool equals_target_secret(const struct login_change *change,
 {
 	return is_portal_selected(change, address) &&
 	       current->credentials.target_secret.length > 0 &&
-	       secret_same(change->manager->setup.secret_key, &change->said.credentials.secret,
+	       secret_same(change->manager->setup.secret_key,
+			   &change->explicit_options.credentials.secret,
 			   &current->credentials.target_secret);
 }
 
@@ -361,9 +363,9 @@ static int read_interfaces(struct login_change *change, const struct manager_log
 		snprintf(change->from_texts[i], sizeof(change->from_texts[i]), "%s",
 			 options->from[i]);
 		change->from[i] = change->from_texts[i];
-		change->ways.from_count++;
+		change->interfaces.from_count++;
 	}
-	change->ways.from = change->from;
+	change->interfaces.from = change->from;
 	return code;
 }
 
@@ -406,7 +408,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	if (code == 0)
 		code = read_portals(change, portals, portal_count, fault);
 	if (code == 0)
-		code = options_from_login(manager, options, &change->said, fault);
+		code = options_from_login(manager, options, &change->explicit_options, fault);
 	if (code == 0)
 		code = read_interfaces(change, options, fault);
 	if (code == 0)

@@ -121,7 +121,7 @@ static void resolve_credentials(const struct target *target, const struct iscsi_
 static uint32_t options_to_reset(const struct login_change *change,
 				 const struct store_options *options)
 {
-	return change->file[0] ? options_omitted(options, &change->said) : 0;
+	return change->file[0] ? options_omitted(options, &change->explicit_options) : 0;
 }
 
 static void amend_record(const struct login_change *change, const struct login_record *record,
@@ -234,7 +234,7 @@ static int update_existing_session(struct login_change *change, struct session *
 static int plan_interface(struct login_change *change, struct target *target,
 			  const struct iscsi_address *address, const char *from)
 {
-	const bool has_interfaces = change->ways.from_count > 0;
+	const bool has_interfaces = change->interfaces.from_count > 0;
 	int code = 0;
 
 	for (uint32_t i = 0; code == 0; i++) {
@@ -244,8 +244,10 @@ static int plan_interface(struct login_change *change, struct target *target,
 
 		if (more && (!existing || change->file[0]))
 			break;
-		code = existing ? update_existing_session(change, existing, from, &change->said)
-				: plan_new_session(change, target, address, from, &change->said);
+		code = existing ? update_existing_session(change, existing, from,
+							  &change->explicit_options)
+				: plan_new_session(change, target, address, from,
+						   &change->explicit_options);
 	}
 	return code;
 }
@@ -253,12 +255,12 @@ static int plan_interface(struct login_change *change, struct target *target,
 static int plan_portal(struct login_change *change, struct target *target,
 		       const struct iscsi_address *address)
 {
-	struct login_interfaces ways;
+	struct login_interfaces interfaces;
 	int code = 0;
 
-	login_interfaces_find(target, address, &change->ways, &ways);
-	for (size_t i = 0; i < ways.count && code == 0; i++)
-		code = plan_interface(change, target, address, ways.from[i]);
+	login_interfaces_find(target, address, &change->interfaces, &interfaces);
+	for (size_t i = 0; i < interfaces.count && code == 0; i++)
+		code = plan_interface(change, target, address, interfaces.from[i]);
 	return code;
 }
 
@@ -285,8 +287,9 @@ static bool seen_before(const struct target *target, const struct target_instanc
 static bool skip_unusable_portal(struct login_change *change, const struct target *target,
 				 const struct iscsi_address *address)
 {
-	const char *reason = address_unusable_reason(target, address,
-						     login_interfaces_explicit(&change->ways));
+	const char *reason =
+		address_unusable_reason(target, address,
+					login_interfaces_explicit(&change->interfaces));
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	char detail[100];
 

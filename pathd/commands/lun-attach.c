@@ -204,7 +204,7 @@ static bool has_no_logical_unit(const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	return path->nexus->number != 0 && !path->dsm.has_unit && path->dsm.error != 0 &&
+	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
 	       path->dsm.error != ETIMEDOUT && ops->lun_is_gone &&
 	       ops->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
@@ -226,16 +226,17 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 		fault_set(fault, -ENOENT,
 			  "LUN %u of %.100s is now a different logical unit, with WWID %.100s",
 			  location->lun, location->target_name,
-			  progress->path->dsm.unit.identity.wwid);
+			  progress->path->dsm.lun.identity.wwid);
 	else if (!map)
 		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s has no map: %s", location->lun,
 			  location->target_name, progress->path->last_event);
-	else if (!map_can_be_opened(map) && !map->trouble[0] && map_usable(map, NULL) > 0)
+	else if (!map_can_be_opened(map) && !map->load_error[0] && map_usable(map, NULL) > 0)
 		fault_set_cause(fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
 				"the device of map %s is not ready yet", map->record->stored.name);
 	else if (!map_can_be_opened(map))
 		fault_set(fault, -ETIMEDOUT, "map %s is not ready yet%s%s",
-			  map->record->stored.name, map->trouble[0] ? ": " : "", map->trouble);
+			  map->record->stored.name, map->load_error[0] ? ": " : "",
+			  map->load_error);
 	else
 		fault_set(fault, -ETIMEDOUT, "map %s has only %u of %u paths",
 			  map->record->stored.name, progress->paths, attach->paths_wanted);
@@ -338,7 +339,7 @@ static int store(struct lun_attach_op *attach, struct fault *fault)
 		attach->was_detached |= is_detached(attach->manager, location);
 		location->wanted = true;
 		changes[i] = (struct store_change){ .kind = STORE_PUT_LUN };
-		changes[i].unit = *location;
+		changes[i].lun = *location;
 	}
 	attach->stage = ATTACH_STORING;
 	return manager_store(attach->manager, changes, count, on_stored, attach, fault);
@@ -387,12 +388,12 @@ static int check_sessions(const struct manager *manager, const struct lun_locati
 			       places->places[0].target_name);
 }
 
-int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
+int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, uint32_t paths,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
 	struct lun_attach_op *attach;
-	int code = lun_locations_find(manager, unit, &places, fault);
+	int code = lun_locations_find(manager, lun, &places, fault);
 
 	if (code == 0)
 		code = check_sessions(manager, &places, fault);

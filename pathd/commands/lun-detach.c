@@ -256,17 +256,17 @@ static bool needs_record(const struct manager *manager, const struct store_lun *
 static bool is_vacant(struct manager *manager, const struct store_lun *location)
 {
 	struct nexus *nexus;
-	bool told = false;
+	bool reported = false;
 
 	list_for_each(nexus, &manager->nexuses, node) {
 		if (!lun_location_is_on(location, nexus))
 			continue;
 		if (lun_location_path(location, nexus))
 			return false;
-		told |= nexus->state == MANAGER_SESSION_UP &&
-			lun_should_have_path(nexus, nexus_lun(nexus, location->lun));
+		reported |= nexus->state == MANAGER_SESSION_UP &&
+			    lun_should_have_path(nexus, nexus_lun(nexus, location->lun));
 	}
-	return told;
+	return reported;
 }
 
 static void record_detached(struct manager *manager, const struct store_lun *location)
@@ -320,9 +320,9 @@ static void fill_wwid(struct manager *manager, struct store_lun *location)
 						  ? lun_location_path(location, nexus)
 						  : NULL;
 
-		if (path && path->dsm.has_unit)
+		if (path && path->dsm.has_lun)
 			snprintf(location->wwid, sizeof(location->wwid), "%.*s",
-				 STORE_WWID_SIZE - 1, path->dsm.unit.identity.wwid);
+				 STORE_WWID_SIZE - 1, path->dsm.lun.identity.wwid);
 	}
 }
 
@@ -338,7 +338,7 @@ static void store(struct lun_detach_op *detach)
 		changes[i].kind = needs_record(detach->manager, &detach->places.places[i])
 					  ? STORE_PUT_LUN
 					  : STORE_REMOVE_LUN;
-		changes[i].unit = detach->places.places[i];
+		changes[i].lun = detach->places.places[i];
 	}
 	if (!changes ||
 	    manager_store(detach->manager, changes, count, on_stored, detach, &fault) < 0)
@@ -422,7 +422,7 @@ static void on_removed(void *owner, const struct fault *fault)
 {
 	struct lun_detach_op *detach = owner;
 	const struct map *map = map_of(detach);
-	struct fault told;
+	struct fault reported_error;
 
 	detach->removing = false;
 	if (!fault) {
@@ -434,11 +434,12 @@ static void on_removed(void *owner, const struct fault *fault)
 		poll_later(detach);
 		return;
 	}
-	told = *fault;
+	reported_error = *fault;
 	if (map && map_usable(map, NULL) == 0)
-		snprintf(told.text + strlen(told.text), sizeof(told.text) - strlen(told.text),
+		snprintf(reported_error.text + strlen(reported_error.text),
+			 sizeof(reported_error.text) - strlen(reported_error.text),
 			 "; the map has no usable path, so recent writes were not flushed");
-	finish(detach, &told);
+	finish(detach, &reported_error);
 }
 
 static int remove_map(struct lun_detach_op *detach, const struct map *map, struct fault *fault)
@@ -499,13 +500,13 @@ bool lun_is_detaching(const struct manager *manager, const struct lun_locations 
 	return false;
 }
 
-const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
+const char *manager_lun_map(struct manager *manager, const struct manager_lun *lun,
 			    struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
 	const struct map *map;
 
-	if (lun_locations_find(manager, unit, &places, fault) < 0)
+	if (lun_locations_find(manager, lun, &places, fault) < 0)
 		return NULL;
 	map = find_map(manager, &places);
 	if (!map)
@@ -559,7 +560,7 @@ static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *pl
 						  ? lun_location_path(location, nexus)
 						  : NULL;
 
-		if (path && !path->dsm.has_unit && path->dsm.error == ETIMEDOUT)
+		if (path && !path->dsm.has_lun && path->dsm.error == ETIMEDOUT)
 			return false;
 	}
 	return nexus->state == MANAGER_SESSION_UP;
@@ -763,24 +764,24 @@ void lun_detach_in_background(struct manager *manager, struct lun_locations *pla
 			 fault.text);
 }
 
-int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
+int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
-	const struct map_record *named = unit->map ? lun_find_map_record(manager, unit->map) : NULL;
+	const struct map_record *named = lun->map ? lun_find_map_record(manager, lun->map) : NULL;
 	const char *wwid = named ? named->stored.wwid : "";
 	struct lun_detach_op *detach;
 	struct map *map;
-	int code = lun_locations_find(manager, unit, &places, fault);
+	int code = lun_locations_find(manager, lun, &places, fault);
 
 	if (code < 0)
 		return code;
 	/* A mistyped target name must not be reported as a successful detach. */
-	if (!unit->map && !lun_location_is_known(manager, &places.places[0]))
+	if (!lun->map && !lun_location_is_known(manager, &places.places[0]))
 		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN,
 				       "not logged in to %.150s, and none of its LUNs is known",
 				       places.places[0].target_name);
-	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
+	map = lun->map ? map_find(manager, lun->map) : find_map(manager, &places);
 	/*
 	 * Without a LUN number no record can be stored, and the next login would bring the LUN
 	 * back.
@@ -796,7 +797,7 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, 
 	if (!map && !needs_detach(manager, &places) && !lun_is_detaching(manager, &places) &&
 	    !lun_attach_is_storing(manager, &places) && !map_awaits_adoption(manager, wwid) &&
 	    !is_presence_unknown(manager, &places, wwid) && !was_left_unflushed(manager, &places))
-		return command_reply_unchanged(manager, reply, unit->map ? unit->map : unit->target,
+		return command_reply_unchanged(manager, reply, lun->map ? lun->map : lun->target,
 					       "the LUN is already detached", fault);
 	detach = new_detach(manager, &places, within_ms, fault);
 	if (!detach)

@@ -428,7 +428,7 @@ static size_t fill_policy_paths(const struct map *map, struct policy_path paths[
 		paths[count++] = (struct policy_path){
 			.path_id = path->id,
 			.usable = dsm_path_carries_io(&path->dsm),
-			.target_preferred = path->dsm.unit.port.preferred,
+			.target_preferred = path->dsm.lun.port.preferred,
 			.access = path_access(path),
 		};
 	return count;
@@ -613,7 +613,7 @@ int manager_map_set(struct manager *manager, const char *map,
 static void on_table_loaded(struct map *map)
 {
 	map->refused = false;
-	map->trouble[0] = '\0';
+	map->load_error[0] = '\0';
 	map_touch(map);
 }
 
@@ -628,9 +628,9 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 	map->refused = can_refuse(map->manager) && !*map_device(map, device);
 	map_touch(map);
 	map_note(map, fault->text);
-	if (strncmp(map->trouble, fault->text, sizeof(map->trouble) - 1) == 0)
+	if (strncmp(map->load_error, fault->text, sizeof(map->load_error) - 1) == 0)
 		return;
-	snprintf(map->trouble, sizeof(map->trouble), "%.*s", (int)sizeof(map->trouble) - 1,
+	snprintf(map->load_error, sizeof(map->load_error), "%.*s", (int)sizeof(map->load_error) - 1,
 		 fault->text);
 	events_report(map->manager->events, EVENT_MAP_LOAD_FAILED,
 		      &(struct event_subject){ MANAGER_EVENT_ERROR, "map", map->record->stored.name,

@@ -62,12 +62,12 @@ static void put_endpoints(struct json_object *out, const struct map *map)
 
 static void put_lun(struct json_object *out, const struct map *map)
 {
-	struct plane_lun unit = { 0 };
+	struct plane_lun lun = { 0 };
 
-	map_fill_lun(map, &unit);
-	put_number(out, "size_bytes", unit.capacity_blocks * unit.block_size);
-	put_number(out, "block_size", unit.block_size);
-	put_flag(out, "read_only", unit.read_only);
+	map_fill_lun(map, &lun);
+	put_number(out, "size_bytes", lun.capacity_blocks * lun.block_size);
+	put_number(out, "block_size", lun.block_size);
+	put_flag(out, "read_only", lun.read_only);
 }
 
 static void put_settings(struct json_object *out, const struct map *map)
@@ -144,10 +144,10 @@ static struct json_object *describe_map(const struct map *map)
 	put_text(out, "name", stored->name);
 	put_text(out, "alias", stored->alias);
 	put_text(out, "identity", stored->wwid);
-	put_text(out, "vendor", map->unit.product.vendor);
-	put_text(out, "product", map->unit.product.product);
-	put_text(out, "revision", map->unit.product.revision);
-	put_text(out, "serial", map->unit.identity.serial);
+	put_text(out, "vendor", map->lun.product.vendor);
+	put_text(out, "product", map->lun.product.product);
+	put_text(out, "revision", map->lun.product.revision);
+	put_text(out, "serial", map->lun.identity.serial);
 	put_endpoints(out, map);
 	put_enum(out, "state", manager_map_state_name(state_of(map)));
 	put_lun(out, map);
@@ -212,7 +212,7 @@ static void visit_map(const struct map *map,
 		.path_count = map->path_count + map->absent_count,
 		.usable_count = map_usable(map, NULL),
 		.non_owner_count = map_count_non_owners(map),
-		.refusal = map->refused ? map->trouble : "",
+		.refusal = map->refused ? map->load_error : "",
 		.removed = map_is_removed(map),
 	};
 

@@ -65,7 +65,7 @@ static const char *role_name(enum policy_role role)
 
 static void put_selection(struct json_object *out, const struct path *path)
 {
-	const struct dsm_port *port = &path->dsm.unit.port;
+	const struct dsm_port *port = &path->dsm.lun.port;
 
 	if (path->group != POLICY_GROUP_NONE)
 		put_number(out, "group", path->group);

@@ -55,7 +55,7 @@ static void on_login(void *owner, const struct login_result *result)
 {
 	cleanup(freep) struct ping *ping = owner;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
-	const struct manager_ping_result answer = {
+	const struct manager_ping_result outcome = {
 		.portal = iscsi_address_format(&result->address, false, portal),
 		.time_us = now_us() - ping->begun_us,
 		.local = result->local,
@@ -69,7 +69,7 @@ static void on_login(void *owner, const struct login_result *result)
 	if (result->fault && !is_refusal(result->fault))
 		ping->done(ping->owner, NULL, result->fault);
 	else
-		ping->done(ping->owner, &answer, NULL);
+		ping->done(ping->owner, &outcome, NULL);
 }
 
 static int make_plan(struct manager *manager, const char *portal, const char *from,

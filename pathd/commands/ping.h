@@ -15,8 +15,8 @@ struct manager_ping_result {
 	const char *refusal;   /* why the login was rejected; "": accepted */
 };
 
-/** @fault is set if there was no iSCSI response. Otherwise @answer is valid during the call. */
-typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_result *answer,
+/** @fault is set if there was no iSCSI response. Otherwise @result is valid during the call. */
+typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_result *result,
 				const struct fault *fault);
 
 /**

@@ -40,7 +40,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	if (map_record_excluded(record))
 		return "excluded by the configuration";
 	if (map && map->refused)
-		return map->trouble;
+		return map->load_error;
 	if (map && map->hidden)
 		return "removed by the administrator";
 	if (obstacle)

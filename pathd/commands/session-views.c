@@ -31,7 +31,7 @@ static const char *last_error(const struct session *session)
 {
 	if (session->retry.fault.code < 0)
 		return session->retry.fault.text;
-	return session->former.told
+	return session->former.reported
 		       ? "the target rejected the new initiator name or credentials; using the "
 			 "previous settings"
 		       : "";

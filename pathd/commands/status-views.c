@@ -40,7 +40,7 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 
 			out->maps_fenced++;
 			out->fenced_map = map->record->stored.name;
-			out->fenced_by = fence ? fence->who : "";
+			out->fenced_by = fence ? fence->requester : "";
 			out->fenced_us = fence ? fence->requested_us : 0;
 		}
 	}

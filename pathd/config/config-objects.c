@@ -83,10 +83,10 @@ bool config_objects_has_map_name(const struct config_objects *config_objects, co
 	return false;
 }
 
-static void clear(struct config_object *wish)
+static void clear(struct config_object *declared)
 {
-	free(wish->login.portals);
-	free(wish->login.from);
+	free(declared->login.portals);
+	free(declared->login.from);
 }
 
 void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind)
@@ -156,29 +156,30 @@ static bool is_hex_wwid(const char *wwid)
 	return (*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
 }
 
-static int parse_name(struct config_object *wish, const char *text, struct fault *fault)
+static int parse_name(struct config_object *declared, const char *text, struct fault *fault)
 {
 	char target[ISCSI_NAME_SIZE];
 
-	switch (wish->kind) {
+	switch (declared->kind) {
 	case CONFIG_OBJECT_PORTAL:
 	case CONFIG_OBJECT_ISNS:
-		return parse_portal_name(text, wish->kind == CONFIG_OBJECT_ISNS, wish->name, fault);
+		return parse_portal_name(text, declared->kind == CONFIG_OBJECT_ISNS, declared->name,
+					 fault);
 	case CONFIG_OBJECT_LOGIN:
 		if (iscsi_target_fold(text, target, fault) < 0)
 			return fault->code;
-		memcpy(wish->name, target, strlen(target) + 1);
-		snprintf(wish->login.spelling, sizeof(wish->login.spelling), "%s", text);
+		memcpy(declared->name, target, strlen(target) + 1);
+		snprintf(declared->login.spelling, sizeof(declared->login.spelling), "%s", text);
 		return 0;
 	case CONFIG_OBJECT_LUN:
-		return parse_lun_name(text, wish->name, fault);
+		return parse_lun_name(text, declared->name, fault);
 	case CONFIG_OBJECT_MAP:
 		if (strlen(text) >= STORE_WWID_SIZE || text[strcspn(text, " \t\"")])
 			return fault_set(fault, -EINVAL,
 					 "must be a WWID, as shown by `pathctl map show`");
-		strcpy(wish->name, text);
+		strcpy(declared->name, text);
 		if (is_hex_wwid(text))
-			for (char *c = wish->name; *c; c++)
+			for (char *c = declared->name; *c; c++)
 				*c = (char)tolower((unsigned char)*c);
 		return 0;
 	}
@@ -190,7 +191,7 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 {
 	const struct config_object *other;
 	struct config_object *grown;
-	struct config_object *wish;
+	struct config_object *declared;
 	size_t i = 0;
 
 	if (config_objects->count == CONFIG_OBJECTS_MAX)
@@ -202,19 +203,20 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 	config_objects->all = grown;
 	while (strncmp(section, sections[i].prefix, strlen(sections[i].prefix)) != 0)
 		i++;
-	wish = &config_objects->all[config_objects->count];
-	*wish = (struct config_object){ .kind = sections[i].kind, .line = line };
-	snprintf(wish->file, sizeof(wish->file), "%.*s", CONFIG_OBJECT_FILE_SIZE - 1, file);
-	if (wish->kind == CONFIG_OBJECT_MAP)
-		wish->map.config.no_path = PLANE_NO_PATH_TIMEOUT;
+	declared = &config_objects->all[config_objects->count];
+	*declared = (struct config_object){ .kind = sections[i].kind, .line = line };
+	snprintf(declared->file, sizeof(declared->file), "%.*s", CONFIG_OBJECT_FILE_SIZE - 1, file);
+	if (declared->kind == CONFIG_OBJECT_MAP)
+		declared->map.config.no_path = PLANE_NO_PATH_TIMEOUT;
 	section += strlen(sections[i].prefix);
 	section += strspn(section, " \t");
-	if (parse_name(wish, section, fault) < 0)
-		return fault_prefix(fault, "[%s %.60s]", kind_name(wish->kind), section);
-	other = config_objects_find(config_objects, wish->kind, wish->name);
+	if (parse_name(declared, section, fault) < 0)
+		return fault_prefix(fault, "[%s %.60s]", kind_name(declared->kind), section);
+	other = config_objects_find(config_objects, declared->kind, declared->name);
 	if (other)
 		return fault_set(fault, -EEXIST, "[%s %s]: already declared in %s:%u",
-				 kind_name(wish->kind), wish->name, other->file, other->line);
+				 kind_name(declared->kind), declared->name, other->file,
+				 other->line);
 	config_objects->count++;
 	return 0;
 }
@@ -306,7 +308,8 @@ static int set_flag(const char *key, const char *value, bool *out, struct fault 
 	return 0;
 }
 
-static int unknown_option(const struct config_object *wish, const char *key, struct fault *fault)
+static int unknown_option(const struct config_object *declared, const char *key,
+			  struct fault *fault)
 {
 	char others[200] = "";
 
@@ -316,18 +319,18 @@ static int unknown_option(const struct config_object *wish, const char *key, str
 	return fault_set(fault, -EINVAL,
 			 "%s: unknown option in [%s %.60s]; valid options: %suser, "
 			 "secret-file, one-way, target-user, target-secret-file%s",
-			 key, kind_name(wish->kind), wish->name,
-			 wish->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "",
+			 key, kind_name(declared->kind), declared->name,
+			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "",
 			 others);
 }
 
-static int set_login(struct config_object *wish, const char *key, const char *value,
+static int set_login(struct config_object *declared, const char *key, const char *value,
 		     struct fault *fault)
 {
 	static const struct login_option sessions = { .option = "sessions",
 						      .least = 1,
 						      .most = 1024 };
-	struct config_object_login *login = &wish->login;
+	struct config_object_login *login = &declared->login;
 	const bool absolute = value[0] == '/';
 	struct login_values count = { 0 };
 
@@ -348,17 +351,17 @@ static int set_login(struct config_object *wish, const char *key, const char *va
 				sizeof(login->target_secret_file), fault);
 	if (strcmp(key, "one-way") == 0)
 		return set_flag(key, value, &login->one_way, fault);
-	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
+	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
 		return add_portal(login, value, fault);
-	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "from") == 0)
+	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "from") == 0)
 		return add_from(login, value, fault);
-	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, sessions.option) == 0) {
+	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, sessions.option) == 0) {
 		if (set_value(&count, &sessions, value, fault) < 0)
 			return fault->code;
 		login->sessions = count.values[0];
 		return 0;
 	}
-	return unknown_option(wish, key, fault);
+	return unknown_option(declared, key, fault);
 }
 
 /* ---- options of maps ---- */
@@ -406,7 +409,7 @@ static int set_map_option(struct config_object_map *map, const char *key, const 
 	return 0;
 }
 
-static int set_map(struct config_object *wish, const char *key, const char *value,
+static int set_map(struct config_object *declared, const char *key, const char *value,
 		   struct fault *fault)
 {
 	static const struct {
@@ -418,7 +421,7 @@ static int set_map(struct config_object *wish, const char *key, const char *valu
 		{ "no-path", STORE_MAP_NO_PATH },
 		{ "no-path-timeout", STORE_MAP_NO_PATH },
 	};
-	struct config_object_map *map = &wish->map;
+	struct config_object_map *map = &declared->map;
 
 	if (strcmp(key, "name") == 0) {
 		if (!plane_name_is_valid(value))
@@ -451,68 +454,68 @@ static int set_map(struct config_object *wish, const char *key, const char *valu
 			 "%s: unknown option in [map %s]; valid options: name, use, policy, "
 			 "failback, no-path, no-path-timeout, verify-interval, recovery-interval, "
 			 "retry-count, retry-interval",
-			 key, wish->name);
+			 key, declared->name);
 }
 
 int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
 		       struct fault *fault)
 {
-	struct config_object *wish = &config_objects->all[config_objects->count - 1];
+	struct config_object *declared = &config_objects->all[config_objects->count - 1];
 
-	switch (wish->kind) {
+	switch (declared->kind) {
 	case CONFIG_OBJECT_PORTAL:
 	case CONFIG_OBJECT_LOGIN:
-		return set_login(wish, key, value, fault);
+		return set_login(declared, key, value, fault);
 	case CONFIG_OBJECT_ISNS:
 		return fault_set(fault, -EINVAL, "%s: [isns %.60s] has no options", key,
-				 wish->name);
+				 declared->name);
 	case CONFIG_OBJECT_LUN:
 		if (strcmp(key, "name") != 0)
 			return fault_set(fault, -EINVAL,
 					 "%s: unknown option in [lun %.60s]; the only valid option "
 					 "is name",
-					 key, wish->name);
+					 key, declared->name);
 		break;
 	case CONFIG_OBJECT_MAP:
 		break;
 	}
-	return set_map(wish, key, value, fault);
+	return set_map(declared, key, value, fault);
 }
 
 /* ---- checks after parsing ---- */
 
-static int fail(const struct config_object *wish, struct fault *fault)
+static int fail(const struct config_object *declared, struct fault *fault)
 {
 	struct fault original = *fault;
 
-	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(wish->kind),
-			 wish->name, original.text, wish->file, wish->line);
+	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(declared->kind),
+			 declared->name, original.text, declared->file, declared->line);
 }
 
 int config_objects_check(const struct config_objects *config_objects, struct fault *fault)
 {
 	for (size_t i = 0; i < config_objects->count; i++) {
-		const struct config_object *wish = &config_objects->all[i];
-		const struct config_object_login *login = &wish->login;
+		const struct config_object *declared = &config_objects->all[i];
+		const struct config_object_login *login = &declared->login;
 
 		if (!login->secret_file[0] &&
 		    (login->user[0] || login->target_user[0] || login->target_secret_file[0])) {
 			fault_set(fault, -EINVAL, "secret-file is missing");
-			return fail(wish, fault);
+			return fail(declared, fault);
 		}
 		if (login->one_way && (login->target_user[0] || login->target_secret_file[0])) {
 			fault_set(fault, -EINVAL,
 				  "one-way: cannot be combined with %s, which requires mutual CHAP",
 				  login->target_user[0] ? "target-user" : "target-secret-file");
-			return fail(wish, fault);
+			return fail(declared, fault);
 		}
-		for (size_t j = 0; j < i && wish->map.name[0]; j++)
-			if (strcmp(wish->map.name, config_objects->all[j].map.name) == 0) {
+		for (size_t j = 0; j < i && declared->map.name[0]; j++)
+			if (strcmp(declared->map.name, config_objects->all[j].map.name) == 0) {
 				fault_set(fault, -EINVAL,
 					  "name=%s: already assigned to another map in %s:%u",
-					  wish->map.name, config_objects->all[j].file,
+					  declared->map.name, config_objects->all[j].file,
 					  config_objects->all[j].line);
-				return fail(wish, fault);
+				return fail(declared, fault);
 			}
 	}
 	return 0;

@@ -68,7 +68,7 @@ static enum config_claim_result include(const struct config_claim *claim,
 static enum config_transports transports_of(const struct config *config)
 {
 	return config->claim.transports == CONFIG_TRANSPORTS_AUTO &&
-			       config->daemon.beside_multipathd
+			       config->daemon.coexist_with_multipathd
 		       ? CONFIG_TRANSPORTS_ISCSI
 		       : config->claim.transports;
 }

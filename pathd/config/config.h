@@ -42,16 +42,16 @@ enum config_log_level {
 
 /** Which of the kernel's existing iSCSI sessions the daemon adopts at startup. */
 enum config_adopt {
-	CONFIG_ADOPT_OURS, /* sessions created by an earlier pathd */
-	CONFIG_ADOPT_ALL,  /* also sessions created by iscsid */
+	CONFIG_ADOPT_OWNED, /* sessions created by an earlier pathd */
+	CONFIG_ADOPT_ALL,   /* also sessions created by iscsid */
 };
 
 /** [daemon] */
 struct config_daemon {
 	enum config_plane plane;
 	enum config_adopt adopt;
-	bool beside_multipathd; /* start even if multipathd or iscsid is running */
-	bool neighbours;        /* detect conflicting services that start later */
+	bool coexist_with_multipathd; /* start even if multipathd or iscsid is running */
+	bool neighbours;              /* detect conflicting services that start later */
 	enum config_log_level log_level;
 	uint32_t busy_poll_us; /* 0 .. 1000 */
 	char run_dir[CONFIG_PATH_MAX];

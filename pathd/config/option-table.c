@@ -27,7 +27,7 @@ static const struct option_word planes[] = {
 };
 
 static const struct option_word adoptions[] = {
-	{ "ours", CONFIG_ADOPT_OURS },
+	{ "ours", CONFIG_ADOPT_OWNED },
 	{ "all", CONFIG_ADOPT_ALL },
 	{ NULL, 0 },
 };
@@ -148,7 +148,7 @@ const struct option option_table[] = {
 	{ "daemon", "adopt", WORD(daemon.adopt, adoptions), "ours",
 	  "existing kernel sessions to adopt at startup; ours: only those that pathd created",
 	  FIXED | KERNEL },
-	{ "daemon", "coexist-with-multipathd", BOOL(daemon.beside_multipathd), "no",
+	{ "daemon", "coexist-with-multipathd", BOOL(daemon.coexist_with_multipathd), "no",
 	  "allow the kernel plane while multipathd is running", FIXED | KERNEL },
 	{ "daemon", "detect-conflicts", BOOL(daemon.neighbours), "yes",
 	  "check every minute for conflicting services, such as multipathd", KERNEL },

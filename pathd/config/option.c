@@ -105,7 +105,7 @@ void option_values(const struct option *option, char *text, size_t size)
 	case OPTION_NUMBER:
 		snprintf(text, size, "%s%s%u to %u%s%s", option->words ? option->words->text : "",
 			 option->words ? " or " : "", option->low, option->high,
-			 option->unit ? " " : "", option->unit ? option->unit : "");
+			 option->lun ? " " : "", option->lun ? option->lun : "");
 		break;
 	case OPTION_OCTAL:
 		snprintf(text, size, "octal, %04o to %04o", option->low, option->high);

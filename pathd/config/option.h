@@ -43,7 +43,7 @@ struct option {
 	size_t size;
 	uint32_t low; /* minimum; for TEXT, PATH and GROUP: 0 if the value may be empty */
 	uint32_t high;
-	const char *unit; /* unit of measure; NULL: none */
+	const char *lun; /* unit of measure; NULL: none */
 	/* keywords; for NUMBER: allowed instead of a number, or NULL */
 	const struct option_word *words;
 	const char *default_value;

@@ -21,9 +21,9 @@ static bool is_loopback(const struct iscsi_address *address)
 						 : ntohl(numeric.in.sin_addr.s_addr) >> 24 == 127;
 }
 
-void address_localize(struct iscsi_address *address, const struct iscsi_address *asked)
+void address_localize(struct iscsi_address *address, const struct iscsi_address *requested)
 {
-	const char *zone = strchr(asked->host, '%');
+	const char *zone = strchr(requested->host, '%');
 	size_t length;
 
 	if (!is_link_local(address))

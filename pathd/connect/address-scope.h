@@ -6,12 +6,12 @@
 
 /**
  * address_localize - give a link-local @address the zone (interface) of the discovery portal
- * @asked.
+ * @requested.
  *
  * Both are on the same link. A zone that the target reported names one of the target's own
  * interfaces and is removed. Other addresses are not changed.
  */
-void address_localize(struct iscsi_address *address, const struct iscsi_address *asked);
+void address_localize(struct iscsi_address *address, const struct iscsi_address *requested);
 
 /**
  * address_unusable_reason - return why this host cannot use @address, or NULL if it may be usable.

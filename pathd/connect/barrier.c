@@ -92,7 +92,7 @@ static void report_lun(struct barrier *barrier, struct lun_job *lun_job, const s
 {
 	lun_job->lun_state = LUN_REPORTED;
 	barrier->left--;
-	barrier->events->unit(barrier->owner, lun_job->lun, fault);
+	barrier->events->lun_done(barrier->owner, lun_job->lun, fault);
 }
 
 /* Returns true if the current command is the barrier read itself, whose data is irrelevant. */
@@ -150,15 +150,15 @@ static void step(struct barrier *barrier, struct lun_job *lun_job,
 static void on_response(struct barrier *barrier, const struct iscsi_task_result *result)
 {
 	struct lun_job *lun_job = result->cookie;
-	const bool answered = result->outcome == ISCSI_OUTCOME_STATUS ||
-			      result->outcome == ISCSI_OUTCOME_DATA_MISSING ||
-			      (result->outcome == ISCSI_OUTCOME_DATA_DIGEST &&
-			       reads_block(lun_job));
+	const bool responded = result->outcome == ISCSI_OUTCOME_STATUS ||
+			       result->outcome == ISCSI_OUTCOME_DATA_MISSING ||
+			       (result->outcome == ISCSI_OUTCOME_DATA_DIGEST &&
+				reads_block(lun_job));
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = now_ms(barrier),
 		.outcome = {
-			.transport = answered ? DSM_TRANSPORT_DELIVERED : DSM_TRANSPORT_REJECTED,
+			.transport = responded ? DSM_TRANSPORT_DELIVERED : DSM_TRANSPORT_REJECTED,
 			.status = result->status,
 		},
 		.data = lun_job->page,
@@ -303,7 +303,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 /* ---- setup ---- */
 
-static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *units, size_t count,
+static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *luns, size_t count,
 			  uint64_t at_ms)
 {
 	const struct dsm_probe_event start = { .kind = DSM_PROBE_START, .now_ms = at_ms };
@@ -311,8 +311,8 @@ static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *uni
 	for (size_t i = 0; i < count; i++) {
 		struct lun_job *lun_job = &barrier->lun_jobs[i];
 
-		lun_job->lun = units[i].lun;
-		dsm_barrier_init(&lun_job->machine, units[i].block_bytes);
+		lun_job->lun = luns[i].lun;
+		dsm_barrier_init(&lun_job->machine, luns[i].block_bytes);
 		dsm_barrier_handle(&lun_job->machine, &start, NULL);
 	}
 	barrier->count = count;
@@ -320,7 +320,7 @@ static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *uni
 }
 
 int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
-		  const struct barrier_lun *units, size_t count, uint32_t timeout_ms,
+		  const struct barrier_lun *luns, size_t count, uint32_t timeout_ms,
 		  const struct barrier_events *events, void *owner, struct barrier **out,
 		  struct fault *fault)
 {
@@ -352,7 +352,7 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 		barrier_cancel(barrier);
 		return code;
 	}
-	init_lun_jobs(barrier, units, count, loop_now_ms(event));
+	init_lun_jobs(barrier, luns, count, loop_now_ms(event));
 	timer_set(barrier->timer, 0);
 	*out = barrier;
 	return 0;

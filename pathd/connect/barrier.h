@@ -34,7 +34,7 @@ struct barrier_events {
 	 * All writes to @lun from before the login have finished, or @fault says why this target
 	 * port cannot confirm that. Called once per LUN, unless the connection fails first.
 	 */
-	void (*unit)(void *owner, uint64_t lun, const struct fault *fault);
+	void (*lun_done)(void *owner, uint64_t lun, const struct fault *fault);
 	/**
 	 * Every LUN has been reported, or the connection failed first (@fault). The barrier is
 	 * already freed.
@@ -46,14 +46,14 @@ struct barrier_events {
  * barrier_start - start sending barriers. A barrier has no time limit as long as the target
  * responds.
  * @fd: connected, in full-feature phase, nothing read beyond the login; consumed even on failure
- * @units: copied; if @count is 0, the session is only logged out
+ * @luns: copied; if @count is 0, the session is only logged out
  * @timeout_ms: the connection fails if the target sends nothing for this long; 100 .. 600000
  *
  * Returns 0 and *out, which is valid until ended() is called, or a negative errno in @fault. No
  * callback runs before this function returns.
  */
 int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
-		  const struct barrier_lun *units, size_t count, uint32_t timeout_ms,
+		  const struct barrier_lun *luns, size_t count, uint32_t timeout_ms,
 		  const struct barrier_events *events, void *owner, struct barrier **out,
 		  struct fault *fault);
 

@@ -42,65 +42,66 @@ struct ipsec_check {
 /* ---- in the worker thread ---- */
 
 /* Connecting a datagram socket sends nothing. It only performs the route lookup. */
-static int find_source(struct ipsec_check *look)
+static int find_source(struct ipsec_check *check)
 {
-	cleanup(closep) int fd = socket(look->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	socklen_t length = sizeof(look->source);
+	cleanup(closep) int fd = socket(check->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	socklen_t length = sizeof(check->source);
 
-	if (fd >= 0 && *look->from && interface_bind(fd, look->from, &look->fault) < 0)
-		return look->fault.code;
-	if (fd < 0 || connect(fd, &look->address.any, sizeof(look->address)) < 0 ||
-	    getsockname(fd, &look->source.any, &length) < 0)
-		return fault_set(&look->fault, -errno, "no route to the portal: %s",
+	if (fd >= 0 && *check->from && interface_bind(fd, check->from, &check->fault) < 0)
+		return check->fault.code;
+	if (fd < 0 || connect(fd, &check->address.any, sizeof(check->address)) < 0 ||
+	    getsockname(fd, &check->source.any, &length) < 0)
+		return fault_set(&check->fault, -errno, "no route to the portal: %s",
 				 strerror(errno));
-	interface_of(fd, look->interface);
+	interface_of(fd, check->interface);
 	return 0;
 }
 
 static void find_protection(struct pool_job *job)
 {
-	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+	struct ipsec_check *check = container_of(job, struct ipsec_check, job);
 
-	if (xfrm_set_drop_policy(&look->address, true, &look->fault) >= 0 && find_source(look) == 0)
-		xfrm_find(&look->source, &look->address, &look->protection, &look->fault);
+	if (xfrm_set_drop_policy(&check->address, true, &check->fault) >= 0 &&
+	    find_source(check) == 0)
+		xfrm_find(&check->source, &check->address, &check->protection, &check->fault);
 }
 
 static void find_sources(struct pool_job *job)
 {
-	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+	struct ipsec_check *check = container_of(job, struct ipsec_check, job);
 
-	xfrm_own_sources(&look->address, &look->sources, &look->fault);
+	xfrm_own_sources(&check->address, &check->sources, &check->fault);
 }
 
 /* The drop policy is removed last, so that a failed removal does not allow unencrypted traffic. */
 static void remove_policies(struct pool_job *job)
 {
-	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
+	struct ipsec_check *check = container_of(job, struct ipsec_check, job);
 
-	if (xfrm_remove_own(&look->address, &look->fault) == 0)
-		xfrm_set_drop_policy(&look->address, false, &look->fault);
+	if (xfrm_remove_own(&check->address, &check->fault) == 0)
+		xfrm_set_drop_policy(&check->address, false, &check->fault);
 }
 
 static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
 		  void (*done)(struct pool_job *))
 {
-	struct ipsec_check *look = calloc(1, sizeof(*look));
+	struct ipsec_check *check = calloc(1, sizeof(*check));
 
-	if (!look)
+	if (!check)
 		return -ENOMEM;
-	look->job = (struct pool_job){ .run = run, .done = done, .lane = POOL_QUEUE_ANY };
-	look->portal = portal;
-	look->address = portal->address;
-	strcpy(look->from, portal->run.from);
-	portal->run.look = look;
-	pool_submit(portal->manager->ipsec_pool, &look->job);
+	check->job = (struct pool_job){ .run = run, .done = done, .lane = POOL_QUEUE_ANY };
+	check->portal = portal;
+	check->address = portal->address;
+	strcpy(check->from, portal->run.from);
+	portal->run.check = check;
+	pool_submit(portal->manager->ipsec_pool, &check->job);
 	return 0;
 }
 
 void ipsec_run_stop(struct ipsec_portal *portal)
 {
-	if (portal->run.look)
-		take(portal->run.look)->portal = NULL;
+	if (portal->run.check)
+		take(portal->run.check)->portal = NULL;
 	charon_cancel(take(portal->run.talk));
 }
 
@@ -108,13 +109,13 @@ void ipsec_run_stop(struct ipsec_portal *portal)
 
 static void on_policies_removed(struct pool_job *job)
 {
-	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
-	struct ipsec_portal *portal = look->portal;
+	cleanup(freep) struct ipsec_check *check = container_of(job, struct ipsec_check, job);
+	struct ipsec_portal *portal = check->portal;
 
 	if (!portal)
 		return;
-	portal->run.look = NULL;
-	portal->on_left(portal->teardown_owner, look->fault.code < 0 ? &look->fault : NULL);
+	portal->run.check = NULL;
+	portal->on_left(portal->teardown_owner, check->fault.code < 0 ? &check->fault : NULL);
 }
 
 /*
@@ -139,19 +140,19 @@ static void on_unloaded(void *owner, const struct fault *fault)
 
 static void on_sources_found(struct pool_job *job)
 {
-	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
-	struct ipsec_portal *portal = look->portal;
+	cleanup(freep) struct ipsec_check *check = container_of(job, struct ipsec_check, job);
+	struct ipsec_portal *portal = check->portal;
 	struct fault fault;
 	int code;
 
 	if (!portal)
 		return;
-	portal->run.look = NULL;
-	if (look->fault.code < 0) {
-		portal->on_left(portal->teardown_owner, &look->fault);
+	portal->run.check = NULL;
+	if (check->fault.code < 0) {
+		portal->on_left(portal->teardown_owner, &check->fault);
 		return;
 	}
-	code = charon_unload(portal->manager->setup.event, &look->sources, &portal->address,
+	code = charon_unload(portal->manager->setup.event, &check->sources, &portal->address,
 			     on_unloaded, portal, &portal->run.talk, &fault);
 	if (code != 0)
 		on_unloaded(portal, code == CHARON_ABSENT ? NULL : &fault);
@@ -164,7 +165,7 @@ int ipsec_teardown(struct ipsec_portal *portal,
 	 * A pending request could reinstall the drop policy or the keys, so the teardown starts
 	 * after it.
 	 */
-	if (!portal->run.look && !portal->run.talk &&
+	if (!portal->run.check && !portal->run.talk &&
 	    submit(portal, find_sources, on_sources_found) < 0)
 		return -ENOMEM;
 	portal->on_left = on_left;
@@ -178,7 +179,7 @@ static void on_policy_checked(struct pool_job *job);
 
 static int begin_run(struct ipsec_portal *portal, const char *from)
 {
-	if (portal->run.look || portal->run.talk || portal->on_left)
+	if (portal->run.check || portal->run.talk || portal->on_left)
 		return 0;
 	snprintf(portal->run.from, sizeof(portal->run.from), "%s", from);
 	portal->run.agreed = false;
@@ -258,7 +259,7 @@ static void on_negotiated(void *owner, const struct fault *fault)
 	portal->run.talk = NULL;
 	portal->run.agreed = true;
 	if (!fault)
-		portal->doubted = false;
+		portal->keys_suspect = false;
 	if (fault || submit(portal, find_protection, on_policy_checked) < 0)
 		end_run(portal, NULL, fault ? fault : &no_memory);
 }
@@ -286,49 +287,49 @@ static int negotiate_keys(struct ipsec_portal *portal, const union resolve_addre
 }
 
 /* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
-static bool shares_keys(const struct session *session, const struct ipsec_check *look)
+static bool shares_keys(const struct session *session, const struct ipsec_check *check)
 {
-	return ipsec_is_peer_of(look->portal, session) &&
-	       (login_interfaces_same(session->identity.from, look->from) ||
-		(*look->interface && strcmp(session->link.interface, look->interface) == 0));
+	return ipsec_is_peer_of(check->portal, session) &&
+	       (login_interfaces_same(session->identity.from, check->from) ||
+		(*check->interface && strcmp(session->link.interface, check->interface) == 0));
 }
 
 /* Keys that a logged-in session uses are valid, even if new connections fail. */
-static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *look)
+static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *check)
 {
 	const struct session *session;
 
-	if (!portal->doubted || portal->run.agreed || portal->stored.key.length == 0)
+	if (!portal->keys_suspect || portal->run.agreed || portal->stored.key.length == 0)
 		return false;
 	list_for_each(session, &portal->manager->sessions, node)
-		if (shares_keys(session, look))
+		if (shares_keys(session, check))
 			return false;
-	portal->doubted = false;
+	portal->keys_suspect = false;
 	portal->silent_since_ms = 0;
 	return true;
 }
 
 static void on_policy_checked(struct pool_job *job)
 {
-	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
-	const struct xfrm_protection *found = &look->protection;
-	struct ipsec_portal *portal = look->portal;
+	cleanup(freep) struct ipsec_check *check = container_of(job, struct ipsec_check, job);
+	const struct xfrm_protection *found = &check->protection;
+	struct ipsec_portal *portal = check->portal;
 
 	if (!portal)
 		return;
-	portal->run.look = NULL;
-	if (look->fault.code < 0 && look->fault.cause != CAUSE_IPSEC_UNAVAILABLE) {
+	portal->run.check = NULL;
+	if (check->fault.code < 0 && check->fault.cause != CAUSE_IPSEC_UNAVAILABLE) {
 		/* a routing error, which says nothing about IPsec */
-		complete_waiters(portal, NULL, &look->fault);
+		complete_waiters(portal, NULL, &check->fault);
 		start_next_request(portal);
-	} else if (look->fault.code < 0) {
-		end_run(portal, NULL, &look->fault);
-	} else if (found->encrypts && !(found->own && are_stale(portal, look))) {
+	} else if (check->fault.code < 0) {
+		end_run(portal, NULL, &check->fault);
+	} else if (found->encrypts && !(found->own && are_stale(portal, check))) {
 		end_run(portal, found, NULL);
 	} else if (portal->on_left || (list_empty(&portal->waits) && portal->state == IPSEC_IDLE)) {
 		start_next_request(portal);
-	} else if (negotiate_keys(portal, &look->source, &look->fault) < 0) {
-		end_run(portal, NULL, &look->fault);
+	} else if (negotiate_keys(portal, &check->source, &check->fault) < 0) {
+		end_run(portal, NULL, &check->fault);
 	}
 }
 
@@ -364,12 +365,13 @@ int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault)
 	return fault->code;
 }
 
-void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began_ms)
+void ipsec_on_connect(struct ipsec_portal *portal, bool responded, uint64_t began_ms)
 {
-	if (answered)
+	if (responded)
 		portal->silent_since_ms = 0;
 	else if (portal->silent_since_ms == 0)
 		portal->silent_since_ms = began_ms;
-	portal->doubted = !answered && manager_now_ms(portal->manager) - portal->silent_since_ms >=
-					       STALE_KEYS_MS;
+	portal->keys_suspect = !responded &&
+			       manager_now_ms(portal->manager) - portal->silent_since_ms >=
+				       STALE_KEYS_MS;
 }

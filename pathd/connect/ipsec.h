@@ -44,7 +44,7 @@ enum ipsec_state {
  * The portal's pending request, to the kernel or to the IKE daemon. There is at most one at a time.
  */
 struct ipsec_run {
-	struct ipsec_check *look;
+	struct ipsec_check *check;
 	struct charon_exchange *talk;
 	char from[PLANE_FROM_SIZE]; /* outgoing interface that the request is for */
 	bool agreed;                /* new keys were negotiated in this run */
@@ -61,7 +61,7 @@ struct ipsec_portal {
 	struct list waits;
 	struct ipsec_run run;
 	uint64_t silent_since_ms; /* since when connects get no response; 0: the last one got one */
-	bool doubted;             /* the portal may have lost our keys */
+	bool keys_suspect;        /* the portal may have lost our keys */
 	bool had_drop_policy;     /* the drop policy existed when the daemon started */
 	void (*on_left)(void *owner, const struct fault *fault); /* NULL: no removal in progress */
 	void *teardown_owner;
@@ -127,10 +127,10 @@ int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault);
 
 /**
  * ipsec_on_connect - record the result of a connect, in order to detect stale keys.
- * @answered: the portal accepted or refused the connection; false if it did not respond
+ * @responded: the portal accepted or refused the connection; false if it did not respond
  * @began_ms: when the connect started
  */
-void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began_ms);
+void ipsec_on_connect(struct ipsec_portal *portal, bool responded, uint64_t began_ms);
 
 /** ipsec_check - refresh the portal's state and make sure that its drop policy is installed. */
 void ipsec_check(struct ipsec_portal *portal);

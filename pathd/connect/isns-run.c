@@ -121,8 +121,8 @@ static int transfer(struct isns_run *run, struct fault *fault)
 		if (length == 0)
 			return ISNS_QUERY_WAIT;
 		action = isns_query_receive(run->query, bytes, (size_t)length, fault);
-		if (isns_wire_take_scn(wire) && run->plan.ops->news)
-			run->plan.ops->news(run->plan.owner);
+		if (isns_wire_take_scn(wire) && run->plan.ops->changed)
+			run->plan.ops->changed(run->plan.owner);
 		if (action < 0 || action == ISNS_QUERY_FINISH)
 			return action;
 		if (action == ISNS_QUERY_SEND)

@@ -39,7 +39,7 @@ struct isns_run_ops {
 	void (*connected)(void *owner, const union resolve_address *local,
 			  const union resolve_address *server, struct isns_query_config *config);
 	/** Optional. The server has reported a change. Must not cancel the run. */
-	void (*news)(void *owner);
+	void (*changed)(void *owner);
 	/**
 	 * Optional. The run is freed after this call.
 	 * @query: the query, borrowed; NULL if no connection was established
@@ -76,18 +76,18 @@ struct isns_scn_listener;
 /**
  * isns_scn_listener_new - listen on a free port of @local, and accept connections only from
  * @server.
- * @news: called when the server reports a change; must not free the listener
+ * @changed: called when the server reports a change; must not free the listener
  *
  * Returns NULL if no port or no memory is available.
  */
 struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event,
 						const union resolve_address *local,
 						const union resolve_address *server,
-						void (*news)(void *owner), void *owner);
+						void (*changed)(void *owner), void *owner);
 /** NULL is allowed. */
-void isns_scn_listener_free(struct isns_scn_listener *ear);
-uint16_t isns_scn_listener_port(const struct isns_scn_listener *ear);
+void isns_scn_listener_free(struct isns_scn_listener *listener);
+uint16_t isns_scn_listener_port(const struct isns_scn_listener *listener);
 /** Returns true if the listener still works and was created for these two hosts. */
-bool isns_scn_listener_matches(const struct isns_scn_listener *ear,
+bool isns_scn_listener_matches(const struct isns_scn_listener *listener,
 			       const union resolve_address *local,
 			       const union resolve_address *server);

@@ -142,7 +142,7 @@ static void report(struct login_driver *driver)
 		-driver->fault.code, &driver->fault.text[0]);
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
-		result.absent = !driver->heard && is_no_response(driver->fault.code);
+		result.absent = !driver->tcp_connected && is_no_response(driver->fault.code);
 		result.slow = driver->slow || iscsi_login_status(driver->login) >> 8 == 3;
 	} else {
 		cache_host_address(driver);
@@ -252,18 +252,18 @@ static void begin_login(struct login_driver *driver)
 		return;
 	}
 	driver->phase = LOGIN_PHASE_LOGGING_IN;
-	driver->heard = true;
+	driver->tcp_connected = true;
 	login_pdus_start(driver);
 }
 
 static void connect_next(struct login_driver *driver);
 
-static void report_connect_to_ipsec(struct login_driver *driver, bool answered)
+static void report_connect_to_ipsec(struct login_driver *driver, bool responded)
 {
 	struct ipsec_portal *portal = ipsec_find(driver->plan.manager, current_address(driver));
 
 	if (portal && driver->link.ipsec_pinned_ms != 0)
-		ipsec_on_connect(portal, answered, driver->link.ipsec_pinned_ms);
+		ipsec_on_connect(portal, responded, driver->link.ipsec_pinned_ms);
 }
 
 static void on_connected(struct login_driver *driver)

@@ -51,8 +51,8 @@ struct login_driver {
 	enum iscsi_login_retry retry;
 	/* an address of this or an earlier hop needs IPsec, so all later ones do */
 	bool ipsec_only;
-	bool heard; /* a TCP connection was established at some hop */
-	bool slow;  /* a timer expired after the connection was established */
+	bool tcp_connected; /* a TCP connection was established at some hop */
+	bool slow;          /* a timer expired after the connection was established */
 };
 
 /* login-driver.c */

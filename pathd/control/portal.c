@@ -68,7 +68,7 @@ static void on_discover(struct call *call)
 		call_fault(call, "portal", portal, &fault);
 }
 
-static void on_pinged(void *owner, const struct manager_ping_result *answer,
+static void on_pinged(void *owner, const struct manager_ping_result *result,
 		      const struct fault *fault)
 {
 	struct json_object *parameters;
@@ -78,11 +78,11 @@ static void on_pinged(void *owner, const struct manager_ping_result *answer,
 		return;
 	}
 	parameters = json_object_new_object();
-	put_text(parameters, "portal", answer->portal);
-	put_number(parameters, "time_us", answer->time_us);
-	put_text_if(parameters, "local", answer->local);
-	put_text_if(parameters, "interface", answer->interface);
-	put_text_if(parameters, "login_error", answer->refusal);
+	put_text(parameters, "portal", result->portal);
+	put_number(parameters, "time_us", result->time_us);
+	put_text_if(parameters, "local", result->local);
+	put_text_if(parameters, "interface", result->interface);
+	put_text_if(parameters, "login_error", result->refusal);
 	call_reply(owner, parameters);
 }
 

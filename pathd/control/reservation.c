@@ -173,13 +173,13 @@ static void on_change(struct call *call)
 	struct manager_reply reply;
 	struct manager_node_ids ids;
 	struct fault fault = { 0 };
-	char who[ACCESS_PEER_TEXT_SIZE];
+	char requester[ACCESS_PEER_TEXT_SIZE];
 
 	manager_node_ids(call_manager(call), &ids);
 	if (!read_key_to_preempt(call, &ids, &change.order) || !read_type(call, &change.order))
 		return;
-	call_describe_peer(call, who);
-	change.who = who;
+	call_describe_peer(call, requester);
+	change.requester = requester;
 	reply = call_await_parts(call, "reservation", map, "results");
 	if (check_force_required(&ids, &change.order, &fault) < 0 ||
 	    manager_reservation_change(call_manager(call), &change, &reply, &fault) < 0)

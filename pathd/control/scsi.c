@@ -13,14 +13,14 @@
 
 #define HEX "two hexadecimal digits for each byte"
 
-static void put_bytes(struct json_object *answer, const char *name, const uint8_t *bytes,
+static void put_bytes(struct json_object *reply, const char *name, const uint8_t *bytes,
 		      size_t count)
 {
 	cleanup(freep) char *text = calloc(1, 2 * count + 1);
 
 	if (text)
 		hex_format(bytes, count, text);
-	put_text(answer, name, text);
+	put_text(reply, name, text);
 }
 
 static void reply_error(struct call *call, const struct fault *fault)
@@ -35,7 +35,7 @@ static void reply_error(struct call *call, const struct fault *fault)
 	call_fault(call, map ? "map" : "lun", map ? map : lun_name, fault);
 }
 
-static void on_done(void *owner, const struct manager_scsi_response *answer,
+static void on_done(void *owner, const struct manager_scsi_response *response,
 		    const struct fault *fault)
 {
 	struct json_object *parameters;
@@ -45,9 +45,9 @@ static void on_done(void *owner, const struct manager_scsi_response *answer,
 		return;
 	}
 	parameters = json_object_new_object();
-	put_number(parameters, "status", answer->status);
-	put_bytes(parameters, "sense", answer->sense, answer->sense_length);
-	put_bytes(parameters, "data", answer->data, answer->data_length);
+	put_number(parameters, "status", response->status);
+	put_bytes(parameters, "sense", response->sense, response->sense_length);
+	put_bytes(parameters, "data", response->data, response->data_length);
 	call_reply(owner, parameters);
 }
 

@@ -53,7 +53,7 @@ const char *manager_path_state_name(enum manager_path_state state)
 		return "admin-failed";
 	case MANAGER_PATH_MARGINAL:
 		return "marginal";
-	case MANAGER_PATH_GATED:
+	case MANAGER_PATH_AWAITING_KEY:
 		return "gated";
 	case MANAGER_PATH_DOWN:
 		break;

@@ -78,8 +78,8 @@ struct manager {
 	sd_event_source *copy;         /* timer for the state database backup */
 	struct list commands;
 	struct list portals;
-	struct list answers;   /* struct portal_result: discovery results being applied */
-	struct list questions; /* struct question: one-shot discoveries */
+	struct list portal_results; /* struct portal_result: discovery results being applied */
+	struct list questions;      /* struct question: one-shot discoveries */
 	struct list pings;
 	struct list ipsec_portals;
 	/*
@@ -147,7 +147,7 @@ struct manager {
 	struct list tasks;
 	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */
 	struct dsm_path_config path_config; /* for paths that have no map */
-	bool doubted;                       /* some nexus needs its LUNs revalidated */
+	bool needs_revalidation;            /* some nexus needs its LUNs revalidated */
 	unsigned int records_pending;       /* maps whose record is being stored */
 	bool closing;
 	uint32_t last_session_id;

@@ -35,7 +35,7 @@ int early_configure(struct config *config, struct fault *fault)
 		return fault_set(fault, -ENAMETOOLONG, "path %s is too long", dir);
 	strcpy(daemon->state_dir, dir);
 	daemon->plane = CONFIG_PLANE_KERNEL;
-	daemon->adopt = CONFIG_ADOPT_OURS;
+	daemon->adopt = CONFIG_ADOPT_OWNED;
 	daemon->neighbours = false;
 	/*
 	 * The firmware's initiator name takes precedence. The script that starts this instance sets

@@ -121,11 +121,11 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 	return report_plane(daemon, &plane_kernel, "chosen because the kernel supports it", "");
 }
 
-static void check_conflicts(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
+static void check_conflicts(bool coexist_with_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
 {
 	_Static_assert(MANAGER_CONFLICTS_MAX == CONFLICT_SERVICES,
 		       "one array element for each conflicting service");
-	conflict_check_services("", beside_multipathd, found);
+	conflict_check_services("", coexist_with_multipathd, found);
 }
 
 static int on_exit_signal(sd_event_source *source, const struct signalfd_siginfo *info, void *owner)

@@ -152,13 +152,13 @@ static void update_grace_period(struct portal *portal)
 	const uint64_t now_ms = manager_now_ms(portal->manager);
 
 	if (server->lost_registration && portal->instance_count > 0) {
-		server->grace_result = portal->answers;
+		server->grace_result = portal->result_count;
 		server->grace_until_ms = now_ms + period_ms(server);
 	}
 	server->lost_registration = false;
 	if (now_ms >= server->grace_until_ms || !list_empty(&portal->commands))
 		server->grace_until_ms = 0;
-	portal->keep_targets_below = server->last.partial     ? portal->answers + 1
+	portal->keep_targets_below = server->last.partial     ? portal->result_count + 1
 				     : server->grace_until_ms ? server->grace_result + 1
 							      : 0;
 }

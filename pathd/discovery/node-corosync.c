@@ -30,7 +30,7 @@ struct corosync_watch {
 	struct manager *manager;
 	sd_event_source *timer;
 	struct query *query; /* in progress, or NULL */
-	bool answered;
+	bool queried;
 	int logged_error; /* the error that was logged last; 0: none */
 };
 
@@ -66,9 +66,9 @@ static void handle_result(struct corosync_watch *watch, const struct query *quer
 			 "cannot update the cluster and node IDs for reservation keys: %s",
 			 fault->text);
 	watch->logged_error = fault->code;
-	watch->answered |= fault->code != -EAGAIN;
+	watch->queried |= fault->code != -EAGAIN;
 	timer_set(watch->timer, manager_now_ms(watch->manager) +
-					(watch->answered ? POLL_INTERVAL_MS : FIRST_INTERVAL_MS));
+					(watch->queried ? POLL_INTERVAL_MS : FIRST_INTERVAL_MS));
 }
 
 static void on_done(struct pool_job *job)

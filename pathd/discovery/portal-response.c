@@ -18,7 +18,7 @@
 #define BATCH_RECORDS 512 /* records per database write */
 
 struct portal_result {
-	struct list node; /* in manager->answers */
+	struct list node; /* in manager->result_count */
 	struct portal *portal;
 	struct iscsi_discovery *found;
 	size_t cursor;
@@ -136,28 +136,28 @@ static void warn_duplicate_name(const struct portal *portal, const struct target
 		    target_spelling(target));
 }
 
-static void apply_record(struct portal_result *answer, const struct iscsi_discovery_record *record)
+static void apply_record(struct portal_result *result, const struct iscsi_discovery_record *record)
 {
-	struct portal *portal = answer->portal;
+	struct portal *portal = result->portal;
 	struct target *target = target_get(portal->manager, record->target_name);
 	struct target_instance *instance = target ? target_instance_get(target, portal) : NULL;
 
 	if (!instance)
 		return; /* out of memory: the next refresh finds it */
-	if (instance->answer == portal->answers &&
-	    strcmp(record->spelling, answer->spelling) != 0 &&
+	if (instance->response == portal->result_count &&
+	    strcmp(record->spelling, result->spelling) != 0 &&
 	    strcmp(record->spelling, target_spelling(target)) != 0) {
 		warn_duplicate_name(portal, target, record->spelling);
 		return;
 	}
-	strcpy(answer->spelling, record->spelling);
+	strcpy(result->spelling, record->spelling);
 	if (target_prefers_spelling(instance, record->spelling))
 		target_set_spelling(target, record->spelling);
-	if (instance->answer != portal->answers) {
-		instance->answer = portal->answers;
+	if (instance->response != portal->result_count) {
+		instance->response = portal->result_count;
 		instance->address_count = 0;
 		list_remove(&instance->of_portal);
-		list_append(&answer->applied, &instance->of_portal);
+		list_append(&result->applied, &instance->of_portal);
 	}
 	target_instance_add_address(instance, &record->address);
 }
@@ -165,35 +165,35 @@ static void apply_record(struct portal_result *answer, const struct iscsi_discov
 /* Each of the three batch functions below returns false when it has nothing left to do. */
 
 /* A batch never splits the records of one target, because a login may run before the next batch. */
-static bool apply_records(struct portal_result *answer)
+static bool apply_records(struct portal_result *result)
 {
 	struct iscsi_discovery_record record;
 	char target_name[ISCSI_NAME_SIZE] = "";
 	size_t targets = 0;
 
-	while (iscsi_discovery_next(answer->found, &answer->cursor, &record)) {
+	while (iscsi_discovery_next(result->found, &result->cursor, &record)) {
 		if (strcmp(record.target_name, target_name) != 0 && targets++ == BATCH_TARGETS) {
-			answer->cursor--;
+			result->cursor--;
 			return true;
 		}
 		strcpy(target_name, record.target_name);
-		apply_record(answer, &record);
+		apply_record(result, &record);
 	}
 	return false;
 }
 
-static bool drop_stale(struct portal_result *answer)
+static bool drop_stale(struct portal_result *result)
 {
-	struct list *stale = &answer->portal->instances;
+	struct list *stale = &result->portal->instances;
 
 	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(stale); i++) {
 		struct target_instance *instance = list_first(stale, struct target_instance,
 							      of_portal);
 		struct target *target = instance->target;
 
-		if (instance->answer < answer->portal->keep_targets_below) {
+		if (instance->response < result->portal->keep_targets_below) {
 			list_remove(&instance->of_portal);
-			list_append(&answer->reported, &instance->of_portal);
+			list_append(&result->reported, &instance->of_portal);
 			continue;
 		}
 		target_instance_free(instance);
@@ -209,19 +209,19 @@ static const char *count_portals(const struct target_instance *instance, char te
 	return text;
 }
 
-static bool report_targets(struct portal_result *answer)
+static bool report_targets(struct portal_result *result)
 {
-	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(&answer->applied); i++) {
-		struct target_instance *instance = list_first(&answer->applied,
+	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(&result->applied); i++) {
+		struct target_instance *instance = list_first(&result->applied,
 							      struct target_instance, of_portal);
 		char text[32];
 
 		list_remove(&instance->of_portal);
-		list_append(&answer->reported, &instance->of_portal);
-		commands_part(&answer->portal->commands, instance->target->name,
+		list_append(&result->reported, &instance->of_portal);
+		commands_part(&result->portal->commands, instance->target->name,
 			      count_portals(instance, text), NULL);
 	}
-	return !list_empty(&answer->applied);
+	return !list_empty(&result->applied);
 }
 
 void portal_result_replay(const struct portal *portal, struct command *command)
@@ -229,25 +229,25 @@ void portal_result_replay(const struct portal *portal, struct command *command)
 	const struct target_instance *instance;
 	char text[32];
 
-	if (portal->answer)
-		list_for_each(instance, &portal->answer->reported, of_portal)
+	if (portal->result)
+		list_for_each(instance, &portal->result->reported, of_portal)
 			command_part(command, instance->target->name, count_portals(instance, text),
 				     NULL);
 }
 
 bool portal_results_apply_batch(struct manager *manager)
 {
-	struct portal_result *answer;
+	struct portal_result *result;
 	struct iscsi_discovery *found;
 	struct portal *portal;
 
-	if (list_empty(&manager->answers))
+	if (list_empty(&manager->portal_results))
 		return false;
-	answer = list_first(&manager->answers, struct portal_result, node);
-	if (apply_records(answer) || drop_stale(answer) || report_targets(answer))
+	result = list_first(&manager->portal_results, struct portal_result, node);
+	if (apply_records(result) || drop_stale(result) || report_targets(result))
 		return true;
-	portal = answer->portal;
-	found = take(answer->found);
+	portal = result->portal;
+	found = take(result->found);
 	portal_result_stop(portal);
 	portal_on_result_applied(portal, iscsi_discovery_summary(found));
 	store_result(portal, found);
@@ -256,32 +256,32 @@ bool portal_results_apply_batch(struct manager *manager)
 
 int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 {
-	struct portal_result *answer = calloc(1, sizeof(*answer));
+	struct portal_result *result = calloc(1, sizeof(*result));
 
-	if (!answer) {
+	if (!result) {
 		iscsi_discovery_free(found);
 		return -ENOMEM;
 	}
-	answer->portal = portal;
-	answer->found = found;
-	list_init(&answer->applied);
-	list_init(&answer->reported);
-	list_append(&portal->manager->answers, &answer->node);
-	portal->answer = answer;
-	portal->answers++;
+	result->portal = portal;
+	result->found = found;
+	list_init(&result->applied);
+	list_init(&result->reported);
+	list_append(&portal->manager->portal_results, &result->node);
+	portal->result = result;
+	portal->result_count++;
 	manager_settle_soon(portal->manager);
 	return 0;
 }
 
 void portal_result_stop(struct portal *portal)
 {
-	struct portal_result *answer = take(portal->answer);
+	struct portal_result *result = take(portal->result);
 
-	if (!answer)
+	if (!result)
 		return;
-	list_splice(&portal->instances, &answer->applied);
-	list_splice(&portal->instances, &answer->reported);
-	list_remove(&answer->node);
-	iscsi_discovery_free(answer->found);
-	free(answer);
+	list_splice(&portal->instances, &result->applied);
+	list_splice(&portal->instances, &result->reported);
+	list_remove(&result->node);
+	iscsi_discovery_free(result->found);
+	free(result);
 }

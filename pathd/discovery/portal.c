@@ -92,7 +92,7 @@ void portal_free(struct portal *portal)
 {
 	discovery_run_cancel(portal->run);
 	isns_server_free(portal->isns);
-	sd_event_source_disable_unref(portal->ask_again);
+	sd_event_source_disable_unref(portal->retry_query);
 	commands_release(&portal->commands);
 	portal_result_stop(portal);
 	drop_instances(portal);
@@ -104,7 +104,7 @@ void portal_free(struct portal *portal)
 
 static bool is_discovering(const struct portal *portal)
 {
-	return portal->run || portal->answer ||
+	return portal->run || portal->result ||
 	       (portal->isns && isns_server_query_running(portal->isns));
 }
 
@@ -121,8 +121,8 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 	portal->state = MANAGER_PORTAL_OK;
 	portal->last_fault.code = 0;
 	portal->pause_ms = 0;
-	if (portal->ask_again)
-		timer_stop(portal->ask_again);
+	if (portal->retry_query)
+		timer_stop(portal->retry_query);
 	if (portal->isns)
 		isns_server_schedule_query(portal);
 	if (summary->dropped > 0)
@@ -149,10 +149,10 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms)
 {
 	struct manager *manager = portal->manager;
 
-	if (!portal->ask_again && timer_new(manager->setup.event, on_discovery_timer, portal,
-					    &portal->ask_again, NULL) < 0)
+	if (!portal->retry_query && timer_new(manager->setup.event, on_discovery_timer, portal,
+					      &portal->retry_query, NULL) < 0)
 		return;
-	timer_set_earlier(portal->ask_again, manager_now_ms(manager) + delay_ms);
+	timer_set_earlier(portal->retry_query, manager_now_ms(manager) + delay_ms);
 }
 
 /*
@@ -163,19 +163,19 @@ static void schedule_retry(struct portal *portal)
 {
 	portal->pause_ms = portal->pause_ms == 0 ? RETRY_FIRST_MS
 						 : MIN_OF(2 * portal->pause_ms, RETRY_MAX_MS);
-	if (portal->ask_again)
-		timer_stop(portal->ask_again);
+	if (portal->retry_query)
+		timer_stop(portal->retry_query);
 	portal_schedule_discovery(portal, portal->pause_ms);
 }
 
 void portal_fail(struct portal *portal, const struct fault *fault)
 {
-	const bool told = portal->last_fault.code == fault->code &&
-			  strcmp(portal->last_fault.text, fault->text) == 0;
+	const bool reported = portal->last_fault.code == fault->code &&
+			      strcmp(portal->last_fault.text, fault->text) == 0;
 
 	portal->last_fault = *fault;
 	portal->state = MANAGER_PORTAL_FAILED;
-	if (!told)
+	if (!reported)
 		emit(portal, MANAGER_PORTAL_DISCOVERING, fault->text);
 	commands_fail(&portal->commands, fault);
 	end_discovery(portal);
@@ -204,12 +204,12 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 		return;
 	}
 	if (fault) {
-		struct fault told = *fault;
+		struct fault reported_error = *fault;
 
-		fault_prefix(&told, "cannot discover targets at %s", portal->name);
-		told.cause = told.code == -EACCES ? CAUSE_DISCOVERY_REFUSED
-						  : CAUSE_DISCOVERY_FAILED;
-		portal_fail(portal, &told);
+		fault_prefix(&reported_error, "cannot discover targets at %s", portal->name);
+		reported_error.cause = reported_error.code == -EACCES ? CAUSE_DISCOVERY_REFUSED
+								      : CAUSE_DISCOVERY_FAILED;
+		portal_fail(portal, &reported_error);
 		return;
 	}
 	if (portal_result_begin(portal, found) < 0)

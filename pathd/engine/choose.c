@@ -114,7 +114,7 @@ static void read_table(struct engine_map *map)
 		path->listed = false;
 	for (size_t i = 0; i < table->path_count; i++)
 		list_path(map, &table->paths[i]);
-	map->unit = table->unit;
+	map->lun = table->lun;
 	map->choice.policy = table->policy;
 	map->choice.rr_min_io = table->rr_min_io;
 	map->no_path.action = table->no_path;
@@ -193,7 +193,7 @@ static void on_keys_checked(struct worker *worker, struct engine_map *map)
 	struct engine_path *path;
 
 	list_for_each(path, &map->paths, node)
-		path->told = NULL;
+		path->reported_rule = NULL;
 	io_resume_conflicted(worker, map);
 }
 

@@ -243,9 +243,10 @@ void link_on_reset(struct worker *worker, struct link *link,
 	struct call *call = management->cookie;
 	enum plane_outcome outcome = PLANE_OUTCOME_TIMEOUT;
 
-	if (management->answered)
-		outcome = management->answer == ISCSI_TASK_ANSWER_COMPLETE ? PLANE_OUTCOME_RESPONSE
-									   : PLANE_OUTCOME_NOT_SENT;
+	if (management->responded)
+		outcome = management->response == ISCSI_TASK_STATUS_COMPLETE
+				  ? PLANE_OUTCOME_RESPONSE
+				  : PLANE_OUTCOME_NOT_SENT;
 	if (outcome == PLANE_OUTCOME_RESPONSE)
 		abort_on_other_sessions(worker, link, call->command->lun);
 	list_remove(&call->node);

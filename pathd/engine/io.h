@@ -84,7 +84,7 @@ struct io {
 	struct list order_node;
 	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
 	uint64_t following_blocks;
-	struct io_drain proof;
+	struct io_drain drain;
 	int given_up;           /* errno to report once the write drain is complete; 0: none */
 	uint8_t parameters[24]; /* UNMAP parameter list */
 };

@@ -41,7 +41,7 @@ static void on_task_done(struct worker *worker, struct link *link,
 
 	link->load.inflight--;
 	link->load.inflight_bytes -= task->bytes;
-	link->pace.answered++;
+	link->pace.recent_responses++;
 	task->done(worker, task, result);
 }
 
@@ -84,14 +84,14 @@ static void on_management_done(struct worker *worker, struct link *link,
 	if (management->function == ISCSI_TASK_ABORT_TASK) {
 		if (reset_lun(link, management))
 			return;
-	} else if (management->answered && management->answer == ISCSI_TASK_ANSWER_COMPLETE) {
+	} else if (management->responded && management->response == ISCSI_TASK_STATUS_COMPLETE) {
 		return;
 	}
-	if (management->answered)
+	if (management->responded)
 		fault_set(&fault, -EREMOTEIO,
 			  "the target did not abort a timed-out command (task management "
 			  "response %u)",
-			  (unsigned int)management->answer);
+			  (unsigned int)management->response);
 	else
 		fault_set(&fault, -ETIMEDOUT, "no response to an abort or LUN reset within %u ms",
 			  link->timers.abort_timeout_ms);
@@ -342,12 +342,12 @@ static void update_latency(struct link *link, uint64_t now_ns)
 	latency->waited_ns += (now_ns - latency->since_ns) * latency->inflight;
 	latency->since_ns = now_ns;
 	latency->inflight = load->inflight;
-	if (latency->answered == 0)
+	if (latency->recent_responses == 0)
 		return;
-	load->latency_ns += latency->waited_ns / latency->answered / LATENCY_SAMPLES -
+	load->latency_ns += latency->waited_ns / latency->recent_responses / LATENCY_SAMPLES -
 			    load->latency_ns / LATENCY_SAMPLES;
 	latency->waited_ns = 0;
-	latency->answered = 0;
+	latency->recent_responses = 0;
 }
 
 static void publish_counters(const struct link *link)

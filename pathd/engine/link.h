@@ -61,8 +61,8 @@ struct link_unacked_luns {
 struct link_latency {
 	uint64_t since_ns; /* time of the last sample, which recorded ->inflight */
 	uint32_t inflight;
-	uint32_t answered;  /* responses since the average was last updated */
-	uint64_t waited_ns; /* total waiting time of all commands since then */
+	uint32_t recent_responses; /* responses since the average was last updated */
+	uint64_t waited_ns;        /* total waiting time of all commands since then */
 };
 
 struct link_down_info {
@@ -73,10 +73,10 @@ struct link_down_info {
 
 /** Bounds the notifications to the main loop, because a target can send any number of events. */
 struct link_notices {
-	struct news doubt;
-	uint64_t doubts;         /* latest revalidation number that this link triggered */
-	uint32_t asyncs_posted;  /* written by the I/O thread */
-	uint32_t asyncs_handled; /* written by the main loop */
+	struct pending_notice revalidation;
+	uint64_t revalidation_seq; /* latest revalidation number that this link triggered */
+	uint32_t asyncs_posted;    /* written by the I/O thread */
+	uint32_t asyncs_handled;   /* written by the main loop */
 };
 
 /** Rate limit for pausing a target's I/O because a LUN reported a change of the LUN inventory. */
@@ -95,9 +95,9 @@ struct link {
 	uint32_t nexus;
 	uint32_t slots;
 	uint32_t target; /* links with the same number are revalidated together; 0: none */
-	uint64_t doubts; /* latest LUN revalidation number; see plane.h */
+	uint64_t revalidation_seq; /* latest LUN revalidation number; see plane.h */
 	struct link_change_limit change_limit;
-	struct link_notices news;
+	struct link_notices notices;
 	bool in_use; /* a map has selected this link since that revalidation began */
 	enum link_state state;
 	bool timers_reserved;
@@ -178,7 +178,7 @@ static inline bool link_accepts_io(const struct link *link, uint32_t nexus)
 /** Return whether the path's WWID has been verified since the last LUN revalidation began. */
 static inline bool link_path_is_verified(const struct link *link, const struct plane_path *path)
 {
-	return path->doubts >= link->doubts;
+	return path->revalidation_seq >= link->revalidation_seq;
 }
 
 static inline bool link_has_free_slot(const struct link *link)

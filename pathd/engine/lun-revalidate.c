@@ -57,13 +57,13 @@ void link_revalidate(struct worker *worker, struct link *origin)
 	bool in_use = false;
 	struct link *link;
 
-	worker->doubts++;
+	worker->revalidation_seq++;
 	origin->change_limit.due = false;
 	list_for_each(link, &worker->open_links, node) {
 		if (link != origin && (origin->target == 0 || link->target != origin->target))
 			continue;
 		link->change_limit = origin->change_limit;
-		link->doubts = worker->doubts;
+		link->revalidation_seq = worker->revalidation_seq;
 		in_use |= link->in_use;
 		link->in_use = false;
 	}

@@ -70,19 +70,19 @@ static void discard_coalesced(struct message *message)
 {
 }
 
-void mailbox_post_coalesced(struct mailbox *mailbox, struct news *news,
+void mailbox_post_coalesced(struct mailbox *mailbox, struct pending_notice *pending,
 			    void (*run)(void *context, struct message *message))
 {
-	if (__atomic_exchange_n(&news->posted, true, __ATOMIC_ACQ_REL))
+	if (__atomic_exchange_n(&pending->posted, true, __ATOMIC_ACQ_REL))
 		return;
-	news->message.run = run;
-	news->message.discard = discard_coalesced;
-	mailbox_post(mailbox, &news->message);
+	pending->message.run = run;
+	pending->message.discard = discard_coalesced;
+	mailbox_post(mailbox, &pending->message);
 }
 
-void mailbox_ack_coalesced(struct news *news)
+void mailbox_ack_coalesced(struct pending_notice *pending)
 {
-	(void)__atomic_exchange_n(&news->posted, false, __ATOMIC_ACQ_REL);
+	(void)__atomic_exchange_n(&pending->posted, false, __ATOMIC_ACQ_REL);
 }
 
 void mailbox_drain(struct mailbox *mailbox, void *context)

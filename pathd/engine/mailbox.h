@@ -19,7 +19,7 @@ struct message {
  * is queued, however long the reader takes. It is embedded in the object that it reports on, and
  * that object must stay valid until a later message has run.
  */
-struct news {
+struct pending_notice {
 	struct message message;
 	bool posted; /* queued and not yet read */
 };
@@ -40,12 +40,12 @@ void mailbox_close(struct mailbox *mailbox);
 /** Post @message from any thread and transfer its ownership. Messages run in posting order. */
 void mailbox_post(struct mailbox *mailbox, struct message *message);
 
-/** Post @news unless it is already queued. Write the state that it reports first. */
-void mailbox_post_coalesced(struct mailbox *mailbox, struct news *news,
+/** Post @pending_notice unless it is already queued. Write the state that it reports first. */
+void mailbox_post_coalesced(struct mailbox *mailbox, struct pending_notice *pending,
 			    void (*run)(void *context, struct message *message));
 
-/** Allow @news to be posted again. Call it in run(), before reading the reported state. */
-void mailbox_ack_coalesced(struct news *news);
+/** Allow @pending_notice to be posted again. Call it in run(), before reading the reported state. */
+void mailbox_ack_coalesced(struct pending_notice *pending);
 
 /** Run all queued messages in the receiving thread. */
 void mailbox_drain(struct mailbox *mailbox, void *context);

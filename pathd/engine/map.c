@@ -55,7 +55,7 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 		engine_alloc_message(plane,
 				     sizeof(*table) + config->path_count * sizeof(table->paths[0]));
 
-	table->unit = config->unit;
+	table->lun = config->lun;
 	table->policy = config->policy;
 	table->no_path = config->no_path;
 	table->no_path_timeout_ms = config->no_path_timeout_ms;
@@ -83,15 +83,15 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 
 static int check_lun(const struct plane_map_config *config, struct fault *fault)
 {
-	const uint32_t block_size = config->unit.block_size;
+	const uint32_t block_size = config->lun.block_size;
 
 	if (block_size < 512 || block_size > 65536 || (block_size & (block_size - 1)))
 		return fault_set(fault, -EINVAL,
 				 "map %s: block size %u must be a power of two from 512 to 65536",
 				 config->name, block_size);
-	if (config->unit.capacity_blocks > INT64_MAX / block_size)
+	if (config->lun.capacity_blocks > INT64_MAX / block_size)
 		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
-				 config->name, (unsigned long long)config->unit.capacity_blocks);
+				 config->name, (unsigned long long)config->lun.capacity_blocks);
 	return 0;
 }
 
@@ -391,10 +391,10 @@ static int replace(struct plane *plane, struct engine_map *map,
 {
 	struct engine_table *table, *before;
 
-	if (map->table->unit.block_size != config->unit.block_size)
+	if (map->table->lun.block_size != config->lun.block_size)
 		return fault_set(fault, -EINVAL,
 				 "map %s: cannot change the block size from %u to %u", config->name,
-				 map->table->unit.block_size, config->unit.block_size);
+				 map->table->lun.block_size, config->lun.block_size);
 	table = new_table(plane, config, map);
 	if (!table)
 		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",

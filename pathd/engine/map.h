@@ -66,7 +66,7 @@ struct map_reservation {
 /** The table that the main loop publishes. Immutable; freed through call_rcu(). */
 struct engine_table {
 	struct rcu_head rcu;
-	struct plane_lun unit;
+	struct plane_lun lun;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -86,7 +86,7 @@ struct engine_path {
 	bool had_conflict;              /* got RESERVATION CONFLICT; cleared with ->failed */
 	uint32_t holders;               /* number of I/Os whose ->path points here */
 	uint64_t next_lba;              /* saved while the path is not a candidate */
-	const struct dsm_rule *told;    /* the last I/O result reported, at ->reported_ms */
+	const struct dsm_rule *reported_rule; /* the last I/O result reported, at ->reported_ms */
 	uint64_t reported_ms;
 	struct list node; /* in map->paths */
 };
@@ -147,7 +147,7 @@ struct engine_map {
 	struct list loop_node;
 	struct hash_node by_id;
 	struct map_counters counters; /* written by the I/O thread */
-	struct news clients_notice;
+	struct pending_notice clients_notice;
 	bool full_reported; /* the manager has been notified that clients are rejected */
 
 	/* Owned by the I/O thread. */
@@ -158,7 +158,7 @@ struct engine_map {
 	int refusal;             /* errno for all I/O if removed or blocked; 0: I/O is accepted */
 	bool deferred_error;     /* the next flush must report an earlier error */
 	bool write_same_refused; /* the LUN advertises WRITE SAME but rejects it */
-	struct plane_lun unit;
+	struct plane_lun lun;
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;

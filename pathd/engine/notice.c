@@ -92,12 +92,12 @@ static void on_io_result(void *context, struct message *message)
 
 static void on_luns_suspect(void *context, struct message *message)
 {
-	struct link *link = container_of(message, struct link, news.doubt.message);
+	struct link *link = container_of(message, struct link, notices.revalidation.message);
 	struct plane *plane = context;
 
-	mailbox_ack_coalesced(&link->news.doubt);
+	mailbox_ack_coalesced(&link->notices.revalidation);
 	plane->events->session_luns_suspect(plane->owner, link->session_id,
-					    counter_get(link->news.doubts));
+					    counter_get(link->notices.revalidation_seq));
 }
 
 static void on_async(void *context, struct message *message)
@@ -105,7 +105,7 @@ static void on_async(void *context, struct message *message)
 	struct notice *notice = container_of(message, struct notice, message);
 	struct plane *plane = context;
 
-	counter_add(notice->link->news.asyncs_handled, 1);
+	counter_add(notice->link->notices.asyncs_handled, 1);
 	plane->events->session_async(plane->owner, notice->object_id, notice->nexus,
 				     &notice->async);
 	free(notice);
@@ -140,8 +140,8 @@ void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struc
 
 void engine_notify_luns_suspect(struct worker *worker, struct link *link)
 {
-	counter_set(link->news.doubts, worker->doubts);
-	mailbox_post_coalesced(worker->outbox, &link->news.doubt, on_luns_suspect);
+	counter_set(link->notices.revalidation_seq, worker->revalidation_seq);
+	mailbox_post_coalesced(worker->outbox, &link->notices.revalidation, on_luns_suspect);
 }
 
 /* Such a message is never dropped: it occurs only once and specifies when to reconnect. */
@@ -153,10 +153,10 @@ static bool drops_connection(const struct plane_async *async)
 
 void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async)
 {
-	struct link_notices *news = &link->news;
+	struct link_notices *notices = &link->notices;
 	struct notice *notice;
 
-	if (news->asyncs_posted - counter_get(news->asyncs_handled) >= ASYNCS_MAX &&
+	if (notices->asyncs_posted - counter_get(notices->asyncs_handled) >= ASYNCS_MAX &&
 	    !drops_connection(async))
 		return;
 	notice = new_notice(link->session_id, 0, on_async);
@@ -165,6 +165,6 @@ void engine_notify_async(struct worker *worker, struct link *link, const struct 
 	notice->nexus = link->nexus;
 	notice->link = link;
 	notice->async = *async;
-	counter_add(news->asyncs_posted, 1);
+	counter_add(notices->asyncs_posted, 1);
 	post(worker, notice);
 }

@@ -99,7 +99,7 @@ bool order_allows(const struct io *io)
 {
 	const struct io *other;
 
-	if (io->proof.pending || awaits_drain(io->map, io))
+	if (io->drain.pending || awaits_drain(io->map, io))
 		return false;
 	list_for_each(other, &io->map->ordered, order_node) {
 		if (other == io)
@@ -128,7 +128,7 @@ static void update_quiet(struct worker *worker, struct engine_map *map)
 
 	map->quiet = false;
 	list_for_each(io, &map->ordered, order_node)
-		map->quiet |= io->proof.pending && io->proof.barrier;
+		map->quiet |= io->drain.pending && io->drain.barrier;
 	list_for_each(write, &map->undrained, node)
 		map->quiet |= write->drain.barrier;
 	if (before && !map->quiet)
@@ -146,8 +146,8 @@ void order_barrier(struct worker *worker, struct engine_map *map, uint32_t sessi
 			write->drain.barrier = out;
 	}
 	list_for_each(io, &map->ordered, order_node) {
-		if (io->proof.pending && io->proof.session_id == session_id && io->proof.lun == lun)
-			io->proof.barrier = out;
+		if (io->drain.pending && io->drain.session_id == session_id && io->drain.lun == lun)
+			io->drain.barrier = out;
 	}
 	update_quiet(worker, map);
 }
@@ -156,7 +156,7 @@ void order_remove(struct worker *worker, struct io *io)
 {
 	list_remove(&io->order_node);
 	io->ordered = false;
-	io->proof.pending = false;
+	io->drain.pending = false;
 	if (io->map->quiet)
 		update_quiet(worker, io->map);
 	if (io->map->held > 0)
@@ -198,8 +198,8 @@ void order_drained(struct worker *worker, struct engine_map *map, uint32_t sessi
 			free_undrained(write);
 	}
 	list_for_each(io, &map->ordered, order_node) {
-		if (io->proof.pending && is_drained(&io->proof, session_id, nexus, lun))
-			io->proof.pending = false;
+		if (io->drain.pending && is_drained(&io->drain, session_id, nexus, lun))
+			io->drain.pending = false;
 	}
 	update_quiet(worker, map);
 	order_run(worker, map);
@@ -215,7 +215,7 @@ void order_fail(struct worker *worker, struct engine_map *map, int error)
 		if (io->state != IO_HELD)
 			continue;
 		/* Without a record, only holding the write protects later ones, if the map accepts any. */
-		if (io->proof.pending && !record_undrained(map, &io->proof) && !map->refusal)
+		if (io->drain.pending && !record_undrained(map, &io->drain) && !map->refusal)
 			continue;
 		map->held--;
 		io->state = IO_IDLE;

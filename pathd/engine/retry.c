@@ -39,9 +39,10 @@ static void report_result(struct worker *worker, struct io *io, const struct dsm
 {
 	struct engine_path *path = io->path;
 
-	if (path->told == rule && worker->clock.now_ms - path->reported_ms < REPORT_INTERVAL_MS)
+	if (path->reported_rule == rule &&
+	    worker->clock.now_ms - path->reported_ms < REPORT_INTERVAL_MS)
 		return;
-	path->told = rule;
+	path->reported_rule = rule;
 	path->reported_ms = worker->clock.now_ms;
 	engine_notify_io_result(worker, io->map->map_id, &path->config, rule);
 }
@@ -222,7 +223,7 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 	fails_path = step.kind == DSM_STEP_FAIL_PATH || step.kind == DSM_STEP_HOLD;
 	/* Bypass the rate limit when a path fails: only the manager can enable the path again. */
 	if (fails_path && !io->path->failed)
-		io->path->told = NULL;
+		io->path->reported_rule = NULL;
 	link_on_lun_events(worker, worker->links[io->path->config.session_id], rule);
 	report_result(worker, io, rule);
 	/*
@@ -266,7 +267,7 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 			io->given_up = step.error;
 			step = (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH };
 		}
-		io->proof = (struct io_drain){
+		io->drain = (struct io_drain){
 			.pending = true,
 			.session_id = io->path->config.session_id,
 			.nexus = io->path->config.nexus,

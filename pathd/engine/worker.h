@@ -80,12 +80,12 @@ struct worker {
 	struct mailbox mailbox;   /* from the main loop */
 	struct mailbox *outbox;   /* to the main loop */
 	struct deferred_free *deferred_frees;
-	struct link **links;    /* indexed by session ID; PLANE_SESSIONS_MAX entries */
-	struct list open_links; /* the same links as a list */
-	uint64_t doubts;        /* number of LUN revalidations started so far */
-	struct list maps;       /* struct engine_map */
-	struct list fresh;      /* struct io: ready for path selection */
-	struct list delayed;    /* struct io: sorted by retry time */
+	struct link **links;       /* indexed by session ID; PLANE_SESSIONS_MAX entries */
+	struct list open_links;    /* the same links as a list */
+	uint64_t revalidation_seq; /* number of LUN revalidations started so far */
+	struct list maps;          /* struct engine_map */
+	struct list fresh;         /* struct io: ready for path selection */
+	struct list delayed;       /* struct io: sorted by retry time */
 	struct timer delay_timer;
 	struct list waiting_maps; /* struct engine_map: with I/O that found all paths full */
 	struct list dirty_links;  /* links with output to flush */

@@ -17,7 +17,7 @@
 #include "multipath-conf.h"
 
 #define MULTIPATHD "/usr/sbin/multipathd"
-#define OWN_FOLDER "/pathd-compat/" /* where a link leads when pathd's own is in its place */
+#define OWN_DIRECTORY "/pathd-compat/" /* where a link leads when pathd's own is in its place */
 #define OPEN_ISCSI_REMEDY "/etc/systemd/system/open-iscsi.service.d/pathd.conf"
 
 /* One of the daemons, and how it can be known. */
@@ -39,10 +39,10 @@ static const struct trace iscsid = {
 	.socket = "@ISCSIADM_ABSTRACT_NAMESPACE",
 };
 
-static void closedirp(DIR **folder)
+static void closedirp(DIR **directory)
 {
-	if (*folder)
-		closedir(*folder);
+	if (*directory)
+		closedir(*directory);
 }
 
 /* The process that holds the lock; 0: none. */
@@ -73,13 +73,13 @@ static bool process_is(const char *root, const char *pid, const char *name)
 /* The first process of this name; 0: none. One that was started by hand may hold no lock. */
 static int find_process(const char *root, const char *name)
 {
-	cleanup(closedirp) DIR *folder = NULL;
+	cleanup(closedirp) DIR *directory = NULL;
 	const struct dirent *entry;
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/proc", root);
-	folder = opendir(path);
-	while (folder && (entry = readdir(folder)))
+	directory = opendir(path);
+	while (directory && (entry = readdir(directory)))
 		if (isdigit((unsigned char)entry->d_name[0]) &&
 		    process_is(root, entry->d_name, name))
 			return atoi(entry->d_name);
@@ -117,12 +117,12 @@ static bool is_replaced(const char *root)
 	snprintf(path, sizeof(path), "%s%s", root, MULTIPATHD);
 	length = readlink(path, target, sizeof(target) - 1);
 	target[length > 0 ? length : 0] = '\0';
-	return strstr(target, OWN_FOLDER) != NULL;
+	return strstr(target, OWN_DIRECTORY) != NULL;
 }
 
 /* @replaced: only its lock tells the original, which may have been started before. */
-static enum conflict_peer look_for(const char *root, const struct trace *trace, bool replaced,
-				   int *pid)
+static enum conflict_peer search_for(const char *root, const struct trace *trace, bool replaced,
+				     int *pid)
 {
 	*pid = lock_holder(root, trace->lock_file);
 	if (*pid == 0 && replaced)
@@ -139,14 +139,14 @@ static enum conflict_peer look_for(const char *root, const struct trace *trace, 
 void conflict_detect(const char *root, struct conflict *out)
 {
 	out->replaced = is_replaced(root);
-	out->multipathd = look_for(root, &multipathd, out->replaced, &out->multipathd_pid);
-	out->iscsid = look_for(root, &iscsid, false, &out->iscsid_pid);
+	out->multipathd = search_for(root, &multipathd, out->replaced, &out->multipathd_pid);
+	out->iscsid = search_for(root, &iscsid, false, &out->iscsid_pid);
 	multipath_conf_spares(root, &out->blacklists_iscsi, &out->blacklists_all);
 }
 
-int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault)
+int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault *fault)
 {
-	if (conflict->multipathd == CONFLICT_ABSENT || beside)
+	if (conflict->multipathd == CONFLICT_ABSENT || coexist)
 		return 0;
 	return fault_set(fault, -EBUSY,
 			 "multipathd %s and would take over or remove pathd's maps; run `systemctl "
@@ -156,9 +156,9 @@ int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *
 							       : "is socket-activated");
 }
 
-const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports)
+const char *conflict_warning(const struct conflict *conflict, bool coexist, bool all_transports)
 {
-	if (conflict->multipathd == CONFLICT_ABSENT || !beside)
+	if (conflict->multipathd == CONFLICT_ABSENT || !coexist)
 		return NULL;
 	if (!conflict->blacklists_iscsi)
 		return "multipathd may claim the same disks; add `protocol \"scsi:iscsi\"` to the "
@@ -188,13 +188,13 @@ static bool is_harmless(const char *root)
 	return access(path, F_OK) == 0;
 }
 
-void conflict_check_services(const char *root, bool beside, struct fault found[CONFLICT_SERVICES])
+void conflict_check_services(const char *root, bool coexist, struct fault found[CONFLICT_SERVICES])
 {
 	struct conflict conflict;
 
 	memset(found, 0, CONFLICT_SERVICES * sizeof(found[0]));
 	conflict_detect(root, &conflict);
-	conflict_refuse(&conflict, beside, &found[0]);
+	conflict_refuse(&conflict, coexist, &found[0]);
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
 		fault_set(&found[1], -EBUSY,
 			  "open-iscsi.service is active; stopping it would unmount and remove "

@@ -34,7 +34,7 @@ static int read_error(int error)
 	return unknown ? -ENOENT : -error;
 }
 
-static int look_up(const char *name, uint32_t *gid)
+static int lookup_name(const char *name, uint32_t *gid)
 {
 	struct group *found = NULL;
 	struct group group;
@@ -57,7 +57,7 @@ static void run(struct pool_job *job)
 {
 	struct lookup *lookup = container_of(job, struct lookup, job);
 
-	lookup->code = look_up(lookup->name, &lookup->gid);
+	lookup->code = lookup_name(lookup->name, &lookup->gid);
 	sem_post(&lookup->finished);
 }
 

@@ -62,8 +62,8 @@ static bool copy_address(const struct addrinfo *info, uint16_t port, union resol
 	return false;
 }
 
-static int look_up(const char *host, uint16_t port, int flags, union resolve_address *addresses,
-		   size_t capacity, size_t *count)
+static int lookup_name(const char *host, uint16_t port, int flags, union resolve_address *addresses,
+		       size_t capacity, size_t *count)
 {
 	const struct addrinfo hints = {
 		.ai_flags = flags,
@@ -92,8 +92,8 @@ static void run(struct pool_job *job)
 
 	if (atomic_load(&resolve->abandoned))
 		return;
-	error = look_up(resolve->host, resolve->port, 0, resolve->addresses, RESOLVE_ADDRESSES_MAX,
-			&resolve->count);
+	error = lookup_name(resolve->host, resolve->port, 0, resolve->addresses,
+			    RESOLVE_ADDRESSES_MAX, &resolve->count);
 	if (error)
 		resolve->code = fault_set_cause(&resolve->fault, CAUSE_NAME_NOT_RESOLVED,
 						code_of(error), "cannot resolve %s: %s",
@@ -152,5 +152,5 @@ int resolve_numeric(const char *host, uint16_t port, union resolve_address *out)
 	size_t count;
 
 	memcpy(address, host, MIN_OF(strcspn(host, "%"), sizeof(address) - 1));
-	return look_up(address, port, AI_NUMERICHOST, out, 1, &count) ? -EINVAL : 0;
+	return lookup_name(address, port, AI_NUMERICHOST, out, 1, &count) ? -EINVAL : 0;
 }

@@ -53,7 +53,7 @@ static void on_session(void *owner, const struct plane_found *session)
 	};
 	struct plane_found entry = *session;
 
-	if (!session->ours && found_visitor->plane->skip_foreign)
+	if (!session->owned && found_visitor->plane->skip_foreign)
 		return;
 	entry.key = add_found(found_visitor->plane, &found);
 	if (entry.key != 0)

@@ -12,7 +12,7 @@
 
 void kernel_login_burst_add(struct plane *plane, struct kernel_session *session)
 {
-	struct kernel_login_burst *burst = &plane->crowd;
+	struct kernel_login_burst *burst = &plane->login_burst;
 
 	if (!session->crowded && list_empty(&burst->sessions)) {
 		kernel_session_up(plane, session);
@@ -26,8 +26,8 @@ int kernel_login_burst_on_timer(sd_event_source *source, uint64_t usec, void *ow
 {
 	struct plane *plane = owner;
 
-	while (!list_empty(&plane->crowd.sessions)) {
-		struct kernel_session *session = list_first(&plane->crowd.sessions,
+	while (!list_empty(&plane->login_burst.sessions)) {
+		struct kernel_session *session = list_first(&plane->login_burst.sessions,
 							    struct kernel_session, burst_node);
 
 		list_remove(&session->burst_node);

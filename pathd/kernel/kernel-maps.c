@@ -147,7 +147,7 @@ static int copy_config(struct plane *plane, struct kernel_map *map,
 	map->paths = take(paths);
 	map->path_count = config->path_count;
 	kernel_map_index_paths(plane, map);
-	map->unit = config->unit;
+	map->lun = config->lun;
 	map->policy = config->policy;
 	map->no_path = config->no_path;
 	map->no_path_timeout_ms = config->no_path_timeout_ms;
@@ -166,7 +166,7 @@ static int copy_config(struct plane *plane, struct kernel_map *map,
 
 static uint64_t wanted_sectors(const struct kernel_map *map)
 {
-	return map->unit.capacity_blocks * (map->unit.block_size / SECTOR_BYTES);
+	return map->lun.capacity_blocks * (map->lun.block_size / SECTOR_BYTES);
 }
 
 static void update_path_state(struct plane *plane, const struct kernel_map *map,
@@ -192,7 +192,7 @@ static void update_path_state(struct plane *plane, const struct kernel_map *map,
 	 * scsi_dh_alua read the new state.
 	 */
 	rescan = kernel_path_has_switched(path);
-	rescan |= kernel_path_became_writable(path, map->unit.read_only);
+	rescan |= kernel_path_became_writable(path, map->lun.read_only);
 	rescan |= kernel_path_needs_rescan(path, wanted_sectors(map), session->nexus);
 	if (rescan)
 		disks_rescan(plane->disks, &session->port, path->path.lun);
@@ -311,7 +311,7 @@ static int publish_table(struct plane *plane, struct kernel_map *map, struct fau
 		.map_id = map->map_id,
 		.name = map->name,
 		.identity = map->identity,
-		.read_only = map->unit.read_only,
+		.read_only = map->lun.read_only,
 		.policy = map->policy,
 		.no_path = map->blocked ? PLANE_NO_PATH_FAIL : map->no_path,
 		.no_path_timeout_ms = map->no_path_timeout_ms,
@@ -402,7 +402,7 @@ void kernel_maps_publish_dirty(struct plane *plane)
 
 static int check_config(const struct plane_map_config *config, struct fault *fault)
 {
-	const uint32_t block_size = config->unit.block_size;
+	const uint32_t block_size = config->lun.block_size;
 
 	if (config->path_count > POLICY_PATHS_MAX)
 		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
@@ -411,9 +411,9 @@ static int check_config(const struct plane_map_config *config, struct fault *fau
 		return fault_set(fault, -EINVAL,
 				 "map %s: block size %u must be a power of two from 512 to 65536",
 				 config->name, block_size);
-	if (config->unit.capacity_blocks > INT64_MAX / block_size)
+	if (config->lun.capacity_blocks > INT64_MAX / block_size)
 		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
-				 config->name, (unsigned long long)config->unit.capacity_blocks);
+				 config->name, (unsigned long long)config->lun.capacity_blocks);
 	return 0;
 }
 

@@ -32,7 +32,7 @@ static void start_revalidation(struct plane *plane, struct kernel_session *repor
 
 	if (now_ms < reporter->next_revalidate_ms) {
 		reporter->revalidate_due = true;
-		timer_set_earlier(plane->calm, reporter->next_revalidate_ms);
+		timer_set_earlier(plane->delay_timer, reporter->next_revalidate_ms);
 		return;
 	}
 	list_for_each(session, &plane->session_list, node) {
@@ -41,7 +41,8 @@ static void start_revalidation(struct plane *plane, struct kernel_session *repor
 		session->next_revalidate_ms = now_ms + REVALIDATE_INTERVAL_MS;
 		session->revalidate_due = false;
 	}
-	plane->events->session_luns_suspect(plane->owner, reporter->session_id, ++plane->doubts);
+	plane->events->session_luns_suspect(plane->owner, reporter->session_id,
+					    ++plane->revalidation_seq);
 }
 
 /*

@@ -43,8 +43,8 @@ static void free_plane(struct plane *plane)
 	sd_event_source_disable_unref(plane->leave);
 	sd_event_source_disable_unref(plane->hold);
 	sd_event_source_disable_unref(plane->plain_poll);
-	sd_event_source_disable_unref(plane->crowd.timer);
-	sd_event_source_disable_unref(plane->calm);
+	sd_event_source_disable_unref(plane->login_burst.timer);
+	sd_event_source_disable_unref(plane->delay_timer);
 	kernel_teardown_free(plane);
 	while (!list_empty(&plane->maps))
 		kernel_map_free(plane, list_first(&plane->maps, struct kernel_map, node));
@@ -73,10 +73,11 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 	if (result >= 0)
 		result = sd_event_source_set_enabled(plane->leave, SD_EVENT_OFF);
 	if (result >= 0)
-		result = timer_new(event, kernel_login_burst_on_timer, plane, &plane->crowd.timer,
-				   NULL);
+		result = timer_new(event, kernel_login_burst_on_timer, plane,
+				   &plane->login_burst.timer, NULL);
 	if (result >= 0)
-		result = timer_new(event, kernel_revalidate_on_timer, plane, &plane->calm, NULL);
+		result = timer_new(event, kernel_revalidate_on_timer, plane, &plane->delay_timer,
+				   NULL);
 	if (result >= 0)
 		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold, NULL);
 	if (result >= 0)
@@ -97,9 +98,10 @@ static int check_other_daemons(struct plane *plane, const struct plane_config *c
 
 	conflict_detect("", &conflict);
 	plane->skip_foreign = conflict.iscsid == CONFLICT_RUNS;
-	if (conflict_refuse(&conflict, config->beside_multipathd, fault) < 0)
+	if (conflict_refuse(&conflict, config->coexist_with_multipathd, fault) < 0)
 		return fault->code;
-	warning = conflict_warning(&conflict, config->beside_multipathd, config->all_transports);
+	warning = conflict_warning(&conflict, config->coexist_with_multipathd,
+				   config->all_transports);
 	if (warning)
 		log_line(LOG_LEVEL_WARNING, "%s", warning);
 	return 0;
@@ -123,14 +125,14 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	hash_init(&plane->maps_by_id);
 	hash_init(&plane->paths_by_session_lun);
 	list_init(&plane->teardowns);
-	list_init(&plane->crowd.sessions);
+	list_init(&plane->login_burst.sessions);
 	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct kernel_session *));
 	if (!plane->sessions)
 		return fault_set(fault, -ENOMEM,
 				 "cannot start the kernel data plane: out of memory");
 	if (check_other_daemons(plane, config, fault) < 0 ||
 	    add_sources(plane, config->event, fault) < 0 ||
-	    dm_maps_open(config->event, config->beside_multipathd ? "pathd-" : "mpath-",
+	    dm_maps_open(config->event, config->coexist_with_multipathd ? "pathd-" : "mpath-",
 			 &kernel_maps_events, plane, &plane->kernel_maps, fault) < 0 ||
 	    disks_open(config->event, config->run_dir, config->all_transports, &kernel_disks_events,
 		       plane, &plane->disks, fault) < 0 ||
@@ -172,7 +174,7 @@ const struct plane_ops plane_kernel = {
 	.map_found = kernel_map_found,
 	.map_found_table = kernel_map_found_table,
 	.lun_map_wwid = kernel_lun_map_wwid,
-	.unit_stalled = kernel_lun_stalled,
+	.lun_stalled = kernel_lun_stalled,
 	.map_abandon = kernel_map_abandon,
 	.map_refresh_clients = kernel_map_refresh_clients,
 	.check_disks = kernel_check_disks,

@@ -49,7 +49,7 @@ struct kernel_plain_disks {
 
 struct kernel_session {
 	struct list node;       /* in plane->session_list */
-	struct list burst_node; /* in plane->crowd.sessions, or unlinked */
+	struct list burst_node; /* in plane->login_burst.sessions, or unlinked */
 	uint32_t session_id;
 	enum plane_found_kind kind;
 	enum kernel_session_state state;
@@ -98,7 +98,7 @@ struct kernel_map {
 	dev_t other; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 	char *name;
 	char *identity;
-	struct plane_lun unit;
+	struct plane_lun lun;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -132,14 +132,14 @@ struct plane {
 	sd_event_source *leave;      /* timer for pending teardowns */
 	sd_event_source *hold;       /* timer for the held I/O of failed sessions */
 	sd_event_source *plain_poll; /* checks which disks are in use without a map */
-	struct kernel_login_burst crowd;
+	struct kernel_login_burst login_burst;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;
 	struct dm_maps *kernel_maps;
 	bool all_transports;
 	bool skip_foreign;                /* ignore the sessions of a running iscsid */
-	uint64_t doubts;                  /* number of revalidations started */
-	sd_event_source *calm;            /* timer for the next delayed revalidation */
+	uint64_t revalidation_seq;        /* number of revalidations started */
+	sd_event_source *delay_timer;     /* timer for the next delayed revalidation */
 	struct kernel_session **sessions; /* PLANE_SESSIONS_MAX entries */
 	struct list session_list;
 	struct list maps;

@@ -74,7 +74,7 @@ struct dm_maps_events {
 	void (*starved)(void *owner, uint32_t map_id, bool starved);
 	void (*expired)(void *owner, uint32_t map_id);
 	void (*users)(void *owner, uint32_t map_id, uint32_t open_count);
-	void (*trouble)(void *owner, uint32_t map_id, const struct fault *fault);
+	void (*load_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/**
 	 * An existing map's LUN is also in use through another disk. @fault names the user, or has
 	 * code 0 when that use has stopped.

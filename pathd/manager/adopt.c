@@ -69,10 +69,10 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 	target_set_spelling(target, names->target_name);
 	request.target = target;
 	/* The early-boot instance numbers its slots independently, so look the slot up by ISID. */
-	if (found->ours)
+	if (found->owned)
 		isids_find_slot(manager->isids, request.initiator_name, name, &names->isid,
 				&request.slot);
-	if (found->ours && !session_has_slot(manager, target, request.slot))
+	if (found->owned && !session_has_slot(manager, target, request.slot))
 		request.isid = &names->isid;
 	else
 		request.slot = session_free_slot(manager, target, &names->address, NULL);
@@ -108,7 +108,7 @@ static bool is_tied_to_ipsec(struct session *session, const struct plane_found *
 {
 	const struct ipsec_portal *portal = ipsec_find(session->nexus.manager, &session->link.peer);
 
-	return found->ours && portal && portal->had_drop_policy;
+	return found->owned && portal && portal->had_drop_policy;
 }
 
 static void resume_session(struct session *session, const struct plane_found *found,
@@ -118,10 +118,10 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	struct session_link *link = &session->link;
 
 	session->nexus.reached = true;
-	session->foreign_login = !found->ours;
+	session->foreign_login = !found->owned;
 	if (found->chap)
 		link->auth = found->mutual_chap ? STORE_AUTH_MUTUAL : STORE_AUTH_CHAP;
-	else if (found->ours)
+	else if (found->owned)
 		link->auth = session->options->credentials.auth;
 	session_note_auth(session);
 	if (!session->kept_for_boot)
@@ -201,7 +201,7 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 		log_line(LOG_LEVEL_WARNING, "ignoring a kernel session: %s", fault.text);
 		return false;
 	}
-	if (found->ours || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
+	if (found->owned || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
 	events_report(manager->events, EVENT_SESSION_NOT_ADOPTED,
 		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL,

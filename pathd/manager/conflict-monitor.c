@@ -23,7 +23,7 @@
 struct check_job {
 	struct pool_job job;
 	manager_conflicts_fn check;
-	bool beside_multipathd;
+	bool coexist_with_multipathd;
 	struct neighbours *neighbours; /* NULL: the monitor has been freed */
 	struct fault found[MANAGER_CONFLICTS_MAX];
 };
@@ -41,7 +41,7 @@ static void run(struct pool_job *job)
 {
 	struct check_job *check_job = container_of(job, struct check_job, job);
 
-	check_job->check(check_job->beside_multipathd, check_job->found);
+	check_job->check(check_job->coexist_with_multipathd, check_job->found);
 }
 
 static void apply_result(struct neighbours *neighbours, const struct check_job *check_job)
@@ -81,7 +81,7 @@ static void check(struct neighbours *neighbours)
 		return;
 	check_job->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
 	check_job->check = setup->check_conflicts;
-	check_job->beside_multipathd = setup->config->daemon.beside_multipathd;
+	check_job->coexist_with_multipathd = setup->config->daemon.coexist_with_multipathd;
 	check_job->neighbours = neighbours;
 	neighbours->check_job = check_job;
 	pool_submit(setup->pool, &check_job->job);

@@ -87,7 +87,7 @@ static void init_lists(struct manager *manager)
 {
 	list_init(&manager->commands);
 	list_init(&manager->portals);
-	list_init(&manager->answers);
+	list_init(&manager->portal_results);
 	list_init(&manager->removed);
 	list_init(&manager->questions);
 	list_init(&manager->pings);
@@ -156,7 +156,7 @@ static int open_plane(struct manager *manager, struct fault *fault)
 		.event = manager->setup.event,
 		.run_dir = daemon->run_dir,
 		.busy_poll_us = daemon->busy_poll_us,
-		.beside_multipathd = daemon->beside_multipathd,
+		.coexist_with_multipathd = daemon->coexist_with_multipathd,
 		.all_transports = config_claims_others(manager->setup.config),
 		.nbd = &nbd,
 		.events = &manager_plane_events,

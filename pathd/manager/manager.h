@@ -62,7 +62,7 @@ typedef int (*manager_ids_fn)(uint64_t *cluster_id, uint16_t *node_id, struct fa
  * entry of each program that interferes with the maps gets -EBUSY and one sentence with the problem
  * and the fix. The other entries have code 0. May block.
  */
-typedef void (*manager_conflicts_fn)(bool beside_multipathd,
+typedef void (*manager_conflicts_fn)(bool coexist_with_multipathd,
 				     struct fault found[MANAGER_CONFLICTS_MAX]);
 
 /** The manager's dependencies. All of them must outlive the manager. */
@@ -418,7 +418,7 @@ struct manager_lun {
  * - -ECANCELED: a later detach cancelled it
  * - -EALREADY: the timeout expired while waiting for earlier detaches
  */
-int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
+int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, uint32_t paths,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
@@ -431,14 +431,14 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, 
  * - -ETIMEDOUT: the LUN is detached, but the kernel has not removed all of its disks yet
  * - -ENOTCONN: nothing is known about the target
  */
-int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
+int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_lun_map - return the WWID of an attached LUN's map, or NULL if it has none. The string is
  * valid during this event loop iteration.
  */
-const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
+const char *manager_lun_map(struct manager *manager, const struct manager_lun *lun,
 			    struct fault *fault);
 
 /**

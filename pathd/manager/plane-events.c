@@ -34,12 +34,12 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 		session_on_async(session, async);
 }
 
-static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
 	struct nexus *nexus = nexus_by_id(owner, session_id);
 
 	if (nexus)
-		lun_revalidate_begin(nexus, doubts);
+		lun_revalidate_begin(nexus, revalidation_seq);
 }
 
 static void on_session_hold_failed(void *owner, uint32_t session_id, const struct fault *fault)

@@ -257,6 +257,6 @@ bool boot_maps_should_defer(const struct path *path)
 
 	if (!manager->setup.early)
 		return false;
-	known = find(manager, path->dsm.unit.identity.wwid);
+	known = find(manager, path->dsm.lun.identity.wwid);
 	return known ? known->protected : path->nexus->kind == NEXUS_SCSI;
 }

@@ -90,8 +90,8 @@ const struct store_lun *lun_location_of(const struct lun_locations *places, cons
 
 bool lun_location_is_reused(const struct store_lun *location, const struct path *path)
 {
-	return path->dsm.has_unit && location->wwid[0] &&
-	       strcmp(location->wwid, path->dsm.unit.identity.wwid) != 0;
+	return path->dsm.has_lun && location->wwid[0] &&
+	       strcmp(location->wwid, path->dsm.lun.identity.wwid) != 0;
 }
 
 bool lun_location_is_known(struct manager *manager, const struct store_lun *location)
@@ -141,7 +141,7 @@ static int add_paths(const struct map *map, struct lun_locations *out)
 	list_for_each(path, &map->paths, in_map)
 		if (path->nexus->kind == NEXUS_ISCSI && scsi_lun_number(path->lun, &number) == 0 &&
 		    lun_locations_add(out, path->nexus->target, number,
-				      path->dsm.unit.identity.wwid) < 0)
+				      path->dsm.lun.identity.wwid) < 0)
 			return -ENOMEM;
 	return 0;
 }
@@ -181,33 +181,33 @@ const struct map_record *lun_find_map_record(const struct manager *manager, cons
 	return NULL;
 }
 
-int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
+int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 		       struct lun_locations *out, struct fault *fault)
 {
-	const struct map *map = unit->map ? map_find(manager, unit->map) : NULL;
-	const struct map_record *record = map         ? map->record
-					  : unit->map ? lun_find_map_record(manager, unit->map)
-						      : NULL;
+	const struct map *map = lun->map ? map_find(manager, lun->map) : NULL;
+	const struct map_record *record = map        ? map->record
+					  : lun->map ? lun_find_map_record(manager, lun->map)
+						     : NULL;
 	char target[ISCSI_NAME_SIZE];
 	int code = 0;
 
-	if (unit->lun > SCSI_LUN_NUMBER_MAX)
-		return fault_set(fault, -EINVAL, "invalid LUN %u: must be 0 to %d", unit->lun,
+	if (lun->lun > SCSI_LUN_NUMBER_MAX)
+		return fault_set(fault, -EINVAL, "invalid LUN %u: must be 0 to %d", lun->lun,
 				 SCSI_LUN_NUMBER_MAX);
-	if (!unit->map) {
-		code = iscsi_target_fold(unit->target, target, fault);
+	if (!lun->map) {
+		code = iscsi_target_fold(lun->target, target, fault);
 		if (code < 0)
 			return code;
-		code = lun_locations_add(out, target, unit->lun, "");
+		code = lun_locations_add(out, target, lun->lun, "");
 	} else {
 		code = map ? add_paths(map, out) : 0;
 		if (code == 0)
-			code = add_records(manager, record, unit->map, out);
+			code = add_records(manager, record, lun->map, out);
 	}
 	if (code < 0)
 		return fault_set(fault, code, "out of memory");
 	if (out->count == 0 && !record)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
-				       "map or WWID %s not found", unit->map);
+				       "map or WWID %s not found", lun->map);
 	return 0;
 }

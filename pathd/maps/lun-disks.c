@@ -89,7 +89,7 @@ void lun_send_command(struct manager *manager, struct plane_command *command)
 
 	/* Until the first probe of a path succeeds, its disk may still be being created. */
 	command->no_new_disk = (manual_scan && command->cdb[0] == SCSI_REPORT_LUNS) ||
-			       (path && path->has_disk && path->dsm.has_unit);
+			       (path && path->has_disk && path->dsm.has_lun);
 	manager->setup.plane_ops->execute(manager->plane, command);
 }
 

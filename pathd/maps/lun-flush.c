@@ -13,7 +13,7 @@
 /* A LUN flushes its cache before it becomes write-protected: SPC-4, Control mode page, SWP. */
 bool lun_has_write_cache(const struct map *map)
 {
-	return map->unit.limits.write_cache && !map->unit.read_only;
+	return map->lun.limits.write_cache && !map->lun.read_only;
 }
 
 static bool is_late(const struct lun_flush *flush)
@@ -53,7 +53,7 @@ static bool is_unknown_command(const struct scsi_sense *sense)
 static void verify_wwid(struct lun_flush *flush)
 {
 	flush->question = ++flush->manager->inquiries;
-	flush->answer_ms = MAX_OF(flush->answer_ms, manager_now_ms(flush->manager) + TRY_MS);
+	flush->response_ms = MAX_OF(flush->response_ms, manager_now_ms(flush->manager) + TRY_MS);
 	lun_flush_try(flush);
 }
 
@@ -91,7 +91,7 @@ static const struct path *choose_path(const struct map *map, uint32_t last_id)
 	bool passed = false;
 
 	list_for_each(path, &map->paths, in_map) {
-		if (is_working(path) && path->doubts >= path->nexus->doubts) {
+		if (is_working(path) && path->revalidation_seq >= path->nexus->revalidation_seq) {
 			if (passed)
 				return path;
 			first = first ? first : path;
@@ -115,9 +115,9 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
 	note(flush, "no response from the LUN");
 	flush->task->owner = flush;
 	flush->path_id = path->id;
-	flush->answer_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
+	flush->response_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
 	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0),
-		     0, (uint32_t)(flush->answer_ms - now_ms));
+		     0, (uint32_t)(flush->response_ms - now_ms));
 	flush->tried(flush, true);
 }
 
@@ -129,7 +129,7 @@ static bool is_attempt_pending(const struct lun_flush *flush, const struct map *
 {
 	return (flush->task || flush->question != 0) && map &&
 	       is_working(map_path(map, flush->path_id)) &&
-	       manager_now_ms(flush->manager) < flush->answer_ms;
+	       manager_now_ms(flush->manager) < flush->response_ms;
 }
 
 void lun_flush_try(struct lun_flush *flush)

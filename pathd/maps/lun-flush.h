@@ -18,11 +18,11 @@ struct lun_flush {
 	 * lun_flush_try() later. The callback may free @flush.
 	 */
 	void (*tried)(struct lun_flush *flush, bool again);
-	struct task *task;   /* the running SYNCHRONIZE CACHE, or NULL */
-	uint32_t path_id;    /* path of the last attempt; 0: there was none */
-	uint64_t answer_ms;  /* deadline of the last attempt */
-	uint64_t question;   /* path->inquiries that confirms the WWID after the flush; or 0 */
-	char unflushed[160]; /* human-readable error; "": nothing is left to flush */
+	struct task *task;    /* the running SYNCHRONIZE CACHE, or NULL */
+	uint32_t path_id;     /* path of the last attempt; 0: there was none */
+	uint64_t response_ms; /* deadline of the last attempt */
+	uint64_t question;    /* path->inquiries that confirms the WWID after the flush; or 0 */
+	char unflushed[160];  /* human-readable error; "": nothing is left to flush */
 };
 
 /** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */

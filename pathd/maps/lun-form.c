@@ -56,7 +56,7 @@ void lun_form_on_list(struct nexus *nexus, const uint8_t *data, size_t length)
  * scsi.c has already passed the list to lun_form_on_list(). After a failure, the caller queries
  * again.
  */
-static void on_response(void *owner, const struct manager_scsi_response *answer,
+static void on_response(void *owner, const struct manager_scsi_response *response,
 			const struct fault *fault)
 {
 }

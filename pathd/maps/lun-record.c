@@ -60,7 +60,7 @@ static void free_record(struct manager *manager, struct lun_record *record)
 
 void lun_record_delete(struct manager *manager, struct lun_record *record)
 {
-	const struct store_change removal = { .kind = STORE_REMOVE_LUN, .unit = record->stored };
+	const struct store_change removal = { .kind = STORE_REMOVE_LUN, .lun = record->stored };
 
 	if (record->is_stored)
 		manager_store(manager, &removal, 1, NULL, NULL, NULL);
@@ -82,8 +82,8 @@ void lun_records_purge(struct manager *manager, const struct map_record *map)
 
 int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
-	for (size_t i = 0; i < image->unit_count; i++)
-		if (lun_record_set(manager, &image->units[i], true) < 0)
+	for (size_t i = 0; i < image->lun_count; i++)
+		if (lun_record_set(manager, &image->luns[i], true) < 0)
 			return fault_set(fault, -ENOMEM,
 					 "cannot load the stored LUNs: out of memory");
 	return 0;
@@ -120,7 +120,7 @@ static void store_wwid(struct manager *manager, struct lun_record *record, const
 	struct store_change put = { .kind = STORE_PUT_LUN };
 
 	snprintf(record->stored.wwid, sizeof(record->stored.wwid), "%s", wwid);
-	put.unit = record->stored;
+	put.lun = record->stored;
 	if (record->is_stored)
 		manager_store(manager, &put, 1, NULL, NULL, NULL);
 }
@@ -130,19 +130,19 @@ void lun_record_learn_wwid(const struct path *path)
 	struct lun_record *record = record_of(path->nexus, path->lun);
 
 	if (record && record->stored.wwid[0] == '\0')
-		store_wwid(path->nexus->manager, record, path->dsm.unit.identity.wwid);
+		store_wwid(path->nexus->manager, record, path->dsm.lun.identity.wwid);
 }
 
 bool lun_may_keep_path(const struct path *path)
 {
 	struct lun_record *record = record_of(path->nexus, path->lun);
-	const char *wwid = path->dsm.unit.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.wwid;
 	struct manager *manager = path->nexus->manager;
 	char name[32];
 
 	if (!record)
 		return !path->nexus->manual_scan;
-	if (!path->dsm.has_unit) /* being probed again: the WWID is not known yet */
+	if (!path->dsm.has_lun) /* being probed again: the WWID is not known yet */
 		return true;
 	/*
 	 * If the LUN was absent, assume that this is the detached one only if its WWID had a map

@@ -43,12 +43,12 @@ void lun_revalidate_repeat(struct nexus *nexus)
 {
 	const uint32_t pause_ms = nexus->manager->setup.config->session.timers.nop_interval_ms;
 
-	nexus->ask_again = true;
+	nexus->retry_query = true;
 	if (nexus->state == MANAGER_SESSION_UP)
 		schedule_poll(nexus, MIN_OF(pause_ms, (uint32_t)RECHECK_MS));
 }
 
-void lun_revalidate_begin(struct nexus *reporter, uint64_t doubts)
+void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 {
 	struct manager *manager = reporter->manager;
 	struct nexus *nexus;
@@ -57,22 +57,22 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t doubts)
 	list_for_each(nexus, &manager->nexuses, node) {
 		if (!revalidate_together(reporter, nexus))
 			continue;
-		nexus->doubts = MAX_OF(nexus->doubts, doubts);
-		nexus->doubted = true;
+		nexus->revalidation_seq = MAX_OF(nexus->revalidation_seq, revalidation_seq);
+		nexus->needs_revalidation = true;
 		lun_revalidate_repeat(nexus);
 		if (nexus->kind == NEXUS_ISCSI && nexus->state == MANAGER_SESSION_UP)
 			nexus_scan_later(nexus, SCAN_PAUSE_MS);
 	}
-	manager->doubted = true;
+	manager->needs_revalidation = true;
 	manager_settle_soon(manager);
 }
 
-void path_confirm_wwid(struct path *path, uint64_t doubts, uint64_t inquiries)
+void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t inquiries)
 {
 	path->inquiries = inquiries;
-	if (path->doubts == doubts)
+	if (path->revalidation_seq == revalidation_seq)
 		return;
-	path->doubts = doubts;
+	path->revalidation_seq = revalidation_seq;
 	map_touch(path->map);
 }
 
@@ -110,7 +110,7 @@ static void poll_lun_zero(struct nexus *nexus, bool again)
 }
 
 /*
- * Resets ->asked so that lun_revalidate_poll() starts at the first path, which will report later
+ * Resets ->polled_path so that lun_revalidate_poll() starts at the first path, which will report later
  * changes.
  */
 static void revalidate_paths(struct nexus *nexus)
@@ -118,13 +118,13 @@ static void revalidate_paths(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	nexus->doubted = false;
-	nexus->asked = 0;
+	nexus->needs_revalidation = false;
+	nexus->polled_path = 0;
 	if (nexus->kind == NEXUS_ISCSI && nexus->number != 0 && !path_at(nexus, 0) &&
 	    may_poll_lun_zero(nexus))
 		poll_lun_zero(nexus, true);
 	list_for_each_safe(path, after, &nexus->paths, node)
-		if (path->doubts < nexus->doubts)
+		if (path->revalidation_seq < nexus->revalidation_seq)
 			path_check_now(path);
 }
 
@@ -132,11 +132,11 @@ void lun_revalidate_run(struct manager *manager)
 {
 	struct nexus *nexus;
 
-	if (!manager->doubted)
+	if (!manager->needs_revalidation)
 		return;
-	manager->doubted = false;
+	manager->needs_revalidation = false;
 	list_for_each(nexus, &manager->nexuses, node)
-		if (nexus->doubted)
+		if (nexus->needs_revalidation)
 			revalidate_paths(nexus);
 }
 
@@ -154,7 +154,7 @@ static struct path *next_path(struct nexus *nexus)
 	list_for_each(path, &nexus->paths, node) {
 		if (!dsm_path_in_service(&path->dsm))
 			continue;
-		if (path->id > nexus->asked)
+		if (path->id > nexus->polled_path)
 			return path;
 		if (!first)
 			first = path;
@@ -168,7 +168,7 @@ static void check_all_paths(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	nexus->ask_again = false;
+	nexus->retry_query = false;
 	list_for_each_safe(path, after, &nexus->paths, node)
 		path_check_now(path);
 }
@@ -185,7 +185,7 @@ void lun_revalidate_poll(struct nexus *nexus)
 		path = next_path(nexus);
 	if (!path)
 		return;
-	nexus->asked = path->id;
+	nexus->polled_path = path->id;
 	path_check_now(path);
 }
 
@@ -196,7 +196,7 @@ static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
 	lun_revalidate_arm_poll(nexus);
 	if (nexus->manager->setup.config->map.verify_interval_ms == 0)
 		return 0;
-	if (nexus->ask_again)
+	if (nexus->retry_query)
 		check_all_paths(nexus);
 	else
 		lun_revalidate_poll(nexus);

@@ -42,7 +42,7 @@ void lun_locations_clear(struct lun_locations *places);
  * lun_locations_find - add the locations that a command refers to: those of a map's paths and of
  * its LUN records, or the given target and LUN.
  */
-int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
+int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 		       struct lun_locations *out, struct fault *fault);
 
 /** Returns whether @nexus is a session to the target of this location. */

@@ -72,7 +72,7 @@ static void emit_event(const struct map *map, enum event event, enum manager_eve
 
 static void clear_alert(struct map *map, enum lun_alert alert)
 {
-	refusal_clear(&map->complaints->status_entries[alert]);
+	refusal_clear(&map->alerts->status_entries[alert]);
 	if (lun_alert_fails_writes(alert))
 		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
 			   "the LUN accepts writes again", NULL);
@@ -84,9 +84,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	const uint64_t now_ms = manager_now_ms(map->manager);
 
 	for (size_t i = LUN_ALERT_NONE + 1; i < LUN_ALERT_COUNT; i++) {
-		struct lun_alert_state *alert_state = &map->complaints->states[i];
+		struct lun_alert_state *alert_state = &map->alerts->states[i];
 
-		if (alert_state->heard_ms == 0)
+		if (alert_state->last_response_ms == 0)
 			continue;
 		if (lun_alert_expire(alert_state, i, count_writes(map, i), now_ms))
 			clear_alert(map, i);
@@ -98,14 +98,14 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static struct map_alerts *alerts_new(struct map *map)
 {
-	struct map_alerts *complaints = calloc(1, sizeof(*complaints));
+	struct map_alerts *alerts = calloc(1, sizeof(*alerts));
 
-	if (!complaints ||
-	    timer_new(map->manager->setup.event, on_timer, map, &complaints->timer, NULL) < 0) {
-		free(complaints);
+	if (!alerts ||
+	    timer_new(map->manager->setup.event, on_timer, map, &alerts->timer, NULL) < 0) {
+		free(alerts);
 		return NULL;
 	}
-	return complaints;
+	return alerts;
 }
 
 void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
@@ -117,35 +117,34 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	/* A map that uses reservations reports conflicts itself, in more detail. */
 	if (alert == LUN_ALERT_NONE || (alert == LUN_ALERT_RESERVED && map->reservation))
 		return;
-	if (!map->complaints)
-		map->complaints = alerts_new(map);
-	if (!map->complaints)
+	if (!map->alerts)
+		map->alerts = alerts_new(map);
+	if (!map->alerts)
 		return;
-	alert_state = &map->complaints->states[alert];
+	alert_state = &map->alerts->states[alert];
 	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
 		return;
 	map_note(map, alert_messages[alert].text);
-	refusal_set(map->manager, &map->complaints->status_entries[alert],
-		    alert_messages[alert].event, "map", map->record->stored.name,
-		    alert_messages[alert].text, alert_messages[alert].hint);
+	refusal_set(map->manager, &map->alerts->status_entries[alert], alert_messages[alert].event,
+		    "map", map->record->stored.name, alert_messages[alert].text,
+		    alert_messages[alert].hint);
 	emit_event(map, alert_messages[alert].event, alert_messages[alert].level,
 		   alert_messages[alert].text, alert_messages[alert].hint);
-	timer_set_earlier(map->complaints->timer,
-			  lun_alert_next_check_ms(alert_state, alert, now_ms));
+	timer_set_earlier(map->alerts->timer, lun_alert_next_check_ms(alert_state, alert, now_ms));
 }
 
 void map_alerts_rename(struct map *map)
 {
-	for (size_t i = 0; map->complaints && i < LUN_ALERT_COUNT; i++)
-		refusal_rename(map->complaints->status_entries[i], "map", map->record->stored.name);
+	for (size_t i = 0; map->alerts && i < LUN_ALERT_COUNT; i++)
+		refusal_rename(map->alerts->status_entries[i], "map", map->record->stored.name);
 }
 
 void map_alerts_free(struct map *map)
 {
-	if (!map->complaints)
+	if (!map->alerts)
 		return;
 	for (size_t i = 0; i < LUN_ALERT_COUNT; i++)
-		refusal_clear(&map->complaints->status_entries[i]);
-	sd_event_source_disable_unref(map->complaints->timer);
-	free(take(map->complaints));
+		refusal_clear(&map->alerts->status_entries[i]);
+	sd_event_source_disable_unref(map->alerts->timer);
+	free(take(map->alerts));
 }

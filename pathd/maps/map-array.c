@@ -148,16 +148,16 @@ static bool may_use(const struct manager *manager, const struct map_record *reco
 		    const struct path *path)
 {
 	return !record->map &&
-	       (path->dsm.unit.identity.worldwide || is_record_of(manager, record, path->nexus));
+	       (path->dsm.lun.identity.worldwide || is_record_of(manager, record, path->nexus));
 }
 
 struct map_record *map_record_for(struct manager *manager, const struct path *path)
 {
-	const char *wwid = path->dsm.unit.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.wwid;
 	struct map_record *record = map_record_find(manager, wwid);
 	struct hash_node *node = hash_first(&manager->records_by_shown, hash_text(wwid));
 
-	if (record ? may_use(manager, record, path) : path->dsm.unit.identity.worldwide)
+	if (record ? may_use(manager, record, path) : path->dsm.lun.identity.worldwide)
 		return record;
 	/* The LUN that had the WWID without a suffix may never have returned. */
 	for (; node; node = hash_next(node)) {
@@ -198,18 +198,18 @@ static bool is_taken(struct manager *manager, const struct path *path, const cha
 	char name[PLANE_NAME_MAX];
 
 	return map_record_find(manager, wwid) ||
-	       (!path->dsm.unit.identity.worldwide && ops->map_found &&
+	       (!path->dsm.lun.identity.worldwide && ops->map_found &&
 		ops->map_found(manager->plane, wwid, name));
 }
 
 int map_identity_new(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
 		     struct fault *fault)
 {
-	const char *reported = path->dsm.unit.identity.wwid;
+	const char *reported = path->dsm.lun.identity.wwid;
 	uint32_t number = (uint32_t)hash_text(nexus_array_name(path->nexus));
 	int length;
 
-	if (!path->dsm.unit.identity.worldwide && manager->setup.plane_ops->lun_map_wwid &&
+	if (!path->dsm.lun.identity.worldwide && manager->setup.plane_ops->lun_map_wwid &&
 	    find_preexisting_wwid(manager, path, reported, wwid) && !map_record_find(manager, wwid))
 		return 0;
 	length = snprintf(wwid, STORE_WWID_SIZE, "%s", reported);
@@ -227,7 +227,7 @@ static const char *first_target(const struct map *map)
 
 int map_compare_luns(const struct map *map, const struct map *other)
 {
-	const int order = strcmp(map->unit.identity.wwid, other->unit.identity.wwid);
+	const int order = strcmp(map->lun.identity.wwid, other->lun.identity.wwid);
 
 	return order != 0 ? order : strcmp(first_target(map), first_target(other));
 }

@@ -106,7 +106,7 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 			     ? "not claimed: another disk has the same WWID, which is not globally "
 			       "unique; see same-array in pathd.conf(5)"
 			     : "not claimed: the LUN has only one path");
-	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
+	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
 	if (!lookalike)
 		return;
 	path_name(path, name);
@@ -117,17 +117,17 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 
 static const struct config_map *config_of(const struct path *path)
 {
-	const struct dsm_product *product = &path->dsm.unit.product;
+	const struct dsm_product *product = &path->dsm.lun.product;
 
 	return config_map_for(path->nexus->manager->setup.config, product->vendor,
 			      product->product);
 }
 
-static enum dsm_join compare(const struct dsm_lun *unit, const struct path *path, bool same_array,
+static enum dsm_join compare(const struct dsm_lun *lun, const struct path *path, bool same_array,
 			     bool allow_weak_id, struct fault *fault)
 {
-	return same_array ? dsm_group_join(unit, &path->dsm.unit, allow_weak_id, fault)
-			  : dsm_group_join_other_array(unit, &path->dsm.unit, fault);
+	return same_array ? dsm_group_join(lun, &path->dsm.lun, allow_weak_id, fault)
+			  : dsm_group_join_other_array(lun, &path->dsm.lun, fault);
 }
 
 /*
@@ -137,7 +137,7 @@ static enum dsm_join find_second_path(struct path *path)
 {
 	struct lun_index_iter walk = {
 		.index = &path->nexus->manager->waiting_by_lun,
-		.identity = &path->dsm.unit.identity,
+		.identity = &path->dsm.lun.identity,
 	};
 	const bool allow_weak_id = config_of(path)->allow_weak_id;
 	enum dsm_join nearest = DSM_JOIN_OTHER;
@@ -149,7 +149,7 @@ static enum dsm_join find_second_path(struct path *path)
 
 		if (other == path || other->nexus == path->nexus || !other->left_alone)
 			continue;
-		join = compare(&other->dsm.unit, path, nexus_same_array(other->nexus, path->nexus),
+		join = compare(&other->dsm.lun, path, nexus_same_array(other->nexus, path->nexus),
 			       allow_weak_id, &unused);
 		if (join == DSM_JOIN_MEMBER || join == DSM_JOIN_DUPLICATE_WWID)
 			nearest = join;
@@ -162,7 +162,7 @@ void map_place_waiting(const struct map *map)
 	struct path *waiting[POLICY_PATHS_MAX];
 	struct lun_index_iter walk = {
 		.index = &map->manager->waiting_by_lun,
-		.identity = &map->unit.identity,
+		.identity = &map->lun.identity,
 	};
 	struct path *path;
 	size_t count = 0;
@@ -216,7 +216,7 @@ static void find_map(struct path *path, struct map_match *out)
 {
 	struct lun_index_iter walk = {
 		.index = &path->nexus->manager->maps_by_lun,
-		.identity = &path->dsm.unit.identity,
+		.identity = &path->dsm.lun.identity,
 	};
 	struct map *map;
 
@@ -224,7 +224,7 @@ static void find_map(struct path *path, struct map_match *out)
 	while ((map = lun_index_next(&walk))) {
 		struct fault fault = { 0 };
 
-		switch (compare(&map->unit, path, map_is_on_array(map, path->nexus),
+		switch (compare(&map->lun, path, map_is_on_array(map, path->nexus),
 				map->allow_weak_id, &fault)) {
 		case DSM_JOIN_OTHER:
 			break;
@@ -267,7 +267,7 @@ void map_clear_duplicate_warnings(const struct map *map)
 {
 	struct lun_index_iter walk = {
 		.index = &map->manager->maps_by_lun,
-		.identity = &map->unit.identity,
+		.identity = &map->lun.identity,
 	};
 	struct map *other;
 
@@ -283,14 +283,14 @@ static int check_new_map(struct path *path, struct fault *fault)
 {
 	const struct map_record *record = map_record_for(path->nexus->manager, path);
 
-	if (dsm_group_check_new_map(&path->dsm.unit, fault) < 0)
+	if (dsm_group_check_new_map(&path->dsm.lun, fault) < 0)
 		return fault->code;
 	if (!record || map_record_check_auth(record, NULL, config_of(path), path, fault) < 0)
 		return fault->code;
 	if (!map_record_must_verify(record, config_of(path), path))
 		return 0;
 	lun_index_put(&path->nexus->manager->waiting_by_lun, &path->waiting,
-		      &path->dsm.unit.identity, path);
+		      &path->dsm.lun.identity, path);
 	return fault_set(fault, -EXDEV,
 			 "target %.100s is new to map %s, which has no path to verify it against",
 			 path->nexus->target, record->stored.name);
@@ -315,7 +315,7 @@ static void create_map(struct path *path, const struct map *lookalike)
 
 static enum config_claim_result claim(const struct path *path)
 {
-	const struct dsm_product *product = &path->dsm.unit.product;
+	const struct dsm_product *product = &path->dsm.lun.product;
 
 	return config_claims(path->nexus->manager->setup.config, product->vendor, product->product,
 			     path->nexus->transport);
@@ -336,10 +336,10 @@ static bool is_excluded(const struct path *path, const struct map_match *found)
 static bool had_map(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
-	const char *wwid = path->dsm.unit.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.wwid;
 
 	return map_record_for(manager, path) || boot_maps_find_name(manager, wwid) ||
-	       (path->dsm.unit.identity.worldwide && map_is_preexisting(manager, wwid));
+	       (path->dsm.lun.identity.worldwide && map_is_preexisting(manager, wwid));
 }
 
 /*
@@ -374,7 +374,7 @@ void map_place_path(struct path *path)
 	enum dsm_join another;
 	struct map_match found;
 
-	if (path->map || !path->dsm.has_unit)
+	if (path->map || !path->dsm.has_lun)
 		return;
 	stop_waiting(path);
 	path->left_alone = false;
@@ -387,7 +387,7 @@ void map_place_path(struct path *path)
 	if (is_excluded(path, &found))
 		claim_result = CONFIG_CLAIM_NO;
 	if (claim_result == CONFIG_CLAIM_NO && !found.map)
-		boot_maps_remove(manager, path->dsm.unit.identity.wwid);
+		boot_maps_remove(manager, path->dsm.lun.identity.wwid);
 	if (boot_maps_should_defer(path)) {
 		leave_unused(path, "not claimed until pathd.service starts");
 	} else if (claim_result == CONFIG_CLAIM_NO && path->nexus->kind != NEXUS_ISCSI) {

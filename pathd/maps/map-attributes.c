@@ -12,7 +12,7 @@
 
 static uint64_t blocks_of(const struct path *path)
 {
-	return path->dsm.unit.geometry.capacity_blocks;
+	return path->dsm.lun.geometry.capacity_blocks;
 }
 
 /* The path handles I/O, or would as a last resort, unless it is mismatched. */
@@ -21,7 +21,7 @@ static bool is_active(const struct path *path)
 	const struct dsm_path *dsm = &path->dsm;
 
 	return (dsm->state == DSM_PATH_USABLE || dsm->state == DSM_PATH_MARGINAL) &&
-	       !dsm->not_owner && dsm_alua_state_active(dsm->unit.port.state) &&
+	       !dsm->not_owner && dsm_alua_state_active(dsm->lun.port.state) &&
 	       path->nexus->wanted && path_knows_size(path);
 }
 
@@ -53,9 +53,9 @@ static bool awaits_sessions(const struct map *map)
 
 static enum path_mismatch find_mismatch(const struct map *map, const struct path *path)
 {
-	if (path_knows_size(path) && blocks_of(path) < map->unit.geometry.capacity_blocks)
+	if (path_knows_size(path) && blocks_of(path) < map->lun.geometry.capacity_blocks)
 		return PATH_MISMATCH_SIZE;
-	if (path->dsm.unit.read_only && !map->unit.read_only)
+	if (path->dsm.lun.read_only && !map->lun.read_only)
 		return PATH_MISMATCH_READ_ONLY;
 	return PATH_MISMATCH_NONE;
 }
@@ -83,7 +83,7 @@ static void request_probe(struct path *path)
 /* The map shrinks when no path has its size, and grows when all usable paths have grown. */
 static uint64_t choose_size(const struct map *map)
 {
-	const uint64_t present = map->unit.geometry.capacity_blocks;
+	const uint64_t present = map->lun.geometry.capacity_blocks;
 	uint64_t largest = 0, restored = 0, common = UINT64_MAX;
 	bool has_full_size = awaits_sessions(map);
 	const struct path *path;
@@ -113,7 +113,7 @@ static uint64_t choose_size(const struct map *map)
 
 static void resize(struct map *map, uint64_t blocks)
 {
-	struct dsm_geometry *geometry = &map->unit.geometry;
+	struct dsm_geometry *geometry = &map->lun.geometry;
 	struct path *path;
 	char text[120];
 
@@ -133,7 +133,7 @@ static void resize(struct map *map, uint64_t blocks)
 
 static bool choose_read_only(const struct map *map)
 {
-	bool read_only = map->unit.read_only;
+	bool read_only = map->lun.read_only;
 	bool failed_writable = awaits_sessions(map) && !read_only;
 	const struct path *path;
 
@@ -141,20 +141,20 @@ static bool choose_read_only(const struct map *map)
 		if (!is_counted(path) || find_mismatch(map, path) == PATH_MISMATCH_SIZE)
 			continue;
 		if (!is_authoritative(path))
-			failed_writable |= !path->dsm.unit.read_only;
-		else if (path->dsm.unit.read_only)
+			failed_writable |= !path->dsm.lun.read_only;
+		else if (path->dsm.lun.read_only)
 			read_only = true;
 		else
 			return false;
 	}
-	return failed_writable ? map->unit.read_only : read_only;
+	return failed_writable ? map->lun.read_only : read_only;
 }
 
 /* ---- limits ---- */
 
 static void combine_limits(struct map *map)
 {
-	struct dsm_limits *limits = &map->unit.limits;
+	struct dsm_limits *limits = &map->lun.limits;
 	const struct path *path;
 	bool first = true;
 
@@ -162,16 +162,16 @@ static void combine_limits(struct map *map)
 		if (!is_counted(path) || path->attributes.mismatch != PATH_MISMATCH_NONE)
 			continue;
 		if (first)
-			*limits = path->dsm.unit.limits;
-		dsm_limits_combine(limits, &path->dsm.unit.limits);
+			*limits = path->dsm.lun.limits;
+		dsm_limits_combine(limits, &path->dsm.lun.limits);
 		first = false;
 	}
 	/* A port that has just become active handles writes while it is probed again. */
 	list_for_each(path, &map->paths, in_map) {
 		if (!is_active(path) || is_authoritative(path))
 			continue;
-		limits->write_cache |= path->dsm.unit.limits.write_cache;
-		limits->fua &= path->dsm.unit.limits.fua;
+		limits->write_cache |= path->dsm.lun.limits.write_cache;
+		limits->fua &= path->dsm.lun.limits.fua;
 	}
 }
 
@@ -191,7 +191,7 @@ static void report_mismatch(struct path *path)
 	if (path->attributes.mismatch == PATH_MISMATCH_SIZE)
 		snprintf(why, sizeof(why),
 			 "not used: it reports %" PRIu64 " blocks, but map %s has %" PRIu64,
-			 blocks_of(path), map_name, map->unit.geometry.capacity_blocks);
+			 blocks_of(path), map_name, map->lun.geometry.capacity_blocks);
 	else
 		snprintf(why, sizeof(why),
 			 "not used: it is write-protected, but map %s is writable", map_name);
@@ -234,9 +234,9 @@ void map_update_attributes(struct map *map)
 	const uint64_t blocks = choose_size(map);
 	struct path *path;
 
-	if (blocks != map->unit.geometry.capacity_blocks)
+	if (blocks != map->lun.geometry.capacity_blocks)
 		resize(map, blocks);
-	map->unit.read_only = choose_read_only(map);
+	map->lun.read_only = choose_read_only(map);
 	update_mismatches(map);
 	combine_limits(map);
 	list_for_each(path, &map->paths, in_map) {
@@ -277,10 +277,10 @@ static void outdate_failed_paths(struct map *map)
 
 static bool differs_from_map(const struct path *path)
 {
-	const struct dsm_lun *unit = &path->map->unit;
+	const struct dsm_lun *lun = &path->map->lun;
 
-	return blocks_of(path) != unit->geometry.capacity_blocks ||
-	       path->dsm.unit.read_only != unit->read_only;
+	return blocks_of(path) != lun->geometry.capacity_blocks ||
+	       path->dsm.lun.read_only != lun->read_only;
 }
 
 /* The kernel's table records what the paths agreed on before pathd restarted. */
@@ -288,7 +288,7 @@ static void inherit_attributes(struct map *map)
 {
 	const struct manager *manager = map->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
-	struct dsm_geometry *geometry = &map->unit.geometry;
+	struct dsm_geometry *geometry = &map->lun.geometry;
 	uint64_t size_bytes;
 	bool read_only;
 
@@ -297,7 +297,7 @@ static void inherit_attributes(struct map *map)
 				  &read_only))
 		return;
 	map->inherited = true;
-	map->unit.read_only &= read_only;
+	map->lun.read_only &= read_only;
 	geometry->capacity_blocks = MAX_OF(geometry->capacity_blocks,
 					   size_bytes / geometry->block_bytes);
 }
@@ -306,11 +306,11 @@ void map_attributes_on_join(struct path *path)
 {
 	struct map *map = path->map;
 
-	if (map->unit.geometry.capacity_blocks == 0)
-		map->unit.geometry = path->dsm.unit.geometry;
+	if (map->lun.geometry.capacity_blocks == 0)
+		map->lun.geometry = path->dsm.lun.geometry;
 	if (!map->published && !map->inherited)
 		inherit_attributes(map);
-	path->attributes.restores_size = blocks_of(path) > map->unit.geometry.capacity_blocks;
+	path->attributes.restores_size = blocks_of(path) > map->lun.geometry.capacity_blocks;
 	if (is_authoritative(path) && differs_from_map(path))
 		probe_other_paths(map, path);
 }
@@ -319,9 +319,9 @@ void map_attributes_on_probe(struct path *path, bool changed, bool was_verified)
 {
 	struct map *map = path->map;
 
-	map->unit.product = path->dsm.unit.product;
-	if (map->unit.geometry.capacity_blocks == 0)
-		map->unit.geometry = path->dsm.unit.geometry;
+	map->lun.product = path->dsm.lun.product;
+	if (map->lun.geometry.capacity_blocks == 0)
+		map->lun.geometry = path->dsm.lun.geometry;
 	map_touch(map);
 	if (!changed || !is_authoritative(path) || !differs_from_map(path))
 		return;

@@ -15,9 +15,9 @@ void map_record_link_config(struct manager *manager, struct map_record *record)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
-	record->wish = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP,
-							    record->stored.wwid)
-				      : NULL;
+	record->declared = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP,
+								record->stored.wwid)
+					  : NULL;
 }
 
 void map_records_link_config(struct manager *manager)
@@ -26,7 +26,8 @@ void map_records_link_config(struct manager *manager)
 
 	list_for_each(record, &manager->map_records, node) {
 		const bool excluded = map_record_excluded(record);
-		const struct config_object_map *had = record->wish ? &record->wish->map : NULL;
+		const struct config_object_map *had = record->declared ? &record->declared->map
+								       : NULL;
 		struct store_map before, after;
 
 		map_record_settings(record, &before);
@@ -35,30 +36,31 @@ void map_records_link_config(struct manager *manager)
 		record->config_changed |=
 			excluded != map_record_excluded(record) ||
 			memcmp(&before, &after, sizeof(before)) != 0 ||
-			!config_object_same_timers(had, record->wish ? &record->wish->map : NULL);
+			!config_object_same_timers(had, record->declared ? &record->declared->map
+									 : NULL);
 	}
 }
 
 void map_record_settings(const struct map_record *record, struct store_map *out)
 {
-	const struct config_object_map *wish = record->wish ? &record->wish->map : NULL;
+	const struct config_object_map *declared = record->declared ? &record->declared->map : NULL;
 
 	*out = record->stored;
-	if (!wish)
+	if (!declared)
 		return;
-	if (wish->specified & STORE_MAP_POLICY) {
-		const struct policy_ops *policy = wish->config.policy ? wish->config.policy
-								      : policy_default();
+	if (declared->specified & STORE_MAP_POLICY) {
+		const struct policy_ops *policy = declared->config.policy ? declared->config.policy
+									  : policy_default();
 
 		snprintf(out->policy, sizeof(out->policy), "%s", policy->name);
 	}
-	if (wish->specified & STORE_MAP_FAILBACK)
-		out->failback = wish->config.failback;
-	if (wish->specified & STORE_MAP_NO_PATH) {
-		out->no_path = wish->config.no_path;
-		out->no_path_timeout_ms = wish->config.no_path_timeout_ms;
+	if (declared->specified & STORE_MAP_FAILBACK)
+		out->failback = declared->config.failback;
+	if (declared->specified & STORE_MAP_NO_PATH) {
+		out->no_path = declared->config.no_path;
+		out->no_path_timeout_ms = declared->config.no_path_timeout_ms;
 	}
-	out->specified |= wish->specified;
+	out->specified |= declared->specified;
 }
 
 /*
@@ -69,19 +71,20 @@ static const char *name_at(const struct path *path)
 {
 	const struct config_objects *config_objects =
 		path->nexus->manager->setup.config->config_objects;
-	const struct config_object *wish = NULL;
+	const struct config_object *declared = NULL;
 	uint32_t lun;
 
 	if (config_objects && scsi_lun_number(path->lun, &lun) == 0)
-		wish = config_objects_find_lun(config_objects, path->nexus->target, lun);
-	return wish ? wish->map.name : "";
+		declared = config_objects_find_lun(config_objects, path->nexus->target, lun);
+	return declared ? declared->map.name : "";
 }
 
 bool map_record_use_config_name(const struct path *path, struct map_record *record)
 {
 	struct manager *manager = path->nexus->manager;
-	const char *name = record->wish && record->wish->map.name[0] ? record->wish->map.name
-								     : name_at(path);
+	const char *name = record->declared && record->declared->map.name[0]
+				   ? record->declared->map.name
+				   : name_at(path);
 
 	if (!*name || map_name_taken(manager, name, record))
 		return false;
@@ -91,7 +94,7 @@ bool map_record_use_config_name(const struct path *path, struct map_record *reco
 
 bool map_record_excluded(const struct map_record *record)
 {
-	return record->wish && record->wish->map.excluded;
+	return record->declared && record->declared->map.excluded;
 }
 
 bool map_is_preexisting(const struct manager *manager, const char *wwid)
@@ -110,24 +113,24 @@ bool map_config_excludes(const struct path *path)
 	struct manager *manager = path->nexus->manager;
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const struct map_record *record = config_objects ? map_record_for(manager, path) : NULL;
-	const struct config_object *wish = record ? record->wish : NULL;
+	const struct config_object *declared = record ? record->declared : NULL;
 	char wwid[STORE_WWID_SIZE];
 
 	if (config_objects && !record && map_identity_new(manager, path, wwid, NULL) == 0)
-		wish = config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
-	return wish && wish->map.excluded && !map_is_preexisting(manager, wish->name);
+		declared = config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
+	return declared && declared->map.excluded && !map_is_preexisting(manager, declared->name);
 }
 
 static int set_in_file(const struct map_record *record, const char *what, struct fault *fault)
 {
 	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 			       "the %s of map %s is set in %s:%u", what, record->stored.name,
-			       record->wish->file, record->wish->line);
+			       record->declared->file, record->declared->line);
 }
 
 int map_record_may_name(const struct map_record *record, const char *name, struct fault *fault)
 {
-	const char *configured = record->wish ? record->wish->map.name : "";
+	const char *configured = record->declared ? record->declared->map.name : "";
 
 	return *configured && strcmp(configured, name) != 0 ? set_in_file(record, "name", fault)
 							    : 0;
@@ -136,9 +139,9 @@ int map_record_may_name(const struct map_record *record, const char *name, struc
 int map_record_may_set(const struct map_record *record, unsigned int fields, const char *what,
 		       struct fault *fault)
 {
-	const struct config_object *wish = record->wish;
+	const struct config_object *declared = record->declared;
 
-	if (!wish || !(wish->map.specified & fields))
+	if (!declared || !(declared->map.specified & fields))
 		return 0;
 	return set_in_file(record, what, fault);
 }

@@ -100,7 +100,7 @@ bool map_knows_lun(const struct map *map, const struct path *path)
 	if (is_in_use(map, path->nexus, path->lun))
 		return true;
 	/* A locally assigned WWID may have been reused for another volume. */
-	return stored && stored->lun == path->lun && map->unit.identity.worldwide &&
+	return stored && stored->lun == path->lun && map->lun.identity.worldwide &&
 	       map->path_count > 0;
 }
 
@@ -108,7 +108,7 @@ bool map_knows_lun(const struct map *map, const struct path *path)
 
 static bool is_same_wwid(const struct path *a, const struct path *b)
 {
-	return dsm_identity_compare(&a->dsm.unit.identity, &b->dsm.unit.identity, true, NULL) ==
+	return dsm_identity_compare(&a->dsm.lun.identity, &b->dsm.lun.identity, true, NULL) ==
 	       DSM_IDENTITY_SAME;
 }
 
@@ -124,7 +124,7 @@ static uint64_t lowest_unprobed(const struct nexus *nexus)
 	const struct path *path;
 
 	list_for_each(path, &nexus->paths, node)
-		if (!path->dsm.has_unit && is_being_probed(path) && path->lun < lowest)
+		if (!path->dsm.has_lun && is_being_probed(path) && path->lun < lowest)
 			lowest = path->lun;
 	return lowest;
 }
@@ -149,7 +149,7 @@ static bool must_wait(const struct path *path)
 
 	if (path->nexus->number == 0 || unprobed < path->lun)
 		return true;
-	if (!map_is_preexisting(path->nexus->manager, path->dsm.unit.identity.wwid) ||
+	if (!map_is_preexisting(path->nexus->manager, path->dsm.lun.identity.wwid) ||
 	    is_in_kernel_map(path))
 		return false;
 	/* The kernel's map may be mounted, so its LUN takes precedence over a lower one. */
@@ -194,7 +194,7 @@ static struct path *find_original(const struct map *map, const struct store_map_
 	other = path_at(path->nexus, lun);
 	if (!other)
 		return NULL;
-	if (other->dsm.has_unit)
+	if (other->dsm.has_lun)
 		return is_same_wwid(other, path) ? other : NULL;
 	return stored || is_being_probed(other) ? other : NULL;
 }

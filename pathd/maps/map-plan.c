@@ -23,7 +23,7 @@ bool map_asymmetric(const struct map *map)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path->dsm.unit.port.alua)
+		if (path->dsm.lun.port.alua)
 			return true;
 	return false;
 }
@@ -132,7 +132,7 @@ void map_plan(struct map *map)
 			.path_id = path->id,
 			.usable = path_carries_io(path),
 			.preferred = path->setting.preferred,
-			.target_preferred = path->dsm.unit.port.preferred,
+			.target_preferred = path->dsm.lun.port.preferred,
 			.access = path_access(path),
 			.role = path->setting.role,
 			.weight = path->setting.weight,
@@ -147,28 +147,28 @@ void map_plan(struct map *map)
 	mark_in_use(map);
 }
 
-void map_fill_lun(const struct map *map, struct plane_lun *unit)
+void map_fill_lun(const struct map *map, struct plane_lun *lun)
 {
-	const struct dsm_geometry *geometry = &map->unit.geometry;
-	const struct dsm_limits *limits = &map->unit.limits;
+	const struct dsm_geometry *geometry = &map->lun.geometry;
+	const struct dsm_limits *limits = &map->lun.limits;
 
-	unit->block_size = geometry->block_bytes;
-	unit->capacity_blocks = geometry->capacity_blocks;
-	unit->read_only = map->unit.read_only || map->config->read_only;
-	unit->write_cache = limits->write_cache;
-	unit->fua = limits->fua;
-	unit->max_transfer_blocks = limits->max_transfer_blocks;
-	unit->optimal_transfer_blocks = limits->optimal_transfer_blocks;
-	unit->physical_block_size = geometry->physical_block_bytes;
+	lun->block_size = geometry->block_bytes;
+	lun->capacity_blocks = geometry->capacity_blocks;
+	lun->read_only = map->lun.read_only || map->config->read_only;
+	lun->write_cache = limits->write_cache;
+	lun->fua = limits->fua;
+	lun->max_transfer_blocks = limits->max_transfer_blocks;
+	lun->optimal_transfer_blocks = limits->optimal_transfer_blocks;
+	lun->physical_block_size = geometry->physical_block_bytes;
 	if (limits->unmap) {
-		unit->unmap_max_blocks = limits->max_unmap_blocks;
-		unit->unmap_max_descriptors = limits->max_unmap_descriptors;
-		unit->unmap_granularity_blocks = limits->unmap_granularity_blocks;
+		lun->unmap_max_blocks = limits->max_unmap_blocks;
+		lun->unmap_max_descriptors = limits->max_unmap_descriptors;
+		lun->unmap_granularity_blocks = limits->unmap_granularity_blocks;
 	}
-	unit->write_same = limits->max_write_same_blocks > 0 || limits->unmap_write_same;
-	unit->write_same_unmap = limits->unmap_write_same && limits->unmap_reads_zero;
-	unit->write_same_max_blocks = limits->max_write_same_blocks;
-	unit->unmap_reads_zero = limits->unmap_reads_zero;
+	lun->write_same = limits->max_write_same_blocks > 0 || limits->unmap_write_same;
+	lun->write_same_unmap = limits->unmap_write_same && limits->unmap_reads_zero;
+	lun->write_same_max_blocks = limits->max_write_same_blocks;
+	lun->unmap_reads_zero = limits->unmap_reads_zero;
 }
 
 /*
@@ -205,7 +205,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
 			.nexus = usable ? path->dsm.nexus : 0,
 			.admission = path->admission,
-			.doubts = usable ? path->doubts : 0,
+			.revalidation_seq = usable ? path->revalidation_seq : 0,
 			.lun = path->lun,
 			.group = path->group,
 			.weight = path->setting.weight,
@@ -313,7 +313,7 @@ static struct map_table *build_table(const struct map *map)
 
 	if (!table)
 		return NULL;
-	map_fill_lun(map, &table->unit);
+	map_fill_lun(map, &table->lun);
 	table->policy = map->policy;
 	fill_no_path(map, table);
 	table->rr_min_io = map->config->rr_min_io;
@@ -338,7 +338,7 @@ static int publish_table(struct map *map, const struct map_table *table, struct 
 		.name = stored->name,
 		.alias = stored->alias[0] ? stored->alias : NULL,
 		.identity = stored->wwid,
-		.unit = table->unit,
+		.lun = table->lun,
 		.policy = table->policy,
 		.no_path = table->no_path,
 		.no_path_timeout_ms = table->no_path_timeout_ms,
@@ -386,6 +386,6 @@ bool map_publish(struct map *map)
 	map->served |= map_usable(map, NULL) > 0;
 	map->renamed = false;
 	if (!map->refused)
-		map->trouble[0] = '\0';
+		map->load_error[0] = '\0';
 	return true;
 }

@@ -134,9 +134,9 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 	const struct nexus *other;
 
 	list_for_each(other, &map->manager->nexuses, node)
-		if (other->told && other->target == nexus->target)
+		if (other->reported && other->target == nexus->target)
 			return;
-	nexus->told = true;
+	nexus->reported = true;
 	events_report(map->manager->events, EVENT_TARGET_SHARES_LUNS,
 		      &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
 					       NULL },

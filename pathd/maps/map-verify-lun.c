@@ -209,7 +209,7 @@ void map_verify_lun_begin(struct map *map, struct path *path)
 	if (path->mark && path->mark->map_id != map->id)
 		map_verify_lun_end(path);
 	path->unplaced = true;
-	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
+	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
 	if (path->mark || map->marked || !is_up(path))
 		return;
 	path->mark = verification_new(map, path);

@@ -119,14 +119,14 @@ void path_config_from(const struct config_map *config, struct dsm_path_config *o
 
 void map_read_config(struct map *map)
 {
-	const struct config_object *wish = map->record ? map->record->wish : NULL;
+	const struct config_object *declared = map->record ? map->record->declared : NULL;
 	struct path *path;
 
-	map->config = config_map_for(map->manager->setup.config, map->unit.product.vendor,
-				     map->unit.product.product);
-	if (wish && wish->map.timers) {
+	map->config = config_map_for(map->manager->setup.config, map->lun.product.vendor,
+				     map->lun.product.product);
+	if (declared && declared->map.timers) {
 		map->own_config = *map->config;
-		config_object_apply_timers(&wish->map, &map->own_config);
+		config_object_apply_timers(&declared->map, &map->own_config);
 		map->config = &map->own_config;
 	}
 	map->allow_weak_id = map->config->allow_weak_id;
@@ -182,7 +182,7 @@ static void record_map(struct map *map)
 struct map *map_new(const struct path *path, struct fault *fault)
 {
 	struct manager *manager = path->nexus->manager;
-	const struct dsm_lun *unit = &path->dsm.unit;
+	const struct dsm_lun *lun = &path->dsm.lun;
 	struct map *map = calloc(1, sizeof(*map));
 	bool is_new = false;
 
@@ -192,7 +192,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	}
 	map->manager = manager;
 	map->id = ++manager->last_map_id;
-	map->unit = *unit;
+	map->lun = *lun;
 	map->state = MANAGER_MAP_NEW;
 	map->since_us = wall_clock_us();
 	list_init(&map->dirty);
@@ -205,8 +205,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		is_new = true;
 		map->record = map_record_new(path, map->config, fault);
 	}
-	if (map->record &&
-	    !lun_index_put(&manager->maps_by_lun, &map->keys, &unit->identity, map)) {
+	if (map->record && !lun_index_put(&manager->maps_by_lun, &map->keys, &lun->identity, map)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		map->record = NULL;
 	}
@@ -374,7 +373,7 @@ static void update_state(struct map *map)
 	map->since_us = wall_clock_us();
 	count_paths(map, usable, count);
 	if (map->refused)
-		snprintf(text, sizeof(text), "%s", map->trouble);
+		snprintf(text, sizeof(text), "%s", map->load_error);
 	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
 			 "0 of %zu paths usable; %zu go to controllers that do not own the "

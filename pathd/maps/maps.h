@@ -213,15 +213,15 @@ void nexus_settle(struct nexus *nexus);
 /**
  * Starts revalidating the LUNs of the session's target. Call when the data plane reports a LUN
  * change.
- * @doubts: the data plane's new revalidation generation; see plane.h
+ * @revalidation_seq: the data plane's new revalidation generation; see plane.h
  */
-void lun_revalidate_begin(struct nexus *nexus, uint64_t doubts);
+void lun_revalidate_begin(struct nexus *nexus, uint64_t revalidation_seq);
 /**
  * Records that the path's WWID was confirmed.
- * @doubts: nexus->doubts when the commands were sent
+ * @revalidation_seq: nexus->revalidation_seq when the commands were sent
  * @inquiries: manager->inquiries when the commands were sent
  */
-void path_confirm_wwid(struct path *path, uint64_t doubts, uint64_t inquiries);
+void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t inquiries);
 /** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
 void lun_revalidate_run(struct manager *manager);
 /**
@@ -283,7 +283,7 @@ bool path_event(struct path *path, struct dsm_path_event *event);
 /**
  * Handles the result of a probe. @events: mask of the dsm_event_flag values seen during the probe
  */
-void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *unit, uint32_t events,
+void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *lun, uint32_t events,
 		   const struct fault *fault);
 /**
  * Handles the result of a path check.
@@ -311,7 +311,7 @@ void path_start_probes(struct nexus *nexus);
 /** The size can be unknown at first: a standby port or a reservation can block READ CAPACITY. */
 static inline bool path_knows_size(const struct path *path)
 {
-	return path->dsm.unit.geometry.capacity_blocks != 0;
+	return path->dsm.lun.geometry.capacity_blocks != 0;
 }
 
 /** Like dsm_path_in_service(), but false for a mismatched path. */
@@ -647,7 +647,7 @@ int map_record_may_set(const struct map_record *record, unsigned int fields, con
 /* map-plan.c */
 /** Returns the map's own failback setting, or else that of pathd.conf. */
 enum policy_failback map_failback(const struct map *map);
-void map_fill_lun(const struct map *map, struct plane_lun *unit);
+void map_fill_lun(const struct map *map, struct plane_lun *lun);
 void map_plan(struct map *map);
 bool map_publish(struct map *map);
 bool map_asymmetric(const struct map *map);

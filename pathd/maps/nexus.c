@@ -82,7 +82,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	list_init(&nexus->rechecks.waiting);
 	list_init(&nexus->skipped);
 	list_init(&nexus->settled);
-	list_init(&nexus->left_out.units);
+	list_init(&nexus->left_out.luns);
 	hash_init(&nexus->paths_by_lun);
 	if (choose_id(manager, wanted_id, &nexus->id, fault) < 0)
 		return -ENOSPC;

@@ -43,7 +43,7 @@ enum nexus_kind {
 
 /** LUNs that the target of a nexus reports, but that have no path. */
 struct left_out {
-	struct list units;  /* LUNs that are not usable disks; see skipped-luns.c */
+	struct list luns;   /* LUNs that are not usable disks; see skipped-luns.c */
 	unsigned int looks; /* INQUIRY commands outstanding to those LUNs */
 	uint32_t unwanted;  /* LUNs that are not attached, or were detached */
 	uint32_t beyond;    /* LUNs beyond the limit for one session */
@@ -94,7 +94,7 @@ struct nexus {
 	bool wanted;        /* false: it is to be logged out */
 	bool awaited;  /* it has worked before or was named explicitly: report it if it is down */
 	bool reached;  /* it has been connected, by this daemon or before it started */
-	bool told;     /* it was logged that its target shares LUNs with other targets */
+	bool reported; /* it was logged that its target shares LUNs with other targets */
 	bool adopting; /* it existed before pathd started, and its adoption is not complete */
 	bool needed;   /* exempt from a logout of all sessions; valid inside logout.c */
 	struct list paths;
@@ -105,11 +105,11 @@ struct nexus {
 	unsigned int probes_running;
 	struct check_line checks;
 	struct check_line rechecks; /* for paths that have failed with a timeout */
-	uint64_t doubts;            /* latest revalidation generation of its target; see plane.h */
-	bool doubted;               /* revalidate its paths at the end of this loop iteration */
-	bool ask_again;             /* check all its paths again when ->poll_timer fires */
-	bool mute;      /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
-	uint32_t asked; /* ID of the path that was last polled instead of LUN 0 */
+	uint64_t revalidation_seq;  /* latest revalidation generation of its target; see plane.h */
+	bool needs_revalidation;    /* revalidate its paths at the end of this loop iteration */
+	bool retry_query;           /* check all its paths again when ->poll_timer fires */
+	bool mute; /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
+	uint32_t polled_path;        /* ID of the path that was last polled instead of LUN 0 */
 	sd_event_source *poll_timer; /* created on first use */
 	bool scanned;       /* a LUN scan has finished on this connection, perhaps with an error */
 	bool listed;        /* a LUN scan has succeeded on this connection */
@@ -173,7 +173,7 @@ struct path {
 	struct map *map; /* NULL: not yet probed, not claimed or refused */
 	uint32_t id;
 	uint32_t admission; /* incremented when the path is enabled again; see struct plane_path */
-	uint64_t doubts;    /* the revalidation generation for which its WWID was confirmed */
+	uint64_t revalidation_seq; /* the revalidation generation for which its WWID was confirmed */
 	uint64_t inquiries; /* the value of manager->inquiries for which its WWID was confirmed */
 	uint64_t duplicate_inquiry; /* manager->inquiries when it first looked like a duplicate LUN, or 0 */
 	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
@@ -230,8 +230,8 @@ struct map_record {
 	size_t target_count;
 	struct store_map_lun *luns; /* at most one for each target; owned */
 	size_t lun_count;
-	struct map *map;                  /* the map that uses it now, or NULL */
-	const struct config_object *wish; /* its configuration section, not owned; or NULL */
+	struct map *map;                      /* the map that uses it now, or NULL */
+	const struct config_object *declared; /* its configuration section, not owned; or NULL */
 	bool config_changed; /* a reload has changed its settings, and this is not reported yet */
 	struct dsm_reservation_record reservation; /* intent NEW: none is stored */
 	struct store_fence *fences;                /* one for each fenced key; owned */
@@ -258,7 +258,7 @@ struct lun_record {
 
 /** The table that was last published to the data plane. */
 struct map_table {
-	struct plane_lun unit;
+	struct plane_lun lun;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -298,7 +298,7 @@ struct map {
 	const struct config_map *config; /* options for its product, or &->own_config */
 	struct config_map own_config;    /* those options with the map's own configured timers */
 	struct dsm_path_config path_config;
-	struct dsm_lun unit;
+	struct dsm_lun lun;
 	struct list paths;
 	size_t path_count;
 	size_t in_service;           /* paths for which dsm_path_in_service() is true */
@@ -313,7 +313,7 @@ struct map {
 	struct refusal *second_user;    /* status entry: the LUN is used outside the map; or NULL */
 	struct refusal *full;           /* status entry: the client limit is reached; or NULL */
 	uint64_t client_limit_event_ms; /* time of the last client limit event */
-	struct map_alerts *complaints;  /* alerts of its LUN; NULL: none so far */
+	struct map_alerts *alerts;      /* alerts of its LUN; NULL: none so far */
 	struct refusal *unprotected;    /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
@@ -331,7 +331,7 @@ struct map {
 	struct task *port_groups; /* the running REPORT TARGET PORT GROUPS, or NULL */
 	bool port_groups_again;
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
-	char trouble[FAULT_TEXT_MAX];    /* the last reported error in loading its table */
+	char load_error[FAULT_TEXT_MAX]; /* the last reported error in loading its table */
 	bool refused;                    /* because of that error, the map has no device at all */
 	size_t counted_usable;           /* number of usable paths, as last reported */
 	size_t counted;                  /* number of all paths, as last reported */

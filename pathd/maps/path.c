@@ -46,7 +46,7 @@ enum policy_access path_access(const struct path *path)
 {
 	if (path->dsm.not_owner)
 		return POLICY_ACCESS_STANDBY;
-	switch (path->dsm.unit.port.state) {
+	switch (path->dsm.lun.port.state) {
 	case DSM_ALUA_OPTIMIZED:
 	case DSM_ALUA_LBA_DEPENDENT:
 		return POLICY_ACCESS_OPTIMIZED;
@@ -97,7 +97,7 @@ enum manager_path_state path_state(const struct path *path)
 	if (dsm_path_carries_io(&path->dsm) && path->attributes.mismatch != PATH_MISMATCH_NONE)
 		return MANAGER_PATH_FAILED;
 	if (dsm_path_carries_io(&path->dsm) && !path_carries_io(path))
-		return MANAGER_PATH_GATED;
+		return MANAGER_PATH_AWAITING_KEY;
 	return state_of(path->dsm.state, path->in_use);
 }
 
@@ -233,7 +233,8 @@ bool path_event(struct path *path, struct dsm_path_event *event)
 	 * The path entered service during a revalidation. The data plane holds its I/O until it is
 	 * checked.
 	 */
-	if (path->doubts < path->nexus->doubts && !path->check && dsm_path_in_service(&path->dsm))
+	if (path->revalidation_seq < path->nexus->revalidation_seq && !path->check &&
+	    dsm_path_in_service(&path->dsm))
 		path_check_now(path);
 	return true;
 }
@@ -330,11 +331,11 @@ static void compare_identity(struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
-	const char *wwid = path->dsm.unit.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.wwid;
 	char text[DSM_WWID_SIZE] = "";
 	char name[32];
 
-	if (!ops->lun_udev_serial || !path->dsm.has_unit) /* being probed again: WWID unknown */
+	if (!ops->lun_udev_serial || !path->dsm.has_lun) /* being probed again: WWID unknown */
 		return;
 	ops->lun_udev_serial(manager->plane, path->nexus->id, path->lun, text);
 	/*
@@ -354,18 +355,18 @@ static void compare_identity(struct path *path)
 		      "the LUN reports WWID %s, but the kernel has %s", wwid, text);
 }
 
-void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *unit, uint32_t events,
+void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *lun, uint32_t events,
 		   const struct fault *fault)
 {
 	struct nexus *nexus = path->nexus;
-	const uint64_t old_blocks = path->dsm.unit.geometry.capacity_blocks;
-	const bool was_read_only = path->dsm.unit.read_only;
+	const uint64_t old_blocks = path->dsm.lun.geometry.capacity_blocks;
+	const bool was_read_only = path->dsm.lun.read_only;
 	const bool was_verified = path->dsm.verified &&
 				  path->attributes.source == PATH_PROBED_ACTIVE;
 	struct dsm_path_event event = { .nexus = number };
 
 	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV)) {
-		skipped_luns_add(nexus, path->lun, &unit->product, fault);
+		skipped_luns_add(nexus, path->lun, &lun->product, fault);
 		path_free(path);
 		return;
 	}
@@ -374,7 +375,7 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *uni
 		event.error = -fault->code;
 	} else {
 		event.kind = DSM_PATH_PROBE_DONE;
-		event.unit = unit;
+		event.lun = lun;
 	}
 	if (!path_event(path, &event))
 		return;
@@ -383,7 +384,7 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *uni
 		return;
 	}
 	if (!path->dsm.probe_out) /* otherwise the result was discarded, and the probe repeated */
-		path->attributes.source = dsm_alua_state_active(unit->port.state)
+		path->attributes.source = dsm_alua_state_active(lun->port.state)
 						  ? PATH_PROBED_ACTIVE
 						  : PATH_PROBED_INACTIVE;
 	skipped_luns_remove(nexus, path->lun);
@@ -402,8 +403,8 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *uni
 		map_place_path(path);
 	else
 		map_attributes_on_probe(path,
-					path->dsm.unit.geometry.capacity_blocks != old_blocks ||
-						path->dsm.unit.read_only != was_read_only,
+					path->dsm.lun.geometry.capacity_blocks != old_blocks ||
+						path->dsm.lun.read_only != was_read_only,
 					was_verified);
 	if ((events & DSM_EVENT_LUNS) && nexus->scanned) {
 		task_scan(nexus);
@@ -419,9 +420,9 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *uni
 static bool triggers_revalidation(const struct path *path, const struct dsm_rule *rule,
 				  bool different_lun)
 {
-	return different_lun ||
-	       (rule && (rule->events & DSM_EVENTS_REVALIDATE) &&
-		!(rule->events & DSM_EVENT_ATTENTION) && path->doubts >= path->nexus->doubts);
+	return different_lun || (rule && (rule->events & DSM_EVENTS_REVALIDATE) &&
+				 !(rule->events & DSM_EVENT_ATTENTION) &&
+				 path->revalidation_seq >= path->nexus->revalidation_seq);
 }
 
 void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule,
@@ -432,7 +433,7 @@ void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *ru
 		.kind = DSM_PATH_CHECK_RESULT,
 		.nexus = number,
 		.rule = rule,
-		.other_unit = different_lun,
+		.other_lun = different_lun,
 	};
 	struct dsm_path_event reprobe = { .kind = DSM_PATH_IDENTITY_HINT, .nexus = number };
 

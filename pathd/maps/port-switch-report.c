@@ -47,8 +47,8 @@ static void report_failed(struct map *map)
 	struct fault fault = { 0 };
 
 	fault_set(&fault, -EREMOTEIO, "cannot switch to port group %u: %s%s", attempt->group_id,
-		  port_switch->answer,
-		  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN
+		  port_switch->response,
+		  attempt->result == DSM_SWITCH_RESULT_UNKNOWN
 			  ? "; the switch may still take effect"
 			  : "");
 	if (attempt->reason == DSM_SWITCH_MANUAL)

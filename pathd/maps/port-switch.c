@@ -44,7 +44,7 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 	size_t count = 0;
 
 	list_for_each(path, &map->paths, in_map) {
-		const struct dsm_port *port = &path->dsm.unit.port;
+		const struct dsm_port *port = &path->dsm.lun.port;
 
 		if (!port->alua)
 			continue;
@@ -71,9 +71,9 @@ static bool is_unverified_switch_path(const struct path *path)
 {
 	const struct dsm_switch *machine = &path->map->port_switch->machine;
 
-	return machine->ordered && path->dsm.unit.port.group_id == machine->requested_group &&
+	return machine->ordered && path->dsm.lun.port.group_id == machine->requested_group &&
 	       !dsm_path_in_service(&path->dsm) && readiness_of(path) == DSM_SWITCH_READY &&
-	       (path->doubts < path->nexus->doubts || path->dsm.probe_out);
+	       (path->revalidation_seq < path->nexus->revalidation_seq || path->dsm.probe_out);
 }
 
 static void verify_switch_paths(struct map *map)
@@ -97,7 +97,8 @@ static bool must_wait(const struct map *map)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if ((dsm_path_in_service(&path->dsm) && path->doubts < path->nexus->doubts) ||
+		if ((dsm_path_in_service(&path->dsm) &&
+		     path->revalidation_seq < path->nexus->revalidation_seq) ||
 		    is_unverified_switch_path(path))
 			return true;
 	return map->port_switch->has_unacked_writes || reservation_is_checking(map);
@@ -130,10 +131,10 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 		task_port_groups(map);
 		return;
 	}
-	port_switch->look = (struct dsm_switch_report){ 0 };
+	port_switch->report = (struct dsm_switch_report){ 0 };
 	for (size_t i = 0; i < count; i++) {
-		port_switch->look.active |= dsm_alua_state_active(groups[i].state);
-		port_switch->look.transition |= groups[i].state == DSM_ALUA_TRANSITIONING;
+		port_switch->report.active |= dsm_alua_state_active(groups[i].state);
+		port_switch->report.transition |= groups[i].state == DSM_ALUA_TRANSITIONING;
 	}
 	port_switch->looked = true;
 	map_touch(map);
@@ -160,8 +161,8 @@ static void save_result_text(struct port_switch *port_switch, const struct dsm_o
 	const char *text = dsm_classify(outcome)->name;
 
 	if (outcome->transport == DSM_TRANSPORT_DELIVERED && outcome->sense.valid) {
-		scsi_sense_format(&outcome->sense, port_switch->answer,
-				  sizeof(port_switch->answer));
+		scsi_sense_format(&outcome->sense, port_switch->response,
+				  sizeof(port_switch->response));
 		return;
 	}
 	if (outcome->transport == DSM_TRANSPORT_DELIVERED && outcome->status == SCSI_GOOD)
@@ -169,7 +170,7 @@ static void save_result_text(struct port_switch *port_switch, const struct dsm_o
 	else if (outcome->transport == DSM_TRANSPORT_DELIVERED &&
 		 outcome->status == SCSI_RESERVATION_CONFLICT)
 		text = "reservation conflict";
-	snprintf(port_switch->answer, sizeof(port_switch->answer), "%s", text);
+	snprintf(port_switch->response, sizeof(port_switch->response), "%s", text);
 }
 
 static void on_response(struct task *task, const struct plane_result *result)
@@ -178,14 +179,14 @@ static void on_response(struct task *task, const struct plane_result *result)
 	struct port_switch *port_switch = map->port_switch;
 	struct path *path = map_path(map, port_switch->machine.attempt.path_id);
 	const uint32_t number = task->number;
-	enum dsm_switch_result answer;
+	enum dsm_switch_result switch_result;
 	struct dsm_outcome outcome;
 
 	task_read_outcome(result, &outcome);
 	task_free(take(port_switch->task));
-	answer = classify_result(result, &outcome);
+	switch_result = classify_result(result, &outcome);
 	save_result_text(port_switch, &outcome);
-	dsm_switch_completed(&port_switch->machine, answer, manager_now_ms(map->manager));
+	dsm_switch_completed(&port_switch->machine, switch_result, manager_now_ms(map->manager));
 	/* A report that is in flight, or has just arrived, may predate this switch. */
 	port_switch->looked = false;
 	port_switch->stale = map->port_groups != NULL;
@@ -193,7 +194,8 @@ static void on_response(struct task *task, const struct plane_result *result)
 	if (result->outcome == PLANE_OUTCOME_RESPONSE &&
 	    result->status == SCSI_RESERVATION_CONFLICT)
 		reservation_suspect(map);
-	else if (answer == DSM_SWITCH_RESULT_ATTENTION && path) /* it is reported only once */
+	else if (switch_result == DSM_SWITCH_RESULT_ATTENTION &&
+		 path) /* it is reported only once */
 		path_on_rule(path, number, dsm_classify(&outcome), false);
 }
 
@@ -209,7 +211,7 @@ static void send_command(struct map *map)
 	unsigned int length;
 
 	if (!task) {
-		snprintf(port_switch->answer, sizeof(port_switch->answer), "out of memory");
+		snprintf(port_switch->response, sizeof(port_switch->response), "out of memory");
 		dsm_switch_completed(&port_switch->machine, DSM_SWITCH_RESULT_REFUSED,
 				     manager_now_ms(map->manager));
 		map_touch(map);
@@ -252,11 +254,11 @@ static uint32_t step(struct map *map)
 		.now_ms = manager_now_ms(map->manager),
 		.paths = paths,
 		.count = port_switch_paths(map, paths),
-		.look = port_switch->looked ? &port_switch->look : NULL,
+		.report = port_switch->looked ? &port_switch->report : NULL,
 		.delay_ms = map->config->alua_delay_ms,
 		.automatic = map->config->alua_switch && is_in_use(map),
 		.failback = map_failback(map) == POLICY_FAILBACK_IMMEDIATE,
-		.implicit = map->unit.product.tpgs & TPGS_IMPLICIT,
+		.implicit = map->lun.product.tpgs & TPGS_IMPLICIT,
 		.awaited = !map->ever_usable && map_usable(map, NULL) == 0 &&
 			   (map->manager->adoption.running ||
 			    map_record_is_awaited(map->manager, map->record)),
@@ -271,7 +273,7 @@ void port_switch_reconcile(struct map *map)
 {
 	uint32_t todo;
 
-	if (!map->port_switch && (map->unit.product.tpgs & TPGS_EXPLICIT) && map_asymmetric(map))
+	if (!map->port_switch && (map->lun.product.tpgs & TPGS_EXPLICIT) && map_asymmetric(map))
 		map->port_switch = calloc(1, sizeof(*map->port_switch));
 	if (!map->port_switch)
 		return;

@@ -14,13 +14,13 @@ struct port_switch {
 	sd_event_source *timer; /* created on first use */
 	struct task *task;      /* the running SET TARGET PORT GROUPS, or NULL */
 	struct command *order;  /* the pending `map switch` command, or NULL */
-	struct dsm_switch_report look;
-	bool looked; /* ->look was updated since the last step */
+	struct dsm_switch_report report;
+	bool looked; /* ->report was updated since the last step */
 	bool stale;  /* the running REPORT TARGET PORT GROUPS predates the last switch */
 	bool has_unacked_writes; /* a write drain is pending; set before map_reconcile() */
 	bool yielded;            /* it was logged that this host yields to another one */
 	struct refusal *refusal; /* status entry: why the map has no path; or NULL */
-	char answer[96];         /* human-readable result of the last command */
+	char response[96];       /* human-readable result of the last command */
 };
 
 /** Runs the state machine. Call from map_reconcile(), before the table is built. */

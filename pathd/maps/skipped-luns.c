@@ -31,7 +31,7 @@ static struct skipped_lun *find(const struct nexus *nexus, uint64_t lun)
 {
 	struct skipped_lun *entry;
 
-	list_for_each(entry, &nexus->left_out.units, node)
+	list_for_each(entry, &nexus->left_out.luns, node)
 		if (entry->lun == lun)
 			return entry;
 	return NULL;
@@ -97,7 +97,7 @@ void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_produc
 			return; /* the LUN is probed again after the next scan */
 		entry->lun = lun;
 		entry->listed = true;
-		list_append(&nexus->left_out.units, &entry->node);
+		list_append(&nexus->left_out.luns, &entry->node);
 	}
 	if (strcmp(entry->why, why) == 0)
 		return;
@@ -170,7 +170,7 @@ void skipped_luns_begin(struct nexus *nexus)
 {
 	struct skipped_lun *entry;
 
-	list_for_each(entry, &nexus->left_out.units, node)
+	list_for_each(entry, &nexus->left_out.luns, node)
 		entry->listed = false;
 }
 
@@ -178,7 +178,7 @@ void skipped_luns_end(struct nexus *nexus)
 {
 	struct skipped_lun *entry, *after;
 
-	list_for_each_safe(entry, after, &nexus->left_out.units, node)
+	list_for_each_safe(entry, after, &nexus->left_out.luns, node)
 		if (!entry->listed)
 			free_entry(nexus, entry);
 }
@@ -206,7 +206,7 @@ void skipped_luns_stop(struct nexus *nexus)
 {
 	struct skipped_lun *entry;
 
-	list_for_each(entry, &nexus->left_out.units, node)
+	list_for_each(entry, &nexus->left_out.luns, node)
 		if (entry->inquiry_task)
 			task_orphan(take(entry->inquiry_task));
 	nexus->left_out.looks = 0;
@@ -216,7 +216,7 @@ void skipped_luns_free(struct nexus *nexus)
 {
 	struct skipped_lun *entry, *after;
 
-	list_for_each_safe(entry, after, &nexus->left_out.units, node)
+	list_for_each_safe(entry, after, &nexus->left_out.luns, node)
 		free_entry(nexus, entry);
 }
 
@@ -245,7 +245,7 @@ void skipped_luns_format(const struct nexus *nexus, char *text, size_t size)
 	size_t count = 0;
 
 	text[0] = '\0';
-	list_for_each(entry, &left->units, node) {
+	list_for_each(entry, &left->luns, node) {
 		scsi_lun_number(entry->lun, &number);
 		if (count++ < SHOWN_MAX)
 			add(text, size, "LUN %u: %s", number, entry->why);

@@ -101,15 +101,15 @@ static void submit(struct task *task, struct check_command *check_command, bool 
 
 static bool needs_revalidation(const struct task *task)
 {
-	return task->path->doubts < task->doubts;
+	return task->path->revalidation_seq < task->revalidation_seq;
 }
 
 static void send_commands(struct task *task)
 {
-	const struct dsm_identity *known = &task->path->dsm.unit.identity;
+	const struct dsm_identity *known = &task->path->dsm.lun.identity;
 	struct questions *questions = task->questions;
 
-	task->doubts = task->nexus->doubts;
+	task->revalidation_seq = task->nexus->revalidation_seq;
 	task->inquiries = task->manager->inquiries;
 	questions->page_83.requested = false;
 	questions->page_80.requested = false;
@@ -231,7 +231,7 @@ static bool is_same_lun(const struct task *task)
 	if ((page_83->requested && page_83->outcome.status != SCSI_GOOD) ||
 	    (page_80->requested && page_80->outcome.status != SCSI_GOOD))
 		return false;
-	return dsm_lun_is_same(&task->path->dsm.unit, questions->data_83,
+	return dsm_lun_is_same(&task->path->dsm.lun, questions->data_83,
 			       page_83->requested ? page_83->transferred : 0, questions->data_80,
 			       page_80->requested ? page_80->transferred : 0);
 }
@@ -250,10 +250,11 @@ static void evaluate_check(struct task *task, const struct dsm_rule *rule)
 		finish_check(task, dsm_classify(&questions->page_80.outcome), false);
 	} else if (!is_same_lun(task)) {
 		finish_check(task, rule, true);
-	} else if (task->doubts != task->nexus->doubts && ++task->rounds < ROUNDS_MAX) {
+	} else if (task->revalidation_seq != task->nexus->revalidation_seq &&
+		   ++task->rounds < ROUNDS_MAX) {
 		enqueue_check(task);
 	} else {
-		path_confirm_wwid(task->path, task->doubts, task->inquiries);
+		path_confirm_wwid(task->path, task->revalidation_seq, task->inquiries);
 		finish_check(task, rule, false);
 	}
 }
@@ -277,7 +278,7 @@ static bool may_be_non_owner(const struct dsm_path *dsm)
 /* A READ needs a block that fits the buffer, and normally an active ALUA state. */
 static bool wants_read(const struct path *path)
 {
-	const struct dsm_geometry *geometry = &path->dsm.unit.geometry;
+	const struct dsm_geometry *geometry = &path->dsm.lun.geometry;
 	const enum policy_access access = path_access(path);
 
 	if (!path->map || geometry->capacity_blocks == 0 ||
@@ -290,7 +291,7 @@ static bool wants_read(const struct path *path)
 
 static void send_read(struct task *task)
 {
-	const struct dsm_geometry *geometry = &task->path->dsm.unit.geometry;
+	const struct dsm_geometry *geometry = &task->path->dsm.lun.geometry;
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
 
@@ -360,7 +361,7 @@ static void on_all_completed(struct task *task)
 		}
 		/* I/O waits only for the WWID, so resume it before the possibly slow READ. */
 		if (is_same_lun(task))
-			path_confirm_wwid(task->path, task->doubts, task->inquiries);
+			path_confirm_wwid(task->path, task->revalidation_seq, task->inquiries);
 		send_read(task);
 		return;
 	}
@@ -391,7 +392,8 @@ void task_check(struct path *path)
 	if (path->check || path->nexus->number == 0)
 		return;
 	if (path->left_alone) { /* a local disk of the host: do not wake it up */
-		path_confirm_wwid(path, path->nexus->doubts, path->nexus->manager->inquiries);
+		path_confirm_wwid(path, path->nexus->revalidation_seq,
+				  path->nexus->manager->inquiries);
 		path_on_check(path, path->nexus->number, NULL, false);
 		return;
 	}

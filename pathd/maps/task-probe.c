@@ -17,16 +17,16 @@ static void finish_probe(struct task *task, const struct fault *fault)
 {
 	struct nexus *nexus = task->nexus;
 	struct path *path = task->path;
-	const struct dsm_lun unit = task->room->probe.unit;
+	const struct dsm_lun lun = task->room->probe.lun;
 	const uint32_t events = task->room->probe.events;
 	const uint32_t number = task->number;
 
 	path->probe = NULL;
 	if (!fault)
-		path_confirm_wwid(path, task->doubts, task->inquiries);
+		path_confirm_wwid(path, task->revalidation_seq, task->inquiries);
 	nexus->probes_running--;
 	task_orphan(task); /* commands that were sent ahead may still be outstanding */
-	path_on_probe(path, number, &unit, events, fault);
+	path_on_probe(path, number, &lun, events, fault);
 	path_start_probes(nexus);
 	nexus_settle(nexus);
 }

@@ -53,7 +53,7 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	task->ops = ops;
 	task->nexus = nexus;
 	task->number = nexus->number;
-	task->doubts = nexus->doubts;
+	task->revalidation_seq = nexus->revalidation_seq;
 	task->inquiries = nexus->manager->inquiries;
 	task->command.session_id = nexus->id;
 	task->command.done = on_done;
@@ -272,7 +272,7 @@ void task_scan(struct nexus *nexus)
 		return;
 	}
 	task->command.bring_up = !nexus->scanned;
-	if (nexus->state == MANAGER_SESSION_UP && !nexus->doubted)
+	if (nexus->state == MANAGER_SESSION_UP && !nexus->needs_revalidation)
 		lun_revalidate_poll(nexus);
 	nexus->scan = task;
 	dsm_scan_init(&task->room->scan, NULL, task->luns, nexus->lun_list_capacity);
@@ -297,7 +297,7 @@ static void apply_port_groups(struct map *map, const struct scsi_port_group *gro
 	struct path *after;
 
 	list_for_each_safe(path, after, &map->paths, in_map) {
-		struct dsm_port port = path->dsm.unit.port;
+		struct dsm_port port = path->dsm.lun.port;
 		struct dsm_path_event event = {
 			.kind = DSM_PATH_ALUA,
 			.nexus = path->nexus->number,

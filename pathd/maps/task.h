@@ -63,12 +63,12 @@ struct task {
 	struct manager *manager;
 	const struct task_ops *ops;
 	bool orphan;
-	bool busy;              /* commands are outstanding, and the data plane owns them */
-	struct nexus *nexus;    /* valid while not an orphan */
-	struct path *path;      /* for a probe or a check */
-	void *owner;            /* for all other tasks: the object that uses the result */
-	uint32_t number;        /* nexus->number when the task was created */
-	uint64_t doubts;        /* for a probe or a check: nexus->doubts before the WWID was read */
+	bool busy;           /* commands are outstanding, and the data plane owns them */
+	struct nexus *nexus; /* valid while not an orphan */
+	struct path *path;   /* for a probe or a check */
+	void *owner;         /* for all other tasks: the object that uses the result */
+	uint32_t number;     /* nexus->number when the task was created */
+	uint64_t revalidation_seq; /* for a probe or a check: nexus->revalidation_seq before the WWID was read */
 	uint64_t inquiries;     /* likewise, manager->inquiries */
 	sd_event_source *timer; /* created on first use */
 	struct dsm_attempts attempts;

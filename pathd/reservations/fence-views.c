@@ -116,8 +116,8 @@ static void add_fence(void *owner, const char *map, const struct store_fence *fe
 	reservation_put_key(out, "victim", fence->victim);
 	put_node(out, fence->victim, listing->own);
 	put_text(out, "state", fence_state_name(fence->state));
-	put_text(out, "requested_by", fence->who);
-	put_text(out, "who", fence->who); /* name in 0.1.0 */
+	put_text(out, "requested_by", fence->requester);
+	put_text(out, "who", fence->requester); /* name in 0.1.0 */
 	put_number(out, "ordered_us", fence->requested_us);
 	if (fence->ended_us != 0)
 		put_number(out, "ended_us", fence->ended_us);

@@ -35,7 +35,7 @@ bool reservation_is_exempt(const struct reservation *reservation,
 	enum dsm_reservation_intent intent;
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	intent = view.record->intent;
 	/*
 	 * A forced join replaces a host on all its LUNs. reservation_must_be_named() protects
@@ -82,7 +82,7 @@ bool reservation_must_be_named(const struct reservation *reservation,
 	if (!order->force || reservation_is_fence(order) || order->verb == DSM_RESERVATION_REKEY ||
 	    order->verb == DSM_RESERVATION_LEAVE)
 		return false;
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	for (size_t i = 0; i < reservation->key_count; i++)
 		if (reservation_key_owner(reservation->keys[i].key, own) >=
 			    RESERVATION_KEY_FOREIGN &&

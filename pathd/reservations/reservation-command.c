@@ -55,7 +55,7 @@ static const struct task_ops reservation_ops = {
 
 void reservation_execute(struct reservation *reservation)
 {
-	const struct dsm_reservation_command *command = dsm_reservation_command(reservation->unit);
+	const struct dsm_reservation_command *command = dsm_reservation_command(reservation->pr);
 	struct path *path = map_path(reservation->map, command->path_id);
 	struct task *task = path ? task_new(path->nexus, &reservation_ops) : NULL;
 

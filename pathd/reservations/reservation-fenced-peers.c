@@ -28,7 +28,7 @@ static bool shows_fence_state(const struct map *map)
 
 	if (!is_required_lun(map))
 		return false;
-	dsm_reservation_view(map->reservation->unit, &view);
+	dsm_reservation_view(map->reservation->pr, &view);
 	return view.state == DSM_RESERVATION_STATE_JOINED ||
 	       view.state == DSM_RESERVATION_STATE_FENCED;
 }
@@ -37,7 +37,7 @@ static bool shows_fence_state(const struct map *map)
 static bool is_fenced_elsewhere(const struct reservation *reservation, uint64_t key)
 {
 	const struct map *map;
-	bool outcast = false;
+	bool fenced_peer = false;
 
 	list_for_each(map, &reservation->map->manager->maps, node) {
 		if (!shows_fence_state(map))
@@ -45,9 +45,9 @@ static bool is_fenced_elsewhere(const struct reservation *reservation, uint64_t 
 		if (map->reservation->keys_ms >= reservation->back_ms &&
 		    reservation_has_key(map->reservation, key))
 			return false;
-		outcast = true;
+		fenced_peer = true;
 	}
-	return outcast;
+	return fenced_peer;
 }
 
 uint64_t reservation_find_fenced_peer(const struct reservation *reservation)
@@ -55,7 +55,7 @@ uint64_t reservation_find_fenced_peer(const struct reservation *reservation)
 	const uint64_t own = reservation->config.key;
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	for (size_t i = 0; reservation->returns && i < reservation->key_count; i++) {
 		const uint64_t key = reservation->keys[i].key;
 
@@ -139,13 +139,15 @@ static bool all_were_read(const struct reservation *reservation)
 
 static void log_fenced_peer(struct reservation *reservation)
 {
-	const uint64_t outcast = reservation_find_fenced_peer(reservation);
+	const uint64_t fenced_peer = reservation_find_fenced_peer(reservation);
 	char owner_text[32];
 
-	if (outcast == 0 || outcast == reservation->outcast || !all_were_read(reservation))
+	if (fenced_peer == 0 || fenced_peer == reservation->fenced_peer ||
+	    !all_were_read(reservation))
 		return;
-	reservation->outcast = outcast;
-	reservation_key_describe(outcast, reservation->config.key, owner_text, sizeof(owner_text));
+	reservation->fenced_peer = fenced_peer;
+	reservation_key_describe(fenced_peer, reservation->config.key, owner_text,
+				 sizeof(owner_text));
 	events_report(reservation->map->manager->events, EVENT_FENCED_NODE_REGISTERED,
 		      &(struct event_subject){ .level = MANAGER_EVENT_WARNING,
 					       .noun = "reservation",

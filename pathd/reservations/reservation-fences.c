@@ -70,7 +70,7 @@ static void copy_keys(const struct reservation *reservation, struct store_keys *
 {
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	*out = (struct store_keys){
 		.generation = view.generation,
 		.count = (uint32_t)MIN_OF(reservation->key_count, (size_t)STORE_KEYS_MAX),
@@ -180,17 +180,17 @@ void reservation_store_fence(struct reservation *reservation, const struct reser
 	struct store_fence fence = {
 		.victim = done->victim,
 		.state = STORE_FENCE_DONE,
-		.met = dsm_reservation_won(reservation->unit),
+		.met = dsm_reservation_won(reservation->pr),
 		.requested_us = done->requested_us,
 		.ended_us = wall_clock_us(),
-		.ending = dsm_reservation_abort_method(reservation->unit),
+		.ending = dsm_reservation_abort_method(reservation->pr),
 		.before = reservation->before,
 	};
 
 	if (!fence.met && last && last->state == STORE_FENCE_DONE && last->met)
 		return; /* keep the record of the fence that actually preempted the key */
 	copy_keys(reservation, &fence.after);
-	snprintf(fence.who, sizeof(fence.who), "%s", done->who);
+	snprintf(fence.requester, sizeof(fence.requester), "%s", done->requester);
 	snprintf(fence.result, sizeof(fence.result), "%s", text);
 	save_fence(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
 }
@@ -240,7 +240,7 @@ int reservation_defer_fence(struct manager *manager, struct map_record *record,
 		fence = *last;
 		return save_fence(manager, record, &fence, done, owner, fault);
 	}
-	snprintf(fence.who, sizeof(fence.who), "%s", order->who);
+	snprintf(fence.requester, sizeof(fence.requester), "%s", order->requester);
 	code = save_fence(manager, record, &fence, done, owner, fault);
 	if (record->map && record->map->reservation)
 		reservation_update_paths(record->map->reservation);
@@ -262,7 +262,7 @@ static bool has_key_now(const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	for (size_t i = 0; i < view.nexus_count; i++)
 		if (view.state == DSM_RESERVATION_STATE_JOINED && view.nexuses[i].confirmed)
 			return true;
@@ -280,13 +280,13 @@ void reservation_retry_fence(struct reservation *reservation)
 	const uint64_t now_ms = manager_now_ms(map->manager);
 
 	if (!pending || reservation->ends || reservation->run ||
-	    now_ms < reservation->fence_retry_ms ||
-	    dsm_reservation_has_request(reservation->unit) || !has_key_now(reservation))
+	    now_ms < reservation->fence_retry_ms || dsm_reservation_has_request(reservation->pr) ||
+	    !has_key_now(reservation))
 		return;
 	reservation->fence_retry_ms =
 		now_ms + RETRY_INTERVALS * (uint64_t)reservation->config.check_interval_ms;
 	order.order.key = pending->victim;
-	order.who = pending->who;
+	order.requester = pending->requester;
 	order.requested_us = pending->requested_us;
 	manager_reservation_change(map->manager, &order, NULL, NULL);
 }
@@ -305,7 +305,7 @@ void reservation_cancel_deferred(struct manager *manager, const struct reservati
 	}
 }
 
-void reservation_cancel_fences(struct reservation *reservation, const char *who)
+void reservation_cancel_fences(struct reservation *reservation, const char *requester)
 {
 	struct manager *manager = reservation->map->manager;
 	struct map_record *record = reservation->map->record;
@@ -313,7 +313,7 @@ void reservation_cancel_fences(struct reservation *reservation, const char *who)
 	char why[100];
 
 	reservation->returns = false;
-	snprintf(why, sizeof(why), "cancelled by %s", who);
+	snprintf(why, sizeof(why), "cancelled by %s", requester);
 	while ((pending = reservation_pending_fence(manager, record))) {
 		const uint64_t victim = pending->victim;
 
@@ -329,7 +329,7 @@ const struct store_fence *reservation_fence_by_peer(const struct reservation *re
 	struct dsm_reservation_view view;
 	const struct store_fence *fence;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	fence = find(reservation->map->record, view.record->key);
 	return fence && fence->state == STORE_FENCE_BY_PEER ? fence : NULL;
 }
@@ -344,9 +344,9 @@ void reservation_note_fenced(struct reservation *reservation, const char *by)
 
 	if (reservation_fence_by_peer(reservation))
 		return; /* already recorded before this daemon started */
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	fence.victim = view.record->key;
-	snprintf(fence.who, sizeof(fence.who), "%s", by);
+	snprintf(fence.requester, sizeof(fence.requester), "%s", by);
 	copy_keys(reservation, &fence.after);
 	save_fence(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
 }

@@ -35,10 +35,10 @@ struct reservation_run {
 	uint64_t requested_us;
 	uint64_t begun_ms;
 	sd_event_source *timer; /* expires when the wait for unreachable LUNs ends */
-	char who[64];
+	char requester[64];
 	size_t running;
 	size_t count;
-	struct dsm_fence_order_lun *units; /* owned; parallel to ->map_ids */
+	struct dsm_fence_order_lun *luns; /* owned; parallel to ->map_ids */
 	uint32_t map_ids[];
 };
 
@@ -88,12 +88,12 @@ static void report_result(struct reservation_run *run, enum event event, const c
 				      .noun = "reservation",
 				      .object = object,
 			      },
-			      "%s by %s: %s%s", order, run->who, fault ? "failed: " : "",
+			      "%s by %s: %s%s", order, run->requester, fault ? "failed: " : "",
 			      fault ? fault->text : text);
 }
 
-static void tell(struct reservation_run *run, const char *object, const char *text,
-		 const struct fault *fault)
+static void report(struct reservation_run *run, const char *object, const char *text,
+		   const struct fault *fault)
 {
 	report_result(run, EVENT_STATE_CHANGE, object, text, fault);
 }
@@ -101,13 +101,13 @@ static void tell(struct reservation_run *run, const char *object, const char *te
 static void free_run(struct reservation_run *run)
 {
 	sd_event_source_disable_unref(run->timer);
-	free(run->units);
+	free(run->luns);
 	free(run);
 }
 
 static struct reservation_fence fence_of(const struct reservation_run *run)
 {
-	return (struct reservation_fence){ run->order.key, run->who, run->requested_us };
+	return (struct reservation_fence){ run->order.key, run->requester, run->requested_us };
 }
 
 static void complete_run(struct reservation_run *run)
@@ -150,7 +150,7 @@ static bool skip_exempt(struct reservation_run *run, const struct reservation *r
 	struct dsm_reservation_view view;
 	char text[256];
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	if (!run->all || !reservation_is_exempt(reservation, &run->order))
 		return false;
 	snprintf(text, sizeof(text), "skipped because this node is not registered: %s%s%s%s",
@@ -159,7 +159,7 @@ static bool skip_exempt(struct reservation_run *run, const struct reservation *r
 		 reservation_has_key(reservation, run->order.key)
 			 ? "; the key to fence is still registered"
 			 : "");
-	tell(run, reservation->map->record->stored.name, text, NULL);
+	report(run, reservation->map->record->stored.name, text, NULL);
 	return true;
 }
 
@@ -177,10 +177,11 @@ static void on_fence_deferred(void *owner, int code, const struct fault *fault)
 	cleanup(freep) struct deferred_fence *context = owner;
 	struct reservation_run *run = context->run;
 
-	tell(run, context->map,
-	     code < 0 ? NULL
-		      : "optional LUN is missing: it will be fenced before this node uses it again",
-	     code < 0 ? fault : NULL);
+	report(run, context->map,
+	       code < 0
+		       ? NULL
+		       : "optional LUN is missing: it will be fenced before this node uses it again",
+	       code < 0 ? fault : NULL);
 	run->running--;
 	advance(run);
 }
@@ -215,7 +216,7 @@ static void defer_fence(struct reservation_run *run, struct map_record *record)
 	} else {
 		fault_set(&fault, -ENOMEM, "cannot record the fence: out of memory");
 	}
-	tell(run, record->stored.name, NULL, &fault);
+	report(run, record->stored.name, NULL, &fault);
 }
 
 /* Only for requests on all maps: a node that returns must not have to wait for a failed array. */
@@ -273,13 +274,13 @@ int reservation_may_begin(const struct reservation *reservation, struct fault *f
 	 * Queue behind an automatic retry of a fence, because the requester cannot know when those
 	 * run.
 	 */
-	if (!dsm_reservation_has_request(reservation->unit) ||
+	if (!dsm_reservation_has_request(reservation->pr) ||
 	    (run && run->is_retry && !reservation->next_run))
 		return 0;
 	if (run)
 		format_request(run, order);
 	return fault_set(fault, -EALREADY, "another reservation request is in progress: %s%s%s",
-			 order, run ? " by " : "", run ? run->who : "");
+			 order, run ? " by " : "", run ? run->requester : "");
 }
 
 /* ---- running on each map ---- */
@@ -302,16 +303,16 @@ static void begin_map(struct reservation_run *run, struct map *map)
 		reservation_may_begin(map->reservation, &fault);
 	if (fault.code < 0) {
 		run->counted = true;
-		tell(run, map->record->stored.name, NULL, &fault);
+		report(run, map->record->stored.name, NULL, &fault);
 		return;
 	}
 	run->running++;
-	if (dsm_reservation_has_request(map->reservation->unit)) {
+	if (dsm_reservation_has_request(map->reservation->pr)) {
 		map->reservation->next_run = run;
 		return;
 	}
 	if (run->order.force && is_join(run))
-		reservation_cancel_fences(map->reservation, run->who);
+		reservation_cancel_fences(map->reservation, run->requester);
 	map->reservation->run = run;
 	map->reservation->noted = false;
 	reservation_feed(map->reservation, &event);
@@ -357,16 +358,16 @@ static struct reservation *choose_next(const struct reservation_run *run)
 	for (size_t i = 0; i < run->count; i++) {
 		const struct reservation *reservation = find_running(run, i);
 
-		run->units[i].turn = reservation ? dsm_reservation_fence_phase(reservation->unit)
-				     : is_next(run, i) ? DSM_FENCE_PHASE_READING
-						       : DSM_FENCE_PHASE_DONE;
-		run->units[i].reached = is_next(run, i) ||
-					(reservation && reservation->map->in_service > 0);
+		run->luns[i].turn = reservation       ? dsm_reservation_fence_phase(reservation->pr)
+				    : is_next(run, i) ? DSM_FENCE_PHASE_READING
+						      : DSM_FENCE_PHASE_DONE;
+		run->luns[i].reached = is_next(run, i) ||
+				       (reservation && reservation->map->in_service > 0);
 	}
-	next = dsm_fence_order_next(run->units, run->count, waited_ms, run->won);
+	next = dsm_fence_order_next(run->luns, run->count, waited_ms, run->won);
 	if (next == run->count)
 		return NULL;
-	run->units[next].gone_ms = waited_ms;
+	run->luns[next].gone_ms = waited_ms;
 	return find_running(run, next);
 }
 
@@ -386,8 +387,8 @@ static void abandon_missing_luns(struct reservation_run *run)
 		if (!reservation || !may_skip_missing(run) ||
 		    !reservation_is_missing(reservation->map))
 			continue;
-		dsm_reservation_view(reservation->unit, &view);
-		at_ms = MAX_OF(view.heard_ms, run->begun_ms) + DSM_FENCE_NO_PATH_MS;
+		dsm_reservation_view(reservation->pr, &view);
+		at_ms = MAX_OF(view.last_response_ms, run->begun_ms) + DSM_FENCE_NO_PATH_MS;
 		if (manager_now_ms(run->manager) >= at_ms)
 			reservation_feed(reservation, &end);
 		else
@@ -427,10 +428,10 @@ static void begin(struct reservation_run *run)
 		if (map && map->reservation)
 			begin_map(run, map);
 		else
-			tell(run, "a map", NULL,
-			     &(struct fault){
-				     .code = -ENOENT,
-				     .text = "the map was removed before the request started" });
+			report(run, "a map", NULL,
+			       &(struct fault){
+				       .code = -ENOENT,
+				       .text = "the map was removed before the request started" });
 	}
 	run->busy = false;
 	advance(run);
@@ -495,10 +496,10 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 	if (!untouched &&
 	    (!fault || !(skip_exempt(run, reservation) ||
 			 (fault->code == -ENODATA && skip_missing(run, reservation->map))))) {
-		tell(run, reservation->map->record->stored.name, text, fault);
+		report(run, reservation->map->record->stored.name, text, fault);
 		run->counted = true;
 	}
-	run->won |= dsm_reservation_won(reservation->unit) &&
+	run->won |= dsm_reservation_won(reservation->pr) &&
 		    reservation_is_arbiter(reservation->map);
 	if (reservation->ends)
 		map_touch(reservation->map);
@@ -520,7 +521,7 @@ void reservation_on_done(struct reservation *reservation)
 {
 	struct fault fault = { 0 };
 	const char *text;
-	const int result = dsm_reservation_result(reservation->unit, &text);
+	const int result = dsm_reservation_result(reservation->pr, &text);
 
 	if (!reservation->run) {
 		reservation_on_translated(reservation);
@@ -622,7 +623,7 @@ static void report_unreached(struct reservation_run *run)
 		if (!nexus->reached && is_first_of_target(nexus) &&
 		    is_unreached(run->manager, nexus->target) &&
 		    !config_optional_for_fence(run->manager->setup.config, nexus->target))
-			tell(run, nexus->target, NULL, &fault);
+			report(run, nexus->target, NULL, &fault);
 }
 
 /* Lets this node unregister its keys even if reservations are no longer configured. */
@@ -651,11 +652,11 @@ static void prepare_ordered_fence(struct reservation_run *run)
 	run->order.await_proceed = true;
 	if (*arbiter && !reservation_is_arbiter(first)) {
 		run->delay_preempt = true;
-		tell(run, arbiter,
-		     map_record_find(run->manager, arbiter)
-			     ? "cannot be the arbiter: several LUNs report this WWID"
-			     : "the arbiter is unavailable: nodes that can reach it take precedence",
-		     NULL);
+		report(run, arbiter,
+		       map_record_find(run->manager, arbiter)
+			       ? "cannot be the arbiter: several LUNs report this WWID"
+			       : "the arbiter is unavailable: nodes that can reach it take precedence",
+		       NULL);
 	}
 	timer_set(run->timer, run->begun_ms + DSM_FENCE_NO_PATH_MS);
 }
@@ -671,10 +672,9 @@ static int new_run(struct manager *manager, size_t count, const struct manager_r
 	run->manager = manager;
 	run->begun_ms = manager_now_ms(manager);
 	run->count = count;
-	run->units = calloc(count, sizeof(*run->units));
-	code = run->units
-		       ? timer_new(manager->setup.event, on_wait_expired, run, &run->timer, fault)
-		       : fault_set(fault, -ENOMEM, "out of memory");
+	run->luns = calloc(count, sizeof(*run->luns));
+	code = run->luns ? timer_new(manager->setup.event, on_wait_expired, run, &run->timer, fault)
+			 : fault_set(fault, -ENOMEM, "out of memory");
 	if (code == 0)
 		code = command_new(manager, reply, &run->command, fault);
 	if (code < 0)
@@ -706,7 +706,8 @@ int manager_reservation_change(struct manager *manager,
 	run->all = !order->map;
 	run->is_retry = order->requested_us != 0;
 	run->requested_us = order->requested_us ? order->requested_us : wall_clock_us();
-	snprintf(run->who, sizeof(run->who), "%s", order->who ? order->who : "somebody");
+	snprintf(run->requester, sizeof(run->requester), "%s",
+		 order->requester ? order->requester : "somebody");
 	for (size_t i = 0; i < count; i++)
 		run->map_ids[i] = maps[i]->id;
 	if (reservation_is_fence(&order->order) && run->all)

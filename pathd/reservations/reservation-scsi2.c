@@ -25,7 +25,7 @@ bool reservation_allows_writes(const struct reservation *reservation)
 	const struct map *map = reservation->map;
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	if (view.record->intent != DSM_RESERVATION_IN)
 		return true;
 	return !reservation_pending_fence(map->manager, map->record) &&
@@ -36,9 +36,9 @@ bool reservation_allows_writes(const struct reservation *reservation)
 
 static void send_response(struct reservation_scsi2_state *above)
 {
-	const struct dsm_scsi2_response *answer = &above->scsi2.answer;
+	const struct dsm_scsi2_response *response = &above->scsi2.response;
 
-	scsi_reply(answer->status, answer->key, answer->asc, take(above->done), above->owner);
+	scsi_reply(response->status, response->key, response->asc, take(above->done), above->owner);
 }
 
 static void execute_action(struct reservation *reservation, enum dsm_scsi2_action action)
@@ -49,8 +49,8 @@ static void execute_action(struct reservation *reservation, enum dsm_scsi2_actio
 	};
 	struct dsm_reservation_view view;
 
-	if (action == DSM_SCSI2_REQUEST && dsm_reservation_has_request(reservation->unit)) {
-		dsm_reservation_view(reservation->unit, &view);
+	if (action == DSM_SCSI2_REQUEST && dsm_reservation_has_request(reservation->pr)) {
+		dsm_reservation_view(reservation->pr, &view);
 		action = dsm_scsi2_request_done(&reservation->above.scsi2, -EALREADY, &view);
 	}
 	if (action == DSM_SCSI2_REQUEST)
@@ -63,11 +63,11 @@ void reservation_on_translated(struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
 	const char *text;
-	const int result = dsm_reservation_result(reservation->unit, &text);
+	const int result = dsm_reservation_result(reservation->pr, &text);
 
 	if (!reservation->above.done)
 		return;
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	execute_action(reservation,
 		       dsm_scsi2_request_done(&reservation->above.scsi2, result, &view));
 }
@@ -82,7 +82,7 @@ bool reservation_translate(struct reservation *reservation,
 
 	if (!reservation_is_scsi2(reservation))
 		return false;
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	action = command->reset ? dsm_scsi2_reset(&above->scsi2)
 				: dsm_scsi2_command(&above->scsi2, command->cdb, &view);
 	if (action == DSM_SCSI2_PASS)

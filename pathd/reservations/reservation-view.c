@@ -19,7 +19,7 @@ const char *reservation_why_unavailable(const struct map *map)
 		return map->manager->node.corosync
 			       ? "corosync has not provided the cluster and node IDs"
 			       : "this node has no key: set cluster-id and node-id";
-	dsm_reservation_view(map->reservation->unit, &view);
+	dsm_reservation_view(map->reservation->pr, &view);
 	return view.state == DSM_RESERVATION_STATE_UNSUPPORTED
 		       ? "the LUN does not support persistent reservations"
 		       : NULL;
@@ -30,7 +30,7 @@ bool reservation_is_checking(const struct map *map)
 	struct dsm_reservation_view view = { 0 };
 
 	if (map->reservation)
-		dsm_reservation_view(map->reservation->unit, &view);
+		dsm_reservation_view(map->reservation->pr, &view);
 	return view.checking;
 }
 
@@ -40,7 +40,7 @@ bool reservation_is_joining(const struct map *map)
 
 	if (!map->reservation)
 		return false;
-	dsm_reservation_view(map->reservation->unit, &view);
+	dsm_reservation_view(map->reservation->pr, &view);
 	return view.state == DSM_RESERVATION_STATE_JOINING;
 }
 
@@ -50,7 +50,7 @@ bool reservation_is_fenced(const struct reservation *reservation)
 
 	if (!reservation)
 		return false;
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	return view.state == DSM_RESERVATION_STATE_FENCED;
 }
 
@@ -60,7 +60,7 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 
 	if (!map->reservation || map->reservation->ends)
 		return NULL;
-	dsm_reservation_view(map->reservation->unit, &view);
+	dsm_reservation_view(map->reservation->pr, &view);
 	*state = view.state;
 	switch (view.state) {
 	case DSM_RESERVATION_STATE_LEFT:
@@ -95,9 +95,9 @@ void reservation_fill_table(const struct map *map, struct map_table *table)
 
 	if (!map->reservation || map->reservation->ends)
 		return;
-	dsm_reservation_view(map->reservation->unit, &view);
+	dsm_reservation_view(map->reservation->pr, &view);
 	table->protected = true;
-	table->blocked = dsm_reservation_blocked(map->reservation->unit);
+	table->blocked = dsm_reservation_blocked(map->reservation->pr);
 	table->checks = view.checks;
 }
 
@@ -204,17 +204,17 @@ static const char *why_not_protected(const struct map *map)
 static void describe_pending_fence(const struct map *map, char text[160])
 {
 	const struct store_fence *pending = reservation_pending_fence(map->manager, map->record);
-	const uint64_t outcast = reservation_find_fenced_peer(map->reservation);
+	const uint64_t fenced_peer = reservation_find_fenced_peer(map->reservation);
 	char owner_text[32];
 
 	text[0] = '\0';
-	if ((!pending && outcast == 0) || map->reservation->ends)
+	if ((!pending && fenced_peer == 0) || map->reservation->ends)
 		return;
-	reservation_key_describe(pending ? pending->victim : outcast, map->manager->node.key,
+	reservation_key_describe(pending ? pending->victim : fenced_peer, map->manager->node.key,
 				 owner_text, sizeof(owner_text));
 	if (pending)
 		snprintf(text, 160, "not used until %s is fenced on this LUN, as requested by %s",
-			 owner_text, pending->who);
+			 owner_text, pending->requester);
 	else
 		snprintf(text, 160,
 			 "not used until %s registers on a deciding LUN or its key is "
@@ -222,12 +222,12 @@ static void describe_pending_fence(const struct map *map, char text[160])
 			 owner_text);
 }
 
-static bool all_are_down(const struct map *map, const struct dsm_reservation_view *unit)
+static bool all_are_down(const struct map *map, const struct dsm_reservation_view *view)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map) {
-		const struct dsm_reservation_nexus *nexus = find(unit, path->id);
+		const struct dsm_reservation_nexus *nexus = find(view, path->id);
 
 		if (nexus && nexus->path.nexus != 0)
 			return false;
@@ -236,27 +236,27 @@ static bool all_are_down(const struct map *map, const struct dsm_reservation_vie
 }
 
 static void put_reason(struct json_object *out, const struct map *map,
-		       const struct dsm_reservation_view *unit)
+		       const struct dsm_reservation_view *view)
 {
-	const char *reason = unit->reason;
+	const char *reason = view->reason;
 	char pending[160];
 
 	describe_pending_fence(map, pending);
 	if (!*reason)
 		reason = pending;
-	if (!*reason && all_are_down(map, unit))
+	if (!*reason && all_are_down(map, view))
 		reason = "last known state: all paths are down";
 	put_text(out, "reason", reason);
 }
 
 static void put_lists(struct json_object *out, const struct map *map,
-		      const struct dsm_reservation_view *unit)
+		      const struct dsm_reservation_view *view)
 {
 	const struct reservation *reservation = map->reservation;
 	/*
 	 * If the record has no key, use the key derived from the node's IDs to recognize its peers.
 	 */
-	const uint64_t own = unit->record->key != 0 ? unit->record->key : map->manager->node.key;
+	const uint64_t own = view->record->key != 0 ? view->record->key : map->manager->node.key;
 	struct json_object *keys = json_object_new_array();
 	struct json_object *paths = json_object_new_array();
 	const struct path *path;
@@ -267,7 +267,7 @@ static void put_lists(struct json_object *out, const struct map *map,
 							       reservation->keys[i].registrations,
 							       own));
 	list_for_each(path, &map->paths, in_map)
-		json_object_array_add(paths, describe_path(path, find(unit, path->id)));
+		json_object_array_add(paths, describe_path(path, find(view, path->id)));
 	put(out, "keys", keys);
 	put(out, "paths", paths);
 }
@@ -286,19 +286,19 @@ static void put_unprotected(struct json_object *out, const struct map *map)
 
 static void put_protected(struct json_object *out, const struct map *map)
 {
-	struct dsm_reservation_view unit;
+	struct dsm_reservation_view view;
 
-	dsm_reservation_view(map->reservation->unit, &unit);
-	put_text(out, "state", reservation_state_name(unit.state));
-	put_reason(out, map, &unit);
-	reservation_put_key(out, "key", unit.record->key);
+	dsm_reservation_view(map->reservation->pr, &view);
+	put_text(out, "state", reservation_state_name(view.state));
+	put_reason(out, map, &view);
+	reservation_put_key(out, "key", view.record->key);
 	put_text(out, "type",
-		 unit.reservation_known ? scsi_pr_type_name(unit.reservation.type) : "");
-	reservation_put_key(out, "holder", unit.reservation_known ? unit.reservation.key : 0);
-	if (unit.keys_known)
-		put_number(out, "generation", unit.generation);
+		 view.reservation_known ? scsi_pr_type_name(view.reservation.type) : "");
+	reservation_put_key(out, "holder", view.reservation_known ? view.reservation.key : 0);
+	if (view.keys_known)
+		put_number(out, "generation", view.generation);
 	put_flag(out, "missing", reservation_is_missing(map));
-	put_lists(out, map, &unit);
+	put_lists(out, map, &view);
 }
 
 struct json_object *manager_describe_reservations(struct manager *manager, const char *map)

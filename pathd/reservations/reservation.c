@@ -83,7 +83,7 @@ static void log_state(struct reservation *reservation)
 	struct dsm_reservation_view view;
 	char peers[100] = "";
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	if (view.state == DSM_RESERVATION_STATE_JOINING ||
 	    view.state == DSM_RESERVATION_STATE_LEAVING)
 		return;
@@ -127,10 +127,10 @@ static void update_path_access(struct reservation *reservation)
 
 	reservation->lets_write = reservation_allows_writes(reservation);
 	list_for_each(path, &reservation->map->paths, in_map) {
-		const bool allowed = reservation->ends ||
-				     (reservation->lets_write &&
-				      dsm_reservation_allows_io(reservation->unit, path->id,
-								path->nexus->number));
+		const bool allowed =
+			reservation->ends ||
+			(reservation->lets_write &&
+			 dsm_reservation_allows_io(reservation->pr, path->id, path->nexus->number));
 
 		if (allowed && !path->registered) {
 			path->admission++;
@@ -176,7 +176,7 @@ static void store_record(struct reservation *reservation)
 	struct stored *stored = calloc(1, sizeof(*stored));
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(reservation->unit, &view);
+	dsm_reservation_view(reservation->pr, &view);
 	map->record->reservation = *view.record;
 	if (reservation->ends)
 		map_touch(map);
@@ -236,7 +236,7 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 	uint32_t todo;
 
 	event->now_ms = manager_now_ms(reservation->map->manager);
-	todo = dsm_reservation_handle(reservation->unit, event);
+	todo = dsm_reservation_handle(reservation->pr, event);
 	if (todo & DSM_RESERVATION_DO_SHOW)
 		cache_keys(reservation, event->data, event->data_length);
 	if (todo & DSM_RESERVATION_DO_LOG)
@@ -244,7 +244,7 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 	if (todo & DSM_RESERVATION_DO_GATE)
 		update_path_access(reservation);
 	reservation_update_paths(reservation);
-	if (dsm_reservation_wake(reservation->unit, &wake_ms))
+	if (dsm_reservation_wake(reservation->pr, &wake_ms))
 		timer_set(reservation->timer, wake_ms);
 	else
 		timer_stop(reservation->timer);
@@ -302,7 +302,7 @@ static bool may_rejoin(const struct map *map)
 static void read_config(const struct map *map, struct dsm_reservation_config *out)
 {
 	const struct config_reservation *config = &map->manager->setup.config->reservation;
-	const struct dsm_quirks *quirks = dsm_quirks(&map->unit.identity, map->unit.product.vendor);
+	const struct dsm_quirks *quirks = dsm_quirks(&map->lun.identity, map->lun.product.vendor);
 
 	memset(out, 0, sizeof(*out));
 	out->key = map->manager->node.key;
@@ -364,7 +364,7 @@ void reservation_free(struct reservation *reservation)
 	reservation_abort_scsi2(reservation);
 	sd_event_source_disable_unref(reservation->timer);
 	free(reservation->keys);
-	free(reservation->unit);
+	free(reservation->pr);
 	free(reservation);
 }
 
@@ -376,9 +376,9 @@ static struct reservation *reservation_new(struct map *map)
 	if (!reservation)
 		return NULL;
 	reservation->map = map;
-	reservation->unit = calloc(1, dsm_reservation_size());
-	if (!reservation->unit || timer_new(map->manager->setup.event, on_timer, reservation,
-					    &reservation->timer, NULL) < 0) {
+	reservation->pr = calloc(1, dsm_reservation_size());
+	if (!reservation->pr || timer_new(map->manager->setup.event, on_timer, reservation,
+					  &reservation->timer, NULL) < 0) {
 		reservation_free(reservation);
 		return NULL;
 	}
@@ -391,7 +391,7 @@ static struct reservation *reservation_new(struct map *map)
 	reservation->returns = reservation->may_be_missing &&
 			       (!map->manager->adoption.running ||
 				strcmp(record->boot, map->manager->node.boot) != 0);
-	dsm_reservation_init(reservation->unit, &reservation->config,
+	dsm_reservation_init(reservation->pr, &reservation->config,
 			     record->intent == DSM_RESERVATION_NEW ? NULL : record,
 			     manager_now_ms(map->manager));
 	return reservation;
@@ -402,7 +402,7 @@ static struct reservation *reservation_new(struct map *map)
 static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 {
 	const struct nexus *nexus = path->nexus;
-	const struct dsm_port *port = &path->dsm.unit.port;
+	const struct dsm_port *port = &path->dsm.lun.port;
 
 	*out = (struct dsm_reservation_path){
 		.id = path->id,

@@ -36,7 +36,7 @@ struct reservation_scsi2_state {
 struct reservation {
 	struct map *map;
 	struct dsm_reservation_config config;
-	struct dsm_reservation *unit; /* the state machine; owned */
+	struct dsm_reservation *pr; /* the state machine; owned */
 	sd_event_source *timer;
 	struct task *task;                    /* the outstanding command, or NULL */
 	struct reservation_run *run;          /* the running request, or NULL */
@@ -49,9 +49,9 @@ struct reservation {
 	uint64_t fence_retry_ms;                /* earliest time to retry a pending fence */
 	char fence_retry_error[FAULT_TEXT_MAX]; /* error of the last retry, or "" */
 	bool may_be_missing;                    /* cached result of map_record_is_optional() */
-	bool returns;     /* the LUN is optional, and has not been used since it was missing */
-	uint64_t back_ms; /* when the missing LUN reappeared; 0: it is still missing */
-	uint64_t outcast; /* last logged result of reservation_find_fenced_peer() */
+	bool returns;         /* the LUN is optional, and has not been used since it was missing */
+	uint64_t back_ms;     /* when the missing LUN reappeared; 0: it is still missing */
+	uint64_t fenced_peer; /* last logged result of reservation_find_fenced_peer() */
 	enum dsm_reservation_state logged;
 	uint64_t lost_ms; /* when the LUN was found to have lost all keys; 0: it has not */
 	struct reservation_scsi2_state above;
@@ -92,8 +92,8 @@ void reservation_execute(struct reservation *reservation);
 /* reservation-fences.c */
 /** A fence request. */
 struct reservation_fence {
-	uint64_t victim; /* key of the node to fence */
-	const char *who; /* the requester */
+	uint64_t victim;       /* key of the node to fence */
+	const char *requester; /* the requester */
 	uint64_t requested_us;
 };
 /**
@@ -132,8 +132,8 @@ const struct store_fence *reservation_pending_fence(const struct manager *manage
 						    const struct map_record *record);
 /** Executes a pending fence, if that is possible now. */
 void reservation_retry_fence(struct reservation *reservation);
-/** Cancels the LUN's pending fences, because the administrator @who has forced a join. */
-void reservation_cancel_fences(struct reservation *reservation, const char *who);
+/** Cancels the LUN's pending fences, because the administrator @requester has forced a join. */
+void reservation_cancel_fences(struct reservation *reservation, const char *requester);
 /** Record that this node was fenced, or has joined again. @by: for example "node 2 or node 3" */
 void reservation_note_fenced(struct reservation *reservation, const char *by);
 void reservation_note_joined(struct reservation *reservation);

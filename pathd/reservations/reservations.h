@@ -46,7 +46,7 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_request order;
-	const char *who; /* the requester, for the log; NULL: unknown */
+	const char *requester; /* the requester, for the log; NULL: unknown */
 	/*
 	 * resumes the pending fence that was requested at this time (since 1970); 0: a new request
 	 */

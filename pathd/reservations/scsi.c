@@ -67,7 +67,7 @@ static void forward_unit_attention(const struct scsi_pass *pass, const struct pl
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
 	cleanup(freep) struct scsi_pass *pass = command->owner;
-	const struct manager_scsi_response answer = {
+	const struct manager_scsi_response response = {
 		.status = result->status,
 		.sense = result->sense,
 		.sense_length = result->sense_length,
@@ -90,7 +90,7 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 	else if (result->outcome != PLANE_OUTCOME_RESPONSE)
 		fault_set(&fault, -ENODATA,
 			  "no response: the command may or may not have been executed");
-	pass->done(pass->owner, fault.code < 0 ? NULL : &answer, fault.code < 0 ? &fault : NULL);
+	pass->done(pass->owner, fault.code < 0 ? NULL : &response, fault.code < 0 ? &fault : NULL);
 }
 
 void scsi_passes_free(struct manager *manager)
@@ -220,13 +220,13 @@ static bool is_managed_pr_command(const struct map *map, const struct manager_sc
 void scsi_reply(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, void *owner)
 {
 	const uint8_t sense[18] = { [0] = 0x70, [2] = key, [7] = 10, [12] = asc };
-	const struct manager_scsi_response answer = {
+	const struct manager_scsi_response response = {
 		.status = status,
 		.sense = sense,
 		.sense_length = status == SCSI_CHECK_CONDITION ? sizeof(sense) : 0,
 	};
 
-	done(owner, &answer, NULL);
+	done(owner, &response, NULL);
 }
 
 static int send_to_map(struct manager *manager, const struct manager_scsi_command *command,
@@ -295,7 +295,7 @@ static int send_to_lun(struct manager *manager, const struct manager_scsi_comman
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in", nexus->id);
 	luns_sync_disks(nexus); /* disks that exist before this query count as attached */
 	if (command->cdb[0] == SCSI_REPORT_LUNS && !list_empty(&nexus->paths) &&
-	    nexus->state == MANAGER_SESSION_UP && !nexus->doubted)
+	    nexus->state == MANAGER_SESSION_UP && !nexus->needs_revalidation)
 		lun_revalidate_poll(nexus);
 	return send_command(nexus, nexus_lun(nexus, command->lun), command, done, owner, fault);
 }

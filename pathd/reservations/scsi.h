@@ -32,8 +32,8 @@ struct manager_scsi_response {
 	size_t data_length;
 };
 
-/** @fault is set if there was no response. Otherwise @answer is valid during the call. */
-typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response *answer,
+/** @fault is set if there was no response. Otherwise @response is valid during the call. */
+typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response *response,
 				const struct fault *fault);
 
 /**

@@ -273,7 +273,7 @@ static bool has_undrained_writes(const struct map *map)
 
 	list_for_each(drain, &map->manager->write_drains, node)
 		for (size_t i = 0; i < drain->count; i++)
-			if (!drain->units[i].over && map_path(map, drain->units[i].path_id))
+			if (!drain->luns[i].over && map_path(map, drain->luns[i].path_id))
 				return true;
 	return !may_open(map);
 }

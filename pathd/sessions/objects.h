@@ -28,14 +28,14 @@ struct portal {
 	uint64_t discovered_us;
 	unsigned int auth_attempt;         /* of the running discovery, for iscsi_chap_offer() */
 	struct discovery_run *run;         /* the running SendTargets discovery, or NULL */
-	struct portal_result *answer;      /* discovery result that is being applied, or NULL */
+	struct portal_result *result;      /* discovery result that is being applied, or NULL */
 	struct portal_result_writer *kept; /* last result, while it is being stored; or NULL */
-	sd_event_source *ask_again;        /* timer for the next discovery; created on first use */
+	sd_event_source *retry_query;      /* timer for the next discovery; created on first use */
 	uint32_t pause_ms;     /* current retry delay; 0: the last discovery succeeded */
 	struct list commands;  /* commands that wait for the discovery */
 	struct list instances; /* struct target_instance: the targets it reported */
 	size_t instance_count;
-	uint32_t answers; /* number of discovery results so far */
+	uint32_t result_count; /* number of discovery results so far */
 	/* targets last seen in a result numbered below this are kept if missing */
 	uint32_t keep_targets_below;
 	struct isns_server *isns; /* owned; NULL: SendTargets */
@@ -53,7 +53,7 @@ struct target_instance {
 	/* static: holds only options; has addresses only while a configured login lists some */
 	bool hidden;
 	struct list of_portal; /* in portal->instances; unlinked if static */
-	uint32_t answer;       /* number of the portal's last result that listed it */
+	uint32_t response;     /* number of the portal's last result that listed it */
 	char mechanism[ISCSI_ADDRESS_TEXT_SIZE + 16];
 	/* static: inherited by logins; shared; otherwise NULL */
 	const struct store_options *options;
@@ -135,7 +135,7 @@ struct session_previous {
 	const char *name;                    /* previous initiator name; NULL: none */
 	/* mask of the previous settings that the current or next login uses; see previous-credentials.c */
 	unsigned int way;
-	bool told; /* the fallback to the previous settings was reported */
+	bool reported; /* the fallback to the previous settings was reported */
 };
 
 struct session {
@@ -150,7 +150,7 @@ struct session {
 	bool kept_for_boot;     /* that record exists */
 	struct session_previous former;
 	uint32_t path_timeout_ms; /* value last passed to the data plane */
-	bool told;                /* the error of this outage was logged */
+	bool reported;            /* the error of this outage was logged */
 	bool forgotten;           /* plane_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;

@@ -188,7 +188,7 @@ static bool has_verified_path(const struct session *session)
 static void rearm_warning(struct session_previous *former)
 {
 	if (!former->options && !former->name)
-		former->told = false;
+		former->reported = false;
 }
 
 bool previous_name_on_settled(struct session *session)
@@ -208,10 +208,11 @@ bool previous_name_on_settled(struct session *session)
 	former->way = USE_OLD_NAME;
 	nexus_set_state(
 		&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-		former->told ? NULL
-			     : "the target presents no LUNs to the new initiator name; logging in "
-			       "with the previous name. Update the target's configuration");
-	former->told = true;
+		former->reported
+			? NULL
+			: "the target presents no LUNs to the new initiator name; logging in "
+			  "with the previous name. Update the target's configuration");
+	former->reported = true;
 	session_log_out(session, manager->setup.config->session.logout_drain_ms);
 	return false;
 }
@@ -258,9 +259,9 @@ static void warn_fallback(struct session *session)
 							      : "initiator name and credentials";
 	char name[16];
 
-	if (former->way == 0 || former->told)
+	if (former->way == 0 || former->reported)
 		return;
-	former->told = true;
+	former->reported = true;
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
 	events_report(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },

@@ -268,7 +268,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	if (!session->kept_for_boot)
 		login_keep_for_boot(session);
 	session->nexus.reached = true;
-	session->told = false;
+	session->reported = false;
 	session->link.up_ms = manager_now_ms(session->nexus.manager);
 	session->retry.attempts = 0;
 	session->retry.auth_attempt = 0;

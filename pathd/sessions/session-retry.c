@@ -70,8 +70,8 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 	timer_set(session->retry.timer, session->retry.at_ms);
 	session->nexus.refused = refused || is_login_status(&session->retry.fault);
 	nexus_set_state(&session->nexus, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_WAITING,
-			session->told ? NULL : session->retry.fault.text);
-	session->told = true;
+			session->reported ? NULL : session->retry.fault.text);
+	session->reported = true;
 	nexus_adoption_end(&session->nexus); /* maps stop waiting for an adopted session */
 }
 

@@ -13,8 +13,8 @@ static struct write_drain_lun *lun_of_task(const struct task *task)
 	const struct write_drain *drain = task->owner;
 
 	for (size_t i = 0; i < drain->count; i++)
-		if (drain->units[i].task == task)
-			return &drain->units[i];
+		if (drain->luns[i].task == task)
+			return &drain->luns[i];
 	return NULL;
 }
 
@@ -122,6 +122,6 @@ void task_barrier(struct path *path, struct write_drain *drain, struct write_dra
 		return;
 	entry->task = task;
 	task->owner = drain;
-	dsm_barrier_init(&task->room->barrier, path->dsm.unit.geometry.block_bytes);
+	dsm_barrier_init(&task->room->barrier, path->dsm.lun.geometry.block_bytes);
 	step(task, &start);
 }

@@ -59,7 +59,7 @@ static bool listed(const struct write_drain_other_portal *elsewhere,
 		   const struct write_drain_route *route)
 {
 	for (size_t i = 0; i < elsewhere->count; i++)
-		if (same_route(&elsewhere->ways[i], route))
+		if (same_route(&elsewhere->routes[i], route))
 			return true;
 	return false;
 }
@@ -79,7 +79,7 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 	const struct path *path;
 
 	list_for_each(path, &other->nexus.paths, node)
-		if (write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes, 0) <
+		if (write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, 0) <
 		    0)
 			return;
 	drain->complete = true;
@@ -111,7 +111,7 @@ static void collect_routes(struct write_drain *drain)
 			continue;
 		if (!drain->complete)
 			copy_lun_list(drain, other);
-		elsewhere->ways[elsewhere->count++] = route;
+		elsewhere->routes[elsewhere->count++] = route;
 	}
 }
 
@@ -137,7 +137,7 @@ static void try_next(struct write_drain *drain);
 
 static const char *portal_name(const struct write_drain *drain)
 {
-	return drain->elsewhere.ways[drain->elsewhere.next - 1].address.host;
+	return drain->elsewhere.routes[drain->elsewhere.next - 1].address.host;
 }
 
 static void on_outstanding(void *owner, uint64_t lun, bool out)
@@ -169,7 +169,7 @@ static void on_barrier(void *owner, const struct fault *fault)
 
 	drain->elsewhere.barrier = NULL;
 	for (size_t i = 0; i < drain->count; i++)
-		write_drain_set_barrier(drain, &drain->units[i], false);
+		write_drain_set_barrier(drain, &drain->luns[i], false);
 	if (fault || !drain->elsewhere.same_nexus) {
 		try_next(drain);
 		return;
@@ -186,7 +186,7 @@ static void on_barrier(void *owner, const struct fault *fault)
 
 static const struct barrier_events barrier_events = {
 	.out = on_outstanding,
-	.unit = on_lun_done,
+	.lun_done = on_lun_done,
 	.ended = on_barrier,
 };
 
@@ -198,21 +198,21 @@ static int start_barriers(struct write_drain *drain, int fd,
 			  const struct iscsi_negotiated *negotiated)
 {
 	const struct plane_session_timers timers = session_timers(drain->session);
-	cleanup(freep) struct barrier_lun *units = calloc(drain->count + 1, sizeof(*units));
+	cleanup(freep) struct barrier_lun *luns = calloc(drain->count + 1, sizeof(*luns));
 	struct fault fault;
 	size_t count = 0;
 
-	if (!units) {
+	if (!luns) {
 		close(fd);
 		return -ENOMEM;
 	}
 	for (size_t i = 0; i < drain->count; i++) {
-		const struct write_drain_lun *entry = &drain->units[i];
+		const struct write_drain_lun *entry = &drain->luns[i];
 
 		if (drain->elsewhere.same_nexus && !entry->over)
-			units[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
+			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
 	}
-	return barrier_start(drain->manager->setup.event, fd, negotiated, units, count,
+	return barrier_start(drain->manager->setup.event, fd, negotiated, luns, count,
 			     timers.path_timeout_ms, &barrier_events, drain,
 			     &drain->elsewhere.barrier, &fault);
 }
@@ -256,7 +256,7 @@ void write_drain_own_portal(struct session *session, int fd,
 	 */
 	write_drain_login_stop(session->drain);
 	session->drain->logged_in = true;
-	elsewhere->ways[0] = route_of(session);
+	elsewhere->routes[0] = route_of(session);
 	elsewhere->count = elsewhere->next = 1;
 	drain_on_connection(session->drain, fd, negotiated);
 }
@@ -268,7 +268,7 @@ static bool log_in_next(struct write_drain *drain)
 	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
 
 	while (elsewhere->next < elsewhere->count) {
-		const struct write_drain_route *route = &elsewhere->ways[elsewhere->next++];
+		const struct write_drain_route *route = &elsewhere->routes[elsewhere->next++];
 		struct login_plan plan;
 		struct fault fault;
 		int code = session_plan(drain->session, &plan, &fault);

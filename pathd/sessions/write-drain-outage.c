@@ -71,8 +71,7 @@ static bool is_stalled_in_kernel(const struct write_drain *drain,
 	const struct manager *manager = drain->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	return ops->unit_stalled &&
-	       ops->unit_stalled(manager->plane, drain->session_id, entry->lun);
+	return ops->lun_stalled && ops->lun_stalled(manager->plane, drain->session_id, entry->lun);
 }
 
 /* ---- the timeout ---- */
@@ -128,7 +127,7 @@ static bool block_stalled_maps(struct write_drain *drain)
 	bool all = true;
 
 	for (size_t i = 0; i < drain->count; i++) {
-		struct write_drain_lun *entry = &drain->units[i];
+		struct write_drain_lun *entry = &drain->luns[i];
 		struct map *map = drain_map(drain, entry);
 
 		if (entry->over)
@@ -150,7 +149,7 @@ void drain_release(struct write_drain *drain)
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
 	/* The kernel releases the I/O of all LUNs of a session together. */
-	if (!ops->unit_stalled || drain->released || !block_stalled_maps(drain))
+	if (!ops->lun_stalled || drain->released || !block_stalled_maps(drain))
 		return;
 	drain->released = true;
 	ops->session_drained(manager->plane, drain->session_id, drain->nexus, NULL);
@@ -166,9 +165,9 @@ static const struct write_drain_lun *undrained_lun(const struct write_drain *dra
 						   const struct map *map)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->units[i].over &&
-		    strcmp(drain->units[i].wwid, map->record->stored.wwid) == 0)
-			return &drain->units[i];
+		if (!drain->luns[i].over &&
+		    strcmp(drain->luns[i].wwid, map->record->stored.wwid) == 0)
+			return &drain->luns[i];
 	return NULL;
 }
 
@@ -188,7 +187,7 @@ bool drains_block_map(const struct map *map)
 {
 	const struct write_drain *drain;
 
-	if (!map->manager->setup.plane_ops->unit_stalled)
+	if (!map->manager->setup.plane_ops->lun_stalled)
 		return false;
 	list_for_each(drain, &map->manager->write_drains, node) {
 		const struct write_drain_lun *entry = undrained_lun(drain, map);

@@ -95,14 +95,14 @@ static void cancel_barriers(struct write_drain *drain)
 {
 	if (!drain->manager->closing)
 		for (size_t i = 0; i < drain->count; i++)
-			write_drain_set_barrier(drain, &drain->units[i], false);
+			write_drain_set_barrier(drain, &drain->luns[i], false);
 	write_drain_login_stop(drain);
 	drain->reinstated = false;
 	drain->slow = false;
 	drain->logged_in = false;
 	for (size_t i = 0; i < drain->count; i++)
-		if (drain->units[i].task)
-			task_orphan(take(drain->units[i].task));
+		if (drain->luns[i].task)
+			task_orphan(take(drain->luns[i].task));
 }
 
 static void free_drain(struct write_drain *drain)
@@ -116,7 +116,7 @@ static void free_drain(struct write_drain *drain)
 		crash_recovery_on_drain_freed(
 			drain); /* first, because an unlisted LUN keeps the record */
 	write_drain_release_record(drain);
-	free(drain->units);
+	free(drain->luns);
 	free(drain);
 }
 
@@ -130,7 +130,7 @@ void write_drains_free(struct manager *manager)
 bool write_drain_check_done(struct write_drain *drain)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->units[i].over)
+		if (!drain->luns[i].over)
 			return true;
 	if (!drain->complete)
 		return true;
@@ -223,9 +223,9 @@ static void warn_if_slow(struct write_drain *drain)
 {
 	char text[256];
 
-	if (drain->told || manager_now_ms(drain->manager) - drain->since_ms < WARN_AFTER_MS)
+	if (drain->reported || manager_now_ms(drain->manager) - drain->since_ms < WARN_AFTER_MS)
 		return;
-	drain->told = true;
+	drain->reported = true;
 	snprintf(text, sizeof(text),
 		 "delaying %s: the target responds but has not yet confirmed that %s have "
 		 "finished; a forced logout of this session cancels the wait",
@@ -287,7 +287,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 	drain_release(drain);
 	for (size_t i = 0; i < drain->count; i++) {
-		struct write_drain_lun *entry = &drain->units[i];
+		struct write_drain_lun *entry = &drain->luns[i];
 
 		if (entry->barrier_ms != 0 &&
 		    manager_now_ms(drain->manager) - entry->barrier_ms >= BARRIER_PAUSE_MAX_MS)
@@ -335,8 +335,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, uint64_t lun)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (drain->units[i].lun == lun)
-			return &drain->units[i];
+		if (drain->luns[i].lun == lun)
+			return &drain->luns[i];
 	return NULL;
 }
 
@@ -348,13 +348,13 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 	const uint64_t since_ms = waits ? entry->since_ms : manager_now_ms(drain->manager);
 
 	if (!entry) {
-		struct write_drain_lun *units = reallocarray(drain->units, drain->count + 1,
-							     sizeof(*units));
+		struct write_drain_lun *luns = reallocarray(drain->luns, drain->count + 1,
+							    sizeof(*luns));
 
-		if (!units)
+		if (!luns)
 			return -ENOMEM;
-		drain->units = units;
-		entry = &units[drain->count++];
+		drain->luns = luns;
+		entry = &luns[drain->count++];
 	}
 	*entry = (struct write_drain_lun){
 		.lun = lun,
@@ -372,7 +372,7 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	const struct path *path = path_at(&drain->session->nexus, lun);
 	const int code = write_drain_add_lun(drain, lun,
-					     path ? path->dsm.unit.geometry.block_bytes : 0,
+					     path ? path->dsm.lun.geometry.block_bytes : 0,
 					     path ? path->id : 0);
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 
@@ -556,8 +556,7 @@ void write_drain_on_path_probed(struct path *path)
 		return;
 	/* In crash recovery, any LUN of the session may have been written to. */
 	if (!drain->complete && !write_drain_find_lun(drain, path->lun))
-		write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes,
-				    path->id);
+		write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, path->id);
 	entry = write_drain_find_lun(drain, path->lun);
 	if (entry && drain->nexus == 0)
 		entry->path_id = path->id;

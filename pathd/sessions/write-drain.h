@@ -45,7 +45,7 @@ struct write_drain_other_portal {
 	struct barrier *barrier;
 	bool same_nexus;    /* the login reached the portal group of the failed nexus */
 	unsigned int parts; /* timer ticks since the barriers were started */
-	struct write_drain_route ways[WRITE_DRAIN_ROUTES_MAX];
+	struct write_drain_route routes[WRITE_DRAIN_ROUTES_MAX];
 	size_t count;
 	size_t next;
 };
@@ -62,16 +62,16 @@ struct write_drain {
 	bool logged_in; /* the last login at its own portal succeeded, to send the barriers only */
 	bool released;  /* kernel data plane: the held I/O was returned to the blocked maps */
 	uint64_t since_ms;
-	bool told;               /* the warning about a long drain was emitted */
+	bool reported;           /* the warning about a long drain was emitted */
 	bool recalled;           /* crash recovery: the writes are from a previous daemon */
 	struct store_isid row;   /* key of the open-nexus record that it holds without a session */
-	bool complete;           /* ->units is complete; crash recovery must first list the LUNs */
+	bool complete;           /* ->luns is complete; crash recovery must first list the LUNs */
 	unsigned int silent;     /* as in struct write_drain_lun, until ->complete */
 	bool paused;             /* likewise */
 	bool lun_list_timed_out; /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
 	struct write_drain_other_portal elsewhere;
-	struct write_drain_lun *units;
+	struct write_drain_lun *luns;
 	size_t count;
 };
 

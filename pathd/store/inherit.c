@@ -13,7 +13,7 @@
 
 struct transfer {
 	const struct inherit_side *early;
-	const struct inherit_side *heir;
+	const struct inherit_side *successor;
 	const char *boot;
 	struct store_image early_image; /* the early-boot instance's database */
 	struct store_image own;
@@ -110,7 +110,7 @@ static int reseal(const struct transfer *transfer, struct secret_sealed *sealed,
 		return 0;
 	if (secret_unseal(transfer->early->key, sealed, &secret, fault) < 0)
 		return fault->code;
-	return secret_seal(transfer->heir->key, &secret, sealed, fault);
+	return secret_seal(transfer->successor->key, &secret, sealed, fault);
 }
 
 /* Returns NULL if the login was never attempted. */
@@ -144,8 +144,9 @@ static bool needs_early_credentials(const struct transfer *transfer, const struc
 	    early->auth < stored->auth)
 		return false;
 	return stored->auth != early->auth || strcmp(stored->user, early->user) != 0 ||
-	       !secret_same(transfer->heir->key, &stored->secret, &early->secret) ||
-	       !secret_same(transfer->heir->key, &stored->target_secret, &early->target_secret);
+	       !secret_same(transfer->successor->key, &stored->secret, &early->secret) ||
+	       !secret_same(transfer->successor->key, &stored->target_secret,
+			    &early->target_secret);
 }
 
 static int inherit_login(struct transfer *transfer, const struct store_login *early,
@@ -168,7 +169,7 @@ static int inherit_login(struct transfer *transfer, const struct store_login *ea
 	kept->slot = login.slot;
 	if (own && !needs_early_credentials(transfer, own, credentials))
 		return 0;
-	login.id = store_next_login_id(transfer->heir->store);
+	login.id = store_next_login_id(transfer->successor->store);
 	login.former = own != NULL;
 	memcpy(login.initiator_name, isid->initiator_name, sizeof(login.initiator_name));
 	snprintf(login.boot, sizeof(login.boot), "%s", transfer->boot);
@@ -188,16 +189,16 @@ static void inherit_name(struct transfer *transfer)
 	memcpy(node->name, transfer->early_image.node.name, sizeof(node->name));
 }
 
-int inherit_logins(const struct inherit_side *early, const struct inherit_side *heir,
+int inherit_logins(const struct inherit_side *early, const struct inherit_side *successor,
 		   const char *boot, struct fault *fault)
 {
 	cleanup(transfer_cleanup) struct transfer transfer = { .early = early,
-							       .heir = heir,
+							       .successor = successor,
 							       .boot = boot };
 	const struct store_image *early_image = &transfer.early_image;
 
 	if (store_load(early->store, &transfer.early_image, fault) < 0 ||
-	    store_load(heir->store, &transfer.own, fault) < 0)
+	    store_load(successor->store, &transfer.own, fault) < 0)
 		return fault->code;
 	transfer.changes = calloc(early_image->login_count * CHANGES_PER_LOGIN +
 					  early_image->spelling_count + 1,
@@ -212,6 +213,6 @@ int inherit_logins(const struct inherit_side *early, const struct inherit_side *
 	for (size_t i = 0; i < early_image->spelling_count; i++)
 		add_change(&transfer, STORE_PUT_SPELLING)->spelling = early_image->spellings[i];
 	return transfer.count > 0
-		       ? store_apply(heir->store, transfer.changes, transfer.count, fault)
+		       ? store_apply(successor->store, transfer.changes, transfer.count, fault)
 		       : 0;
 }

@@ -122,15 +122,15 @@ static int close_nexus(sqlite3 *database, const struct store_isid *nexus, struct
 	return sql_run(&sql, fault);
 }
 
-static int remove_lun(sqlite3 *database, const struct store_lun *unit, struct fault *fault)
+static int remove_lun(sqlite3 *database, const struct store_lun *lun, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
 	if (sql_prepare(database, "DELETE FROM units WHERE target_name = ? AND lun = ?", &sql,
 			fault) < 0)
 		return fault->code;
-	sql_put_text(&sql, unit->target_name);
-	sql_put_number(&sql, unit->lun);
+	sql_put_text(&sql, lun->target_name);
+	sql_put_number(&sql, lun->lun);
 	return sql_run(&sql, fault);
 }
 
@@ -253,9 +253,9 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 		return remove_by_text(database, "DELETE FROM bindings WHERE wwid = ?",
 				      change->binding.wwid, fault);
 	case STORE_PUT_LUN:
-		return store_table_put(database, &store_luns, &change->unit, fault);
+		return store_table_put(database, &store_luns, &change->lun, fault);
 	case STORE_REMOVE_LUN:
-		return remove_lun(database, &change->unit, fault);
+		return remove_lun(database, &change->lun, fault);
 	case STORE_PUT_CHAP_MEMORY:
 		return store_table_put(database, &store_chap_memory, &change->chap_memory, fault);
 	case STORE_PUT_SESSION_NUMBER:

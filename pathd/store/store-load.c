@@ -130,7 +130,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_map_targets, (void **)&out->map_targets, &out->map_target_count },
 		{ &store_map_luns, (void **)&out->map_luns, &out->map_lun_count },
 		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
-		{ &store_luns, (void **)&out->units, &out->unit_count },
+		{ &store_luns, (void **)&out->luns, &out->lun_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
 		{ &store_session_numbers, (void **)&out->session_numbers,
 		  &out->session_number_count },
@@ -161,7 +161,7 @@ void store_image_free(struct store_image *image)
 	free(image->map_targets);
 	free(image->map_luns);
 	free(image->bindings);
-	free(image->units);
+	free(image->luns);
 	free(image->chap_memory);
 	free(image->session_numbers);
 	free(image->spellings);

@@ -256,7 +256,7 @@ struct store_fence {
 	char wwid[STORE_WWID_SIZE];
 	uint64_t victim; /* key of the node being fenced */
 	enum store_fence_state state;
-	char who[64];          /* requester; BY_PEER: the nodes registered at that time */
+	char requester[64];    /* requester; BY_PEER: the nodes registered at that time */
 	uint64_t requested_us; /* Unix time; BY_PEER: when it was detected */
 	uint64_t ended_us;     /* 0: not finished yet */
 	bool met;              /* the fenced node's key was registered */
@@ -374,8 +374,8 @@ struct store_image {
 	size_t map_lun_count;
 	struct store_binding *bindings;
 	size_t binding_count;
-	struct store_lun *units;
-	size_t unit_count;
+	struct store_lun *luns;
+	size_t lun_count;
 	struct store_chap_memory *chap_memory;
 	size_t chap_memory_count;
 	struct store_session_number *session_numbers;
@@ -453,7 +453,7 @@ struct store_change {
 		struct store_map_target map_target;
 		struct store_map_lun map_lun;
 		struct store_binding binding;
-		struct store_lun unit;
+		struct store_lun lun;
 		struct store_chap_memory chap_memory;
 		struct store_session_number session_number;
 		struct store_spelling spelling;

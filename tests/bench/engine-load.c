@@ -262,10 +262,10 @@ static void publish(struct plane *plane, const struct load_options *options)
 		.map_id = 1,
 		.name = "load",
 		.identity = "load",
-		.unit = { .block_size = 512,
-			  .capacity_blocks = options->size_bytes / 512,
-			  .write_cache = true,
-			  .physical_block_size = 512 },
+		.lun = { .block_size = 512,
+			 .capacity_blocks = options->size_bytes / 512,
+			 .write_cache = true,
+			 .physical_block_size = 512 },
 		.policy = policy_find(options->policy),
 		.no_path = PLANE_NO_PATH_FAIL,
 		.rr_min_io = 1,
@@ -297,7 +297,7 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 		fault ? fault->text : "");
 }
 
-static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
 }
 

@@ -79,7 +79,7 @@ static void put(uint8_t **at, uint64_t value, unsigned int bytes)
 static void negotiate(struct load *load)
 {
 	const size_t name_bytes = strlen(load->options.export);
-	uint8_t greeting[18], answer[10];
+	uint8_t greeting[18], reply[10];
 	uint8_t message[16 + 4096];
 	uint8_t *at = message;
 	uint64_t size;
@@ -93,8 +93,8 @@ static void negotiate(struct load *load)
 	put(&at, name_bytes, 4);
 	memcpy(at, load->options.export, name_bytes);
 	send_all(load->fd, message, (size_t)(at - message) + name_bytes);
-	receive_all(load->fd, answer, sizeof(answer));
-	memcpy(&size, answer, 8);
+	receive_all(load->fd, reply, sizeof(reply));
+	memcpy(&size, reply, 8);
 	size = be64toh(size);
 	if (size < load->options.size_bytes)
 		load->options.size_bytes = size;

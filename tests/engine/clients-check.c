@@ -36,22 +36,22 @@ enum { NBD_READ, NBD_WRITE, NBD_DISCONNECT, NBD_FLUSH };
 #define NO_REPLY -1
 #define MEMORY_MIB 128
 
-static struct rig rig;
+static struct fixture fixture;
 
 static bool has_clients(void *owner)
 {
-	return rig.seen.clients == *(unsigned int *)owner;
+	return fixture.seen.clients == *(unsigned int *)owner;
 }
 
 static void await_clients(unsigned int count)
 {
-	assert_true(rig_run(&rig, has_clients, &count, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, has_clients, &count, TIMEOUT_MS));
 }
 
 static int connect_client(void)
 {
 	uint64_t size_bytes;
-	const int client = rig_connect(&rig, &size_bytes);
+	const int client = fixture_connect(&fixture, &size_bytes);
 
 	assert_true(client >= 0);
 	return client;
@@ -82,7 +82,7 @@ static int receive_reply(int client, uint32_t wait_ms)
 {
 	uint8_t header[16];
 
-	if (!rig_run(&rig, has_reply, &client, wait_ms))
+	if (!fixture_run(&fixture, has_reply, &client, wait_ms))
 		return NO_REPLY;
 	assert_int_equal(recv(client, header, sizeof(header), MSG_WAITALL), sizeof(header));
 	return (int)get_be32(header + 4);
@@ -97,14 +97,14 @@ static bool has_inflight_io(void *owner)
 {
 	struct plane_path_stats first, second;
 
-	return plane_engine.path_stats(rig.plane, RIG_MAP, 100, &first) &&
-	       plane_engine.path_stats(rig.plane, RIG_MAP, 101, &second) &&
+	return plane_engine.path_stats(fixture.plane, FIXTURE_MAP, 100, &first) &&
+	       plane_engine.path_stats(fixture.plane, FIXTURE_MAP, 101, &second) &&
 	       first.inflight + second.inflight > 0;
 }
 
 static int start(const char *target_name, const char *first, const char *second)
 {
-	rig.options = (struct rig_options){
+	fixture.options = (struct fixture_options){
 		.target_name = target_name,
 		.portals = { first, second },
 		.portal_count = second ? 2 : 1,
@@ -114,15 +114,15 @@ static int start(const char *target_name, const char *first, const char *second)
 		.session.slots = 1,
 		.reinstate_ms = 60000,
 		.session.target = 1,
-		.nbd = rig.options.nbd,
+		.nbd = fixture.options.nbd,
 	};
-	rig.unit.write_cache = true;
-	return rig_start(&rig) ? 0 : -1;
+	fixture.lun.write_cache = true;
+	return fixture_start(&fixture) ? 0 : -1;
 }
 
 static int set_up(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
+	memset(&fixture, 0, sizeof(fixture));
 	return start("iqn.2026-01.org.example:null", getenv("PATHD_PORTAL_0"),
 		     getenv("PATHD_PORTAL_1"));
 }
@@ -136,8 +136,8 @@ static const struct plane_nbd little_memory = {
 
 static int set_up_little_memory(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
-	rig.options.nbd = &little_memory;
+	memset(&fixture, 0, sizeof(fixture));
+	fixture.options.nbd = &little_memory;
 	return start("iqn.2026-01.org.example:null", getenv("PATHD_PORTAL_0"),
 		     getenv("PATHD_PORTAL_1"));
 }
@@ -145,27 +145,27 @@ static int set_up_little_memory(void **state)
 /* Use a LUN with a block size of 4096 bytes. */
 static int set_up_4k_blocks(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
+	memset(&fixture, 0, sizeof(fixture));
 	return start("iqn.2026-01.org.example:null", getenv("PATHD_PORTAL_LARGE"), NULL);
 }
 
 /* Use the scripted target. clients.sh defines the errors that it returns. */
 static int set_up_faulty(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
+	memset(&fixture, 0, sizeof(fixture));
 	return start("iqn.2026-01.org.example:scripted", getenv("PATHD_PORTAL_FAULTY"), NULL);
 }
 
 static int set_up_faulty_pair(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
+	memset(&fixture, 0, sizeof(fixture));
 	return start("iqn.2026-01.org.example:scripted", getenv("PATHD_PORTAL_FAULTY"),
 		     getenv("PATHD_PORTAL_FAULTY_TOO"));
 }
 
 static int tear_down(void **state)
 {
-	rig_stop(&rig);
+	fixture_stop(&fixture);
 	return 0;
 }
 
@@ -177,7 +177,7 @@ static void write_of_closed_client_blocks_overlapping_write(void **state)
 
 	await_clients(1);
 	send_request(client, NBD_WRITE, MUTE_BYTE, 2, 'a');
-	assert_true(rig_run(&rig, has_inflight_io, NULL, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, has_inflight_io, NULL, TIMEOUT_MS));
 	close(client);
 	await_clients(0);
 	client = connect_client();
@@ -192,33 +192,34 @@ static bool one_is_queued(void *owner)
 {
 	struct plane_map_stats stats;
 
-	return plane_engine.map_stats(rig.plane, RIG_MAP, false, &stats) && stats.queued == 1;
+	return plane_engine.map_stats(fixture.plane, FIXTURE_MAP, false, &stats) &&
+	       stats.queued == 1;
 }
 
 static bool is_down(void *owner)
 {
-	return rig.seen.downs > 0;
+	return fixture.seen.downs > 0;
 }
 
 static bool both_are_down(void *owner)
 {
-	return rig.seen.downs == 2;
+	return fixture.seen.downs == 2;
 }
 
 static void queued_write_waits_for_overlapping_unacked_write(void **state)
 {
 	const int client = connect_client();
 
-	rig.paths[1].unusable = true;
-	assert_true(rig_publish(&rig));
-	rig_run(&rig, never, NULL, 50);
+	fixture.paths[1].unusable = true;
+	assert_true(fixture_publish(&fixture));
+	fixture_run(&fixture, never, NULL, 50);
 	send_request(client, NBD_WRITE, MUTE_BYTE, 2, 'a');
 	send_request(client, NBD_WRITE, MUTE_BYTE + BLOCK, 1, 'b');
-	assert_true(rig_run(&rig, one_is_queued, NULL, TIMEOUT_MS));
-	plane_engine.session_drop(rig.plane, 0);
-	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
-	rig.paths[1].unusable = false;
-	assert_true(rig_publish(&rig));
+	assert_true(fixture_run(&fixture, one_is_queued, NULL, TIMEOUT_MS));
+	plane_engine.session_drop(fixture.plane, 0);
+	assert_true(fixture_run(&fixture, is_down, NULL, TIMEOUT_MS));
+	fixture.paths[1].unusable = false;
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
 	send_request(client, NBD_WRITE, 0, 1, 'c');
 	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
@@ -230,11 +231,11 @@ static void write_sent_before_nbd_disconnect_is_completed(void **state)
 	uint8_t data[4 * BLOCK];
 	int client = connect_client();
 
-	rig.unit.max_transfer_blocks = 1; /* split the write into one I/O per block */
-	assert_true(rig_publish(&rig));
-	plane_engine.session_drop(rig.plane, 0);
-	plane_engine.session_drop(rig.plane, 1);
-	assert_true(rig_run(&rig, both_are_down, NULL, TIMEOUT_MS));
+	fixture.lun.max_transfer_blocks = 1; /* split the write into one I/O per block */
+	assert_true(fixture_publish(&fixture));
+	plane_engine.session_drop(fixture.plane, 0);
+	plane_engine.session_drop(fixture.plane, 1);
+	assert_true(fixture_run(&fixture, both_are_down, NULL, TIMEOUT_MS));
 	send_request(client, NBD_WRITE, 0, 4, 'a');
 	send_request(client, NBD_DISCONNECT, 0, 0, 0);
 	await_clients(1);
@@ -243,8 +244,8 @@ static void write_sent_before_nbd_disconnect_is_completed(void **state)
 	client = connect_client();
 	send_request(client, NBD_WRITE, 3 * BLOCK, 1, 'b');
 	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
-	assert_true(rig_login(&rig, 0));
-	assert_true(rig_publish(&rig));
+	assert_true(fixture_login(&fixture, 0));
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	send_request(client, NBD_READ, 0, 4, 0);
 	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
@@ -282,8 +283,8 @@ static bool all_io_completed(void *owner)
 {
 	struct plane_map_stats stats;
 
-	return plane_engine.map_stats(rig.plane, RIG_MAP, false, &stats) && stats.inflight == 0 &&
-	       stats.ios > 0;
+	return plane_engine.map_stats(fixture.plane, FIXTURE_MAP, false, &stats) &&
+	       stats.inflight == 0 && stats.ios > 0;
 }
 
 /* Each stalled client requests 64 MiB of reads and never receives a reply. */
@@ -298,7 +299,7 @@ static void stalled_clients_do_not_exhaust_buffer_memory(void **state)
 		for (int k = 0; k < 32; k++)
 			send_request(stalled[i], NBD_READ, 0, LARGE_BLOCKS, 0);
 	}
-	assert_true(rig_run(&rig, all_io_completed, NULL, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, all_io_completed, NULL, TIMEOUT_MS));
 	client = connect_client();
 	send_request(client, NBD_READ, 0, 1, 0);
 	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
@@ -347,17 +348,17 @@ static void blocked_sender_resumes_when_memory_is_freed(void **state)
 	put_be64(write.bytes + 16, 2 * MUTE_BYTE);
 	put_be32(write.bytes + 24, LONG_BLOCKS * BLOCK);
 	send_request(write.client, NBD_READ, 2 * MUTE_BYTE, LONG_BLOCKS, 0);
-	assert_true(rig_run(&rig, has_reply, &write.client, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, has_reply, &write.client, TIMEOUT_MS));
 	for (size_t i = 0; i < STALLED_CLIENTS; i++) {
 		stalled[i] = connect_client();
 		for (int k = 0; k < 32; k++)
 			send_request(stalled[i], NBD_READ, 0, LARGE_BLOCKS, 0);
 	}
-	assert_true(rig_run(&rig, all_io_completed, NULL, TIMEOUT_MS));
-	assert_false(rig_run(&rig, is_sent, &write, NO_REPLY_MS));
+	assert_true(fixture_run(&fixture, all_io_completed, NULL, TIMEOUT_MS));
+	assert_false(fixture_run(&fixture, is_sent, &write, NO_REPLY_MS));
 	for (size_t i = 0; i < STALLED_CLIENTS; i++)
 		close(stalled[i]);
-	assert_true(rig_run(&rig, is_sent, &write, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, is_sent, &write, TIMEOUT_MS));
 	close(write.client);
 }
 
@@ -368,12 +369,12 @@ static void publish_extra_map(uint32_t map_id, const char *name)
 		.name = name,
 		.alias = "",
 		.identity = name,
-		.unit = rig.unit,
+		.lun = fixture.lun,
 		.policy = policy_find("round-robin"),
 		.rr_min_io = 1,
 	};
 
-	assert_int_equal(plane_engine.map_publish(rig.plane, &config, NULL), 0);
+	assert_int_equal(plane_engine.map_publish(fixture.plane, &config, NULL), 0);
 }
 
 static gid_t group_of(const char *map)
@@ -381,7 +382,7 @@ static gid_t group_of(const char *map)
 	struct stat status;
 	char path[200];
 
-	snprintf(path, sizeof(path), "%s/nbd/%s.sock", rig.options.run_dir, map);
+	snprintf(path, sizeof(path), "%s/nbd/%s.sock", fixture.options.run_dir, map);
 	assert_int_equal(stat(path, &status), 0);
 	return status.st_gid;
 }
@@ -393,11 +394,11 @@ static void set_socket_group_continues_after_missing_socket(void **state)
 	struct fault fault = { 0 };
 	char path[200];
 
-	publish_extra_map(RIG_MAP + 1, "gone");
-	publish_extra_map(RIG_MAP + 2, "last");
-	snprintf(path, sizeof(path), "%s/nbd/gone.sock", rig.options.run_dir);
+	publish_extra_map(FIXTURE_MAP + 1, "gone");
+	publish_extra_map(FIXTURE_MAP + 2, "last");
+	snprintf(path, sizeof(path), "%s/nbd/gone.sock", fixture.options.run_dir);
 	assert_int_equal(unlink(path), 0);
-	assert_int_equal(plane_engine.set_socket_group(rig.plane, group, &fault), -ENOENT);
+	assert_int_equal(plane_engine.set_socket_group(fixture.plane, group, &fault), -ENOENT);
 	assert_non_null(strstr(fault.text, path));
 	assert_int_equal(group_of("rig"), group);
 	assert_int_equal(group_of("last"), group);
@@ -411,7 +412,7 @@ static void accept_does_not_spin_when_out_of_descriptors(void **state)
 	uint64_t start_ms;
 
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/nbd/rig.sock",
-		 rig.options.run_dir);
+		 fixture.options.run_dir);
 	getrlimit(RLIMIT_NOFILE, &before);
 	none = (struct rlimit){ 0, before.rlim_max };
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
@@ -437,10 +438,10 @@ static void flush_reports_write_error_seen_by_path_check(void **state)
 	struct plane_command check = { .cdb_length = 6, .timeout_ms = TIMEOUT_MS };
 	const int client = connect_client();
 
-	assert_int_equal(rig_execute(&rig, &check).status, SCSI_CHECK_CONDITION);
+	assert_int_equal(fixture_execute(&fixture, &check).status, SCSI_CHECK_CONDITION);
 	assert_int_equal(flush(client), EIO_ON_THE_WIRE);
 	assert_int_equal(flush(client), 0); /* the error is reported only once */
-	assert_int_equal(rig_execute(&rig, &check).status, SCSI_CHECK_CONDITION);
+	assert_int_equal(fixture_execute(&fixture, &check).status, SCSI_CHECK_CONDITION);
 	/* although the flush itself returns RECOVERED ERROR */
 	assert_int_equal(flush(client), EIO_ON_THE_WIRE);
 	assert_int_equal(flush(client), 0);
@@ -452,11 +453,11 @@ static void flush_reports_write_error_seen_on_unusable_path(void **state)
 	struct plane_command check = { .cdb_length = 6, .timeout_ms = TIMEOUT_MS };
 	const int client = connect_client();
 
-	rig.paths[0].unusable = true;
-	assert_true(rig_publish(&rig));
-	assert_int_equal(rig_execute(&rig, &check).status, SCSI_CHECK_CONDITION);
-	rig.paths[0].unusable = false;
-	assert_true(rig_publish(&rig));
+	fixture.paths[0].unusable = true;
+	assert_true(fixture_publish(&fixture));
+	assert_int_equal(fixture_execute(&fixture, &check).status, SCSI_CHECK_CONDITION);
+	fixture.paths[0].unusable = false;
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(flush(client), EIO_ON_THE_WIRE);
 	close(client);
 }
@@ -470,7 +471,7 @@ static void await_error(void)
 	struct plane_path_stats stats;
 
 	for (int ms = 0; ms < TIMEOUT_MS; ms++) {
-		plane_engine.path_stats(rig.plane, RIG_MAP, 100, &stats);
+		plane_engine.path_stats(fixture.plane, FIXTURE_MAP, 100, &stats);
 		if (stats.errors > 0)
 			return;
 		usleep(1000);
@@ -484,19 +485,19 @@ static void stale_path_table_does_not_end_lun_revalidation(void **state)
 
 	send_request(client, NBD_WRITE, 0, 1, 'a');
 	await_error(); /* unit attention: INQUIRY DATA HAS CHANGED */
-	rig.paths[0].admission++;
-	assert_true(rig_publish(&rig));
+	fixture.paths[0].admission++;
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
-	assert_int_equal(rig.seen.verdicts, 1);
-	rig.paths[0].doubts = rig.seen.doubts;
-	assert_true(rig_publish(&rig));
+	assert_int_equal(fixture.seen.verdicts, 1);
+	fixture.paths[0].revalidation_seq = fixture.seen.revalidation_seq;
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	close(client);
 }
 
 static bool luns_are_suspect(void *owner)
 {
-	return rig.seen.doubts > 0;
+	return fixture.seen.revalidation_seq > 0;
 }
 
 static void lun_change_on_one_session_pauses_all_sessions(void **state)
@@ -506,11 +507,12 @@ static void lun_change_on_one_session_pauses_all_sessions(void **state)
 
 	send_request(reader, NBD_READ, 0, 1, 0);
 	/* REPORTED LUNS DATA HAS CHANGED */
-	assert_true(rig_run(&rig, luns_are_suspect, NULL, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, luns_are_suspect, NULL, TIMEOUT_MS));
 	send_request(writer, NBD_WRITE, BLOCK, 1, 'b');
 	assert_int_equal(receive_reply(writer, NO_REPLY_MS), NO_REPLY);
-	rig.paths[1].doubts = rig.seen.doubts; /* mark the second path as revalidated */
-	assert_true(rig_publish(&rig));
+	fixture.paths[1].revalidation_seq =
+		fixture.seen.revalidation_seq; /* mark the second path as revalidated */
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(receive_reply(writer, TIMEOUT_MS), 0);
 	assert_int_equal(receive_reply(reader, TIMEOUT_MS), 0);
 	close(writer);
@@ -522,9 +524,9 @@ static void read_with_residual_overflow_fails_with_eio(void **state)
 	int client;
 
 	/* Publish a wrong block size, as if the LUN had been reformatted since it was probed. */
-	plane_engine.map_remove(rig.plane, RIG_MAP, true);
-	rig.unit.block_size = BLOCK;
-	assert_true(rig_publish(&rig));
+	plane_engine.map_remove(fixture.plane, FIXTURE_MAP, true);
+	fixture.lun.block_size = BLOCK;
+	assert_true(fixture_publish(&fixture));
 	client = connect_client();
 	send_request(client, NBD_READ, 0, 1, 0);
 	assert_int_equal(receive_reply(client, TIMEOUT_MS), EIO_ON_THE_WIRE);

@@ -33,7 +33,7 @@ enum {
 	RR_MIN_IO,
 	UNMAP,
 	MAX_TRANSFER,
-	NO_PROOF,
+	NO_DRAIN,
 	STAY_DOWN,
 	CLAIM
 };
@@ -54,13 +54,13 @@ static const struct option options[] = {
 	{ "rr-min-io", 1, NULL, RR_MIN_IO },
 	{ "unmap", 0, NULL, UNMAP },
 	{ "max-transfer", 1, NULL, MAX_TRANSFER },
-	{ "no-drain-on-login", 0, NULL, NO_PROOF },
+	{ "no-drain-on-login", 0, NULL, NO_DRAIN },
 	{ "stay-down", 0, NULL, STAY_DOWN },
 	{ "claim", 1, NULL, CLAIM },
 	{ 0 },
 };
 
-static void set_no_path(struct rig_options *out, const char *value)
+static void set_no_path(struct fixture_options *out, const char *value)
 {
 	if (value[0] == 'f') {
 		out->no_path = PLANE_NO_PATH_FAIL;
@@ -72,9 +72,9 @@ static void set_no_path(struct rig_options *out, const char *value)
 	}
 }
 
-static void parse(struct rig *rig, int argc, char **argv)
+static void parse(struct fixture *fixture, int argc, char **argv)
 {
-	struct rig_options *out = &rig->options;
+	struct fixture_options *out = &fixture->options;
 	int option;
 
 	while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -83,7 +83,7 @@ static void parse(struct rig *rig, int argc, char **argv)
 			out->target_name = optarg;
 			break;
 		case PORTAL:
-			if (out->portal_count < RIG_PATHS_MAX)
+			if (out->portal_count < FIXTURE_PATHS_MAX)
 				out->portals[out->portal_count++] = optarg;
 			break;
 		case RUN:
@@ -108,25 +108,25 @@ static void parse(struct rig *rig, int argc, char **argv)
 			out->session.slots = (uint32_t)atoi(optarg);
 			break;
 		case READ_ONLY:
-			rig->unit.read_only = true;
+			fixture->lun.read_only = true;
 			break;
 		case QUIET:
 			out->verbose = false;
 			break;
 		case WRITE_SAME:
-			rig->unit.write_same = true;
+			fixture->lun.write_same = true;
 			break;
 		case RR_MIN_IO:
 			out->rr_min_io = (uint32_t)atoi(optarg);
 			break;
 		case UNMAP:
-			rig->unit.unmap_max_blocks = 8192;
-			rig->unit.unmap_max_descriptors = 1;
+			fixture->lun.unmap_max_blocks = 8192;
+			fixture->lun.unmap_max_descriptors = 1;
 			break;
 		case MAX_TRANSFER:
-			rig->unit.max_transfer_blocks = (uint32_t)atoi(optarg);
+			fixture->lun.max_transfer_blocks = (uint32_t)atoi(optarg);
 			break;
-		case NO_PROOF:
+		case NO_DRAIN:
 			out->no_drain_on_login = true;
 			break;
 		case CLAIM:
@@ -150,27 +150,29 @@ static int on_signal(sd_event_source *source, const struct signalfd_siginfo *inf
 /** On SIGUSR1, print the map's statistics, including the longest I/O since the previous SIGUSR1. */
 static int on_sigusr1(sd_event_source *source, const struct signalfd_siginfo *info, void *userdata)
 {
-	struct rig *rig = userdata;
+	struct fixture *fixture = userdata;
 	struct plane_map_stats stats;
 
-	plane_engine.map_stats(rig->plane, RIG_MAP, true, &stats);
+	plane_engine.map_stats(fixture->plane, FIXTURE_MAP, true, &stats);
 	printf("%llu longest %u ios %llu errors %llu retries %llu queued %u\n",
-	       (unsigned long long)rig_now_ms(), stats.longest_ms, (unsigned long long)stats.ios,
-	       (unsigned long long)stats.errors, (unsigned long long)stats.retries, stats.queued);
+	       (unsigned long long)fixture_now_ms(), stats.longest_ms,
+	       (unsigned long long)stats.ios, (unsigned long long)stats.errors,
+	       (unsigned long long)stats.retries, stats.queued);
 	fflush(stdout);
 	return 0;
 }
 
 int main(int argc, char **argv)
 {
-	struct rig rig = { .options = { .verbose = true,
-					.no_path = PLANE_NO_PATH_TIMEOUT,
-					.no_path_timeout_ms = 30000 } };
+	struct fixture fixture = { .options = { .verbose = true,
+						.no_path = PLANE_NO_PATH_TIMEOUT,
+						.no_path_timeout_ms = 30000 } };
 	sigset_t signals;
 	int result;
 
-	parse(&rig, argc, argv);
-	if (!rig.options.target_name || !rig.options.portal_count || !rig.options.run_dir) {
+	parse(&fixture, argc, argv);
+	if (!fixture.options.target_name || !fixture.options.portal_count ||
+	    !fixture.options.run_dir) {
 		fputs(usage, stderr);
 		return 2;
 	}
@@ -179,17 +181,17 @@ int main(int argc, char **argv)
 	sigaddset(&signals, SIGINT);
 	sigaddset(&signals, SIGUSR1);
 	sigprocmask(SIG_BLOCK, &signals, NULL);
-	rig.unit.write_cache = true;
-	if (!rig_start(&rig)) {
-		rig_stop(&rig);
+	fixture.lun.write_cache = true;
+	if (!fixture_start(&fixture)) {
+		fixture_stop(&fixture);
 		return 1;
 	}
-	sd_event_add_signal(rig.event, NULL, SIGTERM, on_signal, NULL);
-	sd_event_add_signal(rig.event, NULL, SIGINT, on_signal, NULL);
-	sd_event_add_signal(rig.event, NULL, SIGUSR1, on_sigusr1, &rig);
-	printf("ready %s/nbd/rig.sock\n", rig.options.run_dir);
+	sd_event_add_signal(fixture.event, NULL, SIGTERM, on_signal, NULL);
+	sd_event_add_signal(fixture.event, NULL, SIGINT, on_signal, NULL);
+	sd_event_add_signal(fixture.event, NULL, SIGUSR1, on_sigusr1, &fixture);
+	printf("ready %s/nbd/rig.sock\n", fixture.options.run_dir);
 	fflush(stdout);
-	result = sd_event_loop(rig.event);
-	rig_stop(&rig);
+	result = sd_event_loop(fixture.event);
+	fixture_stop(&fixture);
 	return result < 0;
 }

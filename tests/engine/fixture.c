@@ -22,7 +22,7 @@
 #define RETRY_MS 20
 #define LOGIN_WAIT_MS 300
 
-uint64_t rig_now_ms(void)
+uint64_t fixture_now_ms(void)
 {
 	struct timespec now;
 
@@ -30,9 +30,9 @@ uint64_t rig_now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static void log_event(struct rig *rig, const char *format, ...)
+static void log_event(struct fixture *fixture, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-static void log_event(struct rig *rig, const char *format, ...)
+static void log_event(struct fixture *fixture, const char *format, ...)
 {
 	char line[512];
 	va_list arguments;
@@ -40,12 +40,12 @@ static void log_event(struct rig *rig, const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(line, sizeof(line), format, arguments);
 	va_end(arguments);
-	if (rig->options.verbose) {
-		printf("%llu %s\n", (unsigned long long)rig_now_ms(), line);
+	if (fixture->options.verbose) {
+		printf("%llu %s\n", (unsigned long long)fixture_now_ms(), line);
 		fflush(stdout);
 	}
-	if (rig->options.on_event)
-		rig->options.on_event(rig->options.owner, line);
+	if (fixture->options.on_event)
+		fixture->options.on_event(fixture->options.owner, line);
 }
 
 /* ---- blocking login ---- */
@@ -91,26 +91,26 @@ static int login_step(struct iscsi_login *login, int fd, struct fault *fault)
 	got = recv(fd, buffer, MIN_OF(iscsi_login_want(login), sizeof(buffer)), 0);
 	if (got <= 0)
 		return -ECONNRESET;
-	return iscsi_login_receive(login, buffer, (size_t)got, rig_now_ms(), fault);
+	return iscsi_login_receive(login, buffer, (size_t)got, fixture_now_ms(), fault);
 }
 
-static int attach(struct rig *rig, size_t index, const struct iscsi_login *login, int fd,
+static int attach(struct fixture *fixture, size_t index, const struct iscsi_login *login, int fd,
 		  struct fault *fault)
 {
-	struct plane_session_config config = rig->options.session;
+	struct plane_session_config config = fixture->options.session;
 
 	config.session_id = (uint32_t)index;
-	config.nexus = ++rig->paths[index].nexus;
-	return plane_engine.session_attach(rig->plane, &config, iscsi_login_negotiated(login), fd,
-					   fault);
+	config.nexus = ++fixture->paths[index].nexus;
+	return plane_engine.session_attach(fixture->plane, &config, iscsi_login_negotiated(login),
+					   fd, fault);
 }
 
-bool rig_login(struct rig *rig, size_t index)
+bool fixture_login(struct fixture *fixture, size_t index)
 {
 	cleanup(iscsi_login_freep) struct iscsi_login *login = iscsi_login_new();
 	struct iscsi_login_config config = {
 		.initiator_name = "iqn.2026-01.org.example:rig",
-		.target_name = rig->options.target_name,
+		.target_name = fixture->options.target_name,
 		.isid = iscsi_isid_make(0x123456, (uint16_t)index),
 		.cmd_sn = 1,
 		.auth.methods = ISCSI_AUTH_NONE,
@@ -118,27 +118,27 @@ bool rig_login(struct rig *rig, size_t index)
 		.response_timeout_ms = 10000,
 		.login_timeout_ms = 15000,
 	};
-	cleanup(closep) int fd = connect_to_portal(rig->options.portals[index]);
+	cleanup(closep) int fd = connect_to_portal(fixture->options.portals[index]);
 	struct fault fault = { 0 };
 	int action, session_fd;
 
 	if (fd < 0)
 		return false;
-	action = iscsi_login_start(login, &config, rig_now_ms(), &fault);
+	action = iscsi_login_start(login, &config, fixture_now_ms(), &fault);
 	while (action == ISCSI_LOGIN_WAIT || action == ISCSI_LOGIN_SEND)
 		action = login_step(login, fd, &fault);
 	if (action != ISCSI_LOGIN_FINISH) {
-		log_event(rig, "login %zu failed: %s", index, fault.text);
+		log_event(fixture, "login %zu failed: %s", index, fault.text);
 		return false;
 	}
 	session_fd = fd;
 	fd = -1;
-	if (attach(rig, index, login, session_fd, &fault) < 0) {
+	if (attach(fixture, index, login, session_fd, &fault) < 0) {
 		fprintf(stderr, "cannot attach the session: %s\n", fault.text);
 		return false;
 	}
-	rig->paths[index].up = true;
-	log_event(rig, "up %zu nexus %u", index, rig->paths[index].nexus);
+	fixture->paths[index].up = true;
+	log_event(fixture, "up %zu nexus %u", index, fixture->paths[index].nexus);
 	return true;
 }
 
@@ -146,70 +146,71 @@ bool rig_login(struct rig *rig, size_t index)
 
 static int on_retry(sd_event_source *source, uint64_t now_us, void *userdata)
 {
-	struct rig_path *path = userdata;
-	struct rig *rig = path->rig;
-	const size_t index = (size_t)(path - rig->paths);
+	struct fixture_path *path = userdata;
+	struct fixture *fixture = path->fixture;
+	const size_t index = (size_t)(path - fixture->paths);
 
-	if (!rig_login(rig, index)) {
+	if (!fixture_login(fixture, index)) {
 		sd_event_source_set_time_relative(source, RETRY_MS * 1000);
 		sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 		return 0;
 	}
-	if (!rig->options.no_drain_on_login)
-		plane_engine.session_drained(rig->plane, (uint32_t)index, path->lost_nexus, NULL);
-	rig_publish(rig);
+	if (!fixture->options.no_drain_on_login)
+		plane_engine.session_drained(fixture->plane, (uint32_t)index, path->lost_nexus,
+					     NULL);
+	fixture_publish(fixture);
 	return 0;
 }
 
 static int on_reinstate_timeout(sd_event_source *source, uint64_t now_us, void *userdata)
 {
-	const struct rig_path *path = userdata;
+	const struct fixture_path *path = userdata;
 
-	plane_engine.session_drained(path->rig->plane, (uint32_t)(path - path->rig->paths),
+	plane_engine.session_drained(path->fixture->plane, (uint32_t)(path - path->fixture->paths),
 				     path->lost_nexus, NULL);
 	return 0;
 }
 
-static void start_reinstate_timer(struct rig *rig, size_t index)
+static void start_reinstate_timer(struct fixture *fixture, size_t index)
 {
-	struct rig_path *path = &rig->paths[index];
+	struct fixture_path *path = &fixture->paths[index];
 
-	path->proof = sd_event_source_disable_unref(path->proof);
-	sd_event_add_time_relative(rig->event, &path->proof, CLOCK_MONOTONIC,
-				   rig->options.reinstate_ms * 1000ULL, 1000, on_reinstate_timeout,
-				   path);
+	path->drain_timer = sd_event_source_disable_unref(path->drain_timer);
+	sd_event_add_time_relative(fixture->event, &path->drain_timer, CLOCK_MONOTONIC,
+				   fixture->options.reinstate_ms * 1000ULL, 1000,
+				   on_reinstate_timeout, path);
 }
 
-static void retry_soon(struct rig *rig, size_t index)
+static void retry_soon(struct fixture *fixture, size_t index)
 {
-	struct rig_path *path = &rig->paths[index];
+	struct fixture_path *path = &fixture->paths[index];
 
 	path->retry = sd_event_source_disable_unref(path->retry);
-	sd_event_add_time_relative(rig->event, &path->retry, CLOCK_MONOTONIC, 0, 1000, on_retry,
+	sd_event_add_time_relative(fixture->event, &path->retry, CLOCK_MONOTONIC, 0, 1000, on_retry,
 				   path);
 }
 
 static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 			    enum plane_down reason, const struct fault *fault)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
-	rig->paths[session_id].up = false;
-	rig->paths[session_id].lost_nexus = nexus;
-	rig->seen.downs++;
-	rig->seen.last_reason = reason;
-	log_event(rig, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason,
+	fixture->paths[session_id].up = false;
+	fixture->paths[session_id].lost_nexus = nexus;
+	fixture->seen.downs++;
+	fixture->seen.last_reason = reason;
+	log_event(fixture, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason,
 		  fault->text);
-	start_reinstate_timer(rig, session_id);
-	if (!rig->options.stay_down)
-		retry_soon(rig, session_id);
+	start_reinstate_timer(fixture, session_id);
+	if (!fixture->options.stay_down)
+		retry_soon(fixture, session_id);
 }
 
-static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
-	rig->seen.doubts = doubts;
+	fixture->seen.revalidation_seq = revalidation_seq;
 }
 
 static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
@@ -221,45 +222,45 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			      const struct dsm_rule *rule)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
-	rig->seen.verdicts++;
-	log_event(rig, "verdict path %u: %s", path_id, rule->name);
+	fixture->seen.verdicts++;
+	log_event(fixture, "verdict path %u: %s", path_id, rule->name);
 }
 
 static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
 	if (starved)
-		rig->seen.starved++;
+		fixture->seen.starved++;
 	else
-		rig->seen.fed++;
-	log_event(rig, starved ? "starved" : "fed");
+		fixture->seen.fed++;
+	log_event(fixture, starved ? "starved" : "fed");
 }
 
 static void on_map_expired(void *owner, uint32_t map_id)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
-	rig->seen.expired++;
-	log_event(rig, "expired");
+	fixture->seen.expired++;
+	log_event(fixture, "expired");
 }
 
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
-	rig->seen.clients = clients;
-	log_event(rig, "clients %u", clients);
+	fixture->seen.clients = clients;
+	log_event(fixture, "clients %u", clients);
 }
 
 static void on_map_full(void *owner, uint32_t map_id, const char *why)
 {
-	struct rig *rig = owner;
+	struct fixture *fixture = owner;
 
-	rig->seen.full = why;
-	log_event(rig, "%s", why ? why : "place");
+	fixture->seen.full = why;
+	log_event(fixture, "%s", why ? why : "place");
 }
 
 static const struct plane_events events = {
@@ -275,16 +276,17 @@ static const struct plane_events events = {
 
 /* ---- running ---- */
 
-bool rig_run(struct rig *rig, bool (*condition)(void *owner), void *owner, uint32_t timeout_ms)
+bool fixture_run(struct fixture *fixture, bool (*condition)(void *owner), void *owner,
+		 uint32_t timeout_ms)
 {
-	const uint64_t end_ms = rig_now_ms() + timeout_ms;
+	const uint64_t end_ms = fixture_now_ms() + timeout_ms;
 
 	while (!condition(owner)) {
-		const uint64_t now_ms = rig_now_ms();
+		const uint64_t now_ms = fixture_now_ms();
 
 		if (now_ms >= end_ms)
 			return false;
-		sd_event_run(rig->event, MIN_OF(end_ms - now_ms, (uint64_t)10) * 1000);
+		sd_event_run(fixture->event, MIN_OF(end_ms - now_ms, (uint64_t)10) * 1000);
 	}
 	return true;
 }
@@ -307,19 +309,19 @@ static bool is_done(void *owner)
 	return ((struct completion *)owner)->done;
 }
 
-struct plane_result rig_execute(struct rig *rig, struct plane_command *command)
+struct plane_result fixture_execute(struct fixture *fixture, struct plane_command *command)
 {
 	struct completion completion = { 0 };
 
 	command->done = on_executed;
 	command->owner = &completion;
-	plane_engine.execute(rig->plane, command);
-	if (!rig_run(rig, is_done, &completion, 20000))
+	plane_engine.execute(fixture->plane, command);
+	if (!fixture_run(fixture, is_done, &completion, 20000))
 		errx(1, "a SCSI command did not complete within 20 s");
 	return completion.result;
 }
 
-static bool read_capacity(struct rig *rig)
+static bool read_capacity(struct fixture *fixture)
 {
 	uint8_t data[32];
 
@@ -331,73 +333,75 @@ static bool read_capacity(struct rig *rig)
 		struct plane_result result;
 
 		command.cdb_length = (uint8_t)scsi_cdb_read_capacity_16(command.cdb, sizeof(data));
-		result = rig_execute(rig, &command);
+		result = fixture_execute(fixture, &command);
 		if (result.outcome != PLANE_OUTCOME_RESPONSE || result.status != SCSI_GOOD)
 			continue;
-		rig->unit.capacity_blocks = get_be64(data) + 1;
-		rig->unit.block_size = get_be32(data + 8);
-		rig->unit.physical_block_size = rig->unit.block_size;
-		if (rig->options.claim_bytes)
-			rig->unit.capacity_blocks = rig->options.claim_bytes / rig->unit.block_size;
+		fixture->lun.capacity_blocks = get_be64(data) + 1;
+		fixture->lun.block_size = get_be32(data + 8);
+		fixture->lun.physical_block_size = fixture->lun.block_size;
+		if (fixture->options.claim_bytes)
+			fixture->lun.capacity_blocks = fixture->options.claim_bytes /
+						       fixture->lun.block_size;
 		return true;
 	}
 	return false;
 }
 
-int rig_connect(const struct rig *rig, uint64_t *size_bytes)
+int fixture_connect(const struct fixture *fixture, uint64_t *size_bytes)
 {
 	static const uint8_t request[] = "\0\0\0\3IHAVEOPT\0\0\0\1\0\0\0\0";
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	cleanup(closep) int fd = socket(AF_UNIX, SOCK_STREAM, 0);
-	uint8_t answer[18];
+	uint8_t response[18];
 	int result;
 
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/nbd/rig.sock",
-		 rig->options.run_dir);
+		 fixture->options.run_dir);
 	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
-	    recv(fd, answer, 18, MSG_WAITALL) != 18 ||
+	    recv(fd, response, 18, MSG_WAITALL) != 18 ||
 	    send(fd, request, sizeof(request) - 1, 0) != sizeof(request) - 1 ||
-	    recv(fd, answer, 10, MSG_WAITALL) != 10)
+	    recv(fd, response, 10, MSG_WAITALL) != 10)
 		return -1;
-	*size_bytes = get_be64(answer);
+	*size_bytes = get_be64(response);
 	result = fd;
 	fd = -1;
 	return result;
 }
 
-bool rig_publish(struct rig *rig)
+bool fixture_publish(struct fixture *fixture)
 {
-	struct plane_path paths[RIG_PATHS_MAX];
+	struct plane_path paths[FIXTURE_PATHS_MAX];
 	struct plane_map_config config = {
-		.map_id = RIG_MAP,
+		.map_id = FIXTURE_MAP,
 		.name = "rig",
 		.alias = "second-name",
 		.identity = "naa.600000000000000000000001",
-		.unit = rig->unit,
-		.policy = policy_find(rig->options.policy ? rig->options.policy : "round-robin"),
-		.no_path = rig->options.no_path,
-		.no_path_timeout_ms = rig->options.no_path_timeout_ms,
-		.rr_min_io = rig->options.rr_min_io ? rig->options.rr_min_io : 1,
-		.protected = rig->protected,
-		.blocked = rig->blocked,
-		.checks = rig->checks,
+		.lun = fixture->lun,
+		.policy = policy_find(fixture->options.policy ? fixture->options.policy
+							      : "round-robin"),
+		.no_path = fixture->options.no_path,
+		.no_path_timeout_ms = fixture->options.no_path_timeout_ms,
+		.rr_min_io = fixture->options.rr_min_io ? fixture->options.rr_min_io : 1,
+		.protected = fixture->protected,
+		.blocked = fixture->blocked,
+		.checks = fixture->checks,
 		.paths = paths,
 	};
 	struct fault fault = { 0 };
 
-	for (size_t i = 0; i < rig->options.portal_count; i++) {
-		if (rig->paths[i].up)
+	for (size_t i = 0; i < fixture->options.portal_count; i++) {
+		if (fixture->paths[i].up)
 			paths[config.path_count++] = (struct plane_path){
 				.path_id = (uint32_t)i + 100,
 				.session_id = (uint32_t)i,
-				.usable = !rig->paths[i].unusable,
-				.nexus = rig->paths[i].nexus,
-				.admission = rig->paths[i].admission,
-				.doubts = rig->paths[i].doubts,
+				.usable = !fixture->paths[i].unusable,
+				.nexus = fixture->paths[i].nexus,
+				.admission = fixture->paths[i].admission,
+				.revalidation_seq = fixture->paths[i].revalidation_seq,
 				.weight = 1,
 			};
 	}
-	if (plane_engine.map_publish(rig->plane, &config, &fault) < 0) {
+	if (plane_engine.map_publish(fixture->plane, &config, &fault) < 0) {
 		fprintf(stderr, "cannot publish the map: %s\n", fault.text);
 		return false;
 	}
@@ -422,45 +426,46 @@ static void set_defaults(struct plane_session_config *session)
 		timers->abort_timeout_ms = 1000;
 }
 
-bool rig_start(struct rig *rig)
+bool fixture_start(struct fixture *fixture)
 {
 	struct plane_config config = {
-		.run_dir = rig->options.run_dir,
-		.nbd = rig->options.nbd,
+		.run_dir = fixture->options.run_dir,
+		.nbd = fixture->options.nbd,
 		.events = &events,
-		.owner = rig,
+		.owner = fixture,
 	};
 	struct fault fault = { 0 };
 
-	set_defaults(&rig->options.session);
-	if (!rig->options.reinstate_ms)
-		rig->options.reinstate_ms = 3000;
-	sd_event_default(&rig->event);
-	config.event = rig->event;
-	if (plane_engine.open(&config, &rig->plane, &fault) < 0) {
+	set_defaults(&fixture->options.session);
+	if (!fixture->options.reinstate_ms)
+		fixture->options.reinstate_ms = 3000;
+	sd_event_default(&fixture->event);
+	config.event = fixture->event;
+	if (plane_engine.open(&config, &fixture->plane, &fault) < 0) {
 		fprintf(stderr, "cannot open the data plane: %s\n", fault.text);
 		return false;
 	}
-	for (size_t i = 0; i < rig->options.portal_count; i++) {
-		rig->paths[i].rig = rig;
-		if (!rig_login(rig, i))
+	for (size_t i = 0; i < fixture->options.portal_count; i++) {
+		fixture->paths[i].fixture = fixture;
+		if (!fixture_login(fixture, i))
 			return false;
 	}
-	if (!read_capacity(rig)) {
+	if (!read_capacity(fixture)) {
 		fprintf(stderr, "cannot read the LUN's capacity\n");
 		return false;
 	}
-	return rig_publish(rig);
+	return fixture_publish(fixture);
 }
 
-void rig_stop(struct rig *rig)
+void fixture_stop(struct fixture *fixture)
 {
-	for (size_t i = 0; i < RIG_PATHS_MAX; i++) {
-		rig->paths[i].retry = sd_event_source_disable_unref(rig->paths[i].retry);
-		rig->paths[i].proof = sd_event_source_disable_unref(rig->paths[i].proof);
+	for (size_t i = 0; i < FIXTURE_PATHS_MAX; i++) {
+		fixture->paths[i].retry = sd_event_source_disable_unref(fixture->paths[i].retry);
+		fixture->paths[i].drain_timer =
+			sd_event_source_disable_unref(fixture->paths[i].drain_timer);
 	}
-	if (rig->plane)
-		plane_engine.close(rig->plane);
-	rig->plane = NULL;
-	rig->event = sd_event_unref(rig->event);
+	if (fixture->plane)
+		plane_engine.close(fixture->plane);
+	fixture->plane = NULL;
+	fixture->event = sd_event_unref(fixture->event);
 }

@@ -14,13 +14,13 @@
 
 #include "pathd/plane.h"
 
-#define RIG_PATHS_MAX 8
-#define RIG_MAP 7
+#define FIXTURE_PATHS_MAX 8
+#define FIXTURE_MAP 7
 
-/** Fixture settings. Fill them in before calling rig_start(). */
-struct rig_options {
+/** Fixture settings. Fill them in before calling fixture_start(). */
+struct fixture_options {
 	const char *target_name;
-	const char *portals[RIG_PATHS_MAX]; /* ADDRESS:PORT */
+	const char *portals[FIXTURE_PATHS_MAX]; /* ADDRESS:PORT */
 	size_t portal_count;
 	const char *run_dir;
 	const char *policy; /* default round-robin */
@@ -39,23 +39,24 @@ struct rig_options {
 	void *owner;
 };
 
-struct rig_path {
+struct fixture_path {
 	uint32_t nexus; /* number of the current nexus */
 	uint32_t lost_nexus;
 	bool up;
 	bool unusable; /* publish the path as not usable */
 	uint32_t admission;
-	uint64_t doubts;
+	uint64_t revalidation_seq;
 	sd_event_source *retry;
-	sd_event_source *proof; /* timer that releases unacknowledged writes after reinstate_ms */
-	struct rig *rig;
+	sd_event_source
+		*drain_timer; /* timer that releases unacknowledged writes after reinstate_ms */
+	struct fixture *fixture;
 };
 
-struct rig_seen {
+struct fixture_seen {
 	unsigned int downs;
 	enum plane_down last_reason;
 	unsigned int verdicts;
-	uint64_t doubts; /* latest LUN revalidation generation that the engine reported */
+	uint64_t revalidation_seq; /* latest LUN revalidation generation that the engine reported */
 	unsigned int starved;
 	unsigned int fed;
 	unsigned int expired;
@@ -63,49 +64,50 @@ struct rig_seen {
 	const char *full; /* why new clients are rejected; NULL while they are accepted */
 };
 
-struct rig {
-	struct rig_options options;
+struct fixture {
+	struct fixture_options options;
 	sd_event *event;
 	struct plane *plane;
-	struct rig_path paths[RIG_PATHS_MAX];
-	struct plane_lun unit;
+	struct fixture_path paths[FIXTURE_PATHS_MAX];
+	struct plane_lun lun;
 	bool protected; /* these three are copied to struct plane_map_config */
 	bool blocked;
 	uint32_t checks;
-	struct rig_seen seen;
+	struct fixture_seen seen;
 };
 
 /**
- * rig_start - start the engine, log in to all portals, read the capacity and publish the map.
+ * fixture_start - start the engine, log in to all portals, read the capacity and publish the map.
  *
  * Returns false on failure. All errors except login failures are printed to stderr.
  */
-bool rig_start(struct rig *rig);
-void rig_stop(struct rig *rig);
+bool fixture_start(struct fixture *fixture);
+void fixture_stop(struct fixture *fixture);
 
-/** rig_publish - publish the map with one path for each session that is logged in. */
-bool rig_publish(struct rig *rig);
+/** fixture_publish - publish the map with one path for each session that is logged in. */
+bool fixture_publish(struct fixture *fixture);
 
-/** rig_login - log in to portal @index and attach the session. Blocks during the login. */
-bool rig_login(struct rig *rig, size_t index);
+/** fixture_login - log in to portal @index and attach the session. Blocks during the login. */
+bool fixture_login(struct fixture *fixture, size_t index);
 
 /**
- * rig_run - run the event loop until @condition(@owner) is true or @timeout_ms has passed.
+ * fixture_run - run the event loop until @condition(@owner) is true or @timeout_ms has passed.
  *
  * Returns false on timeout.
  */
-bool rig_run(struct rig *rig, bool (*condition)(void *owner), void *owner, uint32_t timeout_ms);
+bool fixture_run(struct fixture *fixture, bool (*condition)(void *owner), void *owner,
+		 uint32_t timeout_ms);
 
-/** rig_execute - send one SCSI command and run the event loop until it completes (20 s at most). */
-struct plane_result rig_execute(struct rig *rig, struct plane_command *command);
+/** fixture_execute - send one SCSI command and run the event loop until it completes (20 s at most). */
+struct plane_result fixture_execute(struct fixture *fixture, struct plane_command *command);
 
 /**
- * rig_connect - connect to the map as an NBD client and select the default export with
+ * fixture_connect - connect to the map as an NBD client and select the default export with
  * NBD_OPT_EXPORT_NAME.
  * @size_bytes: receives the size of the export
  *
  * Returns the socket, or -1 on failure.
  */
-int rig_connect(const struct rig *rig, uint64_t *size_bytes);
+int fixture_connect(const struct fixture *fixture, uint64_t *size_bytes);
 
-uint64_t rig_now_ms(void);
+uint64_t fixture_now_ms(void);

@@ -26,7 +26,7 @@
 #define MUTE_BYTE (2048 * 512) /* the target never completes I/O that starts here */
 
 #define PEER 0
-#define OURS 1
+#define LOCAL_KEY 1
 #define PEER_KEY 0x70
 #define OUR_KEY 0x71
 
@@ -38,7 +38,7 @@
 enum action { REGISTER = 0, RESERVE = 1, CLEAR = 3, PREEMPT = 4 };
 #define WRITE_EXCLUSIVE_REGISTRANTS 5
 
-static struct rig rig;
+static struct fixture fixture;
 static int client;
 
 static uint8_t persistent_reserve_out(uint32_t session_id, enum action action, uint64_t key,
@@ -58,7 +58,7 @@ static uint8_t persistent_reserve_out(uint32_t session_id, enum action action, u
 
 	put_be64(parameters, key);
 	put_be64(parameters + 8, service_key);
-	result = rig_execute(&rig, &command);
+	result = fixture_execute(&fixture, &command);
 	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	return result.status;
 }
@@ -69,15 +69,15 @@ static struct plane_result reset_lun(uint32_t session_id)
 					 .reset = true,
 					 .timeout_ms = TIMEOUT_MS };
 
-	return rig_execute(&rig, &command);
+	return fixture_execute(&fixture, &command);
 }
 
 static int set_up(void **state)
 {
 	uint64_t size_bytes;
 
-	memset(&rig, 0, sizeof(rig));
-	rig.options = (struct rig_options){
+	memset(&fixture, 0, sizeof(fixture));
+	fixture.options = (struct fixture_options){
 		.target_name = "iqn.2026-01.org.example:null",
 		.portals = { getenv("PATHD_PORTAL_0"), getenv("PATHD_PORTAL_1") },
 		.portal_count = 2,
@@ -86,11 +86,11 @@ static int set_up(void **state)
 		.stay_down = true,
 		.reinstate_ms = 60000,
 	};
-	rig.paths[PEER].unusable = true;
-	rig.protected = true;
-	if (!rig_start(&rig))
+	fixture.paths[PEER].unusable = true;
+	fixture.protected = true;
+	if (!fixture_start(&fixture))
 		return -1;
-	client = rig_connect(&rig, &size_bytes);
+	client = fixture_connect(&fixture, &size_bytes);
 	return client < 0 ? -1 : 0;
 }
 
@@ -106,11 +106,11 @@ static int tear_down(void **state)
 	};
 
 	close(client);
-	if (rig.paths[PEER].up) { /* REGISTER AND IGNORE EXISTING KEY, then CLEAR */
-		rig_execute(&rig, &clear);
+	if (fixture.paths[PEER].up) { /* REGISTER AND IGNORE EXISTING KEY, then CLEAR */
+		fixture_execute(&fixture, &clear);
 		persistent_reserve_out(PEER, CLEAR, PEER_KEY, 0);
 	}
-	rig_stop(&rig);
+	fixture_stop(&fixture);
 	return 0;
 }
 
@@ -149,7 +149,7 @@ static int receive_reply(uint32_t wait_ms)
 {
 	uint8_t header[16];
 
-	if (!rig_run(&rig, has_reply, NULL, wait_ms))
+	if (!fixture_run(&fixture, has_reply, NULL, wait_ms))
 		return NO_REPLY;
 	assert_int_equal(recv(client, header, sizeof(header), MSG_WAITALL), sizeof(header));
 	return (int)get_be32(header + 4);
@@ -157,12 +157,12 @@ static int receive_reply(uint32_t wait_ms)
 
 static bool has_io_results(void *owner)
 {
-	return rig.seen.verdicts >= *(unsigned int *)owner;
+	return fixture.seen.verdicts >= *(unsigned int *)owner;
 }
 
 static void await_io_results(unsigned int count)
 {
-	assert_true(rig_run(&rig, has_io_results, &count, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, has_io_results, &count, TIMEOUT_MS));
 }
 
 /**
@@ -171,15 +171,15 @@ static void await_io_results(unsigned int count)
  */
 static void publish_check(bool admit)
 {
-	rig.checks++;
-	rig.paths[OURS].admission += admit;
-	assert_true(rig_publish(&rig));
+	fixture.checks++;
+	fixture.paths[LOCAL_KEY].admission += admit;
+	assert_true(fixture_publish(&fixture));
 }
 
 static void block(bool blocked)
 {
-	rig.blocked = blocked;
-	assert_true(rig_publish(&rig));
+	fixture.blocked = blocked;
+	assert_true(fixture_publish(&fixture));
 }
 
 /* ---- commands ---- */
@@ -188,7 +188,7 @@ static void reserve_in_and_out_commands_are_executed(void **state)
 {
 	uint8_t keys[64];
 	struct plane_command read_keys = {
-		.session_id = OURS,
+		.session_id = LOCAL_KEY,
 		.cdb = { 0x5e, [8] = sizeof(keys) },
 		.cdb_length = 10,
 		.data = keys,
@@ -198,9 +198,10 @@ static void reserve_in_and_out_commands_are_executed(void **state)
 	struct plane_result result;
 
 	reserve_by_peer();
-	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
-	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, 9), SCSI_RESERVATION_CONFLICT);
-	result = rig_execute(&rig, &read_keys);
+	assert_int_equal(persistent_reserve_out(LOCAL_KEY, REGISTER, 0, OUR_KEY), SCSI_GOOD);
+	assert_int_equal(persistent_reserve_out(LOCAL_KEY, REGISTER, 0, 9),
+			 SCSI_RESERVATION_CONFLICT);
+	result = fixture_execute(&fixture, &read_keys);
 	assert_int_equal(result.status, SCSI_GOOD);
 	assert_int_equal(result.transferred, 8 + 2 * 8);
 	assert_int_equal(get_be64(keys + 8), PEER_KEY);
@@ -209,53 +210,53 @@ static void reserve_in_and_out_commands_are_executed(void **state)
 
 static bool both_were_retried(void *owner)
 {
-	struct plane_path_stats peer, ours;
+	struct plane_path_stats peer, local;
 
-	return plane_engine.path_stats(rig.plane, RIG_MAP, 100 + PEER, &peer) &&
-	       plane_engine.path_stats(rig.plane, RIG_MAP, 100 + OURS, &ours) && peer.retries > 0 &&
-	       ours.retries > 0;
+	return plane_engine.path_stats(fixture.plane, FIXTURE_MAP, 100 + PEER, &peer) &&
+	       plane_engine.path_stats(fixture.plane, FIXTURE_MAP, 100 + LOCAL_KEY, &local) &&
+	       peer.retries > 0 && local.retries > 0;
 }
 
 static bool two_are_in_flight(void *owner)
 {
-	struct plane_session_stats peer, ours;
+	struct plane_session_stats peer, local;
 
-	plane_engine.session_stats(rig.plane, PEER, &peer);
-	plane_engine.session_stats(rig.plane, OURS, &ours);
-	return peer.inflight == 1 && ours.inflight == 1;
+	plane_engine.session_stats(fixture.plane, PEER, &peer);
+	plane_engine.session_stats(fixture.plane, LOCAL_KEY, &local);
+	return peer.inflight == 1 && local.inflight == 1;
 }
 
 static bool one_is_in_flight(void *owner)
 {
-	struct plane_session_stats peer, ours;
+	struct plane_session_stats peer, local;
 
-	plane_engine.session_stats(rig.plane, PEER, &peer);
-	plane_engine.session_stats(rig.plane, OURS, &ours);
-	return peer.inflight + ours.inflight == 1;
+	plane_engine.session_stats(fixture.plane, PEER, &peer);
+	plane_engine.session_stats(fixture.plane, LOCAL_KEY, &local);
+	return peer.inflight + local.inflight == 1;
 }
 
 static void lun_reset_resends_aborted_io_on_all_paths(void **state)
 {
 	struct plane_result result;
 
-	rig.paths[PEER].unusable = false;
-	assert_true(rig_publish(&rig));
+	fixture.paths[PEER].unusable = false;
+	assert_true(fixture_publish(&fixture));
 	send_request(NBD_READ, MUTE_BYTE);
 	/*
 	 * Wait before sending the second read: the engine sends small I/Os that arrive together on
 	 * the same path.
 	 */
-	assert_true(rig_run(&rig, one_is_in_flight, NULL, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, one_is_in_flight, NULL, TIMEOUT_MS));
 	send_request(NBD_READ, MUTE_BYTE);
-	assert_true(rig_run(&rig, two_are_in_flight, NULL, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, two_are_in_flight, NULL, TIMEOUT_MS));
 	result = reset_lun(PEER);
 	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	assert_int_equal(result.status, SCSI_GOOD);
 	/* Both reads must be resent long before their command timeout, without failing a path. */
-	assert_true(rig_run(&rig, both_were_retried, NULL, TIMEOUT_MS));
-	assert_true(rig_run(&rig, two_are_in_flight, NULL, TIMEOUT_MS));
-	assert_int_equal(rig.seen.downs, 0);
-	assert_int_equal(rig.seen.starved, 0);
+	assert_true(fixture_run(&fixture, both_were_retried, NULL, TIMEOUT_MS));
+	assert_true(fixture_run(&fixture, two_are_in_flight, NULL, TIMEOUT_MS));
+	assert_int_equal(fixture.seen.downs, 0);
+	assert_int_equal(fixture.seen.starved, 0);
 }
 
 static void lun_reset_without_session_is_not_sent(void **state)
@@ -267,12 +268,12 @@ static void lun_reset_without_session_is_not_sent(void **state)
 
 static void conflict_on_unprotected_map_fails_with_eperm(void **state)
 {
-	rig.protected = false;
-	assert_true(rig_publish(&rig));
+	fixture.protected = false;
+	assert_true(fixture_publish(&fixture));
 	reserve_by_peer();
 	send_request(NBD_WRITE, 0);
 	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
-	assert_int_equal(rig.seen.starved, 0);
+	assert_int_equal(fixture.seen.starved, 0);
 }
 
 static void conflict_holds_io_until_key_check_and_usable_path(void **state)
@@ -281,13 +282,13 @@ static void conflict_holds_io_until_key_check_and_usable_path(void **state)
 	send_request(NBD_WRITE, 0);
 	await_io_results(1);
 	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
-	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
-	rig.paths[OURS].admission++; /* enable the path, but report no check of the keys */
-	assert_true(rig_publish(&rig));
+	assert_int_equal(persistent_reserve_out(LOCAL_KEY, REGISTER, 0, OUR_KEY), SCSI_GOOD);
+	fixture.paths[LOCAL_KEY].admission++; /* enable the path, but report no check of the keys */
+	assert_true(fixture_publish(&fixture));
 	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	publish_check(false);
 	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
-	assert_int_equal(rig.seen.verdicts, 1);
+	assert_int_equal(fixture.seen.verdicts, 1);
 }
 
 static void conflict_disables_path_until_it_is_reenabled(void **state)
@@ -297,8 +298,8 @@ static void conflict_disables_path_until_it_is_reenabled(void **state)
 	await_io_results(1);
 	publish_check(false);
 	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
-	assert_int_equal(rig.seen.verdicts, 1); /* the write was not resent */
-	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
+	assert_int_equal(fixture.seen.verdicts, 1); /* the write was not resent */
+	assert_int_equal(persistent_reserve_out(LOCAL_KEY, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	publish_check(true);
 	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 }
@@ -308,7 +309,7 @@ static void conflicting_io_is_retried_on_another_path(void **state)
 	reserve_by_peer();
 	send_request(NBD_WRITE, 0);
 	await_io_results(1);
-	rig.paths[PEER].unusable = false;
+	fixture.paths[PEER].unusable = false;
 	publish_check(false);
 	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 }
@@ -327,7 +328,7 @@ static void repeated_conflicts_fail_with_eperm(void **state)
 
 static void preempted_unit_attention_holds_io_until_key_check(void **state)
 {
-	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
+	assert_int_equal(persistent_reserve_out(LOCAL_KEY, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	reserve_by_peer();
 	assert_int_equal(persistent_reserve_out(PEER, PREEMPT, PEER_KEY, OUR_KEY), SCSI_GOOD);
 	send_request(NBD_READ, 0); /* the reservation type allows reads */
@@ -352,8 +353,8 @@ static void blocked_map_fails_held_queued_and_new_io(void **state)
 	send_request(NBD_WRITE, 0);
 	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
 
-	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
-	rig.paths[OURS].admission++;
+	assert_int_equal(persistent_reserve_out(LOCAL_KEY, REGISTER, 0, OUR_KEY), SCSI_GOOD);
+	fixture.paths[LOCAL_KEY].admission++;
 	block(false);
 	send_request(NBD_WRITE, 0);
 	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
@@ -368,23 +369,23 @@ static void blocked_map_does_not_resend_aborted_io(void **state)
 	block(true);
 	/* the outcome of the write is still unknown */
 	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
-	assert_int_equal(reset_lun(OURS).status, SCSI_GOOD);
+	assert_int_equal(reset_lun(LOCAL_KEY).status, SCSI_GOOD);
 	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
-	assert_true(plane_engine.session_stats(rig.plane, OURS, &stats));
+	assert_true(plane_engine.session_stats(fixture.plane, LOCAL_KEY, &stats));
 	assert_int_equal(stats.inflight, 0);
 }
 
 static bool is_down(void *owner)
 {
-	return rig.seen.downs > 0;
+	return fixture.seen.downs > 0;
 }
 
 static void blocked_map_fails_unacked_write_without_drain(void **state)
 {
 	send_request(NBD_WRITE, MUTE_BYTE);
 	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
-	plane_engine.session_drop(rig.plane, OURS);
-	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
+	plane_engine.session_drop(fixture.plane, LOCAL_KEY);
+	assert_true(fixture_run(&fixture, is_down, NULL, TIMEOUT_MS));
 	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	block(true);
 	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);

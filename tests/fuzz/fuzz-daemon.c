@@ -39,7 +39,7 @@ struct daemon {
 };
 
 struct harness {
-	struct play play;
+	struct simulation simulation;
 	struct config *config;
 	struct daemon daemon;
 	sqlite3 *database; /* keeps the in-memory database alive across restarts */
@@ -70,25 +70,26 @@ static void on_event(void *owner, const struct manager_event *event)
 	    strcmp(event->name, "write-drain-timeout") != 0)
 		return;
 	manager_status(harness->daemon.manager, &status);
-	if (status.paths_usable == 0 && !harness->logged_out && !harness->play.target.hostile) {
+	if (status.paths_usable == 0 && !harness->logged_out &&
+	    !harness->simulation.target.hostile) {
 		fprintf(stderr, "WRITE DRAIN ABANDONED without a usable path: %s\n", event->text);
 		abort();
 	}
-	simulation_verify_reads(&harness->play, false);
+	simulation_verify_reads(&harness->simulation, false);
 }
 
 static void start_daemon(struct harness *harness)
 {
 	struct daemon *daemon = &harness->daemon;
 	struct manager_setup setup = {
-		.event = harness->play.event,
+		.event = harness->simulation.event,
 		.plane_ops = &plane_engine,
 		.config = harness->config,
 		.secret_key = secret_key,
 	};
 	struct fault fault = { 0 };
 
-	check(pool_new(harness->play.event, 1, true, &daemon->pool, &fault), &fault);
+	check(pool_new(harness->simulation.event, 1, true, &daemon->pool, &fault), &fault);
 	check(store_open(simulation_directory(), &daemon->store, &fault), &fault);
 	store_attach(daemon->store, daemon->pool);
 	setup.pool = daemon->pool;
@@ -135,7 +136,7 @@ static void on_done_ignore(void *owner, const struct fault *fault)
 static void wait_for_reply(struct harness *harness)
 {
 	while (!harness->replied)
-		simulation_run_healthy(&harness->play, 1);
+		simulation_run_healthy(&harness->simulation, 1);
 	harness->replied = false;
 }
 
@@ -171,13 +172,13 @@ static void run_admin_command(struct harness *harness, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		manager_path_fail(manager, 1 + input_byte(&harness->play.input) % PATHS, true,
+		manager_path_fail(manager, 1 + input_byte(&harness->simulation.input) % PATHS, true,
 				  &fault);
 		break;
 	case 4:
 	case 5:
 	case 6:
-		manager_path_reinstate(manager, 1 + input_byte(&harness->play.input) % PATHS,
+		manager_path_reinstate(manager, 1 + input_byte(&harness->simulation.input) % PATHS,
 				       &fault);
 		break;
 	case 7:
@@ -205,18 +206,18 @@ static void run_admin_command(struct harness *harness, uint32_t what)
 /* All connections fail for longer than reinstate-timeout, while the target keeps their writes. */
 static void outage(struct harness *harness)
 {
-	struct play *play = &harness->play;
+	struct simulation *simulation = &harness->simulation;
 	const uint64_t end_ms = virtual_now_ms() + OUTAGE_MS;
 
-	while (!list_empty(&play->target.links))
-		target_disconnect(&play->target, 0, false);
+	while (!list_empty(&simulation->target.links))
+		target_disconnect(&simulation->target, 0, false);
 	while (virtual_now_ms() < end_ms)
-		simulation_run_healthy(play, 1);
+		simulation_run_healthy(simulation, 1);
 }
 
 static void inject_event(struct harness *harness, uint32_t what)
 {
-	struct play *play = &harness->play;
+	struct simulation *simulation = &harness->simulation;
 	struct fault fault = { 0 };
 
 	switch (what >> 4) {
@@ -224,7 +225,7 @@ static void inject_event(struct harness *harness, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		target_disconnect(&play->target, what, what & 8);
+		target_disconnect(&simulation->target, what, what & 8);
 		break;
 	case 4:
 	case 5:
@@ -234,30 +235,30 @@ static void inject_event(struct harness *harness, uint32_t what)
 		manager_session_drop(harness->daemon.manager, 1 + what % PORTALS, &fault);
 		break;
 	case 7:
-		simulation_disconnect(play, what);
+		simulation_disconnect(simulation, what);
 		break;
 	case 8:
-		play->target.shut = true;
+		simulation->target.shut = true;
 		break;
 	case 9:
-		target_open_window(&play->target);
+		target_open_window(&simulation->target);
 		break;
 	case 10:
 		virtual_advance_us(1100000);
 		break;
 	case 11:
-		simulation_run_stalled(play, 1 + (what & 15) * 4);
+		simulation_run_stalled(simulation, 1 + (what & 15) * 4);
 		break;
 	case 12:
 	case 13:
 		harness->refuses = what & 7;
-		network_set(&play->target, harness->refuses);
+		network_set(&simulation->target, harness->refuses);
 		if (harness->default_timeout && harness->refuses == 7)
 			outage(harness);
 		break;
 	case 14:
 		harness->refuses = 0;
-		network_set(&play->target, 0);
+		network_set(&simulation->target, 0);
 		break;
 	case 15:
 		restart_daemon(harness, what & 1);
@@ -267,24 +268,24 @@ static void inject_event(struct harness *harness, uint32_t what)
 
 static void run_step(struct harness *harness)
 {
-	const uint32_t what = simulation_step(&harness->play);
+	const uint32_t what = simulation_step(&harness->simulation);
 
 	if (what == 0)
 		return;
 	if ((what & 15) == 13)
-		inject_event(harness, input_byte(&harness->play.input));
-	else if ((what & 15) == 14 || !harness->play.target.hostile)
-		simulation_run_healthy(&harness->play, 4 + (what >> 4) * 4);
+		inject_event(harness, input_byte(&harness->simulation.input));
+	else if ((what & 15) == 14 || !harness->simulation.target.hostile)
+		simulation_run_healthy(&harness->simulation, 4 + (what >> 4) * 4);
 	else
-		target_send_junk(&harness->play.target, what >> 4);
-	simulation_run_once(&harness->play, false);
+		target_send_junk(&harness->simulation.target, what >> 4);
+	simulation_run_once(&harness->simulation, false);
 }
 
 static void open_harness(struct harness *harness)
 {
-	struct play *play = &harness->play;
+	struct simulation *simulation = &harness->simulation;
 	struct config *config = config_new();
-	const uint32_t rules = input_byte(&play->input);
+	const uint32_t rules = input_byte(&simulation->input);
 	char file[100];
 
 	assert(config);
@@ -301,13 +302,13 @@ static void open_harness(struct harness *harness)
 	snprintf(file, sizeof(file), "%s/pathd.db", simulation_directory());
 	assert(sqlite3_open_v2(file, &harness->database, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
 			       NULL) == SQLITE_OK);
-	network_set(&play->target, 0);
+	network_set(&simulation->target, 0);
 	start_daemon(harness);
 	log_in(harness, &(struct manager_reply){ .done = on_done, .owner = harness });
 	wait_for_reply(harness);
-	play->target.passes_ordered = rules & 128;
-	play->target.hostile = input_byte(&play->input) >= 0xc0;
-	simulation_verify_reads(play, !play->target.hostile);
+	simulation->target.passes_ordered = rules & 128;
+	simulation->target.hostile = input_byte(&simulation->input) >= 0xc0;
+	simulation_verify_reads(simulation, !simulation->target.hostile);
 }
 
 static void recover_and_verify(struct harness *harness)
@@ -315,12 +316,12 @@ static void recover_and_verify(struct harness *harness)
 	const struct manager_reply ignore_reply = { .done = on_done_ignore };
 	struct fault fault = { 0 };
 
-	network_set(&harness->play.target, 0);
+	network_set(&harness->simulation.target, 0);
 	for (uint32_t id = 1; id <= PATHS; id++)
 		manager_path_reinstate(harness->daemon.manager, id, &fault);
-	simulation_run_healthy(&harness->play, 100); /* a logout may still be in progress */
+	simulation_run_healthy(&harness->simulation, 100); /* a logout may still be in progress */
 	log_in(harness, &ignore_reply);
-	simulation_finish(&harness->play, NULL, NULL);
+	simulation_finish(&harness->simulation, NULL, NULL);
 }
 
 static void close_harness(struct harness *harness)
@@ -329,7 +330,7 @@ static void close_harness(struct harness *harness)
 	network_set(NULL, 0);
 	sqlite3_close(harness->database);
 	config_free(harness->config);
-	simulation_close(&harness->play);
+	simulation_close(&harness->simulation);
 }
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
@@ -353,14 +354,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	uint64_t end_ms;
 
 	memset(&harness, 0, sizeof(harness));
-	simulation_open(&harness.play, data, size, maps, ARRAY_SIZE(maps));
+	simulation_open(&harness.simulation, data, size, maps, ARRAY_SIZE(maps));
 	open_harness(&harness);
 	end_ms = virtual_now_ms() + SIMULATION_MS;
-	for (int i = 0;
-	     i < SIMULATION_STEPS_MAX && harness.play.input.left > 0 && virtual_now_ms() < end_ms;
+	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.simulation.input.left > 0 &&
+			virtual_now_ms() < end_ms;
 	     i++)
 		run_step(&harness);
-	if (!harness.play.target.hostile)
+	if (!harness.simulation.target.hostile)
 		recover_and_verify(&harness);
 	close_harness(&harness);
 	return 0;

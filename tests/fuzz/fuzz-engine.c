@@ -25,7 +25,7 @@
 /** A path: one LUN on one session. */
 struct sim_path {
 	struct sim_session *session;
-	uint32_t unit;
+	uint32_t lun;
 	uint32_t lost; /* nexus whose writes may still execute; 0: none */
 	uint32_t admission;
 	bool draining; /* the ORDERED read is outstanding */
@@ -37,12 +37,12 @@ struct sim_session {
 	struct harness *harness;
 	bool up;
 	uint32_t nexus;
-	uint64_t doubts;
+	uint64_t revalidation_seq;
 	struct sim_path paths[TARGET_LUNS];
 };
 
 struct harness {
-	struct play play;
+	struct simulation simulation;
 	struct plane *plane;
 	struct sim_session sessions[SESSIONS];
 	uint32_t config_bits; /* input bits that select the configuration */
@@ -55,27 +55,27 @@ static const char *const maps[TARGET_LUNS] = { "game", "other-game" };
 
 /* ---- the manager ---- */
 
-static void publish(struct harness *harness, uint32_t unit)
+static void publish(struct harness *harness, uint32_t lun)
 {
 	struct plane_path paths[SESSIONS];
 	const bool failover = harness->config_bits & 1;
 	struct plane_map_config config = {
-		.map_id = MAP + unit,
-		.name = maps[unit],
-		.identity = maps[unit],
-		.unit = { .block_size = TARGET_BLOCK_BYTES,
-			  .capacity_blocks = TARGET_BLOCKS,
-			  .physical_block_size = TARGET_BLOCK_BYTES,
-			  .write_cache = true,
-			  .fua = true,
-			  .max_transfer_blocks = harness->split_io ? 3 : 0,
-			  .write_same = true },
+		.map_id = MAP + lun,
+		.name = maps[lun],
+		.identity = maps[lun],
+		.lun = { .block_size = TARGET_BLOCK_BYTES,
+			 .capacity_blocks = TARGET_BLOCKS,
+			 .physical_block_size = TARGET_BLOCK_BYTES,
+			 .write_cache = true,
+			 .fua = true,
+			 .max_transfer_blocks = harness->split_io ? 3 : 0,
+			 .write_same = true },
 		.policy = policy_find(failover ? "failover" : "round-robin"),
 		.no_path = harness->config_bits & 2 ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE,
 		.no_path_timeout_ms = 2000,
 		.rr_min_io = 1,
 		.protected = harness->protected,
-		.checks = harness->checks[unit],
+		.checks = harness->checks[lun],
 		.paths = paths,
 	};
 	struct fault fault = { 0 };
@@ -85,13 +85,13 @@ static void publish(struct harness *harness, uint32_t unit)
 
 		if (session->up)
 			paths[config.path_count++] = (struct plane_path){
-				.path_id = PATH + unit * PATHS_APART + i,
+				.path_id = PATH + lun * PATHS_APART + i,
 				.session_id = i,
-				.lun = (uint64_t)unit << 48,
+				.lun = (uint64_t)lun << 48,
 				.usable = true,
 				.nexus = session->nexus,
-				.admission = session->paths[unit].admission,
-				.doubts = session->doubts,
+				.admission = session->paths[lun].admission,
+				.revalidation_seq = session->revalidation_seq,
 				.group = failover ? i : 0,
 				.weight = 1,
 			};
@@ -101,8 +101,8 @@ static void publish(struct harness *harness, uint32_t unit)
 
 static void publish_all(struct harness *harness)
 {
-	for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
-		publish(harness, unit);
+	for (uint32_t lun = 0; lun < TARGET_LUNS; lun++)
+		publish(harness, lun);
 }
 
 static void send_ordered_read(struct sim_path *path);
@@ -137,7 +137,7 @@ static void send_ordered_read(struct sim_path *path)
 		return;
 	*command = (struct plane_command){
 		.session_id = (uint32_t)(session - harness->sessions),
-		.lun = (uint64_t)path->unit << 48,
+		.lun = (uint64_t)path->lun << 48,
 		.cdb_length = SCSI_CDB_SIZE,
 		.ordered = true,
 		.data = path->data,
@@ -199,14 +199,14 @@ static void log_in(struct harness *harness, uint32_t id)
 	if (session->up)
 		return;
 	assert(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0);
-	target_attach(&harness->play.target, id, ends[1]);
+	target_attach(&harness->simulation.target, id, ends[1]);
 	assert(plane_engine.session_attach(harness->plane, &config, &negotiated, ends[0], &fault) ==
 	       0);
 	session->nexus++;
 	session->up = true;
 	publish_all(harness);
-	for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
-		send_ordered_read(&session->paths[unit]);
+	for (uint32_t lun = 0; lun < TARGET_LUNS; lun++)
+		send_ordered_read(&session->paths[lun]);
 }
 
 static void on_down(void *owner, uint32_t id, uint32_t nexus, enum plane_down reason,
@@ -225,12 +225,12 @@ static void on_down(void *owner, uint32_t id, uint32_t nexus, enum plane_down re
 		session->paths[luns[count] >> 48].lost = nexus;
 }
 
-static void on_luns_suspect(void *owner, uint32_t id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t id, uint64_t revalidation_seq)
 {
 	struct harness *harness = owner;
 
 	for (size_t i = 0; i < SESSIONS; i++)
-		harness->sessions[i].doubts = doubts;
+		harness->sessions[i].revalidation_seq = revalidation_seq;
 	publish_all(harness);
 }
 
@@ -238,11 +238,11 @@ static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, ui
 			      const struct dsm_rule *rule)
 {
 	struct harness *harness = owner;
-	const uint32_t unit = map_id - MAP;
+	const uint32_t lun = map_id - MAP;
 
-	harness->sessions[(path_id - PATH) % PATHS_APART].paths[unit].admission++;
-	harness->checks[unit] += (rule->events & DSM_EVENT_RESV_CHECK) != 0;
-	publish(harness, unit);
+	harness->sessions[(path_id - PATH) % PATHS_APART].paths[lun].admission++;
+	harness->checks[lun] += (rule->events & DSM_EVENT_RESV_CHECK) != 0;
+	publish(harness, lun);
 }
 
 static void on_async(void *owner, uint32_t id, uint32_t nexus, const struct plane_async *async)
@@ -287,7 +287,7 @@ static void inject_event(struct harness *harness, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		target_disconnect(&harness->play.target, what, what & 8);
+		target_disconnect(&harness->simulation.target, what, what & 8);
 		break;
 	case 4:
 	case 5:
@@ -297,13 +297,13 @@ static void inject_event(struct harness *harness, uint32_t what)
 		plane_engine.session_logout(harness->plane, id, 50);
 		break;
 	case 7:
-		simulation_disconnect(&harness->play, what);
+		simulation_disconnect(&harness->simulation, what);
 		break;
 	case 8:
-		harness->play.target.shut = true;
+		harness->simulation.target.shut = true;
 		break;
 	case 9:
-		target_open_window(&harness->play.target);
+		target_open_window(&harness->simulation.target);
 		break;
 	case 10:
 		plane_engine.session_revalidate(harness->plane, id);
@@ -313,7 +313,7 @@ static void inject_event(struct harness *harness, uint32_t what)
 		break;
 	case 12:
 	case 13:
-		simulation_run_stalled(&harness->play, 1 + (what & 15) * 2);
+		simulation_run_stalled(&harness->simulation, 1 + (what & 15) * 2);
 		break;
 	default:
 		log_in(harness, id);
@@ -323,19 +323,19 @@ static void inject_event(struct harness *harness, uint32_t what)
 
 static void run_step(struct harness *harness)
 {
-	const uint32_t what = simulation_step(&harness->play);
+	const uint32_t what = simulation_step(&harness->simulation);
 
 	if (what == 0)
 		return;
 	if ((what & 15) == 13)
-		inject_event(harness, input_byte(&harness->play.input));
+		inject_event(harness, input_byte(&harness->simulation.input));
 	else if ((what & 15) == 14)
 		log_in(harness, (what >> 4) % SESSIONS);
-	else if (harness->play.target.hostile)
-		target_send_junk(&harness->play.target, what >> 4);
+	else if (harness->simulation.target.hostile)
+		target_send_junk(&harness->simulation.target, what >> 4);
 	else
-		simulation_run_healthy(&harness->play, what >> 4);
-	simulation_run_once(&harness->play, false);
+		simulation_run_healthy(&harness->simulation, what >> 4);
+	simulation_run_once(&harness->simulation, false);
 }
 
 static void log_in_all(void *owner)
@@ -346,9 +346,9 @@ static void log_in_all(void *owner)
 
 static void open_harness(struct harness *harness)
 {
-	struct play *play = &harness->play;
+	struct simulation *simulation = &harness->simulation;
 	const struct plane_config config = {
-		.event = play->event,
+		.event = simulation->event,
 		.run_dir = simulation_directory(),
 		.events = &events,
 		.owner = harness,
@@ -356,21 +356,20 @@ static void open_harness(struct harness *harness)
 	struct fault fault = { 0 };
 	uint32_t more;
 
-	harness->config_bits = input_byte(&play->input);
-	play->target.passes_ordered = harness->config_bits & 128;
-	more = input_byte(&play->input);
+	harness->config_bits = input_byte(&simulation->input);
+	simulation->target.passes_ordered = harness->config_bits & 128;
+	more = input_byte(&simulation->input);
 	harness->split_io = more & 1;
 	harness->protected = more & 2;
-	play->target.hostile = more >= 0xc0;
-	simulation_verify_reads(play, !play->target.hostile);
+	simulation->target.hostile = more >= 0xc0;
+	simulation_verify_reads(simulation, !simulation->target.hostile);
 	assert(plane_engine.open(&config, &harness->plane, &fault) == 0);
 	for (uint32_t i = 0; i < SESSIONS; i++) {
 		struct sim_session *session = &harness->sessions[i];
 
 		session->harness = harness;
-		for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
-			session->paths[unit] = (struct sim_path){ .session = session,
-								  .unit = unit };
+		for (uint32_t lun = 0; lun < TARGET_LUNS; lun++)
+			session->paths[lun] = (struct sim_path){ .session = session, .lun = lun };
 	}
 	log_in_all(harness);
 }
@@ -382,13 +381,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct harness harness;
 
 	memset(&harness, 0, sizeof(harness));
-	simulation_open(&harness.play, data, size, maps, TARGET_LUNS);
+	simulation_open(&harness.simulation, data, size, maps, TARGET_LUNS);
 	open_harness(&harness);
-	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.play.input.left > 0; i++)
+	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.simulation.input.left > 0; i++)
 		run_step(&harness);
-	if (!harness.play.target.hostile)
-		simulation_finish(&harness.play, log_in_all, &harness);
+	if (!harness.simulation.target.hostile)
+		simulation_finish(&harness.simulation, log_in_all, &harness);
 	plane_engine.close(harness.plane);
-	simulation_close(&harness.play);
+	simulation_close(&harness.simulation);
 	return 0;
 }

@@ -37,7 +37,7 @@ static void check_task_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct
 	}
 	if (iscsi_task_response_decode(&task, bhs, fault) == 0)
 		assert(opcode == ISCSI_OPCODE_TASK_RESPONSE &&
-		       (task.answer <= 7 || task.answer == 255));
+		       (task.response <= 7 || task.response == 255));
 }
 
 static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)
@@ -60,7 +60,7 @@ static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struc
 	if (iscsi_text_response_decode(&text, bhs, fault) == 0)
 		assert(opcode == ISCSI_OPCODE_TEXT_RESPONSE && !(text.final && text.more));
 	if (iscsi_logout_response_decode(&logout, bhs, fault) == 0)
-		assert(opcode == ISCSI_OPCODE_LOGOUT_RESPONSE && logout.answer <= 3);
+		assert(opcode == ISCSI_OPCODE_LOGOUT_RESPONSE && logout.response <= 3);
 	if (iscsi_async_decode(&async, bhs, fault) == 0)
 		assert(opcode == ISCSI_OPCODE_ASYNC && (async.event <= 5 || async.event == 255));
 	if (iscsi_reject_decode(&reject, bhs, fault) == 0)

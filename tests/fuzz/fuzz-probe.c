@@ -82,14 +82,14 @@ static void check_path(const struct dsm_lun *first, const struct dsm_lun *second
 	dsm_path_init(&path, &dsm_path_defaults, 0);
 	dsm_path_handle(&path, &event);
 	event.kind = DSM_PATH_PROBE_DONE;
-	event.unit = first;
+	event.lun = first;
 	dsm_path_handle(&path, &event);
 	event.kind = DSM_PATH_NEXUS_UP;
 	event.nexus = 2;
 	dsm_path_handle(&path, &event);
 	assert(!dsm_path_in_service(&path));
 	event.kind = DSM_PATH_PROBE_DONE;
-	event.unit = second;
+	event.lun = second;
 	todo = dsm_path_handle(&path, &event);
 	if (dsm_identity_compare(&first->identity, &second->identity, true, NULL) !=
 	    DSM_IDENTITY_SAME)
@@ -103,6 +103,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct dsm_probe second;
 
 	if (run(&script, &first) == DSM_PROBE_DONE && run(&script, &second) == DSM_PROBE_DONE)
-		check_path(&first.unit, &second.unit);
+		check_path(&first.lun, &second.lun);
 	return 0;
 }

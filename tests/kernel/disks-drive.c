@@ -380,10 +380,10 @@ static void do_claim(struct drive *drive, const struct disk_port *port, const ch
 /* claim-lun PORT LUN yes|no */
 static void do_claim_lun(struct drive *drive, const struct disk_port *port, const char *rest)
 {
-	char *answer;
-	const uint64_t lun = strtoull(rest, &answer, 10);
+	char *reply;
+	const uint64_t lun = strtoull(rest, &reply, 10);
 
-	disks_claim_lun(drive->disks, port, lun_of(lun), strcmp(answer, " yes") == 0);
+	disks_claim_lun(drive->disks, port, lun_of(lun), strcmp(reply, " yes") == 0);
 }
 
 static void do_targets(struct drive *drive, const struct disk_port *port, const char *rest)

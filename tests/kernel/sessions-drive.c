@@ -382,7 +382,7 @@ static void show_found(void *owner, const struct plane_found *found)
 	char isid[ISCSI_ISID_TEXT_SIZE];
 
 	print_line("found %u %s %s %s:%u %s slot %u recv %u digests %d%d", found->key,
-		   found->ours ? "owned" : "foreign", found->running ? "running" : "waiting",
+		   found->owned ? "owned" : "foreign", found->running ? "running" : "waiting",
 		   names->address.host, names->address.port, iscsi_isid_format(&names->isid, isid),
 		   names->slot, found->negotiated.parameters.max_recv_data_segment_length,
 		   found->negotiated.parameters.header_digest,

@@ -10,7 +10,7 @@
 #define TIMEOUT_MS 10000
 #define ATTEMPTS 4 /* several unit attentions may be pending */
 
-int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault)
+int send_pr_in(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	uint8_t sense[32];

@@ -10,10 +10,10 @@
 #include "pathd/scsi-reserve.h"
 
 /**
- * ask_unit - send PERSISTENT RESERVE IN to the device @fd with SG_IO. Blocks.
+ * send_pr_in - send PERSISTENT RESERVE IN to the device @fd with SG_IO. Blocks.
  * @data: a buffer of SCSI_PR_IN_MAX bytes
  *
  * Returns the number of bytes received, or a negative errno in @fault: -EOPNOTSUPP if the LUN does
  * not support the service action, -EBADE for a reservation conflict.
  */
-int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault);
+int send_pr_in(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault);

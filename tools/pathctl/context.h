@@ -39,8 +39,8 @@ struct context {
  *
  * Returns STATUS_DONE, or another status after printing the error.
  */
-enum status ask(struct context *context, const char *method, struct json_object *parameters,
-		struct json_object **reply);
+enum status call_method(struct context *context, const char *method, struct json_object *parameters,
+			struct json_object **reply);
 
 /**
  * follow - call a method that sends a stream of replies, and wait for them without a timeout.

@@ -191,8 +191,8 @@ static enum status send_call(struct context *context, const char *method,
 	return report_connection_error(context, &fault);
 }
 
-enum status ask(struct context *context, const char *method, struct json_object *parameters,
-		struct json_object **reply)
+enum status call_method(struct context *context, const char *method, struct json_object *parameters,
+			struct json_object **reply)
 {
 	enum status status = send_call(context, method, parameters, false);
 	bool continues;
@@ -243,7 +243,7 @@ enum status show(struct context *context, const char *method, struct json_object
 		 void (*print)(const struct screen *screen, struct json_object *reply))
 {
 	struct json_object *reply = NULL;
-	const enum status status = ask(context, method, parameters, &reply);
+	const enum status status = call_method(context, method, parameters, &reply);
 
 	if (status == STATUS_DONE && context->json)
 		print_json(context->screen.out, reply);
@@ -316,7 +316,7 @@ enum status show_results(struct context *context, const char *method,
 			 struct json_object *parameters, const char *list, const char *empty)
 {
 	struct json_object *reply = NULL;
-	enum status status = ask(context, method, parameters, &reply);
+	enum status status = call_method(context, method, parameters, &reply);
 
 	if (status != STATUS_DONE)
 		return status;

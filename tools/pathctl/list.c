@@ -44,7 +44,7 @@ enum status show_list(struct context *context, const struct arguments *arguments
 		json_object_put(parameters);
 		return status;
 	}
-	status = ask(context, method, parameters, &reply);
+	status = call_method(context, method, parameters, &reply);
 	if (status == STATUS_DONE)
 		print_list(context, arguments, table, reply);
 	json_object_put(reply);

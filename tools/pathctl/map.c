@@ -41,7 +41,7 @@ static void print_all(const struct screen *screen, struct json_object *reply, bo
 static enum status show_all(struct context *context)
 {
 	struct json_object *maps = NULL;
-	enum status status = ask(context, "ListMaps", NULL, &maps);
+	enum status status = call_method(context, "ListMaps", NULL, &maps);
 
 	if (status == STATUS_DONE && length_of(maps, "maps") == 0)
 		table_print(&map_table, &context->screen, maps);
@@ -50,7 +50,7 @@ static enum status show_all(struct context *context)
 		struct json_object *reply = NULL;
 
 		json_add_text(parameters, "map", text_of(element_of(maps, "maps", i), "name"));
-		status = ask(context, "GetMap", parameters, &reply);
+		status = call_method(context, "GetMap", parameters, &reply);
 		if (status == STATUS_DONE && context->json)
 			print_json(context->screen.out, reply);
 		else if (status == STATUS_DONE)

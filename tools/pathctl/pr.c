@@ -17,7 +17,7 @@
 static enum status call_daemon(struct context *context, const char *method,
 			       struct json_object *parameters, struct json_object **reply)
 {
-	const enum status status = ask(context, method, parameters, reply);
+	const enum status status = call_method(context, method, parameters, reply);
 
 	if (status == STATUS_NO_DAEMON)
 		return STATUS_UNKNOWN;

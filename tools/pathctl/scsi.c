@@ -169,8 +169,8 @@ static enum status send_command(struct context *context, struct json_object *par
 				struct json_object **reply)
 {
 	for (int i = 0;; i++) {
-		const enum status status = ask(context, "ScsiCommand", json_object_get(parameters),
-					       reply);
+		const enum status status = call_method(context, "ScsiCommand",
+						       json_object_get(parameters), reply);
 
 		if (status != STATUS_DONE || has(parameters, "map") || i == ATTENTIONS_MAX ||
 		    sense_of(*reply).key != SCSI_KEY_UNIT_ATTENTION)

@@ -183,7 +183,7 @@ static enum status run_check(struct context *context, const struct arguments *ar
 	/* Time out before the monitoring system does, or it would not get the reason. */
 	if (!arguments_value(arguments, "timeout"))
 		context->timeout_s = CHECK_TIMEOUT_S;
-	status = ask(context, "GetStatus", NULL, &reply);
+	status = call_method(context, "GetStatus", NULL, &reply);
 	if (status != STATUS_DONE)
 		return status;
 	if (context->json)
@@ -217,7 +217,7 @@ static const struct option_spec status_options[] = {
 static enum status run_reload(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *reply = NULL;
-	enum status status = ask(context, "Reload", NULL, &reply);
+	enum status status = call_method(context, "Reload", NULL, &reply);
 
 	if (status != STATUS_DONE)
 		return status;

@@ -216,7 +216,7 @@ static enum status run(struct context *context, const struct arguments *argument
 
 	if (!lost_sessions)
 		return complain(context, NULL, "out of memory");
-	status = ask(context, "ListSessions", NULL, &sessions);
+	status = call_method(context, "ListSessions", NULL, &sessions);
 	if (status == STATUS_DONE) {
 		choose(sessions, name, matches, lost_sessions);
 		if (lost_sessions->count == 0)
@@ -224,7 +224,7 @@ static enum status run(struct context *context, const struct arguments *argument
 					  "no session uses %s %s", arguments->verb->name, name);
 	}
 	if (status == STATUS_DONE)
-		status = ask(context, "ListPaths", NULL, &paths);
+		status = call_method(context, "ListPaths", NULL, &paths);
 	if (status == STATUS_DONE) {
 		struct json_object *reply = what_if_evaluate(paths, session_is_lost, lost_sessions);
 

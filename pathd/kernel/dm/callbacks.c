@@ -15,7 +15,7 @@ void callbacks_schedule(struct dm_map *map)
 		return;
 	list_remove(&map->callbacks.node);
 	list_append(&map->maps->callbacks, &map->callbacks.node);
-	sd_event_source_set_enabled(map->maps->tell, SD_EVENT_ONESHOT);
+	sd_event_source_set_enabled(map->maps->callback_source, SD_EVENT_ONESHOT);
 }
 
 /*
@@ -29,11 +29,11 @@ static void report_failed_paths(struct dm_map *map, const struct dm_maps_events 
 	while (i < map->desired.path_count) {
 		struct dm_map_path *path = &map->desired.paths[i];
 
-		if (!path->tell) {
+		if (!path->report_failure) {
 			i++;
 			continue;
 		}
-		path->tell = false;
+		path->report_failure = false;
 		events->path_failed(owner, map->map_id, path->published.path_id);
 		i = 0;
 	}
@@ -67,11 +67,11 @@ static void run_callbacks(struct dm_map *map)
 		events->users(owner, map->map_id, map->kernel.users);
 	if (test_and_clear(&callbacks->shared))
 		events->shared(owner, map->map_id, &map->kernel.shared);
-	if (callbacks->trouble.code < 0) {
-		const struct fault load_error = callbacks->trouble;
+	if (callbacks->load_error.code < 0) {
+		const struct fault load_error = callbacks->load_error;
 
-		callbacks->trouble.code = 0;
-		events->trouble(owner, map->map_id, &load_error);
+		callbacks->load_error.code = 0;
+		events->load_failed(owner, map->map_id, &load_error);
 	}
 	if (test_and_clear(&callbacks->kept)) {
 		const struct fault why = callbacks->remove_error;
@@ -105,7 +105,8 @@ static int on_callbacks_pending(sd_event_source *source, int fd, uint32_t events
 
 int callbacks_open(struct dm_maps *maps, struct fault *fault)
 {
-	const int result = loop_add_work(maps->event, &maps->tell, on_callbacks_pending, maps);
+	const int result = loop_add_work(maps->event, &maps->callback_source, on_callbacks_pending,
+					 maps);
 
 	if (result < 0)
 		return fault_set(fault, result, "cannot create an event source: %s",

@@ -53,7 +53,7 @@ static struct dm_map_path merge_path(const struct dm_map_desired *before,
 		path.failed = false;
 	if (published->usable)
 		path.withdrawn = false;
-	path.tell = path.tell && path.failed;
+	path.report_failure = path.report_failure && path.failed;
 	return path;
 }
 

@@ -150,7 +150,7 @@ static bool skip_paths(struct job *job, const struct dm_table *present,
 		if (!had && should_skip(&path, why, sizeof(why))) {
 			job->result.skipped_count++;
 			if (kept == i)
-				fault_set(&job->result.trouble, -EBUSY, "%s", why);
+				fault_set(&job->result.skip_reason, -EBUSY, "%s", why);
 			continue;
 		}
 		table->paths[kept++] = path;
@@ -182,8 +182,8 @@ static int no_usable_path_error(struct job *job)
 {
 	struct job_result *result = &job->result;
 
-	return fault_set(&result->fault, result->trouble.code, "map %s has no usable path: %s",
-			 job->request.name, result->trouble.text);
+	return fault_set(&result->fault, result->skip_reason.code, "map %s has no usable path: %s",
+			 job->request.name, result->skip_reason.text);
 }
 
 static int load_once(struct job *job, const struct dm_table *present)
@@ -275,9 +275,9 @@ static int skip_held_paths(struct job *job, const struct dm_table *present)
 	if (!skip_paths(job, present, is_held))
 		return some_gone;
 	if (!result->device.exists && !job->request.shared)
-		return refuse_second_user(job, result->trouble.text, "",
+		return refuse_second_user(job, result->skip_reason.text, "",
 					  "allow-second-user = yes in [map] disables this check");
-	result->shared = result->trouble;
+	result->shared = result->skip_reason;
 	return 1;
 }
 

@@ -45,7 +45,7 @@ struct job_result {
 	bool loaded;                 /* APPLY: a table was created or loaded */
 	bool created;                /* APPLY: the device was newly created */
 	size_t skipped_count;        /* APPLY: number of paths skipped as in use or gone */
-	struct fault trouble;        /* APPLY: the reason for one of the skipped paths */
+	struct fault skip_reason;    /* APPLY: the reason for one of the skipped paths */
 	struct fault shared;         /* user of the LUN that bypasses the map; ->code 0: none */
 	bool shared_valid;           /* ->shared is valid */
 	struct dm_control_list list; /* LIST */

@@ -29,7 +29,7 @@ static void note_failures(struct dm_map *map, const struct dm_table *before,
 		    !dm_map_path_is_active(map_path))
 			continue;
 		map_path->failed = true;
-		map_path->tell = true;
+		map_path->report_failure = true;
 		map->work.switched_to = 0;
 		map->callbacks.paths = true;
 		callbacks_schedule(map);
@@ -216,10 +216,11 @@ static void note_load_error(struct dm_map *map, const struct fault *fault)
 
 	map->work.failures++;
 	map->work.retry_ms = dm_maps_now_ms(map->maps) + pause;
-	if (strcmp(map->callbacks.told, fault->text) == 0)
+	if (strcmp(map->callbacks.reported_error, fault->text) == 0)
 		return;
-	snprintf(map->callbacks.told, sizeof(map->callbacks.told), "%s", fault->text);
-	map->callbacks.trouble = *fault;
+	snprintf(map->callbacks.reported_error, sizeof(map->callbacks.reported_error), "%s",
+		 fault->text);
+	map->callbacks.load_error = *fault;
 	callbacks_schedule(map);
 }
 
@@ -244,12 +245,13 @@ static void on_applied(struct pool_job *pool_job)
 	if (job->result.fault.code < 0) {
 		note_load_error(map, &job->result.fault);
 	} else if (job->result.skipped_count > 0) {
-		fault_prefix(&job->result.trouble, "skipped a path of map %s", job->request.name);
-		note_load_error(map, &job->result.trouble);
+		fault_prefix(&job->result.skip_reason, "skipped a path of map %s",
+			     job->request.name);
+		note_load_error(map, &job->result.skip_reason);
 	} else {
 		map->work.failures = 0;
 		map->work.retry_ms = 0;
-		map->callbacks.told[0] = '\0';
+		map->callbacks.reported_error[0] = '\0';
 	}
 	dm_map_update(map);
 }

@@ -24,7 +24,7 @@ struct dm_map_path {
 	struct dm_maps_path published;
 	bool failed;    /* failed by the kernel; cleared when published.admission changes */
 	bool withdrawn; /* failed by dm_maps_fail_devices(); cleared when published as usable */
-	bool tell;      /* path_failed() callback is pending */
+	bool report_failure; /* path_failed() callback is pending */
 	uint64_t fail_count;
 	struct block_stats stats;
 };
@@ -103,7 +103,7 @@ struct dm_map_removal {
 /** Callbacks to the owner (struct dm_maps_events) that are pending for a map. */
 struct dm_map_callbacks {
 	struct list node; /* in maps->callbacks, or unlinked */
-	bool paths;       /* ->tell is set on at least one path */
+	bool paths;       /* ->callback_source is set on at least one path */
 	bool starved;
 	bool expired;
 	bool users;
@@ -112,9 +112,9 @@ struct dm_map_callbacks {
 	bool kept;
 	bool removed;
 	bool vanished;
-	struct fault trouble; /* load error to report; ->code 0: none */
+	struct fault load_error; /* load error to report; ->code 0: none */
 	struct fault remove_error;
-	char told[FAULT_TEXT_MAX]; /* last reported load error; "" once resolved */
+	char reported_error[FAULT_TEXT_MAX]; /* last reported load error; "" once resolved */
 };
 
 struct dm_map {
@@ -151,7 +151,7 @@ struct dm_maps {
 	struct list by_uuid[DM_MAPS_BUCKETS];
 	struct list by_device[DM_MAPS_BUCKETS];
 	struct list callbacks;
-	sd_event_source *tell;
+	sd_event_source *callback_source;
 	struct pool *executor; /* runs changes, which may block on a disk */
 	struct pool *reader;   /* runs list and status reads, which do not block */
 	int control_fd;        /* shared by both pools */

@@ -135,7 +135,7 @@ void dm_maps_close(struct dm_maps *maps)
 	free_maps(&maps->all);
 	free_removed(maps);
 	no_path_free(maps->no_path);
-	sd_event_source_disable_unref(maps->tell);
+	sd_event_source_disable_unref(maps->callback_source);
 	closep(&maps->control_fd);
 	free(maps);
 }

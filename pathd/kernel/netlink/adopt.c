@@ -126,7 +126,7 @@ static void note_session(void *owner, uint32_t sid)
 		return;
 	/* The previous owner exited while it was creating or destroying the session. */
 	if ((state == SYSFS_SESSION_NO_CONNECTION && details.orphan) ||
-	    (state == SYSFS_SESSION_ENDING && details.found.ours)) {
+	    (state == SYSFS_SESSION_ENDING && details.found.owned)) {
 		destroy_unusable(all, sid);
 		return;
 	}

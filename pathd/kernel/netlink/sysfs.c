@@ -185,7 +185,7 @@ static void read_names(uint32_t sid, uint32_t host, struct plane_found *found)
 		read_interface(host, names->from);
 		return;
 	}
-	found->ours = true;
+	found->owned = true;
 	names->isid = mark.isid;
 	names->slot = mark.slot;
 	strcpy(names->from, mark.from);

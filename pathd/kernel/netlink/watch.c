@@ -156,9 +156,9 @@ static enum watch_action request_ping(struct silence_watch *watch, uint64_t sinc
 static bool grant_grace(struct silence_watch *watch, uint64_t now_ms)
 {
 	const bool late = now_ms > watch->planned_ms + sample_interval_ms(watch) / 2;
-	const bool grant_grace = late && !watch->doubted;
+	const bool grant_grace = late && !watch->grace_given;
 
-	watch->doubted = grant_grace;
+	watch->grace_given = grant_grace;
 	return grant_grace;
 }
 

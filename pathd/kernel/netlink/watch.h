@@ -42,7 +42,7 @@ struct silence_watch {
 	uint64_t awaited_ms; /* when the wait for a response began; valid if ->awaits */
 	uint64_t ping_ms;    /* when the ping was sent; valid in WATCH_PING_SENT */
 	uint64_t planned_ms; /* when the next sample is scheduled */
-	bool doubted;        /* a late sample has already been given a grace period */
+	bool grace_given;    /* a late sample has already been given a grace period */
 	enum watch_ping ping;
 	bool awaits;
 	bool sending;

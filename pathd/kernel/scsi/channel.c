@@ -154,7 +154,7 @@ static bool read_response(struct sg_channel *channel)
 	if (call->stage == CALL_SENT)
 		on_response(channel, call);
 	else
-		call->answered = true;
+		call->responded = true;
 	/*
 	 * Avoid a second read() after a single response. A running job may have sent more commands.
 	 */
@@ -202,7 +202,7 @@ static void collect_sent_call(struct sg_channel *channel, struct disk_call *call
 	list_append(&channel->sent, &call->node);
 	channel->sent_count++;
 	channel->abandoned += !call->command;
-	if (call->answered)
+	if (call->responded)
 		on_response(channel, call);
 }
 

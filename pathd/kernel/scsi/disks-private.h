@@ -114,10 +114,10 @@ struct disk_call {
 	struct disk_port port;
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
-	bool unproven; /* repeats a read that failed on the block device */
-	uint32_t list; /* ID of a REPORT LUNS (see ->declined_report), else 0 */
-	bool answered; /* SENDING: the response arrived before the job completed */
-	int error;     /* result of sending: 0 or a negative errno */
+	bool unproven;  /* repeats a read that failed on the block device */
+	uint32_t list;  /* ID of a REPORT LUNS (see ->declined_report), else 0 */
+	bool responded; /* SENDING: the response arrived before the job completed */
+	int error;      /* result of sending: 0 or a negative errno */
 };
 
 /** Complete the command and free @call. The completion callback may submit further commands. */

@@ -94,7 +94,7 @@ static void finish_check(struct sg_send_job *job)
 	if (poll(&response, 1, CHECK_WAIT_MS) <= 0 || read(job->fd, &header, sizeof(header)) < 0)
 		return;
 	call->header = header;
-	call->answered = true;
+	call->responded = true;
 	close(job->fd);
 	job->fd = -1;
 }

@@ -17,11 +17,11 @@
 
 #define SIMULATION_STEPS_MAX 3000
 
-struct play {
+struct simulation {
 	struct input input;
 	sd_event *event;
 	struct target target;
-	uint32_t units; /* number of LUNs, each with a map; 1 .. TARGET_LUNS */
+	uint32_t lun_count; /* number of LUNs, each with a map; 1 .. TARGET_LUNS */
 	struct users users[TARGET_LUNS];
 };
 
@@ -33,48 +33,48 @@ const char *simulation_directory(void);
 
 /**
  * simulation_open - start a simulation with the input @data, and reset virtual time.
- * @maps: the names of the @units maps, which determine their socket paths
+ * @maps: the names of the @lun_count maps, which determine their socket paths
  */
-void simulation_open(struct play *play, const uint8_t *data, size_t size, const char *const *maps,
-		     uint32_t units);
+void simulation_open(struct simulation *simulation, const uint8_t *data, size_t size,
+		     const char *const *maps, uint32_t lun_count);
 /** simulation_close - free the simulation. Call it after the daemon has stopped. */
-void simulation_close(struct play *play);
+void simulation_close(struct simulation *simulation);
 
 /**
  * simulation_step - read the next input byte and perform the action that it selects.
  *
  * Returns 0, or the byte if its low four bits are 13 to 15. The caller handles those actions.
  */
-uint32_t simulation_step(struct play *play);
+uint32_t simulation_step(struct simulation *simulation);
 
 /**
  * simulation_verify_reads - set whether clients verify the data that they read. Turn this off for a
  * malicious target.
  */
-void simulation_verify_reads(struct play *play, bool believe);
+void simulation_verify_reads(struct simulation *simulation, bool believe);
 
 /**
  * simulation_disconnect - disconnect the NBD client that @which selects among those of all maps.
  */
-void simulation_disconnect(struct play *play, uint32_t which);
+void simulation_disconnect(struct simulation *simulation, uint32_t which);
 
 /**
  * simulation_run_once - run the I/O thread, then one iteration of the main event loop.
  * @busy: skip the main event loop
  */
-void simulation_run_once(struct play *play, bool busy);
+void simulation_run_once(struct simulation *simulation, bool busy);
 
 /**
  * simulation_run_healthy - run all parts for @rounds iterations without delays or errors. Only the
  * commands of closed connections stay pending in the target.
  */
-void simulation_run_healthy(struct play *play, uint32_t rounds);
+void simulation_run_healthy(struct simulation *simulation, uint32_t rounds);
 
 /**
  * simulation_run_stalled - run @rounds iterations in which the target receives all PDUs but
  * executes no SCSI command.
  */
-void simulation_run_stalled(struct play *play, uint32_t rounds);
+void simulation_run_stalled(struct simulation *simulation, uint32_t rounds);
 
 /**
  * simulation_finish - run all parts without delays or errors until no request is outstanding, then
@@ -82,4 +82,4 @@ void simulation_run_stalled(struct play *play, uint32_t rounds);
  * @help: if not NULL, called with @owner in each iteration, for a manager that does not reconnect
  *   automatically
  */
-void simulation_finish(struct play *play, void (*help)(void *owner), void *owner);
+void simulation_finish(struct simulation *simulation, void (*help)(void *owner), void *owner);

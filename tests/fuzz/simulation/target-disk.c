@@ -18,7 +18,7 @@ static bool may_begin(const struct target *target, const struct task *task)
 	list_for_each(older, &target->tasks, node) {
 		if (older == task)
 			break;
-		if (older->unit != task->unit)
+		if (older->lun != task->lun)
 			continue;
 		if (task->ordered || (older->ordered && !target->passes_ordered))
 			return false;
@@ -49,7 +49,7 @@ static void fail(struct target *target, const struct task *task, uint32_t how)
 
 static void read_blocks(struct target *target, const struct task *task, uint32_t how)
 {
-	const uint8_t *data = target->disks[task->unit] + (size_t)task->lba * TARGET_BLOCK_BYTES;
+	const uint8_t *data = target->disks[task->lun] + (size_t)task->lba * TARGET_BLOCK_BYTES;
 	const uint32_t half = how & 1 ? task->bytes / 8 * 4 : 0;
 
 	if (!task->link)
@@ -68,7 +68,7 @@ static bool write_blocks(struct target *target, struct task *task, uint32_t bloc
 
 	target->late += !task->link;
 	for (; blocks > 0 && task->carried < task->blocks; blocks--, task->carried++)
-		memcpy(target->disks[task->unit] +
+		memcpy(target->disks[task->lun] +
 			       (size_t)(task->lba + task->carried) * TARGET_BLOCK_BYTES,
 		       task->data + (same ? 0 : (size_t)task->carried * TARGET_BLOCK_BYTES),
 		       TARGET_BLOCK_BYTES);

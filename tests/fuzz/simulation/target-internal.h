@@ -11,13 +11,13 @@ struct task {
 	struct list node;
 	struct target_link *link; /* NULL: the connection is closed, so no response is sent */
 	uint32_t itt;
-	uint32_t unit;
+	uint32_t lun;
 	bool ordered;
 	uint8_t cdb[SCSI_CDB_SIZE];
 	uint32_t lba, blocks;
 	uint32_t carried; /* blocks already written to the disk */
 	uint32_t bytes;
-	uint32_t got, asked; /* bytes of write data received and requested */
+	uint32_t got, requested; /* bytes of write data received and requested */
 	uint32_t r2t_sn;
 	uint8_t data[];
 };

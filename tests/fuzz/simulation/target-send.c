@@ -88,15 +88,16 @@ void target_send_data(struct target *target, const struct task *task, const uint
 
 void target_send_r2t(struct target *target, struct task *task)
 {
-	const uint32_t bytes = MIN_OF(task->bytes - task->asked, (uint32_t)TARGET_MAX_BURST_BYTES);
+	const uint32_t bytes = MIN_OF(task->bytes - task->requested,
+				      (uint32_t)TARGET_MAX_BURST_BYTES);
 	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_R2T, 0x80 };
 
 	put_be32(bhs + 16, task->itt);
 	put_be32(bhs + 20, task->itt ^ 1);
 	put_be32(bhs + 36, task->r2t_sn++);
-	put_be32(bhs + 40, task->asked);
+	put_be32(bhs + 40, task->requested);
 	put_be32(bhs + 44, bytes);
-	task->asked += bytes;
+	task->requested += bytes;
 	target_send_pdu(target, task->link, bhs, NULL, 0);
 }
 

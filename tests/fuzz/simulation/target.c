@@ -152,7 +152,7 @@ static void on_command(struct target *target, struct target_link *link, const ui
 	assert(task && bytes <= expected);
 	task->link = link;
 	task->itt = get_be32(bhs + 16);
-	task->unit = lun_of(bhs);
+	task->lun = lun_of(bhs);
 	task->ordered = (bhs[1] & 7) == 2;
 	memcpy(task->cdb, bhs + 32, sizeof(task->cdb));
 	task->bytes = expected;
@@ -166,14 +166,14 @@ static void on_command(struct target *target, struct target_link *link, const ui
 		return;
 	}
 	task->got = writes ? bytes : expected;
-	task->asked = task->got;
+	task->requested = task->got;
 	list_append(&target->tasks, &task->node);
 	if (!writes)
 		return;
 	memcpy(task->data, data, bytes);
 	if (!final) /* the rest of the first burst follows as unsolicited data */
-		task->asked = MIN_OF(expected, (uint32_t)TARGET_FIRST_BURST_BYTES);
-	else if (task->asked < expected)
+		task->requested = MIN_OF(expected, (uint32_t)TARGET_FIRST_BURST_BYTES);
+	else if (task->requested < expected)
 		target_send_r2t(target, task);
 }
 
@@ -196,10 +196,10 @@ static void on_data(struct target *target, struct target_link *link, const uint8
 	/* The task was aborted, or a corrupted PDU made the initiator confuse two tasks. */
 	if (!task || (target->hostile && at + bytes > task->bytes))
 		return;
-	assert(at + bytes <= task->asked || target->hostile);
+	assert(at + bytes <= task->requested || target->hostile);
 	memcpy(task->data + at, data, bytes);
 	task->got += bytes;
-	if ((bhs[1] & 0x80) && task->asked < task->bytes)
+	if ((bhs[1] & 0x80) && task->requested < task->bytes)
 		target_send_r2t(target, task);
 }
 
@@ -210,8 +210,7 @@ static bool is_aborted_by(const struct task *task, const struct target_link *lin
 
 	if (function == ISCSI_TASK_ABORT_TASK)
 		return task->link == link && task->itt == get_be32(bhs + 20);
-	return task->unit == lun_of(bhs) &&
-	       (task->link == link || function == ISCSI_TASK_LUN_RESET);
+	return task->lun == lun_of(bhs) && (task->link == link || function == ISCSI_TASK_LUN_RESET);
 }
 
 static void on_task_management(struct target *target, struct target_link *link, const uint8_t *bhs)
@@ -229,7 +228,7 @@ static void on_login(struct target *target, struct target_link *link, const uint
 		     const uint8_t *data, uint32_t bytes)
 {
 	static const struct {
-		const char *offer, *answer;
+		const char *offer, *response;
 	} keys[] = {
 		{ "AuthMethod=", "AuthMethod=None" },
 		{ "InitiatorName=", "TargetPortalGroupTag=1" },
@@ -247,7 +246,7 @@ static void on_login(struct target *target, struct target_link *link, const uint
 	memcpy(bhs + 16, request + 16, 4);
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (memmem(data, bytes, keys[i].offer, strlen(keys[i].offer)))
-			length += 1 + (size_t)sprintf(text + length, "%s", keys[i].answer);
+			length += 1 + (size_t)sprintf(text + length, "%s", keys[i].response);
 	if ((bhs[1] & 0x83) == 0x83) /* transition to full feature phase */
 		log_in(target, link, get_be64(request + 6) & 0xffffffffffff);
 	target_send_pdu(target, link, bhs, text, (uint32_t)length);

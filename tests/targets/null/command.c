@@ -24,7 +24,7 @@ static uint8_t residual(uint8_t *bhs, uint32_t moved, uint32_t expected)
 void send_status(struct target *target, struct connection *connection, const uint8_t *request,
 		 const struct scsi_reply *result, uint32_t moved, uint32_t exp_data_sn)
 {
-	uint8_t *bhs = answer(target, connection, SCSI_RESPONSE, request);
+	uint8_t *bhs = response(target, connection, SCSI_RESPONSE, request);
 	uint8_t sense[20] = { 0, 18 };
 
 	bhs[3] = result->status;
@@ -39,14 +39,14 @@ void send_status(struct target *target, struct connection *connection, const uin
 }
 
 /* Return the data for a read. It is valid at least until the connection's output is flushed. */
-static const uint8_t *read_source(struct target *target, const struct unit *unit, uint64_t offset,
+static const uint8_t *read_source(struct target *target, const struct lun *lun, uint64_t offset,
 				  uint32_t bytes, bool *stable)
 {
 	uint8_t *made;
 
 	*stable = true;
-	if (unit->data)
-		return unit->data + offset;
+	if (lun->data)
+		return lun->data + offset;
 	if (target->options.pattern == PATTERN_CONSTANT)
 		return target->pattern;
 	made = output_scratch(target, bytes);
@@ -57,7 +57,7 @@ static const uint8_t *read_source(struct target *target, const struct unit *unit
 
 /* Queue Data-In PDUs for @moved bytes. The last PDU includes the status. */
 static void send_data_in(struct target *target, struct connection *connection,
-			 const uint8_t *request, const struct unit *unit, uint64_t offset,
+			 const uint8_t *request, const struct lun *lun, uint64_t offset,
 			 const uint8_t *ready, uint32_t moved, uint32_t transfer)
 {
 	const struct parameters *parameters = &connection->parameters;
@@ -94,7 +94,7 @@ static void send_data_in(struct target *target, struct connection *connection,
 			set_sequence_numbers(target, connection, bhs, false);
 			put32(bhs + AT_STAT_SN, 0);
 		}
-		data = unit ? read_source(target, unit, offset + at, part, &stable) : ready + at;
+		data = lun ? read_source(target, lun, offset + at, part, &stable) : ready + at;
 		output_data(target, connection, bhs, data, part, stable);
 	}
 }
@@ -153,7 +153,7 @@ static void on_nop(struct target *target, struct connection *connection, const u
 
 	if (get32(request + AT_ITT) == UNUSED_TAG)
 		return;
-	bhs = answer(target, connection, NOP_IN, request);
+	bhs = response(target, connection, NOP_IN, request);
 	memcpy(bhs + AT_LUN, request + AT_LUN, 8);
 	put32(bhs + AT_TTT, UNUSED_TAG);
 	output_data(target, connection, bhs, connection->text.in,
@@ -166,7 +166,7 @@ static void on_task_request(struct target *target, struct connection *connection
 			    const uint8_t *request)
 {
 	const uint8_t function = request[AT_FLAGS] & 0x7f;
-	uint8_t *bhs = answer(target, connection, TASK_RESPONSE, request);
+	uint8_t *bhs = response(target, connection, TASK_RESPONSE, request);
 
 	if (function == 1)
 		write_drop(connection, false, get32(request + 20));
@@ -180,7 +180,7 @@ static void on_task_request(struct target *target, struct connection *connection
 
 static void on_logout(struct target *target, struct connection *connection, const uint8_t *request)
 {
-	uint8_t *bhs = answer(target, connection, LOGOUT_RESPONSE, request);
+	uint8_t *bhs = response(target, connection, LOGOUT_RESPONSE, request);
 
 	output_data(target, connection, bhs, NULL, 0, true);
 	connection->leaving = true;

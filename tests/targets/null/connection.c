@@ -109,8 +109,8 @@ void set_sequence_numbers(struct target *target, struct connection *connection, 
  * answer - allocate the header of a response to @request, and fill in the opcode, the F bit, the
  * task tag and the sequence numbers.
  */
-uint8_t *answer(struct target *target, struct connection *connection, enum opcode opcode,
-		const uint8_t *request)
+uint8_t *response(struct target *target, struct connection *connection, enum opcode opcode,
+		  const uint8_t *request)
 {
 	uint8_t *bhs = output_header(target);
 

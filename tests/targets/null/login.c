@@ -77,10 +77,10 @@ static bool negotiate_digest(struct text *text, const char *key, const char *off
 }
 
 static uint32_t negotiate_minimum(struct text *text, const char *key, const char *offer,
-				  uint32_t ours)
+				  uint32_t local)
 {
 	const uint32_t theirs = (uint32_t)strtoul(offer, NULL, 0);
-	const uint32_t result = theirs < ours ? theirs : ours;
+	const uint32_t result = theirs < local ? theirs : local;
 
 	append_key(text, "%s=%u", key, result);
 	return result;
@@ -242,7 +242,7 @@ static void logged_in(struct target *target, struct connection *connection)
 static uint8_t *login_response(struct target *target, struct connection *connection,
 			       const uint8_t *request, enum login_status status)
 {
-	uint8_t *bhs = answer(target, connection, LOGIN_RESPONSE, request);
+	uint8_t *bhs = response(target, connection, LOGIN_RESPONSE, request);
 
 	bhs[AT_FLAGS] = 0;
 	memcpy(bhs + 8, connection->isid, 6);
@@ -342,7 +342,7 @@ void on_text(struct target *target, struct connection *connection, const uint8_t
 	struct text *text = &connection->text;
 	const char *wanted = value_of(text, "SendTargets");
 	const uint32_t max = connection->parameters.initiator_max_recv;
-	uint8_t *response_bhs = answer(target, connection, TEXT_RESPONSE, bhs);
+	uint8_t *response_bhs = response(target, connection, TEXT_RESPONSE, bhs);
 	size_t part;
 	bool more;
 

@@ -114,11 +114,11 @@ static uint64_t parse_number(const char *text, uint64_t low, uint64_t high)
 {
 	char *end;
 	uint64_t value = strtoull(text, &end, 0);
-	const char *units = "KMG";
-	const char *unit = *end ? strchr(units, *end) : NULL;
+	const char *luns = "KMG";
+	const char *lun = *end ? strchr(luns, *end) : NULL;
 
-	if (unit) {
-		value <<= 10 * (unit - units + 1);
+	if (lun) {
+		value <<= 10 * (lun - luns + 1);
 		end++;
 	}
 	if (*end || end == text || value < low || value > high)
@@ -138,7 +138,7 @@ static unsigned int parse_keyword(const char *text, const char *const *words)
 static void read_option(struct options *options, int option, const char *value)
 {
 	static const char *const modes[] = { "none", "accept", "require", NULL };
-	static const char *const answers[] = { "no", "yes", NULL };
+	static const char *const responses[] = { "no", "yes", NULL };
 	static const char *const patterns[] = { "constant", "offset", NULL };
 
 	switch (option) {
@@ -190,10 +190,10 @@ static void read_option(struct options *options, int option, const char *value)
 		options->data_digest = parse_keyword(value, modes);
 		break;
 	case IMMEDIATE:
-		options->immediate_data = parse_keyword(value, answers);
+		options->immediate_data = parse_keyword(value, responses);
 		break;
 	case INITIAL:
-		options->initial_r2t = parse_keyword(value, answers);
+		options->initial_r2t = parse_keyword(value, responses);
 		break;
 	case MAX_RECV:
 		options->max_recv = (uint32_t)parse_number(value, 512, 0xffffff);
@@ -264,16 +264,16 @@ static void create_luns(struct target *target)
 	const struct options *options = &target->options;
 	const size_t count = (size_t)options->luns * (options->distinct ? options->targets : 1);
 
-	target->units = calloc(count, sizeof(*target->units));
+	target->luns = calloc(count, sizeof(*target->luns));
 	target->pattern = malloc(DATA_IN_MAX);
 	target->staging = malloc(STAGING_BYTES);
-	if (!target->units || !target->pattern || !target->staging)
+	if (!target->luns || !target->pattern || !target->staging)
 		abort();
 	memset(target->pattern, 0x5a, DATA_IN_MAX);
 	for (size_t i = 0; options->memory && i < count; i++) {
-		target->units[i].data = mmap(NULL, options->size_bytes, PROT_READ | PROT_WRITE,
-					     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-		if (target->units[i].data == MAP_FAILED)
+		target->luns[i].data = mmap(NULL, options->size_bytes, PROT_READ | PROT_WRITE,
+					    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+		if (target->luns[i].data == MAP_FAILED)
 			die("cannot allocate --size bytes for a LUN", strerror(errno));
 	}
 }

@@ -80,10 +80,9 @@ static bool holds(const struct reservations *all, const struct registration *reg
 	       (is_all_registrants(all->type) || &all->registrations[all->holder] == registration);
 }
 
-bool reserve_allows_access(const struct unit *unit, const struct connection *connection,
-			   bool changes)
+bool reserve_allows_access(const struct lun *lun, const struct connection *connection, bool changes)
 {
-	struct reservations *all = unit->reservations;
+	struct reservations *all = lun->reservations;
 	const struct registration *own;
 
 	/* The Write Exclusive types (1, 5 and 7) allow reads from any initiator. */
@@ -173,14 +172,14 @@ static void preempt(struct target *target, struct reservations *all,
 void reserve_out(struct target *target, struct connection *connection, uint64_t lun,
 		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_reply *out)
 {
-	struct unit *unit = scsi_find_lun(target, connection, lun);
+	struct lun *lu = scsi_find_lun(target, connection, lun);
 	const uint8_t action = cdb[1] & 0x1f, type = cdb[2] & 0x0f;
 	struct reservations *all;
 	struct registration *own;
 
-	if (!unit->reservations)
-		unit->reservations = calloc(1, sizeof(*unit->reservations));
-	all = unit->reservations;
+	if (!lu->reservations)
+		lu->reservations = calloc(1, sizeof(*lu->reservations));
+	all = lu->reservations;
 	if (!all)
 		abort();
 	if (bytes != 24 || action > REGISTER_AND_IGNORE)
@@ -211,10 +210,10 @@ void reserve_out(struct target *target, struct connection *connection, uint64_t 
 
 /* ---- PERSISTENT RESERVE IN ---- */
 
-void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_reply *out)
+void reserve_in(const struct lun *lun, const uint8_t *cdb, struct scsi_reply *out)
 {
 	static const struct reservations none;
-	const struct reservations *all = unit->reservations ? unit->reservations : &none;
+	const struct reservations *all = lun->reservations ? lun->reservations : &none;
 
 	put32(out->data, all->generation);
 	out->bytes = 8;

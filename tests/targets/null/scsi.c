@@ -61,15 +61,14 @@ static uint64_t capacity_blocks(const struct target *target)
 }
 
 /* Only single-level LUNs with flat or peripheral addressing are supported. */
-struct unit *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun)
+struct lun *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun)
 {
 	const uint32_t number = (uint32_t)(lun >> 48 & 0x3fff);
 	const uint32_t first = target->options.distinct
 				       ? connection->target_index * target->options.luns
 				       : 0;
 
-	return number < target->options.luns && !(lun << 16) ? &target->units[first + number]
-							     : NULL;
+	return number < target->options.luns && !(lun << 16) ? &target->luns[first + number] : NULL;
 }
 
 bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out)
@@ -165,18 +164,18 @@ static void fill_text(uint8_t *at, size_t bytes, const char *text)
 }
 
 /* Derive a unique identifier for the LUN from --serial and the index of the LUN. */
-static uint64_t lun_identifier(struct target *target, const struct unit *unit)
+static uint64_t lun_identifier(struct target *target, const struct lun *lun)
 {
 	uint64_t hash = 0xcbf29ce484222325ull; /* FNV-1a */
 
 	for (const char *c = target->options.serial; *c; c++)
 		hash = (hash ^ (uint8_t)*c) * 0x100000001b3ull;
-	return hash + (uint64_t)(unit - target->units);
+	return hash + (uint64_t)(lun - target->luns);
 }
 
-static uint32_t standard_inquiry(uint8_t *data, const struct unit *unit)
+static uint32_t standard_inquiry(uint8_t *data, const struct lun *lun)
 {
-	data[0] = unit ? 0x00 : 0x7f;
+	data[0] = lun ? 0x00 : 0x7f;
 	data[2] = 0x06; /* SPC-4 */
 	data[3] = 0x02;
 	data[4] = 91;
@@ -191,13 +190,13 @@ static uint32_t standard_inquiry(uint8_t *data, const struct unit *unit)
 }
 
 static uint32_t page_83(struct target *target, struct connection *connection, uint8_t *data,
-			const struct unit *unit)
+			const struct lun *lun)
 {
 	data[4] = 0x01; /* binary NAA 6 designator of the logical unit */
 	data[5] = 0x03;
 	data[7] = 16;
 	put64(data + 8, 0x6025385000000000ull);
-	put64(data + 16, lun_identifier(target, unit));
+	put64(data + 16, lun_identifier(target, lun));
 	data[24] = 0x51; /* binary relative target port identifier */
 	data[25] = 0x94;
 	data[27] = 4;
@@ -210,7 +209,7 @@ static uint32_t page_83(struct target *target, struct connection *connection, ui
 }
 
 static uint32_t vpd_page(struct target *target, struct connection *connection, uint8_t page,
-			 uint8_t *data, const struct unit *unit)
+			 uint8_t *data, const struct lun *lun)
 {
 	static const uint8_t pages[] = { 0x00, 0x80, 0x83, 0xb0, 0xb1, 0xb2 };
 	uint32_t bytes;
@@ -223,10 +222,10 @@ static uint32_t vpd_page(struct target *target, struct connection *connection, u
 		break;
 	case 0x80:
 		bytes = 4 + (uint32_t)sprintf((char *)data + 4, "%s-%04u", target->options.serial,
-					      (unsigned int)(unit - target->units));
+					      (unsigned int)(lun - target->luns));
 		break;
 	case 0x83:
-		bytes = page_83(target, connection, data, unit);
+		bytes = page_83(target, connection, data, lun);
 		break;
 	case 0xb0:
 		put16(data + 6, 8);           /* optimal granularity */
@@ -254,12 +253,12 @@ static uint32_t vpd_page(struct target *target, struct connection *connection, u
 }
 
 static void inquiry(struct target *target, struct connection *connection, const uint8_t *cdb,
-		    const struct unit *unit, struct scsi_reply *out)
+		    const struct lun *lun, struct scsi_reply *out)
 {
 	if (!(cdb[1] & 1) && !cdb[2])
-		out->bytes = standard_inquiry(out->data, unit);
-	else if ((cdb[1] & 1) && unit)
-		out->bytes = vpd_page(target, connection, cdb[2], out->data, unit);
+		out->bytes = standard_inquiry(out->data, lun);
+	else if ((cdb[1] & 1) && lun)
+		out->bytes = vpd_page(target, connection, cdb[2], out->data, lun);
 	if (!out->bytes)
 		scsi_sense(out, ILLEGAL_REQUEST, 0x24, 0x00);
 }
@@ -356,7 +355,7 @@ static uint32_t allocation_length(const uint8_t *cdb)
 void scsi_execute(struct target *target, struct connection *connection, uint64_t lun,
 		  const uint8_t *cdb, struct scsi_reply *out)
 {
-	const struct unit *unit = scsi_find_lun(target, connection, lun);
+	const struct lun *lu = scsi_find_lun(target, connection, lun);
 	const uint32_t most = target->options.luns * 8 + 4096;
 
 	*out = (struct scsi_reply){ .data = output_scratch(target, most) };
@@ -377,7 +376,7 @@ void scsi_execute(struct target *target, struct connection *connection, uint64_t
 		out->bytes = 18;
 		break;
 	case INQUIRY:
-		inquiry(target, connection, cdb, unit, out);
+		inquiry(target, connection, cdb, lu, out);
 		break;
 	case MODE_SENSE_6:
 	case MODE_SENSE_10:
@@ -388,7 +387,7 @@ void scsi_execute(struct target *target, struct connection *connection, uint64_t
 		read_capacity(target, cdb, out);
 		break;
 	case PERSISTENT_RESERVE_IN:
-		reserve_in(unit, cdb, out);
+		reserve_in(lu, cdb, out);
 		break;
 	case REPORT_LUNS:
 		report_luns(target, out);
@@ -405,13 +404,13 @@ static bool in_range(const struct target *target, uint64_t block, uint64_t block
 	return block <= capacity_blocks(target) && blocks <= capacity_blocks(target) - block;
 }
 
-void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, const uint8_t *data,
+void scsi_apply(struct target *target, struct lun *lun, const uint8_t *cdb, const uint8_t *data,
 		uint32_t bytes)
 {
 	const uint32_t block_bytes = target->options.block_bytes;
 	uint64_t block, blocks;
 
-	if (!unit || !unit->data)
+	if (!lun || !lun->data)
 		return;
 	if (cdb[0] == UNMAP) {
 		for (uint32_t at = 8; at + 16 <= bytes && at + 16 <= 8u + get16(data + 2);
@@ -419,7 +418,7 @@ void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, co
 			block = get64(data + at);
 			blocks = get32(data + at + 8);
 			if (in_range(target, block, blocks))
-				memset(unit->data + block * block_bytes, 0, blocks * block_bytes);
+				memset(lun->data + block * block_bytes, 0, blocks * block_bytes);
 		}
 		return;
 	}
@@ -430,5 +429,5 @@ void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, co
 	if (!in_range(target, block, blocks) || bytes < block_bytes)
 		return;
 	for (uint64_t i = 0; i < blocks; i++)
-		memcpy(unit->data + (block + i) * block_bytes, data, block_bytes);
+		memcpy(lun->data + (block + i) * block_bytes, data, block_bytes);
 }

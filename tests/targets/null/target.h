@@ -60,7 +60,7 @@ struct listener {
 };
 
 /** Data and reservations of one logical unit. */
-struct unit {
+struct lun {
 	uint8_t *data;                     /* size_bytes long; NULL: writes are discarded */
 	struct reservations *reservations; /* NULL until the first PERSISTENT RESERVE OUT */
 };
@@ -83,7 +83,7 @@ struct target {
 	size_t listener_count;
 	struct connection *connections; /* linked list of all connections */
 	unsigned int connection_count;
-	struct unit *units;
+	struct lun *luns;
 	uint8_t *pattern; /* DATA_IN_MAX bytes of the constant pattern */
 	uint8_t *staging;
 	struct output output;
@@ -181,8 +181,8 @@ void violation(struct target *target, struct connection *connection, const char 
 	__attribute__((format(printf, 3, 4)));
 void set_sequence_numbers(struct target *target, struct connection *connection, uint8_t *bhs,
 			  bool takes_stat_sn);
-uint8_t *answer(struct target *target, struct connection *connection, enum opcode opcode,
-		const uint8_t *request);
+uint8_t *response(struct target *target, struct connection *connection, enum opcode opcode,
+		  const uint8_t *request);
 
 /* login.c */
 void on_login(struct target *target, struct connection *connection, const uint8_t *bhs);
@@ -221,17 +221,16 @@ struct scsi_extent {
  * LUN.
  * @changes: the command modifies data
  */
-bool reserve_allows_access(const struct unit *unit, const struct connection *connection,
+bool reserve_allows_access(const struct lun *lun, const struct connection *connection,
 			   bool changes);
 /** reserve_out - execute PERSISTENT RESERVE OUT with the parameter list @data. */
 void reserve_out(struct target *target, struct connection *connection, uint64_t lun,
 		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_reply *out);
 /** reserve_in - execute PERSISTENT RESERVE IN. The caller provides a zeroed buffer in out->data. */
-void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_reply *out);
+void reserve_in(const struct lun *lun, const uint8_t *cdb, struct scsi_reply *out);
 
 void scsi_sense(struct scsi_reply *out, uint8_t key, uint8_t asc, uint8_t ascq);
-struct unit *scsi_find_lun(struct target *target, const struct connection *connection,
-			   uint64_t lun);
+struct lun *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun);
 /** scsi_extent - decode a READ or WRITE CDB of any length. Returns false for other commands. */
 bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out);
 /**
@@ -249,7 +248,7 @@ bool scsi_precheck(struct target *target, const struct connection *connection, u
 void scsi_execute(struct target *target, struct connection *connection, uint64_t lun,
 		  const uint8_t *cdb, struct scsi_reply *out);
 /** scsi_apply - execute UNMAP or WRITE SAME once its data has arrived. Ignores other commands. */
-void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, const uint8_t *data,
+void scsi_apply(struct target *target, struct lun *lun, const uint8_t *cdb, const uint8_t *data,
 		uint32_t bytes);
 void send_status(struct target *target, struct connection *connection, const uint8_t *request,
 		 const struct scsi_reply *result, uint32_t moved, uint32_t exp_data_sn);

@@ -50,12 +50,12 @@ void write_drop(struct connection *connection, bool all, uint32_t itt)
 static uint8_t *sink(struct target *target, struct connection *connection,
 		     const struct write_task *task, uint32_t offset)
 {
-	struct unit *unit;
+	struct lun *lun;
 
 	if (task->parameters)
 		return task->parameters + offset;
-	unit = scsi_find_lun(target, connection, task->lun);
-	return unit && unit->data ? unit->data + task->offset + offset : NULL;
+	lun = scsi_find_lun(target, connection, task->lun);
+	return lun && lun->data ? lun->data + task->offset + offset : NULL;
 }
 
 /**

@@ -8,10 +8,10 @@
 
 #include "reservation-fixture.h"
 
-/** Choose the rare event kinds for this run. Call it after rig_start(), with ->choose() set. */
-void model_prepare(struct rig *rig);
+/** Choose the rare event kinds for this run. Call it after fixture_start(), with ->choose() set. */
+void model_prepare(struct fixture *fixture);
 /** Generate the next event. */
-void model_next_event(struct rig *rig);
+void model_next_event(struct fixture *fixture);
 /**
  * Return the names of the chosen kinds in static storage: "", or "second cluster, late commands".
  */

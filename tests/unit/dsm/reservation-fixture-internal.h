@@ -6,41 +6,45 @@
 
 /* reservation-fixture.c */
 /** Return the completion time for an operation that starts now: mostly after a few ms. */
-uint64_t rig_choose_due_ms(struct rig *rig);
-void rig_feed(struct rig *rig, struct rig_node *node, struct dsm_reservation_event *event);
+uint64_t fixture_choose_due_ms(struct fixture *fixture);
+void fixture_feed(struct fixture *fixture, struct fixture_node *node,
+		  struct dsm_reservation_event *event);
 
 /* reservation-wire.c: transport between the nodes and the LUN */
-void rig_send(struct rig *rig, struct rig_node *node);
+void fixture_send(struct fixture *fixture, struct fixture_node *node);
 /** Fail the command outstanding on @nexus (0: on any nexus) as lost, with an unknown outcome. */
-void rig_lose_command(struct rig *rig, struct rig_node *node, uint32_t nexus);
-void rig_on_command(struct rig *rig, struct rig_node *node);
-void rig_on_late_command(struct rig *rig, struct rig_late_command *straggler);
-void rig_on_write(struct rig *rig, struct rig_node *node, struct rig_write *write);
+void fixture_lose_command(struct fixture *fixture, struct fixture_node *node, uint32_t nexus);
+void fixture_on_command(struct fixture *fixture, struct fixture_node *node);
+void fixture_on_late_command(struct fixture *fixture, struct fixture_late_command *straggler);
+void fixture_on_write(struct fixture *fixture, struct fixture_node *node,
+		      struct fixture_write *write);
 
 /* reservation-oracle.c: invariant checks */
-void rig_report_violation(struct rig *rig, const struct rig_node *node, const char *what);
-/** Reread the I/O permissions. They may change only if @told: DSM_RESERVATION_DO_GATE was set. */
-void rig_check_io_permission(struct rig *rig, struct rig_node *node, bool told);
-void rig_check_state(struct rig *rig, struct rig_node *node);
-void rig_check_done(struct rig *rig, struct rig_node *node);
-void rig_check_write(struct rig *rig, struct rig_node *node, const struct rig_path *path);
+void fixture_report_violation(struct fixture *fixture, const struct fixture_node *node,
+			      const char *what);
+/** Reread the I/O permissions. They may change only if @reported: DSM_RESERVATION_DO_GATE was set. */
+void fixture_check_io_permission(struct fixture *fixture, struct fixture_node *node, bool reported);
+void fixture_check_state(struct fixture *fixture, struct fixture_node *node);
+void fixture_check_done(struct fixture *fixture, struct fixture_node *node);
+void fixture_check_write(struct fixture *fixture, struct fixture_node *node,
+			 const struct fixture_path *path);
 
 /* reservation-oracle.c: bookkeeping for the invariant checks */
-void rig_note_event(struct rig_node *node, const struct dsm_reservation_event *event);
-void rig_note_response(const struct rig *rig, struct rig_node *node);
-void rig_note_request(const struct rig *rig, struct rig_node *node);
-void rig_note_power_loss(struct rig_node *node);
-void rig_note_crash(const struct rig *rig, struct rig_node *node);
-void rig_note_restart(struct rig_node *node, bool rebooted);
+void fixture_note_event(struct fixture_node *node, const struct dsm_reservation_event *event);
+void fixture_note_response(const struct fixture *fixture, struct fixture_node *node);
+void fixture_note_request(const struct fixture *fixture, struct fixture_node *node);
+void fixture_note_power_loss(struct fixture_node *node);
+void fixture_note_crash(const struct fixture *fixture, struct fixture_node *node);
+void fixture_note_restart(struct fixture_node *node, bool rebooted);
 
 /** Number of registrations of each node, and of initiators outside the fixture. */
-struct rig_key_counts {
-	size_t nodes[RIG_NODES_MAX];
-	size_t strangers;
+struct fixture_key_counts {
+	size_t nodes[FIXTURE_NODES_MAX];
+	size_t foreign_count;
 	bool reserved;
 };
-struct rig_key_counts rig_count(const struct rig *rig);
-void rig_note_late_command(struct rig *rig, struct rig_node *node, uint32_t nexus,
-			   const struct rig_key_counts *before);
-void rig_check_removed_keys(struct rig *rig, const struct rig_node *by,
-			    const struct rig_key_counts *before);
+struct fixture_key_counts fixture_count(const struct fixture *fixture);
+void fixture_note_late_command(struct fixture *fixture, struct fixture_node *node, uint32_t nexus,
+			       const struct fixture_key_counts *before);
+void fixture_check_removed_keys(struct fixture *fixture, const struct fixture_node *by,
+				const struct fixture_key_counts *before);

@@ -13,55 +13,55 @@
 
 #include "sim-lun.h"
 
-#define RIG_NODES_MAX 4
-#define RIG_PATHS_MAX 3
-#define RIG_WRITES_MAX 3
-#define RIG_PLANS_MAX 4
-#define RIG_LATE_COMMANDS_MAX 4
-#define RIG_CLUSTER 0xaabbccccbbaa
+#define FIXTURE_NODES_MAX 4
+#define FIXTURE_PATHS_MAX 3
+#define FIXTURE_WRITES_MAX 3
+#define FIXTURE_PLANS_MAX 4
+#define FIXTURE_LATE_COMMANDS_MAX 4
+#define FIXTURE_CLUSTER 0xaabbccccbbaa
 
 /** Return the key of node @index (from 0): its initial key, or with @second the one for a rekey. */
-static inline uint64_t rig_key(size_t index, bool second)
+static inline uint64_t fixture_key(size_t index, bool second)
 {
-	return reservation_key(RIG_CLUSTER, (uint16_t)(index + 1 + (second ? 0x100 : 0)));
+	return reservation_key(FIXTURE_CLUSTER, (uint16_t)(index + 1 + (second ? 0x100 : 0)));
 }
 
 /** What happens to a command in flight. */
-enum rig_fate {
-	RIG_DELIVERED,
-	RIG_REPLY_LOST, /* executed, but the response times out */
-	RIG_LOST,       /* not executed, and times out */
-	RIG_INJECTED,   /* not executed, but gets the planned response */
+enum fixture_fate {
+	FIXTURE_DELIVERED,
+	FIXTURE_REPLY_LOST, /* executed, but the response times out */
+	FIXTURE_LOST,       /* not executed, and times out */
+	FIXTURE_INJECTED,   /* not executed, but gets the planned response */
 };
 
 /** Error injection for the next commands of one kind. */
-struct rig_plan {
+struct fixture_plan {
 	unsigned int times; /* remaining number of commands to affect */
-	enum rig_fate fate;
+	enum fixture_fate fate;
 	bool reset; /* LOGICAL UNIT RESET, which has no opcode */
 	uint8_t opcode;
 	uint8_t action;
 	uint32_t path_id; /* 0: any */
-	struct sim_response answer;
+	struct sim_response response;
 };
 
 /** How a connected path responds to every PERSISTENT RESERVE OUT. */
-enum rig_pr_out_mode { RIG_NORMAL, RIG_BUSY, RIG_FULL, RIG_SILENT };
+enum fixture_pr_out_mode { FIXTURE_NORMAL, FIXTURE_BUSY, FIXTURE_FULL, FIXTURE_SILENT };
 
-struct rig_path {
+struct fixture_path {
 	uint32_t id;
 	struct sim_port port;
 	uint32_t nexus; /* login number; 0: the path is down */
 	bool admitted;  /* enabled for I/O, as the state machine last reported */
-	enum rig_pr_out_mode pr_out_mode;
+	enum fixture_pr_out_mode pr_out_mode;
 };
 
 /** The outstanding command of a state machine. */
-struct rig_flight {
-	enum { RIG_IDLE, RIG_SENT, RIG_RESPONDING } phase;
+struct fixture_flight {
+	enum { FIXTURE_IDLE, FIXTURE_SENT, FIXTURE_RESPONDING } phase;
 	uint64_t at_ms; /* start of the next phase */
 	uint64_t timeout_at_ms;
-	enum rig_fate fate;
+	enum fixture_fate fate;
 	bool delayed;
 	struct dsm_reservation_command command;
 	uint32_t nexus;
@@ -71,28 +71,28 @@ struct rig_flight {
 };
 
 /** A command whose connection failed in flight, and which the LUN may still execute later. */
-struct rig_late_command {
+struct fixture_late_command {
 	uint64_t at_ms; /* execution time; 0: unused entry */
 	uint32_t nexus;
 	size_t node;
 	struct dsm_reservation_command command;
 };
 
-struct rig_write {
-	enum { RIG_FREE, RIG_WRITE_SENT, RIG_WRITE_ACCEPTED } phase;
+struct fixture_write {
+	enum { FIXTURE_FREE, FIXTURE_WRITE_SENT, FIXTURE_WRITE_ACCEPTED } phase;
 	uint64_t at_ms;
 	uint32_t path_id;
 	uint32_t nexus;
 	uint32_t aborts; /* abort count of the nexus when the write was accepted */
 };
 
-struct rig_node {
+struct fixture_node {
 	struct dsm_reservation *machine;
 	struct dsm_reservation_config config;
 	bool running;     /* the daemon is running */
 	uint64_t wake_ms; /* time of the next tick; UINT64_MAX: none */
 	bool blocked;     /* I/O fails immediately, as the state machine last reported */
-	struct rig_path paths[RIG_PATHS_MAX];
+	struct fixture_path paths[FIXTURE_PATHS_MAX];
 	size_t path_count;
 	bool storing;
 	uint64_t stored_at_ms;
@@ -101,7 +101,7 @@ struct rig_node {
 	bool has_disk;
 	int disk_error;   /* result of all further stores; 0: success */
 	uint32_t disk_ms; /* minimum duration of a store */
-	struct rig_write writes[RIG_WRITES_MAX];
+	struct fixture_write writes[FIXTURE_WRITES_MAX];
 	bool joined;         /* last reported state, ignoring JOINING and UNKNOWN */
 	bool robbed;         /* another node or the LUN removed a key of this node */
 	bool was_absent;     /* the node or its key was temporarily absent */
@@ -124,18 +124,18 @@ struct rig_node {
 	uint32_t blocks;            /* blocks written to the medium */
 	uint64_t read_keys_ms;      /* time of its last READ KEYS */
 	uint64_t first_key_ms;      /* when it last went from no registration to one */
-	struct rig_flight flight;
+	struct fixture_flight flight;
 };
 
-struct rig {
+struct fixture {
 	uint64_t now_ms;
-	struct sim_lun unit;
-	struct rig_node nodes[RIG_NODES_MAX];
+	struct sim_lun lun;
+	struct fixture_node nodes[FIXTURE_NODES_MAX];
 	size_t node_count;
-	struct rig_plan plans[RIG_PLANS_MAX];
+	struct fixture_plan plans[FIXTURE_PLANS_MAX];
 	bool group_per_port; /* each target port is a separate port group */
-	struct rig_late_command late_commands[RIG_LATE_COMMANDS_MAX];
-	bool trouble;        /* ->choose() may also lose commands or fail them */
+	struct fixture_late_command late_commands[FIXTURE_LATE_COMMANDS_MAX];
+	bool has_error;      /* ->choose() may also lose commands or fail them */
 	bool keys_ambiguous; /* keys are ambiguous: duplicate IDs, truncated lists, old records, APTPL */
 	bool crowded;        /* the key list was truncated at times, which hides a missing key */
 	bool late;           /* a command lost with its connection may be executed later */
@@ -149,48 +149,49 @@ struct rig {
 	size_t failed_node; /* index of the node that violated it */
 };
 
-/** Allocate the fixture and its state machines. It can be reused with rig_start(). */
-struct rig *rig_new(void);
-void rig_free(struct rig *rig);
+/** Allocate the fixture and its state machines. It can be reused with fixture_start(). */
+struct fixture *fixture_new(void);
+void fixture_free(struct fixture *fixture);
 
 /**
- * rig_start - reset the LUN, and start the daemons of all nodes with all paths down.
+ * fixture_start - reset the LUN, and start the daemons of all nodes with all paths down.
  * @quirks: mask of enum sim_quirk
  */
-void rig_start(struct rig *rig, uint32_t quirks, size_t nodes, size_t paths);
+void fixture_start(struct fixture *fixture, uint32_t quirks, size_t nodes, size_t paths);
 
 /* Node events. Indices start at 0. */
-void rig_up(struct rig *rig, size_t node, size_t path);
-void rig_down(struct rig *rig, size_t node, size_t path);
+void fixture_up(struct fixture *fixture, size_t node, size_t path);
+void fixture_down(struct fixture *fixture, size_t node, size_t path);
 /** Crash the daemon. With @sessions_stay its sessions survive, as kernel sessions do. */
-void rig_crash(struct rig *rig, size_t node, bool sessions_stay);
+void fixture_crash(struct fixture *fixture, size_t node, bool sessions_stay);
 /** Restart the daemon from its stored record. @boot is the new boot ID, or "" without a reboot. */
-void rig_restart(struct rig *rig, size_t node, const char *boot);
+void fixture_restart(struct fixture *fixture, size_t node, const char *boot);
 /** Start a request. Returns false if another one is running or the daemon is down. */
-bool rig_request(struct rig *rig, size_t node, const struct dsm_reservation_request *order);
+bool fixture_request(struct fixture *fixture, size_t node,
+		     const struct dsm_reservation_request *order);
 /** Let a request with ->await_proceed continue, or cancel it with @error. */
-void rig_proceed(struct rig *rig, size_t node, int error);
-void rig_configure(struct rig *rig, size_t node);
+void fixture_proceed(struct fixture *fixture, size_t node, int error);
+void fixture_configure(struct fixture *fixture, size_t node);
 /** Write a block through one of the enabled paths. Returns false if that is not possible. */
-bool rig_write(struct rig *rig, size_t node);
+bool fixture_write(struct fixture *fixture, size_t node);
 
 /** Power-cycle the LUN: close all sessions, and drop the keys unless APTPL is set. */
-void rig_power_cycle(struct rig *rig);
+void fixture_power_cycle(struct fixture *fixture);
 
-void rig_plan(struct rig *rig, const struct rig_plan *plan);
+void fixture_plan(struct fixture *fixture, const struct fixture_plan *plan);
 /** Advance the time by @ms. Stops at the first violated invariant. */
-void rig_run(struct rig *rig, uint64_t ms);
+void fixture_run(struct fixture *fixture, uint64_t ms);
 
 /** Print a line if ->trace is set. */
-__attribute__((format(printf, 3, 4))) void rig_trace(const struct rig *rig, size_t node,
-						     const char *format, ...);
+__attribute__((format(printf, 3, 4))) void fixture_trace(const struct fixture *fixture, size_t node,
+							 const char *format, ...);
 
 /** Simulate another program that preempts @victim through a registered path of @node. */
-void rig_preempt(struct rig *rig, size_t node, size_t victim);
+void fixture_preempt(struct fixture *fixture, size_t node, size_t victim);
 
 /** Return the number of registrations that @node has on the LUN. */
-size_t rig_registrations(const struct rig *rig, size_t node);
+size_t fixture_registrations(const struct fixture *fixture, size_t node);
 /** Return the key of one of these registrations, or 0 if there is none. */
-uint64_t rig_registered_key(const struct rig *rig, size_t node);
+uint64_t fixture_registered_key(const struct fixture *fixture, size_t node);
 
-enum dsm_reservation_state rig_state(const struct rig *rig, size_t node);
+enum dsm_reservation_state fixture_state(const struct fixture *fixture, size_t node);

@@ -13,7 +13,7 @@
 #include "pathd/dsm-barrier.h"
 
 #define RESPONSES_MAX 8
-#define PROVEN DSM_PROBE_DONE
+#define CONFIRMED DSM_PROBE_DONE
 
 struct response {
 	uint8_t status, key, asc, ascq;
@@ -37,8 +37,8 @@ static const struct page lio_vendor = {
 
 struct row {
 	const char *name;
-	struct response answers[RESPONSES_MAX]; /* the last one is repeated */
-	size_t answer_count;
+	struct response responses[RESPONSES_MAX]; /* the last one is repeated */
+	size_t response_count;
 	int end; /* PROVEN or a negative errno */
 	uint8_t last_opcode;
 	unsigned int commands;
@@ -67,26 +67,26 @@ struct row {
 	}
 
 static const struct row rows[] = {
-	{ "successful READ completes the drain", { GOOD }, 1, PROVEN, SCSI_READ_16, 1, NULL },
+	{ "successful READ completes the drain", { GOOD }, 1, CONFIRMED, SCSI_READ_16, 1, NULL },
 	{ "unit attentions are retried",
 	  { CHECK(6, 0x29, 0), CHECK(6, 0x3f, 0x0e), GOOD },
 	  3,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_READ_16,
 	  3,
 	  NULL },
 	{ "MEDIUM ERROR completes the drain",
 	  { CHECK(3, 0x11, 0) },
 	  1,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_READ_16,
 	  1,
 	  NULL },
-	{ "BUSY is retried", { BUSY, GOOD }, 2, PROVEN, SCSI_READ_16, 2, NULL },
+	{ "BUSY is retried", { BUSY, GOOD }, 2, CONFIRMED, SCSI_READ_16, 2, NULL },
 	{ "ALUA transition is retried",
 	  { CHECK(2, 0x04, 0x0a), GOOD },
 	  2,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_READ_16,
 	  2,
 	  NULL },
@@ -100,21 +100,21 @@ static const struct row rows[] = {
 	{ "unsupported READ (16) falls back to READ (10)",
 	  { CHECK(5, 0x20, 0), GOOD },
 	  2,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_READ_10,
 	  2,
 	  NULL },
 	{ "RESERVATION CONFLICT falls back to SYNCHRONIZE CACHE",
 	  { CONFLICT, GOOD },
 	  2,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_SYNCHRONIZE_CACHE_10,
 	  2,
 	  NULL },
 	{ "standby port falls back to SYNCHRONIZE CACHE",
 	  { CHECK(2, 0x04, 0x0b), GOOD },
 	  2,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_SYNCHRONIZE_CACHE_10,
 	  2,
 	  NULL },
@@ -132,7 +132,7 @@ static const struct row rows[] = {
 	  SCSI_READ_16,
 	  1,
 	  NULL },
-	{ "rejected command is retried", { REJECTED, GOOD }, 2, PROVEN, SCSI_READ_16, 2, NULL },
+	{ "rejected command is retried", { REJECTED, GOOD }, 2, CONFIRMED, SCSI_READ_16, 2, NULL },
 	{ "repeated rejection fails at the retry limit",
 	  { REJECTED },
 	  1,
@@ -143,21 +143,21 @@ static const struct row rows[] = {
 	{ "identified LUN without quirks gets the default barrier",
 	  { GOOD },
 	  1,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_READ_16,
 	  1,
 	  &plain },
 	{ "LIO is not sent an ORDERED command",
 	  { CHECK(6, 0x29, 0), GOOD },
 	  2,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_READ_16,
 	  2,
 	  &lio },
 	{ "LIO with another IEEE OUI is not sent an ORDERED command",
 	  { CONFLICT, GOOD },
 	  2,
-	  PROVEN,
+	  CONFIRMED,
 	  SCSI_SYNCHRONIZE_CACHE_10,
 	  2,
 	  &lio_vendor },
@@ -210,7 +210,8 @@ static void check_row(void **state)
 	dsm_barrier_init(&barrier, 4096);
 	action = dsm_barrier_handle(&barrier, &event, &fault);
 	while (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP) {
-		const size_t next = commands < row->answer_count ? commands : row->answer_count - 1;
+		const size_t next = commands < row->response_count ? commands
+								   : row->response_count - 1;
 
 		if (action == DSM_PROBE_SLEEP) {
 			event.kind = DSM_PROBE_TICK;
@@ -220,16 +221,16 @@ static void check_row(void **state)
 			respond_to_inquiry(row, &event);
 		} else if (barrier.command.cdb[0] == SCSI_TEST_UNIT_READY) {
 			assert_false(barrier.ordered);
-			commands += respond_to_tur(&row->answers[next], &event);
+			commands += respond_to_tur(&row->responses[next], &event);
 		} else {
-			assert_int_not_equal(row->answers[next].key, SCSI_KEY_UNIT_ATTENTION);
+			assert_int_not_equal(row->responses[next].key, SCSI_KEY_UNIT_ATTENTION);
 			assert_int_equal(barrier.command.data_in_length,
 					 barrier.command.cdb[0] == SCSI_SYNCHRONIZE_CACHE_10
 						 ? 0
 						 : 4096);
 			assert_int_equal(barrier.ordered, !row->page || !row->page->simple);
 			commands++;
-			fill_event(&row->answers[next], &event);
+			fill_event(&row->responses[next], &event);
 		}
 		action = dsm_barrier_handle(&barrier, &event, &fault);
 	}

@@ -24,7 +24,7 @@ enum use {
 };
 
 struct cluster {
-	struct rig *units[LUNS]; /* in the same order on both nodes */
+	struct fixture *luns[LUNS]; /* in the same order on both nodes */
 	enum use uses[LUNS][2];
 	uint64_t random;
 	uint64_t now_ms;
@@ -44,45 +44,45 @@ static uint32_t choose_quick(void *owner, uint32_t count)
 
 /* ---- a multi-LUN fence, sequenced as the manager does it ---- */
 
-static bool takes_part(const struct cluster *cluster, size_t unit, enum node node)
+static bool takes_part(const struct cluster *cluster, size_t lun, enum node node)
 {
-	return cluster->uses[unit][node] >= PATHS_DOWN;
+	return cluster->uses[lun][node] >= PATHS_DOWN;
 }
 
 static void begin_fence(struct cluster *cluster, enum node node)
 {
 	const struct dsm_reservation_request fence = {
 		.verb = DSM_RESERVATION_FENCE,
-		.key = rig_key(1 - node, false),
+		.key = fixture_key(1 - node, false),
 		.await_proceed = true,
 	};
 
 	cluster->begun_ms[node] = cluster->now_ms;
 	for (size_t i = 0; i < LUNS; i++)
 		if (takes_part(cluster, i, node))
-			assert_true(rig_request(cluster->units[i], node, &fence));
+			assert_true(fixture_request(cluster->luns[i], node, &fence));
 }
 
 static void proceed_all(struct cluster *cluster, enum node node, int error)
 {
 	for (size_t i = 0; i < LUNS; i++)
 		if (takes_part(cluster, i, node))
-			rig_proceed(cluster->units[i], node, error);
+			fixture_proceed(cluster->luns[i], node, error);
 }
 
 static size_t choose_next(const struct cluster *cluster, enum node node)
 {
-	struct dsm_fence_order_lun units[LUNS];
+	struct dsm_fence_order_lun luns[LUNS];
 
 	for (size_t i = 0; i < LUNS; i++) {
-		units[i].turn = takes_part(cluster, i, node)
-					? dsm_reservation_fence_phase(
-						  cluster->units[i]->nodes[node].machine)
-					: DSM_FENCE_PHASE_DONE;
-		units[i].reached = cluster->uses[i][node] == USES;
-		units[i].gone_ms = cluster->gone_ms[i][node];
+		luns[i].turn =
+			takes_part(cluster, i, node)
+				? dsm_reservation_fence_phase(cluster->luns[i]->nodes[node].machine)
+				: DSM_FENCE_PHASE_DONE;
+		luns[i].reached = cluster->uses[i][node] == USES;
+		luns[i].gone_ms = cluster->gone_ms[i][node];
 	}
-	return dsm_fence_order_next(units, LUNS, cluster->now_ms - cluster->begun_ms[node], false);
+	return dsm_fence_order_next(luns, LUNS, cluster->now_ms - cluster->begun_ms[node], false);
 }
 
 static void advance_fence(struct cluster *cluster, enum node node)
@@ -90,15 +90,15 @@ static void advance_fence(struct cluster *cluster, enum node node)
 	size_t next;
 
 	for (size_t i = 0; i < LUNS && !cluster->lost[node]; i++) {
-		if (!takes_part(cluster, i, node) || !cluster->units[i]->nodes[node].done ||
-		    rig_state(cluster->units[i], node) != DSM_RESERVATION_STATE_FENCED)
+		if (!takes_part(cluster, i, node) || !cluster->luns[i]->nodes[node].done ||
+		    fixture_state(cluster->luns[i], node) != DSM_RESERVATION_STATE_FENCED)
 			continue;
 		cluster->lost[node] = true;
 		proceed_all(cluster, node, -ECANCELED);
 	}
 	while ((next = choose_next(cluster, node)) < LUNS) {
 		cluster->gone_ms[next][node] = cluster->now_ms - cluster->begun_ms[node];
-		rig_proceed(cluster->units[next], node, 0);
+		fixture_proceed(cluster->luns[next], node, 0);
 	}
 }
 
@@ -107,7 +107,7 @@ static void run(struct cluster *cluster, uint64_t ms)
 	for (uint64_t i = 0; i < ms; i++) {
 		cluster->now_ms++;
 		for (size_t k = 0; k < LUNS; k++)
-			pass(cluster->units[k], 1);
+			pass(cluster->luns[k], 1);
 		for (int node = A; node <= B; node++)
 			if (cluster->begun_ms[node] != 0)
 				advance_fence(cluster, (enum node)node);
@@ -122,21 +122,21 @@ static void set_uses(struct cluster *cluster, uint32_t quirks)
 	cluster->begun_ms[A] = cluster->begun_ms[B] = 0;
 	cluster->lost[A] = cluster->lost[B] = false;
 	for (size_t i = 0; i < LUNS; i++) {
-		struct rig *rig = cluster->units[i];
+		struct fixture *fixture = cluster->luns[i];
 
-		rig_start(rig, quirks, 2, 2);
-		rig->choose = choose_quick;
-		rig->owner = &cluster->random;
+		fixture_start(fixture, quirks, 2, 2);
+		fixture->choose = choose_quick;
+		fixture->owner = &cluster->random;
 		for (int node = A; node <= B; node++)
 			if (cluster->uses[i][node] != NONE)
-				bring_up(rig, (enum node)node);
-		pass(rig, SETTLE_MS);
+				bring_up(fixture, (enum node)node);
+		pass(fixture, SETTLE_MS);
 		for (int node = A; node <= B; node++) {
 			if (cluster->uses[i][node] == STALE_KEY)
-				rig_crash(rig, (size_t)node, false);
+				fixture_crash(fixture, (size_t)node, false);
 			for (size_t path = 0; path < 2 && cluster->uses[i][node] == PATHS_DOWN;
 			     path++)
-				rig_down(rig, (size_t)node, path);
+				fixture_down(fixture, (size_t)node, path);
 		}
 	}
 }
@@ -160,7 +160,7 @@ static void check_one_winner(const struct cluster *cluster)
 			continue;
 		shared++;
 		for (int node = A; node <= B; node++)
-			won[node] += rig_registrations(cluster->units[i], (size_t)node) > 0;
+			won[node] += fixture_registrations(cluster->luns[i], (size_t)node) > 0;
 	}
 	assert_int_equal(won[A] + won[B], shared);
 	assert_true(won[A] == 0 || won[B] == 0);
@@ -212,7 +212,7 @@ static void fence_skips_unreachable_lun(void **state)
 	begin_fence(cluster, A);
 	run(cluster, 2 * DSM_FENCE_NO_PATH_MS + SETTLE_MS);
 	for (size_t i = 0; i < LUNS; i++)
-		assert_int_equal(rig_registrations(cluster->units[i], B), i == 0 ? 2 : 0);
+		assert_int_equal(fixture_registrations(cluster->luns[i], B), i == 0 ? 2 : 0);
 }
 
 /* ---- choosing the next LUN ---- */
@@ -237,7 +237,7 @@ static void fence_skips_unreachable_lun(void **state)
 
 static const struct row {
 	const char *name;
-	struct dsm_fence_order_lun units[3];
+	struct dsm_fence_order_lun luns[3];
 	uint64_t waited_ms;
 	bool won;
 	size_t next;
@@ -305,7 +305,7 @@ static void check_row(void **state)
 {
 	const struct row *row = *state;
 
-	assert_int_equal(dsm_fence_order_next(row->units, 3, row->waited_ms, row->won), row->next);
+	assert_int_equal(dsm_fence_order_next(row->luns, 3, row->waited_ms, row->won), row->next);
 }
 
 /* ---- deciding the winner if LUNs are missing ---- */
@@ -349,7 +349,7 @@ static int make_cluster(void **state)
 	struct cluster *cluster = calloc(1, sizeof(*cluster));
 
 	for (size_t i = 0; i < LUNS; i++)
-		cluster->units[i] = rig_new();
+		cluster->luns[i] = fixture_new();
 	*state = cluster;
 	return 0;
 }
@@ -359,7 +359,7 @@ static int free_cluster(void **state)
 	struct cluster *cluster = *state;
 
 	for (size_t i = 0; i < LUNS; i++)
-		rig_free(cluster->units[i]);
+		fixture_free(cluster->luns[i]);
 	free(cluster);
 	return 0;
 }

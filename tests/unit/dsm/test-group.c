@@ -15,7 +15,7 @@
 
 static struct dsm_lun sample(void)
 {
-	struct dsm_lun unit = {
+	struct dsm_lun lun = {
 		.product = { .vendor = "IET", .product = "VIRTUAL-DISK", .revision = "0001" },
 		.geometry = { .capacity_blocks = 1000,
 			      .block_bytes = 512,
@@ -23,17 +23,17 @@ static struct dsm_lun sample(void)
 	};
 	static const uint8_t page[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };
 
-	dsm_identity_decode(page, sizeof(page), NULL, 0, "", "", &unit.identity);
-	return unit;
+	dsm_identity_decode(page, sizeof(page), NULL, 0, "", "", &lun.identity);
+	return lun;
 }
 
 static struct dsm_lun weak_sample(void)
 {
-	struct dsm_lun unit = sample();
+	struct dsm_lun lun = sample();
 	static const uint8_t page[] = { 0, 0x80, 0, 2, '4', '2' };
 
-	dsm_identity_decode(NULL, 0, page, sizeof(page), "IET", "VIRTUAL-DISK", &unit.identity);
-	return unit;
+	dsm_identity_decode(NULL, 0, page, sizeof(page), "IET", "VIRTUAL-DISK", &lun.identity);
+	return lun;
 }
 
 static void lun_compare_reports_each_change(void **state)
@@ -114,7 +114,7 @@ static void weak_identifier_joins_only_if_allowed(void **state)
 
 /* ---- paths to another array ---- */
 
-#define UNIT "\x01\x03\0"
+#define LUN "\x01\x03\0"
 
 struct other_array_case {
 	const char *name;
@@ -127,20 +127,20 @@ struct other_array_case {
 
 static const struct other_array_case other_array_cases[] = {
 	{ "NAA 6 with an OUI is globally unique",
-	  ONLY(UNIT "\x10\x60\x01\x40\x5c\0\0\0\0\0\0\0\0\0\0\0\x01"), DSM_JOIN_MEMBER },
+	  ONLY(LUN "\x10\x60\x01\x40\x5c\0\0\0\0\0\0\0\0\0\0\0\x01"), DSM_JOIN_MEMBER },
 	{ "NAA 6 without an OUI (tgt) is not globally unique",
-	  ONLY(UNIT "\x10\x60\0\0\0\0\0\0\0\x0e\0\0\0\0\x01\0\x01"), DSM_JOIN_DUPLICATE_WWID },
+	  ONLY(LUN "\x10\x60\0\0\0\0\0\0\0\x0e\0\0\0\0\x01\0\x01"), DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 6 with only an OUI (LIO without a serial number) is not globally unique",
-	  ONLY(UNIT "\x10\x60\x01\x40\x50\0\0\0\0\0\0\0\0\0\0\0\0"), DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 5 with an OUI is globally unique", ONLY(UNIT "\x08\x50\x01\x40\x5c\0\0\0\x01"),
+	  ONLY(LUN "\x10\x60\x01\x40\x50\0\0\0\0\0\0\0\0\0\0\0\0"), DSM_JOIN_DUPLICATE_WWID },
+	{ "NAA 5 with an OUI is globally unique", ONLY(LUN "\x08\x50\x01\x40\x5c\0\0\0\x01"),
 	  DSM_JOIN_MEMBER },
-	{ "NAA 5 without an OUI is not globally unique", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"),
+	{ "NAA 5 without an OUI is not globally unique", ONLY(LUN "\x08\x50\0\0\0\x0c\0\0\x01"),
 	  DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 3 is not globally unique", ONLY(UNIT "\x08\x30\x01\x40\x5c\0\0\0\x01"),
+	{ "NAA 3 is not globally unique", ONLY(LUN "\x08\x30\x01\x40\x5c\0\0\0\x01"),
 	  DSM_JOIN_DUPLICATE_WWID },
-	{ "NAA 2 with an OUI is globally unique", ONLY(UNIT "\x08\x20\0\0\x14\x05\0\0\x01"),
+	{ "NAA 2 with an OUI is globally unique", ONLY(LUN "\x08\x20\0\0\x14\x05\0\0\x01"),
 	  DSM_JOIN_MEMBER },
-	{ "NAA 2 without an OUI is not globally unique", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"),
+	{ "NAA 2 without an OUI is not globally unique", ONLY(LUN "\x08\x21\x40\0\0\0\0\0\x01"),
 	  DSM_JOIN_DUPLICATE_WWID },
 	{ "EUI-64 with an OUI is globally unique", ONLY("\x01\x02\0\x08\0\x14\x05\0\0\0\0\x01"),
 	  DSM_JOIN_MEMBER },
@@ -318,10 +318,10 @@ static void most_specific_rule_sets_allow_weak_id(void **state)
 		INCLUDE("IET", "", ""),
 		{ "IET", "VIRTUAL-DISK", "", false, true },
 	};
-	struct dsm_lun unit = sample();
+	struct dsm_lun lun = sample();
 
-	assert_true(dsm_claim_lun(rules, 2, &unit.product, "iscsi").allow_weak_id);
-	assert_false(dsm_claim_lun(rules, 1, &unit.product, "iscsi").allow_weak_id);
+	assert_true(dsm_claim_lun(rules, 2, &lun.product, "iscsi").allow_weak_id);
+	assert_false(dsm_claim_lun(rules, 1, &lun.product, "iscsi").allow_weak_id);
 }
 
 static void combined_limits_are_safe_on_both_paths(void **state)

@@ -418,27 +418,27 @@ static struct dsm_lun sample_lun(enum sample sample)
 {
 	static const uint8_t page[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };
 	static const uint8_t other[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 8 };
-	struct dsm_lun unit = {
+	struct dsm_lun lun = {
 		.geometry = { .capacity_blocks = 1000,
 			      .block_bytes = 512,
 			      .physical_block_bytes = 512 },
 	};
 
 	dsm_identity_decode(sample == LUN_OTHER ? other : page, sizeof(page), NULL, 0, "", "",
-			    &unit.identity);
-	unit.port.alua = sample == LUN_ALUA || sample == LUN_ALUA_STANDBY ||
-			 sample == LUN_UNAVAILABLE || sample == LUN_STANDBY_NO_SIZE;
+			    &lun.identity);
+	lun.port.alua = sample == LUN_ALUA || sample == LUN_ALUA_STANDBY ||
+			sample == LUN_UNAVAILABLE || sample == LUN_STANDBY_NO_SIZE;
 	if (sample == LUN_ALUA_STANDBY || sample == LUN_STANDBY_NO_SIZE)
-		unit.port.state = DSM_ALUA_STANDBY;
+		lun.port.state = DSM_ALUA_STANDBY;
 	if (sample == LUN_UNAVAILABLE)
-		unit.port.state = DSM_ALUA_UNAVAILABLE;
+		lun.port.state = DSM_ALUA_UNAVAILABLE;
 	if (sample == LUN_BIGGER)
-		unit.geometry.capacity_blocks = 2000;
+		lun.geometry.capacity_blocks = 2000;
 	if (sample == LUN_4K)
-		unit.geometry.block_bytes = 4096;
+		lun.geometry.block_bytes = 4096;
 	if (sample == LUN_STANDBY_NO_SIZE)
-		memset(&unit.geometry, 0, sizeof(unit.geometry));
-	return unit;
+		memset(&lun.geometry, 0, sizeof(lun.geometry));
+	return lun;
 }
 
 static const struct dsm_rule *rule_of(enum feed feed, int number)
@@ -494,19 +494,19 @@ static uint32_t feed(struct fixture *fixture, const struct step *step)
 	const bool has_rule = step->feed == CHECK || step->feed == IO_RESULT ||
 			      step->feed == IO_LOST || step->feed == IO_TIMEOUT ||
 			      step->feed == IO_KERNEL_FAIL;
-	const struct dsm_lun unit = sample_lun((enum sample)step->number);
+	const struct dsm_lun lun = sample_lun((enum sample)step->number);
 	const struct dsm_port port = { .alua = true, .state = (enum dsm_alua_state)step->number };
 	struct dsm_path_event event = {
 		.kind = kinds[step->feed],
 		.nexus = step->feed == NEXUS_UP      ? (uint32_t)step->number
 			 : step->feed == STALE_PROBE ? (uint32_t)step->number
 						     : fixture->path.nexus,
-		.unit = &unit,
+		.lun = &lun,
 		.port = &port,
 		.rule = has_rule ? rule_of(step->feed, step->number) : NULL,
 		.error = step->number,
 		.before_io = step->feed == HINT && step->number,
-		.other_unit = step->feed == CHECK_OTHER,
+		.other_lun = step->feed == CHECK_OTHER,
 	};
 
 	fixture->now_ms += step->after_ms;
@@ -594,7 +594,7 @@ static void standby_without_capacity_keeps_known_capacity(void **state)
 	assert_int_equal(feed(&fixture, &hint), DO(PROBE));
 	assert_int_equal(feed(&fixture, &silent), DO(UPDATE) | DO(LOG));
 	assert_int_equal(fixture.path.state, S(STANDBY));
-	assert_int_equal(fixture.path.unit.geometry.capacity_blocks, 1000);
+	assert_int_equal(fixture.path.lun.geometry.capacity_blocks, 1000);
 	assert_true(dsm_path_in_service(&fixture.path));
 	assert_false(dsm_path_carries_io(&fixture.path));
 }
@@ -621,7 +621,7 @@ static void only_working_path_has_timer_slack(void **state)
 static void config_change_reschedules_checks(void **state)
 {
 	const struct step start[] = { START };
-	const struct step ask = { 0, CHECK_NOW, 0, 0, 0, 0 };
+	const struct step query = { 0, CHECK_NOW, 0, 0, 0, 0 };
 	const struct step bad = { 0, CHECK, SENSE(4, 0x44, 0), 0, 0, 0 };
 	const struct step tick = { 0, TICK_AT_WAKE, 300, 0, 0, 0 };
 	struct dsm_path_config config = dsm_path_defaults;
@@ -647,7 +647,7 @@ static void config_change_reschedules_checks(void **state)
 	dsm_path_retime(&fixture.path, fixture.now_ms);
 	assert_false(fixture.path.has_wake);
 
-	feed(&fixture, &ask);
+	feed(&fixture, &query);
 	feed(&fixture, &bad);
 	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 4000);
 	config.retry_max_ms = 300;

@@ -101,24 +101,24 @@ static void execute(struct host *host)
 		.data_out_length = command->data_out_length,
 		.data_in = host->data,
 	};
-	struct sim_response answer = { 0 };
+	struct sim_response response = { 0 };
 
 	check_harmless(command);
 	assert_true(sim_lun_execute(fresh ? host->other : host->lun, host->logins[fresh], &order,
-				    &answer));
+				    &response));
 	host->event.kind = DSM_PROBE_RESULT;
 	host->event.outcome = (struct dsm_outcome){
 		.transport = DSM_TRANSPORT_DELIVERED,
-		.status = answer.status,
+		.status = response.status,
 		.sense = {
-			.valid = answer.status == SCSI_CHECK_CONDITION,
-			.key = answer.key,
-			.asc = (uint8_t)(answer.code >> 8),
-			.ascq = (uint8_t)answer.code,
+			.valid = response.status == SCSI_CHECK_CONDITION,
+			.key = response.key,
+			.asc = (uint8_t)(response.code >> 8),
+			.ascq = (uint8_t)response.code,
 		},
 	};
 	host->event.data = host->data;
-	host->event.data_length = (uint32_t)answer.data_length;
+	host->event.data_length = (uint32_t)response.data_length;
 	host->commands++;
 }
 
@@ -204,17 +204,17 @@ static void register_key(struct sim_lun *lun, uint32_t login, uint64_t key)
 static void peer_key_returns_ebusy_without_registering(void **state)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 1, 1 };
-	struct sim_lun units[2];
+	struct sim_lun luns[2];
 	struct host host;
 
 	for (size_t used = 0; used < 2; used++) {
-		sim_lun_init(&units[0], 0);
-		sim_lun_init(&units[1], 0);
-		connect_host(&host, &units[0], &units[1]);
-		register_key(&units[used], sim_lun_login(&units[used], &port), KEY_B);
+		sim_lun_init(&luns[0], 0);
+		sim_lun_init(&luns[1], 0);
+		connect_host(&host, &luns[0], &luns[1]);
+		register_key(&luns[used], sim_lun_login(&luns[used], &port), KEY_B);
 		assert_int_equal(run(&host, HOST_A, KEY_A), -EBUSY);
-		assert_int_equal(units[used].generation, 1);
-		assert_int_equal(units[1 - used].generation, 0);
+		assert_int_equal(luns[used].generation, 1);
+		assert_int_equal(luns[1 - used].generation, 0);
 	}
 }
 

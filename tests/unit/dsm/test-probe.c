@@ -574,10 +574,10 @@ static void check_row(void **state)
 		assert_string_equal(run.fault.text, row->text);
 		return;
 	}
-	assert_string_equal(probe.unit.identity.wwid, row->text);
-	assert_int_equal(probe.unit.geometry.capacity_blocks, row->capacity_blocks);
-	assert_int_equal(probe.unit.geometry.block_bytes, row->block_bytes);
-	assert_int_equal(probe.unit.port.state, row->state);
+	assert_string_equal(probe.lun.identity.wwid, row->text);
+	assert_int_equal(probe.lun.geometry.capacity_blocks, row->capacity_blocks);
+	assert_int_equal(probe.lun.geometry.block_bytes, row->block_bytes);
+	assert_int_equal(probe.lun.port.state, row->state);
 }
 
 static void check_row_pipelined(void **state)
@@ -592,9 +592,9 @@ static void check_row_pipelined(void **state)
 	assert_true(batches <= row->commands);
 	if (row->result < 0)
 		return;
-	assert_string_equal(probe.unit.identity.wwid, row->text);
-	assert_int_equal(probe.unit.geometry.capacity_blocks, row->capacity_blocks);
-	assert_int_equal(probe.unit.port.state, row->state);
+	assert_string_equal(probe.lun.identity.wwid, row->text);
+	assert_int_equal(probe.lun.geometry.capacity_blocks, row->capacity_blocks);
+	assert_int_equal(probe.lun.port.state, row->state);
 }
 
 static void pipelining_needs_expected_number_of_batches(void **state)
@@ -635,18 +635,18 @@ static void probe_decodes_limits_of_each_target(void **state)
 		dsm_probe_init(&probes[i], NULL);
 		assert_int_equal(run_probe(&probes[i], &targets[i], &run), DSM_PROBE_DONE);
 	}
-	assert_false(probes[0].unit.limits.unmap);
-	assert_true(probes[0].unit.limits.fua && probes[0].unit.limits.write_cache);
-	assert_true(probes[1].unit.limits.unmap && probes[1].unit.limits.unmap_write_same);
-	assert_true(probes[1].unit.limits.max_unmap_blocks == UINT32_MAX);
-	assert_int_equal(probes[2].unit.limits.max_unmap_blocks, 0x2000);
-	assert_int_equal(probes[2].unit.limits.max_unmap_descriptors, 1);
-	assert_int_equal(probes[2].unit.port.transition_ms, 30000);
-	assert_int_equal(probes[2].unit.port.relative_id, 1);
-	assert_false(probes[3].unit.limits.unmap || probes[3].unit.limits.fua);
-	assert_true(probes[4].unit.limits.write_cache); /* unknown: flushing is the safe default */
-	assert_int_equal(probes[4].unit.identity.weakness, DSM_IDENTITY_NONE);
-	assert_true(probes[5].unit.limits.unmap && !probes[5].unit.limits.unmap_write_same);
+	assert_false(probes[0].lun.limits.unmap);
+	assert_true(probes[0].lun.limits.fua && probes[0].lun.limits.write_cache);
+	assert_true(probes[1].lun.limits.unmap && probes[1].lun.limits.unmap_write_same);
+	assert_true(probes[1].lun.limits.max_unmap_blocks == UINT32_MAX);
+	assert_int_equal(probes[2].lun.limits.max_unmap_blocks, 0x2000);
+	assert_int_equal(probes[2].lun.limits.max_unmap_descriptors, 1);
+	assert_int_equal(probes[2].lun.port.transition_ms, 30000);
+	assert_int_equal(probes[2].lun.port.relative_id, 1);
+	assert_false(probes[3].lun.limits.unmap || probes[3].lun.limits.fua);
+	assert_true(probes[4].lun.limits.write_cache); /* unknown: flushing is the safe default */
+	assert_int_equal(probes[4].lun.identity.weakness, DSM_IDENTITY_NONE);
+	assert_true(probes[5].lun.limits.unmap && !probes[5].lun.limits.unmap_write_same);
 }
 
 static void stopped_lun_is_started_once(void **state)
@@ -687,8 +687,8 @@ static void reserved_capacity_is_deferred_if_register_first(void **state)
 	config.register_first = true;
 	dsm_probe_init(&probe, &config);
 	assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
-	assert_true(probe.unit.identity.wwid[0] != '\0');
-	assert_int_equal(probe.unit.geometry.capacity_blocks, 0);
+	assert_true(probe.lun.identity.wwid[0] != '\0');
+	assert_int_equal(probe.lun.geometry.capacity_blocks, 0);
 }
 
 /* With ->without_limits, the commands that read the limits are not sent. */
@@ -701,13 +701,13 @@ static void without_limits_skips_limit_pages(void **state)
 
 	dsm_probe_init(&probe, &config);
 	assert_int_equal(run_probe(&probe, &target, &with), DSM_PROBE_DONE);
-	assert_int_not_equal(probe.unit.limits.max_transfer_blocks, 0);
+	assert_int_not_equal(probe.lun.limits.max_transfer_blocks, 0);
 	config.without_limits = true;
 	dsm_probe_init(&probe, &config);
 	assert_int_equal(run_probe(&probe, &target, &without), DSM_PROBE_DONE);
 	assert_int_equal(without.commands, with.commands - 3);
-	assert_int_equal(probe.unit.limits.max_transfer_blocks, 0);
-	assert_true(probe.unit.identity.wwid[0] != '\0');
+	assert_int_equal(probe.lun.limits.max_transfer_blocks, 0);
+	assert_true(probe.lun.identity.wwid[0] != '\0');
 }
 
 /* Alternating errors must not keep the probe running indefinitely. */

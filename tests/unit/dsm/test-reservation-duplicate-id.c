@@ -9,94 +9,94 @@
 static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 
 /* Start two nodes with the same ID, and join the first. */
-static void start_duplicate_nodes(struct rig *rig, uint32_t quirks)
+static void start_duplicate_nodes(struct fixture *fixture, uint32_t quirks)
 {
-	rig_start(rig, quirks, 2, 2);
-	rig->nodes[B].config.key = KEY_A;
-	bring_up(rig, A);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
+	fixture_start(fixture, quirks, 2, 2);
+	fixture->nodes[B].config.key = KEY_A;
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
 }
 
 static void same_key_appearing_after_key_loss_is_not_adopted(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		start_duplicate_nodes(rig, targets[i]);
-		rig_power_cycle(rig);
-		bring_up(rig, A);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_LOST);
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
+		start_duplicate_nodes(fixture, targets[i]);
+		fixture_power_cycle(fixture);
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LOST);
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
 		/* This also applies to a daemon that started after the keys were lost. */
-		rig_crash(rig, A, true);
-		rig_restart(rig, A, "");
-		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_LOST);
-		assert_int_equal(write_blocks(rig, A, 10), 0);
-		assert_int_equal(write_blocks(rig, B, 10), 10);
+		fixture_crash(fixture, A, true);
+		fixture_restart(fixture, A, "");
+		pass(fixture, 20000);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LOST);
+		assert_int_equal(write_blocks(fixture, A, 10), 0);
+		assert_int_equal(write_blocks(fixture, B, 10), 10);
 	}
 }
 
 /* A's daemon crashes before it registers, and the other node with the same ID registers first. */
 static void interrupted_join_does_not_adopt_duplicate_key(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		rig_start(rig, targets[i], 2, 2);
-		rig->nodes[B].config.key = KEY_A;
-		bring_up(rig, A);
-		while (!rig->nodes[A].has_disk)
-			pass(rig, 1);
-		assert_int_equal(rig_registrations(rig, A), 0);
-		rig_crash(rig, A, false);
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		rig_restart(rig, A, "");
-		bring_up(rig, A);
-		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
-		assert_int_equal(write_blocks(rig, A, 10), 0);
-		assert_int_equal(write_blocks(rig, B, 10), 10);
+		fixture_start(fixture, targets[i], 2, 2);
+		fixture->nodes[B].config.key = KEY_A;
+		bring_up(fixture, A);
+		while (!fixture->nodes[A].has_disk)
+			pass(fixture, 1);
+		assert_int_equal(fixture_registrations(fixture, A), 0);
+		fixture_crash(fixture, A, false);
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		fixture_restart(fixture, A, "");
+		bring_up(fixture, A);
+		pass(fixture, 20000);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
+		assert_int_equal(write_blocks(fixture, A, 10), 0);
+		assert_int_equal(write_blocks(fixture, B, 10), 10);
 	}
 }
 
 /* Wait until A has sent PERSISTENT RESERVE IN with this service action. */
-static void wait_for_pr_in(struct rig *rig, enum scsi_pr_in service_action)
+static void wait_for_pr_in(struct fixture *fixture, enum scsi_pr_in service_action)
 {
-	const struct rig_flight *flight = &rig->nodes[A].flight;
+	const struct fixture_flight *flight = &fixture->nodes[A].flight;
 
-	while (flight->phase != RIG_SENT || flight->command.data_in_length == 0 ||
+	while (flight->phase != FIXTURE_SENT || flight->command.data_in_length == 0 ||
 	       (flight->command.cdb[1] & 0x1f) != service_action)
-		pass(rig, 1);
+		pass(fixture, 1);
 }
 
 /* A REGISTER of the crashed daemon is executed between two reads of the next daemon. */
 static void late_register_does_not_hide_duplicate_id(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 2, 2);
-	rig->nodes[B].config.key = KEY_A;
-	rig_up(rig, A, 0);
-	while (!rig->nodes[A].has_disk)
-		pass(rig, 1);
-	rig_crash(rig, A, true);
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	rig_restart(rig, A, "");
-	wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
-	assert_int_equal(sim_lun_pr_out(&rig->unit, rig->nodes[A].paths[0].nexus, SCSI_PR_REGISTER,
-					0, 0, KEY_A),
+	fixture_start(fixture, 0, 2, 2);
+	fixture->nodes[B].config.key = KEY_A;
+	fixture_up(fixture, A, 0);
+	while (!fixture->nodes[A].has_disk)
+		pass(fixture, 1);
+	fixture_crash(fixture, A, true);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture_restart(fixture, A, "");
+	wait_for_pr_in(fixture, SCSI_PR_READ_RESERVATION);
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, fixture->nodes[A].paths[0].nexus,
+					SCSI_PR_REGISTER, 0, 0, KEY_A),
 			 0);
-	pass(rig, 20000);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
-	assert_int_equal(write_blocks(rig, A, 10), 0);
-	assert_int_equal(write_blocks(rig, B, 10), 10);
+	pass(fixture, 20000);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
+	assert_int_equal(write_blocks(fixture, A, 10), 0);
+	assert_int_equal(write_blocks(fixture, B, 10), 10);
 }
 
 /*
@@ -105,171 +105,173 @@ static void late_register_does_not_hide_duplicate_id(void **state)
  */
 static void duplicate_key_does_not_mask_key_loss(void **state)
 {
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 1000,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_RESERVATION,
 		.path_id = 1,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_INITIATOR_REGISTERS, 2, 2);
-	rig->nodes[B].config.key = KEY_A;
-	bring_up(rig, A);
-	pass(rig, SETTLE_MS);
-	rig_power_cycle(rig);
-	rig->unit.crowd = rig->unit.generation = 2000;
-	rig_plan(rig, &busy);
-	rig_up(rig, A, 0);
-	wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
-	rig->unit.crowd = 0;
-	rig_up(rig, B, 1);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
-	rig->plans[0].times = 0;
-	rig_up(rig, A, 1);
-	pass(rig, 20000);
-	assert_int_equal(write_blocks(rig, A, 10), 0);
-	assert_int_equal(write_blocks(rig, B, 10), 10);
+	fixture_start(fixture, SIM_INITIATOR_REGISTERS, 2, 2);
+	fixture->nodes[B].config.key = KEY_A;
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
+	fixture_power_cycle(fixture);
+	fixture->lun.node_count = fixture->lun.generation = 2000;
+	fixture_plan(fixture, &busy);
+	fixture_up(fixture, A, 0);
+	wait_for_pr_in(fixture, SCSI_PR_READ_RESERVATION);
+	fixture->lun.node_count = 0;
+	fixture_up(fixture, B, 1);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
+	fixture->plans[0].times = 0;
+	fixture_up(fixture, A, 1);
+	pass(fixture, 20000);
+	assert_int_equal(write_blocks(fixture, A, 10), 0);
+	assert_int_equal(write_blocks(fixture, B, 10), 10);
 }
 
 /* A is idle when it is fenced, and afterwards finds the same number of keys with its ID. */
 static void idle_node_detects_fence_despite_replacement(void **state)
 {
-	const uint64_t key_c = rig_key(2, false);
-	struct rig *rig = *state;
+	const uint64_t key_c = fixture_key(2, false);
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 3, 2);
-	rig->nodes[B].config.key = KEY_A;
-	bring_up(rig, A);
-	rig_up(rig, 2, 0);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(tell(rig, 2, DSM_RESERVATION_FENCE, KEY_A), 0);
-	bring_up(rig, B);
-	pass(rig, 10000);
-	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
-	assert_int_equal(sim_lun_count(&rig->unit, key_c), 1);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	assert_int_equal(write_blocks(rig, A, 10), 0);
-	assert_int_equal(write_blocks(rig, B, 10), 10);
+	fixture_start(fixture, 0, 3, 2);
+	fixture->nodes[B].config.key = KEY_A;
+	bring_up(fixture, A);
+	fixture_up(fixture, 2, 0);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(submit_request(fixture, 2, DSM_RESERVATION_FENCE, KEY_A), 0);
+	bring_up(fixture, B);
+	pass(fixture, 10000);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 2);
+	assert_int_equal(sim_lun_count(&fixture->lun, key_c), 1);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(write_blocks(fixture, A, 10), 0);
+	assert_int_equal(write_blocks(fixture, B, 10), 10);
 }
 
 /* Without READ FULL STATUS, a fence of another node must not make A distrust its own key. */
 static void rebooted_node_recognizes_own_key(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_NO_FULL_STATUS, 3, 2);
+	fixture_start(fixture, SIM_NO_FULL_STATUS, 3, 2);
 	for (size_t node = 0; node < 3; node++)
-		bring_up(rig, (enum node)node);
-	pass(rig, 2 * SETTLE_MS);
-	rig_crash(rig, A, false);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, rig_key(2, false)), 0);
-	rig_restart(rig, A, "boot 2");
-	bring_up(rig, A);
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+		bring_up(fixture, (enum node)node);
+	pass(fixture, 2 * SETTLE_MS);
+	fixture_crash(fixture, A, false);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, fixture_key(2, false)),
+			 0);
+	fixture_restart(fixture, A, "boot 2");
+	bring_up(fixture, A);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 /* The old host was never fenced: its keys still existed when the new host was forced to join. */
 static void replaced_host_reports_duplicate_id(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_FULL_STATUS };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		start_duplicate_nodes(rig, quirks[i]);
-		rig_crash(rig, A, false);
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_DUPLICATE_ID);
-		assert_int_equal(tell_force(rig, B, DSM_RESERVATION_JOIN), 0);
-		pass(rig, 20000);
-		assert_int_equal(rig_registrations(rig, A), 0);
-		rig_restart(rig, A, "boot 2");
-		bring_up(rig, A);
-		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
-		assert_int_equal(write_blocks(rig, A, 10), 0);
-		assert_int_equal(write_blocks(rig, B, 10), 10);
+		start_duplicate_nodes(fixture, quirks[i]);
+		fixture_crash(fixture, A, false);
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_DUPLICATE_ID);
+		assert_int_equal(submit_forced(fixture, B, DSM_RESERVATION_JOIN), 0);
+		pass(fixture, 20000);
+		assert_int_equal(fixture_registrations(fixture, A), 0);
+		fixture_restart(fixture, A, "boot 2");
+		bring_up(fixture, A);
+		pass(fixture, 20000);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
+		assert_int_equal(write_blocks(fixture, A, 10), 0);
+		assert_int_equal(write_blocks(fixture, B, 10), 10);
 	}
 }
 
 /* Wait until A has a PERSISTENT RESERVE OUT in flight on @path_id. */
-static void wait_for_register(struct rig *rig, uint32_t path_id)
+static void wait_for_register(struct fixture *fixture, uint32_t path_id)
 {
-	const struct rig_flight *flight = &rig->nodes[A].flight;
+	const struct fixture_flight *flight = &fixture->nodes[A].flight;
 
-	while (flight->phase != RIG_SENT || flight->command.path_id != path_id ||
+	while (flight->phase != FIXTURE_SENT || flight->command.path_id != path_id ||
 	       flight->command.data_out_length == 0)
-		pass(rig, 1);
+		pass(fixture, 1);
 }
 
 /* Preempt A's keys, and discard the unit attention so that A is not notified. */
-static void fence_without_notice(struct rig *rig, size_t by)
+static void fence_without_notice(struct fixture *fixture, size_t by)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
 
-	rig_preempt(rig, by, A);
-	assert_int_equal(rig_registrations(rig, A), 0);
-	sim_lun_try(&rig->unit, rig->nodes[A].paths[0].nexus,
+	fixture_preempt(fixture, by, A);
+	assert_int_equal(fixture_registrations(fixture, A), 0);
+	sim_lun_try(&fixture->lun, fixture->nodes[A].paths[0].nexus,
 		    &(struct sim_command){ .cdb = ready });
 }
 
 /* Register three ports with one command, so that PRGENERATION and the key count mask a fence. */
-static void register_three(struct rig *rig)
+static void register_three(struct fixture *fixture)
 {
 	for (uint64_t isid = 1; isid <= 3; isid++)
-		rig->unit.registrations[rig->unit.registration_count++] = (struct sim_registration){
-			.key = rig_key(2, false),
-			.port = { "iqn.third", isid, 1 },
-		};
-	rig->unit.generation++;
+		fixture->lun.registrations[fixture->lun.registration_count++] =
+			(struct sim_registration){
+				.key = fixture_key(2, false),
+				.port = { "iqn.third", isid, 1 },
+			};
+	fixture->lun.generation++;
 }
 
 static void fence_is_detected_when_generation_masks_it(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 2, 2);
-	bring_up(rig, B);
-	rig_up(rig, A, 0);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 2);
-	fence_without_notice(rig, B);
-	register_three(rig);
-	pass(rig, 10000);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	assert_int_equal(rig_registrations(rig, A), 0);
+	fixture_start(fixture, 0, 2, 2);
+	bring_up(fixture, B);
+	fixture_up(fixture, A, 0);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 2);
+	fence_without_notice(fixture, B);
+	register_three(fixture);
+	pass(fixture, 10000);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(fixture_registrations(fixture, A), 0);
 }
 
 /* The only key with A's ID is another node's, as READ FULL STATUS for the new path shows. */
 static void only_duplicate_key_remaining_means_fenced(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 3, 2);
-	rig->nodes[A].config.check_interval_ms = 60000;
-	rig->nodes[B].config.key = KEY_A;
-	rig_up(rig, 2, 0);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 0);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-	fence_without_notice(rig, 2);
-	rig_up(rig, B, 0);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
-	register_three(rig);
-	rig_up(rig, A, 1);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	assert_int_equal(rig_registrations(rig, A), 0);
-	assert_int_equal(write_blocks(rig, B, 10), 10);
+	fixture_start(fixture, 0, 3, 2);
+	fixture->nodes[A].config.check_interval_ms = 60000;
+	fixture->nodes[B].config.key = KEY_A;
+	fixture_up(fixture, 2, 0);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 0);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+	fence_without_notice(fixture, 2);
+	fixture_up(fixture, B, 0);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
+	register_three(fixture);
+	fixture_up(fixture, A, 1);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(fixture_registrations(fixture, A), 0);
+	assert_int_equal(write_blocks(fixture, B, 10), 10);
 }
 
 /*
@@ -279,82 +281,83 @@ static void only_duplicate_key_remaining_means_fenced(void **state)
 static void reboot_with_duplicate_key_does_not_join(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(quirks); i++) {
 		const bool boots = i % 2;
 
-		rig_start(rig, quirks[i / 2], 1, 2);
-		bring_up(rig, A);
-		pass(rig, SETTLE_MS);
-		rig_crash(rig, A, false);
-		assert_int_equal(sim_lun_pr_out(&rig->unit, login_other_initiator(rig),
+		fixture_start(fixture, quirks[i / 2], 1, 2);
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		fixture_crash(fixture, A, false);
+		assert_int_equal(sim_lun_pr_out(&fixture->lun, login_other_initiator(fixture),
 						SCSI_PR_REGISTER, 0, 0, KEY_A),
 				 0);
-		rig_restart(rig, A, boots ? "boot 2" : "");
-		bring_up(rig, A);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, A), boots ? DSM_RESERVATION_STATE_DUPLICATE_ID
-							  : DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(write_blocks(rig, A, 10), boots ? 0 : 10);
+		fixture_restart(fixture, A, boots ? "boot 2" : "");
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A),
+				 boots ? DSM_RESERVATION_STATE_DUPLICATE_ID
+				       : DSM_RESERVATION_STATE_JOINED);
+		assert_int_equal(write_blocks(fixture, A, 10), boots ? 0 : 10);
 	}
 }
 
 /* PRGENERATION has 32 bits. A wrap to 0 must not be mistaken for a restart of the LUN. */
 static void generation_wrap_is_not_a_lun_restart(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		rig_start(rig, targets[i], 2, 2);
-		rig->nodes[A].config.rejoin = true;
-		rig->unit.generation = UINT32_MAX - 2;
-		bring_up(rig, A);
-		pass(rig, SETTLE_MS);
-		bring_up(rig, B);
-		pass(rig, 500);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_in_range(rig->unit.generation, 0, 10);
-		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-		assert_int_equal(rig_registrations(rig, A), 0);
+		fixture_start(fixture, targets[i], 2, 2);
+		fixture->nodes[A].config.rejoin = true;
+		fixture->lun.generation = UINT32_MAX - 2;
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		bring_up(fixture, B);
+		pass(fixture, 500);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		assert_in_range(fixture->lun.generation, 0, 10);
+		pass(fixture, 20000);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+		assert_int_equal(fixture_registrations(fixture, A), 0);
 	}
 }
 
 /* The unlisted part of a truncated list may contain keys of another cluster or a duplicate ID. */
 static void first_join_with_truncated_list_needs_force(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		start_duplicate_nodes(rig, targets[i]);
-		rig->unit.crowd = 2000;
-		rig->unit.generation += 2000;
-		bring_up(rig, B);
-		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_BLOCKED);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_JOIN, 0), -EBADE);
-		assert_int_equal(rig_registrations(rig, B), 0);
-		assert_int_equal(write_blocks(rig, B, 10), 0);
-		assert_int_equal(write_blocks(rig, A, 10), 10);
-		rig->nodes[B].config.key = KEY_B;
-		rig_configure(rig, B);
-		assert_int_equal(tell_force(rig, B, DSM_RESERVATION_JOIN), 0);
-		assert_int_equal(write_blocks(rig, B, 10), 10);
+		start_duplicate_nodes(fixture, targets[i]);
+		fixture->lun.node_count = 2000;
+		fixture->lun.generation += 2000;
+		bring_up(fixture, B);
+		pass(fixture, 20000);
+		assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_BLOCKED);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_JOIN, 0), -EBADE);
+		assert_int_equal(fixture_registrations(fixture, B), 0);
+		assert_int_equal(write_blocks(fixture, B, 10), 0);
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
+		fixture->nodes[B].config.key = KEY_B;
+		fixture_configure(fixture, B);
+		assert_int_equal(submit_forced(fixture, B, DSM_RESERVATION_JOIN), 0);
+		assert_int_equal(write_blocks(fixture, B, 10), 10);
 	}
 }
 
 /* A's ID has changed, and another node may now have the old one. */
 static void fence_of_own_previous_id_is_refused(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, 0);
-	rig->nodes[A].config.key = KEY_A2;
-	rig_configure(rig, A);
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_A), -EBADE);
-	assert_int_equal(rig_registrations(rig, A), 2);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	join_both(fixture, 0);
+	fixture->nodes[A].config.key = KEY_A2;
+	fixture_configure(fixture, A);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_FENCE, KEY_A), -EBADE);
+	assert_int_equal(fixture_registrations(fixture, A), 2);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 int main(void)

@@ -74,71 +74,71 @@ static const struct scene {
 	  { { DOWN, A }, { RELEASE, A }, { UP, A } } },
 };
 
-static void issue_request(struct rig *rig, enum node node, enum dsm_reservation_op verb)
+static void issue_request(struct fixture *fixture, enum node node, enum dsm_reservation_op verb)
 {
 	const struct dsm_reservation_request order = {
 		.verb = verb,
-		.key = verb == DSM_RESERVATION_FENCE ? rig_key(1 - node, false) : 0,
+		.key = verb == DSM_RESERVATION_FENCE ? fixture_key(1 - node, false) : 0,
 		.force = verb == DSM_RESERVATION_REKEY || verb == DSM_RESERVATION_RELEASE,
 	};
 
-	rig_request(rig, node, &order);
+	fixture_request(fixture, node, &order);
 }
 
-static void apply_event(struct rig *rig, enum event event, enum node node)
+static void apply_event(struct fixture *fixture, enum event event, enum node node)
 {
 	switch (event) {
 	case END:
 		break;
 	case FENCE:
-		issue_request(rig, node, DSM_RESERVATION_FENCE);
+		issue_request(fixture, node, DSM_RESERVATION_FENCE);
 		break;
 	case LEAVE:
-		issue_request(rig, node, DSM_RESERVATION_LEAVE);
+		issue_request(fixture, node, DSM_RESERVATION_LEAVE);
 		break;
 	case JOIN:
-		issue_request(rig, node, DSM_RESERVATION_JOIN);
+		issue_request(fixture, node, DSM_RESERVATION_JOIN);
 		break;
 	case REKEY:
-		rig->nodes[node].config.key = rig_key(node, true);
-		rig_configure(rig, node);
-		issue_request(rig, node, DSM_RESERVATION_REKEY);
+		fixture->nodes[node].config.key = fixture_key(node, true);
+		fixture_configure(fixture, node);
+		issue_request(fixture, node, DSM_RESERVATION_REKEY);
 		break;
 	case RELEASE:
-		issue_request(rig, node, DSM_RESERVATION_RELEASE);
+		issue_request(fixture, node, DSM_RESERVATION_RELEASE);
 		break;
 	case DOWN:
-		rig_down(rig, node, 0);
+		fixture_down(fixture, node, 0);
 		break;
 	case UP:
-		bring_up(rig, node);
+		bring_up(fixture, node);
 		break;
 	case CRASH:
-		rig_crash(rig, node, true);
+		fixture_crash(fixture, node, true);
 		break;
 	case RESTART:
-		rig_restart(rig, node, "");
+		fixture_restart(fixture, node, "");
 		break;
 	case POWER:
-		rig_power_cycle(rig);
+		fixture_power_cycle(fixture);
 		break;
 	}
 }
 
-static void run_scene(struct rig *rig, const struct scene *scene, struct explorer *explorer)
+static void run_scene(struct fixture *fixture, const struct scene *scene, struct explorer *explorer)
 {
-	rig->choose = choose_next;
-	rig->owner = explorer;
+	fixture->choose = choose_next;
+	fixture->owner = explorer;
 	for (size_t i = 0; i < ARRAY_SIZE(scene->events) && scene->events[i].event != END; i++) {
-		apply_event(rig, scene->events[i].event, scene->events[i].node);
-		rig_write(rig, A);
-		rig_write(rig, B);
-		pass(rig, rig->choose(explorer, 2) ? 50 : 4);
+		apply_event(fixture, scene->events[i].event, scene->events[i].node);
+		fixture_write(fixture, A);
+		fixture_write(fixture, B);
+		pass(fixture, fixture->choose(explorer, 2) ? 50 : 4);
 	}
 	for (int i = 0; i < 4; i++) {
-		rig_write(rig, A);
-		rig_write(rig, B);
-		pass(rig, 1500);
+		fixture_write(fixture, A);
+		fixture_write(fixture, B);
+		pass(fixture, 1500);
 	}
 }
 
@@ -146,17 +146,17 @@ static void check_scene(void **state)
 {
 	static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 	const struct scene *scene = *state;
-	struct rig *rig = rig_new();
+	struct fixture *fixture = fixture_new();
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
 		struct explorer explorer = { .depth = 0 };
 
 		do {
-			join_both(rig, targets[i]);
-			run_scene(rig, scene, &explorer);
+			join_both(fixture, targets[i]);
+			run_scene(fixture, scene, &explorer);
 		} while (backtrack(&explorer));
 	}
-	rig_free(rig);
+	fixture_free(fixture);
 }
 
 int main(void)

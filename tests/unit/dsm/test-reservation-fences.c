@@ -13,33 +13,33 @@ static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 
 static void scenario_33_restarted_daemon_detects_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t changes;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		join_both(rig, targets[i]);
-		rig_crash(rig, A, i % 2);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		changes = rig->nodes[A].changes;
-		rig_restart(rig, A, "");
-		bring_up(rig, A);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-		assert_int_equal(rig->nodes[A].changes, changes);
+		join_both(fixture, targets[i]);
+		fixture_crash(fixture, A, i % 2);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		changes = fixture->nodes[A].changes;
+		fixture_restart(fixture, A, "");
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+		assert_int_equal(fixture->nodes[A].changes, changes);
 	}
 }
 
 static void scenario_36_41_fence_blocks_writes_immediately(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		join_both(rig, targets[i]);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(write_blocks(rig, A, 100), 0);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-		assert_true(dsm_reservation_blocked(rig->nodes[A].machine));
-		assert_int_equal(write_blocks(rig, B, 10), 10);
+		join_both(fixture, targets[i]);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		assert_int_equal(write_blocks(fixture, A, 100), 0);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+		assert_true(dsm_reservation_blocked(fixture->nodes[A].machine));
+		assert_int_equal(write_blocks(fixture, B, 10), 10);
 	}
 }
 
@@ -56,13 +56,14 @@ static void scenario_38_no_preempt_and_abort_follows_abort_option(void **state)
 		{ SIM_TGT, DSM_RESERVATION_ABORT_NONE, 0, 0 },
 		{ SIM_LIO | SIM_NO_ABORT, DSM_RESERVATION_ABORT_REQUIRE, 0, 0 },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		join_both(rig, rows[i].quirks);
-		rig->nodes[B].config.abort = rows[i].abort;
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), rows[i].result);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), rows[i].keys);
+		join_both(fixture, rows[i].quirks);
+		fixture->nodes[B].config.abort = rows[i].abort;
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A),
+				 rows[i].result);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), rows[i].keys);
 	}
 }
 
@@ -71,124 +72,126 @@ static void scenario_39_accepted_write_never_commits_after_fence(void **state)
 {
 	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false,
 						       false };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
 		const uint32_t landed = targets[i] == SIM_LIO; /* the fence waits for it */
-		struct rig_write *write;
+		struct fixture_write *write;
 
-		join_both(rig, targets[i]);
-		write = &rig->nodes[A].writes[0];
-		assert_true(rig_write(rig, A));
-		pass(rig, 1);
-		assert_int_equal(write->phase, RIG_WRITE_ACCEPTED);
-		write->at_ms = rig->now_ms + SETTLE_MS;
-		assert_int_equal(tell_with(rig, B, &fence), 0);
-		assert_int_equal(rig->nodes[A].blocks, landed);
-		pass(rig, 2 * SETTLE_MS);
-		assert_int_equal(write->phase, RIG_FREE);
-		assert_int_equal(rig->nodes[A].blocks, landed);
+		join_both(fixture, targets[i]);
+		write = &fixture->nodes[A].writes[0];
+		assert_true(fixture_write(fixture, A));
+		pass(fixture, 1);
+		assert_int_equal(write->phase, FIXTURE_WRITE_ACCEPTED);
+		write->at_ms = fixture->now_ms + SETTLE_MS;
+		assert_int_equal(submit_with(fixture, B, &fence), 0);
+		assert_int_equal(fixture->nodes[A].blocks, landed);
+		pass(fixture, 2 * SETTLE_MS);
+		assert_int_equal(write->phase, FIXTURE_FREE);
+		assert_int_equal(fixture->nodes[A].blocks, landed);
 	}
 }
 
 static void scenario_40_idle_node_detects_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		join_both(rig, targets[i]);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		pass(rig, rig->nodes[A].config.check_interval_ms + 500);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
+		join_both(fixture, targets[i]);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		pass(fixture, fixture->nodes[A].config.check_interval_ms + 500);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
 	}
 }
 
 static void scenario_42_43_fence_persists_until_unfence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t changes;
 
-	join_both(rig, SIM_TGT);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	pass(rig, 10000);
-	changes = rig->nodes[A].changes;
-	rig_down(rig, A, 0);
-	rig_up(rig, A, 0);
-	pass(rig, 10000);
-	rig_crash(rig, A, false);
-	rig_restart(rig, A, "");
-	bring_up(rig, A);
-	pass(rig, 10000);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_JOIN, 0), -EKEYREVOKED);
-	assert_int_equal(rig->nodes[A].changes, changes);
+	join_both(fixture, SIM_TGT);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	pass(fixture, 10000);
+	changes = fixture->nodes[A].changes;
+	fixture_down(fixture, A, 0);
+	fixture_up(fixture, A, 0);
+	pass(fixture, 10000);
+	fixture_crash(fixture, A, false);
+	fixture_restart(fixture, A, "");
+	bring_up(fixture, A);
+	pass(fixture, 10000);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), -EKEYREVOKED);
+	assert_int_equal(fixture->nodes[A].changes, changes);
 
-	rig_crash(rig, A, false);
-	rig_restart(rig, A, "boot 2");
-	bring_up(rig, A);
-	pass(rig, 10000);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_LEFT);
-	assert_int_equal(rig->nodes[A].changes, changes);
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_UNFENCE, 0), 0);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	fixture_crash(fixture, A, false);
+	fixture_restart(fixture, A, "boot 2");
+	bring_up(fixture, A);
+	pass(fixture, 10000);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LEFT);
+	assert_int_equal(fixture->nodes[A].changes, changes);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_UNFENCE, 0), 0);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 /* LOGICAL UNIT NOT SUPPORTED on one path does not mean that the LUN lacks reservations. */
 static void lun_missing_on_one_path_keeps_io_blocked(void **state)
 {
-	const struct rig_plan plan = {
+	const struct fixture_plan plan = {
 		.times = 1,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
-		.answer = { .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x2500 },
+		.response = { .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x2500 },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, SIM_LIO);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	rig_plan(rig, &plan);
-	for (int i = 0; rig->plans[0].times > 0 && i < 1000; i++) {
-		pass(rig, 10);
-		assert_true(dsm_reservation_blocked(rig->nodes[A].machine));
+	join_both(fixture, SIM_LIO);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	fixture_plan(fixture, &plan);
+	for (int i = 0; fixture->plans[0].times > 0 && i < 1000; i++) {
+		pass(fixture, 10);
+		assert_true(dsm_reservation_blocked(fixture->nodes[A].machine));
 	}
-	pass(rig, 100);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
+	pass(fixture, 100);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
 }
 
 static void lost_reset_or_flush_is_retried(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, SIM_TGT);
-	rig_plan(rig, &(struct rig_plan){ .times = 1, .fate = RIG_LOST, .reset = true });
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	assert_int_equal(rig->plans[0].times, 0);
-	join_both(rig, SIM_LIO);
-	rig_plan(rig, &(struct rig_plan){
-			      .times = 1,
-			      .fate = RIG_LOST,
-			      .opcode = SCSI_SYNCHRONIZE_CACHE_10,
-		      });
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	assert_int_equal(rig->plans[0].times, 0);
+	join_both(fixture, SIM_TGT);
+	fixture_plan(fixture,
+		     &(struct fixture_plan){ .times = 1, .fate = FIXTURE_LOST, .reset = true });
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	assert_int_equal(fixture->plans[0].times, 0);
+	join_both(fixture, SIM_LIO);
+	fixture_plan(fixture, &(struct fixture_plan){
+				      .times = 1,
+				      .fate = FIXTURE_LOST,
+				      .opcode = SCSI_SYNCHRONIZE_CACHE_10,
+			      });
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	assert_int_equal(fixture->plans[0].times, 0);
 }
 
 /* A reset aborts the commands of all nodes, so it must not be used if it is not needed. */
 static void no_reset_if_preempt_and_abort_is_supported(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		join_both(rig, quirks[i]);
-		rig_plan(rig,
-			 &(struct rig_plan){ .times = 1, .fate = RIG_DELIVERED, .reset = true });
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(rig->plans[0].times, 1);
+		join_both(fixture, quirks[i]);
+		fixture_plan(fixture, &(struct fixture_plan){ .times = 1,
+							      .fate = FIXTURE_DELIVERED,
+							      .reset = true });
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		assert_int_equal(fixture->plans[0].times, 1);
 	}
 }
 
@@ -200,79 +203,80 @@ static void request_times_out_on_unresponsive_lun(void **state)
 		{ .verb = DSM_RESERVATION_LEAVE },
 		{ .verb = DSM_RESERVATION_JOIN },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(orders); i++) {
 		uint64_t from_ms;
 
-		join_both(rig, 0);
+		join_both(fixture, 0);
 		if (orders[i].verb == DSM_RESERVATION_JOIN)
-			assert_int_equal(tell(rig, B, DSM_RESERVATION_LEAVE, 0), 0);
-		from_ms = rig->now_ms;
-		assert_true(rig_request(rig, B, &orders[i]));
-		while (rig->nodes[B].flight.command.data_out_length == 0)
-			pass(rig, 1);
+			assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_LEAVE, 0), 0);
+		from_ms = fixture->now_ms;
+		assert_true(fixture_request(fixture, B, &orders[i]));
+		while (fixture->nodes[B].flight.command.data_out_length == 0)
+			pass(fixture, 1);
 		for (uint8_t action = SCSI_PR_READ_KEYS; action <= SCSI_PR_READ_FULL_STATUS;
 		     action++)
-			rig_plan(rig, &(struct rig_plan){
-					      .times = 1000,
-					      .fate = RIG_LOST,
-					      .opcode = SCSI_PERSISTENT_RESERVE_IN,
-					      .action = action,
-				      });
-		while (!rig->nodes[B].done)
-			pass(rig, 100);
-		assert_int_equal(rig->nodes[B].result, -ENODATA);
-		assert_in_range(rig->now_ms - from_ms, 0, 26000);
+			fixture_plan(fixture, &(struct fixture_plan){
+						      .times = 1000,
+						      .fate = FIXTURE_LOST,
+						      .opcode = SCSI_PERSISTENT_RESERVE_IN,
+						      .action = action,
+					      });
+		while (!fixture->nodes[B].done)
+			pass(fixture, 100);
+		assert_int_equal(fixture->nodes[B].result, -ENODATA);
+		assert_in_range(fixture->now_ms - from_ms, 0, 26000);
 	}
 }
 
 /* A successful READ KEYS resets the count of transient errors. */
 static void transient_errors_do_not_accumulate(void **state)
 {
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 2,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, SIM_LIO);
+	join_both(fixture, SIM_LIO);
 	for (int i = 0; i < 12; i++) {
-		rig->plans[0] = busy;
-		pass(rig, 100000);
-		assert_int_equal(rig->plans[0].times, 0);
+		fixture->plans[0] = busy;
+		pass(fixture, 100000);
+		assert_int_equal(fixture->plans[0].times, 0);
 	}
-	rig->plans[0] = busy;
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	fixture->plans[0] = busy;
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 }
 
 /* The node has no key under the new cluster ID, but still writes with its key of the old one. */
 static void fence_fails_during_cluster_id_change(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, SIM_LIO);
-	rig->nodes[B].config.key = 0x1122334455660002;
-	rig_configure(rig, B);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, 0x1122334455660001), -ENODATA);
-	write_blocks(rig, A, 4); /* consume the reset's unit attention on each path */
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	join_both(fixture, SIM_LIO);
+	fixture->nodes[B].config.key = 0x1122334455660002;
+	fixture_configure(fixture, B);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, 0x1122334455660001),
+			 -ENODATA);
+	write_blocks(fixture, A, 4); /* consume the reset's unit attention on each path */
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 /* A key of another cluster must not be mistaken for a peer under another cluster ID. */
 static void fence_ignores_keys_of_other_cluster(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, SIM_LIO);
-	sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0,
+	join_both(fixture, SIM_LIO);
+	sim_lun_pr_out(&fixture->lun, login_other_initiator(fixture), SCSI_PR_REGISTER, 0, 0,
 		       0x1122334455660009);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	assert_int_equal(sim_lun_count(&rig->unit, 0x1122334455660009), 1);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&fixture->lun, 0x1122334455660009), 1);
 }
 
 /* Whichever node is first, exactly one wins, and both nodes report the correct state. */
@@ -282,96 +286,96 @@ static void scenario_44_mutual_fence_has_one_winner(void **state)
 		{ DSM_RESERVATION_FENCE, KEY_B, 0, false, false },
 		{ DSM_RESERVATION_FENCE, KEY_A, 0, false, false },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (uint64_t lead_ms = 0; lead_ms < 20; lead_ms++) {
 		size_t winner;
 
-		join_both(rig, targets[lead_ms % ARRAY_SIZE(targets)]);
-		rig_request(rig, lead_ms % 2, &orders[lead_ms % 2]);
-		pass(rig, lead_ms);
-		rig_request(rig, 1 - lead_ms % 2, &orders[1 - lead_ms % 2]);
-		pass(rig, ORDER_MS);
-		assert_true(rig->nodes[A].done && rig->nodes[B].done);
-		winner = rig->nodes[A].result == 0 ? A : B;
-		assert_int_equal(rig->nodes[winner].result, 0);
-		assert_true(rig->nodes[1 - winner].result == -ENOKEY ||
-			    rig->nodes[1 - winner].result == -EKEYREVOKED);
-		assert_int_equal(rig_state(rig, winner), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(rig_state(rig, 1 - winner), DSM_RESERVATION_STATE_FENCED);
+		join_both(fixture, targets[lead_ms % ARRAY_SIZE(targets)]);
+		fixture_request(fixture, lead_ms % 2, &orders[lead_ms % 2]);
+		pass(fixture, lead_ms);
+		fixture_request(fixture, 1 - lead_ms % 2, &orders[1 - lead_ms % 2]);
+		pass(fixture, ORDER_MS);
+		assert_true(fixture->nodes[A].done && fixture->nodes[B].done);
+		winner = fixture->nodes[A].result == 0 ? A : B;
+		assert_int_equal(fixture->nodes[winner].result, 0);
+		assert_true(fixture->nodes[1 - winner].result == -ENOKEY ||
+			    fixture->nodes[1 - winner].result == -EKEYREVOKED);
+		assert_int_equal(fixture_state(fixture, winner), DSM_RESERVATION_STATE_JOINED);
+		assert_int_equal(fixture_state(fixture, 1 - winner), DSM_RESERVATION_STATE_FENCED);
 	}
 }
 
 static void scenario_45_fenced_node_cannot_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t changes;
 
-	join_both(rig, 0);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	changes = rig->nodes[A].changes;
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), -EKEYREVOKED);
-	assert_int_equal(rig->nodes[A].changes, changes);
-	assert_int_equal(sim_lun_count(&rig->unit, KEY_B), 2);
+	join_both(fixture, 0);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	changes = fixture->nodes[A].changes;
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_FENCE, KEY_B), -EKEYREVOKED);
+	assert_int_equal(fixture->nodes[A].changes, changes);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_B), 2);
 }
 
 /* Without a reservation, a node that has no key can still write. */
 static void scenario_46_fence_fails_without_reservation(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 1, 2);
-	rig->nodes[A].config.reserve = false;
-	bring_up(rig, A);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig->unit.type, SCSI_PR_TYPE_NONE);
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), -EBADE);
+	fixture_start(fixture, 0, 1, 2);
+	fixture->nodes[A].config.reserve = false;
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture->lun.type, SCSI_PR_TYPE_NONE);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_FENCE, KEY_B), -EBADE);
 }
 
 static void scenario_47_repeated_fence_succeeds(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_both(rig, 0);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	join_both(fixture, 0);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 }
 
 static void scenario_48_fence_is_detected_after_all_paths_recover(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		join_both(rig, targets[i]);
-		rig_down(rig, A, 0);
-		rig_down(rig, A, 1);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		bring_up(rig, A);
-		assert_int_equal(write_blocks(rig, A, 50), 0);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
+		join_both(fixture, targets[i]);
+		fixture_down(fixture, A, 0);
+		fixture_down(fixture, A, 1);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		bring_up(fixture, A);
+		assert_int_equal(write_blocks(fixture, A, 50), 0);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
 	}
 }
 
 /* A repeated PREEMPT returns RESERVATION CONFLICT. READ KEYS shows that the first was executed. */
 static void scenario_50_fence_survives_lost_preempt(void **state)
 {
-	static const enum rig_fate fates[] = { RIG_REPLY_LOST, RIG_LOST };
-	struct rig *rig = *state;
+	static const enum fixture_fate fates[] = { FIXTURE_REPLY_LOST, FIXTURE_LOST };
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(fates); i++) {
-		join_both(rig, 0);
-		rig_plan(rig, &(struct rig_plan){
-				      .times = 1,
-				      .fate = fates[i],
-				      .opcode = SCSI_PERSISTENT_RESERVE_OUT,
-				      .action = SCSI_PR_PREEMPT_AND_ABORT,
-			      });
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(rig->plans[0].times, 0);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
-		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
+		join_both(fixture, 0);
+		fixture_plan(fixture, &(struct fixture_plan){
+					      .times = 1,
+					      .fate = fates[i],
+					      .opcode = SCSI_PERSISTENT_RESERVE_OUT,
+					      .action = SCSI_PR_PREEMPT_AND_ABORT,
+				      });
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		assert_int_equal(fixture->plans[0].times, 0);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
+		assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
 	}
 }
 
@@ -381,7 +385,7 @@ static void scenario_50_fence_survives_lost_preempt(void **state)
 static void unlisted_key_is_preempted(void **state)
 {
 	static const struct {
-		uint32_t quirks, crowd;
+		uint32_t quirks, node_count;
 	} rows[] = {
 		{ SIM_LISTS_PRESENT, 0 },
 		{ SIM_LISTS_PRESENT | SIM_NO_FULL_STATUS | SIM_NO_ABORT, 0 },
@@ -389,16 +393,16 @@ static void unlisted_key_is_preempted(void **state)
 		{ SIM_TGT, 2000 },
 		{ SIM_LIO, 2000 },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		join_both(rig, rows[i].quirks);
-		rig_crash(rig, A, false);
-		rig->unit.crowd = rows[i].crowd;
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(write_blocks(rig, B, 10), 10);
+		join_both(fixture, rows[i].quirks);
+		fixture_crash(fixture, A, false);
+		fixture->lun.node_count = rows[i].node_count;
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		assert_int_equal(write_blocks(fixture, B, 10), 10);
 	}
 }
 
@@ -407,49 +411,50 @@ static void fence_of_hidden_aptpl_key_needs_force(void **state)
 {
 	const struct dsm_reservation_request force = { DSM_RESERVATION_FENCE, KEY_A, 0, true,
 						       false };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_LIO, 2, 2);
+	fixture_start(fixture, SIM_LIO, 2, 2);
 	for (enum node node = A; node <= B; node++) {
-		rig->nodes[node].config.aptpl = true;
-		bring_up(rig, node);
+		fixture->nodes[node].config.aptpl = true;
+		bring_up(fixture, node);
 	}
-	pass(rig, SETTLE_MS);
-	rig_crash(rig, A, false);
-	rig_power_cycle(rig);
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), -ENODATA);
-	assert_int_equal(tell_with(rig, B, &force), 0);
-	rig_restart(rig, A, "");
-	bring_up(rig, A);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(rig_registrations(rig, A), 2);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	assert_int_equal(rig_registrations(rig, A), 0);
-	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	pass(fixture, SETTLE_MS);
+	fixture_crash(fixture, A, false);
+	fixture_power_cycle(fixture);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), -ENODATA);
+	assert_int_equal(submit_with(fixture, B, &force), 0);
+	fixture_restart(fixture, A, "");
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_registrations(fixture, A), 2);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	assert_int_equal(fixture_registrations(fixture, A), 0);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 }
 
 /* ---- concurrent registrations ---- */
 
-static uint32_t log_in(struct rig *rig, const char *initiator)
+static uint32_t log_in(struct fixture *fixture, const char *initiator)
 {
 	const struct sim_port port = { initiator, 0x800000000002, 1 };
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
-	const uint32_t login = sim_lun_login(&rig->unit, &port);
+	const uint32_t login = sim_lun_login(&fixture->lun, &port);
 
-	while (sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = ready }) != SCSI_GOOD)
+	while (sim_lun_try(&fixture->lun, login, &(struct sim_command){ .cdb = ready }) !=
+	       SCSI_GOOD)
 		;
 	return login;
 }
 
 /* Remove @key with PREEMPT, which does not abort the writes sent with it. */
-static void preempt_key(struct rig *rig, uint32_t login, uint64_t own, uint64_t key)
+static void preempt_key(struct fixture *fixture, uint32_t login, uint64_t own, uint64_t key)
 {
-	for (int i = 0; i < SIM_ATTENTIONS_MAX && sim_lun_count(&rig->unit, key) > 0; i++)
-		sim_lun_pr_out(&rig->unit, login, SCSI_PR_PREEMPT, rig->unit.type, own, key);
-	assert_int_equal(sim_lun_count(&rig->unit, key), 0);
+	for (int i = 0; i < SIM_ATTENTIONS_MAX && sim_lun_count(&fixture->lun, key) > 0; i++)
+		sim_lun_pr_out(&fixture->lun, login, SCSI_PR_PREEMPT, fixture->lun.type, own, key);
+	assert_int_equal(sim_lun_count(&fixture->lun, key), 0);
 }
 
 /* The fenced node registers again and writes. A third node preempts that key without aborting. */
@@ -457,31 +462,32 @@ static void fence_aborts_writes_of_reregistered_key(void **state)
 {
 	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false,
 						       false };
-	const uint64_t key_c = rig_key(2, false);
-	struct rig *rig = *state;
+	const uint64_t key_c = fixture_key(2, false);
+	struct fixture *fixture = *state;
 	uint8_t write[SCSI_CDB_SIZE];
 	uint32_t victim, third;
 
 	scsi_cdb_write_16(write, 0, 1, false);
-	rig_start(rig, SIM_TGT, 1, 2);
-	bring_up(rig, A);
-	pass(rig, SETTLE_MS);
-	rig_request(rig, A, &fence);
-	for (int i = 0; !rig->nodes[A].flight.command.reset && i < SETTLE_MS; i++)
-		pass(rig, 1);
-	pass(rig, 1);
-	assert_int_equal(rig->nodes[A].flight.phase, RIG_RESPONDING);
-	victim = log_in(rig, "iqn.victim");
-	third = log_in(rig, "iqn.third");
-	assert_int_equal(sim_lun_pr_out(&rig->unit, victim, SCSI_PR_REGISTER, 0, 0, KEY_B), 0);
-	assert_int_equal(sim_lun_pr_out(&rig->unit, third, SCSI_PR_REGISTER, 0, 0, key_c), 0);
-	assert_int_equal(sim_lun_try(&rig->unit, victim, &(struct sim_command){ .cdb = write }), 0);
-	preempt_key(rig, third, key_c, KEY_B);
-	assert_true(sim_lun_is_writing(&rig->unit));
-	pass(rig, SETTLE_MS);
-	assert_true(rig->nodes[A].done);
-	assert_int_equal(rig->nodes[A].result, 0);
-	assert_false(sim_lun_is_writing(&rig->unit));
+	fixture_start(fixture, SIM_TGT, 1, 2);
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
+	fixture_request(fixture, A, &fence);
+	for (int i = 0; !fixture->nodes[A].flight.command.reset && i < SETTLE_MS; i++)
+		pass(fixture, 1);
+	pass(fixture, 1);
+	assert_int_equal(fixture->nodes[A].flight.phase, FIXTURE_RESPONDING);
+	victim = log_in(fixture, "iqn.victim");
+	third = log_in(fixture, "iqn.third");
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, victim, SCSI_PR_REGISTER, 0, 0, KEY_B), 0);
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, third, SCSI_PR_REGISTER, 0, 0, key_c), 0);
+	assert_int_equal(sim_lun_try(&fixture->lun, victim, &(struct sim_command){ .cdb = write }),
+			 0);
+	preempt_key(fixture, third, key_c, KEY_B);
+	assert_true(sim_lun_is_writing(&fixture->lun));
+	pass(fixture, SETTLE_MS);
+	assert_true(fixture->nodes[A].done);
+	assert_int_equal(fixture->nodes[A].result, 0);
+	assert_false(sim_lun_is_writing(&fixture->lun));
 }
 
 /*
@@ -490,153 +496,154 @@ static void fence_aborts_writes_of_reregistered_key(void **state)
 static void fence_aborts_writes_older_than_late_key(void **state)
 {
 	const uint64_t pauses_ms[] = { 0, 30000 }; /* the second pause includes periodic reads */
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(pauses_ms); i++) {
-		struct rig_write *write;
+		struct fixture_write *write;
 		uint32_t late;
 
-		join_both(rig, 0);
-		write = &rig->nodes[A].writes[0];
-		assert_true(rig_write(rig, A));
-		pass(rig, 1);
-		assert_int_equal(write->phase, RIG_WRITE_ACCEPTED);
-		write->at_ms = rig->now_ms + pauses_ms[i] + SETTLE_MS;
-		late = rig->nodes[A].paths[write->path_id == 1].nexus;
-		rig_crash(rig, A, true);
-		rig_preempt(rig, B, A);
-		while (sim_lun_key(&rig->unit, late) == 0)
-			sim_lun_pr_out(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
-		pass(rig, pauses_ms[i]);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		pass(rig, 2 * SETTLE_MS);
-		assert_int_equal(write->phase, RIG_FREE);
-		assert_int_equal(rig->nodes[A].blocks, 0);
+		join_both(fixture, 0);
+		write = &fixture->nodes[A].writes[0];
+		assert_true(fixture_write(fixture, A));
+		pass(fixture, 1);
+		assert_int_equal(write->phase, FIXTURE_WRITE_ACCEPTED);
+		write->at_ms = fixture->now_ms + pauses_ms[i] + SETTLE_MS;
+		late = fixture->nodes[A].paths[write->path_id == 1].nexus;
+		fixture_crash(fixture, A, true);
+		fixture_preempt(fixture, B, A);
+		while (sim_lun_key(&fixture->lun, late) == 0)
+			sim_lun_pr_out(&fixture->lun, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
+		pass(fixture, pauses_ms[i]);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		pass(fixture, 2 * SETTLE_MS);
+		assert_int_equal(write->phase, FIXTURE_FREE);
+		assert_int_equal(fixture->nodes[A].blocks, 0);
 	}
 }
 
 /* A previous daemon sent the REGISTER, and exited before the response. */
 static void late_key_of_previous_daemon_does_not_unfence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t late;
 
-	join_both(rig, 0);
-	late = rig->nodes[A].paths[1].nexus;
-	rig_preempt(rig, B, A);
-	while (sim_lun_key(&rig->unit, late) == 0) /* the first gets a unit attention */
-		sim_lun_pr_out(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
-	pass(rig, rig->nodes[A].config.check_interval_ms + SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
+	join_both(fixture, 0);
+	late = fixture->nodes[A].paths[1].nexus;
+	fixture_preempt(fixture, B, A);
+	while (sim_lun_key(&fixture->lun, late) == 0) /* the first gets a unit attention */
+		sim_lun_pr_out(&fixture->lun, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
+	pass(fixture, fixture->nodes[A].config.check_interval_ms + SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
 }
 
 /* Wait until A has a PERSISTENT RESERVE OUT in flight on @path_id. */
-static void wait_for_register(struct rig *rig, uint32_t path_id)
+static void wait_for_register(struct fixture *fixture, uint32_t path_id)
 {
-	const struct rig_flight *flight = &rig->nodes[A].flight;
+	const struct fixture_flight *flight = &fixture->nodes[A].flight;
 
 	for (int i = 0; i < SETTLE_MS; i++) {
-		if (flight->phase == RIG_SENT && flight->command.path_id == path_id &&
+		if (flight->phase == FIXTURE_SENT && flight->command.path_id == path_id &&
 		    flight->command.cdb[0] == SCSI_PERSISTENT_RESERVE_OUT)
 			return;
-		pass(rig, 1);
+		pass(fixture, 1);
 	}
 	fail_msg("path %u is not registered", path_id);
 }
 
 /* Wait until A has sent PERSISTENT RESERVE IN with this service action. */
-static void wait_for_pr_in(struct rig *rig, enum scsi_pr_in service_action)
+static void wait_for_pr_in(struct fixture *fixture, enum scsi_pr_in service_action)
 {
-	const struct rig_flight *flight = &rig->nodes[A].flight;
+	const struct fixture_flight *flight = &fixture->nodes[A].flight;
 
 	for (int i = 0; i < SETTLE_MS; i++) {
-		if (flight->phase == RIG_SENT && flight->command.data_in_length > 0 &&
+		if (flight->phase == FIXTURE_SENT && flight->command.data_in_length > 0 &&
 		    (flight->command.cdb[1] & 0x1f) == service_action)
 			return;
-		pass(rig, 1);
+		pass(fixture, 1);
 	}
 	fail_msg("PERSISTENT RESERVE IN service action %d was not sent", service_action);
 }
 
-static void wait_until(struct rig *rig, bool (*does)(const struct rig_node *node), const char *what)
+static void wait_until(struct fixture *fixture, bool (*does)(const struct fixture_node *node),
+		       const char *what)
 {
 	for (int i = 0; i < SETTLE_MS; i++) {
-		if (does(&rig->nodes[A]))
+		if (does(&fixture->nodes[A]))
 			return;
-		pass(rig, 1);
+		pass(fixture, 1);
 	}
 	fail_msg("node A never %s", what);
 }
 
 /* Whether a read is in flight, which implies that the preceding change has completed. */
-static bool is_reading(const struct rig_node *node)
+static bool is_reading(const struct fixture_node *node)
 {
-	return node->flight.phase == RIG_SENT && node->flight.command.data_out_length == 0;
+	return node->flight.phase == FIXTURE_SENT && node->flight.command.data_out_length == 0;
 }
 
-static bool sends_own_key(const struct rig_node *node)
+static bool sends_own_key(const struct fixture_node *node)
 {
-	return node->flight.phase == RIG_SENT && node->flight.command.data_out_length > 0 &&
+	return node->flight.phase == FIXTURE_SENT && node->flight.command.data_out_length > 0 &&
 	       get_be64(node->flight.command.data_out) == KEY_A;
 }
 
-static bool is_storing(const struct rig_node *node)
+static bool is_storing(const struct fixture_node *node)
 {
 	return node->storing;
 }
 
 /* B has joined. A has registered its first key, and has not read the keys since. */
-static void begin_to_join(struct rig *rig)
+static void begin_to_join(struct fixture *fixture)
 {
-	rig_start(rig, 0, 2, 2);
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 0);
-	wait_for_register(rig, 1);
-	wait_until(rig, is_reading, "rereads the keys");
+	fixture_start(fixture, 0, 2, 2);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 0);
+	wait_for_register(fixture, 1);
+	wait_until(fixture, is_reading, "rereads the keys");
 }
 
 /* Preempt A's keys through B, and discard the unit attentions so that A is not notified. */
-static void fence_without_notice(struct rig *rig)
+static void fence_without_notice(struct fixture *fixture)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
 
-	preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
-	for (size_t i = 0; i < rig->nodes[A].path_count; i++)
+	preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+	for (size_t i = 0; i < fixture->nodes[A].path_count; i++)
 		for (int k = 0; k < SIM_ATTENTIONS_MAX; k++)
-			sim_lun_try(&rig->unit, rig->nodes[A].paths[i].nexus,
+			sim_lun_try(&fixture->lun, fixture->nodes[A].paths[i].nexus,
 				    &(struct sim_command){ .cdb = ready });
-	rig->nodes[A].robbed = true;
+	fixture->nodes[A].robbed = true;
 }
 
-static void check_fenced(struct rig *rig)
+static void check_fenced(struct fixture *fixture)
 {
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-	assert_int_equal(write_blocks(rig, A, 10), 0);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(write_blocks(fixture, A, 10), 0);
 }
 
 /* The LUN has so many keys that A's do not fit into the list. */
 static void fence_is_detected_with_truncated_key_list(void **state)
 {
-	const uint64_t key_c = rig_key(2, false);
-	struct rig *rig = *state;
+	const uint64_t key_c = fixture_key(2, false);
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		join_both(rig, targets[i]);
-		rig->unit.crowd = 2000;
-		pass(rig, 20000);
+		join_both(fixture, targets[i]);
+		fixture->lun.node_count = 2000;
+		pass(fixture, 20000);
 		/* Preempting a third node's key must not affect A. */
-		assert_int_equal(sim_lun_pr_out(&rig->unit, log_in(rig, "iqn.third"),
+		assert_int_equal(sim_lun_pr_out(&fixture->lun, log_in(fixture, "iqn.third"),
 						SCSI_PR_REGISTER, 0, 0, key_c),
 				 0);
-		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
-		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(write_blocks(rig, A, 10), 10);
-		fence_without_notice(rig);
-		check_fenced(rig);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
+		preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, key_c);
+		pass(fixture, 20000);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
+		fence_without_notice(fixture);
+		check_fenced(fixture);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
 	}
 }
 
@@ -646,65 +653,65 @@ static void fence_is_detected_with_truncated_key_list(void **state)
  */
 static void lost_register_with_older_key_is_not_a_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_INITIATOR_REGISTERS, 2, 2);
-	rig_up(rig, A, 0);
-	pass(rig, SETTLE_MS);
-	rig_crash(rig, A, false);
-	rig_restart(rig, A, "");
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 2);
-	rig_down(rig, A, 1);
-	rig_up(rig, A, 1);
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	fixture_start(fixture, SIM_INITIATOR_REGISTERS, 2, 2);
+	fixture_up(fixture, A, 0);
+	pass(fixture, SETTLE_MS);
+	fixture_crash(fixture, A, false);
+	fixture_restart(fixture, A, "");
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 2);
+	fixture_down(fixture, A, 1);
+	fixture_up(fixture, A, 1);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 /* The response to A's only REGISTER is lost, but A later finds the key. */
 static void preempt_of_first_key_found_later_is_a_fence(void **state)
 {
-	const struct rig_plan lost = {
+	const struct fixture_plan lost = {
 		.times = 1,
-		.fate = RIG_REPLY_LOST,
+		.fate = FIXTURE_REPLY_LOST,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_INITIATOR_REGISTERS, 2, 2);
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	rig_plan(rig, &lost);
-	rig_up(rig, A, 0);
-	wait_for_register(rig, 1);
-	pass(rig, 5);
-	rig_down(rig, A, 0);
-	rig_up(rig, A, 1);
-	wait_until(rig, sends_own_key, "sends its key");
-	wait_until(rig, is_reading, "rereads the keys");
-	rig_down(rig, A, 1);
-	fence_without_notice(rig);
-	rig_up(rig, A, 0);
-	check_fenced(rig);
+	fixture_start(fixture, SIM_INITIATOR_REGISTERS, 2, 2);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture_plan(fixture, &lost);
+	fixture_up(fixture, A, 0);
+	wait_for_register(fixture, 1);
+	pass(fixture, 5);
+	fixture_down(fixture, A, 0);
+	fixture_up(fixture, A, 1);
+	wait_until(fixture, sends_own_key, "sends its key");
+	wait_until(fixture, is_reading, "rereads the keys");
+	fixture_down(fixture, A, 1);
+	fence_without_notice(fixture);
+	fixture_up(fixture, A, 0);
+	check_fenced(fixture);
 }
 
 /* The daemon crashes during its first join. The next one sees the key, and then that path fails. */
 static void preempt_of_key_seen_during_join_is_a_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_to_join(rig);
-	rig_crash(rig, A, false);
-	rig_restart(rig, A, "");
-	rig_up(rig, A, 0);
-	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
-	rig_up(rig, A, 1);
-	wait_for_pr_in(rig, SCSI_PR_READ_KEYS);
-	rig_down(rig, A, 0);
-	fence_without_notice(rig);
-	check_fenced(rig);
+	begin_to_join(fixture);
+	fixture_crash(fixture, A, false);
+	fixture_restart(fixture, A, "");
+	fixture_up(fixture, A, 0);
+	wait_for_pr_in(fixture, SCSI_PR_READ_FULL_STATUS);
+	fixture_up(fixture, A, 1);
+	wait_for_pr_in(fixture, SCSI_PR_READ_KEYS);
+	fixture_down(fixture, A, 0);
+	fence_without_notice(fixture);
+	check_fenced(fixture);
 }
 
 /*
@@ -713,30 +720,30 @@ static void preempt_of_key_seen_during_join_is_a_fence(void **state)
  */
 static void new_key_does_not_mask_preempt_of_seen_key(void **state)
 {
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 1000,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 1,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 2, 2);
-	rig->group_per_port = true;
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 0);
-	wait_for_register(rig, 1);
-	wait_until(rig, is_reading, "rereads the keys");
-	rig_crash(rig, A, true);
-	rig_plan(rig, &busy);
-	rig_restart(rig, A, "");
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 2);
-	fence_without_notice(rig);
-	check_fenced(rig);
+	fixture_start(fixture, 0, 2, 2);
+	fixture->group_per_port = true;
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 0);
+	wait_for_register(fixture, 1);
+	wait_until(fixture, is_reading, "rereads the keys");
+	fixture_crash(fixture, A, true);
+	fixture_plan(fixture, &busy);
+	fixture_restart(fixture, A, "");
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 2);
+	fence_without_notice(fixture);
+	check_fenced(fixture);
 }
 
 /*
@@ -745,23 +752,23 @@ static void new_key_does_not_mask_preempt_of_seen_key(void **state)
  */
 static void preempt_before_read_full_status_is_a_fence(void **state)
 {
-	const struct rig_plan lost = {
+	const struct fixture_plan lost = {
 		.times = 1,
-		.fate = RIG_REPLY_LOST,
+		.fate = FIXTURE_REPLY_LOST,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 		.path_id = 2,
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_to_join(rig);
-	rig_down(rig, A, 0);
-	rig_up(rig, A, 1);
-	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
-	fence_without_notice(rig);
-	rig_plan(rig, &lost);
-	check_fenced(rig);
-	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
+	begin_to_join(fixture);
+	fixture_down(fixture, A, 0);
+	fixture_up(fixture, A, 1);
+	wait_for_pr_in(fixture, SCSI_PR_READ_FULL_STATUS);
+	fence_without_notice(fixture);
+	fixture_plan(fixture, &lost);
+	check_fenced(fixture);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
 }
 
 /*
@@ -770,138 +777,139 @@ static void preempt_before_read_full_status_is_a_fence(void **state)
  */
 static void key_registered_after_fence_does_not_mask_it(void **state)
 {
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 1,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.path_id = 1,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 2, 2);
-	rig->group_per_port = true;
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	bring_up(rig, A);
-	wait_for_register(rig, 1);
-	rig_plan(rig, &busy);
-	wait_until(rig, is_reading, "rereads the keys");
-	wait_for_register(rig, 2);
-	fence_without_notice(rig);
-	for (int i = 0; i < SETTLE_MS && sim_lun_count(&rig->unit, KEY_A) == 0; i++)
-		pass(rig, 1);
-	rig_down(rig, A, 0);
-	rig_down(rig, A, 1);
-	rig_up(rig, A, 1);
-	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
-	rig_up(rig, A, 0);
-	check_fenced(rig);
+	fixture_start(fixture, 0, 2, 2);
+	fixture->group_per_port = true;
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	bring_up(fixture, A);
+	wait_for_register(fixture, 1);
+	fixture_plan(fixture, &busy);
+	wait_until(fixture, is_reading, "rereads the keys");
+	wait_for_register(fixture, 2);
+	fence_without_notice(fixture);
+	for (int i = 0; i < SETTLE_MS && sim_lun_count(&fixture->lun, KEY_A) == 0; i++)
+		pass(fixture, 1);
+	fixture_down(fixture, A, 0);
+	fixture_down(fixture, A, 1);
+	fixture_up(fixture, A, 1);
+	wait_for_pr_in(fixture, SCSI_PR_READ_FULL_STATUS);
+	fixture_up(fixture, A, 0);
+	check_fenced(fixture);
 }
 
 /* A starts to join and finds a key of another cluster. Returns that initiator's login. */
-static uint32_t join_with_foreign_key(struct rig *rig)
+static uint32_t join_with_foreign_key(struct fixture *fixture)
 {
 	uint32_t other;
 
-	rig_start(rig, 0, 2, 2);
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	other = login_other_initiator(rig);
-	rig_up(rig, A, 0);
-	wait_for_register(rig, 1);
-	assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, 0, FOREIGN_KEY), 0);
-	wait_until(rig, is_reading, "rereads the keys");
-	wait_until(rig, is_storing, "stores the observed state");
-	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_FOREIGN);
+	fixture_start(fixture, 0, 2, 2);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	other = login_other_initiator(fixture);
+	fixture_up(fixture, A, 0);
+	wait_for_register(fixture, 1);
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, other, SCSI_PR_REGISTER, 0, 0, FOREIGN_KEY),
+			 0);
+	wait_until(fixture, is_reading, "rereads the keys");
+	wait_until(fixture, is_storing, "stores the observed state");
+	assert_int_equal(fixture->nodes[A].store.intent, DSM_RESERVATION_FOREIGN);
 	return other;
 }
 
-static void change_node_id(struct rig *rig)
+static void change_node_id(struct fixture *fixture)
 {
-	rig->nodes[A].config.key = KEY_A2;
-	rig_configure(rig, A);
+	fixture->nodes[A].config.key = KEY_A2;
+	fixture_configure(fixture, A);
 }
 
 /* A's key is preempted before A unregisters it. A receives the unit attention then, or never. */
 static void node_id_change_does_not_undo_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (int notified = 0; notified < 2; notified++) {
-		const uint32_t other = join_with_foreign_key(rig);
+		const uint32_t other = join_with_foreign_key(fixture);
 
 		if (notified) {
-			wait_for_register(rig, 1); /* to unregister */
-			preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
-			pass(rig, 2);
+			wait_for_register(fixture, 1); /* to unregister */
+			preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+			pass(fixture, 2);
 		} else {
-			fence_without_notice(rig);
+			fence_without_notice(fixture);
 		}
-		rig->nodes[A].robbed = true;
-		assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, FOREIGN_KEY,
-						0),
+		fixture->nodes[A].robbed = true;
+		assert_int_equal(sim_lun_pr_out(&fixture->lun, other, SCSI_PR_REGISTER, 0,
+						FOREIGN_KEY, 0),
 				 0);
-		change_node_id(rig);
-		check_fenced(rig);
+		change_node_id(fixture);
+		check_fenced(fixture);
 	}
 }
 
 /* The path with the old key is down, and the key does not fit into the list. */
 static void old_key_is_removed_after_node_id_change(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	join_with_foreign_key(rig);
-	rig_down(rig, A, 0);
-	rig->unit.crowd = 2000;
-	rig_up(rig, A, 1);
-	pass(rig, SETTLE_MS);
-	change_node_id(rig);
-	pass(rig, SETTLE_MS);
-	rig->unit.crowd = 0;
-	rig_up(rig, A, 0);
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FOREIGN);
-	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
+	join_with_foreign_key(fixture);
+	fixture_down(fixture, A, 0);
+	fixture->lun.node_count = 2000;
+	fixture_up(fixture, A, 1);
+	pass(fixture, SETTLE_MS);
+	change_node_id(fixture);
+	pass(fixture, SETTLE_MS);
+	fixture->lun.node_count = 0;
+	fixture_up(fixture, A, 0);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FOREIGN);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
 }
 
-static bool has_preempted(const struct rig_node *node)
+static bool has_preempted(const struct fixture_node *node)
 {
-	return node->flight.phase == RIG_RESPONDING &&
+	return node->flight.phase == FIXTURE_RESPONDING &&
 	       node->flight.command.cdb[1] == SCSI_PR_PREEMPT;
 }
 
 /*
  * While leaving, A preempts its own key, which removes all its registrations, and is then asked to
- * join. Its last REGISTER was just sent, and has completed if @answered.
+ * join. Its last REGISTER was just sent, and has completed if @responded.
  */
-static void rejoin_while_leaving(struct rig *rig, uint32_t quirks, bool answered)
+static void rejoin_while_leaving(struct fixture *fixture, uint32_t quirks, bool responded)
 {
 	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
 
-	rig_start(rig, quirks, 2, 3);
+	fixture_start(fixture, quirks, 2, 3);
 	for (int node = B; node >= A; node--) {
-		rig->nodes[node].config.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
-		rig_up(rig, (size_t)node, 0);
-		rig_up(rig, (size_t)node, 1);
-		pass(rig, SETTLE_MS);
+		fixture->nodes[node].config.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
+		fixture_up(fixture, (size_t)node, 0);
+		fixture_up(fixture, (size_t)node, 1);
+		pass(fixture, SETTLE_MS);
 	}
-	rig_down(rig, A, 1);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 2);
-	wait_for_register(rig, 3);
-	if (answered)
-		wait_until(rig, is_reading, "rereads the keys");
+	fixture_down(fixture, A, 1);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 2);
+	wait_for_register(fixture, 3);
+	if (responded)
+		wait_until(fixture, is_reading, "rereads the keys");
 	/* This fails the request. A continues to leave once its disk works again. */
-	rig->nodes[A].disk_error = -EIO;
-	assert_true(rig_request(rig, A, &leave));
-	pass(rig, 10);
-	assert_true(rig->nodes[A].done);
-	rig->nodes[A].disk_error = 0;
-	wait_until(rig, has_preempted, "preempts its keys");
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_JOIN, 0), 0);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	fixture->nodes[A].disk_error = -EIO;
+	assert_true(fixture_request(fixture, A, &leave));
+	pass(fixture, 10);
+	assert_true(fixture->nodes[A].done);
+	fixture->nodes[A].disk_error = 0;
+	wait_until(fixture, has_preempted, "preempts its keys");
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), 0);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 static void rejoin_while_leaving_is_not_a_fence(void **state)
@@ -917,117 +925,121 @@ static void rejoin_while_leaving_is_not_a_fence(void **state)
 /* Another node with the same ID registers, unregisters and registers again. Both then back off. */
 static void duplicate_node_unregistering_is_not_a_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t duplicate;
 
-	rig_start(rig, 0, 2, 2);
-	duplicate = login_other_initiator(rig);
-	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
-	rig_up(rig, A, 0);
-	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
-	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
-	wait_for_register(rig, 1);
-	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
-	wait_until(rig, is_reading, "rereads the keys");
-	wait_until(rig, is_storing, "stores the observed state");
-	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_DUPLICATE_ID);
-	wait_for_register(rig, 1); /* to unregister */
-	wait_until(rig, is_reading, "rereads the keys");
-	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
+	fixture_start(fixture, 0, 2, 2);
+	duplicate = login_other_initiator(fixture);
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A),
+			 0);
+	fixture_up(fixture, A, 0);
+	wait_for_pr_in(fixture, SCSI_PR_READ_FULL_STATUS);
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0),
+			 0);
+	wait_for_register(fixture, 1);
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A),
+			 0);
+	wait_until(fixture, is_reading, "rereads the keys");
+	wait_until(fixture, is_storing, "stores the observed state");
+	assert_int_equal(fixture->nodes[A].store.intent, DSM_RESERVATION_DUPLICATE_ID);
+	wait_for_register(fixture, 1); /* to unregister */
+	wait_until(fixture, is_reading, "rereads the keys");
+	assert_int_equal(sim_lun_pr_out(&fixture->lun, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0),
+			 0);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
 }
 
 /* A is fenced while joining and not notified. Its leave request then fails to store the record. */
 static void join_request_does_not_undo_fence_during_join(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_to_join(rig);
-	fence_without_notice(rig);
-	rig->nodes[A].disk_error = -EIO;
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), -EIO);
-	rig->nodes[A].disk_error = 0;
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_JOIN, 0), -EKEYREVOKED);
-	check_fenced(rig);
+	begin_to_join(fixture);
+	fence_without_notice(fixture);
+	fixture->nodes[A].disk_error = -EIO;
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_LEAVE, 0), -EIO);
+	fixture->nodes[A].disk_error = 0;
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), -EKEYREVOKED);
+	check_fenced(fixture);
 }
 
 static void fence_during_unfence_takes_effect(void **state)
 {
 	const struct dsm_reservation_request unfence = { .verb = DSM_RESERVATION_UNFENCE };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		join_both(rig, targets[i]);
-		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		pass(rig, 2 * SETTLE_MS);
-		rig_request(rig, A, &unfence);
-		wait_for_register(rig, 1);
-		pass(rig, 2);
-		rig_down(rig, A, 0);
-		fence_without_notice(rig);
-		check_fenced(rig);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
-		assert_int_equal(rig->nodes[A].result, -EKEYREVOKED);
-		assert_int_equal(tell(rig, A, DSM_RESERVATION_UNFENCE, 0), 0);
+		join_both(fixture, targets[i]);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+		pass(fixture, 2 * SETTLE_MS);
+		fixture_request(fixture, A, &unfence);
+		wait_for_register(fixture, 1);
+		pass(fixture, 2);
+		fixture_down(fixture, A, 0);
+		fence_without_notice(fixture);
+		check_fenced(fixture);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
+		assert_int_equal(fixture->nodes[A].result, -EKEYREVOKED);
+		assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_UNFENCE, 0), 0);
 	}
 }
 
 /* If one registration covers all ports, the new key makes the older path look registered too. */
 static void initiator_wide_new_key_does_not_mask_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_INITIATOR_REGISTERS, 2, 2);
-	rig_up(rig, A, 0);
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 2);
-	fence_without_notice(rig);
-	check_fenced(rig);
-	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
+	fixture_start(fixture, SIM_INITIATOR_REGISTERS, 2, 2);
+	fixture_up(fixture, A, 0);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 2);
+	fence_without_notice(fixture);
+	check_fenced(fixture);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
 }
 
 /* The daemon crashes after a REGISTER, before it has checked that the older key still exists. */
 static void unconfirmed_registration_survives_daemon_crash(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(targets); i++) {
 		const bool fenced = i % 2;
 
-		rig_start(rig, targets[i / 2], 2, 2);
-		rig_up(rig, A, 0);
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig->nodes[A].disk.doubts, 0);
-		rig_up(rig, A, 1);
-		wait_for_register(rig, 2);
-		assert_int_equal(rig->nodes[A].disk.doubts, 1);
+		fixture_start(fixture, targets[i / 2], 2, 2);
+		fixture_up(fixture, A, 0);
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture->nodes[A].disk.unconfirmed, 0);
+		fixture_up(fixture, A, 1);
+		wait_for_register(fixture, 2);
+		assert_int_equal(fixture->nodes[A].disk.unconfirmed, 1);
 		if (fenced)
-			fence_without_notice(rig);
-		pass(rig, 1);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), fenced ? 1 : 2);
-		rig_crash(rig, A, false);
-		rig_restart(rig, A, "");
-		bring_up(rig, A);
+			fence_without_notice(fixture);
+		pass(fixture, 1);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), fenced ? 1 : 2);
+		fixture_crash(fixture, A, false);
+		fixture_restart(fixture, A, "");
+		bring_up(fixture, A);
 		if (fenced) {
-			check_fenced(rig);
+			check_fenced(fixture);
 			continue;
 		}
-		pass(rig, SETTLE_MS);
-		assert_int_equal(write_blocks(rig, A, 10), 10);
-		assert_int_equal(rig->nodes[A].disk.doubts, 0);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
+		assert_int_equal(fixture->nodes[A].disk.unconfirmed, 0);
 	}
 }
 
-static bool has_unconfirmed_record(const struct rig_node *node)
+static bool has_unconfirmed_record(const struct fixture_node *node)
 {
-	return node->disk.doubts > 0;
+	return node->disk.unconfirmed > 0;
 }
 
-static bool is_unregistering(const struct rig_node *node)
+static bool is_unregistering(const struct fixture_node *node)
 {
 	return sends_own_key(node) && node->disk.intent == DSM_RESERVATION_OUT;
 }
@@ -1037,33 +1049,33 @@ static void leave_clears_unconfirmed_registration(void **state)
 {
 	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
 	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 1,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 		.path_id = 2,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, 0, 2, 2);
-	rig_up(rig, A, 0);
-	pass(rig, SETTLE_MS);
-	rig_plan(rig, &busy);
-	rig_up(rig, A, 1);
-	wait_until(rig, has_unconfirmed_record, "records an unconfirmed registration");
-	assert_true(rig_request(rig, A, &leave));
-	wait_until(rig, is_unregistering, "unregisters its key");
-	rig_crash(rig, A, true);
-	rig_restart(rig, A, "");
-	assert_true(rig_request(rig, A, &join));
-	wait_for_register(rig, 2);
-	rig_crash(rig, A, false);
-	rig_restart(rig, A, "");
-	bring_up(rig, A);
-	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
+	fixture_start(fixture, 0, 2, 2);
+	fixture_up(fixture, A, 0);
+	pass(fixture, SETTLE_MS);
+	fixture_plan(fixture, &busy);
+	fixture_up(fixture, A, 1);
+	wait_until(fixture, has_unconfirmed_record, "records an unconfirmed registration");
+	assert_true(fixture_request(fixture, A, &leave));
+	wait_until(fixture, is_unregistering, "unregisters its key");
+	fixture_crash(fixture, A, true);
+	fixture_restart(fixture, A, "");
+	assert_true(fixture_request(fixture, A, &join));
+	wait_for_register(fixture, 2);
+	fixture_crash(fixture, A, false);
+	fixture_restart(fixture, A, "");
+	bring_up(fixture, A);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
 }
 
 /*
@@ -1072,28 +1084,29 @@ static void leave_clears_unconfirmed_registration(void **state)
  */
 static void failed_path_leaves_no_unconfirmed_registration(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_start(rig, SIM_NO_FULL_STATUS, 2, 2);
-	rig->nodes[A].config.type = rig->nodes[B].config.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
-	bring_up(rig, B);
-	rig_up(rig, A, 0);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 2);
-	wait_for_pr_in(rig, SCSI_PR_READ_KEYS);
-	rig_down(rig, A, 1);
-	pass(rig, SETTLE_MS);
-	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), 0);
-	rig_crash(rig, A, true);
-	rig->unit.crowd = 2000;
-	rig->unit.generation += 2000;
-	rig_restart(rig, A, "");
+	fixture_start(fixture, SIM_NO_FULL_STATUS, 2, 2);
+	fixture->nodes[A].config.type = fixture->nodes[B].config.type =
+		SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
+	bring_up(fixture, B);
+	fixture_up(fixture, A, 0);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 2);
+	wait_for_pr_in(fixture, SCSI_PR_READ_KEYS);
+	fixture_down(fixture, A, 1);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_FENCE, KEY_B), 0);
+	fixture_crash(fixture, A, true);
+	fixture->lun.node_count = 2000;
+	fixture->lun.generation += 2000;
+	fixture_restart(fixture, A, "");
 	for (int i = 0; i < 2 * SETTLE_MS; i++) {
-		pass(rig, 1);
-		assert_int_equal(rig->unit.type, SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS);
+		pass(fixture, 1);
+		assert_int_equal(fixture->lun.type, SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS);
 	}
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 /* Choose that the target misses the disconnect, so that it executes the lost session's command. */
@@ -1108,31 +1121,31 @@ static uint32_t choose_missed_disconnect(void *owner, uint32_t count)
 
 static void late_register_does_not_undo_fence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	bool sent = false;
 
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(targets); i++) {
-		rig_start(rig, targets[i / 2], 2, 2);
-		rig->late = true;
-		rig->choose = choose_missed_disconnect;
-		rig->owner = &sent;
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		rig_up(rig, A, 0);
-		wait_for_register(rig, 1);
-		rig_down(rig, A, 0);
-		rig->late_commands[0].at_ms = UINT64_MAX;
-		rig_up(rig, A, 1);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(write_blocks(rig, A, 10), 10);
-		fence_without_notice(rig);
+		fixture_start(fixture, targets[i / 2], 2, 2);
+		fixture->late = true;
+		fixture->choose = choose_missed_disconnect;
+		fixture->owner = &sent;
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		fixture_up(fixture, A, 0);
+		wait_for_register(fixture, 1);
+		fixture_down(fixture, A, 0);
+		fixture->late_commands[0].at_ms = UINT64_MAX;
+		fixture_up(fixture, A, 1);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
+		fence_without_notice(fixture);
 		if (i % 2)
-			rig_down(rig, A, 1);
-		rig->late_commands[0].at_ms = rig->now_ms;
-		pass(rig, 1);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
-		bring_up(rig, A);
-		check_fenced(rig);
+			fixture_down(fixture, A, 1);
+		fixture->late_commands[0].at_ms = fixture->now_ms;
+		pass(fixture, 1);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 1);
+		bring_up(fixture, A);
+		check_fenced(fixture);
 	}
 }
 
@@ -1140,68 +1153,68 @@ static void late_register_does_not_undo_fence(void **state)
 static void register_with_lost_response_does_not_mask_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
-	const struct rig_plan unanswered = {
+	const struct fixture_plan unanswered = {
 		.times = 1,
-		.fate = RIG_REPLY_LOST,
+		.fate = FIXTURE_REPLY_LOST,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 		.path_id = 2,
 	};
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 1,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 1,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		rig_start(rig, quirks[i], 2, 2);
-		rig->group_per_port = true;
-		rig->nodes[A].config.command_timeout_ms = 1000;
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		rig_plan(rig, &unanswered);
-		bring_up(rig, A);
-		wait_for_register(rig, 1);
-		rig_plan(rig, &busy);
-		wait_for_register(rig, 2);
-		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
-		rig->nodes[A].robbed = true;
-		pass(rig, 1);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
-		check_fenced(rig);
+		fixture_start(fixture, quirks[i], 2, 2);
+		fixture->group_per_port = true;
+		fixture->nodes[A].config.command_timeout_ms = 1000;
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		fixture_plan(fixture, &unanswered);
+		bring_up(fixture, A);
+		wait_for_register(fixture, 1);
+		fixture_plan(fixture, &busy);
+		wait_for_register(fixture, 2);
+		preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+		fixture->nodes[A].robbed = true;
+		pass(fixture, 1);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 1);
+		check_fenced(fixture);
 	}
 }
 
 /* Preempt A's first key, execute its second REGISTER without a response, and fail both paths. */
-static void preempt_first_of_two_keys(struct rig *rig, uint32_t quirks)
+static void preempt_first_of_two_keys(struct fixture *fixture, uint32_t quirks)
 {
-	const struct rig_plan busy = {
+	const struct fixture_plan busy = {
 		.times = 1,
-		.fate = RIG_INJECTED,
+		.fate = FIXTURE_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 1,
-		.answer = { .status = SCSI_BUSY },
+		.response = { .status = SCSI_BUSY },
 	};
 
-	rig_start(rig, quirks, 2, 3);
-	rig->group_per_port = true;
-	bring_up(rig, B);
-	pass(rig, SETTLE_MS);
-	rig_up(rig, A, 0);
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 1);
-	rig_plan(rig, &busy);
-	wait_for_register(rig, 2);
-	fence_without_notice(rig);
-	pass(rig, 1);
-	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
-	rig_down(rig, A, 1);
-	rig_down(rig, A, 0);
+	fixture_start(fixture, quirks, 2, 3);
+	fixture->group_per_port = true;
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 0);
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 1);
+	fixture_plan(fixture, &busy);
+	wait_for_register(fixture, 2);
+	fence_without_notice(fixture);
+	pass(fixture, 1);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 1);
+	fixture_down(fixture, A, 1);
+	fixture_down(fixture, A, 0);
 }
 
 /* The second key is not mistaken for the first, because the first path accepts a new REGISTER. */
@@ -1211,7 +1224,7 @@ static void path_accepting_second_register_reveals_fence(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
 		preempt_first_of_two_keys(*state, quirks[i]);
-		rig_up(*state, A, 0);
+		fixture_up(*state, A, 0);
 		check_fenced(*state);
 	}
 }
@@ -1223,7 +1236,7 @@ static void ambiguous_remaining_key_is_treated_as_fence(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
 		preempt_first_of_two_keys(*state, quirks[i]);
-		rig_up(*state, A, 2);
+		fixture_up(*state, A, 2);
 		check_fenced(*state);
 	}
 }
@@ -1233,30 +1246,30 @@ static void ambiguous_remaining_key_is_treated_as_fence(void **state)
  * new key, so holding it does not prove that a key is older. The preempted path can reveal the
  * fence, unless it is @gone.
  */
-static void move_reservation_to_new_key(struct rig *rig, bool gone)
+static void move_reservation_to_new_key(struct fixture *fixture, bool gone)
 {
-	const uint64_t key_c = rig_key(2, false);
+	const uint64_t key_c = fixture_key(2, false);
 
-	rig_start(rig, SIM_NO_FULL_STATUS, 3, 2);
+	fixture_start(fixture, SIM_NO_FULL_STATUS, 3, 2);
 	for (int node = 2; node >= A; node--) {
-		rig->nodes[node].config.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
-		rig_up(rig, (size_t)node, 0);
-		pass(rig, SETTLE_MS);
+		fixture->nodes[node].config.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
+		fixture_up(fixture, (size_t)node, 0);
+		pass(fixture, SETTLE_MS);
 	}
-	rig->unit.crowd = 2000;
-	rig->unit.generation += 2000;
-	pass(rig, 2 * SETTLE_MS);
-	rig_up(rig, A, 1);
-	wait_for_register(rig, 2);
-	preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
-	pass(rig, 1);
-	preempt_key(rig, rig->nodes[A].paths[1].nexus, KEY_A, key_c);
-	rig->nodes[A].robbed = rig->nodes[2].robbed = true;
+	fixture->lun.node_count = 2000;
+	fixture->lun.generation += 2000;
+	pass(fixture, 2 * SETTLE_MS);
+	fixture_up(fixture, A, 1);
+	wait_for_register(fixture, 2);
+	preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+	pass(fixture, 1);
+	preempt_key(fixture, fixture->nodes[A].paths[1].nexus, KEY_A, key_c);
+	fixture->nodes[A].robbed = fixture->nodes[2].robbed = true;
 	if (gone) {
-		wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
-		rig_down(rig, A, 0);
+		wait_for_pr_in(fixture, SCSI_PR_READ_RESERVATION);
+		fixture_down(fixture, A, 0);
 	}
-	check_fenced(rig);
+	check_fenced(fixture);
 }
 
 static void moved_reservation_does_not_mask_fence(void **state)
@@ -1270,40 +1283,41 @@ static void moved_reservation_does_not_mask_fence(void **state)
  */
 static void lun_restart_with_truncated_list_does_not_unfence(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t generation_offset;
 
-	join_both(rig, SIM_NO_FULL_STATUS);
-	generation_offset = rig->unit.generation - (uint32_t)rig->unit.registration_count;
-	fence_without_notice(rig);
-	rig_power_cycle(rig);
-	rig->unit.crowd = 2000;
-	rig->unit.generation = 2000 + generation_offset;
-	rig_up(rig, A, 1);
-	check_fenced(rig);
+	join_both(fixture, SIM_NO_FULL_STATUS);
+	generation_offset = fixture->lun.generation - (uint32_t)fixture->lun.registration_count;
+	fence_without_notice(fixture);
+	fixture_power_cycle(fixture);
+	fixture->lun.node_count = 2000;
+	fixture->lun.generation = 2000 + generation_offset;
+	fixture_up(fixture, A, 1);
+	check_fenced(fixture);
 }
 
 /* Fence at every moment of the join. An old session has left a key of A's previous node ID. */
 static void fence_during_join_with_stale_key_is_detected(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t login;
 
 	for (uint64_t ms = 0; ms < 100; ms++) {
-		rig_start(rig, SIM_TGT, 2, 1);
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		login = log_in(rig, rig->nodes[A].paths[0].port.initiator);
-		assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A),
+		fixture_start(fixture, SIM_TGT, 2, 1);
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		login = log_in(fixture, fixture->nodes[A].paths[0].port.initiator);
+		assert_int_equal(sim_lun_pr_out(&fixture->lun, login, SCSI_PR_REGISTER, 0, 0,
+						KEY_A),
 				 0);
-		rig->nodes[A].config.key = KEY_A2;
-		bring_up(rig, A);
-		pass(rig, ms);
-		if (sim_lun_count(&rig->unit, KEY_A2) == 0)
+		fixture->nodes[A].config.key = KEY_A2;
+		bring_up(fixture, A);
+		pass(fixture, ms);
+		if (sim_lun_count(&fixture->lun, KEY_A2) == 0)
 			continue;
-		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A2);
-		rig->nodes[A].robbed = true;
-		check_fenced(rig);
+		preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, KEY_A2);
+		fixture->nodes[A].robbed = true;
+		check_fenced(fixture);
 	}
 }
 
@@ -1314,34 +1328,34 @@ static void fence_during_join_with_stale_key_is_detected(void **state)
 static void unconfirmed_register_with_old_key_is_not_a_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
-	const uint64_t key_c = rig_key(2, false);
-	struct rig *rig = *state;
+	const uint64_t key_c = fixture_key(2, false);
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		rig_start(rig, quirks[i], 2, 2);
-		rig_up(rig, A, 0);
-		bring_up(rig, B);
-		pass(rig, SETTLE_MS);
-		rig_plan(rig, &(struct rig_plan){
-				      .times = 1,
-				      .fate = RIG_LOST,
-				      .opcode = SCSI_PERSISTENT_RESERVE_OUT,
-				      .action = SCSI_PR_REGISTER,
-				      .path_id = 2,
-			      });
-		rig_up(rig, A, 1);
-		wait_for_register(rig, 2);
-		assert_int_equal(sim_lun_pr_out(&rig->unit, log_in(rig, "iqn.third"),
+		fixture_start(fixture, quirks[i], 2, 2);
+		fixture_up(fixture, A, 0);
+		bring_up(fixture, B);
+		pass(fixture, SETTLE_MS);
+		fixture_plan(fixture, &(struct fixture_plan){
+					      .times = 1,
+					      .fate = FIXTURE_LOST,
+					      .opcode = SCSI_PERSISTENT_RESERVE_OUT,
+					      .action = SCSI_PR_REGISTER,
+					      .path_id = 2,
+				      });
+		fixture_up(fixture, A, 1);
+		wait_for_register(fixture, 2);
+		assert_int_equal(sim_lun_pr_out(&fixture->lun, log_in(fixture, "iqn.third"),
 						SCSI_PR_REGISTER, 0, 0, key_c),
 				 0);
-		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
-		rig_crash(rig, A, false);
-		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
-		rig_restart(rig, A, "");
-		bring_up(rig, A);
-		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(write_blocks(rig, A, 10), 10);
+		preempt_key(fixture, fixture->nodes[B].paths[0].nexus, KEY_B, key_c);
+		fixture_crash(fixture, A, false);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 1);
+		fixture_restart(fixture, A, "");
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
 	}
 }
 

@@ -32,9 +32,9 @@ static uint32_t choose_random(void *owner, uint32_t count)
 	return (uint32_t)((mixed ^ mixed >> 31) >> 32) % count;
 }
 
-static uint32_t choose(struct rig *rig, uint32_t count)
+static uint32_t choose(struct fixture *fixture, uint32_t count)
 {
-	return rig->choose(rig->owner, count);
+	return fixture->choose(fixture->owner, count);
 }
 
 static const uint32_t targets[] = {
@@ -57,108 +57,110 @@ static const enum scsi_pr_type types[] = {
 };
 
 /* Nodes normally have the same configuration, but differ while an administrator changes it. */
-static void choose_types(struct rig *rig)
+static void choose_types(struct fixture *fixture)
 {
-	const enum scsi_pr_type type = types[choose(rig, ARRAY_SIZE(types))];
+	const enum scsi_pr_type type = types[choose(fixture, ARRAY_SIZE(types))];
 
-	for (size_t i = 0; i < rig->node_count; i++)
-		rig->nodes[i].config.type = choose(rig, 4) == 1
-						    ? types[choose(rig, ARRAY_SIZE(types))]
-						    : type;
+	for (size_t i = 0; i < fixture->node_count; i++)
+		fixture->nodes[i].config.type = choose(fixture, 4) == 1
+							? types[choose(fixture, ARRAY_SIZE(types))]
+							: type;
 }
 
-static void write_all(struct rig *rig)
+static void write_all(struct fixture *fixture)
 {
-	for (size_t i = 0; i < rig->node_count; i++)
-		rig_write(rig, i);
+	for (size_t i = 0; i < fixture->node_count; i++)
+		fixture_write(fixture, i);
 }
 
-static void bring_up(struct rig *rig)
+static void bring_up(struct fixture *fixture)
 {
-	for (size_t i = 0; i < rig->node_count; i++) {
-		rig_restart(rig, i, "");
-		for (size_t k = 0; k < rig->nodes[i].path_count; k++)
-			rig_up(rig, i, k);
+	for (size_t i = 0; i < fixture->node_count; i++) {
+		fixture_restart(fixture, i, "");
+		for (size_t k = 0; k < fixture->nodes[i].path_count; k++)
+			fixture_up(fixture, i, k);
 	}
 }
 
 /* Stop injecting errors. All nodes must converge, and then send only periodic checks. */
-static void check_steady_state(struct rig *rig)
+static void check_steady_state(struct fixture *fixture)
 {
-	uint32_t commands[RIG_NODES_MAX], generation;
+	uint32_t commands[FIXTURE_NODES_MAX], generation;
 
-	rig->trouble = rig->late = rig->slow = false;
-	rig->unit.crowd = 0;
-	for (size_t i = 0; i < rig->node_count; i++) {
-		rig->nodes[i].absent = false;
-		rig->nodes[i].steps_left = 0;
-		rig->nodes[i].disk_error = 0;
-		for (size_t k = 0; k < rig->nodes[i].path_count; k++)
-			rig->nodes[i].paths[k].pr_out_mode = RIG_NORMAL;
-		rig->nodes[i].config.check_interval_ms = QUIET_CHECK_MS;
+	fixture->has_error = fixture->late = fixture->slow = false;
+	fixture->lun.node_count = 0;
+	for (size_t i = 0; i < fixture->node_count; i++) {
+		fixture->nodes[i].absent = false;
+		fixture->nodes[i].steps_left = 0;
+		fixture->nodes[i].disk_error = 0;
+		for (size_t k = 0; k < fixture->nodes[i].path_count; k++)
+			fixture->nodes[i].paths[k].pr_out_mode = FIXTURE_NORMAL;
+		fixture->nodes[i].config.check_interval_ms = QUIET_CHECK_MS;
 	}
-	bring_up(rig);
+	bring_up(fixture);
 	/*
 	 * A node detects a path's lost key only by writing there, and writes choose paths at
 	 * random.
 	 */
 	for (int i = 0; i < 104; i++) {
-		write_all(rig);
-		rig_run(rig, CONVERGE_MS / 104);
+		write_all(fixture);
+		fixture_run(fixture, CONVERGE_MS / 104);
 	}
-	for (size_t i = 0; i < rig->node_count; i++)
-		commands[i] = rig->nodes[i].commands;
-	generation = rig->unit.generation;
+	for (size_t i = 0; i < fixture->node_count; i++)
+		commands[i] = fixture->nodes[i].commands;
+	generation = fixture->lun.generation;
 	for (int i = 0; i < 4; i++) {
-		write_all(rig);
-		rig_run(rig, QUIET_MS / 4);
+		write_all(fixture);
+		fixture_run(fixture, QUIET_MS / 4);
 	}
-	if (!rig->broken && rig->unit.generation != generation)
-		rig->broken = "registrations keep changing in the steady state";
-	for (size_t i = 0; i < rig->node_count && !rig->broken; i++) {
-		rig->failed_node = i;
-		if (rig->nodes[i].commands - commands[i] > QUIET_COMMANDS)
-			rig->broken = "too many commands in the steady state";
+	if (!fixture->broken && fixture->lun.generation != generation)
+		fixture->broken = "registrations keep changing in the steady state";
+	for (size_t i = 0; i < fixture->node_count && !fixture->broken; i++) {
+		fixture->failed_node = i;
+		if (fixture->nodes[i].commands - commands[i] > QUIET_COMMANDS)
+			fixture->broken = "too many commands in the steady state";
 	}
 }
 
-static void run(struct rig *rig, uint64_t seed, bool trace)
+static void run(struct fixture *fixture, uint64_t seed, bool trace)
 {
 	uint64_t state = seed;
 
-	rig_start(rig, targets[choose_random(&state, ARRAY_SIZE(targets))],
-		  2 + choose_random(&state, RIG_NODES_MAX - 1), 2 + choose_random(&state, 2));
-	rig->choose = choose_random;
-	rig->owner = &state;
-	rig->trouble = true;
-	for (size_t i = 0; i < rig->node_count; i++)
-		rig->nodes[i].config.rejoin = choose(rig, 2);
-	choose_types(rig);
-	model_prepare(rig);
-	rig->trace = trace;
-	rig_trace(rig, 0, "and %zu more nodes, %zu paths each, LUN quirks %#x; %s",
-		  rig->node_count - 1, rig->nodes[0].path_count, rig->unit.quirks, model_kinds());
-	bring_up(rig);
-	rig_run(rig, 2000);
-	for (int i = 0; i < EVENTS && !rig->broken; i++) {
-		write_all(rig);
-		model_next_event(rig);
-		write_all(rig);
-		rig_run(rig, 1U << choose(rig, 12));
+	fixture_start(fixture, targets[choose_random(&state, ARRAY_SIZE(targets))],
+		      2 + choose_random(&state, FIXTURE_NODES_MAX - 1),
+		      2 + choose_random(&state, 2));
+	fixture->choose = choose_random;
+	fixture->owner = &state;
+	fixture->has_error = true;
+	for (size_t i = 0; i < fixture->node_count; i++)
+		fixture->nodes[i].config.rejoin = choose(fixture, 2);
+	choose_types(fixture);
+	model_prepare(fixture);
+	fixture->trace = trace;
+	fixture_trace(fixture, 0, "and %zu more nodes, %zu paths each, LUN quirks %#x; %s",
+		      fixture->node_count - 1, fixture->nodes[0].path_count, fixture->lun.quirks,
+		      model_kinds());
+	bring_up(fixture);
+	fixture_run(fixture, 2000);
+	for (int i = 0; i < EVENTS && !fixture->broken; i++) {
+		write_all(fixture);
+		model_next_event(fixture);
+		write_all(fixture);
+		fixture_run(fixture, 1U << choose(fixture, 12));
 	}
-	if (!rig->broken)
-		check_steady_state(rig);
+	if (!fixture->broken)
+		check_steady_state(fixture);
 }
 
 /* Returns false, after printing the seed, if an invariant was violated. */
-static bool run_seed(struct rig *rig, uint64_t seed, bool trace)
+static bool run_seed(struct fixture *fixture, uint64_t seed, bool trace)
 {
-	run(rig, seed, trace);
-	if (rig->broken)
+	run(fixture, seed, trace);
+	if (fixture->broken)
 		printf("seed %llu, node %zu, %llu ms: %s (%s)\n", (unsigned long long)seed,
-		       rig->failed_node + 1, (unsigned long long)rig->now_ms, rig->broken,
-		       model_kinds());
-	return !rig->broken;
+		       fixture->failed_node + 1, (unsigned long long)fixture->now_ms,
+		       fixture->broken, model_kinds());
+	return !fixture->broken;
 }
 
 static uint64_t read_number(int argc, char **argv, int index, uint64_t otherwise)
@@ -170,15 +172,15 @@ int main(int argc, char **argv)
 {
 	const bool one = argc == 3 && strcmp(argv[1], "seed") == 0;
 	const uint64_t runs = one ? 1 : read_number(argc, argv, 1, RUNS);
-	struct rig *rig = rig_new();
+	struct fixture *fixture = fixture_new();
 	uint64_t broken = 0;
 	const char *seed = getenv("PATHD_TEST_SEED");
 	const uint32_t first = (uint32_t)read_number(argc, argv, 2,
 						     seed ? strtoull(seed, NULL, 0) : 0);
 
 	for (uint64_t i = 0; i < runs; i++)
-		broken += !run_seed(rig, first + i, one);
-	rig_free(rig);
+		broken += !run_seed(fixture, first + i, one);
+	fixture_free(fixture);
 	printf("%s 1 - randomized cluster simulation: %llu runs from seed %u, %llu failed\n",
 	       broken == 0 ? "ok" : "not ok", (unsigned long long)runs, first,
 	       (unsigned long long)broken);

@@ -20,7 +20,7 @@ static const uint8_t ready[] = { SCSI_TEST_UNIT_READY, 0, 0, 0, 0, 0 };
 static const uint8_t inquiry[] = { SCSI_INQUIRY, 0, 0, 0, 36, 0 };
 
 struct cluster {
-	struct rig *rig;
+	struct fixture *fixture;
 	struct dsm_scsi2 emulation[2]; /* emulation state of each node */
 	enum dsm_scsi2_action action[2];
 };
@@ -29,7 +29,7 @@ static struct dsm_reservation_view view_of(const struct cluster *cluster, enum n
 {
 	struct dsm_reservation_view view;
 
-	dsm_reservation_view(cluster->rig->nodes[node].machine, &view);
+	dsm_reservation_view(cluster->fixture->nodes[node].machine, &view);
 	return view;
 }
 
@@ -52,20 +52,20 @@ static void step(struct cluster *cluster, enum node node)
 {
 	assert_int_equal(cluster->action[node], DSM_SCSI2_REQUEST);
 	complete_request(cluster, node,
-			 tell_with(cluster->rig, node, &cluster->emulation[node].order));
+			 submit_with(cluster->fixture, node, &cluster->emulation[node].order));
 }
 
 /** Return the SCSI status, or sense key, ASC and ASCQ. */
 static uint32_t response_of(const struct cluster *cluster, enum node node)
 {
-	const struct dsm_scsi2_response *answer = &cluster->emulation[node].answer;
+	const struct dsm_scsi2_response *response = &cluster->emulation[node].response;
 
 	if (cluster->action[node] == DSM_SCSI2_PASS)
 		return PASSED;
 	assert_int_equal(cluster->action[node], DSM_SCSI2_RESPOND);
-	if (answer->status != SCSI_CHECK_CONDITION)
-		return answer->status;
-	return (uint32_t)answer->key << 16 | (uint32_t)answer->asc << 8 | answer->ascq;
+	if (response->status != SCSI_CHECK_CONDITION)
+		return response->status;
+	return (uint32_t)response->key << 16 | (uint32_t)response->asc << 8 | response->ascq;
 }
 
 static uint32_t finish(struct cluster *cluster, enum node node)
@@ -89,47 +89,47 @@ static uint32_t reset(struct cluster *cluster, enum node node)
 
 static size_t keys(const struct cluster *cluster, enum node node)
 {
-	return rig_registrations(cluster->rig, node);
+	return fixture_registrations(cluster->fixture, node);
 }
 
-static void start(struct cluster *cluster, struct rig *rig, uint32_t quirks)
+static void start(struct cluster *cluster, struct fixture *fixture, uint32_t quirks)
 {
-	*cluster = (struct cluster){ .rig = rig };
-	rig_start(rig, quirks, 2, 2);
+	*cluster = (struct cluster){ .fixture = fixture };
+	fixture_start(fixture, quirks, 2, 2);
 	for (enum node node = A; node <= B; node++) {
-		rig->nodes[node].config.join = false;
-		rig->nodes[node].config.reserve = false;
-		rig->nodes[node].config.type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
-		rig_configure(rig, node);
-		bring_up(rig, node);
+		fixture->nodes[node].config.join = false;
+		fixture->nodes[node].config.reserve = false;
+		fixture->nodes[node].config.type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
+		fixture_configure(fixture, node);
+		bring_up(fixture, node);
 	}
-	pass(rig, SETTLE_MS);
+	pass(fixture, SETTLE_MS);
 	assert_int_equal(keys(cluster, A) + keys(cluster, B), 0);
 }
 
 /* ---- sequential commands ---- */
 
-static void check_exclusive_owner(struct rig *rig, uint32_t quirks)
+static void check_exclusive_owner(struct fixture *fixture, uint32_t quirks)
 {
 	struct cluster cluster;
 
-	start(&cluster, rig, quirks);
+	start(&cluster, fixture, quirks);
 	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(keys(&cluster, A), 2);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(run_command(&cluster, B, reserve), CONFLICT);
 	assert_int_equal(run_command(&cluster, B, release), SCSI_GOOD); /* no effect */
 	assert_int_equal(run_command(&cluster, B, ready), PASSED);
 	assert_int_equal(keys(&cluster, B), 0);
-	assert_int_equal(write_blocks(rig, A, 10), 10);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 	assert_int_equal(run_command(&cluster, A, release), SCSI_GOOD);
 	assert_int_equal(keys(&cluster, A), 0);
 	assert_int_equal(run_command(&cluster, B, reserve), SCSI_GOOD);
 	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
 	assert_int_equal(run_command(&cluster, B, release), SCSI_GOOD);
-	assert_int_equal(rig->unit.registration_count, 0);
-	assert_int_equal(rig->unit.type, SCSI_PR_TYPE_NONE);
+	assert_int_equal(fixture->lun.registration_count, 0);
+	assert_int_equal(fixture->lun.type, SCSI_PR_TYPE_NONE);
 }
 
 static void only_one_node_can_reserve(void **state)
@@ -170,29 +170,29 @@ static void losing_node_unregisters_before_conflict_response(void **state)
 
 static void concurrent_reserves_have_one_winner(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct cluster cluster;
-	uint32_t answers[2];
+	uint32_t responses[2];
 
-	start(&cluster, rig, 0);
+	start(&cluster, fixture, 0);
 	begin(&cluster, A, reserve);
 	begin(&cluster, B, reserve);
 	while (cluster.action[A] == DSM_SCSI2_REQUEST || cluster.action[B] == DSM_SCSI2_REQUEST) {
 		for (enum node node = A; node <= B; node++) {
 			if (cluster.action[node] != DSM_SCSI2_REQUEST)
 				continue;
-			if (rig->nodes[node].done)
-				complete_request(&cluster, node, rig->nodes[node].result);
+			if (fixture->nodes[node].done)
+				complete_request(&cluster, node, fixture->nodes[node].result);
 			if (cluster.action[node] == DSM_SCSI2_REQUEST)
-				rig_request(rig, node, &cluster.emulation[node].order);
+				fixture_request(fixture, node, &cluster.emulation[node].order);
 		}
-		pass(rig, 1);
+		pass(fixture, 1);
 	}
-	answers[A] = response_of(&cluster, A);
-	answers[B] = response_of(&cluster, B);
-	assert_true((answers[A] == SCSI_GOOD && answers[B] == CONFLICT) ||
-		    (answers[B] == SCSI_GOOD && answers[A] == CONFLICT));
-	assert_int_equal(rig->unit.registration_count, 2);
+	responses[A] = response_of(&cluster, A);
+	responses[B] = response_of(&cluster, B);
+	assert_true((responses[A] == SCSI_GOOD && responses[B] == CONFLICT) ||
+		    (responses[B] == SCSI_GOOD && responses[A] == CONFLICT));
+	assert_int_equal(fixture->lun.registration_count, 2);
 }
 
 static void second_command_during_reserve_returns_busy(void **state)
@@ -210,25 +210,25 @@ static void second_command_during_reserve_returns_busy(void **state)
 
 /* ---- reset ---- */
 
-static void check_reset(struct rig *rig, uint32_t quirks)
+static void check_reset(struct fixture *fixture, uint32_t quirks)
 {
 	struct cluster cluster;
 
-	start(&cluster, rig, quirks);
+	start(&cluster, fixture, quirks);
 	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(reset(&cluster, B), SCSI_GOOD);
-	assert_int_equal(rig->unit.registration_count, 0);
-	assert_int_equal(rig->unit.type, SCSI_PR_TYPE_NONE);
+	assert_int_equal(fixture->lun.registration_count, 0);
+	assert_int_equal(fixture->lun.type, SCSI_PR_TYPE_NONE);
 	assert_int_equal(run_command(&cluster, B, inquiry), PASSED);
 	assert_int_equal(run_command(&cluster, B, ready), RESET_OCCURRED);
 	assert_int_equal(run_command(&cluster, B, reserve), SCSI_GOOD);
-	pass(rig, 10000);
-	assert_int_equal(write_blocks(rig, A, 5), 0);
+	pass(fixture, 10000);
+	assert_int_equal(write_blocks(fixture, A, 5), 0);
 	assert_int_equal(run_command(&cluster, A, reserve), RESET_OCCURRED);
 	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
 	assert_int_equal(run_command(&cluster, B, release), SCSI_GOOD);
 	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
-	assert_int_equal(write_blocks(rig, A, 5), 5);
+	assert_int_equal(write_blocks(fixture, A, 5), 5);
 }
 
 static void reset_breaks_reservation_of_other_node(void **state)
@@ -244,7 +244,7 @@ static void unsupported_commands_change_no_keys(void **state)
 {
 	static const struct {
 		uint8_t cdb[10];
-		uint32_t answer;
+		uint32_t response;
 	} rows[] = {
 		{ { 0x16, 0x10 }, 0x052400 }, /* third-party reservation */
 		{ { 0x16, 0x01 }, 0x052400 }, /* extent reservation */
@@ -258,40 +258,40 @@ static void unsupported_commands_change_no_keys(void **state)
 
 	start(&cluster, *state, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		assert_int_equal(run_command(&cluster, A, rows[i].cdb), rows[i].answer);
-	assert_int_equal(cluster.rig->nodes[A].changes, 0);
+		assert_int_equal(run_command(&cluster, A, rows[i].cdb), rows[i].response);
+	assert_int_equal(cluster.fixture->nodes[A].changes, 0);
 }
 
 static void release_is_busy_until_holder_is_known(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct cluster cluster;
 
-	start(&cluster, rig, SIM_LIO);
+	start(&cluster, fixture, SIM_LIO);
 	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
-	rig_crash(rig, A, false);
-	rig_restart(rig, A, "");
+	fixture_crash(fixture, A, false);
+	fixture_restart(fixture, A, "");
 	cluster.emulation[A] = (struct dsm_scsi2){ 0 };
 	assert_int_equal(run_command(&cluster, A, release), SCSI_BUSY);
-	bring_up(rig, A);
-	pass(rig, SETTLE_MS);
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
 	assert_int_equal(run_command(&cluster, A, release), SCSI_GOOD);
 	assert_int_equal(run_command(&cluster, B, reserve), SCSI_GOOD);
 }
 
 static void real_scsi2_reservation_causes_conflict(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct cluster cluster;
 	uint32_t login;
 
-	start(&cluster, rig, 0);
-	login = login_other_initiator(rig);
-	assert_int_equal(sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }),
+	start(&cluster, fixture, 0);
+	login = login_other_initiator(fixture);
+	assert_int_equal(sim_lun_try(&fixture->lun, login, &(struct sim_command){ .cdb = reserve }),
 			 0);
 	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
-	sim_lun_logout(&rig->unit, login);
-	pass(rig, 10000);
+	sim_lun_logout(&fixture->lun, login);
+	pass(fixture, 10000);
 	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 }
 

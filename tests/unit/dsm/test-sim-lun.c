@@ -772,12 +772,12 @@ static size_t read_in(struct sim_lun *lun, uint32_t login, enum scsi_pr_in actio
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const struct sim_command command = { .cdb = cdb, .data_in = data };
-	struct sim_response answer;
+	struct sim_response response;
 
 	scsi_cdb_pr_in(cdb, action, size);
-	assert_true(sim_lun_execute(lun, login, &command, &answer));
-	assert_int_equal(answer.status, SCSI_GOOD);
-	return answer.data_length;
+	assert_true(sim_lun_execute(lun, login, &command, &response));
+	assert_int_equal(response.status, SCSI_GOOD);
+	return response.data_length;
 }
 
 /* The decoders for real LUNs must be able to parse the simulated responses. */
@@ -808,7 +808,7 @@ static void pr_in_responses_are_decodable(void **state)
 	assert_int_equal(keys.count, 2);
 	assert_int_equal(keys.generation, 2);
 	assert_int_equal(scsi_pr_key_at(data, 1), KA);
-	lun.crowd = 2000;
+	lun.node_count = 2000;
 	length = read_in(&lun, logins[B1], SCSI_PR_READ_KEYS, data, sizeof(data));
 	assert_int_equal(scsi_pr_keys_decode(data, length, &keys), 0);
 	assert_int_equal(keys.total, 2002);

@@ -28,7 +28,7 @@
  * A change that takes effect at ->at_ms. NULL strings leave the previous value.
  * @nodes: path state per group: r ready, m ready but marginal, w ready and preferred by the
  *   administrator, c pending, - unusable
- * @unit: ALUA state per group: o optimized, n non-optimized, s standby, u unavailable, t
+ * @lun: ALUA state per group: o optimized, n non-optimized, s standby, u unavailable, t
  *   transitioning
  * @responses: to the next commands, followed by g: g GOOD, l GOOD with a slow transition, i GOOD
  *   but ignored, a unit attention, r refused, x lost, y executed but response lost, z like y and
@@ -37,7 +37,7 @@
 struct change {
 	uint32_t at_ms;
 	const char *nodes[NODES];
-	const char *unit;
+	const char *lun;
 	const char *responses;
 	const char *order; /* manual request on node a: the group's digit */
 	/* digits of groups whose paths fail after being active for FAIL_AFTER_MS */
@@ -81,7 +81,7 @@ static const struct row rows[] = {
 	  "5000:a>1",
 	  .implicit = true },
 	{ .name = "no switch if the LUN fails over implicitly in time",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(4999, .unit = "sos") },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(4999, .lun = "sos") },
 	  "",
 	  .implicit = true },
 	{ .name = "no automatic switch in manual mode",
@@ -141,7 +141,7 @@ static const struct row rows[] = {
 	  { START("rr-", "oss"), AT(1000, { "-r-" }, .hold = true), AT(90000, .release = true) },
 	  "90000:a>1" },
 	{ .name = "no switch during a transition",
-	  { START("rr-", "tst"), AT(59000, .unit = "oss") },
+	  { START("rr-", "tst"), AT(59000, .lun = "oss") },
 	  "" },
 	{ .name = "failover if a transition never completes",
 	  { START("-r-", "tss") },
@@ -201,12 +201,11 @@ static const struct row rows[] = {
 	  "3000:a>1 30000:a>0",
 	  PREF(0) },
 	{ .name = "no failback after a switch by another initiator",
-	  { START("rr-", "oss"), AT(1000, .unit = "sos") },
+	  { START("rr-", "oss"), AT(1000, .lun = "sos") },
 	  "",
 	  PREF(0) },
 	{ .name = "no failback if another initiator switches after the failover",
-	  { START("rrr", "oss"), AT(1000, { "-rr" }), AT(8000, .unit = "sso"),
-	    AT(9000, { "rrr" }) },
+	  { START("rrr", "oss"), AT(1000, { "-rr" }), AT(8000, .lun = "sso"), AT(9000, { "rrr" }) },
 	  "3000:a>1",
 	  PREF(0) },
 	{ .name = "rejected failback is abandoned",
@@ -247,8 +246,8 @@ static const struct row rows[] = {
 	  "1002000:b>1 1004000:a>0 1008000:b>1 1012000:a>0 1020000:b>1 1028000:a>0",
 	  "b" },
 	{ .name = "old switches by another initiator do not make the node yield",
-	  { START("r--", "sos"), AT(700000, .unit = "sos"), AT(1400000, .unit = "sos"),
-	    AT(2100000, .unit = "sos") },
+	  { START("r--", "sos"), AT(700000, .lun = "sos"), AT(1400000, .lun = "sos"),
+	    AT(2100000, .lun = "sos") },
 	  "2000:a>0 702000:a>0 1402000:a>0 2102000:a>0" },
 	{ .name = "alternating path failures are not mistaken for a competing node",
 	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(10000, { "r--" }), AT(20000, { "-r-" }),
@@ -331,7 +330,7 @@ struct world {
 	const struct row *row;
 	uint64_t now_ms;
 	struct node nodes[NODES];
-	char unit[GROUPS];
+	char lun[GROUPS];
 	const char *responses;
 	bool held;
 	const char *faulty;
@@ -354,7 +353,7 @@ static enum dsm_alua_state state_of(char letter)
 
 static void read_alua_states(const struct world *world, struct node *node)
 {
-	memcpy(node->known, world->unit, GROUPS);
+	memcpy(node->known, world->lun, GROUPS);
 	node->touched = true;
 }
 
@@ -370,8 +369,8 @@ static void notify_active_nodes(struct world *world)
 static void move(struct world *world, uint16_t group, char own, char others)
 {
 	for (size_t i = 0; i < GROUPS; i++)
-		if (world->unit[i] != 'u')
-			world->unit[i] = i == group ? own : others;
+		if (world->lun[i] != 'u')
+			world->lun[i] = i == group ? own : others;
 	world->fail_at_ms = world->now_ms + FAIL_AFTER_MS;
 	notify_active_nodes(world);
 }
@@ -418,14 +417,14 @@ static void record_result(struct world *world, const struct node *node, uint32_t
 
 static bool is_failing(const struct world *world, uint16_t group)
 {
-	return world->faulty && strchr(world->faulty, '0' + group) && world->unit[group] == 'o' &&
+	return world->faulty && strchr(world->faulty, '0' + group) && world->lun[group] == 'o' &&
 	       world->now_ms >= world->fail_at_ms;
 }
 
 static void step(struct world *world, struct node *node)
 {
 	const struct row *row = world->row;
-	const struct dsm_switch_report look = {
+	const struct dsm_switch_report report = {
 		.active = memchr(node->known, 'o', GROUPS) || memchr(node->known, 'n', GROUPS),
 		.transition = memchr(node->known, 't', GROUPS),
 	};
@@ -434,7 +433,7 @@ static void step(struct world *world, struct node *node)
 		.now_ms = world->now_ms,
 		.paths = paths,
 		.count = GROUPS,
-		.look = node->looked ? &look : NULL,
+		.report = node->looked ? &report : NULL,
 		.delay_ms = 2000,
 		.automatic = !row->manual,
 		.failback = !row->no_failback,
@@ -469,8 +468,8 @@ static void step(struct world *world, struct node *node)
 
 static void apply(struct world *world, const struct change *change)
 {
-	if (change->unit)
-		memcpy(world->unit, change->unit, GROUPS);
+	if (change->lun)
+		memcpy(world->lun, change->lun, GROUPS);
 	if (change->restart)
 		memset(&world->nodes[1].machine, 0, sizeof(struct dsm_switch));
 	for (size_t i = 0; i < NODES; i++) {

@@ -291,7 +291,7 @@ static void truncated_responses_cause_no_overread(void **state)
 	static const struct {
 		const uint8_t *data;
 		size_t length;
-	} answers[] = {
+	} responses[] = {
 		{ lio_vpd_83, sizeof(lio_vpd_83) },       { lio_rtpg, sizeof(lio_rtpg) },
 		{ istgt_vpd_83, sizeof(istgt_vpd_83) },   { tgt_vpd_80, sizeof(tgt_vpd_80) },
 		{ lio_vpd_b0, sizeof(lio_vpd_b0) },       { lio_vpd_b2, sizeof(lio_vpd_b2) },
@@ -299,8 +299,8 @@ static void truncated_responses_cause_no_overread(void **state)
 		{ istgt_mode_10, sizeof(istgt_mode_10) },
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-		for (size_t length = 0; length <= answers[i].length; length++) {
+	for (size_t i = 0; i < ARRAY_SIZE(responses); i++) {
+		for (size_t length = 0; length <= responses[i].length; length++) {
 			uint8_t *data = malloc(length + 1); /* malloc(0) may be NULL */
 			struct dsm_limits limits = { 0 };
 			struct dsm_port port = { 0 };
@@ -311,7 +311,7 @@ static void truncated_responses_cause_no_overread(void **state)
 			uint32_t number;
 			uint8_t *at = data + 1; /* the data ends where the allocation ends */
 
-			memcpy(at, answers[i].data, length);
+			memcpy(at, responses[i].data, length);
 			scsi_vpd_83_port_decode(at, length, &port);
 			scsi_vpd_b0_decode(at, length, &limits);
 			scsi_vpd_b1_decode(at, length, &limits);

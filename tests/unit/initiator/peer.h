@@ -326,23 +326,23 @@ static inline void peer_nop_in(struct peer *peer, uint32_t itt, uint32_t ttt)
 	peer_queue_pdu(peer, bhs, NULL, 0);
 }
 
-static inline void peer_task_response(struct peer *peer, uint32_t itt, uint8_t answer)
+static inline void peer_task_response(struct peer *peer, uint32_t itt, uint8_t response)
 {
 	uint8_t bhs[ISCSI_BHS_BYTES];
 
 	peer_begin(peer, bhs, ISCSI_OPCODE_TASK_RESPONSE, 0x80, itt);
 	peer->stat_sn++;
-	bhs[2] = answer;
+	bhs[2] = response;
 	peer_queue_pdu(peer, bhs, NULL, 0);
 }
 
-static inline void peer_logout_response(struct peer *peer, uint32_t itt, uint8_t answer)
+static inline void peer_logout_response(struct peer *peer, uint32_t itt, uint8_t response)
 {
 	uint8_t bhs[ISCSI_BHS_BYTES];
 
 	peer_begin(peer, bhs, ISCSI_OPCODE_LOGOUT_RESPONSE, 0x80, itt);
 	peer->stat_sn++;
-	bhs[2] = answer;
+	bhs[2] = response;
 	put_be16(bhs + 40, 2);
 	put_be16(bhs + 42, 20);
 	peer_queue_pdu(peer, bhs, NULL, 0);

@@ -729,14 +729,14 @@ static void keys_proposed_by_target_get_responses(void **state)
 		STAY(OPERATIONAL, TEXT_OF("MaxBurstLength=8192")),
 		MOVE(OPERATIONAL, FULL, NO_TEXT),
 	};
-	const struct peer_request *answer = &session->peer.requests[1];
+	const struct peer_request *response = &session->peer.requests[1];
 
 	assert_int_equal(run(session, &config, replies), ISCSI_LOGIN_FINISH);
-	assert_string_equal(peer_value(answer, "X-vendor"), "NotUnderstood");
-	assert_string_equal(peer_value(answer, "IFMarker"), "Reject");
-	assert_string_equal(peer_value(answer, "TaskReporting"), "RFC3720");
-	assert_string_equal(peer_value(answer, "iSCSIProtocolLevel"), "1");
-	assert_null(peer_value(answer, "X-other"));
+	assert_string_equal(peer_value(response, "X-vendor"), "NotUnderstood");
+	assert_string_equal(peer_value(response, "IFMarker"), "Reject");
+	assert_string_equal(peer_value(response, "TaskReporting"), "RFC3720");
+	assert_string_equal(peer_value(response, "iSCSIProtocolLevel"), "1");
+	assert_null(peer_value(response, "X-other"));
 	assert_int_equal(session->peer.requests[2].size, 0);
 }
 

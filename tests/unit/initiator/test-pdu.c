@@ -300,7 +300,7 @@ static void every_field_is_decoded_from_its_offset(void **state)
 	count_up(bhs, 0x22, 0x80);
 	bhs[2] = 255;
 	assert_int_equal(iscsi_task_response_decode(&task, bhs, NULL), 0);
-	assert_int_equal(task.answer, ISCSI_TASK_ANSWER_REJECTED);
+	assert_int_equal(task.response, ISCSI_TASK_STATUS_REJECTED);
 	assert_int_equal(task.itt, BYTES(16));
 	assert_int_equal(task.stat_sn, BYTES(24));
 
@@ -346,7 +346,7 @@ static void every_field_is_decoded_from_its_offset(void **state)
 	count_up(bhs, 0x26, 0x80);
 	bhs[2] = 3;
 	assert_int_equal(iscsi_logout_response_decode(&logout, bhs, NULL), 0);
-	assert_int_equal(logout.answer, ISCSI_LOGOUT_ANSWER_CLEANUP_FAILED);
+	assert_int_equal(logout.response, ISCSI_LOGOUT_STATUS_CLEANUP_FAILED);
 	assert_int_equal(logout.time2wait_s, WORD(40));
 	assert_int_equal(logout.time2retain_s, WORD(42));
 

@@ -465,7 +465,7 @@ static void rejected_reset_completes_as_rejected(void **state)
 		    peer_last(scene.peer, ISCSI_OPCODE_TASK_REQUEST)->bhs);
 	assert_int_equal(peer_deliver(scene.peer), 0);
 	assert_int_equal(scene.peer->events[0].kind, ISCSI_EVENT_MANAGEMENT_DONE);
-	assert_int_equal(scene.peer->events[0].management.answer, ISCSI_TASK_ANSWER_REJECTED);
+	assert_int_equal(scene.peer->events[0].management.response, ISCSI_TASK_STATUS_REJECTED);
 	peer_free(scene.peer);
 }
 

@@ -80,7 +80,7 @@ static void idle_session_pings_after_nop_interval(void **state)
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_PONG);
 	assert_int_equal(peer_tick(peer, 15001), 0);
 	assert_int_equal(deadline(peer), 20001);
-	assert_int_equal(iscsi_session_counters(peer->session)->pings_answered, 1);
+	assert_int_equal(iscsi_session_counters(peer->session)->ping_responses, 1);
 	peer_free(peer);
 }
 
@@ -145,7 +145,7 @@ static void slow_task_survives_while_pings_succeed(void **state)
 static void target_ping_gets_nop_out_reply(void **state)
 {
 	struct peer *peer = new_peer();
-	const struct peer_pdu *answer;
+	const struct peer_pdu *response;
 
 	peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 512, NULL);
 	peer_nop_in(peer, ISCSI_TAG_NONE, 0xabcdef01);
@@ -153,12 +153,12 @@ static void target_ping_gets_nop_out_reply(void **state)
 	assert_int_equal(peer_deliver(peer), 0);
 	peer_flush(peer);
 	assert_int_equal(peer_count(peer, ISCSI_OPCODE_NOP_OUT), 1);
-	answer = peer_last(peer, ISCSI_OPCODE_NOP_OUT);
-	assert_int_equal(answer->bhs[0], 0x40);
-	assert_int_equal(itt_of(answer), ISCSI_TAG_NONE);
-	assert_int_equal(get_be32(answer->bhs + 20), 0xabcdef01);
-	assert_int_equal(get_be64(answer->bhs + 8), 0x0001000000000000ULL);
-	assert_int_equal(get_be32(answer->bhs + 24), 2); /* does not advance CmdSN */
+	response = peer_last(peer, ISCSI_OPCODE_NOP_OUT);
+	assert_int_equal(response->bhs[0], 0x40);
+	assert_int_equal(itt_of(response), ISCSI_TAG_NONE);
+	assert_int_equal(get_be32(response->bhs + 20), 0xabcdef01);
+	assert_int_equal(get_be64(response->bhs + 8), 0x0001000000000000ULL);
+	assert_int_equal(get_be32(response->bhs + 24), 2); /* does not advance CmdSN */
 	peer_free(peer);
 }
 
@@ -284,17 +284,17 @@ static void abort_request_references_its_task(void **state)
 
 struct abort_row {
 	const char *name;
-	uint8_t answer;
+	uint8_t response;
 	bool ends;
 };
 
 static const struct abort_row aborts[] = {
-	{ "function complete finishes the aborted task", ISCSI_TASK_ANSWER_COMPLETE, true },
-	{ "task does not exist finishes the aborted task", ISCSI_TASK_ANSWER_NO_TASK, true },
-	{ "an unsupported abort leaves the task outstanding", ISCSI_TASK_ANSWER_UNSUPPORTED,
+	{ "function complete finishes the aborted task", ISCSI_TASK_STATUS_COMPLETE, true },
+	{ "task does not exist finishes the aborted task", ISCSI_TASK_STATUS_NO_TASK, true },
+	{ "an unsupported abort leaves the task outstanding", ISCSI_TASK_STATUS_UNSUPPORTED,
 	  false },
-	{ "a rejected abort leaves the task outstanding", ISCSI_TASK_ANSWER_REJECTED, false },
-	{ "LUN does not exist leaves the task outstanding", ISCSI_TASK_ANSWER_NO_LUN, false },
+	{ "a rejected abort leaves the task outstanding", ISCSI_TASK_STATUS_REJECTED, false },
+	{ "LUN does not exist leaves the task outstanding", ISCSI_TASK_STATUS_NO_LUN, false },
 };
 
 static void check_abort(void **state)
@@ -305,7 +305,7 @@ static void check_abort(void **state)
 	struct peer *peer = aborting(&task, &cookie);
 	const struct iscsi_event *event = &peer->events[0];
 
-	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), row->answer);
+	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), row->response);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
 	if (row->ends) {
@@ -316,8 +316,8 @@ static void check_abort(void **state)
 	} else {
 		assert_int_equal(event->kind, ISCSI_EVENT_MANAGEMENT_DONE);
 		assert_int_equal(event->management.function, ISCSI_TASK_ABORT_TASK);
-		assert_true(event->management.answered);
-		assert_int_equal(event->management.answer, row->answer);
+		assert_true(event->management.responded);
+		assert_int_equal(event->management.response, row->response);
 		assert_ptr_equal(event->management.cookie, &cookie);
 		assert_int_equal(event->management.task, task);
 		assert_int_equal(iscsi_session_abort(peer->session, task), 0);
@@ -333,7 +333,7 @@ static void status_before_abort_response_completes_task(void **state)
 
 	peer_response(peer, (struct peer_response){ .itt = task, .status = 8 });
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)),
-			   ISCSI_TASK_ANSWER_NO_TASK);
+			   ISCSI_TASK_STATUS_NO_TASK);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
@@ -359,11 +359,11 @@ static void abort_without_response_times_out(void **state)
 	assert_int_equal(peer_tick(peer, now_ms), 0);
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_MANAGEMENT_DONE);
-	assert_false(peer->events[0].management.answered);
+	assert_false(peer->events[0].management.responded);
 	assert_int_equal(peer->events[0].management.task, task);
 	/* A response after the timeout is ignored. */
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)),
-			   ISCSI_TASK_ANSWER_COMPLETE);
+			   ISCSI_TASK_STATUS_COMPLETE);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(iscsi_session_outstanding(peer->session), 2);
@@ -462,7 +462,7 @@ static void unsupported_reset_aborts_no_task(void **state)
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), 5);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
-	assert_int_equal(peer->events[0].management.answer, ISCSI_TASK_ANSWER_UNSUPPORTED);
+	assert_int_equal(peer->events[0].management.response, ISCSI_TASK_STATUS_UNSUPPORTED);
 	assert_int_equal(iscsi_session_outstanding(peer->session), 1);
 	peer_free(peer);
 }
@@ -482,7 +482,7 @@ static void reset_uses_separate_timeout(void **state)
 	}
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_MANAGEMENT_DONE);
-	assert_false(peer->events[0].management.answered);
+	assert_false(peer->events[0].management.responded);
 	peer_free(peer);
 }
 

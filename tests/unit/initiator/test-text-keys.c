@@ -293,11 +293,12 @@ static void first_supported_list_value_is_chosen(void **state)
 static void reserved_response_values_are_recognized(void **state)
 {
 	(void)state;
-	assert_int_equal(iscsi_answer_kind("NotUnderstood"), ISCSI_ANSWER_NOT_UNDERSTOOD);
-	assert_int_equal(iscsi_answer_kind("Irrelevant"), ISCSI_ANSWER_IRRELEVANT);
-	assert_int_equal(iscsi_answer_kind("Reject"), ISCSI_ANSWER_REJECT);
-	assert_int_equal(iscsi_answer_kind("reject"), ISCSI_ANSWER_VALUE);
-	assert_int_equal(iscsi_answer_kind("None"), ISCSI_ANSWER_VALUE);
+	assert_int_equal(iscsi_key_response_kind("NotUnderstood"),
+			 ISCSI_KEY_RESPONSE_NOT_UNDERSTOOD);
+	assert_int_equal(iscsi_key_response_kind("Irrelevant"), ISCSI_KEY_RESPONSE_IRRELEVANT);
+	assert_int_equal(iscsi_key_response_kind("Reject"), ISCSI_KEY_RESPONSE_REJECT);
+	assert_int_equal(iscsi_key_response_kind("reject"), ISCSI_KEY_RESPONSE_VALUE);
+	assert_int_equal(iscsi_key_response_kind("None"), ISCSI_KEY_RESPONSE_VALUE);
 }
 
 static void full_writer_returns_emsgsize(void **state)

@@ -28,15 +28,15 @@ int fixture_setup(void **state)
 	struct fixture *fixture = calloc(1, sizeof(*fixture));
 	struct fault fault = { 0 };
 
-	strcpy(fixture->folder, "/tmp/pathd-control-XXXXXX");
-	assert_non_null(mkdtemp(fixture->folder));
+	strcpy(fixture->directory, "/tmp/pathd-control-XXXXXX");
+	assert_non_null(mkdtemp(fixture->directory));
 	assert_true(sd_event_new(&fixture->event) >= 0);
 	fixture->manager.portals = 2;
 	fixture->manager.sessions = 2;
 	fixture->manager.ids = (struct manager_node_ids){ MANAGER_IDS_STORED, 0xaabbccccbbaa, 1 };
 	fixture->config = config_new();
 	snprintf(fixture->config->daemon.run_dir, sizeof(fixture->config->daemon.run_dir), "%s",
-		 fixture->folder);
+		 fixture->directory);
 	fixture->config->daemon.control_group[0] = '\0';
 	assert_int_equal(control_open(fixture->event, &fixture->manager, fixture->config,
 				      &fixture->control, &fault),
@@ -55,7 +55,7 @@ int fixture_teardown(void **state)
 	config_free(fixture->config);
 	idl_free(fixture->idl);
 	sd_event_unref(fixture->event);
-	rmdir(fixture->folder);
+	rmdir(fixture->directory);
 	free(fixture);
 	return 0;
 }
@@ -72,7 +72,7 @@ void fixture_connect_fd(const struct fixture *fixture, int fd)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s/pathd.sock", fixture->folder);
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/pathd.sock", fixture->directory);
 	assert_int_equal(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
 }
 

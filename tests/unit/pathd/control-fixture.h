@@ -11,7 +11,7 @@
 struct json_object;
 
 struct fixture {
-	char folder[64];
+	char directory[64];
 	struct sd_event *event;
 	struct manager manager;
 	struct config *config;

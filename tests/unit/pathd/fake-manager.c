@@ -33,7 +33,7 @@ static void note(struct manager *manager, const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(manager->asked, sizeof(manager->asked), format, arguments);
+	vsnprintf(manager->requested, sizeof(manager->requested), format, arguments);
 	va_end(arguments);
 }
 
@@ -288,33 +288,33 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	return defer_reply(manager, reply, fault);
 }
 
-static const char *lun_text(const struct manager_lun *unit, char text[200])
+static const char *lun_text(const struct manager_lun *lun, char text[200])
 {
-	if (unit->map)
-		return unit->map;
-	snprintf(text, 200, "%s/%u", unit->target, unit->lun);
+	if (lun->map)
+		return lun->map;
+	snprintf(text, 200, "%s/%u", lun->target, lun->lun);
 	return text;
 }
 
-int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
+int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, uint32_t paths,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	char text[200];
 
-	note(manager, "unit_attach %s paths=%u within=%u", lun_text(unit, text), paths, within_ms);
+	note(manager, "unit_attach %s paths=%u within=%u", lun_text(lun, text), paths, within_ms);
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
+int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	char text[200];
 
-	note(manager, "unit_detach %s force=%d within=%u", lun_text(unit, text), force, within_ms);
+	note(manager, "unit_detach %s force=%d within=%u", lun_text(lun, text), force, within_ms);
 	return defer_reply(manager, reply, fault);
 }
 
-const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
+const char *manager_lun_map(struct manager *manager, const struct manager_lun *lun,
 			    struct fault *fault)
 {
 	return "data";
@@ -415,7 +415,7 @@ int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *order,
 			       const struct manager_reply *reply, struct fault *fault)
 {
-	snprintf(manager->who, sizeof(manager->who), "%s", order->who);
+	snprintf(manager->requester, sizeof(manager->requester), "%s", order->requester);
 	note(manager, "reservation %s verb=%d key=%016llx type=%d force=%d", or_none(order->map),
 	     (int)order->order.verb, (unsigned long long)order->order.key, (int)order->order.type,
 	     order->order.force);
@@ -427,7 +427,7 @@ int manager_scsi(struct manager *manager, const struct manager_scsi_command *com
 		 manager_scsi_fn done, void *owner, struct fault *fault)
 {
 	static const uint8_t data[] = { 0xca, 0xfe };
-	const struct manager_scsi_response answer = {
+	const struct manager_scsi_response response = {
 		.status = SCSI_RESERVATION_CONFLICT,
 		.data = data,
 		.data_length = sizeof(data),
@@ -438,7 +438,7 @@ int manager_scsi(struct manager *manager, const struct manager_scsi_command *com
 	     command->data_in_length, command->force);
 	if (immediate_result(manager, fault) < 0)
 		return fault->code;
-	done(owner, &answer, NULL);
+	done(owner, &response, NULL);
 	return 0;
 }
 

@@ -13,7 +13,7 @@ struct idl;
 struct manager {
 	const struct idl *idl;      /* the org.pathd interface */
 	struct fault refuse;        /* if code != 0, commands fail with this error */
-	char asked[1024];           /* the last command, as text */
+	char requested[1024];       /* the last command, as text */
 	struct manager_reply reply; /* of the last command; done == NULL if none is pending */
 	const void *forgotten;
 	struct manager_subscription *subscriptions[8];
@@ -23,7 +23,7 @@ struct manager {
 	size_t maps_absent;
 	const char *obstacle; /* why the first map's LUN denies this node access, or NULL */
 	enum dsm_reservation_state reservation; /* valid if ->obstacle is set */
-	char who[64];                           /* requester of the last reservation request */
+	char requester[64];                     /* requester of the last reservation request */
 	bool kernel_plane;                      /* false: the engine data plane */
 	struct manager_node_ids ids;
 };

@@ -16,9 +16,9 @@
 #include "fake-pathd.h"
 
 struct fake_pathd {
-	char folder[64];
+	char directory[64];
 	char path[96];
-	const struct fake_reply *answers;
+	const struct fake_reply *replies;
 	int listener;
 	pthread_t thread;
 	FILE *log;
@@ -28,21 +28,21 @@ struct fake_pathd {
 	int unanswered_fd;           /* connection left open without a reply, or -1 */
 };
 
-static void answer(struct fake_pathd *daemon, int fd, const char *call)
+static void reply(struct fake_pathd *daemon, int fd, const char *call)
 {
-	const struct fake_reply *row = daemon->answers;
+	const struct fake_reply *row = daemon->replies;
 
 	while (row->call && (!strstr(call, row->call + (*row->call == '!')) ||
-			     daemon->used[row - daemon->answers]))
+			     daemon->used[row - daemon->replies]))
 		row++;
 	if (row->call && *row->call == '!')
-		daemon->used[row - daemon->answers] = true;
-	if (row->call && !row->answer) {
+		daemon->used[row - daemon->replies] = true;
+	if (row->call && !row->reply) {
 		daemon->unanswered_fd = fd;
 		return;
 	}
 	/* If no entry matches, the caller closes the connection, as an exiting daemon would. */
-	if (row->call && send(fd, row->answer, strlen(row->answer) + 1, MSG_NOSIGNAL) < 0)
+	if (row->call && send(fd, row->reply, strlen(row->reply) + 1, MSG_NOSIGNAL) < 0)
 		return;
 }
 
@@ -62,7 +62,7 @@ static void *serve(void *owner)
 		} while (count > 0 && length < sizeof(call) && call[length - 1]);
 		if (length > 0 && !call[length - 1]) {
 			fprintf(daemon->log, "%s\n", call);
-			answer(daemon, fd, call);
+			reply(daemon, fd, call);
 		}
 		if (daemon->unanswered_fd != fd)
 			close(fd);
@@ -70,18 +70,18 @@ static void *serve(void *owner)
 	return NULL;
 }
 
-struct fake_pathd *fake_pathd_start(const struct fake_reply *answers)
+struct fake_pathd *fake_pathd_start(const struct fake_reply *replies)
 {
 	struct fake_pathd *daemon = calloc(1, sizeof(*daemon));
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
 	assert_non_null(daemon);
-	strcpy(daemon->folder, "/tmp/pathd-test-XXXXXX");
-	assert_non_null(mkdtemp(daemon->folder));
-	snprintf(daemon->path, sizeof(daemon->path), "%s/pathd.sock", daemon->folder);
+	strcpy(daemon->directory, "/tmp/pathd-test-XXXXXX");
+	assert_non_null(mkdtemp(daemon->directory));
+	snprintf(daemon->path, sizeof(daemon->path), "%s/pathd.sock", daemon->directory);
 	strcpy(address.sun_path, daemon->path);
 	setenv("PATHD_SOCKET", daemon->path, 1);
-	daemon->answers = answers;
+	daemon->replies = replies;
 	daemon->unanswered_fd = -1;
 	daemon->log = open_memstream(&daemon->calls, &daemon->calls_length);
 	daemon->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -93,7 +93,7 @@ struct fake_pathd *fake_pathd_start(const struct fake_reply *answers)
 
 const char *fake_pathd_dir(const struct fake_pathd *daemon)
 {
-	return daemon->folder;
+	return daemon->directory;
 }
 
 char *fake_pathd_stop(struct fake_pathd *daemon)
@@ -107,7 +107,7 @@ char *fake_pathd_stop(struct fake_pathd *daemon)
 		close(daemon->unanswered_fd);
 	fclose(daemon->log);
 	unlink(daemon->path);
-	rmdir(daemon->folder);
+	rmdir(daemon->directory);
 	calls = daemon->calls;
 	free(daemon);
 	return calls;

@@ -8,8 +8,8 @@ struct fake_pathd;
 
 /** A canned reply. The daemon uses the first entry whose @call is a substring of the request. */
 struct fake_reply {
-	const char *call;   /* with a leading "!", the entry is used only once */
-	const char *answer; /* complete message; NULL: never reply (at most one call per test) */
+	const char *call;  /* with a leading "!", the entry is used only once */
+	const char *reply; /* complete message; NULL: never reply (at most one call per test) */
 };
 
 /** Maximum number of entries that a test case needs. */
@@ -17,9 +17,9 @@ struct fake_reply {
 
 /**
  * fake_pathd_start - start the fake daemon and set $PATHD_SOCKET to its socket.
- * @answers: terminated by an entry whose call is NULL; must outlive the daemon
+ * @replies: terminated by an entry whose call is NULL; must outlive the daemon
  */
-struct fake_pathd *fake_pathd_start(const struct fake_reply *answers);
+struct fake_pathd *fake_pathd_start(const struct fake_reply *replies);
 /** fake_pathd_stop - stop the daemon and return its calls, one per line. The caller frees them. */
 char *fake_pathd_stop(struct fake_pathd *daemon);
 /** fake_pathd_dir - return the daemon's temporary directory, which fake_pathd_stop() removes. */

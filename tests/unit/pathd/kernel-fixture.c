@@ -18,28 +18,28 @@
 
 #include "kernel/dm/holder.h"
 
-static struct rig *the_rig;
+static struct fixture *the_fixture;
 
-void rig_note(struct rig *rig, const char *format, ...)
+void fixture_note(struct fixture *fixture, const char *format, ...)
 {
-	const size_t length = strlen(rig->log);
+	const size_t length = strlen(fixture->log);
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(rig->log + length, sizeof(rig->log) - length, format, arguments);
+	vsnprintf(fixture->log + length, sizeof(fixture->log) - length, format, arguments);
 	va_end(arguments);
 }
 
-#define note(...) rig_note(the_rig, __VA_ARGS__)
+#define note(...) fixture_note(the_fixture, __VA_ARGS__)
 
 /* ---- sessions ---- */
 
 int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
 			  void *owner, struct netlink_sessions **out, struct fault *fault)
 {
-	the_rig->sessions_events = events;
-	the_rig->owner = owner;
-	*out = (struct netlink_sessions *)the_rig;
+	the_fixture->sessions_events = events;
+	the_fixture->owner = owner;
+	*out = (struct netlink_sessions *)the_fixture;
 	return 0;
 }
 
@@ -52,8 +52,8 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 			    const struct iscsi_negotiated *negotiated, int fd, struct fault *fault)
 {
 	note("attach %u; ", config->session_id);
-	if (the_rig->refusal < 0)
-		return fault_set(fault, the_rig->refusal, "refused");
+	if (the_fixture->refusal < 0)
+		return fault_set(fault, the_fixture->refusal, "refused");
 	return 0;
 }
 
@@ -89,8 +89,8 @@ void netlink_sessions_found(struct netlink_sessions *sessions,
 			    void (*visit)(void *owner, const struct plane_found *found),
 			    void *owner)
 {
-	for (size_t i = 0; i < the_rig->found_count; i++)
-		visit(owner, &the_rig->found[i]);
+	for (size_t i = 0; i < the_fixture->found_count; i++)
+		visit(owner, &the_fixture->found[i]);
 }
 
 int netlink_sessions_adopt(struct netlink_sessions *sessions,
@@ -98,7 +98,7 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 			   struct fault *fault)
 {
 	note("adopt %u of %u; ", config->session_id, key);
-	the_rig->has_host[config->session_id] = true;
+	the_fixture->has_host[config->session_id] = true;
 	return 0;
 }
 
@@ -133,14 +133,14 @@ bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t ses
 			   uint32_t *host)
 {
 	*host = 100 + session_id;
-	return session_id < RIG_HOSTS && the_rig->has_host[session_id];
+	return session_id < FIXTURE_HOSTS && the_fixture->has_host[session_id];
 }
 
 bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t session_id,
 			  uint32_t *sid)
 {
 	*sid = 40 + session_id;
-	return session_id < RIG_HOSTS && the_rig->has_host[session_id];
+	return session_id < FIXTURE_HOSTS && the_fixture->has_host[session_id];
 }
 
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s)
@@ -151,7 +151,7 @@ void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_i
 uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
 					   uint32_t session_id)
 {
-	return the_rig->recovery_timeout_s;
+	return the_fixture->recovery_timeout_s;
 }
 
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
@@ -166,8 +166,8 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	       const struct disks_events *events, void *owner, struct disks **out,
 	       struct fault *fault)
 {
-	the_rig->disks_events = events;
-	*out = (struct disks *)the_rig;
+	the_fixture->disks_events = events;
+	*out = (struct disks *)the_fixture;
 	return 0;
 }
 
@@ -185,10 +185,10 @@ void disks_execute(struct disks *disks, const struct disk_port *port, struct pla
 	note("execute %u:%llu; ", port->host, (unsigned long long)command->lun);
 }
 
-static struct rig_disk *disk_at(const struct disk_port *port, uint64_t lun)
+static struct fixture_disk *disk_at(const struct disk_port *port, uint64_t lun)
 {
-	for (size_t i = 0; i < RIG_DISKS; i++) {
-		struct rig_disk *disk = &the_rig->disks[i];
+	for (size_t i = 0; i < FIXTURE_DISKS; i++) {
+		struct fixture_disk *disk = &the_fixture->disks[i];
 
 		if (disk->there && disk->disk.port.host == port->host && disk->disk.lun == lun)
 			return disk;
@@ -199,7 +199,7 @@ static struct rig_disk *disk_at(const struct disk_port *port, uint64_t lun)
 bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		struct disk *out)
 {
-	const struct rig_disk *disk = disk_at(port, lun);
+	const struct fixture_disk *disk = disk_at(port, lun);
 
 	if (disk)
 		*out = disk->disk;
@@ -213,10 +213,10 @@ bool disks_have(const struct disks *disks, const struct disk_port *port, uint64_
 
 bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out)
 {
-	if (device > RIG_DISKS) /* a disk of a transport that is not reported */
+	if (device > FIXTURE_DISKS) /* a disk of a transport that is not reported */
 		return false;
-	*out = the_rig->disks[device - 1].disk;
-	return the_rig->disks[device - 1].there;
+	*out = the_fixture->disks[device - 1].disk;
+	return the_fixture->disks[device - 1].there;
 }
 
 bool disks_identity(const struct disks *disks, const struct disk_port *port, uint64_t lun,
@@ -231,11 +231,12 @@ size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint6
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < RIG_DISKS; i++) {
-		if (!the_rig->disks[i].there || the_rig->disks[i].disk.port.host != port->host)
+	for (size_t i = 0; i < FIXTURE_DISKS; i++) {
+		if (!the_fixture->disks[i].there ||
+		    the_fixture->disks[i].disk.port.host != port->host)
 			continue;
 		if (count < max)
-			luns[count] = the_rig->disks[i].disk.lun;
+			luns[count] = the_fixture->disks[i].disk.lun;
 		count++;
 	}
 	return count;
@@ -244,17 +245,17 @@ size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint6
 void disks_visit_targets(const struct disks *disks,
 			 void (*visit)(void *owner, const struct disk_target *target), void *owner)
 {
-	if (the_rig->has_target)
-		visit(owner, &the_rig->target);
+	if (the_fixture->has_target)
+		visit(owner, &the_fixture->target);
 }
 
 size_t disks_of_lun(const struct disks *disks, dev_t device,
 		    bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
 		    size_t max)
 {
-	if (the_rig->other == 0 || !counts(owner, the_rig->other))
+	if (the_fixture->other == 0 || !counts(owner, the_fixture->other))
 		return 0;
-	others[0] = the_rig->other;
+	others[0] = the_fixture->other;
 	return 1;
 }
 
@@ -267,9 +268,9 @@ size_t disks_of_mark(const struct disks *disks, const char *mark,
 
 void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE])
 {
-	strcpy(mark, the_rig->other != 0 ? "naa.6001" : "");
+	strcpy(mark, the_fixture->other != 0 ? "naa.6001" : "");
 	if (mark[0])
-		rig_note(the_rig, "mark %s; ", mark);
+		fixture_note(the_fixture, "mark %s; ", mark);
 }
 
 bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE])
@@ -279,23 +280,23 @@ bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE])
 
 bool disks_claim_mark(struct disks *disks, const char *mark)
 {
-	rig_note(the_rig, "mark %s; ", mark);
+	fixture_note(the_fixture, "mark %s; ", mark);
 	return true;
 }
 
 bool holder_find(dev_t device, char *text, size_t size)
 {
-	return the_rig->other_is_used;
+	return the_fixture->other_is_used;
 }
 
 void disks_release_identity(struct disks *disks, const char *mark)
 {
-	rig_note(the_rig, "unmark %s; ", mark);
+	fixture_note(the_fixture, "unmark %s; ", mark);
 }
 
 void disks_retrigger_udev(struct disks *disks, dev_t device)
 {
-	rig_note(the_rig, "show %u; ", minor(device));
+	fixture_note(the_fixture, "show %u; ", minor(device));
 }
 
 void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lun)
@@ -346,22 +347,22 @@ void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint
 int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 {
 	note("open %u; ", (unsigned int)device);
-	return the_rig->disks[device - 1].opens;
+	return the_fixture->disks[device - 1].opens;
 }
 
 bool disks_is_plain(const struct disks *disks, dev_t device)
 {
-	return !the_rig->disks[device - 1].in_use;
+	return !the_fixture->disks[device - 1].in_use;
 }
 
 bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
 {
-	return the_rig->disks[device - 1].hidden_user;
+	return the_fixture->disks[device - 1].hidden_user;
 }
 
 void disks_ignore_writes(struct disks *disks, dev_t device)
 {
-	the_rig->disks[device - 1].hidden_user = false;
+	the_fixture->disks[device - 1].hidden_user = false;
 }
 
 void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
@@ -384,8 +385,8 @@ void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t
 int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_maps_events *events,
 		 void *owner, struct dm_maps **out, struct fault *fault)
 {
-	the_rig->maps_events = events;
-	*out = (struct dm_maps *)the_rig;
+	the_fixture->maps_events = events;
+	*out = (struct dm_maps *)the_fixture;
 	return 0;
 }
 
@@ -395,19 +396,19 @@ void dm_maps_close(struct dm_maps *maps)
 
 int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, struct fault *fault)
 {
-	if (the_rig->refusal < 0)
-		return fault_set(fault, the_rig->refusal, "refused");
-	the_rig->given[config->map_id] = *config;
-	memcpy(the_rig->given_paths[config->map_id], config->paths,
+	if (the_fixture->refusal < 0)
+		return fault_set(fault, the_fixture->refusal, "refused");
+	the_fixture->given[config->map_id] = *config;
+	memcpy(the_fixture->given_paths[config->map_id], config->paths,
 	       config->path_count * sizeof(*config->paths));
-	note("table %u: %s; ", config->map_id, rig_table(the_rig, config->map_id));
+	note("table %u: %s; ", config->map_id, fixture_table(the_fixture, config->map_id));
 	return 0;
 }
 
 void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force)
 {
 	note("%s %u; ", force ? "force out" : "remove", map_id);
-	the_rig->given[map_id].path_count = 0;
+	the_fixture->given[map_id].path_count = 0;
 }
 
 void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t count)
@@ -434,26 +435,26 @@ void dm_maps_device_removed(struct dm_maps *maps, dev_t device)
 
 bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 {
-	for (size_t i = 0; i < RIG_DISKS; i++)
-		if (the_rig->disks[i].disk.device == device)
-			return the_rig->disks[i].in_use;
+	for (size_t i = 0; i < FIXTURE_DISKS; i++)
+		if (the_fixture->disks[i].disk.device == device)
+			return the_fixture->disks[i].in_use;
 	return false;
 }
 
 bool dm_maps_may_write(const char *root, dev_t device)
 {
-	return the_rig->disks[device - 1].writes;
+	return the_fixture->disks[device - 1].writes;
 }
 
 bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 		     bool (*is_down)(void *owner, dev_t device), void *owner)
 {
-	return the_rig->disks[device - 1].stalled;
+	return the_fixture->disks[device - 1].stalled;
 }
 
 bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 {
-	return the_rig->disks[device - 1].held;
+	return the_fixture->disks[device - 1].held;
 }
 
 int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)
@@ -465,17 +466,17 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 
 bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device)
 {
-	for (size_t i = 0; i < the_rig->given[map_id].path_count; i++)
-		if (the_rig->given_paths[map_id][i].device == device)
+	for (size_t i = 0; i < the_fixture->given[map_id].path_count; i++)
+		if (the_fixture->given_paths[map_id][i].device == device)
 			return !dm_maps_device_held(maps, device);
 	return false;
 }
 
 bool dm_maps_have(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t device), void *owner)
 {
-	for (size_t map = 0; map < RIG_MAPS; map++)
-		for (size_t i = 0; i < the_rig->given[map].path_count; i++) {
-			const dev_t device = the_rig->given_paths[map][i].device;
+	for (size_t map = 0; map < FIXTURE_MAPS; map++)
+		for (size_t i = 0; i < the_fixture->given[map].path_count; i++) {
+			const dev_t device = the_fixture->given_paths[map][i].device;
 
 			if (!dm_maps_device_held(maps, device) && fits(owner, device))
 				return true;
@@ -513,12 +514,12 @@ bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t pa
 
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
 {
-	snprintf(name, 32, the_rig->refuses ? "" : "dm-%u", map_id);
+	snprintf(name, 32, the_fixture->refuses ? "" : "dm-%u", map_id);
 }
 
 bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 {
-	return !the_rig->refuses;
+	return !the_fixture->refuses;
 }
 
 void dm_maps_visit_found(const struct dm_maps *maps,
@@ -536,7 +537,7 @@ bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint6
 
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 {
-	return the_rig->no_found_maps ? NULL : "somebody";
+	return the_fixture->no_found_maps ? NULL : "somebody";
 }
 
 /* ---- conflicting services ---- */
@@ -544,15 +545,15 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 void conflict_detect(const char *root, struct conflict *out)
 {
 	memset(out, 0, sizeof(*out));
-	out->iscsid = the_rig->iscsid ? CONFLICT_RUNS : CONFLICT_ABSENT;
+	out->iscsid = the_fixture->iscsid ? CONFLICT_RUNS : CONFLICT_ABSENT;
 }
 
-int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault)
+int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault *fault)
 {
 	return 0;
 }
 
-const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports)
+const char *conflict_warning(const struct conflict *conflict, bool coexist, bool all_transports)
 {
 	return NULL;
 }
@@ -565,9 +566,9 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 	note("down %u %s; ", session_id, reason == PLANE_DOWN_LOGOUT ? "logout" : "lost");
 }
 
-static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
-	note("doubt %llu of %u; ", (unsigned long long)doubts, session_id);
+	note("doubt %llu of %u; ", (unsigned long long)revalidation_seq, session_id);
 }
 
 static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
@@ -579,7 +580,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			      const struct dsm_rule *rule)
 {
-	the_rig->rule = rule;
+	the_fixture->rule = rule;
 	note("verdict %u/%u on %u; ", map_id, path_id, nexus);
 }
 
@@ -631,7 +632,7 @@ static void on_session_hold_failed(void *owner, uint32_t session_id, const struc
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	note("found %s; ", found->name);
-	the_rig->keys[the_rig->key_count++] = found->key;
+	the_fixture->keys[the_fixture->key_count++] = found->key;
 }
 
 static void on_nexus_luns(void *owner, uint32_t session_id)
@@ -664,9 +665,9 @@ static const struct plane_events manager_events = {
 	.unit_attention = on_unit_attention,
 };
 
-/* ---- the rig ---- */
+/* ---- the fixture ---- */
 
-void rig_start(struct rig *rig, bool all_transports)
+void fixture_start(struct fixture *fixture, bool all_transports)
 {
 	const struct plane_config config = {
 		.run_dir = "/nowhere",
@@ -676,35 +677,36 @@ void rig_start(struct rig *rig, bool all_transports)
 	struct plane_config with_event = config;
 	struct fault fault = { 0 };
 
-	the_rig = rig;
-	assert_int_equal(sd_event_new(&rig->event), 0);
-	with_event.event = rig->event;
-	assert_int_equal(plane_kernel.open(&with_event, &rig->plane, &fault), 0);
+	the_fixture = fixture;
+	assert_int_equal(sd_event_new(&fixture->event), 0);
+	with_event.event = fixture->event;
+	assert_int_equal(plane_kernel.open(&with_event, &fixture->plane, &fault), 0);
 }
 
-void rig_stop(struct rig *rig)
+void fixture_stop(struct fixture *fixture)
 {
-	plane_kernel.close(rig->plane);
-	sd_event_unref(rig->event);
-	the_rig = NULL;
+	plane_kernel.close(fixture->plane);
+	sd_event_unref(fixture->event);
+	the_fixture = NULL;
 }
 
-void rig_turn(struct rig *rig)
+void fixture_turn(struct fixture *fixture)
 {
-	while (sd_event_run(rig->event, 0) > 0)
+	while (sd_event_run(fixture->event, 0) > 0)
 		;
 }
 
-void rig_run(struct rig *rig, uint32_t ms)
+void fixture_run(struct fixture *fixture, uint32_t ms)
 {
 	uint64_t now = 0, end = 0;
 
-	sd_event_now(rig->event, CLOCK_MONOTONIC, &now);
-	for (end = now + ms * 1000ULL; now < end; sd_event_now(rig->event, CLOCK_MONOTONIC, &now))
-		sd_event_run(rig->event, end - now);
+	sd_event_now(fixture->event, CLOCK_MONOTONIC, &now);
+	for (end = now + ms * 1000ULL; now < end;
+	     sd_event_now(fixture->event, CLOCK_MONOTONIC, &now))
+		sd_event_run(fixture->event, end - now);
 }
 
-static void attach(struct rig *rig, uint32_t id, uint32_t nexus, bool crowded)
+static void attach(struct fixture *fixture, uint32_t id, uint32_t nexus, bool crowded)
 {
 	const struct plane_session_config config = {
 		.session_id = id,
@@ -718,44 +720,46 @@ static void attach(struct rig *rig, uint32_t id, uint32_t nexus, bool crowded)
 	const struct iscsi_negotiated negotiated = { 0 };
 	struct fault fault = { 0 };
 
-	assert_int_equal(plane_kernel.session_attach(rig->plane, &config, &negotiated, -1, &fault),
+	assert_int_equal(plane_kernel.session_attach(fixture->plane, &config, &negotiated, -1,
+						     &fault),
 			 0);
 }
 
-void rig_attach(struct rig *rig, uint32_t id, uint32_t nexus)
+void fixture_attach(struct fixture *fixture, uint32_t id, uint32_t nexus)
 {
-	attach(rig, id, nexus, false);
+	attach(fixture, id, nexus, false);
 }
 
-void rig_attach_in_burst(struct rig *rig, uint32_t id, uint32_t nexus)
+void fixture_attach_in_burst(struct fixture *fixture, uint32_t id, uint32_t nexus)
 {
-	attach(rig, id, nexus, true);
+	attach(fixture, id, nexus, true);
 }
 
-void rig_attached(struct rig *rig, uint32_t id, uint32_t nexus)
+void fixture_attached(struct fixture *fixture, uint32_t id, uint32_t nexus)
 {
-	rig->has_host[id] = true;
-	rig->sessions_events->attached(rig->owner, id, nexus, 100 + id);
+	fixture->has_host[id] = true;
+	fixture->sessions_events->attached(fixture->owner, id, nexus, 100 + id);
 }
 
-void rig_up(struct rig *rig, uint32_t id, uint32_t nexus)
+void fixture_up(struct fixture *fixture, uint32_t id, uint32_t nexus)
 {
-	rig_attach(rig, id, nexus);
-	rig_attached(rig, id, nexus);
-	rig_turn(rig);
-	rig->log[0] = '\0';
+	fixture_attach(fixture, id, nexus);
+	fixture_attached(fixture, id, nexus);
+	fixture_turn(fixture);
+	fixture->log[0] = '\0';
 }
 
-void rig_down(struct rig *rig, uint32_t id, uint32_t nexus)
+void fixture_down(struct fixture *fixture, uint32_t id, uint32_t nexus)
 {
 	const struct fault fault = { .code = -ECONNRESET, .text = "reset" };
 
-	rig->sessions_events->down(rig->owner, id, nexus, PLANE_DOWN_RESET, &fault);
+	fixture->sessions_events->down(fixture->owner, id, nexus, PLANE_DOWN_RESET, &fault);
 }
 
-void rig_disk(struct rig *rig, size_t index, uint32_t id, uint64_t lun, uint64_t sectors)
+void fixture_disk(struct fixture *fixture, size_t index, uint32_t id, uint64_t lun,
+		  uint64_t sectors)
 {
-	struct rig_disk *disk = &rig->disks[index];
+	struct fixture_disk *disk = &fixture->disks[index];
 
 	disk->there = true;
 	disk->disk = (struct disk){
@@ -765,12 +769,12 @@ void rig_disk(struct rig *rig, size_t index, uint32_t id, uint64_t lun, uint64_t
 		.size_sectors = sectors,
 	};
 	snprintf(disk->disk.name, sizeof(disk->disk.name), "sd%c", (char)('a' + index));
-	rig->disks_events->changed(rig->owner, &disk->disk);
-	rig_turn(rig);
+	fixture->disks_events->changed(fixture->owner, &disk->disk);
+	fixture_turn(fixture);
 }
 
-struct plane_map_config rig_map(uint32_t map_id, struct plane_path *paths, size_t count,
-				uint64_t lun)
+struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, size_t count,
+				    uint64_t lun)
 {
 	for (size_t i = 0; i < count; i++)
 		paths[i] = (struct plane_path){
@@ -785,23 +789,23 @@ struct plane_map_config rig_map(uint32_t map_id, struct plane_path *paths, size_
 		.map_id = map_id,
 		.name = "map",
 		.identity = "wwid",
-		.unit = { .block_size = 4096, .capacity_blocks = 100 },
+		.lun = { .block_size = 4096, .capacity_blocks = 100 },
 		.no_path = PLANE_NO_PATH_QUEUE,
 		.paths = paths,
 		.path_count = count,
 	};
 }
 
-const char *rig_table(const struct rig *rig, uint32_t map_id)
+const char *fixture_table(const struct fixture *fixture, uint32_t map_id)
 {
 	static char text[2 * POLICY_PATHS_MAX + 1];
-	const struct dm_maps_config *given = &rig->given[map_id];
+	const struct dm_maps_config *given = &fixture->given[map_id];
 
 	snprintf(text, sizeof(text), "none");
 	for (size_t i = 0; i < given->path_count; i++)
 		snprintf(text + i, sizeof(text) - i, "%c",
-			 rig->given_paths[map_id][i].usable ? 'A'
-			 : rig->given_paths[map_id][i].away ? 'f'
-							    : 'F');
+			 fixture->given_paths[map_id][i].usable ? 'A'
+			 : fixture->given_paths[map_id][i].away ? 'f'
+								: 'F');
 	return text;
 }

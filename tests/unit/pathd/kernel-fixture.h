@@ -17,11 +17,11 @@
 #include "kernel/maps.h"
 #include "kernel/sessions.h"
 
-#define RIG_DISKS 80
-#define RIG_MAPS 4
-#define RIG_HOSTS 8
+#define FIXTURE_DISKS 80
+#define FIXTURE_MAPS 4
+#define FIXTURE_HOSTS 8
 
-struct rig_disk {
+struct fixture_disk {
 	bool there;
 	bool in_use;      /* result of dm_maps_use_device() */
 	bool held;        /* held by another user, so it is kept out of tables */
@@ -32,18 +32,18 @@ struct rig_disk {
 	struct disk disk;
 };
 
-struct rig {
+struct fixture {
 	sd_event *event;
 	struct plane *plane;
 	char log[4096];
-	struct rig_disk disks[RIG_DISKS];
+	struct fixture_disk disks[FIXTURE_DISKS];
 	dev_t other; /* a foreign disk of the same LUN; 0: none, and no LUN gets a claim marker */
 	bool other_is_used;
-	struct dm_maps_config given[RIG_MAPS]; /* indexed by map_id; paths are copies */
-	struct dm_maps_path given_paths[RIG_MAPS][POLICY_PATHS_MAX];
-	bool has_host[RIG_HOSTS];    /* indexed by session_id; the host is 100 + session_id */
-	uint32_t recovery_timeout_s; /* of every session before the data plane sets one */
-	struct plane_found found[2]; /* reported by netlink_sessions_found() */
+	struct dm_maps_config given[FIXTURE_MAPS]; /* indexed by map_id; paths are copies */
+	struct dm_maps_path given_paths[FIXTURE_MAPS][POLICY_PATHS_MAX];
+	bool has_host[FIXTURE_HOSTS]; /* indexed by session_id; the host is 100 + session_id */
+	uint32_t recovery_timeout_s;  /* of every session before the data plane sets one */
+	struct plane_found found[2];  /* reported by netlink_sessions_found() */
 	size_t found_count;
 	struct disk_target target; /* reported by disks_visit_targets() */
 	bool has_target;
@@ -61,41 +61,43 @@ struct rig {
 	void *owner;
 };
 
-/** Open the data plane. Only one rig can be active at a time. */
-void rig_start(struct rig *rig, bool all_transports);
-void rig_stop(struct rig *rig);
-/** Run the event loop until it is idle (rig_turn()) or for @ms (rig_run()). */
-void rig_turn(struct rig *rig);
-void rig_run(struct rig *rig, uint32_t ms);
+/** Open the data plane. Only one fixture can be active at a time. */
+void fixture_start(struct fixture *fixture, bool all_transports);
+void fixture_stop(struct fixture *fixture);
+/** Run the event loop until it is idle (fixture_turn()) or for @ms (fixture_run()). */
+void fixture_turn(struct fixture *fixture);
+void fixture_run(struct fixture *fixture, uint32_t ms);
 
 /** Assert that the log equals @expected, then clear it. */
-#define rig_assert_log(rig, expected)                        \
-	do {                                                 \
-		assert_string_equal((rig)->log, (expected)); \
-		(rig)->log[0] = '\0';                        \
+#define fixture_assert_log(fixture, expected)                    \
+	do {                                                     \
+		assert_string_equal((fixture)->log, (expected)); \
+		(fixture)->log[0] = '\0';                        \
 	} while (0)
-void rig_note(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void fixture_note(struct fixture *fixture, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 /**
- * Attach session @id as nexus @nexus. The kernel's queue does not run until rig_attached().
+ * Attach session @id as nexus @nexus. The kernel's queue does not run until fixture_attached().
  * Sessions 1 and 2 belong to the same target.
  */
-void rig_attach(struct rig *rig, uint32_t id, uint32_t nexus);
-/** Like rig_attach(), during a login burst. */
-void rig_attach_in_burst(struct rig *rig, uint32_t id, uint32_t nexus);
-void rig_attached(struct rig *rig, uint32_t id, uint32_t nexus);
-/** Call rig_attach() and rig_attached(), then clear the log. */
-void rig_up(struct rig *rig, uint32_t id, uint32_t nexus);
-void rig_down(struct rig *rig, uint32_t id, uint32_t nexus);
+void fixture_attach(struct fixture *fixture, uint32_t id, uint32_t nexus);
+/** Like fixture_attach(), during a login burst. */
+void fixture_attach_in_burst(struct fixture *fixture, uint32_t id, uint32_t nexus);
+void fixture_attached(struct fixture *fixture, uint32_t id, uint32_t nexus);
+/** Call fixture_attach() and fixture_attached(), then clear the log. */
+void fixture_up(struct fixture *fixture, uint32_t id, uint32_t nexus);
+void fixture_down(struct fixture *fixture, uint32_t id, uint32_t nexus);
 
 /** Create or update disk @index as LUN @lun of session @id, and call the changed() callback. */
-void rig_disk(struct rig *rig, size_t index, uint32_t id, uint64_t lun, uint64_t sectors);
+void fixture_disk(struct fixture *fixture, size_t index, uint32_t id, uint64_t lun,
+		  uint64_t sectors);
 
 /** Build a map with a path to @lun on each of the sessions 1 .. @count. Nexus = session id. */
-struct plane_map_config rig_map(uint32_t map_id, struct plane_path *paths, size_t count,
-				uint64_t lun);
+struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, size_t count,
+				    uint64_t lun);
 /**
  * Describe the last published table with one letter per path: A usable, F not usable, f not usable
  * and unavailable (->away). Returns "none" if the table has no paths.
  */
-const char *rig_table(const struct rig *rig, uint32_t map_id);
+const char *fixture_table(const struct fixture *fixture, uint32_t map_id);

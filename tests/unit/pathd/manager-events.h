@@ -19,13 +19,13 @@ static inline void count_if_named(void *owner, const struct manager_event *event
 }
 
 /** Return how often @event was reported. Prefer this to matching the text of an event. */
-static inline size_t count_events_of(struct rig *rig, enum event event)
+static inline size_t count_events_of(struct fixture *fixture, enum event event)
 {
 	struct named_event_count count = { .name = event_row(event, NULL, NULL)->name };
 	struct manager_subscription *subscription;
 
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_if_named, &count, &subscription,
-					   NULL),
+	assert_int_equal(manager_subscribe(fixture->manager, 0, count_if_named, &count,
+					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
 	return count.events;

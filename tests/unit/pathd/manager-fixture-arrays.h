@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Helpers for tests that use several targets with different names in one rig. */
+/* Helpers for tests that use several targets with different names in one fixture. */
 #pragma once
 
 #include <json-c/json.h>
@@ -12,51 +12,53 @@
 
 static const struct manager_login_options persistent = { .persistent = true };
 
-static inline bool has_one_up(struct rig *rig)
+static inline bool has_one_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 1;
+	return status_of(fixture).sessions_up == 1;
 }
 
-static inline bool has_two_up(struct rig *rig)
+static inline bool has_two_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 2;
+	return status_of(fixture).sessions_up == 2;
 }
 
-static inline bool has_three_up(struct rig *rig)
+static inline bool has_three_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 3;
+	return status_of(fixture).sessions_up == 3;
 }
 
-static inline void configure(struct rig *rig, const char *text)
+static inline void configure(struct fixture *fixture, const char *text)
 {
 	struct config *config = NULL;
 	struct fault fault = { 0 };
 
 	if (config_load_text("test.conf", text, &config, &fault) < 0)
 		fail_msg("%s", fault.text);
-	manager_reconfigure(rig->manager, config);
-	config_free(rig->config);
-	rig->config = config;
+	manager_reconfigure(fixture->manager, config);
+	config_free(fixture->config);
+	fixture->config = config;
 }
 
-/* Log in to @target through one portal. The rig's portals accept any target name. */
-static inline void log_in(struct rig *rig, const char *target, unsigned int portal,
+/* Log in to @target through one portal. The fixture's portals accept any target name. */
+static inline void log_in(struct fixture *fixture, const char *target, unsigned int portal,
 			  const struct manager_login_options *options)
 {
 	char address[32];
-	const char *const addresses[] = { rig_portal_name(rig, portal, address) };
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	const char *const addresses[] = { fixture_portal_name(fixture, portal, address) };
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_target_add(rig->manager, target, addresses, 1, NULL, &reply, NULL),
+	assert_int_equal(manager_target_add(fixture->manager, target, addresses, 1, NULL, &reply,
+					    NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, target, NULL, 0, options, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	rig_run(rig, NULL);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, target, NULL, 0, options, &reply, NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	fixture_run(fixture, NULL);
 }
 
 struct search {
@@ -73,10 +75,10 @@ static inline const char *list_item_field(struct json_object *list, size_t index
 }
 
 /** Return the name and WWID of the map with @target's LUN ("" if none), and the number of maps. */
-static inline struct search search(struct rig *rig, const char *target)
+static inline struct search search(struct fixture *fixture, const char *target)
 {
-	struct json_object *paths = manager_describe_paths(rig->manager, NULL, -1);
-	struct json_object *maps = manager_describe_maps(rig->manager, NULL);
+	struct json_object *paths = manager_describe_paths(fixture->manager, NULL, -1);
+	struct json_object *maps = manager_describe_maps(fixture->manager, NULL);
 	struct search result = { .maps = json_object_array_length(maps) };
 
 	for (size_t i = 0; i < json_object_array_length(paths); i++)
@@ -107,10 +109,10 @@ static inline void record_refusal(void *owner, const struct manager_refusal_view
 	strcpy(refusals->hint, view->hint);
 }
 
-static inline struct refusals refusals_of(struct rig *rig)
+static inline struct refusals refusals_of(struct fixture *fixture)
 {
 	struct refusals refusals = { 0 };
 
-	manager_visit_refusals(rig->manager, 32, record_refusal, &refusals);
+	manager_visit_refusals(fixture->manager, 32, record_refusal, &refusals);
 	return refusals;
 }

@@ -7,57 +7,58 @@
 #include "manager-events.h"
 #include "manager-fixture.h"
 
-static inline uint64_t now_us(const struct rig *rig)
+static inline uint64_t now_us(const struct fixture *fixture)
 {
 	uint64_t now;
 
-	sd_event_now(rig->event, CLOCK_MONOTONIC, &now);
+	sd_event_now(fixture->event, CLOCK_MONOTONIC, &now);
 	return now;
 }
 
 /* Deadlines are whole milliseconds, so a timer can fire up to 1 ms early. */
-#define assert_elapsed_ms(rig, since_us, ms) \
-	assert_in_range(now_us(rig) - (since_us), (ms)*1000ULL - 999, (ms)*1000ULL)
+#define assert_elapsed_ms(fixture, since_us, ms) \
+	assert_in_range(now_us(fixture) - (since_us), (ms)*1000ULL - 999, (ms)*1000ULL)
 
-static inline struct manager_status status_of(struct rig *rig)
+static inline struct manager_status status_of(struct fixture *fixture)
 {
 	struct manager_status status;
 
-	manager_status(rig->manager, &status);
+	manager_status(fixture->manager, &status);
 	return status;
 }
 
 /* Count the paths of the first map that belong to the current nexus of their session. */
-static inline size_t live_paths(struct rig *rig)
+static inline size_t live_paths(struct fixture *fixture)
 {
-	const struct rig_map *map = rig_map(rig, NULL);
+	const struct fixture_map *map = fixture_map(fixture, NULL);
 	size_t live = 0;
 
 	for (size_t i = 0; map && i < map->path_count; i++)
-		live += rig->sessions[map->paths[i].session_id].nexus == map->paths[i].nexus;
+		live += fixture->sessions[map->paths[i].session_id].nexus == map->paths[i].nexus;
 	return live;
 }
 
-static inline bool has_four_live_paths(struct rig *rig)
+static inline bool has_four_live_paths(struct fixture *fixture)
 {
-	return live_paths(rig) == 4 && rig_map(rig, NULL)->path_count == 4 &&
-	       status_of(rig).paths_usable == 4;
+	return live_paths(fixture) == 4 && fixture_map(fixture, NULL)->path_count == 4 &&
+	       status_of(fixture).paths_usable == 4;
 }
 
-static inline bool map_has_three_paths(struct rig *rig)
+static inline bool map_has_three_paths(struct fixture *fixture)
 {
-	return rig_map(rig, NULL)->path_count == 3;
+	return fixture_map(fixture, NULL)->path_count == 3;
 }
 
-static inline bool has_four_up(struct rig *rig)
+static inline bool has_four_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 4 && has_four_live_paths(rig);
+	return status_of(fixture).sessions_up == 4 && has_four_live_paths(fixture);
 }
 
 /** Restart the manager as if the host had rebooted: only persistent logins are restored. */
-static inline void reboot(struct rig *rig)
+static inline void reboot(struct fixture *fixture)
 {
-	rig_restart_changed(rig, "UPDATE logins SET boot = 'the one before' WHERE boot != ''");
+	fixture_restart_changed(fixture,
+				"UPDATE logins SET boot = 'the one before' WHERE boot != ''");
 }
 
 struct event_count {
@@ -74,13 +75,13 @@ static inline void count_matching(void *owner, const struct manager_event *event
 }
 
 /** Count the events of type @noun whose text contains @text. */
-static inline size_t events_about(struct rig *rig, const char *noun, const char *text)
+static inline size_t events_about(struct fixture *fixture, const char *noun, const char *text)
 {
 	struct manager_subscription *subscription;
 	struct event_count count = { .noun = noun, .text = text };
 
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_matching, &count, &subscription,
-					   NULL),
+	assert_int_equal(manager_subscribe(fixture->manager, 0, count_matching, &count,
+					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
 	return count.events;
@@ -95,12 +96,12 @@ static inline void count_drain_timeout(void *owner, const struct manager_event *
 }
 
 /** The number of write-drain-timeout events for objects of type @noun. */
-static inline size_t drain_timeouts(struct rig *rig, const char *noun)
+static inline size_t drain_timeouts(struct fixture *fixture, const char *noun)
 {
 	struct manager_subscription *subscription;
 	struct event_count count = { .noun = noun };
 
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_drain_timeout, &count,
+	assert_int_equal(manager_subscribe(fixture->manager, 0, count_drain_timeout, &count,
 					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
@@ -109,15 +110,15 @@ static inline size_t drain_timeouts(struct rig *rig, const char *noun)
 
 static inline int set_up(void **state)
 {
-	*state = rig_new();
+	*state = fixture_new();
 	return 0;
 }
 
 static inline int tear_down(void **state)
 {
-	rig_free(*state);
+	fixture_free(*state);
 	return 0;
 }
 
-/** Define a test that gets a new rig. */
+/** Define a test that gets a new fixture. */
 #define ROW(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)

@@ -27,22 +27,22 @@ static const struct idl_type *type_of(const struct idl *idl, const char *method,
 	return idl_method_find(idl, method)->out.fields[field].type.named;
 }
 
-size_t rig_check_interface(const char *method, size_t field, struct json_object *list)
+size_t fixture_check_interface(const char *method, size_t field, struct json_object *list)
 {
 	const size_t count = json_object_array_length(list);
-	struct idl_violation complaint;
+	struct idl_violation violation;
 	struct idl *idl = parse();
 
 	for (size_t i = 0; i < count; i++)
 		if (idl_check(type_of(idl, method, field), json_object_array_get_idx(list, i),
-			      &complaint) < 0)
-			fail_msg("%s: %s %s", method, complaint.parameter, complaint.reason);
+			      &violation) < 0)
+			fail_msg("%s: %s %s", method, violation.parameter, violation.reason);
 	json_object_put(list);
 	idl_free(idl);
 	return count;
 }
 
-bool rig_interface_has_value(const char *method, const char *member, const char *word)
+bool fixture_interface_has_value(const char *method, const char *member, const char *word)
 {
 	struct idl *idl = parse();
 	const struct idl_type *type = type_of(idl, method, 0);

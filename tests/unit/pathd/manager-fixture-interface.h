@@ -8,16 +8,16 @@
 struct json_object;
 
 /**
- * rig_check_interface - check that each object in @list has exactly the declared members.
+ * fixture_check_interface - check that each object in @list has exactly the declared members.
  * @field: zero-based index of the list among the output parameters of @method
  *
  * Releases @list and returns the number of objects in it. Fails the test if an object does not
  * match the interface.
  */
-size_t rig_check_interface(const char *method, size_t field, struct json_object *list);
+size_t fixture_check_interface(const char *method, size_t field, struct json_object *list);
 
 /**
- * rig_interface_has_value - check whether the interface allows the enum value @word for @member of
+ * fixture_interface_has_value - check whether the interface allows the enum value @word for @member of
  * the objects in the first output parameter of @method.
  */
-bool rig_interface_has_value(const char *method, const char *member, const char *word);
+bool fixture_interface_has_value(const char *method, const char *member, const char *word);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Makes the rig's fake data plane behave like the kernel data plane. It keeps sessions and maps
+ * Makes the fixture's fake data plane behave like the kernel data plane. It keeps sessions and maps
  * when it is closed, transfers the Login PDUs of existing sessions, has non-iSCSI ports, and can
  * refuse to remove a map.
  */
@@ -22,7 +22,7 @@
 
 #define BHS_BYTES 48
 
-static struct rig *the_rig;
+static struct fixture *the_fixture;
 
 static int on_turn(sd_event_source *source, void *owner);
 
@@ -30,25 +30,25 @@ static int on_turn(sd_event_source *source, void *owner);
 
 static int kernel_open(const struct plane_config *config, struct plane **out, struct fault *fault)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
+	struct fixture_kernel *kernel = &the_fixture->kernel;
 
-	assert_int_equal(config->all_transports, config_claims_others(the_rig->config));
-	assert_true(sd_event_add_defer(config->event, &kernel->turn, on_turn, the_rig) >= 0);
+	assert_int_equal(config->all_transports, config_claims_others(the_fixture->config));
+	assert_true(sd_event_add_defer(config->event, &kernel->turn, on_turn, the_fixture) >= 0);
 	sd_event_source_set_enabled(kernel->turn, SD_EVENT_OFF);
 	kernel->adoption_ends = 0;
-	return rig_plane.open(config, out, fault);
+	return fixture_plane.open(config, out, fault);
 }
 
-static void add_found_session(struct rig_kernel *kernel, const struct rig_session *session)
+static void add_found_session(struct fixture_kernel *kernel, const struct fixture_session *session)
 {
-	struct rig_found *left = &kernel->found[kernel->found_count++];
+	struct fixture_found *left = &kernel->found[kernel->found_count++];
 
-	assert_true(kernel->found_count <= RIG_FOUND_MAX);
+	assert_true(kernel->found_count <= FIXTURE_FOUND_MAX);
 	left->found = (struct plane_found){
 		.key = (uint32_t)kernel->found_count,
 		.kind = PLANE_FOUND_ISCSI,
 		.transport = "iscsi",
-		.ours = true,
+		.owned = true,
 		.running = session->nexus != 0,
 		.names = session->names,
 		.negotiated = session->negotiated,
@@ -59,13 +59,13 @@ static void add_found_session(struct rig_kernel *kernel, const struct rig_sessio
 }
 
 /* Append a port to ->found, which lists both iSCSI sessions and ports. */
-static struct rig_found *add_port(struct rig_kernel *kernel, const struct plane_found *found,
-				  unsigned int luns)
+static struct fixture_found *add_port(struct fixture_kernel *kernel,
+				      const struct plane_found *found, unsigned int luns)
 {
-	struct rig_found *port = &kernel->found[kernel->found_count++];
+	struct fixture_found *port = &kernel->found[kernel->found_count++];
 
-	assert_true(kernel->found_count <= RIG_FOUND_MAX);
-	*port = (struct rig_found){ .found = *found, .luns = luns };
+	assert_true(kernel->found_count <= FIXTURE_FOUND_MAX);
+	*port = (struct fixture_found){ .found = *found, .luns = luns };
 	return port;
 }
 
@@ -81,27 +81,29 @@ static struct plane_found describe_port(uint32_t key, const char *name)
 	return found;
 }
 
-void rig_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns)
+void fixture_port(struct fixture *fixture, uint32_t key, const char *name, unsigned int luns)
 {
 	const struct plane_found found = describe_port(key, name);
 
-	add_port(&rig->kernel, &found, luns);
+	add_port(&fixture->kernel, &found, luns);
 }
 
-void rig_hotplug_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns)
+void fixture_hotplug_port(struct fixture *fixture, uint32_t key, const char *name,
+			  unsigned int luns)
 {
 	const struct plane_found found = describe_port(key, name);
 
-	rig->events->nexus_found(rig->manager, &add_port(&rig->kernel, &found, luns)->found);
+	fixture->events->nexus_found(fixture->manager,
+				     &add_port(&fixture->kernel, &found, luns)->found);
 }
 
 static void kernel_close(struct plane *plane)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
-	struct rig_map maps[ARRAY_SIZE(the_rig->maps)];
+	struct fixture_kernel *kernel = &the_fixture->kernel;
+	struct fixture_map maps[ARRAY_SIZE(the_fixture->maps)];
 
-	for (size_t i = 0; i < RIG_SESSIONS; i++) {
-		struct rig_session *session = &the_rig->sessions[i];
+	for (size_t i = 0; i < FIXTURE_SESSIONS; i++) {
+		struct fixture_session *session = &the_fixture->sessions[i];
 
 		assert_null(session->login_events);
 		if (session->kept)
@@ -109,54 +111,54 @@ static void kernel_close(struct plane *plane)
 		if (session->is_port)
 			add_port(kernel, &session->found, session->luns);
 	}
-	memcpy(maps, the_rig->maps, sizeof(maps));
+	memcpy(maps, the_fixture->maps, sizeof(maps));
 	kernel->turn = sd_event_source_disable_unref(kernel->turn);
-	rig_plane.close(plane);
-	memcpy(the_rig->maps, maps, sizeof(maps));
+	fixture_plane.close(plane);
+	memcpy(the_fixture->maps, maps, sizeof(maps));
 	for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
-		the_rig->maps[i].id = 0;
-		the_rig->maps[i].publications = 0;
+		the_fixture->maps[i].id = 0;
+		the_fixture->maps[i].publications = 0;
 	}
 }
 
 static int kernel_attach(struct plane *plane, const struct plane_session_config *config,
 			 const struct iscsi_negotiated *negotiated, int fd, struct fault *fault)
 {
-	struct rig_session *session = &the_rig->sessions[config->session_id];
+	struct fixture_session *session = &the_fixture->sessions[config->session_id];
 
 	if (session->login_events) /* further PDUs belong to the session, not to the login */
 		session->login_io = sd_event_source_disable_unref(session->login_io);
 	session->kept = true;
 	session->names = *config->names;
 	session->negotiated = *negotiated;
-	return rig_plane.session_attach(plane, config, negotiated, fd, fault);
+	return fixture_plane.session_attach(plane, config, negotiated, fd, fault);
 }
 
 static void session_discard(struct plane *plane, uint32_t session_id)
 {
-	the_rig->sessions[session_id].kept = false;
-	if (the_rig->sessions[session_id].is_port)
-		the_rig->sessions[session_id].nexus = 0;
-	the_rig->sessions[session_id].is_port = false;
-	the_rig->sessions[session_id].luns = 0;
-	the_rig->sessions[session_id].forgets++;
+	the_fixture->sessions[session_id].kept = false;
+	if (the_fixture->sessions[session_id].is_port)
+		the_fixture->sessions[session_id].nexus = 0;
+	the_fixture->sessions[session_id].is_port = false;
+	the_fixture->sessions[session_id].luns = 0;
+	the_fixture->sessions[session_id].forgets++;
 }
 
 static void found(struct plane *plane, void (*visit)(void *owner, const struct plane_found *found),
 		  void *owner)
 {
-	for (size_t i = 0; i < the_rig->kernel.found_count; i++)
-		visit(owner, &the_rig->kernel.found[i].found);
+	for (size_t i = 0; i < the_fixture->kernel.found_count; i++)
+		visit(owner, &the_fixture->kernel.found[i].found);
 }
 
 static int nexus_adopt(struct plane *plane, const struct plane_session_config *config, uint32_t key,
 		       struct fault *fault)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
-	struct rig_session *session = &the_rig->sessions[config->session_id];
+	struct fixture_kernel *kernel = &the_fixture->kernel;
+	struct fixture_session *session = &the_fixture->sessions[config->session_id];
 
 	for (size_t i = 0; i < kernel->found_count; i++) {
-		struct rig_found *left = &kernel->found[i];
+		struct fixture_found *left = &kernel->found[i];
 
 		if (left->found.key != key)
 			continue;
@@ -181,9 +183,9 @@ static int nexus_adopt(struct plane *plane, const struct plane_session_config *c
 
 static void adoption_end(struct plane *plane)
 {
-	the_rig->kernel.adoption_ends++;
+	the_fixture->kernel.adoption_ends++;
 	/* Each entry has now been adopted by a session or abandoned. */
-	the_rig->kernel.found_count = 0;
+	the_fixture->kernel.found_count = 0;
 }
 
 /* ---- logins ---- */
@@ -195,7 +197,7 @@ static size_t pdu_bytes(const uint8_t *bhs)
 	return BHS_BYTES + data + pad4(data);
 }
 
-static void login_stop(struct rig_session *session)
+static void login_stop(struct fixture_session *session)
 {
 	session->login_io = sd_event_source_disable_unref(session->login_io);
 	session->login_events = NULL;
@@ -203,7 +205,7 @@ static void login_stop(struct rig_session *session)
 
 static int on_login_bytes(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
-	struct rig_session *session = owner;
+	struct fixture_session *session = owner;
 	const struct fault fault = { .code = -ECONNRESET,
 				     .text = "the rig's connection ended during login" };
 	size_t want = BHS_BYTES;
@@ -231,7 +233,7 @@ static int on_login_bytes(sd_event_source *source, int fd, uint32_t revents, voi
 static int login_open(struct plane *plane, uint32_t session_id, int fd,
 		      const struct plane_login_events *events, void *owner, struct fault *fault)
 {
-	struct rig_session *session = &the_rig->sessions[session_id];
+	struct fixture_session *session = &the_fixture->sessions[session_id];
 
 	if (!session->kept)
 		return fault_set(fault, -ENOENT, "the rig does not know the session");
@@ -242,14 +244,14 @@ static int login_open(struct plane *plane, uint32_t session_id, int fd,
 	session->login_owner = owner;
 	session->login_length = 0;
 	session->login_fd = fd;
-	assert_true(sd_event_add_io(the_rig->event, &session->login_io, fd, EPOLLIN, on_login_bytes,
-				    session) >= 0);
+	assert_true(sd_event_add_io(the_fixture->event, &session->login_io, fd, EPOLLIN,
+				    on_login_bytes, session) >= 0);
 	return 0;
 }
 
 static int login_send(struct plane *plane, uint32_t session_id, const uint8_t *pdu, size_t length)
 {
-	const struct rig_session *session = &the_rig->sessions[session_id];
+	const struct fixture_session *session = &the_fixture->sessions[session_id];
 
 	assert_non_null(session->login_events);
 	assert_true(length >= BHS_BYTES && length == pdu_bytes(pdu));
@@ -259,8 +261,8 @@ static int login_send(struct plane *plane, uint32_t session_id, const uint8_t *p
 
 static void login_close(struct plane *plane, uint32_t session_id)
 {
-	assert_non_null(the_rig->sessions[session_id].login_events);
-	login_stop(&the_rig->sessions[session_id]);
+	assert_non_null(the_fixture->sessions[session_id].login_events);
+	login_stop(&the_fixture->sessions[session_id]);
 }
 
 /* ---- LUNs and maps ---- */
@@ -269,8 +271,8 @@ static size_t nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *lun
 {
 	size_t count = 0;
 
-	for (uint64_t lun = 0; lun < RIG_PORT_LUNS; lun++) {
-		if (!(the_rig->sessions[session_id].luns & (1U << lun)))
+	for (uint64_t lun = 0; lun < FIXTURE_PORT_LUNS; lun++) {
+		if (!(the_fixture->sessions[session_id].luns & (1U << lun)))
 			continue;
 		if (count < max)
 			luns[count] = lun << 48;
@@ -281,11 +283,12 @@ static size_t nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *lun
 
 static void lun_delete(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	const struct rig_map *map;
+	const struct fixture_map *map;
 
-	the_rig->kernel.lun_deletes++;
-	the_rig->sessions[session_id].luns &= ~(1U << (lun >> 48));
-	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
+	the_fixture->kernel.lun_deletes++;
+	the_fixture->sessions[session_id].luns &= ~(1U << (lun >> 48));
+	for (map = the_fixture->maps; map < the_fixture->maps + ARRAY_SIZE(the_fixture->maps);
+	     map++)
 		for (size_t i = 0; map->present && i < map->path_count; i++)
 			assert_false(map->paths[i].session_id == session_id &&
 				     map->paths[i].lun == lun);
@@ -293,7 +296,7 @@ static void lun_delete(struct plane *plane, uint32_t session_id, uint64_t lun)
 
 static bool lun_is_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	return !((the_rig->sessions[session_id].luns | the_rig->kernel.ending_luns) &
+	return !((the_fixture->sessions[session_id].luns | the_fixture->kernel.ending_luns) &
 		 (1U << (lun >> 48)));
 }
 
@@ -315,32 +318,33 @@ static void lun_device_name(struct plane *plane, uint32_t session_id, uint64_t l
 
 static void lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])
 {
-	snprintf(text, 264, "%s", the_rig->kernel.udev_identity);
+	snprintf(text, 264, "%s", the_fixture->kernel.udev_identity);
 }
 
 static void map_device(struct plane *plane, uint32_t map_id, char name[32])
 {
 	name[0] = '\0';
-	if (!the_rig->kernel.has_no_maps)
+	if (!the_fixture->kernel.has_no_maps)
 		snprintf(name, 32, "dm-%u", map_id);
 }
 
 static bool map_ready(struct plane *plane, uint32_t map_id)
 {
-	const bool missing = the_rig->kernel.has_no_nodes && the_rig->kernel.has_node != map_id;
+	const bool missing = the_fixture->kernel.has_no_nodes &&
+			     the_fixture->kernel.has_node != map_id;
 
-	the_rig->kernel.nodes_missed += missing;
+	the_fixture->kernel.nodes_missed += missing;
 	return !missing;
 }
 
 static bool is_used(uint32_t map_id)
 {
-	return the_rig->kernel.used_map == 0 || the_rig->kernel.used_map == map_id;
+	return the_fixture->kernel.used_map == 0 || the_fixture->kernel.used_map == map_id;
 }
 
 static void map_refresh_clients(struct plane *plane, uint32_t map_id)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
+	struct fixture_kernel *kernel = &the_fixture->kernel;
 
 	kernel->looks++;
 	if (kernel->user_checks_hang)
@@ -350,17 +354,18 @@ static void map_refresh_clients(struct plane *plane, uint32_t map_id)
 }
 
 /* Return true if a previous daemon created the map. */
-static bool is_preexisting(const struct rig_map *map)
+static bool is_preexisting(const struct fixture_map *map)
 {
 	return map->present && map->id == 0;
 }
 
 static bool map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX])
 {
-	const struct rig_map *map;
+	const struct fixture_map *map;
 
-	snprintf(name, PLANE_NAME_MAX, "%s", the_rig->kernel.found_name);
-	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
+	snprintf(name, PLANE_NAME_MAX, "%s", the_fixture->kernel.found_name);
+	for (map = the_fixture->maps; map < the_fixture->maps + ARRAY_SIZE(the_fixture->maps);
+	     map++)
 		if (is_preexisting(map) && strcmp(map->identity, identity) == 0)
 			snprintf(name, PLANE_NAME_MAX, "%s", map->name);
 	return name[0] != '\0';
@@ -369,13 +374,14 @@ static bool map_found(struct plane *plane, const char *identity, char name[PLANE
 static bool map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
 			    bool *read_only)
 {
-	const struct rig_map *map;
+	const struct fixture_map *map;
 
-	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++) {
+	for (map = the_fixture->maps; map < the_fixture->maps + ARRAY_SIZE(the_fixture->maps);
+	     map++) {
 		if (!is_preexisting(map) || strcmp(map->identity, identity) != 0)
 			continue;
 		*size_bytes = map->blocks * 512;
-		*read_only = map->unit.read_only;
+		*read_only = map->lun.read_only;
 		return true;
 	}
 	return false;
@@ -385,10 +391,11 @@ static bool map_found_table(struct plane *plane, const char *identity, uint64_t 
 static void lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 			 char identity[PLANE_NAME_MAX])
 {
-	const struct rig_map *map;
+	const struct fixture_map *map;
 
 	identity[0] = '\0';
-	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
+	for (map = the_fixture->maps; map < the_fixture->maps + ARRAY_SIZE(the_fixture->maps);
+	     map++)
 		for (size_t i = 0; is_preexisting(map) && i < map->path_count + map->idle_count;
 		     i++) {
 			const struct plane_path *path =
@@ -400,12 +407,12 @@ static void lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 		}
 }
 
-static bool unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
+static bool lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	const struct rig_map *map = rig_map(the_rig, NULL);
+	const struct fixture_map *map = fixture_map(the_fixture, NULL);
 
 	for (size_t i = 0; map && i < map->path_count; i++)
-		if (the_rig->sessions[map->paths[i].session_id].nexus != 0)
+		if (the_fixture->sessions[map->paths[i].session_id].nexus != 0)
 			return false;
 	return map != NULL;
 }
@@ -413,57 +420,57 @@ static bool unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 static void map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms)
 {
-	assert_int_equal(no_path, system_maps_have(&the_rig->system_maps, identity)
+	assert_int_equal(no_path, system_maps_have(&the_fixture->system_maps, identity)
 					  ? PLANE_NO_PATH_QUEUE
 					  : PLANE_NO_PATH_TIMEOUT);
-	the_rig->kernel.expected_maps++;
-	the_rig->kernel.expected_timeout_ms = no_path_timeout_ms;
+	the_fixture->kernel.expected_maps++;
+	the_fixture->kernel.expected_timeout_ms = no_path_timeout_ms;
 }
 
 static void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
+	struct fixture_kernel *kernel = &the_fixture->kernel;
 
 	kernel->removals[kernel->removal_count++] = map_id;
 	if (!kernel->map_in_use || force || !is_used(map_id))
-		rig_plane.map_remove(plane, map_id, force);
+		fixture_plane.map_remove(plane, map_id, force);
 	sd_event_source_set_enabled(kernel->turn, SD_EVENT_ONESHOT);
 }
 
 static int on_turn(sd_event_source *source, void *owner)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
+	struct fixture_kernel *kernel = &the_fixture->kernel;
 	const struct fault in_use = { .code = -EBUSY, .text = "something has it open" };
 
 	if (kernel->removals_hang)
 		return 0;
 	for (size_t i = 0; i < kernel->removal_count; i++) {
-		if (rig_map_by_id(the_rig, kernel->removals[i]))
-			the_rig->events->map_remove_failed(the_rig->manager, kernel->removals[i],
-							   &in_use);
+		if (fixture_map_by_id(the_fixture, kernel->removals[i]))
+			the_fixture->events->map_remove_failed(the_fixture->manager,
+							       kernel->removals[i], &in_use);
 		else
-			the_rig->events->map_gone(the_rig->manager, kernel->removals[i]);
+			the_fixture->events->map_gone(the_fixture->manager, kernel->removals[i]);
 	}
 	kernel->removal_count = 0;
 	if (kernel->looked_count > 0 && kernel->looks == kernel->users_close_after)
 		kernel->users = 0;
 	for (size_t i = 0; i < kernel->looked_count; i++)
-		the_rig->events->map_clients(the_rig->manager, kernel->looked_at[i],
-					     is_used(kernel->looked_at[i]) ? kernel->users : 0);
+		the_fixture->events->map_clients(the_fixture->manager, kernel->looked_at[i],
+						 is_used(kernel->looked_at[i]) ? kernel->users : 0);
 	kernel->looked_count = 0;
 	return 0;
 }
 
 static void lun_expect(struct plane *plane, const char *identity, bool expected)
 {
-	snprintf(the_rig->kernel.expected_wwid, sizeof(the_rig->kernel.expected_wwid), "%s",
+	snprintf(the_fixture->kernel.expected_wwid, sizeof(the_fixture->kernel.expected_wwid), "%s",
 		 expected ? identity : "");
 }
 
 static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun,
 		       uint64_t since_ms, struct fault *fault)
 {
-	struct rig_kernel *kernel = &the_rig->kernel;
+	struct fixture_kernel *kernel = &the_fixture->kernel;
 
 	if (kernel->disks_unknown > 0) {
 		kernel->disks_unknown--;
@@ -476,40 +483,40 @@ static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 	return fault_set(fault, -EBUSY, "sdb is mounted at /mnt");
 }
 
-void rig_make_kernel_plane(struct rig *rig)
+void fixture_make_kernel_plane(struct fixture *fixture)
 {
-	the_rig = rig;
-	rig->ops = rig_plane;
-	rig->ops.halt = NULL;
-	rig->no_unacked_writes = true;
-	rig->ops.open = kernel_open;
-	rig->ops.close = kernel_close;
-	rig->ops.session_attach = kernel_attach;
-	rig->ops.session_discard = session_discard;
-	rig->ops.found = found;
-	rig->ops.nexus_adopt = nexus_adopt;
-	rig->ops.adoption_end = adoption_end;
-	rig->ops.login_open = login_open;
-	rig->ops.login_send = login_send;
-	rig->ops.login_close = login_close;
-	rig->ops.nexus_luns = nexus_luns;
-	rig->ops.lun_delete = lun_delete;
-	rig->ops.lun_delete_unused = lun_delete;
-	rig->ops.lun_is_gone = lun_is_gone;
-	rig->ops.session_device = session_device;
-	rig->ops.session_sid = session_sid;
-	rig->ops.lun_device_name = lun_device_name;
-	rig->ops.lun_udev_serial = lun_udev_serial;
-	rig->ops.map_device = map_device;
-	rig->ops.map_ready = map_ready;
-	rig->ops.map_ready_ms = 4000;
-	rig->ops.map_remove = kernel_map_remove;
-	rig->ops.map_refresh_clients = map_refresh_clients;
-	rig->ops.check_disks = check_disks;
-	rig->ops.map_expect = map_expect;
-	rig->ops.lun_expect = lun_expect;
-	rig->ops.map_found = map_found;
-	rig->ops.map_found_table = map_found_table;
-	rig->ops.lun_map_wwid = lun_map_wwid;
-	rig->ops.unit_stalled = unit_stalled;
+	the_fixture = fixture;
+	fixture->ops = fixture_plane;
+	fixture->ops.halt = NULL;
+	fixture->no_unacked_writes = true;
+	fixture->ops.open = kernel_open;
+	fixture->ops.close = kernel_close;
+	fixture->ops.session_attach = kernel_attach;
+	fixture->ops.session_discard = session_discard;
+	fixture->ops.found = found;
+	fixture->ops.nexus_adopt = nexus_adopt;
+	fixture->ops.adoption_end = adoption_end;
+	fixture->ops.login_open = login_open;
+	fixture->ops.login_send = login_send;
+	fixture->ops.login_close = login_close;
+	fixture->ops.nexus_luns = nexus_luns;
+	fixture->ops.lun_delete = lun_delete;
+	fixture->ops.lun_delete_unused = lun_delete;
+	fixture->ops.lun_is_gone = lun_is_gone;
+	fixture->ops.session_device = session_device;
+	fixture->ops.session_sid = session_sid;
+	fixture->ops.lun_device_name = lun_device_name;
+	fixture->ops.lun_udev_serial = lun_udev_serial;
+	fixture->ops.map_device = map_device;
+	fixture->ops.map_ready = map_ready;
+	fixture->ops.map_ready_ms = 4000;
+	fixture->ops.map_remove = kernel_map_remove;
+	fixture->ops.map_refresh_clients = map_refresh_clients;
+	fixture->ops.check_disks = check_disks;
+	fixture->ops.map_expect = map_expect;
+	fixture->ops.lun_expect = lun_expect;
+	fixture->ops.map_found = map_found;
+	fixture->ops.map_found_table = map_found_table;
+	fixture->ops.lun_map_wwid = lun_map_wwid;
+	fixture->ops.lun_stalled = lun_stalled;
 }

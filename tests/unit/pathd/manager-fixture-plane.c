@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The rig's fake data plane. It completes SCSI commands in the next event loop iteration. */
+/* The fixture's fake data plane. It completes SCSI commands in the next event loop iteration. */
 #include "manager-fixture-internal.h"
 
 #include <errno.h>
@@ -22,35 +22,37 @@ struct pending_command {
 };
 
 struct plane {
-	struct rig *rig;
+	struct fixture *fixture;
 	sd_event_source *source;
 	struct pending_command *first;
 	struct pending_command **last;
-	uint32_t doubted; /* session that the manager wants revalidated; 0: none */
-	uint32_t downs[RIG_SESSIONS];
-	enum plane_down reasons[RIG_SESSIONS];
+	uint32_t needs_revalidation; /* session that the manager wants revalidated; 0: none */
+	uint32_t downs[FIXTURE_SESSIONS];
+	enum plane_down reasons[FIXTURE_SESSIONS];
 	size_t down_count;
 };
 
-static struct rig *the_rig;
+static struct fixture *the_fixture;
 
-void rig_plane_set_rig(struct rig *rig)
+void fixture_plane_set_fixture(struct fixture *fixture)
 {
-	the_rig = rig;
+	the_fixture = fixture;
 }
 
-void rig_report_lun_change(struct rig *rig, uint32_t session_id)
+void fixture_report_lun_change(struct fixture *fixture, uint32_t session_id)
 {
-	rig->events->session_luns_suspect(rig->manager, session_id, ++rig->doubts);
+	fixture->events->session_luns_suspect(fixture->manager, session_id,
+					      ++fixture->revalidation_seq);
 }
 
 /* ---- SCSI ---- */
 
-static struct rig_lun *lun_at(struct rig *rig, uint64_t lun)
+static struct fixture_lun *lun_at(struct fixture *fixture, uint64_t lun)
 {
 	const uint64_t number = lun >> 48;
 
-	return number < RIG_LUNS && rig->units[number].present ? &rig->units[number] : NULL;
+	return number < FIXTURE_LUNS && fixture->luns[number].present ? &fixture->luns[number]
+								      : NULL;
 }
 
 static void sense(struct plane_result *result, uint8_t key, uint8_t asc, uint8_t ascq)
@@ -65,26 +67,27 @@ static void sense(struct plane_result *result, uint8_t key, uint8_t asc, uint8_t
 	result->sense[13] = ascq;
 }
 
-static bool initiator_sees_luns(const struct rig *rig, const struct rig_session *session)
+static bool initiator_sees_luns(const struct fixture *fixture,
+				const struct fixture_session *session)
 {
-	return !rig->shown_to || strcmp(rig->shown_to, session->names.initiator_name) == 0;
+	return !fixture->shown_to || strcmp(fixture->shown_to, session->names.initiator_name) == 0;
 }
 
-static bool is_hidden(const struct rig_view *view, uint64_t number)
+static bool is_hidden(const struct fixture_view *view, uint64_t number)
 {
 	return number < 32 && (view->hidden_luns >> number & 1);
 }
 
-static size_t report_luns(const struct rig *rig, const struct rig_view *view, bool shown,
-			  uint8_t *data)
+static size_t report_luns(const struct fixture *fixture, const struct fixture_view *view,
+			  bool shown, uint8_t *data)
 {
 	size_t count = 0;
 
-	for (uint64_t lun = 1000; lun < 1000 + rig->empty_luns; lun++)
+	for (uint64_t lun = 1000; lun < 1000 + fixture->empty_luns; lun++)
 		put_be64(data + 8 + 8 * count++, lun << 48);
-	for (uint64_t lun = 0; lun < RIG_LUNS; lun++)
-		if ((rig->units[lun].present && shown && !is_hidden(view, lun)) ||
-		    (lun == 0 && rig->lists_lun_0))
+	for (uint64_t lun = 0; lun < FIXTURE_LUNS; lun++)
+		if ((fixture->luns[lun].present && shown && !is_hidden(view, lun)) ||
+		    (lun == 0 && fixture->lists_lun_0))
 			put_be64(data + 8 + 8 * count++, lun << 48);
 	put_be32(data, (uint32_t)(8 * count));
 	return 8 + 8 * count;
@@ -108,12 +111,12 @@ static size_t add_port(uint8_t *data, size_t length, uint32_t session_id)
 	return length;
 }
 
-static size_t report_groups(const struct rig *rig, uint8_t *data)
+static size_t report_groups(const struct fixture *fixture, uint8_t *data)
 {
 	size_t length = 4;
 
-	for (uint16_t group = 1; group <= RIG_PORTALS; group++) {
-		data[length] = rig->alua_states[group];
+	for (uint16_t group = 1; group <= FIXTURE_PORTALS; group++) {
+		data[length] = fixture->alua_states[group];
 		data[length + 1] = 0x8f;
 		put_be16(data + length + 2, group);
 		data[length + 7] = 1;
@@ -124,20 +127,20 @@ static size_t report_groups(const struct rig *rig, uint8_t *data)
 	return length;
 }
 
-static size_t inquiry(const struct rig *rig, const struct rig_lun *unit,
+static size_t inquiry(const struct fixture *fixture, const struct fixture_lun *lun,
 		      const struct plane_command *command, uint8_t *data)
 {
 	const uint8_t *cdb = command->cdb;
 
 	if (!(cdb[1] & 1)) {
-		data[0] = unit->device_type;
+		data[0] = lun->device_type;
 		data[2] = 6;
 		data[3] = 2;
 		data[4] = 31;
-		data[5] = rig->alua_explicit ? 0x20 : rig->alua ? 0x10 : 0;
+		data[5] = fixture->alua_explicit ? 0x20 : fixture->alua ? 0x10 : 0;
 		memcpy(data + 8, "EXAMPLE RIG DISK        1.00", 28);
-		if (unit->product)
-			memcpy(data + 16, unit->product, 16);
+		if (lun->product)
+			memcpy(data + 16, lun->product, 16);
 		return 36;
 	}
 	data[1] = cdb[2];
@@ -151,26 +154,27 @@ static size_t inquiry(const struct rig *rig, const struct rig_lun *unit,
 	if (cdb[2] == 0x80) {
 		put_be16(data + 2, 8);
 		memcpy(data + 4, "SERIAL00", 8);
-		data[11] = (uint8_t)('0' + unit->naa);
+		data[11] = (uint8_t)('0' + lun->naa);
 		return 12;
 	}
 	put_be16(data + 2, 20);
 	data[4] = 1; /* binary */
 	data[5] = 3; /* NAA, logical unit */
 	data[7] = 16;
-	put_be32(data + 8, unit->unregistered ? 0x60000000 : 0x60253850);
-	data[23] = unit->naa;
-	return rig->alua ? add_port(data, 24, command->session_id) : 24;
+	put_be32(data + 8, lun->unregistered ? 0x60000000 : 0x60253850);
+	data[23] = lun->naa;
+	return fixture->alua ? add_port(data, 24, command->session_id) : 24;
 }
 
-static size_t capacity(const struct rig_lun *unit, const struct rig_view *view, uint8_t *data)
+static size_t capacity(const struct fixture_lun *lun, const struct fixture_view *view,
+		       uint8_t *data)
 {
-	put_be64(data, (view->blocks ? view->blocks : unit->blocks) - 1);
+	put_be64(data, (view->blocks ? view->blocks : lun->blocks) - 1);
 	put_be32(data + 8, 512);
 	return 32;
 }
 
-static size_t mode_sense(const struct rig_view *view, uint8_t *data)
+static size_t mode_sense(const struct fixture_view *view, uint8_t *data)
 {
 	data[0] = 3;
 	data[2] = (view->write_protected ? 0x80 : 0) | (view->fua ? 0x10 : 0);
@@ -186,12 +190,12 @@ static size_t mode_sense(const struct rig_view *view, uint8_t *data)
  * Like the kernel data plane, create a disk on the first command to a LUN. Returns false if the
  * disk is missing and the command forbids creating it.
  */
-static bool find_disk(const struct rig *rig, struct rig_session *session,
+static bool find_disk(const struct fixture *fixture, struct fixture_session *session,
 		      const struct plane_command *command, bool is_there)
 {
 	const uint64_t number = command->lun >> 48;
 
-	if (!rig->ops.nexus_luns || session->is_port || number >= RIG_PORT_LUNS ||
+	if (!fixture->ops.nexus_luns || session->is_port || number >= FIXTURE_PORT_LUNS ||
 	    (session->luns >> number & 1) || (command->cdb[0] == SCSI_REPORT_LUNS && session->luns))
 		return true;
 	if (is_there && !command->no_new_disk)
@@ -199,96 +203,100 @@ static bool find_disk(const struct rig *rig, struct rig_session *session,
 	return !command->no_new_disk;
 }
 
-static void run_command(struct rig *rig, struct plane_command *command, struct plane_result *result)
+static void run_command(struct fixture *fixture, struct plane_command *command,
+			struct plane_result *result)
 {
-	struct rig_session *session = &rig->sessions[command->session_id];
-	struct rig_lun *unit = initiator_sees_luns(rig, session) ? lun_at(rig, command->lun) : NULL;
-	const struct rig_view *view = &rig->views[command->session_id];
+	struct fixture_session *session = &fixture->sessions[command->session_id];
+	struct fixture_lun *lun = initiator_sees_luns(fixture, session)
+					  ? lun_at(fixture, command->lun)
+					  : NULL;
+	const struct fixture_view *view = &fixture->views[command->session_id];
 	uint8_t data[8192] = { 0 };
 	size_t length = 0;
 
 	if (is_hidden(view, command->lun >> 48))
-		unit = NULL;
-	if (unit && (rig->other_unit & 1U << command->session_id))
-		unit = &rig->units[RIG_LUNS - 1];
-	rig->commands++;
-	rig->barriers += command->ordered;
-	if (session->nexus == 0 || !find_disk(rig, session, command, unit != NULL)) {
+		lun = NULL;
+	if (lun && (fixture->other_lun & 1U << command->session_id))
+		lun = &fixture->luns[FIXTURE_LUNS - 1];
+	fixture->commands++;
+	fixture->barriers += command->ordered;
+	if (session->nexus == 0 || !find_disk(fixture, session, command, lun != NULL)) {
 		result->outcome = PLANE_OUTCOME_NOT_SENT;
 		return;
 	}
-	rig->inquiries += command->cdb[0] == SCSI_INQUIRY;
-	if (command->cdb[0] == SCSI_REPORT_LUNS && rig->lists_lost > 0) {
-		rig->lists_lost--;
+	fixture->inquiries += command->cdb[0] == SCSI_INQUIRY;
+	if (command->cdb[0] == SCSI_REPORT_LUNS && fixture->lists_lost > 0) {
+		fixture->lists_lost--;
 		result->outcome = PLANE_OUTCOME_LOST;
 		return;
 	}
 	if (command->cdb[0] == SCSI_REPORT_LUNS) {
-		length = report_luns(rig, view, initiator_sees_luns(rig, session), data);
-		session->attention_due &= !rig->report_luns_clears_ua;
-		rig->lists++;
-	} else if (session->deaf || (unit && unit->timed_out)) {
+		length = report_luns(fixture, view, initiator_sees_luns(fixture, session), data);
+		session->attention_due &= !fixture->report_luns_clears_ua;
+		fixture->lists++;
+	} else if (session->deaf || (lun && lun->timed_out)) {
 		result->outcome = PLANE_OUTCOME_TIMEOUT;
 		return;
-	} else if (!unit) {
+	} else if (!lun) {
 		sense(result, 5, 0x25, 0);
 		return;
-	} else if (unit->busy_commands > 0) {
-		unit->busy_commands--;
+	} else if (lun->busy_commands > 0) {
+		lun->busy_commands--;
 		result->status = SCSI_BUSY;
 		return;
-	} else if (session->attention_due && unit->attention_asc != 0 &&
+	} else if (session->attention_due && lun->attention_asc != 0 &&
 		   command->cdb[0] != SCSI_INQUIRY) {
 		session->attention_due = false;
-		if (rig->kernel.reports_attentions)
-			rig->events->unit_attention(rig->manager, command->session_id, command->lun,
-						    unit->attention_asc, unit->attention_ascq);
-		if (unit->attention_asc == 0x3f && !command->bring_up)
-			rig_report_lun_change(rig, command->session_id);
-		sense(result, 6, unit->attention_asc, unit->attention_ascq);
+		if (fixture->kernel.reports_attentions)
+			fixture->events->unit_attention(fixture->manager, command->session_id,
+							command->lun, lun->attention_asc,
+							lun->attention_ascq);
+		if (lun->attention_asc == 0x3f && !command->bring_up)
+			fixture_report_lun_change(fixture, command->session_id);
+		sense(result, 6, lun->attention_asc, lun->attention_ascq);
 		return;
-	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) && unit->nameless) {
+	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) && lun->nameless) {
 		sense(result, 5, 0x24, 0);
 		return;
 	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) &&
-		   unit->busy_pages > 0) {
-		unit->busy_pages--;
+		   lun->busy_pages > 0) {
+		lun->busy_pages--;
 		result->status = SCSI_TASK_SET_FULL;
 		return;
 	} else if (command->cdb[0] == SCSI_INQUIRY) {
-		length = inquiry(rig, unit, command, data);
-	} else if (command->cdb[0] == SCSI_MAINTENANCE_IN && rig->alua &&
+		length = inquiry(fixture, lun, command, data);
+	} else if (command->cdb[0] == SCSI_MAINTENANCE_IN && fixture->alua &&
 		   (command->cdb[1] & 0xe0) == 0) {
-		length = report_groups(rig, data);
-	} else if (command->cdb[0] == SCSI_MAINTENANCE_OUT && rig->alua_explicit) {
-		rig->alua_states[command->session_id] = 0; /* optimized */
-		rig->switches++;
+		length = report_groups(fixture, data);
+	} else if (command->cdb[0] == SCSI_MAINTENANCE_OUT && fixture->alua_explicit) {
+		fixture->alua_states[command->session_id] = 0; /* optimized */
+		fixture->switches++;
 	} else if (command->cdb[0] == SCSI_SERVICE_ACTION_IN_16) {
-		length = capacity(unit, view, data);
+		length = capacity(lun, view, data);
 	} else if (command->cdb[0] == SCSI_MODE_SENSE_6 || command->cdb[0] == SCSI_MODE_SENSE_10) {
 		length = mode_sense(view, data);
 	} else if (command->cdb[0] == SCSI_READ_16) {
-		rig->reads += !command->ordered;
-		if (rig->foreign & 1U << command->session_id) {
+		fixture->reads += !command->ordered;
+		if (fixture->foreign & 1U << command->session_id) {
 			sense(result, 5, 0x94, 1);
 			return;
 		}
-		if (rig->alua_transitioning) {
+		if (fixture->alua_transitioning) {
 			sense(result, 2, 0x04, 0x0a);
 			return;
 		}
-		if (rig->reads_hang)
+		if (fixture->reads_hang)
 			result->outcome = PLANE_OUTCOME_TIMEOUT;
-		if (rig->reads_hang || rig->reads_fail) {
+		if (fixture->reads_hang || fixture->reads_fail) {
 			sense(result, 3, 0x11, 0);
 			return;
 		}
 		length = 512;
 	} else if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10) {
-		if (rig->foreign & 1U << command->session_id)
+		if (fixture->foreign & 1U << command->session_id)
 			sense(result, 5, 0x94, 1);
 		else
-			rig->flushes++;
+			fixture->flushes++;
 		return;
 	} else if (command->cdb[0] != SCSI_TEST_UNIT_READY) {
 		sense(result, 5, 0x20, 0);
@@ -300,48 +308,48 @@ static void run_command(struct rig *rig, struct plane_command *command, struct p
 		memcpy(command->data, data, result->transferred);
 }
 
-static void update_max_batch(struct rig *rig, const struct pending_command *pending)
+static void update_max_batch(struct fixture *fixture, const struct pending_command *pending)
 {
 	unsigned int out = 0;
 
 	for (; pending; pending = pending->next)
 		out += pending->command->session_id == 1;
-	if (out > rig->max_batch_commands)
-		rig->max_batch_commands = out;
+	if (out > fixture->max_batch_commands)
+		fixture->max_batch_commands = out;
 }
 
 static int on_turn(sd_event_source *source, void *owner)
 {
 	struct plane *plane = owner;
-	struct rig *rig = plane->rig;
+	struct fixture *fixture = plane->fixture;
 	struct pending_command *pending;
 
 	for (size_t i = 0; i < plane->down_count; i++) {
 		const uint32_t id = plane->downs[i];
-		const uint32_t nexus = rig->sessions[id].nexus;
+		const uint32_t nexus = fixture->sessions[id].nexus;
 		const struct fault fault = { .code = -ECONNRESET,
 					     .text = "the rig closed the connection" };
 
-		rig->sessions[id].nexus = 0;
-		rig->sessions[id].left = plane->reasons[i] == PLANE_DOWN_LOGOUT;
+		fixture->sessions[id].nexus = 0;
+		fixture->sessions[id].left = plane->reasons[i] == PLANE_DOWN_LOGOUT;
 		if (nexus != 0)
-			rig->events->session_down(rig->manager, id, nexus, plane->reasons[i],
-						  &fault);
+			fixture->events->session_down(fixture->manager, id, nexus,
+						      plane->reasons[i], &fault);
 	}
 	plane->down_count = 0;
-	if (plane->doubted != 0)
-		rig_report_lun_change(rig, plane->doubted);
-	plane->doubted = 0;
+	if (plane->needs_revalidation != 0)
+		fixture_report_lun_change(fixture, plane->needs_revalidation);
+	plane->needs_revalidation = 0;
 	/* Commands that the completion callbacks submit run in the next iteration. */
 	pending = plane->first;
 	plane->first = NULL;
 	plane->last = &plane->first;
-	update_max_batch(rig, pending);
+	update_max_batch(fixture, pending);
 	while (pending) {
 		struct plane_result result = { .outcome = PLANE_OUTCOME_RESPONSE };
 		struct pending_command *next = pending->next;
 
-		run_command(rig, pending->command, &result);
+		run_command(fixture, pending->command, &result);
 		pending->command->done(pending->command, &result);
 		free(pending);
 		pending = next;
@@ -356,9 +364,9 @@ static int plane_open(const struct plane_config *config, struct plane **out, str
 	struct plane *plane = calloc(1, sizeof(*plane));
 
 	assert_non_null(plane);
-	plane->rig = the_rig;
+	plane->fixture = the_fixture;
 	plane->last = &plane->first;
-	the_rig->events = config->events;
+	the_fixture->events = config->events;
 	assert_true(sd_event_add_defer(config->event, &plane->source, on_turn, plane) >= 0);
 	sd_event_source_set_enabled(plane->source, SD_EVENT_OFF);
 	*out = plane;
@@ -373,8 +381,8 @@ static void plane_close(struct plane *plane)
 		plane->first = pending->next;
 		free(pending);
 	}
-	memset(the_rig->sessions, 0, sizeof(the_rig->sessions));
-	memset(the_rig->maps, 0, sizeof(the_rig->maps));
+	memset(the_fixture->sessions, 0, sizeof(the_fixture->sessions));
+	memset(the_fixture->maps, 0, sizeof(the_fixture->maps));
 	sd_event_source_disable_unref(plane->source);
 	free(plane);
 }
@@ -382,10 +390,10 @@ static void plane_close(struct plane *plane)
 static int session_attach(struct plane *plane, const struct plane_session_config *config,
 			  const struct iscsi_negotiated *negotiated, int fd, struct fault *fault)
 {
-	struct rig_session *session = &plane->rig->sessions[config->session_id];
+	struct fixture_session *session = &plane->fixture->sessions[config->session_id];
 
 	close(fd);
-	assert_true(config->session_id < RIG_SESSIONS);
+	assert_true(config->session_id < FIXTURE_SESSIONS);
 	assert_int_equal(session->nexus, 0);
 	session->nexus = config->nexus;
 	session->names = *config->names;
@@ -399,8 +407,8 @@ static int session_attach(struct plane *plane, const struct plane_session_config
 static void session_retime(struct plane *plane, uint32_t session_id,
 			   const struct plane_session_timers *timers)
 {
-	plane->rig->sessions[session_id].path_timeout_ms = timers->path_timeout_ms;
-	plane->rig->sessions[session_id].retimes++;
+	plane->fixture->sessions[session_id].path_timeout_ms = timers->path_timeout_ms;
+	plane->fixture->sessions[session_id].retimes++;
 }
 
 static void report_down(struct plane *plane, uint32_t session_id, enum plane_down reason)
@@ -412,9 +420,9 @@ static void report_down(struct plane *plane, uint32_t session_id, enum plane_dow
 
 static void session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms)
 {
-	plane->rig->sessions[session_id].logouts++;
+	plane->fixture->sessions[session_id].logouts++;
 	report_down(plane, session_id,
-		    plane->rig->commands_hang ? PLANE_DOWN_DROPPED : PLANE_DOWN_LOGOUT);
+		    plane->fixture->commands_hang ? PLANE_DOWN_DROPPED : PLANE_DOWN_LOGOUT);
 }
 
 static void session_drop(struct plane *plane, uint32_t session_id)
@@ -425,7 +433,7 @@ static void session_drop(struct plane *plane, uint32_t session_id)
 static void session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			    const uint64_t *lun)
 {
-	plane->rig->sessions[session_id].proven = nexus;
+	plane->fixture->sessions[session_id].drained = nexus;
 }
 
 static void session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out)
@@ -434,49 +442,49 @@ static void session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 	 * Only an outstanding ORDERED read can be withdrawn. Otherwise it ends with the write
 	 * drain.
 	 */
-	assert_true(out || plane->rig->sessions[session_id].barrier);
-	plane->rig->sessions[session_id].barrier = out;
+	assert_true(out || plane->fixture->sessions[session_id].barrier);
+	plane->fixture->sessions[session_id].barrier = out;
 }
 
-/* Report unacknowledged writes to LUN 0, or to all LUNs, as the rig's settings specify. */
+/* Report unacknowledged writes to LUN 0, or to all LUNs, as the fixture's settings specify. */
 static size_t session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
 				   size_t max)
 {
-	const struct rig *rig = plane->rig;
+	const struct fixture *fixture = plane->fixture;
 	size_t count = 0;
 
-	for (size_t lun = 0; lun < RIG_LUNS; lun++)
-		if (lun == 0 || (rig->all_luns_unacked && rig->units[lun].present))
+	for (size_t lun = 0; lun < FIXTURE_LUNS; lun++)
+		if (lun == 0 || (fixture->all_luns_unacked && fixture->luns[lun].present))
 			luns[count++] = lun << 48;
-	return rig->no_unacked_writes || rig->sessions[session_id].left ? 0 : count;
+	return fixture->no_unacked_writes || fixture->sessions[session_id].left ? 0 : count;
 }
 
 static void session_revalidate(struct plane *plane, uint32_t session_id)
 {
-	plane->doubted = session_id;
+	plane->needs_revalidation = session_id;
 	sd_event_source_set_enabled(plane->source, SD_EVENT_ONESHOT);
 }
 
 static void execute(struct plane *plane, struct plane_command *command)
 {
-	struct rig_lun *unit = lun_at(plane->rig, command->lun);
+	struct fixture_lun *lun = lun_at(plane->fixture, command->lun);
 	struct pending_command *pending;
 
-	if (plane->rig->stall_ms > 0 && command->bring_up &&
+	if (plane->fixture->stall_ms > 0 && command->bring_up &&
 	    command->cdb[0] == SCSI_TEST_UNIT_READY) {
-		usleep(plane->rig->stall_ms * 1000);
-		plane->rig->stall_ms = 0;
+		usleep(plane->fixture->stall_ms * 1000);
+		plane->fixture->stall_ms = 0;
 	}
-	if (unit && (unit->silent || (unit->stuck && command->ordered))) {
-		unit->ignored++;
+	if (lun && (lun->silent || (lun->stuck && command->ordered))) {
+		lun->ignored++;
 		return;
 	}
 	if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 &&
-	    (plane->rig->flushes_hang & 1U << command->session_id)) {
-		plane->rig->flushes_out |= 1U << command->session_id;
+	    (plane->fixture->flushes_hang & 1U << command->session_id)) {
+		plane->fixture->flushes_out |= 1U << command->session_id;
 		return;
 	}
-	if (plane->rig->reads_wait && command->cdb[0] == SCSI_READ_16)
+	if (plane->fixture->reads_wait && command->cdb[0] == SCSI_READ_16)
 		return;
 	pending = calloc(1, sizeof(*pending));
 	assert_non_null(pending);
@@ -487,15 +495,16 @@ static void execute(struct plane *plane, struct plane_command *command)
 }
 
 /* Return the slot of this map, of a previous daemon's map with the same name, or a free slot. */
-static struct rig_map *map_slot_for(struct rig *rig, const struct plane_map_config *config)
+static struct fixture_map *map_slot_for(struct fixture *fixture,
+					const struct plane_map_config *config)
 {
-	struct rig_map *map = rig_map_by_id(rig, config->map_id);
+	struct fixture_map *map = fixture_map_by_id(fixture, config->map_id);
 
 	if (!map)
-		map = rig_map(rig, config->name);
-	for (size_t i = 0; !map && i < ARRAY_SIZE(rig->maps); i++)
-		if (!rig->maps[i].present)
-			map = &rig->maps[i];
+		map = fixture_map(fixture, config->name);
+	for (size_t i = 0; !map && i < ARRAY_SIZE(fixture->maps); i++)
+		if (!fixture->maps[i].present)
+			map = &fixture->maps[i];
 	assert_non_null(map);
 	return map;
 }
@@ -503,17 +512,17 @@ static struct rig_map *map_slot_for(struct rig *rig, const struct plane_map_conf
 static int map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault)
 {
-	struct rig_map *map = map_slot_for(plane->rig, config);
+	struct fixture_map *map = map_slot_for(plane->fixture, config);
 
-	assert_true(config->path_count <= RIG_PATHS);
+	assert_true(config->path_count <= FIXTURE_PATHS);
 	map->present = true;
 	map->id = config->map_id;
 	snprintf(map->name, sizeof(map->name), "%s", config->name);
 	snprintf(map->identity, sizeof(map->identity), "%s", config->identity);
 	snprintf(map->policy, sizeof(map->policy), "%s", config->policy->name);
 	map->no_path_timeout_ms = config->no_path_timeout_ms;
-	map->blocks = config->unit.capacity_blocks;
-	map->unit = config->unit;
+	map->blocks = config->lun.capacity_blocks;
+	map->lun = config->lun;
 	map->mismatched_count = 0;
 	map->blocked = config->blocked;
 	map->no_path = config->no_path;
@@ -538,18 +547,18 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 
 static void map_remove(struct plane *plane, uint32_t map_id, bool force)
 {
-	for (size_t i = 0; i < RIG_LUNS * 2; i++)
-		if (plane->rig->maps[i].present && plane->rig->maps[i].id == map_id)
-			plane->rig->maps[i].present = false;
+	for (size_t i = 0; i < FIXTURE_LUNS * 2; i++)
+		if (plane->fixture->maps[i].present && plane->fixture->maps[i].id == map_id)
+			plane->fixture->maps[i].present = false;
 }
 
 static bool session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
-	plane->rig->stats_read++;
+	plane->fixture->stats_read++;
 	memset(out, 0, sizeof(*out));
-	out->nexus = plane->rig->sessions[session_id].nexus;
-	out->unacked_lun_count = plane->rig->has_writes_in_flight;
-	out->time2wait_s = plane->rig->sessions[session_id].time2wait_s;
+	out->nexus = plane->fixture->sessions[session_id].nexus;
+	out->unacked_lun_count = plane->fixture->has_writes_in_flight;
+	out->time2wait_s = plane->fixture->sessions[session_id].time2wait_s;
 	return true;
 }
 
@@ -566,15 +575,15 @@ static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 static bool map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
 		      struct plane_map_stats *out)
 {
-	struct rig_map *map = rig_map_by_id(plane->rig, map_id);
+	struct fixture_map *map = fixture_map_by_id(plane->fixture, map_id);
 
-	plane->rig->stats_read++;
+	plane->fixture->stats_read++;
 	if (map)
 		map->resets += reset_longest;
 	return false;
 }
 
-const struct plane_ops rig_plane = {
+const struct plane_ops fixture_plane = {
 	.name = "rig",
 	.open = plane_open,
 	.close = plane_close,

@@ -6,7 +6,7 @@
 
 static inline int set_up_kernel(void **state)
 {
-	*state = rig_new_kernel(NULL);
+	*state = fixture_new_kernel(NULL);
 	return 0;
 }
 
@@ -21,30 +21,30 @@ static inline int set_up_kernel(void **state)
 #define BOTH_PLANES(function) ENGINE_ROW(function), KERNEL_ROW(function)
 
 /** Runs the event loop until @condition holds. Fails the test after 30 s. */
-#define RUN_UNTIL(rig, condition)                                                 \
+#define RUN_UNTIL(fixture, condition)                                             \
 	do {                                                                      \
-		const uint64_t limit_us_ = now_us(rig) + 30000000;                \
+		const uint64_t limit_us_ = now_us(fixture) + 30000000;            \
                                                                                   \
 		while (!(condition)) {                                            \
-			if (now_us(rig) > limit_us_)                              \
+			if (now_us(fixture) > limit_us_)                          \
 				fail_msg("timed out waiting for %s", #condition); \
-			assert_true(sd_event_run((rig)->event, 100000) >= 0);     \
+			assert_true(sd_event_run((fixture)->event, 100000) >= 0); \
 		}                                                                 \
 	} while (0)
 
 /** Runs `pathctl rescan` on one session, or on all if @session_id is 0. */
-static inline void rescan(struct rig *rig, uint32_t session_id)
+static inline void rescan(struct fixture *fixture, uint32_t session_id)
 {
 	const struct manager_session_selector which = {
 		.all = session_id == 0,
 		.has_session = session_id != 0,
 		.session_id = session_id,
 	};
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_rescan(rig->manager, &which, &reply, NULL), 0);
-	rig_wait(rig, &answer);
+	assert_int_equal(manager_rescan(fixture->manager, &which, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
 }
 
 struct named_events {
@@ -60,12 +60,12 @@ static inline void count_named(void *owner, const struct manager_event *event)
 }
 
 /** Counts the events with this name in pathd-events(7). */
-static inline size_t events_named(struct rig *rig, const char *name)
+static inline size_t events_named(struct fixture *fixture, const char *name)
 {
 	struct manager_subscription *subscription;
 	struct named_events events = { .name = name };
 
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_named, &events, &subscription,
+	assert_int_equal(manager_subscribe(fixture->manager, 0, count_named, &events, &subscription,
 					   NULL),
 			 0);
 	manager_unsubscribe(subscription);
@@ -73,27 +73,27 @@ static inline size_t events_named(struct rig *rig, const char *name)
 }
 
 /** Counts the usable paths in the table that this daemon has published for the only map. */
-static inline size_t published_paths(struct rig *rig)
+static inline size_t published_paths(struct fixture *fixture)
 {
-	const struct rig_map *map = rig_map(rig, NULL);
+	const struct fixture_map *map = fixture_map(fixture, NULL);
 
 	return map && map->id != 0 ? map->path_count : 0;
 }
 
 /** Drops a session and refuses its logins. Sessions are numbered from 1, portals from 0. */
-static inline void take_down(struct rig *rig, uint32_t session_id)
+static inline void take_down(struct fixture *fixture, uint32_t session_id)
 {
-	const size_t up = status_of(rig).sessions_up;
+	const size_t up = status_of(fixture).sessions_up;
 
-	rig->portals[session_id - 1].behavior = RIG_REFUSES;
-	rig_lose(rig, session_id, PLANE_DOWN_RESET);
-	RUN_UNTIL(rig, status_of(rig).sessions_up == up - 1);
-	rig_run(rig, NULL);
+	fixture->portals[session_id - 1].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, session_id, PLANE_DOWN_RESET);
+	RUN_UNTIL(fixture, status_of(fixture).sessions_up == up - 1);
+	fixture_run(fixture, NULL);
 }
 
-static inline void bring_up(struct rig *rig, uint32_t session_id)
+static inline void bring_up(struct fixture *fixture, uint32_t session_id)
 {
-	rig->portals[session_id - 1].behavior = RIG_PORTAL_ACCEPTS;
-	RUN_UNTIL(rig, strcmp(rig_session_field(rig, session_id, "state"), "up") == 0);
-	rig_run(rig, NULL);
+	fixture->portals[session_id - 1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	RUN_UNTIL(fixture, strcmp(fixture_session_field(fixture, session_id, "state"), "up") == 0);
+	fixture_run(fixture, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Wraps the rig's data plane and passes reservation commands and resets to simulated LUNs. */
+/* Wraps the fixture's data plane and passes reservation commands and resets to simulated LUNs. */
 #include "manager-fixture-reserve.h"
 
 #include <setjmp.h>
@@ -23,8 +23,8 @@ struct sent {
 	uint32_t nexus; /* nexus on which the command was sent */
 };
 
-/* plane_ops get no rig pointer; only one exists at a time */
-static struct rig_reserve *the_reserve;
+/* plane_ops get no fixture pointer; only one exists at a time */
+static struct fixture_reserve *the_reserve;
 
 /* ---- command execution ---- */
 
@@ -34,10 +34,10 @@ static bool is_pr_out(const struct plane_command *command)
 }
 
 /* Each new nexus of a session is a new login to each simulated LUN. */
-static uint32_t login_of(struct rig_reserve *reserve, unsigned int lun, uint32_t session_id)
+static uint32_t login_of(struct fixture_reserve *reserve, unsigned int lun, uint32_t session_id)
 {
-	const struct rig_session *session = &reserve->rig->sessions[session_id];
-	struct rig_nexus *nexus = &reserve->nexuses[lun][session_id];
+	const struct fixture_session *session = &reserve->fixture->sessions[session_id];
+	struct fixture_nexus *nexus = &reserve->nexuses[lun][session_id];
 	struct sim_port port = {
 		.initiator = reserve->initiator,
 		.relative_port = (uint16_t)session_id,
@@ -48,32 +48,33 @@ static uint32_t login_of(struct rig_reserve *reserve, unsigned int lun, uint32_t
 	for (size_t i = 0; i < sizeof(session->isid); i++)
 		port.isid = port.isid << 8 | session->isid[i];
 	nexus->nexus = session->nexus;
-	nexus->login = sim_lun_login(&reserve->units[lun], &port);
+	nexus->login = sim_lun_login(&reserve->luns[lun], &port);
 	return nexus->login;
 }
 
-static void confirm(struct rig_reserve *reserve, unsigned int lun)
+static void confirm(struct fixture_reserve *reserve, unsigned int lun)
 {
-	struct rig_nexus *nexus;
+	struct fixture_nexus *nexus;
 
-	for (nexus = reserve->nexuses[lun]; nexus < reserve->nexuses[lun] + RIG_SESSIONS; nexus++)
-		if (nexus->login != 0 && sim_lun_key(&reserve->units[lun], nexus->login) != 0)
+	for (nexus = reserve->nexuses[lun]; nexus < reserve->nexuses[lun] + FIXTURE_SESSIONS;
+	     nexus++)
+		if (nexus->login != 0 && sim_lun_key(&reserve->luns[lun], nexus->login) != 0)
 			nexus->confirmed = nexus->nexus;
 }
 
-static void check_stored(struct rig_reserve *reserve)
+static void check_stored(struct fixture_reserve *reserve)
 {
 	struct store_image image = { 0 };
 	bool found = false;
 
-	assert_int_equal(store_load(reserve->rig->store, &image, NULL), 0);
+	assert_int_equal(store_load(reserve->fixture->store, &image, NULL), 0);
 	for (size_t i = 0; i < image.reservation_count; i++)
 		found |= image.reservations[i].record.intent == DSM_RESERVATION_IN;
 	reserve->stored_late |= !found;
 	store_image_free(&image);
 }
 
-static void record_pr_out(struct rig_reserve *reserve, unsigned int lun, const uint8_t *cdb,
+static void record_pr_out(struct fixture_reserve *reserve, unsigned int lun, const uint8_t *cdb,
 			  const uint8_t *data)
 {
 	const enum scsi_pr_out action = (enum scsi_pr_out)(cdb[1] & 0x1f);
@@ -88,20 +89,20 @@ static void record_pr_out(struct rig_reserve *reserve, unsigned int lun, const u
 	reserve->changes++;
 }
 
-static void fill_result(struct plane_result *result, const struct sim_response *answer)
+static void fill_result(struct plane_result *result, const struct sim_response *response)
 {
-	result->status = answer->status;
-	result->transferred = (uint32_t)answer->data_length;
-	if (answer->status != SCSI_CHECK_CONDITION)
+	result->status = response->status;
+	result->transferred = (uint32_t)response->data_length;
+	if (response->status != SCSI_CHECK_CONDITION)
 		return;
 	result->sense_length = 18;
 	result->sense[0] = 0x70;
-	result->sense[2] = answer->key;
+	result->sense[2] = response->key;
 	result->sense[7] = 10;
-	put_be16(result->sense + 12, answer->code);
+	put_be16(result->sense + 12, response->code);
 }
 
-static void run_command(struct rig_reserve *reserve, const struct sent *sent,
+static void run_command(struct fixture_reserve *reserve, const struct sent *sent,
 			struct plane_result *result)
 {
 	struct plane_command *command = sent->command;
@@ -112,33 +113,34 @@ static void run_command(struct rig_reserve *reserve, const struct sent *sent,
 		.data_out_length = command->data_out ? command->data_length : 0,
 		.data_in = command->data_out ? NULL : command->data,
 	};
-	struct sim_response answer = { 0 };
+	struct sim_response response = { 0 };
 	uint32_t login;
 
-	assert_true(lun < RIG_LUNS);
-	if (sent->nexus == 0 || reserve->rig->sessions[command->session_id].nexus != sent->nexus) {
+	assert_true(lun < FIXTURE_LUNS);
+	if (sent->nexus == 0 ||
+	    reserve->fixture->sessions[command->session_id].nexus != sent->nexus) {
 		result->outcome = sent->nexus == 0 ? PLANE_OUTCOME_NOT_SENT : PLANE_OUTCOME_LOST;
 		return;
 	}
 	login = login_of(reserve, lun, command->session_id);
 	if (command->reset) {
-		assert_true(sim_lun_reset(&reserve->units[lun], login));
+		assert_true(sim_lun_reset(&reserve->luns[lun], login));
 		return;
 	}
 	if (is_pr_out(command))
 		record_pr_out(reserve, lun, command->cdb, command->data);
-	assert_true(sim_lun_execute(&reserve->units[lun], login, &order, &answer));
-	if (!is_pr_out(command) && answer.status == SCSI_GOOD &&
+	assert_true(sim_lun_execute(&reserve->luns[lun], login, &order, &response));
+	if (!is_pr_out(command) && response.status == SCSI_GOOD &&
 	    (command->cdb[1] & 0x1f) == SCSI_PR_READ_KEYS)
 		confirm(reserve, lun);
-	fill_result(result, &answer);
+	fill_result(result, &response);
 }
 
 /* ---- plane_ops ---- */
 
 static int on_turn(sd_event_source *source, void *owner)
 {
-	struct rig_reserve *reserve = owner;
+	struct fixture_reserve *reserve = owner;
 	struct sent *sent;
 	struct sent *after;
 
@@ -159,13 +161,13 @@ static int on_turn(sd_event_source *source, void *owner)
 	return 0;
 }
 
-void rig_reserve_resume(struct rig_reserve *reserve)
+void fixture_reserve_resume(struct fixture_reserve *reserve)
 {
 	reserve->hold = false;
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
 }
 
-void rig_reserve_pass_one(struct rig_reserve *reserve)
+void fixture_reserve_pass_one(struct fixture_reserve *reserve)
 {
 	reserve->passes = 1;
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
@@ -173,18 +175,18 @@ void rig_reserve_pass_one(struct rig_reserve *reserve)
 
 static void execute(struct plane *plane, struct plane_command *command)
 {
-	struct rig_reserve *reserve = the_reserve;
+	struct fixture_reserve *reserve = the_reserve;
 	struct sent *sent;
 
 	if (!command->reset && !is_pr_out(command) &&
 	    command->cdb[0] != SCSI_PERSISTENT_RESERVE_IN) {
-		rig_plane.execute(plane, command);
+		fixture_plane.execute(plane, command);
 		return;
 	}
 	sent = calloc(1, sizeof(*sent));
 	assert_non_null(sent);
 	sent->command = command;
-	sent->nexus = reserve->rig->sessions[command->session_id].nexus;
+	sent->nexus = reserve->fixture->sessions[command->session_id].nexus;
 	reserve->held += is_pr_out(command);
 	list_append(&reserve->commands, &sent->node);
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
@@ -195,17 +197,17 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 {
 	for (size_t i = 0; i < config->path_count; i++) {
 		const struct plane_path *path = &config->paths[i];
-		const struct rig_nexus *nexus =
+		const struct fixture_nexus *nexus =
 			&the_reserve->nexuses[path->lun >> 48][path->session_id];
 
 		if (config->protected && path->usable && nexus->confirmed != path->nexus)
 			the_reserve->unconfirmed = true;
 	}
 	the_reserve->tables++;
-	return rig_plane.map_publish(plane, config, fault);
+	return fixture_plane.map_publish(plane, config, fault);
 }
 
-static void drop_commands(struct rig_reserve *reserve)
+static void drop_commands(struct fixture_reserve *reserve)
 {
 	while (!list_empty(&reserve->commands)) {
 		struct sent *sent = list_first(&reserve->commands, struct sent, node);
@@ -220,55 +222,56 @@ static void plane_close(struct plane *plane)
 {
 	drop_commands(the_reserve);
 	memset(the_reserve->nexuses, 0, sizeof(the_reserve->nexuses));
-	rig_plane.close(plane);
+	fixture_plane.close(plane);
 }
 
 /* ---- setup and teardown ---- */
 
-struct rig_reserve *rig_reserve_new(uint32_t quirks)
+struct fixture_reserve *fixture_reserve_new(uint32_t quirks)
 {
-	struct rig_reserve *reserve = calloc(1, sizeof(*reserve));
+	struct fixture_reserve *reserve = calloc(1, sizeof(*reserve));
 	struct config_reservation *config;
 
 	assert_non_null(reserve);
-	reserve->rig = rig_new();
+	reserve->fixture = fixture_new();
 	list_init(&reserve->commands);
-	for (size_t i = 0; i < RIG_LUNS; i++)
-		sim_lun_init(&reserve->units[i], quirks);
-	assert_true(sd_event_add_defer(reserve->rig->event, &reserve->turn, on_turn, reserve) >= 0);
+	for (size_t i = 0; i < FIXTURE_LUNS; i++)
+		sim_lun_init(&reserve->luns[i], quirks);
+	assert_true(sd_event_add_defer(reserve->fixture->event, &reserve->turn, on_turn, reserve) >=
+		    0);
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_OFF);
 	the_reserve = reserve;
-	reserve->rig->ops.execute = execute;
-	reserve->rig->ops.map_publish = map_publish;
-	reserve->rig->ops.close = plane_close;
-	config = &reserve->rig->config->reservation;
+	reserve->fixture->ops.execute = execute;
+	reserve->fixture->ops.map_publish = map_publish;
+	reserve->fixture->ops.close = plane_close;
+	config = &reserve->fixture->config->reservation;
 	config->use = true;
-	config->cluster_id = RIG_CLUSTER;
+	config->cluster_id = FIXTURE_CLUSTER;
 	config->node_id = 1;
 	config->check_interval_ms = 50;
-	rig_restart(reserve->rig);
+	fixture_restart(reserve->fixture);
 	snprintf(reserve->initiator, sizeof(reserve->initiator), "%s",
-		 manager_node_name(reserve->rig->manager));
+		 manager_node_name(reserve->fixture->manager));
 	return reserve;
 }
 
-void rig_reserve_free(struct rig_reserve *reserve)
+void fixture_reserve_free(struct fixture_reserve *reserve)
 {
 	struct sd_event_source *turn = reserve->turn;
 
-	rig_free(reserve->rig);
+	fixture_free(reserve->fixture);
 	sd_event_source_disable_unref(turn);
 	free(reserve);
 }
 
-uint32_t rig_peer(struct rig_reserve *reserve, unsigned int lun, uint64_t key)
+uint32_t fixture_peer(struct fixture_reserve *reserve, unsigned int lun, uint64_t key)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 1, 1 };
-	const uint32_t login = sim_lun_login(&reserve->units[lun], &port);
+	const uint32_t login = sim_lun_login(&reserve->luns[lun], &port);
 	uint32_t result = 0x062900; /* unit attention of a new login */
 
 	while (result >> 16 == 6)
-		result = sim_lun_pr_out(&reserve->units[lun], login, SCSI_PR_REGISTER_AND_IGNORE,
+		result = sim_lun_pr_out(&reserve->luns[lun], login, SCSI_PR_REGISTER_AND_IGNORE,
 					SCSI_PR_TYPE_NONE, 0, key);
 	assert_int_equal(result, 0);
 	return login;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The rig's iSCSI target. It supports login without negotiation, SendTargets, reads and Logout. */
+/* The fixture's iSCSI target. It supports login without negotiation, SendTargets, reads and Logout. */
 #include "manager-fixture-internal.h"
 
 #include <arpa/inet.h>
@@ -29,9 +29,9 @@ enum {
 	LOGOUT_REQUEST = 0x06,
 };
 
-struct rig_connection {
+struct fixture_connection {
 	struct list node;
-	struct rig_portal *portal;
+	struct fixture_portal *portal;
 	int fd;
 	sd_event_source *io;
 	uint8_t bytes[BHS_BYTES + DATA_MAX];
@@ -40,7 +40,7 @@ struct rig_connection {
 	bool full_feature;
 };
 
-static void close_connection(struct rig_connection *connection)
+static void close_connection(struct fixture_connection *connection)
 {
 	list_remove(&connection->node);
 	sd_event_source_disable_unref(connection->io);
@@ -48,7 +48,7 @@ static void close_connection(struct rig_connection *connection)
 	free(connection);
 }
 
-static void send_response(struct rig_connection *connection, uint8_t *bhs, const char *text,
+static void send_response(struct fixture_connection *connection, uint8_t *bhs, const char *text,
 			  size_t text_length)
 {
 	uint8_t pdu[BHS_BYTES + DATA_MAX + 4] = { 0 };
@@ -68,7 +68,7 @@ static void send_response(struct rig_connection *connection, uint8_t *bhs, const
 		assert_int_equal(sent, length);
 }
 
-static bool has_key(const struct rig_connection *connection, const char *pair)
+static bool has_key(const struct fixture_connection *connection, const char *pair)
 {
 	const uint32_t length = get_be24(connection->bytes + 5);
 
@@ -81,7 +81,7 @@ static size_t add_text(char *out, size_t at, const char *text)
 	return at + strlen(text) + 1;
 }
 
-static bool has_other_value(const struct rig_connection *connection, const char *key,
+static bool has_other_value(const struct fixture_connection *connection, const char *key,
 			    const char *value)
 {
 	char pair[256];
@@ -92,7 +92,7 @@ static bool has_other_value(const struct rig_connection *connection, const char 
 	return !has_key(connection, pair);
 }
 
-static bool is_unauthorized(const struct rig_connection *connection)
+static bool is_unauthorized(const struct fixture_connection *connection)
 {
 	return (connection->portal->only_md5 && has_key(connection, "CHAP_A=") &&
 		!has_key(connection, "CHAP_A=5")) ||
@@ -100,9 +100,9 @@ static bool is_unauthorized(const struct rig_connection *connection)
 	       has_other_value(connection, "InitiatorName=", connection->portal->initiator);
 }
 
-static void on_login(struct rig_connection *connection)
+static void on_login(struct fixture_connection *connection)
 {
-	struct rig_portal *portal = connection->portal;
+	struct fixture_portal *portal = connection->portal;
 	const uint8_t *request = connection->bytes;
 	uint8_t bhs[BHS_BYTES] = { 0x23 };
 	char text[1024];
@@ -127,20 +127,20 @@ static void on_login(struct rig_connection *connection)
 	if (has_key(connection, "InitiatorName="))
 		length += 1 +
 			  (size_t)sprintf(text + length, "TargetPortalGroupTag=%u", portal->tag);
-	if (portal->behavior == RIG_DENIES || portal->behavior == RIG_FAILS) {
+	if (portal->behavior == FIXTURE_DENIES || portal->behavior == FIXTURE_FAILS) {
 		bhs[1] = 0;
-		put_be16(bhs + 36, portal->behavior == RIG_DENIES ? 0x0202 : 0x0301);
+		put_be16(bhs + 36, portal->behavior == FIXTURE_DENIES ? 0x0202 : 0x0301);
 		send_response(connection, bhs, text, 0);
 		return;
 	}
-	if (has_other_value(connection, "TargetName=", portal->rig->spelling)) {
+	if (has_other_value(connection, "TargetName=", portal->fixture->spelling)) {
 		bhs[1] = 0;
 		put_be16(bhs + 36, 0x0203);
 		send_response(connection, bhs, text, 0);
 		return;
 	}
 	if (is_unauthorized(connection)) {
-		portal->strangers++;
+		portal->foreign_count++;
 		if (portal->hangs_up) {
 			close_connection(connection);
 			return;
@@ -150,14 +150,14 @@ static void on_login(struct rig_connection *connection)
 		send_response(connection, bhs, text, 0);
 		return;
 	}
-	if (portal->behavior == RIG_MOVED || portal->behavior == RIG_MOVED_PERMANENTLY) {
-		const struct rig *rig = portal->rig;
-		const size_t next = (size_t)(portal - rig->portals + 1) % RIG_PORTALS;
+	if (portal->behavior == FIXTURE_MOVED || portal->behavior == FIXTURE_MOVED_PERMANENTLY) {
+		const struct fixture *fixture = portal->fixture;
+		const size_t next = (size_t)(portal - fixture->portals + 1) % FIXTURE_PORTALS;
 
 		bhs[1] = 0;
-		put_be16(bhs + 36, portal->behavior == RIG_MOVED ? 0x0101 : 0x0102);
+		put_be16(bhs + 36, portal->behavior == FIXTURE_MOVED ? 0x0101 : 0x0102);
 		length = (size_t)snprintf(text, sizeof(text), "TargetAddress=127.0.0.1:%u",
-					  rig->portals[next].port) +
+					  fixture->portals[next].port) +
 			 1;
 		send_response(connection, bhs, text, length);
 		return;
@@ -166,27 +166,28 @@ static void on_login(struct rig_connection *connection)
 	    has_key(connection, "InitiatorName=")) {
 		portal->logins++;
 		memcpy(portal->last_isid, request + 8, 6);
-		rig_check_isid(portal->rig, request + 8);
+		fixture_check_isid(portal->fixture, request + 8);
 	}
 	if (has_key(connection, "SessionType=Discovery"))
 		memcpy(portal->discovery_isid, request + 8, 6);
-	portal->asked_for_digest |= has_key(connection, "DataDigest=CRC32C,None");
+	portal->digest_requested |= has_key(connection, "DataDigest=CRC32C,None");
 	connection->full_feature = (bhs[1] & 0x83) == 0x83;
 	send_response(connection, bhs, text, length);
 }
 
-static void on_text(struct rig_connection *connection)
+static void on_text(struct fixture_connection *connection)
 {
-	const struct rig *rig = connection->portal->rig;
+	const struct fixture *fixture = connection->portal->fixture;
 	uint8_t bhs[BHS_BYTES] = { 0x24, 0x80 };
 	char text[1024] = "TargetName=";
-	size_t length = add_text(text, strlen(text), rig->spelling ? rig->spelling : RIG_TARGET);
+	size_t length = add_text(text, strlen(text),
+				 fixture->spelling ? fixture->spelling : FIXTURE_TARGET);
 
-	for (unsigned int i = 0; i < rig->portals_listed; i++) {
+	for (unsigned int i = 0; i < fixture->portals_listed; i++) {
 		char line[64];
 
-		snprintf(line, sizeof(line), "TargetAddress=127.0.0.1:%u,%u", rig->portals[i].port,
-			 rig->portals[i].tag);
+		snprintf(line, sizeof(line), "TargetAddress=127.0.0.1:%u,%u",
+			 fixture->portals[i].port, fixture->portals[i].tag);
 		length = add_text(text, length, line);
 	}
 	memcpy(bhs + 16, connection->bytes + 16, 4);
@@ -194,7 +195,7 @@ static void on_text(struct rig_connection *connection)
 	send_response(connection, bhs, text, length);
 }
 
-static void on_logout(struct rig_connection *connection)
+static void on_logout(struct fixture_connection *connection)
 {
 	uint8_t bhs[BHS_BYTES] = { 0x26, 0x80 };
 
@@ -202,7 +203,7 @@ static void on_logout(struct rig_connection *connection)
 	send_response(connection, bhs, "", 0);
 }
 
-static void on_ping(struct rig_connection *connection)
+static void on_ping(struct fixture_connection *connection)
 {
 	uint8_t bhs[BHS_BYTES] = { 0x20, 0x80 };
 
@@ -214,7 +215,7 @@ static void on_ping(struct rig_connection *connection)
 }
 
 /* Return as many zero bytes as the command expects. */
-static void on_command(struct rig_connection *connection)
+static void on_command(struct fixture_connection *connection)
 {
 	const uint8_t *request = connection->bytes;
 	const uint32_t expected = get_be32(request + 20);
@@ -223,7 +224,7 @@ static void on_command(struct rig_connection *connection)
 	static const char zeroes[4096];
 
 	connection->portal->ordered += ordered;
-	if (ordered && connection->portal->rig->units[get_be16(request + 8)].stuck)
+	if (ordered && connection->portal->fixture->luns[get_be16(request + 8)].stuck)
 		return;
 	if (expected == 0) { /* SCSI Response without data */
 		bhs[0] = 0x21;
@@ -235,7 +236,7 @@ static void on_command(struct rig_connection *connection)
 	send_response(connection, bhs, zeroes, expected);
 }
 
-static void on_pdu(struct rig_connection *connection)
+static void on_pdu(struct fixture_connection *connection)
 {
 	switch (connection->bytes[0] & 0x3f) {
 	case NOP_OUT:
@@ -261,7 +262,7 @@ static void on_pdu(struct rig_connection *connection)
 
 static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
-	struct rig_connection *connection = owner;
+	struct fixture_connection *connection = owner;
 	size_t want = BHS_BYTES;
 	ssize_t got;
 
@@ -281,20 +282,20 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 					 pad4(get_be24(connection->bytes + 5)))
 		return 0;
 	connection->length = 0;
-	if (connection->portal->behavior != RIG_PORTAL_UNRESPONSIVE)
+	if (connection->portal->behavior != FIXTURE_PORTAL_UNRESPONSIVE)
 		on_pdu(connection);
 	return 0;
 }
 
 static int on_accept(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
-	struct rig_portal *portal = owner;
-	struct rig_connection *connection;
+	struct fixture_portal *portal = owner;
+	struct fixture_connection *connection;
 	const int accepted = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 	if (accepted < 0)
 		return 0;
-	if (portal->behavior == RIG_REFUSES) {
+	if (portal->behavior == FIXTURE_REFUSES) {
 		portal->refusals++;
 		close(accepted);
 		return 0;
@@ -304,12 +305,12 @@ static int on_accept(sd_event_source *source, int fd, uint32_t revents, void *ow
 	connection->portal = portal;
 	connection->fd = accepted;
 	list_append(&portal->connections, &connection->node);
-	assert_true(sd_event_add_io(portal->rig->event, &connection->io, accepted, EPOLLIN, on_io,
-				    connection) >= 0);
+	assert_true(sd_event_add_io(portal->fixture->event, &connection->io, accepted, EPOLLIN,
+				    on_io, connection) >= 0);
 	return 0;
 }
 
-void rig_portal_open(struct rig *rig, struct rig_portal *portal)
+void fixture_portal_open(struct fixture *fixture, struct fixture_portal *portal)
 {
 	struct sockaddr_in address = {
 		.sin_family = AF_INET,
@@ -317,7 +318,7 @@ void rig_portal_open(struct rig *rig, struct rig_portal *portal)
 	};
 	socklen_t length = sizeof(address);
 
-	portal->rig = rig;
+	portal->fixture = fixture;
 	portal->tag = 1;
 	list_init(&portal->connections);
 	portal->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -329,12 +330,13 @@ void rig_portal_open(struct rig *rig, struct rig_portal *portal)
 	assert_int_equal(listen(portal->fd, 64), 0);
 	assert_int_equal(getsockname(portal->fd, (struct sockaddr *)&address, &length), 0);
 	portal->port = ntohs(address.sin_port);
-	assert_true(sd_event_add_io(rig->event, NULL, portal->fd, EPOLLIN, on_accept, portal) >= 0);
+	assert_true(sd_event_add_io(fixture->event, NULL, portal->fd, EPOLLIN, on_accept, portal) >=
+		    0);
 }
 
-void rig_portal_close(struct rig_portal *portal)
+void fixture_portal_close(struct fixture_portal *portal)
 {
 	while (!list_empty(&portal->connections))
-		close_connection(list_first(&portal->connections, struct rig_connection, node));
+		close_connection(list_first(&portal->connections, struct fixture_connection, node));
 	close(portal->fd);
 }

@@ -18,48 +18,48 @@
 
 struct store_change;
 
-#define RIG_PORTALS 4
-#define RIG_LUNS 68
-#define RIG_PORT_LUNS 24 /* a non-iSCSI port has only this many LUNs */
-#define RIG_TARGET "iqn.2026-01.org.example:rig"
-#define RIG_SESSIONS 64
-#define RIG_PATHS 16
-#define RIG_FOUND_MAX 16
+#define FIXTURE_PORTALS 4
+#define FIXTURE_LUNS 68
+#define FIXTURE_PORT_LUNS 24 /* a non-iSCSI port has only this many LUNs */
+#define FIXTURE_TARGET "iqn.2026-01.org.example:rig"
+#define FIXTURE_SESSIONS 64
+#define FIXTURE_PATHS 16
+#define FIXTURE_FOUND_MAX 16
 
 /** How a portal behaves. */
-enum rig_portal_behavior {
-	RIG_PORTAL_ACCEPTS,
-	RIG_REFUSES,             /* closes each connection immediately */
-	RIG_PORTAL_UNRESPONSIVE, /* reads requests and never responds */
-	RIG_DENIES,              /* login status 0202 */
-	RIG_FAILS,               /* login status 0301 */
-	RIG_MOVED, /* login status 0101: redirects to the next portal, wrapping around */
-	RIG_MOVED_PERMANENTLY, /* the same with 0102 (permanent) */
+enum fixture_portal_behavior {
+	FIXTURE_PORTAL_ACCEPTS,
+	FIXTURE_REFUSES,             /* closes each connection immediately */
+	FIXTURE_PORTAL_UNRESPONSIVE, /* reads requests and never responds */
+	FIXTURE_DENIES,              /* login status 0202 */
+	FIXTURE_FAILS,               /* login status 0301 */
+	FIXTURE_MOVED, /* login status 0101: redirects to the next portal, wrapping around */
+	FIXTURE_MOVED_PERMANENTLY, /* the same with 0102 (permanent) */
 };
 
-struct rig_portal {
-	struct rig *rig;
+struct fixture_portal {
+	struct fixture *fixture;
 	int fd;
 	uint16_t port;
 	uint16_t tag; /* portal group tag, reported at login */
-	enum rig_portal_behavior behavior;
+	enum fixture_portal_behavior behavior;
 	unsigned int refusals;
-	unsigned int logins;    /* accepted logins of normal sessions */
-	unsigned int ordered;   /* ORDERED reads on the manager's own connections */
-	bool asked_for_digest;  /* a login offered DataDigest=CRC32C,None */
-	const char *user;       /* the only accepted CHAP name; NULL: any */
-	bool open_discovery;    /* discovery sessions need no CHAP */
-	bool only_md5;          /* rejects a CHAP_A list that does not start with MD5 */
-	const char *initiator;  /* the only initiator name in its ACL; NULL: no ACL */
-	unsigned int strangers; /* logins rejected by the three settings above */
-	bool hangs_up;          /* rejects them by closing the connection */
+	unsigned int logins;        /* accepted logins of normal sessions */
+	unsigned int ordered;       /* ORDERED reads on the manager's own connections */
+	bool digest_requested;      /* a login offered DataDigest=CRC32C,None */
+	const char *user;           /* the only accepted CHAP name; NULL: any */
+	bool open_discovery;        /* discovery sessions need no CHAP */
+	bool only_md5;              /* rejects a CHAP_A list that does not start with MD5 */
+	const char *initiator;      /* the only initiator name in its ACL; NULL: no ACL */
+	unsigned int foreign_count; /* logins rejected by the three settings above */
+	bool hangs_up;              /* rejects them by closing the connection */
 	uint8_t last_isid[6];
 	uint8_t discovery_isid[6];
 	struct list connections;
 };
 
 /** A logical unit. Every portal presents the same one. */
-struct rig_lun {
+struct fixture_lun {
 	bool present;
 	bool silent;       /* responds to no command */
 	bool stuck;        /* ORDERED commands hang, as if behind an older write */
@@ -77,8 +77,8 @@ struct rig_lun {
 	unsigned int ignored;       /* commands that got no response */
 };
 
-/** How the LUNs appear on one session, if that differs from struct rig_lun. */
-struct rig_view {
+/** How the LUNs appear on one session, if that differs from struct fixture_lun. */
+struct fixture_view {
 	uint64_t blocks; /* 0: as the LUN has */
 	bool write_protected;
 	bool write_through; /* WCE=0 */
@@ -86,11 +86,11 @@ struct rig_view {
 	uint32_t hidden_luns; /* a bit for each of the first 32 LUNs that is not presented */
 };
 
-struct rig_session {
-	uint32_t nexus;  /* 0: not attached */
-	uint32_t proven; /* last nexus passed to session_drained() */
-	bool barrier;    /* an ORDERED read is outstanding */
-	bool left;       /* closed by a Logout, so it has no unacknowledged writes */
+struct fixture_session {
+	uint32_t nexus;   /* 0: not attached */
+	uint32_t drained; /* last nexus passed to session_drained() */
+	bool barrier;     /* an ORDERED read is outstanding */
+	bool left;        /* closed by a Logout, so it has no unacknowledged writes */
 	uint32_t logouts;
 	uint16_t time2wait_s; /* Time2Wait in the Logout Response */
 	uint8_t isid[6];
@@ -102,7 +102,7 @@ struct rig_session {
 
 	struct plane_session_names names;
 
-	/* Used only when the rig acts as the kernel data plane: */
+	/* Used only when the fixture acts as the kernel data plane: */
 	bool kept; /* survives a connection loss or a daemon exit */
 	unsigned int forgets;
 	struct iscsi_negotiated negotiated;
@@ -119,16 +119,16 @@ struct rig_session {
 };
 
 /** A session or port that existed before the daemon started. */
-struct rig_found {
+struct fixture_found {
 	struct plane_found found;
 	bool vanishes;       /* adoption fails because it has disappeared */
 	unsigned int luns;   /* bitmask of LUNs that have a disk */
 	uint32_t session_id; /* session that adopted it; 0: none */
 };
 
-struct rig_kernel {
+struct fixture_kernel {
 	struct sd_event_source *turn;
-	struct rig_found found[RIG_FOUND_MAX];
+	struct fixture_found found[FIXTURE_FOUND_MAX];
 	size_t found_count;
 	unsigned int adoption_ends;
 	unsigned int lun_deletes;
@@ -163,7 +163,7 @@ struct rig_kernel {
 	char found_name[128];    /* name of an existing map that matches any WWID; "": none */
 };
 
-struct rig_map {
+struct fixture_map {
 	bool present;
 	uint32_t id;
 	char name[128];
@@ -171,19 +171,19 @@ struct rig_map {
 	char policy[32];
 	uint32_t no_path_timeout_ms;
 	uint64_t blocks;
-	struct plane_lun unit;
+	struct plane_lun lun;
 	size_t mismatched_count;
 	bool blocked;
 	enum plane_no_path no_path;
 	unsigned int publications;
 	unsigned int resets; /* resets of the longest I/O time */
 	size_t path_count;   /* usable paths */
-	struct plane_path paths[RIG_PATHS];
+	struct plane_path paths[FIXTURE_PATHS];
 	size_t idle_count; /* paths that are listed but not usable */
-	struct plane_path idle_paths[RIG_PATHS];
+	struct plane_path idle_paths[FIXTURE_PATHS];
 };
 
-struct rig {
+struct fixture {
 	struct sd_event *event;
 	struct pool *pool;
 	struct store *store;
@@ -197,16 +197,16 @@ struct rig {
 	char known_file[96];                  /* file that lists the boot maps; "": none */
 	struct system_maps system_maps;
 	bool early;
-	struct rig_kernel kernel;
+	struct fixture_kernel kernel;
 	char state_dir[64];
-	struct rig_portal portals[RIG_PORTALS];
+	struct fixture_portal portals[FIXTURE_PORTALS];
 	unsigned int portals_listed; /* in the SendTargets response */
 	const char *shown_to;        /* the only initiator that sees the LUNs; NULL: all */
-	const char *spelling; /* target name, which logins must match exactly; NULL: RIG_TARGET */
-	struct rig_lun units[RIG_LUNS];
-	struct rig_session sessions[RIG_SESSIONS];
-	struct rig_view views[RIG_SESSIONS]; /* by session id; kept over a restart */
-	struct rig_map maps[RIG_LUNS * 2];
+	const char *spelling; /* target name, which logins must match exactly; NULL: FIXTURE_TARGET */
+	struct fixture_lun luns[FIXTURE_LUNS];
+	struct fixture_session sessions[FIXTURE_SESSIONS];
+	struct fixture_view views[FIXTURE_SESSIONS]; /* by session id; kept over a restart */
+	struct fixture_map maps[FIXTURE_LUNS * 2];
 	unsigned int stats_read; /* session_stats() and map_stats() calls */
 	const struct plane_config *plane;
 	const struct plane_events *events;
@@ -223,7 +223,7 @@ struct rig {
 	unsigned int flushes;      /* SYNCHRONIZE CACHE commands executed */
 	unsigned int flushes_hang; /* bitmask of sessions on which flushes never complete */
 	unsigned int flushes_out;  /* bitmask of sessions with such a flush outstanding */
-	uint64_t doubts;           /* number of LUN changes reported to the manager */
+	uint64_t revalidation_seq; /* number of LUN changes reported to the manager */
 	bool killed; /* the next close acts like a crash and changes nothing on disk */
 	bool has_writes_in_flight;  /* writes are in flight during a clean shutdown */
 	unsigned int empty_luns;    /* number of LUNs without a logical unit, listed first */
@@ -232,7 +232,7 @@ struct rig {
 	unsigned int lists_lost;    /* this many REPORT LUNS commands are lost first */
 	bool report_luns_clears_ua; /* REPORT LUNS clears unit attentions, as in SAM-5 */
 	bool alua; /* each session is a port group whose number is the session id */
-	uint8_t alua_states[RIG_SESSIONS];
+	uint8_t alua_states[FIXTURE_SESSIONS];
 	bool alua_explicit;
 	unsigned int switches; /* SET TARGET PORT GROUPS commands, to any LUN */
 	unsigned int reads;    /* test reads of the first block */
@@ -240,40 +240,40 @@ struct rig {
 	bool reads_wait;       /* reads never complete, as on a slow disk */
 	unsigned int foreign;  /* bitmask of sessions whose controller does not own the LUNs */
 	/* bitmask of sessions on which all LUNs map to the last logical unit */
-	unsigned int other_unit;
+	unsigned int other_lun;
 	bool reads_fail;         /* reads return MEDIUM ERROR */
 	bool alua_transitioning; /* reads return NOT READY, ALUA state transition */
 	bool isid_used_early;    /* a login used an ISID that was not on disk yet */
 };
 
-/** Create a rig with an empty state directory and open the manager. Fails the test on error. */
-struct rig *rig_new(void);
+/** Create a fixture with an empty state directory and open the manager. Fails the test on error. */
+struct fixture *fixture_new(void);
 /**
- * Like rig_new(), with a fake kernel data plane. @prepare, if not NULL, is called before the
+ * Like fixture_new(), with a fake kernel data plane. @prepare, if not NULL, is called before the
  * manager is opened.
  */
-struct rig *rig_new_kernel(void (*prepare)(struct rig *rig));
-void rig_free(struct rig *rig);
+struct fixture *fixture_new_kernel(void (*prepare)(struct fixture *fixture));
+void fixture_free(struct fixture *fixture);
 
 /** Close the manager and reopen it with the same state directory. */
-void rig_restart(struct rig *rig);
-/** Like rig_restart(), but run @sql on the state database in between. */
-void rig_restart_changed(struct rig *rig, const char *sql);
+void fixture_restart(struct fixture *fixture);
+/** Like fixture_restart(), but run @sql on the state database in between. */
+void fixture_restart_changed(struct fixture *fixture, const char *sql);
 
 /** Format the address and port of a portal in @text and return @text. */
-const char *rig_portal_name(const struct rig *rig, unsigned int portal, char text[32]);
+const char *fixture_portal_name(const struct fixture *fixture, unsigned int portal, char text[32]);
 
 /** Apply @change directly to the state database, without notifying the manager. */
-void rig_store(struct rig *rig, const struct store_change *change);
+void fixture_store(struct fixture *fixture, const struct store_change *change);
 
 /**
  * Run the event loop until @done returns true, and fail the test after 60 s. If @done is NULL, run
  * until the loop is idle.
  */
-void rig_run(struct rig *rig, bool (*done)(struct rig *rig));
+void fixture_run(struct fixture *fixture, bool (*done)(struct fixture *fixture));
 
-/** The result of a manager command. rig_wait() runs the event loop until it is complete. */
-struct rig_command_result {
+/** The result of a manager command. fixture_wait() runs the event loop until it is complete. */
+struct fixture_command_result {
 	bool done;
 	unsigned int parts;
 	unsigned int failed_parts;
@@ -285,42 +285,43 @@ struct rig_command_result {
 	char last_detail[256];
 };
 
-struct manager_reply rig_reply(struct rig_command_result *answer);
-void rig_wait(struct rig *rig, struct rig_command_result *answer);
+struct manager_reply fixture_reply(struct fixture_command_result *result);
+void fixture_wait(struct fixture *fixture, struct fixture_command_result *result);
 
 /** Discover the target through portal 0 and log in to all portals. The maps exist afterwards. */
-void rig_log_in(struct rig *rig, const struct manager_login_options *options);
+void fixture_log_in(struct fixture *fixture, const struct manager_login_options *options);
 /** Count the sessions that authenticated with CHAP. */
-size_t rig_count_chap(struct rig *rig);
+size_t fixture_count_chap(struct fixture *fixture);
 /** Set the secret that targets authenticate with in mutual CHAP. NULL removes it. */
-void rig_set_target_secret(struct rig *rig, const struct secret *secret);
+void fixture_set_target_secret(struct fixture *fixture, const struct secret *secret);
 
 /**
- * Add a non-iSCSI port with the LUNs in the bitmask @luns. With rig_port() the manager finds the
- * port when it opens. rig_hotplug_port() notifies a running manager.
+ * Add a non-iSCSI port with the LUNs in the bitmask @luns. With fixture_port() the manager finds the
+ * port when it opens. fixture_hotplug_port() notifies a running manager.
  */
-void rig_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns);
-void rig_hotplug_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns);
+void fixture_port(struct fixture *fixture, uint32_t key, const char *name, unsigned int luns);
+void fixture_hotplug_port(struct fixture *fixture, uint32_t key, const char *name,
+			  unsigned int luns);
 
 /** Report a LUN change on this session, so that the manager must revalidate the LUNs. */
-void rig_report_lun_change(struct rig *rig, uint32_t session_id);
+void fixture_report_lun_change(struct fixture *fixture, uint32_t session_id);
 
 /** Simulate the loss of a session's connection. */
-void rig_lose(struct rig *rig, uint32_t session_id, enum plane_down reason);
+void fixture_lose(struct fixture *fixture, uint32_t session_id, enum plane_down reason);
 
-struct rig_map *rig_map(struct rig *rig, const char *name);
-struct rig_map *rig_map_by_id(struct rig *rig, uint32_t map_id);
-const struct plane_path *rig_map_path(const struct rig_map *map, uint32_t session_id);
+struct fixture_map *fixture_map(struct fixture *fixture, const char *name);
+struct fixture_map *fixture_map_by_id(struct fixture *fixture, uint32_t map_id);
+const struct plane_path *fixture_map_path(const struct fixture_map *map, uint32_t session_id);
 
 /**
- * rig_json_field - return a value from a JSON description as text, or "" if it is missing.
+ * fixture_json_field - return a value from a JSON description as text, or "" if it is missing.
  * @path: a JSON pointer, such as "/0/state"
  *
  * Releases @description. The text is valid until the next call.
  */
-const char *rig_json_field(struct json_object *description, const char *path);
-/** Like rig_json_field(), for a member of a session ("agreed/data_digest") or of the first map. */
-const char *rig_session_field(struct rig *rig, uint32_t session_id, const char *member);
-const char *rig_map_field(struct rig *rig, const char *member);
+const char *fixture_json_field(struct json_object *description, const char *path);
+/** Like fixture_json_field(), for a member of a session ("agreed/data_digest") or of the first map. */
+const char *fixture_session_field(struct fixture *fixture, uint32_t session_id, const char *member);
+const char *fixture_map_field(struct fixture *fixture, const char *member);
 /** Return the length of the array at @path ("": @description itself) and release @description. */
-size_t rig_count(struct json_object *description, const char *path);
+size_t fixture_count(struct json_object *description, const char *path);

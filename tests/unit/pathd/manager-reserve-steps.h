@@ -14,16 +14,16 @@
 #include "reservations/reservations.h"
 #include "store/store.h"
 
-static struct rig_reserve *reserve; /* fixture of the running test */
+static struct fixture_reserve *reserve; /* fixture of the running test */
 
-static inline bool is_held(struct rig *rig)
+static inline bool is_held(struct fixture *fixture)
 {
 	return reserve->held > 0;
 }
 
 static inline size_t registrations(unsigned int lun, uint16_t node)
 {
-	return sim_lun_count(&reserve->units[lun], rig_node_key(node));
+	return sim_lun_count(&reserve->luns[lun], fixture_node_key(node));
 }
 
 /* Run the event loop for @ms, so that a test can check that something does not happen. */
@@ -32,10 +32,10 @@ static inline void run_event_loop_ms(uint64_t ms)
 	uint64_t begun_us;
 	uint64_t now_us;
 
-	sd_event_now(reserve->rig->event, CLOCK_MONOTONIC, &begun_us);
+	sd_event_now(reserve->fixture->event, CLOCK_MONOTONIC, &begun_us);
 	do {
-		assert_true(sd_event_run(reserve->rig->event, 10000) >= 0);
-		sd_event_now(reserve->rig->event, CLOCK_MONOTONIC, &now_us);
+		assert_true(sd_event_run(reserve->fixture->event, 10000) >= 0);
+		sd_event_now(reserve->fixture->event, CLOCK_MONOTONIC, &now_us);
 	} while (now_us < begun_us + ms * 1000);
 }
 
@@ -56,8 +56,8 @@ static inline bool has_event_text(const char *text)
 	struct wanted_event wanted = { text, false };
 	struct manager_subscription *subscription;
 
-	assert_int_equal(manager_subscribe(reserve->rig->manager, 0, match_wanted_event, &wanted,
-					   &subscription, NULL),
+	assert_int_equal(manager_subscribe(reserve->fixture->manager, 0, match_wanted_event,
+					   &wanted, &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
 	return wanted.seen;
@@ -66,57 +66,60 @@ static inline bool has_event_text(const char *text)
 /* Return the value at JSON pointer @path in the reservation list of @map (NULL: of all maps). */
 static inline const char *reservation_field(const char *map, const char *path)
 {
-	return rig_json_field(manager_describe_reservations(reserve->rig->manager, map), path);
+	return fixture_json_field(manager_describe_reservations(reserve->fixture->manager, map),
+				  path);
 }
 
 static inline void log_in_again(void)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_login(reserve->rig->manager, RIG_TARGET, NULL, 0, NULL, &reply,
-				       NULL),
+	assert_int_equal(manager_login(reserve->fixture->manager, FIXTURE_TARGET, NULL, 0, NULL,
+				       &reply, NULL),
 			 0);
-	rig_wait(reserve->rig, &answer);
-	assert_int_equal(answer.code, 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
 }
 
 static inline void run_reservation_request(const struct dsm_reservation_request *order,
-					   struct rig_command_result *answer)
+					   struct fixture_command_result *result)
 {
-	const struct manager_reservation_request change = { .order = *order, .who = "the test" };
-	const struct manager_reply reply = rig_reply(answer);
+	const struct manager_reservation_request change = { .order = *order,
+							    .requester = "the test" };
+	const struct manager_reply reply = fixture_reply(result);
 
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &change, &reply, NULL),
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &change, &reply,
+						    NULL),
 			 0);
-	rig_wait(reserve->rig, answer);
+	fixture_wait(reserve->fixture, result);
 }
 
-static inline bool all_are_joined(struct rig *rig)
+static inline bool all_are_joined(struct fixture *fixture)
 {
 	return registrations(0, 1) == 4 && registrations(1, 1) == 4 && registrations(2, 1) == 4 &&
-	       rig->maps[0].path_count == 4 && rig->maps[1].path_count == 4 &&
-	       rig->maps[2].path_count == 4;
+	       fixture->maps[0].path_count == 4 && fixture->maps[1].path_count == 4 &&
+	       fixture->maps[2].path_count == 4;
 }
 
 /* The WWIDs sort in the reverse order of the LUN numbers. */
 static inline void share_three_luns(uint32_t peers[3])
 {
 	for (unsigned int lun = 0; lun < 3; lun++)
-		reserve->rig->units[lun] = (struct rig_lun){
+		reserve->fixture->luns[lun] = (struct fixture_lun){
 			.present = true,
 			.naa = (uint8_t)(3 - lun),
 			.blocks = 2048,
 		};
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, all_are_joined);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, all_are_joined);
 	for (unsigned int lun = 0; lun < 3; lun++)
-		peers[lun] = rig_peer(reserve, lun, rig_node_key(2));
+		peers[lun] = fixture_peer(reserve, lun, fixture_node_key(2));
 }
 
 static inline const char *name_of(unsigned int lun)
 {
-	const struct rig_map *map = reserve->rig->maps;
+	const struct fixture_map *map = reserve->fixture->maps;
 
 	while (map->paths[0].lun >> 48 != lun)
 		map++;
@@ -124,49 +127,49 @@ static inline const char *name_of(unsigned int lun)
 }
 
 /* LUN 2, which is not checked here, has the lowest WWID. */
-static inline bool luns_0_and_1_are_fenced(struct rig *rig)
+static inline bool luns_0_and_1_are_fenced(struct fixture *fixture)
 {
 	return registrations(0, 2) == 0 && registrations(1, 2) == 0;
 }
 
 static inline void make_lun_2_unreachable(void)
 {
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 
-	rig->units[2].silent = true;
-	for (uint32_t session = 1; session <= RIG_PORTALS; session++)
-		rig_lose(rig, session, PLANE_DOWN_RESET);
+	fixture->luns[2].silent = true;
+	for (uint32_t session = 1; session <= FIXTURE_PORTALS; session++)
+		fixture_lose(fixture, session, PLANE_DOWN_RESET);
 }
 
-static inline bool two_maps_have_all_paths(struct rig *rig)
+static inline bool two_maps_have_all_paths(struct fixture *fixture)
 {
 	size_t whole = 0;
 
 	for (size_t i = 0; i < 3; i++)
-		whole += rig->maps[i].path_count == 4;
+		whole += fixture->maps[i].path_count == 4;
 	return whole == 2;
 }
 
 static inline void make_lun_2_reachable(void)
 {
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 
-	rig->units[2].silent = false;
-	for (uint32_t session = 1; session <= RIG_PORTALS; session++)
-		if (rig->sessions[session].nexus != 0)
-			rig_lose(rig, session, PLANE_DOWN_RESET);
+	fixture->luns[2].silent = false;
+	for (uint32_t session = 1; session <= FIXTURE_PORTALS; session++)
+		if (fixture->sessions[session].nexus != 0)
+			fixture_lose(fixture, session, PLANE_DOWN_RESET);
 }
 
-static inline void fence_node_two(struct rig_command_result *answer)
+static inline void fence_node_two(struct fixture_command_result *result)
 {
 	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_FENCE,
-								   .key = rig_node_key(2) },
-				answer);
+								   .key = fixture_node_key(2) },
+				result);
 }
 
 static inline void note_fence(void *owner, const char *map, const struct store_fence *fence)
 {
-	if (fence->victim == rig_node_key(2))
+	if (fence->victim == fixture_node_key(2))
 		*(struct store_fence *)owner = *fence;
 }
 
@@ -174,19 +177,20 @@ static inline struct store_fence fence_on(unsigned int lun)
 {
 	struct store_fence fence = { 0 };
 
-	assert_true(manager_visit_fences(reserve->rig->manager, name_of(lun), note_fence, &fence));
+	assert_true(
+		manager_visit_fences(reserve->fixture->manager, name_of(lun), note_fence, &fence));
 	return fence;
 }
 
 static inline int set_up(void **state)
 {
-	reserve = rig_reserve_new(0);
+	reserve = fixture_reserve_new(0);
 	return 0;
 }
 
 static inline int tear_down(void **state)
 {
-	rig_reserve_free(reserve);
+	fixture_reserve_free(reserve);
 	return 0;
 }
 

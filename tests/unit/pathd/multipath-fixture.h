@@ -46,15 +46,15 @@ static const struct fake_reply multipath_fixture[] = {
 	  "{'id':3,'transport':'iscsi','state':'up','local':'[2001:db8::1]:40001'}]}}" },
 };
 
-/** multipath_fixture_add - append these replies after the first @count entries of @answers. */
-static inline void multipath_fixture_add(struct fake_reply *answers, size_t count)
+/** multipath_fixture_add - append these replies after the first @count entries of @replies. */
+static inline void multipath_fixture_add(struct fake_reply *replies, size_t count)
 {
 	static char texts[3][2048];
 
 	for (size_t i = 0; i < 3; i++) {
-		strcpy(texts[i], multipath_fixture[i].answer);
+		strcpy(texts[i], multipath_fixture[i].reply);
 		for (char *quote = texts[i]; (quote = strchr(quote, '\''));)
 			*quote = '"';
-		answers[count + i] = (struct fake_reply){ multipath_fixture[i].call, texts[i] };
+		replies[count + i] = (struct fake_reply){ multipath_fixture[i].call, texts[i] };
 	}
 }

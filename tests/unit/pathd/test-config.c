@@ -335,7 +335,7 @@ static void old_option_name_is_accepted(void **state)
 		"[claim]\nsame-storage = iqn.a iqn.b\nmanagement-units = yes\n"
 		"[reservation]\nmay-be-missing = iqn.c\n");
 
-	assert_true(config->daemon.beside_multipathd);
+	assert_true(config->daemon.coexist_with_multipathd);
 	assert_false(config->daemon.neighbours);
 	assert_true(config->daemon.unprivileged_status);
 	assert_int_equal(config->session.reinstate_timeout_ms, 4321);
@@ -448,7 +448,7 @@ static void pattern_has_no_bytes_of_previous_pattern(void **state)
 static void claim_follows_transports_option(void **state)
 {
 	cleanup(config_freep) struct config *usual = load("");
-	cleanup(config_freep) struct config *beside =
+	cleanup(config_freep) struct config *coexisting =
 		load("[daemon]\ncoexist-with-multipathd = yes\n");
 	cleanup(config_freep) struct config *iscsi = load("[claim]\ntransports = iscsi\n");
 	cleanup(config_freep) struct config *named =
@@ -461,8 +461,8 @@ static void claim_follows_transports_option(void **state)
 	assert_false(config_claims_others(iscsi));
 	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(beside, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
-	assert_false(config_claims_others(beside));
+	assert_int_equal(config_claims(coexisting, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
+	assert_false(config_claims_others(coexisting));
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_NO);

@@ -41,18 +41,18 @@ static void service_info_describes_org_pathd(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_write(fixture, fd, "{\"method\":\"org.varlink.service.GetInfo\"}");
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/parameters/interfaces/1"), "org.pathd");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/parameters/interfaces/1"), "org.pathd");
+	json_object_put(reply);
 	fixture_write(fixture, fd,
 		      "{\"method\":\"org.varlink.service.GetInterfaceDescription\","
 		      "\"parameters\":{\"interface\":\"org.pathd\"}}");
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/parameters/description"), interface_text);
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/parameters/description"), interface_text);
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -73,17 +73,17 @@ static void unknown_method_or_parameter_returns_error(void **state)
 	const int fd = fixture_connect(fixture);
 
 	for (size_t i = 0; i < ARRAY_SIZE(invalid_calls); i++) {
-		struct json_object *answer;
+		struct json_object *reply;
 		char text[256];
 
 		snprintf(text, sizeof(text), "{\"method\":\"%s\",\"parameters\":%s}",
 			 invalid_calls[i].method,
 			 invalid_calls[i].parameters ? invalid_calls[i].parameters : "{}");
 		fixture_write(fixture, fd, text);
-		answer = fixture_read(fixture, fd);
-		assert_string_equal(reply_text(answer, invalid_calls[i].path),
+		reply = fixture_read(fixture, fd);
+		assert_string_equal(reply_text(reply, invalid_calls[i].path),
 				    invalid_calls[i].text);
-		json_object_put(answer);
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -92,12 +92,12 @@ static void malformed_call_closes_connection(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_write(fixture, fd, "hello");
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/error"), "org.varlink.service.InvalidParameter");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/error"), "org.varlink.service.InvalidParameter");
+	json_object_put(reply);
 	assert_true(fixture_closed(fixture, fd));
 	close(fd);
 }
@@ -106,7 +106,7 @@ static void oversized_message_closes_connection(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 	char bytes[4096];
 
 	memset(bytes, ' ', sizeof(bytes));
@@ -115,10 +115,10 @@ static void oversized_message_closes_connection(void **state)
 		fixture_run_loop(fixture);
 	}
 	assert_int_equal(send(fd, bytes, 1, MSG_NOSIGNAL), 1);
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/parameters/reason"),
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/parameters/reason"),
 			    "message longer than 65536 bytes");
-	json_object_put(answer);
+	json_object_put(reply);
 	assert_true(fixture_closed(fixture, fd));
 	close(fd);
 }
@@ -130,17 +130,17 @@ static void replies_are_sent_in_call_order(void **state)
 		"{\"method\":\"org.pathd.GetNode\"}";
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	assert_int_equal(send(fd, both, sizeof(both), MSG_NOSIGNAL), sizeof(both));
 	assert_null(fixture_read(fixture, fd));
 	fake_done(&fixture->manager, NULL);
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(json_object_to_json_string_ext(answer, 0), "{\"parameters\":{}}");
-	json_object_put(answer);
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/parameters/source"), "stored");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(json_object_to_json_string_ext(reply, 0), "{\"parameters\":{}}");
+	json_object_put(reply);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/parameters/source"), "stored");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -155,10 +155,10 @@ static void pipelined_calls_all_get_replies(void **state)
 		memcpy(bytes + i * sizeof(call), call, sizeof(call));
 	assert_int_equal(send(fd, bytes, sizeof(bytes), MSG_NOSIGNAL), sizeof(bytes));
 	for (size_t i = 0; i < 100; i++) {
-		struct json_object *answer = fixture_read(fixture, fd);
+		struct json_object *reply = fixture_read(fixture, fd);
 
-		assert_non_null(answer);
-		json_object_put(answer);
+		assert_non_null(reply);
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -176,10 +176,10 @@ static int on_busy_source(sd_event_source *source, int fd, uint32_t events, void
 /* Runs one event loop iteration and returns true if it produced a reply on @fd. */
 static bool replied_in_iteration(const struct fixture *fixture, int fd)
 {
-	char answer[1000];
+	char reply[1000];
 
 	assert_true(sd_event_run(fixture->event, 0) > 0);
-	return recv(fd, answer, sizeof(answer), MSG_DONTWAIT) > 0;
+	return recv(fd, reply, sizeof(reply), MSG_DONTWAIT) > 0;
 }
 
 static void send_get_node(int fd)
@@ -194,7 +194,7 @@ static void calls_have_priority_without_starving_other_work(void **state)
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 	sd_event_source *sources[BUSY_SOURCES];
-	unsigned int dispatches[BUSY_SOURCES] = { 0 }, answers = 0;
+	unsigned int dispatches[BUSY_SOURCES] = { 0 }, responses = 0;
 
 	fixture_run_loop(fixture);
 	for (size_t i = 0; i < BUSY_SOURCES; i++) {
@@ -216,10 +216,10 @@ static void calls_have_priority_without_starving_other_work(void **state)
 	for (size_t i = 0; i < 100; i++) {
 		if (!replied_in_iteration(fixture, fd))
 			continue;
-		answers++;
+		responses++;
 		send_get_node(fd);
 	}
-	assert_in_range(answers, 10, 40);
+	assert_in_range(responses, 10, 40);
 	for (size_t i = 0; i < BUSY_SOURCES; i++) {
 		assert_in_range(dispatches[i], 10, 40);
 		sd_event_source_disable_unref(sources[i]);
@@ -231,15 +231,15 @@ static void oneway_call_gets_no_reply(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_write(fixture, fd,
 		      "{\"method\":\"org.pathd.RemoveTarget\",\"parameters\":{\"target\":\"iqn.a\"},"
 		      "\"oneway\":true}");
-	assert_string_equal(fixture->manager.asked, "target_remove iqn.a");
+	assert_string_equal(fixture->manager.requested, "target_remove iqn.a");
 	/* The next call does not wait for the oneway call to complete. */
-	answer = fixture_request(fixture, fd, "GetNode", NULL);
-	json_object_put(answer);
+	reply = fixture_request(fixture, fd, "GetNode", NULL);
+	json_object_put(reply);
 	fake_done(&fixture->manager, NULL);
 	assert_null(fixture_read(fixture, fd));
 	close(fd);
@@ -253,7 +253,7 @@ static void a_oneway_reservation_request_is_executed(void **state)
 	fixture_write(fixture, fd,
 		      "{\"method\":\"org.pathd.ChangeReservation\","
 		      "\"parameters\":{\"action\":\"join\"},\"oneway\":true}");
-	assert_non_null(strstr(fixture->manager.asked, "reservation"));
+	assert_non_null(strstr(fixture->manager.requested, "reservation"));
 	fake_done(&fixture->manager, NULL);
 	close(fd);
 }
@@ -262,15 +262,15 @@ static void half_closed_client_gets_reply(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 	shutdown(fd, SHUT_WR);
 	fixture_run_loop(fixture);
 	fake_done(&fixture->manager, NULL);
-	answer = fixture_read(fixture, fd);
-	assert_non_null(answer);
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_non_null(reply);
+	json_object_put(reply);
 	assert_true(fixture_closed(fixture, fd));
 	close(fd);
 }
@@ -308,17 +308,17 @@ static void client_over_limit_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
 	int fds[CONTROL_CLIENTS_MAX + 1];
-	struct json_object *answer;
+	struct json_object *reply;
 
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
 		fds[i] = fixture_connect(fixture);
 		fixture_run_loop(fixture);
 	}
 	json_object_put(fixture_request(fixture, fds[CONTROL_CLIENTS_MAX - 1], "GetNode", NULL));
-	answer = fixture_read(fixture, fds[CONTROL_CLIENTS_MAX]);
-	assert_string_equal(reply_text(answer, "/error"), "org.pathd.LimitReached");
-	assert_string_equal(reply_text(answer, "/parameters/cause"), "too-many-connections");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fds[CONTROL_CLIENTS_MAX]);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.LimitReached");
+	assert_string_equal(reply_text(reply, "/parameters/cause"), "too-many-connections");
+	json_object_put(reply);
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		close(fds[i]);
 	fixture_run_loop(fixture);
@@ -332,17 +332,17 @@ static void client_over_limit_is_rejected(void **state)
 static int subscribe(struct fixture *fixture, const char *parameters)
 {
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 	char text[256];
 
 	snprintf(text, sizeof(text),
 		 "{\"method\":\"org.pathd.Subscribe\",\"parameters\":%s,\"more\":true}",
 		 parameters);
 	fixture_write(fixture, fd, text);
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/continues"), "true");
-	assert_string_equal(reply_text(answer, "/parameters/event"), "");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/continues"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/event"), "");
+	json_object_put(reply);
 	return fd;
 }
 
@@ -351,16 +351,16 @@ static void events_reach_matching_subscribers(void **state)
 	struct fixture *fixture = *state;
 	const int all = subscribe(fixture, "{}");
 	const int maps = subscribe(fixture, "{\"nouns\":[\"map\"],\"after\":7}");
-	struct json_object *answer;
+	struct json_object *reply;
 
-	assert_string_equal(fixture->manager.asked, "subscribe 7");
+	assert_string_equal(fixture->manager.requested, "subscribe 7");
 	fake_event(&fixture->manager, 8, "connection lost");
-	answer = fixture_read(fixture, all);
-	fixture_check_reply(fixture, "Subscribe", answer);
-	assert_string_equal(reply_text(answer, "/continues"), "true");
-	assert_string_equal(reply_text(answer, "/parameters/event/to"), "waiting");
-	assert_string_equal(reply_text(answer, "/parameters/event/sequence"), "8");
-	json_object_put(answer);
+	reply = fixture_read(fixture, all);
+	fixture_check_reply(fixture, "Subscribe", reply);
+	assert_string_equal(reply_text(reply, "/continues"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/event/to"), "waiting");
+	assert_string_equal(reply_text(reply, "/parameters/event/sequence"), "8");
+	json_object_put(reply);
 	assert_null(fixture_read(fixture, maps));
 	close(all);
 	fixture_run_loop(fixture);
@@ -375,7 +375,7 @@ static void oversized_event_filter_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 	char nouns[1024] = "\"map\"";
 	char text[1200];
 
@@ -386,9 +386,9 @@ static void oversized_event_filter_is_rejected(void **state)
 		"{\"method\":\"org.pathd.Subscribe\",\"parameters\":{\"nouns\":[%s]},\"more\":true}",
 		nouns);
 	fixture_write(fixture, fd, text);
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/parameters/parameter"), "nouns");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/parameters/parameter"), "nouns");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -397,7 +397,7 @@ static void slow_subscriber_is_dropped(void **state)
 	struct fixture *fixture = *state;
 	const int slow = subscribe(fixture, "{}");
 	const int quick = subscribe(fixture, "{}");
-	struct json_object *answer;
+	struct json_object *reply;
 	const char *error = "";
 	char text[1001];
 	size_t sent;
@@ -408,21 +408,21 @@ static void slow_subscriber_is_dropped(void **state)
 	for (sent = 0; sent < 4000 && fixture->manager.subscriptions[0]; sent++) {
 		fake_event(&fixture->manager, sent + 1, text);
 		fixture_run_loop(fixture);
-		answer = fixture_read(fixture, quick);
-		assert_non_null(answer);
-		json_object_put(answer);
+		reply = fixture_read(fixture, quick);
+		assert_non_null(reply);
+		json_object_put(reply);
 	}
 	assert_null(fixture->manager.subscriptions[0]);
 	assert_non_null(fixture->manager.subscriptions[1]);
-	while (*error == '\0' && (answer = fixture_read(fixture, slow))) {
-		if (*reply_text(answer, "/error"))
+	while (*error == '\0' && (reply = fixture_read(fixture, slow))) {
+		if (*reply_text(reply, "/error"))
 			error = "dropped";
 		else
 			got++;
 		if (*error)
-			assert_string_equal(reply_text(answer, "/error"),
+			assert_string_equal(reply_text(reply, "/error"),
 					    "org.pathd.SlowSubscriber");
-		json_object_put(answer);
+		json_object_put(reply);
 	}
 	assert_string_equal(error, "dropped");
 	assert_true(got < sent);
@@ -436,7 +436,7 @@ static void dropping_subscription_keeps_earlier_replies(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 	char text[1001];
 
 	/* Queue more replies than the socket buffer holds, then overflow a subscription. */
@@ -454,9 +454,9 @@ static void dropping_subscription_keeps_earlier_replies(void **state)
 	}
 	assert_null(fixture->manager.subscriptions[0]);
 	for (size_t i = 0; i < 60; i++) {
-		answer = fixture_read(fixture, fd);
-		assert_true(*reply_text(answer, "/parameters/description"));
-		json_object_put(answer);
+		reply = fixture_read(fixture, fd);
+		assert_true(*reply_text(reply, "/parameters/description"));
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -467,7 +467,7 @@ static void client_is_rejected_when_out_of_descriptors(void **state)
 	int fds[1024];
 	size_t count = 0;
 	int client;
-	struct json_object *answer;
+	struct json_object *reply;
 
 	/* Create the client's socket before the descriptors run out. */
 	client = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -478,11 +478,11 @@ static void client_is_rejected_when_out_of_descriptors(void **state)
 	}
 	fixture_connect_fd(fixture, client);
 	fixture_run_loop(fixture);
-	answer = fixture_read(fixture, client);
+	reply = fixture_read(fixture, client);
 	while (count > 0)
 		close(fds[--count]);
-	assert_string_equal(reply_text(answer, "/error"), "org.pathd.LimitReached");
-	json_object_put(answer);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.LimitReached");
+	json_object_put(reply);
 	close(client);
 	client = fixture_connect(fixture);
 	json_object_put(fixture_request(fixture, client, "GetNode", NULL));
@@ -497,7 +497,7 @@ static void socket_mode_follows_access_option(void **state)
 	char path[128];
 	struct stat file;
 
-	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->folder);
+	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->directory);
 	assert_int_equal(stat(path, &file), 0);
 	assert_int_equal(file.st_mode & 07777, 0660);
 	control_close(fixture->control);
@@ -512,13 +512,13 @@ static void socket_mode_follows_access_option(void **state)
 }
 
 /* Connects as the user nobody. The kernel records the credentials at connect(). */
-static int connect_as_nobody(struct fixture *fixture)
+static int connect_unprivileged(struct fixture *fixture)
 {
 	char path[128];
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->folder);
-	assert_int_equal(chmod(fixture->folder, 0755), 0);
+	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->directory);
+	assert_int_equal(chmod(fixture->directory, 0755), 0);
 	assert_int_equal(chmod(path, 0666), 0);
 	assert_int_equal(setegid(65534), 0);
 	assert_int_equal(seteuid(65534), 0);
@@ -532,23 +532,23 @@ static void unprivileged_user_is_denied_by_default(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct method *method;
-	struct json_object *answer;
+	struct json_object *reply;
 	int fd;
 
 	if (geteuid() != 0)
 		skip();
-	fd = connect_as_nobody(fixture);
+	fd = connect_unprivileged(fixture);
 	for (size_t i = 0; (method = method_at(i)); i++) {
-		answer = fixture_request(fixture, fd, method->name, NULL);
-		assert_string_equal(reply_text(answer, "/error"), "org.pathd.PermissionDenied");
-		assert_string_equal(reply_text(answer, "/parameters/what"), method->name);
-		json_object_put(answer);
+		reply = fixture_request(fixture, fd, method->name, NULL);
+		assert_string_equal(reply_text(reply, "/error"), "org.pathd.PermissionDenied");
+		assert_string_equal(reply_text(reply, "/parameters/what"), method->name);
+		json_object_put(reply);
 	}
 	fixture_write(fixture, fd, "{\"method\":\"org.varlink.service.GetInfo\"}");
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/error"), "");
-	json_object_put(answer);
-	assert_string_equal(fixture->manager.asked, "");
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/error"), "");
+	json_object_put(reply);
+	assert_string_equal(fixture->manager.requested, "");
 	close(fd);
 }
 
@@ -556,7 +556,7 @@ static void unprivileged_user_can_only_read_if_allowed(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct method *method;
-	struct json_object *answer;
+	struct json_object *reply;
 	int fd;
 
 	if (geteuid() != 0)
@@ -566,15 +566,15 @@ static void unprivileged_user_can_only_read_if_allowed(void **state)
 	assert_int_equal(control_open(fixture->event, &fixture->manager, fixture->config,
 				      &fixture->control, NULL),
 			 0);
-	fd = connect_as_nobody(fixture);
+	fd = connect_unprivileged(fixture);
 	for (size_t i = 0; (method = method_at(i)); i++) {
 		const char *denied = method->read ? "" : "org.pathd.PermissionDenied";
 
-		answer = fixture_request(fixture, fd, method->name, NULL);
-		if ((strcmp(reply_text(answer, "/error"), "org.pathd.PermissionDenied") == 0) !=
+		reply = fixture_request(fixture, fd, method->name, NULL);
+		if ((strcmp(reply_text(reply, "/error"), "org.pathd.PermissionDenied") == 0) !=
 		    (*denied != '\0'))
-			fail_msg("%s: %s", method->name, reply_text(answer, "/error"));
-		json_object_put(answer);
+			fail_msg("%s: %s", method->name, reply_text(reply, "/error"));
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -583,18 +583,18 @@ static void unprivileged_connections_are_limited(void **state)
 {
 	struct fixture *fixture = *state;
 	int fds[CONTROL_UNPRIVILEGED_MAX + 1];
-	struct json_object *answer;
+	struct json_object *reply;
 	int fd;
 
 	if (geteuid() != 0)
 		skip();
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
-		fds[i] = connect_as_nobody(fixture);
+		fds[i] = connect_unprivileged(fixture);
 		fixture_run_loop(fixture);
 	}
-	answer = fixture_read(fixture, fds[CONTROL_UNPRIVILEGED_MAX]);
-	assert_string_equal(reply_text(answer, "/error"), "org.pathd.LimitReached");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fds[CONTROL_UNPRIVILEGED_MAX]);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.LimitReached");
+	json_object_put(reply);
 	fd = fixture_connect(fixture);
 	json_object_put(fixture_request(fixture, fd, "GetNode", NULL));
 	close(fd);
@@ -625,7 +625,7 @@ static void stale_socket_is_replaced(void **state)
 	int fd;
 
 	/* As after kill -9, the socket file exists but has no listener. */
-	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->folder);
+	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->directory);
 	snprintf(kept, sizeof(kept), "%s.kept", path);
 	assert_int_equal(link(path, kept), 0);
 	control_close(fixture->control);

@@ -122,14 +122,14 @@ static void queries_return_expected_values(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(queries); i++) {
 		const struct query *row = &queries[i];
-		struct json_object *answer = fixture_request(fixture, fd, row->method,
-							     row->parameters);
+		struct json_object *reply = fixture_request(fixture, fd, row->method,
+							    row->parameters);
 
-		if (strcmp(reply_text(answer, row->path), row->text) != 0)
+		if (strcmp(reply_text(reply, row->path), row->text) != 0)
 			fail_msg("%s %s: %s is \"%s\", expected \"%s\"", row->method,
 				 row->parameters ? row->parameters : "", row->path,
-				 reply_text(answer, row->path), row->text);
-		json_object_put(answer);
+				 reply_text(reply, row->path), row->text);
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -141,7 +141,7 @@ enum end { NOW, LATER };
 struct command {
 	const char *method;
 	const char *parameters;
-	const char *asked; /* expected manager call; NULL: rejected before any call */
+	const char *requested; /* expected manager call; NULL: rejected before any call */
 	enum end end;
 	const char *path; /* if rejected: JSON pointer to the expected text */
 	const char *text;
@@ -359,28 +359,28 @@ static const struct command commands[] = {
 
 static void check_command(struct fixture *fixture, int fd, const struct command *row)
 {
-	struct json_object *answer;
+	struct json_object *reply;
 
-	fixture->manager.asked[0] = '\0';
+	fixture->manager.requested[0] = '\0';
 	fixture_call(fixture, fd, row->method, row->parameters);
-	if (strcmp(fixture->manager.asked, row->asked ? row->asked : "") != 0)
+	if (strcmp(fixture->manager.requested, row->requested ? row->requested : "") != 0)
 		fail_msg("%s %s: the manager received \"%s\", expected \"%s\"", row->method,
-			 row->parameters ? row->parameters : "", fixture->manager.asked,
-			 row->asked ? row->asked : "");
+			 row->parameters ? row->parameters : "", fixture->manager.requested,
+			 row->requested ? row->requested : "");
 	if (row->end == LATER) {
 		assert_null(fixture_read(fixture, fd));
 		fake_done(&fixture->manager, NULL);
 	}
-	answer = fixture_read(fixture, fd);
-	if (!answer)
+	reply = fixture_read(fixture, fd);
+	if (!reply)
 		fail_msg("no reply to %s", row->method);
-	fixture_check_reply(fixture, row->method, answer);
-	if (row->asked)
-		assert_string_equal(reply_text(answer, "/error"), "");
-	else if (strcmp(reply_text(answer, row->path), row->text) != 0)
+	fixture_check_reply(fixture, row->method, reply);
+	if (row->requested)
+		assert_string_equal(reply_text(reply, "/error"), "");
+	else if (strcmp(reply_text(reply, row->path), row->text) != 0)
 		fail_msg("%s %s: %s is \"%s\", expected \"%s\"", row->method, row->parameters,
-			 row->path, reply_text(answer, row->path), row->text);
-	json_object_put(answer);
+			 row->path, reply_text(reply, row->path), row->text);
+	json_object_put(reply);
 }
 
 static void commands_reach_the_manager(void **state)
@@ -397,14 +397,14 @@ static void scsi_reply_has_status_data_and_sense(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_call(fixture, fd, "ScsiCommand", "{\"map\":\"data\"}");
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/parameters/status"), "24");
-	assert_string_equal(reply_text(answer, "/parameters/data"), "cafe");
-	assert_string_equal(reply_text(answer, "/parameters/sense"), "");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/parameters/status"), "24");
+	assert_string_equal(reply_text(reply, "/parameters/data"), "cafe");
+	assert_string_equal(reply_text(reply, "/parameters/sense"), "");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -412,27 +412,28 @@ static void failback_is_set_only_after_policy_succeeds(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_call(fixture, fd, "SetPolicy",
 		     "{\"map\":\"data\",\"policy\":\"failover\",\"failback\":\"manual\"}");
-	assert_non_null(strstr(fixture->manager.asked, "policy_set data failover"));
+	assert_non_null(strstr(fixture->manager.requested, "policy_set data failover"));
 	fake_done(&fixture->manager, NULL);
-	assert_string_equal(fixture->manager.asked, "map_set data failback=1 no_path=-1 timeout=0");
+	assert_string_equal(fixture->manager.requested,
+			    "map_set data failback=1 no_path=-1 timeout=0");
 	assert_null(fixture_read(fixture, fd));
 	fake_done(&fixture->manager, NULL);
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/error"), "");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/error"), "");
+	json_object_put(reply);
 
-	fixture->manager.asked[0] = '\0';
+	fixture->manager.requested[0] = '\0';
 	fixture_call(fixture, fd, "SetPolicy",
 		     "{\"map\":\"data\",\"policy\":\"failover\",\"failback\":\"manual\"}");
 	fake_done(&fixture->manager, &(struct fault){ .code = -EINVAL, .text = "two primaries" });
-	assert_non_null(strstr(fixture->manager.asked, "policy_set"));
-	answer = fixture_read(fixture, fd);
-	assert_string_equal(reply_text(answer, "/error"), "org.pathd.InvalidValue");
-	json_object_put(answer);
+	assert_non_null(strstr(fixture->manager.requested, "policy_set"));
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.InvalidValue");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -440,18 +441,17 @@ static void status_lists_fenced_node_first(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture->manager.fenced = 3;
-	answer = fixture_request(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "this node");
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
-			    "fenced by node 2");
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/since_us"),
+	reply = fixture_request(fixture, fd, "GetStatus", NULL);
+	assert_string_equal(reply_text(reply, "/parameters/problems/0/what"), "this node");
+	assert_string_equal(reply_text(reply, "/parameters/problems/0/reason"), "fenced by node 2");
+	assert_string_equal(reply_text(reply, "/parameters/problems/0/since_us"),
 			    "1700000000000000");
-	assert_non_null(strstr(reply_text(answer, "/parameters/problems/0/hint"),
+	assert_non_null(strstr(reply_text(reply, "/parameters/problems/0/hint"),
 			       "all I/O fails on map data and 2 more"));
-	json_object_put(answer);
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -459,18 +459,18 @@ static void missing_map_sets_status_to_failed(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture->manager.maps_absent = 1;
-	answer = fixture_request(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(reply_text(answer, "/parameters/state"), "failed");
-	assert_string_equal(reply_text(answer, "/parameters/counts/maps_absent"), "1");
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "map mpath7");
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
+	reply = fixture_request(fixture, fd, "GetStatus", NULL);
+	assert_string_equal(reply_text(reply, "/parameters/state"), "failed");
+	assert_string_equal(reply_text(reply, "/parameters/counts/maps_absent"), "1");
+	assert_string_equal(reply_text(reply, "/parameters/problems/0/what"), "map mpath7");
+	assert_string_equal(reply_text(reply, "/parameters/problems/0/reason"),
 			    "missing: portal 127.0.0.7:3260 rejects the login");
-	assert_string_equal(reply_text(answer, "/parameters/problems/0/since_us"),
+	assert_string_equal(reply_text(reply, "/parameters/problems/0/since_us"),
 			    "1700000000000000");
-	json_object_put(answer);
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -488,16 +488,15 @@ static void status_hints_how_to_rejoin_reservation(void **state)
 
 	fixture->manager.obstacle = "so it is";
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct json_object *answer;
+		struct json_object *reply;
 
 		fixture->manager.reservation = cases[i].state;
-		answer = fixture_request(fixture, fd, "GetStatus", NULL);
-		assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "map data");
-		assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
-				    "so it is");
+		reply = fixture_request(fixture, fd, "GetStatus", NULL);
+		assert_string_equal(reply_text(reply, "/parameters/problems/0/what"), "map data");
+		assert_string_equal(reply_text(reply, "/parameters/problems/0/reason"), "so it is");
 		assert_non_null(
-			strstr(reply_text(answer, "/parameters/problems/0/hint"), cases[i].hint));
-		json_object_put(answer);
+			strstr(reply_text(reply, "/parameters/problems/0/hint"), cases[i].hint));
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -506,11 +505,11 @@ static void reservation_change_records_caller(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	char who[64];
+	char requester[64];
 
 	fixture_call(fixture, fd, "ChangeReservation", "{\"action\":\"fence\",\"node\":2}");
-	snprintf(who, sizeof(who), "test-control, user %u", getuid());
-	assert_string_equal(fixture->manager.who, who);
+	snprintf(requester, sizeof(requester), "test-control, user %u", getuid());
+	assert_string_equal(fixture->manager.requester, requester);
 	fake_done(&fixture->manager, NULL);
 	json_object_put(fixture_read(fixture, fd));
 	close(fd);
@@ -520,17 +519,17 @@ static void kernel_plane_rejects_map_alias(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture->manager.kernel_plane = true;
-	answer = fixture_request(fixture, fd, "SetMapAlias", "{\"map\":\"data\",\"alias\":\"db\"}");
-	assert_string_equal(reply_text(answer, "/error"), "org.pathd.NotSupported");
-	assert_non_null(strstr(reply_text(answer, "/parameters/reason"), "map rename"));
-	assert_string_equal(fixture->manager.asked, "");
-	json_object_put(answer);
+	reply = fixture_request(fixture, fd, "SetMapAlias", "{\"map\":\"data\",\"alias\":\"db\"}");
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.NotSupported");
+	assert_non_null(strstr(reply_text(reply, "/parameters/reason"), "map rename"));
+	assert_string_equal(fixture->manager.requested, "");
+	json_object_put(reply);
 	/* An alias that was set under the engine plane can still be removed. */
 	fixture_call(fixture, fd, "SetMapAlias", "{\"map\":\"data\"}");
-	assert_string_equal(fixture->manager.asked, "map_alias data -");
+	assert_string_equal(fixture->manager.requested, "map_alias data -");
 	fake_done(&fixture->manager, NULL);
 	json_object_put(fixture_read(fixture, fd));
 	close(fd);
@@ -564,28 +563,27 @@ static void errno_maps_to_varlink_error_with_hint(void **state)
 	const int fd = fixture_connect(fixture);
 
 	for (size_t i = 0; i < ARRAY_SIZE(outcomes); i++) {
-		struct json_object *answer;
+		struct json_object *reply;
 
 		fixture->manager.refuse = (struct fault){ .code = outcomes[i].code,
 							  .text = "it did not work" };
-		answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-		assert_string_equal(reply_text(answer, "/error"), outcomes[i].error);
-		assert_string_equal(reply_text(answer, "/parameters/what"), "iqn.a");
-		assert_string_equal(reply_text(answer, "/parameters/reason"), "it did not work");
-		assert_true(strlen(reply_text(answer, "/parameters/hint")) > 0);
+		reply = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
+		assert_string_equal(reply_text(reply, "/error"), outcomes[i].error);
+		assert_string_equal(reply_text(reply, "/parameters/what"), "iqn.a");
+		assert_string_equal(reply_text(reply, "/parameters/reason"), "it did not work");
+		assert_true(strlen(reply_text(reply, "/parameters/hint")) > 0);
 		/* Most targets that reject a login do not know the host's initiator name. */
 		if (outcomes[i].code == -EACCES)
-			assert_non_null(
-				strstr(reply_text(answer, "/parameters/hint"), "node show"));
-		json_object_put(answer);
+			assert_non_null(strstr(reply_text(reply, "/parameters/hint"), "node show"));
+		json_object_put(reply);
 		/* An asynchronous failure maps to the same error as an immediate one. */
 		fixture->manager.refuse.code = 0;
 		fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 		fake_done(&fixture->manager,
 			  &(struct fault){ .code = outcomes[i].code, .text = "no" });
-		answer = fixture_read(fixture, fd);
-		assert_string_equal(reply_text(answer, "/error"), outcomes[i].error);
-		json_object_put(answer);
+		reply = fixture_read(fixture, fd);
+		assert_string_equal(reply_text(reply, "/error"), outcomes[i].error);
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -595,15 +593,14 @@ static void control_characters_in_reason_are_replaced(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture->manager.refuse = (struct fault){
 		.code = -EIO, .text = "it says \x1b[2J\xe2\x80\xae\xc2\x9b\xff \xc3\xa9"
 	};
-	answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-	assert_string_equal(reply_text(answer, "/parameters/reason"),
-			    "it says ?[2J?????? \xc3\xa9");
-	json_object_put(answer);
+	reply = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
+	assert_string_equal(reply_text(reply, "/parameters/reason"), "it says ?[2J?????? \xc3\xa9");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -615,23 +612,23 @@ static void partial_failure_returns_all_results(void **state)
 		.object = "127.0.0.3:3260", .has_session = true, .session_id = 7, .unneeded = true
 	};
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_call(fixture, fd, "Login", "{\"target\":\"iqn.a\"}");
 	fake_part(&fixture->manager, "127.0.0.1:3260", "session 0", NULL);
 	fake_part(&fixture->manager, "127.0.0.2:3260", NULL, &refused);
 	fixture->manager.reply.part(fixture->manager.reply.owner, &there);
 	fake_done(&fixture->manager, &refused);
-	answer = fixture_read(fixture, fd);
-	fixture_check_reply(fixture, "Login", answer);
-	assert_string_equal(reply_text(answer, "/parameters/results/2/session"), "7");
-	assert_string_equal(reply_text(answer, "/parameters/results/2/unchanged"), "true");
-	assert_string_equal(reply_text(answer, "/parameters/results/0/ok"), "true");
-	assert_string_equal(reply_text(answer, "/parameters/results/0/detail"), "session 0");
-	assert_string_equal(reply_text(answer, "/parameters/results/1/ok"), "false");
-	assert_string_equal(reply_text(answer, "/parameters/results/1/fault/code"), "111");
-	assert_string_equal(reply_text(answer, "/parameters/fault/reason"), "cannot connect");
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	fixture_check_reply(fixture, "Login", reply);
+	assert_string_equal(reply_text(reply, "/parameters/results/2/session"), "7");
+	assert_string_equal(reply_text(reply, "/parameters/results/2/unchanged"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/results/0/ok"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/results/0/detail"), "session 0");
+	assert_string_equal(reply_text(reply, "/parameters/results/1/ok"), "false");
+	assert_string_equal(reply_text(reply, "/parameters/results/1/fault/code"), "111");
+	assert_string_equal(reply_text(reply, "/parameters/fault/reason"), "cannot connect");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -642,18 +639,18 @@ static void each_cause_has_an_error_and_a_hint(void **state)
 	const struct cause_row *row;
 
 	for (size_t i = 0; (row = cause_row_at(i)); i++) {
-		struct json_object *answer;
+		struct json_object *reply;
 
 		fixture->manager.refuse = (struct fault){
 			.code = row->code ? -row->code : -EIO,
 			.text = "no",
 			.cause = (int)row->cause,
 		};
-		answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-		fixture_check_reply(fixture, "RemoveTarget", answer);
-		assert_string_equal(reply_text(answer, "/parameters/cause"), row->name);
-		assert_string_equal(reply_text(answer, "/parameters/hint"), row->remedy);
-		json_object_put(answer);
+		reply = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
+		fixture_check_reply(fixture, "RemoveTarget", reply);
+		assert_string_equal(reply_text(reply, "/parameters/cause"), row->name);
+		assert_string_equal(reply_text(reply, "/parameters/hint"), row->remedy);
+		json_object_put(reply);
 	}
 	close(fd);
 }
@@ -664,18 +661,18 @@ static void reservation_failure_has_errno_per_map(void **state)
 	struct fixture *fixture = *state;
 	const struct fault fenced = { .code = -EKEYREVOKED, .text = "this node is fenced" };
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_call(fixture, fd, "ChangeReservation", "{\"action\":\"join\"}");
 	fake_part(&fixture->manager, "data", "registered on 2 paths", NULL);
 	fake_part(&fixture->manager, "fresh", NULL, &fenced);
 	fake_done(&fixture->manager, &fenced);
-	answer = fixture_read(fixture, fd);
-	fixture_check_reply(fixture, "ChangeReservation", answer);
-	assert_string_equal(reply_text(answer, "/parameters/results/0/ok"), "true");
-	assert_string_equal(reply_text(answer, "/parameters/results/1/fault/code"), "128");
-	assert_non_null(strstr(reply_text(answer, "/parameters/results/1/fault/hint"), "unfence"));
-	json_object_put(answer);
+	reply = fixture_read(fixture, fd);
+	fixture_check_reply(fixture, "ChangeReservation", reply);
+	assert_string_equal(reply_text(reply, "/parameters/results/0/ok"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/results/1/fault/code"), "128");
+	assert_non_null(strstr(reply_text(reply, "/parameters/results/1/fault/hint"), "unfence"));
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -683,23 +680,23 @@ static void fence_and_preempt_fail_without_cluster_id(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture->manager.ids = (struct manager_node_ids){ .node_id = 1 };
-	answer = fixture_request(fixture, fd, "GetNode", NULL);
-	assert_string_equal(reply_text(answer, "/parameters/cluster_id"), "");
-	assert_string_equal(reply_text(answer, "/parameters/key"), "");
-	json_object_put(answer);
-	answer = fixture_request(fixture, fd, "ChangeReservation",
-				 "{\"action\":\"fence\",\"node\":2}");
-	assert_string_equal(reply_text(answer, "/parameters/reason"),
+	reply = fixture_request(fixture, fd, "GetNode", NULL);
+	assert_string_equal(reply_text(reply, "/parameters/cluster_id"), "");
+	assert_string_equal(reply_text(reply, "/parameters/key"), "");
+	json_object_put(reply);
+	reply = fixture_request(fixture, fd, "ChangeReservation",
+				"{\"action\":\"fence\",\"node\":2}");
+	assert_string_equal(reply_text(reply, "/parameters/reason"),
 			    "cannot be converted to a key: the cluster ID is not set");
-	json_object_put(answer);
-	answer = fixture_request(fixture, fd, "ChangeReservation",
-				 "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");
-	assert_string_equal(reply_text(answer, "/error"), "org.pathd.Busy");
-	json_object_put(answer);
-	assert_string_equal(fixture->manager.asked, "");
+	json_object_put(reply);
+	reply = fixture_request(fixture, fd, "ChangeReservation",
+				"{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.Busy");
+	json_object_put(reply);
+	assert_string_equal(fixture->manager.requested, "");
 	close(fd);
 }
 

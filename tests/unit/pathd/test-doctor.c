@@ -142,7 +142,7 @@ struct daemon {
 	char path[96];
 	int listener;
 	pthread_t thread;
-	const char *const *answers; /* one reply per call; NULL-terminated */
+	const char *const *replies; /* one reply per call; NULL-terminated */
 };
 
 static void *serve(void *owner)
@@ -150,13 +150,13 @@ static void *serve(void *owner)
 	const struct daemon *daemon = owner;
 	const int fd = accept(daemon->listener, NULL, NULL);
 
-	for (size_t i = 0; daemon->answers[i]; i++) {
+	for (size_t i = 0; daemon->replies[i]; i++) {
 		char byte = 1;
 
 		while (byte != '\0')
 			if (recv(fd, &byte, 1, 0) != 1)
 				goto end;
-		if (send(fd, daemon->answers[i], strlen(daemon->answers[i]) + 1, MSG_NOSIGNAL) < 0)
+		if (send(fd, daemon->replies[i], strlen(daemon->replies[i]) + 1, MSG_NOSIGNAL) < 0)
 			break;
 	}
 end:
@@ -164,13 +164,13 @@ end:
 	return NULL;
 }
 
-static void daemon_start(struct daemon *daemon, const char *root, const char *const *answers)
+static void daemon_start(struct daemon *daemon, const char *root, const char *const *replies)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
 	snprintf(daemon->path, sizeof(daemon->path), "%s/run/pathd/pathd.sock", root);
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", daemon->path);
-	daemon->answers = answers;
+	daemon->replies = replies;
 	daemon->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(daemon->listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(listen(daemon->listener, 1), 0);
@@ -254,7 +254,7 @@ static void put_good_daemon(const char *root)
 
 static void healthy_daemon_passes_all_checks(void **state)
 {
-	static const char *const answers[] = {
+	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
 		"\"plane_reason\":\"auto\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[{\"name\":\"data\",\"no_path\":\"timeout\"}]}}",
@@ -268,7 +268,7 @@ static void healthy_daemon_passes_all_checks(void **state)
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
 	put(*state, "dmsetup-table", "data: 0 8192 multipath 1 queue_if_no_path 0 1 1 x\n");
 	put_good_daemon(*state);
-	daemon_start(&daemon, *state, answers);
+	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
 	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
@@ -279,7 +279,7 @@ static void healthy_daemon_passes_all_checks(void **state)
 
 static void single_portal_is_reported(void **state)
 {
-	static const char *const answers[] = {
+	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
 		"\"plane_reason\":\"auto\",\"ignored_options\":\"rr-min-io\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
@@ -290,7 +290,7 @@ static void single_portal_is_reported(void **state)
 
 	put_healthy_host(*state);
 	put_good_daemon(*state);
-	daemon_start(&daemon, *state, answers);
+	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
 	      "note: configuration: the kernel data plane ignores these options: "
@@ -306,7 +306,7 @@ static void single_portal_is_reported(void **state)
 
 static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 {
-	static const char *const answers[] = {
+	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION
 		"\",\"plane\":\"kernel\",\"pid\":42,"
 		"\"slow_failover\":[{\"session\":0,\"disk\":\"sdd\",\"timeout_s\":120}]}}",
@@ -323,7 +323,7 @@ static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 	int count;
 
 	put(root, SESSION "/iscsi_session/session1/recovery_tmo", recovery_tmo);
-	daemon_start(&daemon, root, answers);
+	daemon_start(&daemon, root, replies);
 	pathctl_main((int)ARRAY_SIZE(words), words, file, stderr);
 	daemon_stop(&daemon);
 	unlink(daemon.path);
@@ -366,7 +366,7 @@ static void put_network(const char *root)
 
 static void maps_that_depend_on_one_interface_are_reported(void **state)
 {
-	static const char *const answers[] = {
+	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
 		"\"plane_reason\":\"auto\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
@@ -389,7 +389,7 @@ static void maps_that_depend_on_one_interface_are_reported(void **state)
 	put_healthy_host(*state);
 	put_good_daemon(*state);
 	put_network(*state);
-	daemon_start(&daemon, *state, answers);
+	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
 	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
@@ -403,7 +403,7 @@ static void maps_that_depend_on_one_interface_are_reported(void **state)
 
 static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 {
-	static const char *const answers[] = {
+	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
 		"\"plane_reason\":\"auto\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
@@ -430,7 +430,7 @@ static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 	put(*state, "proc/sys/net/ipv4/conf/all/arp_ignore", "0\n");
 	put(*state, "proc/sys/net/ipv4/conf/eth0/arp_ignore", "1\n");
 	put(*state, "proc/sys/net/ipv4/conf/eth1/arp_ignore", "0\n");
-	daemon_start(&daemon, *state, answers);
+	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
 	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
@@ -449,7 +449,7 @@ static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 
 static void missing_capabilities_and_low_limits_are_reported(void **state)
 {
-	static const char *const answers[] = {
+	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"0.0.9\",\"plane\":\"kernel\",\"pid\":42,"
 		"\"problems\":[{\"what\":\"map data\",\"reason\":\"3 of 4 paths can be used\","
 		"\"hint\":\"look\"}]}}",
@@ -466,7 +466,7 @@ static void missing_capabilities_and_low_limits_are_reported(void **state)
 	    "Max open files            1024                 4096                 files\n");
 	put(*state, "proc/42/oom_score_adj", "0\n");
 	put(*state, "proc/42/status", "CapEff:\t0000000000201000\n"); /* no CAP_SYS_RAWIO */
-	daemon_start(&daemon, *state, answers);
+	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_FAILED,
 	      "problem: daemon: version mismatch: pathctl is " PATHD_VERSION
 	      ", pathd is 0.0.9: restart pathd, or install the same version of both "
@@ -723,7 +723,7 @@ static void default_settings_match_daemon(void **state)
 	assert_string_equal(settings.run_dir, config->daemon.run_dir);
 	assert_string_equal(settings.state_dir, config->daemon.state_dir);
 	assert_string_equal(settings.control_group, config->daemon.control_group);
-	assert_int_equal(settings.beside_multipathd, config->daemon.beside_multipathd);
+	assert_int_equal(settings.coexist_with_multipathd, config->daemon.coexist_with_multipathd);
 	assert_int_equal(settings.path_timeout_ms, config->session.timers.path_timeout_ms);
 	assert_int_equal(settings.command_timeout_ms, config->session.timers.command_timeout_ms);
 	assert_int_equal(settings.reconnect_max_ms, config->session.reconnect_max_ms);

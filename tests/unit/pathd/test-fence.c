@@ -43,7 +43,7 @@
 struct row {
 	const char *name;
 	const char *given; /* standard input */
-	struct fake_reply answers[FAKE_REPLIES_MAX];
+	struct fake_reply replies[FAKE_REPLIES_MAX];
 	enum fence_status status;
 	const char *out;
 	const char *errors;
@@ -373,9 +373,9 @@ struct run {
 };
 
 static struct run run_agent(int argc, char **argv, const char *given, const char *names,
-			    const struct fake_reply *answers)
+			    const struct fake_reply *replies)
 {
-	struct fake_pathd *daemon = fake_pathd_start(answers);
+	struct fake_pathd *daemon = fake_pathd_start(replies);
 	struct run run = { 0 };
 	size_t length;
 	FILE *out = open_memstream(&run.out, &length);
@@ -415,7 +415,7 @@ static void check_row(void **state)
 	const struct row *row = *state;
 	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, row->given,
 				   "# the cluster\n1 node-a\n0x2 node-b\n\n3 node-c\n",
-				   row->answers);
+				   row->replies);
 
 	assert_string_equal(run.errors, row->errors);
 	assert_string_equal(run.out, row->out);
@@ -481,7 +481,7 @@ static void node_names_are_resolved_through_corosync(void **state)
 		 */
 		{ "action=off\nplug=10.0.0.2\n", FENCE_FAILED, "node 10.0.0.2: " },
 	};
-	static const struct fake_reply answers[FAKE_REPLIES_MAX] = {
+	static const struct fake_reply replies[FAKE_REPLIES_MAX] = {
 		NODE_1, { "ChangeReservation", DONE }
 	};
 	char dir[] = "/tmp/pathd-test-XXXXXX";
@@ -500,7 +500,7 @@ static void node_names_are_resolved_through_corosync(void **state)
 	setenv("PATH", paths, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, cases[i].given,
-					   NULL, answers);
+					   NULL, replies);
 
 		assert_int_equal(run.status, cases[i].status);
 		assert_true(strstr(run.out, cases[i].expected) ||
@@ -516,11 +516,11 @@ static void node_names_are_resolved_through_corosync(void **state)
 
 static void validate_all_fails_without_node_list(void **state)
 {
-	static const struct fake_reply answers[FAKE_REPLIES_MAX] = {
+	static const struct fake_reply replies[FAKE_REPLIES_MAX] = {
 		NODE_1, { "List", RESERVATIONS(RESERVATION("joined", "none", "")) }
 	};
 	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=validate-all\n",
-				   "", answers);
+				   "", replies);
 
 	assert_int_equal(run.status, FENCE_FAILED);
 	assert_non_null(strstr(run.errors, "no nodes to fence"));

@@ -57,7 +57,7 @@ struct row {
 	const char *name;
 	const char *before; /* setup commands, each terminated by ';' */
 	const char *line;
-	struct fake_reply answers[FAKE_REPLIES_MAX];
+	struct fake_reply replies[FAKE_REPLIES_MAX];
 	int status;
 	const char *out;    /* complete standard output */
 	const char *errors; /* substring of standard error; "": must be empty */
@@ -526,7 +526,7 @@ static void run_before(const char *lines, FILE *dev_null)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_pathd *daemon = fake_pathd_start(row->answers);
+	struct fake_pathd *daemon = fake_pathd_start(row->replies);
 	char root[] = "/tmp/iscsiadm-test-XXXXXX";
 	char command[80];
 	char *out = NULL, *errors = NULL, *calls;
@@ -566,7 +566,7 @@ static void check_row(void **state)
 static void check_scan(const char *which, const char *expected)
 {
 	char dir[] = "/tmp/iscsiadm-test-XXXXXX";
-	const struct fake_reply answers[] = {
+	const struct fake_reply replies[] = {
 		{ "ListSessions",
 		  "{\"parameters\":{\"sessions\":[" SESSION(
 			  "0", "3", "192.0.2.10:3260", "1",
@@ -578,7 +578,7 @@ static void check_scan(const char *which, const char *expected)
 		RESULT("Rescan", "\"ok\":true"),
 		{ 0 },
 	};
-	struct fake_pathd *daemon = fake_pathd_start(answers);
+	struct fake_pathd *daemon = fake_pathd_start(replies);
 	FILE *dev_null = fopen("/dev/null", "w");
 	char text[300], line[40], written[16] = "";
 	FILE *scan;
@@ -699,7 +699,7 @@ static void call_times_out_if_listen_backlog_is_full(void **state)
 	char path[] = "/tmp/iscsiadm-test-XXXXXX";
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	const int listener = socket(AF_UNIX, SOCK_STREAM, 0);
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	struct fault fault = { 0 };
 	int code = 0;
 
@@ -714,7 +714,7 @@ static void call_times_out_if_listen_backlog_is_full(void **state)
 		code = connect(caller, (struct sockaddr *)&address, sizeof(address));
 		close(caller);
 	}
-	assert_int_equal(pathd_call(path, "GetVersion", NULL, 10, &answer, &fault), -ETIMEDOUT);
+	assert_int_equal(pathd_call(path, "GetVersion", NULL, 10, &reply, &fault), -ETIMEDOUT);
 	assert_int_equal(adm_status_of(&fault), ADM_DAEMON_LOST);
 	close(listener);
 	unlink(path);

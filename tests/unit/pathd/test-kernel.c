@@ -20,24 +20,24 @@
 
 #include "kernel-fixture.h"
 
-#define SECTORS 800 /* size of the rig's maps */
+#define SECTORS 800 /* size of the fixture's maps */
 
-static struct rig rig;
+static struct fixture fixture;
 static struct plane_path paths[4];
 static unsigned int completions;
 static struct plane_result last_result;
 
 static int set_up(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
+	memset(&fixture, 0, sizeof(fixture));
 	completions = 0;
-	rig_start(&rig, false);
+	fixture_start(&fixture, false);
 	return 0;
 }
 
 static int tear_down(void **state)
 {
-	rig_stop(&rig);
+	fixture_stop(&fixture);
 	return 0;
 }
 
@@ -47,14 +47,14 @@ static int set_up_map(void **state)
 	struct fault fault = { 0 };
 
 	set_up(state);
-	rig_up(&rig, 1, 1);
-	rig_up(&rig, 2, 2);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_disk(&rig, 1, 2, 5, SECTORS);
-	const struct plane_map_config config = rig_map(1, paths, 2, 5);
+	fixture_up(&fixture, 1, 1);
+	fixture_up(&fixture, 2, 2);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_disk(&fixture, 1, 2, 5, SECTORS);
+	const struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), 0);
-	rig.log[0] = '\0';
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
+	fixture.log[0] = '\0';
 	return 0;
 }
 
@@ -65,9 +65,9 @@ static void publish(uint32_t map_id, size_t count)
 	struct fault fault = { 0 };
 
 	memcpy(copy, paths, sizeof(copy));
-	config = rig_map(map_id, paths, count, 5);
+	config = fixture_map(map_id, paths, count, 5);
 	memcpy(paths, copy, sizeof(copy));
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), 0);
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
 }
 
 /* ---- commands ---- */
@@ -87,14 +87,14 @@ static void commands_wait_until_the_queue_runs(void **state)
 {
 	struct plane_command first = command(1, 5), second = command(1, 6);
 
-	rig_attach(&rig, 1, 7);
-	plane_kernel.execute(rig.plane, &first);
-	plane_kernel.execute(rig.plane, &second);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "attach 1; ");
-	rig_attached(&rig, 1, 7);
-	rig_assert_log(
-		&rig,
+	fixture_attach(&fixture, 1, 7);
+	plane_kernel.execute(fixture.plane, &first);
+	plane_kernel.execute(fixture.plane, &second);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "attach 1; ");
+	fixture_attached(&fixture, 1, 7);
+	fixture_assert_log(
+		&fixture,
 		"claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
 }
 
@@ -102,20 +102,20 @@ static void command_queued_before_lun_delete_creates_no_disk(void **state)
 {
 	struct plane_command before = command(1, 5), other = command(1, 6), after = command(1, 5);
 
-	rig_attach(&rig, 1, 7);
-	plane_kernel.execute(rig.plane, &before);
-	plane_kernel.execute(rig.plane, &other);
-	plane_kernel.lun_delete(rig.plane, 1, 5);
-	plane_kernel.execute(rig.plane, &after);
+	fixture_attach(&fixture, 1, 7);
+	plane_kernel.execute(fixture.plane, &before);
+	plane_kernel.execute(fixture.plane, &other);
+	plane_kernel.lun_delete(fixture.plane, 1, 5);
+	plane_kernel.execute(fixture.plane, &after);
 	assert_true(before.no_new_disk);
 	assert_false(other.no_new_disk);
 	assert_false(after.no_new_disk);
-	plane_kernel.lun_delete(rig.plane, 1, 5);
+	plane_kernel.lun_delete(fixture.plane, 1, 5);
 	assert_true(after.no_new_disk);
-	rig_run(&rig, 20);
-	rig_attached(&rig, 1, 7);
-	rig_assert_log(
-		&rig,
+	fixture_run(&fixture, 20);
+	fixture_attached(&fixture, 1, 7);
+	fixture_assert_log(
+		&fixture,
 		"attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
 		"execute 101:5; ");
 }
@@ -124,36 +124,36 @@ static void commands_are_refused_when_the_attach_fails(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	rig_attach(&rig, 1, 7);
-	plane_kernel.execute(rig.plane, &waiting);
-	rig_down(&rig, 1, 7);
+	fixture_attach(&fixture, 1, 7);
+	plane_kernel.execute(fixture.plane, &waiting);
+	fixture_down(&fixture, 1, 7);
 	assert_int_equal(completions, 0);
-	rig_turn(&rig);
+	fixture_turn(&fixture);
 	assert_int_equal(completions, 1);
 	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
-	rig_assert_log(&rig, "attach 1; down 1 lost; ");
+	fixture_assert_log(&fixture, "attach 1; down 1 lost; ");
 }
 
 static void commands_without_a_session_are_not_sent(void **state)
 {
-	struct plane_command nobody = command(3, 0), lost = command(1, 0);
+	struct plane_command orphan = command(3, 0), lost = command(1, 0);
 
-	rig_up(&rig, 1, 1);
-	rig_down(&rig, 1, 1);
-	plane_kernel.execute(rig.plane, &nobody);
-	plane_kernel.execute(rig.plane, &lost);
+	fixture_up(&fixture, 1, 1);
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.execute(fixture.plane, &orphan);
+	plane_kernel.execute(fixture.plane, &lost);
 	assert_int_equal(completions, 0);
-	rig_turn(&rig);
+	fixture_turn(&fixture);
 	assert_int_equal(completions, 2);
 	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
 static void events_of_a_previous_nexus_are_ignored(void **state)
 {
-	rig_attach(&rig, 1, 7);
-	rig_attached(&rig, 1, 6);
-	rig_down(&rig, 1, 6);
-	rig_assert_log(&rig, "attach 1; ");
+	fixture_attach(&fixture, 1, 7);
+	fixture_attached(&fixture, 1, 6);
+	fixture_down(&fixture, 1, 6);
+	fixture_assert_log(&fixture, "attach 1; ");
 }
 
 static void second_attach_fails_with_ebusy(void **state)
@@ -162,15 +162,17 @@ static void second_attach_fails_with_ebusy(void **state)
 	const struct iscsi_negotiated negotiated = { 0 };
 	struct fault fault = { 0 };
 
-	rig_up(&rig, 1, 1);
-	assert_int_equal(plane_kernel.session_attach(rig.plane, &config, &negotiated, -1, &fault),
+	fixture_up(&fixture, 1, 1);
+	assert_int_equal(plane_kernel.session_attach(fixture.plane, &config, &negotiated, -1,
+						     &fault),
 			 -EBUSY);
-	rig_down(&rig, 1, 1);
-	rig.refusal = -EINVAL;
-	assert_int_equal(plane_kernel.session_attach(rig.plane, &config, &negotiated, -1, &fault),
+	fixture_down(&fixture, 1, 1);
+	fixture.refusal = -EINVAL;
+	assert_int_equal(plane_kernel.session_attach(fixture.plane, &config, &negotiated, -1,
+						     &fault),
 			 -EINVAL);
-	rig.refusal = 0;
-	rig_attach(&rig, 1, 2);
+	fixture.refusal = 0;
+	fixture_attach(&fixture, 1, 2);
 }
 
 /* ---- login bursts ---- */
@@ -179,39 +181,39 @@ static void new_sessions_wait_until_login_burst_ends(void **state)
 {
 	struct plane_command first = command(1, 5), last = command(2, 5);
 
-	rig_attach_in_burst(&rig, 1, 1);
-	rig_attach(&rig, 2, 2);
-	plane_kernel.execute(rig.plane, &first);
-	plane_kernel.execute(rig.plane, &last);
-	rig_attached(&rig, 1, 1);
-	rig_attached(&rig, 2, 2);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "attach 1; attach 2; claim 101; claim 102; ");
-	rig_run(&rig, 300);
-	rig_assert_log(&rig, "limits 101: 30 and 5 s; revive 101; execute 101:5; "
-			     "limits 102: 30 and 5 s; revive 102; execute 102:5; ");
+	fixture_attach_in_burst(&fixture, 1, 1);
+	fixture_attach(&fixture, 2, 2);
+	plane_kernel.execute(fixture.plane, &first);
+	plane_kernel.execute(fixture.plane, &last);
+	fixture_attached(&fixture, 1, 1);
+	fixture_attached(&fixture, 2, 2);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "attach 1; attach 2; claim 101; claim 102; ");
+	fixture_run(&fixture, 300);
+	fixture_assert_log(&fixture, "limits 101: 30 and 5 s; revive 101; execute 101:5; "
+				     "limits 102: 30 and 5 s; revive 102; execute 102:5; ");
 }
 
 static void reconnected_session_does_not_wait_for_login_burst(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_down(&rig, 1, 1);
-	rig.log[0] = '\0';
-	rig_attach_in_burst(&rig, 1, 2);
-	rig_attached(&rig, 1, 2);
-	rig_assert_log(&rig, "attach 1; limits 101: 30 and 5 s; revive 101; ");
+	fixture_up(&fixture, 1, 1);
+	fixture_down(&fixture, 1, 1);
+	fixture.log[0] = '\0';
+	fixture_attach_in_burst(&fixture, 1, 2);
+	fixture_attached(&fixture, 1, 2);
+	fixture_assert_log(&fixture, "attach 1; limits 101: 30 and 5 s; revive 101; ");
 }
 
 static void session_lost_during_login_burst_stays_down(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	rig_attach_in_burst(&rig, 1, 1);
-	plane_kernel.execute(rig.plane, &waiting);
-	rig_attached(&rig, 1, 1);
-	rig_down(&rig, 1, 1);
-	rig_run(&rig, 300);
-	rig_assert_log(&rig, "attach 1; claim 101; down 1 lost; ");
+	fixture_attach_in_burst(&fixture, 1, 1);
+	plane_kernel.execute(fixture.plane, &waiting);
+	fixture_attached(&fixture, 1, 1);
+	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 300);
+	fixture_assert_log(&fixture, "attach 1; claim 101; down 1 lost; ");
 	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
@@ -219,19 +221,19 @@ static void session_lost_during_login_burst_stays_down(void **state)
 
 static void map_is_created_when_first_disk_appears(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_up(&rig, 2, 2);
-	rig_map(1, paths, 2, 5);
+	fixture_up(&fixture, 1, 1);
+	fixture_up(&fixture, 2, 2);
+	fixture_map(1, paths, 2, 5);
 	publish(1, 2);
-	rig_assert_log(&rig, "");
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_assert_log(&rig, "table 1: A; hold 1 for 6 s; ");
-	assert_int_equal(rig.given[1].size_sectors, SECTORS);
-	assert_string_equal(rig.given[1].identity, "wwid");
-	rig_disk(&rig, 2, 1, 6, SECTORS); /* another LUN */
-	rig_assert_log(&rig, "");
-	rig_disk(&rig, 1, 2, 5, SECTORS);
-	rig_assert_log(&rig, "table 1: AA; hold 2 for 6 s; ");
+	fixture_assert_log(&fixture, "");
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_assert_log(&fixture, "table 1: A; hold 1 for 6 s; ");
+	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
+	assert_string_equal(fixture.given[1].identity, "wwid");
+	fixture_disk(&fixture, 2, 1, 6, SECTORS); /* another LUN */
+	fixture_assert_log(&fixture, "");
+	fixture_disk(&fixture, 1, 2, 5, SECTORS);
+	fixture_assert_log(&fixture, "table 1: AA; hold 2 for 6 s; ");
 }
 
 static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
@@ -239,43 +241,44 @@ static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
 	struct plane_path others[2];
 	struct plane_map_config second;
 
-	rig_disk(&rig, 2, 1, 6, SECTORS);
-	second = rig_map(2, others, 2, 6);
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &second, NULL), 0);
-	rig.log[0] = '\0';
-	rig_down(&rig, 1, 1);
-	rig_assert_log(&rig, "fail 1 3; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
-	rig_down(&rig, 1, 1);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "");
+	fixture_disk(&fixture, 2, 1, 6, SECTORS);
+	second = fixture_map(2, others, 2, 6);
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &second, NULL), 0);
+	fixture.log[0] = '\0';
+	fixture_down(&fixture, 1, 1);
+	fixture_assert_log(&fixture,
+			   "fail 1 3; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	fixture_down(&fixture, 1, 1);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "");
 }
 
 static void unacked_io_is_held_until_writes_are_drained(void **state)
 {
 	uint64_t luns[2] = { 0 }, lun = 5;
 
-	rig.disks[0].writes = true;
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns, 2), 0);
-	rig_down(&rig, 1, 1);
-	rig_assert_log(&rig, "fail 1; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns, 2), 1);
+	fixture.disks[0].writes = true;
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, luns, 2), 0);
+	fixture_down(&fixture, 1, 1);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, luns, 2), 1);
 	assert_int_equal(luns[0], 5);
-	plane_kernel.session_drained(rig.plane, 1, 1, &lun); /* other LUNs may not be drained */
-	rig_assert_log(&rig, "");
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; ");
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_assert_log(&rig, "");
+	plane_kernel.session_drained(fixture.plane, 1, 1, &lun); /* other LUNs may not be drained */
+	fixture_assert_log(&fixture, "");
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; ");
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_assert_log(&fixture, "");
 }
 
 #define MANY_DISKS (PLANE_UNACKED_LUNS_MAX + 2)
 
 static void add_many_disks(void)
 {
-	for (size_t i = RIG_DISKS - MANY_DISKS; i < RIG_DISKS; i++) {
-		rig.disks[i] = rig.disks[0];
-		rig.disks[i].disk.lun = 1000 + i;
-		rig.disks[i].disk.device = i + 1;
+	for (size_t i = FIXTURE_DISKS - MANY_DISKS; i < FIXTURE_DISKS; i++) {
+		fixture.disks[i] = fixture.disks[0];
+		fixture.disks[i].disk.lun = 1000 + i;
+		fixture.disks[i].disk.device = i + 1;
 	}
 }
 
@@ -284,12 +287,12 @@ static void only_luns_with_writes_are_reported_as_unacked(void **state)
 	uint64_t luns[PLANE_UNACKED_LUNS_MAX] = { 0 };
 
 	add_many_disks();
-	rig.disks[RIG_DISKS - 1].writes = true;
-	rig_down(&rig, 1, 1);
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns,
+	fixture.disks[FIXTURE_DISKS - 1].writes = true;
+	fixture_down(&fixture, 1, 1);
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, luns,
 							   PLANE_UNACKED_LUNS_MAX),
 			 1);
-	assert_int_equal(luns[0], 1000 + RIG_DISKS - 1);
+	assert_int_equal(luns[0], 1000 + FIXTURE_DISKS - 1);
 }
 
 static void unacked_lun_list_is_truncated_at_the_limit(void **state)
@@ -297,101 +300,103 @@ static void unacked_lun_list_is_truncated_at_the_limit(void **state)
 	uint64_t luns[PLANE_UNACKED_LUNS_MAX] = { 0 };
 
 	add_many_disks();
-	for (size_t i = RIG_DISKS - MANY_DISKS; i < RIG_DISKS; i++)
-		rig.disks[i].writes = true;
-	rig_down(&rig, 1, 1);
-	assert_true(plane_kernel.session_unacked_luns(rig.plane, 1, luns, PLANE_UNACKED_LUNS_MAX) >
-		    PLANE_UNACKED_LUNS_MAX);
+	for (size_t i = FIXTURE_DISKS - MANY_DISKS; i < FIXTURE_DISKS; i++)
+		fixture.disks[i].writes = true;
+	fixture_down(&fixture, 1, 1);
+	assert_true(
+		plane_kernel.session_unacked_luns(fixture.plane, 1, luns, PLANE_UNACKED_LUNS_MAX) >
+		PLANE_UNACKED_LUNS_MAX);
 	for (size_t i = 0; i < PLANE_UNACKED_LUNS_MAX; i++)
-		assert_int_equal(luns[i], 1000 + RIG_DISKS - MANY_DISKS + i);
+		assert_int_equal(luns[i], 1000 + FIXTURE_DISKS - MANY_DISKS + i);
 }
 
 static void unacked_reads_are_not_held(void **state)
 {
 	uint64_t lun;
 
-	rig_down(&rig, 1, 1);
-	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 0);
+	fixture_down(&fixture, 1, 1);
+	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 0);
 }
 
 static void io_hold_is_extended_before_it_expires(void **state)
 {
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	rig_run(&rig, 4499);
-	rig_assert_log(&rig, "fail 1; down 1 lost; ");
-	rig_run(&rig, 1);
-	rig_assert_log(&rig,
-		       "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 4499);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	fixture_run(&fixture, 1);
+	fixture_assert_log(
+		&fixture, "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
 }
 
 static void slow_ordered_read_throttles_other_paths(void **state)
 {
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_barrier(rig.plane, 1, 5, true);
-	rig_run(&rig, 999);
-	rig_assert_log(&rig, "fail 1; down 1 lost; ");
-	rig_run(&rig, 1);
-	rig_assert_log(&rig, "depth 102:5: 1; ");
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_assert_log(&rig, "depth 102:5: 32; hold what 1 lost for 0 s; renew 101; ");
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
+	fixture_run(&fixture, 999);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	fixture_run(&fixture, 1);
+	fixture_assert_log(&fixture, "depth 102:5: 1; ");
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_assert_log(&fixture, "depth 102:5: 32; hold what 1 lost for 0 s; renew 101; ");
 }
 
 static void drain_of_one_lun_keeps_other_lun_throttled(void **state)
 {
 	uint64_t lun = 5;
 
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_barrier(rig.plane, 1, 5, true);
-	plane_kernel.session_barrier(rig.plane, 1, 6, true);
-	rig_run(&rig, 1200);
-	rig_assert_log(&rig, "fail 1; down 1 lost; depth 102:5: 1; depth 102:6: 1; ");
-	plane_kernel.session_drained(rig.plane, 1, 1, &lun);
-	rig_assert_log(&rig, "depth 102:5: 32; ");
-	rig_run(&rig, 1000);
-	rig_assert_log(&rig, "depth 102:6: 1; "); /* for paths added in the meantime */
-	plane_kernel.session_barrier(rig.plane, 1, 6, false);
-	rig_assert_log(&rig, "depth 102:6: 32; ");
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
+	plane_kernel.session_barrier(fixture.plane, 1, 6, true);
+	fixture_run(&fixture, 1200);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; depth 102:5: 1; depth 102:6: 1; ");
+	plane_kernel.session_drained(fixture.plane, 1, 1, &lun);
+	fixture_assert_log(&fixture, "depth 102:5: 32; ");
+	fixture_run(&fixture, 1000);
+	fixture_assert_log(&fixture, "depth 102:6: 1; "); /* for paths added in the meantime */
+	plane_kernel.session_barrier(fixture.plane, 1, 6, false);
+	fixture_assert_log(&fixture, "depth 102:6: 32; ");
 }
 
 /* The kernel would keep the reduced queue depth, and the daemon may not restart soon. */
 static void daemon_exit_restores_queue_depth(void **state)
 {
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_barrier(rig.plane, 1, 5, true);
-	rig_run(&rig, 1200);
-	rig_assert_log(&rig, "fail 1; down 1 lost; depth 102:5: 1; ");
-	rig_stop(&rig);
-	rig_assert_log(&rig, "depth 102: 32; ");
-	rig_start(&rig, false);
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
+	fixture_run(&fixture, 1200);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; depth 102:5: 1; ");
+	fixture_stop(&fixture);
+	fixture_assert_log(&fixture, "depth 102: 32; ");
+	fixture_start(&fixture, false);
 }
 
 static void failure_to_hold_unacked_io_is_reported(void **state)
 {
 	const struct fault fault = { .code = -EMFILE, .text = "no socket" };
 
-	rig.sessions_events->not_held(rig.owner, 1, &fault); /* no I/O is unacknowledged yet */
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	rig.sessions_events->not_held(rig.owner, 1, &fault);
-	rig_assert_log(&rig, "fail 1; down 1 lost; unheld 1: no socket; ");
+	fixture.sessions_events->not_held(fixture.owner, 1,
+					  &fault); /* no I/O is unacknowledged yet */
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	fixture.sessions_events->not_held(fixture.owner, 1, &fault);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; unheld 1: no socket; ");
 }
 
 static void slow_ordered_read_throttles_paths_without_map(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_up(&rig, 2, 2);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.disks[0].held = true;
-	rig.log[0] = '\0';
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_barrier(rig.plane, 1, 5, true);
-	rig_run(&rig, 1200);
-	rig_assert_log(&rig, "down 1 lost; depth 102:5: 1; ");
+	fixture_up(&fixture, 1, 1);
+	fixture_up(&fixture, 2, 2);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.disks[0].held = true;
+	fixture.log[0] = '\0';
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
+	fixture_run(&fixture, 1200);
+	fixture_assert_log(&fixture, "down 1 lost; depth 102:5: 1; ");
 }
 
 static void held_io_is_released_before_kernel_login(void **state)
@@ -399,53 +404,53 @@ static void held_io_is_released_before_kernel_login(void **state)
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
 
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	rig.log[0] = '\0';
-	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
-	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; login open 1; ");
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	fixture.log[0] = '\0';
+	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
+	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; login open 1; ");
 }
 
 static void map_has_holds_io_set_until_drain(void **state)
 {
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
 	publish(1, 2);
-	assert_true(rig.given[1].holds_io);
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_turn(&rig);
-	assert_false(rig.given[1].holds_io);
+	assert_true(fixture.given[1].holds_io);
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_turn(&fixture);
+	assert_false(fixture.given[1].holds_io);
 }
 
 static void path_of_a_previous_nexus_is_not_usable(void **state)
 {
-	rig_down(&rig, 1, 1);
-	rig_up(&rig, 1, 3);
+	fixture_down(&fixture, 1, 1);
+	fixture_up(&fixture, 1, 3);
 	publish(1, 2);
-	rig_assert_log(&rig, "table 1: FA; ");
+	fixture_assert_log(&fixture, "table 1: FA; ");
 	paths[0].nexus = 3;
 	publish(1, 2);
-	rig_assert_log(&rig, "table 1: AA; ");
+	fixture_assert_log(&fixture, "table 1: AA; ");
 }
 
 static void blocked_map_fails_all_paths_and_does_not_queue(void **state)
 {
-	struct plane_map_config config = rig_map(1, paths, 2, 5);
+	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
 	config.no_path = PLANE_NO_PATH_QUEUE;
 	config.blocked = true;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "table 1: FF; ");
-	assert_int_equal(rig.given[1].no_path, PLANE_NO_PATH_FAIL);
-	rig_down(&rig, 1, 1);
-	rig_up(&rig, 1, 3);
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "table 1: FF; ");
+	assert_int_equal(fixture.given[1].no_path, PLANE_NO_PATH_FAIL);
+	fixture_down(&fixture, 1, 1);
+	fixture_up(&fixture, 1, 3);
 	paths[0].nexus = 3;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "table 1: FF; "); /* also applies to a recovered path */
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "table 1: FF; "); /* also applies to a recovered path */
 	config.blocked = false;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "table 1: AA; ");
-	assert_int_equal(rig.given[1].no_path, PLANE_NO_PATH_QUEUE);
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "table 1: AA; ");
+	assert_int_equal(fixture.given[1].no_path, PLANE_NO_PATH_QUEUE);
 }
 
 /* I/O to a session without a connection can only fail. During a login it may still succeed. */
@@ -454,210 +459,212 @@ static void path_is_unavailable_unless_login_is_in_progress(void **state)
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
 
-	rig_down(&rig, 1, 1);
-	rig.log[0] = '\0';
+	fixture_down(&fixture, 1, 1);
+	fixture.log[0] = '\0';
 	publish(1, 2);
-	rig_assert_log(&rig, "table 1: fA; ");
-	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
+	fixture_assert_log(&fixture, "table 1: fA; ");
+	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
 	publish(1, 2);
-	rig_assert_log(&rig, "login open 1; table 1: FA; ");
-	plane_kernel.login_close(rig.plane, 1);
+	fixture_assert_log(&fixture, "login open 1; table 1: FA; ");
+	plane_kernel.login_close(fixture.plane, 1);
 	publish(1, 2);
-	rig_assert_log(&rig, "login close 1; table 1: fA; ");
-	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
-	rig_attach(&rig, 1, 3);
-	plane_kernel.login_close(rig.plane, 1);
+	fixture_assert_log(&fixture, "login close 1; table 1: fA; ");
+	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
+	fixture_attach(&fixture, 1, 3);
+	plane_kernel.login_close(fixture.plane, 1);
 	publish(1, 2);
-	rig_assert_log(&rig, "login open 1; attach 1; login close 1; table 1: FA; ");
+	fixture_assert_log(&fixture, "login open 1; attach 1; login close 1; table 1: FA; ");
 }
 
 static void removing_last_disk_publishes_empty_table(void **state)
 {
-	rig.disks[0].there = false;
-	rig.disks_events->removed(rig.owner, &rig.disks[0].disk);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "device 1 is gone; table 1: A; end loans 101; hold 1 for 120 s; ");
-	rig.disks[1].there = false;
-	rig.disks_events->removed(rig.owner, &rig.disks[1].disk);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "device 2 is gone; table 1: none; end loans 102; hold 2 for 120 s; ");
+	fixture.disks[0].there = false;
+	fixture.disks_events->removed(fixture.owner, &fixture.disks[0].disk);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture,
+			   "device 1 is gone; table 1: A; end loans 101; hold 1 for 120 s; ");
+	fixture.disks[1].there = false;
+	fixture.disks_events->removed(fixture.owner, &fixture.disks[1].disk);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture,
+			   "device 2 is gone; table 1: none; end loans 102; hold 2 for 120 s; ");
 }
 
 static void overdue_command_triggers_command_window_check(void **state)
 {
-	rig.disks_events->overdue(rig.owner, &rig.disks[0].disk.port, 30000);
-	rig_assert_log(&rig, "window 1 30000; ");
+	fixture.disks_events->overdue(fixture.owner, &fixture.disks[0].disk.port, 30000);
+	fixture_assert_log(&fixture, "window 1 30000; ");
 }
 
 static void map_is_resized_after_all_disks_are_rescanned(void **state)
 {
-	struct plane_map_config config = rig_map(1, paths, 2, 5);
+	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
-	config.unit.capacity_blocks = 200;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	assert_int_equal(rig.given[1].size_sectors, SECTORS);
-	rig_assert_log(&rig, "rescan 101:5; rescan 102:5; table 1: AA; ");
-	rig_disk(&rig, 0, 1, 5, 2 * SECTORS);
-	assert_int_equal(rig.given[1].size_sectors, SECTORS);
-	rig_disk(&rig, 1, 2, 5, 2 * SECTORS);
-	assert_int_equal(rig.given[1].size_sectors, 2 * SECTORS);
-	rig_assert_log(&rig, "table 1: AA; table 1: AA; ");
+	config.lun.capacity_blocks = 200;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
+	fixture_assert_log(&fixture, "rescan 101:5; rescan 102:5; table 1: AA; ");
+	fixture_disk(&fixture, 0, 1, 5, 2 * SECTORS);
+	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
+	fixture_disk(&fixture, 1, 2, 5, 2 * SECTORS);
+	assert_int_equal(fixture.given[1].size_sectors, 2 * SECTORS);
+	fixture_assert_log(&fixture, "table 1: AA; table 1: AA; ");
 }
 
 /* A port in standby state need not report the capacity. */
 static void disk_with_wrong_size_is_rescanned_when_reenabled(void **state)
 {
-	struct plane_map_config config = rig_map(1, paths, 2, 5);
+	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
-	rig_disk(&rig, 1, 2, 5, 0);
-	rig_assert_log(&rig, "rescan 102:5; table 1: A; end loans 102; hold 2 for 120 s; ");
+	fixture_disk(&fixture, 1, 2, 5, 0);
+	fixture_assert_log(&fixture, "rescan 102:5; table 1: A; end loans 102; hold 2 for 120 s; ");
 	paths[1].admission++;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "rescan 102:5; table 1: A; ");
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "table 1: A; ");
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "rescan 102:5; table 1: A; ");
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "table 1: A; ");
 }
 
 static void disk_is_rescanned_after_port_group_switch(void **state)
 {
-	struct plane_map_config config = rig_map(1, paths, 2, 5);
+	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 	struct plane_command order = command(2, 5);
 
 	order.cdb[0] = SCSI_MAINTENANCE_OUT;
-	plane_kernel.execute(rig.plane, &order);
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "execute 102:5; table 1: AA; ");
+	plane_kernel.execute(fixture.plane, &order);
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "execute 102:5; table 1: AA; ");
 	paths[0].admission++;
 	paths[1].admission++;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "rescan 102:5; table 1: AA; ");
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "rescan 102:5; table 1: AA; ");
 	paths[1].admission++;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_assert_log(&rig, "table 1: AA; ");
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture_assert_log(&fixture, "table 1: AA; ");
 }
 
 static void publish_failure_is_reported(void **state)
 {
 	struct fault fault = { 0 };
-	struct plane_map_config config = rig_map(1, paths, 2, 5);
+	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
-	rig.refusal = -EINVAL;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), -EINVAL);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_assert_log(&rig, "trouble 1; ");
-	rig.refusal = 0;
-	config.unit.block_size = 520;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), -EINVAL);
-	config.unit.block_size = 512;
-	config.unit.capacity_blocks = UINT64_MAX;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), -EINVAL);
-	config.unit.capacity_blocks = 1;
+	fixture.refusal = -EINVAL;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_assert_log(&fixture, "trouble 1; ");
+	fixture.refusal = 0;
+	config.lun.block_size = 520;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
+	config.lun.block_size = 512;
+	config.lun.capacity_blocks = UINT64_MAX;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
+	config.lun.capacity_blocks = 1;
 	config.path_count = POLICY_PATHS_MAX + 1;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), -EINVAL);
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
 }
 
 /* ---- failures ---- */
 
 static void path_failed_by_kernel_is_reported_once(void **state)
 {
-	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig_assert_log(&rig, "verdict 1/11 on 1; ");
-	assert_int_equal(rig.rule->action, DSM_ACTION_FAIL_PATH);
-	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig.maps_events->path_failed(rig.owner, 1, 99);
-	rig.maps_events->path_failed(rig.owner, 3, 11);
-	rig_assert_log(&rig, "");
+	fixture.maps_events->path_failed(fixture.owner, 1, 11);
+	fixture_assert_log(&fixture, "verdict 1/11 on 1; ");
+	assert_int_equal(fixture.rule->action, DSM_ACTION_FAIL_PATH);
+	fixture.maps_events->path_failed(fixture.owner, 1, 11);
+	fixture.maps_events->path_failed(fixture.owner, 1, 99);
+	fixture.maps_events->path_failed(fixture.owner, 3, 11);
+	fixture_assert_log(&fixture, "");
 	paths[0].admission++;
 	publish(1, 2);
-	assert_int_equal(rig.given_paths[1][0].admission, 2);
-	rig_assert_log(&rig, "table 1: AA; ");
-	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig_assert_log(&rig, "verdict 1/11 on 1; ");
+	assert_int_equal(fixture.given_paths[1][0].admission, 2);
+	fixture_assert_log(&fixture, "table 1: AA; ");
+	fixture.maps_events->path_failed(fixture.owner, 1, 11);
+	fixture_assert_log(&fixture, "verdict 1/11 on 1; ");
 }
 
 static void path_failure_after_session_loss_is_not_reported(void **state)
 {
-	rig_down(&rig, 1, 1);
-	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
-	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig_assert_log(&rig, "");
+	fixture_down(&fixture, 1, 1);
+	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	fixture.maps_events->path_failed(fixture.owner, 1, 11);
+	fixture_assert_log(&fixture, "");
 }
 
 static void an_offline_device_fails_its_path(void **state)
 {
-	rig.disks[1].disk.state = DISK_OFFLINE;
-	rig.disks_events->changed(rig.owner, &rig.disks[1].disk);
-	rig_assert_log(&rig, "fail 2; verdict 1/12 on 2; ");
-	rig.disks_events->changed(rig.owner, &rig.disks[1].disk);
-	rig_assert_log(&rig, "");
+	fixture.disks[1].disk.state = DISK_OFFLINE;
+	fixture.disks_events->changed(fixture.owner, &fixture.disks[1].disk);
+	fixture_assert_log(&fixture, "fail 2; verdict 1/12 on 2; ");
+	fixture.disks_events->changed(fixture.owner, &fixture.disks[1].disk);
+	fixture_assert_log(&fixture, "");
 }
 
 static void unit_attention_is_reported_while_session_is_up(void **state)
 {
-	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x2a, 0x09);
-	rig_assert_log(&rig, "attention 2:5 2a/09; ");
-	rig_down(&rig, 2, 2);
-	rig.log[0] = '\0';
-	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x2a, 0x09);
-	rig_assert_log(&rig, "");
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x2a, 0x09);
+	fixture_assert_log(&fixture, "attention 2:5 2a/09; ");
+	fixture_down(&fixture, 2, 2);
+	fixture.log[0] = '\0';
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x2a, 0x09);
+	fixture_assert_log(&fixture, "");
 }
 
 /* Both sessions belong to the same target. */
 static void repeated_lun_change_is_reported_once_after_delay(void **state)
 {
-	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x3f, 0x0e);
-	rig_assert_log(&rig, "doubt 1 of 2; attention 2:5 3f/0e; ");
-	rig.disks_events->attention(rig.owner, &rig.disks[0].disk, 0x3f, 0x0e);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "attention 1:5 3f/0e; ");
-	rig_run(&rig, 2500);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "doubt 2 of 1; ");
-	rig_run(&rig, 2500);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "");
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
+	fixture_assert_log(&fixture, "doubt 1 of 2; attention 2:5 3f/0e; ");
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[0].disk, 0x3f, 0x0e);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "attention 1:5 3f/0e; ");
+	fixture_run(&fixture, 2500);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "doubt 2 of 1; ");
+	fixture_run(&fixture, 2500);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "");
 }
 
 static void lun_change_delay_is_per_target(void **state)
 {
-	const struct disk *other = &rig.disks[2].disk;
+	const struct disk *other = &fixture.disks[2].disk;
 
-	rig_up(&rig, 3, 3);
-	rig_disk(&rig, 2, 3, 0, SECTORS);
-	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x3f, 0x0e);
-	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x3f, 0x0e);
-	rig_run(&rig, 1500);
-	rig.disks_events->attention(rig.owner, other, 0x3f, 0x0e);
-	rig.disks_events->attention(rig.owner, other, 0x3f, 0x0e);
-	rig.log[0] = '\0';
-	rig_run(&rig, 1000);
-	rig_assert_log(&rig, "doubt 3 of 2; ");
+	fixture_up(&fixture, 3, 3);
+	fixture_disk(&fixture, 2, 3, 0, SECTORS);
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
+	fixture_run(&fixture, 1500);
+	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x0e);
+	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x0e);
+	fixture.log[0] = '\0';
+	fixture_run(&fixture, 1000);
+	fixture_assert_log(&fixture, "doubt 3 of 2; ");
 }
 
 static void new_luns_are_reported_for_their_session(void **state)
 {
-	rig.disks_events->luns(rig.owner, &rig.disks[0].disk.port);
-	rig_assert_log(&rig, "luns of 1; ");
+	fixture.disks_events->luns(fixture.owner, &fixture.disks[0].disk.port);
+	fixture_assert_log(&fixture, "luns of 1; ");
 }
 
 /* ---- logout and removal ---- */
 
 static void final_logout_waits_until_maps_release_disks(void **state)
 {
-	rig.disks[0].in_use = true;
-	plane_kernel.session_discard(rig.plane, 1);
-	plane_kernel.session_logout(rig.plane, 1, 5000);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "fail 1; ");
-	rig.disks[0].in_use = false;
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "logout 1 for good; ");
-	rig.sessions_events->down(rig.owner, 1, 1, PLANE_DOWN_LOGOUT, NULL);
-	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
-	plane_kernel.session_discard(rig.plane, 1); /* the manager releases the session */
-	rig.sessions_events->gone(rig.owner, 1);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "unclaim 101; table 1: A; ");
+	fixture.disks[0].in_use = true;
+	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.session_logout(fixture.plane, 1, 5000);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "fail 1; ");
+	fixture.disks[0].in_use = false;
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "logout 1 for good; ");
+	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_LOGOUT, NULL);
+	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
+	plane_kernel.session_discard(fixture.plane, 1); /* the manager releases the session */
+	fixture.sessions_events->gone(fixture.owner, 1);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "unclaim 101; table 1: A; ");
 }
 
 static void disk_is_opened_only_if_no_user_is_known(void **state)
@@ -665,89 +672,90 @@ static void disk_is_opened_only_if_no_user_is_known(void **state)
 	const uint64_t lun = 5, other = 6;
 	struct fault fault = { 0 };
 
-	rig_disk(&rig, 2, 1, other, SECTORS);
-	rig.log[0] = '\0';
-	rig.disks[0].in_use = true;
-	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, &lun, 1, &fault), 0);
-	rig_assert_log(&rig, "");
-	rig.disks[0].in_use = false;
-	rig.disks[0].opens = -EAGAIN;
-	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EAGAIN);
-	rig_assert_log(&rig, "open 1; open 3; ");
-	rig.disks[2].opens = -EBUSY;
-	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
+	fixture_disk(&fixture, 2, 1, other, SECTORS);
+	fixture.log[0] = '\0';
+	fixture.disks[0].in_use = true;
+	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, &lun, 1, &fault), 0);
+	fixture_assert_log(&fixture, "");
+	fixture.disks[0].in_use = false;
+	fixture.disks[0].opens = -EAGAIN;
+	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, NULL, 1, &fault), -EAGAIN);
+	fixture_assert_log(&fixture, "open 1; open 3; ");
+	fixture.disks[2].opens = -EBUSY;
+	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "is opened exclusively"));
-	rig.disks[0].held = true;
-	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
+	fixture.disks[0].held = true;
+	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_string_equal(fault.text, "mounted");
-	assert_int_equal(plane_kernel.check_disks(rig.plane, 2, NULL, 1, &fault), 0);
+	assert_int_equal(plane_kernel.check_disks(fixture.plane, 2, NULL, 1, &fault), 0);
 }
 
 static void logout_proceeds_after_drain_timeout(void **state)
 {
-	rig.disks[0].in_use = true;
-	plane_kernel.session_discard(rig.plane, 1);
-	plane_kernel.session_logout(rig.plane, 1, 10);
-	rig_run(&rig, 50);
-	rig_assert_log(&rig, "fail 1; logout 1 for good; ");
+	fixture.disks[0].in_use = true;
+	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.session_logout(fixture.plane, 1, 10);
+	fixture_run(&fixture, 50);
+	fixture_assert_log(&fixture, "fail 1; logout 1 for good; ");
 }
 
 static void temporary_logout_keeps_the_disks(void **state)
 {
-	rig.disks[0].in_use = true;
-	plane_kernel.session_logout(rig.plane, 1, 5000);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "fail 1; logout 1 kept; ");
+	fixture.disks[0].in_use = true;
+	plane_kernel.session_logout(fixture.plane, 1, 5000);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "fail 1; logout 1 kept; ");
 }
 
 static void connection_loss_cancels_pending_logout(void **state)
 {
-	rig.disks[0].in_use = true;
-	plane_kernel.session_logout(rig.plane, 1, 5000);
-	rig_down(&rig, 1, 1);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	fixture.disks[0].in_use = true;
+	plane_kernel.session_logout(fixture.plane, 1, 5000);
+	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 }
 
 static void session_lost_during_final_logout_is_destroyed(void **state)
 {
-	rig.disks[0].in_use = true;
-	plane_kernel.session_discard(rig.plane, 1);
-	plane_kernel.session_logout(rig.plane, 1, 5000);
-	rig_down(&rig, 1, 1);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
-	rig.disks[0].in_use = false;
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "destroy 1; ");
+	fixture.disks[0].in_use = true;
+	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.session_logout(fixture.plane, 1, 5000);
+	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	fixture.disks[0].in_use = false;
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "destroy 1; ");
 }
 
 static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 {
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_discard(rig.plane, 1);
-	rig_run(&rig, 5200);
-	rig_assert_log(&rig, "fail 1; down 1 lost; hold what 1 lost for 16 s; ");
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_discard(fixture.plane, 1);
+	fixture_run(&fixture, 5200);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; hold what 1 lost for 16 s; ");
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture,
+			   "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
 }
 
 /* The I/O may be held for minutes. */
 static void session_is_not_polled_while_its_io_is_held(void **state)
 {
-	rig.disks[0].writes = true;
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_discard(rig.plane, 1);
-	rig_run(&rig, 20);
-	assert_int_equal(sd_event_run(rig.event, 100000), 0);
-	rig.log[0] = '\0';
-	rig.has_host[1] = false;
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_discard(fixture.plane, 1);
+	fixture_run(&fixture, 20);
+	assert_int_equal(sd_event_run(fixture.event, 100000), 0);
+	fixture.log[0] = '\0';
+	fixture.has_host[1] = false;
 	/* Another program destroys the session, including the held I/O. */
-	rig.sessions_events->gone(rig.owner, 1);
-	rig_run(&rig, 20);
-	assert_int_equal(plane_kernel.session_stats(rig.plane, 1,
+	fixture.sessions_events->gone(fixture.owner, 1);
+	fixture_run(&fixture, 20);
+	assert_int_equal(plane_kernel.session_stats(fixture.plane, 1,
 						    &(struct plane_session_stats){ 0 }),
 			 false);
 }
@@ -757,85 +765,88 @@ static void logout_with_writes_in_flight_requires_drain(void **state)
 	const struct fault fault = { .code = -ETIME, .text = "1 commands had not ended" };
 	uint64_t lun;
 
-	rig.disks[0].writes = true;
-	plane_kernel.session_discard(rig.plane, 1);
-	plane_kernel.session_logout(rig.plane, 1, 0);
-	rig_run(&rig, 20);
-	rig.sessions_events->down(rig.owner, 1, 1, PLANE_DOWN_DROPPED, &fault);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "fail 1; logout 1 for good; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
+	fixture.disks[0].writes = true;
+	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.session_logout(fixture.plane, 1, 0);
+	fixture_run(&fixture, 20);
+	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_DROPPED, &fault);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "fail 1; logout 1 for good; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture,
+			   "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
 }
 
 static void discarding_a_lost_session_destroys_it(void **state)
 {
-	rig_down(&rig, 1, 1);
-	rig.log[0] = '\0';
-	plane_kernel.session_discard(rig.plane, 1);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "destroy 1; ");
-	rig.sessions_events->gone(rig.owner, 1);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "unclaim 101; table 1: A; ");
-	rig_attach(&rig, 1, 9); /* the session id is free again */
+	fixture_down(&fixture, 1, 1);
+	fixture.log[0] = '\0';
+	plane_kernel.session_discard(fixture.plane, 1);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "destroy 1; ");
+	fixture.sessions_events->gone(fixture.owner, 1);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "unclaim 101; table 1: A; ");
+	fixture_attach(&fixture, 1, 9); /* the session id is free again */
 }
 
 static void externally_destroyed_session_is_reported_lost(void **state)
 {
-	rig.sessions_events->gone(rig.owner, 1);
-	rig_assert_log(&rig, "unclaim 101; fail 1; down 1 lost; ");
+	fixture.sessions_events->gone(fixture.owner, 1);
+	fixture_assert_log(&fixture, "unclaim 101; fail 1; down 1 lost; ");
 }
 
 static void lun_is_deleted_after_maps_release_its_disk(void **state)
 {
 	struct plane_command next = command(1, 5), other = command(1, 6);
-	const size_t luns = plane_kernel.nexus_luns(rig.plane, 1, (uint64_t[8]){ 0 }, 8);
+	const size_t luns = plane_kernel.nexus_luns(fixture.plane, 1, (uint64_t[8]){ 0 }, 8);
 
-	rig.disks[0].in_use = true;
-	plane_kernel.lun_delete(rig.plane, 1, 5);
-	assert_int_equal(plane_kernel.nexus_luns(rig.plane, 1, (uint64_t[8]){ 0 }, 8), luns - 1);
-	plane_kernel.execute(rig.plane, &next);
-	plane_kernel.execute(rig.plane, &other);
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "execute 101:6; ");
-	rig.disks[0].in_use = false;
-	rig_run(&rig, 20);
-	rig_assert_log(&rig, "forget 101:5; execute 101:5; ");
+	fixture.disks[0].in_use = true;
+	plane_kernel.lun_delete(fixture.plane, 1, 5);
+	assert_int_equal(plane_kernel.nexus_luns(fixture.plane, 1, (uint64_t[8]){ 0 }, 8),
+			 luns - 1);
+	plane_kernel.execute(fixture.plane, &next);
+	plane_kernel.execute(fixture.plane, &other);
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "execute 101:6; ");
+	fixture.disks[0].in_use = false;
+	fixture_run(&fixture, 20);
+	fixture_assert_log(&fixture, "forget 101:5; execute 101:5; ");
 }
 
 static void map_is_reported_gone_when_removal_completes(void **state)
 {
-	plane_kernel.map_remove(rig.plane, 1, false);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "remove 1; ");
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_assert_log(&rig, "");
-	rig.maps_events->removed(rig.owner, 1);
-	rig_assert_log(
-		&rig, "end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
+	plane_kernel.map_remove(fixture.plane, 1, false);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "remove 1; ");
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_assert_log(&fixture, "");
+	fixture.maps_events->removed(fixture.owner, 1);
+	fixture_assert_log(
+		&fixture,
+		"end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
 }
 
 static void failed_map_removal_republishes_the_table(void **state)
 {
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 
-	plane_kernel.map_remove(rig.plane, 1, false);
-	rig.maps_events->kept(rig.owner, 1, &fault);
-	rig_turn(&rig);
-	rig_assert_log(&rig, "remove 1; kept 1; table 1: AA; ");
+	plane_kernel.map_remove(fixture.plane, 1, false);
+	fixture.maps_events->kept(fixture.owner, 1, &fault);
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "remove 1; kept 1; table 1: AA; ");
 }
 
 static void map_without_dm_device_is_removed_immediately(void **state)
 {
-	rig_map(2, paths, 2, 6);
+	fixture_map(2, paths, 2, 6);
 	publish(2, 2);
-	plane_kernel.map_remove(rig.plane, 2, false);
-	rig_assert_log(&rig, "");
-	rig_turn(&rig);
-	rig_assert_log(&rig, "gone 2; ");
+	plane_kernel.map_remove(fixture.plane, 2, false);
+	fixture_assert_log(&fixture, "");
+	fixture_turn(&fixture);
+	fixture_assert_log(&fixture, "gone 2; ");
 }
 
 static void map_events_and_queries_are_forwarded(void **state)
@@ -844,41 +855,41 @@ static void map_events_and_queries_are_forwarded(void **state)
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 	char name[32], serial[264], found[PLANE_NAME_MAX];
 
-	rig.maps_events->starved(rig.owner, 1, true);
-	rig.maps_events->starved(rig.owner, 1, false);
-	rig.maps_events->expired(rig.owner, 1);
-	rig.maps_events->users(rig.owner, 1, 4);
-	rig.maps_events->trouble(rig.owner, 1, &fault);
-	rig.maps_events->shared(rig.owner, 1, &fault);
-	rig_assert_log(
-		&rig,
+	fixture.maps_events->starved(fixture.owner, 1, true);
+	fixture.maps_events->starved(fixture.owner, 1, false);
+	fixture.maps_events->expired(fixture.owner, 1);
+	fixture.maps_events->users(fixture.owner, 1, 4);
+	fixture.maps_events->load_failed(fixture.owner, 1, &fault);
+	fixture.maps_events->shared(fixture.owner, 1, &fault);
+	fixture_assert_log(
+		&fixture,
 		"starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
-	rig.maps_events->vanished(rig.owner, 1);
-	rig_assert_log(&rig, "vanished 1; ");
-	plane_kernel.map_expect(rig.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
-	plane_kernel.map_refresh_clients(rig.plane, 1);
-	rig_assert_log(&rig, "expect other 3000 ms; look at 1 and 0 others; ");
-	assert_true(plane_kernel.map_found(rig.plane, "somebody", found));
+	fixture.maps_events->vanished(fixture.owner, 1);
+	fixture_assert_log(&fixture, "vanished 1; ");
+	plane_kernel.map_expect(fixture.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
+	plane_kernel.map_refresh_clients(fixture.plane, 1);
+	fixture_assert_log(&fixture, "expect other 3000 ms; look at 1 and 0 others; ");
+	assert_true(plane_kernel.map_found(fixture.plane, "somebody", found));
 	assert_string_equal(found, "mpatha");
-	assert_false(plane_kernel.map_found(rig.plane, "nobody", found));
-	plane_kernel.lun_map_wwid(rig.plane, 2, 5, found);
+	assert_false(plane_kernel.map_found(fixture.plane, "nobody", found));
+	plane_kernel.lun_map_wwid(fixture.plane, 2, 5, found);
 	assert_string_equal(found, "somebody");
-	plane_kernel.lun_map_wwid(rig.plane, 2, 6, found);
+	plane_kernel.lun_map_wwid(fixture.plane, 2, 6, found);
 	assert_string_equal(found, "");
-	plane_kernel.map_device(rig.plane, 1, name);
+	plane_kernel.map_device(fixture.plane, 1, name);
 	assert_string_equal(name, "dm-1");
-	plane_kernel.lun_device_name(rig.plane, 2, 5, name);
+	plane_kernel.lun_device_name(fixture.plane, 2, 5, name);
 	assert_string_equal(name, "sdb");
-	plane_kernel.lun_device_name(rig.plane, 2, 6, name);
+	plane_kernel.lun_device_name(fixture.plane, 2, 6, name);
 	assert_string_equal(name, "");
-	plane_kernel.session_device(rig.plane, 2, name);
+	plane_kernel.session_device(fixture.plane, 2, name);
 	assert_string_equal(name, "host102");
-	plane_kernel.session_device(rig.plane, 3, name);
+	plane_kernel.session_device(fixture.plane, 3, name);
 	assert_string_equal(name, "");
-	assert_true(plane_kernel.session_sid(rig.plane, 2, &sid));
+	assert_true(plane_kernel.session_sid(fixture.plane, 2, &sid));
 	assert_int_equal(sid, 42);
-	assert_false(plane_kernel.session_sid(rig.plane, 3, &sid));
-	plane_kernel.lun_udev_serial(rig.plane, 1, 5, serial);
+	assert_false(plane_kernel.session_sid(fixture.plane, 3, &sid));
+	plane_kernel.lun_udev_serial(fixture.plane, 1, 5, serial);
 	assert_string_equal(serial, "serial of 101:5");
 }
 
@@ -887,20 +898,20 @@ static void new_timeouts_are_applied_to_disks(void **state)
 	const struct plane_session_timers timers = { .command_timeout_ms = 12001,
 						     .abort_timeout_ms = 1000 };
 
-	plane_kernel.session_retime(rig.plane, 1, &timers);
-	rig_assert_log(&rig, "limits 101: 13 and 2 s; retime 1; ");
+	plane_kernel.session_retime(fixture.plane, 1, &timers);
+	fixture_assert_log(&fixture, "limits 101: 13 and 2 s; retime 1; ");
 }
 
 static void session_stats_include_the_nexus_number(void **state)
 {
 	struct plane_session_stats stats;
 
-	assert_false(plane_kernel.session_stats(rig.plane, 3, &stats));
-	assert_true(plane_kernel.session_stats(rig.plane, 2, &stats));
+	assert_false(plane_kernel.session_stats(fixture.plane, 3, &stats));
+	assert_true(plane_kernel.session_stats(fixture.plane, 2, &stats));
 	assert_int_equal(stats.nexus, 2);
 	assert_int_equal(stats.pings, 7);
-	rig_down(&rig, 2, 2);
-	assert_true(plane_kernel.session_stats(rig.plane, 2, &stats));
+	fixture_down(&fixture, 2, 2);
+	assert_true(plane_kernel.session_stats(fixture.plane, 2, &stats));
 	assert_int_equal(stats.nexus, 0);
 }
 
@@ -908,23 +919,23 @@ static void session_stats_include_the_nexus_number(void **state)
 
 static void record_found(void *owner, const struct plane_found *found)
 {
-	rig_note(owner, "%s%s; ", found->ours ? "ours " : "", found->name);
-	rig.keys[rig.key_count++] = found->key;
+	fixture_note(owner, "%s%s; ", found->owned ? "ours " : "", found->name);
+	fixture.keys[fixture.key_count++] = found->key;
 }
 
 static int set_up_found(void **state)
 {
-	memset(&rig, 0, sizeof(rig));
+	memset(&fixture, 0, sizeof(fixture));
 	completions = 0;
-	rig_start(&rig, true);
-	rig.found[0] = (struct plane_found){
-		.key = 1, .kind = PLANE_FOUND_ISCSI, .ours = true, .running = true, .name = "first"
+	fixture_start(&fixture, true);
+	fixture.found[0] = (struct plane_found){
+		.key = 1, .kind = PLANE_FOUND_ISCSI, .owned = true, .running = true, .name = "first"
 	};
-	rig.found[1] =
+	fixture.found[1] =
 		(struct plane_found){ .key = 2, .kind = PLANE_FOUND_ISCSI, .name = "second" };
-	rig.found_count = 2;
-	rig.target = (struct disk_target){ .port.host = 1, .transport = "fc", .name = "third" };
-	rig.has_target = true;
+	fixture.found_count = 2;
+	fixture.target = (struct disk_target){ .port.host = 1, .transport = "fc", .name = "third" };
+	fixture.has_target = true;
 	return 0;
 }
 
@@ -933,72 +944,73 @@ static int adopt(uint32_t session_id, uint32_t nexus, uint32_t key)
 	const struct plane_session_config config = { .session_id = session_id, .nexus = nexus };
 	struct fault fault = { 0 };
 
-	return plane_kernel.nexus_adopt(rig.plane, &config, key, &fault);
+	return plane_kernel.nexus_adopt(fixture.plane, &config, key, &fault);
 }
 
 static void found_sessions_and_ports_have_unique_keys(void **state)
 {
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_assert_log(&rig, "ours first; second; third; ");
-	assert_int_equal(rig.key_count, 3);
-	assert_int_not_equal(rig.keys[0], rig.keys[1]);
-	assert_int_not_equal(rig.keys[1], rig.keys[2]);
-	assert_int_not_equal(rig.keys[0], rig.keys[2]);
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_assert_log(&fixture, "ours first; second; third; ");
+	assert_int_equal(fixture.key_count, 3);
+	assert_int_not_equal(fixture.keys[0], fixture.keys[1]);
+	assert_int_not_equal(fixture.keys[1], fixture.keys[2]);
+	assert_int_not_equal(fixture.keys[0], fixture.keys[2]);
 	assert_int_equal(adopt(1, 1, 0), -ENOENT);
 	assert_int_equal(adopt(1, 1, 99), -ENOENT);
 }
 
 static void sessions_of_running_iscsid_are_not_adopted(void **state)
 {
-	rig_stop(&rig);
-	rig.iscsid = true;
-	rig_start(&rig, false);
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_assert_log(&rig, "ours first; ");
+	fixture_stop(&fixture);
+	fixture.iscsid = true;
+	fixture_start(&fixture, false);
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_assert_log(&fixture, "ours first; ");
 }
 
 static void a_running_session_is_adopted_without_a_login(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig.log[0] = '\0';
-	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
-	plane_kernel.execute(rig.plane, &waiting);
-	rig_assert_log(&rig, "adopt 1 of 1; claim 101; ");
-	assert_int_equal(adopt(1, 2, rig.keys[1]), -EBUSY);
-	rig_attached(&rig, 1, 1);
-	rig_assert_log(&rig, "limits 101: 0 and 0 s; revive 101; execute 101:5; ");
-	plane_kernel.adoption_end(rig.plane);
-	rig_assert_log(&rig, "release maps; ");
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture.log[0] = '\0';
+	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	plane_kernel.execute(fixture.plane, &waiting);
+	fixture_assert_log(&fixture, "adopt 1 of 1; claim 101; ");
+	assert_int_equal(adopt(1, 2, fixture.keys[1]), -EBUSY);
+	fixture_attached(&fixture, 1, 1);
+	fixture_assert_log(&fixture, "limits 101: 0 and 0 s; revive 101; execute 101:5; ");
+	plane_kernel.adoption_end(fixture.plane);
+	fixture_assert_log(&fixture, "release maps; ");
 }
 
 /* The session may have lost commands while no daemon ran, or just before the last one exited. */
 static void adoption_reallocates_requests_of_mapped_disks(void **state)
 {
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.given_paths[0][0].device = rig.disks[0].disk.device;
-	rig.given[0].path_count = 1;
-	rig.log[0] = '\0';
-	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
-	rig_assert_log(&rig, "adopt 1 of 1; claim 101; hold 1 for 6 s; renew 101; ");
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
+	fixture.given[0].path_count = 1;
+	fixture.log[0] = '\0';
+	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	fixture_assert_log(&fixture, "adopt 1 of 1; claim 101; hold 1 for 6 s; renew 101; ");
 }
 
 static void adopted_disconnected_session_keeps_its_disks(void **state)
 {
-	plane_kernel.found(rig.plane, record_found, &rig);
-	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_map(1, paths, 1, 5);
-	rig.log[0] = '\0';
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_map(1, paths, 1, 5);
+	fixture.log[0] = '\0';
 	publish(1, 1);
-	rig_assert_log(&rig, "table 1: f; hold 1 for 6 s; ");
-	rig_attach(&rig, 1, 2);
-	rig_attached(&rig, 1, 2);
-	rig_turn(&rig);
-	rig_assert_log(&rig,
-		       "attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
+	fixture_assert_log(&fixture, "table 1: f; hold 1 for 6 s; ");
+	fixture_attach(&fixture, 1, 2);
+	fixture_attached(&fixture, 1, 2);
+	fixture_turn(&fixture);
+	fixture_assert_log(
+		&fixture,
+		"attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
 }
 
 /* Writes that dm-multipath has queued or failed are not counted as in flight. */
@@ -1006,216 +1018,217 @@ static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(vo
 {
 	uint64_t lun = 0;
 
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.disks[0].stalled = true;
-	rig.given_paths[0][0].device = rig.disks[0].disk.device;
-	rig.given[0].path_count = 1;
-	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
-	rig.log[0] = '\0';
-	assert_true(plane_kernel.unit_stalled(rig.plane, 1, 5));
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.disks[0].stalled = true;
+	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
+	fixture.given[0].path_count = 1;
+	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
+	fixture.log[0] = '\0';
+	assert_true(plane_kernel.lun_stalled(fixture.plane, 1, 5));
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 5);
 }
 
 static void directly_used_disk_is_not_claimed(void **state)
 {
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.disks[0].held = true;
-	rig.log[0] = '\0';
-	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
-	rig_assert_log(&rig, "adopt 1 of 2; ");
-	rig_map(1, paths, 1, 5);
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.disks[0].held = true;
+	fixture.log[0] = '\0';
+	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
+	fixture_assert_log(&fixture, "adopt 1 of 2; ");
+	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
-	rig_assert_log(&rig, "table 1: f; ");
+	fixture_assert_log(&fixture, "table 1: f; ");
 	/* An earlier disk with the same SCSI address may have been claimed. */
-	rig.maps_events->trouble(rig.owner, 1, &(struct fault){ .code = -EBUSY });
-	rig_assert_log(&rig, "unclaim 101:5; trouble 1; ");
-	rig.disks[0].held = false;
-	rig.maps_events->loaded(rig.owner, 1);
-	rig_assert_log(&rig, "claim 101:5; hold 1 for 6 s; ");
+	fixture.maps_events->load_failed(fixture.owner, 1, &(struct fault){ .code = -EBUSY });
+	fixture_assert_log(&fixture, "unclaim 101:5; trouble 1; ");
+	fixture.disks[0].held = false;
+	fixture.maps_events->loaded(fixture.owner, 1);
+	fixture_assert_log(&fixture, "claim 101:5; hold 1 for 6 s; ");
 }
 
 static void io_hold_time_is_unchanged_for_directly_used_disk(void **state)
 {
 	uint64_t lun;
 
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.disks[0].held = true;
-	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
-	rig_attached(&rig, 1, 1);
-	rig.log[0] = '\0';
-	rig_down(&rig, 1, 1);
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
-	rig_run(&rig, 100);
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_assert_log(&rig, "down 1 lost; ");
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.disks[0].held = true;
+	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	fixture_attached(&fixture, 1, 1);
+	fixture.log[0] = '\0';
+	fixture_down(&fixture, 1, 1);
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
+	fixture_run(&fixture, 100);
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_assert_log(&fixture, "down 1 lost; ");
 }
 
 static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.other = makedev(8, 77);
-	rig.disks[0].held = true;
-	rig_map(1, paths, 1, 5);
-	rig.log[0] = '\0';
+	fixture_up(&fixture, 1, 1);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.other = makedev(8, 77);
+	fixture.disks[0].held = true;
+	fixture_map(1, paths, 1, 5);
+	fixture.log[0] = '\0';
 	publish(1, 1);
-	rig_assert_log(&rig, "table 1: A; ");
+	fixture_assert_log(&fixture, "table 1: A; ");
 	/* the map layer checks whether it is in use */
-	assert_int_equal(rig.given[1].other_count, 1);
-	rig.disks[0].held = false;
-	rig.maps_events->loaded(rig.owner, 1);
-	rig_assert_log(&rig, "mark naa.6001; show 77; hold 1 for 6 s; ");
-	plane_kernel.map_remove(rig.plane, 1, false);
-	rig.maps_events->removed(rig.owner, 1);
-	rig_assert_log(
-		&rig,
+	assert_int_equal(fixture.given[1].other_count, 1);
+	fixture.disks[0].held = false;
+	fixture.maps_events->loaded(fixture.owner, 1);
+	fixture_assert_log(&fixture, "mark naa.6001; show 77; hold 1 for 6 s; ");
+	plane_kernel.map_remove(fixture.plane, 1, false);
+	fixture.maps_events->removed(fixture.owner, 1);
+	fixture_assert_log(
+		&fixture,
 		"remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
 }
 
 /* The foreign disk was claimed individually when it appeared, and the map has no paths left. */
 static void forced_logout_releases_foreign_disks(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.other = rig.disks[0].disk.device;
-	rig.disks[0].in_use = true;
-	rig.log[0] = '\0';
-	rig_disk(&rig, 3, 4, 5, SECTORS);
-	rig.other = rig.disks[3].disk.device;
-	rig_map(1, paths, 1, 5);
+	fixture_up(&fixture, 1, 1);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.other = fixture.disks[0].disk.device;
+	fixture.disks[0].in_use = true;
+	fixture.log[0] = '\0';
+	fixture_disk(&fixture, 3, 4, 5, SECTORS);
+	fixture.other = fixture.disks[3].disk.device;
+	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
-	rig_assert_log(&rig, "claim 104:5; table 1: A; hold 1 for 6 s; mark naa.6001; show 4; ");
+	fixture_assert_log(&fixture,
+			   "claim 104:5; table 1: A; hold 1 for 6 s; mark naa.6001; show 4; ");
 	publish(1, 0);
-	plane_kernel.map_remove(rig.plane, 1, true);
-	rig.log[0] = '\0';
-	rig.maps_events->removed(rig.owner, 1);
-	rig_assert_log(&rig, "unmark naa.6001; unclaim 104:5; show 4; gone 1; ");
+	plane_kernel.map_remove(fixture.plane, 1, true);
+	fixture.log[0] = '\0';
+	fixture.maps_events->removed(fixture.owner, 1);
+	fixture_assert_log(&fixture, "unmark naa.6001; unclaim 104:5; show 4; gone 1; ");
 }
 
 static void own_disk_outside_map_is_not_treated_as_foreign(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_up(&rig, 2, 2);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_disk(&rig, 1, 2, 5, SECTORS);
-	rig.other = rig.disks[1].disk.device;
-	rig_map(1, paths, 1, 5);
-	rig.log[0] = '\0';
+	fixture_up(&fixture, 1, 1);
+	fixture_up(&fixture, 2, 2);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_disk(&fixture, 1, 2, 5, SECTORS);
+	fixture.other = fixture.disks[1].disk.device;
+	fixture_map(1, paths, 1, 5);
+	fixture.log[0] = '\0';
 	publish(1, 1);
-	rig_assert_log(&rig, "table 1: A; hold 1 for 6 s; mark naa.6001; ");
+	fixture_assert_log(&fixture, "table 1: A; hold 1 for 6 s; mark naa.6001; ");
 }
 
 static void new_foreign_disk_of_a_mapped_lun_is_claimed(void **state)
 {
-	rig.other = rig.disks[0].disk.device;
-	rig.disks[0].in_use = true;
-	rig_disk(&rig, 3, 4, 5, SECTORS); /* on a session that pathd does not manage */
-	rig_assert_log(&rig, "claim 104:5; ");
-	rig.disks[0].in_use = false;
-	rig_disk(&rig, 3, 4, 5, SECTORS);
-	rig_assert_log(&rig, "");
+	fixture.other = fixture.disks[0].disk.device;
+	fixture.disks[0].in_use = true;
+	fixture_disk(&fixture, 3, 4, 5, SECTORS); /* on a session that pathd does not manage */
+	fixture_assert_log(&fixture, "claim 104:5; ");
+	fixture.disks[0].in_use = false;
+	fixture_disk(&fixture, 3, 4, 5, SECTORS);
+	fixture_assert_log(&fixture, "");
 }
 
 static void expected_lun_is_claimed_unless_already_in_use(void **state)
 {
-	plane_kernel.lun_expect(rig.plane, "36001", true);
-	rig_assert_log(&rig, "mark naa.6001; ");
-	rig.other = makedev(8, 77);
-	plane_kernel.lun_expect(rig.plane, "36001", false);
-	rig_assert_log(&rig, "unmark naa.6001; show 77; ");
-	rig.other_is_used = true;
-	plane_kernel.lun_expect(rig.plane, "36001", true);
-	plane_kernel.lun_expect(rig.plane, "1IET", true);
-	rig_assert_log(&rig, "");
+	plane_kernel.lun_expect(fixture.plane, "36001", true);
+	fixture_assert_log(&fixture, "mark naa.6001; ");
+	fixture.other = makedev(8, 77);
+	plane_kernel.lun_expect(fixture.plane, "36001", false);
+	fixture_assert_log(&fixture, "unmark naa.6001; show 77; ");
+	fixture.other_is_used = true;
+	plane_kernel.lun_expect(fixture.plane, "36001", true);
+	plane_kernel.lun_expect(fixture.plane, "1IET", true);
+	fixture_assert_log(&fixture, "");
 }
 
 static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
 {
-	struct plane_map_config config = rig_map(1, paths, 1, 5);
+	struct plane_map_config config = fixture_map(1, paths, 1, 5);
 	struct fault fault = { 0 };
 
-	rig_up(&rig, 1, 1);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.other = makedev(8, 77);
-	rig.log[0] = '\0';
+	fixture_up(&fixture, 1, 1);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.other = makedev(8, 77);
+	fixture.log[0] = '\0';
 	publish(1, 1);
-	plane_kernel.map_refresh_clients(rig.plane, 1);
-	rig_assert_log(
-		&rig,
+	plane_kernel.map_refresh_clients(fixture.plane, 1);
+	fixture_assert_log(
+		&fixture,
 		"table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
 	config.shared = true;
-	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), 0);
-	rig_assert_log(&rig, "table 1: A; unmark naa.6001; show 77; ");
-	assert_int_equal(rig.given[1].other_count, 0); /* no check for a second user */
-	rig.other = rig.disks[0].disk.device;
-	rig.disks[0].in_use = true;
-	rig_disk(&rig, 3, 4, 5, SECTORS);
-	rig_assert_log(&rig, "");
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
+	fixture_assert_log(&fixture, "table 1: A; unmark naa.6001; show 77; ");
+	assert_int_equal(fixture.given[1].other_count, 0); /* no check for a second user */
+	fixture.other = fixture.disks[0].disk.device;
+	fixture.disks[0].in_use = true;
+	fixture_disk(&fixture, 3, 4, 5, SECTORS);
+	fixture_assert_log(&fixture, "");
 }
 
 static void a_map_is_ready_when_its_paths_have_their_disks(void **state)
 {
-	rig_up(&rig, 1, 1);
-	rig_up(&rig, 2, 2);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_map(1, paths, 2, 5);
+	fixture_up(&fixture, 1, 1);
+	fixture_up(&fixture, 2, 2);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture_map(1, paths, 2, 5);
 	publish(1, 2);
-	assert_false(plane_kernel.map_ready(rig.plane, 1));
-	rig_disk(&rig, 1, 2, 5, SECTORS);
+	assert_false(plane_kernel.map_ready(fixture.plane, 1));
+	fixture_disk(&fixture, 1, 2, 5, SECTORS);
 	publish(1, 2);
-	assert_true(plane_kernel.map_ready(rig.plane, 1));
+	assert_true(plane_kernel.map_ready(fixture.plane, 1));
 }
 
 static void map_load_after_error_is_reported_once(void **state)
 {
 	const struct fault busy = { .code = -EBUSY };
 
-	rig.refuses = true;
-	rig.maps_events->trouble(rig.owner, 1, &busy);
-	rig.refuses = false;
-	rig.maps_events->loaded(rig.owner, 1);
-	rig.maps_events->loaded(rig.owner, 1);
-	rig_assert_log(&rig, "trouble 1; made 1; ");
+	fixture.refuses = true;
+	fixture.maps_events->load_failed(fixture.owner, 1, &busy);
+	fixture.refuses = false;
+	fixture.maps_events->loaded(fixture.owner, 1);
+	fixture.maps_events->loaded(fixture.owner, 1);
+	fixture_assert_log(&fixture, "trouble 1; made 1; ");
 }
 
 static void a_port_of_another_transport_is_adopted(void **state)
 {
 	struct plane_command waiting = command(3, 5);
 
-	plane_kernel.found(rig.plane, record_found, &rig);
-	assert_int_equal(adopt(3, 1, rig.keys[2]), -ENOENT); /* no disks */
-	rig_disk(&rig, 0, 3, 5, SECTORS);
-	rig.disks[0].disk.port.host = 1;
-	rig.log[0] = '\0';
-	assert_int_equal(adopt(3, 1, rig.keys[2]), 0);
-	plane_kernel.execute(rig.plane, &waiting);
-	rig_assert_log(&rig, "execute 1:5; ");
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	assert_int_equal(adopt(3, 1, fixture.keys[2]), -ENOENT); /* no disks */
+	fixture_disk(&fixture, 0, 3, 5, SECTORS);
+	fixture.disks[0].disk.port.host = 1;
+	fixture.log[0] = '\0';
+	assert_int_equal(adopt(3, 1, fixture.keys[2]), 0);
+	plane_kernel.execute(fixture.plane, &waiting);
+	fixture_assert_log(&fixture, "execute 1:5; ");
 	/* Only disks that are in a map are claimed. */
-	rig_map(1, paths, 1, 5);
+	fixture_map(1, paths, 1, 5);
 	paths[0].session_id = 3;
 	publish(1, 1);
-	rig_assert_log(&rig, "table 1: A; claim 1:5; ");
+	fixture_assert_log(&fixture, "table 1: A; claim 1:5; ");
 	/* The port's last disk disappears and reappears. */
-	rig.disks[0].there = false;
-	rig.disks_events->target(rig.owner, &rig.target);
-	rig_assert_log(&rig, "fail 1; down 3 lost; ");
-	rig.disks[0].there = true;
-	rig.disks_events->target(rig.owner, &rig.target);
-	rig_assert_log(&rig, "found third; ");
-	assert_int_equal(rig.keys[3], rig.keys[2]);
-	assert_int_equal(adopt(3, 2, rig.keys[3]), 0);
-	rig.disks_events->target(rig.owner, &rig.target);
-	rig_assert_log(&rig, "luns of 3; ");
+	fixture.disks[0].there = false;
+	fixture.disks_events->target(fixture.owner, &fixture.target);
+	fixture_assert_log(&fixture, "fail 1; down 3 lost; ");
+	fixture.disks[0].there = true;
+	fixture.disks_events->target(fixture.owner, &fixture.target);
+	fixture_assert_log(&fixture, "found third; ");
+	assert_int_equal(fixture.keys[3], fixture.keys[2]);
+	assert_int_equal(adopt(3, 2, fixture.keys[3]), 0);
+	fixture.disks_events->target(fixture.owner, &fixture.target);
+	fixture_assert_log(&fixture, "luns of 3; ");
 	publish(1, 0);
-	rig_assert_log(&rig, "unclaim 1:5; table 1: none; ");
-	plane_kernel.session_discard(rig.plane, 3);
-	plane_kernel.session_logout(rig.plane, 3, 1000);
-	rig_run(&rig, 10);
-	rig_assert_log(&rig, "down 3 logout; ");
+	fixture_assert_log(&fixture, "unclaim 1:5; table 1: none; ");
+	plane_kernel.session_discard(fixture.plane, 3);
+	plane_kernel.session_logout(fixture.plane, 3, 1000);
+	fixture_run(&fixture, 10);
+	fixture_assert_log(&fixture, "down 3 logout; ");
 }
 
 static void logins_go_through_the_kernel(void **state)
@@ -1223,27 +1236,27 @@ static void logins_go_through_the_kernel(void **state)
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
 
-	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
-	assert_int_equal(plane_kernel.login_send(rig.plane, 1, NULL, 0), 0);
-	plane_kernel.login_close(rig.plane, 1);
-	rig_assert_log(&rig, "login open 1; login send 1; login close 1; ");
+	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
+	assert_int_equal(plane_kernel.login_send(fixture.plane, 1, NULL, 0), 0);
+	plane_kernel.login_close(fixture.plane, 1);
+	fixture_assert_log(&fixture, "login open 1; login send 1; login close 1; ");
 }
 
 /* ---- disks that are in use without a map ---- */
 
 #define PLAIN 2 /* index of sdc, LUN 6 of session 1 */
 
-static struct rig_disk *add_plain_disk(void)
+static struct fixture_disk *add_plain_disk(void)
 {
-	rig_disk(&rig, PLAIN, 1, 6, SECTORS);
-	return &rig.disks[PLAIN];
+	fixture_disk(&fixture, PLAIN, 1, 6, SECTORS);
+	return &fixture.disks[PLAIN];
 }
 
 static void assert_plain_disk(const char *name, uint32_t timeout_s)
 {
 	struct plane_session_stats stats;
 
-	assert_true(plane_kernel.session_stats(rig.plane, 1, &stats));
+	assert_true(plane_kernel.session_stats(fixture.plane, 1, &stats));
 	assert_string_equal(stats.plain_disk, name);
 	assert_int_equal(stats.recovery_timeout_s, timeout_s);
 }
@@ -1251,32 +1264,32 @@ static void assert_plain_disk(const char *name, uint32_t timeout_s)
 /* Adopts session 1, whose LUN 5 is in an existing map. @found: 0 if it is logged in, 1 if not */
 static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
 {
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig.given_paths[0][0].device = rig.disks[0].disk.device;
-	rig.given[0].path_count = 1;
-	rig.recovery_timeout_s = recovery_timeout_s;
-	assert_int_equal(adopt(1, 1, rig.keys[found]), 0);
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
+	fixture.given[0].path_count = 1;
+	fixture.recovery_timeout_s = recovery_timeout_s;
+	assert_int_equal(adopt(1, 1, fixture.keys[found]), 0);
 	if (found == 0)
-		rig_attached(&rig, 1, 1);
+		fixture_attached(&fixture, 1, 1);
 }
 
 static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 {
-	plane_kernel.found(rig.plane, record_found, &rig);
-	rig_disk(&rig, 0, 1, 5, SECTORS);
+	plane_kernel.found(fixture.plane, record_found, &fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	add_plain_disk()->held = true;
-	rig.recovery_timeout_s = 900;
-	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
-	rig_attached(&rig, 1, 1);
+	fixture.recovery_timeout_s = 900;
+	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	fixture_attached(&fixture, 1, 1);
 	assert_plain_disk("", 0);
-	rig_map(1, paths, 1, 5);
+	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
 	assert_plain_disk("sdc", 900);
-	rig.log[0] = '\0';
-	rig_down(&rig, 1, 1);
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	rig_assert_log(&rig, "fail 1; down 1 lost; ");
+	fixture.log[0] = '\0';
+	fixture_down(&fixture, 1, 1);
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
 }
 
 static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
@@ -1285,47 +1298,48 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 	uint64_t lun;
 
 	add_plain_disk()->held = true;
-	rig_down(&rig, 1, 1);
-	rig_assert_log(&rig, "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
+	fixture_down(&fixture, 1, 1);
+	fixture_assert_log(&fixture,
+			   "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 6);
-	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, NULL), 0);
-	rig_assert_log(&rig, "login open 1; ");
+	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, NULL), 0);
+	fixture_assert_log(&fixture, "login open 1; ");
 }
 
 /* A table load suspends the map, which would then wait for the blocked I/O. */
 static void table_loads_are_deferred_while_a_plain_disk_waits(void **state)
 {
 	add_plain_disk()->hidden_user = true;
-	rig_down(&rig, 1, 1);
+	fixture_down(&fixture, 1, 1);
 	publish(1, 2);
-	assert_true(rig.given[1].holds_io);
-	rig_up(&rig, 1, 3);
-	assert_false(rig.given[1].holds_io);
+	assert_true(fixture.given[1].holds_io);
+	fixture_up(&fixture, 1, 3);
+	assert_false(fixture.given[1].holds_io);
 }
 
 static void unused_disks_and_other_devices_keep_fast_failover(void **state)
 {
 	add_plain_disk();
-	rig_disk(&rig, 3, 1, 7, SECTORS);
-	rig.disks[3].disk.device = 0; /* an enclosure */
-	rig_disk(&rig, 4, 1, 8, SECTORS);
-	rig.disks[4].held = rig.disks[4].in_use = true; /* by a map that is being loaded */
-	rig_down(&rig, 1, 1);
-	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	fixture_disk(&fixture, 3, 1, 7, SECTORS);
+	fixture.disks[3].disk.device = 0; /* an enclosure */
+	fixture_disk(&fixture, 4, 1, 8, SECTORS);
+	fixture.disks[4].held = fixture.disks[4].in_use = true; /* by a map that is being loaded */
+	fixture_down(&fixture, 1, 1);
+	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 	assert_plain_disk("", 0);
 }
 
 static void poll_updates_the_timeout_when_use_begins_or_ends(void **state)
 {
 	add_plain_disk()->held = true;
-	rig_down(&rig, 1, 1);
-	rig_up(&rig, 1, 3);
-	rig.disks[PLAIN].held = false;
-	rig_disk(&rig, 3, 2, 6, SECTORS);
-	rig.disks[3].held = true;
-	rig_run(&rig, 5100);
-	rig_assert_log(&rig, "hold 1 for 6 s; hold 2 for 120 s; ");
+	fixture_down(&fixture, 1, 1);
+	fixture_up(&fixture, 1, 3);
+	fixture.disks[PLAIN].held = false;
+	fixture_disk(&fixture, 3, 2, 6, SECTORS);
+	fixture.disks[3].held = true;
+	fixture_run(&fixture, 5100);
+	fixture_assert_log(&fixture, "hold 1 for 6 s; hold 2 for 120 s; ");
 	assert_plain_disk("", 0);
 }
 
@@ -1333,12 +1347,12 @@ static void map_io_is_released_when_the_long_timeout_expires(void **state)
 {
 	add_plain_disk()->hidden_user = true;
 	adopt_with_map(0, 7);
-	rig.log[0] = '\0';
-	rig_down(&rig, 1, 1);
-	rig_run(&rig, 6000);
-	rig_assert_log(&rig, "down 1 lost; ");
-	rig_run(&rig, 1100);
-	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; ");
+	fixture.log[0] = '\0';
+	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 6000);
+	fixture_assert_log(&fixture, "down 1 lost; ");
+	fixture_run(&fixture, 1100);
+	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; ");
 }
 
 /* 16 s is what the previous daemon used to extend a hold. */
@@ -1346,9 +1360,9 @@ static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
 {
 	add_plain_disk()->held = true;
 	adopt_with_map(1, 16);
-	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
-	assert_non_null(strstr(rig.log, "adopt 1 of 2;"));
-	assert_string_equal(strstr(rig.log, "hold"),
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	assert_non_null(strstr(fixture.log, "adopt 1 of 2;"));
+	assert_string_equal(strstr(fixture.log, "hold"),
 			    "hold 1 for 120 s; hold what 1 lost for 120 s; ");
 }
 
@@ -1361,11 +1375,11 @@ static void old_writes_are_ignored_if_the_adopted_timeout_is_short(void **state)
 
 static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
 {
-	rig.no_found_maps = true;
-	rig_up(&rig, 1, 1);
+	fixture.no_found_maps = true;
+	fixture_up(&fixture, 1, 1);
 	add_plain_disk();
-	plane_kernel.lun_release(rig.plane, 1, 6);
-	rig_assert_log(&rig, "hold 1 for 120 s; ");
+	plane_kernel.lun_release(fixture.plane, 1, 6);
+	fixture_assert_log(&fixture, "hold 1 for 120 s; ");
 }
 
 #define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -12,148 +12,149 @@
 #include "maps/maps.h"
 #include "config/secrets.h"
 
-static void log_out(struct rig *rig, const char *target)
+static void log_out(struct fixture *fixture, const char *target)
 {
 	const struct manager_session_selector which = { .target = target };
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_logout(rig->manager, &which, true, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	rig_run(rig, NULL);
+	assert_int_equal(manager_logout(fixture->manager, &which, true, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, NULL);
 }
 
-static bool has_none_up(struct rig *rig)
+static bool has_none_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 0;
+	return status_of(fixture).sessions_up == 0;
 }
 
 /* ---- WWIDs that are not globally unique ---- */
 
 static void paths_of_one_target_need_no_globally_unique_wwid(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[0].unregistered = true;
-	rig_log_in(rig, NULL);
-	rig_run(rig, has_four_up);
-	assert_int_equal(refusals_of(rig).count, 0);
+	fixture->luns[0].unregistered = true;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
 static void lun_without_identifier_is_reported_in_status(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[0].nameless = true;
-	log_in(rig, ALPHA, 0, &persistent);
-	assert_string_equal(search(rig, ALPHA).map, "");
-	assert_int_equal(refusals_of(rig).count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "cannot identify the LUN"));
-	assert_non_null(strstr(refusals_of(rig).hint, "a unique WWID"));
+	fixture->luns[0].nameless = true;
+	log_in(fixture, ALPHA, 0, &persistent);
+	assert_string_equal(search(fixture, ALPHA).map, "");
+	assert_int_equal(refusals_of(fixture).count, 1);
+	assert_non_null(strstr(refusals_of(fixture).reason, "cannot identify the LUN"));
+	assert_non_null(strstr(refusals_of(fixture).hint, "a unique WWID"));
 }
 
 /* Each map name stays with its target, whichever target logs in first after a restart. */
 static void two_arrays_with_same_local_wwid_get_two_maps(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct refusals refusals;
 	struct search alpha;
 	struct search beta;
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, &persistent);
-	log_in(rig, BETA, 1, &persistent);
-	alpha = search(rig, ALPHA);
-	beta = search(rig, BETA);
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, &persistent);
+	log_in(fixture, BETA, 1, &persistent);
+	alpha = search(fixture, ALPHA);
+	beta = search(fixture, BETA);
 	assert_int_equal(alpha.maps, 2);
 	assert_string_not_equal(alpha.map, beta.map);
-	assert_int_equal(rig_map(rig, alpha.map)->path_count, 1);
-	assert_int_equal(rig_map(rig, beta.map)->path_count, 1);
+	assert_int_equal(fixture_map(fixture, alpha.map)->path_count, 1);
+	assert_int_equal(fixture_map(fixture, beta.map)->path_count, 1);
 	assert_string_equal(alpha.identity, "360000000000000000000000000000001");
 	assert_memory_equal(beta.identity, alpha.identity, strlen(alpha.identity));
 	assert_int_equal(beta.identity[strlen(alpha.identity)], '-');
-	refusals = refusals_of(rig);
+	refusals = refusals_of(fixture);
 	assert_int_equal(refusals.count, 1);
 	assert_string_equal(refusals.object + strlen("map "), beta.map);
 	assert_non_null(strstr(refusals.reason, alpha.map));
 	assert_non_null(strstr(refusals.hint, "same-array"));
 
-	rig->portals[0].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	rig_run(rig, has_one_up);
-	rig_run(rig, NULL);
-	assert_string_equal(search(rig, BETA).map, beta.map);
-	assert_int_equal(refusals_of(rig).count, 0);
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_two_up);
-	rig_run(rig, NULL);
-	assert_string_equal(search(rig, ALPHA).map, alpha.map);
-	assert_string_equal(search(rig, ALPHA).identity, alpha.identity);
-	assert_int_equal(refusals_of(rig).count, 1);
-	log_out(rig, BETA);
-	assert_int_equal(refusals_of(rig).count, 0);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, NULL);
+	assert_string_equal(search(fixture, BETA).map, beta.map);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_two_up);
+	fixture_run(fixture, NULL);
+	assert_string_equal(search(fixture, ALPHA).map, alpha.map);
+	assert_string_equal(search(fixture, ALPHA).identity, alpha.identity);
+	assert_int_equal(refusals_of(fixture).count, 1);
+	log_out(fixture, BETA);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
 static void status_warning_uses_the_new_map_name(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, NULL);
-	log_in(rig, BETA, 1, NULL);
-	assert_int_equal(manager_map_rename(rig->manager, search(rig, BETA).map, "data", &reply,
-					    NULL),
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, NULL);
+	log_in(fixture, BETA, 1, NULL);
+	assert_int_equal(manager_map_rename(fixture->manager, search(fixture, BETA).map, "data",
+					    &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_string_equal(refusals_of(rig).object, "map data");
+	fixture_wait(fixture, &result);
+	assert_string_equal(refusals_of(fixture).object, "map data");
 }
 
 /* The map was named before the database recorded which target a map belongs to. */
 static void map_without_recorded_target_keeps_its_name(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char name[128];
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, &persistent);
-	strcpy(name, search(rig, ALPHA).map);
-	rig_restart_changed(rig, "UPDATE maps SET name = 'old'; DELETE FROM map_targets");
-	rig_run(rig, has_one_up);
-	rig_run(rig, NULL);
-	assert_string_equal(search(rig, ALPHA).map, "old");
-	log_in(rig, BETA, 1, NULL);
-	assert_string_equal(search(rig, ALPHA).map, "old");
-	assert_string_equal(search(rig, BETA).map, name);
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, &persistent);
+	strcpy(name, search(fixture, ALPHA).map);
+	fixture_restart_changed(fixture, "UPDATE maps SET name = 'old'; DELETE FROM map_targets");
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, NULL);
+	assert_string_equal(search(fixture, ALPHA).map, "old");
+	log_in(fixture, BETA, 1, NULL);
+	assert_string_equal(search(fixture, ALPHA).map, "old");
+	assert_string_equal(search(fixture, BETA).map, name);
 }
 
 static void targets_configured_as_one_array_share_a_map(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[0].unregistered = true;
-	configure(rig, "[claim]\nsame-array = iqn.*:other\nsame-array = " ALPHA " IQN.*:b?ta\n");
-	log_in(rig, ALPHA, 0, &persistent);
-	log_in(rig, BETA, 1, &persistent);
-	assert_int_equal(search(rig, ALPHA).maps, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 0);
+	fixture->luns[0].unregistered = true;
+	configure(fixture,
+		  "[claim]\nsame-array = iqn.*:other\nsame-array = " ALPHA " IQN.*:b?ta\n");
+	log_in(fixture, ALPHA, 0, &persistent);
+	log_in(fixture, BETA, 1, &persistent);
+	assert_int_equal(search(fixture, ALPHA).maps, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
 static void targets_with_globally_unique_wwid_share_a_map(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig, ALPHA, 0, &persistent);
-	log_in(rig, BETA, 1, &persistent);
-	assert_int_equal(search(rig, ALPHA).maps, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 0);
-	assert_int_equal(count_events_of(rig, EVENT_TARGET_SHARES_LUNS), 1);
-	rig_restart(rig);
-	rig_run(rig, has_two_up);
-	assert_int_equal(count_events_of(rig, EVENT_TARGET_SHARES_LUNS), 0);
+	log_in(fixture, ALPHA, 0, &persistent);
+	log_in(fixture, BETA, 1, &persistent);
+	assert_int_equal(search(fixture, ALPHA).maps, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(count_events_of(fixture, EVENT_TARGET_SHARES_LUNS), 1);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_two_up);
+	assert_int_equal(count_events_of(fixture, EVENT_TARGET_SHARES_LUNS), 0);
 }
 
 /* ---- which targets may join a map ---- */
@@ -166,59 +167,59 @@ static const struct manager_login_options with_chap = {
 	.persistent = true,
 };
 
-static void restart_with_one(struct rig *rig, unsigned int portal)
+static void restart_with_one(struct fixture *fixture, unsigned int portal)
 {
-	rig->portals[1 - portal].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	rig_run(rig, has_one_up);
-	rig_run(rig, NULL);
-	rig->portals[1 - portal].behavior = RIG_PORTAL_ACCEPTS;
+	fixture->portals[1 - portal].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, NULL);
+	fixture->portals[1 - portal].behavior = FIXTURE_PORTAL_ACCEPTS;
 }
 
 /* A target without CHAP is also refused if it is the first to log in after a restart. */
 static void target_without_chap_cannot_join_map_with_chap(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct refusals refusals;
 
-	log_in(rig, ALPHA, 0, &with_chap);
-	log_in(rig, BETA, 1, &persistent);
+	log_in(fixture, ALPHA, 0, &with_chap);
+	log_in(fixture, BETA, 1, &persistent);
 	for (unsigned int turn = 0; turn < 2; turn++) {
-		assert_string_equal(search(rig, BETA).map, "");
-		assert_int_equal(rig_map(rig, search(rig, ALPHA).map)->path_count, 1);
-		refusals = refusals_of(rig);
+		assert_string_equal(search(fixture, BETA).map, "");
+		assert_int_equal(fixture_map(fixture, search(fixture, ALPHA).map)->path_count, 1);
+		refusals = refusals_of(fixture);
 		assert_int_equal(refusals.count, 1);
 		assert_non_null(strstr(refusals.reason, BETA " is logged in without CHAP"));
 		assert_non_null(strstr(refusals.hint, "join = any"));
-		assert_int_equal(events_about(rig, "path", "join = any"), 1);
+		assert_int_equal(events_about(fixture, "path", "join = any"), 1);
 		if (turn == 1)
 			break;
-		restart_with_one(rig, 1);
-		assert_null(rig_map(rig, NULL));
-		rig_run(rig, has_two_up);
-		rig_run(rig, NULL);
+		restart_with_one(fixture, 1);
+		assert_null(fixture_map(fixture, NULL));
+		fixture_run(fixture, has_two_up);
+		fixture_run(fixture, NULL);
 	}
-	configure(rig, "[map]\njoin = any\n");
-	rig_run(rig, NULL);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 0);
+	configure(fixture, "[map]\njoin = any\n");
+	fixture_run(fixture, NULL);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 0);
 	/* accepted earlier, so the target is no longer treated as an impostor */
-	configure(rig, "");
-	restart_with_one(rig, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
+	configure(fixture, "");
+	restart_with_one(fixture, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
 }
 
 /* pathd cannot know which target is the real one, but all data goes to only one of them. */
 static void target_with_chap_cannot_join_map_without_chap(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig, BETA, 1, &persistent);
-	log_in(rig, ALPHA, 0, &with_chap);
-	assert_string_equal(search(rig, ALPHA).map, "");
-	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	restart_with_one(rig, 0);
-	assert_null(rig_map(rig, NULL));
+	log_in(fixture, BETA, 1, &persistent);
+	log_in(fixture, ALPHA, 0, &with_chap);
+	assert_string_equal(search(fixture, ALPHA).map, "");
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
+	restart_with_one(fixture, 0);
+	assert_null(fixture_map(fixture, NULL));
 }
 
 /*
@@ -231,26 +232,26 @@ static void chap_can_be_switched_one_target_at_a_time(void **state)
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig, ALPHA, 0, &without);
-	log_in(rig, BETA, 1, &without);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	log_out(rig, ALPHA);
-	log_in(rig, ALPHA, 0, &chap);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	log_out(rig, BETA);
-	log_in(rig, BETA, 1, &chap);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 0);
-	log_out(rig, BETA);
-	log_in(rig, BETA, 1, &without);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "previously logged in with CHAP"));
-	log_out(rig, ALPHA);
-	log_in(rig, ALPHA, 0, &without);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 0);
+	log_in(fixture, ALPHA, 0, &without);
+	log_in(fixture, BETA, 1, &without);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	log_out(fixture, ALPHA);
+	log_in(fixture, ALPHA, 0, &chap);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	log_out(fixture, BETA);
+	log_in(fixture, BETA, 1, &chap);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	log_out(fixture, BETA);
+	log_in(fixture, BETA, 1, &without);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
+	assert_non_null(strstr(refusals_of(fixture).reason, "previously logged in with CHAP"));
+	log_out(fixture, ALPHA);
+	log_in(fixture, ALPHA, 0, &without);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
 /* A new controller has CHAP before the old one does. */
@@ -260,15 +261,15 @@ static void refused_chap_target_joins_once_all_use_chap(void **state)
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig, ALPHA, 0, &without);
-	log_in(rig, BETA, 1, &chap);
-	assert_int_equal(refusals_of(rig).count, 1);
-	log_out(rig, ALPHA);
-	log_in(rig, ALPHA, 0, &chap);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 0);
+	log_in(fixture, ALPHA, 0, &without);
+	log_in(fixture, BETA, 1, &chap);
+	assert_int_equal(refusals_of(fixture).count, 1);
+	log_out(fixture, ALPHA);
+	log_in(fixture, ALPHA, 0, &chap);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
 /* The session has not used CHAP yet, but its next login must. */
@@ -278,28 +279,28 @@ static void lost_session_configured_for_chap_counts_as_chap(void **state)
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	log_in(rig, ALPHA, 0, &chap);
-	log_in(rig, BETA, 1, &chap);
-	log_out(rig, BETA);
-	log_out(rig, ALPHA);
-	log_in(rig, ALPHA, 0, &without);
-	rig->portals[0].behavior = RIG_REFUSES;
-	rig_lose(rig, rig_map(rig, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, ALPHA, NULL, 0, &chap, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	log_in(rig, BETA, 1, &without);
-	assert_int_equal(refusals_of(rig).count, 1);
-	assert_non_null(strstr(refusals_of(rig).reason, "previously logged in with CHAP"));
+	log_in(fixture, ALPHA, 0, &chap);
+	log_in(fixture, BETA, 1, &chap);
+	log_out(fixture, BETA);
+	log_out(fixture, ALPHA);
+	log_in(fixture, ALPHA, 0, &without);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, fixture_map(fixture, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, ALPHA, NULL, 0, &chap, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	log_in(fixture, BETA, 1, &without);
+	assert_int_equal(refusals_of(fixture).count, 1);
+	assert_non_null(strstr(refusals_of(fixture).reason, "previously logged in with CHAP"));
 }
 
 static int set_up_kernel(void **state)
 {
-	*state = rig_new_kernel(NULL);
+	*state = fixture_new_kernel(NULL);
 	return 0;
 }
 
@@ -311,29 +312,29 @@ static void adopted_session_may_reconnect_without_chap(void **state)
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig, ALPHA, 0, &chap);
-	rig_restart(rig);
-	rig_run(rig, has_one_up);
-	rig_run(rig, NULL);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	rig_lose(rig, rig_map(rig, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
-	rig_run(rig, has_none_up);
-	rig_run(rig, has_one_up);
-	rig_run(rig, NULL);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	assert_int_equal(refusals_of(rig).count, 0);
+	log_in(fixture, ALPHA, 0, &chap);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, NULL);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
+	fixture_lose(fixture, fixture_map(fixture, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_none_up);
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, NULL);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
-static bool beta_has_a_map(struct rig *rig)
+static bool beta_has_a_map(struct fixture *fixture)
 {
-	return *search(rig, BETA).map != '\0';
+	return *search(fixture, BETA).map != '\0';
 }
 
-static bool alpha_has_a_map(struct rig *rig)
+static bool alpha_has_a_map(struct fixture *fixture)
 {
-	return *search(rig, ALPHA).map != '\0';
+	return *search(fixture, ALPHA).map != '\0';
 }
 
 /*
@@ -342,102 +343,104 @@ static bool alpha_has_a_map(struct rig *rig)
  */
 static void kernel_maps_keep_their_array_after_database_loss(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct search alpha;
 	struct search beta;
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, NULL);
-	log_in(rig, BETA, 1, NULL);
-	alpha = search(rig, ALPHA);
-	beta = search(rig, BETA);
-	rig_restart_changed(rig, "DELETE FROM maps; DELETE FROM map_targets; DELETE FROM paths");
-	rig->sessions[1].deaf = true;
-	rig_run(rig, beta_has_a_map);
-	rig->sessions[1].deaf = false;
-	rig_run(rig, alpha_has_a_map);
-	rig_run(rig, NULL);
-	assert_string_equal(search(rig, BETA).identity, beta.identity);
-	assert_string_equal(search(rig, BETA).map, beta.map);
-	assert_string_equal(search(rig, ALPHA).identity, alpha.identity);
-	assert_string_equal(search(rig, ALPHA).map, alpha.map);
-	assert_int_equal(rig_map(rig, alpha.map)->paths[0].session_id, 1);
-	assert_int_equal(rig_map(rig, beta.map)->paths[0].session_id, 2);
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, NULL);
+	log_in(fixture, BETA, 1, NULL);
+	alpha = search(fixture, ALPHA);
+	beta = search(fixture, BETA);
+	fixture_restart_changed(fixture,
+				"DELETE FROM maps; DELETE FROM map_targets; DELETE FROM paths");
+	fixture->sessions[1].deaf = true;
+	fixture_run(fixture, beta_has_a_map);
+	fixture->sessions[1].deaf = false;
+	fixture_run(fixture, alpha_has_a_map);
+	fixture_run(fixture, NULL);
+	assert_string_equal(search(fixture, BETA).identity, beta.identity);
+	assert_string_equal(search(fixture, BETA).map, beta.map);
+	assert_string_equal(search(fixture, ALPHA).identity, alpha.identity);
+	assert_string_equal(search(fixture, ALPHA).map, alpha.map);
+	assert_int_equal(fixture_map(fixture, alpha.map)->paths[0].session_id, 1);
+	assert_int_equal(fixture_map(fixture, beta.map)->paths[0].session_id, 2);
 }
 
 /* The first array no longer responds, so its map gets no new record. */
 static void map_keeps_wwid_suffix_if_first_array_is_down(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct search beta;
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, NULL);
-	log_in(rig, BETA, 1, NULL);
-	beta = search(rig, BETA);
-	rig_restart_changed(rig, "DELETE FROM maps; DELETE FROM map_targets; DELETE FROM paths");
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, NULL);
+	log_in(fixture, BETA, 1, NULL);
+	beta = search(fixture, BETA);
+	fixture_restart_changed(fixture,
+				"DELETE FROM maps; DELETE FROM map_targets; DELETE FROM paths");
 	for (unsigned int start = 0; start < 2; start++) {
-		rig->sessions[1].deaf = true;
-		rig_run(rig, beta_has_a_map);
-		assert_string_equal(search(rig, BETA).identity, beta.identity);
-		assert_string_equal(search(rig, BETA).map, beta.map);
-		rig_restart(rig);
+		fixture->sessions[1].deaf = true;
+		fixture_run(fixture, beta_has_a_map);
+		assert_string_equal(search(fixture, BETA).identity, beta.identity);
+		assert_string_equal(search(fixture, BETA).map, beta.map);
+		fixture_restart(fixture);
 	}
 }
 
 /* On another node that reached BETA first, the WWID without a suffix refers to BETA's LUN. */
 static void duplicate_wwid_selects_a_map_only_with_suffix(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct map_record *alpha;
 	const struct map_record *beta;
 	char of_alpha[sizeof(((struct search *)0)->identity) + 16];
 	struct search found;
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, NULL);
-	found = search(rig, ALPHA);
-	alpha = map_record_find(rig->manager, found.identity);
-	assert_true(map_record_has_cluster_wwid(rig->manager, alpha, found.identity));
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, NULL);
+	found = search(fixture, ALPHA);
+	alpha = map_record_find(fixture->manager, found.identity);
+	assert_true(map_record_has_cluster_wwid(fixture->manager, alpha, found.identity));
 	snprintf(of_alpha, sizeof(of_alpha), "%s-%08x", found.identity, (uint32_t)hash_text(ALPHA));
-	log_in(rig, BETA, 1, NULL);
-	beta = map_record_find(rig->manager, search(rig, BETA).identity);
-	assert_false(map_record_has_cluster_wwid(rig->manager, alpha, found.identity));
-	assert_false(map_record_has_cluster_wwid(rig->manager, beta, found.identity));
-	assert_true(map_record_has_cluster_wwid(rig->manager, alpha, of_alpha));
-	assert_false(map_record_has_cluster_wwid(rig->manager, beta, of_alpha));
-	assert_true(map_record_has_cluster_wwid(rig->manager, beta, beta->stored.wwid));
+	log_in(fixture, BETA, 1, NULL);
+	beta = map_record_find(fixture->manager, search(fixture, BETA).identity);
+	assert_false(map_record_has_cluster_wwid(fixture->manager, alpha, found.identity));
+	assert_false(map_record_has_cluster_wwid(fixture->manager, beta, found.identity));
+	assert_true(map_record_has_cluster_wwid(fixture->manager, alpha, of_alpha));
+	assert_false(map_record_has_cluster_wwid(fixture->manager, beta, of_alpha));
+	assert_true(map_record_has_cluster_wwid(fixture->manager, beta, beta->stored.wwid));
 }
 
 /* The WWID of a snapshot may be the WWID of its volume followed by a date. */
 static void wwid_with_date_suffix_is_a_different_lun(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[0].unregistered = true;
-	rig_restart_changed(rig,
-			    "INSERT INTO maps VALUES ('360000000000000000000000000000001-20261222',"
-			    " 'snapshot', '', 0, '', 0, 0, 0, 0);"
-			    "INSERT INTO map_targets VALUES"
-			    " ('360000000000000000000000000000001-20261222', '" ALPHA "', 0)");
-	log_in(rig, BETA, 1, NULL);
-	log_in(rig, ALPHA, 0, NULL);
-	assert_int_equal(search(rig, ALPHA).maps, 2);
-	assert_string_not_equal(search(rig, ALPHA).map, "snapshot");
+	fixture->luns[0].unregistered = true;
+	fixture_restart_changed(
+		fixture, "INSERT INTO maps VALUES ('360000000000000000000000000000001-20261222',"
+			 " 'snapshot', '', 0, '', 0, 0, 0, 0);"
+			 "INSERT INTO map_targets VALUES"
+			 " ('360000000000000000000000000000001-20261222', '" ALPHA "', 0)");
+	log_in(fixture, BETA, 1, NULL);
+	log_in(fixture, ALPHA, 0, NULL);
+	assert_int_equal(search(fixture, ALPHA).maps, 2);
+	assert_string_not_equal(search(fixture, ALPHA).map, "snapshot");
 }
 
 static uint64_t later_us;
 
-static bool alpha_was_up_for_a_while(struct rig *rig)
+static bool alpha_was_up_for_a_while(struct fixture *fixture)
 {
-	if (status_of(rig).sessions_up < 2 || rig->sessions[1].proven == 0)
-		later_us = now_us(rig) + 2500000;
-	return now_us(rig) >= later_us;
+	if (status_of(fixture).sessions_up < 2 || fixture->sessions[1].drained == 0)
+		later_us = now_us(fixture) + 2500000;
+	return now_us(fixture) >= later_us;
 }
 
-static bool alpha_has_longer_timeout(struct rig *rig)
+static bool alpha_has_longer_timeout(struct fixture *fixture)
 {
-	return rig->sessions[1].path_timeout_ms == 6000;
+	return fixture->sessions[1].path_timeout_ms == 6000;
 }
 
 /*
@@ -446,64 +449,64 @@ static bool alpha_has_longer_timeout(struct rig *rig)
  */
 static void adaptive_timeout_is_per_array(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->config->session.timers.path_timeout_ms = 3000;
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, NULL);
-	log_in(rig, BETA, 1, NULL);
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, has_one_up);
-	rig_run(rig, alpha_was_up_for_a_while);
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, alpha_has_longer_timeout);
-	assert_int_equal(rig->sessions[2].retimes, 0);
+	fixture->config->session.timers.path_timeout_ms = 3000;
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, NULL);
+	log_in(fixture, BETA, 1, NULL);
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, alpha_was_up_for_a_while);
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, alpha_has_longer_timeout);
+	assert_int_equal(fixture->sessions[2].retimes, 0);
 }
 
 /* Log in to two arrays, mark the map of one as in use, and log out of all sessions. */
-static void log_out_of_all(struct rig *rig, struct rig_command_result *answer)
+static void log_out_of_all(struct fixture *fixture, struct fixture_command_result *result)
 {
 	const struct manager_session_selector all = { .all = true };
-	const struct manager_reply reply = rig_reply(answer);
+	const struct manager_reply reply = fixture_reply(result);
 
-	rig->units[0].unregistered = true;
-	log_in(rig, ALPHA, 0, &persistent);
-	log_in(rig, BETA, 1, &persistent);
-	rig->kernel.used_map = rig_map(rig, search(rig, ALPHA).map)->id;
-	rig->kernel.users = 1;
-	rig->events->map_clients(rig->manager, rig->kernel.used_map, 1);
-	assert_int_equal(manager_logout(rig->manager, &all, false, &reply, NULL), 0);
-	rig_wait(rig, answer);
-	rig_run(rig, NULL);
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, &persistent);
+	log_in(fixture, BETA, 1, &persistent);
+	fixture->kernel.used_map = fixture_map(fixture, search(fixture, ALPHA).map)->id;
+	fixture->kernel.users = 1;
+	fixture->events->map_clients(fixture->manager, fixture->kernel.used_map, 1);
+	assert_int_equal(manager_logout(fixture->manager, &all, false, &reply, NULL), 0);
+	fixture_wait(fixture, result);
+	fixture_run(fixture, NULL);
 }
 
 static void logout_all_keeps_session_of_map_in_use(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	log_out_of_all(rig, &answer);
-	assert_int_equal(answer.code, -EBUSY);
-	assert_int_equal(answer.parts, 2);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(rig_map(rig, search(rig, ALPHA).map)->path_count, 1);
-	assert_int_equal(search(rig, ALPHA).maps, 1);
+	log_out_of_all(fixture, &result);
+	assert_int_equal(result.code, -EBUSY);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(fixture_map(fixture, search(fixture, ALPHA).map)->path_count, 1);
+	assert_int_equal(search(fixture, ALPHA).maps, 1);
 }
 
 /* The map was opened at the last moment. */
 static void failed_map_removal_keeps_only_that_maps_session(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->kernel.map_in_use = true;
-	rig->kernel.users_close_after = 3;
+	fixture->kernel.map_in_use = true;
+	fixture->kernel.users_close_after = 3;
 	logout_all_keeps_session_of_map_in_use(state);
 }
 
-static void add_iscsid_chap_sessions(struct rig *rig)
+static void add_iscsid_chap_sessions(struct fixture *fixture)
 {
 	for (unsigned int i = 0; i < 2; i++) {
-		struct plane_found *found = &rig->kernel.found[i].found;
+		struct plane_found *found = &fixture->kernel.found[i].found;
 
 		*found = (struct plane_found){
 			.key = 77 + i,
@@ -514,15 +517,15 @@ static void add_iscsid_chap_sessions(struct rig *rig)
 			.names = { .target_name = ALPHA },
 		};
 		strcpy(found->names.address.host, "127.0.0.1");
-		found->names.address.port = rig->portals[i].port;
+		found->names.address.port = fixture->portals[i].port;
 	}
-	rig->kernel.found_count = 2;
-	rig->config->daemon.adopt = CONFIG_ADOPT_ALL;
+	fixture->kernel.found_count = 2;
+	fixture->config->daemon.adopt = CONFIG_ADOPT_ALL;
 }
 
 static int set_up_iscsid(void **state)
 {
-	*state = rig_new_kernel(add_iscsid_chap_sessions);
+	*state = fixture_new_kernel(add_iscsid_chap_sessions);
 	return 0;
 }
 
@@ -533,19 +536,19 @@ static int set_up_iscsid(void **state)
 static void adopted_iscsid_chap_session_counts_as_chap(void **state)
 {
 	const struct manager_login_options without = { 0 };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_run(rig, has_two_up);
-	rig_run(rig, NULL);
-	log_in(rig, BETA, 2, &without);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_non_null(strstr(refusals_of(rig).reason, BETA " is logged in without CHAP"));
-	rig_lose(rig, rig_map(rig, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
-	rig_run(rig, has_two_up);
-	rig_run(rig, has_three_up);
-	rig_run(rig, NULL);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(refusals_of(rig).count, 1);
+	fixture_run(fixture, has_two_up);
+	fixture_run(fixture, NULL);
+	log_in(fixture, BETA, 2, &without);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_non_null(strstr(refusals_of(fixture).reason, BETA " is logged in without CHAP"));
+	fixture_lose(fixture, fixture_map(fixture, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_two_up);
+	fixture_run(fixture, has_three_up);
+	fixture_run(fixture, NULL);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(refusals_of(fixture).count, 1);
 }
 
 int main(void)

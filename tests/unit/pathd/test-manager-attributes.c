@@ -15,319 +15,321 @@
 #define SMALL 1024
 #define LARGE 4096
 
-static const struct plane_lun *unit_of(struct rig *rig)
+static const struct plane_lun *lun_of(struct fixture *fixture)
 {
-	return &rig_map(rig, NULL)->unit;
+	return &fixture_map(fixture, NULL)->lun;
 }
 
-static void log_in_twice(struct rig *rig)
+static void log_in_twice(struct fixture *fixture)
 {
-	rig->portals_listed = 2;
-	rig_log_in(rig, &persistent);
-	rig_run(rig, NULL);
+	fixture->portals_listed = 2;
+	fixture_log_in(fixture, &persistent);
+	fixture_run(fixture, NULL);
 }
 
-static void reconnect(struct rig *rig, uint32_t session_id)
+static void reconnect(struct fixture *fixture, uint32_t session_id)
 {
-	take_down(rig, session_id);
-	bring_up(rig, session_id);
+	take_down(fixture, session_id);
+	bring_up(fixture, session_id);
 }
 
-static void assert_only_path_2_is_out(struct rig *rig)
+static void assert_only_path_2_is_out(struct fixture *fixture)
 {
-	RUN_UNTIL(rig, refusals_of(rig).count == 1 && published_paths(rig) == 1);
-	assert_string_equal(refusals_of(rig).object, "path 2:0");
-	assert_int_equal(rig_map(rig, NULL)->paths[0].session_id, 1);
-	assert_int_equal(rig_map(rig, NULL)->mismatched_count, 1);
-	assert_int_equal(unit_of(rig)->capacity_blocks, FULL);
-	assert_false(unit_of(rig)->read_only);
-	assert_int_equal(status_of(rig).paths_usable, 1);
-	assert_string_equal(rig_map_field(rig, "paths_usable"), "1");
-	assert_string_equal(rig_map_field(rig, "state"), "degraded");
-	assert_string_equal(rig_json_field(manager_describe_paths(rig->manager, NULL, 2),
-					   "/0/usable"),
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 1 && published_paths(fixture) == 1);
+	assert_string_equal(refusals_of(fixture).object, "path 2:0");
+	assert_int_equal(fixture_map(fixture, NULL)->paths[0].session_id, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->mismatched_count, 1);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, FULL);
+	assert_false(lun_of(fixture)->read_only);
+	assert_int_equal(status_of(fixture).paths_usable, 1);
+	assert_string_equal(fixture_map_field(fixture, "paths_usable"), "1");
+	assert_string_equal(fixture_map_field(fixture, "state"), "degraded");
+	assert_string_equal(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 2),
+					       "/0/usable"),
 			    "false");
-	assert_int_equal(events_named(rig, "path-mismatch"), 1);
+	assert_int_equal(events_named(fixture, "path-mismatch"), 1);
 }
 
-static void assert_healthy(struct rig *rig)
+static void assert_healthy(struct fixture *fixture)
 {
-	RUN_UNTIL(rig, published_paths(rig) == 2 && status_of(rig).maps_ok == 1);
-	assert_int_equal(refusals_of(rig).count, 0);
-	assert_int_equal(status_of(rig).paths_usable, 2);
+	RUN_UNTIL(fixture, published_paths(fixture) == 2 && status_of(fixture).maps_ok == 1);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(status_of(fixture).paths_usable, 2);
 }
 
-static void set_alua_states(struct rig *rig, uint8_t first, uint8_t second)
+static void set_alua_states(struct fixture *fixture, uint8_t first, uint8_t second)
 {
-	const struct rig_map *map = rig_map(rig, NULL);
+	const struct fixture_map *map = fixture_map(fixture, NULL);
 
-	rig->alua_states[1] = first;
-	rig->alua_states[2] = second;
-	rig->events->path_io_result(rig->manager, map->id, map->paths[0].path_id,
-				    map->paths[0].nexus,
-				    dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, 0x2a, 0x06));
+	fixture->alua_states[1] = first;
+	fixture->alua_states[2] = second;
+	fixture->events->path_io_result(fixture->manager, map->id, map->paths[0].path_id,
+					map->paths[0].nexus,
+					dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, 0x2a, 0x06));
 }
 
 /* ---- write cache and FUA ---- */
 
 static void flushes_are_sent_if_any_path_has_a_cache(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->views[2].write_through = true;
-	log_in_twice(rig);
-	assert_true(unit_of(rig)->write_cache);
-	reconnect(rig, 2);
-	assert_true(unit_of(rig)->write_cache);
-	rig->views[1].write_through = true;
-	reconnect(rig, 1);
-	assert_false(unit_of(rig)->write_cache);
+	fixture->views[2].write_through = true;
+	log_in_twice(fixture);
+	assert_true(lun_of(fixture)->write_cache);
+	reconnect(fixture, 2);
+	assert_true(lun_of(fixture)->write_cache);
+	fixture->views[1].write_through = true;
+	reconnect(fixture, 1);
+	assert_false(lun_of(fixture)->write_cache);
 }
 
 static void fua_is_used_only_if_all_paths_support_it(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->views[1].fua = true;
-	log_in_twice(rig);
-	assert_false(unit_of(rig)->fua);
-	reconnect(rig, 1);
-	assert_false(unit_of(rig)->fua);
-	rig->views[2].fua = true;
-	reconnect(rig, 2);
-	assert_true(unit_of(rig)->fua);
+	fixture->views[1].fua = true;
+	log_in_twice(fixture);
+	assert_false(lun_of(fixture)->fua);
+	reconnect(fixture, 1);
+	assert_false(lun_of(fixture)->fua);
+	fixture->views[2].fua = true;
+	reconnect(fixture, 2);
+	assert_true(lun_of(fixture)->fua);
 }
 
 /* ---- one path differs ---- */
 
 static void a_path_that_returns_smaller_is_kept_out_until_it_grows(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	configure(rig, "[map]\nverify-interval = 100\n");
-	log_in_twice(rig);
-	rig->views[2].blocks = SMALL;
-	reconnect(rig, 2);
-	assert_only_path_2_is_out(rig);
-	rig->views[2].blocks = 0; /* without a unit attention */
-	assert_healthy(rig);
+	configure(fixture, "[map]\nverify-interval = 100\n");
+	log_in_twice(fixture);
+	fixture->views[2].blocks = SMALL;
+	reconnect(fixture, 2);
+	assert_only_path_2_is_out(fixture);
+	fixture->views[2].blocks = 0; /* without a unit attention */
+	assert_healthy(fixture);
 }
 
 static void a_write_protected_path_is_kept_out_until_it_is_writable(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	configure(rig, "[map]\nverify-interval = 100\n");
-	log_in_twice(rig);
-	rig->views[2].write_protected = true;
-	rescan(rig, 2);
-	assert_only_path_2_is_out(rig);
-	rig->views[2].write_protected = false;
-	assert_healthy(rig);
+	configure(fixture, "[map]\nverify-interval = 100\n");
+	log_in_twice(fixture);
+	fixture->views[2].write_protected = true;
+	rescan(fixture, 2);
+	assert_only_path_2_is_out(fixture);
+	fixture->views[2].write_protected = false;
+	assert_healthy(fixture);
 }
 
 static void the_first_path_does_not_decide(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	rig->views[2] = (struct rig_view){ .blocks = SMALL, .write_protected = true };
-	take_down(rig, 1);
-	memset(rig->maps, 0, sizeof(rig->maps)); /* the kernel has no table after a reboot */
-	rig_restart(rig);
-	RUN_UNTIL(rig, published_paths(rig) == 1);
-	assert_int_equal(unit_of(rig)->capacity_blocks, SMALL);
-	bring_up(rig, 1);
-	RUN_UNTIL(rig, unit_of(rig)->capacity_blocks == FULL);
-	assert_only_path_2_is_out(rig);
+	log_in_twice(fixture);
+	fixture->views[2] = (struct fixture_view){ .blocks = SMALL, .write_protected = true };
+	take_down(fixture, 1);
+	memset(fixture->maps, 0,
+	       sizeof(fixture->maps)); /* the kernel has no table after a reboot */
+	fixture_restart(fixture);
+	RUN_UNTIL(fixture, published_paths(fixture) == 1);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, SMALL);
+	bring_up(fixture, 1);
+	RUN_UNTIL(fixture, lun_of(fixture)->capacity_blocks == FULL);
+	assert_only_path_2_is_out(fixture);
 }
 
-static void check_outage_of_the_good_path(struct rig *rig, struct rig_view bad)
+static void check_outage_of_the_good_path(struct fixture *fixture, struct fixture_view bad)
 {
-	log_in_twice(rig);
-	take_down(rig, 1);
-	rig->views[2] = bad;
-	reconnect(rig, 2);
-	assert_int_equal(published_paths(rig), 0);
-	assert_int_equal(unit_of(rig)->capacity_blocks, FULL);
-	assert_false(unit_of(rig)->read_only);
-	bring_up(rig, 1);
-	assert_only_path_2_is_out(rig);
-	take_down(rig, 1);
-	assert_int_equal(published_paths(rig), 0);
-	assert_int_equal(unit_of(rig)->capacity_blocks, FULL);
-	assert_false(unit_of(rig)->read_only);
+	log_in_twice(fixture);
+	take_down(fixture, 1);
+	fixture->views[2] = bad;
+	reconnect(fixture, 2);
+	assert_int_equal(published_paths(fixture), 0);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, FULL);
+	assert_false(lun_of(fixture)->read_only);
+	bring_up(fixture, 1);
+	assert_only_path_2_is_out(fixture);
+	take_down(fixture, 1);
+	assert_int_equal(published_paths(fixture), 0);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, FULL);
+	assert_false(lun_of(fixture)->read_only);
 }
 
 static void an_outage_of_the_full_size_path_does_not_shrink_the_map(void **state)
 {
-	check_outage_of_the_good_path(*state, (struct rig_view){ .blocks = SMALL });
+	check_outage_of_the_good_path(*state, (struct fixture_view){ .blocks = SMALL });
 }
 
 static void an_outage_of_the_writable_path_does_not_make_the_map_read_only(void **state)
 {
-	check_outage_of_the_good_path(*state, (struct rig_view){ .write_protected = true });
+	check_outage_of_the_good_path(*state, (struct fixture_view){ .write_protected = true });
 }
 
 static void disabling_the_full_size_path_lets_the_map_shrink(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t path_id;
 
-	log_in_twice(rig);
-	path_id = rig_map_path(rig_map(rig, NULL), 1)->path_id;
-	rig->views[2].blocks = SMALL;
-	reconnect(rig, 2);
-	take_down(rig, 1);
-	assert_int_equal(manager_path_fail(rig->manager, path_id, true, NULL), 0);
-	RUN_UNTIL(rig, unit_of(rig)->capacity_blocks == SMALL && published_paths(rig) == 1);
+	log_in_twice(fixture);
+	path_id = fixture_map_path(fixture_map(fixture, NULL), 1)->path_id;
+	fixture->views[2].blocks = SMALL;
+	reconnect(fixture, 2);
+	take_down(fixture, 1);
+	assert_int_equal(manager_path_fail(fixture->manager, path_id, true, NULL), 0);
+	RUN_UNTIL(fixture,
+		  lun_of(fixture)->capacity_blocks == SMALL && published_paths(fixture) == 1);
 }
 
 static void a_restart_does_not_shrink_the_kernel_table(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	rig->views[2].blocks = SMALL;
-	reconnect(rig, 2);
-	take_down(rig, 1);
-	rig_restart(rig);
-	RUN_UNTIL(rig, refusals_of(rig).count == 1 || published_paths(rig) > 0);
-	assert_int_equal(rig_map(rig, NULL)->blocks, FULL);
-	bring_up(rig, 1);
-	assert_only_path_2_is_out(rig);
+	log_in_twice(fixture);
+	fixture->views[2].blocks = SMALL;
+	reconnect(fixture, 2);
+	take_down(fixture, 1);
+	fixture_restart(fixture);
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 1 || published_paths(fixture) > 0);
+	assert_int_equal(fixture_map(fixture, NULL)->blocks, FULL);
+	bring_up(fixture, 1);
+	assert_only_path_2_is_out(fixture);
 }
 
 /* ---- the whole LUN changes ---- */
 
 static void a_change_of_all_paths_during_a_restart_is_followed(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	rig->units[0].blocks = SMALL;
-	rig->views[1].write_protected = rig->views[2].write_protected = true;
-	rig_restart(rig);
-	assert_healthy(rig);
-	assert_int_equal(unit_of(rig)->capacity_blocks, SMALL);
-	assert_true(unit_of(rig)->read_only);
+	log_in_twice(fixture);
+	fixture->luns[0].blocks = SMALL;
+	fixture->views[1].write_protected = fixture->views[2].write_protected = true;
+	fixture_restart(fixture);
+	assert_healthy(fixture);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, SMALL);
+	assert_true(lun_of(fixture)->read_only);
 }
 
 static void the_map_grows_with_its_last_path(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	rig->views[1].blocks = LARGE;
-	reconnect(rig, 1);
-	assert_healthy(rig);
-	assert_int_equal(unit_of(rig)->capacity_blocks, FULL);
-	rig->views[2].blocks = LARGE;
-	rescan(rig, 2);
-	RUN_UNTIL(rig, unit_of(rig)->capacity_blocks == LARGE);
-	assert_healthy(rig);
-	assert_int_equal(events_named(rig, "path-mismatch"), 0);
+	log_in_twice(fixture);
+	fixture->views[1].blocks = LARGE;
+	reconnect(fixture, 1);
+	assert_healthy(fixture);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, FULL);
+	fixture->views[2].blocks = LARGE;
+	rescan(fixture, 2);
+	RUN_UNTIL(fixture, lun_of(fixture)->capacity_blocks == LARGE);
+	assert_healthy(fixture);
+	assert_int_equal(events_named(fixture, "path-mismatch"), 0);
 }
 
 static void the_map_shrinks_with_its_last_path(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	rig->views[2].blocks = SMALL;
-	rescan(rig, 2);
-	assert_only_path_2_is_out(rig);
-	rig->views[1].blocks = SMALL;
-	rescan(rig, 1);
-	RUN_UNTIL(rig, unit_of(rig)->capacity_blocks == SMALL);
-	assert_healthy(rig);
+	log_in_twice(fixture);
+	fixture->views[2].blocks = SMALL;
+	rescan(fixture, 2);
+	assert_only_path_2_is_out(fixture);
+	fixture->views[1].blocks = SMALL;
+	rescan(fixture, 1);
+	RUN_UNTIL(fixture, lun_of(fixture)->capacity_blocks == SMALL);
+	assert_healthy(fixture);
 }
 
 static void write_protection_of_all_paths_is_followed_without_a_warning(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	rig->views[1].write_protected = rig->views[2].write_protected = true;
-	rescan(rig, 1);
-	RUN_UNTIL(rig, unit_of(rig)->read_only);
-	assert_healthy(rig);
-	rig->views[1].write_protected = rig->views[2].write_protected = false;
-	rescan(rig, 2);
-	RUN_UNTIL(rig, !unit_of(rig)->read_only);
-	assert_healthy(rig);
-	assert_int_equal(events_named(rig, "path-mismatch"), 0);
+	log_in_twice(fixture);
+	fixture->views[1].write_protected = fixture->views[2].write_protected = true;
+	rescan(fixture, 1);
+	RUN_UNTIL(fixture, lun_of(fixture)->read_only);
+	assert_healthy(fixture);
+	fixture->views[1].write_protected = fixture->views[2].write_protected = false;
+	rescan(fixture, 2);
+	RUN_UNTIL(fixture, !lun_of(fixture)->read_only);
+	assert_healthy(fixture);
+	assert_int_equal(events_named(fixture, "path-mismatch"), 0);
 }
 
 static void a_live_change_is_followed_while_the_other_path_is_down(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_twice(rig);
-	take_down(rig, 1);
-	rig->views[2] = (struct rig_view){ .blocks = SMALL, .write_protected = true };
-	rescan(rig, 2);
-	RUN_UNTIL(rig, unit_of(rig)->read_only);
-	assert_int_equal(unit_of(rig)->capacity_blocks, SMALL);
-	assert_int_equal(published_paths(rig), 1);
-	bring_up(rig, 1); /* it has not changed after all */
-	assert_only_path_2_is_out(rig);
+	log_in_twice(fixture);
+	take_down(fixture, 1);
+	fixture->views[2] = (struct fixture_view){ .blocks = SMALL, .write_protected = true };
+	rescan(fixture, 2);
+	RUN_UNTIL(fixture, lun_of(fixture)->read_only);
+	assert_int_equal(lun_of(fixture)->capacity_blocks, SMALL);
+	assert_int_equal(published_paths(fixture), 1);
+	bring_up(fixture, 1); /* it has not changed after all */
+	assert_only_path_2_is_out(fixture);
 }
 
 /* ---- standby ports ---- */
 
-static void log_in_with_standby_port(struct rig *rig)
+static void log_in_with_standby_port(struct fixture *fixture)
 {
-	rig->alua = true;
-	rig->alua_states[2] = DSM_ALUA_STANDBY;
-	log_in_twice(rig);
+	fixture->alua = true;
+	fixture->alua_states[2] = DSM_ALUA_STANDBY;
+	log_in_twice(fixture);
 }
 
 static void a_standby_port_does_not_affect_the_map(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->views[1] = (struct rig_view){ .write_through = true, .fua = true };
-	rig->views[2] = (struct rig_view){ .blocks = SMALL, .write_protected = true };
-	log_in_with_standby_port(rig);
-	rig->views[1].blocks = LARGE;
-	rescan(rig, 0);
-	RUN_UNTIL(rig, unit_of(rig)->capacity_blocks == LARGE);
-	assert_false(unit_of(rig)->read_only);
-	assert_false(unit_of(rig)->write_cache);
-	assert_true(unit_of(rig)->fua);
-	assert_int_equal(status_of(rig).maps_ok, 1);
-	assert_int_equal(refusals_of(rig).count, 0);
+	fixture->views[1] = (struct fixture_view){ .write_through = true, .fua = true };
+	fixture->views[2] = (struct fixture_view){ .blocks = SMALL, .write_protected = true };
+	log_in_with_standby_port(fixture);
+	fixture->views[1].blocks = LARGE;
+	rescan(fixture, 0);
+	RUN_UNTIL(fixture, lun_of(fixture)->capacity_blocks == LARGE);
+	assert_false(lun_of(fixture)->read_only);
+	assert_false(lun_of(fixture)->write_cache);
+	assert_true(lun_of(fixture)->fua);
+	assert_int_equal(status_of(fixture).maps_ok, 1);
+	assert_int_equal(refusals_of(fixture).count, 0);
 }
 
 static void a_standby_port_does_not_keep_the_map_writable(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_with_standby_port(rig);
-	rig->views[1].write_protected = true;
-	rescan(rig, 1);
-	RUN_UNTIL(rig, unit_of(rig)->read_only);
-	assert_non_null(rig_map_path(rig_map(rig, NULL), 1));
+	log_in_with_standby_port(fixture);
+	fixture->views[1].write_protected = true;
+	rescan(fixture, 1);
+	RUN_UNTIL(fixture, lun_of(fixture)->read_only);
+	assert_non_null(fixture_map_path(fixture_map(fixture, NULL), 1));
 }
 
 static void a_port_is_probed_again_when_it_becomes_active(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->views[1].write_through = true;
-	rig->views[2] = (struct rig_view){ .write_protected = true, .write_through = true };
-	log_in_with_standby_port(rig);
-	rig->views[2] = (struct rig_view){ 0 };
-	set_alua_states(rig, DSM_ALUA_STANDBY, DSM_ALUA_OPTIMIZED);
-	while (!unit_of(rig)->write_cache) {
-		const unsigned int publications = rig_map(rig, NULL)->publications;
+	fixture->views[1].write_through = true;
+	fixture->views[2] = (struct fixture_view){ .write_protected = true, .write_through = true };
+	log_in_with_standby_port(fixture);
+	fixture->views[2] = (struct fixture_view){ 0 };
+	set_alua_states(fixture, DSM_ALUA_STANDBY, DSM_ALUA_OPTIMIZED);
+	while (!lun_of(fixture)->write_cache) {
+		const unsigned int publications = fixture_map(fixture, NULL)->publications;
 
-		RUN_UNTIL(rig, rig_map(rig, NULL)->publications > publications);
-		assert_false(unit_of(rig)->read_only);
+		RUN_UNTIL(fixture, fixture_map(fixture, NULL)->publications > publications);
+		assert_false(lun_of(fixture)->read_only);
 	}
-	assert_healthy(rig);
-	assert_int_equal(events_named(rig, "path-mismatch"), 0);
+	assert_healthy(fixture);
+	assert_int_equal(events_named(fixture, "path-mismatch"), 0);
 }
 
 int main(void)

@@ -13,304 +13,305 @@
 
 static uint64_t until_us;
 
-static bool has_waited(struct rig *rig)
+static bool has_waited(struct fixture *fixture)
 {
-	return now_us(rig) >= until_us;
+	return now_us(fixture) >= until_us;
 }
 
-static void run_for(struct rig *rig, uint32_t ms)
+static void run_for(struct fixture *fixture, uint32_t ms)
 {
-	until_us = now_us(rig) + ms * 1000ULL;
-	rig_run(rig, has_waited);
+	until_us = now_us(fixture) + ms * 1000ULL;
+	fixture_run(fixture, has_waited);
 }
 
-static void set_portals(struct rig *rig, enum rig_portal_behavior behavior)
+static void set_portals(struct fixture *fixture, enum fixture_portal_behavior behavior)
 {
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = behavior;
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = behavior;
 }
 
-static bool is_kernel(const struct rig *rig)
+static bool is_kernel(const struct fixture *fixture)
 {
-	return rig->ops.login_open != NULL;
+	return fixture->ops.login_open != NULL;
 }
 
-static unsigned int barriers(const struct rig *rig)
+static unsigned int barriers(const struct fixture *fixture)
 {
-	unsigned int count = rig->barriers;
+	unsigned int count = fixture->barriers;
 
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		count += rig->portals[i].ordered;
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		count += fixture->portals[i].ordered;
 	return count;
 }
 
-static bool has_barrier(struct rig *rig)
+static bool has_barrier(struct fixture *fixture)
 {
-	return barriers(rig) > 0;
+	return barriers(fixture) > 0;
 }
 
-static bool has_timed_out(struct rig *rig)
+static bool has_timed_out(struct fixture *fixture)
 {
-	return status_of(rig).write_drain_timeouts > 0;
+	return status_of(fixture).write_drain_timeouts > 0;
 }
 
-static bool is_released(struct rig *rig)
+static bool is_released(struct fixture *fixture)
 {
-	return rig->sessions[1].proven != 0;
+	return fixture->sessions[1].drained != 0;
 }
 
-static bool has_path(struct rig *rig)
+static bool has_path(struct fixture *fixture)
 {
-	return live_paths(rig) > 0;
+	return live_paths(fixture) > 0;
 }
 
 /* Can a newer write reach the LUN? The engine orders writes itself, until session_drained(). */
-static bool can_overwrite(struct rig *rig)
+static bool can_overwrite(struct fixture *fixture)
 {
-	return has_path(rig) && (is_kernel(rig) || is_released(rig));
+	return has_path(fixture) && (is_kernel(fixture) || is_released(fixture));
 }
 
-static bool has_session_up(struct rig *rig)
+static bool has_session_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up > 0;
+	return status_of(fixture).sessions_up > 0;
 }
 
 /* Portal 0 is alone in its portal group, so that only session 1 can drain its own writes. */
-static void log_in(struct rig *rig)
+static void log_in(struct fixture *fixture)
 {
-	rig->config->session.reinstate_timeout_ms = TIMEOUT_MS;
-	rig->portals[0].tag = 9;
-	rig_log_in(rig, &(struct manager_login_options){ .persistent = true });
-	rig_run(rig, has_four_up);
+	fixture->config->session.reinstate_timeout_ms = TIMEOUT_MS;
+	fixture->portals[0].tag = 9;
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	fixture_run(fixture, has_four_up);
 }
 
-static bool one_session_is_left(struct rig *rig)
+static bool one_session_is_left(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 1;
+	return status_of(fixture).sessions_up == 1;
 }
 
 /* Only session 1 has writes in flight. */
-static void fail_all_sessions(struct rig *rig)
+static void fail_all_sessions(struct fixture *fixture)
 {
-	set_portals(rig, RIG_REFUSES);
-	rig->no_unacked_writes = true;
-	for (uint32_t id = 2; id <= RIG_PORTALS; id++)
-		rig_lose(rig, id, PLANE_DOWN_RESET);
-	rig_run(rig, one_session_is_left);
-	rig->no_unacked_writes = false;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
+	set_portals(fixture, FIXTURE_REFUSES);
+	fixture->no_unacked_writes = true;
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	fixture_run(fixture, one_session_is_left);
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 }
 
-static void outlast_timeout(struct rig *rig)
+static void outlast_timeout(struct fixture *fixture)
 {
-	run_for(rig, 3 * TIMEOUT_MS);
-	assert_false(has_timed_out(rig));
+	run_for(fixture, 3 * TIMEOUT_MS);
+	assert_false(has_timed_out(fixture));
 }
 
-static void begin_outage(struct rig *rig)
+static void begin_outage(struct fixture *fixture)
 {
-	log_in(rig);
-	fail_all_sessions(rig);
-	outlast_timeout(rig);
-	assert_int_equal(is_released(rig), is_kernel(rig));
+	log_in(fixture);
+	fail_all_sessions(fixture);
+	outlast_timeout(fixture);
+	assert_int_equal(is_released(fixture), is_kernel(fixture));
 }
 
-static void crash(struct rig *rig)
+static void crash(struct fixture *fixture)
 {
-	rig->killed = true;
-	rig_restart(rig);
-	rig->killed = false;
+	fixture->killed = true;
+	fixture_restart(fixture);
+	fixture->killed = false;
 }
 
 static void the_barrier_is_sent_after_an_outage(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	set_portals(rig, RIG_PORTAL_ACCEPTS);
-	rig_run(rig, can_overwrite);
-	assert_true(has_barrier(rig));
-	rig_run(rig, has_four_up);
-	assert_false(has_timed_out(rig));
+	begin_outage(fixture);
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, can_overwrite);
+	assert_true(has_barrier(fixture));
+	fixture_run(fixture, has_four_up);
+	assert_false(has_timed_out(fixture));
 }
 
 static void writes_wait_for_a_slow_barrier_after_an_outage(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	rig->units[0].stuck = true;
-	set_portals(rig, RIG_PORTAL_ACCEPTS);
-	rig_run(rig, has_session_up);
-	run_for(rig, TIMEOUT_MS);
-	assert_false(can_overwrite(rig));
+	begin_outage(fixture);
+	fixture->luns[0].stuck = true;
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, has_session_up);
+	run_for(fixture, TIMEOUT_MS);
+	assert_false(can_overwrite(fixture));
 }
 
 static void the_timeout_starts_when_another_path_returns(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	until_us = now_us(rig) + (TIMEOUT_MS - 1) * 1000;
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, can_overwrite);
-	assert_true(has_waited(rig));
-	assert_int_equal(drain_timeouts(rig, "session"), 1);
+	begin_outage(fixture);
+	until_us = now_us(fixture) + (TIMEOUT_MS - 1) * 1000;
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, can_overwrite);
+	assert_true(has_waited(fixture));
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
 }
 
 /* A refused login is repeated after a second at the earliest, which is longer than the timeout. */
 static void the_reconnect_backoff_does_not_use_up_the_timeout(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig);
-	fail_all_sessions(rig);
-	rig->portals[0].behavior = RIG_DENIES;
-	run_for(rig, TIMEOUT_MS);
-	set_portals(rig, RIG_PORTAL_ACCEPTS);
-	rig_run(rig, can_overwrite);
-	assert_false(has_timed_out(rig));
+	log_in(fixture);
+	fail_all_sessions(fixture);
+	fixture->portals[0].behavior = FIXTURE_DENIES;
+	run_for(fixture, TIMEOUT_MS);
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, can_overwrite);
+	assert_false(has_timed_out(fixture));
 }
 
 static void a_logout_does_not_wait_for_the_end_of_an_outage(void **state)
 {
 	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	begin_outage(rig);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_true(has_timed_out(rig));
+	begin_outage(fixture);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_true(has_timed_out(fixture));
 }
 
 /* The other sessions are idle, and their failure has not been detected yet. */
 static void idle_paths_are_checked_before_the_timeout(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in(rig);
-	rig->config->session.reinstate_timeout_ms = 2000;
-	set_portals(rig, RIG_REFUSES);
-	rig->units[0].silent = true;
-	rig->no_unacked_writes = false;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_timed_out);
-	assert_true(rig->units[0].ignored >= RIG_PORTALS - 1);
+	log_in(fixture);
+	fixture->config->session.reinstate_timeout_ms = 2000;
+	set_portals(fixture, FIXTURE_REFUSES);
+	fixture->luns[0].silent = true;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_timed_out);
+	assert_true(fixture->luns[0].ignored >= FIXTURE_PORTALS - 1);
 }
 
 static void the_barrier_is_sent_after_a_crash_during_an_outage(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	crash(rig);
-	outlast_timeout(rig);
-	set_portals(rig, RIG_PORTAL_ACCEPTS);
-	rig_run(rig, has_path);
-	assert_true(has_barrier(rig));
-	rig_run(rig, has_four_up);
-	assert_false(has_timed_out(rig));
+	begin_outage(fixture);
+	crash(fixture);
+	outlast_timeout(fixture);
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, has_path);
+	assert_true(has_barrier(fixture));
+	fixture_run(fixture, has_four_up);
+	assert_false(has_timed_out(fixture));
 }
 
 static void after_a_crash_the_timeout_starts_when_another_path_returns(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	crash(rig);
-	outlast_timeout(rig);
-	until_us = now_us(rig) + (TIMEOUT_MS - 1) * 1000;
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_path);
-	assert_true(has_waited(rig));
-	assert_true(has_timed_out(rig));
+	begin_outage(fixture);
+	crash(fixture);
+	outlast_timeout(fixture);
+	until_us = now_us(fixture) + (TIMEOUT_MS - 1) * 1000;
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_path);
+	assert_true(has_waited(fixture));
+	assert_true(has_timed_out(fixture));
 }
 
-static bool all_sessions_are_up(struct rig *rig)
+static bool all_sessions_are_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == RIG_PORTALS;
+	return status_of(fixture).sessions_up == FIXTURE_PORTALS;
 }
 
 static void a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	crash(rig);
-	outlast_timeout(rig);
-	rig->config->session.reinstate_timeout_ms = 2000;
-	rig->units[0].present = false;
-	set_portals(rig, RIG_PORTAL_ACCEPTS);
-	until_us = now_us(rig) + 1999000;
-	rig_run(rig, all_sessions_are_up);
-	rig->units[0].present = true;
-	assert_int_equal(manager_rescan(rig->manager,
+	begin_outage(fixture);
+	crash(fixture);
+	outlast_timeout(fixture);
+	fixture->config->session.reinstate_timeout_ms = 2000;
+	fixture->luns[0].present = false;
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	until_us = now_us(fixture) + 1999000;
+	fixture_run(fixture, all_sessions_are_up);
+	fixture->luns[0].present = true;
+	assert_int_equal(manager_rescan(fixture->manager,
 					&(struct manager_session_selector){ .all = true }, NULL,
 					NULL),
 			 0);
-	rig_run(rig, has_path);
-	assert_true(has_waited(rig));
+	fixture_run(fixture, has_path);
+	assert_true(has_waited(fixture));
 }
 
 static void no_path_fail_releases_held_io_without_waiting_for_the_timer(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->config->map.no_path = PLANE_NO_PATH_FAIL;
-	log_in(rig);
-	rig->config->session.reinstate_timeout_ms = 600000;
-	fail_all_sessions(rig);
-	rig_run(rig, is_released);
-	assert_string_equal(rig_map_field(rig, "state"), "failing");
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_session_up);
-	rig_run(rig, NULL);
-	assert_false(has_path(rig));
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_path);
-	assert_true(has_barrier(rig));
+	fixture->config->map.no_path = PLANE_NO_PATH_FAIL;
+	log_in(fixture);
+	fixture->config->session.reinstate_timeout_ms = 600000;
+	fail_all_sessions(fixture);
+	fixture_run(fixture, is_released);
+	assert_string_equal(fixture_map_field(fixture, "state"), "failing");
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_session_up);
+	fixture_run(fixture, NULL);
+	assert_false(has_path(fixture));
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_path);
+	assert_true(has_barrier(fixture));
 }
 
-static bool has_usable_path(struct rig *rig)
+static bool has_usable_path(struct fixture *fixture)
 {
-	return status_of(rig).paths_usable > 0;
+	return status_of(fixture).paths_usable > 0;
 }
 
-static void check_disabled_map(struct rig *rig, enum plane_no_path no_path, const char *state)
+static void check_disabled_map(struct fixture *fixture, enum plane_no_path no_path,
+			       const char *state)
 {
-	rig_run(rig, NULL);
-	assert_false(has_path(rig));
-	assert_int_equal(rig->maps[0].no_path, no_path);
-	assert_string_equal(rig_map_field(rig, "state"), state);
+	fixture_run(fixture, NULL);
+	assert_false(has_path(fixture));
+	assert_int_equal(fixture->maps[0].no_path, no_path);
+	assert_string_equal(fixture_map_field(fixture, "state"), state);
 }
 
-static void check_io_waits_for_the_drain(struct rig *rig, enum plane_no_path policy)
+static void check_io_waits_for_the_drain(struct fixture *fixture, enum plane_no_path policy)
 {
-	rig->config->map.no_path = policy;
-	log_in(rig);
-	rig->config->session.reinstate_timeout_ms = 600000;
-	fail_all_sessions(rig);
-	rig_run(rig, NULL);
+	fixture->config->map.no_path = policy;
+	log_in(fixture);
+	fixture->config->session.reinstate_timeout_ms = 600000;
+	fail_all_sessions(fixture);
+	fixture_run(fixture, NULL);
 	if (policy == PLANE_NO_PATH_TIMEOUT)
-		rig->events->map_expired(rig->manager, rig->maps[0].id);
-	rig_run(rig, is_released);
-	check_disabled_map(rig, policy, "failing");
+		fixture->events->map_expired(fixture->manager, fixture->maps[0].id);
+	fixture_run(fixture, is_released);
+	check_disabled_map(fixture, policy, "failing");
 
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_usable_path);
-	check_disabled_map(rig, PLANE_NO_PATH_QUEUE, "queueing");
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_usable_path);
+	check_disabled_map(fixture, PLANE_NO_PATH_QUEUE, "queueing");
 
-	rig->portals[1].behavior = RIG_REFUSES;
-	rig->no_unacked_writes = true;
-	rig_lose(rig, 2, PLANE_DOWN_RESET);
-	check_disabled_map(rig, policy, "failing");
+	fixture->portals[1].behavior = FIXTURE_REFUSES;
+	fixture->no_unacked_writes = true;
+	fixture_lose(fixture, 2, PLANE_DOWN_RESET);
+	check_disabled_map(fixture, policy, "failing");
 
-	set_portals(rig, RIG_PORTAL_ACCEPTS);
-	rig_run(rig, has_path);
-	assert_true(has_barrier(rig));
-	assert_int_equal(rig->maps[0].no_path, policy);
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, has_path);
+	assert_true(has_barrier(fixture));
+	assert_int_equal(fixture->maps[0].no_path, policy);
 }
 
 static void io_waits_for_the_drain_with_no_path_fail(void **state)
@@ -326,18 +327,18 @@ static void io_waits_for_the_drain_after_the_no_path_timeout(void **state)
 /* A login in another portal group cannot drain the writes, and the session is needed as a path. */
 static void the_timeout_runs_if_the_only_session_logs_in_but_cannot_drain(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	begin_outage(rig);
-	rig->portals[0].tag = 10;
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, can_overwrite);
-	assert_true(has_timed_out(rig));
+	begin_outage(fixture);
+	fixture->portals[0].tag = 10;
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, can_overwrite);
+	assert_true(has_timed_out(fixture));
 }
 
 static int set_up_kernel(void **state)
 {
-	*state = rig_new_kernel(NULL);
+	*state = fixture_new_kernel(NULL);
 	return 0;
 }
 

@@ -52,101 +52,101 @@ int xfrm_pin(int fd, int family, const struct xfrm_protection *protection, struc
 
 /* ---- tests ---- */
 
-static int add(struct rig *rig, unsigned int portal, bool force)
+static int add(struct fixture *fixture, unsigned int portal, bool force)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 	char name[32];
 
-	if (manager_ipsec_add(rig->manager, rig_portal_name(rig, portal, name), NULL, force, &reply,
-			      &fault) < 0)
+	if (manager_ipsec_add(fixture->manager, fixture_portal_name(fixture, portal, name), NULL,
+			      force, &reply, &fault) < 0)
 		return fault.code;
-	rig_wait(rig, &answer);
-	return answer.code;
+	fixture_wait(fixture, &result);
+	return result.code;
 }
 
 /*
  * Restart the daemon so that it finds an iscsid session that logged in to portal 0 and is connected
  * to portal @reached.
  */
-static void restart_with_session_at(struct rig *rig, unsigned int reached)
+static void restart_with_session_at(struct fixture *fixture, unsigned int reached)
 {
-	const struct rig_portal *asked = &rig->portals[0];
+	const struct fixture_portal *requested = &fixture->portals[0];
 
-	rig->kernel.found[0].found = (struct plane_found){
+	fixture->kernel.found[0].found = (struct plane_found){
 		.key = 77,
 		.kind = PLANE_FOUND_ISCSI,
 		.transport = "iscsi",
 		.running = true,
 		.names = {
-			.target_name = RIG_TARGET,
-			.address = { .host = "127.0.0.1", .port = asked->port, .has_tag = true, .tag = asked->tag },
+			.target_name = FIXTURE_TARGET,
+			.address = { .host = "127.0.0.1", .port = requested->port, .has_tag = true, .tag = requested->tag },
 		},
 		.reached = "127.0.0.1",
-		.reached_port = rig->portals[reached].port,
+		.reached_port = fixture->portals[reached].port,
 		.negotiated = { .isid = { { 0x00, 0x02, 0x3d, 0, 0, 77 } } },
 	};
-	rig->kernel.found_count = 1;
-	rig->config->daemon.adopt = CONFIG_ADOPT_ALL;
+	fixture->kernel.found_count = 1;
+	fixture->config->daemon.adopt = CONFIG_ADOPT_ALL;
 	pins = 0;
-	rig_restart(rig);
+	fixture_restart(fixture);
 }
 
-static bool is_adopted(struct rig *rig)
+static bool is_adopted(struct fixture *fixture)
 {
-	return rig->kernel.adoption_ends == 1;
+	return fixture->kernel.adoption_ends == 1;
 }
 
-static void set_long_login_timeout(struct rig *rig)
+static void set_long_login_timeout(struct fixture *fixture)
 {
-	rig->config->session.login_timeout_ms = 60000;
+	fixture->config->session.login_timeout_ms = 60000;
 }
 
-static struct rig *start(void **state)
+static struct fixture *start(void **state)
 {
-	*state = rig_new_kernel(set_long_login_timeout);
-	rig_run(*state, is_adopted);
+	*state = fixture_new_kernel(set_long_login_timeout);
+	fixture_run(*state, is_adopted);
 	return *state;
 }
 
-static bool is_up_with_ipsec(struct rig *rig)
+static bool is_up_with_ipsec(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 1 &&
-	       strcmp(rig_session_field(rig, 1, "ipsec"), "true") == 0;
+	return status_of(fixture).sessions_up == 1 &&
+	       strcmp(fixture_session_field(fixture, 1, "ipsec"), "true") == 0;
 }
 
 static void adopted_iscsid_session_reconnects_with_ipsec(void **state)
 {
-	struct rig *rig = start(state);
+	struct fixture *fixture = start(state);
 
-	assert_int_equal(add(rig, 0, false), 0);
-	restart_with_session_at(rig, 0);
-	rig_run(rig, is_up_with_ipsec);
+	assert_int_equal(add(fixture, 0, false), 0);
+	restart_with_session_at(fixture, 0);
+	fixture_run(fixture, is_up_with_ipsec);
 	assert_int_not_equal(pins, 0);
 }
 
 static void adopted_redirected_session_reconnects_with_ipsec(void **state)
 {
-	struct rig *rig = start(state);
+	struct fixture *fixture = start(state);
 
-	rig->portals[0].behavior = RIG_MOVED;
-	assert_int_equal(add(rig, 1, false), 0);
-	restart_with_session_at(rig, 1);
-	rig_run(rig, is_up_with_ipsec);
+	fixture->portals[0].behavior = FIXTURE_MOVED;
+	assert_int_equal(add(fixture, 1, false), 0);
+	restart_with_session_at(fixture, 1);
+	fixture_run(fixture, is_up_with_ipsec);
 	assert_int_not_equal(pins, 0);
 }
 
 static void ipsec_add_detects_session_redirected_to_portal(void **state)
 {
-	struct rig *rig = start(state);
+	struct fixture *fixture = start(state);
 
-	rig->portals[0].behavior = RIG_MOVED;
-	restart_with_session_at(rig, 1);
-	rig_run(rig, is_adopted);
-	assert_int_equal(add(rig, 1, false), -EBUSY);
-	assert_int_equal(add(rig, 1, true), 0);
-	rig_run(rig, is_up_with_ipsec);
+	fixture->portals[0].behavior = FIXTURE_MOVED;
+	restart_with_session_at(fixture, 1);
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(add(fixture, 1, false), -EBUSY);
+	assert_int_equal(add(fixture, 1, true), 0);
+	fixture_run(fixture, is_up_with_ipsec);
 }
 
 static pthread_mutex_t name_server = PTHREAD_MUTEX_INITIALIZER;
@@ -161,20 +161,20 @@ static void on_lookup_done(struct pool_job *job)
 {
 }
 
-/* The rig's pool has a single thread for name lookups. */
+/* The fixture's pool has a single thread for name lookups. */
 static void hanging_name_lookup_does_not_block_ipsec_login(void **state)
 {
 	static struct pool_job job = { .run = run_hanging_lookup,
 				       .done = on_lookup_done,
 				       .lane = POOL_QUEUE_ANY };
-	struct rig *rig = start(state);
+	struct fixture *fixture = start(state);
 
-	rig->portals_listed = 1;
+	fixture->portals_listed = 1;
 	pthread_mutex_lock(&name_server);
-	pool_submit(rig->pool, &job);
-	assert_int_equal(add(rig, 0, false), 0);
-	rig_log_in(rig, NULL);
-	rig_run(rig, is_up_with_ipsec);
+	pool_submit(fixture->pool, &job);
+	assert_int_equal(add(fixture, 0, false), 0);
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, is_up_with_ipsec);
 	pthread_mutex_unlock(&name_server);
 }
 

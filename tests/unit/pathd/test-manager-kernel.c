@@ -18,7 +18,7 @@
 
 static int set_up_kernel(void **state)
 {
-	*state = rig_new_kernel(NULL);
+	*state = fixture_new_kernel(NULL);
 	return 0;
 }
 
@@ -28,645 +28,661 @@ static int set_up_kernel(void **state)
 
 static void first_login_bypasses_the_data_plane(void **state)
 {
-	struct rig *rig = *state;
-	const struct rig_session *session = &rig->sessions[1];
+	struct fixture *fixture = *state;
+	const struct fixture_session *session = &fixture->sessions[1];
 
-	rig_log_in(rig, NULL);
+	fixture_log_in(fixture, NULL);
 	assert_int_equal(session->kernel_logins, 0);
-	assert_string_equal(session->names.target_name, RIG_TARGET);
-	assert_string_equal(session->names.initiator_name, manager_node_name(rig->manager));
-	assert_int_equal(session->names.address.port, rig->portals[0].port);
+	assert_string_equal(session->names.target_name, FIXTURE_TARGET);
+	assert_string_equal(session->names.initiator_name, manager_node_name(fixture->manager));
+	assert_int_equal(session->names.address.port, fixture->portals[0].port);
 	assert_memory_equal(session->names.isid.bytes, session->isid, 6);
-	assert_int_equal(rig->sessions[2].names.slot, session->names.slot + 1);
+	assert_int_equal(fixture->sessions[2].names.slot, session->names.slot + 1);
 }
 
-static void begin_login(struct rig *rig, struct rig_command_result *answer)
+static void begin_login(struct fixture *fixture, struct fixture_command_result *result)
 {
-	struct manager_reply reply = rig_reply(answer);
+	struct manager_reply reply = fixture_reply(result);
 	char portal[32];
 
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, portal), NULL,
-					    &reply, NULL),
+	assert_int_equal(manager_portal_add(fixture->manager,
+					    fixture_portal_name(fixture, 0, portal), NULL, &reply,
+					    NULL),
 			 0);
-	rig_wait(rig, answer);
-	reply = rig_reply(answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
+	fixture_wait(fixture, result);
+	reply = fixture_reply(result);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL, &reply,
+				       NULL),
+			 0);
 }
 
-static bool waits_for_device_node(struct rig *rig)
+static bool waits_for_device_node(struct fixture *fixture)
 {
-	return rig->kernel.nodes_missed >= 3;
+	return fixture->kernel.nodes_missed >= 3;
 }
 
 /* The user may create a file system right after the login. */
 static void login_and_rename_wait_for_the_device_node(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig->kernel.has_no_nodes = true;
-	begin_login(rig, &answer);
-	rig_run(rig, has_four_up);
-	rig_run(rig, waits_for_device_node);
-	assert_false(answer.done);
-	rig->kernel.has_no_nodes = false;
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.parts, 4);
+	fixture->kernel.has_no_nodes = true;
+	begin_login(fixture, &result);
+	fixture_run(fixture, has_four_up);
+	fixture_run(fixture, waits_for_device_node);
+	assert_false(result.done);
+	fixture->kernel.has_no_nodes = false;
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.parts, 4);
 
-	rig->kernel.has_no_nodes = true;
-	rig->kernel.nodes_missed = 0;
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "data", &reply,
-					    NULL),
+	fixture->kernel.has_no_nodes = true;
+	fixture->kernel.nodes_missed = 0;
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_map_rename(fixture->manager, fixture_map(fixture, NULL)->name,
+					    "data", &reply, NULL),
 			 0);
-	rig_run(rig, waits_for_device_node);
-	assert_string_equal(rig_map(rig, NULL)->name, "data");
-	assert_false(answer.done);
-	rig->kernel.has_no_nodes = false;
-	rig_wait(rig, &answer);
+	fixture_run(fixture, waits_for_device_node);
+	assert_string_equal(fixture_map(fixture, NULL)->name, "data");
+	assert_false(result.done);
+	fixture->kernel.has_no_nodes = false;
+	fixture_wait(fixture, &result);
 }
 
 static void additional_login_waits_until_map_is_ready(void **state)
 {
 	const struct manager_login_options more = { .sessions = 2 };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
-	const char *portal = rig_portal_name(rig, 0, text);
+	const char *portal = fixture_portal_name(fixture, 0, text);
 
-	rig_log_in(rig, NULL);
-	rig->kernel.has_no_nodes = true;
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &more, &reply, NULL),
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.has_no_nodes = true;
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, &portal, 1, &more, &reply,
+				       NULL),
 			 0);
-	rig_run(rig, waits_for_device_node);
-	assert_false(answer.done);
-	rig->kernel.has_no_nodes = false;
-	rig_wait(rig, &answer);
+	fixture_run(fixture, waits_for_device_node);
+	assert_false(result.done);
+	fixture->kernel.has_no_nodes = false;
+	fixture_wait(fixture, &result);
 }
 
 static void login_warns_if_device_node_does_not_appear(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig->ops.map_ready_ms = 100;
-	rig->kernel.has_no_nodes = true;
-	begin_login(rig, &answer);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 5);
-	assert_string_equal(answer.last_object, rig_map(rig, NULL)->name);
-	assert_non_null(strstr(answer.last_detail, "udevadm settle"));
+	fixture->ops.map_ready_ms = 100;
+	fixture->kernel.has_no_nodes = true;
+	begin_login(fixture, &result);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 5);
+	assert_string_equal(result.last_object, fixture_map(fixture, NULL)->name);
+	assert_non_null(strstr(result.last_detail, "udevadm settle"));
 }
 
-static bool knows_two_maps(struct rig *rig)
+static bool knows_two_maps(struct fixture *fixture)
 {
-	return status_of(rig).maps == 2;
+	return status_of(fixture).maps == 2;
 }
 
 /* udev may hang for a long time on a disk of another array. */
 static void login_and_rename_do_not_wait_for_other_maps(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_session_selector port = { .has_session = true, .session_id = 5 };
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 
-	rig_log_in(rig, NULL);
-	rig->kernel.has_no_nodes = true;
-	rig->kernel.has_node = rig_map(rig, NULL)->id;
-	rig->units[5] = (struct rig_lun){ .present = true, .naa = 9, .blocks = 4096 };
-	rig_hotplug_port(rig, 11, "2:0:0", 1U << 5);
-	rig_hotplug_port(rig, 12, "3:0:0", 1U << 5);
-	rig_run(rig, knows_two_maps);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.parts, 4);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_rename(rig->manager,
-					    rig_map_by_id(rig, rig->kernel.has_node)->name, "data",
-					    &reply, NULL),
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.has_no_nodes = true;
+	fixture->kernel.has_node = fixture_map(fixture, NULL)->id;
+	fixture->luns[5] = (struct fixture_lun){ .present = true, .naa = 9, .blocks = 4096 };
+	fixture_hotplug_port(fixture, 11, "2:0:0", 1U << 5);
+	fixture_hotplug_port(fixture, 12, "3:0:0", 1U << 5);
+	fixture_run(fixture, knows_two_maps);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.parts, 0);
-	rig->ops.map_ready_ms = 100;
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_rescan(rig->manager, &port, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.parts, 2);
-	assert_non_null(strstr(answer.last_detail, "udevadm settle"));
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.parts, 4);
+	reply = fixture_reply(&result);
+	assert_int_equal(
+		manager_map_rename(fixture->manager,
+				   fixture_map_by_id(fixture, fixture->kernel.has_node)->name,
+				   "data", &reply, NULL),
+		0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.parts, 0);
+	fixture->ops.map_ready_ms = 100;
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_rescan(fixture->manager, &port, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.parts, 2);
+	assert_non_null(strstr(result.last_detail, "udevadm settle"));
 }
 
 static void data_digest_is_preferred_with_sends_from_memory(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	assert_false(rig->portals[0].asked_for_digest);
-	rig->ops.sends_from_memory = true;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, map_has_three_paths);
-	rig_run(rig, has_four_up);
-	assert_true(rig->portals[0].asked_for_digest);
+	fixture_log_in(fixture, NULL);
+	assert_false(fixture->portals[0].digest_requested);
+	fixture->ops.sends_from_memory = true;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, map_has_three_paths);
+	fixture_run(fixture, has_four_up);
+	assert_true(fixture->portals[0].digest_requested);
 }
 
 static void configured_data_digest_overrides_the_default(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->ops.sends_from_memory = true;
-	rig->config->session.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
-	rig_log_in(rig, NULL);
-	assert_false(rig->portals[0].asked_for_digest);
+	fixture->ops.sends_from_memory = true;
+	fixture->config->session.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
+	fixture_log_in(fixture, NULL);
+	assert_false(fixture->portals[0].digest_requested);
 }
 
 static void relogin_goes_through_the_data_plane(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t nexus;
 
-	rig_log_in(rig, NULL);
-	nexus = rig->sessions[1].nexus;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, map_has_three_paths);
-	assert_int_equal(rig_map(rig, NULL)->idle_count, 1); /* the path stays in the table */
-	rig_run(rig, has_four_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 1);
-	assert_null(rig->sessions[1].login_events); /* the login was closed */
-	assert_true(rig->sessions[1].nexus > nexus);
-	assert_int_equal(rig_map(rig, NULL)->idle_count, 0);
-	assert_int_equal(rig->portals[0].logins, 2);
+	fixture_log_in(fixture, NULL);
+	nexus = fixture->sessions[1].nexus;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, map_has_three_paths);
+	assert_int_equal(fixture_map(fixture, NULL)->idle_count,
+			 1); /* the path stays in the table */
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 1);
+	assert_null(fixture->sessions[1].login_events); /* the login was closed */
+	assert_true(fixture->sessions[1].nexus > nexus);
+	assert_int_equal(fixture_map(fixture, NULL)->idle_count, 0);
+	assert_int_equal(fixture->portals[0].logins, 2);
 }
 
-static bool session_one_is_drained(struct rig *rig)
+static bool session_one_is_drained(struct fixture *fixture)
 {
-	return rig->sessions[1].proven != 0;
+	return fixture->sessions[1].drained != 0;
 }
 
 /* The kernel resends held I/O as soon as the session is logged in again. */
 static void writes_are_drained_before_kernel_relogin(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t nexus;
 
-	rig_log_in(rig, NULL);
-	nexus = rig->sessions[1].nexus;
-	rig->no_unacked_writes = false;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_drained);
-	assert_int_equal(rig->sessions[1].proven, nexus);
-	assert_int_equal(rig->sessions[1].kernel_logins, 0);
-	assert_int_equal(rig->portals[0].ordered + rig->portals[1].ordered, 1);
-	rig_run(rig, has_four_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 1);
+	fixture_log_in(fixture, NULL);
+	nexus = fixture->sessions[1].nexus;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_drained);
+	assert_int_equal(fixture->sessions[1].drained, nexus);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 0);
+	assert_int_equal(fixture->portals[0].ordered + fixture->portals[1].ordered, 1);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 1);
 }
 
-static bool other_portal_got_drain_read(struct rig *rig)
+static bool other_portal_got_drain_read(struct fixture *fixture)
 {
-	return rig->portals[1].ordered + rig->portals[2].ordered + rig->portals[3].ordered > 0;
+	return fixture->portals[1].ordered + fixture->portals[2].ordered +
+		       fixture->portals[3].ordered >
+	       0;
 }
 
-static bool own_portal_got_drain_read(struct rig *rig)
+static bool own_portal_got_drain_read(struct fixture *fixture)
 {
-	return rig->portals[0].ordered > 0;
+	return fixture->portals[0].ordered > 0;
 }
 
-static bool other_portals_are_idle(struct rig *rig)
+static bool other_portals_are_idle(struct fixture *fixture)
 {
-	return list_empty(&rig->portals[1].connections) &&
-	       list_empty(&rig->portals[2].connections) && list_empty(&rig->portals[3].connections);
+	return list_empty(&fixture->portals[1].connections) &&
+	       list_empty(&fixture->portals[2].connections) &&
+	       list_empty(&fixture->portals[3].connections);
 }
 
 /* The drain runs through another portal during the reconnect delay, which a manual login skips. */
 static void manual_login_moves_drain_to_own_portal(void **state)
 {
 	const struct manager_login_options patient = { .values = LOGIN_ONE(TIME2WAIT, 60) };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	rig->ops.holds_unacked_ms = 2000;
-	rig->config->session.timers.path_timeout_ms = 3000;
-	rig_log_in(rig, &patient);
-	rig->no_unacked_writes = false;
-	rig->units[0].stuck = true;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, other_portal_got_drain_read);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
-	rig_run(rig, own_portal_got_drain_read);
-	rig_run(rig, session_one_is_drained);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_PORTAL_UNRESPONSIVE;
-	rig_run(rig, other_portals_are_idle);
+	fixture->ops.holds_unacked_ms = 2000;
+	fixture->config->session.timers.path_timeout_ms = 3000;
+	fixture_log_in(fixture, &patient);
+	fixture->no_unacked_writes = false;
+	fixture->luns[0].stuck = true;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, other_portal_got_drain_read);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL, &reply,
+				       NULL),
+			 0);
+	fixture_run(fixture, own_portal_got_drain_read);
+	fixture_run(fixture, session_one_is_drained);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_run(fixture, other_portals_are_idle);
 }
 
 static void session_reconnects_after_drain_timeout(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->config->session.reinstate_timeout_ms = 300;
-	rig_log_in(rig, NULL);
-	rig->no_unacked_writes = false;
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_REFUSES;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_drained);
-	assert_int_equal(rig->sessions[1].kernel_logins, 0);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_four_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 1);
+	fixture->config->session.reinstate_timeout_ms = 300;
+	fixture_log_in(fixture, NULL);
+	fixture->no_unacked_writes = false;
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_drained);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 0);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 1);
 }
 
 static void a_login_through_the_plane_follows_a_redirect(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_MOVED;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_four_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 2);
-	assert_int_equal(rig->portals[1].logins, 2);
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_MOVED;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 2);
+	assert_int_equal(fixture->portals[1].logins, 2);
 }
 
-static bool login_was_retried(struct rig *rig)
+static bool login_was_retried(struct fixture *fixture)
 {
-	return rig->sessions[1].kernel_logins >= 2;
+	return fixture->sessions[1].kernel_logins >= 2;
 }
 
 static void login_to_unresponsive_target_is_retried(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->config->session.response_timeout_ms = 500;
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, login_was_retried);
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_four_up);
+	fixture->config->session.response_timeout_ms = 500;
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, login_was_retried);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_four_up);
 	/* The kernel holds the unacknowledged I/O, so no drain login goes to another portal. */
-	assert_int_equal(rig->portals[1].logins, 1);
+	assert_int_equal(fixture->portals[1].logins, 1);
 }
 
-static bool login_is_open(struct rig *rig)
+static bool login_is_open(struct fixture *fixture)
 {
-	return rig->sessions[1].login_events != NULL;
+	return fixture->sessions[1].login_events != NULL;
 }
 
 static void logout_cancels_a_login_through_the_data_plane(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, login_is_open);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_null(rig->sessions[1].login_events);
-	assert_int_equal(rig->sessions[1].forgets, 1);
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, login_is_open);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_null(fixture->sessions[1].login_events);
+	assert_int_equal(fixture->sessions[1].forgets, 1);
 }
 
 static void the_manager_closes_while_a_login_is_open(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, login_is_open);
-	rig_restart(rig); /* the rig asserts that no login is open at close */
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_four_up);
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, login_is_open);
+	fixture_restart(fixture); /* the fixture asserts that no login is open at close */
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_four_up);
 }
 
 static void final_logout_discards_the_session_first(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_session_selector which = { .has_session = true, .session_id = 2 };
 	const struct plane_async async = { .event = 1, .parameter3 = 3 };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, NULL);
-	rig->events->session_async(rig->manager, 1, rig->sessions[1].nexus, &async);
-	assert_int_equal(rig->sessions[1].forgets, 0); /* the session will reconnect */
-	rig_run(rig, has_four_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 1);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	assert_int_equal(rig->sessions[2].forgets, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 3);
-	assert_int_equal(rig_map(rig, NULL)->idle_count, 0); /* removed from the table entirely */
-	rig_wait(rig, &answer);
-	assert_int_equal(rig->sessions[2].forgets, 1);
+	fixture_log_in(fixture, NULL);
+	fixture->events->session_async(fixture->manager, 1, fixture->sessions[1].nexus, &async);
+	assert_int_equal(fixture->sessions[1].forgets, 0); /* the session will reconnect */
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 1);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	assert_int_equal(fixture->sessions[2].forgets, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 3);
+	assert_int_equal(fixture_map(fixture, NULL)->idle_count,
+			 0); /* removed from the table entirely */
+	fixture_wait(fixture, &result);
+	assert_int_equal(fixture->sessions[2].forgets, 1);
 }
 
 /* ---- maps ---- */
 
 static void a_map_in_use_is_not_removed(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	const char *name;
 
-	rig_log_in(rig, NULL);
-	name = rig_map(rig, NULL)->name;
-	rig->kernel.map_in_use = true;
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_remove(rig->manager, name, false, &reply, &fault), 0);
-	assert_int_equal(manager_map_remove(rig->manager, name, false, NULL, &fault), -EALREADY);
-	rig_lose(rig, 1, PLANE_DOWN_RESET); /* during the removal */
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, -EBUSY);
-	assert_non_null(strstr(answer.text, "something has it open"));
-	rig_run(rig, has_four_up); /* the map is unchanged and still works */
-	assert_int_equal(rig_map(rig, NULL)->idle_count, 0);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_remove(rig->manager, name, true, &reply, &fault), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_null(rig_map(rig, NULL));
+	fixture_log_in(fixture, NULL);
+	name = fixture_map(fixture, NULL)->name;
+	fixture->kernel.map_in_use = true;
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_map_remove(fixture->manager, name, false, &reply, &fault), 0);
+	assert_int_equal(manager_map_remove(fixture->manager, name, false, NULL, &fault),
+			 -EALREADY);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET); /* during the removal */
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, -EBUSY);
+	assert_non_null(strstr(result.text, "something has it open"));
+	fixture_run(fixture, has_four_up); /* the map is unchanged and still works */
+	assert_int_equal(fixture_map(fixture, NULL)->idle_count, 0);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_map_remove(fixture->manager, name, true, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_null(fixture_map(fixture, NULL));
 }
 
-static void log_out_all(struct rig *rig, struct rig_command_result *answer, bool force)
+static void log_out_all(struct fixture *fixture, struct fixture_command_result *result, bool force)
 {
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	const struct manager_reply reply = rig_reply(answer);
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	const struct manager_reply reply = fixture_reply(result);
 
-	assert_int_equal(manager_logout(rig->manager, &which, force, &reply, NULL), 0);
-	rig_wait(rig, answer);
+	assert_int_equal(manager_logout(fixture->manager, &which, force, &reply, NULL), 0);
+	fixture_wait(fixture, result);
 }
 
-static bool has_an_empty_map(struct rig *rig)
+static bool has_an_empty_map(struct fixture *fixture)
 {
-	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 0;
+	return fixture_map(fixture, NULL) && fixture_map(fixture, NULL)->path_count == 0;
 }
 
-static bool has_no_map(struct rig *rig)
+static bool has_no_map(struct fixture *fixture)
 {
-	return rig_map(rig, NULL) == NULL;
+	return fixture_map(fixture, NULL) == NULL;
 }
 
 static void logout_fails_if_map_is_opened_at_the_last_moment(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.map_in_use = true; /* not reported to the manager yet */
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, -EBUSY);
-	rig_run(rig, NULL);
-	assert_true(has_four_up(rig));
-	rig->kernel.map_in_use = false;
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, 0);
-	rig_run(rig, has_no_map);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.map_in_use = true; /* not reported to the manager yet */
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, -EBUSY);
+	fixture_run(fixture, NULL);
+	assert_true(has_four_up(fixture));
+	fixture->kernel.map_in_use = false;
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, 0);
+	fixture_run(fixture, has_no_map);
 }
 
 static void force_logged_out_map_is_removed_on_last_close(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	uint32_t map_id;
 
-	rig_log_in(rig, NULL);
-	map_id = rig_map(rig, NULL)->id;
-	rig->kernel.map_in_use = true;
-	log_out_all(rig, &answer, true);
-	rig_run(rig, has_an_empty_map);
-	rig_run(rig, NULL);
-	assert_true(has_an_empty_map(rig));
+	fixture_log_in(fixture, NULL);
+	map_id = fixture_map(fixture, NULL)->id;
+	fixture->kernel.map_in_use = true;
+	log_out_all(fixture, &result, true);
+	fixture_run(fixture, has_an_empty_map);
+	fixture_run(fixture, NULL);
+	assert_true(has_an_empty_map(fixture));
 	/* Otherwise a process blocked in a read could neither close the map nor be killed. */
-	assert_int_equal(rig_map(rig, NULL)->no_path, PLANE_NO_PATH_FAIL);
-	rig->events->map_clients(rig->manager, map_id, 1);
-	rig->kernel.map_in_use = false;
-	rig->events->map_clients(rig->manager, map_id, 0);
-	rig_run(rig, has_no_map);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_FAIL);
+	fixture->events->map_clients(fixture->manager, map_id, 1);
+	fixture->kernel.map_in_use = false;
+	fixture->events->map_clients(fixture->manager, map_id, 0);
+	fixture_run(fixture, has_no_map);
 }
 
 static void map_keeps_queueing_while_a_session_reconnects(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_REFUSES;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	for (uint32_t id = 2; id <= RIG_PORTALS; id++) {
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++) {
 		const struct manager_session_selector which = { .has_session = true,
 								.session_id = id };
-		const struct manager_reply reply = rig_reply(&answer);
+		const struct manager_reply reply = fixture_reply(&result);
 
-		assert_int_equal(manager_logout(rig->manager, &which, true, &reply, NULL), 0);
-		rig_wait(rig, &answer);
+		assert_int_equal(manager_logout(fixture->manager, &which, true, &reply, NULL), 0);
+		fixture_wait(fixture, &result);
 	}
-	rig_run(rig, has_an_empty_map);
-	assert_int_not_equal(rig_map(rig, NULL)->no_path, PLANE_NO_PATH_FAIL);
+	fixture_run(fixture, has_an_empty_map);
+	assert_int_not_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_FAIL);
 }
 
 static void busy_map_without_paths_is_removed_with_force(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.map_in_use = true;
-	log_out_all(rig, &answer, true);
-	rig_run(rig, NULL);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_remove(rig->manager, rig_map(rig, NULL)->name, true, &reply,
-					    NULL),
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.map_in_use = true;
+	log_out_all(fixture, &result, true);
+	fixture_run(fixture, NULL);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_map_remove(fixture->manager, fixture_map(fixture, NULL)->name,
+					    true, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).maps, 0);
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps, 0);
 }
 
 static void logout_of_last_path_fails_while_map_is_in_use(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.users = 1;
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, -EBUSY);
-	assert_int_equal(status_of(rig).sessions_up, 4);
-	assert_true(rig->kernel.looks > 5); /* the manager checked repeatedly */
-	assert_int_equal(rig_map(rig, NULL)->path_count, 4);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.users = 1;
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, -EBUSY);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	assert_true(fixture->kernel.looks > 5); /* the manager checked repeatedly */
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 4);
 }
 
 static void logout_of_last_path_fails_if_user_check_hangs(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.user_checks_hang = true;
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, -EBUSY);
-	assert_int_equal(status_of(rig).sessions_up, 4);
-	rig->kernel.user_checks_hang = false;
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, 0);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.user_checks_hang = true;
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, -EBUSY);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	fixture->kernel.user_checks_hang = false;
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, 0);
 }
 
 static void the_last_path_is_failed_by_force_only(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
 	uint32_t path_id;
 
-	rig->portals_listed = 1;
-	rig_log_in(rig, NULL);
-	path_id = rig_map(rig, NULL)->paths[0].path_id;
-	assert_int_equal(manager_path_fail(rig->manager, path_id, false, &fault), -EBUSY);
-	assert_int_equal(manager_path_fail(rig->manager, path_id, true, &fault), 0);
+	fixture->portals_listed = 1;
+	fixture_log_in(fixture, NULL);
+	path_id = fixture_map(fixture, NULL)->paths[0].path_id;
+	assert_int_equal(manager_path_fail(fixture->manager, path_id, false, &fault), -EBUSY);
+	assert_int_equal(manager_path_fail(fixture->manager, path_id, true, &fault), 0);
 }
 
 static void transient_map_user_does_not_prevent_logout(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.users = 1;
-	rig->kernel.users_close_after = 3;
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(status_of(rig).sessions, 0);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.users = 1;
+	fixture->kernel.users_close_after = 3;
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
 static void logout_with_directly_used_disk_needs_force(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.held_session = 2;
-	rig->kernel.disks_unknown = 12 * RIG_PORTALS; /* longer than the wait for users */
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.cause, CAUSE_DISK_IN_USE);
-	assert_string_equal(answer.text, "cannot log out session 2: sdb is mounted at /mnt");
-	assert_true(has_four_up(rig));
-	log_out_all(rig, &answer, true);
-	assert_int_equal(status_of(rig).sessions, 0);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.held_session = 2;
+	fixture->kernel.disks_unknown = 12 * FIXTURE_PORTALS; /* longer than the wait for users */
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.cause, CAUSE_DISK_IN_USE);
+	assert_string_equal(result.text, "cannot log out session 2: sdb is mounted at /mnt");
+	assert_true(has_four_up(fixture));
+	log_out_all(fixture, &result, true);
+	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
 static void transient_disk_user_does_not_prevent_logout(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.held_session = 2;
-	rig->kernel.held_for = 3;
-	log_out_all(rig, &answer, false);
-	assert_int_equal(answer.code, 0);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.held_session = 2;
+	fixture->kernel.held_for = 3;
+	log_out_all(fixture, &result, false);
+	assert_int_equal(result.code, 0);
 }
 
 static void logout_all_keeps_session_with_disk_in_use(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	rig_log_in(rig, NULL);
-	rig->kernel.held_session = 2;
-	assert_int_equal(manager_logout(rig->manager,
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.held_session = 2;
+	assert_int_equal(manager_logout(fixture->manager,
 					&(struct manager_session_selector){ .all = true }, false,
 					&reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.failed_parts, 1);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(rig->sessions[2].forgets, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.failed_parts, 1);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(fixture->sessions[2].forgets, 0);
 }
 
 static void directly_used_disk_is_not_a_remaining_path(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig->portals_listed = 2;
-	rig_log_in(rig, NULL);
-	rig->kernel.users = 1;
-	rig->kernel.held_session = 2;
-	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id,
-				&(struct fault){ .code = -EBUSY });
+	fixture->portals_listed = 2;
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.users = 1;
+	fixture->kernel.held_session = 2;
+	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id,
+				    &(struct fault){ .code = -EBUSY });
 	const struct manager_session_selector first = { .has_session = true, .session_id = 1 };
-	const struct manager_reply reply = rig_reply(&answer);
+	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_logout(rig->manager, &first, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.cause, CAUSE_LAST_SESSION);
+	assert_int_equal(manager_logout(fixture->manager, &first, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.cause, CAUSE_LAST_SESSION);
 }
 
 static void the_manager_closes_while_a_logout_waits(void **state)
 {
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	struct rig *rig = *state;
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.users = 1;
-	assert_int_equal(manager_logout(rig->manager, &which, false, NULL, NULL), 0);
-	rig_restart(rig);
-	rig_run(rig, has_four_up);                      /* the logout was dropped */
-	assert_int_equal(rig->kernel.expected_maps, 1); /* announced before it is published */
-	assert_int_equal(rig->kernel.expected_timeout_ms, 900000);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.users = 1;
+	assert_int_equal(manager_logout(fixture->manager, &which, false, NULL, NULL), 0);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_four_up);                  /* the logout was dropped */
+	assert_int_equal(fixture->kernel.expected_maps, 1); /* announced before it is published */
+	assert_int_equal(fixture->kernel.expected_timeout_ms, 900000);
 }
 
-static bool has_a_map(struct rig *rig)
+static bool has_a_map(struct fixture *fixture)
 {
-	return rig_map(rig, NULL) != NULL;
+	return fixture_map(fixture, NULL) != NULL;
 }
 
 static void rescan_recreates_a_removed_map(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_session_selector which = { .all = true };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, NULL);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_remove(rig->manager, rig_map(rig, NULL)->name, false, &reply,
-					    NULL),
+	fixture_log_in(fixture, NULL);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_map_remove(fixture->manager, fixture_map(fixture, NULL)->name,
+					    false, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	rig_run(rig, NULL);
-	assert_null(rig_map(rig, NULL));
-	assert_int_equal(manager_rescan(rig->manager, &which, NULL, NULL), 0);
-	rig_run(rig, has_a_map);
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, NULL);
+	assert_null(fixture_map(fixture, NULL));
+	assert_int_equal(manager_rescan(fixture->manager, &which, NULL, NULL), 0);
+	fixture_run(fixture, has_a_map);
 }
 
 static void map_load_error_is_reported_once_per_table(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct fault fault = { .code = -EINVAL, .text = "the kernel refuses the table" };
 
-	rig_log_in(rig, NULL);
+	fixture_log_in(fixture, NULL);
 	for (size_t i = 0; i < 3; i++)
-		rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id, &fault);
-	assert_int_equal(events_about(rig, "map", fault.text), 1);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_four_up); /* an error for a new table is reported again */
-	rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id, &fault);
-	assert_int_equal(events_about(rig, "map", fault.text), 2);
+		fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id,
+						&fault);
+	assert_int_equal(events_about(fixture, "map", fault.text), 1);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_up); /* an error for a new table is reported again */
+	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id, &fault);
+	assert_int_equal(events_about(fixture, "map", fault.text), 2);
 }
 
 static void note_refusal(void *owner, const struct manager_map_view *view)
@@ -678,20 +694,21 @@ static void map_that_fails_to_load_is_not_ok(void **state)
 {
 	const struct fault busy = { .code = -EBUSY,
 				    .text = "sdb is mounted at /mnt, and shows the same unit" };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char reported[160] = "";
 
-	rig->kernel.has_no_maps = true;
-	rig_log_in(rig, NULL);
-	rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id, &busy);
-	rig_run(rig, NULL);
-	manager_visit_unhealthy_maps(rig->manager, 9, note_refusal, reported);
+	fixture->kernel.has_no_maps = true;
+	fixture_log_in(fixture, NULL);
+	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
+	fixture_run(fixture, NULL);
+	manager_visit_unhealthy_maps(fixture->manager, 9, note_refusal, reported);
 	assert_string_equal(reported, "new: sdb is mounted at /mnt, and shows the same unit");
-	assert_int_equal(status_of(rig).maps_ok, 0);
-	rig->kernel.has_no_maps = false;
-	rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ 0 });
-	rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).maps_ok, 1);
+	assert_int_equal(status_of(fixture).maps_ok, 0);
+	fixture->kernel.has_no_maps = false;
+	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id,
+					&(struct fault){ 0 });
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps_ok, 1);
 }
 
 static void note_reason(void *owner, const struct manager_refusal_view *view)
@@ -702,44 +719,45 @@ static void note_reason(void *owner, const struct manager_refusal_view *view)
 static void status_reports_second_user_while_it_exists(void **state)
 {
 	const struct fault busy = { .code = -EBUSY, .text = "sdb is mounted at /mnt" };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char reported[160] = "";
 
-	rig_log_in(rig, NULL);
-	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
-	manager_visit_refusals(rig->manager, 9, note_reason, reported);
+	fixture_log_in(fixture, NULL);
+	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
+	manager_visit_refusals(fixture->manager, 9, note_reason, reported);
 	assert_string_equal(reported,
 			    "the LUN is also in use outside the map, which can corrupt data: "
 			    "sdb is mounted at /mnt");
-	assert_int_equal(events_about(rig, "map", "allow-second-user = yes"), 1);
-	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ 0 });
+	assert_int_equal(events_about(fixture, "map", "allow-second-user = yes"), 1);
+	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id,
+				    &(struct fault){ 0 });
 	reported[0] = '\0';
-	manager_visit_refusals(rig->manager, 9, note_reason, reported);
+	manager_visit_refusals(fixture->manager, 9, note_reason, reported);
 	assert_string_equal(reported, "");
 }
 
 static void allowed_second_user_is_reported_as_unusable_path(void **state)
 {
 	const struct fault busy = { .code = -EBUSY, .text = "sdb is mounted at /mnt" };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char reported[160] = "";
 
-	rig->config->map.allow_second_user = true;
-	rig_log_in(rig, NULL);
-	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
-	manager_visit_refusals(rig->manager, 9, note_reason, reported);
+	fixture->config->map.allow_second_user = true;
+	fixture_log_in(fixture, NULL);
+	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
+	manager_visit_refusals(fixture->manager, 9, note_reason, reported);
 	assert_string_equal(reported,
 			    "one path is unavailable for failover: sdb is mounted at /mnt");
 }
 
-static void find_multipathd(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
+static void find_multipathd(bool coexist_with_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
 {
 	fault_set(&found[0], -EBUSY, "multipathd runs");
 }
 
-static void enable_multipathd_conflict(struct rig *rig)
+static void enable_multipathd_conflict(struct fixture *fixture)
 {
-	rig->check_conflicts = find_multipathd;
+	fixture->check_conflicts = find_multipathd;
 }
 
 static void copy_text(void *owner, const char *text)
@@ -747,190 +765,191 @@ static void copy_text(void *owner, const char *text)
 	snprintf(owner, 160, "%s", text);
 }
 
-static bool conflict_was_reported(struct rig *rig)
+static bool conflict_was_reported(struct fixture *fixture)
 {
-	return count_events_of(rig, EVENT_CONFLICTING_SERVICE) > 0;
+	return count_events_of(fixture, EVENT_CONFLICTING_SERVICE) > 0;
 }
 
 static void conflicting_service_is_reported(void **state)
 {
-	struct rig *rig = rig_new_kernel(enable_multipathd_conflict);
+	struct fixture *fixture = fixture_new_kernel(enable_multipathd_conflict);
 	char reported[160] = "";
 
-	*state = rig;
-	rig_run(rig, conflict_was_reported);
-	manager_visit_conflicts(rig->manager, copy_text, reported);
+	*state = fixture;
+	fixture_run(fixture, conflict_was_reported);
+	manager_visit_conflicts(fixture->manager, copy_text, reported);
 	assert_string_equal(reported, "multipathd runs");
 }
 
 static void descriptions_include_kernel_device_names(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->portals_listed = 1;
-	rig_log_in(rig, NULL);
-	assert_string_equal(rig_session_field(rig, 1, "transport"), "iscsi");
-	assert_string_equal(rig_session_field(rig, 1, "device"), "host3");
-	assert_string_equal(rig_session_field(rig, 1, "sid"), "41");
-	assert_string_equal(rig_json_field(manager_describe_paths(rig->manager, NULL, 1),
-					   "/0/device"),
+	fixture->portals_listed = 1;
+	fixture_log_in(fixture, NULL);
+	assert_string_equal(fixture_session_field(fixture, 1, "transport"), "iscsi");
+	assert_string_equal(fixture_session_field(fixture, 1, "device"), "host3");
+	assert_string_equal(fixture_session_field(fixture, 1, "sid"), "41");
+	assert_string_equal(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 1),
+					       "/0/device"),
 			    "sdb0");
-	assert_string_equal(rig_map_field(rig, "device"), "dm-1");
-	assert_string_equal(rig_map_field(rig, "node"), "/dev/mapper/mpath0");
-	assert_string_equal(rig_map_field(rig, "socket"), "");
+	assert_string_equal(fixture_map_field(fixture, "device"), "dm-1");
+	assert_string_equal(fixture_map_field(fixture, "node"), "/dev/mapper/mpath0");
+	assert_string_equal(fixture_map_field(fixture, "socket"), "");
 }
 
 /* ---- LUNs ---- */
 
-static bool has_grown(struct rig *rig)
+static bool has_grown(struct fixture *fixture)
 {
-	return rig_map(rig, NULL)->blocks == 8192;
+	return fixture_map(fixture, NULL)->blocks == 8192;
 }
 
 static void unit_attention_from_kernel_updates_capacity(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig->units[0].blocks = 8192;
+	fixture_log_in(fixture, NULL);
+	fixture->luns[0].blocks = 8192;
 	for (uint32_t id = 1; id <= 4; id++)
-		rig->events->unit_attention(rig->manager, id, 0, 0x2a, 0x09);
-	rig_run(rig, has_grown);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 4);
+		fixture->events->unit_attention(fixture->manager, id, 0, 0x2a, 0x09);
+	fixture_run(fixture, has_grown);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 4);
 }
 
-static bool has_two_maps(struct rig *rig)
+static bool has_two_maps(struct fixture *fixture)
 {
-	return status_of(rig).maps == 2 && status_of(rig).maps_ok == 2;
+	return status_of(fixture).maps == 2 && status_of(fixture).maps_ok == 2;
 }
 
 static void unit_attention_on_any_lun_finds_new_luns(void **state)
 {
-	struct rig *rig = *state;
-	const uint64_t no_path_of_ours = 7ULL << 48;
+	struct fixture *fixture = *state;
+	const uint64_t no_owned_path = 7ULL << 48;
 
-	rig_log_in(rig, NULL);
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	for (uint32_t id = 1; id <= 4; id++)
-		rig->events->unit_attention(rig->manager, id, no_path_of_ours, 0x3f, 0x0e);
-	rig_run(rig, has_two_maps);
+		fixture->events->unit_attention(fixture->manager, id, no_owned_path, 0x3f, 0x0e);
+	fixture_run(fixture, has_two_maps);
 }
 
-static bool four_disks_were_deleted(struct rig *rig)
+static bool four_disks_were_deleted(struct fixture *fixture)
 {
-	return rig->kernel.lun_deletes == 4 && status_of(rig).maps == 1;
+	return fixture->kernel.lun_deletes == 4 && status_of(fixture).maps == 1;
 }
 
 static void disks_of_unmapped_lun_are_deleted(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL);
-	rig->units[1].present = false;
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL);
+	fixture->luns[1].present = false;
 	for (uint32_t id = 1; id <= 4; id++)
-		rig->events->unit_attention(rig->manager, id, 0, 0x3f, 0x0e);
-	rig_run(rig, four_disks_were_deleted); /* the rig asserts that the tables change first */
-	assert_int_equal(status_of(rig).paths, 4);
+		fixture->events->unit_attention(fixture->manager, id, 0, 0x3f, 0x0e);
+	fixture_run(fixture,
+		    four_disks_were_deleted); /* the fixture asserts that the tables change first */
+	assert_int_equal(status_of(fixture).paths, 4);
 }
 
-static bool lun_1_has_no_path(struct rig *rig)
+static bool lun_1_has_no_path(struct fixture *fixture)
 {
-	const struct rig_map *map = rig_map(rig, "mpath1");
+	const struct fixture_map *map = fixture_map(fixture, "mpath1");
 
 	return map && map->path_count + map->idle_count == 0;
 }
 
-static void log_in_with_two_luns(struct rig *rig)
+static void log_in_with_two_luns(struct fixture *fixture)
 {
-	rig->portals_listed = 1;
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL);
-	rig->kernel.map_in_use = true; /* udev reads new devices */
+	fixture->portals_listed = 1;
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.map_in_use = true; /* udev reads new devices */
 }
 
 /* A process that reads from the map would wait in vain and keep the map open. */
 static void unmapped_lun_gets_short_no_path_timeout(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_with_two_luns(rig);
-	rig->units[1].present = false;
-	rig->events->unit_attention(rig->manager, 1, 0, 0x3f, 0x0e);
-	rig_run(rig, lun_1_has_no_path);
-	assert_int_equal(rig_map(rig, "mpath1")->no_path_timeout_ms, 60000);
-	assert_int_equal(rig_map(rig, "mpath0")->no_path_timeout_ms, 900000);
+	log_in_with_two_luns(fixture);
+	fixture->luns[1].present = false;
+	fixture->events->unit_attention(fixture->manager, 1, 0, 0x3f, 0x0e);
+	fixture_run(fixture, lun_1_has_no_path);
+	assert_int_equal(fixture_map(fixture, "mpath1")->no_path_timeout_ms, 60000);
+	assert_int_equal(fixture_map(fixture, "mpath0")->no_path_timeout_ms, 900000);
 }
 
 static void lun_missing_after_relogin_keeps_no_path_timeout(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_with_two_luns(rig);
-	rig->units[1].present = false;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, lun_1_has_no_path);
-	assert_int_equal(rig_map(rig, "mpath1")->no_path_timeout_ms, 900000);
+	log_in_with_two_luns(fixture);
+	fixture->luns[1].present = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, lun_1_has_no_path);
+	assert_int_equal(fixture_map(fixture, "mpath1")->no_path_timeout_ms, 900000);
 }
 
-static bool all_paths_are_replaced(struct rig *rig)
+static bool all_paths_are_replaced(struct fixture *fixture)
 {
-	const struct manager_status status = status_of(rig);
+	const struct manager_status status = status_of(fixture);
 
-	return rig->kernel.lun_deletes == 4 && status.maps == 1 && status.paths_usable == 4;
+	return fixture->kernel.lun_deletes == 4 && status.maps == 1 && status.paths_usable == 4;
 }
 
 static void replaced_lun_gets_new_disks_and_map(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	uint32_t map_id;
 
-	rig_log_in(rig, NULL);
-	map_id = rig_map(rig, NULL)->id;
-	rig->units[0].naa = 9;
+	fixture_log_in(fixture, NULL);
+	map_id = fixture_map(fixture, NULL)->id;
+	fixture->luns[0].naa = 9;
 	for (uint32_t id = 1; id <= 4; id++)
-		rig->events->unit_attention(rig->manager, id, 0, 0x3f, 0x03);
-	rig_run(rig, all_paths_are_replaced);
-	assert_null(rig_map_by_id(rig, map_id));
+		fixture->events->unit_attention(fixture->manager, id, 0, 0x3f, 0x03);
+	fixture_run(fixture, all_paths_are_replaced);
+	assert_null(fixture_map_by_id(fixture, map_id));
 }
 
-static bool has_one_up(struct rig *rig)
+static bool has_one_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 1 && status_of(rig).paths_usable == 1;
+	return status_of(fixture).sessions_up == 1 && status_of(fixture).paths_usable == 1;
 }
 
 static void udev_wwid_mismatch_is_reported_once(void **state)
 {
-	struct rig *rig = *state;
-	char *udev_wwid = rig->kernel.udev_identity;
+	struct fixture *fixture = *state;
+	char *udev_wwid = fixture->kernel.udev_identity;
 
-	rig->portals_listed = 1;
+	fixture->portals_listed = 1;
 	snprintf(udev_wwid, 264, "360253850%022d01", 0);
-	rig_log_in(rig, NULL);
-	assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 0);
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(count_events_of(fixture, EVENT_WWID_MISMATCH), 0);
 	snprintf(udev_wwid, 264, "360%028d02", 0);
 	for (size_t i = 0; i < 3; i++) {
-		rig_lose(rig, 1, PLANE_DOWN_RESET);
-		rig_run(rig, has_one_up); /* the WWID that pathd read takes precedence */
-		assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 1);
+		fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+		fixture_run(fixture, has_one_up); /* the WWID that pathd read takes precedence */
+		assert_int_equal(count_events_of(fixture, EVENT_WWID_MISMATCH), 1);
 	}
 }
 
 /* A unit attention during a probe restarts the probe. The WWID is unknown until it completes. */
 static void restarted_probe_reports_no_wwid_mismatch(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->portals_listed = 1;
-	rig->kernel.reports_attentions = true;
-	rig->sessions[1].attention_due = true;
-	rig->units[0].attention_asc = 0x3f;
-	rig->units[0].attention_ascq = 0x05;
-	snprintf(rig->kernel.udev_identity, sizeof(rig->kernel.udev_identity), "360253850%022d01",
-		 0);
-	rig_log_in(rig, NULL);
-	rig_run(rig, has_one_up);
-	assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 0);
+	fixture->portals_listed = 1;
+	fixture->kernel.reports_attentions = true;
+	fixture->sessions[1].attention_due = true;
+	fixture->luns[0].attention_asc = 0x3f;
+	fixture->luns[0].attention_ascq = 0x05;
+	snprintf(fixture->kernel.udev_identity, sizeof(fixture->kernel.udev_identity),
+		 "360253850%022d01", 0);
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_one_up);
+	assert_int_equal(count_events_of(fixture, EVENT_WWID_MISMATCH), 0);
 }
 
 /* ---- existing sessions and maps ---- */
@@ -938,155 +957,156 @@ static void restarted_probe_reports_no_wwid_mismatch(void **state)
 /* A name that another program chose may be used in /etc/fstab. */
 static void existing_map_keeps_its_name(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	snprintf(rig->kernel.found_name, sizeof(rig->kernel.found_name), "mpatha");
-	rig_log_in(rig, NULL);
-	assert_non_null(rig_map(rig, "mpatha"));
+	snprintf(fixture->kernel.found_name, sizeof(fixture->kernel.found_name), "mpatha");
+	fixture_log_in(fixture, NULL);
+	assert_non_null(fixture_map(fixture, "mpatha"));
 }
 
 static void invalid_name_of_existing_map_is_not_kept(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	snprintf(rig->kernel.found_name, sizeof(rig->kernel.found_name), "mpath a");
-	rig_log_in(rig, NULL);
-	assert_null(rig_map(rig, "mpath a"));
-	assert_non_null(rig_map(rig, NULL));
+	snprintf(fixture->kernel.found_name, sizeof(fixture->kernel.found_name), "mpath a");
+	fixture_log_in(fixture, NULL);
+	assert_null(fixture_map(fixture, "mpath a"));
+	assert_non_null(fixture_map(fixture, NULL));
 }
 
-static bool has_eight_up(struct rig *rig)
+static bool has_eight_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 4 && status_of(rig).paths_usable == 8;
+	return status_of(fixture).sessions_up == 4 && status_of(fixture).paths_usable == 8;
 }
 
-static bool is_adopted(struct rig *rig)
+static bool is_adopted(struct fixture *fixture)
 {
-	return rig->kernel.adoption_ends == 1;
+	return fixture->kernel.adoption_ends == 1;
 }
 
 static void running_sessions_are_adopted(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char name[128];
 	uint8_t isid[6];
 
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL); /* not persistent, but running sessions are adopted anyway */
-	strcpy(name, rig_map(rig, NULL)->name);
-	memcpy(isid, rig->sessions[3].isid, 6);
-	rig_restart(rig);
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).sessions_up, 4);
-	assert_int_equal(status_of(rig).paths_usable, 8);
-	assert_int_equal(status_of(rig).maps_ok, 2);
-	assert_int_equal(rig_map(rig, name)->path_count, 4);
-	assert_memory_equal(rig->sessions[3].isid, isid, 6);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		assert_int_equal(rig->portals[i].logins, 1); /* only the login before the restart */
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_eight_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 1);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL); /* not persistent, but running sessions are adopted anyway */
+	strcpy(name, fixture_map(fixture, NULL)->name);
+	memcpy(isid, fixture->sessions[3].isid, 6);
+	fixture_restart(fixture);
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	assert_int_equal(status_of(fixture).paths_usable, 8);
+	assert_int_equal(status_of(fixture).maps_ok, 2);
+	assert_int_equal(fixture_map(fixture, name)->path_count, 4);
+	assert_memory_equal(fixture->sessions[3].isid, isid, 6);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		assert_int_equal(fixture->portals[i].logins,
+				 1); /* only the login before the restart */
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_eight_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 1);
 }
 
 static void persistent_logins_reuse_adopted_sessions(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options options = { .persistent = true };
 
-	rig_log_in(rig, &options);
-	rig_restart(rig);
-	rig_run(rig, is_adopted);
-	rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).sessions, 4);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		assert_int_equal(rig->portals[i].logins, 1);
+	fixture_log_in(fixture, &options);
+	fixture_restart(fixture);
+	fixture_run(fixture, is_adopted);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).sessions, 4);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		assert_int_equal(fixture->portals[i].logins, 1);
 }
 
 static void adopted_disconnected_session_logs_in(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_REFUSES;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, map_has_three_paths);
-	rig->no_unacked_writes = false; /* the new daemon cannot know what was in flight */
-	rig_restart(rig);
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, map_has_three_paths);
+	fixture->no_unacked_writes = false; /* the new daemon cannot know what was in flight */
+	fixture_restart(fixture);
 	/* Adoption completes without this session, so that the maps do not wait for it. */
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).sessions, 4);
-	assert_int_equal(status_of(rig).sessions_up, 3);
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_four_up);
-	assert_true(rig->sessions[1].kernel_logins > 0);
-	assert_true(rig->sessions[1].proven > 0);
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).sessions, 4);
+	assert_int_equal(status_of(fixture).sessions_up, 3);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_four_up);
+	assert_true(fixture->sessions[1].kernel_logins > 0);
+	assert_true(fixture->sessions[1].drained > 0);
 }
 
-static bool adopted_three_sessions(struct rig *rig)
+static bool adopted_three_sessions(struct fixture *fixture)
 {
-	return is_adopted(rig) && status_of(rig).sessions_up == 3;
+	return is_adopted(fixture) && status_of(fixture).sessions_up == 3;
 }
 
 static void vanished_session_is_not_adopted(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig->kernel.one_vanishes = true;
-	rig_restart(rig);
-	rig_run(rig, adopted_three_sessions);
-	assert_int_equal(status_of(rig).sessions, 3);
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.one_vanishes = true;
+	fixture_restart(fixture);
+	fixture_run(fixture, adopted_three_sessions);
+	assert_int_equal(status_of(fixture).sessions, 3);
 }
 
-static void add_iscsid_session(struct rig *rig)
+static void add_iscsid_session(struct fixture *fixture)
 {
-	struct rig_found *left = &rig->kernel.found[0];
+	struct fixture_found *left = &fixture->kernel.found[0];
 
 	left->found = (struct plane_found){
 		.key = 77,
 		.kind = PLANE_FOUND_ISCSI,
 		.transport = "iscsi",
 		.running = true,
-		.names = { .target_name = RIG_TARGET },
+		.names = { .target_name = FIXTURE_TARGET },
 		.negotiated = { .isid = { { 0x00, 0x02, 0x3d, 0, 0, 77 } } },
 	};
 	strcpy(left->found.names.address.host, "127.0.0.1");
-	left->found.names.address.port = rig->portals[0].port;
+	left->found.names.address.port = fixture->portals[0].port;
 	left->found.names.address.has_tag = true;
-	left->found.names.address.tag = rig->portals[0].tag;
-	rig->kernel.found_count = 1;
+	left->found.names.address.tag = fixture->portals[0].tag;
+	fixture->kernel.found_count = 1;
 }
 
 static void iscsid_sessions_are_not_adopted_by_default(void **state)
 {
-	struct rig *rig = rig_new_kernel(add_iscsid_session);
+	struct fixture *fixture = fixture_new_kernel(add_iscsid_session);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).sessions, 0);
-	assert_int_equal(count_events_of(rig, EVENT_SESSION_NOT_ADOPTED), 1);
-	assert_int_equal(events_about(rig, "session", "adopt=all"), 1); /* the suggested fix */
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).sessions, 0);
+	assert_int_equal(count_events_of(fixture, EVENT_SESSION_NOT_ADOPTED), 1);
+	assert_int_equal(events_about(fixture, "session", "adopt=all"), 1); /* the suggested fix */
 }
 
-static void add_adoptable_iscsid_session(struct rig *rig)
+static void add_adoptable_iscsid_session(struct fixture *fixture)
 {
-	add_iscsid_session(rig);
-	rig->config->daemon.adopt = CONFIG_ADOPT_ALL;
+	add_iscsid_session(fixture);
+	fixture->config->daemon.adopt = CONFIG_ADOPT_ALL;
 }
 
 static void iscsid_sessions_are_adopted_with_adopt_all(void **state)
 {
-	struct rig *rig = rig_new_kernel(add_adoptable_iscsid_session);
+	struct fixture *fixture = fixture_new_kernel(add_adoptable_iscsid_session);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).sessions_up, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_one_up);
-	assert_int_equal(rig->sessions[1].kernel_logins, 1);
-	assert_false(rig->isid_used_early); /* its new ISID is stored by now */
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).sessions_up, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_one_up);
+	assert_int_equal(fixture->sessions[1].kernel_logins, 1);
+	assert_false(fixture->isid_used_early); /* its new ISID is stored by now */
 }
 
 /* The kernel does not reveal the sessions' secret, and the target has not been discovered. */
@@ -1100,46 +1120,47 @@ static void login_sets_credentials_of_adopted_session(void **state)
 		.secret = &secret,
 		.persistent = true,
 	};
-	struct rig *rig = rig_new_kernel(add_adoptable_iscsid_session);
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = fixture_new_kernel(add_adoptable_iscsid_session);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	*state = rig;
-	rig->portals[0].user = "joe";
-	rig_run(rig, is_adopted);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+	*state = fixture;
+	fixture->portals[0].user = "joe";
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(status_of(rig).persistents, 1);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_one_up);
-	assert_int_equal(rig_count_chap(rig), 1);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(status_of(fixture).persistents, 1);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_one_up);
+	assert_int_equal(fixture_count_chap(fixture), 1);
 }
 
 static void adopted_iscsid_session_is_drained_with_its_isid(void **state)
 {
 	static const uint8_t theirs[] = { 0x00, 0x02, 0x3d, 0, 0, 77 };
-	struct rig *rig = rig_new_kernel(add_adoptable_iscsid_session);
+	struct fixture *fixture = fixture_new_kernel(add_adoptable_iscsid_session);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	rig->no_unacked_writes = false;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_drained);
-	assert_int_equal(rig->portals[0].ordered, 1);
-	assert_memory_equal(rig->portals[0].last_isid, theirs, 6);
-	assert_int_equal(drain_timeouts(rig, "session"), 0);
-	rig_run(rig, has_one_up);
-	assert_memory_equal(rig->portals[0].last_isid, rig->sessions[1].isid, 6);
-	assert_memory_not_equal(rig->sessions[1].isid, theirs, 6);
-	rig_run(rig, NULL);
-	rig->sessions[1].proven = 0;
-	rig_lose(rig, 1, PLANE_DOWN_RESET); /* now it has pathd's ISID */
-	rig_run(rig, session_one_is_drained);
-	assert_int_equal(rig->portals[0].ordered, 2);
-	assert_memory_equal(rig->portals[0].last_isid, rig->sessions[1].isid, 6);
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_drained);
+	assert_int_equal(fixture->portals[0].ordered, 1);
+	assert_memory_equal(fixture->portals[0].last_isid, theirs, 6);
+	assert_int_equal(drain_timeouts(fixture, "session"), 0);
+	fixture_run(fixture, has_one_up);
+	assert_memory_equal(fixture->portals[0].last_isid, fixture->sessions[1].isid, 6);
+	assert_memory_not_equal(fixture->sessions[1].isid, theirs, 6);
+	fixture_run(fixture, NULL);
+	fixture->sessions[1].drained = 0;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET); /* now it has pathd's ISID */
+	fixture_run(fixture, session_one_is_drained);
+	assert_int_equal(fixture->portals[0].ordered, 2);
+	assert_memory_equal(fixture->portals[0].last_isid, fixture->sessions[1].isid, 6);
 }
 
 int main(void)

@@ -28,120 +28,121 @@ static void record_map(void *owner, const struct manager_map_view *view)
 }
 
 /* Return the view of the map if the status lists it as unhealthy, otherwise zeroes. */
-static struct seen unhealthy_map(struct rig *rig)
+static struct seen unhealthy_map(struct fixture *fixture)
 {
 	struct seen seen = { 0 };
 
-	manager_visit_unhealthy_maps(rig->manager, 1, record_map, &seen);
+	manager_visit_unhealthy_maps(fixture->manager, 1, record_map, &seen);
 	return seen;
 }
 
-static bool one_path_is_missing(struct rig *rig)
+static bool one_path_is_missing(struct fixture *fixture)
 {
-	const struct seen seen = unhealthy_map(rig);
+	const struct seen seen = unhealthy_map(fixture);
 
 	return seen.map.state == MANAGER_MAP_DEGRADED && seen.map.usable_count == 3 &&
 	       seen.map.path_count == 4;
 }
 
-static bool is_ok_with_paths(struct rig *rig, const char *paths)
+static bool is_ok_with_paths(struct fixture *fixture, const char *paths)
 {
-	return strcmp(rig_map_field(rig, "state"), "ok") == 0 &&
-	       strcmp(rig_map_field(rig, "paths"), paths) == 0 &&
-	       strcmp(rig_map_field(rig, "paths_usable"), paths) == 0;
+	return strcmp(fixture_map_field(fixture, "state"), "ok") == 0 &&
+	       strcmp(fixture_map_field(fixture, "paths"), paths) == 0 &&
+	       strcmp(fixture_map_field(fixture, "paths_usable"), paths) == 0;
 }
 
-static bool has_all_paths(struct rig *rig)
+static bool has_all_paths(struct fixture *fixture)
 {
-	return is_ok_with_paths(rig, "4") && *rig_map_field(rig, "lost_portal") == '\0';
+	return is_ok_with_paths(fixture, "4") && *fixture_map_field(fixture, "lost_portal") == '\0';
 }
 
-static void log_in_persistently(struct rig *rig)
+static void log_in_persistently(struct fixture *fixture)
 {
 	const struct manager_login_options options = { .persistent = true };
 
-	rig_log_in(rig, &options);
+	fixture_log_in(fixture, &options);
 }
 
 static void portal_down_at_start_is_reported_as_missing_path(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char portal[32];
 	uint64_t since_us;
 
-	log_in_persistently(rig);
-	rig->portals[2].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	rig_run(rig, one_path_is_missing);
-	assert_int_equal(unhealthy_map(rig).map.loss.sessions, 1);
-	assert_string_equal(unhealthy_map(rig).portal, rig_portal_name(rig, 2, portal));
-	assert_false(unhealthy_map(rig).map.loss.refused);
-	since_us = unhealthy_map(rig).map.loss.since_us;
-	rig->portals[2].refusals = 0;
-	while (rig->portals[2].refusals < 3)
-		rig_run(rig, NULL);
-	assert_int_equal(unhealthy_map(rig).map.loss.since_us,
+	log_in_persistently(fixture);
+	fixture->portals[2].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	fixture_run(fixture, one_path_is_missing);
+	assert_int_equal(unhealthy_map(fixture).map.loss.sessions, 1);
+	assert_string_equal(unhealthy_map(fixture).portal, fixture_portal_name(fixture, 2, portal));
+	assert_false(unhealthy_map(fixture).map.loss.refused);
+	since_us = unhealthy_map(fixture).map.loss.since_us;
+	fixture->portals[2].refusals = 0;
+	while (fixture->portals[2].refusals < 3)
+		fixture_run(fixture, NULL);
+	assert_int_equal(unhealthy_map(fixture).map.loss.since_us,
 			 since_us); /* not reset by each attempt */
-	rig->portals[2].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_all_paths);
+	fixture->portals[2].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_all_paths);
 }
 
 static void denied_login_is_reported_as_refused(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_persistently(rig);
-	rig->portals[1].behavior = RIG_DENIES;
-	rig_restart(rig);
-	rig_run(rig, one_path_is_missing);
-	assert_true(unhealthy_map(rig).map.loss.refused);
+	log_in_persistently(fixture);
+	fixture->portals[1].behavior = FIXTURE_DENIES;
+	fixture_restart(fixture);
+	fixture_run(fixture, one_path_is_missing);
+	assert_true(unhealthy_map(fixture).map.loss.refused);
 }
 
 static void service_unavailable_is_reported_as_refused(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	log_in_persistently(rig);
-	rig->portals[1].behavior = RIG_FAILS;
-	rig_restart(rig);
-	rig_run(rig, one_path_is_missing);
-	assert_true(unhealthy_map(rig).map.loss.refused);
+	log_in_persistently(fixture);
+	fixture->portals[1].behavior = FIXTURE_FAILS;
+	fixture_restart(fixture);
+	fixture_run(fixture, one_path_is_missing);
+	assert_true(unhealthy_map(fixture).map.loss.refused);
 }
 
-static bool has_three_of_three(struct rig *rig)
+static bool has_three_of_three(struct fixture *fixture)
 {
-	return is_ok_with_paths(rig, "3");
+	return is_ok_with_paths(fixture, "3");
 }
 
 static void logout_clears_the_missing_path(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char portal[32];
-	const struct manager_session_selector which = { .portal = rig_portal_name(rig, 2, portal) };
+	const struct manager_session_selector which = { .portal = fixture_portal_name(fixture, 2,
+										      portal) };
 
-	log_in_persistently(rig);
-	rig->portals[2].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	rig_run(rig, one_path_is_missing);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	rig_run(rig, has_three_of_three);
+	log_in_persistently(fixture);
+	fixture->portals[2].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	fixture_run(fixture, one_path_is_missing);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, has_three_of_three);
 }
 
 static void lost_path_is_reported_with_its_portal(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char portal[32];
 
-	log_in_persistently(rig);
-	rig->portals[0].behavior = RIG_REFUSES;
-	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		if (memcmp(rig->sessions[id].isid, rig->portals[0].last_isid, 6) == 0)
-			rig_lose(rig, id, PLANE_DOWN_RESET);
-	rig_run(rig, one_path_is_missing);
-	assert_string_equal(unhealthy_map(rig).portal, rig_portal_name(rig, 0, portal));
+	log_in_persistently(fixture);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		if (memcmp(fixture->sessions[id].isid, fixture->portals[0].last_isid, 6) == 0)
+			fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	fixture_run(fixture, one_path_is_missing);
+	assert_string_equal(unhealthy_map(fixture).portal, fixture_portal_name(fixture, 0, portal));
 }
 
 /* ---- maps ---- */
@@ -152,62 +153,63 @@ static void count_absent(void *owner, const struct manager_absent_map_view *view
 	(*(size_t *)owner)++;
 }
 
-static size_t absent_maps(struct rig *rig)
+static size_t absent_maps(struct fixture *fixture)
 {
 	size_t visited = 0;
-	const size_t count = manager_visit_absent_maps(rig->manager, 1, count_absent, &visited);
+	const size_t count = manager_visit_absent_maps(fixture->manager, 1, count_absent, &visited);
 
 	assert_int_equal(visited, MIN_OF(count, (size_t)1));
 	return count;
 }
 
-static bool lacks_both_maps(struct rig *rig)
+static bool lacks_both_maps(struct fixture *fixture)
 {
-	return absent_maps(rig) == 2;
+	return absent_maps(fixture) == 2;
 }
 
 static void maps_are_missing_while_all_portals_are_down(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	log_in_persistently(rig);
-	assert_int_equal(absent_maps(rig), 0);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	rig_run(rig, lacks_both_maps);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	log_in_persistently(fixture);
+	assert_int_equal(absent_maps(fixture), 0);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	fixture_run(fixture, lacks_both_maps);
 	/* One reachable portal is enough to show that the second LUN no longer exists. */
-	rig->units[1].present = false;
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	while (status_of(rig).maps == 0 || absent_maps(rig) > 0)
-		rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).maps, 1);
+	fixture->luns[1].present = false;
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	while (status_of(fixture).maps == 0 || absent_maps(fixture) > 0)
+		fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps, 1);
 }
 
 static void map_of_non_persistent_login_is_not_missing(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	rig_restart(rig);
-	rig_run(rig, NULL);
-	assert_int_equal(absent_maps(rig), 0);
+	fixture_log_in(fixture, NULL);
+	fixture_restart(fixture);
+	fixture_run(fixture, NULL);
+	assert_int_equal(absent_maps(fixture), 0);
 }
 
 /* An empty list would mean that there are no volumes to wait for. */
 static void early_boot_instance_cannot_list_bound_volumes(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
 
-	rig->early = true;
-	rig_restart(rig);
-	assert_null(manager_describe_volumes(rig->manager, NULL, &fault));
+	fixture->early = true;
+	fixture_restart(fixture);
+	assert_null(manager_describe_volumes(fixture->manager, NULL, &fault));
 	assert_int_equal(fault.cause, CAUSE_EARLY_BOOT_INSTANCE);
-	assert_int_equal(manager_bind(rig->manager, NULL, true, NULL, &fault), -EAGAIN);
-	assert_string_equal(rig_json_field(manager_describe_volumes(rig->manager, "data", &fault),
-					   "/0/state"),
+	assert_int_equal(manager_bind(fixture->manager, NULL, true, NULL, &fault), -EAGAIN);
+	assert_string_equal(fixture_json_field(manager_describe_volumes(fixture->manager, "data",
+									&fault),
+					       "/0/state"),
 			    "missing");
 }
 

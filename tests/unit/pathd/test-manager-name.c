@@ -19,12 +19,12 @@
 /*
  * Write an initiatorname.iscsi file in open-iscsi's format. It is removed with the state directory.
  */
-static const char *write_file(struct rig *rig, const char *text)
+static const char *write_file(struct fixture *fixture, const char *text)
 {
 	static char path[96];
 	FILE *file;
 
-	snprintf(path, sizeof(path), "%s/initiatorname.iscsi", rig->state_dir);
+	snprintf(path, sizeof(path), "%s/initiatorname.iscsi", fixture->state_dir);
 	file = fopen(path, "w");
 	assert_non_null(file);
 	fputs(text, file);
@@ -33,45 +33,46 @@ static const char *write_file(struct rig *rig, const char *text)
 }
 
 /* Restart the manager without a stored name, as on the first start. */
-static void start_first(struct rig *rig)
+static void start_first(struct fixture *fixture)
 {
-	rig_restart_changed(rig, "UPDATE node SET name = ''");
+	fixture_restart_changed(fixture, "UPDATE node SET name = ''");
 }
 
 static void open_iscsi_name_is_imported_on_first_start_only(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->host_name_file =
-		write_file(rig, "## do not edit\n#InitiatorName=iqn.2026-01.org.example:old\n"
-				"InitiatorName=iqn.2026-01.org.example:Host \r\n");
-	start_first(rig);
-	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:host");
-	write_file(rig, "InitiatorName=iqn.2026-01.org.example:other\n");
-	rig_restart(rig);
-	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:host");
+	fixture->host_name_file =
+		write_file(fixture, "## do not edit\n#InitiatorName=iqn.2026-01.org.example:old\n"
+				    "InitiatorName=iqn.2026-01.org.example:Host \r\n");
+	start_first(fixture);
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:host");
+	write_file(fixture, "InitiatorName=iqn.2026-01.org.example:other\n");
+	fixture_restart(fixture);
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:host");
 }
 
 static void name_is_generated_once(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char first[ISCSI_NAME_SIZE];
 
-	rig->host_name_file = write_file(rig, "GenerateName=yes\n");
-	start_first(rig);
-	strcpy(first, manager_node_name(rig->manager));
+	fixture->host_name_file = write_file(fixture, "GenerateName=yes\n");
+	start_first(fixture);
+	strcpy(first, manager_node_name(fixture->manager));
 	assert_int_equal(iscsi_name_check(first, NULL), 0);
-	rig_restart(rig);
-	assert_string_equal(manager_node_name(rig->manager), first);
+	fixture_restart(fixture);
+	assert_string_equal(manager_node_name(fixture->manager), first);
 }
 
 static void an_unusable_name_is_replaced(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->host_name_file = write_file(rig, "InitiatorName=iqn.2026-01.org.example:my_host\n");
-	start_first(rig);
-	assert_int_equal(iscsi_name_check(manager_node_name(rig->manager), NULL), 0);
+	fixture->host_name_file = write_file(fixture,
+					     "InitiatorName=iqn.2026-01.org.example:my_host\n");
+	start_first(fixture);
+	assert_int_equal(iscsi_name_check(manager_node_name(fixture->manager), NULL), 0);
 }
 
 /*
@@ -89,29 +90,32 @@ static void missing_and_unreadable_name_files_differ(void **state)
 
 static void name_of_stored_isids_overrides_open_iscsi_name(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->host_name_file = write_file(rig, "InitiatorName=iqn.2026-01.org.example:host\n");
-	rig_log_in(rig, NULL);
-	rig_restart_changed(rig, "UPDATE node SET name = '';"
-				 "UPDATE isids SET initiator_name = 'iqn.2026-01.io.pathd:node1'");
-	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.io.pathd:node1");
+	fixture->host_name_file = write_file(fixture,
+					     "InitiatorName=iqn.2026-01.org.example:host\n");
+	fixture_log_in(fixture, NULL);
+	fixture_restart_changed(fixture,
+				"UPDATE node SET name = '';"
+				"UPDATE isids SET initiator_name = 'iqn.2026-01.io.pathd:node1'");
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.io.pathd:node1");
 }
 
 /* ---- per-login initiator names ---- */
 
 #define LOGIN_INITIATOR "iqn.2026-01.org.example:pool"
 
-static int log_in_as(struct rig *rig, const char *initiator)
+static int log_in_as(struct fixture *fixture, const char *initiator)
 {
 	const struct manager_login_options options = { .initiator = initiator };
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
-	const int code = manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, &fault);
+	const int code = manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, &reply,
+				       &fault);
 
 	if (code == 0)
-		rig_wait(rig, &answer);
+		fixture_wait(fixture, &result);
 	return code;
 }
 
@@ -119,51 +123,52 @@ static void per_login_name_survives_reconnect_and_reboot(void **state)
 {
 	const struct manager_login_options own = { .initiator = "iqn.2026-01.org.example:Pool",
 						   .persistent = true };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, &own);
-	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
-	reboot(rig);
-	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
-	assert_string_equal(rig_session_field(rig, 1, "initiator_override"), LOGIN_INITIATOR);
-	assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager),
-					   "/0/initiator_override"),
+	fixture_log_in(fixture, &own);
+	assert_string_equal(fixture_session_field(fixture, 1, "initiator"), LOGIN_INITIATOR);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(fixture_session_field(fixture, 1, "initiator"), LOGIN_INITIATOR);
+	reboot(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(fixture_session_field(fixture, 1, "initiator"), LOGIN_INITIATOR);
+	assert_string_equal(fixture_session_field(fixture, 1, "initiator_override"),
+			    LOGIN_INITIATOR);
+	assert_string_equal(fixture_json_field(manager_describe_persistents(fixture->manager),
+					       "/0/initiator_override"),
 			    LOGIN_INITIATOR);
 }
 
 static void login_with_other_name_than_its_session_is_refused(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR });
-	assert_int_equal(log_in_as(rig, LOGIN_INITIATOR), 0);
-	assert_int_equal(log_in_as(rig, NULL), 0);
-	assert_int_equal(log_in_as(rig, ""), -EOPNOTSUPP);
-	assert_int_equal(log_in_as(rig, LOGIN_INITIATOR "2"), -EOPNOTSUPP);
-	assert_int_equal(log_in_as(rig, "no name"), -EINVAL);
-	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
+	fixture_log_in(fixture, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR });
+	assert_int_equal(log_in_as(fixture, LOGIN_INITIATOR), 0);
+	assert_int_equal(log_in_as(fixture, NULL), 0);
+	assert_int_equal(log_in_as(fixture, ""), -EOPNOTSUPP);
+	assert_int_equal(log_in_as(fixture, LOGIN_INITIATOR "2"), -EOPNOTSUPP);
+	assert_int_equal(log_in_as(fixture, "no name"), -EINVAL);
+	assert_string_equal(fixture_session_field(fixture, 1, "initiator"), LOGIN_INITIATOR);
 }
 
 static void explicit_login_name_overrides_the_stored_one(void **state)
 {
 	const struct manager_session_selector all = { .all = true };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	rig_log_in(rig, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR,
-							 .persistent = true });
-	assert_int_equal(manager_logout(rig->manager, &all, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(log_in_as(rig, ""), 0);
-	reboot(rig);
-	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_field(rig, 5, "initiator"),
-			    manager_node_name(rig->manager));
+	fixture_log_in(fixture, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR,
+								 .persistent = true });
+	assert_int_equal(manager_logout(fixture->manager, &all, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(log_in_as(fixture, ""), 0);
+	reboot(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(fixture_session_field(fixture, 5, "initiator"),
+			    manager_node_name(fixture->manager));
 }
 
 /* Many hosts share a host name such as localhost, but must get different initiator names. */

@@ -11,23 +11,23 @@
 /* Does not wait for the login, because an unresponsive LUN keeps it from completing. */
 static void begin_login(void)
 {
-	assert_int_equal(manager_login(reserve->rig->manager, RIG_TARGET, NULL, 0, NULL, NULL,
-				       NULL),
+	assert_int_equal(manager_login(reserve->fixture->manager, FIXTURE_TARGET, NULL, 0, NULL,
+				       NULL, NULL),
 			 0);
 }
 
-static bool one_map_has_all_paths(struct rig *rig)
+static bool one_map_has_all_paths(struct fixture *fixture)
 {
 	size_t whole = 0;
 
 	for (size_t i = 0; i < 3; i++)
-		whole += rig->maps[i].path_count == 4;
+		whole += fixture->maps[i].path_count == 4;
 	return whole == 1;
 }
 
 static void make_optional_for_fence(const char *name)
 {
-	struct config_reservation *config = &reserve->rig->config->reservation;
+	struct config_reservation *config = &reserve->fixture->config->reservation;
 
 	strcpy(config->missing[0].targets, "*:another ");
 	strcat(config->missing[0].targets, name);
@@ -36,7 +36,7 @@ static void make_optional_for_fence(const char *name)
 
 static const char *wwid_of(unsigned int lun)
 {
-	return rig_map(reserve->rig, name_of(lun))->identity;
+	return fixture_map(reserve->fixture, name_of(lun))->identity;
 }
 
 static char lun_2_map_name[128]; /* name of the map of LUN 2 */
@@ -47,32 +47,32 @@ static void start_with_lun_2_missing(uint32_t peers[3])
 	make_optional_for_fence(wwid_of(2));
 	strcpy(lun_2_map_name, name_of(2));
 	make_lun_2_unreachable();
-	rig_run(reserve->rig, two_maps_have_all_paths);
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
 }
 
 static void lose_lun_2_and_fence(void)
 {
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	uint32_t peers[3];
 
 	start_with_lun_2_missing(peers);
-	fence_node_two(&answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 3);
-	assert_true(luns_0_and_1_are_fenced(reserve->rig));
+	fence_node_two(&result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 3);
+	assert_true(luns_0_and_1_are_fenced(reserve->fixture));
 	assert_int_equal(registrations(2, 2), 1);
 }
 
-static bool all_maps_have_all_paths(struct rig *rig)
+static bool all_maps_have_all_paths(struct fixture *fixture)
 {
-	return rig->maps[0].path_count == 4 && rig->maps[1].path_count == 4 &&
-	       rig->maps[2].path_count == 4;
+	return fixture->maps[0].path_count == 4 && fixture->maps[1].path_count == 4 &&
+	       fixture->maps[2].path_count == 4;
 }
 
 /* Returns true once the peer is fenced on LUN 2. Asserts that no path is enabled before that. */
-static bool fenced_before_first_path(struct rig *rig)
+static bool fenced_before_first_path(struct fixture *fixture)
 {
-	const struct rig_map *map = rig_map(rig, lun_2_map_name);
+	const struct fixture_map *map = fixture_map(fixture, lun_2_map_name);
 
 	if (registrations(2, 2) == 0)
 		return true;
@@ -82,10 +82,10 @@ static bool fenced_before_first_path(struct rig *rig)
 
 static void check_pending_fence_completes(void)
 {
-	rig_run(reserve->rig, fenced_before_first_path);
-	rig_run(reserve->rig, all_maps_have_all_paths);
+	fixture_run(reserve->fixture, fenced_before_first_path);
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
 	assert_int_equal(fence_on(2).state, STORE_FENCE_DONE);
-	assert_string_equal(fence_on(2).who, "the test");
+	assert_string_equal(fence_on(2).requester, "the test");
 }
 
 static void pending_fence_completes_before_lun_is_used(void **state)
@@ -99,8 +99,8 @@ static void pending_fence_completes_before_lun_is_used(void **state)
 static void pending_fence_survives_a_restart(void **state)
 {
 	lose_lun_2_and_fence();
-	rig_restart(reserve->rig);
-	reserve->rig->units[2].silent = false;
+	fixture_restart(reserve->fixture);
+	reserve->fixture->luns[2].silent = false;
 	log_in_again();
 	check_pending_fence_completes();
 }
@@ -118,33 +118,33 @@ static void optional_lun_unseen_since_start_gets_pending_fence(void **state)
 	const struct store_change reservation = {
 		.kind = STORE_PUT_RESERVATION,
 		.reservation = { "naa.7",
-				 { .intent = DSM_RESERVATION_IN, .key = rig_node_key(1) } },
+				 { .intent = DSM_RESERVATION_IN, .key = fixture_node_key(1) } },
 	};
 	struct store_fence fence = { 0 };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	strcpy(login.login.target_name, away);
 	strcpy(login.login.initiator_name, reserve->initiator);
 	strcpy(target.map_target.target_name, away);
-	rig_store(reserve->rig, &login);
-	rig_store(reserve->rig, &map);
-	rig_store(reserve->rig, &target);
-	rig_store(reserve->rig, &reservation);
+	fixture_store(reserve->fixture, &login);
+	fixture_store(reserve->fixture, &map);
+	fixture_store(reserve->fixture, &target);
+	fixture_store(reserve->fixture, &reservation);
 	make_optional_for_fence(away);
-	rig_restart(reserve->rig);
+	fixture_restart(reserve->fixture);
 	log_in_again();
-	rig_run(reserve->rig, all_maps_have_all_paths);
-	fence_node_two(&answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 4);
-	assert_true(manager_visit_fences(reserve->rig->manager, "far", note_fence, &fence));
-	assert_true(fence.victim == rig_node_key(2));
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
+	fence_node_two(&result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 4);
+	assert_true(manager_visit_fences(reserve->fixture->manager, "far", note_fence, &fence));
+	assert_true(fence.victim == fixture_node_key(2));
 	assert_int_equal(fence.state, STORE_FENCE_PENDING);
 }
 
-static bool the_fence_has_failed(struct rig *rig)
+static bool the_fence_has_failed(struct fixture *fixture)
 {
 	return has_event_text("failed: the LUN does not support PREEMPT AND ABORT");
 }
@@ -153,22 +153,23 @@ static void forced_join_cancels_a_failing_pending_fence(void **state)
 {
 	struct manager_reservation_request join = {
 		.order = { .verb = DSM_RESERVATION_JOIN, .force = true },
-		.who = "the test",
+		.requester = "the test",
 	};
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	reserve->rig->config->reservation.abort = DSM_RESERVATION_ABORT_REQUIRE;
+	reserve->fixture->config->reservation.abort = DSM_RESERVATION_ABORT_REQUIRE;
 	lose_lun_2_and_fence();
-	reserve->units[2].quirks = SIM_NO_ABORT;
+	reserve->luns[2].quirks = SIM_NO_ABORT;
 	make_lun_2_reachable();
-	rig_run(reserve->rig, the_fence_has_failed);
-	assert_true(two_maps_have_all_paths(reserve->rig));
+	fixture_run(reserve->fixture, the_fence_has_failed);
+	assert_true(two_maps_have_all_paths(reserve->fixture));
 	join.map = name_of(2);
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, &reply, NULL), 0);
-	rig_wait(reserve->rig, &answer);
-	assert_int_equal(answer.code, 0);
-	rig_run(reserve->rig, all_maps_have_all_paths);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, &reply, NULL),
+			 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
 	assert_int_equal(fence_on(2).state, STORE_FENCE_CANCELLED);
 	assert_int_equal(registrations(2, 2), 1);
 }
@@ -184,13 +185,13 @@ static void failing_pending_fence_is_reported_once(void **state)
 	struct manager_subscription *subscription;
 	unsigned int failures = 0;
 
-	reserve->rig->config->reservation.abort = DSM_RESERVATION_ABORT_REQUIRE;
+	reserve->fixture->config->reservation.abort = DSM_RESERVATION_ABORT_REQUIRE;
 	lose_lun_2_and_fence();
-	reserve->units[2].quirks = SIM_NO_ABORT;
+	reserve->luns[2].quirks = SIM_NO_ABORT;
 	make_lun_2_reachable();
-	rig_run(reserve->rig, the_fence_has_failed);
+	fixture_run(reserve->fixture, the_fence_has_failed);
 	run_event_loop_ms(1000); /* time for several attempts */
-	assert_int_equal(manager_subscribe(reserve->rig->manager, 0, count_failures, &failures,
+	assert_int_equal(manager_subscribe(reserve->fixture->manager, 0, count_failures, &failures,
 					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
@@ -202,22 +203,23 @@ static void unfence_waits_for_an_optional_lun(void **state)
 {
 	const struct manager_reservation_request unfence = { .order.verb =
 								     DSM_RESERVATION_UNFENCE };
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
 	make_lun_2_unreachable();
-	rig_run(reserve->rig, two_maps_have_all_paths);
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &unfence, &reply, NULL),
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &unfence, &reply,
+						    NULL),
 			 0);
-	rig_run(reserve->rig, NULL);
-	assert_false(answer.done);
+	fixture_run(reserve->fixture, NULL);
+	assert_false(result.done);
 	make_lun_2_reachable();
-	rig_wait(reserve->rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(count_events_of(reserve->rig, EVENT_MISSING_LUN_SKIPPED), 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_MISSING_LUN_SKIPPED), 0);
 }
 
 static void reserve_reports_a_skipped_missing_lun(void **state)
@@ -225,18 +227,19 @@ static void reserve_reports_a_skipped_missing_lun(void **state)
 	const struct manager_reservation_request order = {
 		.order = { .verb = DSM_RESERVATION_RESERVE, .force = true },
 	};
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
 	make_lun_2_unreachable();
-	rig_run(reserve->rig, two_maps_have_all_paths);
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &order, &reply, NULL),
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &order, &reply,
+						    NULL),
 			 0);
-	rig_wait(reserve->rig, &answer);
-	assert_int_equal(count_events_of(reserve->rig, EVENT_MISSING_LUN_SKIPPED), 1);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_MISSING_LUN_SKIPPED), 1);
 }
 
 /*
@@ -245,38 +248,38 @@ static void reserve_reports_a_skipped_missing_lun(void **state)
  */
 static void fence_fails_with_less_than_half_of_the_luns(void **state)
 {
-	struct rig *rig = reserve->rig;
-	struct rig_command_result answer;
+	struct fixture *fixture = reserve->fixture;
+	struct fixture_command_result result;
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
-	strcat(reserve->rig->config->reservation.missing[0].targets, " ");
-	strcat(reserve->rig->config->reservation.missing[0].targets, wwid_of(1));
-	rig->units[1].silent = true;
+	strcat(reserve->fixture->config->reservation.missing[0].targets, " ");
+	strcat(reserve->fixture->config->reservation.missing[0].targets, wwid_of(1));
+	fixture->luns[1].silent = true;
 	make_lun_2_unreachable();
-	rig_run(rig, one_map_has_all_paths);
-	fence_node_two(&answer);
-	assert_int_equal(answer.code, -ENODATA);
-	assert_int_equal(answer.failed_parts, 0);
+	fixture_run(fixture, one_map_has_all_paths);
+	fence_node_two(&result);
+	assert_int_equal(result.code, -ENODATA);
+	assert_int_equal(result.failed_parts, 0);
 	assert_int_equal(registrations(0, 2), 0);
 }
 
 /* In a partition, each of two nodes could reach only its own array and fence without the other. */
 static void fence_fails_on_missing_lun_if_all_are_optional(void **state)
 {
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	make_optional_for_fence("*");
 	make_lun_2_unreachable();
-	rig_run(reserve->rig, two_maps_have_all_paths);
-	fence_node_two(&answer);
-	assert_int_equal(answer.code, -ENODATA);
-	assert_int_equal(answer.failed_parts, 0);
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	fence_node_two(&result);
+	assert_int_equal(result.code, -ENODATA);
+	assert_int_equal(result.failed_parts, 0);
 	make_lun_2_reachable();
-	rig_run(reserve->rig, all_maps_have_all_paths);
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
 	run_event_loop_ms(100);
 	assert_int_equal(registrations(2, 2), 1);
 	assert_int_equal(fence_on(2).state, STORE_FENCE_CANCELLED);
@@ -286,11 +289,11 @@ static void fence_fails_on_missing_lun_if_all_are_optional(void **state)
 static void optional_lun_failing_in_a_fence_gets_pending_fence(void **state)
 {
 	const struct manager_reservation_request fence = {
-		.order = { .verb = DSM_RESERVATION_FENCE, .key = rig_node_key(2) },
-		.who = "the test",
+		.order = { .verb = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.requester = "the test",
 	};
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
 	uint64_t lost_ms;
 
@@ -298,28 +301,29 @@ static void optional_lun_failing_in_a_fence_gets_pending_fence(void **state)
 	make_optional_for_fence(wwid_of(2));
 	strcpy(lun_2_map_name, name_of(2));
 	reserve->hold = true;
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &fence, &reply, NULL),
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &fence, &reply,
+						    NULL),
 			 0);
-	rig_run(reserve->rig, is_held);
+	fixture_run(reserve->fixture, is_held);
 	make_lun_2_unreachable();
-	rig_reserve_resume(reserve);
-	lost_ms = manager_now_ms(reserve->rig->manager);
-	rig_wait(reserve->rig, &answer);
-	assert_in_range(manager_now_ms(reserve->rig->manager) - lost_ms, 0, 5000);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 3);
+	fixture_reserve_resume(reserve);
+	lost_ms = manager_now_ms(reserve->fixture->manager);
+	fixture_wait(reserve->fixture, &result);
+	assert_in_range(manager_now_ms(reserve->fixture->manager) - lost_ms, 0, 5000);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 3);
 	make_lun_2_reachable();
 	check_pending_fence_completes();
 }
 
-static bool fenced_peer_was_reported(struct rig *rig)
+static bool fenced_peer_was_reported(struct fixture *fixture)
 {
-	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0;
+	return count_events_of(fixture, EVENT_FENCED_NODE_REGISTERED) > 0;
 }
 
 static bool lun_2_is_used(void)
 {
-	const struct rig_map *map = rig_map(reserve->rig, lun_2_map_name);
+	const struct fixture_map *map = fixture_map(reserve->fixture, lun_2_map_name);
 
 	return map && map->path_count > 0;
 }
@@ -327,11 +331,11 @@ static bool lun_2_is_used(void)
 /* Node 2 was fenced on the other LUNs while LUN 2 was missing. LUN 2 has now returned. */
 static void check_lun_2_waits_for_peer(void)
 {
-	rig_run(reserve->rig, fenced_peer_was_reported);
+	fixture_run(reserve->fixture, fenced_peer_was_reported);
 	run_event_loop_ms(100);
 	assert_false(lun_2_is_used());
-	rig_peer(reserve, 2, 0);
-	rig_run(reserve->rig, all_maps_have_all_paths);
+	fixture_peer(reserve, 2, 0);
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
 }
 
 /*
@@ -343,8 +347,8 @@ static void lun_with_key_of_fenced_peer_is_not_used(void **state)
 	uint32_t peers[3];
 
 	start_with_lun_2_missing(peers);
-	rig_peer(reserve, 0, 0);
-	rig_peer(reserve, 1, 0);
+	fixture_peer(reserve, 0, 0);
+	fixture_peer(reserve, 1, 0);
 	make_lun_2_reachable();
 	check_lun_2_waits_for_peer();
 }
@@ -354,16 +358,16 @@ static void key_of_fenced_peer_is_detected_after_restart(void **state)
 	uint32_t peers[3];
 
 	start_with_lun_2_missing(peers);
-	rig_restart(reserve->rig);
+	fixture_restart(reserve->fixture);
 	begin_login();
-	rig_run(reserve->rig, two_maps_have_all_paths);
-	rig_peer(reserve, 0, 0);
-	rig_peer(reserve, 1, 0);
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	fixture_peer(reserve, 0, 0);
+	fixture_peer(reserve, 1, 0);
 	make_lun_2_reachable();
 	check_lun_2_waits_for_peer();
 }
 
-static bool lun_2_has_joined(struct rig *rig)
+static bool lun_2_has_joined(struct fixture *fixture)
 {
 	return strcmp(reservation_field(lun_2_map_name, "/0/state"), "joined") == 0;
 }
@@ -371,49 +375,49 @@ static bool lun_2_has_joined(struct rig *rig)
 /* The only LUN that decides fences becomes available a moment later. */
 static void key_of_fenced_peer_is_detected_after_reboot(void **state)
 {
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
-	strcat(rig->config->reservation.missing[0].targets, " ");
-	strcat(rig->config->reservation.missing[0].targets, wwid_of(0));
+	strcat(fixture->config->reservation.missing[0].targets, " ");
+	strcat(fixture->config->reservation.missing[0].targets, wwid_of(0));
 	strcpy(lun_2_map_name, name_of(2));
-	rig_peer(reserve, 0, 0);
-	rig_peer(reserve, 1, 0);
-	rig->units[1].silent = true;
-	rig_restart_changed(rig, "UPDATE reservations SET boot = 'the one before'");
+	fixture_peer(reserve, 0, 0);
+	fixture_peer(reserve, 1, 0);
+	fixture->luns[1].silent = true;
+	fixture_restart_changed(fixture, "UPDATE reservations SET boot = 'the one before'");
 	begin_login();
-	rig_run(rig, lun_2_has_joined);
+	fixture_run(fixture, lun_2_has_joined);
 	run_event_loop_ms(100);
 	assert_false(lun_2_is_used());
-	rig->units[1].silent = false;
+	fixture->luns[1].silent = false;
 	make_lun_2_reachable();
 	check_lun_2_waits_for_peer();
 }
 
-static bool own_fence_was_reported(struct rig *rig)
+static bool own_fence_was_reported(struct fixture *fixture)
 {
-	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0 &&
+	return count_events_of(fixture, EVENT_FENCED_NODE_REGISTERED) > 0 &&
 	       has_event_text("this node");
 }
 
 /* This node was fenced on the other LUNs while it could not reach LUN 2. */
 static void fenced_node_does_not_use_a_returning_lun(void **state)
 {
-	const struct rig_map *map;
+	const struct fixture_map *map;
 	uint32_t peers[3];
 
 	start_with_lun_2_missing(peers);
 	for (unsigned int lun = 0; lun < 2; lun++)
-		assert_int_equal(sim_lun_pr_out(&reserve->units[lun], peers[lun], SCSI_PR_PREEMPT,
-						reserve->units[lun].type, rig_node_key(2),
-						rig_node_key(1)),
+		assert_int_equal(sim_lun_pr_out(&reserve->luns[lun], peers[lun], SCSI_PR_PREEMPT,
+						reserve->luns[lun].type, fixture_node_key(2),
+						fixture_node_key(1)),
 				 0);
 	make_lun_2_reachable();
-	rig_run(reserve->rig, own_fence_was_reported);
+	fixture_run(reserve->fixture, own_fence_was_reported);
 	run_event_loop_ms(100);
-	map = rig_map(reserve->rig, lun_2_map_name);
+	map = fixture_map(reserve->fixture, lun_2_map_name);
 	assert_true(!map || map->path_count == 0);
 }
 
@@ -425,22 +429,22 @@ static void returning_lun_is_used_if_no_peer_was_fenced(void **state)
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
 	make_lun_2_unreachable();
-	rig_run(reserve->rig, two_maps_have_all_paths);
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
 	make_lun_2_reachable();
-	rig_run(reserve->rig, all_maps_have_all_paths);
-	assert_false(fenced_peer_was_reported(reserve->rig));
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
+	assert_false(fenced_peer_was_reported(reserve->fixture));
 }
 
 static int state_of_pending_fence(void)
 {
 	struct store_fence fence = { 0 };
 
-	assert_true(
-		manager_visit_fences(reserve->rig->manager, lun_2_map_name, note_fence, &fence));
+	assert_true(manager_visit_fences(reserve->fixture->manager, lun_2_map_name, note_fence,
+					 &fence));
 	return (int)fence.state;
 }
 
-static bool fence_is_cancelled(struct rig *rig)
+static bool fence_is_cancelled(struct fixture *fixture)
 {
 	return state_of_pending_fence() == STORE_FENCE_CANCELLED;
 }
@@ -452,21 +456,21 @@ static bool fence_is_cancelled(struct rig *rig)
 static void pending_fence_is_cancelled_when_peer_rejoins(void **state)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 2, 1 };
-	struct sim_lun *unit = &reserve->units[0];
+	struct sim_lun *lun = &reserve->luns[0];
 	uint32_t login;
 
 	lose_lun_2_and_fence();
-	rig_peer(reserve, 0, rig_node_key(2));
+	fixture_peer(reserve, 0, fixture_node_key(2));
 	run_event_loop_ms(300); /* several reads of the keys */
 	assert_int_equal(state_of_pending_fence(), STORE_FENCE_PENDING);
-	login = sim_lun_login(unit, &port);
+	login = sim_lun_login(lun, &port);
 	while (registrations(0, 2) < 2) /* the first attempt gets the login's unit attention */
-		sim_lun_pr_out(unit, login, SCSI_PR_REGISTER, 0, 0, rig_node_key(2));
-	rig_run(reserve->rig, fence_is_cancelled);
+		sim_lun_pr_out(lun, login, SCSI_PR_REGISTER, 0, 0, fixture_node_key(2));
+	fixture_run(reserve->fixture, fence_is_cancelled);
 	assert_true(
 		has_event_text("pending fence of node 2: cancelled because the node was unfenced"));
 	make_lun_2_reachable();
-	rig_run(reserve->rig, all_maps_have_all_paths);
+	fixture_run(reserve->fixture, all_maps_have_all_paths);
 	run_event_loop_ms(100);
 	assert_int_equal(registrations(2, 2), 1);
 }
@@ -474,34 +478,34 @@ static void pending_fence_is_cancelled_when_peer_rejoins(void **state)
 /* The peer has since rejoined and then left these LUNs, so they cannot decide the new fence. */
 static void lifted_fence_does_not_decide_a_new_one(void **state)
 {
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
-	fence_node_two(&answer);
-	assert_int_equal(answer.code, 0);
+	fence_node_two(&result);
+	assert_int_equal(result.code, 0);
 	for (unsigned int lun = 0; lun < 3; lun++)
-		peers[lun] = rig_peer(reserve, lun, rig_node_key(2));
+		peers[lun] = fixture_peer(reserve, lun, fixture_node_key(2));
 	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY },
-				&answer);
+				&result);
 	assert_int_equal(fence_on(0).state, STORE_FENCE_LIFTED);
 	for (unsigned int lun = 0; lun < 2; lun++)
-		assert_int_equal(sim_lun_pr_out(&reserve->units[lun], peers[lun], SCSI_PR_REGISTER,
-						SCSI_PR_TYPE_NONE, rig_node_key(2), 0),
+		assert_int_equal(sim_lun_pr_out(&reserve->luns[lun], peers[lun], SCSI_PR_REGISTER,
+						SCSI_PR_TYPE_NONE, fixture_node_key(2), 0),
 				 0);
 	make_lun_2_unreachable();
-	rig_run(reserve->rig, two_maps_have_all_paths);
-	fence_node_two(&answer);
-	assert_int_equal(answer.code, -ENODATA);
-	assert_int_equal(answer.failed_parts, 0);
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	fence_node_two(&result);
+	assert_int_equal(result.code, -ENODATA);
+	assert_int_equal(result.failed_parts, 0);
 }
 
 /* LUN 2 was missing when this node changed its key, so it still has the previous key. */
 static void own_previous_key_is_not_taken_for_a_fenced_node(void **state)
 {
 	struct manager_reservation_request rekey = { .order.verb = DSM_RESERVATION_REKEY };
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 	char names[2][128];
 	uint32_t peers[3];
 
@@ -511,21 +515,22 @@ static void own_previous_key_is_not_taken_for_a_fenced_node(void **state)
 	for (unsigned int lun = 0; lun < 2; lun++)
 		strcpy(names[lun], name_of(lun));
 	make_lun_2_unreachable();
-	rig_run(rig, two_maps_have_all_paths);
-	rig->config->reservation.node_id = 7;
-	manager_reconfigure(rig->manager, rig->config);
-	rig_run(rig, NULL);
+	fixture_run(fixture, two_maps_have_all_paths);
+	fixture->config->reservation.node_id = 7;
+	manager_reconfigure(fixture->manager, fixture->config);
+	fixture_run(fixture, NULL);
 	for (unsigned int lun = 0; lun < 2; lun++) {
-		struct rig_command_result answer;
-		const struct manager_reply reply = rig_reply(&answer);
+		struct fixture_command_result result;
+		const struct manager_reply reply = fixture_reply(&result);
 
 		rekey.map = names[lun];
-		assert_int_equal(manager_reservation_change(rig->manager, &rekey, &reply, NULL), 0);
-		rig_wait(rig, &answer);
-		assert_int_equal(answer.code, 0);
+		assert_int_equal(manager_reservation_change(fixture->manager, &rekey, &reply, NULL),
+				 0);
+		fixture_wait(fixture, &result);
+		assert_int_equal(result.code, 0);
 	}
 	make_lun_2_reachable();
-	rig_run(rig, all_maps_have_all_paths);
+	fixture_run(fixture, all_maps_have_all_paths);
 	assert_int_equal(registrations(2, 1), 4);
 }
 

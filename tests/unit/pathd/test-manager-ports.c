@@ -17,229 +17,229 @@
 #define LUN(number) (1U << (number))
 
 /* LUN 0 is reachable through both ports. LUN 1 has a single path, like a local disk. */
-static void two_ports(struct rig *rig)
+static void two_ports(struct fixture *fixture)
 {
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_port(rig, 11, "2:0:0", LUN(0) | LUN(1));
-	rig_port(rig, 12, "3:0:0", LUN(0));
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_port(fixture, 11, "2:0:0", LUN(0) | LUN(1));
+	fixture_port(fixture, 12, "3:0:0", LUN(0));
 }
 
 static int set_up_ports(void **state)
 {
-	*state = rig_new_kernel(two_ports);
+	*state = fixture_new_kernel(two_ports);
 	return 0;
 }
 
-static bool is_adopted(struct rig *rig)
+static bool is_adopted(struct fixture *fixture)
 {
-	return rig->kernel.adoption_ends == 1;
+	return fixture->kernel.adoption_ends == 1;
 }
 
 static void only_luns_with_two_paths_get_maps(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).sessions_up, 2);
-	assert_int_equal(status_of(rig).paths, 3);
-	assert_int_equal(status_of(rig).maps, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
-	assert_int_equal(rig_map(rig, NULL)->blocks, 2048);
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).sessions_up, 2);
+	assert_int_equal(status_of(fixture).paths, 3);
+	assert_int_equal(status_of(fixture).maps, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_int_equal(fixture_map(fixture, NULL)->blocks, 2048);
 }
 
-static void one_port(struct rig *rig)
+static void one_port(struct fixture *fixture)
 {
-	rig->config->map.verify_interval_ms = 10;
-	rig_port(rig, 11, "2:0:0", LUN(0));
+	fixture->config->map.verify_interval_ms = 10;
+	fixture_port(fixture, 11, "2:0:0", LUN(0));
 }
 
-static bool has_a_map_of_two(struct rig *rig)
+static bool has_a_map_of_two(struct fixture *fixture)
 {
-	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 2;
+	return fixture_map(fixture, NULL) && fixture_map(fixture, NULL)->path_count == 2;
 }
 
 static void single_disk_is_not_checked_until_second_path(void **state)
 {
-	struct rig *rig = rig_new_kernel(one_port);
+	struct fixture *fixture = fixture_new_kernel(one_port);
 	unsigned int commands;
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).maps, 0);
-	commands = rig->commands;
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).maps, 0);
+	commands = fixture->commands;
 	for (unsigned int turn = 0; turn < 20; turn++) /* several check intervals */
-		assert_true(sd_event_run(rig->event, 20000) >= 0);
-	assert_int_equal(rig->commands, commands);
-	rig_hotplug_port(rig, 12, "3:0:0", LUN(0));
-	rig_run(rig, has_a_map_of_two);
-	assert_int_equal(rig_map(rig, NULL)->publications, 1);
+		assert_true(sd_event_run(fixture->event, 20000) >= 0);
+	assert_int_equal(fixture->commands, commands);
+	fixture_hotplug_port(fixture, 12, "3:0:0", LUN(0));
+	fixture_run(fixture, has_a_map_of_two);
+	assert_int_equal(fixture_map(fixture, NULL)->publications, 1);
 }
 
-static void same_serial_number(struct rig *rig)
+static void same_serial_number(struct fixture *fixture)
 {
-	two_ports(rig);
-	rig->units[0].unregistered = true;
+	two_ports(fixture);
+	fixture->luns[0].unregistered = true;
 }
 
-static bool mentions_same_array_option(struct rig *rig, const char *path)
+static bool mentions_same_array_option(struct fixture *fixture, const char *path)
 {
-	return strstr(rig_json_field(manager_describe_paths(rig->manager, NULL, -1), path),
+	return strstr(fixture_json_field(manager_describe_paths(fixture->manager, NULL, -1), path),
 		      "same-array");
 }
 
 static void disks_with_non_unique_wwid_get_no_map_and_a_hint(void **state)
 {
-	struct rig *rig = rig_new_kernel(same_serial_number);
+	struct fixture *fixture = fixture_new_kernel(same_serial_number);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).maps, 0);
-	assert_true(mentions_same_array_option(rig, "/0/last_event") ||
-		    mentions_same_array_option(rig, "/1/last_event"));
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).maps, 0);
+	assert_true(mentions_same_array_option(fixture, "/0/last_event") ||
+		    mentions_same_array_option(fixture, "/1/last_event"));
 }
 
-static bool has_one_path(struct rig *rig)
+static bool has_one_path(struct fixture *fixture)
 {
-	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 1;
+	return fixture_map(fixture, NULL) && fixture_map(fixture, NULL)->path_count == 1;
 }
 
 static void previously_mapped_lun_gets_map_with_one_path(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char name[128];
 
-	rig_run(rig, is_adopted);
-	strcpy(name, rig_map(rig, NULL)->name);
-	rig->sessions[2].luns = 0;
-	rig->events->nexus_luns(rig->manager, 2);
-	rig_run(rig, has_one_path);
-	rig_restart(rig);
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_non_null(rig_map(rig, name));
-	assert_int_equal(rig_map(rig, name)->path_count, 1);
+	fixture_run(fixture, is_adopted);
+	strcpy(name, fixture_map(fixture, NULL)->name);
+	fixture->sessions[2].luns = 0;
+	fixture->events->nexus_luns(fixture->manager, 2);
+	fixture_run(fixture, has_one_path);
+	fixture_restart(fixture);
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_non_null(fixture_map(fixture, name));
+	assert_int_equal(fixture_map(fixture, name)->path_count, 1);
 }
 
-static void include_scsi_debug(struct rig *rig)
+static void include_scsi_debug(struct fixture *fixture)
 {
-	struct config_pattern *pattern = &rig->config->claim.include[0];
+	struct config_pattern *pattern = &fixture->config->claim.include[0];
 
-	two_ports(rig);
+	two_ports(fixture);
 	*pattern = (struct config_pattern){ "*", "*", "scsi_debug" };
-	rig->config->claim.include_count = 1;
+	fixture->config->claim.include_count = 1;
 }
 
 static void included_transport_gets_maps_for_single_disks(void **state)
 {
-	struct rig *rig = rig_new_kernel(include_scsi_debug);
+	struct fixture *fixture = fixture_new_kernel(include_scsi_debug);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).maps, 2);
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).maps, 2);
 }
 
-static void exclude_scsi_debug(struct rig *rig)
+static void exclude_scsi_debug(struct fixture *fixture)
 {
-	struct config_pattern *pattern = &rig->config->claim.exclude[0];
+	struct config_pattern *pattern = &fixture->config->claim.exclude[0];
 
-	two_ports(rig);
+	two_ports(fixture);
 	*pattern = (struct config_pattern){ "*", "*", "scsi_debug" };
-	rig->config->claim.exclude_count = 1;
+	fixture->config->claim.exclude_count = 1;
 }
 
 static void excluded_disks_are_left_alone(void **state)
 {
-	struct rig *rig = rig_new_kernel(exclude_scsi_debug);
+	struct fixture *fixture = fixture_new_kernel(exclude_scsi_debug);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).maps, 0);
-	assert_int_equal(status_of(rig).paths, 3);
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).maps, 0);
+	assert_int_equal(status_of(fixture).paths, 3);
 }
 
-static bool has_five_paths(struct rig *rig)
+static bool has_five_paths(struct fixture *fixture)
 {
-	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 5;
+	return fixture_map(fixture, NULL) && fixture_map(fixture, NULL)->path_count == 5;
 }
 
 static void non_iscsi_disk_joins_iscsi_map_of_same_lun(void **state)
 {
-	struct rig *rig = rig_new_kernel(one_port);
+	struct fixture *fixture = fixture_new_kernel(one_port);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	assert_int_equal(status_of(rig).maps, 0);
-	rig_log_in(rig, NULL);
-	rig_run(rig, has_five_paths);
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).maps, 0);
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_five_paths);
 }
 
 /* ---- hotplug of LUNs and ports ---- */
 
-static bool has_two_maps_of_two(struct rig *rig)
+static bool has_two_maps_of_two(struct fixture *fixture)
 {
-	return status_of(rig).maps_ok == 2 && status_of(rig).paths_usable == 4;
+	return status_of(fixture).maps_ok == 2 && status_of(fixture).paths_usable == 4;
 }
 
-static bool has_three_paths(struct rig *rig)
+static bool has_three_paths(struct fixture *fixture)
 {
-	return status_of(rig).paths == 3;
+	return status_of(fixture).paths == 3;
 }
 
-static bool has_one_session(struct rig *rig)
+static bool has_one_session(struct fixture *fixture)
 {
-	return status_of(rig).sessions == 1;
+	return status_of(fixture).sessions == 1;
 }
 
 static void paths_follow_lun_changes_of_the_port(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_run(rig, is_adopted);
-	rig->sessions[2].luns = LUN(0) | LUN(1);
-	rig->events->nexus_luns(rig->manager, 2);
-	rig_run(rig, has_two_maps_of_two);
-	rig->sessions[2].luns = LUN(1);
-	rig->events->nexus_luns(rig->manager, 2);
-	rig_run(rig, has_three_paths);
-	assert_int_equal(rig->kernel.lun_deletes, 0); /* the disk was already removed */
-	rig->sessions[2].luns = 0;
-	rig->events->nexus_luns(rig->manager, 2);
-	rig_run(rig, has_one_session);
-	assert_int_equal(rig->sessions[2].forgets, 1);
-	assert_int_equal(status_of(rig).maps, 2); /* both have map records by now */
-	rig_hotplug_port(rig, 13, "3:0:0", LUN(0) | LUN(1));
-	rig_run(rig, has_two_maps_of_two);
+	fixture_run(fixture, is_adopted);
+	fixture->sessions[2].luns = LUN(0) | LUN(1);
+	fixture->events->nexus_luns(fixture->manager, 2);
+	fixture_run(fixture, has_two_maps_of_two);
+	fixture->sessions[2].luns = LUN(1);
+	fixture->events->nexus_luns(fixture->manager, 2);
+	fixture_run(fixture, has_three_paths);
+	assert_int_equal(fixture->kernel.lun_deletes, 0); /* the disk was already removed */
+	fixture->sessions[2].luns = 0;
+	fixture->events->nexus_luns(fixture->manager, 2);
+	fixture_run(fixture, has_one_session);
+	assert_int_equal(fixture->sessions[2].forgets, 1);
+	assert_int_equal(status_of(fixture).maps, 2); /* both have map records by now */
+	fixture_hotplug_port(fixture, 13, "3:0:0", LUN(0) | LUN(1));
+	fixture_run(fixture, has_two_maps_of_two);
 }
 
-static bool map_has_both_paths(struct rig *rig)
+static bool map_has_both_paths(struct fixture *fixture)
 {
-	return status_of(rig).maps_ok == 1 && status_of(rig).paths_usable == 2;
+	return status_of(fixture).maps_ok == 1 && status_of(fixture).paths_usable == 2;
 }
 
 static void port_without_luns_is_removed_and_found_again(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_run(rig, is_adopted);
-	rig->sessions[2].luns = 0;
-	rig_lose(rig, 2, PLANE_DOWN_RESET);
-	rig_run(rig, has_one_session);
-	assert_int_equal(rig->sessions[2].forgets, 1);
-	rig_hotplug_port(rig, 13, "3:0:0", LUN(0));
-	rig_run(rig, map_has_both_paths);
-	assert_int_equal(status_of(rig).sessions, 2);
-	assert_int_equal(status_of(rig).paths, 3); /* one is the only path to its LUN */
+	fixture_run(fixture, is_adopted);
+	fixture->sessions[2].luns = 0;
+	fixture_lose(fixture, 2, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_one_session);
+	assert_int_equal(fixture->sessions[2].forgets, 1);
+	fixture_hotplug_port(fixture, 13, "3:0:0", LUN(0));
+	fixture_run(fixture, map_has_both_paths);
+	assert_int_equal(status_of(fixture).sessions, 2);
+	assert_int_equal(status_of(fixture).paths, 3); /* one is the only path to its LUN */
 }
 
 /* ---- iSCSI-only commands ---- */
 
-static void check_port(struct rig *rig, uint32_t session_id, const char *name)
+static void check_port(struct fixture *fixture, uint32_t session_id, const char *name)
 {
-	assert_string_equal(rig_session_field(rig, session_id, "transport"), "scsi_debug");
-	assert_string_equal(rig_session_field(rig, session_id, "target"), name);
-	assert_string_equal(rig_session_field(rig, session_id, "portal"), "");
-	assert_string_equal(rig_session_field(rig, session_id, "state"), "up");
-	assert_string_equal(rig_session_field(rig, session_id, "logins"), "0");
+	assert_string_equal(fixture_session_field(fixture, session_id, "transport"), "scsi_debug");
+	assert_string_equal(fixture_session_field(fixture, session_id, "target"), name);
+	assert_string_equal(fixture_session_field(fixture, session_id, "portal"), "");
+	assert_string_equal(fixture_session_field(fixture, session_id, "state"), "up");
+	assert_string_equal(fixture_session_field(fixture, session_id, "logins"), "0");
 }
 
 static void ports_are_listed_but_refuse_login_and_logout(void **state)
@@ -247,55 +247,57 @@ static void ports_are_listed_but_refuse_login_and_logout(void **state)
 	const struct manager_session_selector by_number = { .has_session = true, .session_id = 1 };
 	const struct manager_session_selector by_name = { .target = "3:0:0" };
 	const struct manager_session_selector all = { .all = true };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	rig_run(rig, is_adopted);
-	check_port(rig, 1, "2:0:0");
-	check_port(rig, 2, "3:0:0");
-	assert_int_equal(manager_logout(rig->manager, &by_number, true, NULL, &fault), -EOPNOTSUPP);
+	fixture_run(fixture, is_adopted);
+	check_port(fixture, 1, "2:0:0");
+	check_port(fixture, 2, "3:0:0");
+	assert_int_equal(manager_logout(fixture->manager, &by_number, true, NULL, &fault),
+			 -EOPNOTSUPP);
 	assert_non_null(strstr(fault.text, "2:0:0"));
 	assert_non_null(strstr(fault.text, "scsi_debug"));
-	assert_int_equal(manager_logout(rig->manager, &by_name, true, NULL, &fault), -EOPNOTSUPP);
+	assert_int_equal(manager_logout(fixture->manager, &by_name, true, NULL, &fault),
+			 -EOPNOTSUPP);
 	assert_non_null(strstr(fault.text, "3:0:0"));
 	/* selects no port */
-	assert_int_equal(manager_logout(rig->manager, &all, true, NULL, &fault), 0);
-	assert_int_equal(manager_session_drop(rig->manager, 1, &fault), -EOPNOTSUPP);
-	assert_int_equal(manager_login(rig->manager, "2:0:0", NULL, 0, NULL, NULL, &fault),
+	assert_int_equal(manager_logout(fixture->manager, &all, true, NULL, &fault), 0);
+	assert_int_equal(manager_session_drop(fixture->manager, 1, &fault), -EOPNOTSUPP);
+	assert_int_equal(manager_login(fixture->manager, "2:0:0", NULL, 0, NULL, NULL, &fault),
 			 -EOPNOTSUPP);
-	assert_int_equal(manager_rescan(rig->manager, &all, &reply, &fault), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 2);
-	assert_int_equal(status_of(rig).paths_usable, 2);
+	assert_int_equal(manager_rescan(fixture->manager, &all, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(status_of(fixture).paths_usable, 2);
 }
 
 static void weights_follow_the_port_over_a_restart(void **state)
 {
 	struct policy_path_setting settings[2];
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
-	struct rig_map *map;
+	struct fixture_map *map;
 
-	rig_run(rig, is_adopted);
-	map = rig_map(rig, NULL);
+	fixture_run(fixture, is_adopted);
+	map = fixture_map(fixture, NULL);
 	for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
 		settings[i] = (struct policy_path_setting){
 			.path_id = map->paths[i].path_id,
 			.weight = map->paths[i].session_id * 10,
 		};
-	if (manager_policy_set(rig->manager, map->name, "weighted-paths", settings, 2, &reply,
+	if (manager_policy_set(fixture->manager, map->name, "weighted-paths", settings, 2, &reply,
 			       &fault) < 0)
 		fail_msg("%s", fault.text);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	rig_restart(rig);
-	rig_run(rig, is_adopted);
-	map = rig_map(rig, NULL);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	fixture_restart(fixture);
+	fixture_run(fixture, is_adopted);
+	map = fixture_map(fixture, NULL);
 	assert_int_equal(map->path_count, 2);
 	for (size_t i = 0; i < map->path_count; i++) /* the ports are found in the same order */
 		assert_int_equal(map->paths[i].weight, map->paths[i].session_id * 10);
@@ -305,51 +307,52 @@ static void weights_follow_the_port_over_a_restart(void **state)
 
 #define MANY 12 /* more than one port probes concurrently */
 
-static void many_luns(struct rig *rig)
+static void many_luns(struct fixture *fixture)
 {
 	for (uint8_t i = 0; i < MANY; i++)
-		rig->units[i] = (struct rig_lun){ .present = true, .naa = i + 1, .blocks = 2048 };
-	rig_port(rig, 11, "2:0:0", LUN(MANY) - 1);
-	rig_port(rig, 12, "3:0:0", LUN(MANY) - 1);
+		fixture->luns[i] =
+			(struct fixture_lun){ .present = true, .naa = i + 1, .blocks = 2048 };
+	fixture_port(fixture, 11, "2:0:0", LUN(MANY) - 1);
+	fixture_port(fixture, 12, "3:0:0", LUN(MANY) - 1);
 }
 
-static bool has_a_map(struct rig *rig)
+static bool has_a_map(struct fixture *fixture)
 {
-	return rig_map(rig, NULL);
+	return fixture_map(fixture, NULL);
 }
 
 static void new_maps_wait_until_all_luns_are_probed(void **state)
 {
-	struct rig *rig = rig_new_kernel(many_luns);
+	struct fixture *fixture = fixture_new_kernel(many_luns);
 
-	*state = rig;
-	rig_run(rig, is_adopted);
-	rig_restart(rig); /* with the records of the maps, as after a reboot */
-	memset(rig->maps, 0, sizeof(rig->maps));
-	rig_run(rig, has_a_map);
-	assert_int_equal(status_of(rig).paths_usable, 2 * MANY);
-	rig_run(rig, is_adopted);
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	fixture_restart(fixture); /* with the records of the maps, as after a reboot */
+	memset(fixture->maps, 0, sizeof(fixture->maps));
+	fixture_run(fixture, has_a_map);
+	assert_int_equal(status_of(fixture).paths_usable, 2 * MANY);
+	fixture_run(fixture, is_adopted);
 	for (size_t i = 0; i < MANY; i++) {
-		assert_int_equal(rig->maps[i].path_count, 2);
-		assert_int_equal(rig->maps[i].publications, 1);
+		assert_int_equal(fixture->maps[i].path_count, 2);
+		assert_int_equal(fixture->maps[i].publications, 1);
 	}
 }
 
-static void add_hanging_port(struct rig *rig)
+static void add_hanging_port(struct fixture *fixture)
 {
-	many_luns(rig);
+	many_luns(fixture);
 	for (uint8_t i = MANY; i < 2 * MANY; i++)
-		rig->units[i] = (struct rig_lun){ .present = true, .silent = true };
-	rig_port(rig, 13, "4:0:0", (LUN(MANY) - 1) << MANY);
+		fixture->luns[i] = (struct fixture_lun){ .present = true, .silent = true };
+	fixture_port(fixture, 13, "4:0:0", (LUN(MANY) - 1) << MANY);
 }
 
 static void new_maps_do_not_wait_for_hung_luns(void **state)
 {
-	struct rig *rig = rig_new_kernel(add_hanging_port);
+	struct fixture *fixture = fixture_new_kernel(add_hanging_port);
 
-	*state = rig;
-	rig_run(rig, has_a_map);
-	assert_int_equal(status_of(rig).paths_usable, 2 * MANY);
+	*state = fixture;
+	fixture_run(fixture, has_a_map);
+	assert_int_equal(status_of(fixture).paths_usable, 2 * MANY);
 }
 
 #define PORT_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_ports, tear_down)

@@ -14,29 +14,29 @@
 
 static size_t path_count(void)
 {
-	const struct rig_map *map = rig_map(reserve->rig, NULL);
+	const struct fixture_map *map = fixture_map(reserve->fixture, NULL);
 
 	return map ? map->path_count : 0;
 }
 
-static bool has_three_paths(struct rig *rig)
+static bool has_three_paths(struct fixture *fixture)
 {
 	return path_count() == 3;
 }
 
-static bool has_four_paths(struct rig *rig)
+static bool has_four_paths(struct fixture *fixture)
 {
 	return path_count() == 4;
 }
 
-static bool session_one_is_back(struct rig *rig)
+static bool session_one_is_back(struct fixture *fixture)
 {
-	return rig->sessions[1].nexus != 0;
+	return fixture->sessions[1].nexus != 0;
 }
 
-static bool is_blocked(struct rig *rig)
+static bool is_blocked(struct fixture *fixture)
 {
-	const struct rig_map *map = rig_map(rig, NULL);
+	const struct fixture_map *map = fixture_map(fixture, NULL);
 
 	return map && map->blocked;
 }
@@ -45,10 +45,10 @@ static bool is_blocked(struct rig *rig)
 
 static void a_path_is_published_when_its_key_is_confirmed(void **state)
 {
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 1), 4);
-	assert_false(is_blocked(reserve->rig));
+	assert_false(is_blocked(reserve->fixture));
 	assert_false(reserve->unconfirmed);
 	assert_false(reserve->stored_late);
 }
@@ -56,15 +56,16 @@ static void a_path_is_published_when_its_key_is_confirmed(void **state)
 /* Another node has reserved the LUN, so no path may be used without a registration. */
 static void log_in_without_joining(void)
 {
-	const uint32_t peer = rig_peer(reserve, 0, rig_node_key(2));
+	const uint32_t peer = fixture_peer(reserve, 0, fixture_node_key(2));
 
-	assert_int_equal(sim_lun_pr_out(&reserve->units[0], peer, SCSI_PR_RESERVE,
-					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, rig_node_key(2), 0),
+	assert_int_equal(sim_lun_pr_out(&reserve->luns[0], peer, SCSI_PR_RESERVE,
+					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, fixture_node_key(2),
+					0),
 			 0);
-	reserve->rig->config->reservation.join = false;
-	rig_restart(reserve->rig);
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, is_blocked);
+	reserve->fixture->config->reservation.join = false;
+	fixture_restart(reserve->fixture);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, is_blocked);
 	assert_int_equal(path_count(), 0);
 	reserve->tables = 0;
 }
@@ -72,23 +73,23 @@ static void log_in_without_joining(void)
 static void join_publishes_all_paths_in_one_table(void **state)
 {
 	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 
 	log_in_without_joining();
-	run_reservation_request(&join, &answer);
-	assert_int_equal(answer.code, 0);
-	while (sd_event_run(reserve->rig->event, 0) > 0)
+	run_reservation_request(&join, &result);
+	assert_int_equal(result.code, 0);
+	while (sd_event_run(reserve->fixture->event, 0) > 0)
 		;
 	assert_int_equal(path_count(), 4); /* immediately, without waiting for a timeout */
 	assert_int_equal(reserve->tables, 1);
 }
 
-static bool has_one_path(struct rig *rig)
+static bool has_one_path(struct fixture *fixture)
 {
 	return path_count() == 1;
 }
 
-static bool one_has_joined(struct rig *rig)
+static bool one_has_joined(struct fixture *fixture)
 {
 	return registrations(0, 1) == 1;
 }
@@ -96,65 +97,66 @@ static bool one_has_joined(struct rig *rig)
 static void a_new_map_does_not_wait_for_a_path_that_hangs(void **state)
 {
 	const struct manager_reservation_request join = { .order.verb = DSM_RESERVATION_JOIN };
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
 	log_in_without_joining();
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, &reply, NULL), 0);
-	rig_run(reserve->rig, one_has_joined);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, &reply, NULL),
+			 0);
+	fixture_run(reserve->fixture, one_has_joined);
 	reserve->hold = true;
-	rig_run(reserve->rig, has_one_path);
-	rig_reserve_resume(reserve);
-	rig_run(reserve->rig, has_four_paths);
+	fixture_run(reserve->fixture, has_one_path);
+	fixture_reserve_resume(reserve);
+	fixture_run(reserve->fixture, has_four_paths);
 }
 
 static void reconnected_path_waits_for_its_key(void **state)
 {
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 
-	reserve->units[0].quirks = SIM_TGT;
-	rig_log_in(rig, NULL);
-	rig_run(rig, has_four_paths);
+	reserve->luns[0].quirks = SIM_TGT;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_four_paths);
 	reserve->hold = true;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_three_paths);
-	rig_run(rig, session_one_is_back);
-	rig_run(rig, is_held);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_three_paths);
+	fixture_run(fixture, session_one_is_back);
+	fixture_run(fixture, is_held);
 	run_event_loop_ms(100);
 	assert_int_equal(path_count(), 3);
-	rig_reserve_resume(reserve);
-	rig_run(rig, has_four_paths);
+	fixture_reserve_resume(reserve);
+	fixture_run(fixture, has_four_paths);
 	assert_false(reserve->unconfirmed);
 }
 
 /* The session reconnected while the path was disabled, so its earlier registration may be gone. */
 static void a_reinstated_path_waits_for_its_key(void **state)
 {
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 	uint32_t path_id;
 
-	reserve->units[0].quirks = SIM_TGT;
-	rig_log_in(rig, NULL);
-	rig_run(rig, has_four_paths);
-	path_id = rig_map_path(rig_map(rig, NULL), 1)->path_id;
-	assert_int_equal(manager_path_fail(rig->manager, path_id, false, NULL), 0);
-	rig_run(rig, has_three_paths);
+	reserve->luns[0].quirks = SIM_TGT;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_four_paths);
+	path_id = fixture_map_path(fixture_map(fixture, NULL), 1)->path_id;
+	assert_int_equal(manager_path_fail(fixture->manager, path_id, false, NULL), 0);
+	fixture_run(fixture, has_three_paths);
 	reserve->hold = true;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_back);
-	assert_int_equal(manager_path_reinstate(rig->manager, path_id, NULL), 0);
-	rig_run(rig, is_held);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_back);
+	assert_int_equal(manager_path_reinstate(fixture->manager, path_id, NULL), 0);
+	fixture_run(fixture, is_held);
 	run_event_loop_ms(100);
 	assert_int_equal(path_count(), 3);
-	rig_reserve_resume(reserve);
-	rig_run(rig, has_four_paths);
+	fixture_reserve_resume(reserve);
+	fixture_run(fixture, has_four_paths);
 	assert_false(reserve->unconfirmed);
 }
 
 static void lun_with_foreign_key_is_not_joined(void **state)
 {
-	rig_peer(reserve, 0, FOREIGN_KEY);
-	rig_log_in(reserve->rig, NULL);
+	fixture_peer(reserve, 0, FOREIGN_KEY);
+	fixture_log_in(reserve->fixture, NULL);
 	run_event_loop_ms(200);
 	assert_int_equal(path_count(), 0);
 	assert_int_equal(reserve->changes, 0);
@@ -168,31 +170,32 @@ static void get_fenced_by_peer(void)
 {
 	uint32_t peer;
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
-	peer = rig_peer(reserve, 0, rig_node_key(2));
-	assert_int_equal(sim_lun_pr_out(&reserve->units[0], peer, SCSI_PR_PREEMPT_AND_ABORT,
-					reserve->units[0].type, rig_node_key(2), rig_node_key(1)),
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	peer = fixture_peer(reserve, 0, fixture_node_key(2));
+	assert_int_equal(sim_lun_pr_out(&reserve->luns[0], peer, SCSI_PR_PREEMPT_AND_ABORT,
+					reserve->luns[0].type, fixture_node_key(2),
+					fixture_node_key(1)),
 			 0);
-	rig_run(reserve->rig, is_blocked);
+	fixture_run(reserve->fixture, is_blocked);
 }
 
 static void fenced_node_stays_blocked_after_reconnect(void **state)
 {
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 	struct manager_status status;
 
 	get_fenced_by_peer();
-	manager_status(rig->manager, &status);
+	manager_status(fixture->manager, &status);
 	assert_int_equal(status.maps_fenced, 1);
 	assert_string_equal(status.fenced_by, "node 2");
 	assert_true(has_event_text("key was preempted by node 2"));
 	assert_int_equal(path_count(), 0);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_back);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_back);
 	run_event_loop_ms(200);
 	assert_int_equal(path_count(), 0);
-	assert_true(is_blocked(rig));
+	assert_true(is_blocked(fixture));
 	assert_int_equal(registrations(0, 1), 0);
 }
 
@@ -202,15 +205,15 @@ static void fenced_node_stays_blocked_after_restart(void **state)
 	struct manager_status after;
 
 	get_fenced_by_peer();
-	manager_status(reserve->rig->manager, &before);
+	manager_status(reserve->fixture->manager, &before);
 	assert_true(before.fenced_us > 0);
-	rig_restart(reserve->rig);
+	fixture_restart(reserve->fixture);
 	log_in_again();
-	rig_run(reserve->rig, is_blocked);
+	fixture_run(reserve->fixture, is_blocked);
 	run_event_loop_ms(100);
 	assert_int_equal(path_count(), 0);
 	assert_int_equal(registrations(0, 1), 0);
-	manager_status(reserve->rig->manager, &after);
+	manager_status(reserve->fixture->manager, &after);
 	assert_true(after.fenced_us == before.fenced_us);
 	assert_string_equal(after.fenced_by, "node 2");
 }
@@ -226,24 +229,24 @@ static void without_a_key_one_path_is_used_at_a_time(void **state)
 {
 	unsigned int warnings = 0;
 
-	reserve->rig->config->reservation.cluster_id = 0;
-	rig_restart(reserve->rig);
-	rig_log_in(reserve->rig, NULL);
-	assert_string_equal(rig_map(reserve->rig, NULL)->policy, "failover");
+	reserve->fixture->config->reservation.cluster_id = 0;
+	fixture_restart(reserve->fixture);
+	fixture_log_in(reserve->fixture, NULL);
+	assert_string_equal(fixture_map(reserve->fixture, NULL)->policy, "failover");
 	assert_true(has_event_text(
 		"policy restricted to failover: persistent reservations are configured, but this node has "
 		"no key: set cluster-id and node-id; if the map needs no reservations, set reservation = no in [map]"));
-	manager_visit_refusals(reserve->rig->manager, 1, count_refusal, &warnings);
+	manager_visit_refusals(reserve->fixture->manager, 1, count_refusal, &warnings);
 	assert_int_equal(warnings, 1);
 	assert_int_equal(reserve->changes, 0);
 }
 
 static void without_reservations_one_path_is_used_at_a_time(void **state)
 {
-	reserve->units[0].quirks = SIM_NO_RESERVATIONS;
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
-	assert_string_equal(rig_map(reserve->rig, NULL)->policy, "failover");
+	reserve->luns[0].quirks = SIM_NO_RESERVATIONS;
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	assert_string_equal(fixture_map(reserve->fixture, NULL)->policy, "failover");
 	assert_true(has_event_text(
 		"policy restricted to failover: persistent reservations are configured, but the LUN "
 		"does not support persistent reservations"));
@@ -251,11 +254,11 @@ static void without_reservations_one_path_is_used_at_a_time(void **state)
 
 static void reason_for_not_using_reservations_is_reported(void **state)
 {
-	struct config *config = reserve->rig->config;
+	struct config *config = reserve->fixture->config;
 
 	config->reservation.cluster_id = 0;
-	rig_restart(reserve->rig);
-	rig_log_in(reserve->rig, NULL);
+	fixture_restart(reserve->fixture);
+	fixture_log_in(reserve->fixture, NULL);
 	assert_string_equal(reservation_field(NULL, "/0/reason"),
 			    "this node has no key: set cluster-id and node-id");
 	config->map.reservation = CONFIG_PROTECTION_NO;
@@ -284,16 +287,16 @@ static void keys_are_reported_with_their_owners(void **state)
 	};
 	struct manager *manager;
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
 	run_event_loop_ms(100);
-	manager = reserve->rig->manager;
+	manager = reserve->fixture->manager;
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (strcmp(reservation_field(NULL, rows[i].path), rows[i].text) != 0)
 			fail_msg("%s is \"%s\"", rows[i].path,
 				 reservation_field(NULL, rows[i].path));
-	assert_int_equal(rig_check_interface("ListReservations", 0,
-					     manager_describe_reservations(manager, NULL)),
+	assert_int_equal(fixture_check_interface("ListReservations", 0,
+						 manager_describe_reservations(manager, NULL)),
 			 1);
 }
 
@@ -302,12 +305,12 @@ static void interface_lists_every_reservation_state(void **state)
 	for (int each = 0; each <= DSM_RESERVATION_STATE_SPLIT; each++) {
 		const char *name = reservation_state_name((enum dsm_reservation_state)each);
 
-		if (!rig_interface_has_value("ListReservations", "state", name))
+		if (!fixture_interface_has_value("ListReservations", "state", name))
 			fail_msg("the interface description does not list state %s", name);
 	}
 }
 
-static bool has_no_key(struct rig *rig)
+static bool has_no_key(struct fixture *fixture)
 {
 	return registrations(0, 1) == 0;
 }
@@ -315,28 +318,28 @@ static bool has_no_key(struct rig *rig)
 static void leave_works_after_reservations_are_disabled(void **state)
 {
 	const struct manager_reservation_request join = { .order.verb = DSM_RESERVATION_JOIN };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
-	reserve->rig->config->reservation.use = false;
-	rig_restart(reserve->rig);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	reserve->fixture->config->reservation.use = false;
+	fixture_restart(reserve->fixture);
 	log_in_again();
-	rig_run(reserve->rig, has_four_paths);
+	fixture_run(reserve->fixture, has_four_paths);
 	run_event_loop_ms(100);
 	assert_int_equal(registrations(0, 1), 4);
 	assert_non_null(strstr(reservation_field(NULL, "/0/reason"),
 			       "still registered; run `pathctl pr leave`"));
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, NULL, NULL),
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
 	reserve->tables = 0;
 	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
-				&answer);
-	assert_int_equal(manager_reservation_change(reserve->rig->manager, &join, NULL, NULL),
+				&result);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 1);
-	rig_run(reserve->rig, has_no_key);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 1);
+	fixture_run(reserve->fixture, has_no_key);
 	run_event_loop_ms(100);
 	assert_int_equal(path_count(), 4);
 	assert_int_equal(reserve->tables, 0); /* I/O was not interrupted */
@@ -350,19 +353,19 @@ static void leave_works_after_reservations_are_disabled(void **state)
 static void new_node_id_takes_effect_only_on_rekey(void **state)
 {
 	const struct dsm_reservation_request rekey = { .verb = DSM_RESERVATION_REKEY };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
-	reserve->rig->config->reservation.node_id = 7;
-	manager_reconfigure(reserve->rig->manager, reserve->rig->config);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	reserve->fixture->config->reservation.node_id = 7;
+	manager_reconfigure(reserve->fixture->manager, reserve->fixture->config);
 	run_event_loop_ms(200);
-	assert_true(count_events_of(reserve->rig, EVENT_RESERVATION_KEY_CHANGED) > 0);
+	assert_true(count_events_of(reserve->fixture, EVENT_RESERVATION_KEY_CHANGED) > 0);
 	assert_int_equal(registrations(0, 1), 4);
 	assert_int_equal(registrations(0, 7), 0);
 	assert_int_equal(path_count(), 4);
-	run_reservation_request(&rekey, &answer);
-	assert_int_equal(answer.code, 0);
+	run_reservation_request(&rekey, &result);
+	assert_int_equal(result.code, 0);
 	assert_int_equal(registrations(0, 1), 0);
 	assert_int_equal(registrations(0, 7), 4);
 }
@@ -371,7 +374,7 @@ static _Atomic uint16_t corosync_node; /* read in a thread; 0: no response */
 
 static int query_corosync(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault)
 {
-	*cluster_id = RIG_CLUSTER;
+	*cluster_id = FIXTURE_CLUSTER;
 	*node_id = corosync_node;
 	return corosync_node ? 0 : fault_set(fault, -EAGAIN, "corosync does not answer");
 }
@@ -380,16 +383,16 @@ static uint16_t node_id(void)
 {
 	struct manager_node_ids ids;
 
-	manager_node_ids(reserve->rig->manager, &ids);
+	manager_node_ids(reserve->fixture->manager, &ids);
 	return ids.node_id;
 }
 
-static bool is_node_three(struct rig *rig)
+static bool is_node_three(struct fixture *fixture)
 {
 	return node_id() == 3;
 }
 
-static bool is_node_four(struct rig *rig)
+static bool is_node_four(struct fixture *fixture)
 {
 	return node_id() == 4;
 }
@@ -397,35 +400,35 @@ static bool is_node_four(struct rig *rig)
 static void restart_with_corosync(uint16_t node)
 {
 	corosync_node = node;
-	rig_restart(reserve->rig);
+	fixture_restart(reserve->fixture);
 }
 
 static void ids_are_read_from_corosync(void **state)
 {
-	struct config_reservation *config = &reserve->rig->config->reservation;
+	struct config_reservation *config = &reserve->fixture->config->reservation;
 	struct manager_node_ids ids;
 
 	config->cluster_id = 0;
 	config->node_id = 0;
 	config->ids_from = CONFIG_IDS_COROSYNC;
-	reserve->rig->read_cluster_ids = query_corosync;
+	reserve->fixture->read_cluster_ids = query_corosync;
 	restart_with_corosync(3);
-	rig_run(reserve->rig, is_node_three);
-	manager_node_ids(reserve->rig->manager, &ids);
+	fixture_run(reserve->fixture, is_node_three);
+	manager_node_ids(reserve->fixture->manager, &ids);
 	assert_int_equal(ids.source, MANAGER_IDS_COROSYNC);
-	assert_int_equal(manager_node_set_ids(reserve->rig->manager, 0, 5, NULL, NULL), -EPERM);
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
+	assert_int_equal(manager_node_set_ids(reserve->fixture->manager, 0, 5, NULL, NULL), -EPERM);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 3), 4);
 
 	restart_with_corosync(0); /* corosync is not up yet: the last known ids apply */
 	assert_int_equal(node_id(), 3);
 
 	restart_with_corosync(4);
-	rig_run(reserve->rig, is_node_four);
-	assert_true(count_events_of(reserve->rig, EVENT_RESERVATION_KEY_CHANGED) > 0);
+	fixture_run(reserve->fixture, is_node_four);
+	assert_true(count_events_of(reserve->fixture, EVENT_RESERVATION_KEY_CHANGED) > 0);
 	log_in_again();
-	rig_run(reserve->rig, has_four_paths);
+	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 3), 4);
 	assert_int_equal(registrations(0, 4), 0);
 }
@@ -434,32 +437,32 @@ static void ids_are_read_from_corosync(void **state)
 
 struct scsi_result {
 	bool done;
-	uint32_t answer; /* SCSI status, or sense key, ASC and ASCQ */
+	uint32_t response; /* SCSI status, or sense key, ASC and ASCQ */
 };
 
-static void on_scsi_done(void *owner, const struct manager_scsi_response *answer,
+static void on_scsi_done(void *owner, const struct manager_scsi_response *response,
 			 const struct fault *fault)
 {
 	struct scsi_result *scsi_result = owner;
 
 	assert_null(fault);
 	scsi_result->done = true;
-	scsi_result->answer = answer->status;
-	if (answer->status == SCSI_CHECK_CONDITION)
-		scsi_result->answer = (uint32_t)answer->sense[2] << 16 |
-				      get_be16(answer->sense + 12);
+	scsi_result->response = response->status;
+	if (response->status == SCSI_CHECK_CONDITION)
+		scsi_result->response = (uint32_t)response->sense[2] << 16 |
+					get_be16(response->sense + 12);
 }
 
 static int send_cdb(uint8_t opcode, size_t length, struct scsi_result *scsi_result)
 {
 	const struct manager_scsi_command command = {
-		.map = rig_map(reserve->rig, NULL)->name,
+		.map = fixture_map(reserve->fixture, NULL)->name,
 		.cdb = { opcode },
 		.cdb_length = length,
 	};
 
 	*scsi_result = (struct scsi_result){ 0 };
-	return manager_scsi(reserve->rig->manager, &command, on_scsi_done, scsi_result, NULL);
+	return manager_scsi(reserve->fixture->manager, &command, on_scsi_done, scsi_result, NULL);
 }
 
 static uint32_t run_cdb(uint8_t opcode, size_t length)
@@ -468,16 +471,16 @@ static uint32_t run_cdb(uint8_t opcode, size_t length)
 
 	assert_int_equal(send_cdb(opcode, length, &scsi_result), 0);
 	while (!scsi_result.done)
-		assert_true(sd_event_run(reserve->rig->event, 10000) >= 0);
-	return scsi_result.answer;
+		assert_true(sd_event_run(reserve->fixture->event, 10000) >= 0);
+	return scsi_result.response;
 }
 
 static void map_with_reservations_rejects_pr_pass_through(void **state)
 {
 	struct scsi_result scsi_result;
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(run_cdb(SCSI_TEST_UNIT_READY, 6), SCSI_GOOD);
 	assert_int_equal(run_cdb(SCSI_PERSISTENT_RESERVE_IN, 10), 0x052400);
 	assert_int_equal(run_cdb(SCSI_PERSISTENT_RESERVE_OUT, 10), 0x052400);
@@ -487,9 +490,9 @@ static void map_with_reservations_rejects_pr_pass_through(void **state)
 
 static void log_in_for_scsi2(void)
 {
-	reserve->rig->config->map.reservation = CONFIG_PROTECTION_SCSI2;
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
+	reserve->fixture->config->map.reservation = CONFIG_PROTECTION_SCSI2;
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 1), 0);
 }
 
@@ -497,12 +500,12 @@ static void a_scsi2_owner_has_all_its_paths(void **state)
 {
 	log_in_for_scsi2();
 	assert_int_equal(run_cdb(0x16, 6), SCSI_GOOD);
-	rig_run(reserve->rig, has_four_paths);
+	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 1), 4);
-	assert_int_equal(reserve->units[0].type, SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS);
+	assert_int_equal(reserve->luns[0].type, SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS);
 	assert_int_equal(run_cdb(0x17, 6), SCSI_GOOD);
 	assert_int_equal(registrations(0, 1), 0);
-	rig_run(reserve->rig, has_four_paths);
+	fixture_run(reserve->fixture, has_four_paths);
 }
 
 /* While it is registered, this node could write although the other node owns the LUN. */
@@ -514,21 +517,22 @@ static void loser_of_scsi2_reserve_race_never_has_a_path(void **state)
 	log_in_for_scsi2();
 	reserve->hold = true;
 	assert_int_equal(send_cdb(0x16, 6, &scsi_result), 0);
-	rig_run(reserve->rig, is_held);
-	peer = rig_peer(reserve, 0, rig_node_key(2));
-	assert_int_equal(sim_lun_pr_out(&reserve->units[0], peer, SCSI_PR_RESERVE,
-					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, rig_node_key(2), 0),
+	fixture_run(reserve->fixture, is_held);
+	peer = fixture_peer(reserve, 0, fixture_node_key(2));
+	assert_int_equal(sim_lun_pr_out(&reserve->luns[0], peer, SCSI_PR_RESERVE,
+					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, fixture_node_key(2),
+					0),
 			 0);
 	run_event_loop_ms(50);
 	assert_int_equal(path_count(), 0);
-	rig_reserve_resume(reserve);
+	fixture_reserve_resume(reserve);
 	while (!scsi_result.done) {
-		assert_true(sd_event_run(reserve->rig->event, 10000) >= 0);
+		assert_true(sd_event_run(reserve->fixture->event, 10000) >= 0);
 		assert_int_equal(path_count(), 0);
 	}
-	assert_int_equal(scsi_result.answer, SCSI_RESERVATION_CONFLICT);
+	assert_int_equal(scsi_result.response, SCSI_RESERVATION_CONFLICT);
 	assert_int_equal(registrations(0, 1), 0);
-	rig_run(reserve->rig, is_blocked);
+	fixture_run(reserve->fixture, is_blocked);
 }
 
 /* ---- logout, restart and detach ---- */
@@ -536,23 +540,23 @@ static void loser_of_scsi2_reserve_race_never_has_a_path(void **state)
 static void path_can_be_removed_with_pr_out_in_flight(void **state)
 {
 	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
-	struct rig *rig = reserve->rig;
+	struct fixture *fixture = reserve->fixture;
 
-	rig_log_in(rig, NULL);
-	rig_run(rig, has_four_paths);
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_four_paths);
 	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
-				&(struct rig_command_result){ 0 });
+				&(struct fixture_command_result){ 0 });
 	reserve->hold = true;
-	assert_int_equal(manager_reservation_change(rig->manager,
+	assert_int_equal(manager_reservation_change(fixture->manager,
 						    &(struct manager_reservation_request){
 							    .order.verb = DSM_RESERVATION_JOIN },
 						    NULL, NULL),
 			 0);
-	rig_run(rig, is_held);
-	assert_int_equal(manager_logout(rig->manager, &which, true, NULL, NULL), 0);
+	fixture_run(fixture, is_held);
+	assert_int_equal(manager_logout(fixture->manager, &which, true, NULL, NULL), 0);
 	run_event_loop_ms(50);
-	rig_reserve_resume(reserve);
-	rig_run(rig, has_three_paths);
+	fixture_reserve_resume(reserve);
+	fixture_run(fixture, has_three_paths);
 	assert_int_equal(registrations(0, 1), 3);
 	assert_false(reserve->unconfirmed);
 }
@@ -566,18 +570,18 @@ static void unconfirmed_registration_state_is_stored(void **state)
 				   .key = 1,
 				   .confirmed = true,
 				   .boot = "boot",
-				   .doubts = 2,
-				   .calm = UINT32_MAX,
+				   .unconfirmed = 2,
+				   .confirmed_offset = UINT32_MAX,
 				   .anchor_port = UINT64_MAX } },
 	};
 	struct store_image image = { 0 };
 
-	rig_store(reserve->rig, &put);
-	assert_int_equal(store_load(reserve->rig->store, &image, NULL), 0);
+	fixture_store(reserve->fixture, &put);
+	assert_int_equal(store_load(reserve->fixture->store, &image, NULL), 0);
 	assert_int_equal(image.reservation_count, 1);
 	assert_string_equal(image.reservations[0].record.boot, "boot");
-	assert_int_equal(image.reservations[0].record.doubts, 2);
-	assert_int_equal(image.reservations[0].record.calm, UINT32_MAX);
+	assert_int_equal(image.reservations[0].record.unconfirmed, 2);
+	assert_int_equal(image.reservations[0].record.confirmed_offset, UINT32_MAX);
 	assert_int_equal(image.reservations[0].record.anchor_port, UINT64_MAX);
 	store_image_free(&image);
 }
@@ -585,21 +589,21 @@ static void unconfirmed_registration_state_is_stored(void **state)
 /* The next user of the LUN could not write to it and would not know why. */
 static void detach_reports_the_remaining_registration(void **state)
 {
-	const struct manager_lun unit = { .target = RIG_TARGET, .lun = 0 };
+	const struct manager_lun lun = { .target = FIXTURE_TARGET, .lun = 0 };
 	char key[20];
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
-	assert_int_equal(manager_lun_detach(reserve->rig->manager, &unit, false, 60000, &reply,
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	assert_int_equal(manager_lun_detach(reserve->fixture->manager, &lun, false, 60000, &reply,
 					    NULL),
 			 0);
-	rig_wait(reserve->rig, &answer);
-	assert_int_equal(answer.code, 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
 	assert_int_equal(registrations(0, 1), 4);
-	snprintf(key, sizeof(key), "%016llx", (unsigned long long)rig_node_key(1));
-	assert_non_null(strstr(answer.last_detail, key));
+	snprintf(key, sizeof(key), "%016llx", (unsigned long long)fixture_node_key(1));
+	assert_non_null(strstr(result.last_detail, key));
 }
 
 static bool is_never_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
@@ -609,17 +613,18 @@ static bool is_never_gone(struct plane *plane, uint32_t session_id, uint64_t lun
 
 static void timed_out_detach_reports_remaining_registration(void **state)
 {
-	const struct manager_lun unit = { .target = RIG_TARGET, .lun = 0 };
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	const struct manager_lun lun = { .target = FIXTURE_TARGET, .lun = 0 };
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 
-	rig_log_in(reserve->rig, NULL);
-	rig_run(reserve->rig, has_four_paths);
-	reserve->rig->ops.lun_is_gone = is_never_gone;
-	assert_int_equal(manager_lun_detach(reserve->rig->manager, &unit, false, 100, &reply, NULL),
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	reserve->fixture->ops.lun_is_gone = is_never_gone;
+	assert_int_equal(manager_lun_detach(reserve->fixture->manager, &lun, false, 100, &reply,
+					    NULL),
 			 0);
-	rig_wait(reserve->rig, &answer);
-	assert_int_equal(answer.code, -ETIMEDOUT);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, -ETIMEDOUT);
 	assert_true(has_event_text("is still registered on the LUN"));
 }
 

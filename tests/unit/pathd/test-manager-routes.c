@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Tests of the routes to a target: sessions bound to interfaces, and portals that this host cannot
- * reach. The rig's portals are on the loopback interface.
+ * reach. The fixture's portals are on the loopback interface.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -32,39 +32,40 @@ static const struct manager_login_options bound_to_both = {
 	.from_count = 2,
 };
 
-static struct rig_command_result log_in(struct rig *rig,
-					const struct manager_login_options *options)
+static struct fixture_command_result log_in(struct fixture *fixture,
+					    const struct manager_login_options *options)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, options, &reply, NULL),
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, options, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	return answer;
+	fixture_wait(fixture, &result);
+	return result;
 }
 
 static const struct manager_login_options persistent = { .persistent = true };
 
-/* Add the target with the rig's first portal and, unless it is NULL, the portal @other. */
-static void add_portals(struct rig *rig, const char *other)
+/* Add the target with the fixture's first portal and, unless it is NULL, the portal @other. */
+static void add_portals(struct fixture *fixture, const char *other)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	const struct manager_login_options transient = { .transient = true };
 	char text[32];
-	const char *names[] = { rig_portal_name(rig, 0, text), other };
+	const char *names[] = { fixture_portal_name(fixture, 0, text), other };
 
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, names, other ? 2 : 1,
+	assert_int_equal(manager_target_add(fixture->manager, FIXTURE_TARGET, names, other ? 2 : 1,
 					    other ? &transient : NULL, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
 }
 
 /** Summary of the sessions that are bound to interface ->from ("": the unbound ones). */
 struct bound_count {
-	struct rig *rig;
+	struct fixture *fixture;
 	const char *from;
 	size_t sessions;
 	size_t up;
@@ -80,132 +81,134 @@ static void count_bound(void *owner, const struct manager_session_view *view)
 		return;
 	count->sessions++;
 	count->up += view->state == MANAGER_SESSION_UP;
-	strcpy(count->isid, rig_session_field(count->rig, view->id, "isid"));
+	strcpy(count->isid, fixture_session_field(count->fixture, view->id, "isid"));
 	snprintf(count->error, sizeof(count->error), "%s", view->last_error);
 	if (view->state == MANAGER_SESSION_UP)
-		assert_string_equal(rig_session_field(count->rig, view->id, "interface"), "lo");
+		assert_string_equal(fixture_session_field(count->fixture, view->id, "interface"),
+				    "lo");
 	if (view->state == MANAGER_SESSION_WAITING)
-		assert_string_equal(rig_session_field(count->rig, view->id, "interface"), "");
+		assert_string_equal(fixture_session_field(count->fixture, view->id, "interface"),
+				    "");
 }
 
-static struct bound_count bound_to(struct rig *rig, const char *from)
+static struct bound_count bound_to(struct fixture *fixture, const char *from)
 {
-	struct bound_count count = { .rig = rig, .from = from };
+	struct bound_count count = { .fixture = fixture, .from = from };
 
-	manager_visit_sessions(rig->manager, count_bound, &count);
+	manager_visit_sessions(fixture->manager, count_bound, &count);
 	return count;
 }
 
-static bool has_one_up(struct rig *rig)
+static bool has_one_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 1;
+	return status_of(fixture).sessions_up == 1;
 }
 
-static bool reports_missing_interface(struct rig *rig)
+static bool reports_missing_interface(struct fixture *fixture)
 {
-	return strstr(bound_to(rig, MISSING).error, MISSING);
+	return strstr(bound_to(fixture, MISSING).error, MISSING);
 }
 
-static bool has_none_up(struct rig *rig)
+static bool has_none_up(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 0;
+	return status_of(fixture).sessions_up == 0;
 }
 
 static void each_interface_has_a_session(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct bound_count before;
 	struct bound_count missing;
 
-	add_portals(rig, NULL);
-	answer = log_in(rig, &bound_to_both);
-	assert_int_equal(answer.parts, 2);
-	assert_int_equal(answer.failed_parts, 1);
-	assert_int_equal(answer.cause, CAUSE_INTERFACE_NOT_FOUND);
-	assert_non_null(strstr(answer.text, MISSING));
-	before = bound_to(rig, "lo");
-	missing = bound_to(rig, MISSING);
+	add_portals(fixture, NULL);
+	result = log_in(fixture, &bound_to_both);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(result.failed_parts, 1);
+	assert_int_equal(result.cause, CAUSE_INTERFACE_NOT_FOUND);
+	assert_non_null(strstr(result.text, MISSING));
+	before = bound_to(fixture, "lo");
+	missing = bound_to(fixture, MISSING);
 	assert_int_equal(before.up, 1);
 	assert_int_equal(missing.sessions, 1);
 	assert_int_equal(missing.up, 0);
 	assert_string_not_equal(before.isid, missing.isid);
 
 	/* After a restart, each session keeps its interface and its ISID. */
-	rig_restart(rig);
-	rig_run(rig, has_one_up);
-	rig_run(rig, reports_missing_interface);
-	assert_string_equal(bound_to(rig, "lo").isid, before.isid);
-	assert_string_equal(bound_to(rig, MISSING).isid, missing.isid);
-	assert_int_equal(bound_to(rig, MISSING).up, 0);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, reports_missing_interface);
+	assert_string_equal(bound_to(fixture, "lo").isid, before.isid);
+	assert_string_equal(bound_to(fixture, MISSING).isid, missing.isid);
+	assert_int_equal(bound_to(fixture, MISSING).up, 0);
 }
 
-static void remove_persistent(struct rig *rig, const char *from)
+static void remove_persistent(struct fixture *fixture, const char *from)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
 
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET,
-						   rig_portal_name(rig, 0, text), from, &reply,
-						   NULL),
+	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET,
+						   fixture_portal_name(fixture, 0, text), from,
+						   &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
+	fixture_wait(fixture, &result);
 }
 
 static void persistent_login_is_removed_per_interface(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	add_portals(rig, NULL);
-	log_in(rig, &bound_to_both);
-	assert_int_equal(status_of(rig).persistents, 2);
-	remove_persistent(rig, MISSING);
-	assert_int_equal(status_of(rig).persistents, 1);
-	remove_persistent(rig, MISSING);
-	assert_int_equal(status_of(rig).persistents, 1);
-	remove_persistent(rig, "lo");
-	assert_int_equal(status_of(rig).persistents, 0);
+	add_portals(fixture, NULL);
+	log_in(fixture, &bound_to_both);
+	assert_int_equal(status_of(fixture).persistents, 2);
+	remove_persistent(fixture, MISSING);
+	assert_int_equal(status_of(fixture).persistents, 1);
+	remove_persistent(fixture, MISSING);
+	assert_int_equal(status_of(fixture).persistents, 1);
+	remove_persistent(fixture, "lo");
+	assert_int_equal(status_of(fixture).persistents, 0);
 }
 
 static void login_without_interfaces_uses_the_stored_ones(void **state)
 {
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	add_portals(rig, NULL);
-	log_in(rig, &bound_to_both);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(status_of(rig).sessions, 0);
-	answer = log_in(rig, NULL);
-	assert_int_equal(answer.parts, 2);
-	assert_int_equal(answer.cause, CAUSE_INTERFACE_NOT_FOUND);
-	assert_non_null(strstr(answer.text, MISSING));
-	assert_int_equal(bound_to(rig, "lo").up, 1);
-	assert_int_equal(bound_to(rig, "").sessions, 0);
+	add_portals(fixture, NULL);
+	log_in(fixture, &bound_to_both);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).sessions, 0);
+	result = log_in(fixture, NULL);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(result.cause, CAUSE_INTERFACE_NOT_FOUND);
+	assert_non_null(strstr(result.text, MISSING));
+	assert_int_equal(bound_to(fixture, "lo").up, 1);
+	assert_int_equal(bound_to(fixture, "").sessions, 0);
 }
 
 /* The session already uses that interface, so it is not disconnected. */
 static void unbound_session_is_bound_without_reconnect(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct bound_count before;
 
-	add_portals(rig, NULL);
-	log_in(rig, &persistent);
-	before = bound_to(rig, "");
+	add_portals(fixture, NULL);
+	log_in(fixture, &persistent);
+	before = bound_to(fixture, "");
 	assert_int_equal(before.up, 1);
-	assert_int_equal(log_in(rig, &bound).code, 0);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(rig->portals[0].logins, 1);
-	assert_int_equal(bound_to(rig, "lo").up, 1);
-	rig_restart(rig);
-	rig_run(rig, has_one_up);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_string_equal(bound_to(rig, "lo").isid, before.isid);
+	assert_int_equal(log_in(fixture, &bound).code, 0);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(fixture->portals[0].logins, 1);
+	assert_int_equal(bound_to(fixture, "lo").up, 1);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_string_equal(bound_to(fixture, "lo").isid, before.isid);
 }
 
 /* Otherwise both sessions would permanently use the same interface. */
@@ -217,31 +220,31 @@ static void lost_unbound_session_stays_unbound(void **state)
 		.from = missing,
 		.from_count = 1,
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	add_portals(rig, NULL);
-	log_in(rig, &persistent);
-	log_in(rig, &bound_elsewhere);
-	assert_int_equal(status_of(rig).sessions, 2);
-	rig->portals[0].behavior = RIG_REFUSES;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_none_up);
-	log_in(rig, NULL);
-	assert_int_equal(status_of(rig).sessions, 2);
-	assert_int_equal(bound_to(rig, "").sessions, 1);
-	assert_int_equal(bound_to(rig, MISSING).sessions, 1);
+	add_portals(fixture, NULL);
+	log_in(fixture, &persistent);
+	log_in(fixture, &bound_elsewhere);
+	assert_int_equal(status_of(fixture).sessions, 2);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_none_up);
+	log_in(fixture, NULL);
+	assert_int_equal(status_of(fixture).sessions, 2);
+	assert_int_equal(bound_to(fixture, "").sessions, 1);
+	assert_int_equal(bound_to(fixture, MISSING).sessions, 1);
 }
 
 static void source_address_selects_its_interface(void **state)
 {
 	static const char *const address[] = { "127.0.0.1" };
 	const struct manager_login_options by_address = { .from = address, .from_count = 1 };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	add_portals(rig, NULL);
-	log_in(rig, &bound);
-	assert_int_equal(log_in(rig, &by_address).code, 0);
-	assert_int_equal(status_of(rig).sessions, 1);
+	add_portals(fixture, NULL);
+	log_in(fixture, &bound);
+	assert_int_equal(log_in(fixture, &by_address).code, 0);
+	assert_int_equal(status_of(fixture).sessions, 1);
 }
 
 static void an_interface_that_is_named_twice_has_one_session(void **state)
@@ -250,12 +253,12 @@ static void an_interface_that_is_named_twice_has_one_session(void **state)
 	const struct manager_login_options by_both = { .persistent = true,
 						       .from = twice,
 						       .from_count = 2 };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	add_portals(rig, NULL);
-	assert_int_equal(log_in(rig, &by_both).code, 0);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(status_of(rig).persistents, 1);
+	add_portals(fixture, NULL);
+	assert_int_equal(log_in(fixture, &by_both).code, 0);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(status_of(fixture).persistents, 1);
 }
 
 /* No interface is on the portal's subnet, so the routing table decides. */
@@ -263,41 +266,42 @@ static void from_all_creates_one_session_for_routed_portal(void **state)
 {
 	static const char *const all[] = { "all" };
 	const struct manager_login_options by_all = { .from = all, .from_count = 1 };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	add_portals(rig, NULL);
-	assert_int_equal(log_in(rig, &by_all).code, 0);
-	assert_int_equal(bound_to(rig, "").up, 1);
-	assert_int_equal(status_of(rig).sessions, 1);
+	add_portals(fixture, NULL);
+	assert_int_equal(log_in(fixture, &by_all).code, 0);
+	assert_int_equal(bound_to(fixture, "").up, 1);
+	assert_int_equal(status_of(fixture).sessions, 1);
 }
 
 static void invalid_interface_name_is_refused(void **state)
 {
 	static const char *const invalid[] = { "eth 0" };
 	const struct manager_login_options options = { .from = invalid, .from_count = 1 };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
 
-	add_portals(rig, NULL);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
+	add_portals(fixture, NULL);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, NULL,
+				       &fault),
 			 -EINVAL);
 	assert_non_null(strstr(fault.text, "eth 0"));
-	assert_int_equal(status_of(rig).sessions, 0);
+	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
 /* ---- unreachable portals ---- */
 
 static void link_local_portal_without_zone_is_skipped(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	add_portals(rig, "[fe80::1]:3260");
-	answer = log_in(rig, &persistent);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 2);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(status_of(rig).persistents, 1);
+	add_portals(fixture, "[fe80::1]:3260");
+	result = log_in(fixture, &persistent);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(status_of(fixture).persistents, 1);
 }
 
 static void count_missed(void *owner, const struct manager_session_view *view)
@@ -308,73 +312,73 @@ static void count_missed(void *owner, const struct manager_session_view *view)
 		   view->state != MANAGER_SESSION_PROBING;
 }
 
-static size_t missed_sessions(struct rig *rig)
+static size_t missed_sessions(struct fixture *fixture)
 {
 	size_t missed = 0;
 
-	manager_visit_sessions(rig->manager, count_missed, &missed);
+	manager_visit_sessions(fixture->manager, count_missed, &missed);
 	return missed;
 }
 
 static void never_reached_portal_is_not_reported_as_missing(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	add_portals(rig, UNREACHABLE_PORTAL);
-	answer = log_in(rig, &persistent);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 2);
-	assert_int_equal(status_of(rig).sessions, 2); /* it keeps retrying */
-	assert_int_equal(missed_sessions(rig), 0);
-	rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).maps_ok, 1); /* no path is reported as missing */
-	rig_restart(rig);
-	rig_run(rig, has_one_up);
-	assert_int_equal(status_of(rig).sessions, 2);
-	assert_int_equal(missed_sessions(rig), 0);
+	add_portals(fixture, UNREACHABLE_PORTAL);
+	result = log_in(fixture, &persistent);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(status_of(fixture).sessions, 2); /* it keeps retrying */
+	assert_int_equal(missed_sessions(fixture), 0);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps_ok, 1); /* no path is reported as missing */
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	assert_int_equal(status_of(fixture).sessions, 2);
+	assert_int_equal(missed_sessions(fixture), 0);
 	/* The first portal was reachable before, so its failure is reported. */
-	rig->portals[0].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	rig_run(rig, NULL);
-	assert_int_equal(missed_sessions(rig), 2);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	fixture_run(fixture, NULL);
+	assert_int_equal(missed_sessions(fixture), 2);
 }
 
 static void explicitly_given_portal_is_reported_as_missing(void **state)
 {
 	const char *const named[] = { UNREACHABLE_PORTAL };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	add_portals(rig, UNREACHABLE_PORTAL);
-	log_in(rig, NULL);
+	add_portals(fixture, UNREACHABLE_PORTAL);
+	log_in(fixture, NULL);
 	/* not retried, because it is not persistent */
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, named, 1, &persistent, &reply,
-				       NULL),
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, named, 1, &persistent,
+				       &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, -ENETUNREACH);
-	assert_int_equal(missed_sessions(rig), 1);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, -ENETUNREACH);
+	assert_int_equal(missed_sessions(fixture), 1);
 }
 
 static void login_fails_if_no_portal_accepts_it(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->portals[0].behavior = RIG_DENIES;
-	add_portals(rig, UNREACHABLE_PORTAL);
-	assert_int_equal(log_in(rig, NULL).code, -EACCES);
-	assert_int_equal(status_of(rig).sessions, 0);
+	fixture->portals[0].behavior = FIXTURE_DENIES;
+	add_portals(fixture, UNREACHABLE_PORTAL);
+	assert_int_equal(log_in(fixture, NULL).code, -EACCES);
+	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
 /* The target's own name for its interface (the IPv6 zone) has no meaning on this host. */
 static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 {
 	static const struct {
-		const char *asked;
-		const char *told;
+		const char *requested;
+		const char *message;
 		const char *portal;
 		bool usable;
 	} rows[] = {
@@ -385,30 +389,31 @@ static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 		{ "127.0.0.1", "127.0.0.2", "127.0.0.2:3260", true },
 		{ "10.0.0.1", "fd00::2", "[fd00::2]:3260", true },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		struct store_change portal = { .kind = STORE_PUT_PORTAL };
-		struct store_change told = { .kind = STORE_PUT_DISCOVERED };
+		struct store_change change = { .kind = STORE_PUT_DISCOVERED };
 		const char *obstacle;
 
-		strcpy(portal.portal.address.host, rows[i].asked);
+		strcpy(portal.portal.address.host, rows[i].requested);
 		portal.portal.address.port = 3260;
-		told.discovered.portal = portal.portal.address;
-		told.discovered.address = portal.portal.address;
-		strcpy(told.discovered.address.host, rows[i].told);
-		strcpy(told.discovered.target_name, RIG_TARGET);
-		rig_store(rig, &portal);
-		rig_store(rig, &told);
-		rig_restart(rig);
-		assert_string_equal(rig_json_field(manager_describe_targets(rig->manager, NULL),
-						   "/0/portals/0/portal"),
+		change.discovered.portal = portal.portal.address;
+		change.discovered.address = portal.portal.address;
+		strcpy(change.discovered.address.host, rows[i].message);
+		strcpy(change.discovered.target_name, FIXTURE_TARGET);
+		fixture_store(fixture, &portal);
+		fixture_store(fixture, &change);
+		fixture_restart(fixture);
+		assert_string_equal(fixture_json_field(manager_describe_targets(fixture->manager,
+										NULL),
+						       "/0/portals/0/portal"),
 				    rows[i].portal);
-		obstacle = rig_json_field(manager_describe_targets(rig->manager, NULL),
-					  "/0/portals/0/unusable_reason");
+		obstacle = fixture_json_field(manager_describe_targets(fixture->manager, NULL),
+					      "/0/portals/0/unusable_reason");
 		assert_int_equal(*obstacle == '\0', rows[i].usable);
 		portal.kind = STORE_REMOVE_PORTAL;
-		rig_store(rig, &portal);
+		fixture_store(fixture, &portal);
 	}
 }
 

@@ -91,32 +91,33 @@ static const struct {
 };
 
 /* Validate all lists, and record in @seen which of them are not empty. */
-static void check_lists(struct rig *rig, bool seen[ARRAY_SIZE(lists)])
+static void check_lists(struct fixture *fixture, bool seen[ARRAY_SIZE(lists)])
 {
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
-		seen[i] |= rig_check_interface(lists[i].method, lists[i].field,
-					       lists[i].describe(rig->manager)) > 0;
+		seen[i] |= fixture_check_interface(lists[i].method, lists[i].field,
+						   lists[i].describe(fixture->manager)) > 0;
 }
 
-static bool a_login_has_failed(struct rig *rig)
+static bool a_login_has_failed(struct fixture *fixture)
 {
-	return *rig_json_field(manager_describe_login_failures(rig->manager), "/0/count") != '\0';
+	return *fixture_json_field(manager_describe_login_failures(fixture->manager), "/0/count") !=
+	       '\0';
 }
 
 static void objects_have_the_members_of_the_interface(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
 	bool seen[ARRAY_SIZE(lists)] = { false };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, &options);
-	check_lists(rig, seen);
-	for (unsigned int i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_DENIES;
-	reboot(rig);
-	rig_run(rig, a_login_has_failed);
-	rig_run(rig, NULL);
-	check_lists(rig, seen);
+	fixture_log_in(fixture, &options);
+	check_lists(fixture, seen);
+	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_DENIES;
+	reboot(fixture);
+	fixture_run(fixture, a_login_has_failed);
+	fixture_run(fixture, NULL);
+	check_lists(fixture, seen);
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
 		if (!seen[i])
 			fail_msg("%s returned no objects to check", lists[i].method);
@@ -126,18 +127,18 @@ static void objects_have_the_members_of_the_interface(void **state)
 
 static void failed_logins_are_counted_by_cause(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	assert_false(a_login_has_failed(rig));
-	rig->portals[0].behavior = RIG_DENIES;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, a_login_has_failed);
-	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager),
-					   "/0/cause"),
+	fixture_log_in(fixture, NULL);
+	assert_false(a_login_has_failed(fixture));
+	fixture->portals[0].behavior = FIXTURE_DENIES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, a_login_has_failed);
+	assert_string_equal(fixture_json_field(manager_describe_login_failures(fixture->manager),
+					       "/0/cause"),
 			    "login-not-allowed");
-	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager),
-					   "/1/cause"),
+	assert_string_equal(fixture_json_field(manager_describe_login_failures(fixture->manager),
+					       "/1/cause"),
 			    "");
 }
 
@@ -157,30 +158,31 @@ static void latency_falls_into_the_right_bucket(void **state)
 		assert_int_equal(latency_bucket(rows[i].took_ns), rows[i].bucket);
 }
 
-static bool checks_were_timed(struct rig *rig)
+static bool checks_were_timed(struct fixture *fixture)
 {
 	long long count = 0;
 	char member[48];
 
 	for (size_t i = 0; i < LATENCY_BUCKETS; i++) {
 		snprintf(member, sizeof(member), "/0/check_latency/counts/%zu", i);
-		count += atoll(rig_json_field(describe_timed_paths(rig->manager), member));
+		count += atoll(fixture_json_field(describe_timed_paths(fixture->manager), member));
 	}
 	return count >= 3;
 }
 
-/* The rig's data plane has no I/O statistics. */
+/* The fixture's data plane has no I/O statistics. */
 static void checks_are_timed_and_unknown_latency_is_omitted(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->config->map.verify_interval_ms = 10;
-	rig_log_in(rig, NULL);
-	rig_run(rig, checks_were_timed);
-	assert_string_equal(rig_json_field(describe_timed_paths(rig->manager),
-					   "/0/io_latency/sum_us"),
+	fixture->config->map.verify_interval_ms = 10;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, checks_were_timed);
+	assert_string_equal(fixture_json_field(describe_timed_paths(fixture->manager),
+					       "/0/io_latency/sum_us"),
 			    "");
-	assert_string_equal(rig_json_field(describe_paths(rig->manager), "/0/check_latency/sum_us"),
+	assert_string_equal(fixture_json_field(describe_paths(fixture->manager),
+					       "/0/check_latency/sum_us"),
 			    "");
 }
 
@@ -200,73 +202,77 @@ static void persistent_login_reports_its_options(void **state)
 		const char *path;
 		const char *text;
 	} rows[] = {
-		{ "/0/target", RIG_TARGET },   { "/0/header_digest", "prefer_none" },
-		{ "/0/data_digest", "unset" }, { "/0/path_timeout_ms", "2500" },
-		{ "/0/time2wait", "" },        { "/0/auth", "unset" },
+		{ "/0/target", FIXTURE_TARGET }, { "/0/header_digest", "prefer_none" },
+		{ "/0/data_digest", "unset" },   { "/0/path_timeout_ms", "2500" },
+		{ "/0/time2wait", "" },          { "/0/auth", "unset" },
 		{ "/0/sessions", "1" },
 	};
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, &options);
+	fixture_log_in(fixture, &options);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager),
-						   rows[i].path),
+		assert_string_equal(fixture_json_field(manager_describe_persistents(
+							       fixture->manager),
+						       rows[i].path),
 				    rows[i].text);
 }
 
 static void session_reports_parameters_and_their_source(void **state)
 {
 	const struct manager_login_options options = { .values = LOGIN_ONE(PATH_TIMEOUT, 2500) };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char isid[16];
-	const uint8_t *used = rig->sessions[1].isid;
+	const uint8_t *used = fixture->sessions[1].isid;
 
-	rig_log_in(rig, &options);
+	fixture_log_in(fixture, &options);
 	snprintf(isid, sizeof(isid), "%02x%02x%02x%02x%02x%02x", used[0], used[1], used[2], used[3],
 		 used[4], used[5]);
-	assert_string_equal(rig_session_field(rig, 1, "isid"), isid);
-	assert_string_equal(rig_session_field(rig, 1, "agreed/header_digest"), "false");
+	assert_string_equal(fixture_session_field(fixture, 1, "isid"), isid);
+	assert_string_equal(fixture_session_field(fixture, 1, "agreed/header_digest"), "false");
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const bool given = login_option_table[i].number == LOGIN_PATH_TIMEOUT;
 		char member[32];
 
 		snprintf(member, sizeof(member), "options/%zu/source", i);
-		assert_string_equal(rig_session_field(rig, 1, member),
+		assert_string_equal(fixture_session_field(fixture, 1, member),
 				    given ? "login" : "configuration");
 		snprintf(member, sizeof(member), "options/%zu/value", i);
 		if (given)
-			assert_string_equal(rig_session_field(rig, 1, member), "2500");
+			assert_string_equal(fixture_session_field(fixture, 1, member), "2500");
 	}
 }
 
 static void descriptions_are_filtered_by_map_and_session(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char name[128];
 
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL);
-	strcpy(name, rig_map_field(rig, "name"));
-	assert_int_equal(rig_count(manager_describe_maps(rig->manager, name), ""), 1);
-	assert_int_equal(rig_count(manager_describe_paths(rig->manager, name, -1), ""), 4);
-	assert_int_equal(rig_count(manager_describe_paths(rig->manager, name, 1), ""), 1);
-	assert_int_equal(rig_count(manager_describe_paths(rig->manager, NULL, 1), ""), 2);
-	assert_int_equal(rig_count(manager_describe_connections(rig->manager, 1), ""), 1);
-	assert_int_equal(rig_count(manager_describe_sessions(rig->manager, "IQN.X", -1), ""), 0);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL);
+	strcpy(name, fixture_map_field(fixture, "name"));
+	assert_int_equal(fixture_count(manager_describe_maps(fixture->manager, name), ""), 1);
+	assert_int_equal(fixture_count(manager_describe_paths(fixture->manager, name, -1), ""), 4);
+	assert_int_equal(fixture_count(manager_describe_paths(fixture->manager, name, 1), ""), 1);
+	assert_int_equal(fixture_count(manager_describe_paths(fixture->manager, NULL, 1), ""), 2);
+	assert_int_equal(fixture_count(manager_describe_connections(fixture->manager, 1), ""), 1);
+	assert_int_equal(fixture_count(manager_describe_sessions(fixture->manager, "IQN.X", -1),
+				       ""),
+			 0);
 }
 
 static void target_lookup_is_case_insensitive(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	assert_int_equal(rig_count(manager_describe_targets(rig->manager,
-							    "IQN.2026-01.org.example:RIG"),
-				   ""),
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(fixture_count(manager_describe_targets(fixture->manager,
+								"IQN.2026-01.org.example:RIG"),
+				       ""),
 			 1);
-	assert_int_equal(
-		rig_count(manager_describe_targets(rig->manager, "iqn.2026-01.org.example:ri"), ""),
-		0);
+	assert_int_equal(fixture_count(manager_describe_targets(fixture->manager,
+								"iqn.2026-01.org.example:ri"),
+				       ""),
+			 0);
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tests of discovery, login, logout and events in the manager, using the rig's target and plane. */
+/* Tests of discovery, login, logout and events in the manager, using the fixture's target and plane. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,24 +20,27 @@
 
 static void portal_add_finds_the_target(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
 
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
-					    &reply, NULL),
+	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
+					    NULL, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 1);
-	assert_string_equal(answer.last_object, RIG_TARGET);
-	assert_string_equal(rig_json_field(manager_describe_targets(rig->manager, NULL), "/0/name"),
-			    RIG_TARGET);
-	assert_int_equal(rig_count(manager_describe_targets(rig->manager, NULL), "/0/mechanisms"),
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 1);
+	assert_string_equal(result.last_object, FIXTURE_TARGET);
+	assert_string_equal(fixture_json_field(manager_describe_targets(fixture->manager, NULL),
+					       "/0/name"),
+			    FIXTURE_TARGET);
+	assert_int_equal(fixture_count(manager_describe_targets(fixture->manager, NULL),
+				       "/0/mechanisms"),
 			 1);
-	assert_int_equal(rig_count(manager_describe_targets(rig->manager, NULL), "/0/portals"),
-			 RIG_PORTALS);
+	assert_int_equal(fixture_count(manager_describe_targets(fixture->manager, NULL),
+				       "/0/portals"),
+			 FIXTURE_PORTALS);
 }
 
 static void adding_a_portal_again_succeeds(void **state)
@@ -45,47 +48,50 @@ static void adding_a_portal_again_succeeds(void **state)
 	const struct manager_login_options options = {
 		.values = LOGIN_ONE(DATA_DIGEST, ISCSI_DIGEST_OFFER_CRC32C_NONE)
 	};
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 	char text[32];
 
 	for (unsigned int i = 0; i < 3; i++) {
-		reply = rig_reply(&answer);
-		assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text),
+		reply = fixture_reply(&result);
+		assert_int_equal(manager_portal_add(fixture->manager,
+						    fixture_portal_name(fixture, 0, text),
 						    i == 2 ? &options : NULL, &reply, NULL),
 				 0);
-		rig_wait(rig, &answer);
-		assert_int_equal(answer.code, 0);
+		fixture_wait(fixture, &result);
+		assert_int_equal(result.code, 0);
 		/* the existing portal, plus its target */
-		assert_int_equal(answer.parts, i == 0 ? 1 : 2);
-		assert_string_equal(answer.last_object, RIG_TARGET);
-		assert_int_equal(status_of(rig).portals, 1);
+		assert_int_equal(result.parts, i == 0 ? 1 : 2);
+		assert_string_equal(result.last_object, FIXTURE_TARGET);
+		assert_int_equal(status_of(fixture).portals, 1);
 	}
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_true(rig->portals[0].asked_for_digest); /* the most recent options apply */
-}
-
-static void add_target(struct rig *rig, const char *portal)
-{
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
-
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply,
-					    NULL),
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
+	fixture_wait(fixture, &result);
+	assert_true(fixture->portals[0].digest_requested); /* the most recent options apply */
 }
 
-static int remove_one(struct rig *rig, size_t what, const char *name,
-		      struct rig_command_result *answer, struct fault *fault)
+static void add_target(struct fixture *fixture, const char *portal)
+{
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_target_add(fixture->manager, FIXTURE_TARGET, &portal, 1, NULL,
+					    &reply, NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+}
+
+static int remove_one(struct fixture *fixture, size_t what, const char *name,
+		      struct fixture_command_result *result, struct fault *fault)
 {
 	const struct manager_session_selector at = { .portal = name };
-	const struct manager_reply reply = rig_reply(answer);
-	struct manager *manager = rig->manager;
+	const struct manager_reply reply = fixture_reply(result);
+	struct manager *manager = fixture->manager;
 
 	switch (what) {
 	case 0:
@@ -113,27 +119,30 @@ static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 					     "no",
 					     "no" };
 	const struct manager_login_options persistent = { .persistent = true };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	char portal[32];
-	const char *right[] = {
-		rig_portal_name(rig, 0, portal), portal, RIG_TARGET, RIG_TARGET, "mpath0", "mpath0"
-	};
+	const char *right[] = { fixture_portal_name(fixture, 0, portal),
+				portal,
+				FIXTURE_TARGET,
+				FIXTURE_TARGET,
+				"mpath0",
+				"mpath0" };
 
-	rig->portals_listed = 1;
-	rig_log_in(rig, &persistent);
-	add_target(rig, portal);
+	fixture->portals_listed = 1;
+	fixture_log_in(fixture, &persistent);
+	add_target(fixture, portal);
 	for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
 		struct fault fault = { 0 };
 
-		assert_int_equal(remove_one(rig, i, wrong[i], &answer, &fault), -ENOENT);
+		assert_int_equal(remove_one(fixture, i, wrong[i], &result, &fault), -ENOENT);
 		assert_non_null(strstr(fault.text, i == 5 ? "none exist" : right[i]));
 	}
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(right); i++) {
-		assert_int_equal(remove_one(rig, i / 2, right[i / 2], &answer, NULL), 0);
-		rig_wait(rig, &answer);
-		assert_int_equal(answer.code, 0);
-		assert_int_equal(answer.unneeded, i % 2 == 1 || i / 2 == 4);
+		assert_int_equal(remove_one(fixture, i / 2, right[i / 2], &result, NULL), 0);
+		fixture_wait(fixture, &result);
+		assert_int_equal(result.code, 0);
+		assert_int_equal(result.unneeded, i % 2 == 1 || i / 2 == 4);
 	}
 }
 
@@ -143,65 +152,65 @@ static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 	const struct manager_session_selector which = { .target = "iqn.2026-01.org.example:rog" };
 	const struct manager_session_selector other = { .target =
 								"iqn.2026-01.org.example:another" };
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
 
-	rig_log_in(rig, NULL);
-	assert_int_equal(manager_logout(rig->manager, &which, false, NULL, &fault), -ENOENT);
-	assert_non_null(strstr(fault.text, RIG_TARGET));
-	assert_int_equal(manager_logout(rig->manager, &other, false, NULL, &fault), -ENOENT);
-	assert_null(strstr(fault.text, RIG_TARGET));
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, NULL, &fault), -ENOENT);
+	assert_non_null(strstr(fault.text, FIXTURE_TARGET));
+	assert_int_equal(manager_logout(fixture->manager, &other, false, NULL, &fault), -ENOENT);
+	assert_null(strstr(fault.text, FIXTURE_TARGET));
 }
 
 static void portal_is_stored_although_discovery_fails(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
 
-	rig->portals[0].behavior = RIG_REFUSES;
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
-					    &reply, NULL),
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
+					    NULL, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_true(answer.code < 0);
-	assert_non_null(strstr(answer.text, text));
+	fixture_wait(fixture, &result);
+	assert_true(result.code < 0);
+	assert_non_null(strstr(result.text, text));
 	/* A user who mistyped the address must learn that the portal was stored anyway. */
-	assert_int_equal(answer.cause, CAUSE_DISCOVERY_FAILED);
-	assert_int_equal(status_of(rig).portals, 1);
+	assert_int_equal(result.cause, CAUSE_DISCOVERY_FAILED);
+	assert_int_equal(status_of(fixture).portals, 1);
 }
 
-static bool target_is_known(struct rig *rig)
+static bool target_is_known(struct fixture *fixture)
 {
-	return status_of(rig).targets == 1;
+	return status_of(fixture).targets == 1;
 }
 
-static void discover_late(struct rig *rig, enum rig_portal_behavior behavior)
+static void discover_late(struct fixture *fixture, enum fixture_portal_behavior behavior)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
 
-	rig->portals[0].behavior = behavior;
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
-					    &reply, NULL),
+	fixture->portals[0].behavior = behavior;
+	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
+					    NULL, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, target_is_known);
+	fixture_wait(fixture, &result);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, target_is_known);
 }
 
 /* After a power failure, hosts come up before their storage. */
 static void discovery_is_retried_after_connection_failure(void **state)
 {
-	discover_late(*state, RIG_REFUSES);
+	discover_late(*state, FIXTURE_REFUSES);
 }
 
 /* A target that is still starting may not have loaded its access list yet. */
 static void discovery_is_retried_after_login_rejection(void **state)
 {
-	discover_late(*state, RIG_DENIES);
+	discover_late(*state, FIXTURE_DENIES);
 }
 
 /*
@@ -210,122 +219,126 @@ static void discovery_is_retried_after_login_rejection(void **state)
  */
 static void discovery_uses_a_different_isid_per_portal(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answers[2];
+	struct fixture *fixture = *state;
+	struct fixture_command_result results[2];
 	char text[32];
 
 	for (unsigned int i = 0; i < 2; i++) {
-		const struct manager_reply reply = rig_reply(&answers[i]);
+		const struct manager_reply reply = fixture_reply(&results[i]);
 
-		assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, i, text),
-						    NULL, &reply, NULL),
+		assert_int_equal(manager_portal_add(fixture->manager,
+						    fixture_portal_name(fixture, i, text), NULL,
+						    &reply, NULL),
 				 0);
-		rig_wait(rig, &answers[i]);
+		fixture_wait(fixture, &results[i]);
 	}
-	assert_memory_not_equal(rig->portals[0].discovery_isid, rig->portals[1].discovery_isid, 6);
+	assert_memory_not_equal(fixture->portals[0].discovery_isid,
+				fixture->portals[1].discovery_isid, 6);
 }
 
 static void one_shot_discovery_stores_nothing(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	char text[32];
-	const char *portal = rig_portal_name(rig, 0, text);
+	const char *portal = fixture_portal_name(fixture, 0, text);
 
-	assert_int_equal(manager_discover(rig->manager, portal, NULL, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, RIG_PORTALS); /* all addresses of the target */
-	assert_string_equal(answer.last_object, RIG_TARGET);
-	assert_int_equal(status_of(rig).portals, 0);
-	assert_int_equal(status_of(rig).targets, 0);
-	rig->portals[0].behavior = RIG_REFUSES;
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_discover(rig->manager, portal, NULL, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_true(answer.code < 0);
-	assert_int_equal(answer.parts, 0);
-	assert_int_equal(status_of(rig).portals, 0);
+	assert_int_equal(manager_discover(fixture->manager, portal, NULL, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, FIXTURE_PORTALS); /* all addresses of the target */
+	assert_string_equal(result.last_object, FIXTURE_TARGET);
+	assert_int_equal(status_of(fixture).portals, 0);
+	assert_int_equal(status_of(fixture).targets, 0);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_discover(fixture->manager, portal, NULL, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_true(result.code < 0);
+	assert_int_equal(result.parts, 0);
+	assert_int_equal(status_of(fixture).portals, 0);
 	/* The manager may be closed before the discovery completes. */
-	assert_int_equal(manager_discover(rig->manager, portal, NULL, NULL, NULL), 0);
+	assert_int_equal(manager_discover(fixture->manager, portal, NULL, NULL, NULL), 0);
 }
 
 static void login_without_discovery_needs_a_portal(void **state)
 {
 	const struct manager_login_options unlisted = { .unlisted = true };
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	char text[32];
-	const char *portal = rig_portal_name(rig, 1, text);
+	const char *portal = fixture_portal_name(fixture, 1, text);
 
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
-			 -ENOENT);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, &unlisted, &reply,
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, &portal, 1, NULL, &reply,
 				       NULL),
+			 -ENOENT);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, &portal, 1, &unlisted,
+				       &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(status_of(rig).sessions, 1);
-	assert_int_equal(rig->portals[1].logins, 1);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(status_of(rig).targets, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	assert_int_equal(fixture->portals[1].logins, 1);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).targets, 0);
 	/* Without a portal argument, only portals that are already known can be used. */
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &unlisted, &reply, NULL),
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &unlisted, &reply,
+				       NULL),
 			 -ENOENT);
 }
 
 static void targets_are_known_after_a_restart(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_REFUSES;
-	rig_restart(rig);
-	assert_int_equal(status_of(rig).targets, 1);
+	fixture_log_in(fixture, NULL);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	assert_int_equal(status_of(fixture).targets, 1);
 }
 
 static void login_publishes_one_map(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	assert_true(has_four_live_paths(rig));
-	assert_int_equal(status_of(rig).sessions_up, 4);
-	assert_int_equal(status_of(rig).maps, 1);
-	assert_int_equal(status_of(rig).maps_ok, 1);
-	assert_int_equal(rig_map(rig, NULL)->blocks, 2048);
-	assert_string_equal(rig_map(rig, NULL)->policy, "least-queue-depth");
-	assert_false(rig->isid_used_early);
+	fixture_log_in(fixture, NULL);
+	assert_true(has_four_live_paths(fixture));
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	assert_int_equal(status_of(fixture).maps, 1);
+	assert_int_equal(status_of(fixture).maps_ok, 1);
+	assert_int_equal(fixture_map(fixture, NULL)->blocks, 2048);
+	assert_string_equal(fixture_map(fixture, NULL)->policy, "least-queue-depth");
+	assert_false(fixture->isid_used_early);
 }
 
 static void two_luns_get_two_maps(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL);
-	assert_int_equal(status_of(rig).maps, 2);
-	assert_int_equal(status_of(rig).paths_usable, 8);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps, 2);
+	assert_int_equal(status_of(fixture).paths_usable, 8);
 }
 
 static void stats_reset_applies_to_one_map_or_all(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL);
-	assert_int_equal(manager_reset_stats(rig->manager, "mpath1", NULL), 0);
-	assert_int_equal(rig_map(rig, "mpath0")->resets, 0);
-	assert_int_equal(rig_map(rig, "mpath1")->resets, 1);
-	assert_int_equal(manager_reset_stats(rig->manager, NULL, NULL), 0);
-	assert_int_equal(rig_map(rig, "mpath0")->resets, 1);
-	assert_int_equal(manager_reset_stats(rig->manager, "mpath2", NULL), -ENOENT);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(manager_reset_stats(fixture->manager, "mpath1", NULL), 0);
+	assert_int_equal(fixture_map(fixture, "mpath0")->resets, 0);
+	assert_int_equal(fixture_map(fixture, "mpath1")->resets, 1);
+	assert_int_equal(manager_reset_stats(fixture->manager, NULL, NULL), 0);
+	assert_int_equal(fixture_map(fixture, "mpath0")->resets, 1);
+	assert_int_equal(manager_reset_stats(fixture->manager, "mpath2", NULL), -ENOENT);
 }
 
 static void count_path_events_of_map(void *owner, const struct manager_event *event)
@@ -337,14 +350,14 @@ static void count_path_events_of_map(void *owner, const struct manager_event *ev
 /* One journal query must be able to find all events of a map. */
 static void path_events_include_the_map_name(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct manager_subscription *subscription;
 	size_t count = 0;
 
-	rig_log_in(rig, NULL);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_four_up);
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_path_events_of_map, &count,
+	fixture_log_in(fixture, NULL);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(manager_subscribe(fixture->manager, 0, count_path_events_of_map, &count,
 					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
@@ -353,61 +366,65 @@ static void path_events_include_the_map_name(void **state)
 
 static void map_event_includes_a_path_added_later(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char name[32];
-	const char *portal = rig_portal_name(rig, 1, name);
+	const char *portal = fixture_portal_name(fixture, 1, name);
 
-	rig->portals_listed = 1;
-	rig_log_in(rig, NULL);
-	add_target(rig, portal);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
+	fixture->portals_listed = 1;
+	fixture_log_in(fixture, NULL);
+	add_target(fixture, portal);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, &portal, 1, NULL, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	rig_run(rig, NULL);
-	assert_string_equal(rig_json_field(manager_describe_maps(rig->manager, NULL),
-					   "/0/last_event"),
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, NULL);
+	assert_string_equal(fixture_json_field(manager_describe_maps(fixture->manager, NULL),
+					       "/0/last_event"),
 			    "2 of 2 paths usable");
 }
 
 static void login_to_one_portal(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 	char text[32];
-	const char *portal = rig_portal_name(rig, 2, text);
+	const char *portal = fixture_portal_name(fixture, 2, text);
 
-	rig->portals_listed = 3;
-	rig_log_in(rig, NULL);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
+	fixture->portals_listed = 3;
+	fixture_log_in(fixture, NULL);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, &portal, 1, NULL, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 1); /* already logged in: success, no second session */
-	assert_int_equal(answer.unneeded, 1);
-	assert_int_equal(status_of(rig).sessions, 3);
-	portal = rig_portal_name(rig, 3, text);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL),
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 1); /* already logged in: success, no second session */
+	assert_int_equal(result.unneeded, 1);
+	assert_int_equal(status_of(fixture).sessions, 3);
+	portal = fixture_portal_name(fixture, 3, text);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, &portal, 1, NULL, &reply,
+				       NULL),
 			 -ENOENT);
-	assert_int_equal(manager_login(rig->manager, "iqn.2026-01.org.example:no", NULL, 0, NULL,
-				       &reply, NULL),
+	assert_int_equal(manager_login(fixture->manager, "iqn.2026-01.org.example:no", NULL, 0,
+				       NULL, &reply, NULL),
 			 -ENOENT);
 }
 
 /* Log in until each portal has @count sessions. */
-static void add_sessions(struct rig *rig, uint32_t count)
+static void add_sessions(struct fixture *fixture, uint32_t count)
 {
 	const struct manager_login_options options = { .sessions = count };
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(status_of(rig).sessions_up, RIG_PORTALS * count);
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).sessions_up, FIXTURE_PORTALS * count);
 }
 
 static void note_ids(void *owner, const struct manager_session_view *view)
@@ -415,33 +432,33 @@ static void note_ids(void *owner, const struct manager_session_view *view)
 	*(unsigned int *)owner |= 1U << view->id;
 }
 
-static bool has_three_sessions(struct rig *rig)
+static bool has_three_sessions(struct fixture *fixture)
 {
-	return status_of(rig).sessions_up == 3;
+	return status_of(fixture).sessions_up == 3;
 }
 
 /* Administrators use session ids in notes and scripts. */
 static void session_ids_survive_a_reboot(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 	unsigned int before = 0;
 	unsigned int after = 0;
 	char text[32];
 
-	rig_log_in(rig, &options);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET,
-						   rig_portal_name(rig, 0, text), NULL, &reply,
-						   NULL),
+	fixture_log_in(fixture, &options);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET,
+						   fixture_portal_name(fixture, 0, text), NULL,
+						   &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	manager_visit_sessions(rig->manager, note_ids, &before);
-	reboot(rig);
-	rig_run(rig, has_three_sessions);
-	manager_visit_sessions(rig->manager, note_ids, &after);
+	fixture_wait(fixture, &result);
+	manager_visit_sessions(fixture->manager, note_ids, &before);
+	reboot(fixture);
+	fixture_run(fixture, has_three_sessions);
+	manager_visit_sessions(fixture->manager, note_ids, &after);
 	assert_int_equal(before, 0x1e);
 	assert_int_equal(after, 0x1c);
 }
@@ -449,94 +466,96 @@ static void session_ids_survive_a_reboot(void **state)
 static void rejected_logins_do_not_consume_session_ids(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	unsigned int ids = 0;
 	char text[32];
 
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
-					    &reply, NULL),
+	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
+					    NULL, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_DENIES;
+	fixture_wait(fixture, &result);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_DENIES;
 	for (int attempt = 0; attempt < 2; attempt++) {
-		reply = rig_reply(&answer);
-		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply,
-					       NULL),
+		reply = fixture_reply(&result);
+		assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL,
+					       &reply, NULL),
 				 0);
-		rig_wait(rig, &answer);
-		assert_int_equal(answer.failed_parts, RIG_PORTALS);
+		fixture_wait(fixture, &result);
+		assert_int_equal(result.failed_parts, FIXTURE_PORTALS);
 	}
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_PORTAL_ACCEPTS;
-	rig_log_in(rig, &options);
-	manager_visit_sessions(rig->manager, note_ids, &ids);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_log_in(fixture, &options);
+	manager_visit_sessions(fixture->manager, note_ids, &ids);
 	assert_int_equal(ids, 0x1e);
 }
 
 static void session_ids_of_a_second_login_survive_a_reboot(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	unsigned int before = 0;
 	unsigned int after = 0;
 
-	rig_log_in(rig, &options);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+	fixture_log_in(fixture, &options);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	manager_visit_sessions(rig->manager, note_ids, &before);
-	reboot(rig);
-	rig_run(rig, has_four_up);
-	manager_visit_sessions(rig->manager, note_ids, &after);
+	fixture_wait(fixture, &result);
+	manager_visit_sessions(fixture->manager, note_ids, &before);
+	reboot(fixture);
+	fixture_run(fixture, has_four_up);
+	manager_visit_sessions(fixture->manager, note_ids, &after);
 	assert_int_equal(before, 0x1e0);
 	assert_int_equal(after, before);
 }
 
 static void several_sessions_to_one_portal(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	add_sessions(rig, 2);
+	fixture_log_in(fixture, NULL);
+	add_sessions(fixture, 2);
 	for (uint32_t a = 1; a <= 8; a++) /* each session needs a unique ISID */
 		for (uint32_t b = a + 1; b <= 8; b++)
-			assert_memory_not_equal(rig->sessions[a].isid, rig->sessions[b].isid, 6);
+			assert_memory_not_equal(fixture->sessions[a].isid,
+						fixture->sessions[b].isid, 6);
 }
 
-static unsigned int count_burst_sessions(const struct rig *rig)
+static unsigned int count_burst_sessions(const struct fixture *fixture)
 {
 	unsigned int count = 0;
 
-	for (size_t i = 0; i < RIG_SESSIONS; i++)
-		count += rig->sessions[i].crowded;
+	for (size_t i = 0; i < FIXTURE_SESSIONS; i++)
+		count += fixture->sessions[i].crowded;
 	return count;
 }
 
 static void login_burst_is_reported_to_the_data_plane(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 
-	rig_log_in(rig, NULL);
-	assert_int_equal(count_burst_sessions(rig), 0);
-	add_sessions(rig, 4);
-	assert_in_range(count_burst_sessions(rig), 1,
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(count_burst_sessions(fixture), 0);
+	add_sessions(fixture, 4);
+	assert_in_range(count_burst_sessions(fixture), 1,
 			15); /* the last login has no concurrent logins */
 }
 
 #define TARGET_PORTALS 64
 
-static size_t count_portals(struct rig *rig)
+static size_t count_portals(struct fixture *fixture)
 {
-	struct json_object *targets = manager_describe_targets(rig->manager, NULL);
+	struct json_object *targets = manager_describe_targets(fixture->manager, NULL);
 	size_t count = 0;
 
 	for (size_t i = 0; i < json_object_array_length(targets); i++) {
@@ -551,112 +570,119 @@ static size_t count_portals(struct rig *rig)
 /* The target has exactly the portals of the most recent add command. */
 static void manually_added_target_keeps_its_portals(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	char texts[TARGET_PORTALS + 1][32];
 	const char *portals[TARGET_PORTALS + 1];
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
 	for (unsigned int i = 0; i <= TARGET_PORTALS; i++) {
-		if (i < RIG_PORTALS)
-			rig_portal_name(rig, i, texts[i]);
+		if (i < FIXTURE_PORTALS)
+			fixture_portal_name(fixture, i, texts[i]);
 		else
 			snprintf(texts[i], sizeof(texts[i]), "10.0.0.%u:3260", i);
 		portals[i] = texts[i];
 	}
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, TARGET_PORTALS + 1,
-					    NULL, &reply, NULL),
+	assert_int_equal(manager_target_add(fixture->manager, FIXTURE_TARGET, portals,
+					    TARGET_PORTALS + 1, NULL, &reply, NULL),
 			 -EINVAL);
-	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, TARGET_PORTALS, NULL,
-					    &reply, NULL),
+	assert_int_equal(manager_target_add(fixture->manager, FIXTURE_TARGET, portals,
+					    TARGET_PORTALS, NULL, &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	rig_restart(rig);
-	assert_int_equal(count_portals(rig), TARGET_PORTALS);
-	add_target(rig, portals[1]);
-	rig_restart(rig);
-	assert_int_equal(count_portals(rig), 1);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	fixture_restart(fixture);
+	assert_int_equal(count_portals(fixture), TARGET_PORTALS);
+	add_target(fixture, portals[1]);
+	fixture_restart(fixture);
+	assert_int_equal(count_portals(fixture), 1);
 }
 
 static void failed_login_leaves_no_session(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
-	const char *target = RIG_TARGET;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+	const char *target = FIXTURE_TARGET;
 	char text[32];
-	const char *portal = rig_portal_name(rig, 1, text);
+	const char *portal = fixture_portal_name(fixture, 1, text);
 
-	rig->portals[1].behavior = RIG_DENIES;
-	add_target(rig, portal);
-	assert_int_equal(manager_login(rig->manager, target, NULL, 0, NULL, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, -EACCES);
-	assert_int_equal(answer.failed_parts, 1);
-	assert_non_null(strstr(answer.text, portal));
-	assert_int_equal(status_of(rig).sessions, 0);
+	fixture->portals[1].behavior = FIXTURE_DENIES;
+	add_target(fixture, portal);
+	assert_int_equal(manager_login(fixture->manager, target, NULL, 0, NULL, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, -EACCES);
+	assert_int_equal(result.failed_parts, 1);
+	assert_non_null(strstr(result.text, portal));
+	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
-static void log_in_at_one(struct rig *rig, unsigned int portal, struct rig_command_result *answer)
+static void log_in_at_one(struct fixture *fixture, unsigned int portal,
+			  struct fixture_command_result *result)
 {
-	const struct manager_reply reply = rig_reply(answer);
+	const struct manager_reply reply = fixture_reply(result);
 	char text[32];
-	const char *name = rig_portal_name(rig, portal, text);
+	const char *name = fixture_portal_name(fixture, portal, text);
 
-	add_target(rig, name);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
-	rig_wait(rig, answer);
+	add_target(fixture, name);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL, &reply,
+				       NULL),
+			 0);
+	fixture_wait(fixture, result);
 }
 
-static bool is_at_the_first_portal(struct rig *rig)
+static bool is_at_the_first_portal(struct fixture *fixture)
 {
-	return rig->portals[0].logins == 1 && status_of(rig).sessions_up == 1;
+	return fixture->portals[0].logins == 1 && status_of(fixture).sessions_up == 1;
 }
 
-static bool is_at_the_second_portal(struct rig *rig)
+static bool is_at_the_second_portal(struct fixture *fixture)
 {
-	return rig->portals[1].logins == 1 && status_of(rig).sessions_up == 1;
+	return fixture->portals[1].logins == 1 && status_of(fixture).sessions_up == 1;
 }
 
 static void temporary_redirect_applies_to_one_login(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 	char text[32];
 
-	rig->portals[0].behavior = RIG_MOVED;
-	rig->portals[1].behavior = RIG_MOVED;
-	log_in_at_one(rig, 0, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(rig->portals[2].logins, 1);
-	assert_string_equal(rig_session_field(rig, 1, "redirected"), "true");
-	assert_string_equal(rig_session_field(rig, 1, "address"), rig_portal_name(rig, 2, text));
-	assert_string_equal(rig_session_field(rig, 1, "portal"), rig_portal_name(rig, 0, text));
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, is_at_the_first_portal); /* the next login starts at the original portal */
+	fixture->portals[0].behavior = FIXTURE_MOVED;
+	fixture->portals[1].behavior = FIXTURE_MOVED;
+	log_in_at_one(fixture, 0, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(fixture->portals[2].logins, 1);
+	assert_string_equal(fixture_session_field(fixture, 1, "redirected"), "true");
+	assert_string_equal(fixture_session_field(fixture, 1, "address"),
+			    fixture_portal_name(fixture, 2, text));
+	assert_string_equal(fixture_session_field(fixture, 1, "portal"),
+			    fixture_portal_name(fixture, 0, text));
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture,
+		    is_at_the_first_portal); /* the next login starts at the original portal */
 }
 
-static bool new_portal_has_second_login(struct rig *rig)
+static bool new_portal_has_second_login(struct fixture *fixture)
 {
-	return rig->portals[1].logins == 2 && status_of(rig).sessions_up == 1;
+	return fixture->portals[1].logins == 2 && status_of(fixture).sessions_up == 1;
 }
 
 static void a_permanent_redirect_is_kept_while_it_works(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig->portals[0].behavior = RIG_MOVED_PERMANENTLY;
-	log_in_at_one(rig, 0, &answer);
-	assert_int_equal(answer.code, 0);
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, new_portal_has_second_login);
-	rig->portals[1].behavior = RIG_REFUSES;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, is_at_the_first_portal); /* the new address fails: retry the original */
+	fixture->portals[0].behavior = FIXTURE_MOVED_PERMANENTLY;
+	log_in_at_one(fixture, 0, &result);
+	assert_int_equal(result.code, 0);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, new_portal_has_second_login);
+	fixture->portals[1].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture,
+		    is_at_the_first_portal); /* the new address fails: retry the original */
 }
 
 /*
@@ -665,249 +691,252 @@ static void a_permanent_redirect_is_kept_while_it_works(void **state)
  */
 static void redirect_to_other_portal_group_confirms_no_drain(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	rig->portals[1].tag = 2;
-	log_in_at_one(rig, 0, &answer);
-	rig->portals[0].behavior = RIG_MOVED;
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, is_at_the_second_portal);
-	assert_int_equal(rig->sessions[1].proven, 0);
+	fixture->portals[1].tag = 2;
+	log_in_at_one(fixture, 0, &result);
+	fixture->portals[0].behavior = FIXTURE_MOVED;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, is_at_the_second_portal);
+	assert_int_equal(fixture->sessions[1].drained, 0);
 }
 
 static void redirect_loop_fails_with_eloop(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].behavior = RIG_MOVED;
-	log_in_at_one(rig, 0, &answer);
-	assert_int_equal(answer.code, -ELOOP);
-	assert_int_equal(status_of(rig).sessions, 0);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_MOVED;
+	log_in_at_one(fixture, 0, &result);
+	assert_int_equal(result.code, -ELOOP);
+	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
 static void a_persistent_login_is_stored_though_it_fails(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options options = { .persistent = true };
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
-	const char *portal = rig_portal_name(rig, 1, text);
+	const char *portal = fixture_portal_name(fixture, 1, text);
 
-	rig->portals[1].behavior = RIG_REFUSES;
-	add_target(rig, portal);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
+	fixture->portals[1].behavior = FIXTURE_REFUSES;
+	add_target(fixture, portal);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_true(answer.code < 0);
-	assert_int_equal(status_of(rig).persistents, 1);
-	assert_int_equal(status_of(rig).sessions, 1); /* the session keeps retrying */
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	rig_restart(rig);
-	assert_int_equal(status_of(rig).persistents, 1);
+	fixture_wait(fixture, &result);
+	assert_true(result.code < 0);
+	assert_int_equal(status_of(fixture).persistents, 1);
+	assert_int_equal(status_of(fixture).sessions, 1); /* the session keeps retrying */
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_restart(fixture);
+	assert_int_equal(status_of(fixture).persistents, 1);
 }
 
-static void log_in_again(struct rig *rig, const struct manager_login_options *options)
+static void log_in_again(struct fixture *fixture, const struct manager_login_options *options)
 {
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, options, &reply, NULL),
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, options, &reply,
+				       NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
 }
 
 /* Start a login without CHAP to a portal that rejects or ignores it. */
-static void begin_without_chap(struct rig *rig, enum rig_portal_behavior behavior,
-			       struct rig_command_result *answer)
+static void begin_without_chap(struct fixture *fixture, enum fixture_portal_behavior behavior,
+			       struct fixture_command_result *result)
 {
 	const struct manager_login_options without = { .persistent = true };
-	const struct manager_reply reply = rig_reply(answer);
+	const struct manager_reply reply = fixture_reply(result);
 	char text[32];
 
-	rig->portals[1].behavior = behavior;
-	add_target(rig, rig_portal_name(rig, 1, text));
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &without, &reply, NULL),
+	fixture->portals[1].behavior = behavior;
+	add_target(fixture, fixture_portal_name(fixture, 1, text));
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &without, &reply,
+				       NULL),
 			 0);
 }
 
-static void log_in_with_chap(struct rig *rig)
+static void log_in_with_chap(struct fixture *fixture)
 {
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
 
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	log_in_again(rig, &chap);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	log_in_again(fixture, &chap);
 }
 
 static void failing_login_accepts_new_credentials(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	begin_without_chap(rig, RIG_DENIES, &answer);
-	rig_wait(rig, &answer);
-	assert_true(answer.code < 0);
-	log_in_with_chap(rig);
-	assert_int_equal(rig_count_chap(rig), 1);
-	rig_restart(rig); /* the stored login has the secret, too */
-	assert_int_equal(rig_count_chap(rig), 1);
+	begin_without_chap(fixture, FIXTURE_DENIES, &result);
+	fixture_wait(fixture, &result);
+	assert_true(result.code < 0);
+	log_in_with_chap(fixture);
+	assert_int_equal(fixture_count_chap(fixture), 1);
+	fixture_restart(fixture); /* the stored login has the secret, too */
+	assert_int_equal(fixture_count_chap(fixture), 1);
 }
 
-static bool portal_one_has_connection(struct rig *rig)
+static bool portal_one_has_connection(struct fixture *fixture)
 {
-	return !list_empty(&rig->portals[1].connections);
+	return !list_empty(&fixture->portals[1].connections);
 }
 
 /* The first login was sent without CHAP. It must not succeed now that CHAP is required. */
 static void pending_login_restarts_with_new_credentials(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
 
-	begin_without_chap(rig, RIG_PORTAL_UNRESPONSIVE, &answer);
-	rig_run(rig, portal_one_has_connection);
-	rig_run(rig, NULL);
-	log_in_with_chap(rig);
-	if (!answer.done)
-		rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(rig_count_chap(rig), 1);
+	begin_without_chap(fixture, FIXTURE_PORTAL_UNRESPONSIVE, &result);
+	fixture_run(fixture, portal_one_has_connection);
+	fixture_run(fixture, NULL);
+	log_in_with_chap(fixture);
+	if (!result.done)
+		fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(fixture_count_chap(fixture), 1);
 }
 
 static void persistent_sessions_keep_isids_after_restart(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options options = { .persistent = true };
-	uint8_t isids[RIG_PORTALS][6];
+	uint8_t isids[FIXTURE_PORTALS][6];
 	char name[128];
 
-	rig_log_in(rig, &options);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		memcpy(isids[i], rig->portals[i].last_isid, 6);
-	strcpy(name, rig_map(rig, NULL)->name);
-	rig_restart(rig);
-	rig_run(rig, has_four_up);
-	for (size_t i = 0; i < RIG_PORTALS; i++)
-		assert_memory_equal(isids[i], rig->portals[i].last_isid, 6);
-	assert_string_equal(name, rig_map(rig, NULL)->name);
+	fixture_log_in(fixture, &options);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		memcpy(isids[i], fixture->portals[i].last_isid, 6);
+	strcpy(name, fixture_map(fixture, NULL)->name);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_four_up);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		assert_memory_equal(isids[i], fixture->portals[i].last_isid, 6);
+	assert_string_equal(name, fixture_map(fixture, NULL)->name);
 }
 
 static void existing_sessions_can_be_made_persistent(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options options = { .persistent = true };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig->portals_listed = 3;
-	rig_log_in(rig, NULL);
+	fixture->portals_listed = 3;
+	fixture_log_in(fixture, NULL);
 	for (unsigned int round = 0; round < 2; round++) { /* the second round changes nothing */
-		reply = rig_reply(&answer);
-		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply,
-					       NULL),
+		reply = fixture_reply(&result);
+		assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options,
+					       &reply, NULL),
 				 0);
-		rig_wait(rig, &answer);
-		assert_int_equal(answer.code, 0);
-		assert_int_equal(answer.parts, 3);
-		assert_int_equal(status_of(rig).persistents, 3);
-		assert_int_equal(status_of(rig).sessions, 3);
+		fixture_wait(fixture, &result);
+		assert_int_equal(result.code, 0);
+		assert_int_equal(result.parts, 3);
+		assert_int_equal(status_of(fixture).persistents, 3);
+		assert_int_equal(status_of(fixture).sessions, 3);
 	}
-	rig_restart(rig);
-	assert_int_equal(status_of(rig).sessions, 3);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, &reply,
-						   NULL),
+	fixture_restart(fixture);
+	assert_int_equal(status_of(fixture).sessions, 3);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET, NULL, NULL,
+						   &reply, NULL),
 			 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(status_of(rig).persistents, 0);
-	assert_int_equal(status_of(rig).sessions, 3); /* the sessions remain */
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).persistents, 0);
+	assert_int_equal(status_of(fixture).sessions, 3); /* the sessions remain */
 }
 
 static void a_login_is_stored_once(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options only_store = { .persistent_only = true };
 	const struct manager_login_options persistent = { .persistent = true };
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	struct rig_command_result answer;
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, &persistent);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_non_null(strstr(answer.last_detail, "until pathd restarts"));
-	log_in_again(rig, &only_store);
-	log_in_again(rig, &only_store);
-	log_in_again(rig, &persistent);
-	assert_int_equal(status_of(rig).persistents, 4);
-	rig_restart(rig);
-	assert_int_equal(status_of(rig).persistents, 4);
-	assert_int_equal(status_of(rig).sessions, 4);
-	rig_run(rig, has_four_up);
+	fixture_log_in(fixture, &persistent);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_non_null(strstr(result.last_detail, "until pathd restarts"));
+	log_in_again(fixture, &only_store);
+	log_in_again(fixture, &only_store);
+	log_in_again(fixture, &persistent);
+	assert_int_equal(status_of(fixture).persistents, 4);
+	fixture_restart(fixture);
+	assert_int_equal(status_of(fixture).persistents, 4);
+	assert_int_equal(status_of(fixture).sessions, 4);
+	fixture_run(fixture, has_four_up);
 }
 
 /* This holds whether the first login is waiting for the database or for the target. */
 static void concurrent_logins_create_one_session(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
 	struct manager_login_options options = { .has_auth = true,
 						 .auth = STORE_AUTH_CHAP,
 						 .secret = &secret };
-	struct rig_command_result answers[10];
+	struct fixture_command_result results[10];
 	char text[32];
 
-	add_target(rig, rig_portal_name(rig, 0, text));
-	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-		const struct manager_reply reply = rig_reply(&answers[i]);
+	add_target(fixture, fixture_portal_name(fixture, 0, text));
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
+		const struct manager_reply reply = fixture_reply(&results[i]);
 
-		options.persistent = i >= ARRAY_SIZE(answers) / 2;
-		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply,
-					       NULL),
+		options.persistent = i >= ARRAY_SIZE(results) / 2;
+		assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options,
+					       &reply, NULL),
 				 0);
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-		if (!answers[i].done)
-			rig_wait(rig, &answers[i]);
-		assert_int_equal(answers[i].code, 0);
-		assert_int_equal(answers[i].parts, 1);
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
+		if (!results[i].done)
+			fixture_wait(fixture, &results[i]);
+		assert_int_equal(results[i].code, 0);
+		assert_int_equal(results[i].parts, 1);
 	}
-	assert_int_equal(rig->portals[0].logins, 1);
-	assert_int_equal(status_of(rig).sessions_up, 1);
-	assert_int_equal(status_of(rig).persistents, 1);
+	assert_int_equal(fixture->portals[0].logins, 1);
+	assert_int_equal(status_of(fixture).sessions_up, 1);
+	assert_int_equal(status_of(fixture).persistents, 1);
 }
 
 /* Two sessions with the same ISID would replace each other indefinitely. */
 static void duplicate_login_record_creates_one_session(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options persistent = { .persistent = true };
 	struct store_change again = { .kind = STORE_PUT_LOGIN };
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
-	rig_log_in(rig, &persistent);
-	assert_int_equal(store_load(rig->store, &image, &fault), 0);
+	fixture_log_in(fixture, &persistent);
+	assert_int_equal(store_load(fixture->store, &image, &fault), 0);
 	again.login = image.logins[0];
 	again.login.id = 1000;
-	rig_store(rig, &again);
+	fixture_store(fixture, &again);
 	store_image_free(&image);
-	rig_restart(rig);
-	assert_int_equal(status_of(rig).persistents, 5);
-	assert_int_equal(status_of(rig).sessions, 4);
+	fixture_restart(fixture);
+	assert_int_equal(status_of(fixture).persistents, 5);
+	assert_int_equal(status_of(fixture).sessions, 4);
 }
 
 static void wrong_secrets_are_refused(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
 	struct manager_login_options options = {
 		.has_auth = true,
@@ -917,85 +946,87 @@ static void wrong_secrets_are_refused(void **state)
 	};
 	struct fault fault = { 0 };
 
-	rig_log_in(rig, NULL);
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, NULL,
+				       &fault),
 			 -EINVAL);
 	assert_null(strstr(fault.text, "123456789abc"));
 	options.secret = NULL;
 	options.auth = STORE_AUTH_CHAP;
-	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, NULL,
+				       &fault),
 			 -EINVAL);
 }
 
 /* ---- logout ---- */
 
-static bool has_no_session(struct rig *rig)
+static bool has_no_session(struct fixture *fixture)
 {
-	return status_of(rig).sessions == 0;
+	return status_of(fixture).sessions == 0;
 }
 
 static void logout_removes_sessions_and_maps(void **state)
 {
-	struct rig *rig = *state;
-	const struct manager_session_selector which = { .target = RIG_TARGET };
-	struct rig_command_result answer;
+	struct fixture *fixture = *state;
+	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, NULL);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.parts, 4);
-	assert_int_equal(answer.code, 0);
-	rig_run(rig, has_no_session);
-	assert_null(rig_map(rig, NULL));
-	assert_int_equal(status_of(rig).maps, 0);
-	assert_int_equal(status_of(rig).targets, 1);
+	fixture_log_in(fixture, NULL);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.parts, 4);
+	assert_int_equal(result.code, 0);
+	fixture_run(fixture, has_no_session);
+	assert_null(fixture_map(fixture, NULL));
+	assert_int_equal(status_of(fixture).maps, 0);
+	assert_int_equal(status_of(fixture).targets, 1);
 }
 
 static void logout_of_the_last_path_needs_force(void **state)
 {
-	struct rig *rig = *state;
-	const struct manager_session_selector three = { .target = RIG_TARGET };
+	struct fixture *fixture = *state;
+	const struct manager_session_selector three = { .target = FIXTURE_TARGET };
 	const struct manager_session_selector one = { .has_session = true, .session_id = 1 };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
-	rig_log_in(rig, NULL);
-	rig->events->map_clients(rig->manager, rig_map(rig, NULL)->id, 1);
-	assert_int_equal(manager_logout(rig->manager, &three, false, NULL, &fault), -EBUSY);
-	assert_int_equal(status_of(rig).sessions_up, 4);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &one, false, &reply, &fault), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(status_of(rig).sessions_up, 3);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &three, true, &reply, &fault), 0);
-	rig_wait(rig, &answer);
+	fixture_log_in(fixture, NULL);
+	fixture->events->map_clients(fixture->manager, fixture_map(fixture, NULL)->id, 1);
+	assert_int_equal(manager_logout(fixture->manager, &three, false, NULL, &fault), -EBUSY);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &one, false, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).sessions_up, 3);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &three, true, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
 	/* the map remains while it has clients */
-	assert_int_equal(rig_map(rig, NULL)->path_count, 0);
-	rig->events->map_clients(rig->manager, rig_map(rig, NULL)->id, 0);
-	for (size_t i = 0; i < 100 && rig_map(rig, NULL); i++)
-		rig_run(rig, NULL);
-	assert_null(rig_map(rig, NULL));
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 0);
+	fixture->events->map_clients(fixture->manager, fixture_map(fixture, NULL)->id, 0);
+	for (size_t i = 0; i < 100 && fixture_map(fixture, NULL); i++)
+		fixture_run(fixture, NULL);
+	assert_null(fixture_map(fixture, NULL));
 }
 
 static void logout_cancels_a_reconnect(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
-	struct rig_command_result answer;
+	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	rig_log_in(rig, NULL);
-	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	reply = rig_reply(&answer);
-	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
-	rig_wait(rig, &answer);
-	assert_int_equal(answer.code, 0);
-	assert_int_equal(status_of(rig).sessions, 3);
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(status_of(fixture).sessions, 3);
 }
 
 /* ---- events ---- */
@@ -1010,92 +1041,93 @@ static void count_event(void *owner, const struct manager_event *event)
 
 static void events_come_in_order(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	struct manager_subscription *subscription;
 	uint64_t last = 0;
 
-	rig_log_in(rig, NULL);
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_event, &last, &subscription,
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(manager_subscribe(fixture->manager, 0, count_event, &last, &subscription,
 					   NULL),
 			 0);
 	/* stored events are delivered immediately */
-	assert_int_equal(last, status_of(rig).last_event);
+	assert_int_equal(last, status_of(fixture).last_event);
 	assert_true(last > 0);
-	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_four_up);
-	assert_int_equal(last, status_of(rig).last_event);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(last, status_of(fixture).last_event);
 	manager_unsubscribe(subscription);
 }
 
 static void reply_is_not_called_after_manager_forget(void **state)
 {
-	struct rig *rig = *state;
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
 
-	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
-					    &reply, NULL),
+	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
+					    NULL, &reply, NULL),
 			 0);
-	manager_cancel_replies(rig->manager, &answer);
-	for (size_t i = 0; i < 100 && status_of(rig).targets == 0; i++)
-		rig_run(rig, NULL);
-	rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).targets, 1);
-	assert_false(answer.done);
+	manager_cancel_replies(fixture->manager, &result);
+	for (size_t i = 0; i < 100 && status_of(fixture).targets == 0; i++)
+		fixture_run(fixture, NULL);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).targets, 1);
+	assert_false(result.done);
 }
 
 static void node_name_is_normalized_and_stored(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const char *name = "iqn.2026-01.org.example:NODE";
-	struct rig_command_result answer;
-	struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	assert_int_equal(manager_node_set_name(rig->manager, "bad name", &reply, &fault), -EINVAL);
-	assert_int_equal(manager_node_set_name(rig->manager, name, &reply, &fault), 0);
-	rig_wait(rig, &answer);
-	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:node");
-	rig_restart(rig);
-	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:node");
+	assert_int_equal(manager_node_set_name(fixture->manager, "bad name", &reply, &fault),
+			 -EINVAL);
+	assert_int_equal(manager_node_set_name(fixture->manager, name, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:node");
+	fixture_restart(fixture);
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:node");
 }
 
 static void concurrent_chap_change_keeps_new_node_name(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const char *name = "iqn.2026-01.org.example:node";
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
 	const struct manager_chap_default chap = { .incoming = true, .secret = &secret };
-	struct rig_command_result answer;
-	const struct manager_reply reply = rig_reply(&answer);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	assert_int_equal(manager_node_set_name(rig->manager, name, NULL, &fault), 0);
-	assert_int_equal(manager_node_set_chap(rig->manager, &chap, &reply, &fault), 0);
-	rig_wait(rig, &answer);
-	assert_string_equal(manager_node_name(rig->manager), name);
-	rig_restart(rig);
-	assert_string_equal(manager_node_name(rig->manager), name);
+	assert_int_equal(manager_node_set_name(fixture->manager, name, NULL, &fault), 0);
+	assert_int_equal(manager_node_set_chap(fixture->manager, &chap, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
+	assert_string_equal(manager_node_name(fixture->manager), name);
+	fixture_restart(fixture);
+	assert_string_equal(manager_node_name(fixture->manager), name);
 }
 
 static void manager_can_close_while_sessions_reconnect(void **state)
 {
-	struct rig *rig = *state;
+	struct fixture *fixture = *state;
 	const struct manager_login_options options = { .persistent = true };
 
-	rig_log_in(rig, &options);
-	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
-	rig->portals[1].behavior = RIG_REFUSES;
-	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_lose(rig, 2, PLANE_DOWN_RESET);
-	rig_lose(rig, 3, PLANE_DOWN_RESET);
-	rig_run(rig, NULL);
-	rig_restart(rig);
-	rig_run(rig, NULL);
-	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
-	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
-	rig_run(rig, has_four_up);
+	fixture_log_in(fixture, &options);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture->portals[1].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_lose(fixture, 2, PLANE_DOWN_RESET);
+	fixture_lose(fixture, 3, PLANE_DOWN_RESET);
+	fixture_run(fixture, NULL);
+	fixture_restart(fixture);
+	fixture_run(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_four_up);
 }
 
 int main(void)

@@ -291,11 +291,11 @@ static void on_no_path(void *owner, uint32_t map_id, bool starved)
 {
 }
 
-static char trouble[FAULT_TEXT_MAX]; /* last reported error */
+static char load_error[FAULT_TEXT_MAX]; /* last reported error */
 
 static void on_fault(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	snprintf(trouble, sizeof(trouble), "%s", fault->text);
+	snprintf(load_error, sizeof(load_error), "%s", fault->text);
 }
 
 static char shared_by[FAULT_TEXT_MAX]; /* last reported second user */
@@ -318,7 +318,7 @@ static const struct dm_maps_events events = {
 	.expired = on_ignored_event,
 	.users = on_users,
 	.loaded = on_ignored_event,
-	.trouble = on_fault,
+	.load_failed = on_fault,
 	.shared = on_shared,
 	.kept = on_fault,
 	.removed = on_ignored_event,
@@ -334,7 +334,7 @@ static int set_up(void **state)
 	kernel.mapped = 0;
 	memset(kernel.disks, 0, sizeof(kernel.disks));
 	last_failed_path = 0;
-	trouble[0] = '\0';
+	load_error[0] = '\0';
 	vanished = 0;
 	shared_by[0] = '\0';
 	no_path = PLANE_NO_PATH_QUEUE;
@@ -554,7 +554,7 @@ static void replacement_of_only_disk_is_reported(void **state)
 	publish("A");
 	expect("", "");
 	assert_string_equal(
-		trouble,
+		load_error,
 		"map disk has no usable path: device number 8:1 now belongs to a different disk");
 }
 
@@ -581,8 +581,8 @@ static void directly_used_lun_gets_map_if_second_user_is_allowed(void **state)
 	set_used_disk(2);
 	publish("AAA");
 	expect("", "");
-	assert_string_equal(trouble, "map disk was not created: used "
-				     "(allow-second-user = yes in [map] disables this check)");
+	assert_string_equal(load_error, "map disk was not created: used "
+					"(allow-second-user = yes in [map] disables this check)");
 	shared = true;
 	publish("AAA");
 	expect("create ac; ", "AC");
@@ -622,7 +622,7 @@ static void lun_used_through_non_path_disk_gets_no_map(void **state)
 	set_used_disk(3);
 	publish("AAo");
 	expect("", "");
-	assert_string_equal(trouble,
+	assert_string_equal(load_error,
 			    "map disk was not created: used, and is a path to the same LUN "
 			    "(allow-second-user = yes in [map] disables this check)");
 	set_used_disk(0);
@@ -637,7 +637,7 @@ static void foreign_map_on_lun_suggests_adoption(void **state)
 	set_used_disk(3);
 	publish("AAo");
 	expect("", "");
-	assert_string_equal(trouble,
+	assert_string_equal(load_error,
 			    "map disk was not created: used, and is a path to the same LUN "
 			    "(set adopt = all in [daemon] to adopt that map and its sessions)");
 	set_used_disk(0);

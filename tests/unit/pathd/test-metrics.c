@@ -111,7 +111,7 @@ static void every_metric_member_exists_in_interface(void **state)
 struct text_row {
 	const char *name;
 	enum metric_source source;
-	const char *answer;
+	const char *reply;
 	const char *text; /* whole lines expected in the output; NULL: no output */
 };
 
@@ -172,16 +172,16 @@ static const struct text_row text_rows[] = {
 static void check_text(void **state)
 {
 	const struct text_row *row = *state;
-	struct metric_replies answers = { 0 };
+	struct metric_replies replies = { 0 };
 	cleanup(freep) char *text = NULL;
 	size_t length;
 	FILE *out = open_memstream(&text, &length);
 
-	answers.of[row->source] = json_tokener_parse(row->answer);
-	assert_non_null(answers.of[row->source]);
-	exposition_write(out, &answers);
+	replies.of[row->source] = json_tokener_parse(row->reply);
+	assert_non_null(replies.of[row->source]);
+	exposition_write(out, &replies);
 	fclose(out);
-	json_object_put(answers.of[row->source]);
+	json_object_put(replies.of[row->source]);
 	if (row->text ? !strstr(text, row->text) : *text != '\0')
 		fail_msg("unexpected metrics output: %s", text);
 }
@@ -229,7 +229,7 @@ static char *two_lines(void *owner)
 struct exchange {
 	int result;
 	unsigned int bodies; /* number of bodies generated */
-	char answer[1024];
+	char reply[1024];
 };
 
 /* If @request is NULL, the client sends nothing and keeps the connection open. */
@@ -247,7 +247,7 @@ static struct exchange exchange(const char *request, int timeout_ms)
 	}
 	out.result = http_serve(ends[1], timeout_ms, two_lines, &out.bodies);
 	close(ends[1]);
-	while ((count = read(ends[0], out.answer + length, sizeof(out.answer) - 1 - length)) > 0)
+	while ((count = read(ends[0], out.reply + length, sizeof(out.reply) - 1 - length)) > 0)
 		length += (size_t)count;
 	close(ends[0]);
 	return out;
@@ -259,11 +259,11 @@ static void get_returns_body_and_head_only_headers(void **state)
 	const struct exchange head = exchange("HEAD /metrics HTTP/1.1\r\n\r\n", 60000);
 
 	assert_int_equal(got.result, 0);
-	assert_string_equal(got.answer, "HTTP/1.1 200 OK\r\n"
-					"Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
-					"Content-Length: 8\r\nConnection: close\r\n\r\na 1\nb 2\n");
-	assert_non_null(strstr(head.answer, "Content-Length: 8\r\n"));
-	assert_true(ends_with(head.answer, "\r\n\r\n"));
+	assert_string_equal(got.reply, "HTTP/1.1 200 OK\r\n"
+				       "Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
+				       "Content-Length: 8\r\nConnection: close\r\n\r\na 1\nb 2\n");
+	assert_non_null(strstr(head.reply, "Content-Length: 8\r\n"));
+	assert_true(ends_with(head.reply, "\r\n\r\n"));
 }
 
 static void invalid_requests_get_http_errors(void **state)
@@ -272,13 +272,13 @@ static void invalid_requests_get_http_errors(void **state)
 	char endless[HTTP_HEAD_MAX + 1];
 	struct exchange got;
 
-	assert_non_null(strstr(posted.answer, " 405 "));
-	assert_non_null(strstr(posted.answer, "\r\nAllow: GET, HEAD\r\n"));
+	assert_non_null(strstr(posted.reply, " 405 "));
+	assert_non_null(strstr(posted.reply, "\r\nAllow: GET, HEAD\r\n"));
 	assert_int_equal(posted.bodies, 0);
 	memset(endless, 'a', HTTP_HEAD_MAX);
 	endless[HTTP_HEAD_MAX] = '\0';
 	got = exchange(endless, 60000);
-	assert_non_null(strstr(got.answer, " 431 "));
+	assert_non_null(strstr(got.reply, " 431 "));
 }
 
 static void idle_or_truncated_request_fails(void **state)
@@ -388,7 +388,7 @@ static void scrape_without_daemon_returns_200_and_exits_0(void **state)
 	static const char request[] = "GET /metrics HTTP/1.1\r\n\r\n";
 	char *arguments[] = { "pathd-metrics", NULL };
 	FILE *errors = fopen("/dev/null", "w");
-	char answer[4096] = "";
+	char reply[4096] = "";
 	int ends[2];
 
 	setenv("PATHD_SOCKET", "/nonexistent/pathd.sock", 1);
@@ -397,8 +397,8 @@ static void scrape_without_daemon_returns_200_and_exits_0(void **state)
 	/* Exit with 0: a systemd unit that failed on every scrape would flood the journal. */
 	assert_int_equal(metrics_main(1, arguments, ends[1], stdout, errors), 0);
 	fclose(errors);
-	assert_true(read(ends[0], answer, sizeof(answer) - 1) > 0);
-	assert_non_null(strstr(answer, " 200 OK\r\n"));
+	assert_true(read(ends[0], reply, sizeof(reply) - 1) > 0);
+	assert_non_null(strstr(reply, " 200 OK\r\n"));
 	close(ends[0]);
 	close(ends[1]);
 }

@@ -52,7 +52,7 @@
 struct row {
 	const char *name;
 	const char *line;
-	struct fake_reply answers[FAKE_REPLIES_MAX];
+	struct fake_reply replies[FAKE_REPLIES_MAX];
 	enum persist_status status;
 	const char *out;
 	const char *calls; /* substring of the daemon calls; "": no call is made */
@@ -211,7 +211,7 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_pathd *daemon = fake_pathd_start(row->answers);
+	struct fake_pathd *daemon = fake_pathd_start(row->replies);
 	char *line = strdup(row->line);
 	char *words[16] = { "mpathpersist" };
 	char *text = NULL;
@@ -284,8 +284,8 @@ static void device_number_resolves_to_map(void **state)
 	unsigned int numbers[2] = { 0 };
 	char link[300];
 	char target[256] = "";
-	char answer[600];
-	struct fake_reply answers[] = { { "ListMaps", answer }, { 0 } };
+	char reply[600];
+	struct fake_reply replies[] = { { "ListMaps", reply }, { 0 } };
 	char map[MAP_NAME_SIZE] = "";
 	struct fault fault = { 0 };
 	struct fake_pathd *daemon;
@@ -301,16 +301,16 @@ static void device_number_resolves_to_map(void **state)
 	snprintf(link, sizeof(link), "/sys/dev/block/%s", entry->d_name);
 	closedir(dir);
 	assert_true(readlink(link, target, sizeof(target) - 1) > 0);
-	snprintf(answer, sizeof(answer),
+	snprintf(reply, sizeof(reply),
 		 "{\"parameters\":{\"maps\":[{\"name\":\"a\",\"device\":\"\"},"
 		 "{\"name\":\"b\",\"device\":\"%s\"}]}}",
 		 basename(target));
-	daemon = fake_pathd_start(answers);
+	daemon = fake_pathd_start(replies);
 	assert_int_equal(map_of_device(pathd_socket(), makedev(numbers[0], numbers[1]), 5000, map,
 				       &fault),
 			 0);
 	assert_string_equal(map, "b");
-	strcpy(answer, "{\"parameters\":{\"maps\":[]}}");
+	strcpy(reply, "{\"parameters\":{\"maps\":[]}}");
 	assert_int_equal(map_of_device(pathd_socket(), makedev(numbers[0], numbers[1]), 5000, map,
 				       &fault),
 			 -ENODEV);

@@ -35,7 +35,7 @@ struct row {
 	const char *line;
 	const char *output; /* stdout and stderr combined, or multipathd's reply */
 	const char *call;   /* call expected besides the listings; NULL: none */
-	const char *answer; /* pathd's reply to that call; NULL: OK */
+	const char *reply;  /* pathd's reply to that call; NULL: OK */
 	int status;         /* exit status of multipath */
 };
 
@@ -50,14 +50,14 @@ static const struct row rows[] = {
 	{ "fail path fails the path", "multipathd fail path sdb", .output = "ok\n",
 	  .call = "FailPath\",\"parameters\":{\"path\":\"1:1\"}" },
 	{ "fail path is refused for the last path", "multipathd fail path sdb", .call = "FailPath",
-	  .answer = BUSY, .output = "fail\nmap or partition in use\n" },
+	  .reply = BUSY, .output = "fail\nmap or partition in use\n" },
 	{ "reinstate path reinstates the path", "multipathd reinstate path sdb", .output = "ok\n",
 	  .call = "ReinstatePath\",\"parameters\":{\"path\":\"1:1\"}" },
 	{ "del path is a no-op", "multipathd del path sdb", .output = "ok\n" },
 	{ "remove map removes the map (XenServer)", "multipathd remove map " WWID, .output = "ok\n",
 	  .call = "RemoveMap\",\"parameters\":{\"map\":\"data\"}" },
 	{ "del map fails for a map in use", "multipathd del map data", .call = "RemoveMap",
-	  .answer = BUSY, .output = "fail\nmap or partition in use\n" },
+	  .reply = BUSY, .output = "fail\nmap or partition in use\n" },
 	{ "del map fails for an unknown map", "multipathd del map nothing",
 	  .output = "fail\ndevice not found\n" },
 	{ "resize map rescans the sessions of the map's paths", "multipathd resize map /dev/dm-3",
@@ -97,13 +97,13 @@ static const struct row rows[] = {
 	{ "-c rejects an unmanaged disk", "multipath -c /dev/sdz",
 	  .output = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
 	{ "-f removes a map", "multipath -f /dev/dm-3", .output = "", .call = "RemoveMap" },
-	{ "-f reports a map in use (LXD)", "multipath -f data", .call = "RemoveMap", .answer = BUSY,
+	{ "-f reports a map in use (LXD)", "multipath -f data", .call = "RemoveMap", .reply = BUSY,
 	  .output = "data: map in use\n", .status = 1 },
 	{ "-f reports an unknown map (Trident)", "multipath -f /dev/dm-7",
 	  .output = "'/dev/dm-7' is not a valid argument\n", .status = 1 },
 	{ "-f requires a name", "multipath -f -v0", .output = NULL, .status = 1 },
 	{ "-f reports a concurrently removed map as unknown", "multipath -f data",
-	  .call = "RemoveMap", .answer = GONE, .output = "'data' is not a valid argument\n",
+	  .call = "RemoveMap", .reply = GONE, .output = "'data' is not a valid argument\n",
 	  .status = 1 },
 	{ "creating an existing map is a no-op", "multipath data", .output = "" },
 	{ "-r rescans the map's sessions (Trident)", "multipath -r data", .output = "",
@@ -143,8 +143,8 @@ static int run_program(const char *line, FILE *out)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_reply answers[7] = { { row->call ? row->call : "nothing",
-					   row->answer ? row->answer : OK } };
+	struct fake_reply replies[7] = { { row->call ? row->call : "nothing",
+					   row->reply ? row->reply : OK } };
 	const char *daemon_line = strstr(row->line, "multipathd ");
 	struct fake_pathd *daemon;
 	char *output = NULL;
@@ -152,10 +152,10 @@ static void check_row(void **state)
 	char *calls;
 	int status = 0;
 
-	answers[1] = (struct fake_reply){ "Rescan", OK };
-	answers[2] = (struct fake_reply){ "SetMap", OK };
-	multipath_fixture_add(answers, 3);
-	daemon = fake_pathd_start(answers);
+	replies[1] = (struct fake_reply){ "Rescan", OK };
+	replies[2] = (struct fake_reply){ "SetMap", OK };
+	multipath_fixture_add(replies, 3);
+	daemon = fake_pathd_start(replies);
 	if (daemon_line) {
 		output = command_reply(daemon_line + strlen("multipathd "), true, pathd_socket());
 	} else {
@@ -180,33 +180,33 @@ static void check_row(void **state)
 
 static void changes_require_root(void **state)
 {
-	char *answer = command_reply("del map data", false, "/nowhere/pathd.sock");
+	char *reply = command_reply("del map data", false, "/nowhere/pathd.sock");
 
-	assert_string_equal(answer, "fail\npermission deny: need to be root\n");
-	free(answer);
+	assert_string_equal(reply, "fail\npermission deny: need to be root\n");
+	free(reply);
 }
 
 static void add_path_reinstates_manually_failed_path(void **state)
 {
 	static const char up[] = "\"state\":\"up\"";
-	struct fake_reply answers[5] = { { "ReinstatePath", OK } };
+	struct fake_reply replies[5] = { { "ReinstatePath", OK } };
 	struct fake_pathd *daemon;
 	char text[2048];
-	char *calls, *answer;
+	char *calls, *reply;
 	const char *at;
 
-	multipath_fixture_add(answers, 1);
-	at = strstr(answers[2].answer, up);
+	multipath_fixture_add(replies, 1);
+	at = strstr(replies[2].reply, up);
 	snprintf(text, sizeof(text), "%.*s\"state\":\"admin_failed\"%s",
-		 (int)(at - answers[2].answer), answers[2].answer, at + strlen(up));
-	answers[2].answer = text;
-	daemon = fake_pathd_start(answers);
-	answer = command_reply("add path sdb", true, pathd_socket());
+		 (int)(at - replies[2].reply), replies[2].reply, at + strlen(up));
+	replies[2].reply = text;
+	daemon = fake_pathd_start(replies);
+	reply = command_reply("add path sdb", true, pathd_socket());
 	calls = fake_pathd_stop(daemon);
-	assert_string_equal(answer, "ok\n");
+	assert_string_equal(reply, "ok\n");
 	assert_non_null(strstr(calls, "ReinstatePath\",\"parameters\":{\"path\":\"1:1\"}"));
 	free(calls);
-	free(answer);
+	free(reply);
 }
 
 static char dir[] = "/tmp/pathd-multipath-XXXXXX";

@@ -28,7 +28,7 @@
 struct row {
 	const char *name;
 	const char *line;
-	const char *answer;  /* the complete reply, or NULL to use the pattern */
+	const char *reply;   /* the complete reply, or NULL to use the pattern */
 	const char *pattern; /* regular expression that the reply must match */
 	bool user;           /* the caller is not root */
 };
@@ -37,52 +37,52 @@ static const struct row rows[] = {
 	{ "show daemon prints the PID and state (Trident)", "show daemon",
 	  .pattern = "^pid [0-9]+ running\n$" },
 	{ "show status reports that the daemon is not busy (vdsm)", "show status",
-	  .answer = "path checker states:\ndown                1\nup                  3\npending   "
-		    "          1\n"
-		    "\npaths: 5\nbusy: False\n" },
+	  .reply = "path checker states:\ndown                1\nup                  3\npending   "
+		   "          1\n"
+		   "\npaths: 5\nbusy: False\n" },
 	{ "maps have three columns, all padded", "show maps",
-	  .answer = "name                              sysfs uuid                             \n"
-		    "data                              dm-3  " WWID "\n" OTHER_WWID
-		    " undef " OTHER_WWID "\n" },
+	  .reply = "name                              sysfs uuid                             \n"
+		   "data                              dm-3  " WWID "\n" OTHER_WWID
+		   " undef " OTHER_WWID "\n" },
 	{ "list multipaths has the device in column two (gobrick)", "list multipaths",
 	  .pattern = "\ndata +dm-3 +" WWID "\n" },
 	{ "os-brick lists disks", "show paths raw format \"%d\"",
-	  .answer = "sdb\nsdc\nsdd\n-\nsde\n" },
+	  .reply = "sdb\nsdc\nsdd\n-\nsde\n" },
 	{ "gobrick lists disks with their maps", "show paths raw format \"%d %w %m\"",
-	  .answer = "sdb " WWID " data\nsdc " WWID " data\nsdd " WWID " data\n- " OTHER_WWID
-		    " " OTHER_WWID "\nsde  [orphan]\n" },
+	  .reply = "sdb " WWID " data\nsdc " WWID " data\nsdd " WWID " data\n- " OTHER_WWID
+		   " " OTHER_WWID "\nsde  [orphan]\n" },
 	{ "a format with shell assignments (curtin)",
 	  "show paths raw format \"device='%d' multipath='%m'\"",
 	  .pattern = "^device='sdb' multipath='data'\n" },
 	{ "a format with spaces inside the quotes (IBM)", "show maps raw format \" %w,%d \"",
-	  .answer = " " WWID ",dm-3 \n " OTHER_WWID ",undef \n" },
+	  .reply = " " WWID ",dm-3 \n " OTHER_WWID ",undef \n" },
 	{ "a heading is padded, too", "show paths format \"%d %t %i|\"",
-	  .answer = "dev dm_st  hcil   |\nsdb active 7:0:0:1|\nsdc active #:#:#:#|\nsdd active "
-		    "#:#:#:#|\n"
-		    "-   failed #:#:#:#|\nsde undef  #:#:#:#|\n" },
+	  .reply = "dev dm_st  hcil   |\nsdb active 7:0:0:1|\nsdc active #:#:#:#|\nsdd active "
+		   "#:#:#:#|\n"
+		   "-   failed #:#:#:#|\nsde undef  #:#:#:#|\n" },
 	{ "HPE reads nine columns", "show paths format \"%w %d %t %i %o %T %z %s %m\"",
 	  .pattern = "\n" WWID
 		     " sdb active 7:0:0:1 running ready +abc +EXAMPLE,DISK,1.0 data +\n" },
 	{ "an unknown wildcard is omitted", "show maps raw format %n%y-",
-	  .answer = "data-\n" OTHER_WWID "-\n" },
+	  .reply = "data-\n" OTHER_WWID "-\n" },
 	{ "map wildcards", "show maps raw format \"%F %Q %N %r %t %S %f,%h %0 %x %s %v %p %e\"",
-	  .answer = "immediate on 3 rw active 10G 1 queue_if_no_path,0 2 0 EXAMPLE,DISK "
-		    "EXAMPLE DISK 1.0\n"
-		    "manual off 0 ro active 1.5G 0,0 1 0 EXAMPLE,DISK EXAMPLE DISK 1.0\n" },
+	  .reply = "immediate on 3 rw active 10G 1 queue_if_no_path,0 2 0 EXAMPLE,DISK "
+		   "EXAMPLE DISK 1.0\n"
+		   "manual off 0 ro active 1.5G 0,0 1 0 EXAMPLE,DISK EXAMPLE DISK 1.0\n" },
 	{ "path wildcards", "show paths raw format \"%L %a %n %r %R %P %p %0 %M %D %c %S\"",
 	  .pattern = "^0x0001000000000000 192.0.2.1 iqn.2026-01.org.example:vol0 .undef. .undef. "
 		     "scsi:iscsi 50 0 normal 8:16 tur 10G\n" },
 	{ "IPv6 addresses", "show paths raw format %a", .pattern = "\n.2001:db8::1.\n" },
-	{ "one map by its device", "show map /dev/dm-3 raw format %n", .answer = "data\n" },
-	{ "one map has no heading", "show map data format %n", .answer = "data\n" },
+	{ "one map by its device", "show map /dev/dm-3 raw format %n", .reply = "data\n" },
+	{ "one map has no heading", "show map data format %n", .reply = "data\n" },
 	{ "topology of one map", "show map " WWID " topology",
-	  .answer = "data (" WWID ") dm-3 EXAMPLE,DISK\n"
-		    "size=10G features='1 queue_if_no_path' hwhandler='0' wp=rw\n"
-		    "|-+- policy='round-robin 0' prio=50 status=active\n"
-		    "| |- 7:0:0:1 sdb 8:16 active ready running\n"
-		    "| `- #:#:#:# sdc #:# active ready running\n"
-		    "`-+- policy='round-robin 0' prio=10 status=enabled\n"
-		    "  `- #:#:#:# sdd #:# active ready running\n" },
+	  .reply = "data (" WWID ") dm-3 EXAMPLE,DISK\n"
+		   "size=10G features='1 queue_if_no_path' hwhandler='0' wp=rw\n"
+		   "|-+- policy='round-robin 0' prio=50 status=active\n"
+		   "| |- 7:0:0:1 sdb 8:16 active ready running\n"
+		   "| `- #:#:#:# sdc #:# active ready running\n"
+		   "`-+- policy='round-robin 0' prio=10 status=enabled\n"
+		   "  `- #:#:#:# sdd #:# active ready running\n" },
 	{ "topology of all maps", "show topology",
 	  .pattern = "\n" OTHER_WWID
 		     " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
@@ -91,7 +91,7 @@ static const struct row rows[] = {
 	{ "exporters read JSON", "show maps json",
 	  .pattern = "^.\n   \"major_version\": 0,\n.*\n      \"path_faults\" : 2,\n.*\n         "
 		     "\"group\" : 1,\n         \"paths\": ..\n            \"dev\" : \"sdb\",\n" },
-	{ "a path's state", "show path sdb", .answer = "running\n" },
+	{ "a path's state", "show path sdb", .reply = "running\n" },
 	{ "show config includes find_multipaths (Trident)", "show config",
 	  .pattern = "\n\tfind_multipaths \"no\"\n" },
 	{ "show config local reports user_friendly_names no", "show config local",
@@ -100,15 +100,15 @@ static const struct row rows[] = {
 	{ "show wildcards lists the wildcards", "show wildcards",
 	  .pattern = "^multipath format wildcards:\n%n  name\n" },
 	{ "an unknown map fails", "show map nothing topology",
-	  .answer = "fail\ndevice not found\n" },
+	  .reply = "fail\ndevice not found\n" },
 	{ "an unknown command fails and lists the commands", "show me",
 	  .pattern = "^fail\ncommands:\n.*show daemon\n" },
 	{ "an empty line", "", .pattern = "^fail\n" },
 	{ "an unprivileged user can run show commands", "show maps raw format %n",
-	  .answer = "data\n" OTHER_WWID "\n", .user = true },
+	  .reply = "data\n" OTHER_WWID "\n", .user = true },
 };
 
-static struct fake_reply answers[4];
+static struct fake_reply replies[4];
 
 static void assert_matches(const char *text, const char *pattern)
 {
@@ -125,21 +125,21 @@ static void assert_matches(const char *text, const char *pattern)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_pathd *daemon = fake_pathd_start(answers);
-	char *answer = command_reply(row->line, !row->user, pathd_socket());
+	struct fake_pathd *daemon = fake_pathd_start(replies);
+	char *reply = command_reply(row->line, !row->user, pathd_socket());
 
 	free(fake_pathd_stop(daemon));
-	assert_non_null(answer);
-	if (row->answer)
-		assert_string_equal(answer, row->answer);
+	assert_non_null(reply);
+	if (row->reply)
+		assert_string_equal(reply, row->reply);
 	else
-		assert_matches(answer, row->pattern);
-	free(answer);
+		assert_matches(reply, row->pattern);
+	free(reply);
 }
 
 static void json_output_is_valid_and_complete(void **state)
 {
-	struct fake_pathd *daemon = fake_pathd_start(answers);
+	struct fake_pathd *daemon = fake_pathd_start(replies);
 	char *all = command_reply("show maps json", true, pathd_socket());
 	char *one = command_reply("show map data json", true, pathd_socket());
 	struct json_object *maps = json_tokener_parse(all);
@@ -159,10 +159,10 @@ static void json_output_is_valid_and_complete(void **state)
 
 static void command_fails_without_daemon(void **state)
 {
-	char *answer = command_reply("show maps", true, "/nowhere/pathd.sock");
+	char *reply = command_reply("show maps", true, "/nowhere/pathd.sock");
 
-	assert_matches(answer, "^fail\n");
-	free(answer);
+	assert_matches(reply, "^fail\n");
+	free(reply);
 }
 
 static void arguments_are_joined_with_quoting(void **state)
@@ -223,7 +223,7 @@ static int make_sysfs(void **state)
 	if (!file || fputs("8:16\n", file) < 0 || fclose(file) != 0 ||
 	    symlink(path, "class/block/sdb/device") < 0)
 		return -1;
-	multipath_fixture_add(answers, 0);
+	multipath_fixture_add(replies, 0);
 	return setenv("PATHD_SYSFS", dir, 1);
 }
 

@@ -38,7 +38,7 @@ static void retry_deadline_restarts_after_drain(void **state)
 		.order = { .kind = IO_WRITE, .blocks = 8 },
 		.retried = true,
 		.deadline_ms = worker.clock.now_ms + RETRY_MS,
-		.proof = { .pending = true, .session_id = 1, .nexus = 1 },
+		.drain = { .pending = true, .session_id = 1, .nexus = 1 },
 	};
 
 	order_add(&unacked);
@@ -112,7 +112,7 @@ static void fail_unacknowledged_write(bool expired_first)
 
 	map.no_path.expired = expired_first;
 	submit(&unacked, IO_WRITE, 0, &error);
-	unacked.proof = unacknowledged;
+	unacked.drain = unacknowledged;
 	order_add(&unacked);
 	io_run_fresh(&worker);
 	if (!expired_first) {

@@ -304,10 +304,10 @@ static bool is_on_session_1(const void *owner, struct json_object *path)
 
 static void print_what_if(const struct screen *screen, struct json_object *paths)
 {
-	struct json_object *answer = what_if_evaluate(paths, is_on_session_1, NULL);
+	struct json_object *reply = what_if_evaluate(paths, is_on_session_1, NULL);
 
-	what_if_print(screen, answer);
-	json_object_put(answer);
+	what_if_print(screen, reply);
+	json_object_put(reply);
 }
 
 #define PATH(map, session, portal, more) \

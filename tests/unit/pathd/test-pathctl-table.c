@@ -48,16 +48,16 @@ static const char rows_text[] = "{\"rows\":[" ROW("1", "a", "up", "") "," ROW(
 /* Returns the printed table. The caller frees it. */
 static char *print(const char *text, struct screen screen)
 {
-	struct json_object *answer = json_tokener_parse(text);
+	struct json_object *reply = json_tokener_parse(text);
 	char *output = NULL;
 	size_t length;
 
-	assert_non_null(answer);
+	assert_non_null(reply);
 	screen.utf8 = true;
 	screen.out = open_memstream(&output, &length);
-	table_print(&table, &screen, answer);
+	table_print(&table, &screen, reply);
 	fclose(screen.out);
-	json_object_put(answer);
+	json_object_put(reply);
 	return output;
 }
 

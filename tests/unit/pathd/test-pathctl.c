@@ -29,7 +29,7 @@ struct daemon {
 	char path[96];
 	int listener;
 	pthread_t thread;
-	const char *answer; /* NUL-terminated replies, then an empty one; NULL: no reply */
+	const char *reply; /* NUL-terminated replies, then an empty one; NULL: no reply */
 	char call[4096];
 };
 
@@ -49,14 +49,14 @@ static void *serve(void *owner)
 		if (daemon->call[length - 1] == '\0')
 			break;
 	}
-	for (const char *answer = daemon->answer; answer && *answer; answer += strlen(answer) + 1)
-		if (send(fd, answer, strlen(answer) + 1, MSG_NOSIGNAL) < 0)
+	for (const char *reply = daemon->reply; reply && *reply; reply += strlen(reply) + 1)
+		if (send(fd, reply, strlen(reply) + 1, MSG_NOSIGNAL) < 0)
 			break;
 	close(fd);
 	return NULL;
 }
 
-static void daemon_start(struct daemon *daemon, const char *answer)
+static void daemon_start(struct daemon *daemon, const char *reply)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
@@ -65,7 +65,7 @@ static void daemon_start(struct daemon *daemon, const char *answer)
 	assert_non_null(mkdtemp(daemon->dir));
 	snprintf(daemon->path, sizeof(daemon->path), "%s/pathd.sock", daemon->dir);
 	strcpy(address.sun_path, daemon->path);
-	daemon->answer = answer;
+	daemon->reply = reply;
 	daemon->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(daemon->listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(listen(daemon->listener, 1), 0);
@@ -291,7 +291,7 @@ static void check_call(void **state)
 struct exit_row {
 	const char *name;
 	const char *line;
-	const char *answer;
+	const char *reply;
 	int status;
 	const char *out;
 	const char *errors;
@@ -494,7 +494,7 @@ static void check_exit(void **state)
 	struct daemon daemon;
 	struct run run;
 
-	daemon_start(&daemon, row->answer);
+	daemon_start(&daemon, row->reply);
 	run = run_line(row->line, daemon.path);
 	daemon_stop(&daemon);
 	assert_int_equal(run.status, row->status);
@@ -566,8 +566,8 @@ static void run_on_terminal(const char *const *words, int count, int lines, char
 
 static void terminal_width_and_no_color_are_honoured(void **state)
 {
-	static const char answer[] = "{\"parameters\":{\"maps\":[{\"name\":\"a\",\"state\":\"ok\"},"
-				     "{\"name\":\"b\",\"state\":\"failing\"}]}}\0";
+	static const char reply[] = "{\"parameters\":{\"maps\":[{\"name\":\"a\",\"state\":\"ok\"},"
+				    "{\"name\":\"b\",\"state\":\"failing\"}]}}\0";
 	static const char *const no_color[] = { "", "1" };
 	char output[4096];
 
@@ -575,7 +575,7 @@ static void terminal_width_and_no_color_are_honoured(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(no_color); i++) {
 		struct daemon daemon;
 
-		daemon_start(&daemon, answer);
+		daemon_start(&daemon, reply);
 		setenv("NO_COLOR", no_color[i], 1);
 		run_on_terminal((const char *const[]){ "pathctl", "map", "list", "--socket",
 						       daemon.path },

@@ -217,7 +217,7 @@ struct protocol_row {
 	size_t descriptors;
 	size_t parameters; /* bytes sent after the command */
 	int result;
-	bool answered;
+	bool responded;
 };
 
 static const struct protocol_row protocol_rows[] = {
@@ -237,7 +237,7 @@ static void check_protocol(void **state)
 {
 	const struct protocol_row *row = *state;
 	const uint8_t zeros[24] = { 0 };
-	uint8_t answer[8 + PR_SENSE_BYTES + 1];
+	uint8_t response[8 + PR_SENSE_BYTES + 1];
 	uint8_t features[4];
 	struct server server = { 0 };
 	pthread_t thread;
@@ -255,12 +255,12 @@ static void check_protocol(void **state)
 	if (row->parameters > 0)
 		send_with(ends[0], zeros, row->parameters, NULL, 0);
 	shutdown(ends[0], SHUT_WR);
-	assert_int_equal(recv(ends[0], answer, sizeof(answer), MSG_WAITALL),
-			 row->answered ? sizeof(answer) - 1 : 0);
-	if (row->answered) {
-		assert_int_equal(get_be32(answer), 0x02);
-		assert_int_equal(get_be32(answer + 4), 0);
-		assert_int_equal(answer[8 + 2], 5);
+	assert_int_equal(recv(ends[0], response, sizeof(response), MSG_WAITALL),
+			 row->responded ? sizeof(response) - 1 : 0);
+	if (row->responded) {
+		assert_int_equal(get_be32(response), 0x02);
+		assert_int_equal(get_be32(response + 4), 0);
+		assert_int_equal(response[8 + 2], 5);
 	}
 	pthread_join(thread, NULL);
 	assert_int_equal(server.result, row->result);
@@ -287,7 +287,7 @@ static void check_protocol(void **state)
 
 struct end_to_end_row {
 	const char *name;
-	struct fake_reply answers[FAKE_REPLIES_MAX];
+	struct fake_reply replies[FAKE_REPLIES_MAX];
 	uint8_t cdb[PR_CDB_BYTES];
 	uint64_t service_key;
 	uint8_t status;
@@ -340,7 +340,7 @@ static void check_end_to_end(void **state)
 {
 	const struct end_to_end_row *row = *state;
 	uint8_t parameters[24] = { 0 };
-	uint8_t answer[8 + PR_SENSE_BYTES];
+	uint8_t response[8 + PR_SENSE_BYTES];
 	uint8_t features[4] = { 0 };
 	struct server server = { 0 };
 	struct fake_pathd *daemon;
@@ -350,7 +350,7 @@ static void check_end_to_end(void **state)
 
 	if (access(DEVICE, R_OK | W_OK) < 0)
 		skip();
-	daemon = fake_pathd_start(row->answers);
+	daemon = fake_pathd_start(row->replies);
 	put_be64(parameters + 8, row->service_key);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
 	server.connection = ends[1];
@@ -360,12 +360,12 @@ static void check_end_to_end(void **state)
 	if (row->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT)
 		send_with(ends[0], parameters, sizeof(parameters), NULL, 0);
 	assert_int_equal(recv(ends[0], features, 4, MSG_WAITALL), 4);
-	assert_int_equal(recv(ends[0], answer, sizeof(answer), MSG_WAITALL), sizeof(answer));
+	assert_int_equal(recv(ends[0], response, sizeof(response), MSG_WAITALL), sizeof(response));
 	shutdown(ends[0], SHUT_WR);
 	pthread_join(thread, NULL);
 	calls = fake_pathd_stop(daemon);
-	assert_int_equal(get_be32(answer), row->status);
-	assert_int_equal(get_be32(answer + 4), row->length);
+	assert_int_equal(get_be32(response), row->status);
+	assert_int_equal(get_be32(response + 4), row->length);
 	assert_non_null(strstr(calls, row->calls));
 	/* The helper logs a reason for each rejected command. */
 	assert_int_equal(*server.errors == '\0', row->status == SCSI_GOOD);

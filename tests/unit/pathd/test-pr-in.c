@@ -49,7 +49,7 @@ static void check_row(void **state)
 	struct fault fault = { 0 };
 
 	pending = row;
-	assert_int_equal(ask_unit(-1, SCSI_PR_READ_KEYS, data, &fault), row->result);
+	assert_int_equal(send_pr_in(-1, SCSI_PR_READ_KEYS, data, &fault), row->result);
 }
 
 int main(void)

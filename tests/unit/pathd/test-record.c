@@ -189,11 +189,11 @@ static void both_layouts_are_read(void **state)
 	mkdir(path_in(dir, "nodes/" TARGET "/192.0.2.14,3260,1"), 0700);
 	assert_int_equal(record_list_read(dir, RECORD_NODE, &list, NULL), 0);
 	assert_int_equal(list.count, 3);
-	assert_int_equal(list.complaint_count, 2);
-	assert_string_equal(list.complaints[0], "nodes/" TARGET "/192.0.2.12,3260,1/default: "
-						"node.conn[0].address is missing");
-	assert_string_equal(list.complaints[1], "nodes/" TARGET "/192.0.2.13,3260,1/default: "
-						"contains no KEY = VALUE line");
+	assert_int_equal(list.error_count, 2);
+	assert_string_equal(list.errors[0], "nodes/" TARGET "/192.0.2.12,3260,1/default: "
+					    "node.conn[0].address is missing");
+	assert_string_equal(list.errors[1], "nodes/" TARGET "/192.0.2.13,3260,1/default: "
+					    "contains no KEY = VALUE line");
 }
 
 static void discovery_records_are_read_without_node_links(void **state)
@@ -209,7 +209,7 @@ static void discovery_records_are_read_without_node_links(void **state)
 			 0);
 	assert_int_equal(record_list_read(dir, RECORD_SENDTARGETS, &list, NULL), 0);
 	assert_int_equal(list.count, 2);
-	assert_int_equal(list.complaint_count, 0);
+	assert_int_equal(list.error_count, 0);
 	assert_int_equal(record_delete(dir, list.records[0], NULL), 0);
 	assert_int_not_equal(access(path_in(dir, "send_targets/192.0.2.10,3260"), F_OK), 0);
 	assert_int_equal(record_delete(dir, list.records[1], NULL), 0);

@@ -171,7 +171,7 @@ static const struct store_change changes[] = {
 	  .fence = { .wwid = WWID,
 		     .victim = 0xffeeddccbbaa0002,
 		     .state = STORE_FENCE_CANCELLED,
-		     .who = "node \"2\"",
+		     .requester = "node \"2\"",
 		     .requested_us = 1800000000000000,
 		     .ended_us = INT64_MAX,
 		     .met = true,
@@ -185,7 +185,7 @@ static const struct store_change changes[] = {
 	{ .kind = STORE_PUT_TARGET_PORTAL,
 	  .target_portal = { .target_name = DISK, .address = { "10.0.0.3", 3260, true, 3 } } },
 	{ .kind = STORE_PUT_LUN,
-	  .unit = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .wanted = true } },
+	  .lun = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .wanted = true } },
 };
 
 static void put_everything(struct fixture *fixture, struct store_change all[ARRAY_SIZE(changes)])
@@ -252,8 +252,8 @@ static void all_record_types_survive_reopen(void **state)
 	assert_int_equal(image.target_portal_count, 1);
 	assert_memory_equal(&image.target_portals[0], &all[11].target_portal,
 			    sizeof(all[11].target_portal));
-	assert_int_equal(image.unit_count, 1);
-	assert_memory_equal(&image.units[0], &all[12].unit, sizeof(all[12].unit));
+	assert_int_equal(image.lun_count, 1);
+	assert_memory_equal(&image.luns[0], &all[12].lun, sizeof(all[12].lun));
 	assert_string_equal(image.node.name, NODE);
 	assert_int_equal(image.node.host_random, host_random);
 	assert_int_equal(image.node.target_secret.length, 6);
@@ -283,7 +283,7 @@ static void put_replaces_record_and_keeps_order(void **state)
 		(struct dsm_reservation_record){ .intent = DSM_RESERVATION_OUT };
 	all[9].map_target.auth = STORE_AUTH_CHAP;
 	all[10].fence.state = STORE_FENCE_PENDING;
-	all[12].unit.wanted = false;
+	all[12].lun.wanted = false;
 	assert_int_equal(store_apply(fixture->store, all, ARRAY_SIZE(all), NULL), 0);
 	image = load(fixture);
 	assert_int_equal(image.portal_count, 2);
@@ -300,8 +300,8 @@ static void put_replaces_record_and_keeps_order(void **state)
 	assert_int_equal(image.map_targets[0].auth, STORE_AUTH_CHAP);
 	assert_int_equal(image.fence_count, 1);
 	assert_int_equal(image.fences[0].state, STORE_FENCE_PENDING);
-	assert_int_equal(image.unit_count, 1);
-	assert_false(image.units[0].wanted);
+	assert_int_equal(image.lun_count, 1);
+	assert_false(image.luns[0].wanted);
 	assert_int_equal(image.reservation_count, 1);
 	assert_memory_equal(&image.reservations[0], &all[8].reservation,
 			    sizeof(all[8].reservation));
@@ -331,7 +331,7 @@ static void removal_deletes_only_dependent_records(void **state)
 		{ .kind = STORE_REMOVE_TARGET, .target = changes[1].target },
 		{ .kind = STORE_REMOVE_LOGIN, .login = changes[3].login },
 		{ .kind = STORE_REMOVE_PATHS, .path = changes[6].path },
-		{ .kind = STORE_REMOVE_LUN, .unit = changes[12].unit },
+		{ .kind = STORE_REMOVE_LUN, .lun = changes[12].lun },
 	};
 	const struct store_change reservation = { .kind = STORE_REMOVE_RESERVATION,
 						  .reservation = changes[8].reservation };
@@ -347,7 +347,7 @@ static void removal_deletes_only_dependent_records(void **state)
 	assert_int_equal(image.target_portal_count, 0);
 	assert_int_equal(image.login_count, 0);
 	assert_int_equal(image.path_count, 0);
-	assert_int_equal(image.unit_count, 0);
+	assert_int_equal(image.lun_count, 0);
 	assert_int_equal(image.map_count, 1); /* map names and ISIDs are kept permanently */
 	assert_int_equal(image.isid_count, 1);
 	assert_int_equal(image.reservation_count, 1); /* a fenced node stays fenced */

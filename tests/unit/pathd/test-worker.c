@@ -94,7 +94,7 @@ static void repeated_lun_changes_are_rate_limited(void **state)
 /* ---- notifications to the main event loop ---- */
 
 static struct notified {
-	unsigned int asyncs, drops, doubts, clients;
+	unsigned int asyncs, drops, revalidation_seq, clients;
 	uint64_t last_suspect_count;
 	uint32_t last_clients;
 } notified;
@@ -106,10 +106,10 @@ static void on_async(void *owner, uint32_t session_id, uint32_t nexus,
 	notified.drops += async->event == ISCSI_ASYNC_SESSION_DROP;
 }
 
-static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
-	notified.doubts++;
-	notified.last_suspect_count = doubts;
+	notified.revalidation_seq++;
+	notified.last_suspect_count = revalidation_seq;
 }
 
 static void on_clients(void *owner, uint32_t map_id, uint32_t clients)
@@ -140,7 +140,7 @@ static void repeated_notifications_are_coalesced(void **state)
 		notified = (struct notified){ 0 };
 		for (uint32_t i = 1; i <= 1000; i++) {
 			engine_notify_async(&worker, &link, &vendor);
-			worker.doubts = i;
+			worker.revalidation_seq = i;
 			engine_notify_luns_suspect(&worker, &link);
 			counter_set(map.counters.clients, i);
 			engine_notify_map_clients(&worker, &map);
@@ -149,7 +149,7 @@ static void repeated_notifications_are_coalesced(void **state)
 		mailbox_drain(&plane.inbox, &plane);
 		assert_in_range(notified.asyncs, 2, 100);
 		assert_int_equal(notified.drops, 1);
-		assert_int_equal(notified.doubts, 1);
+		assert_int_equal(notified.revalidation_seq, 1);
 		assert_int_equal(notified.last_suspect_count, 1000);
 		assert_int_equal(notified.clients, 1);
 		assert_int_equal(notified.last_clients, 1000);
@@ -218,7 +218,7 @@ static void open_map(struct engine_map *map)
 
 	*map = (struct engine_map){
 		.service.rules = &rules,
-		.unit = { .block_size = 512, .capacity_blocks = 1 << 20 },
+		.lun = { .block_size = 512, .capacity_blocks = 1 << 20 },
 	};
 	list_init(&map->paths);
 	list_init(&map->waiting);
@@ -265,9 +265,9 @@ static void send_read(struct test_client *test_client, uint32_t length)
 
 static bool has_reply(const struct test_client *test_client)
 {
-	uint8_t answer[NBD_REPLY_HEADER_MAX];
+	uint8_t response[NBD_REPLY_HEADER_MAX];
 
-	return read(test_client->peer_fd, answer, sizeof(answer)) > 0;
+	return read(test_client->peer_fd, response, sizeof(response)) > 0;
 }
 
 /* The client's next request needs both memory and the completion of one of its earlier requests. */

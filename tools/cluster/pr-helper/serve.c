@@ -108,8 +108,8 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
 
 	if (action == SCSI_PR_REPORT_CAPABILITIES) {
 		uint8_t data[SCSI_PR_IN_MAX];
-		const int length = ask_unit(request->device, SCSI_PR_REPORT_CAPABILITIES, data,
-					    fault);
+		const int length = send_pr_in(request->device, SCSI_PR_REPORT_CAPABILITIES, data,
+					      fault);
 
 		if (length >= 0)
 			pr_reply_capabilities(reply, data, (size_t)length, request->length);

@@ -20,7 +20,7 @@ struct adm {
 	const struct adm_options *options;
 	FILE *out;
 	FILE *errors;
-	char *folder;   /* directory of the records */
+	char *directory; /* directory of the records */
 	char *settings; /* path of iscsid.conf: defaults for new records, and pathd.engine_logins */
 };
 

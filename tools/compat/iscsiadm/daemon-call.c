@@ -71,7 +71,7 @@ int adm_call_end(struct adm_call *call, int timeout_ms)
 	if (call->fault.code == 0 && *text_of(call->message, "error"))
 		adm_fault_read(member_of(call->message, "parameters"), &call->fault);
 	if (call->fault.code == 0)
-		call->answer = json_object_get(member_of(call->message, "parameters"));
+		call->reply = json_object_get(member_of(call->message, "parameters"));
 	json_object_put(take(call->message));
 	return call->fault.code;
 }
@@ -80,5 +80,5 @@ void adm_call_free(struct adm_call *call)
 {
 	client_close(take(call->client));
 	json_object_put(take(call->message));
-	json_object_put(take(call->answer));
+	json_object_put(take(call->reply));
 }

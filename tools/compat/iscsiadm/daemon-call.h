@@ -12,8 +12,8 @@ struct json_object;
 struct adm_call {
 	struct client *client;
 	struct json_object *message;
-	struct json_object *answer; /* reply parameters, set by adm_call_end(); NULL on error */
-	struct fault fault;         /* ->code is 0 if there is no error */
+	struct json_object *reply; /* reply parameters, set by adm_call_end(); NULL on error */
+	struct fault fault;        /* ->code is 0 if there is no error */
 };
 
 /**

@@ -84,7 +84,7 @@ static enum adm_status print_tree(const struct adm *adm, const struct record_lis
 	struct fault fault = { 0 };
 	size_t count;
 
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fputs("SENDTARGETS:\n", adm->out);
 	for (size_t i = 0; i < sources->count; i++) {
@@ -120,7 +120,7 @@ static enum adm_status save(const struct adm *adm, struct record *source)
 {
 	struct fault fault = { 0 };
 
-	return record_save(adm->folder, source, &fault) == 0
+	return record_save(adm->directory, source, &fault) == 0
 		       ? ADM_DONE
 		       : adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 }
@@ -144,8 +144,8 @@ static enum adm_status delete_source(const struct adm *adm, const struct record 
 	struct record_list found = { 0 };
 	struct fault fault = { 0 };
 
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0 ||
-	    record_delete(adm->folder, source, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0 ||
+	    record_delete(adm->directory, source, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	found.records = calloc(nodes.count + 1, sizeof(struct record *));
 	for (size_t i = 0; found.records && i < nodes.count; i++) {
@@ -169,7 +169,7 @@ static enum adm_status save_and_discover(const struct adm *adm, struct record *e
 
 	if (!(adm->options->operations & ADM_NONPERSISTENT)) {
 		struct fault fault = { 0 };
-		cleanup(closep) const int lock = record_lock(adm->folder, &fault);
+		cleanup(closep) const int lock = record_lock(adm->directory, &fault);
 
 		status = lock < 0 ? adm_error(adm, ADM_NO_RECORD, "%s", fault.text)
 				  : save(adm, source);
@@ -234,9 +234,9 @@ enum adm_status adm_discovery(struct adm *adm)
 	if (status != ADM_DONE)
 		return status;
 	if (!runs_discovery(options) && (options->operations & (ADM_NEW | ADM_UPDATE | ADM_DELETE)))
-		lock = record_lock(adm->folder, &fault);
+		lock = record_lock(adm->directory, &fault);
 	if (fault.code < 0 ||
-	    record_list_read(adm->folder, RECORD_SENDTARGETS, &sources, &fault) < 0)
+	    record_list_read(adm->directory, RECORD_SENDTARGETS, &sources, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (!options->type && !options->portal)
 		return list(adm, &sources);

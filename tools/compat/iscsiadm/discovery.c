@@ -71,15 +71,15 @@ static int send_targets(const struct adm *adm, const struct record *source,
 	json_add_text(parameters, "portal", adm_portal_format(portal, text));
 	json_object_object_add(parameters, "options", options);
 	adm_call_begin(&call, "Discover", parameters);
-	if (adm_call_end(&call, ADM_TARGET_TIMEOUT_MS) == 0 && member_of(call.answer, "fault"))
-		adm_fault_read(member_of(call.answer, "fault"), &call.fault);
-	result->json = call.answer;
+	if (adm_call_end(&call, ADM_TARGET_TIMEOUT_MS) == 0 && member_of(call.reply, "fault"))
+		adm_fault_read(member_of(call.reply, "fault"), &call.fault);
+	result->json = call.reply;
 	*fault = call.fault;
 	if (fault->code < 0)
 		return fault->code;
-	result->items = calloc(length_of(call.answer, "targets") + 1, sizeof(*result->items));
-	for (size_t i = 0; result->items && i < length_of(call.answer, "targets"); i++) {
-		struct json_object *target = element_of(call.answer, "targets", i);
+	result->items = calloc(length_of(call.reply, "targets") + 1, sizeof(*result->items));
+	for (size_t i = 0; result->items && i < length_of(call.reply, "targets"); i++) {
+		struct json_object *target = element_of(call.reply, "targets", i);
 		struct found *found = &result->items[result->count];
 
 		found->target = text_of(target, "what");
@@ -137,7 +137,7 @@ static int save_node(const struct adm *adm, const struct adm_portal *discovery_p
 		return 0;
 	if (existing && record_supersede(record, existing) < 0)
 		return fault_set(fault, -ENOMEM, "cannot allocate a record: out of memory");
-	if (record_save(adm->folder, record, fault) < 0)
+	if (record_save(adm->directory, record, fault) < 0)
 		return fault->code;
 	if (adm_login_is_persistent(record))
 		return adm_login_persist(record, fault);
@@ -174,8 +174,8 @@ static enum adm_status update_records(const struct adm *adm,
 	struct fault fault = { 0 };
 	enum adm_status status = ADM_DONE;
 
-	lock = record_lock(adm->folder, &fault);
-	if (lock < 0 || record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	lock = record_lock(adm->directory, &fault);
+	if (lock < 0 || record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; i < result->count * interface_count(adm); i++) {
 		const struct found *found = &result->items[i / interface_count(adm)];
@@ -224,7 +224,7 @@ static enum adm_status log_in(const struct adm *adm, const struct adm_portal *di
 	struct fault fault = { 0 };
 	enum adm_status status = ADM_NO_MEMORY;
 
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; chosen && made.records && i < count; i++) {
 		const struct found *found = &result->items[i / interface_count(adm)];

@@ -62,7 +62,7 @@ static enum adm_status list(const struct adm *adm, const struct record_list *ifa
 	if (adm->options->print > 1)
 		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 1.",
 				 adm->options->print);
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; i < ifaces->count; i++) {
 		const struct record *iface = ifaces->records[i];
@@ -82,7 +82,7 @@ static enum adm_status save(const struct adm *adm, struct record *iface)
 {
 	struct fault fault = { 0 };
 
-	if (record_save(adm->folder, iface, &fault) < 0)
+	if (record_save(adm->directory, iface, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out, "%s updated.\n", record_get(iface, "iface.iscsi_ifacename"));
 	return ADM_DONE;
@@ -94,7 +94,7 @@ static bool has_sessions(const struct adm *adm)
 	cleanup(record_list_free) struct record_list nodes = { 0 };
 	struct fault fault = { 0 };
 
-	return record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) == 0 &&
+	return record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) == 0 &&
 	       adm_nodes_select(adm, &nodes) == ADM_DONE && nodes.count > 0 &&
 	       adm_sessions_read(&sessions, &fault) == 0 && adm_nodes_are_used(&sessions, &nodes);
 }
@@ -129,14 +129,14 @@ static enum adm_status update_nodes(const struct adm *adm, const char *name)
 	cleanup(record_list_free) struct record_list nodes = { 0 };
 	struct fault fault = { 0 };
 
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; i < nodes.count; i++) {
 		struct record *node = nodes.records[i];
 
 		if (strcmp(record_get(node, "iface.iscsi_ifacename"), name) == 0 &&
 		    (adm_iface_copy(adm, name, node, &fault) < 0 ||
-		     record_save(adm->folder, node, &fault) < 0))
+		     record_save(adm->directory, node, &fault) < 0))
 			return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	}
 	return ADM_DONE;
@@ -175,13 +175,13 @@ static enum adm_status unbind(const struct adm *adm, const char *name, const str
 	if (is_builtin(name) || !iface)
 		return adm_error(adm, ADM_INVALID, "Could not delete iface %s: %s", name,
 				 adm_status_text(ADM_INVALID));
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (adm_nodes_select(adm, &nodes) == ADM_DONE && nodes.count > 0)
 		status = adm_nodes_delete(adm, &nodes);
 	if (status != ADM_DONE)
 		return status;
-	if (record_delete(adm->folder, iface, &fault) < 0)
+	if (record_delete(adm->directory, iface, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out, "%s unbound and deleted.\n", name);
 	return ADM_DONE;
@@ -235,8 +235,8 @@ enum adm_status adm_iface(struct adm *adm)
 	if (!name && (options->operations & ~(unsigned int)ADM_SHOW))
 		return adm_error(adm, ADM_NO_SUCH_SESSION, "No interface passed in.");
 	if (options->operations & (ADM_NEW | ADM_UPDATE | ADM_DELETE))
-		lock = record_lock(adm->folder, &fault);
-	if (fault.code < 0 || record_list_read(adm->folder, RECORD_IFACE, &ifaces, &fault) < 0 ||
+		lock = record_lock(adm->directory, &fault);
+	if (fault.code < 0 || record_list_read(adm->directory, RECORD_IFACE, &ifaces, &fault) < 0 ||
 	    add_builtin(adm, &ifaces, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (!name || (options->operations == 0 && options->print > 0))

@@ -64,7 +64,7 @@ static bool is_host_initiator(const char *initiator)
 
 	adm_call_begin(&call, "GetNode", NULL);
 	same = adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
-	       strcasecmp(text_of(call.answer, "name"), initiator) == 0;
+	       strcasecmp(text_of(call.reply, "name"), initiator) == 0;
 	adm_call_free(&call);
 	return same;
 }
@@ -110,7 +110,7 @@ struct record *adm_iface_builtin(const char *name)
 static const struct record *find(const struct adm *adm, const char *name, struct record_list *list,
 				 struct record **made, struct fault *fault)
 {
-	if (record_list_read(adm->folder, RECORD_IFACE, list, fault) < 0)
+	if (record_list_read(adm->directory, RECORD_IFACE, list, fault) < 0)
 		return NULL;
 	for (size_t i = 0; i < list->count; i++)
 		if (strcmp(record_get(list->records[i], "iface.iscsi_ifacename"), name) == 0)
@@ -166,7 +166,7 @@ void adm_iface_name(const struct adm *adm, const char *interface, const char *in
 
 	snprintf(name, 65, ADM_DEFAULT_IFACE);
 	if ((!*interface && !*initiator) ||
-	    record_list_read(adm->folder, RECORD_IFACE, &list, NULL) < 0)
+	    record_list_read(adm->directory, RECORD_IFACE, &list, NULL) < 0)
 		return;
 	for (size_t i = 0; i < list.count; i++)
 		if (uses_interface(list.records[i], interface) &&

@@ -95,11 +95,11 @@ int adm_main(int argc, char **argv, FILE *out, FILE *errors)
 		fputs("Try `iscsiadm --help' for more information.\n", errors);
 		return ADM_INVALID;
 	}
-	adm.folder = record_directory(root);
-	if (adm.folder && asprintf(&adm.settings, "%s/etc/iscsi/iscsid.conf", root) >= 0) {
+	adm.directory = record_directory(root);
+	if (adm.directory && asprintf(&adm.settings, "%s/etc/iscsi/iscsid.conf", root) >= 0) {
 		status = run(&adm);
 		free(adm.settings);
 	}
-	free(adm.folder);
+	free(adm.directory);
 	return status;
 }

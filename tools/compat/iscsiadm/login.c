@@ -153,7 +153,7 @@ static enum adm_status check_plane(const struct adm *adm)
 
 	adm_call_begin(&call, "GetVersion", NULL);
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
-	    strcmp(text_of(call.answer, "plane"), "engine") == 0 && !adm_allows_engine(adm))
+	    strcmp(text_of(call.reply, "plane"), "engine") == 0 && !adm_allows_engine(adm))
 		status = adm_error(adm, ADM_NO_DRIVER,
 				   "pathd uses the engine data plane, so a login would create "
 				   "no block device. To log in anyway, set "
@@ -263,11 +263,11 @@ static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t
 		return;
 	}
 	adm_call_end(call, POLL_MS);
-	result = element_of(call->answer, "results", 0);
+	result = element_of(call->reply, "results", 0);
 	if (member_of(result, "fault"))
 		adm_fault_read(member_of(result, "fault"), &call->fault);
-	else if (member_of(call->answer, "fault"))
-		adm_fault_read(member_of(call->answer, "fault"), &call->fault);
+	else if (member_of(call->reply, "fault"))
+		adm_fault_read(member_of(call->reply, "fault"), &call->fault);
 	attempt->status = flag_of(result, "unchanged") ? ADM_SESSION_EXISTS
 						       : adm_status_of(&call->fault);
 	report_login(adm, attempt);

@@ -104,7 +104,7 @@ bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *s
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 
-	if (record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &list, NULL) < 0)
 		return false;
 	for (size_t i = 0; i < list.count; i++)
 		if (node_matches(list.records[i], spec) &&
@@ -120,7 +120,8 @@ static int known_tag(const struct adm *adm, const struct adm_node_spec *spec)
 	cleanup(record_list_free) struct record_list list = { 0 };
 	const struct record *known;
 
-	if (spec->portal->tag >= 0 || record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
+	if (spec->portal->tag >= 0 ||
+	    record_list_read(adm->directory, RECORD_NODE, &list, NULL) < 0)
 		return spec->portal->tag;
 	known = find_node(&list, spec, true);
 	return known ? atoi(record_get(known, "node.tpgt")) : -1;
@@ -176,7 +177,7 @@ static int replace_untagged(const struct adm *adm, const struct adm_node_spec *s
 	cleanup(record_list_free) struct record_list list = { 0 };
 	const struct record *before;
 
-	if (record_list_read(adm->folder, RECORD_NODE, &list, fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &list, fault) < 0)
 		return fault->code;
 	before = find_node(&list, spec, false);
 	return before && record_supersede(record, before) < 0
@@ -191,7 +192,7 @@ int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, str
 
 	if (adm_node_fill(adm, spec, &record, fault) < 0 ||
 	    replace_untagged(adm, spec, record, fault) < 0 ||
-	    record_save(adm->folder, record, fault) < 0)
+	    record_save(adm->directory, record, fault) < 0)
 		return fault->code;
 	*out = take(record);
 	return 0;
@@ -219,7 +220,7 @@ static int delete_record(const struct adm *adm, const struct record *record, str
 {
 	if (adm_login_is_persistent(record) && adm_login_unpersist(record, fault) < 0)
 		return fault->code;
-	return record_delete(adm->folder, record, fault);
+	return record_delete(adm->directory, record, fault);
 }
 
 static enum adm_status delete_one(const struct adm *adm, const struct adm_sessions *sessions,

@@ -76,7 +76,7 @@ static enum adm_status update_one(const struct adm *adm, struct record *node)
 
 	if (status != ADM_DONE)
 		return status;
-	if (record_save(adm->folder, node, &fault) < 0)
+	if (record_save(adm->directory, node, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	return sync_persistent_login(adm, node, was_persistent);
 }
@@ -232,13 +232,13 @@ enum adm_status adm_node(struct adm *adm)
 	if (adm->options->logout || adm->options->rescan || adm->options->stats)
 		return run_on_sessions(adm);
 	if (changes) {
-		lock = record_lock(adm->folder, &fault);
+		lock = record_lock(adm->directory, &fault);
 		if (lock < 0)
 			return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	}
 	if (changes & ADM_NEW)
 		return create_node(adm);
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	status = adm_nodes_select(adm, &nodes);
 	return status == ADM_DONE ? run_on_records(adm, &nodes) : status;

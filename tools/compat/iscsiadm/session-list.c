@@ -64,18 +64,18 @@ int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 		*fault = call.fault;
 		return fault->code;
 	}
-	out->answer = call.answer;
-	out->items = calloc(length_of(call.answer, "sessions") + 1, sizeof(*out->items));
+	out->reply = call.reply;
+	out->items = calloc(length_of(call.reply, "sessions") + 1, sizeof(*out->items));
 	if (!out->items)
 		return fault_set(fault, -ENOMEM, "cannot list the sessions: out of memory");
-	for (size_t i = 0; i < length_of(call.answer, "sessions"); i++)
-		add_item(out, element_of(call.answer, "sessions", i));
+	for (size_t i = 0; i < length_of(call.reply, "sessions"); i++)
+		add_item(out, element_of(call.reply, "sessions", i));
 	return 0;
 }
 
 void adm_sessions_free(struct adm_sessions *sessions)
 {
-	json_object_put(sessions->answer);
+	json_object_put(sessions->reply);
 	free(sessions->items);
 	*sessions = (struct adm_sessions){ 0 };
 }

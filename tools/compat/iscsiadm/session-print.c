@@ -186,7 +186,7 @@ enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_
 		if (strcmp(target, item->target) != 0)
 			fprintf(adm->out, "Target: %s (non-flash)\n", item->target);
 		target = item->target;
-		print_session(adm, item, level, call.answer);
+		print_session(adm, item, level, call.reply);
 	}
 	adm_call_free(&call);
 	return ADM_DONE;

@@ -24,9 +24,9 @@ static int finish_call(struct adm_call *call)
 
 	if (adm_call_end(call, ADM_TARGET_TIMEOUT_MS) < 0)
 		return call->fault.code;
-	failure = member_of(element_of(call->answer, "results", 0), "fault");
+	failure = member_of(element_of(call->reply, "results", 0), "fault");
 	if (!failure)
-		failure = member_of(call->answer, "fault");
+		failure = member_of(call->reply, "fault");
 	return failure ? adm_fault_read(failure, &call->fault) : 0;
 }
 

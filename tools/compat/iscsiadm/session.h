@@ -20,7 +20,7 @@ struct adm_session_item {
 };
 
 struct adm_sessions {
-	struct json_object *answer;
+	struct json_object *reply;
 	struct adm_session_item *items;
 	size_t count;
 };

@@ -35,7 +35,7 @@ static int read_directly(const struct persist_options *options, FILE *out, struc
 
 	if (fd < 0)
 		return fault_set(fault, -errno, "%s: %s", options->device, strerror(errno));
-	length = ask_unit(fd, options->read, data, fault);
+	length = send_pr_in(fd, options->read, data, fault);
 	if (length < 0)
 		return length;
 	if ((options->read == SCSI_PR_REPORT_CAPABILITIES

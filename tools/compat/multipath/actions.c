@@ -146,7 +146,7 @@ int action_rescan(const char *socket, const struct multipath_view *view, struct 
 	struct json_object *parameters;
 	int result;
 
-	if (length_of(view->answers[MULTIPATH_SESSIONS], "sessions") == 0)
+	if (length_of(view->replies[MULTIPATH_SESSIONS], "sessions") == 0)
 		return 0;
 	parameters = json_object_new_object();
 	json_add_flag(parameters, "everything", true);
@@ -158,7 +158,7 @@ int action_rescan(const char *socket, const struct multipath_view *view, struct 
 /* Returns the session that owns the SCSI host in @address (H:C:T:L), or NULL. */
 static struct json_object *session_of(const struct multipath_view *view, const char *address)
 {
-	struct json_object *sessions = view->answers[MULTIPATH_SESSIONS];
+	struct json_object *sessions = view->replies[MULTIPATH_SESSIONS];
 	char host[80];
 
 	snprintf(host, sizeof(host), "host%.*s", (int)strcspn(address, ":"), address);

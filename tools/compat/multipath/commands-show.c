@@ -53,7 +53,7 @@ static int show_status(const struct command_call *call, struct fault *fault)
 		if (counts[i] > 0)
 			fprintf(call->out, "%-20s%u\n", rows[i].state, counts[i]);
 	fprintf(call->out, "\npaths: %zu\nbusy: %s\n", view->path_count,
-		is_busy(view->answers[MULTIPATH_SESSIONS]) ? "True" : "False");
+		is_busy(view->replies[MULTIPATH_SESSIONS]) ? "True" : "False");
 	return 0;
 }
 

@@ -89,7 +89,7 @@ static const char *disk(const struct multipath_item *item)
 	return text_of(item->path->path, "device");
 }
 
-static struct json_object *unit(const struct multipath_item *item)
+static struct json_object *lu(const struct multipath_item *item)
 {
 	return item->map ? item->map->map : NULL;
 }
@@ -101,7 +101,7 @@ static bool is_iscsi(const struct multipath_item *item)
 
 static void write_wwid(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", text_of(unit(item), "identity"));
+	multipath_put(field, "%s", text_of(lu(item), "identity"));
 }
 
 static void write_address(const struct multipath_item *item, char *field)
@@ -145,7 +145,7 @@ static void write_target_port_group(const struct multipath_item *item, char *fie
 
 static void write_map(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", item->map ? text_of(unit(item), "name") : "[orphan]");
+	multipath_put(field, "%s", item->map ? text_of(lu(item), "name") : "[orphan]");
 }
 
 static void write_protocol(const struct multipath_item *item, char *field)
@@ -195,7 +195,7 @@ static void write_foreign(const struct multipath_item *item, char *field)
 
 static const char *text_or_placeholder(const struct multipath_item *item, const char *member)
 {
-	const char *text = text_of(unit(item), member);
+	const char *text = text_of(lu(item), member);
 
 	return *text ? text : "##";
 }
@@ -208,12 +208,12 @@ static void write_product(const struct multipath_item *item, char *field)
 
 static void write_size(const struct multipath_item *item, char *field)
 {
-	multipath_put_size(field, number_of(unit(item), "size_bytes"));
+	multipath_put_size(field, number_of(lu(item), "size_bytes"));
 }
 
 static void write_serial(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", text_of(unit(item), "serial"));
+	multipath_put(field, "%s", text_of(lu(item), "serial"));
 }
 
 static void write_max_sectors(const struct multipath_item *item, char *field)

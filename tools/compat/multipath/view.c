@@ -50,7 +50,7 @@ static struct multipath_map *map_of(struct multipath_view *view, const char *nam
  */
 static void add_maps(struct multipath_view *view)
 {
-	struct json_object *reply = view->answers[MULTIPATH_MAPS];
+	struct json_object *reply = view->replies[MULTIPATH_MAPS];
 
 	for (size_t i = 0; i < length_of(reply, "maps"); i++) {
 		struct json_object *map = element_of(reply, "maps", i);
@@ -63,12 +63,12 @@ static void add_maps(struct multipath_view *view)
 
 static void link_paths(struct multipath_view *view)
 {
-	struct json_object *sessions = view->answers[MULTIPATH_SESSIONS];
+	struct json_object *sessions = view->replies[MULTIPATH_SESSIONS];
 	struct json_object *session = NULL;
 	struct multipath_map *map = NULL;
 
 	for (size_t i = 0; i < view->path_count; i++) {
-		struct json_object *path = element_of(view->answers[MULTIPATH_PATHS], "paths", i);
+		struct json_object *path = element_of(view->replies[MULTIPATH_PATHS], "paths", i);
 
 		if (!session || number_of(session, "id") != number_of(path, "session"))
 			session = find_session(sessions, number_of(path, "session"));
@@ -96,13 +96,13 @@ int multipath_view_read(const char *socket, struct multipath_view *out, struct f
 
 	*out = (struct multipath_view){ .sys = sys ? sys : "/sys" };
 	for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
-		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->answers[i], fault) < 0) {
+		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->replies[i], fault) < 0) {
 			multipath_view_free(out);
 			return fault->code;
 		}
 	}
-	out->path_count = length_of(out->answers[MULTIPATH_PATHS], "paths");
-	out->maps = calloc(length_of(out->answers[MULTIPATH_MAPS], "maps") + 1, sizeof(*out->maps));
+	out->path_count = length_of(out->replies[MULTIPATH_PATHS], "paths");
+	out->maps = calloc(length_of(out->replies[MULTIPATH_MAPS], "maps") + 1, sizeof(*out->maps));
 	out->paths = calloc(out->path_count + 1, sizeof(*out->paths));
 	if (!out->maps || !out->paths) {
 		multipath_view_free(out);
@@ -115,8 +115,8 @@ int multipath_view_read(const char *socket, struct multipath_view *out, struct f
 
 void multipath_view_free(struct multipath_view *view)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(view->answers); i++)
-		json_object_put(view->answers[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(view->replies); i++)
+		json_object_put(view->replies[i]);
 	free(view->maps);
 	free(view->paths);
 	*view = (struct multipath_view){ 0 };

@@ -31,7 +31,7 @@ enum { MULTIPATH_MAPS, MULTIPATH_PATHS, MULTIPATH_SESSIONS, MULTIPATH_REPLY_COUN
 
 struct multipath_view {
 	const char *sys; /* "/sys", or another directory in tests */
-	struct json_object *answers[MULTIPATH_REPLY_COUNT];
+	struct json_object *replies[MULTIPATH_REPLY_COUNT];
 	struct multipath_map *maps;
 	size_t map_count;
 	struct multipath_path *paths; /* the paths of one map are adjacent */

@@ -36,10 +36,10 @@ void record_list_free(struct record_list *list)
 {
 	for (size_t i = 0; i < list->count; i++)
 		record_free(list->records[i]);
-	for (size_t i = 0; i < list->complaint_count; i++)
-		free(list->complaints[i]);
+	for (size_t i = 0; i < list->error_count; i++)
+		free(list->errors[i]);
 	free(list->records);
-	free(list->complaints);
+	free(list->errors);
 	*list = (struct record_list){ 0 };
 }
 
@@ -57,15 +57,14 @@ static int add_record(struct record_list *list, struct record *record)
 
 static int add_error(struct record_list *list, const char *path, const char *text)
 {
-	char **complaints = reallocarray(list->complaints, list->complaint_count + 1,
-					 sizeof(*complaints));
+	char **errors = reallocarray(list->errors, list->error_count + 1, sizeof(*errors));
 
-	if (!complaints)
+	if (!errors)
 		return -ENOMEM;
-	list->complaints = complaints;
-	if (asprintf(&complaints[list->complaint_count], "%s: %s", path, text) < 0)
+	list->errors = errors;
+	if (asprintf(&errors[list->error_count], "%s: %s", path, text) < 0)
 		return -ENOMEM;
-	list->complaint_count++;
+	list->error_count++;
 	return 0;
 }
 

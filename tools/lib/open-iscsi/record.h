@@ -94,8 +94,8 @@ char *record_format(const struct record *record, enum record_view view);
 struct record_list {
 	struct record **records;
 	size_t count;
-	char **complaints; /* one error message, with the file name, per invalid file */
-	size_t complaint_count;
+	char **errors; /* one error message, with the file name, per invalid file */
+	size_t error_count;
 };
 
 /**

@@ -81,7 +81,7 @@ static struct json_object *call_quietly(struct context *context, const char *met
 		return NULL;
 	quiet.errors = dev_null;
 	quiet.json = false;
-	if (ask(&quiet, method, NULL, &reply) != STATUS_DONE) {
+	if (call_method(&quiet, method, NULL, &reply) != STATUS_DONE) {
 		json_object_put(reply);
 		reply = NULL;
 	}
@@ -137,8 +137,8 @@ static enum status run(struct context *context, const struct arguments *argument
 	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions") : NULL;
 	doctor.paths = doctor.sessions ? call_quietly(context, "ListPaths") : NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
-		for (const struct check *check = check_groups[i]; check->look; check++)
-			check->look(&doctor);
+		for (const struct check *check = check_groups[i]; check->run; check++)
+			check->run(&doctor);
 	print_report(&doctor);
 	json_object_put(doctor.status);
 	json_object_put(doctor.maps);

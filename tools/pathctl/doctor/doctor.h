@@ -32,7 +32,7 @@ struct settings {
 	char state_dir[108];
 	char control_group[33];
 	char no_path[16];
-	bool beside_multipathd;
+	bool coexist_with_multipathd;
 	bool reservations;
 	bool has_nbd_options; /* the [nbd] section sets at least one option */
 	int64_t path_timeout_ms;
@@ -58,7 +58,7 @@ struct doctor {
 };
 
 struct check {
-	void (*look)(struct doctor *doctor); /* runs the check; NULL terminates the table */
+	void (*run)(struct doctor *doctor); /* runs the check; NULL terminates the table */
 };
 
 /* One table per group of checks, in the order of the report. */

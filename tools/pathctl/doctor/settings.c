@@ -29,8 +29,9 @@ static const struct option options[] = {
 	{ "daemon", "run-dir", KIND_TEXT, MEMBER(run_dir) },
 	{ "daemon", "state-dir", KIND_TEXT, MEMBER(state_dir) },
 	{ "daemon", "control-group", KIND_TEXT, MEMBER(control_group) },
-	{ "daemon", "coexist-with-multipathd", KIND_FLAG, MEMBER(beside_multipathd) },
-	{ "daemon", "beside-multipathd", KIND_FLAG, MEMBER(beside_multipathd) }, /* name in 0.1.0 */
+	{ "daemon", "coexist-with-multipathd", KIND_FLAG, MEMBER(coexist_with_multipathd) },
+	{ "daemon", "beside-multipathd", KIND_FLAG,
+	  MEMBER(coexist_with_multipathd) }, /* name in 0.1.0 */
 	{ "session", "path-timeout", KIND_NUMBER, MEMBER(path_timeout_ms) },
 	{ "session", "command-timeout", KIND_NUMBER, MEMBER(command_timeout_ms) },
 	{ "session", "reconnect-max", KIND_NUMBER, MEMBER(reconnect_max_ms) },

@@ -69,7 +69,7 @@ static void set(const struct scope *scope, const struct conf_entry *entry, const
  * Translates the first word of a value such as "round-robin 0". Returns NULL if it is not in
  * @words.
  */
-static const char *look_up(const char *const words[][2], size_t count, const char *value)
+static const char *lookup_name(const char *const words[][2], size_t count, const char *value)
 {
 	const size_t length = strcspn(value, " ");
 
@@ -91,8 +91,8 @@ static void import_policy(const struct scope *scope)
 	};
 	const struct conf_entry *grouping = get(scope, "path_grouping_policy");
 	const struct conf_entry *selector = get(scope, "path_selector");
-	const char *policy = selector ? look_up(selectors, ARRAY_SIZE(selectors), selector->value)
-				      : NULL;
+	const char *policy =
+		selector ? lookup_name(selectors, ARRAY_SIZE(selectors), selector->value) : NULL;
 
 	if (grouping && strcmp(grouping->value, "failover") == 0) {
 		set(scope, grouping, "policy", "failover");
@@ -175,7 +175,8 @@ static void import_checker(const struct scope *scope)
 		{ "readsector0", "read" },
 	};
 	const struct conf_entry *entry = get(scope, "path_checker");
-	const char *checker = entry ? look_up(checkers, ARRAY_SIZE(checkers), entry->value) : NULL;
+	const char *checker = entry ? lookup_name(checkers, ARRAY_SIZE(checkers), entry->value)
+				    : NULL;
 
 	if (checker)
 		set(scope, entry, "verify-with", checker);
@@ -265,7 +266,7 @@ static bool is_off(const char *value)
 
 static void report_other_option(const struct scope *scope, const struct conf_entry *entry)
 {
-	const char *instead = look_up(switches, ARRAY_SIZE(switches), entry->key);
+	const char *instead = lookup_name(switches, ARRAY_SIZE(switches), entry->key);
 
 	if (instead && !is_off(entry->value)) {
 		report(scope, PLAN_NOT_IMPORTED, entry, instead);

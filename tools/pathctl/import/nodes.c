@@ -338,8 +338,8 @@ static void import_kind(struct plan *plan, const char *root, const char *directo
 		plan->lacks_login |= kind == RECORD_NODE;
 		plan_report(plan, PLAN_NOT_IMPORTED, directory, "%s", fault.text);
 	}
-	for (size_t i = 0; i < list.complaint_count; i++)
-		plan_report(plan, PLAN_NOT_IMPORTED, list.complaints[i], "cannot be read");
+	for (size_t i = 0; i < list.error_count; i++)
+		plan_report(plan, PLAN_NOT_IMPORTED, list.errors[i], "cannot be read");
 	if (kind == RECORD_NODE)
 		import_node_list(plan, root, &list);
 	else
