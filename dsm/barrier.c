@@ -118,13 +118,13 @@ static bool in_transition(const struct dsm_barrier *barrier,
 			  const struct probe_command_result *result, uint64_t now_ms)
 {
 	return result->result == PROBE_STATUS_INACTIVE && result->state == DSM_ALUA_TRANSITIONING &&
-	       now_ms < barrier->series.begun_ms + DSM_TRANSITION_MS;
+	       now_ms < barrier->series.start_ms + DSM_TRANSITION_MS;
 }
 
 static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
-	const uint64_t deadline_ms = barrier->series.begun_ms + READY_TIMEOUT_MS;
+	const uint64_t deadline_ms = barrier->series.start_ms + READY_TIMEOUT_MS;
 	const bool prepares = barrier->step <= IDENTIFY;
 	uint32_t events = 0;
 	struct probe_command_result result;

@@ -84,9 +84,9 @@ static struct dsm_step fail_path(const struct dsm_rule *rule, struct dsm_attempt
 	const bool late = rule->transport == DSM_TRANSPORT_TIMEOUT && context->has_deadline &&
 			  context->now_ms > context->deadline_ms;
 
-	if (late || attempts->losses >= limit)
+	if (late || attempts->path_failures >= limit)
 		return fail(rule);
-	attempts->losses++;
+	attempts->path_failures++;
 	return (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH, .at_ms = context->now_ms };
 }
 
@@ -173,9 +173,9 @@ static void track_rule(const struct dsm_rule *rule, struct dsm_attempts *attempt
 {
 	const uint8_t index = dsm_rule_index(rule);
 
-	if (attempts->met && attempts->rule == index)
+	if (attempts->has_rule && attempts->rule == index)
 		return;
-	attempts->met = true;
+	attempts->has_rule = true;
 	attempts->rule = index;
 	attempts->since_ms = (uint32_t)now_ms;
 	attempts->same = 0;

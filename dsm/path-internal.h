@@ -14,7 +14,7 @@ enum path_timer {
 void path_timer_set(struct dsm_path *path, enum path_timer timer, uint64_t at_ms);
 void path_timer_clear(struct dsm_path *path, unsigned int timers);
 /** Clear the timers that are due at @now_ms and return them as a mask of enum path_timer. */
-unsigned int path_timer_take(struct dsm_path *path, uint64_t now_ms);
+unsigned int path_timer_pop_due(struct dsm_path *path, uint64_t now_ms);
 /** Update ->has_wake, ->wake_ms and ->slack_ms from the running timers. */
 void path_timer_arm(struct dsm_path *path);
 /** Schedule the next check of a failed path, with backoff. */
@@ -32,8 +32,8 @@ void path_flap_reset(struct dsm_path *path);
 void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
 		uint64_t now_ms);
 /** Enter USABLE, STANDBY or MARGINAL, and start periodic checks. */
-void path_serve(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
-		uint64_t now_ms);
+void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
+			enum dsm_path_reason reason, uint64_t now_ms);
 /** Enter MARGINAL for marginal_hold_ms. */
 void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
 /** Enter FAILED and schedule the next check. */

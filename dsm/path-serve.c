@@ -21,8 +21,8 @@ void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 		path_timer_clear(path, PATH_TIMER_RELEASE);
 }
 
-void path_serve(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
-		uint64_t now_ms)
+void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
+			enum dsm_path_reason reason, uint64_t now_ms)
 {
 	path_enter(path, state, reason, now_ms);
 	path->retry_ms = path->config->retry_first_ms;
@@ -32,7 +32,7 @@ void path_serve(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 
 void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
 {
-	path_serve(path, DSM_PATH_MARGINAL, reason, now_ms);
+	path_enter_service(path, DSM_PATH_MARGINAL, reason, now_ms);
 	path_timer_set(path, PATH_TIMER_RELEASE, now_ms + path->config->marginal_hold_ms);
 }
 
@@ -44,30 +44,30 @@ void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_
 	path_timer_retry(path, now_ms);
 }
 
-static void admit(struct dsm_path *path, uint64_t now_ms)
+static void enable_path(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->state == DSM_PATH_USABLE || path->state == DSM_PATH_MARGINAL)
 		return;
 	if (path_flap_exceeded(path, now_ms))
 		path_set_marginal(path, DSM_PATH_REASON_FLAPPING, now_ms);
 	else
-		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
+		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 }
 
 void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->not_owner) {
-		path_serve(path, DSM_PATH_STANDBY, DSM_PATH_REASON_NOT_OWNER, now_ms);
+		path_enter_service(path, DSM_PATH_STANDBY, DSM_PATH_REASON_NOT_OWNER, now_ms);
 		return;
 	}
 	switch (path->lun.port.state) {
 	case DSM_ALUA_OPTIMIZED:
 	case DSM_ALUA_NON_OPTIMIZED:
 	case DSM_ALUA_LBA_DEPENDENT:
-		admit(path, now_ms);
+		enable_path(path, now_ms);
 		break;
 	case DSM_ALUA_STANDBY:
-		path_serve(path, DSM_PATH_STANDBY, DSM_PATH_REASON_GROUP_STANDBY, now_ms);
+		path_enter_service(path, DSM_PATH_STANDBY, DSM_PATH_REASON_GROUP_STANDBY, now_ms);
 		break;
 	case DSM_ALUA_UNAVAILABLE:
 	case DSM_ALUA_OFFLINE:
@@ -118,7 +118,7 @@ void path_poll_ownership(struct dsm_path *path, const struct dsm_path_event *eve
 						: config->verify ? config->verify_period_ms
 								 : config->retry_max_ms);
 
-	if (!path->not_owner || path->state != DSM_PATH_STANDBY || path->check_out)
+	if (!path->not_owner || path->state != DSM_PATH_STANDBY || path->check_outstanding)
 		return;
 	if (!(path->timers & PATH_TIMER_VERIFY) || path->verify_at_ms > at_ms)
 		path_timer_set(path, PATH_TIMER_VERIFY, at_ms);

@@ -34,7 +34,7 @@ void path_timer_clear(struct dsm_path *path, unsigned int timers)
 	path->timers &= (uint8_t)~timers;
 }
 
-unsigned int path_timer_take(struct dsm_path *path, uint64_t now_ms)
+unsigned int path_timer_pop_due(struct dsm_path *path, uint64_t now_ms)
 {
 	unsigned int due = 0;
 

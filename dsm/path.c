@@ -50,16 +50,16 @@ bool dsm_path_carries_io(const struct dsm_path *path)
 
 bool dsm_path_probe_pending(const struct dsm_path *path)
 {
-	return path->probe_out || (path->timers & PATH_TIMER_PROBE);
+	return path->probe_outstanding || (path->timers & PATH_TIMER_PROBE);
 }
 
 static uint32_t request_probe(struct dsm_path *path, uint64_t now_ms)
 {
 	path_timer_clear(path, PATH_TIMER_PROBE);
-	path->probe_again = path->probe_out;
-	if (path->probe_out)
+	path->probe_again = path->probe_outstanding;
+	if (path->probe_outstanding)
 		return 0;
-	path->probe_out = true;
+	path->probe_outstanding = true;
 	path->probed_ms = now_ms;
 	return DSM_PATH_DO_PROBE;
 }
@@ -67,7 +67,7 @@ static uint32_t request_probe(struct dsm_path *path, uint64_t now_ms)
 /* Probe in the background while I/O continues, rate-limited to avoid a storm of probes. */
 static uint32_t request_background_probe(struct dsm_path *path, uint64_t now_ms)
 {
-	if (!path->probe_out && now_ms - path->probed_ms < PROBE_INTERVAL_MS) {
+	if (!path->probe_outstanding && now_ms - path->probed_ms < PROBE_INTERVAL_MS) {
 		path_timer_set(path, PATH_TIMER_PROBE, path->probed_ms + PROBE_INTERVAL_MS);
 		return 0;
 	}
@@ -76,9 +76,9 @@ static uint32_t request_background_probe(struct dsm_path *path, uint64_t now_ms)
 
 static uint32_t request_check(struct dsm_path *path)
 {
-	if (path->check_out)
+	if (path->check_outstanding)
 		return 0;
-	path->check_out = true;
+	path->check_outstanding = true;
 	return DSM_PATH_DO_CHECK;
 }
 
@@ -94,8 +94,8 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	path->nexus_up = true;
 	path->nexus = event->nexus;
 	path->verified = false;
-	path->probe_out = false;
-	path->check_out = false;
+	path->probe_outstanding = false;
+	path->check_outstanding = false;
 	path->suspect = false;
 	path->retry_ms = path->config->retry_first_ms;
 	/*
@@ -112,8 +112,8 @@ static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
 		path_flap_record(path, now_ms);
 	path->nexus_up = false;
 	path->verified = false;
-	path->probe_out = false;
-	path->check_out = false;
+	path->probe_outstanding = false;
+	path->check_outstanding = false;
 	path_timer_clear(path, PATH_TIMER_PROBE);
 	if (!path->admin_failed)
 		path_enter(path, DSM_PATH_DOWN, DSM_PATH_REASON_NEXUS_LOST, now_ms);
@@ -136,7 +136,7 @@ static uint32_t on_probe_done(struct dsm_path *path, const struct dsm_path_event
 {
 	uint32_t changes = 0;
 
-	path->probe_out = false;
+	path->probe_outstanding = false;
 	if (path->probe_again)
 		return request_probe(path, event->now_ms);
 	if (path->has_lun)
@@ -157,7 +157,7 @@ static uint32_t on_probe_failed(struct dsm_path *path, const struct dsm_path_eve
 {
 	const bool gone = event->error == ENODEV;
 
-	path->probe_out = false;
+	path->probe_outstanding = false;
 	path->probe_again = false;
 	path->verified = false;
 	path->error = event->error;
@@ -261,7 +261,7 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 {
 	const struct dsm_rule *rule = event->rule;
 
-	path->check_out = false;
+	path->check_outstanding = false;
 	if (path->admin_failed || !path->verified)
 		return 0;
 	if (event->other_lun)
@@ -350,7 +350,7 @@ static uint32_t on_admin_reinstate(struct dsm_path *path, uint64_t now_ms)
 	path_flap_reset(path);
 	path->admin_failed = false;
 	if (path->state == DSM_PATH_MARGINAL) {
-		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
+		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 		return 0;
 	}
 	if (path->state != DSM_PATH_ADMIN_FAILED && path->state != DSM_PATH_FAILED)
@@ -387,12 +387,12 @@ static uint32_t retry(struct dsm_path *path, uint64_t now_ms)
 
 static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
 {
-	const unsigned int due = path_timer_take(path, now_ms);
+	const unsigned int due = path_timer_pop_due(path, now_ms);
 	uint32_t todo = 0;
 
 	if (due & PATH_TIMER_RELEASE) {
 		path_flap_reset(path);
-		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
+		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 	}
 	if (due & PATH_TIMER_VERIFY) {
 		if (path->config->verify)
@@ -413,9 +413,9 @@ static bool is_stale(const struct dsm_path *path, const struct dsm_path_event *e
 	switch (event->kind) {
 	case DSM_PATH_PROBE_DONE:
 	case DSM_PATH_PROBE_FAILED:
-		return !path->nexus_up || event->nexus != path->nexus || !path->probe_out;
+		return !path->nexus_up || event->nexus != path->nexus || !path->probe_outstanding;
 	case DSM_PATH_CHECK_RESULT:
-		return !path->nexus_up || event->nexus != path->nexus || !path->check_out;
+		return !path->nexus_up || event->nexus != path->nexus || !path->check_outstanding;
 	case DSM_PATH_IO_RESULT:
 		return !path->nexus_up || event->nexus != path->nexus || !event->rule;
 	case DSM_PATH_NEXUS_DOWN:
@@ -426,7 +426,7 @@ static bool is_stale(const struct dsm_path *path, const struct dsm_path_event *e
 	case DSM_PATH_CHECK_NOW:
 	case DSM_PATH_ADMIN_FAIL:
 	case DSM_PATH_ADMIN_REINSTATE:
-	case DSM_PATH_OTHERS_CHANGED:
+	case DSM_PATH_OTHER_PATHS_CHANGED:
 	case DSM_PATH_TICK:
 	case DSM_PATH_REMOVE:
 		break;
@@ -465,7 +465,7 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 		return on_tick(path, event->now_ms);
 	case DSM_PATH_REMOVE:
 		return remove_path(path, DSM_PATH_REASON_SESSION_REMOVED, event->now_ms);
-	case DSM_PATH_OTHERS_CHANGED:
+	case DSM_PATH_OTHER_PATHS_CHANGED:
 		return on_other_paths_changed(path, event);
 	}
 	return 0;

@@ -136,7 +136,7 @@ bool probe_step_optional(enum dsm_probe_step step)
 	return false;
 }
 
-bool probe_step_has_substitute(enum dsm_probe_step step)
+bool probe_step_has_fallback(enum dsm_probe_step step)
 {
 	return step == DSM_PROBE_STEP_CAPACITY_16 || step == DSM_PROBE_STEP_MODE_SENSE ||
 	       step == DSM_PROBE_STEP_RTPG_EXTENDED;

@@ -16,15 +16,15 @@ void probe_step_build(enum dsm_probe_step step, struct dsm_probe_command *comman
 /** Whether the probe can continue if the LUN rejects @step. */
 bool probe_step_optional(enum dsm_probe_step step);
 /** Whether there is a fallback command to try if the LUN rejects @step. */
-bool probe_step_has_substitute(enum dsm_probe_step step);
+bool probe_step_has_fallback(enum dsm_probe_step step);
 /**
  * Process the response data. Returns an enum probe_step_result, or the negative errno in @fault.
  */
 int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t length,
 		      struct fault *fault);
-/** Return the step after @step. @taken: @step returned usable data. */
+/** Return the step after @step. @accepted: @step returned usable data. */
 enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_probe_step step,
-				     bool taken);
+				     bool accepted);
 /** Predict the step after @step while @probe->step is outstanding. STEP_END if unpredictable. */
 enum dsm_probe_step probe_step_predict(const struct dsm_probe *probe, enum dsm_probe_step step);
 /** Set the ALUA state that sense data implies, unless RTPG has reported one. */

@@ -147,13 +147,13 @@ int probe_fault(const struct probe_command_result *result, const struct dsm_outc
 
 int series_on_event(struct dsm_series *series, const struct dsm_probe_event *event)
 {
-	if (series->ended)
+	if (series->finished)
 		return DSM_PROBE_IDLE;
 	switch (event->kind) {
 	case DSM_PROBE_START:
 		if (series->commands > 0)
 			return DSM_PROBE_IDLE;
-		series->begun_ms = event->now_ms;
+		series->start_ms = event->now_ms;
 		return DSM_PROBE_SEND;
 	case DSM_PROBE_RESULT:
 		if (!series->busy)
@@ -184,6 +184,6 @@ int series_on_action(struct dsm_series *series, int action)
 		series->commands++;
 		series->busy = true;
 	}
-	series->ended |= action < 0 || action == DSM_PROBE_DONE;
+	series->finished |= action < 0 || action == DSM_PROBE_DONE;
 	return action;
 }

@@ -33,7 +33,7 @@ struct probe_command_result probe_classify(const struct dsm_probe_event *event,
 					   uint32_t *events);
 
 /** Write "step: response" to @fault and return the result's error. */
-int probe_fault(const struct probe_command_result *judgement, const struct dsm_outcome *outcome,
+int probe_fault(const struct probe_command_result *classified, const struct dsm_outcome *outcome,
 		const char *step, struct fault *fault);
 
 /**

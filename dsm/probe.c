@@ -74,7 +74,7 @@ static bool may_skip(const struct dsm_probe *probe, enum probe_status result)
 static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
-	const uint64_t deadline_ms = probe->series.begun_ms + probe->config.ready_timeout_ms;
+	const uint64_t deadline_ms = probe->series.start_ms + probe->config.ready_timeout_ms;
 	const struct probe_command_result result = probe_classify(event, deadline_ms,
 								  &probe->attempts, &probe->events);
 	const char *name = dsm_probe_step_name(probe->step);
@@ -105,7 +105,7 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		/* fall through */
 	case PROBE_STATUS_CONFLICT:
 	case PROBE_STATUS_REFUSED:
-		if (probe_step_has_substitute(probe->step) || may_skip(probe, result.result))
+		if (probe_step_has_fallback(probe->step) || may_skip(probe, result.result))
 			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_GOOD:
@@ -130,8 +130,8 @@ int dsm_probe_handle(struct dsm_probe *probe, const struct dsm_probe_event *even
 	return series_on_action(&probe->series, action);
 }
 
-size_t dsm_probe_ahead(const struct dsm_probe *probe, struct dsm_probe_command *commands,
-		       size_t max)
+size_t dsm_probe_predict(const struct dsm_probe *probe, struct dsm_probe_command *commands,
+			 size_t max)
 {
 	enum dsm_probe_step step = probe->step;
 	size_t count;

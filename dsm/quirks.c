@@ -28,13 +28,13 @@ static const struct dsm_quirks families[] = {
 	/* tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may crash. */
 	{
 		.vendor = "IET",
-		.keeps_sender = true,
+		.preempt_keeps_sender = true,
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
-	{ .manager = "Universal Xport" }, /* LSI; resold by Dell, IBM, NetApp, Sun, … */
-	{ .manager = "LUNZ" },            /* EMC */
-	{ .manager = "VTrak V-LUN" },     /* Promise */
-	{ .manager = "Vess V-LUN" },
+	{ .management_product = "Universal Xport" }, /* LSI; resold by Dell, IBM, NetApp, Sun, … */
+	{ .management_product = "LUNZ" },            /* EMC */
+	{ .management_product = "VTrak V-LUN" },     /* Promise */
+	{ .management_product = "Vess V-LUN" },
 };
 
 /* A short vendor ID is padded with spaces, or by LIO before Linux 5.0 with a NUL byte. */
@@ -75,7 +75,8 @@ const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const c
 bool dsm_product_is_management(const struct dsm_product *product)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
-		if (families[i].manager && strcmp(product->product, families[i].manager) == 0)
+		if (families[i].management_product &&
+		    strcmp(product->product, families[i].management_product) == 0)
 			return true;
 	return false;
 }

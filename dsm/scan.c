@@ -13,17 +13,17 @@ _Static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_INITIAL) <= DSM_PROBE_DATA_MAX,
 	       "the first REPORT LUNS response must fit in the probe buffer");
 
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
-		   uint16_t room)
+		   uint16_t capacity)
 {
 	memset(scan, 0, sizeof(*scan));
 	scan->config = config ? *config : dsm_probe_defaults;
 	scan->luns = luns;
-	scan->room = room;
+	scan->capacity = capacity;
 }
 
 static int send_command(struct dsm_scan *scan, struct fault *fault)
 {
-	const uint32_t bytes = DSM_SCAN_BYTES((uint32_t)scan->room);
+	const uint32_t bytes = DSM_SCAN_BYTES((uint32_t)scan->capacity);
 
 	if (scan->series.commands == SCAN_COMMANDS_MAX)
 		return fault_set(fault, -ELOOP, "REPORT LUNS: giving up after %u commands",
@@ -75,9 +75,9 @@ static void filter_luns(struct dsm_scan *scan, int count)
 
 static int accept(struct dsm_scan *scan, const uint8_t *data, size_t length, struct fault *fault)
 {
-	const size_t most = DSM_SCAN_BYTES((size_t)scan->room);
+	const size_t most = DSM_SCAN_BYTES((size_t)scan->capacity);
 	const int count = scsi_report_luns_decode(data, length < most ? length : most, scan->luns,
-						  scan->room, &scan->total);
+						  scan->capacity, &scan->total);
 
 	if (count < 0)
 		return fault_set(fault, -EPROTO, "REPORT LUNS: invalid response of %zu bytes",
@@ -97,7 +97,7 @@ static int assume_lun_0(struct dsm_scan *scan)
 static int on_result(struct dsm_scan *scan, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
-	const uint64_t deadline_ms = scan->series.begun_ms + scan->config.ready_timeout_ms;
+	const uint64_t deadline_ms = scan->series.start_ms + scan->config.ready_timeout_ms;
 	const struct probe_command_result result = probe_classify(event, deadline_ms,
 								  &scan->attempts, &scan->events);
 

@@ -6,7 +6,7 @@
 
 static bool is_ready(const struct dsm_switch_path *path)
 {
-	return path->reach == DSM_SWITCH_READY;
+	return path->readiness == DSM_SWITCH_READY;
 }
 
 const struct dsm_switch_path *switch_active(const struct dsm_switch_view *view)
@@ -39,10 +39,10 @@ bool switch_group_is_ready(const struct dsm_switch_view *view, uint16_t group_id
 	return false;
 }
 
-bool switch_has_readiness(const struct dsm_switch_view *view, enum dsm_switch_readiness reach)
+bool switch_has_readiness(const struct dsm_switch_view *view, enum dsm_switch_readiness readiness)
 {
 	for (size_t i = 0; i < view->count; i++)
-		if (view->paths[i].reach == reach)
+		if (view->paths[i].readiness == readiness)
 			return true;
 	return false;
 }
@@ -58,7 +58,7 @@ bool switch_has_ready(const struct dsm_switch_view *view, enum dsm_alua_state st
 bool switch_has_pending_active(const struct dsm_switch_view *view)
 {
 	for (size_t i = 0; i < view->count; i++)
-		if (view->paths[i].reach == DSM_SWITCH_PENDING &&
+		if (view->paths[i].readiness == DSM_SWITCH_PENDING &&
 		    dsm_alua_state_active(view->paths[i].state))
 			return true;
 	return false;
@@ -67,7 +67,8 @@ bool switch_has_pending_active(const struct dsm_switch_view *view)
 /* Lower is better. */
 static unsigned int rank(const struct dsm_switch_path *path)
 {
-	return (path->marginal ? 4U : 0U) + (path->wanted ? 0U : 2U) + (path->preferred ? 0U : 1U);
+	return (path->marginal ? 4U : 0U) + (path->admin_preferred ? 0U : 2U) +
+	       (path->preferred ? 0U : 1U);
 }
 
 /* Only standby groups qualify. An unavailable group is in maintenance or cannot access the data. */
@@ -110,9 +111,9 @@ const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view 
 /* Higher is better; 0 if the path's group is not preferred. */
 static unsigned int preference_score(const struct dsm_switch_path *path)
 {
-	if (!path->wanted && !path->preferred)
+	if (!path->admin_preferred && !path->preferred)
 		return 0;
-	return (path->wanted ? 16U : 8U) + (path->state == DSM_ALUA_OPTIMIZED ? 4U : 0U) +
+	return (path->admin_preferred ? 16U : 8U) + (path->state == DSM_ALUA_OPTIMIZED ? 4U : 0U) +
 	       (is_ready(path) ? 2U : 0U) + (path->marginal ? 0U : 1U);
 }
 

@@ -10,8 +10,8 @@ const struct dsm_switch_path *switch_active(const struct dsm_switch_view *view);
 const struct dsm_switch_path *switch_member(const struct dsm_switch_view *view, uint16_t group_id);
 /** Whether the group has a ready path. */
 bool switch_group_is_ready(const struct dsm_switch_view *view, uint16_t group_id);
-/** Whether some path has the readiness @reach; whether some ready path is in ALUA @state. */
-bool switch_has_readiness(const struct dsm_switch_view *view, enum dsm_switch_readiness reach);
+/** Whether some path has the readiness @readiness; whether some ready path is in ALUA @state. */
+bool switch_has_readiness(const struct dsm_switch_view *view, enum dsm_switch_readiness readiness);
 bool switch_has_ready(const struct dsm_switch_view *view, enum dsm_alua_state state);
 /** Whether a pending path is in a group that was last reported as active. */
 bool switch_has_pending_active(const struct dsm_switch_view *view);

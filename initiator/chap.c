@@ -31,7 +31,7 @@ void iscsi_chap_start(struct iscsi_chap *chap, const struct iscsi_auth *auth)
 void iscsi_chap_wipe(struct iscsi_chap *chap)
 {
 	explicit_bzero(chap->expected, sizeof(chap->expected));
-	explicit_bzero(chap->mirrored, sizeof(chap->mirrored));
+	explicit_bzero(chap->own_response, sizeof(chap->own_response));
 }
 
 int iscsi_chap_write_offer(const struct iscsi_chap *chap, struct iscsi_text_writer *writer,
@@ -77,7 +77,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 				       "target accepts none of the offered CHAP algorithms");
 	if (!read_octet(text, &algorithm))
 		return fault_set(fault, -EPROTO, "CHAP_A=%s is not a number",
-				 iscsi_text_show(text, strlen(text), shown));
+				 iscsi_text_sanitize(text, strlen(text), shown));
 	for (size_t i = 0; i < count; i++) {
 		if (algorithms[i] == algorithm) {
 			chap->algorithm = algorithm;
@@ -113,7 +113,7 @@ static int write_challenge(struct iscsi_chap *chap, struct iscsi_text_writer *wr
 				     challenge, length, chap->expected, fault);
 	if (result == 0)
 		result = iscsi_chap_response(chap->algorithm, chap->our_identifier, &auth->outgoing,
-					     challenge, length, chap->mirrored, fault);
+					     challenge, length, chap->own_response, fault);
 	if (result == 0)
 		result = iscsi_text_write(writer, fault, "CHAP_I", "%u", chap->our_identifier);
 	if (result == 0)
@@ -195,7 +195,7 @@ int iscsi_chap_verify(struct iscsi_chap *chap, const char *user_text, const char
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				       "target's CHAP_R is not a value of %zu bytes",
 				       digest_length);
-	if (memeql_sec(response, chap->mirrored, length))
+	if (memeql_sec(response, chap->own_response, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				       "target's CHAP response was computed with the initiator's "
 				       "secret: a reflection attack, or the same secret is set for "

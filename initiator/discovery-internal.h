@@ -34,7 +34,7 @@ struct iscsi_discovery {
 	uint64_t response_deadline_ms;
 	uint64_t total_deadline_ms;
 
-	struct iscsi_numbers numbers;
+	struct iscsi_sequence_numbers numbers;
 	uint16_t cid;
 	uint32_t data_max; /* our MaxRecvDataSegmentLength */
 	unsigned int pdus; /* received */

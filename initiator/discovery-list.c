@@ -56,7 +56,7 @@ static void drop(struct discovery_list *list, const char *text, const struct fau
 
 	if (summary->dropped++ > 0)
 		return;
-	iscsi_text_show(text, strlen(text), shown);
+	iscsi_text_sanitize(text, strlen(text), shown);
 	snprintf(summary->first_dropped, sizeof(summary->first_dropped), "'%s': %.100s", shown,
 		 why->text);
 }
@@ -80,7 +80,7 @@ static int on_name(struct discovery_list *list, struct current *current, const c
 	if (result < 0)
 		return result;
 	*current = (struct current){ .name = name };
-	if (iscsi_target_fold(text + name, folded, &why) < 0) {
+	if (iscsi_target_normalize(text + name, folded, &why) < 0) {
 		drop(list, text + name, &why);
 		return 0;
 	}
@@ -172,8 +172,8 @@ bool discovery_list_get(const struct discovery_list *list, const char *text,
 	if (index >= list->summary.records)
 		return false;
 	entry = &list->entries[index];
-	strcpy(record->spelling, text + entry->name); /* validated: at most 223 bytes */
-	iscsi_target_fold(record->spelling, record->target_name, NULL);
+	strcpy(record->raw_name, text + entry->name); /* validated: at most 223 bytes */
+	iscsi_target_normalize(record->raw_name, record->target_name, NULL);
 	if (entry->address == NO_ADDRESS)
 		record->address = *portal;
 	else

@@ -50,7 +50,7 @@ static int send_output(struct iscsi_discovery *discovery, size_t data_bytes, uin
  * Assign a CmdSN. If the command window is closed, return true: the request must then be immediate,
  * which does not advance CmdSN. RFC 7143, 4.2.2.1.
  */
-static bool assign_cmd_sn(struct iscsi_numbers *numbers, uint32_t *cmd_sn)
+static bool assign_cmd_sn(struct iscsi_sequence_numbers *numbers, uint32_t *cmd_sn)
 {
 	const bool immediate = serial_less(numbers->max_cmd_sn, numbers->cmd_sn);
 
@@ -193,7 +193,8 @@ static int on_header(struct iscsi_discovery *discovery, struct fault *fault)
 	return (int)intake_expect(&discovery->intake, &frame, to);
 }
 
-static void update_window(struct iscsi_numbers *numbers, uint32_t exp_cmd_sn, uint32_t max_cmd_sn)
+static void update_window(struct iscsi_sequence_numbers *numbers, uint32_t exp_cmd_sn,
+			  uint32_t max_cmd_sn)
 {
 	if (serial_less(max_cmd_sn, exp_cmd_sn - 1))
 		return;

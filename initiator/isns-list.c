@@ -35,7 +35,7 @@ void isns_list_drop(struct isns_list *list, const char *name, const char *why)
 
 	if (list->dropped++ > 0)
 		return;
-	iscsi_text_show(name, strlen(name), shown);
+	iscsi_text_sanitize(name, strlen(name), shown);
 	snprintf(list->first_dropped, sizeof(list->first_dropped), "'%s': %.100s", shown, why);
 }
 
@@ -47,7 +47,7 @@ int isns_list_add_name(struct isns_list *list, const char *name, struct fault *f
 	if (list->count++ == ISNS_TARGETS_MAX)
 		return fault_set(fault, -EFBIG, "server lists more than %d targets",
 				 ISNS_TARGETS_MAX);
-	if (iscsi_target_fold(name, folded, &why) == 0)
+	if (iscsi_target_normalize(name, folded, &why) == 0)
 		return isns_buffer_add(&list->names, name, strlen(name) + 1, fault);
 	isns_list_drop(list, name, why.text);
 	return 0;

@@ -132,7 +132,8 @@ static int register_for_scn(struct isns_query *query)
 {
 	query->summary.registered = true;
 	if (query->config.port == 0) {
-		strcpy(query->summary.refusal, "cannot open a port for state change notifications");
+		strcpy(query->summary.register_error,
+		       "cannot open a port for state change notifications");
 		return query_names(query);
 	}
 	isns_encode_text(begin(query, STEP_NOTIFY, ISNS_SCN_REG), ISNS_TAG_NAME,
@@ -175,7 +176,8 @@ static int status_error(const struct isns_query *query, uint32_t status, struct 
 			 : status == ISNS_STATUS_VERSION ? -EPROTONOSUPPORT
 							 : -EREMOTEIO,
 			 "server returned %s%s%s", isns_status_format(status, text),
-			 query->summary.refusal[0] ? "; " : "", query->summary.refusal);
+			 query->summary.register_error[0] ? "; " : "",
+			 query->summary.register_error);
 }
 
 static bool is_valid_result(const struct response *response)
@@ -213,7 +215,7 @@ static int on_registered(struct isns_query *query, const struct response *respon
 	char text[64];
 
 	if (response->status != ISNS_STATUS_GOOD) {
-		snprintf(query->summary.refusal, sizeof(query->summary.refusal),
+		snprintf(query->summary.register_error, sizeof(query->summary.register_error),
 			 "the server rejected the %s: %s",
 			 query->step == STEP_NOTIFY ? "registration for state change notifications"
 						    : "registration of this node",
@@ -221,7 +223,7 @@ static int on_registered(struct isns_query *query, const struct response *respon
 		return query_names(query);
 	}
 	if (query->step == STEP_NOTIFY) {
-		query->summary.notified = true;
+		query->summary.scn_registered = true;
 		return query_names(query);
 	}
 	read_period(query, response);
@@ -365,7 +367,7 @@ struct isns_query *isns_query_new(const struct isns_query_config *config)
 		return NULL;
 	query->config = *config;
 	query->wire.limit = ISNS_RESPONSE_BYTES_MAX;
-	if (config->leave)
+	if (config->deregister)
 		deregister(query, STEP_DEREGISTER, ISNS_TAG_ENTITY);
 	else
 		query_node(query, STEP_SELF, config->name,

@@ -272,7 +272,7 @@ static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 	const bool known = message->function == ISNS_SCN || message->function == ISNS_ESI;
 	struct isns_attribute first;
 
-	if (wire->notices++ == ISNS_SERVER_REQUESTS_MAX)
+	if (wire->server_requests++ == ISNS_SERVER_REQUESTS_MAX)
 		return fault_set(fault, -EFBIG, "server sent more than %d requests",
 				 ISNS_SERVER_REQUESTS_MAX);
 	isns_encode_begin(wire, message->function | ISNS_RESPONSE, 0, message->transaction);
@@ -281,7 +281,7 @@ static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 		append(wire, attributes.bytes, attributes.length);
 	if (message->function != ISNS_SCN)
 		return 0;
-	wire->changed = true;
+	wire->scn_received = true;
 	if (isns_attribute_next(&attributes, &first) && first.length <= ECHO_MAX)
 		isns_encode_bytes(wire, first.tag, first.value, first.length);
 	return 0;
@@ -318,9 +318,9 @@ int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t lengt
 
 bool isns_wire_take_scn(struct isns_wire *wire)
 {
-	const bool changed = wire->changed;
+	const bool changed = wire->scn_received;
 
-	wire->changed = false;
+	wire->scn_received = false;
 	return changed;
 }
 

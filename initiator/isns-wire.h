@@ -71,8 +71,8 @@ struct isns_wire {
 	size_t header_length;
 	size_t payload_left; /* bytes of the current PDU still to receive */
 	struct isns_message message;
-	unsigned int notices;
-	bool changed;
+	unsigned int server_requests;
+	bool scn_received;
 	size_t output_length;
 	size_t output_sent;
 	uint8_t output[ISNS_OUTPUT_MAX];

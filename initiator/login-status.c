@@ -20,10 +20,10 @@ static const struct status_row {
 	enum iscsi_login_retry retry;
 	const char *text;
 } statuses[] = {
-	{ 0x0000, 0, CAUSE_OF_CODE, ISCSI_LOGIN_RETRY_SOON, "success" },
-	{ REDIRECT_TEMPORARY, 0, CAUSE_OF_CODE, ISCSI_LOGIN_RETRY_SOON,
+	{ 0x0000, 0, CAUSE_FROM_ERRNO, ISCSI_LOGIN_RETRY_SOON, "success" },
+	{ REDIRECT_TEMPORARY, 0, CAUSE_FROM_ERRNO, ISCSI_LOGIN_RETRY_SOON,
 	  "target moved temporarily" },
-	{ REDIRECT_PERMANENT, 0, CAUSE_OF_CODE, ISCSI_LOGIN_RETRY_SOON,
+	{ REDIRECT_PERMANENT, 0, CAUSE_FROM_ERRNO, ISCSI_LOGIN_RETRY_SOON,
 	  "target moved permanently" },
 	{ INITIATOR_ERROR, -ECONNREFUSED, CAUSE_LOGIN_REFUSED, ISCSI_LOGIN_RETRY_NEVER,
 	  "initiator error" },
@@ -93,7 +93,7 @@ static int find_address(const struct iscsi_login *login, struct iscsi_address *a
 	if (iscsi_address_parse(pair.value, address, NULL) < 0)
 		return fault_set(fault, -EPROTO,
 				 "target redirected the login to the invalid address '%s'",
-				 iscsi_text_show(pair.value, pair.value_length, shown));
+				 iscsi_text_sanitize(pair.value, pair.value_length, shown));
 	return 0;
 }
 

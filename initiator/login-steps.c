@@ -85,7 +85,7 @@ static int check_duplicate(const struct iscsi_login *login,
 			return 0;
 	}
 	return fault_set(fault, -EPROTO, "target sent %s twice",
-			 iscsi_text_show(pair->key, pair->key_length, shown));
+			 iscsi_text_sanitize(pair->key, pair->key_length, shown));
 }
 
 static int handle_unknown_key(struct iscsi_login *login, struct received_keys *received_keys,
@@ -219,8 +219,8 @@ static int on_auth_method(struct iscsi_login *login, const struct received_keys 
 				       "target selected no authentication, but CHAP is required");
 	return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
 			       "target chose AuthMethod=%s, which was not offered",
-			       iscsi_text_show(received_keys->auth_method,
-					       strlen(received_keys->auth_method), shown));
+			       iscsi_text_sanitize(received_keys->auth_method,
+						   strlen(received_keys->auth_method), shown));
 }
 
 static int on_algorithm(struct iscsi_login *login, const struct received_keys *received_keys,

@@ -115,7 +115,7 @@ static int check_config(const struct iscsi_login_config *config, struct fault *f
 
 	if (result < 0)
 		return fault_prefix(fault, "initiator name");
-	if (config->target_name && iscsi_target_fold(config->target_name, folded, fault) < 0)
+	if (config->target_name && iscsi_target_normalize(config->target_name, folded, fault) < 0)
 		return fault_prefix(fault, "target name");
 	result = check_alias(config->initiator_alias, fault);
 	if (result == 0)
@@ -217,7 +217,7 @@ static int check_itt_and_isid(const struct iscsi_login *login,
 static void update_sequence_numbers(struct iscsi_login *login,
 				    const struct iscsi_login_response *response)
 {
-	struct iscsi_numbers *numbers = &login->negotiated.numbers;
+	struct iscsi_sequence_numbers *numbers = &login->negotiated.numbers;
 
 	/* StatSN is not checked for gaps, because TCP neither loses nor replays login PDUs. */
 	numbers->exp_stat_sn = response->stat_sn + 1;

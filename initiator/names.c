@@ -127,12 +127,12 @@ static int fold_name(const char *text, enum node node, char out[ISCSI_NAME_SIZE]
 	return result;
 }
 
-int iscsi_name_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
+int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
 	return fold_name(text, INITIATOR, out, fault);
 }
 
-int iscsi_target_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
+int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
 	return fold_name(text, TARGET, out, fault);
 }

@@ -87,7 +87,7 @@ static void propose(struct negotiation *negotiation, enum iscsi_key_id id, uint3
 	negotiation->local_values[id] = value;
 	/* If the target does not respond to the key, assume that it has the default value. */
 	if (key->combine)
-		negotiation->result[id] = key->combine(value, key->fallback);
+		negotiation->result[id] = key->combine(value, key->default_value);
 }
 
 void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer *offer,
@@ -106,7 +106,7 @@ void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer
 		.data_digests = digest_offers[data].words,
 	};
 	for (enum iscsi_key_id id = 0; id < ISCSI_KEY_COUNT; id++)
-		negotiation->result[id] = iscsi_key(id)->fallback;
+		negotiation->result[id] = iscsi_key(id)->default_value;
 	/*
 	 * For a digest key, the value is an index into digest_offers; see
 	 * negotiation_write_offer().
@@ -177,10 +177,10 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 		if (!(supported_values(negotiation, key->id) & 1U << value))
 			return fault_set_cause(fault,
 					       is_digest(key) ? CAUSE_DIGEST_NEGOTIATION_FAILED
-							      : CAUSE_OF_CODE,
+							      : CAUSE_FROM_ERRNO,
 					       -EPROTO, "target chose %s=%s, which was not offered",
 					       key->name, key->words[value]);
-	} else if (!iscsi_key_agrees(key, negotiation->local_values[key->id], value)) {
+	} else if (!iscsi_key_response_is_valid(key, negotiation->local_values[key->id], value)) {
 		return fault_set(fault, -EPROTO,
 				 "target responded with %s=%u to the offered value %u", key->name,
 				 value, negotiation->local_values[key->id]);
@@ -208,7 +208,7 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 		if (iscsi_key_read(key, text, &value, fault) < 0)
 			return -EPROTO;
 		if (key->combine)
-			value = key->combine(key->fallback, value);
+			value = key->combine(key->default_value, value);
 	}
 	negotiation->result[key->id] = value;
 	return iscsi_key_write(writer, key, value, fault);
@@ -224,9 +224,9 @@ int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_t
 		return iscsi_key_response_kind(pair->value) == ISCSI_KEY_RESPONSE_VALUE
 			       ? iscsi_text_write(writer, fault, key->name, "Reject")
 			       : 0;
-	if (negotiation->settled & BIT(key->id) && !declared)
+	if (negotiation->received & BIT(key->id) && !declared)
 		return fault_set(fault, -EPROTO, "target negotiated %s a second time", key->name);
-	negotiation->settled |= BIT(key->id);
+	negotiation->received |= BIT(key->id);
 	if (declared) /* declarations need no response */
 		return iscsi_key_read(key, pair->value, &negotiation->result[key->id], fault);
 	if (negotiation->offered & BIT(key->id))

@@ -12,10 +12,10 @@ struct iscsi_offer;
 struct iscsi_parameters;
 
 struct negotiation {
-	bool discovery;   /* keys for normal sessions are irrelevant */
-	bool leading;     /* false: an additional connection, so session-wide keys are fixed */
-	uint64_t offered; /* mask of 1 << iscsi_key_id */
-	uint64_t settled; /* mask of the keys that the target has sent */
+	bool discovery;    /* keys for normal sessions are irrelevant */
+	bool leading;      /* false: an additional connection, so session-wide keys are fixed */
+	uint64_t offered;  /* mask of 1 << iscsi_key_id */
+	uint64_t received; /* mask of the keys that the target has sent */
 	unsigned int header_digests; /* mask of 1 << word that our offer allows */
 	unsigned int data_digests;
 	uint32_t local_values[ISCSI_KEY_COUNT]; /* valid if offered */

@@ -20,7 +20,7 @@ static uint32_t next_itt(struct iscsi_session *session, uint32_t low)
 
 static uint8_t *append_control(struct iscsi_session *session)
 {
-	session->silence.next_ms = 0; /* force a tick, which sets the request's deadline */
+	session->activity.next_ms = 0; /* force a tick, which sets the request's deadline */
 	return ring_append(&session->ring, ENTRY_CONTROL, NO_SLOT, ISCSI_BHS_BYTES)->header;
 }
 
@@ -28,7 +28,7 @@ static uint8_t *append_control(struct iscsi_session *session)
 
 void iscsi_session_ping(struct iscsi_session *session)
 {
-	if (!session->ping.out && session->state != SESSION_FAILED)
+	if (!session->ping.outstanding && session->state != SESSION_FAILED)
 		session->ping_wanted = true;
 }
 
@@ -36,7 +36,7 @@ void session_send_ping(struct iscsi_session *session)
 {
 	session->ping_wanted = false;
 	session->ping = (struct control_pdu_request){ .itt = next_itt(session, ITT_PING),
-						      .out = true };
+						      .outstanding = true };
 	iscsi_nop_out_encode(append_control(session), &(struct iscsi_nop_out){
 							      .immediate = true,
 							      .itt = session->ping.itt,
@@ -88,8 +88,8 @@ int iscsi_session_abort(struct iscsi_session *session, uint32_t task)
 	return 0;
 }
 
-int iscsi_session_manage(struct iscsi_session *session, enum iscsi_task_function function,
-			 uint64_t lun, uint32_t timeout_ms, void *cookie)
+int iscsi_session_send_tmf(struct iscsi_session *session, enum iscsi_task_function function,
+			   uint64_t lun, uint32_t timeout_ms, void *cookie)
 {
 	struct managements *managements = &session->managements;
 
@@ -116,7 +116,7 @@ bool session_has_management(const struct iscsi_session *session)
 	const struct managements *managements = &session->managements;
 
 	return (managements->queued > 0 || managements->aborts.head != NO_SLOT) &&
-	       !managements->request.out && !session->sweep.active &&
+	       !managements->request.outstanding && !session->sweep.active &&
 	       session->ring.entries[ENTRY_CONTROL] < CONTROL_ENTRIES_USED_MAX;
 }
 
@@ -152,12 +152,12 @@ static uint32_t dequeue_management(struct iscsi_session *session, struct managem
 void session_start_management(struct iscsi_session *session)
 {
 	struct managements *managements = &session->managements;
-	struct management *now = &managements->now;
+	struct management *now = &managements->current;
 	const uint32_t ref_cmd_sn = dequeue_management(session, now);
 
 	now->cmd_sn = session->numbers.cmd_sn;
 	managements->request = (struct control_pdu_request){
-		.itt = next_itt(session, ITT_MANAGEMENT), .out = true
+		.itt = next_itt(session, ITT_MANAGEMENT), .outstanding = true
 	};
 	iscsi_task_request_encode(append_control(session), &(struct iscsi_task_request){
 								   .immediate = true,
@@ -168,13 +168,13 @@ void session_start_management(struct iscsi_session *session)
 								   .cmd_sn = now->cmd_sn,
 								   .ref_cmd_sn = ref_cmd_sn,
 							   });
-	session->counters.managements++;
+	session->counters.tmfs_sent++;
 }
 
 static void finish_abort(struct iscsi_session *session, bool aborted,
 			 const struct iscsi_management_result *result, struct iscsi_event *event)
 {
-	struct slot *slot = slot_find(session, session->managements.now.task);
+	struct slot *slot = slot_find(session, session->managements.current.task);
 
 	/* The task completed before the abort did, so there is nothing to report. */
 	if (!slot || (slot->flags & SLOT_DEFERRED))
@@ -194,7 +194,7 @@ void session_finish_management(struct iscsi_session *session, bool responded,
 			       enum iscsi_task_status response, struct iscsi_event *event)
 {
 	struct managements *managements = &session->managements;
-	const struct management *now = &managements->now;
+	const struct management *now = &managements->current;
 	const bool complete = responded && response == ISCSI_TASK_STATUS_COMPLETE;
 	const struct iscsi_management_result result = {
 		.function = now->function,
@@ -204,7 +204,7 @@ void session_finish_management(struct iscsi_session *session, bool responded,
 		.task = now->task,
 	};
 
-	managements->request.out = false;
+	managements->request.outstanding = false;
 	if (now->function == ISCSI_TASK_ABORT_TASK) {
 		finish_abort(session,
 			     complete || (responded && response == ISCSI_TASK_STATUS_NO_TASK),
@@ -231,7 +231,7 @@ int iscsi_session_logout(struct iscsi_session *session, enum iscsi_logout_reason
 		return -EALREADY;
 	session->state = SESSION_LOGOUT;
 	session->logout = (struct control_pdu_request){ .itt = next_itt(session, ITT_LOGOUT),
-							.out = true };
+							.outstanding = true };
 	iscsi_logout_request_encode(append_control(session),
 				    &(struct iscsi_logout_request){
 					    .immediate = true,
@@ -239,7 +239,7 @@ int iscsi_session_logout(struct iscsi_session *session, enum iscsi_logout_reason
 					    .itt = session->logout.itt,
 					    .cid = reason == ISCSI_LOGOUT_CLOSE_SESSION
 							   ? 0
-							   : session->agreed.cid,
+							   : session->negotiated_params.cid,
 					    .cmd_sn = session->numbers.cmd_sn,
 				    });
 	return 0;

@@ -62,7 +62,7 @@ void burst_append(struct iscsi_session *session, struct slot *slot, uint32_t ttt
 	struct burst *burst = alloc_burst(queue);
 	const uint32_t index = (uint32_t)(burst - queue->memory);
 
-	assert(index < session->slot_count * (session->agreed.max_r2ts + 1));
+	assert(index < session->slot_count * (session->negotiated_params.max_r2ts + 1));
 	*burst = (struct burst){
 		.ttt = ttt,
 		.offset = offset,
@@ -130,7 +130,7 @@ static void append_data_out(struct iscsi_session *session, struct burst *burst)
 {
 	struct slot *slot = &session->slots[burst->slot];
 	struct entry *entry = ring_append(&session->ring, ENTRY_DATA, burst->slot, ISCSI_BHS_BYTES);
-	const uint32_t bytes = MIN_OF(burst->left_bytes, session->agreed.max_send_bytes);
+	const uint32_t bytes = MIN_OF(burst->left_bytes, session->negotiated_params.max_send_bytes);
 	const struct iscsi_data_out pdu = {
 		.final = bytes == burst->left_bytes,
 		.lun = slot->lun,

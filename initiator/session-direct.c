@@ -63,12 +63,12 @@ void iscsi_session_received_direct(struct iscsi_session *session, size_t length)
 	cursor = slot->transfer.cursor;
 	if (slot->buffers.count == 1)
 		cursor.offset = slot->transfer.done_bytes;
-	if (session->agreed.data_digest)
+	if (session->negotiated_params.data_digest)
 		digest_direct_data(input, &slot->buffers, cursor, (uint32_t)length);
 	if (slot->buffers.count > 1)
 		cursor_advance(&slot->buffers, &slot->transfer.cursor, (uint32_t)length);
 	slot_add_read_bytes(session, slot, (uint32_t)length);
 	input->data_left -= (uint32_t)length;
 	session->counters.bytes_received += length;
-	session->silence.has_received = true;
+	session->activity.has_received = true;
 }

@@ -164,7 +164,7 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 	input->phase = INPUT_DATA;
 	input->data_left = bytes;
 	input->trailer_bytes = pad4(bytes) +
-			       (session->agreed.data_digest ? ISCSI_DIGEST_BYTES : 0U);
+			       (session->negotiated_params.data_digest ? ISCSI_DIGEST_BYTES : 0U);
 	input->have_bytes = 0;
 	input->running = ISCSI_DIGEST_BEGIN;
 	return 1;
@@ -185,13 +185,13 @@ static inline int begin_header(struct iscsi_session *session, const uint8_t *bhs
 	struct iscsi_frame *frame = &session->input.frame;
 
 	if (LIKELY((bhs[0] & 0x3f) == ISCSI_OPCODE_DATA_IN &&
-		   get_be24(bhs + 5) <= session->agreed.max_recv_bytes)) {
+		   get_be24(bhs + 5) <= session->negotiated_params.max_recv_bytes)) {
 		frame->opcode = ISCSI_OPCODE_DATA_IN;
 		frame->data_bytes = get_be24(bhs + 5);
 		return 0;
 	}
-	return iscsi_frame_decode(&session->input.frame, bhs, session->agreed.max_recv_bytes,
-				  fault);
+	return iscsi_frame_decode(&session->input.frame, bhs,
+				  session->negotiated_params.max_recv_bytes, fault);
 }
 
 /* Fast path: the whole header is available and has no AHS. */
@@ -201,14 +201,14 @@ static int receive_whole_header(struct iscsi_session *session, struct stream *st
 	const uint8_t *bhs = stream->next;
 	int result;
 
-	if (session->agreed.header_digest &&
+	if (session->negotiated_params.header_digest &&
 	    !iscsi_digest_matches(bhs + ISCSI_BHS_BYTES,
 				  iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bhs, ISCSI_BHS_BYTES)))
 		return wrong_header_digest(fault);
 	result = begin_header(session, bhs, fault);
 	if (UNLIKELY(result < 0))
 		return result;
-	stream->next += session->agreed.response_bytes;
+	stream->next += session->negotiated_params.response_bytes;
 	return begin_data(session, bhs, event, fault);
 }
 
@@ -219,14 +219,14 @@ static int receive_header(struct iscsi_session *session, struct stream *stream, 
 
 	if (!collect(stream, input->header, &input->have_bytes, ISCSI_BHS_BYTES))
 		return 0;
-	if (session->agreed.header_digest)
+	if (session->negotiated_params.header_digest)
 		input->running = iscsi_digest_extend(ISCSI_DIGEST_BEGIN, input->header,
 						     ISCSI_BHS_BYTES);
 	/* The AHS length is not yet verified by the digest, but it is only used to skip bytes. */
 	input->ahs_left = input->header[4] * 4U;
 	input->have_bytes = 0;
 	input->phase = INPUT_AHS;
-	if (!session->agreed.header_digest) {
+	if (!session->negotiated_params.header_digest) {
 		result = begin_header(session, input->header, fault);
 		if (result < 0)
 			return result;
@@ -237,7 +237,8 @@ static int receive_header(struct iscsi_session *session, struct stream *stream, 
 static int begin_pdu(struct iscsi_session *session, struct stream *stream,
 		     struct iscsi_event *event, struct fault *fault)
 {
-	if (LIKELY(available(stream) >= session->agreed.response_bytes && stream->next[4] == 0))
+	if (LIKELY(available(stream) >= session->negotiated_params.response_bytes &&
+		   stream->next[4] == 0))
 		return receive_whole_header(session, stream, event, fault);
 	if (available(stream) == 0)
 		return 0;
@@ -253,13 +254,13 @@ static int skip_ahs(struct iscsi_session *session, struct stream *stream, struct
 	struct input *input = &session->input;
 	const size_t now = MIN_OF(available(stream), (size_t)input->ahs_left);
 
-	if (session->agreed.header_digest)
+	if (session->negotiated_params.header_digest)
 		input->running = iscsi_digest_extend(input->running, stream->next, now);
 	stream->next += now;
 	input->ahs_left -= (uint32_t)now;
 	if (input->ahs_left > 0)
 		return 0;
-	if (!session->agreed.header_digest)
+	if (!session->negotiated_params.header_digest)
 		return begin_data(session, input->header, event, fault);
 	input->phase = INPUT_HEADER_DIGEST;
 	return 1;
@@ -283,11 +284,11 @@ static int receive_header_digest(struct iscsi_session *session, struct stream *s
 
 static void save_segment_data(struct input *input, const uint8_t *bytes, size_t length)
 {
-	const size_t room = sizeof(input->kept) - input->kept_bytes;
+	const size_t room = sizeof(input->saved) - input->saved_bytes;
 	const size_t now = MIN_OF(length, room);
 
-	memcpy(input->kept + input->kept_bytes, bytes, now);
-	input->kept_bytes += (uint32_t)now;
+	memcpy(input->saved + input->saved_bytes, bytes, now);
+	input->saved_bytes += (uint32_t)now;
 }
 
 /* Compute the CRC right after the copy, while the bytes are still in the CPU cache. */
@@ -302,7 +303,7 @@ static int receive_data(struct iscsi_session *session, struct stream *stream)
 		else
 			save_segment_data(input, stream->next, now);
 		input->data_left -= (uint32_t)now;
-		if (session->agreed.data_digest)
+		if (session->negotiated_params.data_digest)
 			input->running = iscsi_digest_extend(input->running, stream->next, now);
 		stream->next += now;
 	}
@@ -340,7 +341,7 @@ static int receive_trailer(struct iscsi_session *session, struct stream *stream,
 	if (UNLIKELY(input->trailer_bytes > 0)) {
 		if (!collect(stream, input->trailer, &input->have_bytes, input->trailer_bytes))
 			return 0;
-		if (session->agreed.data_digest) {
+		if (session->negotiated_params.data_digest) {
 			const int result = check_data_digest(session, fault);
 
 			if (result < 0)
@@ -358,11 +359,11 @@ static inline bool receive_whole_data_in(struct iscsi_session *session, struct s
 					 struct iscsi_event *event, struct fault *fault,
 					 int *result)
 {
-	const struct agreed *agreed = &session->agreed;
+	const struct negotiated_params *agreed = &session->negotiated_params;
 	const uint8_t *bhs = stream->next;
 	uint32_t bytes;
 
-	if (session->input.phase != INPUT_BETWEEN_PDUS || !agreed->plain ||
+	if (session->input.phase != INPUT_BETWEEN_PDUS || !agreed->no_digests ||
 	    available(stream) < ISCSI_BHS_BYTES)
 		return false;
 	bytes = get_be24(bhs + 5);
@@ -423,7 +424,7 @@ int iscsi_session_receive(struct iscsi_session *session, const uint8_t *bytes, s
 	} while (result > 0 && event->kind == ISCSI_EVENT_NONE);
 	*used = (size_t)(stream.next - bytes);
 	session->counters.bytes_received += *used;
-	session->silence.has_received |= *used > 0;
+	session->activity.has_received |= *used > 0;
 	if (UNLIKELY(result < 0)) {
 		session->state = SESSION_FAILED;
 		return result;

@@ -97,7 +97,7 @@ int session_on_header(struct iscsi_session *session, const uint8_t *bhs, struct 
 	if (bhs != input->header)
 		memcpy(input->header, bhs, ISCSI_BHS_BYTES);
 	input->slot = NULL;
-	input->kept_bytes = 0;
+	input->saved_bytes = 0;
 	if (input->frame.opcode == ISCSI_OPCODE_NOP_IN && get_be32(bhs + 16) == ISCSI_TAG_NONE)
 		result = check_next_stat_sn(&session->numbers, stat_sn, fault);
 	else if (input->frame.opcode != ISCSI_OPCODE_R2T)
@@ -144,7 +144,7 @@ int session_set_status(const struct slot *slot, uint8_t status,
 
 static void set_sense(const struct input *input, const uint8_t **sense, uint32_t *sense_bytes)
 {
-	const size_t length = iscsi_sense_find(input->kept, input->kept_bytes, sense);
+	const size_t length = iscsi_sense_find(input->saved, input->saved_bytes, sense);
 
 	*sense_bytes = (uint32_t)MIN_OF(length, (size_t)SENSE_BYTES_MAX);
 }
@@ -188,10 +188,10 @@ static int check_r2t(const struct iscsi_session *session, const struct slot *slo
 	if (pdu->r2t_sn != transfer->data_sn)
 		return fault_set(fault, -EPROTO, "target sent R2TSN %u instead of %u", pdu->r2t_sn,
 				 transfer->data_sn);
-	if (pdu->length > session->agreed.max_burst_bytes)
+	if (pdu->length > session->negotiated_params.max_burst_bytes)
 		return fault_set(fault, -EPROTO,
 				 "target sent an R2T for %u bytes, MaxBurstLength is %u",
-				 pdu->length, session->agreed.max_burst_bytes);
+				 pdu->length, session->negotiated_params.max_burst_bytes);
 	if (pdu->offset != transfer->done_bytes)
 		return fault_set(fault, -EPROTO, "target sent an R2T at offset %u instead of %u",
 				 pdu->offset, transfer->done_bytes);
@@ -200,9 +200,9 @@ static int check_r2t(const struct iscsi_session *session, const struct slot *slo
 				 "target sent an R2T for %u bytes at offset %u, beyond the "
 				 "transfer length of %u",
 				 pdu->length, pdu->offset, transfer->expected_bytes);
-	if (slot->r2ts >= session->agreed.max_r2ts)
+	if (slot->r2ts >= session->negotiated_params.max_r2ts)
 		return fault_set(fault, -EPROTO, "target exceeded MaxOutstandingR2T=%u for a task",
-				 session->agreed.max_r2ts);
+				 session->negotiated_params.max_r2ts);
 	return 0;
 }
 
@@ -242,10 +242,10 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, s
 		return result;
 	if (pdu.itt == ISCSI_TAG_NONE)
 		return pdu.ttt == ISCSI_TAG_NONE ? 0 : session_reply_to_ping(session, &pdu, fault);
-	if (!session->ping.out || pdu.itt != session->ping.itt)
+	if (!session->ping.outstanding || pdu.itt != session->ping.itt)
 		return fault_set(fault, -EPROTO,
 				 "target responded to NOP-Out 0x%08x, which was not sent", pdu.itt);
-	session->ping.out = false;
+	session->ping.outstanding = false;
 	session->counters.ping_responses++;
 	event->kind = ISCSI_EVENT_PONG;
 	return 0;
@@ -282,7 +282,7 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 				 "was not sent",
 				 pdu.itt);
 	/* Ignore a late response to a request that has already timed out. */
-	if (!request->out || pdu.itt != request->itt)
+	if (!request->outstanding || pdu.itt != request->itt)
 		return 0;
 	session_finish_management(session, true, pdu.response, event);
 	return 0;
@@ -296,11 +296,11 @@ static int on_logout_response(struct iscsi_session *session, struct iscsi_event 
 
 	if (result < 0)
 		return result;
-	if (!session->logout.out || pdu.itt != session->logout.itt)
+	if (!session->logout.outstanding || pdu.itt != session->logout.itt)
 		return fault_set(fault, -EPROTO,
 				 "target responded to Logout Request 0x%08x, which was not sent",
 				 pdu.itt);
-	session->logout.out = false;
+	session->logout.outstanding = false;
 	event->kind = ISCSI_EVENT_LOGOUT_DONE;
 	event->logout = (struct iscsi_logout_result){
 		.response = pdu.response,
@@ -356,7 +356,7 @@ static int on_rejected_command(struct iscsi_session *session, uint32_t itt, uint
  */
 static int on_reject(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault)
 {
-	const uint8_t *rejected = session->input.kept;
+	const uint8_t *rejected = session->input.saved;
 	struct iscsi_reject pdu;
 	const int result = iscsi_reject_decode(&pdu, session->input.header, fault);
 	const uint32_t itt = get_be32(rejected + 16);
@@ -368,7 +368,8 @@ static int on_reject(struct iscsi_session *session, struct iscsi_event *event, s
 	case ISCSI_OPCODE_SCSI_COMMAND:
 		return on_rejected_command(session, itt, pdu.reason, event);
 	case ISCSI_OPCODE_TASK_REQUEST:
-		if (session->managements.request.out && itt == session->managements.request.itt) {
+		if (session->managements.request.outstanding &&
+		    itt == session->managements.request.itt) {
 			session_finish_management(session, true, ISCSI_TASK_STATUS_REJECTED, event);
 			return 0;
 		}
@@ -378,7 +379,7 @@ static int on_reject(struct iscsi_session *session, struct iscsi_event *event, s
 				 pdu.reason);
 	case ISCSI_OPCODE_NOP_OUT:
 		if (itt == session->ping.itt)
-			session->ping.out = false;
+			session->ping.outstanding = false;
 		break;
 	default:
 		break;

@@ -13,7 +13,8 @@ void ring_set_payload(struct iscsi_session *session, struct entry *entry, struct
 	entry->cursor = cursor;
 	memset(entry->trailer, 0, sizeof(entry->trailer));
 	entry->trailer_bytes =
-		(uint8_t)(padding + (session->agreed.data_digest ? ISCSI_DIGEST_BYTES : 0));
+		(uint8_t)(padding +
+			  (session->negotiated_params.data_digest ? ISCSI_DIGEST_BYTES : 0));
 	entry->wire_bytes += bytes + entry->trailer_bytes;
 	slot->ring_entries++;
 }
@@ -104,7 +105,7 @@ static uint32_t payload_digest(const struct task_buffers *buffers, struct cursor
 static void finalize_header(const struct iscsi_session *session, struct entry *entry)
 {
 	put_be32(entry->header + 28, session->numbers.exp_stat_sn);
-	if (session->agreed.header_digest) {
+	if (session->negotiated_params.header_digest) {
 		const size_t covered = ISCSI_BHS_BYTES + entry->header[4] * 4U;
 
 		iscsi_digest_put(entry->header + covered,
@@ -130,7 +131,7 @@ static bool add_entry(struct iscsi_session *session, struct vector *vector, stru
 		return false;
 	if (LIKELY(entry->payload_bytes == 0))
 		return true;
-	if (session->agreed.data_digest && !entry->digested)
+	if (session->negotiated_params.data_digest && !entry->digested)
 		set_data_digest(session, entry);
 	if (!add_payload(vector, &session->slots[entry->slot].buffers, entry->cursor,
 			 entry->payload_bytes))
@@ -193,7 +194,7 @@ static void release_payload(struct iscsi_session *session, const struct entry *e
 	if (UNLIKELY(session->deferred.slot == slot && slot->ring_entries == 0)) {
 		session->deferred.ready = true;
 		session->pending = true;
-		session->silence.next_ms = 0; /* force a tick, which returns the event */
+		session->activity.next_ms = 0; /* force a tick, which returns the event */
 	}
 }
 

@@ -63,7 +63,7 @@ void slot_complete_unsent(struct iscsi_session *session, struct slot *slot,
 
 static bool is_aborted_by_reset(const struct iscsi_session *session, const struct slot *slot)
 {
-	const struct management *now = &session->managements.now;
+	const struct management *now = &session->managements.current;
 
 	if ((slot->flags & (SLOT_BUSY | SLOT_DEFERRED)) != SLOT_BUSY ||
 	    !serial_less(slot->cmd_sn, now->cmd_sn))
@@ -89,7 +89,7 @@ static void complete_next_aborted(struct iscsi_session *session, struct iscsi_ev
 			continue;
 		event->task = (struct iscsi_task_result){
 			.outcome = ISCSI_OUTCOME_ABORTED,
-			.function = (uint8_t)session->managements.now.function,
+			.function = (uint8_t)session->managements.current.function,
 		};
 		slot_complete(session, slot, event);
 		if (event->kind != ISCSI_EVENT_NONE)

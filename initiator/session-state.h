@@ -34,7 +34,7 @@
 #define ITT_LOGOUT 0xfff2U
 
 #define SENSE_BYTES_MAX 252 /* SPC-4, "Sense data": additional length 244 at most, plus 8 */
-#define KEPT_BYTES_MAX 264  /* bytes saved from a non-Data-In segment; fits the sense data */
+#define SAVED_BYTES_MAX 264 /* bytes saved from a non-Data-In segment; fits the sense data */
 #define MANAGEMENT_QUEUE_MAX 8
 #define PING_REPLIES_MAX 16                    /* our limit: unsent replies to the target's pings */
 #define CONTROL_ENTRIES (PING_REPLIES_MAX + 8) /* + ping, logout, timed-out task management */
@@ -166,22 +166,22 @@ struct input {
 	uint32_t ahs_left;
 	uint32_t data_left;
 	uint32_t trailer_bytes;
-	uint32_t running;    /* running digest */
-	uint32_t kept_bytes; /* valid bytes in kept */
-	struct slot *slot;   /* Data-In only: its task */
-	uint8_t flags;       /* Data-In only: byte 1 */
-	uint8_t status;      /* Data-In only */
-	uint32_t residual;   /* Data-In only */
+	uint32_t running;     /* running digest */
+	uint32_t saved_bytes; /* valid bytes in kept */
+	struct slot *slot;    /* Data-In only: its task */
+	uint8_t flags;        /* Data-In only: byte 1 */
+	uint8_t status;       /* Data-In only */
+	uint32_t residual;    /* Data-In only */
 	uint8_t trailer[8];
 	uint8_t header[ISCSI_BHS_BYTES];
-	uint8_t kept[KEPT_BYTES_MAX];
+	uint8_t saved[SAVED_BYTES_MAX];
 };
 
 /** The parameters negotiated at login. */
-struct agreed {
+struct negotiated_params {
 	bool header_digest;
 	bool data_digest;
-	bool plain; /* neither digest is enabled */
+	bool no_digests; /* neither digest is enabled */
 	bool initial_r2t;
 	bool immediate_data;
 	uint32_t max_recv_bytes;
@@ -203,8 +203,8 @@ struct numbers {
 /** A ping, task management or logout request that expects a response. */
 struct control_pdu_request {
 	uint32_t itt;
-	bool out;   /* queued or sent, no response yet */
-	bool armed; /* deadline_ms is set */
+	bool outstanding; /* queued or sent, no response yet */
+	bool armed;       /* deadline_ms is set */
 	uint64_t deadline_ms;
 };
 
@@ -219,7 +219,7 @@ struct management {
 
 struct managements {
 	struct control_pdu_request request;
-	struct management now; /* current request; valid while request.out or sweep.active */
+	struct management current; /* current request; valid while request.out or sweep.active */
 	struct management queue[MANAGEMENT_QUEUE_MAX];
 	uint32_t queued;
 	struct slot_list aborts;
@@ -243,7 +243,7 @@ struct deferred {
 	uint8_t sense[SENSE_BYTES_MAX];
 };
 
-struct silence {
+struct activity {
 	bool known;        /* the first tick has run */
 	bool has_received; /* bytes were received since the last tick */
 	bool awaiting;
@@ -270,14 +270,14 @@ struct iscsi_session {
 	uint32_t cdb_bytes_max;
 	uint32_t control_generation;
 	struct numbers numbers;
-	struct agreed agreed;
+	struct negotiated_params negotiated_params;
 	struct slot *slots; /* also the start of the allocation */
 	struct ring ring;
 	struct burst_queue bursts;
 	struct slot_list deadlines[ISCSI_TIMEOUT_CLASSES];
 	struct input input;
 	struct iscsi_session_timers timers;
-	struct silence silence;
+	struct activity activity;
 	struct control_pdu_request ping;
 	bool ping_wanted;
 	struct control_pdu_request logout;
@@ -342,8 +342,8 @@ static inline void slot_set_deadline(struct iscsi_session *session, struct slot 
 	else
 		slot_insert_deadline(session, list, slot);
 	slot->flags |= SLOT_TIMED;
-	if (slot->deadline_ms < session->silence.next_ms)
-		session->silence.next_ms = slot->deadline_ms;
+	if (slot->deadline_ms < session->activity.next_ms)
+		session->activity.next_ms = slot->deadline_ms;
 }
 
 /** Return the slot of the outstanding task with this ITT, or NULL. */
@@ -372,7 +372,7 @@ static inline void slot_release(struct iscsi_session *session, struct slot *slot
 {
 	const struct transfer *transfer = &slot->transfer;
 
-	session->pending_rx_bytes -= session->agreed.response_bytes;
+	session->pending_rx_bytes -= session->negotiated_params.response_bytes;
 	if (slot->flags & SLOT_READ)
 		session->pending_rx_bytes -= transfer->expected_bytes - transfer->done_bytes;
 	if (UNLIKELY(slot->flags & SLOT_WAITS_R2T))

@@ -6,10 +6,10 @@
 
 static void update_awaiting(struct iscsi_session *session, uint64_t now_ms)
 {
-	struct silence *silence = &session->silence;
-	const bool awaiting = session->outstanding > 0 || session->ping.out ||
-			      session->ping_wanted || session->managements.request.out ||
-			      session->logout.out;
+	struct activity *silence = &session->activity;
+	const bool awaiting = session->outstanding > 0 || session->ping.outstanding ||
+			      session->ping_wanted || session->managements.request.outstanding ||
+			      session->logout.outstanding;
 
 	if (awaiting && !silence->awaiting)
 		silence->awaiting_ms = now_ms;
@@ -18,7 +18,7 @@ static void update_awaiting(struct iscsi_session *session, uint64_t now_ms)
 
 static void update_activity(struct iscsi_session *session, uint64_t now_ms)
 {
-	struct silence *silence = &session->silence;
+	struct activity *silence = &session->activity;
 
 	if (silence->has_received || !silence->known)
 		silence->last_response_ms = now_ms;
@@ -29,7 +29,7 @@ static void update_activity(struct iscsi_session *session, uint64_t now_ms)
 
 static void arm(struct control_pdu_request *request, uint32_t timeout_ms, uint64_t now_ms)
 {
-	if (!request->out || request->armed)
+	if (!request->outstanding || request->armed)
 		return;
 	request->armed = true;
 	request->deadline_ms = now_ms + timeout_ms;
@@ -61,7 +61,7 @@ static bool next_timeout(struct iscsi_session *session, uint64_t now_ms, struct 
  * Inactivity is measured from the last received byte, or from when the session began to wait for a
  * response if that is later.
  */
-static uint64_t inactive_since_ms(const struct silence *silence)
+static uint64_t inactive_since_ms(const struct activity *silence)
 {
 	if (silence->awaiting && silence->awaiting_ms > silence->last_response_ms)
 		return silence->awaiting_ms;
@@ -76,14 +76,14 @@ static uint64_t ping_due_ms(const struct iscsi_session *session)
 	/*
 	 * While a response is expected, ping early enough for the reply to beat the path timeout.
 	 */
-	if (session->silence.awaiting)
+	if (session->activity.awaiting)
 		interval_ms = MIN_OF(interval_ms, timers->path_timeout_ms / 2);
-	return inactive_since_ms(&session->silence) + interval_ms;
+	return inactive_since_ms(&session->activity) + interval_ms;
 }
 
 static int check_inactivity(struct iscsi_session *session, uint64_t now_ms, struct fault *fault)
 {
-	const struct silence *silence = &session->silence;
+	const struct activity *silence = &session->activity;
 
 	if (silence->awaiting &&
 	    now_ms >= inactive_since_ms(silence) + session->timers.path_timeout_ms)
@@ -96,21 +96,21 @@ static int check_inactivity(struct iscsi_session *session, uint64_t now_ms, stru
 
 static uint64_t next_deadline(const struct iscsi_session *session)
 {
-	const struct silence *silence = &session->silence;
+	const struct activity *silence = &session->activity;
 	uint64_t next_ms = UINT64_MAX;
 
 	for (size_t i = 0; i < ISCSI_TIMEOUT_CLASSES; i++)
 		if (session->deadlines[i].head != NO_SLOT)
 			next_ms = MIN_OF(next_ms,
 					 session->slots[session->deadlines[i].head].deadline_ms);
-	if (session->managements.request.out)
+	if (session->managements.request.outstanding)
 		next_ms = MIN_OF(next_ms, session->managements.request.deadline_ms);
-	if (session->logout.out)
+	if (session->logout.outstanding)
 		next_ms = MIN_OF(next_ms, session->logout.deadline_ms);
 	if (silence->awaiting)
 		next_ms = MIN_OF(next_ms,
 				 inactive_since_ms(silence) + session->timers.path_timeout_ms);
-	if (!session->ping.out && !session->ping_wanted && session->state == SESSION_ACTIVE)
+	if (!session->ping.outstanding && !session->ping_wanted && session->state == SESSION_ACTIVE)
 		next_ms = MIN_OF(next_ms, ping_due_ms(session));
 	return next_ms;
 }
@@ -120,15 +120,15 @@ static int tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_eve
 {
 	struct control_pdu_request *management = &session->managements.request;
 
-	arm(management, session->managements.now.timeout_ms, now_ms);
+	arm(management, session->managements.current.timeout_ms, now_ms);
 	arm(&session->logout, session->timers.management_timeout_ms, now_ms);
 	if (next_timeout(session, now_ms, event))
 		return 0;
-	if (session->logout.out && now_ms >= session->logout.deadline_ms)
+	if (session->logout.outstanding && now_ms >= session->logout.deadline_ms)
 		return fault_set(fault, -ETIMEDOUT,
 				 "no response to the Logout Request within %u ms",
 				 session->timers.management_timeout_ms);
-	if (management->out && now_ms >= management->deadline_ms) {
+	if (management->outstanding && now_ms >= management->deadline_ms) {
 		session_finish_management(session, false, ISCSI_TASK_STATUS_REJECTED, event);
 		if (event->kind != ISCSI_EVENT_NONE)
 			return 0;
@@ -156,11 +156,11 @@ int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct is
 		return result;
 	}
 	update_awaiting(session, now_ms); /* the tick may have queued a ping */
-	session->silence.next_ms = next_deadline(session);
+	session->activity.next_ms = next_deadline(session);
 	return 0;
 }
 
 uint64_t iscsi_session_next_deadline_ms(const struct iscsi_session *session)
 {
-	return session->state == SESSION_FAILED ? UINT64_MAX : session->silence.next_ms;
+	return session->state == SESSION_FAILED ? UINT64_MAX : session->activity.next_ms;
 }

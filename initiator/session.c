@@ -41,7 +41,8 @@ static int check_config(const struct iscsi_session_config *config,
 	return 0;
 }
 
-static void copy_negotiated(struct agreed *agreed, const struct iscsi_negotiated *negotiated)
+static void copy_negotiated(struct negotiated_params *agreed,
+			    const struct iscsi_negotiated *negotiated)
 {
 	const struct iscsi_parameters *parameters = &negotiated->parameters;
 
@@ -139,9 +140,11 @@ int iscsi_session_new(const struct iscsi_session_config *config,
 	session->managements.aborts = (struct slot_list){ NO_SLOT, NO_SLOT };
 	for (size_t i = 0; i < ISCSI_TIMEOUT_CLASSES; i++)
 		session->deadlines[i] = (struct slot_list){ NO_SLOT, NO_SLOT };
-	copy_negotiated(&session->agreed, negotiated);
-	session->agreed.plain = !session->agreed.header_digest && !session->agreed.data_digest;
-	session->ring.header_digest_bytes = session->agreed.response_bytes - ISCSI_BHS_BYTES;
+	copy_negotiated(&session->negotiated_params, negotiated);
+	session->negotiated_params.no_digests = !session->negotiated_params.header_digest &&
+						!session->negotiated_params.data_digest;
+	session->ring.header_digest_bytes = session->negotiated_params.response_bytes -
+					    ISCSI_BHS_BYTES;
 	*out = session;
 	return 0;
 }
@@ -164,7 +167,7 @@ void iscsi_session_set_timers(struct iscsi_session *session,
 	assert(timers->path_timeout_ms >= 1 && timers->nop_interval_ms >= 1 &&
 	       timers->management_timeout_ms >= 1);
 	session->timers = *timers;
-	session->silence.next_ms = 0;
+	session->activity.next_ms = 0;
 }
 
 static uint32_t command_window_space(const struct iscsi_session *session)
@@ -174,7 +177,7 @@ static uint32_t command_window_space(const struct iscsi_session *session)
 	return room > 0 ? (uint32_t)room : 0;
 }
 
-uint32_t iscsi_session_room(const struct iscsi_session *session)
+uint32_t iscsi_session_available_slots(const struct iscsi_session *session)
 {
 	/*
 	 * A task with a deferred completion still occupies its slot and is counted as outstanding.
@@ -193,8 +196,8 @@ uint32_t iscsi_session_outstanding(const struct iscsi_session *session)
 
 uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session)
 {
-	if (session->waiting_r2t > 0 || session->ping.out || session->logout.out ||
-	    session->managements.request.out || iscsi_session_wants_send(session))
+	if (session->waiting_r2t > 0 || session->ping.outstanding || session->logout.outstanding ||
+	    session->managements.request.outstanding || iscsi_session_wants_send(session))
 		return 0;
 	return session->pending_rx_bytes;
 }
@@ -240,7 +243,7 @@ static void fill_slot(struct iscsi_session *session, struct slot *slot,
 		slot->buffers.iov = command->data;
 	}
 	session->outstanding++;
-	session->pending_rx_bytes += session->agreed.response_bytes;
+	session->pending_rx_bytes += session->negotiated_params.response_bytes;
 	if (command->direction == ISCSI_DIRECTION_READ)
 		session->pending_rx_bytes += command->expected_bytes;
 	if (command->deadline_ms != 0)
@@ -253,7 +256,7 @@ static void fill_slot(struct iscsi_session *session, struct slot *slot,
  */
 static uint32_t queue_unsolicited(struct iscsi_session *session, struct slot *slot)
 {
-	const struct agreed *agreed = &session->agreed;
+	const struct negotiated_params *agreed = &session->negotiated_params;
 	const uint32_t first = MIN_OF(slot->transfer.expected_bytes, agreed->first_burst_bytes);
 	const uint32_t immediate = agreed->immediate_data ? MIN_OF(first, agreed->max_send_bytes)
 							  : 0;

@@ -8,22 +8,22 @@
 
 #include "pathd/iscsi-text.h"
 
-static uint32_t smaller(uint32_t a, uint32_t b)
+static uint32_t combine_min(uint32_t a, uint32_t b)
 {
 	return MIN_OF(a, b);
 }
 
-static uint32_t larger(uint32_t a, uint32_t b)
+static uint32_t combine_max(uint32_t a, uint32_t b)
 {
 	return MAX_OF(a, b);
 }
 
-static uint32_t both(uint32_t a, uint32_t b)
+static uint32_t combine_and(uint32_t a, uint32_t b)
 {
 	return a & b;
 }
 
-static uint32_t either(uint32_t a, uint32_t b)
+static uint32_t combine_or(uint32_t a, uint32_t b)
 {
 	return a | b;
 }
@@ -47,7 +47,7 @@ static uint32_t either(uint32_t a, uint32_t b)
 		  .value_max = ISCSI_VALUE_MAX,                \
 		  .min = from,                                 \
 		  .max = to,                                   \
-		  .fallback = otherwise,                       \
+		  .default_value = otherwise,                  \
 		  .combine = function }
 #define BOOLEAN(key, text, when, otherwise, function) \
 	[key] = { .id = key,                          \
@@ -56,7 +56,7 @@ static uint32_t either(uint32_t a, uint32_t b)
 		  .uses = when,                       \
 		  .value_max = ISCSI_VALUE_MAX,       \
 		  .max = 1,                           \
-		  .fallback = otherwise,              \
+		  .default_value = otherwise,         \
 		  .combine = function }
 #define LIST(key, text, when, ...)                \
 	[key] = { .id = key,                      \
@@ -96,7 +96,7 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	LIST(ISCSI_KEY_HEADER_DIGEST, "HeaderDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
 	LIST(ISCSI_KEY_DATA_DIGEST, "DataDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
 	NUMBER(ISCSI_KEY_MAX_CONNECTIONS, "MaxConnections", SESSION | ISCSI_KEY_NORMAL, 1, 65535, 1,
-	       smaller),
+	       combine_min),
 	TEXT(ISCSI_KEY_SEND_TARGETS, "SendTargets",
 	     ISCSI_KEY_FULL_FEATURE | ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
 	TEXT(ISCSI_KEY_TARGET_NAME, "TargetName", ALL | ISCSI_KEY_REPEATS, ISCSI_VALUE_MAX),
@@ -109,28 +109,30 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	     ISCSI_VALUE_MAX),
 	NUMBER(ISCSI_KEY_TARGET_PORTAL_GROUP_TAG, "TargetPortalGroupTag", LOGIN | TARGET, 0, 65535,
 	       0, NULL),
-	BOOLEAN(ISCSI_KEY_INITIAL_R2T, "InitialR2T", SESSION | ISCSI_KEY_NORMAL, 1, either),
-	BOOLEAN(ISCSI_KEY_IMMEDIATE_DATA, "ImmediateData", SESSION | ISCSI_KEY_NORMAL, 1, both),
+	BOOLEAN(ISCSI_KEY_INITIAL_R2T, "InitialR2T", SESSION | ISCSI_KEY_NORMAL, 1, combine_or),
+	BOOLEAN(ISCSI_KEY_IMMEDIATE_DATA, "ImmediateData", SESSION | ISCSI_KEY_NORMAL, 1,
+		combine_and),
 	NUMBER(ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH, "MaxRecvDataSegmentLength", ALL, 512,
 	       LENGTH_MAX, 8192, NULL),
 	NUMBER(ISCSI_KEY_MAX_BURST_LENGTH, "MaxBurstLength", SESSION | ISCSI_KEY_NORMAL, 512,
-	       LENGTH_MAX, 262144, smaller),
+	       LENGTH_MAX, 262144, combine_min),
 	NUMBER(ISCSI_KEY_FIRST_BURST_LENGTH, "FirstBurstLength", SESSION | ISCSI_KEY_NORMAL, 512,
-	       LENGTH_MAX, 65536, smaller),
-	NUMBER(ISCSI_KEY_DEFAULT_TIME2WAIT, "DefaultTime2Wait", SESSION, 0, 3600, 2, larger),
-	NUMBER(ISCSI_KEY_DEFAULT_TIME2RETAIN, "DefaultTime2Retain", SESSION, 0, 3600, 20, smaller),
+	       LENGTH_MAX, 65536, combine_min),
+	NUMBER(ISCSI_KEY_DEFAULT_TIME2WAIT, "DefaultTime2Wait", SESSION, 0, 3600, 2, combine_max),
+	NUMBER(ISCSI_KEY_DEFAULT_TIME2RETAIN, "DefaultTime2Retain", SESSION, 0, 3600, 20,
+	       combine_min),
 	NUMBER(ISCSI_KEY_MAX_OUTSTANDING_R2T, "MaxOutstandingR2T", SESSION | ISCSI_KEY_NORMAL, 1,
-	       65535, 1, smaller),
+	       65535, 1, combine_min),
 	BOOLEAN(ISCSI_KEY_DATA_PDU_IN_ORDER, "DataPDUInOrder", SESSION | ISCSI_KEY_NORMAL, 1,
-		either),
+		combine_or),
 	BOOLEAN(ISCSI_KEY_DATA_SEQUENCE_IN_ORDER, "DataSequenceInOrder", SESSION | ISCSI_KEY_NORMAL,
-		1, either),
-	NUMBER(ISCSI_KEY_ERROR_RECOVERY_LEVEL, "ErrorRecoveryLevel", SESSION, 0, 2, 0, smaller),
+		1, combine_or),
+	NUMBER(ISCSI_KEY_ERROR_RECOVERY_LEVEL, "ErrorRecoveryLevel", SESSION, 0, 2, 0, combine_min),
 	TEXT(ISCSI_KEY_SESSION_TYPE, "SessionType",
 	     LOGIN | ISCSI_KEY_LEADING | ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
 	LIST(ISCSI_KEY_TASK_REPORTING, "TaskReporting", SESSION | ISCSI_KEY_NORMAL, "RFC3720",
 	     "ResponseFence", "FastAbort"),
-	NUMBER(ISCSI_KEY_PROTOCOL_LEVEL, "iSCSIProtocolLevel", SESSION, 0, 31, 1, smaller),
+	NUMBER(ISCSI_KEY_PROTOCOL_LEVEL, "iSCSIProtocolLevel", SESSION, 0, 31, 1, combine_min),
 	TEXT(ISCSI_KEY_NODE_ARCHITECTURE, "X#NodeArchitecture", ALL, ISCSI_VALUE_MAX),
 
 	/* RFC 7143, 13.25: obsolete, but old targets still send them. */
@@ -238,7 +240,7 @@ int iscsi_key_read(const struct iscsi_key *key, const char *value, uint32_t *out
 		*out = result;
 		return 0;
 	}
-	iscsi_text_show(value, strlen(value), shown);
+	iscsi_text_sanitize(value, strlen(value), shown);
 	if (key->type == ISCSI_KEY_NUMBER)
 		return fault_set(fault, -EPROTO, "%s=%s is not a number from %u to %u", key->name,
 				 shown, key->min, key->max);
@@ -264,7 +266,7 @@ int iscsi_key_choose(const struct iscsi_key *key, const char *list, unsigned int
 	}
 }
 
-bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t response)
+bool iscsi_key_response_is_valid(const struct iscsi_key *key, uint32_t offer, uint32_t response)
 {
 	return !key->combine || key->combine(offer, response) == response;
 }

@@ -14,7 +14,7 @@ static bool is_printable(char c)
 	return c > ' ' && c < 0x7f;
 }
 
-const char *iscsi_text_show(const char *text, size_t length, char shown[ISCSI_TEXT_SHOWN_SIZE])
+const char *iscsi_text_sanitize(const char *text, size_t length, char shown[ISCSI_TEXT_SHOWN_SIZE])
 {
 	size_t i;
 
@@ -33,7 +33,7 @@ static int split(const char *string, size_t length, struct iscsi_text_pair *pair
 
 	if (!equals)
 		return fault_set(fault, -EPROTO, "text '%s' has no '='",
-				 iscsi_text_show(string, length, shown));
+				 iscsi_text_sanitize(string, length, shown));
 	*pair = (struct iscsi_text_pair){
 		.key = string,
 		.key_length = (size_t)(equals - string),
@@ -53,12 +53,12 @@ static int check_characters(const struct iscsi_text_pair *pair, struct fault *fa
 	for (size_t i = 0; i < pair->key_length; i++)
 		if (!is_printable(pair->key[i]))
 			return fault_set(fault, -EPROTO, "text key '%s' has an illegal character",
-					 iscsi_text_show(pair->key, pair->key_length, shown));
+					 iscsi_text_sanitize(pair->key, pair->key_length, shown));
 	/* Allow bytes above 0x7f, because aliases are UTF-8. */
 	for (size_t i = 0; i < pair->value_length; i++)
 		if ((unsigned char)pair->value[i] < ' ' || pair->value[i] == 0x7f)
 			return fault_set(fault, -EPROTO, "%s has a value with control characters",
-					 iscsi_text_show(pair->key, pair->key_length, shown));
+					 iscsi_text_sanitize(pair->key, pair->key_length, shown));
 	return 0;
 }
 
@@ -78,7 +78,7 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	length = strnlen(string, reader->length - reader->offset);
 	if (length == reader->length - reader->offset)
 		return fault_set(fault, -EPROTO, "text '%s' is not NUL-terminated",
-				 iscsi_text_show(string, length, shown));
+				 iscsi_text_sanitize(string, length, shown));
 	if (split(string, length, pair, fault) < 0)
 		return -EPROTO;
 	if (check_characters(pair, fault) < 0)
@@ -87,7 +87,7 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	limit = pair->known ? pair->known->value_max : ISCSI_VALUE_MAX;
 	if (pair->value_length > limit)
 		return fault_set(fault, -EPROTO, "%s has a value of %zu bytes; the limit is %zu",
-				 iscsi_text_show(pair->key, pair->key_length, shown),
+				 iscsi_text_sanitize(pair->key, pair->key_length, shown),
 				 pair->value_length, limit);
 	reader->offset += length + 1;
 	return 1;

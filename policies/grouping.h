@@ -21,12 +21,12 @@ void grouping_failover_order(const struct policy_path *paths, size_t count, size
 
 /**
  * grouping_subset - assign the paths to groups by ALUA state and role.
- * @heed_roles: if false, a configured standby role does not give a path its own group
+ * @use_roles: if false, a configured standby role does not give a path its own group
  *
  * The optimized paths that are not configured as standby share group 0. The non-optimized ones
  * share a later group. Each standby path gets its own group, and unavailable paths get none.
  */
-void grouping_subset(const struct policy_path *paths, size_t count, bool heed_roles,
+void grouping_subset(const struct policy_path *paths, size_t count, bool use_roles,
 		     enum policy_failback failback, uint32_t *groups);
 
 /**

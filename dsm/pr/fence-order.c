@@ -9,21 +9,21 @@
 /* Wait for all keys to be read: if this node is already fenced on a LUN, it has lost. */
 static bool is_reading(const struct dsm_fence_order_lun *lun, uint64_t waited_ms)
 {
-	return lun->turn == DSM_FENCE_PHASE_READING &&
-	       waited_ms < (lun->reached ? DSM_FENCE_RESPONSE_MS : DSM_FENCE_NO_PATH_MS);
+	return lun->phase == DSM_FENCE_PHASE_READING &&
+	       waited_ms < (lun->has_path ? DSM_FENCE_RESPONSE_MS : DSM_FENCE_NO_PATH_MS);
 }
 
 static bool is_preempting(const struct dsm_fence_order_lun *lun, uint64_t waited_ms,
 			  uint64_t timeout_ms)
 {
-	return lun->turn == DSM_FENCE_PHASE_PREEMPTING && lun->reached &&
-	       waited_ms < lun->gone_ms + timeout_ms;
+	return lun->phase == DSM_FENCE_PHASE_PREEMPTING && lun->has_path &&
+	       waited_ms < lun->proceed_ms + timeout_ms;
 }
 
 static bool any_lun_hangs(const struct dsm_fence_order_lun *luns, size_t count, uint64_t waited_ms)
 {
 	for (size_t i = 0; i < count; i++)
-		if (luns[i].turn == DSM_FENCE_PHASE_PREEMPTING && luns[i].reached &&
+		if (luns[i].phase == DSM_FENCE_PHASE_PREEMPTING && luns[i].has_path &&
 		    !is_preempting(&luns[i], waited_ms, DSM_FENCE_RESPONSE_MS))
 			return true;
 	return false;
@@ -40,7 +40,7 @@ size_t dsm_fence_order_next(const struct dsm_fence_order_lun *luns, size_t count
 		if (is_reading(&luns[i], waited_ms) ||
 		    (is_preempting(&luns[i], waited_ms, timeout_ms) && !won))
 			return count;
-		if (luns[i].turn == DSM_FENCE_PHASE_WAITING)
+		if (luns[i].phase == DSM_FENCE_PHASE_WAITING)
 			next = i;
 	}
 	return next;

@@ -59,7 +59,7 @@ static void fill_change(struct dsm_probe_key *probe, enum scsi_pr_out action, ui
 					       ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS
 					       : SCSI_PR_TYPE_NONE;
 
-	command->path_id = probe->config.fresh;
+	command->path_id = probe->config.new_path;
 	command->cdb_length = (uint8_t)scsi_cdb_pr_out(command->cdb, action, type,
 						       SCSI_PR_OUT_BYTES);
 	scsi_pr_parameters_encode(command->data_out, &parameters);
@@ -73,13 +73,13 @@ static int send_command(struct dsm_probe_key *probe)
 	switch (probe->step) {
 	case KEYS_KNOWN:
 	case SEARCH:
-		fill_read(probe, probe->config.known, SCSI_PR_READ_KEYS);
+		fill_read(probe, probe->config.known_path, SCSI_PR_READ_KEYS);
 		break;
 	case STATUS_KNOWN:
-		fill_read(probe, probe->config.known, SCSI_PR_READ_FULL_STATUS);
+		fill_read(probe, probe->config.known_path, SCSI_PR_READ_FULL_STATUS);
 		break;
 	case STATUS_NEW:
-		fill_read(probe, probe->config.fresh, SCSI_PR_READ_FULL_STATUS);
+		fill_read(probe, probe->config.new_path, SCSI_PR_READ_FULL_STATUS);
 		break;
 	case REGISTER:
 		fill_change(probe, SCSI_PR_REGISTER, 0, probe->key);
@@ -96,7 +96,7 @@ static int send_command(struct dsm_probe_key *probe)
 		fill_change(probe, SCSI_PR_REGISTER, probe->key, 0);
 		break;
 	default:
-		fill_read(probe, probe->config.fresh, SCSI_PR_READ_KEYS);
+		fill_read(probe, probe->config.new_path, SCSI_PR_READ_KEYS);
 		break;
 	}
 	return DSM_PROBE_SEND;
@@ -235,10 +235,10 @@ static int sweep(struct dsm_probe_key *probe, uint8_t next)
 
 static int on_search(struct dsm_probe_key *probe, const struct keys *keys, uint64_t now_ms)
 {
-	if (!keys->has_probe_key && ++probe->looks < SEARCHES_MAX)
+	if (!keys->has_probe_key && ++probe->searches < SEARCHES_MAX)
 		return series_sleep(&probe->series, now_ms + SEARCH_DELAY_MS);
 	if (!keys->has_probe_key)
-		fault_set(&probe->found, -EXDEV,
+		fault_set(&probe->result, -EXDEV,
 			  "a probe key registered on the new path is not visible on the map's "
 			  "existing path");
 	return go_to(probe, REMOVE);
@@ -247,9 +247,9 @@ static int on_search(struct dsm_probe_key *probe, const struct keys *keys, uint6
 /* Return the result once the probe key has been removed. */
 static int finish(const struct dsm_probe_key *probe, struct fault *fault)
 {
-	if (probe->found.code == 0)
+	if (probe->result.code == 0)
 		return DSM_PROBE_DONE;
-	return fault_set(fault, probe->found.code, "%s", probe->found.text);
+	return fault_set(fault, probe->result.code, "%s", probe->result.text);
 }
 
 static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
@@ -257,7 +257,7 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 {
 	struct keys keys;
 
-	if (read_keys(probe, event, &keys, probe->step == SEARCH ? &probe->found : fault) < 0)
+	if (read_keys(probe, event, &keys, probe->step == SEARCH ? &probe->result : fault) < 0)
 		return probe->step == SEARCH ? go_to(probe, REMOVE) : -EPROTO;
 	switch (probe->step) {
 	case CONFIRM:
@@ -305,7 +305,7 @@ static int on_read_failed(struct dsm_probe_key *probe, const struct probe_comman
 			  const struct dsm_probe_event *event, struct fault *fault)
 {
 	if (probe->step == SEARCH) {
-		probe_fault(result, &event->outcome, reading, &probe->found);
+		probe_fault(result, &event->outcome, reading, &probe->result);
 		return go_to(probe, REMOVE);
 	}
 	if (result->result == PROBE_STATUS_CONFLICT)
@@ -323,7 +323,7 @@ static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *
 {
 	uint32_t events = 0;
 	const struct probe_command_result result =
-		probe_classify(event, probe->series.begun_ms + READY_TIMEOUT_MS, &probe->attempts,
+		probe_classify(event, probe->series.start_ms + READY_TIMEOUT_MS, &probe->attempts,
 			       &events);
 
 	if (result.result == PROBE_STATUS_RETRY)

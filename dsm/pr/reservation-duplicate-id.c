@@ -9,7 +9,7 @@
 
 static bool is_this_boot(const struct dsm_reservation *pr)
 {
-	return strcmp(pr->record.boot, pr->config->boot) == 0;
+	return strcmp(pr->record.boot_id, pr->config->boot_id) == 0;
 }
 
 /*
@@ -20,9 +20,9 @@ static bool is_this_boot(const struct dsm_reservation *pr)
  */
 static bool key_is_another_hosts(const struct dsm_reservation *pr)
 {
-	if (pr->facts.status_fresh)
-		return pr->facts.duplicate_id &&
-		       (pr->facts.local_entries == 0 || !is_this_boot(pr));
+	if (pr->observed.status_fresh)
+		return pr->observed.duplicate_id &&
+		       (pr->observed.local_entries == 0 || !is_this_boot(pr));
 	return !is_this_boot(pr) && reservation_count_registered(pr) == 0 &&
 	       reservation_gen_offset(pr) != pr->record.confirmed_offset;
 }
@@ -33,7 +33,7 @@ static bool key_is_another_hosts(const struct dsm_reservation *pr)
  */
 static bool test_own_port(struct dsm_reservation *pr)
 {
-	if (pr->facts.status_fresh || pr->inherited > 0 || !key_is_another_hosts(pr))
+	if (pr->observed.status_fresh || pr->inherited > 0 || !key_is_another_hosts(pr))
 		return false;
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
@@ -50,32 +50,32 @@ static bool test_own_port(struct dsm_reservation *pr)
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 {
 	const bool no_key_removed = pr->support.status != SUPPORT_YES ||
-				    (!pr->alarm &&
+				    (!pr->preempt_reported &&
 				     reservation_gen_offset(pr) == pr->confirmed_offset);
 	/*
 	 * The generation offset can look unchanged if another node registers several ports in one
 	 * command.
 	 */
-	const bool replaced = pr->facts.status_fresh && pr->facts.status_complete &&
-			      pr->facts.duplicate_id && pr->facts.local_entries == 0;
+	const bool replaced = pr->observed.status_fresh && pr->observed.status_complete &&
+			      pr->observed.duplicate_id && pr->observed.local_entries == 0;
 
 	*again = false;
 	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_lun ||
-	    !pr->record.confirmed || pr->facts.own + pr->facts.old == 0)
+	    !pr->record.confirmed || pr->observed.own + pr->observed.old == 0)
 		return false;
-	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
+	if (pr->support.status != SUPPORT_NO && !pr->observed.status_fresh) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
 	/* Our key was removed since READ KEYS, or READ FULL STATUS omits it. Count once more. */
-	if (pr->facts.status_fresh && pr->facts.status_complete && pr->facts.shown == 0 &&
-	    !pr->counted_again) {
-		pr->counted_again = true;
-		pr->facts.keys_fresh = false;
+	if (pr->observed.status_fresh && pr->observed.status_complete &&
+	    pr->observed.status_entries == 0 && !pr->keys_reread) {
+		pr->keys_reread = true;
+		pr->observed.keys_fresh = false;
 		*again = true;
 		return true;
 	}
-	pr->counted_again = false;
+	pr->keys_reread = false;
 	if (test_own_port(pr))
 		return true;
 	pr->own_key_verified = !key_is_another_hosts(pr);
@@ -86,7 +86,7 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 		reservation_fenced(pr);
 	else
 		pr->record.intent = DSM_RESERVATION_DUPLICATE_ID;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	return true;
 }
 
@@ -98,6 +98,6 @@ bool reservation_store_offset(struct dsm_reservation *pr)
 	    record->confirmed_offset == pr->confirmed_offset || pr->support.status == SUPPORT_YES)
 		return false;
 	record->confirmed_offset = pr->confirmed_offset;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	return true;
 }

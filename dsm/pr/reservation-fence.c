@@ -19,11 +19,11 @@ static bool ensure_commands_finished(struct dsm_reservation *pr,
 	const struct dsm_reservation_config *config = pr->config;
 	const struct reservation_request_state *request = &pr->cur_request;
 
-	if (request->order.verb == DSM_RESERVATION_PREEMPT || request->ended ||
+	if (request->params.op == DSM_RESERVATION_PREEMPT || request->commands_finished ||
 	    (config->abort == DSM_RESERVATION_ABORT_NONE && !config->checks_at_execution))
 		return true;
 	if (request->failed_aborts >= ABORT_ATTEMPTS_MAX)
-		reservation_end(
+		reservation_request_finish(
 			pr, -EIO,
 			"the key was removed, but the node's commands may still be running: %s",
 			config->checks_at_execution ? "SYNCHRONIZE CACHE failed"
@@ -36,8 +36,7 @@ static bool ensure_commands_finished(struct dsm_reservation *pr,
 
 static enum reservation_step preempt_step(struct dsm_reservation *pr)
 {
-	if (pr->cur_request.order.verb == DSM_RESERVATION_PREEMPT ||
-	    pr->config->checks_at_execution)
+	if (pr->cur_request.params.op == DSM_RESERVATION_PREEMPT || pr->config->checks_at_execution)
 		return STEP_PREEMPT;
 	if (pr->support.abort != SUPPORT_NO)
 		return STEP_PREEMPT_AND_ABORT;
@@ -49,9 +48,9 @@ static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexu
 	const enum reservation_step step = preempt_step(pr);
 
 	if (step == STEP_NONE)
-		reservation_end(pr, -EOPNOTSUPP,
-				"the LUN does not support PREEMPT AND ABORT, which "
-				"abort=require demands");
+		reservation_request_finish(pr, -EOPNOTSUPP,
+					   "the LUN does not support PREEMPT AND ABORT, which "
+					   "abort=require demands");
 	else
 		reservation_send_change(pr, step, through);
 }
@@ -74,40 +73,42 @@ static bool ensure_key_removed(struct dsm_reservation *pr, struct dsm_reservatio
 {
 	struct dsm_reservation_nexus *refused = find_conflict_nexus(pr);
 
-	if (pr->cur_request.absent)
+	if (pr->cur_request.peer_key_absent)
 		return true;
 	if (!refused)
 		send_preempt(pr, through);
 	else if (!reservation_ready(pr, refused))
 		return false;
-	else if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh)
+	else if (pr->support.status != SUPPORT_NO && !pr->observed.status_fresh)
 		reservation_send(pr, STEP_STATUS, refused);
-	else if (pr->facts.status_fresh && refused->listed)
-		pr->cur_request.absent = true;
+	else if (pr->observed.status_fresh && refused->listed)
+		pr->cur_request.peer_key_absent = true;
 	else
 		reservation_send(pr, STEP_CHECK_OWN_KEY, refused);
-	return pr->cur_request.absent;
+	return pr->cur_request.peer_key_absent;
 }
 
 static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 {
 	const struct reservation_request_state *request = &pr->cur_request;
-	const bool certain = request->order.force || request->order.verb == DSM_RESERVATION_PREEMPT;
+	const bool certain = request->params.force || request->params.op == DSM_RESERVATION_PREEMPT;
 
 	/* The peer may still write with a key from before the cluster ID changed. */
-	if (pr->facts.peer_in_other_cluster && !certain)
-		reservation_end(pr, -ENODATA,
-				"%s has no key, but a key with its node ID and a different "
-				"cluster ID is registered; run `pathctl pr rekey` on every "
-				"node",
-				peer);
-	else if (!certain && reservation_may_hide(pr, request->order.key))
-		reservation_end(pr, -ENODATA,
-				"%s has no visible key, but its key may reappear when it "
-				"reconnects; use --force if the node is powered off",
-				peer);
+	if (pr->observed.peer_in_other_cluster && !certain)
+		reservation_request_finish(
+			pr, -ENODATA,
+			"%s has no key, but a key with its node ID and a different "
+			"cluster ID is registered; run `pathctl pr rekey` on every "
+			"node",
+			peer);
+	else if (!certain && reservation_may_hide(pr, request->params.key))
+		reservation_request_finish(pr, -ENODATA,
+					   "%s has no visible key, but its key may reappear when it "
+					   "reconnects; use --force if the node is powered off",
+					   peer);
 	else
-		reservation_end(pr, 0, "%s has no key%s", peer, request->met ? " any more" : "");
+		reservation_request_finish(pr, 0, "%s has no key%s", peer,
+					   request->peer_key_found ? " any more" : "");
 }
 
 bool reservation_preempt(struct dsm_reservation *pr)
@@ -117,32 +118,34 @@ bool reservation_preempt(struct dsm_reservation *pr)
 
 	if (!through)
 		return false;
-	reservation_describe(pr, pr->cur_request.order.key, peer);
-	if (pr->cur_request.order.key == pr->record.key) {
-		reservation_end(pr, -EBADE,
-				"this node still uses that key on this LUN; run `pathctl pr "
-				"rekey` first");
+	reservation_describe(pr, pr->cur_request.params.key, peer);
+	if (pr->cur_request.params.key == pr->record.key) {
+		reservation_request_finish(
+			pr, -EBADE,
+			"this node still uses that key on this LUN; run `pathctl pr "
+			"rekey` first");
 		return false;
 	}
-	if (pr->cur_request.order.verb == DSM_RESERVATION_FENCE &&
-	    pr->facts.reservation.type == SCSI_PR_TYPE_NONE) {
-		reservation_end(pr, -EBADE,
-				"cannot fence %s: the LUN has no reservation; run `pathctl "
-				"pr reserve` first",
-				peer);
+	if (pr->cur_request.params.op == DSM_RESERVATION_FENCE &&
+	    pr->observed.reservation.type == SCSI_PR_TYPE_NONE) {
+		reservation_request_finish(
+			pr, -EBADE,
+			"cannot fence %s: the LUN has no reservation; run `pathctl "
+			"pr reserve` first",
+			peer);
 		return false;
 	}
 	if (!pr->record.fenced_peer) {
 		pr->record.fenced_peer = true;
-		pr->unstored = true;
+		pr->record_dirty = true;
 		return true;
 	}
-	if (pr->cur_request.order.await_proceed) {
-		pr->cur_request.ready = true;
+	if (pr->cur_request.params.await_proceed) {
+		pr->cur_request.awaiting_proceed = true;
 		return false;
 	}
-	pr->cur_request.met |= pr->facts.victim > 0;
-	if (pr->facts.victim > 0)
+	pr->cur_request.peer_key_found |= pr->observed.peer_key_count > 0;
+	if (pr->observed.peer_key_count > 0)
 		send_preempt(pr, through);
 	else if (ensure_key_removed(pr, through) && ensure_commands_finished(pr, through))
 		finish_preempt(pr, peer);
@@ -151,14 +154,14 @@ bool reservation_preempt(struct dsm_reservation *pr)
 
 bool reservation_preempt_split(struct dsm_reservation *pr)
 {
-	const enum dsm_reservation_op verb = pr->cur_request.order.verb;
+	const enum dsm_reservation_op verb = pr->cur_request.params.op;
 	struct dsm_reservation_nexus *through = reservation_group_with_peer(pr);
 
-	if (through && pr->cur_request.order.await_proceed)
-		pr->cur_request.ready = true;
+	if (through && pr->cur_request.params.await_proceed)
+		pr->cur_request.awaiting_proceed = true;
 	else if (through && (verb == DSM_RESERVATION_FENCE || verb == DSM_RESERVATION_PREEMPT))
 		send_preempt(pr, through);
 	else
-		reservation_end(pr, -EOPNOTSUPP, "%s", pr->reason);
+		reservation_request_finish(pr, -EOPNOTSUPP, "%s", pr->reason);
 	return false;
 }

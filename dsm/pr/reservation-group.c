@@ -42,20 +42,20 @@ static void set_group(struct dsm_reservation *pr, const struct dsm_reservation_n
 		if (!is_same_group(nexus, seen))
 			continue;
 		nexus->group = group;
-		nexus->group_own = own;
+		nexus->group_has_own_key = own;
 		nexus->group_has_peer_key = has_peer_key;
 	}
 }
 
 void reservation_group_begin(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 
 	pr->differs = false;
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].group = GROUP_UNSEEN;
-	set_group(pr, reader, GROUP_SEEN, facts->own + facts->old > 0 || facts->cut,
-		  facts->victim > 0);
+	set_group(pr, reader, GROUP_SEEN, facts->own + facts->old > 0 || facts->truncated,
+		  facts->peer_key_count > 0);
 }
 
 bool reservation_group_next(struct dsm_reservation *pr)
@@ -64,7 +64,7 @@ bool reservation_group_next(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (nexus->group >= GROUP_SEEN || !reservation_ready(pr, nexus) ||
-		    (pr->cur_request.running && nexus->mute))
+		    (pr->cur_request.running && nexus->unresponsive))
 			continue;
 		reservation_send(pr,
 				 nexus->group == GROUP_KEYS ? STEP_GROUP_RESERVATION
@@ -97,7 +97,7 @@ static void on_difference(struct dsm_reservation *pr, const struct dsm_reservati
 static void compare_keys(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			 const struct dsm_reservation_event *event)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 	const struct dsm_reservation_record *record = &pr->record;
 	bool own = false, has_peer_key = false;
 	struct scsi_pr_keys keys;
@@ -112,26 +112,27 @@ static void compare_keys(struct dsm_reservation *pr, struct dsm_reservation_nexu
 
 		digest += reservation_key_hash(key);
 		own |= key == record->key || (record->old_key != 0 && key == record->old_key);
-		has_peer_key |= pr->cur_request.running && key == pr->cur_request.order.key;
+		has_peer_key |= pr->cur_request.running && key == pr->cur_request.params.key;
 	}
-	if (keys.total != facts->total || (!facts->cut && digest != facts->digest))
+	if (keys.total != facts->total || (!facts->truncated && digest != facts->digest))
 		on_difference(pr, nexus, own, has_peer_key);
 	else
-		set_group(pr, nexus, GROUP_KEYS, own || facts->cut, has_peer_key);
+		set_group(pr, nexus, GROUP_KEYS, own || facts->truncated, has_peer_key);
 }
 
 static void compare_reservation(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 				const struct dsm_reservation_event *event)
 {
-	const struct scsi_pr_reservation *first = &pr->facts.reservation;
+	const struct scsi_pr_reservation *first = &pr->observed.reservation;
 	struct scsi_pr_reservation second;
 
 	if (scsi_pr_reservation_decode(event->data, event->data_length, &second) < 0)
 		nexus->group = GROUP_NO_RESPONSE;
 	else if (second.type != first->type || second.key != first->key)
-		on_difference(pr, nexus, nexus->group_own, nexus->group_has_peer_key);
+		on_difference(pr, nexus, nexus->group_has_own_key, nexus->group_has_peer_key);
 	else
-		set_group(pr, nexus, GROUP_SEEN, nexus->group_own, nexus->group_has_peer_key);
+		set_group(pr, nexus, GROUP_SEEN, nexus->group_has_own_key,
+			  nexus->group_has_peer_key);
 }
 
 void reservation_on_group(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
@@ -157,7 +158,7 @@ void reservation_drop_unlisted(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (nexus->registration == DSM_REGISTRATION_YES && nexus->group == GROUP_SEEN &&
-		    !nexus->group_own)
+		    !nexus->group_has_own_key)
 			reservation_backoff(
 				pr, nexus,
 				"the key is not visible in this path's target port group");
@@ -166,14 +167,15 @@ void reservation_drop_unlisted(struct dsm_reservation *pr)
 
 bool reservation_group_has_key(const struct dsm_reservation_nexus *nexus)
 {
-	return nexus->group == GROUP_SEEN && nexus->group_own;
+	return nexus->group == GROUP_SEEN && nexus->group_has_own_key;
 }
 
 struct dsm_reservation_nexus *reservation_group_with_peer(struct dsm_reservation *pr)
 {
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		if (pr->nexuses[i].group_has_peer_key && reservation_ready(pr, &pr->nexuses[i]) &&
-		    pr->nexuses[i].registration == DSM_REGISTRATION_YES && !pr->nexuses[i].old)
+		    pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
+		    !pr->nexuses[i].has_old_key)
 			return &pr->nexuses[i];
 	return NULL;
 }

@@ -28,14 +28,14 @@ static bool has_one_holder(const struct scsi_pr_reservation *reservation)
 
 bool reservation_is_held(const struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &pr->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->observed.reservation;
 
 	return has_one_holder(present) && present->key == pr->record.key;
 }
 
 bool reservation_is_vacant(const struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &pr->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->observed.reservation;
 
 	return has_one_holder(present) && present->key == reservation_vacant_key(pr->record.key);
 }
@@ -67,9 +67,9 @@ static bool find_registered_path(struct dsm_reservation *pr)
 
 bool reservation_hand_over(struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 	/* A truncated list may hide further registrations of our key. */
-	const bool several = facts->cut ? !pr->swept : facts->own > 1;
+	const bool several = facts->truncated ? !pr->swept : facts->own > 1;
 	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 
 	if (!reservation_is_held(pr))
@@ -109,7 +109,7 @@ bool reservation_clean_up(struct dsm_reservation *pr)
 bool reservation_withdraw(struct dsm_reservation *pr)
 {
 	return reservation_clean_up(pr) ||
-	       (pr->facts.own > 0 && reservation_unregister_next(pr, true));
+	       (pr->observed.own > 0 && reservation_unregister_next(pr, true));
 }
 
 void reservation_on_vacated(struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
@@ -122,12 +122,12 @@ void reservation_on_vacated(struct dsm_reservation *pr, const struct dsm_reserva
 bool reservation_awaits_holder(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_nexus *vacated = find_ready(pr, pr->vacant_on);
-	const bool vacant = pr->facts.vacant > 0 || reservation_is_vacant(pr);
+	const bool vacant = pr->observed.vacant > 0 || reservation_is_vacant(pr);
 
 	if (pr->vacant_on == 0)
 		return false;
 	/* Any remaining registration of our key belongs to a node with a duplicate ID. */
-	if (vacant && (pr->facts.peers + pr->facts.own > 0 || pr->facts.cut)) {
+	if (vacant && (pr->observed.peers + pr->observed.own > 0 || pr->observed.truncated)) {
 		if (pr->now_ms < pr->vacant_until_ms)
 			return true;
 		/* the peers are down, and will find the key when they return */
@@ -142,7 +142,7 @@ bool reservation_awaits_holder(struct dsm_reservation *pr)
 
 uint32_t reservation_count_abandoned(const struct dsm_reservation *pr)
 {
-	return pr->facts.peers == 0 && !pr->facts.cut ? pr->facts.vacant : 0;
+	return pr->observed.peers == 0 && !pr->observed.truncated ? pr->observed.vacant : 0;
 }
 
 bool reservation_abandon_next(struct dsm_reservation *pr)

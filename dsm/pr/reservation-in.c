@@ -10,12 +10,12 @@
 static bool on_no_key(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_record *record = &pr->record;
-	const bool this_boot = strcmp(record->boot, pr->config->boot) == 0;
+	const bool this_boot = strcmp(record->boot_id, pr->config->boot_id) == 0;
 	const bool lost = reservation_lun_lost_keys(pr);
 
 	if (!lost && !this_boot) { /* fenced while the node was down: no I/O from then remains */
 		record->intent = DSM_RESERVATION_FENCED;
-		pr->unstored = true;
+		pr->record_dirty = true;
 		return true;
 	}
 	if (!lost) {
@@ -25,7 +25,7 @@ static bool on_no_key(struct dsm_reservation *pr)
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
 	pr->own_key_verified = false;
 	record->intent = DSM_RESERVATION_LOST;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	return true;
 }
 
@@ -33,8 +33,8 @@ static bool on_no_key(struct dsm_reservation *pr)
 bool reservation_on_lost(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_record *record = &pr->record;
-	const bool this_boot = strcmp(record->boot, pr->config->boot) == 0;
-	const bool none = pr->facts.own + pr->facts.old == 0 && !pr->facts.cut;
+	const bool this_boot = strcmp(record->boot_id, pr->config->boot_id) == 0;
+	const bool none = pr->observed.own + pr->observed.old == 0 && !pr->observed.truncated;
 
 	/*
 	 * Do not rejoin automatically if this node has fenced a peer, which could write until the
@@ -42,14 +42,14 @@ bool reservation_on_lost(struct dsm_reservation *pr)
 	 * because this node may have been fenced by a node that has since left.
 	 */
 	if (pr->config->rejoin && !(record->fenced_peer && this_boot) && none &&
-	    pr->facts.foreign_key == 0 && !reservation_uses_aptpl(pr)) {
-		record->intent = DSM_RESERVATION_IN;
+	    pr->observed.foreign_key == 0 && !reservation_uses_aptpl(pr)) {
+		record->intent = DSM_RESERVATION_REGISTERED;
 		record->confirmed = false;
 		record->anchor_port = 0;
 		pr->restarted = false;
-		pr->made = 0;
+		pr->new_registrations = 0;
 		pr->confirmed_offset = reservation_gen_offset(pr);
-		pr->alone = true;
+		pr->joined_without_key = true;
 		reservation_confirm_all(pr);
 		reservation_change_record(pr);
 		return true;
@@ -71,10 +71,10 @@ static bool confirm(struct dsm_reservation *pr)
 	if (!has_new)
 		return false;
 	/* Store this first. Otherwise, after a crash, a fence would look like a first join. */
-	if (!record->confirmed || strcmp(record->boot, pr->config->boot) != 0) {
+	if (!record->confirmed || strcmp(record->boot_id, pr->config->boot_id) != 0) {
 		record->confirmed = true;
 		record->fenced_peer = false;
-		record->generation = pr->facts.generation;
+		record->generation = pr->observed.generation;
 		reservation_confirm_all(pr);
 		reservation_change_record(pr);
 		return true;
@@ -92,9 +92,9 @@ static bool confirm(struct dsm_reservation *pr)
 static bool has_duplicate_node(const struct dsm_reservation *pr)
 {
 	if (pr->support.status != SUPPORT_NO)
-		return pr->facts.duplicate_id &&
-		       (!pr->record.confirmed || pr->facts.local_entries == 0);
-	return pr->record.confirmed ? !reservation_uses_aptpl(pr) : pr->alone;
+		return pr->observed.duplicate_id &&
+		       (!pr->record.confirmed || pr->observed.local_entries == 0);
+	return pr->record.confirmed ? !reservation_uses_aptpl(pr) : pr->joined_without_key;
 }
 
 /*
@@ -107,29 +107,29 @@ static bool withdraw_on_collision(struct dsm_reservation *pr, bool *again)
 {
 	struct dsm_reservation_record *record = &pr->record;
 	/* Another node may have registered between READ KEYS and READ FULL STATUS. */
-	const bool more = pr->facts.status_fresh
-				  ? pr->facts.duplicate_id
-				  : pr->facts.own > (pr->support.status == SUPPORT_NO
-							     ? pr->made
-							     : reservation_count_registered(pr));
+	const bool more = pr->observed.status_fresh
+				  ? pr->observed.duplicate_id
+				  : pr->observed.own > (pr->support.status == SUPPORT_NO
+								? pr->new_registrations
+								: reservation_count_registered(pr));
 
 	*again = false;
 	if (pr->any_lun || (record->confirmed && !reservation_lun_lost_keys(pr)))
 		return false;
-	if ((record->confirmed || pr->facts.foreign_key == 0) && more && !pr->facts.status_fresh &&
-	    pr->support.status != SUPPORT_NO) {
+	if ((record->confirmed || pr->observed.foreign_key == 0) && more &&
+	    !pr->observed.status_fresh && pr->support.status != SUPPORT_NO) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
-	if (pr->facts.foreign_key != 0 && !record->confirmed)
+	if (pr->observed.foreign_key != 0 && !record->confirmed)
 		record->intent = DSM_RESERVATION_FOREIGN;
 	else if (more && has_duplicate_node(pr))
 		record->intent = DSM_RESERVATION_DUPLICATE_ID;
 	else
 		return false;
-	pr->inherited = record->unconfirmed = pr->facts.own;
+	pr->inherited = record->unconfirmed = pr->observed.own;
 	/* the rest may belong to the duplicate node */
-	pr->made = MIN_OF(pr->made, reservation_count_registered(pr));
+	pr->new_registrations = MIN_OF(pr->new_registrations, reservation_count_registered(pr));
 	reservation_change_record(pr);
 	*again = true;
 	return true;
@@ -143,9 +143,9 @@ static bool remove_old_key(struct dsm_reservation *pr, bool *again)
 		return false;
 	/* A path in backoff still writes with the old key. */
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		if (pr->nexuses[i].old && pr->nexuses[i].confirmed)
+		if (pr->nexuses[i].has_old_key && pr->nexuses[i].confirmed)
 			return false;
-	if (pr->facts.old == 0 && !pr->facts.cut) {
+	if (pr->observed.old == 0 && !pr->observed.truncated) {
 		pr->record.old_key = 0;
 		reservation_change_record(pr);
 		*again = true;
@@ -164,7 +164,7 @@ static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 		return true;
 	}
 	if (pr->record.type == SCSI_PR_TYPE_NONE || !through ||
-	    pr->facts.reservation.type != SCSI_PR_TYPE_NONE)
+	    pr->observed.reservation.type != SCSI_PR_TYPE_NONE)
 		return false;
 	if (!pr->reserve_refused) {
 		reservation_send(pr, STEP_RESERVE, through);
@@ -182,7 +182,7 @@ static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 
 static bool on_joined(struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *reservation = &pr->facts.reservation;
+	const struct scsi_pr_reservation *reservation = &pr->observed.reservation;
 	size_t confirmed = 0;
 	bool again;
 
@@ -226,12 +226,12 @@ static bool on_joined(struct dsm_reservation *pr)
  */
 static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 {
-	const uint32_t present = pr->facts.own + pr->facts.old;
-	const bool had = pr->made > 0 || reservation_count_registered(pr) > 0 ||
+	const uint32_t present = pr->observed.own + pr->observed.old;
+	const bool had = pr->new_registrations > 0 || reservation_count_registered(pr) > 0 ||
 			 reservation_count_seen(pr) > 0;
 	/* The unit attention may predate the join. Then no key has been removed since. */
 	const bool offset_changed = reservation_gen_offset(pr) != pr->confirmed_offset;
-	const bool preempt_reported = pr->alarm && offset_changed;
+	const bool preempt_reported = pr->preempt_reported && offset_changed;
 	/*
 	 * The unit attention may be lost with the registered paths, and the LUN cannot report which
 	 * registrations remain.
@@ -240,41 +240,42 @@ static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 					reservation_count_registered(pr) == 0;
 
 	*again = false;
-	if ((pr->alarm || reservation_register_pending(pr) ||
+	if ((pr->preempt_reported || reservation_register_pending(pr) ||
 	     present < reservation_count_seen(pr)) &&
-	    had && present > 0 && !pr->facts.status_fresh && pr->support.status != SUPPORT_NO) {
+	    had && present > 0 && !pr->observed.status_fresh && pr->support.status != SUPPORT_NO) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
-	if (present < pr->made || reservation_seen_key_missing(pr) ||
+	if (present < pr->new_registrations || reservation_seen_key_missing(pr) ||
 	    reservation_new_key_missing(pr) ||
 	    ((preempt_reported || may_have_missed_ua) && had &&
 	     reservation_only_pending_keys(pr)) ||
 	    (present == 0 &&
 	     (had || (preempt_reported && reservation_count_unconfirmed(pr) > 0))) ||
-	    (((pr->alarm && had) || pr->made > 0) && reservation_status_lacks_key(pr))) {
+	    (((pr->preempt_reported && had) || pr->new_registrations > 0) &&
+	     reservation_status_lacks_key(pr))) {
 		reservation_fenced(pr);
 		*again = true;
 		return true;
 	}
 	/* otherwise the surplus could only be another host's */
-	if (!pr->alone && !pr->replaces_node)
-		pr->made = present;
+	if (!pr->joined_without_key && !pr->replaces_node)
+		pr->new_registrations = present;
 	return false;
 }
 
-bool reservation_on_in(struct dsm_reservation *pr)
+bool reservation_on_intent_registered(struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 	bool again;
 
 	if (reservation_request_cleared(pr))
 		return true;
-	if (pr->record.confirmed && facts->own + facts->old == 0 && !facts->cut)
+	if (pr->record.confirmed && facts->own + facts->old == 0 && !facts->truncated)
 		return on_no_key(pr);
 	if (reservation_check_duplicate_id(pr, &again))
 		return again;
-	if (!pr->record.confirmed && !facts->cut &&
+	if (!pr->record.confirmed && !facts->truncated &&
 	    (!reservation_lun_lost_keys(pr) || reservation_uses_aptpl(pr)) &&
 	    check_fenced_in_join(pr, &again))
 		return again;
@@ -298,13 +299,13 @@ bool reservation_on_in(struct dsm_reservation *pr)
 	if (pr->record.confirmed &&
 	    reservation_is_before(facts->generation, pr->record.generation)) {
 		pr->record.generation = facts->generation;
-		pr->unstored = true;
+		pr->record_dirty = true;
 		return true;
 	}
 	if (confirm(pr))
 		return true;
 	reservation_drop_unlisted(pr);
 	if (!pr->split && reservation_register_next(pr))
-		return pr->unstored;
+		return pr->record_dirty;
 	return reservation_clear_unconfirmed(pr) || on_joined(pr);
 }

@@ -86,13 +86,13 @@ enum reservation_support {
 };
 
 /** Keys and reservation as last read. "fresh" means that nothing has invalidated them since. */
-struct reservation_facts {
+struct reservation_observed {
 	bool keys_fresh, keys_known;
 	uint32_t generation;
 	uint32_t total;
 	uint32_t own;               /* registrations with the record's key */
 	uint32_t old;               /* with the record's old key */
-	uint32_t victim;            /* with the peer key */
+	uint32_t peer_key_count;    /* with the peer key */
 	bool peer_in_other_cluster; /* a key has the peer's node ID but another cluster ID */
 	uint32_t peers;             /* with other keys of this cluster */
 	uint32_t vacant;            /* with the vacant key */
@@ -100,15 +100,15 @@ struct reservation_facts {
 	uint64_t foreign_key;       /* a key from outside this cluster; 0: none */
 	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
 	uint32_t spares;
-	bool cut; /* the key list was truncated */
+	bool truncated; /* the key list was truncated */
 	bool reservation_fresh, reservation_known;
 	struct scsi_pr_reservation reservation;
-	bool status_fresh;      /* READ FULL STATUS was read after READ KEYS */
-	bool status_complete;   /* not truncated; it holds fewer entries than READ KEYS */
-	uint32_t own_earlier;   /* its entries with our key that predate the unconfirmed ones */
-	uint32_t shown;         /* all its entries with our key or old key */
-	uint32_t local_entries; /* those of them under this node's initiator names */
-	bool duplicate_id;      /* it lists our key under another initiator's name */
+	bool status_fresh;       /* READ FULL STATUS was read after READ KEYS */
+	bool status_complete;    /* not truncated; it holds fewer entries than READ KEYS */
+	uint32_t own_earlier;    /* its entries with our key that predate the unconfirmed ones */
+	uint32_t status_entries; /* all its entries with our key or old key */
+	uint32_t local_entries;  /* those of them under this node's initiator names */
+	bool duplicate_id;       /* it lists our key under another initiator's name */
 };
 
 struct reservation_lun_support {
@@ -122,19 +122,19 @@ struct reservation_lun_support {
 /** The administrator's request and its progress. */
 struct reservation_request_state {
 	bool running;
-	struct dsm_reservation_request order;
+	struct dsm_reservation_request params;
 	uint64_t since_ms;
-	unsigned int tries; /* commands sent that change the LUN */
-	bool begun;         /* the record was updated for it */
-	bool as_new;        /* join as if the LUN were new */
-	bool read;          /* the keys were read since it started */
-	bool ready;         /* ->order.await_proceed: now waiting for PROCEED */
-	bool met;           /* the peer key was registered */
-	bool absent;        /* the LUN has confirmed that the peer key is not registered */
-	/* Nexus on which PREEMPT got a conflict. If it has our key, that confirms ->absent. */
+	unsigned int tries;    /* commands sent that change the LUN */
+	bool recorded;         /* the record was updated for it */
+	bool as_new;           /* join as if the LUN were new */
+	bool keys_read;        /* the keys were read since it started */
+	bool awaiting_proceed; /* ->params.await_proceed: now waiting for PROCEED */
+	bool peer_key_found;   /* the peer key was registered */
+	bool peer_key_absent;  /* the LUN has confirmed that the peer key is not registered */
+	/* Nexus on which PREEMPT got a conflict. If it has our key, that confirms ->peer_key_absent. */
 	uint32_t conflict_nexus;
-	bool ended; /* the peer's outstanding commands have finished */
-	enum dsm_reservation_abort_method ending; /* how that was ensured */
+	bool commands_finished; /* the peer's outstanding commands have finished */
+	enum dsm_reservation_abort_method abort_method; /* how that was ensured */
 	unsigned int failed_aborts;
 	uint32_t released; /* number of paths on which RELEASE succeeded */
 	int result;
@@ -146,41 +146,41 @@ struct reservation_request_state {
 struct dsm_reservation {
 	const struct dsm_reservation_config *config;
 	struct dsm_reservation_record record;
-	bool unstored; /* ->record must be written to disk */
+	bool record_dirty; /* ->record must be written to disk */
 	bool storing;
 	enum dsm_reservation_state state;
 	char reason[128];
-	struct reservation_facts facts;
+	struct reservation_observed observed;
 	struct reservation_lun_support support;
 	bool unsupported;         /* READ KEYS was rejected */
 	bool reserve_refused;     /* the LUN does not support the reservation type */
 	bool any_key;             /* UNFENCE or forced JOIN: replace any key on a nexus */
 	bool any_lun;             /* forced JOIN: ignore foreign keys and duplicate node IDs */
 	bool replaces_node;       /* forced JOIN: preempt another host that uses our key */
-	bool counted_again;       /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
+	bool keys_reread;         /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
 	bool own_key_verified;    /* the key found at startup or reconnect belongs to this node */
-	bool alone;               /* our key was not registered when the join started */
+	bool joined_without_key;  /* our key was not registered when the join started */
 	bool restarted;           /* PRGENERATION decreased: the target restarted */
 	bool split;               /* the port groups persistently report different state */
 	bool differs;             /* a port group differed since the keys were read */
 	unsigned int differences; /* consecutive reads with a difference */
-	bool moving;              /* only ->mover handles I/O; the other paths will be preempted */
-	uint32_t mover;           /* path ID */
-	uint32_t held_on;         /* nexus that the reservation was moved to; 0: none */
-	uint32_t vacant_on;       /* nexus on which this node left the vacant key; 0: none */
+	bool moving; /* only ->move_path_id handles I/O; the other paths will be preempted */
+	uint32_t move_path_id; /* path ID */
+	uint32_t held_on;      /* nexus that the reservation was moved to; 0: none */
+	uint32_t vacant_on;    /* nexus on which this node left the vacant key; 0: none */
 	uint64_t vacant_until_ms;
-	bool swept;       /* stale registrations were already preempted once */
-	bool suspect;     /* I/O is held until the state has been rechecked */
-	bool alarm;       /* keys were preempted: no I/O until our key is verified */
-	bool invalidated; /* the state was invalidated after the current command was sent */
-	bool blocked;     /* dsm_reservation_blocked() as last reported */
+	bool swept;            /* stale registrations were already preempted once */
+	bool suspect;          /* I/O is held until the state has been rechecked */
+	bool preempt_reported; /* keys were preempted: no I/O until our key is verified */
+	bool invalidated;      /* the state was invalidated after the current command was sent */
+	bool blocked;          /* dsm_reservation_blocked() as last reported */
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
 	uint64_t anchor_port;         /* as in the record; its path may not exist now */
 	uint32_t unconfirmed_removed; /* unconfirmed registrations of removed paths */
 	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
-	uint32_t made;      /* new registrations that must exist unless they were preempted */
+	uint32_t new_registrations; /* new registrations that must exist unless they were preempted */
 	uint32_t confirmed_offset; /* generation offset when no registration was unconfirmed */
 	/* Generation offset expected at the next read, unless another node removes keys. */
 	uint32_t expected_offset;
@@ -190,7 +190,7 @@ struct dsm_reservation {
 	 */
 	uint64_t key_removal_ms;
 	bool offset_changed;      /* the generation offset changed during this join */
-	bool missed;              /* a path that had our key in this join accepted a new REGISTER */
+	bool key_went_missing;    /* a path that had our key in this join accepted a new REGISTER */
 	uint32_t reregistrations; /* re-registrations of our key since the keys were read */
 	enum reservation_step step; /* the outstanding command, or STEP_NONE */
 	uint32_t step_nexus;        /* nexus number on which it was sent */
@@ -199,12 +199,12 @@ struct dsm_reservation {
 	uint64_t now_ms;
 	uint64_t read_ms;          /* when the keys were last read */
 	uint64_t last_response_ms; /* time of the LUN's last response */
-	bool silent;               /* the last command got no response */
+	bool unresponsive;         /* the last command got no response */
 	/* other nodes' keys seen since the target may have restarted */
 	uint64_t seen[RESERVATION_SEEN_MAX];
 	size_t seen_count;
-	uint64_t pause_until_ms; /* send nothing before this time */
-	unsigned int restless;   /* commands since the last stable state, for rate limiting */
+	uint64_t pause_until_ms;        /* send nothing before this time */
+	unsigned int unstable_commands; /* commands since the last stable state, for rate limiting */
 	uint32_t todo;
 };
 
@@ -236,7 +236,7 @@ void reservation_pause_reading(const struct dsm_reservation *pr,
 /** Hash one key. The sum of these hashes is independent of the order of the keys. */
 uint64_t reservation_key_hash(uint64_t key);
 /** Return the enum reservation_guess for a nexus that has @key, which is not our key. */
-uint8_t reservation_guess(const struct reservation_facts *facts, uint64_t key);
+uint8_t reservation_guess(const struct reservation_observed *observed, uint64_t key);
 
 /* reservation-group.c */
 /** Start comparing port groups with the keys that were just read through @reader. */
@@ -289,10 +289,10 @@ bool reservation_on_excluded(struct dsm_reservation *pr);
 /** If the key list is truncated and the join is not forced, enter BLOCKED and return true. */
 bool reservation_too_many_keys(struct dsm_reservation *pr);
 /* reservation-out.c */
-bool reservation_on_out(struct dsm_reservation *pr);
+bool reservation_on_intent_unregistered(struct dsm_reservation *pr);
 /* reservation-in.c */
-/** For the intent DSM_RESERVATION_IN, to be registered; unrelated to PERSISTENT RESERVE IN. */
-bool reservation_on_in(struct dsm_reservation *pr);
+/** For the intent DSM_RESERVATION_REGISTERED, to be registered; unrelated to PERSISTENT RESERVE IN. */
+bool reservation_on_intent_registered(struct dsm_reservation *pr);
 bool reservation_on_lost(struct dsm_reservation *pr);
 
 /* reservation-nexus.c: registrations of individual nexuses */
@@ -450,7 +450,8 @@ bool reservation_abandon_next(struct dsm_reservation *pr);
 bool reservation_poll_holder(struct dsm_reservation *pr);
 
 /* reservation-request.c */
-void reservation_begin(struct dsm_reservation *pr, const struct dsm_reservation_request *order);
+void reservation_request_begin(struct dsm_reservation *pr,
+			       const struct dsm_reservation_request *params);
 /** Take the request's next step in a stable state. Returns true if the record changed. */
 bool reservation_request_next(struct dsm_reservation *pr);
 /** Whether a JOIN or UNFENCE request is running. */
@@ -467,8 +468,9 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 			     struct dsm_reservation_nexus *through);
 /** Describe the owner of @key. */
 void reservation_describe(const struct dsm_reservation *pr, uint64_t key, char text[32]);
-__attribute__((format(printf, 3, 4))) void reservation_end(struct dsm_reservation *pr, int result,
-							   const char *format, ...);
+__attribute__((format(printf, 3, 4))) void reservation_request_finish(struct dsm_reservation *pr,
+								      int result,
+								      const char *format, ...);
 
 /* reservation-fence.c */
 /** Take the next step of a FENCE or PREEMPT. Returns like reservation_request_next(). */

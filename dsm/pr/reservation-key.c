@@ -17,8 +17,8 @@
  */
 static const struct {
 	uint64_t mask, bits;
-	const char *maker;
-} makers[] = {
+	const char *software_name;
+} known_software[] = {
 	{ 0xffffffff00000000, 0x0000000000000000, "fence_scsi" },
 	{ 0xffff000000000000, 0x1000000000000000, "LVM" },
 	{ 0xffff000000000000, 0x5646000000000000, "Veritas" }, /* "VF": coordinator disks */
@@ -27,13 +27,13 @@ static const struct {
 	{ RESERVATION_PROBE_KEY_MASK, RESERVATION_PROBE_KEY_BITS, "pathd probe key" },
 };
 
-const char *reservation_key_maker(uint64_t key)
+const char *reservation_key_software(uint64_t key)
 {
 	if (key == 0)
 		return NULL;
-	for (size_t i = 0; i < ARRAY_SIZE(makers); i++) {
-		if ((key & makers[i].mask) == makers[i].bits)
-			return makers[i].maker;
+	for (size_t i = 0; i < ARRAY_SIZE(known_software); i++) {
+		if ((key & known_software[i].mask) == known_software[i].bits)
+			return known_software[i].software_name;
 	}
 	return NULL;
 }
@@ -49,12 +49,12 @@ enum reservation_key_owner reservation_key_owner(uint64_t key, uint64_t own)
 		return RESERVATION_KEY_UNKNOWN;
 	if (reservation_key_cluster(key) == reservation_key_cluster(own))
 		return RESERVATION_KEY_PEER;
-	return reservation_key_maker(key) ? RESERVATION_KEY_UNKNOWN : RESERVATION_KEY_FOREIGN;
+	return reservation_key_software(key) ? RESERVATION_KEY_UNKNOWN : RESERVATION_KEY_FOREIGN;
 }
 
 void reservation_key_describe(uint64_t key, uint64_t own, char *text, size_t size)
 {
-	const char *maker = reservation_key_maker(key);
+	const char *software_name = reservation_key_software(key);
 
 	if (own != 0 && key == reservation_key(reservation_key_cluster(own), 0)) {
 		snprintf(text, size, "an unregistered node");
@@ -71,7 +71,10 @@ void reservation_key_describe(uint64_t key, uint64_t own, char *text, size_t siz
 		snprintf(text, size, "another cluster");
 		break;
 	case RESERVATION_KEY_UNKNOWN:
-		snprintf(text, size, "%s", maker ? maker : own == 0 ? "unknown" : "other software");
+		snprintf(text, size, "%s",
+			 software_name ? software_name
+			 : own == 0    ? "unknown"
+				       : "other software");
 		break;
 	}
 }

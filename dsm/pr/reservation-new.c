@@ -22,23 +22,23 @@ static bool on_foreign(struct dsm_reservation *pr)
 {
 	char owner[32];
 
-	reservation_key_describe(pr->facts.foreign_key, pr->config->key, owner, sizeof(owner));
+	reservation_key_describe(pr->observed.foreign_key, pr->config->key, owner, sizeof(owner));
 	reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
 			  "the LUN has the foreign key %016llx (%s)",
-			  (unsigned long long)pr->facts.foreign_key, owner);
+			  (unsigned long long)pr->observed.foreign_key, owner);
 	return exclude_lun(pr, DSM_RESERVATION_FOREIGN);
 }
 
 /* Our key is registered unexpectedly. Whether it must be treated as another node's. */
 static bool is_duplicate_id(struct dsm_reservation *pr)
 {
-	return pr->facts.duplicate_id || pr->support.status == SUPPORT_NO;
+	return pr->observed.duplicate_id || pr->support.status == SUPPORT_NO;
 }
 
 /* A joining node must see all keys, to rule out other clusters. */
 bool reservation_too_many_keys(struct dsm_reservation *pr)
 {
-	if (!pr->facts.cut || pr->any_lun)
+	if (!pr->observed.truncated || pr->any_lun)
 		return false;
 	reservation_enter(pr, DSM_RESERVATION_STATE_BLOCKED,
 			  "the LUN has too many keys to read; if none is foreign, run "
@@ -50,14 +50,15 @@ bool reservation_on_new(struct dsm_reservation *pr)
 {
 	const struct dsm_reservation_config *config = pr->config;
 	/* Registrations that this node could not remove when it left are not a duplicate node. */
-	const uint64_t left = pr->record.intent == DSM_RESERVATION_OUT ? pr->record.key : 0;
-	const bool key_is_expected = left == config->key || pr->facts.own == 0;
+	const uint64_t left = pr->record.intent == DSM_RESERVATION_UNREGISTERED ? pr->record.key
+										: 0;
+	const bool key_is_expected = left == config->key || pr->observed.own == 0;
 
-	if (!pr->any_lun && pr->facts.foreign_key != 0)
+	if (!pr->any_lun && pr->observed.foreign_key != 0)
 		return on_foreign(pr);
 	if (reservation_too_many_keys(pr))
 		return reservation_on_stable(pr);
-	if (!key_is_expected && !pr->facts.status_fresh && pr->support.status != SUPPORT_NO) {
+	if (!key_is_expected && !pr->observed.status_fresh && pr->support.status != SUPPORT_NO) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return false;
 	}
@@ -65,11 +66,11 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
 				  "key %016llx is already registered%s",
 				  (unsigned long long)config->key,
-				  pr->facts.duplicate_id ? " by another node" : "");
+				  pr->observed.duplicate_id ? " by another node" : "");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
 	if (reservation_request_leaves(pr)) {
-		pr->record.intent = DSM_RESERVATION_OUT;
+		pr->record.intent = DSM_RESERVATION_UNREGISTERED;
 		reservation_change_record(pr);
 		return true;
 	}
@@ -78,7 +79,7 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		return reservation_on_stable(pr);
 	}
 	pr->record = (struct dsm_reservation_record){
-		.intent = DSM_RESERVATION_IN,
+		.intent = DSM_RESERVATION_REGISTERED,
 		.key = config->key,
 		.old_key = left == config->key ? 0 : left,
 		.type = config->reserve ? reservation_type(pr) : SCSI_PR_TYPE_NONE,
@@ -87,15 +88,15 @@ bool reservation_on_new(struct dsm_reservation *pr)
 	pr->cur_request.as_new = false;
 	pr->restarted = false;
 	pr->vacant_on = 0;
-	pr->made = 0;
+	pr->new_registrations = 0;
 	pr->inherited = 0;
 	pr->confirmed_offset = reservation_gen_offset(pr);
-	pr->alone = pr->facts.own == 0;
-	if (pr->alone)
+	pr->joined_without_key = pr->observed.own == 0;
+	if (pr->joined_without_key)
 		reservation_confirm_all(pr);
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", "");
-	if (!pr->alone) /* the key may have belonged to another node that has since left */
+	if (!pr->joined_without_key) /* the key may have belonged to another node that has since left */
 		reservation_invalidate(pr);
 	reservation_change_record(pr);
 	return true;
@@ -109,7 +110,7 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	if (reservation_withdraw(pr))
 		return false;
 	/* A peer fenced this node first. Changing the ID must not undo that. */
-	if (pr->made > 0 && pr->facts.own == 0 && !pr->facts.cut &&
+	if (pr->new_registrations > 0 && pr->observed.own == 0 && !pr->observed.truncated &&
 	    !reservation_lun_lost_keys(pr)) {
 		reservation_fenced(pr);
 		return true;
@@ -119,18 +120,18 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	 * registered.
 	 */
 	if (pr->record.key != pr->config->key &&
-	    (duplicate_id || (pr->facts.own == 0 && !pr->facts.cut))) {
+	    (duplicate_id || (pr->observed.own == 0 && !pr->observed.truncated))) {
 		pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW };
-		pr->made = 0;
+		pr->new_registrations = 0;
 		reservation_invalidate(pr);
 		reservation_change_record(pr);
 		return true;
 	}
-	if (duplicate_id && pr->facts.own == 0)
+	if (duplicate_id && pr->observed.own == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
 				  "another node was using this node's key; once that is "
 				  "fixed, run `pathctl pr join`");
-	else if (!duplicate_id && pr->facts.foreign_key == 0)
+	else if (!duplicate_id && pr->observed.foreign_key == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
 				  "the LUN had foreign keys; if their owner no longer uses "
 				  "it, run `pathctl pr join`");

@@ -16,9 +16,9 @@
 
 void reservation_invalidate(struct dsm_reservation *pr)
 {
-	pr->facts.keys_fresh = false;
-	pr->facts.reservation_fresh = false;
-	pr->facts.status_fresh = false;
+	pr->observed.keys_fresh = false;
+	pr->observed.reservation_fresh = false;
+	pr->observed.status_fresh = false;
 	pr->invalidated = true;
 }
 
@@ -29,7 +29,7 @@ void reservation_invalidate(struct dsm_reservation *pr)
 void reservation_on_preempt_ua(struct dsm_reservation *pr)
 {
 	reservation_invalidate(pr);
-	pr->alarm = true;
+	pr->preempt_reported = true;
 }
 
 void reservation_enter(struct dsm_reservation *pr, enum dsm_reservation_state state,
@@ -50,18 +50,18 @@ void reservation_enter(struct dsm_reservation *pr, enum dsm_reservation_state st
 
 void reservation_change_record(struct dsm_reservation *pr)
 {
-	memcpy(pr->record.boot, pr->config->boot, strlen(pr->config->boot) + 1);
-	pr->unstored = true;
+	memcpy(pr->record.boot_id, pr->config->boot_id, strlen(pr->config->boot_id) + 1);
+	pr->record_dirty = true;
 }
 
 bool reservation_on_stable(struct dsm_reservation *pr)
 {
-	pr->restless = 0;
-	pr->alarm = false;
+	pr->unstable_commands = 0;
+	pr->preempt_reported = false;
 	if (pr->suspect) {
 		pr->suspect = false;
 		pr->checks++;
-		pr->todo |= DSM_RESERVATION_DO_GATE;
+		pr->todo |= DSM_RESERVATION_DO_UPDATE_IO;
 	}
 	return reservation_request_next(pr);
 }
@@ -82,9 +82,9 @@ bool reservation_lun_lost_keys(const struct dsm_reservation *pr)
 {
 	const struct dsm_reservation_record *record = &pr->record;
 	const bool back = record->confirmed &&
-			  reservation_is_before(pr->facts.generation, record->generation);
+			  reservation_is_before(pr->observed.generation, record->generation);
 
-	return (pr->restarted || back) && pr->facts.generation >= pr->facts.total;
+	return (pr->restarted || back) && pr->observed.generation >= pr->observed.total;
 }
 
 bool reservation_uses_aptpl(const struct dsm_reservation *pr)
@@ -96,7 +96,7 @@ bool reservation_uses_aptpl(const struct dsm_reservation *pr)
 
 static bool on_fenced(struct dsm_reservation *pr)
 {
-	if (strcmp(pr->record.boot, pr->config->boot) != 0) {
+	if (strcmp(pr->record.boot_id, pr->config->boot_id) != 0) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
 				  "this node was fenced before this boot; run `pathctl pr "
 				  "join` to register again");
@@ -104,7 +104,7 @@ static bool on_fenced(struct dsm_reservation *pr)
 	}
 	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");
 	/* Remove the registrations made before the fence was detected. */
-	if (pr->facts.own > 0 && reservation_unregister_next(pr, true))
+	if (pr->observed.own > 0 && reservation_unregister_next(pr, true))
 		return false;
 	return reservation_on_stable(pr);
 }
@@ -115,7 +115,7 @@ static bool on_fenced(struct dsm_reservation *pr)
 static bool read_next(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_nexus *reader = reservation_pick_nexus(pr, false);
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 
 	if (!reader) {
 		if (!facts->keys_known)
@@ -136,7 +136,7 @@ static bool read_next(struct dsm_reservation *pr)
 
 static bool evaluate(struct dsm_reservation *pr)
 {
-	pr->cur_request.read = true;
+	pr->cur_request.keys_read = true;
 	if (pr->unsupported) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNSUPPORTED,
 				  "the LUN does not support persistent reservations");
@@ -147,10 +147,10 @@ static bool evaluate(struct dsm_reservation *pr)
 	switch (pr->record.intent) {
 	case DSM_RESERVATION_NEW:
 		return reservation_on_new(pr);
-	case DSM_RESERVATION_OUT:
-		return reservation_on_out(pr);
-	case DSM_RESERVATION_IN:
-		return reservation_on_in(pr);
+	case DSM_RESERVATION_UNREGISTERED:
+		return reservation_on_intent_unregistered(pr);
+	case DSM_RESERVATION_REGISTERED:
+		return reservation_on_intent_registered(pr);
 	case DSM_RESERVATION_LOST:
 		return reservation_on_lost(pr);
 	case DSM_RESERVATION_FOREIGN:
@@ -164,14 +164,14 @@ static bool evaluate(struct dsm_reservation *pr)
 
 static bool iterate(struct dsm_reservation *pr)
 {
-	if (pr->unstored) {
-		pr->unstored = false;
+	if (pr->record_dirty) {
+		pr->record_dirty = false;
 		pr->storing = true;
 		pr->todo |= DSM_RESERVATION_DO_STORE;
 		return false;
 	}
-	if (pr->restless > BURST_COMMANDS_MAX) {
-		pr->restless = 0;
+	if (pr->unstable_commands > BURST_COMMANDS_MAX) {
+		pr->unstable_commands = 0;
 		pr->pause_until_ms = pr->now_ms + BURST_DELAY_MS;
 		return false;
 	}

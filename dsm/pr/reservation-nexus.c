@@ -34,8 +34,10 @@ struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr,
 
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
-		const bool has_key = nexus->registration == DSM_REGISTRATION_YES && !nexus->old;
-		const unsigned int rank = 2 * (pr->cur_request.running && nexus->mute) + !has_key;
+		const bool has_key = nexus->registration == DSM_REGISTRATION_YES &&
+				     !nexus->has_old_key;
+		const unsigned int rank = 2 * (pr->cur_request.running && nexus->unresponsive) +
+					  !has_key;
 
 		if (!reservation_ready(pr, nexus) || (registered && !has_key) || rank >= best)
 			continue;
@@ -68,9 +70,9 @@ void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration
 
 		nexus->registration = registration;
 		nexus->confirmed = false;
-		nexus->old = false;
+		nexus->has_old_key = false;
 		nexus->anchor_port = false;
-		nexus->shown = false;
+		nexus->key_seen = false;
 		nexus->guess = GUESS_NONE;
 		nexus->backoff_until_ms = 0;
 		nexus->nexus_backoff_ms = 0;
@@ -83,10 +85,10 @@ void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration
 static bool should_read_status(const struct dsm_reservation *pr,
 			       const struct dsm_reservation_nexus *nexus)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 
 	return nexus->registration == DSM_REGISTRATION_UNKNOWN && nexus->guess == GUESS_NONE &&
-	       nexus->path.initiator && (facts->cut || facts->own + facts->old > 0) &&
+	       nexus->path.initiator && (facts->truncated || facts->own + facts->old > 0) &&
 	       !facts->status_fresh && pr->support.status != SUPPORT_NO;
 }
 
@@ -98,13 +100,13 @@ bool reservation_step_registers(enum reservation_step step)
 static enum reservation_step register_step(const struct dsm_reservation *pr,
 					   struct dsm_reservation_nexus *nexus)
 {
-	if (nexus->old)
+	if (nexus->has_old_key)
 		return STEP_REGISTER_OLD;
 	if (should_read_status(pr, nexus))
 		return STEP_STATUS;
 	if (nexus->guess == GUESS_OLD && pr->record.old_key == 0)
 		nexus->guess = GUESS_SPARE;
-	if (nexus->guess >= GUESS_SPARE + pr->facts.spares)
+	if (nexus->guess >= GUESS_SPARE + pr->observed.spares)
 		nexus->guess = GUESS_OTHER;
 	switch ((enum reservation_guess)nexus->guess) {
 	case GUESS_NONE:
@@ -128,7 +130,7 @@ bool reservation_register_next(struct dsm_reservation *pr)
 		enum reservation_step step;
 
 		if (!reservation_ready(pr, nexus) ||
-		    (nexus->registration == DSM_REGISTRATION_YES && !nexus->old))
+		    (nexus->registration == DSM_REGISTRATION_YES && !nexus->has_old_key))
 			continue;
 		if (nexus->registration == DSM_REGISTRATION_REFUSED)
 			nexus->registration = DSM_REGISTRATION_UNKNOWN;
@@ -152,8 +154,9 @@ bool reservation_unregister_next(struct dsm_reservation *pr, bool only_unconfirm
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (!reservation_ready(pr, nexus) || nexus->registration == DSM_REGISTRATION_NO ||
-		    (only_unconfirmed && !nexus->late &&
-		     nexus->unconfirmed_regs + nexus->carried + pr->inherited == 0))
+		    (only_unconfirmed && !nexus->register_pending &&
+		     nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs + pr->inherited ==
+			     0))
 			continue;
 		reservation_send(pr,
 				 only_unconfirmed && reservation_is_held(pr) ? STEP_VACATE
@@ -199,10 +202,10 @@ struct dsm_reservation_nexus *reservation_prepare_move(struct dsm_reservation *p
 {
 	struct dsm_reservation_nexus *mover = reservation_pick_nexus(pr, true);
 
-	if (!mover || (pr->moving && pr->mover == mover->path.id))
+	if (!mover || (pr->moving && pr->move_path_id == mover->path.id))
 		return mover;
 	pr->moving = true;
-	pr->mover = mover->path.id;
+	pr->move_path_id = mover->path.id;
 	pr->pause_until_ms = pr->now_ms + MOVE_DELAY_MS;
 	return NULL;
 }
@@ -210,9 +213,9 @@ struct dsm_reservation_nexus *reservation_prepare_move(struct dsm_reservation *p
 /* Whether preempting our own key preserves the sender's registration. SPC-4, "Preempting". */
 static bool keeps_sender(const struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &pr->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->observed.reservation;
 
-	return pr->config->keeps_sender || scsi_pr_type_all_hold(present->type) ||
+	return pr->config->preempt_keeps_sender || scsi_pr_type_all_hold(present->type) ||
 	       (present->type != SCSI_PR_TYPE_NONE && present->key == pr->record.key);
 }
 
@@ -222,7 +225,7 @@ bool reservation_sweep_stale(struct dsm_reservation *pr)
 
 	if (pr->cur_request.running || pr->suspect)
 		return false;
-	if ((pr->facts.own <= pr->nexus_count + STALE_REGISTRATIONS_MAX && !pr->replaces_node) ||
+	if ((pr->observed.own <= pr->nexus_count + STALE_REGISTRATIONS_MAX && !pr->replaces_node) ||
 	    !keeps_sender(pr)) {
 		pr->moving = false;
 		return false;

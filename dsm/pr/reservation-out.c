@@ -2,14 +2,14 @@
 /* Intent OUT: unregister this node, one path at a time. */
 #include "reservation-internal.h"
 
-bool reservation_on_out(struct dsm_reservation *pr)
+bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 {
 	if (pr->record.key == 0) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT, "%s", "");
 		return reservation_on_stable(pr);
 	}
 	/* The node is leaving during a rekey: remove the new key first, then the old one. */
-	if (pr->record.old_key != 0 && pr->facts.own == 0 && !pr->facts.cut) {
+	if (pr->record.old_key != 0 && pr->observed.own == 0 && !pr->observed.truncated) {
 		pr->record.key = pr->record.old_key;
 		pr->record.old_key = 0;
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
@@ -28,8 +28,8 @@ bool reservation_on_out(struct dsm_reservation *pr)
 	 * The node was fenced before it unregistered anything. The difference matters: a node that
 	 * left voluntarily may write while the LUN is not reserved, but a fenced node may not.
 	 */
-	if ((pr->record.confirmed || pr->made > 0) && pr->facts.own == 0 && !pr->facts.cut &&
-	    !reservation_lun_lost_keys(pr)) {
+	if ((pr->record.confirmed || pr->new_registrations > 0) && pr->observed.own == 0 &&
+	    !pr->observed.truncated && !reservation_lun_lost_keys(pr)) {
 		reservation_fenced(pr);
 		return true;
 	}
@@ -38,19 +38,19 @@ bool reservation_on_out(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
-	if (pr->facts.own == 0 && reservation_abandon_next(pr)) {
+	if (pr->observed.own == 0 && reservation_abandon_next(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", "");
 		return false;
 	}
-	if (pr->facts.own + reservation_count_abandoned(pr) == 0 &&
-	    (!pr->facts.cut || (pr->swept && !reservation_has_registered(pr)))) {
+	if (pr->observed.own + reservation_count_abandoned(pr) == 0 &&
+	    (!pr->observed.truncated || (pr->swept && !reservation_has_registered(pr)))) {
 		pr->record.key = 0;
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
 		reservation_change_record(pr);
 		return true;
 	}
 	if (reservation_hand_over(pr) ||
-	    reservation_sweep(pr, pr->facts.cut ? UINT32_MAX : pr->facts.own) ||
+	    reservation_sweep(pr, pr->observed.truncated ? UINT32_MAX : pr->observed.own) ||
 	    reservation_unregister_next(pr, false)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", "");
 		return false;
@@ -61,6 +61,6 @@ bool reservation_on_out(struct dsm_reservation *pr)
 	}
 	reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
 			  "%u registrations remain on paths that are down",
-			  pr->facts.own + reservation_count_abandoned(pr));
+			  pr->observed.own + reservation_count_abandoned(pr));
 	return reservation_on_stable(pr);
 }

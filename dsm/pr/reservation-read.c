@@ -19,7 +19,7 @@ static uint64_t own_key(const struct dsm_reservation *pr)
 }
 
 /* Remember each key once. If the table is full, further keys are treated as never seen. */
-static void remember(struct dsm_reservation *pr, uint64_t key)
+static void record_seen_key(struct dsm_reservation *pr, uint64_t key)
 {
 	for (size_t i = 0; i < pr->seen_count; i++)
 		if (pr->seen[i] == key)
@@ -38,7 +38,7 @@ bool reservation_may_hide(const struct dsm_reservation *pr, uint64_t key)
 	return true;
 }
 
-uint8_t reservation_guess(const struct reservation_facts *facts, uint64_t key)
+uint8_t reservation_guess(const struct reservation_observed *facts, uint64_t key)
 {
 	for (uint32_t i = 0; i < facts->spares; i++)
 		if (facts->spare[i] == key)
@@ -46,7 +46,7 @@ uint8_t reservation_guess(const struct reservation_facts *facts, uint64_t key)
 	return GUESS_OTHER;
 }
 
-static void add_spare_key(struct reservation_facts *facts, uint64_t key)
+static void add_spare_key(struct reservation_observed *facts, uint64_t key)
 {
 	if (reservation_guess(facts, key) == GUESS_OTHER &&
 	    facts->spares < ARRAY_SIZE(facts->spare))
@@ -55,7 +55,7 @@ static void add_spare_key(struct reservation_facts *facts, uint64_t key)
 
 static void count_key(struct dsm_reservation *pr, uint64_t key)
 {
-	struct reservation_facts *facts = &pr->facts;
+	struct reservation_observed *facts = &pr->observed;
 	const uint64_t own = own_key(pr);
 
 	facts->digest += reservation_key_hash(key);
@@ -72,19 +72,19 @@ static void count_key(struct dsm_reservation *pr, uint64_t key)
 	if (key == reservation_vacant_key(own) || reservation_key_is_probe(key))
 		add_spare_key(facts, key);
 	if (key != own)
-		remember(pr, key);
+		record_seen_key(pr, key);
 	if (!pr->cur_request.running || key == own)
 		return;
-	if (key == pr->cur_request.order.key)
-		facts->victim++;
-	else if (reservation_key_node(key) == reservation_key_node(pr->cur_request.order.key))
+	if (key == pr->cur_request.params.key)
+		facts->peer_key_count++;
+	else if (reservation_key_node(key) == reservation_key_node(pr->cur_request.params.key))
 		facts->peer_in_other_cluster = true;
 }
 
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
 		    const uint8_t *data, size_t length)
 {
-	struct reservation_facts *facts = &pr->facts;
+	struct reservation_observed *facts = &pr->observed;
 	struct scsi_pr_keys keys;
 
 	if (scsi_pr_keys_decode(data, length, &keys) < 0)
@@ -92,13 +92,13 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 	if (facts->keys_known && reservation_is_before(keys.generation, facts->generation)) {
 		pr->restarted = true;
 		if (!reservation_uses_aptpl(pr))
-			pr->made = 0;
+			pr->new_registrations = 0;
 	}
 	pr->reregistrations = 0;
 	facts->generation = keys.generation;
 	facts->total = keys.total;
-	facts->cut = keys.count < keys.total;
-	facts->own = facts->old = facts->victim = facts->peers = facts->vacant = 0;
+	facts->truncated = keys.count < keys.total;
+	facts->own = facts->old = facts->peer_key_count = facts->peers = facts->vacant = 0;
 	facts->foreign_key = facts->digest = 0;
 	facts->spares = 0;
 	facts->peer_in_other_cluster = false;
@@ -107,25 +107,26 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		pr->seen_count = 0;
 	for (uint32_t i = 0; i < keys.count; i++)
 		count_key(pr, scsi_pr_key_at(data, i));
-	pr->cur_request.absent &= facts->victim == 0;
+	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;
 	if (facts->keys_known && reservation_gen_offset(pr) != pr->expected_offset) {
 		pr->key_removal_ms = pr->now_ms;
-		pr->cur_request.ended = false; /* the peer may have registered again and written */
+		pr->cur_request.commands_finished =
+			false; /* the peer may have registered again and written */
 	}
 	pr->expected_offset = reservation_gen_offset(pr);
-	pr->cur_request.ended &= facts->victim == 0;
+	pr->cur_request.commands_finished &= facts->peer_key_count == 0;
 	facts->keys_known = true;
 	facts->keys_fresh = !pr->invalidated;
 	facts->status_fresh = false;
 	reservation_group_begin(pr, reader);
 	pr->read_ms = pr->now_ms;
-	pr->todo |= DSM_RESERVATION_DO_SHOW;
+	pr->todo |= DSM_RESERVATION_DO_SAVE_KEYS;
 	return true;
 }
 
 static bool on_reservation(struct dsm_reservation *pr, const uint8_t *data, size_t length)
 {
-	struct reservation_facts *facts = &pr->facts;
+	struct reservation_observed *facts = &pr->observed;
 
 	if (scsi_pr_reservation_decode(data, length, &facts->reservation) < 0)
 		return false;
@@ -181,8 +182,9 @@ static bool is_earlier_registration(const struct dsm_reservation *pr,
 		const struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (is_port(&nexus->path, registration))
-			return nexus->unconfirmed_regs + nexus->carried == 0 && !nexus->late;
-		moved += nexus->carried;
+			return nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs == 0 &&
+			       !nexus->register_pending;
+		moved += nexus->earlier_unconfirmed_regs;
 	}
 	return moved == 0 && is_own_initiator(pr, registration->initiator);
 }
@@ -196,9 +198,9 @@ static void process_registration(struct dsm_reservation *pr,
 
 	if (earlier)
 		reservation_set_anchor(pr, registration);
-	pr->facts.own_earlier += earlier;
-	pr->facts.shown += own;
-	pr->facts.local_entries += own && is_own_initiator(pr, registration->initiator);
+	pr->observed.own_earlier += earlier;
+	pr->observed.status_entries += own;
+	pr->observed.local_entries += own && is_own_initiator(pr, registration->initiator);
 
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
@@ -207,19 +209,19 @@ static void process_registration(struct dsm_reservation *pr,
 			continue;
 		nexus->anchor_port |= earlier;
 		nexus->listed |= registration->key == record->key;
-		nexus->shown |= nexus->listed;
+		nexus->key_seen |= nexus->listed;
 		if (nexus->registration == DSM_REGISTRATION_YES || nexus->path.nexus == 0)
 			continue;
-		nexus->guess = reservation_guess(&pr->facts, registration->key);
+		nexus->guess = reservation_guess(&pr->observed, registration->key);
 		if (registration->key != record->key && registration->key != record->old_key)
 			continue;
 		nexus->registration = DSM_REGISTRATION_YES;
 		nexus->guess = GUESS_NONE;
-		nexus->old = registration->key != record->key;
+		nexus->has_old_key = registration->key != record->key;
 	}
 	if (registration->protocol == 5 && !is_own_initiator(pr, registration->initiator) &&
 	    (own || registration->key == own_key(pr)))
-		pr->facts.duplicate_id = true;
+		pr->observed.duplicate_id = true;
 }
 
 static void on_status(struct dsm_reservation *pr, const uint8_t *data, size_t length)
@@ -228,15 +230,15 @@ static void on_status(struct dsm_reservation *pr, const uint8_t *data, size_t le
 	size_t offset = 0;
 	int more;
 
-	pr->facts.status_fresh = !pr->invalidated;
-	pr->facts.duplicate_id = false;
-	pr->facts.own_earlier = pr->facts.local_entries = pr->facts.shown = 0;
+	pr->observed.status_fresh = !pr->invalidated;
+	pr->observed.duplicate_id = false;
+	pr->observed.own_earlier = pr->observed.local_entries = pr->observed.status_entries = 0;
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].listed = false;
 	while ((more = scsi_pr_status_next(data, length, &offset, &registration)) > 0)
 		process_registration(pr, &registration);
 	/* LIO silently truncates the list at the first entry that does not fit. */
-	pr->facts.status_complete = length + STATUS_ROW_MAX < SCSI_PR_IN_MAX;
+	pr->observed.status_complete = length + STATUS_ROW_MAX < SCSI_PR_IN_MAX;
 	pr->support.status = more < 0 ? SUPPORT_NO : SUPPORT_YES;
 }
 
@@ -274,13 +276,13 @@ static void read_refused(struct dsm_reservation *pr, struct dsm_reservation_nexu
 	} else if (pr->record.intent != DSM_RESERVATION_NEW) {
 		/* it supported keys before: do not allow I/O without one */
 		reservation_pause_reading(pr, nexus);
-		if (pr->record.intent == DSM_RESERVATION_IN)
+		if (pr->record.intent == DSM_RESERVATION_REGISTERED)
 			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN,
 					  "the LUN previously reported keys, but now rejects "
 					  "PERSISTENT RESERVE IN");
 	} else {
 		pr->unsupported = true;
-		pr->facts.keys_fresh = pr->facts.reservation_fresh = true;
+		pr->observed.keys_fresh = pr->observed.reservation_fresh = true;
 		pr->read_ms = pr->now_ms;
 	}
 }

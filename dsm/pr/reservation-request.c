@@ -18,7 +18,7 @@
 #define REQUEST_TIMEOUT_MS 25000 /* pathd's limit for a whole request; fence agents wait 30 s */
 #define TRIES_MAX 12             /* per request: commands that change the LUN */
 
-void reservation_end(struct dsm_reservation *pr, int result, const char *format, ...)
+void reservation_request_finish(struct dsm_reservation *pr, int result, const char *format, ...)
 {
 	struct reservation_request_state *request = &pr->cur_request;
 	va_list arguments;
@@ -40,13 +40,13 @@ bool reservation_request_joins(const struct dsm_reservation *pr)
 {
 	const struct reservation_request_state *request = &pr->cur_request;
 
-	return request->running && (request->order.verb == DSM_RESERVATION_JOIN ||
-				    request->order.verb == DSM_RESERVATION_UNFENCE);
+	return request->running && (request->params.op == DSM_RESERVATION_JOIN ||
+				    request->params.op == DSM_RESERVATION_UNFENCE);
 }
 
 bool reservation_request_leaves(const struct dsm_reservation *pr)
 {
-	return pr->cur_request.running && pr->cur_request.order.verb == DSM_RESERVATION_LEAVE;
+	return pr->cur_request.running && pr->cur_request.params.op == DSM_RESERVATION_LEAVE;
 }
 
 void reservation_describe(const struct dsm_reservation *pr, uint64_t key, char text[32])
@@ -58,7 +58,7 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 			     struct dsm_reservation_nexus *through)
 {
 	if (++pr->cur_request.tries > TRIES_MAX)
-		reservation_end(
+		reservation_request_finish(
 			pr, -ENODATA,
 			"the request had no effect after repeated attempts; see `pathctl pr status`");
 	else
@@ -70,31 +70,32 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 static bool is_fenced_this_boot(const struct dsm_reservation *pr)
 {
 	return pr->record.intent == DSM_RESERVATION_FENCED &&
-	       strcmp(pr->record.boot, pr->config->boot) == 0;
+	       strcmp(pr->record.boot_id, pr->config->boot_id) == 0;
 }
 
 /* Unless already joined, treat the LUN as new and check its ownership first. */
-static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_request *order)
+static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_request *params)
 {
-	bool in = pr->record.intent == DSM_RESERVATION_IN &&
+	bool in = pr->record.intent == DSM_RESERVATION_REGISTERED &&
 		  pr->state != DSM_RESERVATION_STATE_LOST;
 
 	/* A LEAVE has not unregistered anything yet, although a peer may have preempted the key. */
-	if (pr->record.intent == DSM_RESERVATION_OUT && pr->record.key != 0 &&
-	    (pr->record.confirmed || pr->made > 0)) {
-		pr->record.intent = DSM_RESERVATION_IN;
-		pr->unstored = true;
+	if (pr->record.intent == DSM_RESERVATION_UNREGISTERED && pr->record.key != 0 &&
+	    (pr->record.confirmed || pr->new_registrations > 0)) {
+		pr->record.intent = DSM_RESERVATION_REGISTERED;
+		pr->record_dirty = true;
 		in = true;
 		/* The outstanding command may remove one registration, or all. */
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	}
-	if (order->verb == DSM_RESERVATION_JOIN && is_fenced_this_boot(pr)) {
-		reservation_end(pr, -EKEYREVOKED,
-				"this node is fenced; use `pathctl pr unfence` to register again");
+	if (params->op == DSM_RESERVATION_JOIN && is_fenced_this_boot(pr)) {
+		reservation_request_finish(
+			pr, -EKEYREVOKED,
+			"this node is fenced; use `pathctl pr unfence` to register again");
 		return;
 	}
-	pr->any_lun = order->force;
-	pr->any_key = order->verb == DSM_RESERVATION_UNFENCE || order->force;
+	pr->any_lun = params->force;
+	pr->any_key = params->op == DSM_RESERVATION_UNFENCE || params->force;
 	pr->cur_request.as_new = !in;
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].backoff_until_ms = 0;
@@ -103,36 +104,38 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 static void begin_leave(struct dsm_reservation *pr)
 {
 	/* With intent NEW, the LUN's ownership is checked first. */
-	if (pr->record.intent != DSM_RESERVATION_IN && pr->record.intent != DSM_RESERVATION_OUT &&
+	if (pr->record.intent != DSM_RESERVATION_REGISTERED &&
+	    pr->record.intent != DSM_RESERVATION_UNREGISTERED &&
 	    pr->record.intent != DSM_RESERVATION_LOST)
 		return;
-	pr->record.intent = DSM_RESERVATION_OUT;
-	pr->unstored = true;
+	pr->record.intent = DSM_RESERVATION_UNREGISTERED;
+	pr->record_dirty = true;
 }
 
-void reservation_begin(struct dsm_reservation *pr, const struct dsm_reservation_request *order)
+void reservation_request_begin(struct dsm_reservation *pr,
+			       const struct dsm_reservation_request *params)
 {
 	pr->cur_request = (struct reservation_request_state){
 		.running = true,
-		.order = *order,
+		.params = *params,
 		.since_ms = pr->now_ms,
 	};
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		pr->nexuses[i].mute = false;
+		pr->nexuses[i].unresponsive = false;
 	pr->swept = false;
 	pr->pause_until_ms = 0;
 	reservation_invalidate(pr);
-	switch (order->verb) {
+	switch (params->op) {
 	case DSM_RESERVATION_JOIN:
 	case DSM_RESERVATION_UNFENCE:
-		begin_join(pr, order);
+		begin_join(pr, params);
 		break;
 	case DSM_RESERVATION_LEAVE:
 		begin_leave(pr);
 		break;
 	case DSM_RESERVATION_REKEY:
 		/* so that existing registrations of the new key are counted */
-		pr->cur_request.order.key = pr->config->key;
+		pr->cur_request.params.key = pr->config->key;
 		break;
 	case DSM_RESERVATION_RESERVE:
 	case DSM_RESERVATION_RELEASE:
@@ -162,17 +165,18 @@ static const struct state_error {
 
 static bool finish_if_impossible(struct dsm_reservation *pr)
 {
-	const enum dsm_reservation_op verb = pr->cur_request.order.verb;
+	const enum dsm_reservation_op verb = pr->cur_request.params.op;
 	const struct state_error *state_error;
 
 	if (pr->state == DSM_RESERVATION_STATE_LEFT &&
 	    (verb == DSM_RESERVATION_LEAVE || verb == DSM_RESERVATION_VERIFY)) {
-		reservation_end(pr, 0, "not registered%s%s", pr->reason[0] ? ": " : "", pr->reason);
+		reservation_request_finish(pr, 0, "not registered%s%s", pr->reason[0] ? ": " : "",
+					   pr->reason);
 		return true;
 	}
 	/* A node that is fenced during its own fence has lost the race. */
 	if (pr->state == DSM_RESERVATION_STATE_FENCED && pr->cur_request.tries > 0) {
-		reservation_end(pr, -ENOKEY, "another node fenced this node first");
+		reservation_request_finish(pr, -ENOKEY, "another node fenced this node first");
 		return true;
 	}
 	if (pr->state >= sizeof(state_errors) / sizeof(state_errors[0]))
@@ -180,8 +184,8 @@ static bool finish_if_impossible(struct dsm_reservation *pr)
 	state_error = &state_errors[pr->state];
 	if (state_error->result == 0)
 		return false;
-	reservation_end(pr, state_error->result, "%s",
-			state_error->text ? state_error->text : pr->reason);
+	reservation_request_finish(pr, state_error->result, "%s",
+				   state_error->text ? state_error->text : pr->reason);
 	return true;
 }
 
@@ -195,46 +199,47 @@ static void finish_joined(struct dsm_reservation *pr)
 		confirmed += pr->nexuses[i].confirmed;
 		attached += pr->nexuses[i].path.nexus != 0;
 	}
-	reservation_end(pr, 0, "registered on %zu of %zu paths", confirmed, attached);
+	reservation_request_finish(pr, 0, "registered on %zu of %zu paths", confirmed, attached);
 }
 
 static bool reserve(struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &pr->facts.reservation;
-	const enum scsi_pr_type wanted = pr->cur_request.order.type ? pr->cur_request.order.type
-								    : reservation_type(pr);
+	const struct scsi_pr_reservation *present = &pr->observed.reservation;
+	const enum scsi_pr_type wanted = pr->cur_request.params.type ? pr->cur_request.params.type
+								     : reservation_type(pr);
 	char holder[32];
 
-	if (!pr->cur_request.begun && present->type == SCSI_PR_TYPE_NONE) {
-		pr->cur_request.begun = true;
+	if (!pr->cur_request.recorded && present->type == SCSI_PR_TYPE_NONE) {
+		pr->cur_request.recorded = true;
 		pr->reserve_refused = false;
 		pr->record.type = wanted;
-		pr->unstored = true;
+		pr->record_dirty = true;
 		return true;
 	}
 	reservation_describe(pr, present->key, holder);
 	if (present->type == SCSI_PR_TYPE_NONE) {
 		if (pr->reserve_refused)
-			reservation_end(pr, -EOPNOTSUPP,
-					"the LUN does not support reservation type %s",
-					scsi_pr_type_name(wanted));
+			reservation_request_finish(pr, -EOPNOTSUPP,
+						   "the LUN does not support reservation type %s",
+						   scsi_pr_type_name(wanted));
 		return false;
 	}
 	if (present->type != wanted) {
-		reservation_end(pr, -EBADE, "the LUN is already reserved as %s",
-				scsi_pr_type_name(present->type));
+		reservation_request_finish(pr, -EBADE, "the LUN is already reserved as %s",
+					   scsi_pr_type_name(present->type));
 		return false;
 	}
 	if (pr->record.type != wanted) {
 		pr->record.type = wanted;
-		pr->unstored = true;
+		pr->record_dirty = true;
 		return true;
 	}
 	if (scsi_pr_type_all_hold(present->type))
-		reservation_end(pr, 0, "reserved as %s", scsi_pr_type_name(present->type));
+		reservation_request_finish(pr, 0, "reserved as %s",
+					   scsi_pr_type_name(present->type));
 	else
-		reservation_end(pr, 0, "reserved as %s by %s", scsi_pr_type_name(present->type),
-				holder);
+		reservation_request_finish(pr, 0, "reserved as %s by %s",
+					   scsi_pr_type_name(present->type), holder);
 	return false;
 }
 
@@ -261,43 +266,47 @@ static void move_reservation(struct dsm_reservation *pr)
 
 static bool release(struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &pr->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->observed.reservation;
 	struct dsm_reservation_nexus *through;
 	char holder[32];
 
 	if (pr->cur_request.released > 0 && present->type != SCSI_PR_TYPE_NONE &&
 	    present->key != pr->record.key) {
-		reservation_end(pr, 0, "released; another node has since reserved the LUN");
+		reservation_request_finish(pr, 0,
+					   "released; another node has since reserved the LUN");
 		return false;
 	}
 	if (present->type != SCSI_PR_TYPE_NONE && scsi_pr_type_all_hold(present->type) &&
-	    !pr->cur_request.order.force) {
-		reservation_end(pr, -EBUSY,
-				"all nodes hold this reservation, and releasing it disables "
-				"fencing for the whole cluster; use --force to release it "
-				"anyway");
+	    !pr->cur_request.params.force) {
+		reservation_request_finish(
+			pr, -EBUSY,
+			"all nodes hold this reservation, and releasing it disables "
+			"fencing for the whole cluster; use --force to release it "
+			"anyway");
 		return false;
 	}
 	if (present->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_all_hold(present->type) &&
 	    present->key != pr->record.key) {
 		reservation_describe(pr, present->key, holder);
-		reservation_end(pr, -EBADE, "cannot release the reservation: it is held by %s",
-				holder);
+		reservation_request_finish(pr, -EBADE,
+					   "cannot release the reservation: it is held by %s",
+					   holder);
 		return false;
 	}
-	if (pr->cur_request.order.type != SCSI_PR_TYPE_NONE && present->type != SCSI_PR_TYPE_NONE &&
-	    pr->cur_request.order.type != present->type) {
-		reservation_end(pr, -EBADE, "cannot release the reservation: its type is %s",
-				scsi_pr_type_name(present->type));
+	if (pr->cur_request.params.type != SCSI_PR_TYPE_NONE &&
+	    present->type != SCSI_PR_TYPE_NONE && pr->cur_request.params.type != present->type) {
+		reservation_request_finish(pr, -EBADE,
+					   "cannot release the reservation: its type is %s",
+					   scsi_pr_type_name(present->type));
 		return false;
 	}
 	if (pr->record.type != SCSI_PR_TYPE_NONE) { /* otherwise this node would reserve again */
 		pr->record.type = SCSI_PR_TYPE_NONE;
-		pr->unstored = true;
+		pr->record_dirty = true;
 		return true;
 	}
 	if (present->type == SCSI_PR_TYPE_NONE) {
-		reservation_end(pr, 0, "no reservation");
+		reservation_request_finish(pr, 0, "no reservation");
 		return false;
 	}
 	through = nth_confirmed(pr, pr->cur_request.released);
@@ -312,27 +321,27 @@ bool reservation_request_cleared(struct dsm_reservation *pr)
 {
 	struct reservation_request_state *request = &pr->cur_request;
 
-	if (!request->running || request->order.verb != DSM_RESERVATION_CLEAR ||
-	    request->tries == 0 || pr->facts.total > 0)
+	if (!request->running || request->params.op != DSM_RESERVATION_CLEAR ||
+	    request->tries == 0 || pr->observed.total > 0)
 		return false;
-	pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_OUT };
-	pr->unstored = true;
+	pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_UNREGISTERED };
+	pr->record_dirty = true;
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
 	reservation_confirm_all(pr);
-	reservation_end(pr, 0, "all keys and the reservation were removed");
+	reservation_request_finish(pr, 0, "all keys and the reservation were removed");
 	return true;
 }
 
 static bool clear(struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 
-	if ((facts->peers > 0 || facts->foreign_key != 0) && !pr->cur_request.order.force)
-		reservation_end(pr, -EBUSY,
-				"this would also remove %u registrations of other nodes; "
-				"use --force to clear anyway",
-				facts->total - facts->own);
+	if ((facts->peers > 0 || facts->foreign_key != 0) && !pr->cur_request.params.force)
+		reservation_request_finish(pr, -EBUSY,
+					   "this would also remove %u registrations of other nodes; "
+					   "use --force to clear anyway",
+					   facts->total - facts->own);
 	else if (through)
 		reservation_send_change(pr, STEP_CLEAR, through);
 	return false;
@@ -353,26 +362,27 @@ static bool rekey(struct dsm_reservation *pr)
 
 	if (pr->record.key == key) {
 		if (pr->record.old_key == 0)
-			reservation_end(pr, 0, "this node's key is %016llx",
-					(unsigned long long)key);
+			reservation_request_finish(pr, 0, "this node's key is %016llx",
+						   (unsigned long long)key);
 		return false;
 	}
-	if (pr->facts.victim > 0) {
-		reservation_end(pr, -EKEYREJECTED, "key %016llx is already registered",
-				(unsigned long long)key);
+	if (pr->observed.peer_key_count > 0) {
+		reservation_request_finish(pr, -EKEYREJECTED, "key %016llx is already registered",
+					   (unsigned long long)key);
 		return false;
 	}
-	if (!all_registered(pr) && !pr->cur_request.order.force) {
-		reservation_end(pr, -EBUSY,
-				"a path that is down would keep the old key; use --force to "
-				"rekey anyway");
+	if (!all_registered(pr) && !pr->cur_request.params.force) {
+		reservation_request_finish(
+			pr, -EBUSY,
+			"a path that is down would keep the old key; use --force to "
+			"rekey anyway");
 		return false;
 	}
 	pr->record.old_key = pr->record.key;
 	pr->record.key = key;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		pr->nexuses[i].old = pr->nexuses[i].registration == DSM_REGISTRATION_YES;
+		pr->nexuses[i].has_old_key = pr->nexuses[i].registration == DSM_REGISTRATION_YES;
 	reservation_invalidate(pr); /* recount with the new key and old key */
 	return true;
 }
@@ -385,7 +395,7 @@ bool reservation_request_next(struct dsm_reservation *pr)
 		return reservation_preempt_split(pr);
 	if (pr->state != DSM_RESERVATION_STATE_JOINED)
 		return false;
-	switch (pr->cur_request.order.verb) {
+	switch (pr->cur_request.params.op) {
 	case DSM_RESERVATION_JOIN:
 	case DSM_RESERVATION_UNFENCE:
 	case DSM_RESERVATION_VERIFY:
@@ -411,13 +421,13 @@ bool reservation_request_next(struct dsm_reservation *pr)
 void reservation_request_proceed(struct dsm_reservation *pr, int error)
 {
 	if (pr->cur_request.running && error == -ENODATA)
-		reservation_end(pr, -ENODATA,
-				"no path is responding; the request may be partly applied");
-	if (!pr->cur_request.running || !pr->cur_request.order.await_proceed)
+		reservation_request_finish(
+			pr, -ENODATA, "no path is responding; the request may be partly applied");
+	if (!pr->cur_request.running || !pr->cur_request.params.await_proceed)
 		return;
-	pr->cur_request.order.await_proceed = false;
+	pr->cur_request.params.await_proceed = false;
 	if (error < 0)
-		reservation_end(pr, error, "nothing was changed");
+		reservation_request_finish(pr, error, "nothing was changed");
 }
 
 /* False while a command that changes the LUN is outstanding: its result is worth waiting for. */
@@ -427,7 +437,7 @@ static bool is_unresponsive(const struct dsm_reservation *pr)
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		attached |= pr->nexuses[i].path.nexus != 0;
-	return (pr->silent || !attached) && pr->step < STEP_REGISTER &&
+	return (pr->unresponsive || !attached) && pr->step < STEP_REGISTER &&
 	       pr->now_ms >=
 		       MAX_OF(pr->last_response_ms, pr->cur_request.since_ms) + NO_RESPONSE_MS;
 }
@@ -438,14 +448,16 @@ void reservation_request_tick(struct dsm_reservation *pr)
 
 	if (!request->running)
 		return;
-	if (!request->read && pr->now_ms >= request->since_ms + NO_RESPONSE_MS)
-		reservation_end(pr, -ENODATA, "cannot read the reservation keys: %s",
-				pr->reason[0] ? pr->reason : "no path is responding");
+	if (!request->keys_read && pr->now_ms >= request->since_ms + NO_RESPONSE_MS)
+		reservation_request_finish(pr, -ENODATA, "cannot read the reservation keys: %s",
+					   pr->reason[0] ? pr->reason : "no path is responding");
 	else if (is_unresponsive(pr))
-		reservation_end(pr, -ENODATA,
-				"the LUN stopped responding; the request may be partly applied");
+		reservation_request_finish(
+			pr, -ENODATA,
+			"the LUN stopped responding; the request may be partly applied");
 	else if (pr->now_ms >= request->since_ms + REQUEST_TIMEOUT_MS)
-		reservation_end(pr, -ENODATA,
-				"reservation request timed out after %d s and may be partly applied",
-				REQUEST_TIMEOUT_MS / 1000);
+		reservation_request_finish(
+			pr, -ENODATA,
+			"reservation request timed out after %d s and may be partly applied",
+			REQUEST_TIMEOUT_MS / 1000);
 }

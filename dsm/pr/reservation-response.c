@@ -75,28 +75,28 @@ static void on_registered(struct dsm_reservation *pr, struct dsm_reservation_nex
 {
 	if (reservation_step_registers(step)) {
 		nexus->unconfirmed_regs = 1;
-		nexus->late = false;
+		nexus->register_pending = false;
 	}
 	if (step == STEP_REGISTER_SAME || step == STEP_REGISTER_OLD ||
 	    step == STEP_REGISTER_SPARE) {
 		pr->confirmed_offset++; /* PRGENERATION increased without a new registration */
 		pr->expected_offset++;
 	}
-	pr->made += step == STEP_REGISTER || step == STEP_REGISTER_SPARE;
-	pr->missed |= step == STEP_REGISTER && nexus->shown;
-	nexus->shown |= step == STEP_REGISTER; /* otherwise it may be another port's key */
+	pr->new_registrations += step == STEP_REGISTER || step == STEP_REGISTER_SPARE;
+	pr->key_went_missing |= step == STEP_REGISTER && nexus->key_seen;
+	nexus->key_seen |= step == STEP_REGISTER; /* otherwise it may be another port's key */
 	if (step == STEP_REGISTER_OLD || step == STEP_REGISTER_SPARE)
-		pr->facts.reservation_fresh = false; /* the holder's key may have changed */
+		pr->observed.reservation_fresh = false; /* the holder's key may have changed */
 	if (step == STEP_REGISTER_SAME) /* an earlier REGISTER worked, but its response was lost */
-		pr->made = MAX_OF(pr->made, 1U);
+		pr->new_registrations = MAX_OF(pr->new_registrations, 1U);
 	/* While its key is replaced, the nexus remains registered throughout. */
-	nexus->confirmed = step == STEP_REGISTER_OLD && nexus->old && nexus->confirmed;
+	nexus->confirmed = step == STEP_REGISTER_OLD && nexus->has_old_key && nexus->confirmed;
 	nexus->registration = DSM_REGISTRATION_YES;
-	nexus->old = false;
+	nexus->has_old_key = false;
 	nexus->guess = GUESS_NONE;
 	nexus->nexus_backoff_ms = 0;
 	nexus->reason[0] = '\0';
-	pr->facts.keys_fresh = false;
+	pr->observed.keys_fresh = false;
 }
 
 /* REGISTER got a conflict: the nexus does not have the key that was specified. Try the next. */
@@ -105,14 +105,14 @@ static void on_other_key(struct dsm_reservation *pr, struct dsm_reservation_nexu
 {
 	nexus->registration = DSM_REGISTRATION_UNKNOWN;
 	nexus->confirmed = false;
-	nexus->old = false;
+	nexus->has_old_key = false;
 	nexus->guess = step == STEP_REGISTER         ? GUESS_OWN
 		       : step == STEP_REGISTER_SAME  ? GUESS_OLD
 		       : step == STEP_REGISTER_OLD   ? GUESS_SPARE
 		       : step == STEP_REGISTER_SPARE ? MAX_OF(nexus->guess, GUESS_SPARE) + 1
 						     : GUESS_OTHER;
 	if (step != STEP_REGISTER)
-		pr->facts.keys_fresh = false;
+		pr->observed.keys_fresh = false;
 }
 
 static void register_refused(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus)
@@ -149,7 +149,8 @@ static void on_register(struct dsm_reservation *pr, struct dsm_reservation_nexus
 		if (reservation_step_registers(step)) {
 			nexus->unconfirmed_regs = 1;
 			/* Session reinstatement has terminated the commands of the old session. */
-			nexus->late = nexus->path.nexus == 0 || nexus->path.nexus == pr->step_nexus;
+			nexus->register_pending = nexus->path.nexus == 0 ||
+						  nexus->path.nexus == pr->step_nexus;
 		}
 		nexus->registration = DSM_REGISTRATION_UNKNOWN;
 		nexus->confirmed = false;
@@ -162,10 +163,11 @@ static void on_register(struct dsm_reservation *pr, struct dsm_reservation_nexus
 static void on_unregister(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			  enum reservation_status pr_status)
 {
-	nexus->shown = false;
-	pr->facts.keys_fresh = false;
-	if ((pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_UNKNOWN) && pr->made > 0)
-		pr->made--;
+	nexus->key_seen = false;
+	pr->observed.keys_fresh = false;
+	if ((pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_UNKNOWN) &&
+	    pr->new_registrations > 0)
+		pr->new_registrations--;
 	if (pr_status == PR_STATUS_UNKNOWN) {
 		nexus->registration = DSM_REGISTRATION_UNKNOWN;
 		nexus->confirmed = false;
@@ -174,19 +176,19 @@ static void on_unregister(struct dsm_reservation *pr, struct dsm_reservation_nex
 		reservation_backoff(pr, nexus, NULL);
 		return;
 	}
-	nexus->late &= pr_status == PR_STATUS_CONFLICT;
+	nexus->register_pending &= pr_status == PR_STATUS_CONFLICT;
 	if (pr_status == PR_STATUS_GOOD && nexus->unconfirmed_regs > 0)
 		nexus->unconfirmed_regs = 0;
-	else if (pr_status == PR_STATUS_GOOD && nexus->carried > 0)
-		nexus->carried--;
+	else if (pr_status == PR_STATUS_GOOD && nexus->earlier_unconfirmed_regs > 0)
+		nexus->earlier_unconfirmed_regs--;
 	if (pr_status == PR_STATUS_CONFLICT) {
 		nexus->unconfirmed_regs = 0;
 		/*
 		 * A LUN that tracks registrations by port name has none from earlier logins either.
 		 */
 		if (pr->support.status == SUPPORT_YES) {
-			nexus->carried = 0;
-			nexus->late = false;
+			nexus->earlier_unconfirmed_regs = 0;
+			nexus->register_pending = false;
 		}
 	}
 	nexus->registration = DSM_REGISTRATION_NO;
@@ -199,8 +201,8 @@ static void on_vacate(struct dsm_reservation *pr, struct dsm_reservation_nexus *
 {
 	on_unregister(pr, nexus, pr_status);
 	/* a leaving node only polls for a new holder */
-	if (pr->record.intent != DSM_RESERVATION_OUT)
-		pr->facts.reservation_fresh = false;
+	if (pr->record.intent != DSM_RESERVATION_UNREGISTERED)
+		pr->observed.reservation_fresh = false;
 	if (pr_status == PR_STATUS_GOOD)
 		reservation_on_vacated(pr, nexus);
 }
@@ -234,7 +236,7 @@ static void on_check_own_key(struct dsm_reservation *pr, struct dsm_reservation_
 	struct reservation_request_state *request = &pr->cur_request;
 
 	if (pr_status == PR_STATUS_GOOD) {
-		request->absent = request->conflict_nexus == nexus->path.nexus;
+		request->peer_key_absent = request->conflict_nexus == nexus->path.nexus;
 		reservation_note_reregister(pr);
 	} else if (pr_status == PR_STATUS_CONFLICT) {
 		nexus->registration = DSM_REGISTRATION_UNKNOWN;
@@ -277,7 +279,7 @@ static void on_moved(struct dsm_reservation *pr, struct dsm_reservation_nexus *t
 /* The sweep may have removed all our registrations. A later JOIN must not take that for a fence. */
 static void on_swept(struct dsm_reservation *pr, enum reservation_status pr_status)
 {
-	pr->made = 0;
+	pr->new_registrations = 0;
 	if (pr_status != PR_STATUS_GOOD || pr->record.old_key != 0)
 		return;
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
@@ -299,20 +301,20 @@ static void on_preempt(struct dsm_reservation *pr, enum reservation_step step,
 {
 	struct reservation_request_state *request = &pr->cur_request;
 
-	request->met |= pr_status == PR_STATUS_GOOD;
-	request->absent = pr_status == PR_STATUS_GOOD;
+	request->peer_key_found |= pr_status == PR_STATUS_GOOD;
+	request->peer_key_absent = pr_status == PR_STATUS_GOOD;
 	request->conflict_nexus = pr_status == PR_STATUS_CONFLICT ? pr->step_nexus : 0;
 	if (pr_status ==
 	    PR_STATUS_GOOD) /* one generation increment removed all those registrations */
-		pr->expected_offset += 1 + pr->facts.victim;
+		pr->expected_offset += 1 + pr->observed.peer_key_count;
 	/*
 	 * Only a successful PREEMPT AND ABORT terminates the peer's commands. It supersedes an
 	 * earlier one, and does not cover commands sent with keys that another node removed.
 	 */
 	if (pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_UNKNOWN) {
-		request->ended = step == STEP_PREEMPT_AND_ABORT && pr_status == PR_STATUS_GOOD &&
-				 !may_be_writing(pr);
-		request->ending = DSM_ABORT_METHOD_PREEMPT;
+		request->commands_finished = step == STEP_PREEMPT_AND_ABORT &&
+					     pr_status == PR_STATUS_GOOD && !may_be_writing(pr);
+		request->abort_method = DSM_ABORT_METHOD_PREEMPT;
 	}
 	if (step != STEP_PREEMPT_AND_ABORT)
 		return;
@@ -337,11 +339,11 @@ static void on_reserve(struct dsm_reservation *pr, struct dsm_reservation_nexus 
 static void on_reset_or_flush(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			      enum reservation_step step, enum reservation_status pr_status)
 {
-	pr->cur_request.ended = pr_status == PR_STATUS_GOOD;
-	pr->cur_request.ending = step == STEP_FLUSH ? DSM_ABORT_METHOD_FLUSH
-						    : DSM_ABORT_METHOD_RESET;
+	pr->cur_request.commands_finished = pr_status == PR_STATUS_GOOD;
+	pr->cur_request.abort_method = step == STEP_FLUSH ? DSM_ABORT_METHOD_FLUSH
+							  : DSM_ABORT_METHOD_RESET;
 	/* the peer may have registered again, unseen in a truncated list */
-	pr->cur_request.absent &= !pr->facts.cut;
+	pr->cur_request.peer_key_absent &= !pr->observed.truncated;
 	if (pr_status != PR_STATUS_GOOD) {
 		pr->cur_request.failed_aborts++;
 		reservation_pause_reading(pr, nexus); /* another path may succeed */
@@ -368,14 +370,14 @@ static void on_change(struct dsm_reservation *pr, struct dsm_reservation_nexus *
 			pr->cur_request.released++;
 		break;
 	case STEP_MOVE:
-		pr->made = 0;
+		pr->new_registrations = 0;
 		on_moved(pr, nexus, pr_status);
 		break;
 	case STEP_SWEEP:
 		on_swept(pr, pr_status);
 		break;
 	case STEP_CLEAR:
-		pr->made = 0;
+		pr->new_registrations = 0;
 		break;
 	case STEP_PREEMPT:
 	case STEP_PREEMPT_AND_ABORT:
@@ -424,9 +426,9 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 		pr->last_response_ms = pr->now_ms;
 	/* one hung controller does not imply a hung LUN */
 	if (responded || !reservation_is_group_read(step))
-		pr->silent = !responded;
+		pr->unresponsive = !responded;
 	if (nexus)
-		nexus->mute = !responded;
+		nexus->unresponsive = !responded;
 	if (is_preempt_attention(&event->outcome))
 		reservation_on_preempt_ua(pr);
 	if (!nexus) { /* the path was removed meanwhile */

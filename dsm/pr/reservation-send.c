@@ -62,11 +62,11 @@ static uint64_t key_of(const struct dsm_reservation *pr,
 	case KEY_OLD:
 		return pr->record.old_key;
 	case KEY_PEER:
-		return pr->cur_request.order.key;
+		return pr->cur_request.params.key;
 	case KEY_VACANT:
 		return reservation_vacant_key(pr->record.key);
 	case KEY_SPARE:
-		return pr->facts.spare[through->guess - GUESS_SPARE];
+		return pr->observed.spare[through->guess - GUESS_SPARE];
 	case KEY_SWEPT:
 		return pr->record.old_key ? pr->record.old_key : pr->record.key;
 	}
@@ -90,7 +90,7 @@ enum scsi_pr_type reservation_type(const struct dsm_reservation *pr)
 
 static enum scsi_pr_type type_of(const struct dsm_reservation *pr, enum type_of which)
 {
-	const enum scsi_pr_type present = pr->facts.reservation.type;
+	const enum scsi_pr_type present = pr->observed.reservation.type;
 
 	if (which == TYPE_PRESENT && present != SCSI_PR_TYPE_NONE)
 		return present;
@@ -162,6 +162,6 @@ void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 	pr->step = step;
 	pr->invalidated = false;
 	pr->step_nexus = through->path.nexus;
-	pr->restless++;
+	pr->unstable_commands++;
 	pr->todo |= DSM_RESERVATION_DO_SEND;
 }

@@ -19,16 +19,17 @@ void reservation_confirm_all(struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		nexus->anchor_port |= nexus->unconfirmed_regs + nexus->carried > 0 &&
+		nexus->anchor_port |= nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs >
+					      0 &&
 				      nexus->registration == DSM_REGISTRATION_YES;
-		nexus->shown = false;
+		nexus->key_seen = false;
 		nexus->unconfirmed_regs = 0;
-		nexus->carried = 0;
+		nexus->earlier_unconfirmed_regs = 0;
 	}
 	pr->unconfirmed_removed = 0;
 	pr->inherited = 0;
-	pr->made = 0;
-	pr->offset_changed = pr->missed = false;
+	pr->new_registrations = 0;
+	pr->offset_changed = pr->key_went_missing = false;
 }
 
 void reservation_confirm_completed(struct dsm_reservation *pr)
@@ -43,7 +44,8 @@ uint32_t reservation_count_unconfirmed(const struct dsm_reservation *pr)
 	uint32_t unconfirmed = pr->unconfirmed_removed + pr->inherited;
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		unconfirmed += pr->nexuses[i].unconfirmed_regs + pr->nexuses[i].carried;
+		unconfirmed += pr->nexuses[i].unconfirmed_regs +
+			       pr->nexuses[i].earlier_unconfirmed_regs;
 	return unconfirmed;
 }
 
@@ -53,8 +55,9 @@ static uint32_t count_pending(const struct dsm_reservation *pr)
 	uint32_t late = 0;
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		late += pr->nexuses[i].late &&
-			pr->nexuses[i].unconfirmed_regs + pr->nexuses[i].carried == 0;
+		late += pr->nexuses[i].register_pending &&
+			pr->nexuses[i].unconfirmed_regs + pr->nexuses[i].earlier_unconfirmed_regs ==
+				0;
 	return late;
 }
 
@@ -122,7 +125,7 @@ bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reserva
 	pr->record.unconfirmed = MAX_OF(pr->record.unconfirmed, unconfirmed + 1);
 	pr->record.anchor_port = anchor_port;
 	pr->record.confirmed_offset = pr->confirmed_offset;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	return true;
 }
 
@@ -131,14 +134,14 @@ bool reservation_clear_unconfirmed(struct dsm_reservation *pr)
 	if (pr->record.unconfirmed == 0 || reservation_count_unconfirmed(pr) > 0)
 		return false;
 	pr->record.unconfirmed = 0;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	return true;
 }
 
 bool reservation_register_pending(const struct dsm_reservation *pr)
 {
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		if (pr->nexuses[i].late)
+		if (pr->nexuses[i].register_pending)
 			return true;
 	return false;
 }
@@ -148,16 +151,16 @@ uint32_t reservation_count_seen(const struct dsm_reservation *pr)
 	uint32_t shown = 0;
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		shown += pr->nexuses[i].shown;
+		shown += pr->nexuses[i].key_seen;
 	return shown;
 }
 
 bool reservation_seen_key_missing(const struct dsm_reservation *pr)
 {
-	const bool complete = pr->facts.status_fresh && pr->facts.status_complete;
+	const bool complete = pr->observed.status_fresh && pr->observed.status_complete;
 
 	for (size_t i = 0; i < pr->nexus_count && complete; i++)
-		if (pr->nexuses[i].shown && !pr->nexuses[i].listed)
+		if (pr->nexuses[i].key_seen && !pr->nexuses[i].listed)
 			return true;
 	return false;
 }
@@ -167,18 +170,18 @@ bool reservation_new_key_missing(const struct dsm_reservation *pr)
 	uint32_t late = 0;
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		late += pr->nexuses[i].late;
-	return pr->missed &&
+		late += pr->nexuses[i].register_pending;
+	return pr->key_went_missing &&
 	       (pr->offset_changed || reservation_gen_offset(pr) != pr->confirmed_offset) &&
-	       pr->facts.own + pr->facts.old < pr->made + late;
+	       pr->observed.own + pr->observed.old < pr->new_registrations + late;
 }
 
 bool reservation_status_lacks_key(const struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 
 	return facts->status_fresh && facts->local_entries == 0 &&
-	       (facts->duplicate_id || (facts->shown == 0 && facts->status_complete));
+	       (facts->duplicate_id || (facts->status_entries == 0 && facts->status_complete));
 }
 
 bool reservation_only_pending_keys(const struct dsm_reservation *pr)
@@ -188,11 +191,11 @@ bool reservation_only_pending_keys(const struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		const struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		if (pr->facts.status_fresh && nexus->listed && !nexus->late)
+		if (pr->observed.status_fresh && nexus->listed && !nexus->register_pending)
 			return false;
-		late += nexus->late;
+		late += nexus->register_pending;
 	}
-	return pr->facts.own + pr->facts.old <= late;
+	return pr->observed.own + pr->observed.old <= late;
 }
 
 uint32_t reservation_count_registered(const struct dsm_reservation *pr)
@@ -200,14 +203,14 @@ uint32_t reservation_count_registered(const struct dsm_reservation *pr)
 	uint32_t sure = 0;
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		sure += pr->nexuses[i].path.nexus != 0 && !pr->nexuses[i].old &&
+		sure += pr->nexuses[i].path.nexus != 0 && !pr->nexuses[i].has_old_key &&
 			pr->nexuses[i].registration == DSM_REGISTRATION_YES;
 	return sure;
 }
 
 uint32_t reservation_gen_offset(const struct dsm_reservation *pr)
 {
-	return pr->facts.generation - pr->facts.total + pr->reregistrations;
+	return pr->observed.generation - pr->observed.total + pr->reregistrations;
 }
 
 void reservation_note_reregister(struct dsm_reservation *pr)
@@ -219,7 +222,7 @@ void reservation_note_reregister(struct dsm_reservation *pr)
 /* Whether the unconfirmed and pending registrations could account for all entries of our key. */
 static bool may_all_be_new(const struct dsm_reservation *pr)
 {
-	return pr->facts.own + pr->facts.old <=
+	return pr->observed.own + pr->observed.old <=
 	       reservation_count_unconfirmed(pr) + count_pending(pr);
 }
 
@@ -230,17 +233,18 @@ static bool may_all_be_new(const struct dsm_reservation *pr)
  */
 bool reservation_may_be_fenced(const struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &pr->facts;
+	const struct reservation_observed *facts = &pr->observed;
 	const uint32_t unconfirmed = reservation_count_unconfirmed(pr);
 	const uint32_t uncounted = pr->confirmed_offset - reservation_gen_offset(pr);
 	/* If the list is truncated, a missing reservation shows that the LUN lost all keys. */
-	const bool keys_lost = facts->cut && unconfirmed > 0 &&
+	const bool keys_lost = facts->truncated && unconfirmed > 0 &&
 			       pr->record.type != SCSI_PR_TYPE_NONE &&
 			       facts->reservation.type == SCSI_PR_TYPE_NONE;
-	const bool disturbed = pr->restarted || pr->alarm || keys_lost ||
-			       uncounted > (facts->cut || unconfirmed == 0 ? UNCOUNTED_MAX : 0);
+	const bool disturbed = pr->restarted || pr->preempt_reported || keys_lost ||
+			       uncounted >
+				       (facts->truncated || unconfirmed == 0 ? UNCOUNTED_MAX : 0);
 
-	if (!pr->record.confirmed || (unconfirmed + count_pending(pr) == 0 && !facts->cut))
+	if (!pr->record.confirmed || (unconfirmed + count_pending(pr) == 0 && !facts->truncated))
 		return false;
 	return pr->support.status == SUPPORT_YES && unconfirmed > 0
 		       ? may_all_be_new(pr) || disturbed
@@ -256,7 +260,8 @@ static bool test_earlier_path(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (nexus->path.nexus == 0 || nexus->registration == DSM_REGISTRATION_NO ||
-		    nexus->unconfirmed_regs + nexus->carried > 0 || nexus->late || nexus->old)
+		    nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs > 0 ||
+		    nexus->register_pending || nexus->has_old_key)
 			continue;
 		if (reservation_ready(pr, nexus)) {
 			reservation_send(pr, STEP_CHECK_FENCED, nexus);
@@ -273,12 +278,12 @@ static bool test_earlier_path(struct dsm_reservation *pr)
  */
 bool reservation_test_unlisted(struct dsm_reservation *pr)
 {
-	if (!pr->alarm || !pr->facts.status_fresh || !pr->facts.status_complete)
+	if (!pr->preempt_reported || !pr->observed.status_fresh || !pr->observed.status_complete)
 		return false;
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		if (!nexus->confirmed || nexus->old || nexus->listed)
+		if (!nexus->confirmed || nexus->has_old_key || nexus->listed)
 			continue;
 		if (reservation_ready(pr, nexus))
 			reservation_send(pr, STEP_CHECK_FENCED, nexus);
@@ -298,29 +303,31 @@ bool reservation_check_fenced(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_nexus *reader = reservation_pick_nexus(pr, false);
 	/* then counting our key is meaningless */
-	const bool duplicate_id = pr->facts.status_fresh && pr->facts.duplicate_id;
+	const bool duplicate_id = pr->observed.status_fresh && pr->observed.duplicate_id;
 	bool held;
 
-	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
+	if (pr->support.status != SUPPORT_NO && !pr->observed.status_fresh) {
 		reservation_send(pr, STEP_STATUS, reader);
 		return false;
 	}
-	if (pr->facts.status_fresh &&
-	    (pr->facts.own_earlier > 0 ||
-	     (!pr->facts.status_complete && !may_all_be_new(pr) && !duplicate_id)))
+	if (pr->observed.status_fresh &&
+	    (pr->observed.own_earlier > 0 ||
+	     (!pr->observed.status_complete && !may_all_be_new(pr) && !duplicate_id)))
 		return conclude_not_fenced(pr);
 	/*
 	 * If a key applies to all ports of a node, a new registration makes an old path pass too.
 	 */
 	if (pr->inherited == 0 && !duplicate_id &&
-	    (pr->facts.cut || pr->facts.own + pr->facts.old > pr->made) && test_earlier_path(pr))
+	    (pr->observed.truncated ||
+	     pr->observed.own + pr->observed.old > pr->new_registrations) &&
+	    test_earlier_path(pr))
 		return false;
-	held = pr->facts.cut && !pr->facts.status_fresh && reservation_is_held(pr);
+	held = pr->observed.truncated && !pr->observed.status_fresh && reservation_is_held(pr);
 	/*
 	 * The new registrations are unknown. Removing all would release a reservation that other
 	 * nodes may rely on.
 	 */
-	if (held && pr->inherited > 0 && !pr->alarm)
+	if (held && pr->inherited > 0 && !pr->preempt_reported)
 		return conclude_not_fenced(pr);
 	if (reservation_unregister_next(pr, true))
 		return false;
@@ -337,11 +344,11 @@ void reservation_set_baseline(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		/* The pending REGISTER has been executed, and before any fence. */
-		nexus->late &= nexus->registration != DSM_REGISTRATION_YES &&
-			       !(pr->facts.status_fresh && nexus->listed);
+		nexus->register_pending &= nexus->registration != DSM_REGISTRATION_YES &&
+					   !(pr->observed.status_fresh && nexus->listed);
 	}
 	pr->offset_changed |= pr->confirmed_offset != reservation_gen_offset(pr);
 	pr->confirmed_offset = reservation_gen_offset(pr);
-	pr->alarm = false;
+	pr->preempt_reported = false;
 	pr->restarted = false;
 }

@@ -28,7 +28,7 @@ void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservati
 	pr->record = *record;
 	pr->inherited = record->unconfirmed;
 	pr->confirmed_offset = record->confirmed_offset;
-	pr->alone = !record->confirmed;
+	pr->joined_without_key = !record->confirmed;
 }
 
 /* ---- paths ---- */
@@ -46,19 +46,19 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 	if (!nexus && pr->nexus_count == ARRAY_SIZE(pr->nexuses))
 		return;
 	if (nexus) {
-		carried = (uint8_t)(nexus->unconfirmed_regs + nexus->carried);
-		late = nexus->late;
+		carried = (uint8_t)(nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs);
+		late = nexus->register_pending;
 		anchor_port = nexus->anchor_port;
-		shown = nexus->shown;
+		shown = nexus->key_seen;
 	} else {
 		nexus = &pr->nexuses[pr->nexus_count++];
 	}
 	*nexus = (struct dsm_reservation_nexus){
 		.path = *path,
-		.carried = carried,
-		.late = late,
+		.earlier_unconfirmed_regs = carried,
+		.register_pending = late,
 		.anchor_port = anchor_port,
-		.shown = shown,
+		.key_seen = shown,
 		.since_ms = pr->now_ms,
 	};
 	reservation_invalidate(pr);
@@ -75,7 +75,7 @@ static void on_path_down(struct dsm_reservation *pr, uint32_t path_id)
 	nexus->path.nexus = 0;
 	nexus->registration = DSM_REGISTRATION_UNKNOWN;
 	nexus->confirmed = false;
-	nexus->old = false;
+	nexus->has_old_key = false;
 	nexus->guess = GUESS_NONE;
 	nexus->conflicts = 0;
 	nexus->reason[0] = '\0';
@@ -91,7 +91,7 @@ static void on_path_gone(struct dsm_reservation *pr, uint32_t path_id)
 
 	if (!nexus)
 		return;
-	pr->unconfirmed_removed += nexus->unconfirmed_regs + nexus->carried;
+	pr->unconfirmed_removed += nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs;
 	*nexus = pr->nexuses[--pr->nexus_count];
 }
 
@@ -124,10 +124,10 @@ static void on_stored(struct dsm_reservation *pr, int error)
 	pr->storing = false;
 	if (error == 0)
 		return;
-	pr->unstored = true;
+	pr->record_dirty = true;
 	pr->pause_until_ms = pr->now_ms + STORE_PAUSE_MS;
 	if (pr->cur_request.running)
-		reservation_end(pr, -EIO, "cannot write to the state database");
+		reservation_request_finish(pr, -EIO, "cannot write to the state database");
 }
 
 static uint64_t check_at(const struct dsm_reservation *pr)
@@ -140,7 +140,7 @@ static uint64_t check_at(const struct dsm_reservation *pr)
 static void on_tick(struct dsm_reservation *pr)
 {
 	reservation_request_tick(pr);
-	if (pr->facts.keys_fresh && pr->now_ms >= check_at(pr)) {
+	if (pr->observed.keys_fresh && pr->now_ms >= check_at(pr)) {
 		pr->swept = false;
 		reservation_invalidate(pr);
 	}
@@ -155,8 +155,8 @@ static void on_tick(struct dsm_reservation *pr)
  */
 static bool allows_unregistered_io(const struct dsm_reservation *pr)
 {
-	return !pr->config->reserve && pr->facts.reservation_known &&
-	       pr->facts.reservation.type == SCSI_PR_TYPE_NONE;
+	return !pr->config->reserve && pr->observed.reservation_known &&
+	       pr->observed.reservation.type == SCSI_PR_TYPE_NONE;
 }
 
 static bool may_handle_io(const struct dsm_reservation *pr,
@@ -168,9 +168,9 @@ static bool may_handle_io(const struct dsm_reservation *pr,
 		return true;
 	if (pr->state == DSM_RESERVATION_STATE_LEFT)
 		return allows_unregistered_io(pr);
-	if (pr->record.intent != DSM_RESERVATION_IN || pr->alarm)
+	if (pr->record.intent != DSM_RESERVATION_REGISTERED || pr->preempt_reported)
 		return false;
-	if (pr->moving && pr->mover != nexus->path.id)
+	if (pr->moving && pr->move_path_id != nexus->path.id)
 		return false;
 	return nexus->confirmed;
 }
@@ -179,7 +179,7 @@ bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_i
 {
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		if (pr->nexuses[i].path.id == path_id)
-			return pr->nexuses[i].path.nexus == nexus && pr->nexuses[i].admitted;
+			return pr->nexuses[i].path.nexus == nexus && pr->nexuses[i].io_allowed;
 	return false;
 }
 
@@ -189,7 +189,7 @@ bool dsm_reservation_blocked(const struct dsm_reservation *pr)
 	       (pr->state == DSM_RESERVATION_STATE_LEFT && !allows_unregistered_io(pr));
 }
 
-/* Update the I/O permissions. The caller rereads them only after DSM_RESERVATION_DO_GATE. */
+/* Update the I/O permissions. The caller rereads them only after DSM_RESERVATION_DO_UPDATE_IO. */
 static void update_io_permission(struct dsm_reservation *pr)
 {
 	const bool blocked = dsm_reservation_blocked(pr);
@@ -200,11 +200,11 @@ static void update_io_permission(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 		const bool admitted = may_handle_io(pr, nexus);
 
-		changed |= nexus->admitted != admitted;
-		nexus->admitted = admitted;
+		changed |= nexus->io_allowed != admitted;
+		nexus->io_allowed = admitted;
 	}
 	if (changed)
-		pr->todo |= DSM_RESERVATION_DO_GATE;
+		pr->todo |= DSM_RESERVATION_DO_UPDATE_IO;
 }
 
 /* ---- events ---- */
@@ -236,7 +236,7 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 		break;
 	case DSM_RESERVATION_REQUEST:
 		if (!pr->cur_request.running)
-			reservation_begin(pr, event->order);
+			reservation_request_begin(pr, event->request);
 		break;
 	case DSM_RESERVATION_PROCEED:
 		reservation_request_proceed(pr, event->error);
@@ -261,12 +261,12 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.state = pr->state,
 		.reason = pr->reason,
 		.record = &pr->record,
-		.keys_known = pr->facts.keys_known,
-		.generation = pr->facts.generation,
-		.registrations = pr->facts.total,
-		.own_registrations = pr->facts.own,
-		.reservation_known = pr->facts.reservation_known,
-		.reservation = pr->facts.reservation,
+		.keys_known = pr->observed.keys_known,
+		.generation = pr->observed.generation,
+		.registrations = pr->observed.total,
+		.own_registrations = pr->observed.own,
+		.reservation_known = pr->observed.reservation_known,
+		.reservation = pr->observed.reservation,
 		.nexuses = pr->nexuses,
 		.nexus_count = pr->nexus_count,
 		.last_response_ms = pr->last_response_ms,
@@ -295,7 +295,7 @@ bool dsm_reservation_wake(const struct dsm_reservation *pr, uint64_t *wake_ms)
 			if (pr->nexuses[i].backoff_until_ms > pr->now_ms)
 				at_ms = MIN_OF(at_ms, pr->nexuses[i].backoff_until_ms);
 		}
-		if (pr->facts.keys_fresh)
+		if (pr->observed.keys_fresh)
 			at_ms = MIN_OF(at_ms, check_at(pr));
 		/* a refused request leaves stale state that nothing else would reread */
 		else if (attached)
@@ -320,10 +320,12 @@ enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_re
 
 	if (!request->running)
 		return DSM_FENCE_PHASE_DONE;
-	if (request->order.await_proceed)
-		return request->ready ? DSM_FENCE_PHASE_WAITING : DSM_FENCE_PHASE_READING;
-	return request->absent && pr->facts.victim == 0 ? DSM_FENCE_PHASE_DONE
-							: DSM_FENCE_PHASE_PREEMPTING;
+	if (request->params.await_proceed)
+		return request->awaiting_proceed ? DSM_FENCE_PHASE_WAITING
+						 : DSM_FENCE_PHASE_READING;
+	return request->peer_key_absent && pr->observed.peer_key_count == 0
+		       ? DSM_FENCE_PHASE_DONE
+		       : DSM_FENCE_PHASE_PREEMPTING;
 }
 
 int dsm_reservation_result(const struct dsm_reservation *pr, const char **text)
@@ -334,12 +336,14 @@ int dsm_reservation_result(const struct dsm_reservation *pr, const char **text)
 
 enum dsm_reservation_abort_method dsm_reservation_abort_method(const struct dsm_reservation *pr)
 {
-	return pr->cur_request.ended ? pr->cur_request.ending : DSM_ABORT_METHOD_NONE;
+	return pr->cur_request.commands_finished ? pr->cur_request.abort_method
+						 : DSM_ABORT_METHOD_NONE;
 }
 
 bool dsm_reservation_won(const struct dsm_reservation *pr)
 {
-	return !pr->cur_request.running && pr->cur_request.result == 0 && pr->cur_request.met;
+	return !pr->cur_request.running && pr->cur_request.result == 0 &&
+	       pr->cur_request.peer_key_found;
 }
 
 const char *dsm_reservation_state_name(enum dsm_reservation_state state)

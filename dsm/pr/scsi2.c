@@ -19,7 +19,7 @@ enum {
 
 bool dsm_scsi2_owns(const struct dsm_reservation_view *view)
 {
-	return view->record->intent == DSM_RESERVATION_IN && view->reservation_known &&
+	return view->record->intent == DSM_RESERVATION_REGISTERED && view->reservation_known &&
 	       view->reservation.type == SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS &&
 	       view->reservation.key == view->record->key;
 }
@@ -69,7 +69,7 @@ static enum dsm_scsi2_action start_request(struct dsm_scsi2 *scsi2, enum dsm_scs
 					   enum dsm_reservation_op verb)
 {
 	scsi2->phase = phase;
-	scsi2->order = (struct dsm_reservation_request){ .verb = verb };
+	scsi2->request = (struct dsm_reservation_request){ .op = verb };
 	return DSM_SCSI2_REQUEST;
 }
 
@@ -115,12 +115,12 @@ static enum dsm_scsi2_action on_joined(struct dsm_scsi2 *scsi2, int result,
 	}
 	if (!scsi2->resetting) {
 		start_request(scsi2, DSM_SCSI2_RESERVING, DSM_RESERVATION_RESERVE);
-		scsi2->order.type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
+		scsi2->request.type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
 	} else if (view->reservation.type == SCSI_PR_TYPE_NONE || dsm_scsi2_owns(view)) {
 		start_request(scsi2, DSM_SCSI2_RELEASING, DSM_RESERVATION_RELEASE);
 	} else {
 		start_request(scsi2, DSM_SCSI2_PREEMPTING, DSM_RESERVATION_FENCE);
-		scsi2->order.key = view->reservation.key;
+		scsi2->request.key = view->reservation.key;
 	}
 	return DSM_SCSI2_REQUEST;
 }
@@ -208,7 +208,7 @@ static enum dsm_scsi2_action on_release(struct dsm_scsi2 *scsi2,
 					const struct dsm_reservation_view *view)
 {
 	/* After a restart, this node may be the holder without knowing it yet. */
-	if (view->record->intent == DSM_RESERVATION_IN && !view->reservation_known)
+	if (view->record->intent == DSM_RESERVATION_REGISTERED && !view->reservation_known)
 		return respond(scsi2, SCSI_BUSY);
 	/* SPC-2: RELEASE from a non-holder has no effect and is not an error. */
 	return dsm_scsi2_owns(view)

@@ -20,12 +20,12 @@ static inline int hex_digit(char digit)
 }
 
 /**
- * hex_parse - convert hexadecimal @text to at most @room bytes.
+ * hex_parse - convert hexadecimal @text to at most @size bytes.
  *
  * Returns the number of bytes, or -EINVAL if @text has an invalid character, has an odd number of
  * digits or is too long.
  */
-static inline ssize_t hex_parse(const char *text, uint8_t *bytes, size_t room)
+static inline ssize_t hex_parse(const char *text, uint8_t *bytes, size_t size)
 {
 	size_t count = 0;
 
@@ -33,7 +33,7 @@ static inline ssize_t hex_parse(const char *text, uint8_t *bytes, size_t room)
 		const int high = hex_digit(text[0]);
 		const int low = high < 0 ? -1 : hex_digit(text[1]);
 
-		if (low < 0 || count == room)
+		if (low < 0 || count == size)
 			return -EINVAL;
 		bytes[count++] = (uint8_t)(high << 4 | low);
 	}

@@ -31,24 +31,24 @@ static inline int whole_file_fill(int fd, const char *text)
 /**
  * whole_file_write - atomically create or replace @path with the content @text.
  * @at: directory descriptor that both paths are relative to, or AT_FDCWD
- * @fresh: temporary file on the same file system; an existing file of this name is removed
+ * @temp_path: temporary file on the same file system; an existing file of this name is removed
  *
  * Returns 0, or a negative errno with @path unchanged. Blocks in fsync().
  */
-static inline int whole_file_write(int at, const char *fresh, const char *path, const char *text,
-				   mode_t mode)
+static inline int whole_file_write(int at, const char *temp_path, const char *path,
+				   const char *text, mode_t mode)
 {
 	cleanup(closep) int fd = -1;
 	int code;
 
-	unlinkat(at, fresh, 0);
-	fd = openat(at, fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	unlinkat(at, temp_path, 0);
+	fd = openat(at, temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	if (fd < 0)
 		return -errno;
 	code = whole_file_fill(fd, text);
-	if (code == 0 && renameat(at, fresh, at, path) < 0)
+	if (code == 0 && renameat(at, temp_path, at, path) < 0)
 		code = -errno;
 	if (code < 0)
-		unlinkat(at, fresh, 0);
+		unlinkat(at, temp_path, 0);
 	return code;
 }

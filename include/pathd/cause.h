@@ -12,7 +12,7 @@
 
 /** Argument of fault_set_cause(). Every value needs an entry in pathd/core/cause-table.c. */
 enum cause {
-	CAUSE_OF_CODE, /* no specific cause: use the first entry with the error's errno */
+	CAUSE_FROM_ERRNO, /* no specific cause: use the first entry with the error's errno */
 
 	/* Login Response status codes. RFC 7143, 11.13.5. */
 	CAUSE_LOGIN_REFUSED,         /* 0x0200, and undefined codes */
@@ -113,11 +113,11 @@ enum cause_status {
 
 struct cause_row {
 	enum cause cause;
-	int code;          /* with CAUSE_OF_CODE: positive errno to match; 0 matches any */
+	int code;          /* with CAUSE_FROM_ERRNO: positive errno to match; 0 matches any */
 	const char *name;  /* stable machine-readable name: "login-not-allowed" */
 	const char *error; /* error name in the Varlink interface org.pathd */
 	enum cause_status status;
-	const char *remedy; /* hint: what the user can do */
+	const char *hint; /* hint: what the user can do */
 };
 
 #define CAUSE_ROWS_MAX 96 /* bound on the table size, for arrays indexed by entry */

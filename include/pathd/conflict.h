@@ -25,7 +25,7 @@
 enum conflict_peer {
 	CONFLICT_ABSENT,
 	CONFLICT_ACTIVATABLE, /* not running, but socket activation would start it */
-	CONFLICT_RUNS,
+	CONFLICT_RUNNING,
 };
 
 struct conflict {
@@ -33,7 +33,7 @@ struct conflict {
 	enum conflict_peer iscsid;
 	int multipathd_pid;    /* valid while it runs; 0: unknown */
 	int iscsid_pid;        /* likewise */
-	bool replaced;         /* multipathd is pathd's replacement, see pathd-multipath(8) */
+	bool is_replacement;   /* multipathd is pathd's replacement, see pathd-multipath(8) */
 	bool blacklists_iscsi; /* multipath.conf blacklists iSCSI disks */
 	bool blacklists_all;   /* multipath.conf also blacklists all other SCSI disks */
 };
@@ -57,7 +57,7 @@ void conflict_detect(const char *root, struct conflict *out);
  * Returns 0, or -EBUSY if multipathd is running or socket-activated and @coexist is false. @fault
  * then contains the reason and a hint.
  */
-int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault *fault);
+int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault);
 
 /**
  * conflict_warning - describe the risk that remains if conflict_refuse() allowed the start.

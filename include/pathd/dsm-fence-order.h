@@ -27,9 +27,9 @@
 #define DSM_FENCE_RESPONSE_MS 5000
 
 struct dsm_fence_order_lun {
-	enum dsm_reservation_fence_phase turn;
-	bool reached;     /* a path is in service */
-	uint64_t gone_ms; /* time of its PROCEED event, relative to the start of the fence */
+	enum dsm_reservation_fence_phase phase;
+	bool has_path;       /* a path is in service */
+	uint64_t proceed_ms; /* time of its PROCEED event, relative to the start of the fence */
 };
 
 /**

@@ -78,11 +78,11 @@ struct dsm_path {
 	uint64_t wake_ms;  /* earliest timer; valid if has_wake */
 	uint32_t slack_ms; /* allowed delay, to batch it with other paths */
 	bool nexus_up;
-	uint32_t nexus;            /* valid if nexus_up */
-	bool has_lun;              /* ->lun is valid: probed at least once */
-	bool verified;             /* ->lun was confirmed on this nexus */
-	bool probe_out, check_out; /* requested; the result is outstanding */
-	bool probe_again;          /* the LUN may have changed during the probe */
+	uint32_t nexus;                            /* valid if nexus_up */
+	bool has_lun;                              /* ->lun is valid: probed at least once */
+	bool verified;                             /* ->lun was confirmed on this nexus */
+	bool probe_outstanding, check_outstanding; /* requested; the result is outstanding */
+	bool probe_again;                          /* the LUN may have changed during the probe */
 	bool admin_failed;
 	bool not_owner;    /* another controller owns the LUN; cleared by a successful read */
 	bool last_resort;  /* MARGINAL, but in service as no other path is usable */
@@ -112,8 +112,8 @@ enum dsm_path_event_kind {
 	DSM_PATH_IDENTITY_HINT, /* reread the WWID; ->before_io stops I/O meanwhile */
 	DSM_PATH_CHECK_NOW,     /* check the path now if it is in service */
 	DSM_PATH_ADMIN_FAIL,
-	DSM_PATH_ADMIN_REINSTATE, /* also clears the marginal state */
-	DSM_PATH_OTHERS_CHANGED,  /* ->other_usable of the map changed */
+	DSM_PATH_ADMIN_REINSTATE,     /* also clears the marginal state */
+	DSM_PATH_OTHER_PATHS_CHANGED, /* ->other_usable of the map changed */
 	DSM_PATH_TICK,
 	DSM_PATH_REMOVE,
 };

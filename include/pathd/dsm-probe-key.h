@@ -30,9 +30,9 @@
 #define DSM_PROBE_KEY_STALE_MAX 8 /* pathd's limit on stale probe keys removed per run */
 
 struct dsm_probe_key_config {
-	uint32_t host;         /* see reservation_probe_key() */
-	uint32_t known, fresh; /* IDs of the known and the new path, for ->command */
-	uint64_t key;          /* this node's reservation key; 0: none */
+	uint32_t host;                 /* see reservation_probe_key() */
+	uint32_t known_path, new_path; /* IDs of the known and the new path, for ->command */
+	uint64_t key;                  /* this node's reservation key; 0: none */
 	/*
 	 * The iSCSI name of the known path's initiator, without the ISID; "" if the path has no
 	 * ISID. With ->isid, it identifies the initiator port in READ FULL STATUS data.
@@ -46,16 +46,16 @@ struct dsm_probe_key {
 	struct dsm_series series;
 	struct dsm_attempts attempts; /* retry counters of the current step */
 	uint8_t step;                 /* private, like all below except ->command */
-	uint8_t looks, removals;
+	uint8_t searches, removals;
 	uint64_t key; /* the probe key */
 	uint64_t stale_keys[DSM_PROBE_KEY_STALE_MAX];
 	uint8_t stale_key_count, stale_index;
-	struct fault found; /* result to return after the probe key is removed; code 0: same LUN */
+	struct fault result; /* result to return after the probe key is removed; code 0: same LUN */
 	struct dsm_reservation_command command; /* send it on ->path_id */
 };
 
-/** Initialize @mark. @config is copied. Nothing to free. */
-void dsm_probe_key_init(struct dsm_probe_key *mark, const struct dsm_probe_key_config *config);
+/** Initialize @probe. @config is copied. Nothing to free. */
+void dsm_probe_key_init(struct dsm_probe_key *probe, const struct dsm_probe_key_config *config);
 
 /**
  * dsm_probe_key_handle - process one event and return the next action.
@@ -69,5 +69,5 @@ void dsm_probe_key_init(struct dsm_probe_key *mark, const struct dsm_probe_key_c
  *   -EAGAIN      this node has a key on the LUN, but not yet on the known path
  *   any other    a command failed on one of the paths: the result is unknown
  */
-int dsm_probe_key_handle(struct dsm_probe_key *mark, const struct dsm_probe_event *event,
+int dsm_probe_key_handle(struct dsm_probe_key *probe, const struct dsm_probe_event *event,
 			 struct fault *fault);

@@ -81,9 +81,9 @@ struct dsm_probe_command {
 struct dsm_series {
 	bool busy;   /* a command is outstanding */
 	bool asleep; /* wake_ms is valid */
-	bool ended;
+	bool finished;
 	uint8_t commands; /* number sent so far */
-	uint64_t begun_ms;
+	uint64_t start_ms;
 	uint64_t wake_ms;
 };
 
@@ -146,14 +146,14 @@ int dsm_probe_handle(struct dsm_probe *probe, const struct dsm_probe_event *even
 		     struct fault *fault);
 
 /**
- * dsm_probe_ahead - after DSM_PROBE_SEND, predict the commands that follow if all succeed.
+ * dsm_probe_predict - after DSM_PROBE_SEND, predict the commands that follow if all succeed.
  *
  * The caller may send them together with ->command to save round trips. Such a response is used
  * when the probe requests the same CDB. If the probe requests a different command or sleeps, all
  * responses to predicted commands are stale. Returns the number of commands written, 0 .. @max.
  */
-size_t dsm_probe_ahead(const struct dsm_probe *probe, struct dsm_probe_command *commands,
-		       size_t max);
+size_t dsm_probe_predict(const struct dsm_probe *probe, struct dsm_probe_command *commands,
+			 size_t max);
 
 /** Return the name of @step for logs; static storage, never NULL. */
 const char *dsm_probe_step_name(enum dsm_probe_step step);
@@ -169,9 +169,9 @@ struct dsm_scan {
 	struct dsm_attempts attempts;
 	uint32_t events;
 	struct dsm_probe_command command; /* send it to LUN 0 */
-	uint32_t total;   /* number of LUNs that the target reports; may exceed ->room */
+	uint32_t total;   /* number of LUNs that the target reports; may exceed ->capacity */
 	uint32_t unknown; /* received LUNs with an unsupported addressing method */
-	uint16_t room;
+	uint16_t capacity;
 	uint16_t count;
 	uint64_t *luns; /* usable SAM LUNs, without duplicates, in the target's order */
 };
@@ -180,11 +180,11 @@ struct dsm_scan {
  * dsm_scan_init - initialize @scan. As with a probe, the first event is DSM_PROBE_START.
  * @config: copied; NULL selects the defaults
  * @luns: array owned by the caller; must outlive @scan
- * @room: capacity of @luns, 1 .. DSM_SCAN_LUNS_MAX; a response has up to DSM_SCAN_BYTES(@room)
+ * @capacity: capacity of @luns, 1 .. DSM_SCAN_LUNS_MAX; a response has up to DSM_SCAN_BYTES(@capacity)
  *   bytes
  */
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
-		   uint16_t room);
+		   uint16_t capacity);
 
 /** Like dsm_probe_handle(). After DSM_PROBE_DONE, ->luns and ->count (possibly 0) are valid. */
 int dsm_scan_handle(struct dsm_scan *scan, const struct dsm_probe_event *event,

@@ -13,14 +13,14 @@ struct dsm_quirks {
 	const char *vendor; /* in INQUIRY data or a T10 designator */
 	const char *wwid;   /* WWID prefix; also matches under other vendor names */
 
-	const char *manager; /* product ID of the family's management LUNs */
+	const char *management_product; /* product ID of the family's management LUNs */
 
 	/* An ORDERED command can hang indefinitely, and block all later commands to the LUN. */
 	bool no_ordered;
-	bool checks_at_execution; /* see struct dsm_reservation_config */
-	bool hides_aptpl_keys;    /* likewise */
-	bool keeps_sender;        /* likewise */
-	enum scsi_pr_type type;   /* reservation type that works best; NONE: any */
+	bool checks_at_execution;  /* see struct dsm_reservation_config */
+	bool hides_aptpl_keys;     /* likewise */
+	bool preempt_keeps_sender; /* likewise */
+	enum scsi_pr_type type;    /* reservation type that works best; NONE: any */
 };
 
 /**

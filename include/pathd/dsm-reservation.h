@@ -14,7 +14,7 @@
  *     DSM_RESERVATION_DO_SEND:  execute dsm_reservation_command(), then send RESPONSE
  *     DSM_RESERVATION_DO_STORE: write the record to disk, then send STORED; commands that depend on
  *         the record wait for that event
- *     DSM_RESERVATION_DO_GATE:  call dsm_reservation_allows_io() and _blocked() again
+ *     DSM_RESERVATION_DO_UPDATE_IO:  call dsm_reservation_allows_io() and _blocked() again
  *
  * Source: SPC-4, "Persistent reservations model". Observed target behaviour is noted where it
  * matters.
@@ -71,17 +71,17 @@ struct dsm_reservation_config {
 	 * again. Until then no command finds that key.
 	 */
 	bool hides_aptpl_keys;
-	bool keeps_sender; /* preempting one's own key never unregisters the sending path */
+	bool preempt_keeps_sender; /* preempting one's own key never unregisters the sending path */
 	uint32_t check_interval_ms;  /* interval for reading the keys; at least 1000 */
 	uint32_t command_timeout_ms; /* for PERSISTENT RESERVE OUT; default 20000 */
-	const char *boot;            /* the node's current boot ID */
+	const char *boot_id;         /* the node's current boot ID */
 };
 
 /** The state that this node intends to have on the LUN. */
 enum dsm_reservation_intent {
-	DSM_RESERVATION_NEW,    /* not decided yet */
-	DSM_RESERVATION_OUT,    /* unregistered */
-	DSM_RESERVATION_IN,     /* registered on every path */
+	DSM_RESERVATION_NEW,          /* not decided yet */
+	DSM_RESERVATION_UNREGISTERED, /* unregistered */
+	DSM_RESERVATION_REGISTERED,   /* registered on every path */
 	DSM_RESERVATION_FENCED, /* preempted: do not register again in this boot without UNFENCE */
 	/*
 	 * When first seen, the LUN had keys of another cluster (FOREIGN), or another node had
@@ -101,7 +101,7 @@ struct dsm_reservation_record {
 	bool confirmed;         /* ->key was seen on the LUN since the intent became IN */
 	bool fenced_peer;       /* this node preempted a peer in this boot */
 	uint32_t generation;    /* PRGENERATION at the last confirmation */
-	char boot[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
+	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
 	/* Upper bound on this node's unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
 	uint32_t unconfirmed;
 	uint32_t confirmed_offset; /* private: see reservation_gen_offset() */
@@ -152,18 +152,18 @@ struct dsm_reservation_nexus {
 	struct dsm_reservation_path path;
 	enum dsm_registration registration;
 	bool confirmed;           /* our key was read back since it became YES: ready for I/O */
-	bool admitted;            /* cached result of dsm_reservation_allows_io() */
-	bool old;                 /* registered with the record's old key */
+	bool io_allowed;          /* cached result of dsm_reservation_allows_io() */
+	bool has_old_key;         /* registered with the record's old key */
 	uint8_t guess;            /* private: the key it may have, enum reservation_guess */
 	uint8_t unconfirmed_regs; /* private: unconfirmed registrations since its last login */
-	uint8_t carried;          /* private: unconfirmed registrations from earlier logins */
-	bool late;                /* private: a REGISTER got no response and may still execute */
-	bool shown;               /* private: our key was registered or seen on it in this join */
+	uint8_t earlier_unconfirmed_regs; /* private: unconfirmed registrations from earlier logins */
+	bool register_pending; /* private: a REGISTER got no response and may still execute */
+	bool key_seen;         /* private: our key was registered or seen on it in this join */
 	bool anchor_port; /* private: its key was seen at the last read; none registered since */
 	uint8_t group;    /* private: progress of comparing its port group */
-	bool group_own,
+	bool group_has_own_key,
 		group_has_peer_key; /* private: that group lists our key, the key to preempt */
-	bool mute;                  /* private: no response to its last command in this request */
+	bool unresponsive;          /* private: no response to its last command in this request */
 	bool listed;       /* private: the last READ FULL STATUS lists our key on its port */
 	uint64_t since_ms; /* private: when it was attached */
 	bool all_ports;    /* private: its key was registered with ALL_TG_PT */
@@ -188,7 +188,7 @@ enum dsm_reservation_op {
 };
 
 struct dsm_reservation_request {
-	enum dsm_reservation_op verb;
+	enum dsm_reservation_op op;
 	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
@@ -206,7 +206,7 @@ enum dsm_reservation_event_kind {
 	 * the path, or 0.
 	 */
 	DSM_RESERVATION_SUSPECT,
-	DSM_RESERVATION_REQUEST, /* ->order; only while no request is running */
+	DSM_RESERVATION_REQUEST, /* ->request; only while no request is running */
 	/*
 	 * Continue a request that has ->await_proceed set, or cancel it with ->error before it
 	 * changes anything. -ENODATA aborts any request, at any stage.
@@ -226,17 +226,18 @@ struct dsm_reservation_event {
 	int error;      /* STORED: 0 or a negative errno */
 	bool conflict;  /* SUSPECT: I/O on ->path got RESERVATION CONFLICT */
 	bool preempted; /* SUSPECT: unit attention 2Ah/03h or 2Ah/05h */
-	const struct dsm_reservation_request *order;
+	const struct dsm_reservation_request *request;
 };
 
 /** Actions for the caller, as bits. */
 enum dsm_reservation_todo {
 	DSM_RESERVATION_DO_SEND = 1 << 0,
 	DSM_RESERVATION_DO_STORE = 1 << 1,
-	DSM_RESERVATION_DO_GATE = 1 << 2,
+	DSM_RESERVATION_DO_UPDATE_IO = 1 << 2,
 	DSM_RESERVATION_DO_LOG = 1 << 3,  /* ->state or ->reason changed */
 	DSM_RESERVATION_DO_DONE = 1 << 4, /* the request finished: dsm_reservation_result() */
-	DSM_RESERVATION_DO_SHOW = 1 << 5, /* the response is READ KEYS data: store it for display */
+	DSM_RESERVATION_DO_SAVE_KEYS =
+		1 << 5, /* the response is READ KEYS data: store it for display */
 };
 
 struct dsm_reservation_command {

@@ -50,7 +50,7 @@ struct dsm_scsi2 {
 	bool resetting; /* emulating a reset, not RESERVE or RELEASE */
 	bool owner;     /* RESERVE returned GOOD, and no RELEASE has followed */
 	bool attention; /* the next command gets a reset unit attention */
-	struct dsm_reservation_request order;
+	struct dsm_reservation_request request;
 	struct dsm_scsi2_response response;
 };
 

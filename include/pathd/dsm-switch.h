@@ -42,10 +42,10 @@ struct dsm_switch_path {
 	uint32_t id;
 	uint16_t group_id;
 	enum dsm_alua_state state; /* of its group, as last reported through any path */
-	enum dsm_switch_readiness reach;
+	enum dsm_switch_readiness readiness;
 	bool marginal;
-	bool wanted;    /* the administrator set it as preferred or primary */
-	bool preferred; /* the PREF bit of its group */
+	bool admin_preferred; /* the administrator set it as preferred or primary */
+	bool preferred;       /* the PREF bit of its group */
 };
 
 /** Summary of REPORT TARGET PORT GROUPS, including groups that this node has no path to. */
@@ -62,9 +62,9 @@ struct dsm_switch_view {
 	uint32_t delay_ms; /* failover delay and base of all other delays; 100 .. 30000 */
 	bool automatic;    /* false: switch only on manual requests */
 	bool failback;
-	bool implicit; /* the LUN also supports implicit ALUA */
-	bool awaited;  /* a session that may add paths has not been scanned yet */
-	bool held;     /* send nothing now: a write drain or LUN revalidation is pending */
+	bool implicit;     /* the LUN also supports implicit ALUA */
+	bool scan_pending; /* a session that may add paths has not been scanned yet */
+	bool held;         /* send nothing now: a write drain or LUN revalidation is pending */
 };
 
 enum dsm_switch_reason { DSM_SWITCH_FAILOVER, DSM_SWITCH_FAILBACK, DSM_SWITCH_MANUAL };
@@ -86,9 +86,9 @@ struct dsm_switch_attempt {
 	bool lost_own_paths;           /* this node lost its paths to the group that it used */
 	enum dsm_switch_result result; /* valid from DSM_SWITCH_COMPLETED on */
 	uint64_t responded_ms;
-	uint8_t attentions; /* consecutive unit attentions */
-	uint8_t failures;   /* consecutive failures */
-	uint64_t again_ms;  /* earliest time for the next attempt */
+	uint8_t attentions;   /* consecutive unit attentions */
+	uint8_t failures;     /* consecutive failures */
+	uint64_t retry_at_ms; /* earliest time for the next attempt */
 };
 
 /** This node's history of using and moving the LUN. */
@@ -98,13 +98,13 @@ struct dsm_switch_history {
 	bool no_active_path;         /* no path is active now */
 	uint64_t no_active_since_ms; /* since when; restarts when a standby path returns */
 	bool standby_ready;          /* a standby path is ready */
-	uint64_t gone_ms;            /* when the last ready standby path was lost */
+	uint64_t standby_lost_ms;    /* when the last ready standby path was lost */
 	bool moved;                  /* the LUN is still where this node's failover moved it */
 	uint16_t moved_to;
 	bool preferred_ready;        /* the preferred group is ready for a failback */
 	uint64_t preferred_since_ms; /* since when */
 	uint8_t takes;
-	uint64_t taken_ms;
+	uint64_t takeover_ms;
 };
 
 /** Successive failovers, none of which helped for long. */
@@ -117,9 +117,9 @@ struct dsm_switch_series {
 /** Initially zeroed; contains no pointers. */
 struct dsm_switch {
 	struct dsm_switch_attempt attempt;
-	struct dsm_switch_history past;
+	struct dsm_switch_history history;
 	struct dsm_switch_series series;
-	bool ordered;
+	bool requested;
 	uint16_t requested_group;     /* valid if ordered */
 	uint64_t switch_requested_ms; /* likewise */
 	uint64_t check_ms;            /* earliest time for the next REPORT TARGET PORT GROUPS */
@@ -141,14 +141,13 @@ enum dsm_switch_todo {
 };
 
 /** dsm_switch_step - evaluate the current paths and return a mask of enum dsm_switch_todo. */
-uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_view *view);
+uint32_t dsm_switch_step(struct dsm_switch *sw, const struct dsm_switch_view *view);
 
 /**
  * Report that the command has completed. The caller then runs dsm_switch_step(), and discards any
  * REPORT TARGET PORT GROUPS that was started before this call.
  */
-void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result result,
-			  uint64_t now_ms);
+void dsm_switch_completed(struct dsm_switch *sw, enum dsm_switch_result result, uint64_t now_ms);
 
 /**
  * dsm_switch_request - request one attempt to make @group_id active/optimized.
@@ -157,7 +156,7 @@ void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result res
  * with DO_UNNEEDED or DO_ABANDON, or with DO_SWITCHED or DO_FAILED and the reason
  * DSM_SWITCH_MANUAL.
  */
-void dsm_switch_request(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms);
+void dsm_switch_request(struct dsm_switch *sw, uint16_t group_id, uint64_t now_ms);
 
 /**
  * dsm_switch_preferred - return a path in the preferred group, or NULL if there is none.

@@ -148,14 +148,14 @@ const char *dsm_action_name(enum dsm_action action);
 
 /** Retry counters of one command; zeroed when it is first sent. 12 bytes. */
 struct dsm_attempts {
-	uint32_t since_ms; /* low 32 bits of the monotonic time when ->rule began to match */
-	uint16_t losses;   /* path failures during this command */
-	uint8_t rule;      /* index of the last rule; valid if met */
-	uint8_t same;      /* consecutive retries on the same path for ->rule */
-	uint8_t other;     /* consecutive retries on another path for ->rule */
-	uint8_t total;     /* all retries except those after path failures */
-	uint8_t holds;     /* waits for a reservation check */
-	bool met;          /* ->rule and ->since_ms are valid */
+	uint32_t since_ms;      /* low 32 bits of the monotonic time when ->rule began to match */
+	uint16_t path_failures; /* path failures during this command */
+	uint8_t rule;           /* index of the last rule; valid if met */
+	uint8_t same;           /* consecutive retries on the same path for ->rule */
+	uint8_t other;          /* consecutive retries on another path for ->rule */
+	uint8_t total;          /* all retries except those after path failures */
+	uint8_t holds;          /* waits for a reservation check */
+	bool has_rule;          /* ->rule and ->since_ms are valid */
 };
 
 /**
@@ -207,4 +207,4 @@ struct dsm_step {
  * old nexus (see plane.h).
  */
 struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class command,
-			   struct dsm_attempts *attempts, const struct dsm_retry_context *choices);
+			   struct dsm_attempts *attempts, const struct dsm_retry_context *context);

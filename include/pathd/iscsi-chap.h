@@ -118,7 +118,7 @@ struct iscsi_chap {
 	uint8_t our_identifier;                  /* the CHAP_I that we send in mutual CHAP */
 	uint8_t our_challenge_length;            /* bytes of auth->random after the identifier */
 	uint8_t expected[ISCSI_CHAP_DIGEST_MAX]; /* mutual CHAP: the correct target response */
-	uint8_t mirrored[ISCSI_CHAP_DIGEST_MAX]; /* our own response, to detect reflection */
+	uint8_t own_response[ISCSI_CHAP_DIGEST_MAX]; /* our own response, to detect reflection */
 };
 
 /** Start an exchange. @auth must remain valid until it ends and must have new random bytes. */

@@ -98,7 +98,7 @@ struct iscsi_parameters {
 };
 
 /** Initial sequence numbers of the full-feature phase. */
-struct iscsi_numbers {
+struct iscsi_sequence_numbers {
 	uint32_t cmd_sn;      /* of the first command we send */
 	uint32_t exp_stat_sn; /* StatSN of the target's next response */
 	uint32_t exp_cmd_sn;  /* last one received */
@@ -108,7 +108,7 @@ struct iscsi_numbers {
 /** The result of a login. Together with the socket, it is all that is needed to run the session. */
 struct iscsi_negotiated {
 	struct iscsi_parameters parameters;
-	struct iscsi_numbers numbers;
+	struct iscsi_sequence_numbers numbers;
 	struct iscsi_isid isid;
 	uint16_t tsih; /* never 0 */
 	uint16_t cid;

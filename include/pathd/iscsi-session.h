@@ -120,12 +120,12 @@ struct iscsi_command {
 };
 
 /**
- * iscsi_session_room - return the number of commands that can be submitted now.
+ * iscsi_session_available_slots - return the number of commands that can be submitted now.
  *
  * This is the smaller of the number of free slots and the target's command window. It is 0 after
  * iscsi_session_logout() or a failure. Runs in O(1).
  */
-uint32_t iscsi_session_room(const struct iscsi_session *session);
+uint32_t iscsi_session_available_slots(const struct iscsi_session *session);
 
 /**
  * iscsi_session_submit - queue a command for the next iscsi_session_gather().
@@ -190,7 +190,7 @@ struct iscsi_management_result {
 	enum iscsi_task_function function;
 	bool responded;                  /* false: it timed out */
 	enum iscsi_task_status response; /* valid if answered */
-	void *cookie;  /* from iscsi_session_manage(), or the task's for ABORT TASK */
+	void *cookie;  /* from iscsi_session_send_tmf(), or the task's for ABORT TASK */
 	uint32_t task; /* the task's handle for ABORT TASK, otherwise ISCSI_TAG_NONE */
 };
 
@@ -346,7 +346,7 @@ void iscsi_session_ping(struct iscsi_session *session);
 int iscsi_session_abort(struct iscsi_session *session, uint32_t task);
 
 /**
- * iscsi_session_manage - send a task management function for a LUN or the target.
+ * iscsi_session_send_tmf - send a task management function for a LUN or the target.
  * @function: LUN_RESET, TARGET_WARM_RESET, TARGET_COLD_RESET, ABORT_TASK_SET, CLEAR_TASK_SET,
  *   CLEAR_ACA or I_T_NEXUS_RESET
  * @lun: as in struct iscsi_command; ignored by the target resets
@@ -358,8 +358,8 @@ int iscsi_session_abort(struct iscsi_session *session, uint32_t task);
  *
  * Returns 0, -EAGAIN if eight functions are already queued, or -ESHUTDOWN.
  */
-int iscsi_session_manage(struct iscsi_session *session, enum iscsi_task_function function,
-			 uint64_t lun, uint32_t timeout_ms, void *cookie);
+int iscsi_session_send_tmf(struct iscsi_session *session, enum iscsi_task_function function,
+			   uint64_t lun, uint32_t timeout_ms, void *cookie);
 
 /**
  * iscsi_session_logout - stop accepting commands and queue a Logout Request after the queued ones.
@@ -399,8 +399,8 @@ struct iscsi_session_counters {
 	uint64_t pings_from_target;
 	uint64_t data_digest_errors;
 	uint64_t rejects;
-	uint64_t timeouts;    /* task timeouts */
-	uint64_t managements; /* aborts and resets sent */
+	uint64_t timeouts;  /* task timeouts */
+	uint64_t tmfs_sent; /* aborts and resets sent */
 };
 
 /** Return the counters. They remain valid until the session is freed. */

@@ -98,11 +98,11 @@ struct iscsi_key {
 	enum iscsi_key_id id;
 	const char *name;
 	enum iscsi_key_type type;
-	unsigned int uses;  /* mask of iscsi_key_use */
-	uint16_t value_max; /* maximum bytes of the value */
-	uint32_t min;       /* for numbers */
-	uint32_t max;       /* for numbers */
-	uint32_t fallback;  /* default value if the key is not negotiated */
+	unsigned int uses;      /* mask of iscsi_key_use */
+	uint16_t value_max;     /* maximum bytes of the value */
+	uint32_t min;           /* for numbers */
+	uint32_t max;           /* for numbers */
+	uint32_t default_value; /* default value if the key is not negotiated */
 	/** Result function that combines both sides' values. NULL for declared keys and lists. */
 	uint32_t (*combine)(uint32_t a, uint32_t b);
 	const char *words[ISCSI_KEY_WORDS_MAX]; /* for lists: the values that pathd knows */
@@ -145,12 +145,12 @@ int iscsi_key_choose(const struct iscsi_key *key, const char *list, unsigned int
 		     uint32_t *out);
 
 /**
- * iscsi_key_agrees - return true if @response is a valid response to our @offer.
+ * iscsi_key_response_is_valid - return true if @response is a valid response to our @offer.
  *
  * For example, the result of a minimum must not be above the offer, and the result of an OR must
  * not be below it. Keys without a result function accept any value.
  */
-bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t response);
+bool iscsi_key_response_is_valid(const struct iscsi_key *key, uint32_t offer, uint32_t response);
 
 /** A received pair. @key is not NUL-terminated ('=' follows), @value is. */
 struct iscsi_text_pair {
@@ -185,7 +185,7 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
  * Copy up to 48 bytes of untrusted @text to @shown for an error message. Anything that is not
  * printable ASCII becomes '?'. Returns @shown.
  */
-const char *iscsi_text_show(const char *text, size_t length, char shown[ISCSI_TEXT_SHOWN_SIZE]);
+const char *iscsi_text_sanitize(const char *text, size_t length, char shown[ISCSI_TEXT_SHOWN_SIZE]);
 
 /** Appends pairs to a caller's buffer. */
 struct iscsi_text_writer {

@@ -78,18 +78,18 @@ struct isns_query_config {
 	uint8_t address[16];        /* listener address; IPv4 as ::ffff:a.b.c.d */
 	uint16_t port;              /* listener TCP port; 0: register without a portal */
 	bool registered;            /* the previous query registered these values */
-	bool leave;                 /* only deregister the node */
+	bool deregister;            /* only deregister the node */
 };
 
 /** The results of a query, other than the target list. */
 struct isns_query_summary {
 	bool was_unknown; /* the server did not know this node, and may have lost targets too */
 	bool registered;
-	bool notified;        /* the server will send SCNs */
-	bool partial;         /* the target list may be incomplete */
-	uint32_t period_s;    /* registration period; 0: unlimited or not reported */
-	uint64_t fingerprint; /* hash of the list, to detect changes */
-	char refusal[120];    /* why node or SCN registration failed; "" if neither did */
+	bool scn_registered;      /* the server will send SCNs */
+	bool partial;             /* the target list may be incomplete */
+	uint32_t period_s;        /* registration period; 0: unlimited or not reported */
+	uint64_t fingerprint;     /* hash of the list, to detect changes */
+	char register_error[120]; /* why node or SCN registration failed; "" if neither did */
 };
 
 enum isns_query_action {

@@ -59,8 +59,8 @@ struct login_option {
 	const char *option;
 	const char *member;
 	const char *column;
-	uint32_t least;
-	uint32_t most;
+	uint32_t min;
+	uint32_t max;
 	const char *const *words; /* names, indexed by value 0 .. most */
 };
 
@@ -68,7 +68,7 @@ struct login_option {
 static const char *const login_digests[] = { "none", "prefer-none", "prefer-crc32c", "crc32c" };
 
 /** Which LUNs of the target get paths. */
-enum login_scan_which {
+enum login_scan_mode {
 	LOGIN_SCANS_ALL,    /* all except detached LUNs */
 	LOGIN_SCANS_MANUAL, /* only LUNs attached by command or by a scan of the SCSI host */
 };
@@ -76,8 +76,8 @@ enum login_scan_which {
 static const char *const login_scans[] = { "all", "manual" };
 
 static const struct login_option login_option_table[] = {
-#define LOGIN_OPTION_ROW(name, number, option, member, column, least, most, words, ...) \
-	{ LOGIN_##name, option, member, column, least, most, words },
+#define LOGIN_OPTION_ROW(name, number, option, member, column, min, max, words, ...) \
+	{ LOGIN_##name, option, member, column, min, max, words },
 	LOGIN_OPTION_ROWS(LOGIN_OPTION_ROW)
 #undef LOGIN_OPTION_ROW
 };
@@ -102,11 +102,11 @@ static inline void login_set(struct login_values *values, enum login_option_numb
 		.given = UINT32_C(1) << LOGIN_##name, .values = { [LOGIN_##name] = (value) } \
 	}
 
-/** login_value - return the option's value, or @otherwise if it is not set. */
+/** login_value - return the option's value, or @default_value if it is not set. */
 static inline uint32_t login_value(const struct login_values *values,
-				   enum login_option_number number, uint32_t otherwise)
+				   enum login_option_number number, uint32_t default_value)
 {
-	return login_has(values, number) ? values->values[number] : otherwise;
+	return login_has(values, number) ? values->values[number] : default_value;
 }
 
 /** login_word_format - convert a value name to its Varlink form: prefer-none to prefer_none. */

@@ -60,7 +60,7 @@ static inline bool plane_name_is_valid(const char *name)
 
 /* ---- sessions ---- */
 
-#define PLANE_FROM_SIZE 64 /* an interface name or one of its addresses, with NUL */
+#define PLANE_INTERFACE_SIZE 64 /* an interface name or one of its addresses, with NUL */
 
 /** Identifies a session. A data plane whose sessions outlive the daemon records this. */
 struct plane_session_names {
@@ -70,7 +70,7 @@ struct plane_session_names {
 	struct iscsi_isid isid;
 	uint16_t slot; /* index among the sessions to this target */
 	/* bound interface, as the administrator specified it; "": none */
-	char from[PLANE_FROM_SIZE];
+	char interface[PLANE_INTERFACE_SIZE];
 };
 
 /** Timeouts of a session, in milliseconds. */
@@ -94,7 +94,7 @@ struct plane_session_config {
 	 * part of a login burst: a new session may defer probing its LUNs until the burst has
 	 * finished
 	 */
-	bool crowded;
+	bool in_login_burst;
 	struct plane_session_timers timers;
 	const struct plane_session_names *names; /* copied; never NULL for an iSCSI session */
 };
@@ -153,8 +153,8 @@ struct plane_found {
 	bool running;           /* in full-feature phase; if false, it needs a login */
 	bool chap, mutual_chap; /* authentication used; not reported if ->owned is set */
 	struct plane_session_names names;
-	char reached[64];      /* numeric address of the connection; "": unknown */
-	uint16_t reached_port; /* valid with ->reached; a redirect can change both */
+	char peer_address[64]; /* numeric address of the connection; "": unknown */
+	uint16_t peer_port;    /* valid with ->peer_address; a redirect can change both */
 	struct iscsi_negotiated negotiated;
 };
 
@@ -200,7 +200,7 @@ struct plane_command {
 	bool ordered;       /* use the ORDERED task attribute; engine only */
 	bool data_out;      /* direction of the data if data_length > 0 */
 	bool more;          /* another command for this LUN follows; they may be batched */
-	bool bring_up;      /* part of a probe: a LUN change report starts no revalidation */
+	bool is_probe;      /* part of a probe: a LUN change report starts no revalidation */
 	bool no_new_disk;   /* kernel: do not send it if that requires creating the disk */
 	void *data;
 	uint32_t data_length; /* bytes; 0 .. 1 MiB */
@@ -233,10 +233,10 @@ enum plane_no_path {
 struct plane_path {
 	uint32_t path_id; /* set by the manager; never reused for another path */
 	uint32_t session_id;
-	bool usable;        /* may handle I/O; if false, it is kept ready when that costs nothing */
-	bool mismatched;    /* too small for the map, or write-protected; never with ->usable */
-	uint32_t nexus;     /* see "Nexus numbers" above; 0 while not usable */
-	uint32_t admission; /* increases after a good probe or check; reinstates a failed path */
+	bool usable;     /* may handle I/O; if false, it is kept ready when that costs nothing */
+	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
+	uint32_t nexus;  /* see "Nexus numbers" above; 0 while not usable */
+	uint32_t reinstate_seq; /* increases after a good probe or check; reinstates a failed path */
 	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
 	uint64_t lun;
 	uint32_t group;  /* from policy_ops.plan(); never POLICY_GROUP_NONE here */
@@ -295,7 +295,7 @@ struct plane_path_stats {
 	uint64_t inflight_bytes;
 	uint64_t reads;
 	uint64_t writes;
-	uint64_t others;
+	uint64_t other_commands;
 	uint64_t bytes_read;
 	uint64_t bytes_written;
 	uint64_t waited_us;     /* total latency of these reads and writes */
@@ -336,7 +336,7 @@ struct plane_events {
 	void (*path_io_result)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			       const struct dsm_rule *rule);
 	/** The map has no usable path left (true), or has one again (false). */
-	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool starved);
+	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool no_path);
 	/** no_path_timeout_ms expired: the map fails I/O until a path recovers. */
 	void (*map_expired)(void *owner, uint32_t map_id);
 	/** The number of users of the map changed. */
@@ -359,9 +359,9 @@ struct plane_events {
 	/** map_remove() failed (-EBUSY: in use). The map is unchanged. */
 	void (*map_remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() has completed. */
-	void (*map_gone)(void *owner, uint32_t map_id);
+	void (*map_removed)(void *owner, uint32_t map_id);
 	/** Another program removed the device-mapper device. The data plane recreates it. */
-	void (*map_vanished)(void *owner, uint32_t map_id);
+	void (*map_removed_externally)(void *owner, uint32_t map_id);
 	/**
 	 * The session's unacknowledged writes could not be held, and are resent without a drain.
 	 */
@@ -404,7 +404,7 @@ struct plane_ops {
 	 * write is completed on another path, those pages are reused. Data of the original write
 	 * that is still in transit then changes, and overwrites the block with unrelated data.
 	 */
-	bool sends_from_memory;
+	bool zero_copy_send;
 
 	/** The data plane determines a LUN's transfer and discard limits itself. */
 	bool knows_limits;

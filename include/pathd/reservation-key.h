@@ -57,7 +57,7 @@ enum reservation_key_owner {
 	RESERVATION_KEY_OWN,     /* this node */
 	RESERVATION_KEY_PEER,    /* another node of this cluster */
 	RESERVATION_KEY_FOREIGN, /* apparently another cluster */
-	RESERVATION_KEY_UNKNOWN, /* other software: see reservation_key_maker() */
+	RESERVATION_KEY_UNKNOWN, /* other software: see reservation_key_software() */
 };
 
 /** Classify @key, which must not be 0. If @own is 0 (no node key), every key is UNKNOWN. */
@@ -70,7 +70,7 @@ void reservation_key_describe(uint64_t key, uint64_t own, char *text, size_t siz
  * Return the software whose keys have the format of @key ("fence_scsi", "LVM", "Veritas"), or NULL
  * if unknown. Static storage.
  */
-const char *reservation_key_maker(uint64_t key);
+const char *reservation_key_software(uint64_t key);
 
 /** Format @key as 16 hexadecimal digits, with leading zeros. */
 void reservation_key_format(uint64_t key, char text[RESERVATION_KEY_TEXT_SIZE]);

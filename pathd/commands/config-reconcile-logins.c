@@ -12,16 +12,16 @@
 #include "pathd/cause.h"
 #include "config-reconcile-steps.h"
 
-void reconcile_report_unknown(struct manager *manager, struct command *whole)
+void reconcile_report_unknown(struct manager *manager, struct command *reload_command)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const struct reconcile_step *step;
 	struct fault fault;
 
 	list_for_each(step, &manager->config_steps, node)
-		if (step->whole == whole)
+		if (step->reload_command == reload_command)
 			return;
-	for (size_t i = 0; whole && config_objects && i < config_objects->count; i++) {
+	for (size_t i = 0; reload_command && config_objects && i < config_objects->count; i++) {
 		const struct config_object *declared = &config_objects->all[i];
 		const struct target *target = declared->kind == CONFIG_OBJECT_LOGIN
 						      ? target_find(manager, declared->name)
@@ -33,7 +33,7 @@ void reconcile_report_unknown(struct manager *manager, struct command *whole)
 		fault_set_cause(&fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
 				"no portal has reported this target, %s:%u", declared->file,
 				declared->line);
-		command_part(whole, declared->name, NULL, &fault);
+		command_part(reload_command, declared->name, NULL, &fault);
 	}
 }
 
@@ -53,7 +53,7 @@ static const struct session *session_of(const struct login_record *record)
  */
 static bool is_logged_out(const struct login_record *record)
 {
-	return record->file[0] && record->awaited && !session_of(record) &&
+	return record->file[0] && record->expected && !session_of(record) &&
 	       target_address(record->target, &record->address);
 }
 
@@ -141,10 +141,10 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 }
 
 static void log_in(struct manager *manager, const struct config_object *declaration,
-		   const struct iscsi_address *address, struct command *whole)
+		   const struct iscsi_address *address, struct command *reload_command)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
-	struct reconcile_step *step = reconcile_step_new(manager, whole, "logged in");
+	struct reconcile_step *step = reconcile_step_new(manager, reload_command, "logged in");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	const char *portal;
@@ -240,7 +240,7 @@ static struct target *declared_target(struct manager *manager, const struct conf
 }
 
 static void log_in_all_portals(struct manager *manager, const struct config_object *declared,
-			       struct command *whole)
+			       struct command *reload_command)
 {
 	struct target *target = declared_target(manager, declared);
 	const struct target_instance *instance;
@@ -259,17 +259,17 @@ static void log_in_all_portals(struct manager *manager, const struct config_obje
 			    is_usable_portal(target, &declared->login, address) &&
 			    !has_pending_step(manager, declared->name, portal, 0) &&
 			    !has_logins(manager, target, address, declared))
-				log_in(manager, declared, address, whole);
+				log_in(manager, declared, address, reload_command);
 		}
 }
 
-void reconcile_add_logins(struct manager *manager, struct command *whole)
+void reconcile_add_logins(struct manager *manager, struct command *reload_command)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
 	for (size_t i = 0; config_objects && i < config_objects->count; i++)
 		if (config_objects->all[i].kind == CONFIG_OBJECT_LOGIN)
-			log_in_all_portals(manager, &config_objects->all[i], whole);
+			log_in_all_portals(manager, &config_objects->all[i], reload_command);
 }
 
 /* ---- logins that are no longer declared ---- */
@@ -341,7 +341,7 @@ static void delete_login(struct reconcile_step *step)
 			}
 			break;
 		}
-	reconcile_add_logins(step->manager, step->whole);
+	reconcile_add_logins(step->manager, step->reload_command);
 }
 
 /*
@@ -349,11 +349,11 @@ static void delete_login(struct reconcile_step *step)
  * portal.
  */
 static void log_out(struct manager *manager, const struct login_record *record,
-		    struct command *whole)
+		    struct command *reload_command)
 {
 	const struct session *session = session_of(record);
 	struct reconcile_step *step =
-		reconcile_step_new(manager, whole,
+		reconcile_step_new(manager, reload_command,
 				   session ? "logged out: no longer in the configuration"
 					   : "removed: no longer in the configuration");
 	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
@@ -367,7 +367,7 @@ static void log_out(struct manager *manager, const struct login_record *record,
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name,
 		 step->portal);
 	step->login_id = record->id;
-	step->then = delete_login;
+	step->on_success = delete_login;
 	if (!session) {
 		reconcile_step_done(step, NULL);
 		return;
@@ -384,7 +384,7 @@ static bool map_users_known(const struct manager *manager)
 	return !manager->adoption.running && !crash_recovery_blocks_maps(manager);
 }
 
-void reconcile_remove_logins(struct manager *manager, struct command *whole)
+void reconcile_remove_logins(struct manager *manager, struct command *reload_command)
 {
 	const struct login_record *record;
 	const struct login_record *after;
@@ -397,10 +397,10 @@ void reconcile_remove_logins(struct manager *manager, struct command *whole)
 		    has_pending_step(manager, record->target->name, portal, record->id))
 			continue;
 		if (map_users_known(manager))
-			log_out(manager, record, whole);
+			log_out(manager, record, reload_command);
 		else
 			command_part(
-				whole, record->target->name, NULL,
+				reload_command, record->target->name, NULL,
 				&(struct fault){
 					.code = -EBUSY,
 					.text = "cannot remove this login, which is no longer in the "

@@ -9,20 +9,20 @@
 
 /* ---- steps ---- */
 
-struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole,
+struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *reload_command,
 					  const char *detail)
 {
 	struct reconcile_step *step = calloc(1, sizeof(*step));
 
 	if (!step) {
-		command_fail(whole,
+		command_fail(reload_command,
 			     &(struct fault){
 				     .code = -ENOMEM,
 				     .text = "cannot apply the configuration: out of memory" });
 		return NULL;
 	}
 	step->manager = manager;
-	step->whole = command_hold(whole);
+	step->reload_command = command_hold(reload_command);
 	step->detail = detail;
 	list_append(&manager->config_steps, &step->node);
 	return step;
@@ -41,38 +41,38 @@ void reconcile_free_steps(struct manager *manager)
 			list_first(&manager->config_steps, struct reconcile_step, node));
 }
 
-void reconcile_continue(struct manager *manager, struct command *whole, bool is_map_step)
+void reconcile_continue(struct manager *manager, struct command *reload_command, bool is_map_step)
 {
 	const struct reconcile_step *step;
 	struct reconcile_step *maps; /* placeholder step, pending until all map steps have started */
-	bool last = whole && !is_map_step && !manager->closing;
+	bool last = reload_command && !is_map_step && !manager->closing;
 
 	list_for_each(step, &manager->config_steps, node)
-		last &= step->whole != whole || step->is_map_step;
-	maps = last ? reconcile_step_new(manager, whole, NULL) : NULL;
+		last &= step->reload_command != reload_command || step->is_map_step;
+	maps = last ? reconcile_step_new(manager, reload_command, NULL) : NULL;
 	if (last)
-		reconcile_map_settings(manager, whole);
+		reconcile_map_settings(manager, reload_command);
 	if (maps) {
 		reconcile_step_free(maps);
-		command_release(whole);
+		command_release(reload_command);
 	}
-	reconcile_report_unknown(manager, whole);
+	reconcile_report_unknown(manager, reload_command);
 }
 
 void reconcile_step_done(void *owner, const struct fault *fault)
 {
 	struct reconcile_step *step = owner;
 	struct manager *manager = step->manager;
-	struct command *whole = step->whole;
+	struct command *reload_command = step->reload_command;
 	const bool is_map_step = step->is_map_step;
 
-	command_part(whole, step->object, fault ? NULL : step->detail, fault);
-	list_remove(&step->node); /* ->then must not see this step as pending */
-	if (step->then && (step->always || !fault))
-		step->then(step);
+	command_part(reload_command, step->object, fault ? NULL : step->detail, fault);
+	list_remove(&step->node); /* ->on_success must not see this step as pending */
+	if (step->on_success && (step->call_on_failure || !fault))
+		step->on_success(step);
 	reconcile_step_free(step);
-	reconcile_continue(manager, whole, is_map_step);
-	command_release(whole);
+	reconcile_continue(manager, reload_command, is_map_step);
+	command_release(reload_command);
 }
 
 struct manager_reply reconcile_step_reply(struct reconcile_step *step)
@@ -120,7 +120,7 @@ int reconcile_options_read(const struct manager *manager, const struct config_ob
 	out->options.sessions = login->sessions;
 	out->options.persistent = true;
 	out->options.file = declared->file;
-	out->options.found = login->portal_count == 0;
+	out->options.discovered = login->portal_count == 0;
 	out->options.one_way = login->one_way;
 	if (!login->secret_file[0])
 		return 0;

@@ -23,30 +23,32 @@ static void name_portal(struct reconcile_step *step, bool isns, const char *name
 
 static void log_in_after_discovery(struct reconcile_step *step)
 {
-	reconcile_add_logins(step->manager, step->whole);
+	reconcile_add_logins(step->manager, step->reload_command);
 }
 
 /*
  * Returns true if this reload is already adding @portal. Steps of other reloads are ignored,
  * because they may have different options.
  */
-static bool is_being_added(const struct manager *manager, const struct command *whole,
+static bool is_being_added(const struct manager *manager, const struct command *reload_command,
 			   const char *portal)
 {
 	const struct reconcile_step *step;
 
 	list_for_each(step, &manager->config_steps, node)
-		if (step->whole == whole && step->then == log_in_after_discovery &&
+		if (step->reload_command == reload_command &&
+		    step->on_success == log_in_after_discovery &&
 		    strcmp(strchr(step->object, ' ') + 1, portal) == 0)
 			return true;
 	return false;
 }
 
 static void add_portal(struct manager *manager, const struct config_object *declaration,
-		       struct command *whole)
+		       struct command *reload_command)
 {
 	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
-	struct reconcile_step *step = reconcile_step_new(manager, whole, "queried for targets");
+	struct reconcile_step *step = reconcile_step_new(manager, reload_command,
+							 "queried for targets");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	int code;
@@ -54,8 +56,9 @@ static void add_portal(struct manager *manager, const struct config_object *decl
 	if (!step)
 		return;
 	name_portal(step, declaration->kind == CONFIG_OBJECT_ISNS, declaration->name);
-	step->then = log_in_after_discovery;
-	step->always = true; /* an unresponsive portal must not block logins through others */
+	step->on_success = log_in_after_discovery;
+	step->call_on_failure =
+		true; /* an unresponsive portal must not block logins through others */
 	reply = reconcile_step_reply(step);
 	code = reconcile_options_read(manager, declaration, &declared, &fault);
 	if (code == 0 && declaration->kind == CONFIG_OBJECT_ISNS)
@@ -68,7 +71,7 @@ static void add_portal(struct manager *manager, const struct config_object *decl
 }
 
 /* Adds or updates the declared portals. Returns true if any of them needed that. */
-static bool add_portals(struct manager *manager, struct command *whole)
+static bool add_portals(struct manager *manager, struct command *reload_command)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	bool any = false;
@@ -81,14 +84,14 @@ static bool add_portals(struct manager *manager, struct command *whole)
 		if ((declared->kind != CONFIG_OBJECT_PORTAL &&
 		     declared->kind != CONFIG_OBJECT_ISNS) ||
 		    !reconcile_has_secrets(declared) ||
-		    is_being_added(manager, whole, declared->name) ||
+		    is_being_added(manager, reload_command, declared->name) ||
 		    iscsi_address_parse(declared->name, &address, NULL) < 0)
 			continue;
 		portal = portal_find(manager, &address);
 		if (!portal || strcmp(portal->file, declared->file) != 0 ||
 		    portal->options.has_auth != (declared->login.secret_file[0] != '\0') ||
 		    !reconcile_options_match(manager, &portal->options, declared)) {
-			add_portal(manager, declared, whole);
+			add_portal(manager, declared, reload_command);
 			any = true;
 		}
 	}
@@ -97,10 +100,10 @@ static bool add_portals(struct manager *manager, struct command *whole)
 
 static void add_portals_again(struct reconcile_step *step)
 {
-	add_portals(step->manager, step->whole);
+	add_portals(step->manager, step->reload_command);
 }
 
-static void remove_undeclared_portals(struct manager *manager, struct command *whole)
+static void remove_undeclared_portals(struct manager *manager, struct command *reload_command)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const struct portal *portal;
@@ -117,12 +120,13 @@ static void remove_undeclared_portals(struct manager *manager, struct command *w
 					 portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL,
 					 portal->name)))
 			continue;
-		step = reconcile_step_new(manager, whole,
+		step = reconcile_step_new(manager, reload_command,
 					  "removed: no longer in the configuration");
 		if (!step)
 			return;
 		name_portal(step, portal->isns != NULL, portal->name);
-		step->then = add_portals_again; /* the files may have been reloaded meanwhile */
+		step->on_success =
+			add_portals_again; /* the files may have been reloaded meanwhile */
 		reply = reconcile_step_reply(step);
 		reconcile_step_started(step, portal_remove(portal, &reply, &fault), &fault);
 	}
@@ -131,9 +135,9 @@ static void remove_undeclared_portals(struct manager *manager, struct command *w
 /* ---- maps ---- */
 
 static struct reconcile_step *map_step(struct manager *manager, const char *name,
-				       struct command *whole, const char *detail)
+				       struct command *reload_command, const char *detail)
 {
-	struct reconcile_step *step = reconcile_step_new(manager, whole, detail);
+	struct reconcile_step *step = reconcile_step_new(manager, reload_command, detail);
 
 	if (!step)
 		return NULL;
@@ -162,23 +166,24 @@ static bool waits_for_name(const struct manager *manager, const struct map_recor
 	return false;
 }
 
-static void rename_maps(struct manager *manager, struct command *whole);
+static void rename_maps(struct manager *manager, struct command *reload_command);
 
 static void rename_others(struct reconcile_step *step)
 {
-	rename_maps(step->manager, step->whole);
+	rename_maps(step->manager, step->reload_command);
 }
 
 static void rename_map(struct manager *manager, const struct map_record *record, const char *name,
-		       struct command *whole)
+		       struct command *reload_command)
 {
-	struct reconcile_step *step = map_step(manager, record->stored.name, whole, "renamed");
+	struct reconcile_step *step = map_step(manager, record->stored.name, reload_command,
+					       "renamed");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
 	if (!step)
 		return;
-	step->then = rename_others;
+	step->on_success = rename_others;
 	reply = reconcile_step_reply(step);
 	reconcile_step_started(step, map_rename(record->map, name, &reply, &fault), &fault);
 }
@@ -187,7 +192,7 @@ static void rename_map(struct manager *manager, const struct map_record *record,
  * Renames the maps that need not wait for another rename. If the remaining maps wait for each other
  * in a cycle, one of them gets a temporary name.
  */
-static void rename_maps(struct manager *manager, struct command *whole)
+static void rename_maps(struct manager *manager, struct command *reload_command)
 {
 	const struct map_record *waits = NULL;
 	const struct map_record *record;
@@ -201,19 +206,19 @@ static void rename_maps(struct manager *manager, struct command *whole)
 			waits = record;
 		} else {
 			any = true;
-			rename_map(manager, record, record->declared->map.name, whole);
+			rename_map(manager, record, record->declared->map.name, reload_command);
 		}
 	}
 	if (!waits || any)
 		return;
 	snprintf(name, sizeof(name), "%.*s.old", PLANE_NAME_MAX - 5, waits->stored.name);
-	rename_map(manager, waits, name, whole);
+	rename_map(manager, waits, name, reload_command);
 }
 
 static void exclude_map(struct manager *manager, const struct map_record *record,
-			struct command *whole)
+			struct command *reload_command)
 {
-	struct reconcile_step *step = map_step(manager, record->stored.name, whole,
+	struct reconcile_step *step = map_step(manager, record->stored.name, reload_command,
 					       "removed: disabled in the configuration");
 	const struct manager_reply reply = step ? reconcile_step_reply(step)
 						: (struct manager_reply){ 0 };
@@ -230,7 +235,7 @@ static void exclude_map(struct manager *manager, const struct map_record *record
  * Map settings are already in effect. This reports the changes and starts the slow operations:
  * removal and renaming.
  */
-void reconcile_map_settings(struct manager *manager, struct command *whole)
+void reconcile_map_settings(struct manager *manager, struct command *reload_command)
 {
 	struct map_record *record;
 
@@ -239,14 +244,14 @@ void reconcile_map_settings(struct manager *manager, struct command *whole)
 
 		snprintf(object, sizeof(object), "map %s", record->stored.name);
 		if (record->config_changed)
-			command_part(whole, object, "settings changed", NULL);
+			command_part(reload_command, object, "settings changed", NULL);
 		record->config_changed = false;
 		if (!record->map)
 			continue;
 		if (map_record_excluded(record) && !record->map->hidden)
-			exclude_map(manager, record, whole);
+			exclude_map(manager, record, reload_command);
 	}
-	rename_maps(manager, whole);
+	rename_maps(manager, reload_command);
 }
 
 /* ---- startup and reload ---- */
@@ -264,27 +269,27 @@ void reconcile_at_startup(struct manager *manager)
 int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
 			 struct fault *fault)
 {
-	struct command *whole = NULL;
+	struct command *reload_command = NULL;
 	struct reconcile_step *all; /* placeholder step, pending until all other steps have started */
-	const int code = command_new(manager, reply, &whole, fault);
+	const int code = command_new(manager, reply, &reload_command, fault);
 
 	if (code < 0)
 		return code;
-	all = reconcile_step_new(manager, whole, NULL);
-	reconcile_remove_logins(manager, whole);
-	remove_undeclared_portals(manager, whole);
+	all = reconcile_step_new(manager, reload_command, NULL);
+	reconcile_remove_logins(manager, reload_command);
+	remove_undeclared_portals(manager, reload_command);
 	/*
 	 * Logins inherit options from their portal, so they wait until changed portals have been
 	 * updated.
 	 */
-	if (!add_portals(manager, whole))
-		reconcile_add_logins(manager, whole);
+	if (!add_portals(manager, reload_command))
+		reconcile_add_logins(manager, reload_command);
 	if (all) {
 		reconcile_step_free(all);
-		command_release(whole);
+		command_release(reload_command);
 	}
-	reconcile_continue(manager, whole, false);
-	command_release(whole);
+	reconcile_continue(manager, reload_command, false);
+	command_release(reload_command);
 	return 0;
 }
 

@@ -187,7 +187,7 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 	change->manager = manager;
 	change->stored = put.ipsec;
 	if (manager_store(manager, &put, 1, on_added, change, fault) < 0) {
-		command_drop(change->command);
+		command_discard(change->command);
 		return fault->code;
 	}
 	manager->ipsec_changing = true;
@@ -214,7 +214,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 
 	change->manager->ipsec_changing = false;
 	if (code < 0) {
-		portal->on_left = NULL;
+		portal->on_teardown = NULL;
 		portal->teardown_owner = NULL;
 		ipsec_check(portal);
 		command_fail(change->command, fault);
@@ -230,7 +230,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
  * -EPERM and -EPROTONOSUPPORT are ignored: a daemon that cannot remove a drop policy could not have
  * installed one.
  */
-static void on_left(void *owner, const struct fault *fault)
+static void on_teardown(void *owner, const struct fault *fault)
 {
 	struct ipsec_change *change = owner;
 	const struct store_change remove = { .kind = STORE_REMOVE_IPSEC,
@@ -253,7 +253,7 @@ static int reply_not_found(struct manager *manager, const struct iscsi_address *
 	list_for_each(portal, &manager->ipsec_portals, node)
 		removed_suggest(&others, portal->name);
 	return removed_reply(manager, reply, NOUN, iscsi_address_format(address, false, name),
-			     &others, CAUSE_OF_CODE, fault);
+			     &others, CAUSE_FROM_ERRNO, fault);
 }
 
 int manager_ipsec_remove(struct manager *manager, const char *portal, bool force,
@@ -275,8 +275,8 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 	if ((!force && check_sessions(change->portal, "accepts unencrypted traffic", fault) < 0) ||
 	    command_new(manager, reply, &change->command, fault) < 0)
 		return fault->code;
-	if (ipsec_teardown(change->portal, on_left, change) < 0) {
-		command_drop(change->command);
+	if (ipsec_teardown(change->portal, on_teardown, change) < 0) {
+		command_discard(change->command);
 		return fault_set(fault, -ENOMEM, "cannot change the IPsec settings: out of memory");
 	}
 	manager->ipsec_changing = true;

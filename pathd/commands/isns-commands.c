@@ -78,7 +78,7 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 	}
 	code = manager_store(manager, &put, 1, on_added, change, fault);
 	if (code < 0)
-		command_drop(change->command);
+		command_discard(change->command);
 	else
 		take(change);
 	return code;

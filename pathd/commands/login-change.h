@@ -8,14 +8,14 @@
 #include "discovery/login-interfaces.h"
 
 /** A session that a login command creates, or whose record it updates. */
-struct wanted_session {
+struct planned_session {
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE]; /* outgoing interface */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface */
 	struct store_options options;
 	uint16_t slot;
 	uint64_t login_id;   /* ID of its record; 0: not persistent */
 	bool stored;         /* the command writes its record */
-	bool awaited;        /* see nexus.awaited */
+	bool expected;       /* see nexus.expected */
 	uint32_t session_id; /* existing session, of which only the record changes; 0: create one */
 };
 
@@ -31,21 +31,21 @@ struct login_change {
 	size_t portal_count;
 	struct manager_login_options interfaces; /* only its list of outgoing interfaces is set */
 	const char *from[LOGIN_INTERFACES_MAX];
-	char from_texts[LOGIN_INTERFACES_MAX][PLANE_FROM_SIZE];
+	char from_texts[LOGIN_INTERFACES_MAX][PLANE_INTERFACE_SIZE];
 	uint32_t sessions; /* per portal and interface */
 	struct store_options explicit_options;
 	bool sets_initiator; /* an initiator name was given, even if it selects the node's name */
-	struct credentials_omitted stays;
-	bool named;                 /* the user listed the portals explicitly */
-	bool unlisted;              /* the portals need not be known from discovery */
+	struct credentials_omitted omitted_credentials;
+	bool explicit_portals;      /* the user listed the portals explicitly */
+	bool allow_undiscovered;    /* the portals need not be known from discovery */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares the login; "": none */
 	bool persistent;
 	bool only_store;
 	bool modifies_records; /* the command creates or modifies a record */
 	struct command *command;
-	struct wanted_session *wanted;
+	struct planned_session *planned;
 	size_t count;
-	size_t room;
+	size_t capacity;
 };
 
 static inline bool has_any_option(const struct store_options *options)
@@ -54,7 +54,7 @@ static inline bool has_any_option(const struct store_options *options)
 }
 
 /**
- * login_select_sessions - fill @change->wanted with the sessions to create and those whose record
+ * login_select_sessions - fill @change->planned with the sessions to create and those whose record
  * changes.
  *
  * Existing sessions get the new options immediately, and those that are already logged in are

@@ -18,7 +18,7 @@ static void free_change(struct login_change *change)
 {
 	list_remove(&change->node);
 	free(change->portals);
-	free(change->wanted);
+	free(change->planned);
 	free(change);
 }
 
@@ -34,7 +34,7 @@ static void start_sessions(struct login_change *change)
 	struct target *target = target_get(manager, change->target_name);
 
 	for (size_t i = 0; i < change->count; i++) {
-		const struct wanted_session *wanted = &change->wanted[i];
+		const struct planned_session *wanted = &change->planned[i];
 		const struct session_request request = {
 			.target = target,
 			.address = &wanted->address,
@@ -43,7 +43,7 @@ static void start_sessions(struct login_change *change)
 			.from = wanted->from,
 			.slot = wanted->slot,
 			.login_id = wanted->login_id,
-			.awaited = wanted->awaited,
+			.expected = wanted->expected,
 		};
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 		struct session *session;
@@ -77,14 +77,14 @@ static void add_records(struct login_change *change)
 	struct target *target = target_get(manager, change->target_name);
 
 	for (size_t i = 0; target && i < change->count; i++) {
-		const struct wanted_session *wanted = &change->wanted[i];
+		const struct planned_session *wanted = &change->planned[i];
 		struct login_record record = {
 			.id = wanted->login_id,
 			.target = target,
 			.address = wanted->address,
 			.slot = wanted->slot,
 			.options = &wanted->options,
-			.awaited = wanted->awaited,
+			.expected = wanted->expected,
 		};
 		struct session *session = session_by_id(manager, wanted->session_id);
 
@@ -145,7 +145,7 @@ static uint64_t choose_login_id(struct manager *manager, const struct target *ta
 static bool stores_any(const struct login_change *change)
 {
 	for (size_t i = 0; i < change->count; i++)
-		if (change->wanted[i].stored)
+		if (change->planned[i].stored)
 			return true;
 	return false;
 }
@@ -160,24 +160,24 @@ static int store_logins(struct login_change *change, const struct target *target
 		return fault_set(fault, -ENOMEM, "cannot store the login: out of memory");
 	for (size_t i = 0; i < change->count; i++) {
 		const struct session *session = session_by_id(change->manager,
-							      change->wanted[i].session_id);
+							      change->planned[i].session_id);
 		struct store_login *login = &changes[count].login;
 
-		if (!change->wanted[i].stored)
+		if (!change->planned[i].stored)
 			continue;
 		changes[count++].kind = STORE_PUT_LOGIN;
-		change->wanted[i].login_id = choose_login_id(change->manager, target,
-							     change->wanted[i].slot);
-		login->id = change->wanted[i].login_id;
+		change->planned[i].login_id = choose_login_id(change->manager, target,
+							      change->planned[i].slot);
+		login->id = change->planned[i].login_id;
 		snprintf(login->initiator_name, sizeof(login->initiator_name), "%s",
 			 session ? previous_name_or_current(session)
-				 : options_initiator(change->manager, &change->wanted[i].options));
+				 : options_initiator(change->manager, &change->planned[i].options));
 		memcpy(login->target_name, change->target_name, ISCSI_NAME_SIZE);
-		login->address = change->wanted[i].address;
-		login->slot = change->wanted[i].slot;
-		strcpy(login->from, change->wanted[i].from);
-		login->awaited = change->wanted[i].awaited;
-		login->options = change->wanted[i].options;
+		login->address = change->planned[i].address;
+		login->slot = change->planned[i].slot;
+		strcpy(login->from, change->planned[i].from);
+		login->expected = change->planned[i].expected;
+		login->options = change->planned[i].options;
 		copy_file(change, target, login->slot, login->file);
 	}
 	return manager_store(change->manager, changes, count, on_login_stored, change, fault);
@@ -257,7 +257,7 @@ static int check_secrets(const struct login_change *change, const struct target 
 	const struct session *session;
 	bool same = false;
 
-	if (!change->stays.mutual)
+	if (!change->omitted_credentials.mutual)
 		return 0;
 	list_for_each(record, &target->login_records, of_target)
 		same |= equals_target_secret(change, &record->address, record->options);
@@ -283,13 +283,13 @@ static bool has_known_spelling(const struct target *target)
 /* Executes @change. Returns 0 if it is waiting for the database, or has finished and was freed. */
 static int begin(struct login_change *change, struct fault *fault)
 {
-	struct target *target = change->unlisted
+	struct target *target = change->allow_undiscovered
 					? target_get(change->manager, change->target_name)
 					: target_find(change->manager, change->target_name);
 	int code;
 
-	if (!target ||
-	    (!target_is_reported(target) && list_empty(&target->sessions) && !change->unlisted))
+	if (!target || (!target_is_reported(target) && list_empty(&target->sessions) &&
+			!change->allow_undiscovered))
 		return fault_set_cause(
 			fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
 			"target %s is not known; add a portal that reports it, or add the "
@@ -302,7 +302,7 @@ static int begin(struct login_change *change, struct fault *fault)
 		code = check_secrets(change, target, fault);
 	if (code < 0)
 		return code;
-	if (change->unlisted && !has_known_spelling(target))
+	if (change->allow_undiscovered && !has_known_spelling(target))
 		target_set_spelling(target, change->spelling);
 	code = login_select_sessions(change, target, fault);
 	if (code == 0 && stores_any(change))
@@ -329,7 +329,7 @@ static void begin_next(struct manager *manager, const char *target_name)
 {
 	struct login_change *change;
 
-	while ((change = first_change(manager, target_name)) && !change->wanted) {
+	while ((change = first_change(manager, target_name)) && !change->planned) {
 		struct fault fault = { 0 };
 
 		if (begin(change, &fault) == 0)
@@ -375,7 +375,7 @@ static int read_target(struct login_change *change, const char *target, struct f
 		return fault_set_cause(
 			fault, CAUSE_NON_ISCSI_TRANSPORT, -EOPNOTSUPP,
 			"%s is not an iSCSI target but a port that the kernel manages", target);
-	if (iscsi_target_fold(target, change->target_name, fault) < 0)
+	if (iscsi_target_normalize(target, change->target_name, fault) < 0)
 		return fault ? fault->code : -EINVAL;
 	snprintf(change->spelling, sizeof(change->spelling), "%s", target);
 	return 0;
@@ -393,11 +393,11 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	list_append(&manager->login_changes, &change->node);
 	change->manager = manager;
 	change->sessions = options && options->sessions > 0 ? options->sessions : 1;
-	change->named = portal_count > 0 && !(options && options->found);
-	change->unlisted = options && options->unlisted && portal_count > 0;
+	change->explicit_portals = portal_count > 0 && !(options && options->discovered);
+	change->allow_undiscovered = options && options->allow_unknown_portals && portal_count > 0;
 	if (options && options->file)
 		snprintf(change->file, sizeof(change->file), "%s", options->file);
-	change->stays = options_credentials_omitted(options);
+	change->omitted_credentials = options_credentials_omitted(options);
 	change->only_store = options && options->persistent_only;
 	change->persistent = options && (options->persistent || options->persistent_only);
 	change->sets_initiator = options && options->initiator;
@@ -419,7 +419,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	if (first_change(manager, change->target_name) == change)
 		code = begin(change, fault);
 	if (code < 0)
-		command_withdraw(change->command);
+		command_cancel_reply(change->command);
 	else
 		take(change);
 	return code;

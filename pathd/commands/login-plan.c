@@ -38,16 +38,16 @@ static void join_or_report_login(struct session *session, bool changed, struct c
 }
 
 /* Returns the entry of the oldest pending command that claims @slot, or NULL. */
-static const struct wanted_session *find_pending_slot(struct manager *manager,
-						      const struct target *target, uint16_t slot)
+static const struct planned_session *find_pending_slot(struct manager *manager,
+						       const struct target *target, uint16_t slot)
 {
 	const struct login_change *change;
 
 	list_for_each(change, &manager->login_changes, node)
 		for (size_t i = 0; i < change->count; i++)
-			if (change->wanted[i].slot == slot &&
+			if (change->planned[i].slot == slot &&
 			    strcmp(change->target_name, target->name) == 0)
-				return &change->wanted[i];
+				return &change->planned[i];
 	return NULL;
 }
 
@@ -78,20 +78,21 @@ uint16_t session_free_slot(struct manager *manager, const struct target *target,
 	return slot;
 }
 
-static struct wanted_session *alloc_entry(struct login_change *change)
+static struct planned_session *alloc_entry(struct login_change *change)
 {
-	struct wanted_session *wanted;
+	struct planned_session *wanted;
 
-	if (change->count == change->room) {
-		const size_t room = change->room ? 2 * change->room : 8;
-		struct wanted_session *grown = reallocarray(change->wanted, room, sizeof(*grown));
+	if (change->count == change->capacity) {
+		const size_t capacity = change->capacity ? 2 * change->capacity : 8;
+		struct planned_session *grown = reallocarray(change->planned, capacity,
+							     sizeof(*grown));
 
 		if (!grown)
 			return NULL;
-		change->wanted = grown;
-		change->room = room;
+		change->planned = grown;
+		change->capacity = capacity;
 	}
-	wanted = &change->wanted[change->count];
+	wanted = &change->planned[change->count];
 	memset(wanted, 0, sizeof(*wanted));
 	return wanted;
 }
@@ -130,7 +131,7 @@ static void amend_record(const struct login_change *change, const struct login_r
 	struct store_options current;
 
 	options_for_session(record->target, &record->address, record->options, &current);
-	options_amend(requested, change->stays, &current.credentials);
+	options_amend(requested, change->omitted_credentials, &current.credentials);
 }
 
 /* Plans a new session. Options in its stored record that the command omits are kept. */
@@ -138,7 +139,7 @@ static int plan_new_session(struct login_change *change, struct target *target,
 			    const struct iscsi_address *address, const char *from,
 			    const struct store_options *options)
 {
-	struct wanted_session *wanted = alloc_entry(change);
+	struct planned_session *wanted = alloc_entry(change);
 	const struct login_record *record;
 
 	if (!wanted)
@@ -147,7 +148,7 @@ static int plan_new_session(struct login_change *change, struct target *target,
 	snprintf(wanted->from, sizeof(wanted->from), "%s", from);
 	wanted->slot = session_free_slot(change->manager, target, address, from);
 	record = login_record_at(target, wanted->slot);
-	wanted->awaited = change->named || (record && record->awaited);
+	wanted->expected = change->explicit_portals || (record && record->expected);
 	if (record) {
 		struct store_options requested;
 
@@ -158,7 +159,7 @@ static int plan_new_session(struct login_change *change, struct target *target,
 			     address);
 		change->modifies_records |= !options_contain(change->manager, &wanted->options,
 							     &requested) ||
-					    wanted->awaited != record->awaited ||
+					    wanted->expected != record->expected ||
 					    strcmp(wanted->from, record->from) != 0;
 		options_change(&wanted->options, &requested);
 		wanted->login_id = record->id;
@@ -179,13 +180,13 @@ static int plan_new_session(struct login_change *change, struct target *target,
 /* Plans to store an existing session in its current state. */
 static int plan_record_update(struct login_change *change, const struct session *session)
 {
-	struct wanted_session *wanted = alloc_entry(change);
+	struct planned_session *wanted = alloc_entry(change);
 
 	if (!wanted)
 		return -ENOMEM;
 	wanted->address = session->identity.address;
 	strcpy(wanted->from, session->identity.from);
-	wanted->awaited = session->nexus.awaited;
+	wanted->expected = session->nexus.expected;
 	memcpy(&wanted->options, session->options, sizeof(wanted->options));
 	wanted->slot = session->identity.slot;
 	wanted->stored = true;
@@ -199,19 +200,20 @@ static int update_existing_session(struct login_change *change, struct session *
 				   const char *from, const struct store_options *options)
 {
 	const bool binds = *from && !*session->identity.from;
-	const bool becomes_awaited = change->named && !session->nexus.awaited;
+	const bool becomes_awaited = change->explicit_portals && !session->nexus.expected;
 	const uint32_t dropped = options_to_reset(change, session->options);
 	struct store_options requested;
 	bool changes;
 	int code;
 
 	resolve_credentials(session->target, &session->identity.address, options, &requested);
-	options_amend(&requested.credentials, change->stays, &session->options->credentials);
+	options_amend(&requested.credentials, change->omitted_credentials,
+		      &session->options->credentials);
 	changes = dropped != 0 || !options_contain(change->manager, session->options, &requested) ||
 		  (binds && session->nexus.number == 0);
 	if (!session->nexus.wanted && !change->only_store)
 		session_cancel_removal(session);
-	session->nexus.awaited |= becomes_awaited;
+	session->nexus.expected |= becomes_awaited;
 	code = binds ? session_set_interface(session, from) : 0;
 	if (code == 0 && changes)
 		code = session_change_options(session, &requested, dropped);
@@ -367,7 +369,7 @@ static int plan_listed_portals(struct login_change *change, struct target *targe
 
 		if (!known)
 			known = find_session_address(target, &change->portals[i]);
-		if (!known && change->unlisted)
+		if (!known && change->allow_undiscovered)
 			known = &change->portals[i];
 		if (!known)
 			return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,

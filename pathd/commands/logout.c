@@ -72,7 +72,7 @@ static int check_logout(struct manager *manager, const struct manager_session_se
 
 static bool will_log_out(const struct nexus *nexus, const struct manager_session_selector *which)
 {
-	return nexus->kind == NEXUS_ISCSI && !nexus->needed && nexus_selected(nexus, which);
+	return nexus->kind == NEXUS_ISCSI && !nexus->logout_exempt && nexus_selected(nexus, which);
 }
 
 /*
@@ -83,7 +83,7 @@ static bool is_missing_from_table(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 
-	return path->map->second_user &&
+	return path->map->outside_user &&
 	       manager->setup.plane_ops->check_disks(manager->plane, path->nexus->id, &path->lun, 1,
 						     NULL) == -EBUSY;
 }
@@ -124,7 +124,7 @@ static int fail_path_in_use(const struct map *map, struct fault *fault)
 {
 	const char *name = map->record->stored.name;
 
-	if (map->looking || map->clients == 0)
+	if (map->refreshing_clients || map->clients == 0)
 		return fault_set_cause(
 			fault, CAUSE_LOGIN_IN_USE, -EBUSY,
 			"the session provides a path to map %s, and pathd has not yet "
@@ -161,7 +161,7 @@ static int check_unscanned_sessions(const struct manager *manager,
 
 static int fail_last_path(const struct map *map, struct fault *fault)
 {
-	if (map->looking || map->clients == 0)
+	if (map->refreshing_clients || map->clients == 0)
 		return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
 				       "map %s would lose its last path, and pathd has not yet "
 				       "determined whether the map is in use",
@@ -179,7 +179,7 @@ static int check_users(struct manager *manager, const struct manager_session_sel
 	struct map *map;
 
 	list_for_each(map, &manager->maps, node)
-		if ((map->clients > 0 || map->looking) && affects_users(map, which))
+		if ((map->clients > 0 || map->refreshing_clients) && affects_users(map, which))
 			return which->keep_used_paths ? fail_path_in_use(map, fault)
 						      : fail_last_path(map, fault);
 	return 0;
@@ -190,7 +190,7 @@ static void clear_needed(struct manager *manager)
 	struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		nexus->needed = false;
+		nexus->logout_exempt = false;
 }
 
 /*
@@ -209,7 +209,8 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 	if (!which->all)
 		return;
 	list_for_each(map, &manager->maps, node) {
-		if (!(ended ? map->published != NULL : map->clients > 0 || map->looking) ||
+		if (!(ended ? map->published != NULL
+			    : map->clients > 0 || map->refreshing_clients) ||
 		    !loses_last_path(map, which))
 			continue;
 		fail_last_path(map, &fault);
@@ -218,7 +219,7 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 
 			if (!will_log_out(nexus, which))
 				continue;
-			nexus->needed = true;
+			nexus->logout_exempt = true;
 			command_part_session(command, nexus->portal, NULL, nexus->id, &fault);
 		}
 	}
@@ -257,9 +258,9 @@ static void free_wait(struct logout_wait *wait)
 
 	/* Maps that were already removed are created again if they still have a path. */
 	list_for_each(map, &wait->manager->maps, node) {
-		if (map->leaving != wait)
+		if (map->logout != wait)
 			continue;
-		map->leaving = NULL;
+		map->logout = NULL;
 		map_unhide(map);
 	}
 	list_remove(&wait->node);
@@ -290,9 +291,9 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 
 	/* A map that has no kernel device cannot be open. */
 	list_for_each(map, &manager->maps, node)
-		if ((!again || map->clients > 0 || map->looking) && *map_device(map, device) &&
-		    affects_users(map, which)) {
-			map->looking = true;
+		if ((!again || map->clients > 0 || map->refreshing_clients) &&
+		    *map_device(map, device) && affects_users(map, which)) {
+			map->refreshing_clients = true;
 			manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
 			any = true;
 		}
@@ -378,7 +379,7 @@ static void mark_skipped_needed(const struct logout_wait *wait, struct command *
 
 		if (!nexus)
 			continue;
-		nexus->needed = true;
+		nexus->logout_exempt = true;
 		command_part_session(command, nexus->portal, NULL, nexus->id,
 				     &wait->skipped[i].why);
 	}
@@ -397,7 +398,7 @@ static bool remove_maps(struct logout_wait *wait)
 	find_needed(wait->manager, &wait->which, false, NULL);
 	list_for_each(map, &wait->manager->maps, node)
 		if (map->published && !map->removing && loses_last_path(map, &wait->which)) {
-			map->leaving = wait;
+			map->logout = wait;
 			map_remove_for_logout(map);
 			any = true;
 		}
@@ -410,7 +411,7 @@ static void continue_logout(struct logout_wait *wait)
 	const struct map *map;
 
 	list_for_each(map, &wait->manager->maps, node)
-		if (map->leaving == wait && map->removing)
+		if (map->logout == wait && map->removing)
 			return;
 	if (wait->refusal.code < 0 && !wait->which.all) {
 		refuse(wait, &wait->refusal);
@@ -424,12 +425,12 @@ static void continue_logout(struct logout_wait *wait)
 
 void logout_on_map(struct map *map, const struct fault *refusal)
 {
-	struct logout_wait *wait = map->leaving;
+	struct logout_wait *wait = map->logout;
 
 	if (!wait)
 		return;
 	if (refusal) {
-		map->leaving = NULL;
+		map->logout = NULL;
 		wait->refusal = *refusal;
 	}
 	continue_logout(wait);
@@ -513,7 +514,7 @@ static int check_name(struct manager *manager, const char *name, struct fault *f
 	char folded[ISCSI_NAME_SIZE];
 	const char *near;
 
-	if (iscsi_target_fold(name, folded, fault) < 0)
+	if (iscsi_target_normalize(name, folded, fault) < 0)
 		return fault->code;
 	if (target_find(manager, folded) || isids_has_target(manager->isids, folded))
 		return 0;
@@ -585,7 +586,7 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 			  check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
 		code = wait_for_users(manager, which, command, fault);
 		if (code < 0)
-			command_drop(command);
+			command_discard(command);
 		return code;
 	}
 	if (!force)

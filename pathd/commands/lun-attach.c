@@ -29,10 +29,10 @@ struct lun_attach_op {
 	struct list node; /* in manager->lun_attaches */
 	struct manager *manager;
 	struct command *command;
-	struct lun_locations places;
+	struct lun_locations locations;
 	enum attach_stage stage;
 	bool was_detached;     /* it was not attached before, so detach it on failure */
-	uint64_t number;       /* manager->inquiries: only later WWID checks count */
+	uint64_t number;       /* manager->wwid_check_seq: only later WWID checks count */
 	uint32_t paths_wanted; /* 0: one for each logged-in session */
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
@@ -52,7 +52,7 @@ static void free_attach(struct lun_attach_op *attach)
 {
 	list_remove(&attach->node);
 	sd_event_source_disable_unref(attach->timer);
-	lun_locations_clear(&attach->places);
+	lun_locations_clear(&attach->locations);
 	free(attach);
 }
 
@@ -69,18 +69,18 @@ static void fail(struct lun_attach_op *attach, const struct fault *fault)
 	free_attach(attach);
 }
 
-bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *places)
+bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *locations)
 {
 	const struct lun_attach_op *attach;
 
 	list_for_each(attach, &manager->lun_attaches, node)
 		if (attach->stage == ATTACH_STORING &&
-		    lun_locations_overlap(&attach->places, places))
+		    lun_locations_overlap(&attach->locations, locations))
 			return true;
 	return false;
 }
 
-void lun_attach_cancel(struct manager *manager, const struct lun_locations *places, bool begun)
+void lun_attach_cancel(struct manager *manager, const struct lun_locations *locations, bool begun)
 {
 	const struct fault fault = { .code = -ECANCELED, .text = "the LUN is being detached" };
 	const enum attach_stage stage = begun ? ATTACH_PROBING : ATTACH_WAITING;
@@ -88,7 +88,7 @@ void lun_attach_cancel(struct manager *manager, const struct lun_locations *plac
 	struct lun_attach_op *after;
 
 	list_for_each_safe(attach, after, &manager->lun_attaches, node)
-		if (attach->stage == stage && lun_locations_overlap(&attach->places, places))
+		if (attach->stage == stage && lun_locations_overlap(&attach->locations, locations))
 			fail(attach, &fault);
 }
 
@@ -97,7 +97,7 @@ void lun_attach_cancel(struct manager *manager, const struct lun_locations *plac
 /* An existing path may reach a different logical unit by now, so require a new WWID check. */
 static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *path)
 {
-	if (path->inquiries >= attach->number)
+	if (path->wwid_check_seq >= attach->number)
 		return true;
 	path_check_now(path);
 	return false;
@@ -132,8 +132,8 @@ static struct progress get_progress(const struct lun_attach_op *attach)
 	struct nexus *nexus;
 
 	list_for_each(nexus, &attach->manager->nexuses, node)
-		for (size_t i = 0; i < attach->places.count; i++)
-			count_location(attach, &attach->places.places[i], nexus, &progress);
+		for (size_t i = 0; i < attach->locations.count; i++)
+			count_location(attach, &attach->locations.locations[i], nexus, &progress);
 	return progress;
 }
 
@@ -144,8 +144,8 @@ static void probe_missing_paths(struct lun_attach_op *attach)
 
 	attach->reprobe_ms = manager_now_ms(attach->manager) + REPROBE_MS;
 	list_for_each(nexus, &attach->manager->nexuses, node)
-		for (size_t i = 0; i < attach->places.count; i++) {
-			const struct store_lun *location = &attach->places.places[i];
+		for (size_t i = 0; i < attach->locations.count; i++) {
+			const struct store_lun *location = &attach->locations.locations[i];
 			struct path *path;
 
 			if (nexus->number == 0 || !lun_location_is_on(location, nexus))
@@ -177,7 +177,7 @@ static bool hand_over(const struct lun_attach_op *attach, bool was_detached)
 
 	list_for_each(other, &attach->manager->lun_attaches, node) {
 		if (other == attach || other->stage == ATTACH_WAITING ||
-		    !lun_locations_overlap(&other->places, &attach->places))
+		    !lun_locations_overlap(&other->locations, &attach->locations))
 			continue;
 		other->was_detached = was_detached;
 		any = true;
@@ -212,7 +212,7 @@ static bool has_no_logical_unit(const struct path *path)
 static void explain_timeout(const struct lun_attach_op *attach, const struct progress *progress,
 			    struct fault *fault)
 {
-	const struct store_lun *location = &attach->places.places[0];
+	const struct store_lun *location = &attach->locations.locations[0];
 	const struct map *map = progress->map;
 
 	if (progress->sessions == 0)
@@ -230,7 +230,7 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 	else if (!map)
 		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s has no map: %s", location->lun,
 			  location->target_name, progress->path->last_event);
-	else if (!map_can_be_opened(map) && !map->load_error[0] && map_usable(map, NULL) > 0)
+	else if (!map_can_be_opened(map) && !map->load_error[0] && map_count_usable(map, NULL) > 0)
 		fault_set_cause(fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
 				"the device of map %s is not ready yet", map->record->stored.name);
 	else if (!map_can_be_opened(map))
@@ -248,8 +248,8 @@ static void fail_on_timeout(struct lun_attach_op *attach, const struct progress 
 
 	explain_timeout(attach, progress, &fault);
 	if (attach->was_detached && !hand_over(attach, true) &&
-	    !lun_is_detaching(attach->manager, &attach->places))
-		lun_detach_in_background(attach->manager, &attach->places);
+	    !lun_is_detaching(attach->manager, &attach->locations))
+		lun_detach_in_background(attach->manager, &attach->locations);
 	fail(attach, &fault);
 }
 
@@ -259,7 +259,7 @@ static void fail_on_timeout(struct lun_attach_op *attach, const struct progress 
  */
 static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path)
 {
-	const struct store_lun *location = lun_location_of(&attach->places, path);
+	const struct store_lun *location = lun_location_of(&attach->locations, path);
 	struct fault fault = { 0 };
 
 	hand_over(attach, false);
@@ -305,8 +305,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		return;
 	}
 	attach->stage = ATTACH_PROBING;
-	for (size_t i = 0; i < attach->places.count; i++)
-		lun_record_set(attach->manager, &attach->places.places[i], true);
+	for (size_t i = 0; i < attach->locations.count; i++)
+		lun_record_set(attach->manager, &attach->locations.locations[i], true);
 	map_settle_begin(attach->manager); /* publish one table with all paths */
 	probe_missing_paths(attach);
 	timer_set(attach->timer, manager_now_ms(attach->manager));
@@ -319,7 +319,7 @@ static bool is_detached(struct manager *manager, const struct store_lun *locatio
 	const struct nexus *nexus;
 
 	if (record)
-		return !record->stored.wanted;
+		return !record->stored.attached;
 	list_for_each(nexus, &manager->nexuses, node)
 		if (lun_location_is_on(location, nexus) && nexus->manual_scan)
 			return true;
@@ -328,16 +328,16 @@ static bool is_detached(struct manager *manager, const struct store_lun *locatio
 
 static int store(struct lun_attach_op *attach, struct fault *fault)
 {
-	const size_t count = attach->places.count;
+	const size_t count = attach->locations.count;
 	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
 
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < count; i++) {
-		struct store_lun *location = &attach->places.places[i];
+		struct store_lun *location = &attach->locations.locations[i];
 
 		attach->was_detached |= is_detached(attach->manager, location);
-		location->wanted = true;
+		location->attached = true;
 		changes[i] = (struct store_change){ .kind = STORE_PUT_LUN };
 		changes[i].lun = *location;
 	}
@@ -350,7 +350,7 @@ static int try_start(struct lun_attach_op *attach, struct fault *fault)
 {
 	const uint64_t now_ms = manager_now_ms(attach->manager);
 
-	if (!lun_is_detaching(attach->manager, &attach->places))
+	if (!lun_is_detaching(attach->manager, &attach->locations))
 		return store(attach, fault);
 	if (now_ms >= attach->deadline_ms)
 		return fault_set(fault, -EALREADY, "the LUN is still being detached");
@@ -370,33 +370,33 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-static int check_sessions(const struct manager *manager, const struct lun_locations *places,
+static int check_sessions(const struct manager *manager, const struct lun_locations *locations,
 			  struct fault *fault)
 {
 	const struct nexus *nexus;
 
-	if (places->count == 0)
+	if (locations->count == 0)
 		return fault_set_cause(
 			fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
 			"no known iSCSI target presents this logical unit; specify the "
 			"target and LUN");
 	list_for_each(nexus, &manager->nexuses, node)
-		for (size_t i = 0; i < places->count; i++)
-			if (lun_location_is_on(&places->places[i], nexus))
+		for (size_t i = 0; i < locations->count; i++)
+			if (lun_location_is_on(&locations->locations[i], nexus))
 				return 0;
 	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN, "not logged in to %.150s",
-			       places->places[0].target_name);
+			       locations->locations[0].target_name);
 }
 
 int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, uint32_t paths,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	cleanup(lun_locations_clear) struct lun_locations locations = { 0 };
 	struct lun_attach_op *attach;
-	int code = lun_locations_find(manager, lun, &places, fault);
+	int code = lun_locations_find(manager, lun, &locations, fault);
 
 	if (code == 0)
-		code = check_sessions(manager, &places, fault);
+		code = check_sessions(manager, &locations, fault);
 	if (code < 0)
 		return code;
 	attach = calloc(1, sizeof(*attach));
@@ -407,17 +407,17 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 	}
 	list_append(&manager->lun_attaches, &attach->node);
 	attach->manager = manager;
-	attach->number = ++manager->inquiries;
+	attach->number = ++manager->wwid_check_seq;
 	attach->paths_wanted = paths;
 	attach->begun_ms = manager_now_ms(manager);
 	attach->deadline_ms = attach->begun_ms + within_ms;
-	attach->places = places;
-	places = (struct lun_locations){ 0 };
+	attach->locations = locations;
+	locations = (struct lun_locations){ 0 };
 	code = command_new(manager, reply, &attach->command, fault);
 	if (code == 0)
 		code = try_start(attach, fault);
 	if (code < 0) {
-		command_drop(attach->command);
+		command_discard(attach->command);
 		free_attach(attach);
 	}
 	return code;

@@ -42,8 +42,8 @@ struct lun_detach_op {
 	char name[PLANE_NAME_MAX];  /* the map's name, or "LUN n of TARGET" */
 	uint32_t map_id;            /* 0: the LUN has no map */
 	char wwid[STORE_WWID_SIZE]; /* of the map that the command named, or "" */
-	struct lun_locations places;
-	struct lun_removal end;
+	struct lun_locations locations;
+	struct lun_removal removal;
 	bool force;
 	enum detach_stage stage;
 	bool removing;    /* the map's removal is pending in the data plane */
@@ -65,8 +65,8 @@ static void free_detach(struct lun_detach_op *detach)
 	lun_flush_stop(&detach->flush);
 	list_remove(&detach->node);
 	sd_event_source_disable_unref(detach->timer);
-	lun_locations_clear(&detach->places);
-	lun_removal_clear(&detach->end);
+	lun_locations_clear(&detach->locations);
+	lun_removal_clear(&detach->removal);
 	free(detach);
 }
 
@@ -104,7 +104,7 @@ static void propagate_unflushed(const struct lun_detach_op *detach)
 
 	list_for_each(other, &detach->manager->lun_detaches, node)
 		if (other->stage == DETACH_WAITING &&
-		    lun_locations_overlap(&other->places, &detach->places))
+		    lun_locations_overlap(&other->locations, &detach->locations))
 			other->flush.has_cache = true;
 }
 
@@ -114,8 +114,8 @@ static void propagate_unflushed(const struct lun_detach_op *detach)
  */
 static void remember_unflushed(const struct lun_detach_op *detach, bool unreported)
 {
-	for (size_t i = 0; i < detach->places.count; i++) {
-		const struct store_lun *location = &detach->places.places[i];
+	for (size_t i = 0; i < detach->locations.count; i++) {
+		const struct store_lun *location = &detach->locations.locations[i];
 		struct lun_record *record = lun_record_find(detach->manager, location->target_name,
 							    location->lun);
 
@@ -124,10 +124,10 @@ static void remember_unflushed(const struct lun_detach_op *detach, bool unreport
 	}
 }
 
-static bool was_left_unflushed(struct manager *manager, const struct lun_locations *places)
+static bool was_left_unflushed(struct manager *manager, const struct lun_locations *locations)
 {
-	for (size_t i = 0; i < places->count; i++) {
-		const struct store_lun *location = &places->places[i];
+	for (size_t i = 0; i < locations->count; i++) {
+		const struct store_lun *location = &locations->locations[i];
 		const struct lun_record *record = lun_record_find(manager, location->target_name,
 								  location->lun);
 
@@ -142,7 +142,7 @@ static void finish(struct lun_detach_op *detach, const struct fault *fault)
 {
 	struct manager *manager = detach->manager;
 	struct map *map = detach->stage != DETACH_WAITING ? map_of(detach) : NULL;
-	const char *unflushed = detach->flush.unflushed;
+	const char *unflushed = detach->flush.error;
 	const bool ended = detach->stage == DETACH_DELETING;
 
 	if (map)
@@ -183,8 +183,9 @@ static bool is_late(const struct lun_detach_op *detach)
 
 static void await_disks(struct lun_detach_op *detach)
 {
-	const struct pending_disk *disk = lun_removal_pending_disk(&detach->end, detach->manager);
-	const char *unflushed = detach->flush.unflushed;
+	const struct pending_disk *disk = lun_removal_pending_disk(&detach->removal,
+								   detach->manager);
+	const char *unflushed = detach->flush.error;
 	struct fault fault = { 0 };
 
 	if (disk && !is_late(detach)) {
@@ -203,10 +204,10 @@ static void remove_paths(struct lun_detach_op *detach)
 {
 	const struct map *map = map_of(detach);
 
-	if (map && map->record->reservation.intent == DSM_RESERVATION_IN)
+	if (map && map->record->reservation.intent == DSM_RESERVATION_REGISTERED)
 		detach->key = map->record->reservation.key;
 	detach->stage = DETACH_DELETING;
-	lun_removal_start(&detach->end, detach->manager, &detach->places, map);
+	lun_removal_start(&detach->removal, detach->manager, &detach->locations, map);
 }
 
 bool lun_detach_blocks_map(const struct path *path)
@@ -214,7 +215,7 @@ bool lun_detach_blocks_map(const struct path *path)
 	const struct lun_detach_op *detach;
 
 	list_for_each(detach, &path->nexus->manager->lun_detaches, node) {
-		const struct store_lun *location = lun_location_of(&detach->places, path);
+		const struct store_lun *location = lun_location_of(&detach->locations, path);
 
 		if (location && detach->stage >= DETACH_FLUSHING && !map_of(detach) &&
 		    !lun_location_is_reused(location, path))
@@ -287,8 +288,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		finish(detach, fault);
 		return;
 	}
-	for (size_t i = 0; i < detach->places.count; i++) {
-		const struct store_lun *location = &detach->places.places[i];
+	for (size_t i = 0; i < detach->locations.count; i++) {
+		const struct store_lun *location = &detach->locations.locations[i];
 		struct lun_record *record = lun_record_find(manager, location->target_name,
 							    location->lun);
 
@@ -328,17 +329,17 @@ static void fill_wwid(struct manager *manager, struct store_lun *location)
 
 static void store(struct lun_detach_op *detach)
 {
-	const size_t count = detach->places.count;
+	const size_t count = detach->locations.count;
 	cleanup(freep) struct store_change *changes = calloc(count + 1, sizeof(*changes));
 	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
 
 	for (size_t i = 0; changes && i < count; i++) {
-		fill_wwid(detach->manager, &detach->places.places[i]);
-		detach->places.places[i].wanted = false;
-		changes[i].kind = needs_record(detach->manager, &detach->places.places[i])
+		fill_wwid(detach->manager, &detach->locations.locations[i]);
+		detach->locations.locations[i].attached = false;
+		changes[i].kind = needs_record(detach->manager, &detach->locations.locations[i])
 					  ? STORE_PUT_LUN
 					  : STORE_REMOVE_LUN;
-		changes[i].lun = detach->places.places[i];
+		changes[i].lun = detach->locations.locations[i];
 	}
 	if (!changes ||
 	    manager_store(detach->manager, changes, count, on_stored, detach, &fault) < 0)
@@ -364,7 +365,7 @@ static void flush(struct lun_detach_op *detach)
 	detach->flush.manager = detach->manager;
 	detach->flush.map_id = detach->map_id;
 	detach->flush.deadline_ms = detach->deadline_ms;
-	detach->flush.tried = on_flush_tried;
+	detach->flush.attempt_done = on_flush_tried;
 	lun_flush_try(&detach->flush);
 }
 
@@ -435,7 +436,7 @@ static void on_removed(void *owner, const struct fault *fault)
 		return;
 	}
 	reported_error = *fault;
-	if (map && map_usable(map, NULL) == 0)
+	if (map && map_count_usable(map, NULL) == 0)
 		snprintf(reported_error.text + strlen(reported_error.text),
 			 sizeof(reported_error.text) - strlen(reported_error.text),
 			 "; the map has no usable path, so recent writes were not flushed");
@@ -456,18 +457,19 @@ static int remove_map(struct lun_detach_op *detach, const struct map *map, struc
 }
 
 /* Returns the map of any path at these locations, ignoring LUN numbers that were reused. */
-static struct map *find_map(struct manager *manager, const struct lun_locations *places)
+static struct map *find_map(struct manager *manager, const struct lun_locations *locations)
 {
 	struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		for (size_t i = 0; i < places->count; i++) {
-			const struct path *path = lun_location_is_on(&places->places[i], nexus)
-							  ? lun_location_path(&places->places[i],
-									      nexus)
-							  : NULL;
+		for (size_t i = 0; i < locations->count; i++) {
+			const struct path *path =
+				lun_location_is_on(&locations->locations[i], nexus)
+					? lun_location_path(&locations->locations[i], nexus)
+					: NULL;
 
-			if (path && path->map && !lun_location_is_reused(&places->places[i], path))
+			if (path && path->map &&
+			    !lun_location_is_reused(&locations->locations[i], path))
 				return path->map;
 		}
 	return NULL;
@@ -479,7 +481,7 @@ static void retry_removal(struct lun_detach_op *detach)
 	struct fault fault = { 0 };
 
 	if (!map) { /* it was freed, and may have been recreated */
-		map = find_map(detach->manager, &detach->places);
+		map = find_map(detach->manager, &detach->locations);
 		detach->map_id = map ? map->id : 0;
 	}
 	if (map)
@@ -490,12 +492,12 @@ static void retry_removal(struct lun_detach_op *detach)
 		finish(detach, &fault);
 }
 
-bool lun_is_detaching(const struct manager *manager, const struct lun_locations *places)
+bool lun_is_detaching(const struct manager *manager, const struct lun_locations *locations)
 {
 	const struct lun_detach_op *detach;
 
 	list_for_each(detach, &manager->lun_detaches, node)
-		if (lun_locations_overlap(&detach->places, places))
+		if (lun_locations_overlap(&detach->locations, locations))
 			return true;
 	return false;
 }
@@ -503,12 +505,12 @@ bool lun_is_detaching(const struct manager *manager, const struct lun_locations 
 const char *manager_lun_map(struct manager *manager, const struct manager_lun *lun,
 			    struct fault *fault)
 {
-	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	cleanup(lun_locations_clear) struct lun_locations locations = { 0 };
 	const struct map *map;
 
-	if (lun_locations_find(manager, lun, &places, fault) < 0)
+	if (lun_locations_find(manager, lun, &locations, fault) < 0)
 		return NULL;
-	map = find_map(manager, &places);
+	map = find_map(manager, &locations);
 	if (!map)
 		fault_set(fault, -ENOENT, "the LUN has no map");
 	return map ? map->record->stored.wwid : NULL;
@@ -521,7 +523,7 @@ static int add_map(struct lun_detach_op *detach, struct map *map, struct fault *
 
 	detach->map_id = map->id;
 	snprintf(detach->name, sizeof(detach->name), "%s", map->record->stored.name);
-	return lun_locations_find(detach->manager, &whole, &detach->places, fault);
+	return lun_locations_find(detach->manager, &whole, &detach->locations, fault);
 }
 
 /* ---- starting ---- */
@@ -531,7 +533,7 @@ static bool is_attached(struct manager *manager, const struct store_lun *locatio
 	const struct lun_record *record = lun_record_find(manager, location->target_name,
 							  location->lun);
 
-	return record ? record->stored.wanted : !all_scan_manually(manager, location);
+	return record ? record->stored.attached : !all_scan_manually(manager, location);
 }
 
 /*
@@ -539,23 +541,23 @@ static bool is_attached(struct manager *manager, const struct store_lun *locatio
  * @named, the map that the command named (or NULL): only paths reveal the number of a LUN that has
  * no record.
  */
-static bool may_reach_lun(const struct nexus *nexus, const struct lun_locations *places,
+static bool may_reach_lun(const struct nexus *nexus, const struct lun_locations *locations,
 			  const struct map_record *named)
 {
-	if (places->count == 0)
+	if (locations->count == 0)
 		return named && nexus->kind == NEXUS_ISCSI && !nexus->manual_scan &&
 		       map_record_has_target(named, nexus->target);
-	for (size_t i = 0; i < places->count; i++)
-		if (lun_location_is_on(&places->places[i], nexus) &&
-		    is_attached(nexus->manager, &places->places[i]))
+	for (size_t i = 0; i < locations->count; i++)
+		if (lun_location_is_on(&locations->locations[i], nexus) &&
+		    is_attached(nexus->manager, &locations->locations[i]))
 			return true;
 	return false;
 }
 
-static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *places)
+static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *locations)
 {
-	for (size_t i = 0; i < places->count; i++) {
-		const struct store_lun *location = &places->places[i];
+	for (size_t i = 0; i < locations->count; i++) {
+		const struct store_lun *location = &locations->locations[i];
 		const struct path *path = lun_location_is_on(location, nexus)
 						  ? lun_location_path(location, nexus)
 						  : NULL;
@@ -570,7 +572,7 @@ static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *pl
  * Returns whether no session has reported on the LUN yet, as after a start. The LUN then has no
  * map, but may exist and have writes in its cache.
  */
-static bool is_presence_unknown(struct manager *manager, const struct lun_locations *places,
+static bool is_presence_unknown(struct manager *manager, const struct lun_locations *locations,
 				const char *wwid)
 {
 	const struct map_record *named = wwid[0] ? lun_find_map_record(manager, wwid) : NULL;
@@ -578,9 +580,9 @@ static bool is_presence_unknown(struct manager *manager, const struct lun_locati
 	bool any = false;
 
 	list_for_each(nexus, &manager->nexuses, node) {
-		if (!nexus->wanted || !may_reach_lun(nexus, places, named))
+		if (!nexus->wanted || !may_reach_lun(nexus, locations, named))
 			continue;
-		if (has_reported_lun(nexus, places))
+		if (has_reported_lun(nexus, locations))
 			return false;
 		any = true;
 	}
@@ -597,19 +599,19 @@ static bool is_logged_out(const struct manager *manager, const struct map_record
 		if (nexus->wanted && map_record_has_target(named, nexus->target))
 			return false;
 	for (size_t i = 0; i < named->target_count; i++)
-		if (iscsi_target_fold(named->targets[i].target_name, name, NULL) == 0)
+		if (iscsi_target_normalize(named->targets[i].target_name, name, NULL) == 0)
 			return true;
 	return false;
 }
 
 /* Returns whether a detach would change anything: the LUN is attached, or has a path or a disk. */
-static bool needs_detach(struct manager *manager, const struct lun_locations *places)
+static bool needs_detach(struct manager *manager, const struct lun_locations *locations)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	struct nexus *nexus;
 
-	for (size_t i = 0; i < places->count; i++) {
-		const struct store_lun *location = &places->places[i];
+	for (size_t i = 0; i < locations->count; i++) {
+		const struct store_lun *location = &locations->locations[i];
 
 		if (is_attached(manager, location))
 			return true;
@@ -624,8 +626,8 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *pl
 	return false;
 }
 
-/* Takes ownership of @places on success. */
-static struct lun_detach_op *new_detach(struct manager *manager, struct lun_locations *places,
+/* Takes ownership of @locations on success. */
+static struct lun_detach_op *new_detach(struct manager *manager, struct lun_locations *locations,
 					uint32_t within_ms, struct fault *fault)
 {
 	struct lun_detach_op *detach = calloc(1, sizeof(*detach));
@@ -640,11 +642,12 @@ static struct lun_detach_op *new_detach(struct manager *manager, struct lun_loca
 	detach->manager = manager;
 	detach->begun_ms = manager_now_ms(manager);
 	detach->deadline_ms = detach->begun_ms + within_ms;
-	detach->places = *places;
-	*places = (struct lun_locations){ 0 };
-	if (detach->places.count > 0)
+	detach->locations = *locations;
+	*locations = (struct lun_locations){ 0 };
+	if (detach->locations.count > 0)
 		snprintf(detach->name, sizeof(detach->name), "LUN %u of %.100s",
-			 detach->places.places[0].lun, detach->places.places[0].target_name);
+			 detach->locations.locations[0].lun,
+			 detach->locations.locations[0].target_name);
 	return detach;
 }
 
@@ -655,10 +658,10 @@ static bool is_first_in_queue(const struct lun_detach_op *detach)
 	list_for_each(other, &detach->manager->lun_detaches, node) {
 		if (other == detach)
 			break;
-		if (lun_locations_overlap(&other->places, &detach->places))
+		if (lun_locations_overlap(&other->locations, &detach->locations))
 			return false;
 	}
-	return !lun_attach_is_storing(detach->manager, &detach->places);
+	return !lun_attach_is_storing(detach->manager, &detach->locations);
 }
 
 /* A pre-existing map cannot be removed before it is adopted, and it may be in use. */
@@ -666,7 +669,7 @@ static bool awaits_map(const struct lun_detach_op *detach)
 {
 	return (!detach->force || detach->manager->adoption.running) &&
 	       (map_awaits_adoption(detach->manager, detach->wwid) ||
-		lun_locations_await_adoption(detach->manager, &detach->places));
+		lun_locations_await_adoption(detach->manager, &detach->locations));
 }
 
 static int wait_or_fail(struct lun_detach_op *detach, int code, const char *why,
@@ -722,16 +725,16 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	if (!map && detach->wwid[0])
 		map = map_find(manager, detach->wwid);
 	if (!map)
-		map = find_map(manager, &detach->places);
+		map = find_map(manager, &detach->locations);
 	if (detach->busy_ms == 0)
 		detach->busy_ms = busy_until_ms(detach);
 	if (!detach->force &&
-	    lun_removal_check(manager, &detach->places, map, detach->begun_ms, &why) < 0)
+	    lun_removal_check(manager, &detach->locations, map, detach->begun_ms, &why) < 0)
 		return wait_for_disks(detach, map, &why, fault);
-	lun_attach_cancel(manager, &detach->places, true);
+	lun_attach_cancel(manager, &detach->locations, true);
 	if (!map && detach->command &&
-	    is_presence_unknown(manager, &detach->places, detach->wwid)) {
-		if (!is_late(detach) || detach->places.count == 0)
+	    is_presence_unknown(manager, &detach->locations, detach->wwid)) {
+		if (!is_late(detach) || detach->locations.count == 0)
 			return wait_or_fail(
 				detach, -ETIMEDOUT,
 				"cannot determine the LUN because no session to its target "
@@ -741,7 +744,7 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	}
 	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
 	if (!map) {
-		detach->flush.has_cache |= was_left_unflushed(manager, &detach->places);
+		detach->flush.has_cache |= was_left_unflushed(manager, &detach->locations);
 		poll_later(detach);
 		return 0;
 	}
@@ -752,10 +755,10 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	return code;
 }
 
-void lun_detach_in_background(struct manager *manager, struct lun_locations *places)
+void lun_detach_in_background(struct manager *manager, struct lun_locations *locations)
 {
 	struct fault fault = { 0 };
-	struct lun_detach_op *detach = new_detach(manager, places, LUN_POLL_MIN_MS, &fault);
+	struct lun_detach_op *detach = new_detach(manager, locations, LUN_POLL_MIN_MS, &fault);
 
 	if (detach && try_start(detach, &fault) < 0)
 		free_detach(detach);
@@ -767,39 +770,40 @@ void lun_detach_in_background(struct manager *manager, struct lun_locations *pla
 int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	cleanup(lun_locations_clear) struct lun_locations locations = { 0 };
 	const struct map_record *named = lun->map ? lun_find_map_record(manager, lun->map) : NULL;
 	const char *wwid = named ? named->stored.wwid : "";
 	struct lun_detach_op *detach;
 	struct map *map;
-	int code = lun_locations_find(manager, lun, &places, fault);
+	int code = lun_locations_find(manager, lun, &locations, fault);
 
 	if (code < 0)
 		return code;
 	/* A mistyped target name must not be reported as a successful detach. */
-	if (!lun->map && !lun_location_is_known(manager, &places.places[0]))
+	if (!lun->map && !lun_location_is_known(manager, &locations.locations[0]))
 		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN,
 				       "not logged in to %.150s, and none of its LUNs is known",
-				       places.places[0].target_name);
-	map = lun->map ? map_find(manager, lun->map) : find_map(manager, &places);
+				       locations.locations[0].target_name);
+	map = lun->map ? map_find(manager, lun->map) : find_map(manager, &locations);
 	/*
 	 * Without a LUN number no record can be stored, and the next login would bring the LUN
 	 * back.
 	 */
-	if (!map && named && places.count == 0 && is_logged_out(manager, named) &&
+	if (!map && named && locations.count == 0 && is_logged_out(manager, named) &&
 	    !map_awaits_adoption(manager, wwid))
 		return fault_set_cause(
 			fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN,
 			"cannot determine the LUN of %s: not logged in to its target; "
 			"specify the target and LUN",
 			named->stored.name);
-	lun_attach_cancel(manager, &places, false);
-	if (!map && !needs_detach(manager, &places) && !lun_is_detaching(manager, &places) &&
-	    !lun_attach_is_storing(manager, &places) && !map_awaits_adoption(manager, wwid) &&
-	    !is_presence_unknown(manager, &places, wwid) && !was_left_unflushed(manager, &places))
+	lun_attach_cancel(manager, &locations, false);
+	if (!map && !needs_detach(manager, &locations) && !lun_is_detaching(manager, &locations) &&
+	    !lun_attach_is_storing(manager, &locations) && !map_awaits_adoption(manager, wwid) &&
+	    !is_presence_unknown(manager, &locations, wwid) &&
+	    !was_left_unflushed(manager, &locations))
 		return command_reply_unchanged(manager, reply, lun->map ? lun->map : lun->target,
 					       "the LUN is already detached", fault);
-	detach = new_detach(manager, &places, within_ms, fault);
+	detach = new_detach(manager, &locations, within_ms, fault);
 	if (!detach)
 		return fault->code;
 	detach->force = force;
@@ -809,7 +813,7 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, b
 	if (code == 0)
 		code = try_start(detach, fault);
 	if (code < 0) {
-		command_drop(detach->command);
+		command_discard(detach->command);
 		free_detach(detach);
 	}
 	return code;

@@ -110,10 +110,10 @@ static void apply(struct map_change *change)
 	map->renamed |= renamed;
 	if (map->renamed)
 		command_await_map(change->command, map->id);
-	refusal_rename(map->refusal, "map", record->stored.name);
-	refusal_rename(map->second_user, "map", record->stored.name);
-	refusal_rename(map->full, "map", record->stored.name);
-	refusal_rename(map->unprotected, "map", record->stored.name);
+	problem_rename(map->problem, "map", record->stored.name);
+	problem_rename(map->outside_user, "map", record->stored.name);
+	problem_rename(map->client_limit, "map", record->stored.name);
+	problem_rename(map->unprotected, "map", record->stored.name);
 	map_alerts_rename(map);
 	port_switch_rename(map);
 	if (change->with_paths)
@@ -158,7 +158,7 @@ static int store(struct map_change *change, const struct manager_reply *reply, s
 		return code;
 	code = manager_store(change->manager, changes, count, on_stored, change, fault);
 	if (code < 0)
-		command_drop(change->command);
+		command_discard(change->command);
 	else
 		change->record->changing = true;
 	return code;
@@ -254,7 +254,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	 * may be a typo, and the new name may belong to a different LUN.
 	 */
 	if (named && strcmp(named->record->stored.name, name) == 0 &&
-	    removed_before(manager, "name", old_name(map, named->record, old)))
+	    was_removed_earlier(manager, "name", old_name(map, named->record, old)))
 		return command_reply_unchanged(manager, reply, name, "already renamed", fault);
 	found = find(manager, map, fault);
 	if (!found)
@@ -291,13 +291,13 @@ void map_on_removed(struct map *map)
 	if (!map->removing)
 		return;
 	map->removing = false;
-	map->kept = false;
+	map->remove_failed = false;
 	map->clients = 0;
-	map->looking = false;
+	map->refreshing_clients = false;
 	map->no_queueing = false;
-	refusal_clear(&map->second_user);
+	problem_clear(&map->outside_user);
 	free(take(map->published));
-	if (map->hidden && !map->leaving)
+	if (map->hidden && !map->logout)
 		map_note(map, "removed by the administrator");
 	command_release(take(map->removal));
 	if (map_record_excluded(map->record))
@@ -311,7 +311,7 @@ void map_on_remove_failed(struct map *map, struct fault *fault)
 		return;
 	map->removing = false;
 	map->hidden = false;
-	map->kept = true;
+	map->remove_failed = true;
 	fault_prefix(fault, "cannot remove map %s", map->record->stored.name);
 	map_note(map, fault->text);
 	if (map->removal)
@@ -612,7 +612,7 @@ int manager_map_set(struct manager *manager, const char *map,
 
 static void on_table_loaded(struct map *map)
 {
-	map->refused = false;
+	map->rejected = false;
 	map->load_error[0] = '\0';
 	map_touch(map);
 }
@@ -625,7 +625,7 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 		on_table_loaded(map);
 		return;
 	}
-	map->refused = can_refuse(map->manager) && !*map_device(map, device);
+	map->rejected = can_refuse(map->manager) && !*map_device(map, device);
 	map_touch(map);
 	map_note(map, fault->text);
 	if (strncmp(map->load_error, fault->text, sizeof(map->load_error) - 1) == 0)
@@ -650,22 +650,22 @@ void map_on_outside_user(struct map *map, const struct fault *fault)
 	char why[FAULT_TEXT_MAX];
 
 	if (fault->code == 0) {
-		refusal_clear(&map->second_user);
+		problem_clear(&map->outside_user);
 		events_emit(map->manager->events, &subject,
 			    "the LUN is no longer in use outside the map");
 		return;
 	}
-	if (map->config->allow_second_user) { /* map_on_load_error() emits the event */
+	if (map->config->allow_direct_use) { /* map_on_load_error() emits the event */
 		snprintf(why, sizeof(why), "one path is unavailable for failover: %.200s",
 			 fault->text);
-		refusal_set(map->manager, &map->second_user, EVENT_MAP_LOAD_FAILED, "map", name,
+		problem_set(map->manager, &map->outside_user, EVENT_MAP_LOAD_FAILED, "map", name,
 			    why, "pathd adds the path when its disk is no longer in use");
 		return;
 	}
 	snprintf(why, sizeof(why),
 		 "the LUN is also in use outside the map, which can corrupt data: %.200s",
 		 fault->text);
-	refusal_set(map->manager, &map->second_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why,
+	problem_set(map->manager, &map->outside_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why,
 		    hint);
 	events_report(map->manager->events, EVENT_LUN_USED_OUTSIDE_MAP, &subject, "%s; %s", why,
 		      hint);

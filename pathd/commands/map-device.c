@@ -14,7 +14,8 @@ bool map_can_be_opened(const struct map *map)
 {
 	const struct plane_ops *ops = map->manager->setup.plane_ops;
 
-	return map->published && !map->hidden && !map->refused && map_usable(map, NULL) > 0 &&
+	return map->published && !map->hidden && !map->rejected &&
+	       map_count_usable(map, NULL) > 0 &&
 	       (!ops->map_ready || ops->map_ready(map->manager->plane, map->id));
 }
 
@@ -31,7 +32,7 @@ void map_await_device(struct map *map)
 /* A map that has no path, is blocked or failed to load will not get a device soon. */
 static bool expects_device(const struct map *map)
 {
-	return !map->refused && !map->published->blocked && map_usable(map, NULL) > 0;
+	return !map->rejected && !map->published->blocked && map_count_usable(map, NULL) > 0;
 }
 
 const struct map *map_without_device(struct manager *manager,

@@ -69,7 +69,7 @@ static const char *find_purge_blocker(const struct manager *manager,
 				      const struct map_record *record)
 {
 	switch (record->reservation.intent) {
-	case DSM_RESERVATION_IN:
+	case DSM_RESERVATION_REGISTERED:
 		return "this node is registered";
 	case DSM_RESERVATION_FENCED:
 		return "this node is fenced";
@@ -79,7 +79,7 @@ static const char *find_purge_blocker(const struct manager *manager,
 	case DSM_RESERVATION_DUPLICATE_ID:
 		return "other nodes are registered";
 	case DSM_RESERVATION_NEW:
-	case DSM_RESERVATION_OUT:
+	case DSM_RESERVATION_UNREGISTERED:
 		break;
 	}
 	return reservation_pending_fence(manager, record) ? "a fence is pending" : NULL;
@@ -143,7 +143,7 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 		return code;
 	code = manager_store(manager, removals, ARRAY_SIZE(removals), on_removed, purge, fault);
 	if (code < 0) {
-		command_drop(purge->command);
+		command_discard(purge->command);
 		return code;
 	}
 	map_record_unregister(manager, record);

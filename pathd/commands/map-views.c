@@ -102,11 +102,11 @@ static void put_timers(struct json_object *out, const struct map *map)
 
 static void put_paths(struct json_object *out, const struct map *map)
 {
-	struct manager_loss loss;
+	struct manager_session_loss loss;
 
 	map_fill_loss(map, &loss);
 	put_number(out, "paths", map->path_count + map->absent_count);
-	put_number(out, "paths_usable", map_usable(map, NULL));
+	put_number(out, "paths_usable", map_count_usable(map, NULL));
 	if (loss.sessions > 0) {
 		put_text(out, "lost_portal", loss.portal);
 		put_number(out, "lost_us", loss.since_us);
@@ -208,27 +208,27 @@ static void visit_map(const struct map *map,
 	struct manager_map_view view = {
 		.name = map->record->stored.name,
 		.state = state_of(map),
-		.held_until_us = no_path_until_us(map),
+		.queue_until_us = no_path_until_us(map),
 		.path_count = map->path_count + map->absent_count,
-		.usable_count = map_usable(map, NULL),
+		.usable_count = map_count_usable(map, NULL),
 		.non_owner_count = map_count_non_owners(map),
-		.refusal = map->refused ? map->load_error : "",
+		.load_error = map->rejected ? map->load_error : "",
 		.removed = map_is_removed(map),
 	};
 
-	view.obstacle = reservation_why_denied(map, &view.reservation);
+	view.denied_reason = reservation_why_denied(map, &view.reservation);
 	map_fill_loss(map, &view.loss);
 	visit(owner, &view);
 }
 
 bool map_is_removed(const struct map *map)
 {
-	return map->hidden && !map->removing && !map->leaving;
+	return map->hidden && !map->removing && !map->logout;
 }
 
 bool map_has_no_path(const struct map *map)
 {
-	return (map->state == MANAGER_MAP_NEW && !map->refused) ||
+	return (map->state == MANAGER_MAP_NEW && !map->rejected) ||
 	       map->state == MANAGER_MAP_QUEUEING || map->state == MANAGER_MAP_FAILING;
 }
 
@@ -236,7 +236,7 @@ static bool has_problem(const struct map *map)
 {
 	enum dsm_reservation_state state;
 
-	return map->refused || map_is_removed(map) || reservation_why_denied(map, &state) ||
+	return map->rejected || map_is_removed(map) || reservation_why_denied(map, &state) ||
 	       (map->state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0
 					      : map->state != MANAGER_MAP_OK);
 }

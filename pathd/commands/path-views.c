@@ -110,7 +110,7 @@ static struct json_object *describe_stats(const struct path *path)
 	put_number(out, "inflight_bytes", stats.inflight_bytes);
 	put_number(out, "reads", stats.reads);
 	put_number(out, "writes", stats.writes);
-	put_number(out, "others", stats.others);
+	put_number(out, "others", stats.other_commands);
 	put_number(out, "bytes_read", stats.bytes_read);
 	put_number(out, "bytes_written", stats.bytes_written);
 	put_number(out, "waited_us", stats.waited_us);

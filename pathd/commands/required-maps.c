@@ -35,17 +35,17 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	enum dsm_reservation_state state;
 	const char *obstacle = map ? reservation_why_denied(map, &state) : NULL;
 	const char *what = map ? "no usable path" : "LUN not present";
-	struct manager_loss loss;
+	struct manager_session_loss loss;
 
 	if (map_record_excluded(record))
 		return "excluded by the configuration";
-	if (map && map->refused)
+	if (map && map->rejected)
 		return map->load_error;
 	if (map && map->hidden)
 		return "removed by the administrator";
 	if (obstacle)
 		return *obstacle ? obstacle : "this node has unregistered from the LUN";
-	if (map && map_usable(map, NULL) > 0)
+	if (map && map_count_usable(map, NULL) > 0)
 		return "the device is not ready yet";
 	if (map)
 		map_fill_loss(map, &loss);
@@ -54,7 +54,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	if (loss.sessions == 0)
 		return what;
 	snprintf(buffer, REASON_SIZE, "%s: portal %s %s", what, loss.portal,
-		 loss.refused ? "rejects the login" : "does not respond");
+		 loss.login_rejected ? "rejects the login" : "does not respond");
 	return buffer;
 }
 
@@ -68,7 +68,7 @@ static struct json_object *describe(const struct manager *manager, const char *n
 
 	put_text(out, "name", record ? record->stored.name : name);
 	put_text(out, "identity", record ? record->stored.wwid : "");
-	put_flag(out, "required", record && record->bound);
+	put_flag(out, "required", record && record->required);
 	put_enum(out, "state", ready ? "ready" : "missing");
 	put_text(out, "reason",
 		 ready    ? ""
@@ -94,7 +94,7 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 		return volumes;
 	}
 	list_for_each(record, &manager->map_records, node)
-		if (record->bound)
+		if (record->required)
 			json_object_array_add(volumes, describe(manager, NULL, record));
 	return volumes;
 }
@@ -125,7 +125,7 @@ static bool lacks_login(const struct manager *manager, const struct map_record *
 		if (path->nexus->kind != NEXUS_ISCSI)
 			return false;
 	list_for_each(login, &manager->login_records, node)
-		if (!login->boot_scoped && !login->former &&
+		if (!login->boot_scoped && !login->previous &&
 		    map_record_has_target(record, login->target->name))
 			return false;
 	return true;
@@ -133,7 +133,7 @@ static bool lacks_login(const struct manager *manager, const struct map_record *
 
 static const char *change_detail(const struct manager *manager, const struct map_record *record)
 {
-	if (!record->bound)
+	if (!record->required)
 		return "no longer required";
 	return lacks_login(manager, record)
 		       ? "required, but no persistent login will attach it at the next boot"
@@ -151,7 +151,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 
 		if (!record)
 			continue; /* the record is being purged */
-		record->bound = change->bound;
+		record->required = change->bound;
 		command_part(change->command, record->stored.name,
 			     change_detail(change->manager, record), NULL);
 	}
@@ -202,7 +202,7 @@ static int store(struct binding_change *change, struct fault *fault)
  */
 static bool changes(const struct map_record *record, const struct map_record *named, bool bound)
 {
-	if (record->bound == bound)
+	if (record->required == bound)
 		return false;
 	return named ? record == named : !bound || (record->map && !record->map->hidden);
 }
@@ -214,9 +214,9 @@ static int handle_unknown_map(struct manager *manager, const char *name, bool bo
 	const struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
-		if (bound || record->bound)
+		if (bound || record->required)
 			removed_suggest(&others, record->stored.name);
-	if (!bound && removed_before(manager, "map", name))
+	if (!bound && was_removed_earlier(manager, "map", name))
 		return command_reply_unchanged(manager, reply, name, "the map is not required",
 					       fault);
 	return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %.100s not found%s%s%s",
@@ -224,7 +224,7 @@ static int handle_unknown_map(struct manager *manager, const char *name, bool bo
 			       !*others.text ? ""
 			       : bound       ? "; known maps: "
 					     : "; required maps: ",
-			       others.text, others.left_out > 0 ? " and more" : "");
+			       others.text, others.omitted > 0 ? " and more" : "");
 }
 
 int manager_bind(struct manager *manager, const char *map, bool bound,
@@ -265,7 +265,7 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 	}
 	code = store(change, fault);
 	if (code < 0) {
-		command_drop(change->command);
+		command_discard(change->command);
 		return code;
 	}
 	take(change);

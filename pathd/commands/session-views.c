@@ -31,7 +31,7 @@ static const char *last_error(const struct session *session)
 {
 	if (session->retry.fault.code < 0)
 		return session->retry.fault.text;
-	return session->former.reported
+	return session->previous.reported
 		       ? "the target rejected the new initiator name or credentials; using the "
 			 "previous settings"
 		       : "";
@@ -104,7 +104,7 @@ static struct json_object *describe_option(const struct session *session,
  */
 static bool uses_previous_credentials(const struct session *session)
 {
-	return session->former.options && session->nexus.number != 0;
+	return session->previous.options && session->nexus.number != 0;
 }
 
 /*
@@ -132,7 +132,7 @@ static const char *auth_of(const struct session *session, const struct store_opt
 static void put_auth(struct json_object *out, const struct session *session)
 {
 	const struct store_options *options = uses_previous_credentials(session)
-						      ? session->former.options
+						      ? session->previous.options
 						      : session->options;
 
 	put_text(out, "initiator", session->identity.initiator_name);
@@ -356,8 +356,8 @@ void manager_visit_sessions(struct manager *manager,
 			.portal = nexus->portal,
 			.from = session->identity.from,
 			.state = state_of(nexus),
-			.awaited = session->target &&
-				   (nexus->awaited || !has_session_up(session->target)),
+			.expected = session->target &&
+				    (nexus->expected || !has_session_up(session->target)),
 			.last_error = last_error(session),
 			.last_fault = session->retry.fault.code < 0 ? &session->retry.fault : NULL,
 		};

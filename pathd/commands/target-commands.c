@@ -179,7 +179,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	change->manager = manager;
 	change->transient = options && options->transient;
 	change->stored.hidden = options && options->hidden;
-	code = iscsi_target_fold(target, change->stored.name, fault);
+	code = iscsi_target_normalize(target, change->stored.name, fault);
 	snprintf(change->spelling, sizeof(change->spelling), "%s", target);
 	if (code == 0)
 		code = fill_addresses(change, portals, portal_count, fault);
@@ -200,7 +200,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	}
 	code = store_static_target(change, fault);
 	if (code < 0)
-		command_drop(change->command);
+		command_discard(change->command);
 	else
 		take(change);
 	return code;
@@ -230,7 +230,7 @@ static int reply_not_found(struct manager *manager, const char *name,
 	struct removed_suggestions others = { 0 };
 	struct target *target = target_find(manager, name);
 
-	if (target && !target_is_hidden(target) && !removed_before(manager, "target", name))
+	if (target && !target_is_hidden(target) && !was_removed_earlier(manager, "target", name))
 		return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
 				       "%s was discovered, not added manually; remove its portal "
 				       "or iSNS server instead",
@@ -253,7 +253,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 	if (!change)
 		return fault_set(fault, -ENOMEM, "cannot remove the target: out of memory");
 	change->manager = manager;
-	code = iscsi_target_fold(target, change->stored.name, fault);
+	code = iscsi_target_normalize(target, change->stored.name, fault);
 	if (code < 0)
 		return code;
 	found = target_find(manager, change->stored.name);
@@ -265,7 +265,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 	removal.target = change->stored;
 	code = manager_store(manager, &removal, 1, on_removed, change, fault);
 	if (code < 0)
-		command_drop(change->command);
+		command_discard(change->command);
 	else
 		take(change);
 	return code;

@@ -55,7 +55,8 @@ void manager_visit_portals(struct manager *manager,
 		const struct manager_portal_view view = {
 			.name = portal->name,
 			.state = portal->state,
-			.unheard = portal->discovered_us == 0 && list_empty(&portal->instances),
+			.never_responded = portal->discovered_us == 0 &&
+					   list_empty(&portal->instances),
 			.isns = portal->isns != NULL,
 			.last_error = last_error(portal),
 		};

@@ -141,7 +141,7 @@ static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], s
 		return fault_set(fault, -EINVAL, "must be a target name and a LUN from 0 to %d",
 				 SCSI_LUN_NUMBER_MAX);
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
-	if (iscsi_target_fold(spelling, target, fault) < 0)
+	if (iscsi_target_normalize(spelling, target, fault) < 0)
 		return fault->code;
 	format_lun_name(target, (uint32_t)lun, out);
 	return 0;
@@ -166,7 +166,7 @@ static int parse_name(struct config_object *declared, const char *text, struct f
 		return parse_portal_name(text, declared->kind == CONFIG_OBJECT_ISNS, declared->name,
 					 fault);
 	case CONFIG_OBJECT_LOGIN:
-		if (iscsi_target_fold(text, target, fault) < 0)
+		if (iscsi_target_normalize(text, target, fault) < 0)
 			return fault->code;
 		memcpy(declared->name, target, strlen(target) + 1);
 		snprintf(declared->login.spelling, sizeof(declared->login.spelling), "%s", text);
@@ -227,9 +227,9 @@ static void list_words(const struct login_option *option, char *text, size_t siz
 {
 	size_t length = 0;
 
-	for (uint32_t i = option->least; i <= option->most && length < size; i++)
+	for (uint32_t i = option->min; i <= option->max && length < size; i++)
 		length += (size_t)snprintf(text + length, size - length, "%s%s",
-					   i > option->least ? ", " : "", option->words[i]);
+					   i > option->min ? ", " : "", option->words[i]);
 }
 
 static int set_value(struct login_values *values, const struct login_option *option,
@@ -238,7 +238,7 @@ static int set_value(struct login_values *values, const struct login_option *opt
 	char allowed[120];
 
 	if (option->words) {
-		for (uint32_t i = option->least; i <= option->most; i++)
+		for (uint32_t i = option->min; i <= option->max; i++)
 			if (strcmp(option->words[i], text) == 0) {
 				login_set(values, option->number, i);
 				return 0;
@@ -249,11 +249,11 @@ static int set_value(struct login_values *values, const struct login_option *opt
 		const unsigned long number = strtoul(text, NULL, 10);
 
 		if (length > 0 && length < 10 && strspn(text, "0123456789") == length &&
-		    number >= option->least && number <= option->most) {
+		    number >= option->min && number <= option->max) {
 			login_set(values, option->number, (uint32_t)number);
 			return 0;
 		}
-		snprintf(allowed, sizeof(allowed), "%u to %u", option->least, option->most);
+		snprintf(allowed, sizeof(allowed), "%u to %u", option->min, option->max);
 	}
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->option, text, allowed);
 }
@@ -286,7 +286,7 @@ static int add_portal(struct config_object_login *login, const char *value, stru
 
 static int add_from(struct config_object_login *login, const char *value, struct fault *fault)
 {
-	char(*grown)[PLANE_FROM_SIZE];
+	char(*grown)[PLANE_INTERFACE_SIZE];
 
 	if (strcmp(value, "all") != 0 && interface_check(value, fault) < 0)
 		return fault_prefix(fault, "from");
@@ -297,7 +297,7 @@ static int add_from(struct config_object_login *login, const char *value, struct
 	if (!grown)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	login->from = grown;
-	return set_text("from", value, grown[login->from_count++], PLANE_FROM_SIZE, fault);
+	return set_text("from", value, grown[login->from_count++], PLANE_INTERFACE_SIZE, fault);
 }
 
 static int set_flag(const char *key, const char *value, bool *out, struct fault *fault)
@@ -327,9 +327,7 @@ static int unknown_option(const struct config_object *declared, const char *key,
 static int set_login(struct config_object *declared, const char *key, const char *value,
 		     struct fault *fault)
 {
-	static const struct login_option sessions = { .option = "sessions",
-						      .least = 1,
-						      .most = 1024 };
+	static const struct login_option sessions = { .option = "sessions", .min = 1, .max = 1024 };
 	struct config_object_login *login = &declared->login;
 	const bool absolute = value[0] == '/';
 	struct login_values count = { 0 };

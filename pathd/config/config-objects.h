@@ -44,7 +44,7 @@ struct config_object_login {
 	struct iscsi_address *portals; /* owned; empty: all portals of the target */
 	size_t portal_count;
 	/* outgoing interfaces, or "all"; owned; empty: follow the routing table */
-	char (*from)[PLANE_FROM_SIZE];
+	char (*from)[PLANE_INTERFACE_SIZE];
 	size_t from_count;
 };
 

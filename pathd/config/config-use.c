@@ -73,7 +73,7 @@ static enum config_transports transports_of(const struct config *config)
 		       : config->claim.transports;
 }
 
-bool config_claims_others(const struct config *config)
+bool config_claims_non_iscsi(const struct config *config)
 {
 	const struct config_claim *claim = &config->claim;
 
@@ -144,8 +144,8 @@ bool config_same_array(const struct config *config, const char *target, const ch
 
 bool config_optional_for_fence(const struct config *config, const char *name)
 {
-	for (size_t i = 0; i < config->reservation.missing_count; i++)
-		if (belongs_to(&config->reservation.missing[i], name))
+	for (size_t i = 0; i < config->reservation.fence_optional_count; i++)
+		if (belongs_to(&config->reservation.fence_optional[i], name))
 			return true;
 	return false;
 }
@@ -160,7 +160,7 @@ const char *config_keep_fixed(const struct config *old, struct config *new)
 		const void *before = (const char *)old + option->offset;
 		void *now = (char *)new + option->offset;
 
-		if (!(option->marks & OPTION_FIXED) || memcmp(now, before, option->size) == 0)
+		if (!(option->flags & OPTION_FIXED) || memcmp(now, before, option->size) == 0)
 			continue;
 		memcpy(now, before, option->size);
 		if (!differs)
@@ -204,9 +204,9 @@ void config_visit_changes(const struct config *old, const struct config *new,
 /* Return the only data plane that uses @option, or NULL if both do. */
 static const char *plane_of(const struct option *option)
 {
-	if (option->marks & OPTION_ENGINE_ONLY)
+	if (option->flags & OPTION_ENGINE_ONLY)
 		return "engine";
-	return option->marks & OPTION_KERNEL_ONLY ? "kernel" : NULL;
+	return option->flags & OPTION_KERNEL_ONLY ? "kernel" : NULL;
 }
 
 void config_ignored_options(const struct config *config, const char *plane, char *text, size_t size)
@@ -238,7 +238,7 @@ bool config_option_at(size_t index, struct config_option_info *out)
 		.section = option->section,
 		.key = option->key,
 		.help = option->help,
-		.live = !(option->marks & OPTION_FIXED),
+		.live = !(option->flags & OPTION_FIXED),
 		.plane = plane_of(option),
 	};
 	option_values(option, out->values, sizeof(out->values));

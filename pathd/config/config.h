@@ -51,7 +51,7 @@ struct config_daemon {
 	enum config_plane plane;
 	enum config_adopt adopt;
 	bool coexist_with_multipathd; /* start even if multipathd or iscsid is running */
-	bool neighbours;              /* detect conflicting services that start later */
+	bool watch_conflicts;         /* detect conflicting services that start later */
 	enum config_log_level log_level;
 	uint32_t busy_poll_us; /* 0 .. 1000 */
 	char run_dir[CONFIG_PATH_MAX];
@@ -81,7 +81,7 @@ struct config_session {
 	uint32_t reconnect_max_ms;     /* upper limit of that delay */
 	uint32_t logout_drain_ms;      /* time for in-flight commands to finish at logout */
 	uint32_t scan_interval_ms;     /* REPORT LUNS period; 0: only on a reported change */
-	enum login_scan_which scan;
+	enum login_scan_mode scan;
 	uint32_t queue_depth;           /* commands outstanding on one session; 1 .. 4096 */
 	uint32_t login_concurrency;     /* concurrent logins, all targets together */
 	uint32_t max_logins_per_target; /* concurrent logins to one target */
@@ -119,10 +119,10 @@ enum config_verify {
 };
 
 /** Whether a map uses persistent reservations. Applies only with [reservation] use=yes. */
-enum config_protection {
-	CONFIG_PROTECTION_NO,
-	CONFIG_PROTECTION_YES,
-	CONFIG_PROTECTION_SCSI2, /* driven by the SCSI-2 reservation commands of the map's user */
+enum config_reservation_mode {
+	CONFIG_RESERVATION_NO,
+	CONFIG_RESERVATION_YES,
+	CONFIG_RESERVATION_SCSI2, /* driven by the SCSI-2 reservation commands of the map's user */
 };
 
 /** Which targets may add paths to a map. */
@@ -153,10 +153,10 @@ struct config_map {
 	bool allow_weak_id; /* accept LUNs identified only by vendor, product and serial number */
 	enum config_join join;
 	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
-	bool allow_second_user; /* allow the LUN's disks to be used directly, bypassing the map */
-	char name_prefix[32];   /* maps are named prefix + number; "": named by WWID */
+	bool allow_direct_use; /* allow the LUN's disks to be used directly, bypassing the map */
+	char name_prefix[32];  /* maps are named prefix + number; "": named by WWID */
 	bool read_only;
-	enum config_protection reservation;
+	enum config_reservation_mode reservation;
 };
 
 /** One [device "VENDOR/PRODUCT"] section. Vendor and product are fnmatch(3) patterns. */
@@ -222,8 +222,8 @@ struct config_reservation {
 	enum dsm_reservation_abort abort;
 	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that is fenced first; "": none */
 	/* targets or WWIDs that a fence may skip while they are unavailable */
-	struct config_array missing[CONFIG_ARRAYS_MAX];
-	size_t missing_count;
+	struct config_array fence_optional[CONFIG_ARRAYS_MAX];
+	size_t fence_optional_count;
 	uint32_t check_interval_ms;  /* 1000 .. 60000 */
 	uint32_t command_timeout_ms; /* 1000 .. 600000 */
 };
@@ -346,8 +346,8 @@ enum config_claim_result {
 	CONFIG_CLAIM_YES,          /* create a map */
 };
 
-/** config_claims_others - return whether LUNs of non-iSCSI transports can get maps. */
-bool config_claims_others(const struct config *config);
+/** config_claims_non_iscsi - return whether LUNs of non-iSCSI transports can get maps. */
+bool config_claims_non_iscsi(const struct config *config);
 
 /** config_claims - decide whether a LUN gets a map. @transport is "iscsi", "fc", … */
 enum config_claim_result config_claims(const struct config *config, const char *vendor,

@@ -128,10 +128,10 @@ static const struct option_word reservation_types[] = {
 	{ NULL, 0 },
 };
 
-static const struct option_word protections[] = {
-	{ "yes", CONFIG_PROTECTION_YES },
-	{ "no", CONFIG_PROTECTION_NO },
-	{ "scsi2", CONFIG_PROTECTION_SCSI2 },
+static const struct option_word reservation_modes[] = {
+	{ "yes", CONFIG_RESERVATION_YES },
+	{ "no", CONFIG_RESERVATION_NO },
+	{ "scsi2", CONFIG_RESERVATION_SCSI2 },
 	{ NULL, 0 },
 };
 
@@ -150,7 +150,7 @@ const struct option option_table[] = {
 	  FIXED | KERNEL },
 	{ "daemon", "coexist-with-multipathd", BOOL(daemon.coexist_with_multipathd), "no",
 	  "allow the kernel plane while multipathd is running", FIXED | KERNEL },
-	{ "daemon", "detect-conflicts", BOOL(daemon.neighbours), "yes",
+	{ "daemon", "detect-conflicts", BOOL(daemon.watch_conflicts), "yes",
 	  "check every minute for conflicting services, such as multipathd", KERNEL },
 	{ "daemon", "busy-poll-us", NUMBER(daemon.busy_poll_us, 0, 1000, "microseconds"), "0",
 	  "how long the I/O thread polls for more work before it sleeps", FIXED | ENGINE },
@@ -315,13 +315,13 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
 	  "treat LUNs of one session that report the same WWID as one logical unit", LIVE },
-	{ "map", "allow-second-user", BOOL(map.allow_second_user), "no",
+	{ "map", "allow-second-user", BOOL(map.allow_direct_use), "no",
 	  "create a map even if a disk of the LUN is in use directly; this can corrupt data",
 	  KERNEL },
 	{ "map", "name-prefix", OPTION_TEXT, FIELD(map.name_prefix), 0, 0, NULL, NULL, "mpath",
 	  "prefix for the names of new maps, followed by a number; empty: use the WWID", LIVE },
 	{ "map", "read-only", BOOL(map.read_only), "no", "make maps read-only", LIVE },
-	{ "map", "reservation", WORD(map.reservation, protections), "yes",
+	{ "map", "reservation", WORD(map.reservation, reservation_modes), "yes",
 	  "use persistent reservations if [reservation] use=yes; scsi2: emulate RESERVE and "
 	  "RELEASE",
 	  LIVE },
@@ -366,8 +366,8 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "reservation", "arbiter", OPTION_TEXT, FIELD(reservation.arbiter), 0, 0, NULL, NULL, "",
 	  "WWID of the map that decides which node wins if two nodes fence each other", LIVE },
-	{ "reservation", "optional-for-fencing", OPTION_TARGET_LIST, FIELD(reservation.missing), 0,
-	  0, NULL, NULL, "",
+	{ "reservation", "optional-for-fencing", OPTION_TARGET_LIST,
+	  FIELD(reservation.fence_optional), 0, 0, NULL, NULL, "",
 	  "targets that may be unreachable during fencing; the fence is executed there when "
 	  "they recover",
 	  LIVE },

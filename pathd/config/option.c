@@ -105,7 +105,7 @@ void option_values(const struct option *option, char *text, size_t size)
 	case OPTION_NUMBER:
 		snprintf(text, size, "%s%s%u to %u%s%s", option->words ? option->words->text : "",
 			 option->words ? " or " : "", option->low, option->high,
-			 option->lun ? " " : "", option->lun ? option->lun : "");
+			 option->unit ? " " : "", option->unit ? option->unit : "");
 		break;
 	case OPTION_OCTAL:
 		snprintf(text, size, "octal, %04o to %04o", option->low, option->high);
@@ -351,7 +351,7 @@ static bool set_field(const struct option *option, void *field, const char *valu
 		return set_text(option, field, value);
 	case OPTION_NODE_NAME:
 		memset(field, 0, option->size);
-		return !*value || iscsi_name_fold(value, field, fault) == 0;
+		return !*value || iscsi_name_normalize(value, field, fault) == 0;
 	case OPTION_POLICY:
 		return set_policy(field, value);
 	case OPTION_CLUSTER_ID:

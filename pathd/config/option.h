@@ -43,12 +43,12 @@ struct option {
 	size_t size;
 	uint32_t low; /* minimum; for TEXT, PATH and GROUP: 0 if the value may be empty */
 	uint32_t high;
-	const char *lun; /* unit of measure; NULL: none */
+	const char *unit; /* unit of measure; NULL: none */
 	/* keywords; for NUMBER: allowed instead of a number, or NULL */
 	const struct option_word *words;
 	const char *default_value;
 	const char *help;
-	unsigned int marks; /* mask of enum config_option_flag */
+	unsigned int flags; /* mask of enum config_option_flag */
 };
 
 extern const struct option option_table[];

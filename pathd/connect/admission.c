@@ -54,9 +54,9 @@ static void grant_requests(struct admission *admission)
 {
 	struct admission_request *request;
 
-	if (admission->pumping)
+	if (admission->granting)
 		return;
-	admission->pumping = true;
+	admission->granting = true;
 	while (admission->running < admission->limit) {
 		request = next_grantable(admission, &admission->urgent);
 		if (!request)
@@ -70,7 +70,7 @@ static void grant_requests(struct admission *admission)
 			(*request->target_running)++;
 		request->granted(request);
 	}
-	admission->pumping = false;
+	admission->granting = false;
 }
 
 void admission_acquire(struct admission *admission, struct admission_request *request, bool urgent)

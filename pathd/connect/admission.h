@@ -13,7 +13,7 @@ struct admission {
 	unsigned int limit;        /* concurrent logins in total; >= 1 */
 	unsigned int target_limit; /* concurrent logins per target; >= 1 */
 	unsigned int running;
-	bool pumping;
+	bool granting;
 	struct list urgent; /* served before ->waiting */
 	struct list waiting;
 };

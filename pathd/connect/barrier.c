@@ -186,7 +186,7 @@ static uint64_t send_due_commands(struct barrier *barrier)
 		if (lun_job->lun_state == LUN_RETRY_WAIT)
 			next_ms = MIN_OF(next_ms, lun_job->machine.series.wake_ms);
 		if (lun_job->lun_state == LUN_READY_TO_SEND &&
-		    iscsi_session_room(barrier->session) > 0)
+		    iscsi_session_available_slots(barrier->session) > 0)
 			send_command(barrier, lun_job);
 	}
 	return next_ms;
@@ -257,7 +257,7 @@ static void finish(struct barrier *barrier, const struct fault *fault)
 	void *owner = barrier->owner;
 
 	barrier_cancel(barrier);
-	events->ended(owner, fault);
+	events->done(owner, fault);
 }
 
 static void run_once(struct barrier *barrier)

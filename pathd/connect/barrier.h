@@ -39,7 +39,7 @@ struct barrier_events {
 	 * Every LUN has been reported, or the connection failed first (@fault). The barrier is
 	 * already freed.
 	 */
-	void (*ended)(void *owner, const struct fault *fault);
+	void (*done)(void *owner, const struct fault *fault);
 };
 
 /**

@@ -31,7 +31,7 @@ struct ipsec_check {
 	struct pool_job job;
 	struct ipsec_portal *portal; /* NULL: the result is no longer needed */
 	union resolve_address address;
-	char from[PLANE_FROM_SIZE];
+	char from[PLANE_INTERFACE_SIZE];
 	union resolve_address source;
 	char interface[IF_NAMESIZE]; /* interface of ->source; "": unknown */
 	struct xfrm_protection protection;
@@ -89,7 +89,7 @@ static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
 
 	if (!check)
 		return -ENOMEM;
-	check->job = (struct pool_job){ .run = run, .done = done, .lane = POOL_QUEUE_ANY };
+	check->job = (struct pool_job){ .run = run, .done = done, .queue = POOL_QUEUE_ANY };
 	check->portal = portal;
 	check->address = portal->address;
 	strcpy(check->from, portal->run.from);
@@ -102,7 +102,7 @@ void ipsec_run_stop(struct ipsec_portal *portal)
 {
 	if (portal->run.check)
 		take(portal->run.check)->portal = NULL;
-	charon_cancel(take(portal->run.talk));
+	charon_cancel(take(portal->run.exchange));
 }
 
 /* ---- teardown ---- */
@@ -115,7 +115,7 @@ static void on_policies_removed(struct pool_job *job)
 	if (!portal)
 		return;
 	portal->run.check = NULL;
-	portal->on_left(portal->teardown_owner, check->fault.code < 0 ? &check->fault : NULL);
+	portal->on_teardown(portal->teardown_owner, check->fault.code < 0 ? &check->fault : NULL);
 }
 
 /*
@@ -127,14 +127,14 @@ static void on_unloaded(void *owner, const struct fault *fault)
 	struct ipsec_portal *portal = owner;
 	struct fault error;
 
-	portal->run.talk = NULL;
+	portal->run.exchange = NULL;
 	if (fault && portal->stored.key.length > 0) {
 		fault_set(&error, -EAGAIN,
 			  "cannot remove IPsec: strongSwan does not respond and may still "
 			  "have the key; restart or stop strongSwan and try again");
-		portal->on_left(portal->teardown_owner, &error);
+		portal->on_teardown(portal->teardown_owner, &error);
 	} else if (submit(portal, remove_policies, on_policies_removed) < 0) {
-		portal->on_left(portal->teardown_owner, &no_memory);
+		portal->on_teardown(portal->teardown_owner, &no_memory);
 	}
 }
 
@@ -149,26 +149,26 @@ static void on_sources_found(struct pool_job *job)
 		return;
 	portal->run.check = NULL;
 	if (check->fault.code < 0) {
-		portal->on_left(portal->teardown_owner, &check->fault);
+		portal->on_teardown(portal->teardown_owner, &check->fault);
 		return;
 	}
 	code = charon_unload(portal->manager->setup.event, &check->sources, &portal->address,
-			     on_unloaded, portal, &portal->run.talk, &fault);
+			     on_unloaded, portal, &portal->run.exchange, &fault);
 	if (code != 0)
 		on_unloaded(portal, code == CHARON_ABSENT ? NULL : &fault);
 }
 
 int ipsec_teardown(struct ipsec_portal *portal,
-		   void (*on_left)(void *owner, const struct fault *fault), void *owner)
+		   void (*on_teardown)(void *owner, const struct fault *fault), void *owner)
 {
 	/*
 	 * A pending request could reinstall the drop policy or the keys, so the teardown starts
 	 * after it.
 	 */
-	if (!portal->run.check && !portal->run.talk &&
+	if (!portal->run.check && !portal->run.exchange &&
 	    submit(portal, find_sources, on_sources_found) < 0)
 		return -ENOMEM;
-	portal->on_left = on_left;
+	portal->on_teardown = on_teardown;
 	portal->teardown_owner = owner;
 	return 0;
 }
@@ -179,10 +179,10 @@ static void on_policy_checked(struct pool_job *job);
 
 static int begin_run(struct ipsec_portal *portal, const char *from)
 {
-	if (portal->run.check || portal->run.talk || portal->on_left)
+	if (portal->run.check || portal->run.exchange || portal->on_teardown)
 		return 0;
 	snprintf(portal->run.from, sizeof(portal->run.from), "%s", from);
-	portal->run.agreed = false;
+	portal->run.negotiated = false;
 	return submit(portal, find_protection, on_policy_checked);
 }
 
@@ -234,8 +234,8 @@ static void complete_waiters(struct ipsec_portal *portal, const struct xfrm_prot
  */
 static void start_next_request(struct ipsec_portal *portal)
 {
-	if (portal->on_left && submit(portal, find_sources, on_sources_found) < 0)
-		portal->on_left(portal->teardown_owner, &no_memory);
+	if (portal->on_teardown && submit(portal, find_sources, on_sources_found) < 0)
+		portal->on_teardown(portal->teardown_owner, &no_memory);
 	else if (!list_empty(&portal->waits))
 		begin_run(portal, list_first(&portal->waits, struct ipsec_wait, node)->from);
 }
@@ -256,8 +256,8 @@ static void on_negotiated(void *owner, const struct fault *fault)
 {
 	struct ipsec_portal *portal = owner;
 
-	portal->run.talk = NULL;
-	portal->run.agreed = true;
+	portal->run.exchange = NULL;
+	portal->run.negotiated = true;
 	if (!fault)
 		portal->keys_suspect = false;
 	if (fault || submit(portal, find_protection, on_policy_checked) < 0)
@@ -274,7 +274,7 @@ static int negotiate_keys(struct ipsec_portal *portal, const union resolve_addre
 		return fault_set_cause(
 			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
 			"no IPsec policy protects the portal, and pathd has no key for it");
-	if (portal->run.agreed)
+	if (portal->run.negotiated)
 		return fault_set_cause(
 			fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
 			"IPsec keys were negotiated, but a policy that does not encrypt "
@@ -283,7 +283,7 @@ static int negotiate_keys(struct ipsec_portal *portal, const union resolve_addre
 		return fault_set_cause(fault, CAUSE_IPSEC_KEY_REJECTED, -EBADMSG,
 				       "cannot decrypt the stored IPsec key");
 	return charon_negotiate(setup->event, source, &portal->address, &key, on_negotiated, portal,
-				&portal->run.talk, fault);
+				&portal->run.exchange, fault);
 }
 
 /* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
@@ -299,13 +299,13 @@ static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *che
 {
 	const struct session *session;
 
-	if (!portal->keys_suspect || portal->run.agreed || portal->stored.key.length == 0)
+	if (!portal->keys_suspect || portal->run.negotiated || portal->stored.key.length == 0)
 		return false;
 	list_for_each(session, &portal->manager->sessions, node)
 		if (shares_keys(session, check))
 			return false;
 	portal->keys_suspect = false;
-	portal->silent_since_ms = 0;
+	portal->no_response_since_ms = 0;
 	return true;
 }
 
@@ -326,7 +326,8 @@ static void on_policy_checked(struct pool_job *job)
 		end_run(portal, NULL, &check->fault);
 	} else if (found->encrypts && !(found->own && are_stale(portal, check))) {
 		end_run(portal, found, NULL);
-	} else if (portal->on_left || (list_empty(&portal->waits) && portal->state == IPSEC_IDLE)) {
+	} else if (portal->on_teardown ||
+		   (list_empty(&portal->waits) && portal->state == IPSEC_IDLE)) {
 		start_next_request(portal);
 	} else if (negotiate_keys(portal, &check->source, &check->fault) < 0) {
 		end_run(portal, NULL, &check->fault);
@@ -368,10 +369,10 @@ int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault)
 void ipsec_on_connect(struct ipsec_portal *portal, bool responded, uint64_t began_ms)
 {
 	if (responded)
-		portal->silent_since_ms = 0;
-	else if (portal->silent_since_ms == 0)
-		portal->silent_since_ms = began_ms;
+		portal->no_response_since_ms = 0;
+	else if (portal->no_response_since_ms == 0)
+		portal->no_response_since_ms = began_ms;
 	portal->keys_suspect = !responded &&
-			       manager_now_ms(portal->manager) - portal->silent_since_ms >=
+			       manager_now_ms(portal->manager) - portal->no_response_since_ms >=
 				       STALE_KEYS_MS;
 }

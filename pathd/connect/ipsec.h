@@ -23,7 +23,7 @@ struct session;
 struct ipsec_wait {
 	struct list node;
 	struct ipsec_portal *portal; /* NULL: not waiting */
-	char from[PLANE_FROM_SIZE];
+	char from[PLANE_INTERFACE_SIZE];
 	/**
 	 * Called once, never during ipsec_wait_start(). Exactly one of @protection and @fault is
 	 * NULL.
@@ -45,9 +45,9 @@ enum ipsec_state {
  */
 struct ipsec_run {
 	struct ipsec_check *check;
-	struct charon_exchange *talk;
-	char from[PLANE_FROM_SIZE]; /* outgoing interface that the request is for */
-	bool agreed;                /* new keys were negotiated in this run */
+	struct charon_exchange *exchange;
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface that the request is for */
+	bool negotiated;                 /* new keys were negotiated in this run */
 };
 
 struct ipsec_portal {
@@ -60,10 +60,11 @@ struct ipsec_portal {
 	struct fault fault; /* valid when FAILED */
 	struct list waits;
 	struct ipsec_run run;
-	uint64_t silent_since_ms; /* since when connects get no response; 0: the last one got one */
-	bool keys_suspect;        /* the portal may have lost our keys */
-	bool had_drop_policy;     /* the drop policy existed when the daemon started */
-	void (*on_left)(void *owner, const struct fault *fault); /* NULL: no removal in progress */
+	uint64_t no_response_since_ms; /* since when connects get no response; 0: the last one got one */
+	bool keys_suspect;             /* the portal may have lost our keys */
+	bool had_drop_policy;          /* the drop policy existed when the daemon started */
+	void (*on_teardown)(void *owner,
+			    const struct fault *fault); /* NULL: no removal in progress */
 	void *teardown_owner;
 };
 
@@ -137,13 +138,13 @@ void ipsec_check(struct ipsec_portal *portal);
 
 /**
  * ipsec_teardown - remove the portal's keys and drop policy.
- * @on_left: called once, never during this call; an error means that the drop policy or the key may
+ * @on_teardown: called once, never during this call; an error means that the drop policy or the key may
  *   remain
  *
- * No connection to the portal is made until @portal->on_left is NULL again. Returns 0 or -ENOMEM.
+ * No connection to the portal is made until @portal->on_teardown is NULL again. Returns 0 or -ENOMEM.
  */
 int ipsec_teardown(struct ipsec_portal *portal,
-		   void (*on_left)(void *owner, const struct fault *fault), void *owner);
+		   void (*on_teardown)(void *owner, const struct fault *fault), void *owner);
 
 /** ipsec_run_stop - abandon the pending request; its result is ignored. */
 void ipsec_run_stop(struct ipsec_portal *portal);

@@ -108,7 +108,7 @@ static void cache_host_address(struct login_driver *driver)
 {
 	const struct login_link *link = &driver->link;
 
-	if (link->named && driver->plan.hosts)
+	if (link->has_host_name && driver->plan.hosts)
 		known_hosts_put(driver->plan.hosts, driver->address.host,
 				&link->addresses[link->address_next - 1]);
 }
@@ -142,7 +142,7 @@ static void report(struct login_driver *driver)
 		-driver->fault.code, &driver->fault.text[0]);
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
-		result.absent = !driver->tcp_connected && is_no_response(driver->fault.code);
+		result.no_response = !driver->tcp_connected && is_no_response(driver->fault.code);
 		result.slow = driver->slow || iscsi_login_status(driver->login) >> 8 == 3;
 	} else {
 		cache_host_address(driver);
@@ -511,9 +511,9 @@ static void begin_hop(struct login_driver *driver)
 	struct login_link *link = &driver->link;
 	const uint64_t now_ms = loop_now_ms(driver->event);
 
-	link->named = resolve_numeric(driver->address.host, driver->address.port,
-				      &link->addresses[0]) < 0;
-	if (!link->named) {
+	link->has_host_name = resolve_numeric(driver->address.host, driver->address.port,
+					      &link->addresses[0]) < 0;
+	if (!link->has_host_name) {
 		link->address_count = 1;
 		link->address_next = 0;
 		connect_next(driver);

@@ -46,8 +46,8 @@ struct login_plan {
 	char initiator_alias[ISCSI_ALIAS_SIZE]; /* "": not sent */
 	char target_name[ISCSI_NAME_SIZE];      /* "": a discovery session */
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE]; /* outgoing interface; "": chosen by routing */
-	struct manager *manager;    /* for the list of IPsec portals; never NULL */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface; "": chosen by routing */
+	struct manager *manager;         /* for the list of IPsec portals; never NULL */
 	/* cache of host addresses, which must outlive the login; or NULL */
 	struct known_hosts *hosts;
 	bool use_cached_address; /* use the cached address, if there is one, instead of resolving */
@@ -75,8 +75,8 @@ struct login_result {
 	const struct iscsi_negotiated *negotiated; /* NULL on failure */
 	const struct fault *fault;                 /* NULL on success */
 	enum iscsi_login_retry retry;              /* valid on failure */
-	bool absent; /* failed because no host responded, not even with a TCP reset */
-	bool slow;   /* connected, but then timed out or got a target error (status class 3) */
+	bool no_response; /* failed because no host responded, not even with a TCP reset */
+	bool slow;        /* connected, but then timed out or got a target error (status class 3) */
 	struct iscsi_address address; /* final address, after redirects */
 	union resolve_address peer;   /* the same, numeric; zeroed on failure */
 	bool redirected;

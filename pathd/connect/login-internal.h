@@ -27,8 +27,8 @@ struct login_link {
 	uint64_t step_deadline_ms; /* for the current lookup or connect; valid until connected */
 	struct ipsec_wait keys;
 	uint64_t ipsec_pinned_ms; /* when the socket was pinned to IPsec; 0: not pinned */
-	bool named;               /* the current hop has a host name, not a numeric address */
-	bool carried; /* the data plane transfers the PDUs; login_close() must be called */
+	bool has_host_name;       /* the current hop has a host name, not a numeric address */
+	bool via_plane; /* the data plane transfers the PDUs; login_close() must be called */
 };
 
 struct login_driver {

@@ -180,7 +180,7 @@ void login_pdus_start(struct login_driver *driver)
 	} else if (code < 0) {
 		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
 	} else {
-		driver->link.carried = true;
+		driver->link.via_plane = true;
 		send_whole(driver);
 	}
 }
@@ -189,7 +189,7 @@ void login_pdus_stop(struct login_driver *driver)
 {
 	const struct login_carrier *carrier = &driver->plan.carrier;
 
-	if (driver->link.carried)
+	if (driver->link.via_plane)
 		carrier->ops->login_close(carrier->plane, carrier->session_id);
-	driver->link.carried = false;
+	driver->link.via_plane = false;
 }

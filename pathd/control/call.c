@@ -28,9 +28,9 @@ struct call {
 	const char *what;
 	const char *list; /* name of the results array in the reply */
 	struct json_object *results;
-	struct json_object *more; /* additional reply members, or NULL */
-	char unchanged[200];      /* why the command changed nothing; "" if it did */
-	bool changed;             /* the first of two chained commands changed something */
+	struct json_object *extra_members; /* additional reply members, or NULL */
+	char unchanged[200];               /* why the command changed nothing; "" if it did */
+	bool changed;                      /* the first of two chained commands changed something */
 	void (*then)(struct call *call);
 
 	void (*orphaned)(struct call *call, void *owner);
@@ -41,7 +41,7 @@ static void call_free(struct call *call)
 {
 	list_remove(&call->node);
 	json_object_put(call->results);
-	json_object_put(call->more);
+	json_object_put(call->extra_members);
 	varlink_call_free(&call->request);
 	free(call);
 }
@@ -133,7 +133,7 @@ bool call_flag(const struct call *call, const char *name)
 	return json_object_get_boolean(call_object(call, name));
 }
 
-bool call_number(struct call *call, const char *name, int64_t least, int64_t most, int64_t *out)
+bool call_number(struct call *call, const char *name, int64_t min, int64_t max, int64_t *out)
 {
 	struct json_object *value = call_object(call, name);
 	const int64_t number = json_object_get_int64(value);
@@ -141,8 +141,8 @@ bool call_number(struct call *call, const char *name, int64_t least, int64_t mos
 
 	if (!value)
 		return true;
-	if (number < least || number > most) {
-		snprintf(allowed, sizeof(allowed), "%" PRId64 " to %" PRId64, least, most);
+	if (number < min || number > max) {
+		snprintf(allowed, sizeof(allowed), "%" PRId64 " to %" PRId64, min, max);
 		call_invalid_parameter(call, name, "is out of range", allowed);
 		return false;
 	}
@@ -271,7 +271,7 @@ static void on_part(void *owner, const struct manager_part *part)
 	put_text_if(result, "detail", part->detail);
 	if (part->has_session)
 		put_number(result, "session", part->session_id);
-	if (part->unneeded)
+	if (part->unchanged)
 		put_flag(result, "unchanged", true);
 	if (part->fault)
 		put(result, "fault", fault_json(part->object, part->fault));
@@ -283,7 +283,7 @@ static void on_only_part(void *owner, const struct manager_part *part)
 {
 	struct call *call = owner;
 
-	if (part->unneeded)
+	if (part->unchanged)
 		snprintf(call->unchanged, sizeof(call->unchanged), "%s", part->detail);
 }
 
@@ -305,7 +305,7 @@ static void on_done(void *owner, const struct fault *fault)
 		then(call);
 		return;
 	}
-	parameters = call->more ? take(call->more) : json_object_new_object();
+	parameters = call->extra_members ? take(call->extra_members) : json_object_new_object();
 	if (call->list)
 		put(parameters, call->list, take(call->results));
 	if (!call->changed)
@@ -322,9 +322,9 @@ bool call_changed(const struct call *call)
 
 void call_add_text(struct call *call, const char *name, const char *text)
 {
-	if (!call->more)
-		call->more = json_object_new_object();
-	put_text_if(call->more, name, text);
+	if (!call->extra_members)
+		call->extra_members = json_object_new_object();
+	put_text_if(call->extra_members, name, text);
 }
 
 struct manager_reply call_await(struct call *call, const char *kind, const char *what)

@@ -66,12 +66,12 @@ struct json_object *call_object(const struct call *call, const char *name);
 bool call_texts(struct call *call, const char *name, const char **out, size_t *count);
 
 /**
- * call_number - read an integer parameter in the range @least .. @most.
+ * call_number - read an integer parameter in the range @min .. @max.
  * @out: unchanged if the parameter is missing
  *
  * Returns false if the parameter is invalid. The call has then been finished with an error.
  */
-bool call_number(struct call *call, const char *name, int64_t least, int64_t most, int64_t *out);
+bool call_number(struct call *call, const char *name, int64_t min, int64_t max, int64_t *out);
 
 /* ---- replies ---- */
 

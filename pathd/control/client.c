@@ -32,7 +32,7 @@ struct client {
 	struct varlink_input input;
 	struct list chunks;
 	size_t unsent;
-	bool again;        /* process buffered input in the next round */
+	bool resume;       /* process buffered input in the next round */
 	bool input_closed; /* no more input will arrive */
 	bool finishing;    /* close once all output is sent */
 	bool broken;       /* close now */
@@ -48,7 +48,7 @@ static void chunk_free(struct client *client, struct chunk *chunk)
 
 static void resume_next_round(struct client *client)
 {
-	client->again = true;
+	client->resume = true;
 	control_schedule_round(client->control);
 }
 
@@ -171,11 +171,11 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 
 void client_round(struct client *client)
 {
-	const bool again = client->again;
+	const bool resume = client->resume;
 
-	client->again = false;
+	client->resume = false;
 	sd_event_source_set_priority(client->io, SD_EVENT_PRIORITY_NORMAL - 1);
-	if (again)
+	if (resume)
 		process_client(client, false);
 }
 

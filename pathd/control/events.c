@@ -23,8 +23,9 @@ struct subscriber {
 	struct manager_subscription *subscription;
 	const char *nouns[CALL_TEXTS_MAX]; /* object types to report; point into the call */
 	size_t noun_count;
-	bool all;             /* no filter was given */
-	sd_event_source *end; /* deferred unsubscribe, which is not allowed in on_event() */
+	bool all; /* no filter was given */
+	sd_event_source
+		*unsubscribe_source; /* deferred unsubscribe, which is not allowed in on_event() */
 	bool slow;
 };
 
@@ -32,7 +33,7 @@ static void subscriber_free(struct subscriber *subscriber)
 {
 	if (subscriber->subscription)
 		manager_unsubscribe(subscriber->subscription);
-	sd_event_source_disable_unref(subscriber->end);
+	sd_event_source_disable_unref(subscriber->unsubscribe_source);
 	list_remove(&subscriber->node);
 	free(subscriber);
 }
@@ -109,7 +110,7 @@ static void on_event(void *owner, const struct manager_event *event)
 	if (!message->text ||
 	    !call_continue_text(subscriber->call, message->text, message->length)) {
 		subscriber->slow = true;
-		sd_event_source_set_enabled(subscriber->end, SD_EVENT_ONESHOT);
+		sd_event_source_set_enabled(subscriber->unsubscribe_source, SD_EVENT_ONESHOT);
 	}
 }
 
@@ -135,11 +136,11 @@ static int start_subscription(struct subscriber *subscriber, uint64_t after, str
 {
 	struct call *call = subscriber->call;
 	struct control *control = call_control(call);
-	int result = sd_event_add_defer(control_event(control), &subscriber->end,
+	int result = sd_event_add_defer(control_event(control), &subscriber->unsubscribe_source,
 					on_slow_subscriber, subscriber);
 
 	if (result >= 0)
-		result = sd_event_source_set_enabled(subscriber->end, SD_EVENT_OFF);
+		result = sd_event_source_set_enabled(subscriber->unsubscribe_source, SD_EVENT_OFF);
 	if (result < 0)
 		return fault_set(fault, result,
 				 "cannot create an event source for the subscription: %s",

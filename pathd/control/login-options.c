@@ -116,12 +116,12 @@ static uint32_t word_value(const struct login_option *option, const char *text)
 {
 	char word[32];
 
-	for (uint32_t value = 0; value < option->most; value++) {
+	for (uint32_t value = 0; value < option->max; value++) {
 		login_word_format(option->words[value], word, sizeof(word));
 		if (strcmp(word, text) == 0)
 			return value;
 	}
-	return option->most;
+	return option->max;
 }
 
 static bool read_value(struct call *call, struct json_object *options,
@@ -132,7 +132,7 @@ static bool read_value(struct call *call, struct json_object *options,
 
 	if (given && option->words)
 		number = word_value(option, text(options, option->member));
-	else if (!read_number(call, options, option->member, option->least, option->most, &given,
+	else if (!read_number(call, options, option->member, option->min, option->max, &given,
 			      &number))
 		return false;
 	if (given)

@@ -42,13 +42,13 @@ static bool read_lun(struct call *call, const char *name, struct manager_lun *ou
 	return true;
 }
 
-static bool read_wait_ms(struct call *call, uint32_t *within_ms)
+static bool read_wait_ms(struct call *call, uint32_t *timeout_ms)
 {
 	int64_t number = DEFAULT_WAIT_MS;
 
 	if (!call_number(call, "wait_ms", 100, 600000, &number))
 		return false;
-	*within_ms = (uint32_t)number;
+	*timeout_ms = (uint32_t)number;
 	return true;
 }
 
@@ -78,14 +78,14 @@ static void on_attach(struct call *call)
 	struct manager_reply reply;
 	struct manager_lun lun_spec;
 	struct fault fault = { 0 };
-	uint32_t within_ms;
+	uint32_t timeout_ms;
 	int64_t paths = 0;
 
-	if (!read_lun(call, "identity", &lun_spec) || !read_wait_ms(call, &within_ms) ||
+	if (!read_lun(call, "identity", &lun_spec) || !read_wait_ms(call, &timeout_ms) ||
 	    !call_number(call, "paths", 1, POLICY_PATHS_MAX, &paths))
 		return;
 	reply = call_await_then(call, "lun", name_of(&lun_spec), reply_map);
-	if (manager_lun_attach(call_manager(call), &lun_spec, (uint32_t)paths, within_ms, &reply,
+	if (manager_lun_attach(call_manager(call), &lun_spec, (uint32_t)paths, timeout_ms, &reply,
 			       &fault) < 0)
 		call_fault(call, "lun", name_of(&lun_spec), &fault);
 }
@@ -98,7 +98,7 @@ static void on_part(void *owner, const struct manager_part *part)
 {
 	if (!part->fault)
 		call_add_text(owner,
-			      part->unneeded    ? "unchanged"
+			      part->unchanged   ? "unchanged"
 			      : part->object[0] ? "flush_error"
 						: "key_warning",
 			      part->detail);
@@ -109,13 +109,13 @@ static void on_detach(struct call *call)
 	struct manager_reply reply;
 	struct manager_lun lun_spec;
 	struct fault fault = { 0 };
-	uint32_t within_ms;
+	uint32_t timeout_ms;
 
-	if (!read_lun(call, "map", &lun_spec) || !read_wait_ms(call, &within_ms))
+	if (!read_lun(call, "map", &lun_spec) || !read_wait_ms(call, &timeout_ms))
 		return;
 	reply = call_await(call, "lun", name_of(&lun_spec));
 	reply.part = on_part;
-	if (manager_lun_detach(call_manager(call), &lun_spec, call_flag(call, "force"), within_ms,
+	if (manager_lun_detach(call_manager(call), &lun_spec, call_flag(call, "force"), timeout_ms,
 			       &reply, &fault) < 0)
 		call_fault(call, "lun", name_of(&lun_spec), &fault);
 }

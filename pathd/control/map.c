@@ -176,7 +176,7 @@ static void on_list_gone(struct call *call)
 	call_reply_with(call, "maps", manager_describe_gone_maps(call_manager(call)));
 }
 
-static void on_forget(struct call *call)
+static void on_purge(struct call *call)
 {
 	const char *map = call_text(call, "map");
 	const struct manager_reply reply = call_await(call, "map", map);
@@ -196,6 +196,6 @@ const struct method methods_map[] = {
 	{ .name = "SwitchMap", .handle = on_switch },
 	{ .name = "RemoveMap", .handle = on_remove },
 	{ .name = "ListGoneMaps", .handle = on_list_gone, .read = true },
-	{ .name = "ForgetMap", .handle = on_forget },
+	{ .name = "ForgetMap", .handle = on_purge },
 	{ 0 },
 };

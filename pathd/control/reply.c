@@ -11,7 +11,7 @@ static void put_error_details(struct json_object *object, const struct fault *fa
 	const struct cause_row *row = cause_row(fault);
 
 	put_text(object, "reason", fault->text);
-	put_text(object, "hint", row->remedy);
+	put_text(object, "hint", row->hint);
 	put_text(object, "cause", row->name);
 }
 

@@ -81,12 +81,12 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 static bool read_key_to_preempt(struct call *call, const struct manager_node_ids *ids,
 				struct dsm_reservation_request *request)
 {
-	const bool takes_key = request->verb == DSM_RESERVATION_PREEMPT ||
-			       request->verb == DSM_RESERVATION_FENCE;
+	const bool takes_key = request->op == DSM_RESERVATION_PREEMPT ||
+			       request->op == DSM_RESERVATION_FENCE;
 	const char *text = call_text(call, "key");
 	struct fault fault = { 0 };
 
-	if (call_object(call, "node") && (text || request->verb != DSM_RESERVATION_FENCE)) {
+	if (call_object(call, "node") && (text || request->op != DSM_RESERVATION_FENCE)) {
 		call_invalid_parameter(call, "node",
 				       "is valid only for fence, and cannot be combined with key",
 				       "");
@@ -126,7 +126,7 @@ static bool read_type(struct call *call, struct dsm_reservation_request *request
 
 	if (!text)
 		return true;
-	if (request->verb != DSM_RESERVATION_RESERVE && request->verb != DSM_RESERVATION_RELEASE) {
+	if (request->op != DSM_RESERVATION_RESERVE && request->op != DSM_RESERVATION_RELEASE) {
 		call_invalid_parameter(call, "type", "is valid only for reserve and release", "");
 		return false;
 	}
@@ -149,10 +149,10 @@ static int check_force_required(const struct manager_node_ids *ids,
 
 	if (request->force)
 		return 0;
-	if (request->verb == DSM_RESERVATION_CLEAR)
+	if (request->op == DSM_RESERVATION_CLEAR)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				       "clear removes the reservation and the keys of all nodes");
-	if (request->verb != DSM_RESERVATION_PREEMPT ||
+	if (request->op != DSM_RESERVATION_PREEMPT ||
 	    reservation_key_owner(request->key, manager_ids_key(ids)) == RESERVATION_KEY_PEER)
 		return 0;
 	reservation_key_describe(request->key, manager_ids_key(ids), owner_text,
@@ -167,8 +167,8 @@ static void on_change(struct call *call)
 	const char *map = call_text(call, "map");
 	struct manager_reservation_request change = {
 		.map = map,
-		.order = { .verb = verb_of(call_text(call, "action")),
-			   .force = call_flag(call, "force") },
+		.request = { .op = verb_of(call_text(call, "action")),
+			     .force = call_flag(call, "force") },
 	};
 	struct manager_reply reply;
 	struct manager_node_ids ids;
@@ -176,12 +176,12 @@ static void on_change(struct call *call)
 	char requester[ACCESS_PEER_TEXT_SIZE];
 
 	manager_node_ids(call_manager(call), &ids);
-	if (!read_key_to_preempt(call, &ids, &change.order) || !read_type(call, &change.order))
+	if (!read_key_to_preempt(call, &ids, &change.request) || !read_type(call, &change.request))
 		return;
 	call_describe_peer(call, requester);
 	change.requester = requester;
 	reply = call_await_parts(call, "reservation", map, "results");
-	if (check_force_required(&ids, &change.order, &fault) < 0 ||
+	if (check_force_required(&ids, &change.request, &fault) < 0 ||
 	    manager_reservation_change(call_manager(call), &change, &reply, &fault) < 0)
 		call_fault(call, "reservation", map, &fault);
 }

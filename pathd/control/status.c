@@ -85,9 +85,9 @@ static void put_cause(struct json_object *problem, const struct fault *fault)
 /*
  * Describe the lost sessions. The time is sent separately, as since_us, for the client to format.
  */
-static void format_session_loss(const struct manager_loss *loss, char *out, size_t size)
+static void format_session_loss(const struct manager_session_loss *loss, char *out, size_t size)
 {
-	const char *what = loss->refused ? "rejects the login" : "is not responding";
+	const char *what = loss->login_rejected ? "rejects the login" : "is not responding";
 
 	if (loss->sessions == 0)
 		*out = '\0';
@@ -98,7 +98,7 @@ static void format_session_loss(const struct manager_loss *loss, char *out, size
 			 loss->sessions, loss->portal, what);
 }
 
-static void put_since(struct json_object *problem, const struct manager_loss *loss)
+static void put_since(struct json_object *problem, const struct manager_session_loss *loss)
 {
 	if (loss->sessions > 0)
 		put_number(problem, "since_us", loss->since_us);
@@ -131,7 +131,7 @@ static void add_map_load_failure(struct json_object *problems, const struct mana
 {
 	char what[PLANE_NAME_MAX + 8];
 	char hint[PLANE_NAME_MAX + 120];
-	const char *reason = view->refusal;
+	const char *reason = view->load_error;
 
 	snprintf(what, sizeof(what), "map %s", view->name);
 	if (strncmp(reason, what, strlen(what)) == 0)
@@ -181,26 +181,27 @@ static void add_reservation_problem(struct json_object *problems,
 		return; /* add_fence() reports this once for all maps */
 	snprintf(what, sizeof(what), "map %s", view->name);
 	add_problem(problems, ENOKEY, hints[view->reservation], what, "%s",
-		    *view->obstacle ? view->obstacle : "this node is not registered on the LUN");
+		    *view->denied_reason ? view->denied_reason
+					 : "this node is not registered on the LUN");
 }
 
 static void format_queueing(const struct manager_map_view *view, char *out, size_t size)
 {
 	const uint64_t now_us = wall_clock_us();
 
-	if (view->held_until_us == 0)
+	if (view->queue_until_us == 0)
 		snprintf(out, size, "no usable path; I/O is queued indefinitely");
 	else
 		snprintf(out, size, "no usable path; I/O is queued and will fail in %" PRIu64 " s",
-			 view->held_until_us > now_us ? (view->held_until_us - now_us) / 1000000
-						      : 0);
+			 view->queue_until_us > now_us ? (view->queue_until_us - now_us) / 1000000
+						       : 0);
 }
 
 static void map_problem(void *owner, const struct manager_map_view *view)
 {
 	char reason[80];
 
-	if (view->refusal && *view->refusal) {
+	if (view->load_error && *view->load_error) {
 		add_map_load_failure(owner, view);
 		return;
 	}
@@ -208,7 +209,7 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 		add_removed(owner, view);
 		return;
 	}
-	if (view->obstacle) {
+	if (view->denied_reason) {
 		add_reservation_problem(owner, view);
 		return;
 	}
@@ -240,7 +241,7 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 	char loss[LOSS_TEXT_SIZE];
 
 	snprintf(what, sizeof(what), "map %s", view->name);
-	if (view->bound)
+	if (view->required)
 		snprintf(hint, sizeof(hint),
 			 "if it is no longer needed, run `pathctl require remove %s`", view->name);
 	else
@@ -248,7 +249,7 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 			 "if its LUN is permanently gone, run `pathctl map purge %s`", view->name);
 	format_session_loss(&view->loss, loss, sizeof(loss));
 	put_since(add_problem(owner, ENETDOWN, hint, what, "%smissing%s",
-			      view->bound ? "required but " : "", loss),
+			      view->required ? "required but " : "", loss),
 		  &view->loss);
 }
 
@@ -268,12 +269,12 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	char more[64];
 	struct json_object *problem;
 
-	if (!is_logged_out(view) || !view->awaited || !has_room(owner))
+	if (!is_logged_out(view) || !view->expected || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "session %u", view->id);
 	snprintf(more, sizeof(more), "run `pathctl session show %u` for details", view->id);
 	problem = add_problem(owner, ENOTCONN,
-			      view->last_fault ? cause_row(view->last_fault)->remedy : more, what,
+			      view->last_fault ? cause_row(view->last_fault)->hint : more, what,
 			      "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
 			      *view->from ? " from " : "", view->from,
 			      *view->last_error ? ": " : "", view->last_error);
@@ -303,7 +304,7 @@ static void portal_problem(void *owner, const struct manager_portal_view *view)
 	char what[300];
 	char hint[400];
 
-	if ((view->state != MANAGER_PORTAL_FAILED && !view->unheard) || !has_room(owner))
+	if ((view->state != MANAGER_PORTAL_FAILED && !view->never_responded) || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "%s %s", noun, view->name);
 	snprintf(hint, sizeof(hint),
@@ -322,11 +323,11 @@ static void ipsec_problem(void *owner, const char *portal, const struct fault *f
 	if (!fault || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "ipsec %s", portal);
-	put_cause(add_problem(owner, ENOTCONN, cause_row(fault)->remedy, what, "%s", fault->text),
+	put_cause(add_problem(owner, ENOTCONN, cause_row(fault)->hint, what, "%s", fault->text),
 		  fault);
 }
 
-static void refusal_problem(void *owner, const struct manager_refusal_view *view)
+static void add_standing_problem(void *owner, const struct manager_problem_view *view)
 {
 	struct json_object *problem;
 
@@ -398,7 +399,7 @@ static void on_status(struct call *call)
 	manager_visit_sessions(manager, session_problem, problems);
 	manager_visit_portals(manager, portal_problem, problems);
 	manager_visit_missing_logins(manager, unmet_login_problem, problems);
-	manager_visit_refusals(manager, PROBLEMS_MAX, refusal_problem, problems);
+	manager_visit_problems(manager, PROBLEMS_MAX, add_standing_problem, problems);
 	manager_visit_conflicts(manager, conflict_problem, problems);
 	put_text(parameters, "version", PATHD_VERSION);
 	put_text(parameters, "plane", status.plane);

@@ -8,60 +8,61 @@
 
 static const struct cause_row rows[] = {
 	/* Errors that have only an errno. */
-	{ CAUSE_OF_CODE, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED, "check the name" },
-	{ CAUSE_OF_CODE, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED,
+	  "check the name" },
+	{ CAUSE_FROM_ERRNO, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
 	  "choose another name, or remove the existing object first" },
-	{ CAUSE_OF_CODE, EBUSY, "busy", "Busy", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, EBUSY, "busy", "Busy", CAUSE_STATUS_FAILED,
 	  "wait until it is no longer in use, or use --force" },
-	{ CAUSE_OF_CODE, EALREADY, "in-progress", "Busy", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, EALREADY, "in-progress", "Busy", CAUSE_STATUS_FAILED,
 	  "the same operation is already in progress; wait for it to finish" },
-	{ CAUSE_OF_CODE, EINVAL, "invalid", "InvalidValue", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, EINVAL, "invalid", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "run the command with --help to see the valid arguments" },
-	{ CAUSE_OF_CODE, ERANGE, "out-of-range", "InvalidValue", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ERANGE, "out-of-range", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "run the command with --help to see the valid arguments" },
-	{ CAUSE_OF_CODE, EPERM, "not-permitted", "PermissionDenied", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, EPERM, "not-permitted", "PermissionDenied", CAUSE_STATUS_FAILED,
 	  "only root and members of the control group may do this" },
-	{ CAUSE_OF_CODE, EACCES, "access-denied", "AuthenticationFailed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, EACCES, "access-denied", "AuthenticationFailed", CAUSE_STATUS_FAILED,
 	  "check that the target allows this host's initiator name (`pathctl node show`) and "
 	  "has the same CHAP credentials (--user, --secret-file)" },
-	{ CAUSE_OF_CODE, ETIMEDOUT, "timed-out", "TimedOut", CAUSE_STATUS_UNKNOWN,
+	{ CAUSE_FROM_ERRNO, ETIMEDOUT, "timed-out", "TimedOut", CAUSE_STATUS_UNKNOWN,
 	  "check that the portal is reachable and that no firewall drops the packets" },
-	{ CAUSE_OF_CODE, ECONNREFUSED, "connection-refused", "Failed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ECONNREFUSED, "connection-refused", "Failed", CAUSE_STATUS_FAILED,
 	  "check the address and port, and that the target is running" },
-	{ CAUSE_OF_CODE, EHOSTUNREACH, "no-route", "Failed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, EHOSTUNREACH, "no-route", "Failed", CAUSE_STATUS_FAILED,
 	  "there is no route to that address; check the network configuration" },
-	{ CAUSE_OF_CODE, ENETUNREACH, "no-network", "Failed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ENETUNREACH, "no-network", "Failed", CAUSE_STATUS_FAILED,
 	  "there is no route to that address; check the network configuration" },
-	{ CAUSE_OF_CODE, ELOOP, "redirect-loop", "Failed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ELOOP, "redirect-loop", "Failed", CAUSE_STATUS_FAILED,
 	  "the portals redirect the login in a loop; check the array's redirection settings" },
-	{ CAUSE_OF_CODE, ECONNRESET, "connection-lost", "Failed", CAUSE_STATUS_UNKNOWN,
+	{ CAUSE_FROM_ERRNO, ECONNRESET, "connection-lost", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "the peer closed the connection; check its log" },
-	{ CAUSE_OF_CODE, EPIPE, "connection-closed", "Failed", CAUSE_STATUS_UNKNOWN,
+	{ CAUSE_FROM_ERRNO, EPIPE, "connection-closed", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "see `pathctl events` and `journalctl -u pathd` for details" },
-	{ CAUSE_OF_CODE, EPROTO, "protocol-error", "Failed", CAUSE_STATUS_UNKNOWN,
+	{ CAUSE_FROM_ERRNO, EPROTO, "protocol-error", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "check that the peer is an iSCSI target; if it is, send the output of `pathctl "
 	  "support` to its vendor" },
-	{ CAUSE_OF_CODE, ENOMEM, "out-of-memory", "Failed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ENOMEM, "out-of-memory", "Failed", CAUSE_STATUS_FAILED,
 	  "check the host's free memory with `free -h`, and pathd's usage with `pathctl support`" },
-	{ CAUSE_OF_CODE, ENOSPC, "limit-reached", "LimitReached", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, ENOSPC, "limit-reached", "LimitReached", CAUSE_STATUS_FAILED,
 	  "free disk space if a file system is full; otherwise remove pathd objects that are "
 	  "no longer needed" },
-	{ CAUSE_OF_CODE, EOPNOTSUPP, "not-supported", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
+	{ CAUSE_FROM_ERRNO, EOPNOTSUPP, "not-supported", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "this daemon does not support the operation; `pathctl status` shows its version" },
 
 	/* Reservation errors, each identified by a dedicated errno. */
-	{ CAUSE_OF_CODE, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
+	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
 	  "another node preempted this node's key; once it is safe for this node to write "
 	  "again, run `pathctl pr unfence`" },
-	{ CAUSE_OF_CODE, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
+	{ CAUSE_FROM_ERRNO, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
 	  "list the keys with `pathctl pr status`; register with `pathctl pr join`, or with "
 	  "`pathctl pr unfence` if this node was fenced" },
-	{ CAUSE_OF_CODE, ENODATA, "outcome-unknown", "Failed", CAUSE_STATUS_UNKNOWN,
+	{ CAUSE_FROM_ERRNO, ENODATA, "outcome-unknown", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "the outcome is unknown; run `pathctl pr verify` to read the current state" },
-	{ CAUSE_OF_CODE, EKEYREJECTED, "foreign-keys", "Failed", CAUSE_STATUS_FOREIGN,
+	{ CAUSE_FROM_ERRNO, EKEYREJECTED, "foreign-keys", "Failed", CAUSE_STATUS_FOREIGN,
 	  "compare the key owners in `pathctl pr keys` with this node's IDs in `pathctl node "
 	  "show`" },
-	{ CAUSE_OF_CODE, EBADE, "reserved", "Failed", CAUSE_STATUS_CONFLICT,
+	{ CAUSE_FROM_ERRNO, EBADE, "reserved", "Failed", CAUSE_STATUS_CONFLICT,
 	  "run `pathctl pr status` to see the reservation and its holder" },
 
 	/* Login status codes from the target. */
@@ -260,7 +261,7 @@ static const struct cause_row rows[] = {
 	  "(/var/lib/pathd)" },
 
 	/* Default for all other errors. It must be the last entry. */
-	{ CAUSE_OF_CODE, 0, "failed", "Failed", CAUSE_STATUS_FAILED,
+	{ CAUSE_FROM_ERRNO, 0, "failed", "Failed", CAUSE_STATUS_FAILED,
 	  "see `pathctl events` and `journalctl -u pathd` for details" },
 };
 
@@ -275,7 +276,7 @@ static const struct cause_row *row_of_code(int code)
 
 const struct cause_row *cause_row(const struct fault *fault)
 {
-	if (fault->cause != CAUSE_OF_CODE)
+	if (fault->cause != CAUSE_FROM_ERRNO)
 		for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 			if ((int)rows[i].cause == fault->cause)
 				return &rows[i];

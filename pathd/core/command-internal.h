@@ -10,13 +10,13 @@
 #include "pathd/plane.h"
 
 /* A partial result that is delivered in the next event loop iteration. */
-struct waiting_part {
+struct pending_part {
 	struct list node;
 	char *object;
 	char *detail; /* or NULL */
 	bool has_session;
 	uint32_t session_id;
-	bool unneeded;
+	bool unchanged;
 	struct fault fault; /* code 0: success */
 };
 
@@ -24,17 +24,17 @@ struct command {
 	struct list node; /* in manager->commands */
 	struct manager *manager;
 	struct manager_reply reply;
-	unsigned int held;
+	unsigned int refs;
 	bool awaits_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
-	uint32_t map_id;     /* also wait for this map; 0: none */
-	uint64_t give_up_ms; /* deadline for the map devices; 0: not waiting yet */
+	uint32_t map_id;      /* also wait for this map; 0: none */
+	uint64_t deadline_ms; /* deadline for the map devices; 0: not waiting yet */
 	struct list parts;
-	struct fault fault;  /* the first error; code 0: none */
-	bool worked;         /* a session part has succeeded */
-	struct fault absent; /* becomes the error if no session part succeeded */
+	struct fault fault;             /* the first error; code 0: none */
+	bool session_succeeded;         /* a session part has succeeded */
+	struct fault unreachable_fault; /* becomes the error if no session part succeeded */
 };
 
 /** Both functions also remove the object from its list. */
-void command_free_part(struct waiting_part *part);
+void command_free_part(struct pending_part *part);
 void command_free(struct command *command);

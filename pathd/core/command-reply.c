@@ -12,13 +12,13 @@
 static void deliver_parts(struct command *command)
 {
 	while (!list_empty(&command->parts)) {
-		struct waiting_part *part = list_first(&command->parts, struct waiting_part, node);
+		struct pending_part *part = list_first(&command->parts, struct pending_part, node);
 		const struct manager_part result = {
 			.object = part->object,
 			.detail = part->detail,
 			.has_session = part->has_session,
 			.session_id = part->session_id,
-			.unneeded = part->unneeded,
+			.unchanged = part->unchanged,
 			.fault = part->fault.code < 0 ? &part->fault : NULL,
 		};
 
@@ -56,9 +56,9 @@ static bool waits_for_device(struct command *command)
 
 	if (!map)
 		return false;
-	if (command->give_up_ms == 0)
-		command->give_up_ms = now_ms + manager->setup.plane_ops->map_ready_ms;
-	if (now_ms < command->give_up_ms && map_devices_poll_later(manager))
+	if (command->deadline_ms == 0)
+		command->deadline_ms = now_ms + manager->setup.plane_ops->map_ready_ms;
+	if (now_ms < command->deadline_ms && map_devices_poll_later(manager))
 		return true;
 	snprintf(text, sizeof(text),
 		 "/dev/mapper/%s does not exist yet or lacks a path; run `udevadm settle` to "
@@ -80,10 +80,10 @@ void commands_flush(struct manager *manager, bool may_finish)
 
 	list_for_each_safe(command, after, &manager->commands, node) {
 		deliver_parts(command);
-		if (command->held > 0 || !may_finish || waits_for_device(command))
+		if (command->refs > 0 || !may_finish || waits_for_device(command))
 			continue;
-		if (!command->worked && command->fault.code == 0)
-			command->fault = command->absent;
+		if (!command->session_succeeded && command->fault.code == 0)
+			command->fault = command->unreachable_fault;
 		if (command->reply.done)
 			command->reply.done(command->reply.owner,
 					    command->fault.code < 0 ? &command->fault : NULL);

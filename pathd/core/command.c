@@ -18,7 +18,7 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 	command->manager = manager;
 	if (reply)
 		command->reply = *reply;
-	command->held = 1;
+	command->refs = 1;
 	list_init(&command->parts);
 	list_append(&manager->commands, &command->node);
 	*out = command;
@@ -40,7 +40,7 @@ void command_await_map(struct command *command, uint32_t map_id)
 struct command *command_hold(struct command *command)
 {
 	if (command)
-		command->held++;
+		command->refs++;
 	return command;
 }
 
@@ -48,12 +48,12 @@ void command_release(struct command *command)
 {
 	if (!command)
 		return;
-	assert(command->held > 0);
-	if (--command->held == 0)
+	assert(command->refs > 0);
+	if (--command->refs == 0)
 		manager_settle_soon(command->manager);
 }
 
-void command_free_part(struct waiting_part *part)
+void command_free_part(struct pending_part *part)
 {
 	list_remove(&part->node);
 	free(part->object);
@@ -63,7 +63,7 @@ void command_free_part(struct waiting_part *part)
 
 static void add_part(struct command *command, const struct manager_part *about)
 {
-	struct waiting_part *part = calloc(1, sizeof(*part));
+	struct pending_part *part = calloc(1, sizeof(*part));
 
 	if (!part)
 		return;
@@ -71,7 +71,7 @@ static void add_part(struct command *command, const struct manager_part *about)
 	part->detail = about->detail ? strdup(about->detail) : NULL;
 	part->has_session = about->has_session;
 	part->session_id = about->session_id;
-	part->unneeded = about->unneeded;
+	part->unchanged = about->unchanged;
 	if (about->fault)
 		part->fault = *about->fault;
 	list_append(&command->parts, &part->node);
@@ -98,15 +98,16 @@ void command_part(struct command *command, const char *object, const char *detai
 		command_fail(command, fault);
 }
 
-void command_part_absent(struct command *command, const char *object, const struct fault *fault)
+void command_part_unreachable(struct command *command, const char *object,
+			      const struct fault *fault)
 {
 	const struct manager_part part = { .object = object, .detail = fault->text };
 
 	if (!command)
 		return;
 	add_part(command, &part);
-	if (command->absent.code == 0)
-		command->absent = *fault;
+	if (command->unreachable_fault.code == 0)
+		command->unreachable_fault = *fault;
 }
 
 static void add_session_part(struct command *command, const struct manager_part *part)
@@ -115,7 +116,7 @@ static void add_session_part(struct command *command, const struct manager_part 
 		return;
 	add_part(command, part);
 	command->sessions[part->session_id / 8] |= (uint8_t)(1U << part->session_id % 8);
-	command->worked |= !part->fault;
+	command->session_succeeded |= !part->fault;
 	if (part->fault)
 		command_fail(command, part->fault);
 }
@@ -142,7 +143,7 @@ void command_part_session_unchanged(struct command *command, const char *object,
 		.detail = detail,
 		.has_session = true,
 		.session_id = session_id,
-		.unneeded = true,
+		.unchanged = true,
 	};
 
 	add_session_part(command, &part);
@@ -152,7 +153,7 @@ void command_part_unchanged(struct command *command, const char *object, const c
 {
 	if (command)
 		add_part(command, &(struct manager_part){
-					  .object = object, .detail = why, .unneeded = true });
+					  .object = object, .detail = why, .unchanged = true });
 }
 
 int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
@@ -203,12 +204,12 @@ void commands_part_session(struct list *waiting, const char *object, const char 
 		command_part_session(joined->command, object, detail, session_id, fault);
 }
 
-void commands_part_absent(struct list *waiting, const char *object, const struct fault *fault)
+void commands_part_unreachable(struct list *waiting, const char *object, const struct fault *fault)
 {
 	const struct waiting_command *joined;
 
 	list_for_each(joined, waiting, node)
-		command_part_absent(joined->command, object, fault);
+		command_part_unreachable(joined->command, object, fault);
 }
 
 void commands_fail(struct list *waiting, const struct fault *fault)
@@ -234,8 +235,8 @@ void commands_release(struct list *waiting)
 
 void command_free(struct command *command)
 {
-	struct waiting_part *part;
-	struct waiting_part *after;
+	struct pending_part *part;
+	struct pending_part *after;
 
 	list_for_each_safe(part, after, &command->parts, node)
 		command_free_part(part);
@@ -243,13 +244,13 @@ void command_free(struct command *command)
 	free(command);
 }
 
-void command_drop(struct command *command)
+void command_discard(struct command *command)
 {
 	if (command)
 		command_free(command);
 }
 
-void command_withdraw(struct command *command)
+void command_cancel_reply(struct command *command)
 {
 	memset(&command->reply, 0, sizeof(command->reply));
 	command_release(command);

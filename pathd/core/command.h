@@ -54,10 +54,11 @@ void command_part(struct command *command, const char *object, const char *detai
 		  const struct fault *fault);
 
 /**
- * command_part_absent - report that a portal could not be reached, which may be expected. @fault
+ * command_part_unreachable - report that a portal could not be reached, which may be expected. @fault
  * becomes the result of the command only if no session part has succeeded.
  */
-void command_part_absent(struct command *command, const char *object, const struct fault *fault);
+void command_part_unreachable(struct command *command, const char *object,
+			      const struct fault *fault);
 
 /** Like command_part(), with a session ID. */
 void command_part_session(struct command *command, const char *object, const char *detail,
@@ -70,13 +71,13 @@ void command_part_session_unchanged(struct command *command, const char *object,
 void command_part_unchanged(struct command *command, const char *object, const char *why);
 
 /** Frees a command without calling its reply. Use it when the command function returns an error. */
-void command_drop(struct command *command);
+void command_discard(struct command *command);
 
 /**
  * Like command_drop(), if other code already holds references: cancels the reply and drops the
  * caller's reference. The started operations continue. @command must not be NULL.
  */
-void command_withdraw(struct command *command);
+void command_cancel_reply(struct command *command);
 
 /** Fails the command as a whole, without reporting a part. */
 void command_fail(struct command *command, const struct fault *fault);
@@ -88,7 +89,7 @@ void commands_part(struct list *waiting, const char *object, const char *detail,
 		   const struct fault *fault);
 void commands_part_session(struct list *waiting, const char *object, const char *detail,
 			   uint32_t session_id, const struct fault *fault);
-void commands_part_absent(struct list *waiting, const char *object, const struct fault *fault);
+void commands_part_unreachable(struct list *waiting, const char *object, const struct fault *fault);
 void commands_fail(struct list *waiting, const struct fault *fault);
 /** Releases every command in @waiting and empties the list, when the operation has completed. */
 void commands_release(struct list *waiting);

@@ -93,7 +93,7 @@ static void print_causes(void)
 	for (size_t i = 0; (row = cause_row_at(i)); i++) {
 		printf(".TP\n.B ");
 		print_roff(row->name);
-		print_roff(row->remedy);
+		print_roff(row->hint);
 	}
 }
 

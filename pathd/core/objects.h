@@ -11,20 +11,20 @@
 
 struct admission;
 struct corosync_watch;
-struct known_writer;
-struct neighbours;
+struct boot_maps_writer;
+struct conflict_monitor;
 
 struct manager_node {
-	uint64_t key;                         /* this node's reservation key; 0: it has no IDs */
-	char boot[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's boot ID */
-	struct manager_node_ids ids;          /* the IDs that form the reservation key */
-	struct corosync_watch *corosync;      /* NULL: the IDs are not from corosync */
+	uint64_t key;                            /* this node's reservation key; 0: it has no IDs */
+	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's boot ID */
+	struct manager_node_ids ids;             /* the IDs that form the reservation key */
+	struct corosync_watch *corosync;         /* NULL: the IDs are not from corosync */
 	char name[ISCSI_NAME_SIZE];
 	enum manager_name_source source;
 	struct store_node stored;
-	struct kept_name *names;   /* current and former names; see node_intern_name() */
-	struct store_node planned; /* ->stored with the pending changes applied */
-	unsigned int changing;     /* number of changes being stored, in order */
+	struct interned_name *names;  /* current and former names; see node_intern_name() */
+	struct store_node planned;    /* ->stored with the pending changes applied */
+	unsigned int pending_changes; /* number of changes being stored, in order */
 	struct secret_sealed discovery_secret; /* from pathd.conf; length 0: none */
 	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
 	/* ->target_secret of the previous run; set only during startup */
@@ -38,17 +38,17 @@ struct manager_node {
  */
 struct adoption {
 	bool running;
-	unsigned int placed;    /* manager->placed at the last timer run */
-	bool late;              /* timed out */
-	sd_event_source *timer; /* limits the wait */
+	unsigned int paths_placed; /* manager->paths_placed at the last timer run */
+	bool timed_out;            /* timed out */
+	sd_event_source *timer;    /* limits the wait */
 };
 
 /** New maps whose creation is delayed until their other paths arrive; see maps/map-settle.c. */
-struct gathering {
+struct map_settle {
 	struct list maps;
-	unsigned int placed; /* manager->placed at the last timer run */
-	bool begun;          /* more LUNs need probing than are probed concurrently */
-	bool over;           /* the wait for those LUNs has timed out */
+	unsigned int paths_placed; /* manager->paths_placed at the last timer run */
+	bool probe_burst;          /* more LUNs need probing than are probed concurrently */
+	bool timed_out;            /* the wait for those LUNs has timed out */
 	sd_event_source *timer;
 };
 
@@ -69,17 +69,17 @@ struct manager {
 	struct admission *admission;
 	struct adoption adoption;
 	unsigned int adopting; /* adopted nexuses that have not settled yet */
-	struct gathering gathering;
-	struct neighbours *neighbours; /* the conflict monitor; NULL: disabled */
-	unsigned int placed;     /* progress counter: paths added to a map or given their key */
-	sd_event_source *settle; /* reconciles maps and replies to commands */
-	sd_event_source *trim;   /* timer for malloc_trim() */
+	struct map_settle map_settle;
+	struct conflict_monitor *conflict_monitor; /* the conflict monitor; NULL: disabled */
+	unsigned int paths_placed;   /* progress counter: paths added to a map or given their key */
+	sd_event_source *settle;     /* reconciles maps and replies to commands */
+	sd_event_source *trim_timer; /* timer for malloc_trim() */
 	unsigned int inits_since_trim; /* session initializations since the last trim */
-	sd_event_source *copy;         /* timer for the state database backup */
+	sd_event_source *backup_timer; /* timer for the state database backup */
 	struct list commands;
 	struct list portals;
 	struct list portal_results; /* struct portal_result: discovery results being applied */
-	struct list questions;      /* struct question: one-shot discoveries */
+	struct list discoveries;    /* struct question: one-shot discoveries */
 	struct list pings;
 	struct list ipsec_portals;
 	/*
@@ -119,22 +119,22 @@ struct manager {
 	sd_event_source *quiet_timer;
 	/* polls ->awaited_maps while a command waits; created on first use */
 	sd_event_source *devices_timer;
-	struct list refusals;
+	struct list problems;
 	struct list map_records;
 	struct hash records_by_wwid;
 	struct hash records_by_name;
 	struct hash records_by_alias;
-	struct hash records_by_shown;
+	struct hash records_by_reported_wwid;
 	struct map_numbers map_numbers;
-	struct list known; /* maps that are created at boot; see maps/boot-maps.c */
+	struct list boot_maps; /* maps that are created at boot; see maps/boot-maps.c */
 	struct hash boot_maps_by_wwid;
-	struct known_writer *known_writer; /* NULL: the boot maps file is not being written */
+	struct boot_maps_writer *boot_maps_writer; /* NULL: the boot maps file is not being written */
 	struct list lun_records;
 	struct hash lun_records_by_lun;
-	uint64_t inquiries; /* sequence number of the last WWID check for an attach or flush */
+	uint64_t wwid_check_seq; /* sequence number of the last WWID check for an attach or flush */
 	struct list lun_attaches; /* attach commands in progress */
 	struct list lun_detaches; /* detach commands in progress */
-	struct list ended_luns;
+	struct list lun_deletions;
 	struct list logouts;                    /* logouts that wait for maps to be closed */
 	struct list config_steps;               /* commands that apply the configuration files */
 	char config_error_text[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */

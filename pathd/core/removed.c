@@ -51,7 +51,7 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 		free_entry(manager, list_first(&manager->removed, struct removed, node));
 }
 
-bool removed_before(const struct manager *manager, const char *noun, const char *name)
+bool was_removed_earlier(const struct manager *manager, const char *noun, const char *name)
 {
 	return find(manager, noun, name) != NULL;
 }
@@ -70,7 +70,7 @@ void removed_suggest(struct removed_suggestions *others, const char *name)
 		snprintf(others->text + length, sizeof(others->text) - length, "%s%s",
 			 length > 0 ? ", " : "", name);
 	else
-		others->left_out++;
+		others->omitted++;
 }
 
 int removed_reply(struct manager *manager, const struct manager_reply *reply, const char *noun,
@@ -79,10 +79,10 @@ int removed_reply(struct manager *manager, const struct manager_reply *reply, co
 {
 	char more[32] = "";
 
-	if (removed_before(manager, noun, name))
+	if (was_removed_earlier(manager, noun, name))
 		return command_reply_unchanged(manager, reply, name, "already removed", fault);
-	if (others->left_out > 0)
-		snprintf(more, sizeof(more), " and %zu more", others->left_out);
+	if (others->omitted > 0)
+		snprintf(more, sizeof(more), " and %zu more", others->omitted);
 	return fault_set_cause(fault, cause, -ENOENT, "%s %.100s not found%s%s%s", noun, name,
 			       *others->text ? "; known: " : "; none exist", others->text, more);
 }

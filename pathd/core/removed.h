@@ -14,13 +14,13 @@
 
 /** removed_note - record that @name was removed. @noun is a static string: "portal", "map", … */
 void removed_note(struct manager *manager, const char *noun, const char *name);
-bool removed_before(const struct manager *manager, const char *noun, const char *name);
+bool was_removed_earlier(const struct manager *manager, const char *noun, const char *name);
 void removed_free(struct manager *manager);
 
 /** A list of the existing names, for an error message. */
 struct removed_suggestions {
 	char text[180];
-	size_t left_out; /* names that did not fit */
+	size_t omitted; /* names that did not fit */
 };
 
 void removed_suggest(struct removed_suggestions *others, const char *name);

@@ -33,7 +33,7 @@ void manager_settle_soon(struct manager *manager)
 void manager_schedule_trim(struct manager *manager)
 {
 	if (++manager->inits_since_trim >= TRIM_AFTER_INITS)
-		timer_set(manager->trim, manager_now_ms(manager) + TRIM_QUIET_MS);
+		timer_set(manager->trim_timer, manager_now_ms(manager) + TRIM_QUIET_MS);
 }
 
 void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback)
@@ -51,7 +51,7 @@ void manager_on_config(struct manager *manager, const struct fault *error, const
 
 void manager_schedule_backup(struct manager *manager)
 {
-	timer_set_earlier(manager->copy, manager_now_ms(manager) + BACKUP_DELAY_MS);
+	timer_set_earlier(manager->backup_timer, manager_now_ms(manager) + BACKUP_DELAY_MS);
 }
 
 static void log_store_error(void *owner, int code, const struct fault *fault)

@@ -27,8 +27,8 @@ enum manager_portal_state {
 struct manager_portal_view {
 	const char *name; /* as stored, with port */
 	enum manager_portal_state state;
-	bool unheard; /* it has not responded, and no target of it is known from earlier */
-	bool isns;    /* it is an iSNS server */
+	bool never_responded; /* it has not responded, and no target of it is known from earlier */
+	bool isns;            /* it is an iSNS server */
 	const char *last_error; /* "" when none */
 };
 
@@ -49,7 +49,7 @@ struct manager_session_view {
 	const char *from;   /* the bound interface as specified; "": unbound */
 	enum manager_session_state state;
 	/* false: the portal was never reached, and the target has other sessions up */
-	bool awaited;
+	bool expected;
 	const char *last_error;         /* "" when none */
 	const struct fault *last_fault; /* the same error as a struct; NULL: none */
 };
@@ -92,29 +92,29 @@ enum manager_policy_source {
 };
 
 /** Summary of the expected sessions that are not logged in. */
-struct manager_loss {
+struct manager_session_loss {
 	size_t sessions;
-	const char *portal; /* of the session that is down longest; "": none */
-	bool refused;       /* that portal responds but rejects the login */
-	uint64_t since_us;  /* CLOCK_REALTIME */
+	const char *portal;  /* of the session that is down longest; "": none */
+	bool login_rejected; /* that portal responds but rejects the login */
+	uint64_t since_us;   /* CLOCK_REALTIME */
 };
 
 struct manager_map_view {
 	const char *name;
 	enum manager_map_state state;
 	/* when queued I/O will fail; 0: not queueing, or queueing indefinitely */
-	uint64_t held_until_us;
+	uint64_t queue_until_us;
 	size_t path_count; /* includes paths whose sessions have not logged in since startup */
 	size_t usable_count;
-	struct manager_loss loss;
+	struct manager_session_loss loss;
 	/* paths to controllers that reject I/O because another one owns the LUN */
 	size_t non_owner_count;
 	/* why the data plane could not create the map although it has paths; "": it exists */
-	const char *refusal;
+	const char *load_error;
 	bool removed; /* removed by a command: it has paths but cannot be used */
 	/* why persistent reservations exclude this node (may be ""); NULL: they do not */
-	const char *obstacle;
-	enum dsm_reservation_state reservation; /* valid if ->obstacle is not NULL */
+	const char *denied_reason;
+	enum dsm_reservation_state reservation; /* valid if ->denied_reason is not NULL */
 };
 
 void manager_visit_portals(struct manager *manager,
@@ -139,7 +139,7 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				  void (*visit)(void *owner, const struct manager_map_view *view),
 				  void *owner);
 /** A standing problem, such as a path that was not allowed to join a map. */
-struct manager_refusal_view {
+struct manager_problem_view {
 	const char *object; /* "path 3:1", "map mpath0" */
 	const char *reason;
 	const char *hint;  /* suggested fix */
@@ -153,9 +153,9 @@ struct manager_refusal_view {
  */
 struct manager_absent_map_view {
 	const char *name;
-	const char *identity;
-	struct manager_loss loss;
-	bool bound;
+	const char *wwid;
+	struct manager_session_loss loss;
+	bool required;
 };
 
 /** Visits up to @max absent maps and returns their total number. */
@@ -183,8 +183,8 @@ void manager_visit_missing_logins(struct manager *manager,
 				  void *owner);
 
 /** Visits up to @max unresolved refusals. */
-void manager_visit_refusals(struct manager *manager, size_t max,
-			    void (*visit)(void *owner, const struct manager_refusal_view *view),
+void manager_visit_problems(struct manager *manager, size_t max,
+			    void (*visit)(void *owner, const struct manager_problem_view *view),
 			    void *owner);
 /** manager_find_map - look up a map's ID. Returns 0 and sets *@map_id, or -ENOENT in @fault. */
 int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,

@@ -47,7 +47,7 @@ struct daemon {
 	struct config *config;
 	struct fault config_error; /* configuration error tolerated at startup; code 0: none */
 	char plane_reason[200];
-	char known_file[OPTIONS_PATH_SIZE];
+	char boot_maps_file[OPTIONS_PATH_SIZE];
 	struct system_maps system_maps;
 	int lock_fd;
 	sd_event *event;
@@ -233,7 +233,7 @@ static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 	reload->job = (struct pool_job){
 		.run = run_reload,
 		.done = on_config_read,
-		.lane = POOL_QUEUE_FILES,
+		.queue = POOL_QUEUE_FILES,
 	};
 	pool_submit(daemon->pool, &reload->job);
 }
@@ -403,8 +403,8 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.store = daemon->store,
 		.secret_key = daemon->secret_key,
 		.pool = daemon->pool,
-		.host_name_file = HOST_NAME_FILE,
-		.known_file = options_boot_maps_file(&daemon->options, daemon->known_file),
+		.initiator_name_file = HOST_NAME_FILE,
+		.boot_maps_file = options_boot_maps_file(&daemon->options, daemon->boot_maps_file),
 		.system_maps = &daemon->system_maps,
 		.early = daemon->options.early,
 		.read_cluster_ids = corosync_read_ids,

@@ -10,7 +10,7 @@
 #include "connect/address-scope.h"
 
 struct oneshot {
-	struct list node; /* in manager->questions */
+	struct list node; /* in manager->discoveries */
 	struct manager *manager;
 	struct iscsi_address portal;
 	struct store_options options;
@@ -29,8 +29,8 @@ static void free_oneshot(struct oneshot *oneshot)
 
 void discovery_oneshots_free(struct manager *manager)
 {
-	while (!list_empty(&manager->questions))
-		free_oneshot(list_first(&manager->questions, struct oneshot, node));
+	while (!list_empty(&manager->discoveries))
+		free_oneshot(list_first(&manager->discoveries, struct oneshot, node));
 }
 
 static void report_targets(const struct oneshot *oneshot, const struct iscsi_discovery *found)
@@ -41,7 +41,7 @@ static void report_targets(const struct oneshot *oneshot, const struct iscsi_dis
 
 	while (iscsi_discovery_next(found, &cursor, &record)) {
 		address_localize(&record.address, &oneshot->portal);
-		command_part(oneshot->command, record.spelling,
+		command_part(oneshot->command, record.raw_name,
 			     iscsi_address_format(&record.address, true, address), NULL);
 	}
 }
@@ -101,7 +101,7 @@ int manager_discover(struct manager *manager, const char *portal,
 
 	if (!oneshot)
 		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
-	list_append(&manager->questions, &oneshot->node);
+	list_append(&manager->discoveries, &oneshot->node);
 	oneshot->manager = manager;
 	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */
 	oneshot->number = manager->last_portal++;
@@ -115,7 +115,7 @@ int manager_discover(struct manager *manager, const char *portal,
 	if (code == 0) {
 		code = start_discovery(oneshot, fault);
 		if (code < 0)
-			command_drop(oneshot->command);
+			command_discard(oneshot->command);
 	}
 	if (code < 0)
 		free_oneshot(oneshot);

@@ -101,7 +101,7 @@ static int start_run(struct portal *portal, const struct isns_run_ops *ops, bool
 	struct manager *manager = portal->manager;
 	struct isns_run_plan plan = {
 		.server = portal->address,
-		.config.leave = leave,
+		.config.deregister = leave,
 		.timeout_ms = manager->setup.config->session.login_timeout_ms,
 		.ops = ops,
 		.owner = leave ? NULL : portal,
@@ -171,12 +171,13 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 	const bool same = portal->state == MANAGER_PORTAL_OK &&
 			  summary->fingerprint == server->last.fingerprint;
 
-	if (summary->refusal[0] && strcmp(summary->refusal, server->last.refusal) != 0)
+	if (summary->register_error[0] &&
+	    strcmp(summary->register_error, server->last.register_error) != 0)
 		events_emit(portal->manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "isns", portal->name,
 						     NULL, NULL },
 			    "no change notifications, so changes are detected only by polling: %s",
-			    summary->refusal);
+			    summary->register_error);
 	server->last = *summary;
 	server->registered = summary->registered;
 	if (!summary->registered) /* possibly because an old entity still has the listener's port */
@@ -246,13 +247,13 @@ static struct json_object *describe_server(const struct portal *portal)
 
 	put_text(out, "name", portal->name);
 	put_enum(out, "state", manager_portal_state_name(portal->state));
-	put_text(out, "last_error", failed ? portal->last_fault.text : server->last.refusal);
+	put_text(out, "last_error", failed ? portal->last_fault.text : server->last.register_error);
 	if (portal->discovered_us > 0)
 		put_number(out, "last_discovery_us", portal->discovered_us);
 	put_number(out, "targets", portal->instance_count);
 	put_flag(out, "volatile", portal->transient);
 	put_flag(out, "registered", !failed && server->last.registered);
-	if (!failed && server->last.notified && server->listener)
+	if (!failed && server->last.scn_registered && server->listener)
 		put_number(out, "notification_port", isns_scn_listener_port(server->listener));
 	return out;
 }

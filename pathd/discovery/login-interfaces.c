@@ -53,7 +53,7 @@ static void add(struct login_interfaces *interfaces, const char *from)
 		if (login_interfaces_same(interfaces->from[i], from))
 			return;
 	if (interfaces->count < LOGIN_INTERFACES_MAX)
-		snprintf(interfaces->from[interfaces->count++], PLANE_FROM_SIZE, "%s", from);
+		snprintf(interfaces->from[interfaces->count++], PLANE_INTERFACE_SIZE, "%s", from);
 }
 
 /*

@@ -7,7 +7,7 @@
 #define LOGIN_INTERFACES_MAX 16 /* our limit: interfaces for one portal */
 
 struct login_interfaces {
-	char from[LOGIN_INTERFACES_MAX][PLANE_FROM_SIZE]; /* "": chosen by routing */
+	char from[LOGIN_INTERFACES_MAX][PLANE_INTERFACE_SIZE]; /* "": chosen by routing */
 	size_t count; /* 0: none of the requested interfaces reaches the portal */
 };
 

@@ -91,7 +91,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		timer_set(watch->timer, manager_now_ms(watch->manager) + POLL_INTERVAL_MS);
 		return 0;
 	}
-	query->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	query->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	query->read_ids = watch->manager->setup.read_cluster_ids;
 	query->watch = watch;
 	watch->query = query;

@@ -43,7 +43,7 @@ static void warn_key_changed(struct manager *manager, uint64_t before)
 	size_t registered = 0;
 
 	list_for_each(record, &manager->map_records, node)
-		registered += record->reservation.intent == DSM_RESERVATION_IN;
+		registered += record->reservation.intent == DSM_RESERVATION_REGISTERED;
 	if (registered == 0)
 		return;
 	reservation_key_format(before, old_key);
@@ -76,7 +76,7 @@ void node_ids_read(struct manager *manager)
 
 void node_ids_load(struct manager *manager)
 {
-	if (!machine_read_boot(manager->node.boot, sizeof(manager->node.boot)))
+	if (!machine_read_boot(manager->node.boot_id, sizeof(manager->node.boot_id)))
 		log_line(LOG_LEVEL_WARNING,
 			 "cannot read the kernel's boot_id, so reboots are not detected: if "
 			 "this node is fenced, it remains marked as fenced after a reboot");

@@ -47,7 +47,7 @@ static bool find_used_name(const struct store_image *image, char out[ISCSI_NAME_
 static int find_name(const struct manager *manager, const struct store_image *image,
 		     char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
-	const char *file = manager->setup.host_name_file;
+	const char *file = manager->setup.initiator_name_file;
 	struct fault unusable = { 0 };
 	int code;
 
@@ -61,7 +61,7 @@ static int find_name(const struct manager *manager, const struct store_image *im
 			log_line(LOG_LEVEL_WARNING, "ignoring the initiator name in %s: %s", file,
 				 unusable.text);
 	}
-	return host_name_make(out, fault);
+	return host_name_generate(out, fault);
 }
 
 /*
@@ -248,19 +248,19 @@ void node_reload_secrets(struct manager *manager)
 	reading->job = (struct pool_job){
 		.run = run_secrets,
 		.done = on_secrets,
-		.lane = POOL_QUEUE_FILES,
+		.queue = POOL_QUEUE_FILES,
 	};
 	pool_submit(manager->setup.pool, &reading->job);
 }
 
-struct kept_name {
-	struct kept_name *next;
+struct interned_name {
+	struct interned_name *next;
 	char text[ISCSI_NAME_SIZE];
 };
 
 const char *node_intern_name(struct manager *manager, const char *name)
 {
-	struct kept_name *kept;
+	struct interned_name *kept;
 
 	for (kept = manager->node.names; kept; kept = kept->next)
 		if (strcmp(kept->text, name) == 0)
@@ -277,7 +277,7 @@ const char *node_intern_name(struct manager *manager, const char *name)
 void node_free(struct manager *manager)
 {
 	while (manager->node.names) {
-		struct kept_name *next = manager->node.names->next;
+		struct interned_name *next = manager->node.names->next;
 
 		free(manager->node.names);
 		manager->node.names = next;
@@ -301,10 +301,10 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	struct node_change *change = owner;
 	struct manager *manager = change->manager;
 
-	manager->node.changing--;
+	manager->node.pending_changes--;
 	if (code < 0) {
 		command_fail(change->command, fault);
-		if (manager->node.changing == 0)
+		if (manager->node.pending_changes == 0)
 			manager->node.planned = manager->node.stored;
 	} else {
 		previous_secret_on_change(manager,
@@ -339,11 +339,11 @@ int node_store(struct manager *manager, const struct store_node *node,
 		return code;
 	code = manager_store(manager, &put, 1, on_stored, change, fault);
 	if (code < 0) {
-		command_drop(change->command);
+		command_discard(change->command);
 		return code;
 	}
 	manager->node.planned = *node;
-	manager->node.changing++;
+	manager->node.pending_changes++;
 	take(change);
 	return 0;
 }
@@ -352,7 +352,7 @@ static bool is_stored(const struct manager *manager, const struct store_node *no
 {
 	const struct store_node *stored = &manager->node.stored;
 
-	return manager->node.changing == 0 && strcmp(node->name, stored->name) == 0 &&
+	return manager->node.pending_changes == 0 && strcmp(node->name, stored->name) == 0 &&
 	       node->cluster_id == stored->cluster_id && node->node_id == stored->node_id &&
 	       secret_same(manager->setup.secret_key, &node->target_secret, &stored->target_secret);
 }
@@ -375,7 +375,7 @@ int manager_node_set_name(struct manager *manager, const char *name,
 	if (manager->node.source == MANAGER_NAME_CONFIGURED)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				       "the initiator name is set in pathd.conf; change it there");
-	code = iscsi_name_fold(name, node.name, fault);
+	code = iscsi_name_normalize(name, node.name, fault);
 	if (code < 0)
 		return code;
 	return node_set(manager, &node, reply, fault);

@@ -40,8 +40,8 @@ static enum iscsi_digest_offer data_offer(const struct manager *manager)
 
 	if (configured != CONFIG_DATA_DIGEST_AUTO)
 		return (enum iscsi_digest_offer)configured;
-	return manager->setup.plane_ops->sends_from_memory ? ISCSI_DIGEST_OFFER_CRC32C_NONE
-							   : ISCSI_DIGEST_OFFER_NONE_CRC32C;
+	return manager->setup.plane_ops->zero_copy_send ? ISCSI_DIGEST_OFFER_CRC32C_NONE
+							: ISCSI_DIGEST_OFFER_NONE_CRC32C;
 }
 
 static int copy_user(const char *what, const char *from, char to[ISCSI_CHAP_USER_MAX + 1],
@@ -107,14 +107,14 @@ int options_from_login(struct manager *manager, const struct manager_login_optio
 		return 0;
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const struct login_option *option = &login_option_table[i];
-		const uint32_t value = login_value(&from->values, option->number, option->least);
+		const uint32_t value = login_value(&from->values, option->number, option->min);
 
-		if (value < option->least || value > option->most)
+		if (value < option->min || value > option->max)
 			return fault_set(fault, -EINVAL, "%s %u: must be %u to %u", option->option,
-					 value, option->least, option->most);
+					 value, option->min, option->max);
 	}
 	if (from->initiator && *from->initiator &&
-	    iscsi_name_fold(from->initiator, to->own_name, fault) < 0)
+	    iscsi_name_normalize(from->initiator, to->own_name, fault) < 0)
 		return fault_set(fault, -EINVAL, "initiator '%.100s': not a valid iSCSI name",
 				 from->initiator);
 	to->values = from->values;

@@ -61,7 +61,7 @@ static void on_batch_stored(void *owner, int code, const struct fault *fault)
 			 "cannot store the discovered targets, so some will be unknown after a "
 			 "restart: %s",
 			 fault->text);
-	if (!portal || portal->kept != kept) /* portal removed, or a newer result exists */
+	if (!portal || portal->result_writer != kept) /* portal removed, or a newer result exists */
 		free_writer(kept);
 	else
 		store_next_batch(portal, kept);
@@ -97,7 +97,7 @@ static void store_next_batch(struct portal *portal, struct portal_result_writer 
 	if (count > 0 &&
 	    manager_store(kept->manager, changes, count, on_batch_stored, kept, NULL) == 0)
 		return;
-	portal->kept = NULL;
+	portal->result_writer = NULL;
 	free_writer(kept);
 }
 
@@ -115,7 +115,7 @@ static void store_result(struct portal *portal, struct iscsi_discovery *found)
 	kept->found = found;
 	kept->append = portal->keep_targets_below > 0;
 	kept->found_s = (uint64_t)time(NULL);
-	portal->kept = kept; /* an older writer stops after its current batch */
+	portal->result_writer = kept; /* an older writer stops after its current batch */
 	store_next_batch(portal, kept);
 }
 
@@ -144,17 +144,17 @@ static void apply_record(struct portal_result *result, const struct iscsi_discov
 
 	if (!instance)
 		return; /* out of memory: the next refresh finds it */
-	if (instance->response == portal->result_count &&
-	    strcmp(record->spelling, result->spelling) != 0 &&
-	    strcmp(record->spelling, target_spelling(target)) != 0) {
-		warn_duplicate_name(portal, target, record->spelling);
+	if (instance->last_result == portal->result_count &&
+	    strcmp(record->raw_name, result->spelling) != 0 &&
+	    strcmp(record->raw_name, target_spelling(target)) != 0) {
+		warn_duplicate_name(portal, target, record->raw_name);
 		return;
 	}
-	strcpy(result->spelling, record->spelling);
-	if (target_prefers_spelling(instance, record->spelling))
-		target_set_spelling(target, record->spelling);
-	if (instance->response != portal->result_count) {
-		instance->response = portal->result_count;
+	strcpy(result->spelling, record->raw_name);
+	if (target_prefers_spelling(instance, record->raw_name))
+		target_set_spelling(target, record->raw_name);
+	if (instance->last_result != portal->result_count) {
+		instance->last_result = portal->result_count;
 		instance->address_count = 0;
 		list_remove(&instance->of_portal);
 		list_append(&result->applied, &instance->of_portal);
@@ -191,7 +191,7 @@ static bool drop_stale(struct portal_result *result)
 							      of_portal);
 		struct target *target = instance->target;
 
-		if (instance->response < result->portal->keep_targets_below) {
+		if (instance->last_result < result->portal->keep_targets_below) {
 			list_remove(&instance->of_portal);
 			list_append(&result->reported, &instance->of_portal);
 			continue;

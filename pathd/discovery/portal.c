@@ -92,7 +92,7 @@ void portal_free(struct portal *portal)
 {
 	discovery_run_cancel(portal->run);
 	isns_server_free(portal->isns);
-	sd_event_source_disable_unref(portal->retry_query);
+	sd_event_source_disable_unref(portal->discovery_timer);
 	commands_release(&portal->commands);
 	portal_result_stop(portal);
 	drop_instances(portal);
@@ -121,8 +121,8 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 	portal->state = MANAGER_PORTAL_OK;
 	portal->last_fault.code = 0;
 	portal->pause_ms = 0;
-	if (portal->retry_query)
-		timer_stop(portal->retry_query);
+	if (portal->discovery_timer)
+		timer_stop(portal->discovery_timer);
 	if (portal->isns)
 		isns_server_schedule_query(portal);
 	if (summary->dropped > 0)
@@ -149,10 +149,10 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms)
 {
 	struct manager *manager = portal->manager;
 
-	if (!portal->retry_query && timer_new(manager->setup.event, on_discovery_timer, portal,
-					      &portal->retry_query, NULL) < 0)
+	if (!portal->discovery_timer && timer_new(manager->setup.event, on_discovery_timer, portal,
+						  &portal->discovery_timer, NULL) < 0)
 		return;
-	timer_set_earlier(portal->retry_query, manager_now_ms(manager) + delay_ms);
+	timer_set_earlier(portal->discovery_timer, manager_now_ms(manager) + delay_ms);
 }
 
 /*
@@ -163,8 +163,8 @@ static void schedule_retry(struct portal *portal)
 {
 	portal->pause_ms = portal->pause_ms == 0 ? RETRY_FIRST_MS
 						 : MIN_OF(2 * portal->pause_ms, RETRY_MAX_MS);
-	if (portal->retry_query)
-		timer_stop(portal->retry_query);
+	if (portal->discovery_timer)
+		timer_stop(portal->discovery_timer);
 	portal_schedule_discovery(portal, portal->pause_ms);
 }
 
@@ -437,7 +437,7 @@ int manager_portal_add(struct manager *manager, const char *portal,
 	put.portal = change->stored;
 	code = manager_store(manager, &put, 1, on_added, change, fault);
 	if (code < 0)
-		command_drop(change->command);
+		command_discard(change->command);
 	else
 		take(change);
 	return code;
@@ -493,7 +493,7 @@ int portal_remove(const struct portal *portal, const struct manager_reply *reply
 	removal.portal = change->stored;
 	code = manager_store(manager, &removal, 1, on_removed, change, fault);
 	if (code < 0)
-		command_drop(change->command);
+		command_discard(change->command);
 	else
 		take(change);
 	return code;

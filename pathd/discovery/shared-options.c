@@ -12,7 +12,7 @@
 struct shared_options {
 	struct hash_node node; /* in manager->shared_options */
 	struct manager *manager;
-	unsigned int holders;
+	unsigned int refcount;
 	struct store_options options;
 };
 
@@ -26,7 +26,7 @@ const struct store_options *options_share(struct manager *manager,
 	for (; node; node = hash_next(node)) {
 		shared = container_of(node, struct shared_options, node);
 		if (memcmp(&shared->options, options, sizeof(*options)) == 0) {
-			shared->holders++;
+			shared->refcount++;
 			return &shared->options;
 		}
 	}
@@ -34,7 +34,7 @@ const struct store_options *options_share(struct manager *manager,
 	if (!shared)
 		return NULL;
 	shared->manager = manager;
-	shared->holders = 1;
+	shared->refcount = 1;
 	/* Copy the padding too, because the hash and memcmp() include it. */
 	memcpy(&shared->options, options, sizeof(*options));
 	hash_put(&manager->shared_options, &shared->node, key);
@@ -48,7 +48,7 @@ void options_unshare(const struct store_options *options)
 	if (!options)
 		return;
 	shared = container_of(options, struct shared_options, options);
-	if (--shared->holders > 0)
+	if (--shared->refcount > 0)
 		return;
 	hash_remove(&shared->manager->shared_options, &shared->node);
 	free(shared);

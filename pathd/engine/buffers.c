@@ -33,7 +33,7 @@ static void *pop_cached(struct buffers *buffers, unsigned int class)
 
 	if (buffer) {
 		buffers->free[class] = *(void **)buffer;
-		buffers->kept_bytes -= size_of(class);
+		buffers->cached_bytes -= size_of(class);
 	}
 	return buffer;
 }
@@ -42,7 +42,7 @@ static void *pop_cached(struct buffers *buffers, unsigned int class)
 static void shrink_cache(struct buffers *buffers, size_t bytes)
 {
 	for (unsigned int class = BUFFER_CLASSES; class -- > 0;)
-		while (buffers->free[class] && buffers->kept_bytes > bytes)
+		while (buffers->free[class] && buffers->cached_bytes > bytes)
 			free(pop_cached(buffers, class));
 }
 
@@ -53,7 +53,7 @@ static void *allocate(struct buffers *buffers, size_t size)
 
 	shrink_cache(buffers, left - MIN_OF(size, left));
 	buffer = aligned_alloc(4096, size);
-	if (buffer || buffers->kept_bytes == 0)
+	if (buffer || buffers->cached_bytes == 0)
 		return buffer;
 	shrink_cache(buffers, 0);
 	return aligned_alloc(4096, size);
@@ -80,14 +80,14 @@ void buffer_put(struct buffers *buffers, void *buffer, size_t bytes)
 	class = class_of(bytes);
 	buffers->used_bytes -= size_of(class);
 	buffers->returned = true;
-	if (buffers->kept_bytes + size_of(class) >
-	    MIN_OF(buffers->keep_bytes_max, buffers_left(buffers))) {
+	if (buffers->cached_bytes + size_of(class) >
+	    MIN_OF(buffers->cache_bytes_max, buffers_left(buffers))) {
 		free(buffer);
 		return;
 	}
 	*(void **)buffer = buffers->free[class];
 	buffers->free[class] = buffer;
-	buffers->kept_bytes += size_of(class);
+	buffers->cached_bytes += size_of(class);
 }
 
 void buffers_close(struct buffers *buffers)

@@ -15,8 +15,8 @@
 
 struct buffers {
 	void *free[BUFFER_CLASSES]; /* free lists, linked through each buffer's first word */
-	size_t kept_bytes;
-	size_t keep_bytes_max;
+	size_t cached_bytes;
+	size_t cache_bytes_max;
 	size_t used_bytes;
 	/* limit for used plus cached; the caller enforces it with buffers_left() */
 	size_t bytes_max;

@@ -74,7 +74,7 @@ void path_drop(struct io *io)
 static bool is_reenabled(const struct table_path *entry, const struct engine_path *path)
 {
 	return path->config.nexus != entry->path.nexus ||
-	       path->config.admission != entry->path.admission;
+	       path->config.reinstate_seq != entry->path.reinstate_seq;
 }
 
 static void list_path(struct engine_map *map, const struct table_path *entry)
@@ -160,7 +160,7 @@ static void derive_candidates(struct worker *worker, struct engine_map *map)
 	struct engine_path *path;
 
 	choice->count = 0;
-	choice->turn = (struct map_path_run){ 0 };
+	choice->run = (struct map_path_run){ 0 };
 	memset(choice->memory, 0, sizeof(choice->memory));
 	list_for_each(path, &map->paths, node) {
 		if (path->config.group != group || !usable(worker, path))
@@ -205,7 +205,7 @@ static void apply_reservation(struct worker *worker, struct engine_map *map,
 	if (now->blocked)
 		map_fail_all_io(worker, map, EBADE);
 	else
-		map->refusal = 0;
+		map->reject_errno = 0;
 	if (now->checks != before->checks || now->protected != before->protected)
 		on_keys_checked(worker, map);
 }
@@ -306,12 +306,12 @@ static size_t run_policy(struct map_choice *choice, const struct policy_io *io, 
 	const bool with_runs = uses_runs(choice);
 	size_t index;
 
-	if (with_runs && run_continues(&choice->turn, io, now_ns))
-		return choice->turn.index;
+	if (with_runs && run_continues(&choice->run, io, now_ns))
+		return choice->run.index;
 	index = choice->policy->choose(choice->memory, choice->candidates, choice->count, io);
 	assert(index < choice->count);
 	if (with_runs)
-		choice->turn = (struct map_path_run){
+		choice->run = (struct map_path_run){
 			.index = index,
 			.ios_left = is_round_robin(choice) ? choice->rr_min_io - 1 : 0,
 			.bytes_left = io->bytes < RUN_BYTES ? RUN_BYTES - io->bytes : 0,
@@ -323,10 +323,10 @@ static size_t run_policy(struct map_choice *choice, const struct policy_io *io, 
 static size_t choose_index(struct map_choice *choice, const struct io *io, uint64_t now_ns)
 {
 	const struct policy_io policy_io = {
-		.lba = io->order.lba,
-		.bytes = io->order.bytes,
-		.is_read = io->order.kind == IO_READ,
-		.is_write = io->order.kind == IO_WRITE,
+		.lba = io->spec.lba,
+		.bytes = io->spec.bytes,
+		.is_read = io->spec.kind == IO_READ,
+		.is_write = io->spec.kind == IO_WRITE,
 	};
 	size_t index;
 
@@ -363,8 +363,8 @@ bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns)
 			return false;
 		index = (index + 1) % choice->count;
 	}
-	if (io->order.kind == IO_READ || io->order.kind == IO_WRITE)
-		choice->candidates[index].next_lba = io->order.lba + io->order.blocks;
+	if (io->spec.kind == IO_READ || io->spec.kind == IO_WRITE)
+		choice->candidates[index].next_lba = io->spec.lba + io->spec.blocks;
 	path_hold(io, choice->paths[index]);
 	return true;
 }

@@ -103,7 +103,7 @@ static void check_sense(struct worker *worker, const struct call *call)
 		return;
 	if (outcome.sense.deferred)
 		record_deferred_error(worker, command);
-	else if (outcome.sense.key == SCSI_KEY_UNIT_ATTENTION && !command->bring_up)
+	else if (outcome.sense.key == SCSI_KEY_UNIT_ATTENTION && !command->is_probe)
 		link_on_lun_events(worker, worker->links[command->session_id],
 				   dsm_classify(&outcome));
 }
@@ -171,14 +171,14 @@ static bool submit(struct worker *worker, struct link *link, struct call *call)
 	const struct plane_command *command = call->command;
 
 	if (command->reset) {
-		if (iscsi_session_manage(link->session, ISCSI_TASK_LUN_RESET, command->lun,
-					 command->timeout_ms, call) < 0)
+		if (iscsi_session_send_tmf(link->session, ISCSI_TASK_LUN_RESET, command->lun,
+					   command->timeout_ms, call) < 0)
 			return false;
 		list_remove(&call->node);
 		list_append(&link->resets, &call->node);
 		return true;
 	}
-	if (iscsi_session_room(link->session) == 0)
+	if (iscsi_session_available_slots(link->session) == 0)
 		return false;
 	list_remove(&call->node);
 	submit_command(worker, link, call);
@@ -211,8 +211,8 @@ static void abort_task_set(struct worker *worker, const struct engine_path *path
 
 	if (!link)
 		return;
-	iscsi_session_manage(link->session, ISCSI_TASK_ABORT_TASK_SET, path->config.lun,
-			     link->timers.abort_timeout_ms, NULL);
+	iscsi_session_send_tmf(link->session, ISCSI_TASK_ABORT_TASK_SET, path->config.lun,
+			       link->timers.abort_timeout_ms, NULL);
 	link_mark_dirty(worker, link);
 }
 

@@ -27,7 +27,7 @@ struct engine_table;
 /** The main loop's state for one session ID. */
 struct session_entry {
 	bool attached;
-	struct link_unacked_luns lost;    /* unacknowledged writes of the last connection */
+	struct link_unacked_luns unacked; /* unacknowledged writes of the last connection */
 	struct session_counters counters; /* written by the I/O thread */
 };
 
@@ -73,7 +73,7 @@ void engine_notify_async(struct worker *worker, struct link *link, const struct 
 /* sessions.c */
 /** Report to the manager that a session's connection has closed. */
 void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			 const struct link_down_info *end);
+			 const struct link_down_info *down_info);
 int engine_session_attach(struct plane *plane, const struct plane_session_config *config,
 			  const struct iscsi_negotiated *negotiated, int fd, struct fault *fault);
 void engine_session_retime(struct plane *plane, uint32_t session_id,

@@ -16,7 +16,7 @@ static struct iscsi_command command_of(const struct worker *worker, const struct
 		.cdb_bytes = SCSI_CDB_SIZE,
 		.attribute = ISCSI_ATTRIBUTE_SIMPLE,
 		.direction = ISCSI_DIRECTION_WRITE,
-		.expected_bytes = io->order.bytes,
+		.expected_bytes = io->spec.bytes,
 		.data_count = 1,
 		.deadline_ms = worker->clock.now_ms + link->timers.command_timeout_ms,
 		.timeout_class = TIMEOUT_CLASS_IO,
@@ -42,7 +42,7 @@ static bool encode_transfer(const struct io_spec *spec, uint8_t cdb[SCSI_CDB_SIZ
 /** Fill @cdb and the fields of @command that differ from a write. Returns the data buffer. */
 static uint8_t *encode(struct io *io, uint8_t cdb[SCSI_CDB_SIZE], struct iscsi_command *command)
 {
-	const struct io_spec *spec = &io->order;
+	const struct io_spec *spec = &io->spec;
 	struct scsi_unmap_range range;
 
 	if (encode_transfer(spec, cdb, command))
@@ -120,9 +120,9 @@ static void on_done(struct worker *worker, struct link_task *task,
 		return;
 	}
 	/* An overflow residual means that the LUN's block size differs from the one we know. */
-	complete = (result->transferred_bytes == io->order.bytes &&
+	complete = (result->transferred_bytes == io->spec.bytes &&
 		    result->residual.overflow_bytes == 0) ||
-		   io->order.kind > IO_WRITE;
+		   io->spec.kind > IO_WRITE;
 	if (result->outcome == ISCSI_OUTCOME_STATUS && result->status == SCSI_GOOD && complete) {
 		io_on_good(worker, io);
 		return;
@@ -146,11 +146,11 @@ void io_submit_command(struct worker *worker, struct io *io)
 	struct iovec data;
 
 	data.iov_base = encode(io, cdb, &command);
-	data.iov_len = io->order.bytes;
+	data.iov_len = io->spec.bytes;
 	command.cdb = cdb;
 	command.data = &data;
 	io->task.done = on_done;
 	io->task.lost = on_lost;
-	io->task.bytes = io->order.bytes;
+	io->task.bytes = io->spec.bytes;
 	link_submit(worker, link, &io->task, &command);
 }

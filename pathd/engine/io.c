@@ -19,7 +19,7 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->retried = false;
 	io->same_path = false;
 	io->other_path = false;
-	io->given_up = 0;
+	io->pending_error = 0;
 	counter_add(map->counters.inflight, 1);
 	counter_add(map->counters.ios, 1);
 	io_requeue(worker, io);
@@ -70,13 +70,13 @@ void io_finish(struct worker *worker, struct io *io, int error)
 static void count_start(struct path_counters *counters, const struct io *io)
 {
 	counter_add(counters->inflight, 1);
-	counter_add(counters->inflight_bytes, io->order.bytes);
+	counter_add(counters->inflight_bytes, io->spec.bytes);
 }
 
 static void count_end(struct path_counters *counters, const struct io *io)
 {
 	counter_add(counters->inflight, (uint32_t)-1);
-	counter_add(counters->inflight_bytes, -(uint64_t)io->order.bytes);
+	counter_add(counters->inflight_bytes, -(uint64_t)io->spec.bytes);
 }
 
 static void count_latency(struct latency *latency, uint64_t took_ns)
@@ -89,15 +89,15 @@ static void count_latency(struct latency *latency, uint64_t took_ns)
 
 static void count_good(struct path_counters *counters, const struct io *io, uint64_t now_ns)
 {
-	switch (io->order.kind) {
+	switch (io->spec.kind) {
 	case IO_READ:
 		counter_add(counters->reads, 1);
-		counter_add(counters->bytes_read, io->order.bytes);
+		counter_add(counters->bytes_read, io->spec.bytes);
 		count_latency(&counters->latency, now_ns - io->sent_ns);
 		break;
 	case IO_WRITE:
 		counter_add(counters->writes, 1);
-		counter_add(counters->bytes_written, io->order.bytes);
+		counter_add(counters->bytes_written, io->spec.bytes);
 		count_latency(&counters->latency, now_ns - io->sent_ns);
 		break;
 	case IO_FLUSH:
@@ -128,13 +128,13 @@ static int flush_error(struct engine_map *map)
 
 void io_finish_good(struct worker *worker, struct io *io)
 {
-	io_finish(worker, io, io->order.kind == IO_FLUSH ? flush_error(io->map) : 0);
+	io_finish(worker, io, io->spec.kind == IO_FLUSH ? flush_error(io->map) : 0);
 }
 
 void io_on_good(struct worker *worker, struct io *io)
 {
-	TRACE_6(io_good, io->path->config.session_id, io->path->config.lun, io->order.kind,
-		io->order.bytes, io->sent_ns, worker->clock.now_ns);
+	TRACE_6(io_good, io->path->config.session_id, io->path->config.lun, io->spec.kind,
+		io->spec.bytes, io->sent_ns, worker->clock.now_ns);
 	count_end(io->path->counters, io);
 	count_good(io->path->counters, io, worker->clock.now_ns);
 	io_finish_good(worker, io);
@@ -150,8 +150,8 @@ static void start(struct worker *worker, struct io *io)
 {
 	struct engine_map *map = io->map;
 
-	if (map->refusal) {
-		io_finish(worker, io, map->refusal);
+	if (map->reject_errno) {
+		io_finish(worker, io, map->reject_errno);
 		return;
 	}
 	if (!list_empty(&map->ordered) || !list_empty(&map->undrained)) {
@@ -161,8 +161,8 @@ static void start(struct worker *worker, struct io *io)
 			order_hold(worker, io);
 			return;
 		}
-		if (io->given_up) {
-			io_finish(worker, io, io->given_up);
+		if (io->pending_error) {
+			io_finish(worker, io, io->pending_error);
 			return;
 		}
 	}
@@ -170,7 +170,8 @@ static void start(struct worker *worker, struct io *io)
 	 * Keep FIFO order. A retried I/O may pass the waiting ones, because it was submitted before
 	 * them.
 	 */
-	if (map->quiet || map->choice.count == 0 || (!list_empty(&map->waiting) && !io->retried) ||
+	if (map->quiesced || map->choice.count == 0 ||
+	    (!list_empty(&map->waiting) && !io->retried) ||
 	    !map_choose(map, io, worker->clock.now_ns))
 		map_wait(worker, io);
 	else

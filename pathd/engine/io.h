@@ -62,7 +62,7 @@ struct io_spec {
 
 struct io {
 	struct list node;
-	struct io_spec order;
+	struct io_spec spec;
 	enum io_state state;
 	struct engine_map *map;
 	/** Completion. @error is 0 or a positive errno. May start @io again. */
@@ -85,7 +85,7 @@ struct io {
 	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
 	uint64_t following_blocks;
 	struct io_drain drain;
-	int given_up;           /* errno to report once the write drain is complete; 0: none */
+	int pending_error;      /* errno to report once the write drain is complete; 0: none */
 	uint8_t parameters[24]; /* UNMAP parameter list */
 };
 
@@ -100,7 +100,7 @@ struct io_response {
 
 static inline bool io_changes_data(const struct io *io)
 {
-	return io->order.kind != IO_READ && io->order.kind != IO_FLUSH;
+	return io->spec.kind != IO_READ && io->spec.kind != IO_FLUSH;
 }
 
 /* io.c: starting, sending and completing I/O. */

@@ -41,7 +41,7 @@ static void on_task_done(struct worker *worker, struct link *link,
 
 	link->load.inflight--;
 	link->load.inflight_bytes -= task->bytes;
-	link->pace.recent_responses++;
+	link->latency.recent_responses++;
 	task->done(worker, task, result);
 }
 
@@ -62,8 +62,8 @@ static bool reset_lun(struct link *link, const struct iscsi_management_result *a
 	const struct link_task *task = abort->cookie;
 
 	return link->lun_reset &&
-	       iscsi_session_manage(link->session, ISCSI_TASK_LUN_RESET, task->lun,
-				    link->timers.abort_timeout_ms, NULL) >= 0;
+	       iscsi_session_send_tmf(link->session, ISCSI_TASK_LUN_RESET, task->lun,
+				      link->timers.abort_timeout_ms, NULL) >= 0;
 }
 
 /**
@@ -336,7 +336,7 @@ static void finish_drain(struct worker *worker, struct link *link)
 
 static void update_latency(struct link *link, uint64_t now_ns)
 {
-	struct link_latency *latency = &link->pace;
+	struct link_latency *latency = &link->latency;
 	struct policy_nexus_load *load = &link->load;
 
 	latency->waited_ns += (now_ns - latency->since_ns) * latency->inflight;
@@ -361,7 +361,7 @@ static void publish_counters(const struct link *link)
 	counter_set(to->bytes_in, from->bytes_received);
 	counter_set(to->bytes_out, from->bytes_sent);
 	counter_set(to->pings, from->pings);
-	counter_set(to->aborts, from->managements);
+	counter_set(to->aborts, from->tmfs_sent);
 	counter_set(to->digest_errors, from->data_digest_errors);
 }
 

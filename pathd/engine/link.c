@@ -213,7 +213,7 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
 static bool is_window_closed(const struct link *link)
 {
 	return link->state == LINK_OPEN && iscsi_session_outstanding(link->session) == 0 &&
-	       iscsi_session_room(link->session) == 0;
+	       iscsi_session_available_slots(link->session) == 0;
 }
 
 void link_watch_window(struct worker *worker, struct link *link)
@@ -248,7 +248,7 @@ void link_check_window(struct worker *worker, struct link *link)
  */
 static void close_hard(struct link *link)
 {
-	set_linger(link->watch.fd, link->end.reason != PLANE_DOWN_LOGOUT ||
+	set_linger(link->watch.fd, link->down_info.reason != PLANE_DOWN_LOGOUT ||
 					   iscsi_session_outstanding(link->session) > 0);
 	close(link->watch.fd);
 	link->watch.fd = -1;
@@ -259,7 +259,7 @@ static void run_in_loop(void *context, struct message *message)
 	struct link *link = container_of(message, struct link, message);
 	struct plane *plane = context;
 	const uint32_t session_id = link->session_id, nexus = link->nexus;
-	const struct link_down_info info = link->end;
+	const struct link_down_info info = link->down_info;
 
 	link_free(link);
 	engine_session_down(plane, session_id, nexus, &info);
@@ -281,7 +281,7 @@ static void return_to_loop(struct worker *worker, struct deferred_free *deferred
 
 void link_note_unacked(struct link *link, uint64_t lun)
 {
-	struct link_unacked_luns *lost = &link->end.lost;
+	struct link_unacked_luns *lost = &link->down_info.lost;
 	const size_t known = MIN_OF(lost->count, ARRAY_SIZE(lost->luns));
 
 	for (size_t i = 0; i < known; i++)
@@ -325,13 +325,13 @@ void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	if (link->state == LINK_DOWN)
 		return;
 	link->state = LINK_DOWN;
-	link->end.reason = reason;
-	link->end.fault = *fault;
+	link->down_info.reason = reason;
+	link->down_info.fault = *fault;
 	close_hard(link);
 	leave_worker(worker, link);
 	maps_on_session(worker, link->session_id);
 	recover_tasks(worker, link);
-	counter_set(link->counters->unacked_lun_count, (uint32_t)link->end.lost.count);
+	counter_set(link->counters->unacked_lun_count, (uint32_t)link->down_info.lost.count);
 	link_fail_calls(worker, link);
 	link->deferred_free.free = return_to_loop;
 	worker_defer_free(worker, &link->deferred_free);

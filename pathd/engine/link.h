@@ -105,7 +105,7 @@ struct link {
 	struct iscsi_session *session;
 	struct plane_session_timers timers;
 	struct policy_nexus_load load;
-	struct link_latency pace;
+	struct link_latency latency;
 	struct list dirty_node; /* in worker->dirty_links: to be ticked and flushed */
 	struct list calls;      /* single commands waiting for a slot */
 	struct list resets;     /* outstanding LUN resets */
@@ -115,7 +115,7 @@ struct link {
 	uint64_t window_closed_ms;
 	struct link_coalescing coalescing;
 	struct session_counters *counters; /* owned by the main loop; outlive the link */
-	struct link_down_info end;         /* valid in LINK_DOWN */
+	struct link_down_info down_info;   /* valid in LINK_DOWN */
 };
 
 /* link.c */
@@ -183,7 +183,8 @@ static inline bool link_path_is_verified(const struct link *link, const struct p
 
 static inline bool link_has_free_slot(const struct link *link)
 {
-	return link->load.inflight < link->slots && iscsi_session_room(link->session) > 0;
+	return link->load.inflight < link->slots &&
+	       iscsi_session_available_slots(link->session) > 0;
 }
 
 static inline struct policy_nexus_load *link_load(struct link *link)

@@ -76,7 +76,7 @@ void map_refresh(struct worker *worker, struct engine_map *map)
 
 void map_fail_all_io(struct worker *worker, struct engine_map *map, int error)
 {
-	map->refusal = error;
+	map->reject_errno = error;
 	clients_schedule_resume(worker);
 	map_fail_waiting(worker, map, error);
 	io_fail_delayed(worker, map, error);

@@ -212,7 +212,7 @@ static struct engine_map *new_map(const struct plane *plane, const struct plane_
 		return NULL;
 	map->map_id = config->map_id;
 	map->service.listener.fd = -1;
-	map->service.rules = &plane->nbd;
+	map->service.settings = &plane->nbd;
 	list_init(&map->loop_node);
 	list_init(&map->node);
 	list_init(&map->paths);
@@ -458,7 +458,7 @@ bool engine_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		.inflight_bytes = counter_get(counters->inflight_bytes),
 		.reads = counter_get(counters->reads),
 		.writes = counter_get(counters->writes),
-		.others = counter_get(counters->others),
+		.other_commands = counter_get(counters->others),
 		.bytes_read = counter_get(counters->bytes_read),
 		.bytes_written = counter_get(counters->bytes_written),
 		.waited_us = counter_get(counters->latency.sum_ns) / 1000,

@@ -106,7 +106,7 @@ struct map_choice {
 	struct policy_candidate candidates[POLICY_PATHS_MAX];
 	struct engine_path *paths[POLICY_PATHS_MAX];
 	uint32_t rr_min_io;
-	struct map_path_run turn;
+	struct map_path_run run;
 	_Alignas(uint64_t) uint8_t memory[POLICY_MEMORY_MAX];
 };
 
@@ -118,12 +118,13 @@ struct map_names {
 
 /** The NBD server state of a map. */
 struct map_service {
-	const struct plane_nbd *rules; /* the engine's NBD settings */
+	const struct plane_nbd *settings; /* the engine's NBD settings */
 	struct watch listener;
 	struct timer accept_timer; /* armed while accepting is paused after an error */
 	struct list clients;
 	struct list full_node; /* in worker->full_maps */
-	const char *full; /* why new clients are rejected, or NULL; also read by the main loop */
+	const char *
+		full_reason; /* why new clients are rejected, or NULL; also read by the main loop */
 	struct nbd_export export;
 	struct map_names names;
 };
@@ -131,9 +132,9 @@ struct map_service {
 struct engine_no_path {
 	enum plane_no_path action;
 	uint32_t timeout_ms;
-	bool starved;
+	bool all_paths_down;
 	bool expired;
-	uint64_t since_ns; /* when the last path was lost; valid if ->starved */
+	uint64_t since_ns; /* when the last path was lost; valid if ->all_paths_down */
 	struct timer timer;
 };
 
@@ -155,7 +156,7 @@ struct engine_map {
 	struct deferred_free deferred_free;
 	struct message message; /* returns the map to the main loop */
 	bool removed;
-	int refusal;             /* errno for all I/O if removed or blocked; 0: I/O is accepted */
+	int reject_errno;        /* errno for all I/O if removed or blocked; 0: I/O is accepted */
 	bool deferred_error;     /* the next flush must report an earlier error */
 	bool write_same_refused; /* the LUN advertises WRITE SAME but rejects it */
 	struct plane_lun lun;
@@ -168,7 +169,7 @@ struct engine_map {
 	struct list ordered;      /* struct io, sorted by sequence; see order.c */
 	struct list undrained;    /* struct undrained_write; see order.c */
 	uint32_t held;            /* of ->ordered, not started */
-	bool quiet;               /* send no I/O: a write drain's ORDERED read is outstanding */
+	bool quiesced;            /* send no I/O: a write drain's ORDERED read is outstanding */
 	struct map_service service;
 	struct dsm_retries retries;
 };

@@ -72,7 +72,7 @@ static void on_clients(void *context, struct message *message)
 	const char *full;
 
 	mailbox_ack_coalesced(&map->clients_notice);
-	full = counter_get(map->service.full);
+	full = counter_get(map->service.full_reason);
 	plane->events->map_clients(plane->owner, map->map_id, counter_get(map->counters.clients));
 	if (map->full_reported == !!full)
 		return;

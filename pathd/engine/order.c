@@ -66,8 +66,8 @@ static bool overlaps(const struct io *a, const struct io *b)
 {
 	if (!io_changes_data(a) && !io_changes_data(b))
 		return false;
-	return a->order.lba < b->order.lba + b->order.blocks + b->following_blocks &&
-	       b->order.lba < a->order.lba + a->order.blocks + a->following_blocks;
+	return a->spec.lba < b->spec.lba + b->spec.blocks + b->following_blocks &&
+	       b->spec.lba < a->spec.lba + a->spec.blocks + a->following_blocks;
 }
 
 void order_add(struct io *io)
@@ -122,16 +122,16 @@ void order_hold(struct worker *worker, struct io *io)
 /* Pause the map's I/O while an ORDERED read is outstanding for any of its unacknowledged writes. */
 static void update_quiet(struct worker *worker, struct engine_map *map)
 {
-	const bool before = map->quiet;
+	const bool before = map->quiesced;
 	const struct undrained_write *write;
 	const struct io *io;
 
-	map->quiet = false;
+	map->quiesced = false;
 	list_for_each(io, &map->ordered, order_node)
-		map->quiet |= io->drain.pending && io->drain.barrier;
+		map->quiesced |= io->drain.pending && io->drain.barrier;
 	list_for_each(write, &map->undrained, node)
-		map->quiet |= write->drain.barrier;
-	if (before && !map->quiet)
+		map->quiesced |= write->drain.barrier;
+	if (before && !map->quiesced)
 		map_wake(worker, map);
 }
 
@@ -157,7 +157,7 @@ void order_remove(struct worker *worker, struct io *io)
 	list_remove(&io->order_node);
 	io->ordered = false;
 	io->drain.pending = false;
-	if (io->map->quiet)
+	if (io->map->quiesced)
 		update_quiet(worker, io->map);
 	if (io->map->held > 0)
 		order_run(worker, io->map);
@@ -215,7 +215,7 @@ void order_fail(struct worker *worker, struct engine_map *map, int error)
 		if (io->state != IO_HELD)
 			continue;
 		/* Without a record, only holding the write protects later ones, if the map accepts any. */
-		if (io->drain.pending && !record_undrained(map, &io->drain) && !map->refusal)
+		if (io->drain.pending && !record_undrained(map, &io->drain) && !map->reject_errno)
 			continue;
 		map->held--;
 		io->state = IO_IDLE;

@@ -49,7 +49,8 @@ static bool awaits_check(const struct worker *worker, const struct engine_map *m
 	return false;
 }
 
-static void wait_for(struct worker *worker, struct engine_no_path *no_path, uint32_t timeout_ms)
+static void arm_no_path_timer(struct worker *worker, struct engine_no_path *no_path,
+			      uint32_t timeout_ms)
 {
 	no_path->timer.fire = on_no_path_timer;
 	timer_arm(&worker->timers, &no_path->timer, no_path->since_ns + timeout_ms * NS_PER_MS);
@@ -59,8 +60,8 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 {
 	struct engine_no_path *no_path = &map->no_path;
 
-	if (!no_path->starved) {
-		no_path->starved = true;
+	if (!no_path->all_paths_down) {
+		no_path->all_paths_down = true;
 		clients_schedule_resume(worker);
 		engine_notify_no_path(worker, map->map_id, true);
 		no_path->since_ns = worker->clock.now_ns;
@@ -73,12 +74,12 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 		break;
 	case PLANE_NO_PATH_FAIL:
 		if (awaits_check(worker, map))
-			wait_for(worker, no_path, CHECK_WAIT_MS);
+			arm_no_path_timer(worker, no_path, CHECK_WAIT_MS);
 		else
 			expire(worker, map);
 		break;
 	case PLANE_NO_PATH_TIMEOUT:
-		wait_for(worker, no_path, no_path->timeout_ms);
+		arm_no_path_timer(worker, no_path, no_path->timeout_ms);
 		break;
 	}
 }
@@ -88,8 +89,8 @@ void map_on_usable_path(struct worker *worker, struct engine_map *map)
 	struct engine_no_path *no_path = &map->no_path;
 
 	timer_disarm(&worker->timers, &no_path->timer);
-	if (no_path->starved) {
-		no_path->starved = false;
+	if (no_path->all_paths_down) {
+		no_path->all_paths_down = false;
 		no_path->expired = false;
 		clients_schedule_resume(worker);
 		engine_notify_no_path(worker, map->map_id, false);
@@ -135,7 +136,7 @@ static void dequeue(struct worker *worker, struct io *io)
 /** Start waiting I/O. Returns true if some is still waiting for a free slot. */
 static bool run_waiting(struct worker *worker, struct engine_map *map)
 {
-	while (!list_empty(&map->waiting) && map->choice.count > 0 && !map->quiet) {
+	while (!list_empty(&map->waiting) && map->choice.count > 0 && !map->quiesced) {
 		struct io *io = list_first(&map->waiting, struct io, node);
 
 		/*

@@ -21,7 +21,7 @@ _Static_assert(DSM_RETRIES_MAX *DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
 
 static enum dsm_command_class class_of(const struct io *io)
 {
-	switch (io->order.kind) {
+	switch (io->spec.kind) {
 	case IO_READ:
 		return DSM_COMMAND_READ;
 	case IO_FLUSH:
@@ -135,8 +135,8 @@ void io_fail_delayed(struct worker *worker, struct engine_map *map, int error)
  */
 static bool prepare_retry(struct worker *worker, struct io *io)
 {
-	if (io->map->refusal) {
-		io_finish(worker, io, io->map->refusal);
+	if (io->map->reject_errno) {
+		io_finish(worker, io, io->map->reject_errno);
 		return false;
 	}
 	counter_add(io->path->counters->retries, 1);
@@ -198,8 +198,8 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 
 	io_account_error(io);
 	scsi_sense_decode(response->sense, response->sense_length, &outcome.sense);
-	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->order.kind,
-		io->order.lba, response->status,
+	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->spec.kind,
+		io->spec.lba, response->status,
 		outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);
 	rule = dsm_classify(&outcome);
 	/*
@@ -254,8 +254,8 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 	const bool held = sent && io_changes_data(io);
 	struct dsm_step step;
 
-	TRACE_4(io_lost, io->path->config.session_id, io->path->config.lun, io->order.kind,
-		io->order.lba);
+	TRACE_4(io_lost, io->path->config.session_id, io->path->config.lun, io->spec.kind,
+		io->spec.lba);
 	io_account_error(io);
 	step = decide(worker, io, dsm_classify(&outcome));
 	if (held) {
@@ -264,7 +264,7 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 		 * could overwrite what the client writes after the error.
 		 */
 		if (step.kind == DSM_STEP_FAIL) {
-			io->given_up = step.error;
+			io->pending_error = step.error;
 			step = (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH };
 		}
 		io->drain = (struct io_drain){

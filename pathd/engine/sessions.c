@@ -84,7 +84,7 @@ void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexu
 			 const struct link_down_info *end)
 {
 	plane->sessions[session_id]->attached = false;
-	plane->sessions[session_id]->lost = end->lost;
+	plane->sessions[session_id]->unacked = end->lost;
 	plane->events->session_down(plane->owner, session_id, nexus, end->reason, &end->fault);
 }
 
@@ -220,9 +220,9 @@ size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uin
 
 	if (!entry)
 		return 0;
-	known = MIN_OF(entry->lost.count, ARRAY_SIZE(entry->lost.luns));
-	memcpy(luns, entry->lost.luns, MIN_OF(known, max) * sizeof(*luns));
-	return entry->lost.count;
+	known = MIN_OF(entry->unacked.count, ARRAY_SIZE(entry->unacked.luns));
+	memcpy(luns, entry->unacked.luns, MIN_OF(known, max) * sizeof(*luns));
+	return entry->unacked.count;
 }
 
 bool engine_session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)

@@ -36,7 +36,7 @@ void timers_close(struct timers *timers)
 static void put(struct timers *timers, size_t place, struct timer *timer)
 {
 	timers->heap[place] = timer;
-	timer->place = place;
+	timer->heap_index = place;
 }
 
 static void sift_up(struct timers *timers, size_t place, struct timer *timer)
@@ -68,17 +68,17 @@ static void sift_down(struct timers *timers, size_t place, struct timer *timer)
 
 void timer_disarm(struct timers *timers, struct timer *timer)
 {
-	const size_t place = timer->place;
+	const size_t place = timer->heap_index;
 	struct timer *last;
 
 	if (place == 0)
 		return;
-	timer->place = 0;
+	timer->heap_index = 0;
 	last = timers->heap[timers->count--];
 	if (last == timer)
 		return;
 	sift_down(timers, place, last);
-	sift_up(timers, last->place, last);
+	sift_up(timers, last->heap_index, last);
 }
 
 void timer_arm(struct timers *timers, struct timer *timer, uint64_t at_ns)

@@ -13,7 +13,7 @@
 /** Embedded in its owner. Zero it before use. */
 struct timer {
 	uint64_t at_ns;                                   /* monotonic; valid while armed */
-	size_t place;                                     /* heap index, from 1; 0: not armed */
+	size_t heap_index;                                /* heap index, from 1; 0: not armed */
 	void (*fire)(void *context, struct timer *timer); /* may rearm the timer */
 };
 
@@ -39,7 +39,7 @@ void timer_disarm(struct timers *timers, struct timer *timer);
 
 static inline bool timer_armed(const struct timer *timer)
 {
-	return timer->place != 0;
+	return timer->heap_index != 0;
 }
 
 /** Arm @timer for @at_ns unless it is already armed to fire by then. */

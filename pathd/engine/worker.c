@@ -203,7 +203,7 @@ static int allocate(struct worker *worker, size_t memory_bytes)
 	worker->links = calloc(PLANE_SESSIONS_MAX, sizeof(struct link *));
 	if (!worker->memory.staging || !worker->memory.zeroes || !worker->links)
 		return -ENOMEM;
-	worker->memory.buffers.keep_bytes_max = KEEP_BYTES_MAX;
+	worker->memory.buffers.cache_bytes_max = KEEP_BYTES_MAX;
 	worker->memory.buffers.bytes_max = memory_bytes;
 	return timers_reserve(&worker->timers, 1);
 }

@@ -18,22 +18,22 @@
 
 #define MULTIPATHD "/usr/sbin/multipathd"
 #define OWN_DIRECTORY "/pathd-compat/" /* where a link leads when pathd's own is in its place */
-#define OPEN_ISCSI_REMEDY "/etc/systemd/system/open-iscsi.service.d/pathd.conf"
+#define OPEN_ISCSI_DROPIN "/etc/systemd/system/open-iscsi.service.d/pathd.conf"
 
 /* One of the daemons, and how it can be known. */
-struct trace {
+struct signature {
 	const char *name;      /* of its process */
 	const char *lock_file; /* locked (fcntl) while it runs */
 	const char *socket;    /* abstract, as /proc/net/unix writes it */
 };
 
-static const struct trace multipathd = {
+static const struct signature multipathd = {
 	.name = "multipathd",
 	.lock_file = "/run/multipathd.pid",
 	.socket = "@/org/kernel/linux/storage/multipathd",
 };
 
-static const struct trace iscsid = {
+static const struct signature iscsid = {
 	.name = "iscsid",
 	.lock_file = "/run/iscsid.pid",
 	.socket = "@ISCSIADM_ABSTRACT_NAMESPACE",
@@ -121,30 +121,30 @@ static bool is_replaced(const char *root)
 }
 
 /* @replaced: only its lock tells the original, which may have been started before. */
-static enum conflict_peer search_for(const char *root, const struct trace *trace, bool replaced,
-				     int *pid)
+static enum conflict_peer search_for(const char *root, const struct signature *signature,
+				     bool replaced, int *pid)
 {
-	*pid = lock_holder(root, trace->lock_file);
+	*pid = lock_holder(root, signature->lock_file);
 	if (*pid == 0 && replaced)
 		return CONFLICT_ABSENT;
 	if (*pid == 0)
-		*pid = find_process(root, trace->name);
+		*pid = find_process(root, signature->name);
 	if (*pid != 0) {
 		*pid = *pid > 0 ? *pid : 0;
-		return CONFLICT_RUNS;
+		return CONFLICT_RUNNING;
 	}
-	return socket_listens(root, trace->socket) ? CONFLICT_ACTIVATABLE : CONFLICT_ABSENT;
+	return socket_listens(root, signature->socket) ? CONFLICT_ACTIVATABLE : CONFLICT_ABSENT;
 }
 
 void conflict_detect(const char *root, struct conflict *out)
 {
-	out->replaced = is_replaced(root);
-	out->multipathd = search_for(root, &multipathd, out->replaced, &out->multipathd_pid);
+	out->is_replacement = is_replaced(root);
+	out->multipathd = search_for(root, &multipathd, out->is_replacement, &out->multipathd_pid);
 	out->iscsid = search_for(root, &iscsid, false, &out->iscsid_pid);
-	multipath_conf_spares(root, &out->blacklists_iscsi, &out->blacklists_all);
+	multipath_conf_blacklists(root, &out->blacklists_iscsi, &out->blacklists_all);
 }
 
-int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault *fault)
+int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault)
 {
 	if (conflict->multipathd == CONFLICT_ABSENT || coexist)
 		return 0;
@@ -152,8 +152,8 @@ int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault 
 			 "multipathd %s and would take over or remove pathd's maps; run `systemctl "
 			 "mask --now multipathd.socket multipathd.service` (its maps are not "
 			 "affected), or set coexist-with-multipathd = yes or plane = engine",
-			 conflict->multipathd == CONFLICT_RUNS ? "is running"
-							       : "is socket-activated");
+			 conflict->multipathd == CONFLICT_RUNNING ? "is running"
+								  : "is socket-activated");
 }
 
 const char *conflict_warning(const struct conflict *conflict, bool coexist, bool all_transports)
@@ -184,7 +184,7 @@ static bool is_harmless(const char *root)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s%s", root, OPEN_ISCSI_REMEDY);
+	snprintf(path, sizeof(path), "%s%s", root, OPEN_ISCSI_DROPIN);
 	return access(path, F_OK) == 0;
 }
 
@@ -194,11 +194,11 @@ void conflict_check_services(const char *root, bool coexist, struct fault found[
 
 	memset(found, 0, CONFLICT_SERVICES * sizeof(found[0]));
 	conflict_detect(root, &conflict);
-	conflict_refuse(&conflict, coexist, &found[0]);
+	conflict_check_start(&conflict, coexist, &found[0]);
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
 		fault_set(&found[1], -EBUSY,
 			  "open-iscsi.service is active; stopping it would unmount and remove "
 			  "pathd's maps; write `[Service]` and `ExecStop=` to %s, then run "
 			  "`systemctl daemon-reload`",
-			  OPEN_ISCSI_REMEDY);
+			  OPEN_ISCSI_DROPIN);
 }

@@ -11,29 +11,29 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 
-int corosync_ids(const struct corosync_values *facts, uint64_t *cluster_id, uint16_t *node_id,
+int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uint16_t *node_id,
 		 struct fault *fault)
 {
-	const char *name = facts->cluster_uuid && *facts->cluster_uuid ? facts->cluster_uuid
-								       : facts->cluster_name;
+	const char *name = values->cluster_uuid && *values->cluster_uuid ? values->cluster_uuid
+									 : values->cluster_name;
 	uint8_t digest[SHA256_DIGEST_SIZE];
 	struct sha256_ctx state;
 
 	if (!name || !*name)
 		return fault_set(fault, -ENODATA, "the corosync cluster has no name");
-	if (facts->node_id == 0)
+	if (values->node_id == 0)
 		return fault_set(fault, -ENODATA, "corosync reports no ID for this node");
-	if (facts->node_id > UINT16_MAX)
+	if (values->node_id > UINT16_MAX)
 		return fault_set(fault, -ERANGE,
 				 "corosync node ID %u is out of range (1 to 65535); set "
 				 "nodeid in corosync.conf or node-id in pathd.conf",
-				 facts->node_id);
+				 values->node_id);
 	sha256_init(&state);
 	sha256_update(&state, strlen(name), (const uint8_t *)name);
 	sha256_digest(&state, sizeof(digest), digest);
 	/* A cluster ID of 0 means "not set", so use 1 in that unlikely case. */
 	*cluster_id = get_be64(digest) >> 16 ?: 1;
-	*node_id = (uint16_t)facts->node_id;
+	*node_id = (uint16_t)values->node_id;
 	return 0;
 }
 

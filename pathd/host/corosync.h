@@ -25,7 +25,7 @@ struct corosync_values {
  *
  * Returns 0, or -ERANGE or -ENODATA in @fault. Never blocks.
  */
-int corosync_ids(const struct corosync_values *facts, uint64_t *cluster_id, uint16_t *node_id,
+int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uint16_t *node_id,
 		 struct fault *fault);
 
 /**

@@ -21,7 +21,7 @@ struct lookup {
 	char name[GROUP_NAME_MAX];
 	int code;
 	uint32_t gid;
-	group_found_fn later; /* NULL: group_find() returns the result itself */
+	group_found_fn on_late_result; /* NULL: group_find() returns the result itself */
 	void *owner;
 };
 
@@ -65,8 +65,8 @@ static void on_done(struct pool_job *job)
 {
 	struct lookup *lookup = container_of(job, struct lookup, job);
 
-	if (lookup->later && !job->cancelled)
-		lookup->later(lookup->owner, lookup->name, lookup->code, lookup->gid);
+	if (lookup->on_late_result && !job->cancelled)
+		lookup->on_late_result(lookup->owner, lookup->name, lookup->code, lookup->gid);
 	sem_destroy(&lookup->finished);
 	free(lookup);
 }
@@ -90,19 +90,19 @@ static bool await(struct lookup *lookup, uint32_t wait_ms)
 }
 
 int group_find(struct pool *pool, const char *name, uint32_t wait_ms, uint32_t *gid,
-	       group_found_fn later, void *owner)
+	       group_found_fn on_late_result, void *owner)
 {
 	struct lookup *lookup = calloc(1, sizeof(*lookup));
 
 	if (!lookup)
 		return -ENOMEM;
-	lookup->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	lookup->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	lookup->owner = owner;
 	snprintf(lookup->name, sizeof(lookup->name), "%s", name);
 	sem_init(&lookup->finished, 0, 0);
 	pool_submit(pool, &lookup->job);
 	if (!await(lookup, wait_ms)) {
-		lookup->later = later;
+		lookup->on_late_result = on_late_result;
 		return -EINPROGRESS;
 	}
 	*gid = lookup->gid;

@@ -24,7 +24,7 @@ int host_name_read(const char *path, char out[ISCSI_NAME_SIZE], struct fault *fa
 	while (file && fgets(line, sizeof(line), file))
 		if (strncmp(line, key, strlen(key)) == 0) {
 			line[strcspn(line, " \t\r\n")] = '\0';
-			return iscsi_name_fold(line + strlen(key), out, fault);
+			return iscsi_name_normalize(line + strlen(key), out, fault);
 		}
 	return fault_set(fault, -ENOENT, "no initiator name in %s", path);
 }
@@ -54,7 +54,7 @@ static void add_domain(char host[ISCSI_HOST_SIZE])
 	endhostent();
 }
 
-int host_name_make(char out[ISCSI_NAME_SIZE], struct fault *fault)
+int host_name_generate(char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
 	const time_t now = time(NULL);
 	char host[ISCSI_HOST_SIZE] = "";

@@ -21,7 +21,7 @@ static bool is_name(const char *from)
 {
 	const size_t length = strlen(from);
 
-	return length > 0 && length < PLANE_FROM_SIZE && !strpbrk(from, "/: \t\n") &&
+	return length > 0 && length < PLANE_INTERFACE_SIZE && !strpbrk(from, "/: \t\n") &&
 	       strcmp(from, ".") != 0 && strcmp(from, "..") != 0;
 }
 
@@ -33,7 +33,7 @@ int interface_check(const char *from, struct fault *fault)
 		return 0;
 	return fault_set(fault, -EINVAL,
 			 "'%s' is neither an interface name (1 to %d bytes) nor an IP address",
-			 from, PLANE_FROM_SIZE - 1);
+			 from, PLANE_INTERFACE_SIZE - 1);
 }
 
 /* Reject a member of a bond or bridge. It can send, but replies arrive on the master device. */

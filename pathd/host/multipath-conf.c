@@ -50,7 +50,7 @@ static bool matches_all(const char *expression, const char *const *samples, size
 	return all;
 }
 
-static void take_value(struct blacklist *list, const char *keyword, const char *value)
+static void parse_value(struct blacklist *list, const char *keyword, const char *value)
 {
 	struct kind *kind;
 	bool iscsi;
@@ -93,7 +93,7 @@ static char *next_word(char **rest)
 	return word;
 }
 
-static void take_line(struct blacklist *list, char *line)
+static void parse_line(struct blacklist *list, char *line)
 {
 	char *rest = line;
 	const char *first = next_word(&rest);
@@ -116,7 +116,7 @@ static void take_line(struct blacklist *list, char *line)
 		return;
 	}
 	if (list->depth == 1 && list->section != SECTION_OTHER)
-		take_value(list, first, second);
+		parse_value(list, first, second);
 }
 
 static void read_conf(struct blacklist *list, const char *path)
@@ -126,12 +126,12 @@ static void read_conf(struct blacklist *list, const char *path)
 
 	list->depth = 0;
 	while (file && fgets(line, sizeof(line), file))
-		take_line(list, line);
+		parse_line(list, line);
 	if (file)
 		fclose(file);
 }
 
-void multipath_conf_spares(const char *root, bool *iscsi, bool *all)
+void multipath_conf_blacklists(const char *root, bool *iscsi, bool *all)
 {
 	struct blacklist list = { .section = SECTION_OTHER };
 	const struct kind *const kinds[] = { &list.protocol, &list.devnode, &list.wwid };

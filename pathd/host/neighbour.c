@@ -67,6 +67,6 @@ void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *
 	neighbour->interface = interface;
 	neighbour->job.run = run;
 	neighbour->job.done = on_done;
-	neighbour->job.lane = POOL_QUEUE_ANY;
+	neighbour->job.queue = POOL_QUEUE_ANY;
 	pool_submit(pool, &neighbour->job);
 }

@@ -133,7 +133,7 @@ struct resolve *resolve_start(struct pool *pool, const char *host, uint16_t port
 	resolve->owner = owner;
 	resolve->job.run = run;
 	resolve->job.done = on_done;
-	resolve->job.lane = POOL_QUEUE_ANY;
+	resolve->job.queue = POOL_QUEUE_ANY;
 	pool_submit(pool, &resolve->job);
 	return resolve;
 }

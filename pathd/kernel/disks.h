@@ -16,7 +16,7 @@
 struct disks;
 
 #define DISK_IDENTITY_SIZE 264
-#define DISK_MARK_SIZE 40
+#define DISK_MARKER_SIZE 40
 
 /** The kernel's address of a SCSI target port. For iSCSI, channel and target are 0. */
 struct disk_port {
@@ -112,12 +112,12 @@ size_t disks_of_lun(const struct disks *disks, dev_t device,
 		    bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 		    size_t max);
 /**
- * Like disks_of_lun(), for all disks that @mark covers. @mark is the name of a claim marker from
+ * Like disks_of_lun(), for all disks that @marker covers. @marker is the name of a claim marker from
  * disks_claim_identity(), and must not be "".
  */
-size_t disks_of_mark(const struct disks *disks, const char *mark,
-		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
-		     size_t max);
+size_t disks_of_marker(const struct disks *disks, const char *marker,
+		       bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
+		       size_t max);
 /** Stores up to @max LUNs of the port's disks in @luns, and returns their total number. */
 size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint64_t *luns,
 		  size_t max);
@@ -187,21 +187,20 @@ void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t
 /**
  * Exempts one disk from its port's claim, or undoes that. The exemption is removed with the device.
  */
-void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
-		      bool excepted);
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool exempt);
 /**
  * disks_claim_identity - claim all current and future disks of the same LUN as @device. The udev
  * rules match them by WWID.
- * @mark: receives the name of the claim marker, for disks_release_identity(). It is "" if the LUN
+ * @marker: receives the name of the claim marker, for disks_release_identity(). It is "" if the LUN
  *   cannot be claimed this way, because its WWID may not be unique.
  */
-void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE]);
+void disks_claim_identity(struct disks *disks, dev_t device, char marker[DISK_MARKER_SIZE]);
 /**
  * These two functions split disks_claim_identity() into two steps, for a LUN whose disks may not
  * exist yet. They return false if the LUN cannot be claimed by WWID.
  */
-bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE]);
-bool disks_claim_mark(struct disks *disks, const char *mark);
-void disks_release_identity(struct disks *disks, const char *mark);
+bool disks_find_marker(const char *identity, char marker[DISK_MARKER_SIZE]);
+bool disks_claim_marker(struct disks *disks, const char *marker);
+void disks_release_identity(struct disks *disks, const char *marker);
 /** Makes udev apply its rules to the disk again. */
 void disks_retrigger_udev(struct disks *disks, dev_t device);

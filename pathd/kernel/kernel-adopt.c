@@ -124,7 +124,7 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 		return result;
 	session->kind = PLANE_FOUND_ISCSI;
 	session->depth = MIN_OF(config->slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
-	session->narrow = true; /* an earlier daemon may have left the disks throttled */
+	session->throttled = true; /* an earlier daemon may have left the disks throttled */
 	if (netlink_sessions_host(plane->kernel_sessions, config->session_id, &port.host))
 		kernel_session_set_port(plane, session, &port);
 	kernel_hold_adopt(plane, session, found->running);
@@ -174,8 +174,8 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 	session->nexus = config->nexus;
 	session->target = config->target;
 	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
-	session->unwanted = false;
-	session->ending = false;
+	session->destroy_on_logout = false;
+	session->destroying = false;
 	result = found->kind == PLANE_FOUND_ISCSI
 			 ? adopt_iscsi(plane, config, found, session, fault)
 			 : adopt_scsi(plane, found, session, fault);

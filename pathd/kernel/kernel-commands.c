@@ -35,7 +35,7 @@ static void note_switch(struct plane *plane, const struct plane_command *command
 
 	while ((path = kernel_path_of_lun(plane, command->session_id, command->lun, path))) {
 		path->switching = true;
-		path->switch_admission = path->path.admission;
+		path->switch_admission = path->path.reinstate_seq;
 	}
 }
 

@@ -35,7 +35,7 @@ static size_t find_foreign(struct plane *plane, struct kernel_map *map,
 		return 0;
 	count = disks_of_lun(plane->disks, device, is_foreign, map, others,
 			     KERNEL_FOREIGN_DISKS_MAX);
-	map->other = count > 0 ? others[0] : 0;
+	map->foreign_disk = count > 0 ? others[0] : 0;
 	return count;
 }
 
@@ -49,15 +49,16 @@ size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
 static size_t find_claimable(struct plane *plane, struct kernel_map *map,
 			     dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
-	if (map->mark[0])
-		return disks_of_mark(plane->disks, map->mark, is_foreign, map, others,
-				     KERNEL_FOREIGN_DISKS_MAX);
+	if (map->marker[0])
+		return disks_of_marker(plane->disks, map->marker, is_foreign, map, others,
+				       KERNEL_FOREIGN_DISKS_MAX);
 	if (any_device(map) != 0)
 		return find_foreign(plane, map, others);
-	others[0] = map->other;
-	return map->other == 0 ? 0
-			       : 1 + disks_of_lun(plane->disks, map->other, is_foreign, map,
-						  others + 1, KERNEL_FOREIGN_DISKS_MAX - 1);
+	others[0] = map->foreign_disk;
+	return map->foreign_disk == 0
+		       ? 0
+		       : 1 + disks_of_lun(plane->disks, map->foreign_disk, is_foreign, map,
+					  others + 1, KERNEL_FOREIGN_DISKS_MAX - 1);
 }
 
 static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)
@@ -84,9 +85,9 @@ static void claim_foreign(struct plane *plane, struct kernel_map *map, bool clai
 		if (known && is_claimed_whole(plane, &disk.port))
 			continue;
 		/* A disk that was added while the map existed also has a separate marker. */
-		if (known && (!claimed || !map->mark[0]))
+		if (known && (!claimed || !map->marker[0]))
 			disks_claim_lun(plane->disks, &disk.port, disk.lun, claimed);
-		if (map->mark[0])
+		if (map->marker[0])
 			disks_retrigger_udev(plane->disks, others[i]);
 	}
 }
@@ -97,21 +98,21 @@ void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map)
 
 	if (map->shared)
 		kernel_foreign_disks_release(plane, map);
-	if (map->shared || map->marked || device == 0 ||
+	if (map->shared || map->claimed_by_udev || device == 0 ||
 	    !dm_maps_has_device(plane->kernel_maps, map->map_id, device))
 		return;
-	map->marked = true;
-	disks_claim_identity(plane->disks, device, map->mark);
+	map->claimed_by_udev = true;
+	disks_claim_identity(plane->disks, device, map->marker);
 	claim_foreign(plane, map, true);
 }
 
 void kernel_foreign_disks_release(struct plane *plane, struct kernel_map *map)
 {
-	if (!map->marked)
+	if (!map->claimed_by_udev)
 		return;
-	map->marked = false;
-	if (map->mark[0])
-		disks_release_identity(plane->disks, map->mark);
+	map->claimed_by_udev = false;
+	if (map->marker[0])
+		disks_release_identity(plane->disks, map->marker);
 	claim_foreign(plane, map, false);
 }
 
@@ -160,18 +161,18 @@ static bool is_used(void *owner, dev_t device)
 void kernel_lun_expect(struct plane *plane, const char *identity, bool expected)
 {
 	dev_t disks[KERNEL_FOREIGN_DISKS_MAX];
-	char mark[DISK_MARK_SIZE];
+	char mark[DISK_MARKER_SIZE];
 	size_t count;
 
-	if (!disks_find_mark(identity, mark))
+	if (!disks_find_marker(identity, mark))
 		return;
 	if (expected) {
-		if (disks_of_mark(plane->disks, mark, is_used, NULL, disks, 1) == 0)
-			disks_claim_mark(plane->disks, mark);
+		if (disks_of_marker(plane->disks, mark, is_used, NULL, disks, 1) == 0)
+			disks_claim_marker(plane->disks, mark);
 		return;
 	}
 	disks_release_identity(plane->disks, mark);
-	count = disks_of_mark(plane->disks, mark, is_any, NULL, disks, KERNEL_FOREIGN_DISKS_MAX);
+	count = disks_of_marker(plane->disks, mark, is_any, NULL, disks, KERNEL_FOREIGN_DISKS_MAX);
 	for (size_t i = 0; i < count; i++)
 		disks_retrigger_udev(plane->disks, disks[i]);
 }

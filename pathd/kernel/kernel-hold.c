@@ -41,7 +41,7 @@
 
 static uint64_t now_ms(const struct plane *plane)
 {
-	return loop_now_ms(sd_event_source_get_event(plane->hold));
+	return loop_now_ms(sd_event_source_get_event(plane->hold_timer));
 }
 
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
@@ -80,7 +80,7 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 static void start_plain_wait(struct plane *plane, struct kernel_session *session)
 {
 	session->plain.wait_until_ms = now_ms(plane) + session->hold_s * 1000ULL;
-	timer_set_earlier(plane->hold, session->plain.wait_until_ms);
+	timer_set_earlier(plane->hold_timer, session->plain.wait_until_ms);
 }
 
 /*
@@ -140,11 +140,11 @@ static void find_unacked_luns(struct plane *plane, struct kernel_session *sessio
 	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
 
 	session->unacked_count = 0;
-	if (session->ending) /* after a final logout, the disks are gone and had no I/O left */
+	if (session->destroying) /* after a final logout, the disks are gone and had no I/O left */
 		return;
 	if (!luns) { /* out of memory: assume that all LUNs are affected */
-		session->unacked_count = disks_luns(plane->disks, &session->port, session->lost,
-						    PLANE_UNACKED_LUNS_MAX);
+		session->unacked_count = disks_luns(plane->disks, &session->port,
+						    session->unacked_luns, PLANE_UNACKED_LUNS_MAX);
 		return;
 	}
 	disks_luns(plane->disks, &session->port, luns, count);
@@ -152,7 +152,7 @@ static void find_unacked_luns(struct plane *plane, struct kernel_session *sessio
 		if (!may_have_unacked_writes(plane, session, luns[i], adopted))
 			continue;
 		if (session->unacked_count < PLANE_UNACKED_LUNS_MAX)
-			session->lost[session->unacked_count] = luns[i];
+			session->unacked_luns[session->unacked_count] = luns[i];
 		session->unacked_count++;
 	}
 }
@@ -179,16 +179,16 @@ static void set_depth(struct plane *plane, const struct kernel_session *lost, ui
 		if (session->target != lost->target || session->target == 0 ||
 		    session->state != KERNEL_SESSION_UP || session->depth == 0)
 			continue;
-		session->narrow |= throttle;
+		session->throttled |= throttle;
 		disks_depth(plane->disks, &session->port, &lun, throttle ? 1 : session->depth);
 	}
 }
 
 void kernel_session_unthrottle(struct plane *plane, struct kernel_session *session)
 {
-	if (session->narrow && session->has_port && session->depth > 0)
+	if (session->throttled && session->has_port && session->depth > 0)
 		disks_depth(plane->disks, &session->port, NULL, session->depth);
-	session->narrow = false;
+	session->throttled = false;
 }
 
 static void add_barrier(struct plane *plane, struct kernel_session *session, uint64_t lun)
@@ -199,8 +199,8 @@ static void add_barrier(struct plane *plane, struct kernel_session *session, uin
 		return;
 	session->barrier_count++;
 	*barrier = (struct kernel_barrier){ .lun = lun,
-					    .late_ms = now_ms(plane) + THROTTLE_AFTER_MS };
-	timer_set_earlier(plane->hold, barrier->late_ms);
+					    .throttle_at_ms = now_ms(plane) + THROTTLE_AFTER_MS };
+	timer_set_earlier(plane->hold_timer, barrier->throttle_at_ms);
 }
 
 /* If another session has a barrier on the same LUN, its timer throttles the LUN again. */
@@ -218,7 +218,7 @@ void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 	size_t i = 0;
 
-	if (!session || !session->holds)
+	if (!session || !session->holds_io)
 		return;
 	while (i < session->barrier_count && session->barriers[i].lun != lun)
 		i++;
@@ -239,12 +239,12 @@ static uint64_t throttle_overdue(struct plane *plane, struct kernel_session *ses
 	for (size_t i = 0; i < session->barrier_count; i++) {
 		struct kernel_barrier *barrier = &session->barriers[i];
 
-		if (barrier->late_ms <= now) {
+		if (barrier->throttle_at_ms <= now) {
 			barrier->throttling = true;
-			barrier->late_ms = now + THROTTLE_AFTER_MS;
+			barrier->throttle_at_ms = now + THROTTLE_AFTER_MS;
 			set_depth(plane, session, barrier->lun, true);
 		}
-		next_ms = MIN_OF(next_ms, barrier->late_ms);
+		next_ms = MIN_OF(next_ms, barrier->throttle_at_ms);
 	}
 	return next_ms;
 }
@@ -260,7 +260,7 @@ void kernel_barriers_end(struct plane *plane, struct kernel_session *session)
 void kernel_hold_failed(struct plane *plane, const struct kernel_session *session,
 			const struct fault *fault)
 {
-	if (session->holds && session->mapped)
+	if (session->holds_io && session->mapped)
 		plane->events->session_hold_failed(plane->owner, session->session_id, fault);
 }
 
@@ -270,11 +270,11 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
  */
 static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
-	const uint32_t more_s = session->mapped ? session->hold_more_s : HOLD_MAPPED_S;
+	const uint32_t more_s = session->mapped ? session->hold_extend_s : HOLD_MAPPED_S;
 
 	if (session->mapped) {
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);
-		session->hold_more_s = MIN_OF(2 * more_s, (uint32_t)HOLD_EXTEND_MAX_S);
+		session->hold_extend_s = MIN_OF(2 * more_s, (uint32_t)HOLD_EXTEND_MAX_S);
 	}
 	session->held_until_ms = now + more_s * 1000ULL;
 }
@@ -299,11 +299,11 @@ static void release_io(struct plane *plane, const struct kernel_session *session
 static void check_plain_wait(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
 	if (session->plain.wait_until_ms > now) {
-		timer_set_earlier(plane->hold, session->plain.wait_until_ms);
+		timer_set_earlier(plane->hold_timer, session->plain.wait_until_ms);
 		return;
 	}
 	session->plain.wait_until_ms = 0;
-	if (session->mapped && !session->holds)
+	if (session->mapped && !session->holds_io)
 		release_io(plane, session);
 	kernel_maps_touch_session(plane, session->session_id); /* table loads were deferred */
 }
@@ -317,14 +317,14 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	list_for_each(session, &plane->session_list, node) {
 		if (session->plain.wait_until_ms != 0)
 			check_plain_wait(plane, session, now);
-		if (!session->holds)
+		if (!session->holds_io)
 			continue;
 		if (session->held_until_ms < now)
 			report_hold_expired(plane, session, now);
 		if (session->held_until_ms <= now + HOLD_MARGIN_MS)
 			extend_hold(plane, session, now);
-		timer_set_earlier(plane->hold, MIN_OF(session->held_until_ms - HOLD_MARGIN_MS,
-						      throttle_overdue(plane, session, now)));
+		timer_set_earlier(plane->hold_timer, MIN_OF(session->held_until_ms - HOLD_MARGIN_MS,
+							    throttle_overdue(plane, session, now)));
 	}
 	return 0;
 }
@@ -355,19 +355,19 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 
 	if (!session->has_port || session->kind != PLANE_FOUND_ISCSI)
 		return;
-	if (session->mapped && !session->ending)
+	if (session->mapped && !session->destroying)
 		kernel_s = choose_outage_timeout(plane, session, kernel_s);
 	find_unacked_luns(plane, session, adopted);
-	session->holds = true;
+	session->holds_io = true;
 	if (session->unacked_count == 0) {
 		kernel_hold_end(plane, session);
 		return;
 	}
-	session->hold_more_s = HOLD_EXTEND_S;
+	session->hold_extend_s = HOLD_EXTEND_S;
 	session->held_until_ms = now + kernel_s * 1000ULL;
 	if (kernel_s == 0)
 		extend_hold(plane, session, now);
-	timer_set_earlier(plane->hold, session->held_until_ms - HOLD_MARGIN_MS);
+	timer_set_earlier(plane->hold_timer, session->held_until_ms - HOLD_MARGIN_MS);
 }
 
 /*
@@ -376,12 +376,12 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 void kernel_hold_end(struct plane *plane, struct kernel_session *session)
 {
 	kernel_barriers_end(plane, session);
-	if (session->holds && session->mapped && session->plain.wait_until_ms == 0)
+	if (session->holds_io && session->mapped && session->plain.wait_until_ms == 0)
 		release_io(plane, session);
 	/* table loads may have waited for this */
 	if (session->unacked_count > 0)
 		kernel_maps_touch_session(plane, session->session_id);
-	session->holds = false;
+	session->holds_io = false;
 	session->unacked_count = 0;
 	kernel_teardown_schedule(plane);
 }
@@ -396,7 +396,7 @@ size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uin
 
 	assert(max <= PLANE_UNACKED_LUNS_MAX);
 	for (size_t i = 0; i < count && i < max; i++)
-		luns[i] = session->lost[i];
+		luns[i] = session->unacked_luns[i];
 	return count;
 }
 

@@ -33,7 +33,7 @@ static uint64_t now_us(struct plane *plane)
 {
 	uint64_t now = 0;
 
-	sd_event_now(sd_event_source_get_event(plane->leave), CLOCK_MONOTONIC, &now);
+	sd_event_now(sd_event_source_get_event(plane->teardown_timer), CLOCK_MONOTONIC, &now);
 	return now;
 }
 
@@ -64,7 +64,7 @@ static bool in_use(struct plane *plane, const struct teardown *teardown)
 	if (!session || !session->has_port)
 		return false;
 	/* A session that will log in again keeps its devices in the tables. */
-	if (teardown->kind == TEARDOWN_LOGOUT && !session->unwanted)
+	if (teardown->kind == TEARDOWN_LOGOUT && !session->destroy_on_logout)
 		return false;
 	return teardown->kind == TEARDOWN_LUN ? lun_in_use(plane, session, teardown->lun)
 					      : session_in_use(plane, session);
@@ -77,14 +77,14 @@ static void log_out(struct plane *plane, struct kernel_session *session, uint32_
 		return;
 	}
 	netlink_sessions_logout(plane->kernel_sessions, session->session_id, drain_ms,
-				!session->unwanted);
+				!session->destroy_on_logout);
 }
 
 static void destroy_session(struct plane *plane, struct kernel_session *session)
 {
 	uint32_t host;
 
-	session->ending = true;
+	session->destroying = true;
 	if (session->kind == PLANE_FOUND_ISCSI &&
 	    netlink_sessions_host(plane->kernel_sessions, session->session_id, &host)) {
 		netlink_sessions_destroy(plane->kernel_sessions, session->session_id);
@@ -108,7 +108,7 @@ static void run_teardown(struct plane *plane, const struct teardown *teardown)
 			log_out(plane, session, (uint32_t)(left_us / 1000));
 		break;
 	case TEARDOWN_SESSION:
-		if (session->state == KERNEL_SESSION_DOWN && session->unwanted)
+		if (session->state == KERNEL_SESSION_DOWN && session->destroy_on_logout)
 			destroy_session(plane, session);
 		break;
 	case TEARDOWN_LUN:
@@ -153,7 +153,7 @@ static bool holds_io(struct plane *plane, const struct teardown *teardown)
 {
 	const struct kernel_session *session = kernel_session_find(plane, teardown->session_id);
 
-	return teardown->kind == TEARDOWN_SESSION && session && session->holds;
+	return teardown->kind == TEARDOWN_SESSION && session && session->holds_io;
 }
 
 static struct teardown *first_due(struct plane *plane)
@@ -173,8 +173,8 @@ void kernel_teardown_schedule(struct plane *plane)
 {
 	if (list_empty(&plane->teardowns))
 		return;
-	sd_event_source_set_time(plane->leave, now_us(plane));
-	sd_event_source_set_enabled(plane->leave, SD_EVENT_ONESHOT);
+	sd_event_source_set_time(plane->teardown_timer, now_us(plane));
+	sd_event_source_set_enabled(plane->teardown_timer, SD_EVENT_ONESHOT);
 }
 
 /* Teardowns that wait for held I/O are not polled. They are checked when the I/O is released. */
@@ -185,8 +185,8 @@ static void schedule_poll(struct plane *plane)
 	list_for_each(teardown, &plane->teardowns, node) {
 		if (holds_io(plane, teardown))
 			continue;
-		sd_event_source_set_time(plane->leave, now_us(plane) + POLL_INTERVAL_US);
-		sd_event_source_set_enabled(plane->leave, SD_EVENT_ONESHOT);
+		sd_event_source_set_time(plane->teardown_timer, now_us(plane) + POLL_INTERVAL_US);
+		sd_event_source_set_enabled(plane->teardown_timer, SD_EVENT_ONESHOT);
 		return;
 	}
 }
@@ -249,9 +249,9 @@ void kernel_session_discard(struct plane *plane, uint32_t session_id)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 
-	if (!session || session->ending)
+	if (!session || session->destroying)
 		return;
-	session->unwanted = true;
+	session->destroy_on_logout = true;
 	if (session->state == KERNEL_SESSION_DOWN)
 		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }
@@ -319,7 +319,7 @@ void kernel_teardown_on_down(struct plane *plane, uint32_t session_id)
 	/*
 	 * The logout would have destroyed the session, and the manager does not request that again.
 	 */
-	if (session->unwanted && !session->ending)
+	if (session->destroy_on_logout && !session->destroying)
 		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }
 

@@ -14,7 +14,7 @@ void kernel_login_burst_add(struct plane *plane, struct kernel_session *session)
 {
 	struct kernel_login_burst *burst = &plane->login_burst;
 
-	if (!session->crowded && list_empty(&burst->sessions)) {
+	if (!session->in_login_burst && list_empty(&burst->sessions)) {
 		kernel_session_up(plane, session);
 		return;
 	}

@@ -109,5 +109,5 @@ bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port)
 {
 	struct port_search search = { plane->disks, port };
 
-	return dm_maps_have(plane->kernel_maps, is_on_port, &search);
+	return dm_maps_any_device(plane->kernel_maps, is_on_port, &search);
 }

@@ -126,7 +126,7 @@ static void on_load_error(void *owner, uint32_t map_id, const struct fault *faul
 		kernel_map_refused(plane, map);
 	dm_maps_device(plane->kernel_maps, map_id, device);
 	if (map && !device[0])
-		map->refused = true;
+		map->create_failed = true;
 	plane->events->map_load_error(plane->owner, map_id, fault);
 }
 
@@ -145,9 +145,9 @@ static void on_loaded(void *owner, uint32_t map_id)
 	if (!map)
 		return;
 	kernel_map_loaded(plane, map);
-	if (map->refused)
+	if (map->create_failed)
 		plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
-	map->refused = false;
+	map->create_failed = false;
 }
 
 static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
@@ -169,25 +169,25 @@ static void on_removed(void *owner, uint32_t map_id)
 
 	if (map && map->removing)
 		kernel_map_removed(plane, map);
-	plane->events->map_gone(plane->owner, map_id);
+	plane->events->map_removed(plane->owner, map_id);
 }
 
 static void on_vanished(void *owner, uint32_t map_id)
 {
 	struct plane *plane = owner;
 
-	plane->events->map_vanished(plane->owner, map_id);
+	plane->events->map_removed_externally(plane->owner, map_id);
 }
 
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
-	.starved = on_no_path_changed,
+	.no_path = on_no_path_changed,
 	.expired = on_expired,
 	.users = on_users,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
 	.shared = on_shared,
-	.kept = on_remove_failed,
+	.remove_failed = on_remove_failed,
 	.removed = on_removed,
 	.vanished = on_vanished,
 };

@@ -178,9 +178,10 @@ static void update_path_state(struct plane *plane, const struct kernel_map *map,
 	bool rescan;
 
 	path->reachable = has_port && session->state == KERNEL_SESSION_UP;
-	path->admitted = path->reachable && path->path.nexus == session->nexus && !map->blocked;
-	path->away = has_port && session->state == KERNEL_SESSION_DOWN && !session->logging_in;
-	path->guarded = map->protected;
+	path->enabled = path->reachable && path->path.nexus == session->nexus && !map->blocked;
+	path->disconnected = has_port && session->state == KERNEL_SESSION_DOWN &&
+			     !session->logging_in;
+	path->protected = map->protected;
 	path->device = 0;
 	if (!has_port || !disks_find(plane->disks, &session->port, path->path.lun, &disk))
 		return;
@@ -298,7 +299,7 @@ static bool holds_io(struct plane *plane, const struct kernel_map *map)
 		const struct kernel_session *session =
 			kernel_session_find(plane, map->paths[i].path.session_id);
 
-		if (session && (session->holds || session->plain.wait_until_ms != 0))
+		if (session && (session->holds_io || session->plain.wait_until_ms != 0))
 			return true;
 	}
 	return false;
@@ -376,7 +377,7 @@ static void remove_never_created(struct plane *plane)
 		const uint32_t map_id = map->map_id;
 
 		discard(plane, map);
-		plane->events->map_gone(plane->owner, map_id);
+		plane->events->map_removed(plane->owner, map_id);
 	}
 }
 
@@ -390,7 +391,7 @@ void kernel_maps_publish_dirty(struct plane *plane)
 		if (!map->removing && publish_and_claim(plane, map, &fault) < 0)
 			plane->events->map_load_error(plane->owner, map->map_id, &fault);
 		if (!list_empty(&plane->dirty_maps) &&
-		    time_slice_expired(sd_event_source_get_event(plane->soon))) {
+		    time_slice_expired(sd_event_source_get_event(plane->deferred_work))) {
 			kernel_schedule_work(plane);
 			break;
 		}
@@ -577,8 +578,7 @@ void kernel_map_device(struct plane *plane, uint32_t map_id, char name[32])
 /* A LUN responds to pathd's commands before the kernel has created its disk and read the size. */
 static bool awaits_disk(const struct kernel_path *path)
 {
-	return path->path.usable && path->admitted &&
-	       (path->device == 0 || path->size_sectors == 0);
+	return path->path.usable && path->enabled && (path->device == 0 || path->size_sectors == 0);
 }
 
 bool kernel_map_ready(struct plane *plane, uint32_t map_id)

@@ -33,7 +33,7 @@ static bool is_in_use(struct plane *plane, const struct kernel_session *session,
 		return disks_is_plain(plane->disks, disk->device);
 	}
 	/* An O_EXCL probe must not collide with the table load that is about to take the disk. */
-	if (path && !path->map->refused)
+	if (path && !path->map->create_failed)
 		return false;
 	return disks_has_hidden_user(plane->disks, disk->device, probe);
 }

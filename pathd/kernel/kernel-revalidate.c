@@ -27,7 +27,7 @@ static bool is_same_target(const struct kernel_session *a, const struct kernel_s
 
 static void start_revalidation(struct plane *plane, struct kernel_session *reporter)
 {
-	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(plane->soon));
+	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(plane->deferred_work));
 	struct kernel_session *session;
 
 	if (now_ms < reporter->next_revalidate_ms) {

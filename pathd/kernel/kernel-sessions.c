@@ -68,7 +68,7 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 	session->has_port = false;
 	session->hold_set = false;
 	session->mapped = false;
-	session->holds = false;
+	session->holds_io = false;
 	session->plain = (struct kernel_plain_disks){ 0 };
 	kernel_teardown_schedule(plane);
 }
@@ -179,7 +179,7 @@ static void on_down(void *owner, uint32_t session_id, uint32_t nexus, enum plane
 
 	if (!session || session->state == KERNEL_SESSION_DOWN || session->nexus != nexus)
 		return;
-	session->ending |= session->unwanted && reason == PLANE_DOWN_LOGOUT;
+	session->destroying |= session->destroy_on_logout && reason == PLANE_DOWN_LOGOUT;
 	kernel_session_down(plane, session, reason, fault);
 }
 
@@ -202,7 +202,7 @@ static void on_gone(void *owner, uint32_t session_id)
 	kernel_session_drop_port(plane, session);
 	kernel_maps_touch_session(plane, session_id);
 	if (session->state == KERNEL_SESSION_DOWN) {
-		if (session->ending)
+		if (session->destroying)
 			kernel_session_free(plane, session);
 		return;
 	}
@@ -223,7 +223,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.down = on_down,
 	.async = on_async,
 	.gone = on_gone,
-	.not_held = on_hold_failed,
+	.hold_failed = on_hold_failed,
 };
 
 /* ---- plane_ops ---- */
@@ -254,11 +254,11 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 	session->state = KERNEL_SESSION_STARTING;
 	session->nexus = config->nexus;
 	session->target = config->target;
-	session->crowded = config->crowded;
+	session->in_login_burst = config->in_login_burst;
 	session->depth = MIN_OF(config->slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
 	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
-	session->unwanted = false;
-	session->ending = false;
+	session->destroy_on_logout = false;
+	session->destroying = false;
 	return 0;
 }
 

@@ -4,7 +4,7 @@
 
 static bool can_handle_io(const struct kernel_path *path)
 {
-	return path->device != 0 && path->path.usable && path->admitted;
+	return path->device != 0 && path->path.usable && path->enabled;
 }
 
 static bool all_agree(const struct kernel_path *paths, size_t count, uint64_t sectors)
@@ -54,7 +54,7 @@ static bool adds_path(const struct kernel_path *paths, size_t count, uint64_t si
 
 static bool is_excluded(const struct kernel_path *path, bool loads)
 {
-	return path->guarded && !can_handle_io(path) && (loads || !path->listed);
+	return path->protected && !can_handle_io(path) && (loads || !path->listed);
 }
 
 void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
@@ -79,8 +79,8 @@ void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_
 			.device = path->device,
 			.sequence = path->sequence,
 			.usable = path->usable,
-			.away = path->away,
-			.admission = path->path.admission,
+			.disconnected = path->disconnected,
+			.admission = path->path.reinstate_seq,
 			.group = path->path.group,
 			.weight = path->path.weight,
 		};
@@ -96,11 +96,11 @@ bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors,
 	 * size.
 	 */
 	if (path->rescan_nexus == nexus && path->rescan_sectors == wanted_sectors &&
-	    path->rescan_admission == path->path.admission)
+	    path->rescan_admission == path->path.reinstate_seq)
 		return false;
 	path->rescan_nexus = nexus;
 	path->rescan_sectors = wanted_sectors;
-	path->rescan_admission = path->path.admission;
+	path->rescan_admission = path->path.reinstate_seq;
 	return true;
 }
 
@@ -119,7 +119,7 @@ bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only)
 bool kernel_path_has_switched(struct kernel_path *path)
 {
 	if (!path->switching || !can_handle_io(path) ||
-	    path->path.admission == path->switch_admission)
+	    path->path.reinstate_seq == path->switch_admission)
 		return false;
 	path->switching = false;
 	return true;

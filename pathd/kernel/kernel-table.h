@@ -25,10 +25,10 @@ struct kernel_path {
 	struct kernel_map *map;
 	struct plane_path path;
 	/* current state */
-	bool admitted;         /* the session is up on ->path.nexus, and the map is not blocked */
+	bool enabled;          /* the session is up on ->path.nexus, and the map is not blocked */
 	bool reachable;        /* the session is up */
-	bool away;             /* the session has no connection and is not logging in */
-	bool guarded;          /* its map is protected by a reservation */
+	bool disconnected;     /* the session has no connection and is not logging in */
+	bool protected;        /* its map is protected by a reservation */
 	dev_t device;          /* 0: none */
 	uint64_t sequence;     /* diskseq of the device */
 	uint64_t size_sectors; /* of the device */

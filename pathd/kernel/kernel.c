@@ -15,7 +15,7 @@
 
 void kernel_schedule_work(struct plane *plane)
 {
-	sd_event_source_set_enabled(plane->soon, SD_EVENT_ONESHOT);
+	sd_event_source_set_enabled(plane->deferred_work, SD_EVENT_ONESHOT);
 }
 
 static int on_deferred_work(sd_event_source *source, int fd, uint32_t events, void *owner)
@@ -39,9 +39,9 @@ static void free_plane(struct plane *plane)
 	netlink_sessions_close(plane->kernel_sessions);
 	disks_close(plane->disks);
 	dm_maps_close(plane->kernel_maps);
-	sd_event_source_disable_unref(plane->soon);
-	sd_event_source_disable_unref(plane->leave);
-	sd_event_source_disable_unref(plane->hold);
+	sd_event_source_disable_unref(plane->deferred_work);
+	sd_event_source_disable_unref(plane->teardown_timer);
+	sd_event_source_disable_unref(plane->hold_timer);
 	sd_event_source_disable_unref(plane->plain_poll);
 	sd_event_source_disable_unref(plane->login_burst.timer);
 	sd_event_source_disable_unref(plane->delay_timer);
@@ -65,13 +65,13 @@ static void free_planep(struct plane **plane)
 
 static int add_sources(struct plane *plane, sd_event *event, struct fault *fault)
 {
-	int result = loop_add_work(event, &plane->soon, on_deferred_work, plane);
+	int result = loop_add_work(event, &plane->deferred_work, on_deferred_work, plane);
 
 	if (result >= 0)
-		result = sd_event_add_time(event, &plane->leave, CLOCK_MONOTONIC, 0, 0,
+		result = sd_event_add_time(event, &plane->teardown_timer, CLOCK_MONOTONIC, 0, 0,
 					   kernel_teardown_on_timer, plane);
 	if (result >= 0)
-		result = sd_event_source_set_enabled(plane->leave, SD_EVENT_OFF);
+		result = sd_event_source_set_enabled(plane->teardown_timer, SD_EVENT_OFF);
 	if (result >= 0)
 		result = timer_new(event, kernel_login_burst_on_timer, plane,
 				   &plane->login_burst.timer, NULL);
@@ -79,7 +79,7 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 		result = timer_new(event, kernel_revalidate_on_timer, plane, &plane->delay_timer,
 				   NULL);
 	if (result >= 0)
-		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold, NULL);
+		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold_timer, NULL);
 	if (result >= 0)
 		result = timer_new(event, kernel_plain_disks_on_timer, plane, &plane->plain_poll,
 				   NULL);
@@ -97,8 +97,8 @@ static int check_other_daemons(struct plane *plane, const struct plane_config *c
 	const char *warning;
 
 	conflict_detect("", &conflict);
-	plane->skip_foreign = conflict.iscsid == CONFLICT_RUNS;
-	if (conflict_refuse(&conflict, config->coexist_with_multipathd, fault) < 0)
+	plane->skip_foreign = conflict.iscsid == CONFLICT_RUNNING;
+	if (conflict_check_start(&conflict, config->coexist_with_multipathd, fault) < 0)
 		return fault->code;
 	warning = conflict_warning(&conflict, config->coexist_with_multipathd,
 				   config->all_transports);
@@ -147,7 +147,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 
 const struct plane_ops plane_kernel = {
 	.name = "kernel",
-	.sends_from_memory = true,
+	.zero_copy_send = true,
 	.knows_limits = true,
 	.holds_unacked_ms = KERNEL_HOLD_MAX_MS,
 	.map_ready_ms = 10000,

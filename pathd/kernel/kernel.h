@@ -30,8 +30,8 @@ struct dsm_rule;
 /** An outstanding barrier (ORDERED read) on a LUN that has unacknowledged writes. */
 struct kernel_barrier {
 	uint64_t lun;
-	uint64_t late_ms; /* when to throttle the LUN if the barrier is still outstanding */
-	bool throttling;  /* the LUN's queue depth is now 1 on each path */
+	uint64_t throttle_at_ms; /* when to throttle the LUN if the barrier is still outstanding */
+	bool throttling;         /* the LUN's queue depth is now 1 on each path */
 };
 
 enum kernel_session_state {
@@ -57,30 +57,30 @@ struct kernel_session {
 	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
 	uint64_t next_revalidate_ms; /* earliest time of the target's next revalidation */
 	bool revalidate_due;         /* a revalidation is needed */
-	bool crowded;                /* it logged in during a login burst */
+	bool in_login_burst;         /* it logged in during a login burst */
 	bool has_port;
 	bool claimed;
-	bool logging_in;       /* login PDUs are passing through the kernel */
-	bool unwanted;         /* destroy it after logout */
-	bool ending;           /* the kernel session is being destroyed */
-	struct disk_port port; /* valid with has_port */
-	bool lun_reset;        /* as configured */
-	uint32_t command_s;    /* command timeout of its disks */
-	uint32_t recover_s;    /* time limit for the kernel's error handling after a timeout */
-	bool mapped;           /* a loaded table uses one of its disks */
-	uint32_t hold_s;       /* last value set; valid with hold_set */
+	bool logging_in;        /* login PDUs are passing through the kernel */
+	bool destroy_on_logout; /* destroy it after logout */
+	bool destroying;        /* the kernel session is being destroyed */
+	struct disk_port port;  /* valid with has_port */
+	bool lun_reset;         /* as configured */
+	uint32_t command_s;     /* command timeout of its disks */
+	uint32_t recover_s;     /* time limit for the kernel's error handling after a timeout */
+	bool mapped;            /* a loaded table uses one of its disks */
+	uint32_t hold_s;        /* last value set; valid with hold_set */
 	bool hold_set;
 	struct kernel_plain_disks plain;
-	bool holds;             /* the kernel is holding its I/O until the write drain completes */
+	bool holds_io;          /* the kernel is holding its I/O until the write drain completes */
 	uint64_t held_until_ms; /* when the hold expires unless it is extended */
-	uint32_t hold_more_s;   /* length of the next extension */
+	uint32_t hold_extend_s; /* length of the next extension */
 	struct kernel_barrier barriers[KERNEL_BARRIERS_MAX]; /* outstanding */
 	size_t barrier_count;
-	bool narrow;          /* its disks may have queue depth 1, for another session's barrier */
+	bool throttled;       /* its disks may have queue depth 1, for another session's barrier */
 	uint32_t depth;       /* the normal queue depth */
 	size_t unacked_count; /* LUNs that may have unacknowledged writes */
-	uint64_t lost[PLANE_UNACKED_LUNS_MAX]; /* the first PLANE_UNACKED_LUNS_MAX of them */
-	struct plane_command *first_waiting;   /* commands that wait for the queue to run */
+	uint64_t unacked_luns[PLANE_UNACKED_LUNS_MAX]; /* the first PLANE_UNACKED_LUNS_MAX of them */
+	struct plane_command *first_waiting;           /* commands that wait for the queue to run */
 	struct plane_command **last_waiting;
 };
 
@@ -90,12 +90,12 @@ struct kernel_map {
 	struct list dirty; /* in plane->dirty_maps; unlinked when clean */
 	struct hash_node by_id;
 	uint32_t map_id;
-	bool removing;             /* until dm/ reports the result of the removal */
-	bool never_created;        /* removing, and never created: freed in the next iteration */
-	bool refused;              /* a failure to create it has been reported to the manager */
-	bool marked;               /* all disks of the LUN are claimed through udev rules */
-	char mark[DISK_MARK_SIZE]; /* claim marker for its WWID; "": one marker per disk */
-	dev_t other; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
+	bool removing;        /* until dm/ reports the result of the removal */
+	bool never_created;   /* removing, and never created: freed in the next iteration */
+	bool create_failed;   /* a failure to create it has been reported to the manager */
+	bool claimed_by_udev; /* all disks of the LUN are claimed through udev rules */
+	char marker[DISK_MARKER_SIZE]; /* claim marker for its WWID; "": one marker per disk */
+	dev_t foreign_disk; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 	char *name;
 	char *identity;
 	struct plane_lun lun;
@@ -128,10 +128,10 @@ struct kernel_login_burst {
 struct plane {
 	const struct plane_events *events;
 	void *owner;
-	sd_event_source *soon;       /* completes rejected commands, updates dirty maps */
-	sd_event_source *leave;      /* timer for pending teardowns */
-	sd_event_source *hold;       /* timer for the held I/O of failed sessions */
-	sd_event_source *plain_poll; /* checks which disks are in use without a map */
+	sd_event_source *deferred_work;  /* completes rejected commands, updates dirty maps */
+	sd_event_source *teardown_timer; /* timer for pending teardowns */
+	sd_event_source *hold_timer;     /* timer for the held I/O of failed sessions */
+	sd_event_source *plain_poll;     /* checks which disks are in use without a map */
 	struct kernel_login_burst login_burst;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;

@@ -31,7 +31,7 @@ struct dm_maps_path {
 	 * unusable path only if it was in the previous table and has this flag. Paths start as
 	 * active after a load, and on a connected session a different LUN might respond.
 	 */
-	bool away;
+	bool disconnected;
 	uint32_t admission; /* incremented when the path is verified again: reinstate it */
 	uint32_t group;     /* from the policy's plan; lower is preferred */
 	uint32_t weight;
@@ -68,10 +68,10 @@ struct dm_maps_events {
 	 * The kernel has failed the path after a path error.
 	 *
 	 * The next four callbacks correspond to map_no_path_changed(), map_expired(), map_clients()
-	 * and map_load_error() in struct plane_events, and ->kept() to map_remove_failed().
+	 * and map_load_error() in struct plane_events, and ->remove_failed() to map_remove_failed().
 	 */
 	void (*path_failed)(void *owner, uint32_t map_id, uint32_t path_id);
-	void (*starved)(void *owner, uint32_t map_id, bool starved);
+	void (*no_path)(void *owner, uint32_t map_id, bool no_path);
 	void (*expired)(void *owner, uint32_t map_id);
 	void (*users)(void *owner, uint32_t map_id, uint32_t open_count);
 	void (*load_failed)(void *owner, uint32_t map_id, const struct fault *fault);
@@ -80,8 +80,8 @@ struct dm_maps_events {
 	 * code 0 when that use has stopped.
 	 */
 	void (*shared)(void *owner, uint32_t map_id, const struct fault *fault);
-	void (*kept)(void *owner, uint32_t map_id, const struct fault *fault);
-	/** A new table has been loaded; see dm_maps_have(). */
+	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
+	/** A new table has been loaded; see dm_maps_any_device(). */
 	void (*loaded)(void *owner, uint32_t map_id);
 	/** dm_maps_remove() has completed, and the map no longer exists. */
 	void (*removed)(void *owner, uint32_t map_id);
@@ -125,10 +125,11 @@ void dm_maps_device_removed(struct dm_maps *maps, dev_t device);
 bool dm_maps_use_device(const struct dm_maps *maps, dev_t device);
 
 /**
- * Returns whether a loaded table uses a device for which @fits returns true. This includes
+ * Returns whether a loaded table uses a device for which @matches returns true. This includes
  * pre-existing maps that have not been published.
  */
-bool dm_maps_have(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t device), void *owner);
+bool dm_maps_any_device(const struct dm_maps *maps, bool (*matches)(void *owner, dev_t device),
+			void *owner);
 
 /** Returns whether the map's loaded table uses the device. */
 bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device);

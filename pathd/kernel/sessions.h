@@ -52,7 +52,7 @@ struct netlink_sessions_events {
 	/** The kernel session and its SCSI host have been destroyed; see above. */
 	void (*gone)(void *owner, uint32_t session_id);
 	/** netlink_sessions_hold_now() has failed, so the previous timeout still applies. */
-	void (*not_held)(void *owner, uint32_t session_id, const struct fault *fault);
+	void (*hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 };
 
 /**

@@ -57,12 +57,12 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 		.options = &options,
 		.initiator_name = names->initiator_name[0] ? names->initiator_name
 							   : manager->node.name,
-		.from = names->from,
+		.from = names->interface,
 		.slot = names->slot,
-		.awaited = true,
+		.expected = true,
 	};
 
-	iscsi_target_fold(names->target_name, name, NULL);
+	iscsi_target_normalize(names->target_name, name, NULL);
 	target = target_get(manager, name);
 	if (!target)
 		return fault_set(fault, -ENOMEM, "cannot create a target record: out of memory");
@@ -79,7 +79,7 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 	record = login_record_at(target, request.slot);
 	if (record) {
 		request.options = record->options;
-		request.from = record->from[0] ? record->from : names->from;
+		request.from = record->from[0] ? record->from : names->interface;
 		request.login_id = record->id;
 	} else {
 		target_options(target, &names->address, &options);
@@ -93,9 +93,9 @@ static void find_interface(struct session *session, const struct plane_found *fo
 	union resolve_address to;
 	struct fault fault;
 
-	if (*found->names.from)
-		interface_find(found->names.from, name, &fault);
-	else if (resolve_numeric(found->reached, found->names.address.port, &to) == 0)
+	if (*found->names.interface)
+		interface_find(found->names.interface, name, &fault);
+	else if (resolve_numeric(found->peer_address, found->names.address.port, &to) == 0)
 		interface_to(&to, name);
 }
 
@@ -117,7 +117,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	struct session_link *link = &session->link;
 
-	session->nexus.reached = true;
+	session->nexus.ever_connected = true;
 	session->foreign_login = !found->owned;
 	if (found->chap)
 		link->auth = found->mutual_chap ? STORE_AUTH_MUTUAL : STORE_AUTH_CHAP;
@@ -138,7 +138,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	}
 	session->nexus.number = number;
 	link->up_ms = now_ms;
-	resolve_numeric(found->reached, found->reached_port, &link->peer);
+	resolve_numeric(found->peer_address, found->peer_port, &link->peer);
 	link->ipsec = is_tied_to_ipsec(session, found);
 	iscsi_address_format(&session->identity.address, false, link->address);
 	find_interface(session, found);
@@ -154,8 +154,9 @@ static void cache_host_address(struct manager *manager, const struct plane_found
 	const struct iscsi_address *requested = &found->names.address;
 	union resolve_address address;
 
-	if (resolve_numeric(requested->host, requested->port, &address) < 0 && found->reached[0] &&
-	    resolve_numeric(found->reached, requested->port, &address) == 0)
+	if (resolve_numeric(requested->host, requested->port, &address) < 0 &&
+	    found->peer_address[0] &&
+	    resolve_numeric(found->peer_address, requested->port, &address) == 0)
 		known_hosts_put(&manager->hosts, requested->host, &address);
 }
 
@@ -177,7 +178,7 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	    0) {
 		log_line(LOG_LEVEL_WARNING, "cannot adopt the session to %s at %s: %s",
 			 session->nexus.target, session->nexus.portal, fault.text);
-		session->forgotten = true; /* the data plane never knew this session ID */
+		session->discarded = true; /* the data plane never knew this session ID */
 		session_free(session);
 		return;
 	}
@@ -197,7 +198,7 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 	struct fault fault = { 0 };
 
 	iscsi_address_format(&found->names.address, false, portal);
-	if (iscsi_target_fold(found->names.target_name, name, &fault) < 0) {
+	if (iscsi_target_normalize(found->names.target_name, name, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "ignoring a kernel session: %s", fault.text);
 		return false;
 	}
@@ -240,8 +241,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct manager *manager = owner;
 	struct adoption *adoption = &manager->adoption;
 
-	if (manager->adopting > 0 && adoption->placed != manager->placed) {
-		adoption->placed = manager->placed;
+	if (manager->adopting > 0 && adoption->paths_placed != manager->paths_placed) {
+		adoption->paths_placed = manager->paths_placed;
 		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MORE_MS);
 		return 0;
 	}
@@ -250,7 +251,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			 "timed out waiting for %u adopted sessions; setting up maps without "
 			 "them",
 			 manager->adopting);
-	adoption->late = true;
+	adoption->timed_out = true;
 	manager_settle_soon(manager);
 	return 0;
 }
@@ -285,7 +286,7 @@ void adoption_check(struct manager *manager)
 	struct adoption *adoption = &manager->adoption;
 
 	if (!adoption->running || manager->records_pending > 0 ||
-	    (!adoption->late && (manager->adopting > 0 || reservations_pending(manager))))
+	    (!adoption->timed_out && (manager->adopting > 0 || reservations_pending(manager))))
 		return;
 	adoption->running = false;
 	adoption->timer = sd_event_source_disable_unref(adoption->timer);

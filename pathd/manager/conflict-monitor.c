@@ -24,11 +24,11 @@ struct check_job {
 	struct pool_job job;
 	manager_conflicts_fn check;
 	bool coexist_with_multipathd;
-	struct neighbours *neighbours; /* NULL: the monitor has been freed */
+	struct conflict_monitor *conflict_monitor; /* NULL: the monitor has been freed */
 	struct fault found[MANAGER_CONFLICTS_MAX];
 };
 
-struct neighbours {
+struct conflict_monitor {
 	struct manager *manager;
 	sd_event_source *timer;
 	struct check_job *check_job; /* in progress, or NULL */
@@ -44,20 +44,21 @@ static void run(struct pool_job *job)
 	check_job->check(check_job->coexist_with_multipathd, check_job->found);
 }
 
-static void apply_result(struct neighbours *neighbours, const struct check_job *check_job)
+static void apply_result(struct conflict_monitor *conflict_monitor,
+			 const struct check_job *check_job)
 {
 	for (size_t i = 0; i < MANAGER_CONFLICTS_MAX; i++) {
 		const struct fault *found = &check_job->found[i];
 
 		/* Compare only the codes, because the text may contain a PID. */
-		if (found->code < 0 && neighbours->found[i].code == 0)
-			events_report(neighbours->manager->events, EVENT_CONFLICTING_SERVICE,
+		if (found->code < 0 && conflict_monitor->found[i].code == 0)
+			events_report(conflict_monitor->manager->events, EVENT_CONFLICTING_SERVICE,
 				      &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
 							       "conflicts", NULL, NULL },
 				      "%s (to disable this check, set detect-conflicts = no in "
 				      "[daemon])",
 				      found->text);
-		neighbours->found[i] = *found;
+		conflict_monitor->found[i] = *found;
 	}
 }
 
@@ -65,33 +66,34 @@ static void on_done(struct pool_job *job)
 {
 	cleanup(freep) struct check_job *check_job = container_of(job, struct check_job, job);
 
-	if (!check_job->neighbours)
+	if (!check_job->conflict_monitor)
 		return;
-	check_job->neighbours->check_job = NULL;
+	check_job->conflict_monitor->check_job = NULL;
 	if (!job->cancelled)
-		apply_result(check_job->neighbours, check_job);
+		apply_result(check_job->conflict_monitor, check_job);
 }
 
-static void check(struct neighbours *neighbours)
+static void check(struct conflict_monitor *conflict_monitor)
 {
-	const struct manager_setup *setup = &neighbours->manager->setup;
-	struct check_job *check_job = neighbours->check_job ? NULL : calloc(1, sizeof(*check_job));
+	const struct manager_setup *setup = &conflict_monitor->manager->setup;
+	struct check_job *check_job = conflict_monitor->check_job ? NULL
+								  : calloc(1, sizeof(*check_job));
 
 	if (!check_job)
 		return;
-	check_job->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	check_job->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	check_job->check = setup->check_conflicts;
 	check_job->coexist_with_multipathd = setup->config->daemon.coexist_with_multipathd;
-	check_job->neighbours = neighbours;
-	neighbours->check_job = check_job;
+	check_job->conflict_monitor = conflict_monitor;
+	conflict_monitor->check_job = check_job;
 	pool_submit(setup->pool, &check_job->job);
 }
 
 /* Rereads the next batch of maps. The list is sorted by map ID. */
-static void refresh_next_maps(struct neighbours *neighbours)
+static void refresh_next_maps(struct conflict_monitor *conflict_monitor)
 {
-	struct manager *manager = neighbours->manager;
-	const uint32_t after = neighbours->last_map_id;
+	struct manager *manager = conflict_monitor->manager;
+	const uint32_t after = conflict_monitor->last_map_id;
 	uint32_t last = 0;
 	size_t left = 1;
 	struct map *map;
@@ -99,12 +101,12 @@ static void refresh_next_maps(struct neighbours *neighbours)
 	list_for_each(map, &manager->maps, node)
 		left++;
 	left = (left + BATCHES - 1) / BATCHES;
-	neighbours->last_map_id = 0; /* start over next time, unless maps remain */
+	conflict_monitor->last_map_id = 0; /* start over next time, unless maps remain */
 	list_for_each(map, &manager->maps, node) {
 		if (map->id <= after || !map->published)
 			continue;
 		if (left-- == 0) {
-			neighbours->last_map_id = last;
+			conflict_monitor->last_map_id = last;
 			return;
 		}
 		manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
@@ -114,54 +116,56 @@ static void refresh_next_maps(struct neighbours *neighbours)
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	struct neighbours *neighbours = owner;
-	const bool wanted = neighbours->manager->setup.config->daemon.neighbours;
+	struct conflict_monitor *conflict_monitor = owner;
+	const bool wanted = conflict_monitor->manager->setup.config->daemon.watch_conflicts;
 
 	if (wanted) {
-		refresh_next_maps(neighbours);
-		if (neighbours->ticks++ % BATCHES == 0)
-			check(neighbours);
+		refresh_next_maps(conflict_monitor);
+		if (conflict_monitor->ticks++ % BATCHES == 0)
+			check(conflict_monitor);
 	} else {
-		memset(neighbours->found, 0, sizeof(neighbours->found));
+		memset(conflict_monitor->found, 0, sizeof(conflict_monitor->found));
 	}
-	timer_set_with_slack(neighbours->timer,
-			     manager_now_ms(neighbours->manager) + CHECK_INTERVAL_MS,
+	timer_set_with_slack(conflict_monitor->timer,
+			     manager_now_ms(conflict_monitor->manager) + CHECK_INTERVAL_MS,
 			     CHECK_INTERVAL_MS / 10);
 	return 0;
 }
 
-int conflict_monitor_new(struct manager *manager, struct neighbours **out, struct fault *fault)
+int conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
+			 struct fault *fault)
 {
-	cleanup(freep) struct neighbours *neighbours = NULL;
+	cleanup(freep) struct conflict_monitor *conflict_monitor = NULL;
 
 	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->map_refresh_clients)
 		return 0;
-	neighbours = calloc(1, sizeof(*neighbours));
-	if (!neighbours)
+	conflict_monitor = calloc(1, sizeof(*conflict_monitor));
+	if (!conflict_monitor)
 		return fault_set(fault, -ENOMEM,
 				 "cannot start the check for conflicting services: out of memory");
-	neighbours->manager = manager;
-	if (timer_new(manager->setup.event, on_timer, neighbours, &neighbours->timer, fault) < 0)
+	conflict_monitor->manager = manager;
+	if (timer_new(manager->setup.event, on_timer, conflict_monitor, &conflict_monitor->timer,
+		      fault) < 0)
 		return fault->code;
-	timer_set(neighbours->timer, 0);
-	*out = take(neighbours);
+	timer_set(conflict_monitor->timer, 0);
+	*out = take(conflict_monitor);
 	return 0;
 }
 
-void conflict_monitor_free(struct neighbours *neighbours)
+void conflict_monitor_free(struct conflict_monitor *conflict_monitor)
 {
-	if (!neighbours)
+	if (!conflict_monitor)
 		return;
-	if (neighbours->check_job)
-		neighbours->check_job->neighbours = NULL;
-	sd_event_source_disable_unref(neighbours->timer);
-	free(neighbours);
+	if (conflict_monitor->check_job)
+		conflict_monitor->check_job->conflict_monitor = NULL;
+	sd_event_source_disable_unref(conflict_monitor->timer);
+	free(conflict_monitor);
 }
 
 void manager_visit_conflicts(const struct manager *manager,
 			     void (*visit)(void *owner, const char *text), void *owner)
 {
-	for (size_t i = 0; manager->neighbours && i < MANAGER_CONFLICTS_MAX; i++)
-		if (manager->neighbours->found[i].code < 0)
-			visit(owner, manager->neighbours->found[i].text);
+	for (size_t i = 0; manager->conflict_monitor && i < MANAGER_CONFLICTS_MAX; i++)
+		if (manager->conflict_monitor->found[i].code < 0)
+			visit(owner, manager->conflict_monitor->found[i].text);
 }

@@ -28,7 +28,7 @@ static void notify_sessions(struct manager *manager)
 
 		list_remove(&path->probed);
 		if (path->map)
-			map_timeout_on_probe(&path->map->silence, manager_now_ms(manager));
+			map_timeout_on_probe(&path->map->adaptive_timeout, manager_now_ms(manager));
 		write_drain_on_path_probed(path);
 	}
 	while (!list_empty(&manager->settled_nexuses)) {
@@ -57,7 +57,7 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	 * maps wait for their records or for more paths.
 	 */
 	commands_flush(manager,
-		       manager->records_pending == 0 && list_empty(&manager->gathering.maps));
+		       manager->records_pending == 0 && list_empty(&manager->map_settle.maps));
 	while (portal_results_apply_batch(manager))
 		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
@@ -89,7 +89,7 @@ static void init_lists(struct manager *manager)
 	list_init(&manager->portals);
 	list_init(&manager->portal_results);
 	list_init(&manager->removed);
-	list_init(&manager->questions);
+	list_init(&manager->discoveries);
 	list_init(&manager->pings);
 	list_init(&manager->ipsec_portals);
 	list_init(&manager->isns_runs);
@@ -104,14 +104,14 @@ static void init_lists(struct manager *manager)
 	list_init(&manager->maps);
 	list_init(&manager->dirty_maps);
 	list_init(&manager->awaited_maps);
-	list_init(&manager->gathering.maps);
-	list_init(&manager->refusals);
+	list_init(&manager->map_settle.maps);
+	list_init(&manager->problems);
 	list_init(&manager->map_records);
-	list_init(&manager->known);
+	list_init(&manager->boot_maps);
 	list_init(&manager->lun_records);
 	list_init(&manager->lun_attaches);
 	list_init(&manager->lun_detaches);
-	list_init(&manager->ended_luns);
+	list_init(&manager->lun_deletions);
 	list_init(&manager->logouts);
 	list_init(&manager->config_steps);
 	list_init(&manager->write_drains);
@@ -126,7 +126,7 @@ static void init_lists(struct manager *manager)
 	hash_init(&manager->records_by_wwid);
 	hash_init(&manager->records_by_name);
 	hash_init(&manager->records_by_alias);
-	hash_init(&manager->records_by_shown);
+	hash_init(&manager->records_by_reported_wwid);
 	hash_init(&manager->boot_maps_by_wwid);
 	hash_init(&manager->lun_records_by_lun);
 }
@@ -157,7 +157,7 @@ static int open_plane(struct manager *manager, struct fault *fault)
 		.run_dir = daemon->run_dir,
 		.busy_poll_us = daemon->busy_poll_us,
 		.coexist_with_multipathd = daemon->coexist_with_multipathd,
-		.all_transports = config_claims_others(manager->setup.config),
+		.all_transports = config_claims_non_iscsi(manager->setup.config),
 		.nbd = &nbd,
 		.events = &manager_plane_events,
 		.owner = manager,
@@ -253,15 +253,16 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	if (code < 0)
 		fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
 	if (code >= 0)
-		code = timer_new(setup->event, on_trim, manager, &manager->trim, fault);
+		code = timer_new(setup->event, on_trim, manager, &manager->trim_timer, fault);
 	if (code == 0)
-		code = timer_new(setup->event, on_backup_timer, manager, &manager->copy, fault);
+		code = timer_new(setup->event, on_backup_timer, manager, &manager->backup_timer,
+				 fault);
 	if (code == 0)
 		code = open_plane(manager, fault);
 	if (code == 0)
 		code = load(manager, fault);
 	if (code == 0)
-		code = conflict_monitor_new(manager, &manager->neighbours, fault);
+		code = conflict_monitor_new(manager, &manager->conflict_monitor, fault);
 	if (code < 0) {
 		manager_close(manager);
 		return code;
@@ -331,20 +332,20 @@ void manager_close(struct manager *manager)
 	ipsec_free(manager);
 	adoption_free(manager);
 	boot_maps_free(manager);
-	conflict_monitor_free(manager->neighbours);
+	conflict_monitor_free(manager->conflict_monitor);
 	lun_deletions_free(manager);
 	lun_attaches_free(manager);
 	lun_detaches_free(manager);
 	logouts_free(manager);
 	tasks_free(manager);
-	scsi_passes_free(manager);
+	scsi_passthroughs_free(manager);
 	commands_free(manager);
 	reconcile_free_steps(manager);
 	removed_free(manager);
 	sd_event_source_disable_unref(manager->settle);
-	sd_event_source_disable_unref(manager->trim);
-	sd_event_source_disable_unref(manager->copy);
-	sd_event_source_disable_unref(manager->gathering.timer);
+	sd_event_source_disable_unref(manager->trim_timer);
+	sd_event_source_disable_unref(manager->backup_timer);
+	sd_event_source_disable_unref(manager->map_settle.timer);
 	sd_event_source_disable_unref(manager->devices_timer);
 	sd_event_source_disable_unref(manager->quiet_timer);
 	isids_free(manager->isids);
@@ -367,7 +368,7 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	node_reload_secrets(manager);
 	node_ids_read(manager);
 	list_for_each(session, &manager->sessions, node) {
-		session_retime(session);
+		session_apply_timers(session);
 		if (session->nexus.number != 0)
 			lun_revalidate_arm_poll(&session->nexus);
 	}

@@ -63,7 +63,7 @@ typedef int (*manager_ids_fn)(uint64_t *cluster_id, uint16_t *node_id, struct fa
  * and the fix. The other entries have code 0. May block.
  */
 typedef void (*manager_conflicts_fn)(bool coexist_with_multipathd,
-				     struct fault found[MANAGER_CONFLICTS_MAX]);
+				     struct fault discovered[MANAGER_CONFLICTS_MAX]);
 
 /** The manager's dependencies. All of them must outlive the manager. */
 struct manager_setup {
@@ -75,8 +75,8 @@ struct manager_setup {
 	struct store *store;
 	struct pool *pool;
 	/* source of the initiator name on first start; NULL: generate one */
-	const char *host_name_file;
-	const char *known_file;                /* file that lists the boot maps; NULL: none */
+	const char *initiator_name_file;
+	const char *boot_maps_file;            /* file that lists the boot maps; NULL: none */
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
@@ -137,7 +137,7 @@ struct manager_part {
 	const char *detail; /* the result, such as "session 3, 2 paths"; or NULL */
 	bool has_session;
 	uint32_t session_id;       /* valid if has_session */
-	bool unneeded;             /* the object was already in the requested state */
+	bool unchanged;            /* the object was already in the requested state */
 	const struct fault *fault; /* NULL: success */
 };
 
@@ -192,12 +192,12 @@ struct manager_login_options {
 	size_t from_count; /* 0 .. 16; 0: use the routing table */
 	/* login, manager_discover(): initiator name; "": the node's; NULL: unchanged */
 	const char *initiator;
-	bool persistent;      /* login: store it first, and repeat it at every start */
-	bool persistent_only; /* login: only store it, do not log in now */
-	const char *file;     /* configuration file that declares it; NULL: a command */
-	bool unlisted;        /* login: accept portals that are not known for the target */
-	bool found;           /* login: the portals come from discovery, not from the user */
-	bool transient;       /* portal, static target: do not store it */
+	bool persistent;            /* login: store it first, and repeat it at every start */
+	bool persistent_only;       /* login: only store it, do not log in now */
+	const char *file;           /* configuration file that declares it; NULL: a command */
+	bool allow_unknown_portals; /* login: accept portals that are not known for the target */
+	bool discovered;            /* login: the portals come from discovery, not from the user */
+	bool transient;             /* portal, static target: do not store it */
 	bool hidden; /* static target: no portals, only options to use once it is discovered */
 };
 
@@ -409,7 +409,7 @@ struct manager_lun {
  * manager_lun_attach - create a LUN's paths on all sessions to its target, and its map.
  * @paths: the number of usable paths required, 1 .. POLICY_PATHS_MAX. With 0, wait for one on each
  *   logged-in session, and accept fewer at the timeout.
- * @within_ms: the timeout, 100 .. 600000
+ * @timeout_ms: the timeout, 100 .. 600000
  *
  * Completes when the map can be opened. Like a detach, it first waits for earlier detaches of the
  * LUN. Errors:
@@ -419,7 +419,7 @@ struct manager_lun {
  * - -EALREADY: the timeout expired while waiting for earlier detaches
  */
 int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, uint32_t paths,
-		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
+		       uint32_t timeout_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_lun_detach - flush a LUN's cache, remove its map, paths and disks, and ignore the LUN
@@ -432,7 +432,7 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
  * - -ENOTCONN: nothing is known about the target
  */
 int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
-		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
+		       uint32_t timeout_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_lun_map - return the WWID of an attached LUN's map, or NULL if it has none. The string is

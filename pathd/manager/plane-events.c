@@ -117,12 +117,12 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 
 /* ---- maps ---- */
 
-static void on_map_no_path_changed(void *owner, uint32_t map_id, bool starved)
+static void on_map_no_path_changed(void *owner, uint32_t map_id, bool has_no_path)
 {
 	struct map *map = map_by_id(owner, map_id);
 
 	if (map) {
-		map->starved = starved;
+		map->has_no_path = has_no_path;
 		map_touch(map);
 	}
 }
@@ -132,7 +132,7 @@ static void on_map_expired(void *owner, uint32_t map_id)
 	struct map *map = map_by_id(owner, map_id);
 
 	if (map) {
-		map->expired = true;
+		map->no_path_expired = true;
 		map_touch(map);
 	}
 }
@@ -143,8 +143,8 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 
 	if (map) {
 		map->clients = clients;
-		map->looking = false;
-		map->kept = false;
+		map->refreshing_clients = false;
+		map->remove_failed = false;
 		map_touch(map);
 	}
 }
@@ -158,10 +158,11 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 	if (!map)
 		return;
 	if (!why) {
-		refusal_clear(&map->full);
+		problem_clear(&map->client_limit);
 		return;
 	}
-	refusal_set(owner, &map->full, EVENT_MAP_CLIENT_LIMIT, "map", map->record->stored.name, why,
+	problem_set(owner, &map->client_limit, EVENT_MAP_CLIENT_LIMIT, "map",
+		    map->record->stored.name, why,
 		    "disconnect unused clients, or raise that limit and restart pathd");
 	if (map->client_limit_event_ms != 0 &&
 	    now_ms < map->client_limit_event_ms + CLIENT_LIMIT_EVENT_MS)
@@ -233,8 +234,8 @@ const struct plane_events manager_plane_events = {
 	.map_load_error = on_map_load_error,
 	.map_shared = on_map_shared,
 	.map_remove_failed = on_map_remove_failed,
-	.map_gone = on_map_gone,
-	.map_vanished = on_map_vanished,
+	.map_removed = on_map_gone,
+	.map_removed_externally = on_map_vanished,
 	.session_hold_failed = on_session_hold_failed,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,

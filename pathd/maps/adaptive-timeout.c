@@ -18,52 +18,53 @@ static bool began_at(uint64_t sent_ms, uint32_t timeout_ms, uint32_t later_ms, u
 /*
  * Did the target stop responding when the previous commands were resent, or up to @later_ms later?
  */
-static bool follows_resend(const struct map_timeout *silence, uint32_t timeout_ms,
+static bool follows_resend(const struct map_timeout *timeout, uint32_t timeout_ms,
 			   uint32_t later_ms, uint64_t now_ms)
 {
-	return began_at(silence->again_ms, timeout_ms, later_ms, now_ms) ||
-	       began_at(silence->retried_ms, timeout_ms, later_ms, now_ms);
+	return began_at(timeout->writes_resent_ms, timeout_ms, later_ms, now_ms) ||
+	       began_at(timeout->retried_ms, timeout_ms, later_ms, now_ms);
 }
 
-void map_timeout_on_probe(struct map_timeout *silence, uint64_t now_ms)
+void map_timeout_on_probe(struct map_timeout *timeout, uint64_t now_ms)
 {
-	if (silence->retried_ms == 0)
-		silence->retried_ms = silence->alone ? now_ms : silence->lost_ms;
+	if (timeout->retried_ms == 0)
+		timeout->retried_ms = timeout->only_path ? now_ms : timeout->timed_out_ms;
 }
 
-bool map_timeout_on_loss(struct map_timeout *silence, uint32_t session_id, bool alone,
+bool map_timeout_on_loss(struct map_timeout *timeout, uint32_t session_id, bool only_path,
 			 uint32_t timeout_ms, uint64_t now_ms)
 {
-	const bool moved = session_id != silence->session_id;
+	const bool moved = session_id != timeout->session_id;
 	bool longer;
 
-	silence->row = follows_resend(silence, timeout_ms, SENDING_MS, now_ms) ? silence->row + 1
-									       : 0;
-	longer = silence->row >= CONSECUTIVE_MAX ||
-		 ((alone || moved) && follows_resend(silence, timeout_ms, 0, now_ms));
-	longer = longer && silence->doublings < DOUBLINGS_MAX;
-	silence->session_id = session_id;
-	silence->lost_ms = now_ms;
-	silence->again_ms = 0;
-	silence->retried_ms = 0;
-	silence->alone = alone;
-	silence->doublings += longer;
+	timeout->consecutive = follows_resend(timeout, timeout_ms, SENDING_MS, now_ms)
+				       ? timeout->consecutive + 1
+				       : 0;
+	longer = timeout->consecutive >= CONSECUTIVE_MAX ||
+		 ((only_path || moved) && follows_resend(timeout, timeout_ms, 0, now_ms));
+	longer = longer && timeout->doublings < DOUBLINGS_MAX;
+	timeout->session_id = session_id;
+	timeout->timed_out_ms = now_ms;
+	timeout->writes_resent_ms = 0;
+	timeout->retried_ms = 0;
+	timeout->only_path = only_path;
+	timeout->doublings += longer;
 	return longer;
 }
 
-bool map_timeout_decay(struct map_timeout *silence, uint64_t now_ms)
+bool map_timeout_decay(struct map_timeout *timeout, uint64_t now_ms)
 {
-	if (silence->doublings == 0 || now_ms - silence->lost_ms < QUIET_MS)
+	if (timeout->doublings == 0 || now_ms - timeout->timed_out_ms < QUIET_MS)
 		return false;
-	silence->doublings--;
+	timeout->doublings--;
 	return true;
 }
 
-uint32_t map_timeout_current_ms(const struct map_timeout *silence, uint32_t timeout_ms,
-				uint32_t most_ms)
+uint32_t map_timeout_current_ms(const struct map_timeout *timeout, uint32_t timeout_ms,
+				uint32_t max_ms)
 {
-	const uint64_t longer_ms = (uint64_t)timeout_ms << silence->doublings;
-	const uint64_t limit_ms = MAX_OF(timeout_ms, most_ms);
+	const uint64_t longer_ms = (uint64_t)timeout_ms << timeout->doublings;
+	const uint64_t limit_ms = MAX_OF(timeout_ms, max_ms);
 
 	return (uint32_t)MIN_OF(longer_ms, limit_ms);
 }

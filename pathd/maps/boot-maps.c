@@ -21,8 +21,8 @@
 
 #define PROTECTED "protected"
 
-struct known {
-	struct list node; /* in manager->known */
+struct boot_map {
+	struct list node; /* in manager->boot_map */
 	struct hash_node by_wwid;
 	char wwid[PLANE_NAME_MAX];
 	char name[PLANE_NAME_MAX]; /* "": no name yet */
@@ -31,7 +31,7 @@ struct known {
 };
 
 /* Owned by the pool job, because its thread can outlive the manager if the disk hangs. */
-struct known_writer {
+struct boot_maps_writer {
 	struct pool_job job;
 	struct manager *manager; /* NULL: the manager has been freed */
 	char path[PATH_MAX];
@@ -40,45 +40,46 @@ struct known_writer {
 	int code;
 };
 
-static struct known *find(const struct manager *manager, const char *wwid)
+static struct boot_map *find(const struct manager *manager, const char *wwid)
 {
 	struct hash_node *node = hash_first(&manager->boot_maps_by_wwid, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
-		struct known *known = container_of(node, struct known, by_wwid);
+		struct boot_map *boot_map = container_of(node, struct boot_map, by_wwid);
 
-		if (strcmp(known->wwid, wwid) == 0)
-			return known;
+		if (strcmp(boot_map->wwid, wwid) == 0)
+			return boot_map;
 	}
 	return NULL;
 }
 
-static struct known *add(struct manager *manager, const char *wwid)
+static struct boot_map *add(struct manager *manager, const char *wwid)
 {
-	struct known *known = strlen(wwid) < PLANE_NAME_MAX ? calloc(1, sizeof(*known)) : NULL;
+	struct boot_map *boot_map = strlen(wwid) < PLANE_NAME_MAX ? calloc(1, sizeof(*boot_map))
+								  : NULL;
 
-	if (known) {
-		strcpy(known->wwid, wwid);
-		list_append(&manager->known, &known->node);
-		hash_put(&manager->boot_maps_by_wwid, &known->by_wwid, hash_text(wwid));
+	if (boot_map) {
+		strcpy(boot_map->wwid, wwid);
+		list_append(&manager->boot_maps, &boot_map->node);
+		hash_put(&manager->boot_maps_by_wwid, &boot_map->by_wwid, hash_text(wwid));
 	}
-	return known;
+	return boot_map;
 }
 
 /* ---- the file ---- */
 
 static char *format(const struct manager *manager)
 {
-	const struct known *known;
+	const struct boot_map *boot_map;
 	char *text = NULL;
 	size_t size;
 	FILE *out = open_memstream(&text, &size);
 
 	if (!out)
 		return NULL;
-	list_for_each(known, &manager->known, node)
-		fprintf(out, "%s %s%s\n", known->wwid, known->name,
-			known->protected ? " " PROTECTED : "");
+	list_for_each(boot_map, &manager->boot_maps, node)
+		fprintf(out, "%s %s%s\n", boot_map->wwid, boot_map->name,
+			boot_map->protected ? " " PROTECTED : "");
 	if (fclose(out) != 0)
 		free(take(text));
 	return text;
@@ -86,7 +87,7 @@ static char *format(const struct manager *manager)
 
 static void run_writer(struct pool_job *job)
 {
-	struct known_writer *writer = container_of(job, struct known_writer, job);
+	struct boot_maps_writer *writer = container_of(job, struct boot_maps_writer, job);
 	char temp_path[PATH_MAX + 8];
 
 	snprintf(temp_path, sizeof(temp_path), "%s.new", writer->path);
@@ -101,12 +102,13 @@ static void write_file(struct manager *manager);
 
 static void on_written(struct pool_job *job)
 {
-	cleanup(freep) struct known_writer *writer = container_of(job, struct known_writer, job);
+	cleanup(freep) struct boot_maps_writer *writer = container_of(job, struct boot_maps_writer,
+								      job);
 
 	free(writer->text);
 	if (!writer->manager)
 		return;
-	writer->manager->known_writer = NULL;
+	writer->manager->boot_maps_writer = NULL;
 	if (writer->code < 0)
 		log_line(LOG_LEVEL_WARNING,
 			 "cannot write %s: %s; at the next boot, disks may be opened "
@@ -119,12 +121,12 @@ static void on_written(struct pool_job *job)
 /* Only one write runs at a time. Changes made in the meantime are combined into the next one. */
 static void write_file(struct manager *manager)
 {
-	cleanup(freep) struct known_writer *writer = NULL;
+	cleanup(freep) struct boot_maps_writer *writer = NULL;
 
 	if (manager->setup.early)
 		return;
-	if (manager->known_writer) {
-		manager->known_writer->outdated = true;
+	if (manager->boot_maps_writer) {
+		manager->boot_maps_writer->outdated = true;
 		return;
 	}
 	writer = calloc(1, sizeof(*writer));
@@ -132,35 +134,35 @@ static void write_file(struct manager *manager)
 		return;
 	writer->job = (struct pool_job){ .run = run_writer,
 					 .done = on_written,
-					 .lane = POOL_QUEUE_FILES };
+					 .queue = POOL_QUEUE_FILES };
 	writer->manager = manager;
-	snprintf(writer->path, sizeof(writer->path), "%s", manager->setup.known_file);
-	manager->known_writer = take(writer);
-	pool_submit(manager->setup.pool, &manager->known_writer->job);
+	snprintf(writer->path, sizeof(writer->path), "%s", manager->setup.boot_maps_file);
+	manager->boot_maps_writer = take(writer);
+	pool_submit(manager->setup.pool, &manager->boot_maps_writer->job);
 }
 
 static bool is_list_enabled(const struct manager *manager)
 {
-	return manager->setup.known_file && manager->setup.plane_ops->lun_expect;
+	return manager->setup.boot_maps_file && manager->setup.plane_ops->lun_expect;
 }
 
 /* Returns 0, also for an empty line, a comment or a duplicate, or -ENOMEM. */
 static int read_line(struct manager *manager, const char *line)
 {
 	char wwid[PLANE_NAME_MAX], name[PLANE_NAME_MAX] = "", word[16] = "";
-	struct known *known;
+	struct boot_map *boot_map;
 
 	_Static_assert(PLANE_NAME_MAX >= 128, "the sscanf() field widths must fit the buffers");
 	if (sscanf(line, "%127s %127s %15s", wwid, name, word) < 1 || wwid[0] == '#' ||
 	    find(manager, wwid))
 		return 0;
-	known = add(manager, wwid);
-	if (!known)
+	boot_map = add(manager, wwid);
+	if (!boot_map)
 		return -ENOMEM;
 	if (plane_name_is_valid(name))
-		strcpy(known->name, name);
-	known->protected = strcmp(word, PROTECTED) == 0;
-	if (config_claims_others(manager->setup.config))
+		strcpy(boot_map->name, name);
+	boot_map->protected = strcmp(word, PROTECTED) == 0;
+	if (config_claims_non_iscsi(manager->setup.config))
 		manager->setup.plane_ops->lun_expect(manager->plane, wwid, true);
 	else if (!manager->setup.early && !system_maps_have(manager->setup.system_maps, wwid))
 		boot_maps_remove(manager, wwid);
@@ -170,7 +172,7 @@ static int read_line(struct manager *manager, const char *line)
 int boot_maps_load(struct manager *manager, struct fault *fault)
 {
 	cleanup(fclosep) FILE *file = is_list_enabled(manager)
-					      ? fopen(manager->setup.known_file, "re")
+					      ? fopen(manager->setup.boot_maps_file, "re")
 					      : NULL;
 	cleanup(freep) char *line = NULL;
 	size_t room = 0;
@@ -178,19 +180,19 @@ int boot_maps_load(struct manager *manager, struct fault *fault)
 	while (file && getline(&line, &room, file) > 0)
 		if (read_line(manager, line) < 0)
 			return fault_set(fault, -ENOMEM, "cannot load %s: out of memory",
-					 manager->setup.known_file);
+					 manager->setup.boot_maps_file);
 	return 0;
 }
 
 void boot_maps_free(struct manager *manager)
 {
-	struct known *known;
-	struct known *after;
+	struct boot_map *boot_map;
+	struct boot_map *after;
 
-	if (manager->known_writer)
-		manager->known_writer->manager = NULL;
-	list_for_each_safe(known, after, &manager->known, node)
-		free(known);
+	if (manager->boot_maps_writer)
+		manager->boot_maps_writer->manager = NULL;
+	list_for_each_safe(boot_map, after, &manager->boot_maps, node)
+		free(boot_map);
 	hash_clear(&manager->boot_maps_by_wwid);
 }
 
@@ -198,14 +200,14 @@ void boot_maps_free(struct manager *manager)
 
 void boot_maps_remove(struct manager *manager, const char *wwid)
 {
-	struct known *known = find(manager, wwid);
+	struct boot_map *boot_map = find(manager, wwid);
 
-	if (!known)
+	if (!boot_map)
 		return;
 	manager->setup.plane_ops->lun_expect(manager->plane, wwid, false);
-	list_remove(&known->node);
-	hash_remove(&manager->boot_maps_by_wwid, &known->by_wwid);
-	free(known);
+	list_remove(&boot_map->node);
+	hash_remove(&manager->boot_maps_by_wwid, &boot_map->by_wwid);
+	free(boot_map);
 	write_file(manager);
 }
 
@@ -224,39 +226,40 @@ void boot_maps_update(const struct map *map)
 	struct manager *manager = map->manager;
 	const struct store_map *stored = &map->record->stored;
 	const bool protected = reservation_wanted(manager, map->config, map->record);
-	struct known *known;
+	struct boot_map *boot_map;
 
 	if (!is_list_enabled(manager) || !is_needed_early(map))
 		return;
 	/* The disk may be used directly, without a map. That must also work after the next boot. */
-	if (map->refused || map_is_removed(map)) {
+	if (map->rejected || map_is_removed(map)) {
 		boot_maps_remove(manager, stored->wwid);
 		return;
 	}
 	if (!map->published || manager->setup.early)
 		return;
-	known = find(manager, stored->wwid) ?: add(manager, stored->wwid);
-	if (!known || (known->protected == protected && strcmp(known->name, stored->name) == 0))
+	boot_map = find(manager, stored->wwid) ?: add(manager, stored->wwid);
+	if (!boot_map ||
+	    (boot_map->protected == protected && strcmp(boot_map->name, stored->name) == 0))
 		return;
-	known->protected = protected;
-	strcpy(known->name, stored->name);
+	boot_map->protected = protected;
+	strcpy(boot_map->name, stored->name);
 	write_file(manager);
 }
 
 const char *boot_maps_find_name(const struct manager *manager, const char *wwid)
 {
-	const struct known *known = find(manager, wwid);
+	const struct boot_map *boot_map = find(manager, wwid);
 
-	return known ? known->name : NULL;
+	return boot_map ? boot_map->name : NULL;
 }
 
 bool boot_maps_should_defer(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
-	const struct known *known;
+	const struct boot_map *boot_map;
 
 	if (!manager->setup.early)
 		return false;
-	known = find(manager, path->dsm.lun.identity.wwid);
-	return known ? known->protected : path->nexus->kind == NEXUS_SCSI;
+	boot_map = find(manager, path->dsm.lun.identity.wwid);
+	return boot_map ? boot_map->protected : path->nexus->kind == NEXUS_SCSI;
 }

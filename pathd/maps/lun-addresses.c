@@ -10,20 +10,20 @@
 #include "pathd/iscsi-name.h"
 #include "pathd/scsi-cdb.h"
 
-static struct store_lun *find_location(const struct lun_locations *places, const char *target,
+static struct store_lun *find_location(const struct lun_locations *locations, const char *target,
 				       uint32_t lun)
 {
-	for (size_t i = 0; i < places->count; i++)
-		if (places->places[i].lun == lun &&
-		    strcmp(places->places[i].target_name, target) == 0)
-			return &places->places[i];
+	for (size_t i = 0; i < locations->count; i++)
+		if (locations->locations[i].lun == lun &&
+		    strcmp(locations->locations[i].target_name, target) == 0)
+			return &locations->locations[i];
 	return NULL;
 }
 
-int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun,
+int lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
 		      const char *wwid)
 {
-	struct store_lun *location = find_location(places, target, lun);
+	struct store_lun *location = find_location(locations, target, lun);
 	struct store_lun *grown;
 
 	if (location) {
@@ -31,28 +31,30 @@ int lun_locations_add(struct lun_locations *places, const char *target, uint32_t
 			snprintf(location->wwid, sizeof(location->wwid), "%s", wwid);
 		return 0;
 	}
-	grown = reallocarray(places->places, places->count + 1, sizeof(*grown));
+	grown = reallocarray(locations->locations, locations->count + 1, sizeof(*grown));
 	if (!grown)
 		return -ENOMEM;
-	places->places = grown;
-	memset(&grown[places->count], 0, sizeof(*grown));
-	grown[places->count].lun = lun;
-	snprintf(grown[places->count].target_name, sizeof(grown->target_name), "%s", target);
-	snprintf(grown[places->count].wwid, sizeof(grown->wwid), "%s", wwid);
-	places->count++;
+	locations->locations = grown;
+	memset(&grown[locations->count], 0, sizeof(*grown));
+	grown[locations->count].lun = lun;
+	snprintf(grown[locations->count].target_name, sizeof(grown->target_name), "%s", target);
+	snprintf(grown[locations->count].wwid, sizeof(grown->wwid), "%s", wwid);
+	locations->count++;
 	return 0;
 }
 
-void lun_locations_clear(struct lun_locations *places)
+void lun_locations_clear(struct lun_locations *locations)
 {
-	free(places->places);
-	*places = (struct lun_locations){ 0 };
+	free(locations->locations);
+	*locations = (struct lun_locations){ 0 };
 }
 
-bool lun_locations_overlap(const struct lun_locations *places, const struct lun_locations *others)
+bool lun_locations_overlap(const struct lun_locations *locations,
+			   const struct lun_locations *others)
 {
 	for (size_t i = 0; i < others->count; i++)
-		if (find_location(places, others->places[i].target_name, others->places[i].lun))
+		if (find_location(locations, others->locations[i].target_name,
+				  others->locations[i].lun))
 			return true;
 	return false;
 }
@@ -75,16 +77,17 @@ struct path *lun_location_path(const struct store_lun *location, struct nexus *n
 	return NULL;
 }
 
-const struct store_lun *lun_location_of(const struct lun_locations *places, const struct path *path)
+const struct store_lun *lun_location_of(const struct lun_locations *locations,
+					const struct path *path)
 {
 	uint32_t number;
 
 	if (scsi_lun_number(path->lun, &number) < 0)
 		return NULL;
-	for (size_t i = 0; i < places->count; i++)
-		if (places->places[i].lun == number &&
-		    lun_location_is_on(&places->places[i], path->nexus))
-			return &places->places[i];
+	for (size_t i = 0; i < locations->count; i++)
+		if (locations->locations[i].lun == number &&
+		    lun_location_is_on(&locations->locations[i], path->nexus))
+			return &locations->locations[i];
 	return NULL;
 }
 
@@ -115,18 +118,18 @@ bool map_awaits_adoption(struct manager *manager, const char *wwid)
 	return wwid[0] && !(map && map->published) && map_is_preexisting(manager, wwid);
 }
 
-bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *places)
+bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *locations)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	const struct nexus *nexus;
 	char wwid[PLANE_NAME_MAX];
 
 	list_for_each(nexus, &manager->nexuses, node)
-		for (size_t i = 0; ops->lun_map_wwid && i < places->count; i++) {
-			if (!lun_location_is_on(&places->places[i], nexus))
+		for (size_t i = 0; ops->lun_map_wwid && i < locations->count; i++) {
+			if (!lun_location_is_on(&locations->locations[i], nexus))
 				continue;
 			ops->lun_map_wwid(manager->plane, nexus->id,
-					  nexus_lun(nexus, places->places[i].lun), wwid);
+					  nexus_lun(nexus, locations->locations[i].lun), wwid);
 			if (map_awaits_adoption(manager, wwid))
 				return true;
 		}
@@ -195,7 +198,7 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 		return fault_set(fault, -EINVAL, "invalid LUN %u: must be 0 to %d", lun->lun,
 				 SCSI_LUN_NUMBER_MAX);
 	if (!lun->map) {
-		code = iscsi_target_fold(lun->target, target, fault);
+		code = iscsi_target_normalize(lun->target, target, fault);
 		if (code < 0)
 			return code;
 		code = lun_locations_add(out, target, lun->lun, "");

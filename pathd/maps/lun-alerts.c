@@ -32,18 +32,18 @@ enum lun_alert lun_alert_from_rule(const struct dsm_rule *rule)
  */
 static uint32_t next_quiet_ms(const struct lun_alert_state *state, uint64_t now_ms)
 {
-	if (state->over_ms == 0 || now_ms - state->over_ms >= ALERT_LIFETIME_MS)
+	if (state->expired_ms == 0 || now_ms - state->expired_ms >= ALERT_LIFETIME_MS)
 		return QUIET_MS;
 	return MIN_OF(2 * state->quiet_ms, QUIET_MAX_MS);
 }
 
 bool lun_alert_raise(struct lun_alert_state *state, uint64_t writes, uint64_t now_ms)
 {
-	const bool is_new = state->last_response_ms == 0;
+	const bool is_new = state->last_report_ms == 0;
 
 	if (is_new)
 		state->quiet_ms = next_quiet_ms(state, now_ms);
-	state->last_response_ms = now_ms;
+	state->last_report_ms = now_ms;
 	state->writes = writes;
 	return is_new;
 }
@@ -51,14 +51,14 @@ bool lun_alert_raise(struct lun_alert_state *state, uint64_t writes, uint64_t no
 bool lun_alert_expire(struct lun_alert_state *state, enum lun_alert alert, uint64_t writes,
 		      uint64_t now_ms)
 {
-	const uint64_t since_ms = now_ms - state->last_response_ms;
+	const uint64_t since_ms = now_ms - state->last_report_ms;
 	const bool over = lun_alert_fails_writes(alert)
 				  ? since_ms >= state->quiet_ms && writes > state->writes
 				  : since_ms >= ALERT_LIFETIME_MS;
 
 	if (over) {
-		state->last_response_ms = 0;
-		state->over_ms = now_ms;
+		state->last_report_ms = 0;
+		state->expired_ms = now_ms;
 	}
 	return over;
 }
@@ -67,6 +67,6 @@ uint64_t lun_alert_next_check_ms(const struct lun_alert_state *state, enum lun_a
 				 uint64_t now_ms)
 {
 	if (!lun_alert_fails_writes(alert))
-		return state->last_response_ms + ALERT_LIFETIME_MS;
-	return MAX_OF(state->last_response_ms + state->quiet_ms, now_ms + QUIET_MS);
+		return state->last_report_ms + ALERT_LIFETIME_MS;
+	return MAX_OF(state->last_report_ms + state->quiet_ms, now_ms + QUIET_MS);
 }

@@ -19,9 +19,9 @@ enum lun_alert {
 
 /** The state of one kind of alert. Zeroed: not active. */
 struct lun_alert_state {
-	uint64_t last_response_ms; /* when it was last reported; 0: not active */
-	uint64_t over_ms;          /* when it last expired; 0: never */
-	uint64_t writes;           /* the map's write count when it was last reported */
+	uint64_t last_report_ms; /* when it was last reported; 0: not active */
+	uint64_t expired_ms;     /* when it last expired; 0: never */
+	uint64_t writes;         /* the map's write count when it was last reported */
 	uint32_t quiet_ms; /* how long writes must succeed; doubles each time the alert returns */
 };
 

@@ -129,7 +129,7 @@ static bool is_left_over(struct nexus *nexus, uint64_t lun)
 	uint32_t number;
 	struct lun_record *record = nexus->has_old_disks ? record_at(nexus, lun, &number) : NULL;
 
-	return record && !record->stored.wanted && !path_at(nexus, lun) &&
+	return record && !record->stored.attached && !path_at(nexus, lun) &&
 	       !lun_locations_await_adoption(nexus->manager,
 					     &(struct lun_locations){ &record->stored, 1 });
 }
@@ -144,7 +144,7 @@ void luns_sync_disks(struct nexus *nexus)
 		return;
 	remove_deleted_paths(nexus, &disks);
 	for (size_t i = 0; i < disks.count; i++) {
-		struct store_lun wanted = { .wanted = true };
+		struct store_lun wanted = { .attached = true };
 
 		if (path_at(nexus, disks.luns[i]) ||
 		    lun_deletion_is_pending(nexus, disks.luns[i]) ||
@@ -167,10 +167,10 @@ void luns_sync_disks(struct nexus *nexus)
 static void record_deleted(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
-	struct store_lun unwanted = { .wanted = false };
+	struct store_lun unwanted = { .attached = false };
 	struct lun_record *record = record_at(path->nexus, path->lun, &unwanted.lun);
 
-	if (record && record->stored.wanted)
+	if (record && record->stored.attached)
 		lun_record_delete(manager, take(record));
 	snprintf(unwanted.target_name, sizeof(unwanted.target_name), "%s", path->nexus->target);
 	if (!record && lun_record_set(manager, &unwanted, false) == 0)
@@ -230,7 +230,7 @@ void luns_delete_unwanted(struct nexus *nexus)
 		uint32_t number;
 		const struct lun_record *record = record_at(nexus, disks.luns[i], &number);
 
-		if (record && !record->stored.wanted && !path_at(nexus, disks.luns[i]))
+		if (record && !record->stored.attached && !path_at(nexus, disks.luns[i]))
 			ops->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
 	}
 }

@@ -23,20 +23,20 @@ static bool is_late(const struct lun_flush *flush)
 
 static void note(struct lun_flush *flush, const char *why)
 {
-	snprintf(flush->unflushed, sizeof(flush->unflushed),
-		 "the LUN's write cache was not flushed: %s", why);
+	snprintf(flush->error, sizeof(flush->error), "the LUN's write cache was not flushed: %s",
+		 why);
 }
 
 static void fail(struct lun_flush *flush, const char *why)
 {
 	note(flush, why);
-	flush->tried(flush, !is_late(flush));
+	flush->attempt_done(flush, !is_late(flush));
 }
 
 static void succeed(struct lun_flush *flush)
 {
-	flush->unflushed[0] = '\0';
-	flush->tried(flush, false);
+	flush->error[0] = '\0';
+	flush->attempt_done(flush, false);
 }
 
 /*
@@ -52,8 +52,9 @@ static bool is_unknown_command(const struct scsi_sense *sense)
 /* Checks the WWID after the flush: the target may have reused the LUN number without notice. */
 static void verify_wwid(struct lun_flush *flush)
 {
-	flush->question = ++flush->manager->inquiries;
-	flush->response_ms = MAX_OF(flush->response_ms, manager_now_ms(flush->manager) + TRY_MS);
+	flush->wwid_check_seq = ++flush->manager->wwid_check_seq;
+	flush->attempt_deadline_ms = MAX_OF(flush->attempt_deadline_ms,
+					    manager_now_ms(flush->manager) + TRY_MS);
 	lun_flush_try(flush);
 }
 
@@ -115,10 +116,10 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
 	note(flush, "no response from the LUN");
 	flush->task->owner = flush;
 	flush->path_id = path->id;
-	flush->response_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
+	flush->attempt_deadline_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
 	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0),
-		     0, (uint32_t)(flush->response_ms - now_ms));
-	flush->tried(flush, true);
+		     0, (uint32_t)(flush->attempt_deadline_ms - now_ms));
+	flush->attempt_done(flush, true);
 }
 
 /*
@@ -127,26 +128,27 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
  */
 static bool is_attempt_pending(const struct lun_flush *flush, const struct map *map)
 {
-	return (flush->task || flush->question != 0) && map &&
+	return (flush->task || flush->wwid_check_seq != 0) && map &&
 	       is_working(map_path(map, flush->path_id)) &&
-	       manager_now_ms(flush->manager) < flush->response_ms;
+	       manager_now_ms(flush->manager) < flush->attempt_deadline_ms;
 }
 
 void lun_flush_try(struct lun_flush *flush)
 {
 	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id)
 						   : NULL;
-	struct path *path_to_verify = map && flush->question != 0 ? map_path(map, flush->path_id)
-								  : NULL;
+	struct path *path_to_verify = map && flush->wwid_check_seq != 0
+					      ? map_path(map, flush->path_id)
+					      : NULL;
 
-	if (path_to_verify && path_to_verify->inquiries >= flush->question) {
+	if (path_to_verify && path_to_verify->wwid_check_seq >= flush->wwid_check_seq) {
 		succeed(flush);
 		return;
 	}
 	if (is_attempt_pending(flush, map)) {
 		if (path_to_verify)
 			path_check_now(path_to_verify);
-		flush->tried(flush, true);
+		flush->attempt_done(flush, true);
 		return;
 	}
 	lun_flush_stop(flush);
@@ -154,9 +156,9 @@ void lun_flush_try(struct lun_flush *flush)
 		succeed(flush);
 	} else if (!map) {
 		note(flush, "no usable path");
-		flush->tried(flush, false);
+		flush->attempt_done(flush, false);
 	} else if (flush->path_id != 0 && is_late(flush)) {
-		flush->tried(flush, false);
+		flush->attempt_done(flush, false);
 	} else {
 		send_flush(flush, map);
 	}
@@ -164,7 +166,7 @@ void lun_flush_try(struct lun_flush *flush)
 
 void lun_flush_stop(struct lun_flush *flush)
 {
-	flush->question = 0;
+	flush->wwid_check_seq = 0;
 	if (flush->task)
 		task_orphan(take(flush->task));
 }

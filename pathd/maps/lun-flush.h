@@ -6,7 +6,7 @@
 
 #include "maps.h"
 
-/** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->tried. */
+/** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->attempt_done. */
 struct lun_flush {
 	struct manager *manager;
 	uint32_t map_id; /* 0, or the ID of a freed map: the LUN has no path */
@@ -17,12 +17,12 @@ struct lun_flush {
 	 * If @again is true, the flush is unfinished and has time left: the owner must call
 	 * lun_flush_try() later. The callback may free @flush.
 	 */
-	void (*tried)(struct lun_flush *flush, bool again);
-	struct task *task;    /* the running SYNCHRONIZE CACHE, or NULL */
-	uint32_t path_id;     /* path of the last attempt; 0: there was none */
-	uint64_t response_ms; /* deadline of the last attempt */
-	uint64_t question;    /* path->inquiries that confirms the WWID after the flush; or 0 */
-	char unflushed[160];  /* human-readable error; "": nothing is left to flush */
+	void (*attempt_done)(struct lun_flush *flush, bool again);
+	struct task *task;            /* the running SYNCHRONIZE CACHE, or NULL */
+	uint32_t path_id;             /* path of the last attempt; 0: there was none */
+	uint64_t attempt_deadline_ms; /* deadline of the last attempt */
+	uint64_t wwid_check_seq; /* path->inquiries that confirms the WWID after the flush; or 0 */
+	char error[160];         /* human-readable error; "": nothing is left to flush */
 };
 
 /** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */
@@ -30,8 +30,8 @@ bool lun_has_write_cache(const struct map *map);
 /**
  * lun_flush_try - start an attempt, or check on the running one.
  *
- * Calls ->tried() before it returns, and again when the LUN responds. Never blocks.
+ * Calls ->attempt_done() before it returns, and again when the LUN responds. Never blocks.
  */
 void lun_flush_try(struct lun_flush *flush);
-/** lun_flush_stop - stop calling ->tried(). An outstanding command is orphaned. */
+/** lun_flush_stop - stop calling ->attempt_done(). An outstanding command is orphaned. */
 void lun_flush_stop(struct lun_flush *flush);

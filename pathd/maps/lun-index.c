@@ -49,15 +49,15 @@ void lun_index_remove(struct hash *index, struct lun_index_keys **keys)
 	free(take(*keys));
 }
 
-void *lun_index_next(struct lun_index_iter *walk)
+void *lun_index_next(struct lun_index_iter *iter)
 {
 	uint64_t hashes[LUN_INDEX_KEYS_MAX];
-	const size_t count = hashes_of(walk->identity, hashes);
+	const size_t count = hashes_of(iter->identity, hashes);
 
-	if (walk->node)
-		walk->node = hash_next(walk->node);
-	while (!walk->node && walk->next < count)
-		walk->node = hash_first(walk->index, hashes[walk->next++]);
-	return walk->node ? container_of(walk->node, struct lun_index_key, node)->keys->owner
+	if (iter->node)
+		iter->node = hash_next(iter->node);
+	while (!iter->node && iter->next < count)
+		iter->node = hash_first(iter->index, hashes[iter->next++]);
+	return iter->node ? container_of(iter->node, struct lun_index_key, node)->keys->owner
 			  : NULL;
 }

@@ -45,4 +45,4 @@ struct lun_index_iter {
 /**
  * Returns the next owner, or NULL at the end. An owner is returned once for each shared identifier.
  */
-void *lun_index_next(struct lun_index_iter *walk);
+void *lun_index_next(struct lun_index_iter *iter);

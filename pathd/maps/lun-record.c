@@ -75,7 +75,7 @@ void lun_records_purge(struct manager *manager, const struct map_record *map)
 
 	map_record_reported_wwid(map, wwid);
 	list_for_each_safe(record, after, &manager->lun_records, node)
-		if (!record->stored.wanted && strcmp(record->stored.wwid, wwid) == 0 &&
+		if (!record->stored.attached && strcmp(record->stored.wwid, wwid) == 0 &&
 		    map_record_has_target(map, record->stored.target_name))
 			lun_record_delete(manager, record);
 }
@@ -111,7 +111,7 @@ bool lun_should_have_path(const struct nexus *nexus, uint64_t lun)
 
 	if (!record)
 		return !nexus->manual_scan;
-	return record->stored.wanted || (record->suspect && !nexus->manual_scan);
+	return record->stored.attached || (record->suspect && !nexus->manual_scan);
 }
 
 /* Stores the WWID, so that a later reuse of the LUN number is detected. */
@@ -152,21 +152,21 @@ bool lun_may_keep_path(const struct path *path)
 		lun_record_learn_wwid(path);
 	if (strcmp(record->stored.wwid, wwid) == 0) {
 		record->suspect = false;
-		return record->stored.wanted;
+		return record->stored.attached;
 	}
 	path_name(path, name);
 	events_report(manager->events, EVENT_LUN_REASSIGNED,
 		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "path", name, NULL, NULL },
 		      "LUN %u of %s is a different logical unit than when it was %s",
 		      record->stored.lun, path->nexus->target,
-		      record->stored.wanted ? "attached" : "detached");
+		      record->stored.attached ? "attached" : "detached");
 	lun_record_delete(manager, record);
 	return !path->nexus->manual_scan;
 }
 
 static bool is_detached_at(const struct lun_record *record, const struct nexus *nexus)
 {
-	return !record->stored.wanted && strcmp(record->stored.target_name, nexus->target) == 0;
+	return !record->stored.attached && strcmp(record->stored.target_name, nexus->target) == 0;
 }
 
 void lun_records_suspect(const struct nexus *nexus)
@@ -211,7 +211,7 @@ void luns_probe_attached(struct nexus *nexus)
 	list_for_each(record, &nexus->manager->lun_records, node) {
 		const uint64_t lun = nexus_lun(nexus, record->stored.lun);
 
-		if (!record->stored.wanted || path_at(nexus, lun) ||
+		if (!record->stored.attached || path_at(nexus, lun) ||
 		    strcmp(record->stored.target_name, nexus->target) != 0)
 			continue;
 		if (lun_form_is_known(nexus, record->stored.lun))
@@ -240,7 +240,7 @@ void lun_records_delete_transient(const struct nexus *nexus)
 
 void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan)
 {
-	struct store_lun wanted = { .wanted = true };
+	struct store_lun wanted = { .attached = true };
 	const struct path *path;
 
 	if (manual_scan == nexus->manual_scan)

@@ -26,10 +26,10 @@ static void check_disk(struct check *check, const struct nexus *nexus, uint64_t 
 }
 
 static void check_locations(struct check *check, struct nexus *nexus,
-			    const struct lun_locations *places, const struct map *map)
+			    const struct lun_locations *locations, const struct map *map)
 {
-	for (size_t i = 0; i < places->count; i++) {
-		const struct store_lun *location = &places->places[i];
+	for (size_t i = 0; i < locations->count; i++) {
+		const struct store_lun *location = &locations->locations[i];
 		const struct path *path;
 
 		if (!lun_location_is_on(location, nexus))
@@ -42,7 +42,7 @@ static void check_locations(struct check *check, struct nexus *nexus,
 	}
 }
 
-int lun_removal_check(struct manager *manager, const struct lun_locations *places,
+int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
 		      const struct map *map, uint64_t since_ms, struct fault *fault)
 {
 	struct check check = { .since_ms = since_ms, .fault = fault };
@@ -55,7 +55,7 @@ int lun_removal_check(struct manager *manager, const struct lun_locations *place
 		list_for_each(path, &map->paths, in_map)
 			check_disk(&check, path->nexus, path->lun);
 	list_for_each(nexus, &manager->nexuses, node)
-		check_locations(&check, nexus, places, map);
+		check_locations(&check, nexus, locations, map);
 	return check.code;
 }
 
@@ -87,10 +87,10 @@ static void remove_path(struct lun_removal *removal, struct path *path)
 
 /* A disk can lack a path if, for example, its session has not come up since pathd started. */
 static void delete_disks_without_path(struct lun_removal *removal,
-				      const struct lun_locations *places, struct nexus *nexus)
+				      const struct lun_locations *locations, struct nexus *nexus)
 {
-	for (size_t i = 0; i < places->count; i++) {
-		const struct store_lun *location = &places->places[i];
+	for (size_t i = 0; i < locations->count; i++) {
+		const struct store_lun *location = &locations->locations[i];
 		const uint64_t lun = nexus_lun(nexus, location->lun);
 
 		if (!lun_location_is_on(location, nexus) || lun_location_path(location, nexus))
@@ -114,17 +114,17 @@ static void keep_reused_lun(struct manager *manager, const struct store_lun *loc
 }
 
 void lun_removal_start(struct lun_removal *removal, struct manager *manager,
-		       const struct lun_locations *places, const struct map *map)
+		       const struct lun_locations *locations, const struct map *map)
 {
 	struct nexus *nexus;
 	struct path *path;
 	struct path *after;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		delete_disks_without_path(removal, places, nexus);
+		delete_disks_without_path(removal, locations, nexus);
 	list_for_each(nexus, &manager->nexuses, node)
 		list_for_each_safe(path, after, &nexus->paths, node) {
-			const struct store_lun *location = lun_location_of(places, path);
+			const struct store_lun *location = lun_location_of(locations, path);
 
 			if (map && path->map == map)
 				remove_path(removal, path);

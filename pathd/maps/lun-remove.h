@@ -25,14 +25,14 @@ struct lun_removal {
  *
  * @since_ms and the return value are those of plane_ops.check_disks.
  */
-int lun_removal_check(struct manager *manager, const struct lun_locations *places,
+int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
 		      const struct map *map, uint64_t since_ms, struct fault *fault);
 /**
- * lun_removal_start - remove the paths of @map, and all paths at @places except those that now
+ * lun_removal_start - remove the paths of @map, and all paths at @locations except those that now
  * reach a different logical unit. @map may be NULL. Never blocks.
  */
 void lun_removal_start(struct lun_removal *removal, struct manager *manager,
-		       const struct lun_locations *places, const struct map *map);
+		       const struct lun_locations *locations, const struct map *map);
 /** Returns a disk that the kernel has not deleted yet, or NULL if all are gone. */
 const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal,
 						    const struct manager *manager);

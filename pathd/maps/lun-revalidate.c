@@ -43,7 +43,7 @@ void lun_revalidate_repeat(struct nexus *nexus)
 {
 	const uint32_t pause_ms = nexus->manager->setup.config->session.timers.nop_interval_ms;
 
-	nexus->retry_query = true;
+	nexus->recheck_due = true;
 	if (nexus->state == MANAGER_SESSION_UP)
 		schedule_poll(nexus, MIN_OF(pause_ms, (uint32_t)RECHECK_MS));
 }
@@ -67,9 +67,9 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 	manager_settle_soon(manager);
 }
 
-void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t inquiries)
+void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t wwid_check_seq)
 {
-	path->inquiries = inquiries;
+	path->wwid_check_seq = wwid_check_seq;
 	if (path->revalidation_seq == revalidation_seq)
 		return;
 	path->revalidation_seq = revalidation_seq;
@@ -84,7 +84,7 @@ static void on_poll_done(struct task *task, const struct plane_result *result)
 	task_read_outcome(result, &outcome);
 	if (nexus && nexus->number == task->number && outcome.sense.valid &&
 	    outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST)
-		nexus->mute = true;
+		nexus->lun0_unsupported = true;
 	task_free(task);
 }
 
@@ -93,7 +93,7 @@ static const struct task_ops poll_ops = { .step = on_poll_done };
 /* Do not poll an unwanted LUN 0: the command would make the kernel create a disk for it. */
 static bool may_poll_lun_zero(const struct nexus *nexus)
 {
-	return !nexus->mute && lun_should_have_path(nexus, 0);
+	return !nexus->lun0_unsupported && lun_should_have_path(nexus, 0);
 }
 
 /* @again: a LUN change is already known, so a unit attention must not start another revalidation */
@@ -105,7 +105,7 @@ static void poll_lun_zero(struct nexus *nexus, bool again)
 
 	if (!task)
 		return;
-	task->command.bring_up = again;
+	task->command.is_probe = again;
 	task_execute(task, 0, cdb, (uint8_t)length, 0, CHECK_TIMEOUT_MS);
 }
 
@@ -168,7 +168,7 @@ static void check_all_paths(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	nexus->retry_query = false;
+	nexus->recheck_due = false;
 	list_for_each_safe(path, after, &nexus->paths, node)
 		path_check_now(path);
 }
@@ -196,7 +196,7 @@ static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
 	lun_revalidate_arm_poll(nexus);
 	if (nexus->manager->setup.config->map.verify_interval_ms == 0)
 		return 0;
-	if (nexus->retry_query)
+	if (nexus->recheck_due)
 		check_all_paths(nexus);
 	else
 		lun_revalidate_poll(nexus);

@@ -27,7 +27,7 @@ static inline uint64_t lun_next_poll_ms(uint64_t begun_ms, uint64_t now_ms, uint
  * target.
  */
 struct lun_locations {
-	struct store_lun *places;
+	struct store_lun *locations;
 	size_t count;
 };
 
@@ -35,9 +35,9 @@ struct lun_locations {
  * lun_locations_add - add a location, or update its WWID. Returns 0 or -ENOMEM. @wwid: "" if
  * unknown
  */
-int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun,
+int lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
 		      const char *wwid);
-void lun_locations_clear(struct lun_locations *places);
+void lun_locations_clear(struct lun_locations *locations);
 /**
  * lun_locations_find - add the locations that a command refers to: those of a map's paths and of
  * its LUN records, or the given target and LUN.
@@ -49,8 +49,8 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 bool lun_location_is_on(const struct store_lun *location, const struct nexus *nexus);
 /** Returns the path to this location on @nexus, or NULL. */
 struct path *lun_location_path(const struct store_lun *location, struct nexus *nexus);
-/** Returns the location of @path, or NULL if it is not in @places. */
-const struct store_lun *lun_location_of(const struct lun_locations *places,
+/** Returns the location of @path, or NULL if it is not in @locations. */
+const struct store_lun *lun_location_of(const struct lun_locations *locations,
 					const struct path *path);
 
 /**
@@ -67,18 +67,19 @@ const struct map_record *lun_find_map_record(const struct manager *manager, cons
 /** Returns whether a pre-existing map with this WWID has not been adopted yet. False for "". */
 bool map_awaits_adoption(struct manager *manager, const char *wwid);
 /** Returns whether such a map uses a disk at one of these locations. */
-bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *places);
+bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *locations);
 
 /** Returns whether a detach of any of these locations is running or queued. */
-bool lun_is_detaching(const struct manager *manager, const struct lun_locations *places);
+bool lun_is_detaching(const struct manager *manager, const struct lun_locations *locations);
 /** Returns whether the two sets have a location in common. */
-bool lun_locations_overlap(const struct lun_locations *places, const struct lun_locations *others);
+bool lun_locations_overlap(const struct lun_locations *locations,
+			   const struct lun_locations *others);
 /** Returns whether an attach of any of these locations is being written to the state database. */
-bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *places);
+bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *locations);
 /**
  * Fails attaches of these locations with -ECANCELED, because the LUN is being detached.
  * @begun: true for attaches that wait for the LUN, false for those queued behind a detach
  */
-void lun_attach_cancel(struct manager *manager, const struct lun_locations *places, bool begun);
-/** Detaches the LUN of a failed attach in the background. Takes ownership of @places. */
-void lun_detach_in_background(struct manager *manager, struct lun_locations *places);
+void lun_attach_cancel(struct manager *manager, const struct lun_locations *locations, bool begun);
+/** Detaches the LUN of a failed attach in the background. Takes ownership of @locations. */
+void lun_detach_in_background(struct manager *manager, struct lun_locations *locations);

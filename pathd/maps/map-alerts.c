@@ -12,7 +12,7 @@
 
 struct map_alerts {
 	struct lun_alert_state states[LUN_ALERT_COUNT];
-	struct refusal *status_entries[LUN_ALERT_COUNT];
+	struct problem *status_entries[LUN_ALERT_COUNT];
 	sd_event_source *timer;
 };
 
@@ -72,7 +72,7 @@ static void emit_event(const struct map *map, enum event event, enum manager_eve
 
 static void clear_alert(struct map *map, enum lun_alert alert)
 {
-	refusal_clear(&map->alerts->status_entries[alert]);
+	problem_clear(&map->alerts->status_entries[alert]);
 	if (lun_alert_fails_writes(alert))
 		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
 			   "the LUN accepts writes again", NULL);
@@ -86,7 +86,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	for (size_t i = LUN_ALERT_NONE + 1; i < LUN_ALERT_COUNT; i++) {
 		struct lun_alert_state *alert_state = &map->alerts->states[i];
 
-		if (alert_state->last_response_ms == 0)
+		if (alert_state->last_report_ms == 0)
 			continue;
 		if (lun_alert_expire(alert_state, i, count_writes(map, i), now_ms))
 			clear_alert(map, i);
@@ -125,7 +125,7 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
 		return;
 	map_note(map, alert_messages[alert].text);
-	refusal_set(map->manager, &map->alerts->status_entries[alert], alert_messages[alert].event,
+	problem_set(map->manager, &map->alerts->status_entries[alert], alert_messages[alert].event,
 		    "map", map->record->stored.name, alert_messages[alert].text,
 		    alert_messages[alert].hint);
 	emit_event(map, alert_messages[alert].event, alert_messages[alert].level,
@@ -136,7 +136,7 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 void map_alerts_rename(struct map *map)
 {
 	for (size_t i = 0; map->alerts && i < LUN_ALERT_COUNT; i++)
-		refusal_rename(map->alerts->status_entries[i], "map", map->record->stored.name);
+		problem_rename(map->alerts->status_entries[i], "map", map->record->stored.name);
 }
 
 void map_alerts_free(struct map *map)
@@ -144,7 +144,7 @@ void map_alerts_free(struct map *map)
 	if (!map->alerts)
 		return;
 	for (size_t i = 0; i < LUN_ALERT_COUNT; i++)
-		refusal_clear(&map->alerts->status_entries[i]);
+		problem_clear(&map->alerts->status_entries[i]);
 	sd_event_source_disable_unref(map->alerts->timer);
 	free(take(map->alerts));
 }

@@ -90,14 +90,14 @@ void map_record_index_reported(struct manager *manager, struct map_record *recor
 	const size_t length = unsuffixed_length(record);
 
 	if (length > 0)
-		hash_put(&manager->records_by_shown, &record->by_reported_wwid,
+		hash_put(&manager->records_by_reported_wwid, &record->by_reported_wwid,
 			 hash_bytes(record->stored.wwid, length));
 }
 
 void map_record_unindex_reported(struct manager *manager, struct map_record *record)
 {
 	if (unsuffixed_length(record) > 0)
-		hash_remove(&manager->records_by_shown, &record->by_reported_wwid);
+		hash_remove(&manager->records_by_reported_wwid, &record->by_reported_wwid);
 }
 
 static bool is_suffixed_form(const struct map_record *record, const char *wwid)
@@ -114,7 +114,7 @@ static bool is_suffixed_form(const struct map_record *record, const char *wwid)
 
 static bool has_suffixed_duplicate(const struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->records_by_shown, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->records_by_reported_wwid, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
 		const struct map_record *record = container_of(node, struct map_record,
@@ -155,7 +155,7 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 {
 	const char *wwid = path->dsm.lun.identity.wwid;
 	struct map_record *record = map_record_find(manager, wwid);
-	struct hash_node *node = hash_first(&manager->records_by_shown, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->records_by_reported_wwid, hash_text(wwid));
 
 	if (record ? may_use(manager, record, path) : path->dsm.lun.identity.worldwide)
 		return record;
@@ -202,8 +202,8 @@ static bool is_taken(struct manager *manager, const struct path *path, const cha
 		ops->map_found(manager->plane, wwid, name));
 }
 
-int map_identity_new(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
-		     struct fault *fault)
+int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
+		    struct fault *fault)
 {
 	const char *reported = path->dsm.lun.identity.wwid;
 	uint32_t number = (uint32_t)hash_text(nexus_array_name(path->nexus));

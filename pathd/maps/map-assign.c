@@ -21,10 +21,10 @@ void map_refuse_path(struct path *path, const char *why, const char *hint)
 
 	path_name(path, name);
 	if (hint)
-		refusal_set(path->nexus->manager, &path->refusal, EVENT_LUN_SKIPPED, "path", name,
+		problem_set(path->nexus->manager, &path->problem, EVENT_LUN_SKIPPED, "path", name,
 			    why, hint);
 	else
-		refusal_clear(&path->refusal);
+		problem_clear(&path->problem);
 	if (path->unplaced && strncmp(path->last_event, why, sizeof(path->last_event) - 1) == 0)
 		return;
 	path->unplaced = true;
@@ -51,14 +51,14 @@ static void join(struct map *map, struct path *path)
 	if (path->unplaced) /* replace the reason why it was in no map */
 		path_note(path, "added to its map");
 	path->unplaced = false;
-	refusal_clear(&path->refusal);
+	problem_clear(&path->problem);
 	map_verify_lun_end(path);
 	path->dsm.config = &map->path_config;
 	path_update_timer(path);
 	list_append(&map->paths, &path->in_map);
 	map->path_count++;
 	map->in_service += dsm_path_in_service(&path->dsm);
-	map->manager->placed++;
+	map->manager->paths_placed++;
 	map->hidden = map->detaching;
 	map_remember_target(map, path->nexus);
 	map_store_luns(map);
@@ -79,23 +79,23 @@ static void stop_waiting(struct path *path)
 static void leave_unused(struct path *path, const char *why)
 {
 	path->unplaced = true;
-	path->left_alone = true;
-	refusal_clear(&path->refusal);
+	path->unmanaged = true;
+	problem_clear(&path->problem);
 	path_note(path, why);
 }
 
-static void describe_duplicate(const struct map *lookalike, const struct path *path,
+static void describe_duplicate(const struct map *duplicate, const struct path *path,
 			       char why[FAULT_TEXT_MAX])
 {
 	snprintf(why, FAULT_TEXT_MAX,
 		 "not merged with map %s: %.100s reports the same WWID, which is not "
 		 "globally unique",
-		 lookalike->record->stored.name, path->nexus->target);
+		 duplicate->record->stored.name, path->nexus->target);
 }
 
-/* @another: the result of find_second_path(); @lookalike: a map with a duplicate WWID, or NULL */
+/* @another: the result of find_second_path(); @duplicate: a map with a duplicate WWID, or NULL */
 static void wait_for_second_path(struct path *path, enum dsm_join another,
-				 const struct map *lookalike)
+				 const struct map *duplicate)
 {
 	struct manager *manager = path->nexus->manager;
 	char why[FAULT_TEXT_MAX];
@@ -107,11 +107,11 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 			       "unique; see same-array in pathd.conf(5)"
 			     : "not claimed: the LUN has only one path");
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
-	if (!lookalike)
+	if (!duplicate)
 		return;
 	path_name(path, name);
-	describe_duplicate(lookalike, path, why);
-	refusal_set(manager, &path->refusal, EVENT_LUN_DUPLICATE_WWID, "path", name, why,
+	describe_duplicate(duplicate, path, why);
+	problem_set(manager, &path->problem, EVENT_LUN_DUPLICATE_WWID, "path", name, why,
 		    duplicate_wwid_hint);
 }
 
@@ -147,7 +147,7 @@ static enum dsm_join find_second_path(struct path *path)
 	while (nearest != DSM_JOIN_MEMBER && (other = lun_index_next(&walk))) {
 		enum dsm_join join;
 
-		if (other == path || other->nexus == path->nexus || !other->left_alone)
+		if (other == path || other->nexus == path->nexus || !other->unmanaged)
 			continue;
 		join = compare(&other->dsm.lun, path, nexus_same_array(other->nexus, path->nexus),
 			       allow_weak_id, &unused);
@@ -204,7 +204,7 @@ static const char *refusal_hint(int code)
 /** The maps whose identity matches that of a path. */
 struct map_match {
 	struct map *map;       /* the map that the path belongs to, or NULL */
-	struct map *lookalike; /* a map with the same WWID on another array, or NULL */
+	struct map *duplicate; /* a map with the same WWID on another array, or NULL */
 	struct fault fault;    /* if ->code is not 0, the path must not join ->map */
 };
 
@@ -229,7 +229,7 @@ static void find_map(struct path *path, struct map_match *out)
 		case DSM_JOIN_OTHER:
 			break;
 		case DSM_JOIN_DUPLICATE_WWID:
-			out->lookalike = map;
+			out->duplicate = map;
 			break;
 		case DSM_JOIN_MEMBER:
 		case DSM_JOIN_REFUSED:
@@ -255,8 +255,8 @@ static void report_duplicate_wwid(struct map *map, const struct map *other, cons
 	char why[FAULT_TEXT_MAX];
 
 	describe_duplicate(other, path, why);
-	map->lookalike = other->id;
-	refusal_set(manager, &map->refusal, EVENT_LUN_DUPLICATE_WWID, "map", name, why,
+	map->duplicate_map_id = other->id;
+	problem_set(manager, &map->problem, EVENT_LUN_DUPLICATE_WWID, "map", name, why,
 		    duplicate_wwid_hint);
 	events_report(manager->events, EVENT_LUN_DUPLICATE_WWID,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
@@ -272,8 +272,8 @@ void map_clear_duplicate_warnings(const struct map *map)
 	struct map *other;
 
 	while ((other = lun_index_next(&walk)))
-		if (other->lookalike == map->id)
-			refusal_clear(&other->refusal);
+		if (other->duplicate_map_id == map->id)
+			problem_clear(&other->problem);
 }
 
 /*
@@ -296,7 +296,7 @@ static int check_new_map(struct path *path, struct fault *fault)
 			 path->nexus->target, record->stored.name);
 }
 
-static void create_map(struct path *path, const struct map *lookalike)
+static void create_map(struct path *path, const struct map *duplicate)
 {
 	struct fault fault = { 0 };
 	struct map *map = NULL;
@@ -308,8 +308,8 @@ static void create_map(struct path *path, const struct map *lookalike)
 		return;
 	}
 	join(map, path);
-	if (lookalike)
-		report_duplicate_wwid(map, lookalike, path);
+	if (duplicate)
+		report_duplicate_wwid(map, duplicate, path);
 	map_place_waiting(map);
 }
 
@@ -377,7 +377,7 @@ void map_place_path(struct path *path)
 	if (path->map || !path->dsm.has_lun)
 		return;
 	stop_waiting(path);
-	path->left_alone = false;
+	path->unmanaged = false;
 	path->released = false;
 	if (lun_detach_blocks_map(path)) {
 		path->unplaced = true;
@@ -413,9 +413,9 @@ void map_place_path(struct path *path)
 		join(found.map, path);
 	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !had_map(path) &&
 		   (another = find_second_path(path)) != DSM_JOIN_MEMBER) {
-		wait_for_second_path(path, another, found.lookalike);
+		wait_for_second_path(path, another, found.duplicate);
 	} else {
-		create_map(path, found.lookalike);
+		create_map(path, found.duplicate);
 	}
 }
 

@@ -94,7 +94,7 @@ static uint64_t choose_size(const struct map *map)
 		if (!is_counted(path))
 			continue;
 		has_full_size |= blocks >= present;
-		if (blocks >= present && (path->dsm.verified || path->dsm.probe_out))
+		if (blocks >= present && (path->dsm.verified || path->dsm.probe_outstanding))
 			common = MIN_OF(common, blocks);
 		if (!is_authoritative(path))
 			continue;
@@ -184,7 +184,7 @@ static void report_mismatch(struct path *path)
 		"portals are down, log out of those";
 	const struct map *map = path->map;
 	const char *map_name = map->record->stored.name;
-	const bool reported = path->refusal != NULL;
+	const bool reported = path->problem != NULL;
 	char why[FAULT_TEXT_MAX];
 	char name[32];
 
@@ -196,7 +196,7 @@ static void report_mismatch(struct path *path)
 		snprintf(why, sizeof(why),
 			 "not used: it is write-protected, but map %s is writable", map_name);
 	path_name(path, name);
-	refusal_set(map->manager, &path->refusal, EVENT_PATH_MISMATCH, "path", name, why, hint);
+	problem_set(map->manager, &path->problem, EVENT_PATH_MISMATCH, "path", name, why, hint);
 	if (reported)
 		return;
 	path_note(path, why);
@@ -216,14 +216,14 @@ static void update_mismatches(struct map *map)
 		const enum path_mismatch mismatch = find_mismatch(map, path);
 
 		if (mismatch == PATH_MISMATCH_NONE && path->attributes.mismatch != mismatch) {
-			path->admission++;
+			path->enable_seq++;
 			path_note(path, "matches the size and write protection of its map again");
 		}
 		path->attributes.mismatch = mismatch;
 		map->mismatched += mismatch != PATH_MISMATCH_NONE &&
 				   dsm_path_in_service(&path->dsm);
 		if (mismatch == PATH_MISMATCH_NONE || !is_authoritative(path))
-			refusal_clear(&path->refusal);
+			problem_clear(&path->problem);
 		else if (!undecided)
 			report_mismatch(path);
 	}
@@ -271,7 +271,7 @@ static void outdate_failed_paths(struct map *map)
 		if (is_authoritative(path) && find_mismatch(map, path) == PATH_MISMATCH_NONE)
 			return;
 	list_for_each(path, &map->paths, in_map)
-		if (!is_active(path) && !path->dsm.probe_out)
+		if (!is_active(path) && !path->dsm.probe_outstanding)
 			path->attributes.source = PATH_PROBE_OUTDATED;
 }
 

@@ -116,7 +116,7 @@ bool map_config_excludes(const struct path *path)
 	const struct config_object *declared = record ? record->declared : NULL;
 	char wwid[STORE_WWID_SIZE];
 
-	if (config_objects && !record && map_identity_new(manager, path, wwid, NULL) == 0)
+	if (config_objects && !record && map_choose_wwid(manager, path, wwid, NULL) == 0)
 		declared = config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
 	return declared && declared->map.excluded && !map_is_preexisting(manager, declared->name);
 }

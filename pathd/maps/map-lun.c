@@ -114,7 +114,7 @@ static bool is_same_wwid(const struct path *a, const struct path *b)
 
 static bool is_being_probed(const struct path *path)
 {
-	return path->probe || !list_empty(&path->in_line);
+	return path->probe || !list_empty(&path->in_probe_queue);
 }
 
 /* Returns the lowest LUN of the session whose first probe has not finished, or UINT64_MAX. */
@@ -202,11 +202,11 @@ static struct path *find_original(const struct map *map, const struct store_map_
 /* The target may have moved the LUN without notice, so the original must report its WWID again. */
 static bool confirm_original(struct path *original, struct path *path)
 {
-	if (path->duplicate_inquiry == 0)
-		path->duplicate_inquiry = ++path->nexus->manager->inquiries;
-	if (original->dsm.verified && original->inquiries >= path->duplicate_inquiry)
+	if (path->duplicate_check_seq == 0)
+		path->duplicate_check_seq = ++path->nexus->manager->wwid_check_seq;
+	if (original->dsm.verified && original->wwid_check_seq >= path->duplicate_check_seq)
 		return true;
-	if (!original->left_alone)
+	if (!original->unmanaged)
 		path_check_now(original);
 	return false;
 }
@@ -334,7 +334,7 @@ bool map_has_unconfirmed_duplicate(const struct path *member)
 	if (!stored || stored->duplicated)
 		return false;
 	list_for_each(path, &member->nexus->skipped, skipped)
-		if (path->duplicate_inquiry != 0 && is_same_wwid(path, member))
+		if (path->duplicate_check_seq != 0 && is_same_wwid(path, member))
 			return true;
 	return false;
 }
@@ -347,7 +347,7 @@ static bool may_have_duplicate(const struct path *member)
 	list_for_each(nexus, &member->nexus->manager->nexuses, node) {
 		if (strcmp(nexus->target, member->nexus->target) != 0)
 			continue;
-		if (!nexus->listed || lowest_unprobed(nexus) != UINT64_MAX)
+		if (!nexus->scan_succeeded || lowest_unprobed(nexus) != UINT64_MAX)
 			return true;
 		list_for_each(path, &nexus->skipped, skipped)
 			if (is_same_wwid(path, member))

@@ -51,7 +51,7 @@ static void restrict_to_failover(struct map *map)
 	char why[200];
 
 	if (!missing) {
-		refusal_clear(&map->unprotected);
+		problem_clear(&map->unprotected);
 		return;
 	}
 	map->policy = policy_find("failover");
@@ -60,7 +60,7 @@ static void restrict_to_failover(struct map *map)
 	snprintf(why, sizeof(why),
 		 "policy restricted to failover: persistent reservations are configured, but %s",
 		 missing);
-	refusal_set(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
+	problem_set(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
 	events_report(map->manager->events, EVENT_MAP_UNPROTECTED,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
 		      "%s; %s", why, hint);
@@ -204,7 +204,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.usable = usable,
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
 			.nexus = usable ? path->dsm.nexus : 0,
-			.admission = path->admission,
+			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,
 			.lun = path->lun,
 			.group = path->group,
@@ -270,7 +270,7 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 	 * Only the write drain keeps a usable path disabled. This is not an outage, and
 	 * reinstate-timeout limits the wait.
 	 */
-	if (map->awaits_drain && !map->no_queueing && map_usable(map, NULL) > 0) {
+	if (map->awaits_drain && !map->no_queueing && map_count_usable(map, NULL) > 0) {
 		table->no_path = PLANE_NO_PATH_QUEUE;
 		return;
 	}
@@ -319,7 +319,7 @@ static struct map_table *build_table(const struct map *map)
 	table->rr_min_io = map->config->rr_min_io;
 	table->retry_count = map->config->retry_count;
 	table->retry_interval_ms = map->config->retry_interval_ms;
-	table->shared = map->config->allow_second_user;
+	table->shared = map->config->allow_direct_use;
 	reservation_fill_table(map, table);
 	fill_paths(map, table);
 	return table;
@@ -368,7 +368,7 @@ bool map_publish(struct map *map)
 	 * Publish a blocked table even without a path, so that I/O to a fenced node's pre-existing
 	 * map fails.
 	 */
-	if (!map->published && map_usable(map, NULL) == 0 && !table->blocked)
+	if (!map->published && map_count_usable(map, NULL) == 0 && !table->blocked)
 		return false;
 	if (publish_table(map, table, &fault) < 0) {
 		map_note(map, fault.text);
@@ -378,14 +378,14 @@ bool map_publish(struct map *map)
 			    "cannot create the map's device or export: %s", fault.text);
 		return false;
 	}
-	if (!map->published || !map->served || map->renamed ||
+	if (!map->published || !map->published_usable || map->renamed ||
 	    table->path_count > map->published->path_count)
 		map_await_device(map);
 	free(map->published);
 	map->published = take(table);
-	map->served |= map_usable(map, NULL) > 0;
+	map->published_usable |= map_count_usable(map, NULL) > 0;
 	map->renamed = false;
-	if (!map->refused)
+	if (!map->rejected)
 		map->load_error[0] = '\0';
 	return true;
 }

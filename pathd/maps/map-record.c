@@ -203,7 +203,7 @@ static struct store_map_target *add_target(struct map_record *record,
 
 struct store_map_target *map_record_add_target(struct map_record *record, const struct nexus *nexus)
 {
-	struct store_map_target target = { .auth = nexus->auth.now };
+	struct store_map_target target = { .auth = nexus->auth.current };
 
 	memcpy(target.wwid, record->stored.wwid, sizeof(target.wwid));
 	snprintf(target.target_name, sizeof(target.target_name), "%s", nexus_array_name(nexus));
@@ -220,7 +220,7 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		return NULL;
 	}
-	if (map_identity_new(manager, path, record->stored.wwid, fault) < 0)
+	if (map_choose_wwid(manager, path, record->stored.wwid, fault) < 0)
 		return NULL;
 	if (!map_record_add_target(record, path->nexus)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
@@ -295,7 +295,7 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		struct map_record *record = map_record_find(manager, image->bindings[i].wwid);
 
 		if (record)
-			record->bound = true;
+			record->required = true;
 	}
 	for (size_t i = 0; i < image->reservation_count; i++) {
 		struct map_record *record = map_record_find(manager, image->reservations[i].wwid);
@@ -341,5 +341,5 @@ void map_records_free(struct manager *manager)
 	hash_clear(&manager->records_by_wwid);
 	hash_clear(&manager->records_by_name);
 	hash_clear(&manager->records_by_alias);
-	hash_clear(&manager->records_by_shown);
+	hash_clear(&manager->records_by_reported_wwid);
 }

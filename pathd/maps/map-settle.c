@@ -22,12 +22,12 @@ static bool is_probing(const struct manager *manager)
 	return false;
 }
 
-static void release(struct gathering *gathering)
+static void release(struct map_settle *gathering)
 {
 	while (!list_empty(&gathering->maps)) {
-		struct map *map = list_first(&gathering->maps, struct map, gathered);
+		struct map *map = list_first(&gathering->maps, struct map, settling);
 
-		list_remove(&map->gathered);
+		list_remove(&map->settling);
 		map_touch(map);
 	}
 }
@@ -35,69 +35,72 @@ static void release(struct gathering *gathering)
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
-	struct gathering *gathering = &manager->gathering;
+	struct map_settle *gathering = &manager->map_settle;
 	struct map *map;
 
-	if (gathering->placed == manager->placed) {
-		gathering->over = gathering->begun;
-		list_for_each(map, &gathering->maps, gathered)
-			map->late = true;
+	if (gathering->paths_placed == manager->paths_placed) {
+		gathering->timed_out = gathering->probe_burst;
+		list_for_each(map, &gathering->maps, settling)
+			map->settle_timed_out = true;
 		release(gathering);
 		return 0;
 	}
-	gathering->placed = manager->placed;
+	gathering->paths_placed = manager->paths_placed;
 	timer_set(source, manager_now_ms(manager) + QUIET_MS);
 	return 0;
 }
 
 static bool is_new(const struct map *map)
 {
-	return !map->served && !map_is_preexisting(map->manager, map->record->stored.wwid);
+	return !map->published_usable &&
+	       !map_is_preexisting(map->manager, map->record->stored.wwid);
 }
 
 void map_settle_begin(struct manager *manager)
 {
-	manager->gathering.begun = true;
+	manager->map_settle.probe_burst = true;
 }
 
 static bool should_wait(const struct map *map)
 {
 	const struct manager *manager = map->manager;
-	const struct gathering *gathering = &manager->gathering;
-	const bool probe_burst = gathering->begun && !gathering->over && is_probing(manager);
+	const struct map_settle *gathering = &manager->map_settle;
+	const bool probe_burst = gathering->probe_burst && !gathering->timed_out &&
+				 is_probing(manager);
 
-	return !map->late && (probe_burst || reservation_is_joining(map)) && is_new(map);
+	return !map->settle_timed_out && (probe_burst || reservation_is_joining(map)) &&
+	       is_new(map);
 }
 
 bool map_settle_delays(struct map *map)
 {
 	struct manager *manager = map->manager;
-	struct gathering *gathering = &manager->gathering;
+	struct map_settle *gathering = &manager->map_settle;
 
 	if (!should_wait(map)) {
-		list_remove(&map->gathered);
+		list_remove(&map->settling);
 		return false;
 	}
-	if (!list_empty(&map->gathered))
+	if (!list_empty(&map->settling))
 		return true;
 	if (!gathering->timer &&
 	    timer_new(manager->setup.event, on_timer, manager, &gathering->timer, NULL) < 0)
 		return false;
 	if (list_empty(&gathering->maps)) {
-		gathering->placed = manager->placed;
+		gathering->paths_placed = manager->paths_placed;
 		timer_set(gathering->timer, manager_now_ms(manager) + QUIET_MS);
 	}
-	list_append(&gathering->maps, &map->gathered);
+	list_append(&gathering->maps, &map->settling);
 	return true;
 }
 
 void map_settle_check(struct manager *manager)
 {
-	struct gathering *gathering = &manager->gathering;
+	struct map_settle *gathering = &manager->map_settle;
 
-	if (!gathering->begun || is_probing(manager))
+	if (!gathering->probe_burst || is_probing(manager))
 		return;
-	gathering->begun = false;
-	gathering->over = false;
+	gathering->probe_burst = false;
+	gathering->timed_out = false;
 	release(gathering);
 }

@@ -41,7 +41,7 @@ static bool find_strongest(const struct map_record *record, enum store_auth *out
 		const struct store_map_target *target = &record->targets[i];
 		char name[ISCSI_NAME_SIZE];
 
-		if (iscsi_target_fold(target->target_name, name, NULL) < 0)
+		if (iscsi_target_normalize(target->target_name, name, NULL) < 0)
 			continue;
 		found = true;
 		*out = MAX_OF(*out, target->auth);
@@ -72,7 +72,7 @@ static bool has_stronger(const struct map *map, const struct nexus *nexus)
 
 	if (map)
 		list_for_each(path, &map->paths, in_map)
-			if (path->nexus != nexus && path->nexus->auth.next > nexus->auth.now)
+			if (path->nexus != nexus && path->nexus->auth.next > nexus->auth.current)
 				return true;
 	return false;
 }
@@ -82,7 +82,7 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 			  struct fault *fault)
 {
 	const struct store_map_target *known = find_target(record, path->nexus->target);
-	const enum store_auth auth = path->nexus->auth.now;
+	const enum store_auth auth = path->nexus->auth.current;
 	enum store_auth strongest;
 
 	if (!path->nexus->auth.known || config->join == CONFIG_JOIN_ANY ||
@@ -134,9 +134,9 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 	const struct nexus *other;
 
 	list_for_each(other, &map->manager->nexuses, node)
-		if (other->reported && other->target == nexus->target)
+		if (other->shared_luns_logged && other->target == nexus->target)
 			return;
-	nexus->reported = true;
+	nexus->shared_luns_logged = true;
 	events_report(map->manager->events, EVENT_TARGET_SHARES_LUNS,
 		      &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
 					       NULL },
@@ -150,12 +150,12 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
  */
 static enum store_auth weakest(const struct map *map, const struct nexus *nexus)
 {
-	enum store_auth auth = nexus->auth.now;
+	enum store_auth auth = nexus->auth.current;
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
 		if (path->nexus->auth.known && strcmp(path->nexus->target, nexus->target) == 0)
-			auth = MIN_OF(auth, path->nexus->auth.now);
+			auth = MIN_OF(auth, path->nexus->auth.current);
 	return auth;
 }
 

@@ -21,7 +21,7 @@ const char verify_lun_hint[] =
 
 static const char retry_hint[] = "pathd will retry the verification";
 
-struct mark {
+struct lun_verification {
 	struct path *path;
 	uint32_t map_id;
 	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
@@ -51,59 +51,61 @@ static struct path *choose_reference_path(const struct map *map)
 /* ---- running the state machine ---- */
 
 /* A definite result (a different LUN, or no support) is not retried before the next login. */
-static void refuse(struct mark *mark, const struct fault *fault)
+static void refuse(struct lun_verification *lun_verification, const struct fault *fault)
 {
-	const uint64_t now_ms = manager_now_ms(mark->task->manager);
+	const uint64_t now_ms = manager_now_ms(lun_verification->task->manager);
 	const bool known = fault->code == -EXDEV || fault->code == -EOPNOTSUPP;
 	const bool busy = fault->code == -EBUSY;
-	const char *hint = mark->duplicate_lun ? duplicate_lun_hint : verify_lun_hint;
+	const char *hint = lun_verification->duplicate_lun ? duplicate_lun_hint : verify_lun_hint;
 
-	map_refuse_path(mark->path, fault->text, known || busy ? hint : retry_hint);
+	map_refuse_path(lun_verification->path, fault->text, known || busy ? hint : retry_hint);
 	if (!known)
-		task_sleep_until(mark->task, now_ms + (busy ? BUSY_RETRY_MS : RETRY_MS));
+		task_sleep_until(lun_verification->task,
+				 now_ms + (busy ? BUSY_RETRY_MS : RETRY_MS));
 }
 
-static void finish_verification(struct mark *mark, struct fault *fault)
+static void finish_verification(struct lun_verification *lun_verification, struct fault *fault)
 {
-	struct path *path = mark->path;
-	struct map *map = map_by_id(path->nexus->manager, mark->map_id);
+	struct path *path = lun_verification->path;
+	struct map *map = map_by_id(path->nexus->manager, lun_verification->map_id);
 
 	if (!map) {
 		map_verify_lun_end(path);
 		map_place_path(path);
 		return;
 	}
-	map->marked = NULL;
+	map->verifying_path = NULL;
 	if (fault->code == 0) {
-		if (mark->duplicate_lun)
+		if (lun_verification->duplicate_lun)
 			path->same_lu_map_id = map->id;
 		map_remember_target(map, path->nexus);
 		map_verify_lun_end(path);
 	} else {
 		fault_prefix(fault, "not merged with map %s", map->record->stored.name);
-		refuse(mark, fault);
+		refuse(lun_verification, fault);
 	}
 	map_place_waiting(map);
 }
 
 /* Returns false if the path for the command is unavailable. */
-static bool send_command(struct mark *mark)
+static bool send_command(struct lun_verification *lun_verification)
 {
-	const struct dsm_reservation_command *command = &mark->machine.command;
-	const struct map *map = map_by_id(mark->task->manager, mark->map_id);
-	const struct path *through = mark->path;
+	const struct dsm_reservation_command *command = &lun_verification->machine.command;
+	const struct map *map = map_by_id(lun_verification->task->manager,
+					  lun_verification->map_id);
+	const struct path *through = lun_verification->path;
 
 	if (command->path_id != through->id)
 		through = map ? map_path(map, command->path_id) : NULL;
 	if (!through || !is_up(through))
 		return false;
-	task_fill_reservation(mark->task, through->lun, command);
-	mark->task->command.session_id = through->nexus->id;
-	task_execute_command(mark->task);
+	task_fill_reservation(lun_verification->task, through->lun, command);
+	lun_verification->task->command.session_id = through->nexus->id;
+	task_execute_command(lun_verification->task);
 	return true;
 }
 
-static void step(struct mark *mark, const struct dsm_probe_event *event)
+static void step(struct lun_verification *lun_verification, const struct dsm_probe_event *event)
 {
 	const struct dsm_probe_event not_sent = {
 		.kind = DSM_PROBE_RESULT,
@@ -111,14 +113,14 @@ static void step(struct mark *mark, const struct dsm_probe_event *event)
 		.outcome.transport = DSM_TRANSPORT_NO_CONNECTION,
 	};
 	struct fault fault = { 0 };
-	int action = dsm_probe_key_handle(&mark->machine, event, &fault);
+	int action = dsm_probe_key_handle(&lun_verification->machine, event, &fault);
 
-	while (action == DSM_PROBE_SEND && !send_command(mark))
-		action = dsm_probe_key_handle(&mark->machine, &not_sent, &fault);
+	while (action == DSM_PROBE_SEND && !send_command(lun_verification))
+		action = dsm_probe_key_handle(&lun_verification->machine, &not_sent, &fault);
 	if (action == DSM_PROBE_SLEEP)
-		task_sleep_until(mark->task, mark->machine.series.wake_ms);
+		task_sleep_until(lun_verification->task, lun_verification->machine.series.wake_ms);
 	else if (action == DSM_PROBE_DONE || action < 0)
-		finish_verification(mark, &fault);
+		finish_verification(lun_verification, &fault);
 }
 
 static void on_command(struct task *task, const struct plane_result *result)
@@ -126,7 +128,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = manager_now_ms(task->manager),
-		.data = task->room->data,
+		.data = task->buffer->data,
 		.data_length = task->command.data_out ? 0 : result->transferred,
 	};
 
@@ -140,11 +142,11 @@ static void on_tick(struct task *task)
 		.kind = DSM_PROBE_TICK,
 		.now_ms = manager_now_ms(task->manager),
 	};
-	struct mark *mark = task->owner;
-	struct path *path = mark->path;
+	struct lun_verification *lun_verification = task->owner;
+	struct path *path = lun_verification->path;
 
-	if (!mark->machine.series.ended) {
-		step(mark, &tick);
+	if (!lun_verification->machine.series.finished) {
+		step(lun_verification, &tick);
 		return;
 	}
 	map_verify_lun_end(path);
@@ -167,8 +169,8 @@ static void read_config(const struct map *map, const struct path *path,
 
 	*out = (struct dsm_probe_key_config){
 		.host = manager->node.stored.host_random,
-		.known = known ? known->id : 0,
-		.fresh = path->id,
+		.known_path = known ? known->id : 0,
+		.new_path = path->id,
 		.key = map->record->reservation.key ? map->record->reservation.key
 						    : manager->node.key,
 	};
@@ -178,61 +180,62 @@ static void read_config(const struct map *map, const struct path *path,
 	memcpy(out->isid, known->nexus->isid->bytes, sizeof(out->isid));
 }
 
-static struct mark *verification_new(struct map *map, struct path *path)
+static struct lun_verification *verification_new(struct map *map, struct path *path)
 {
-	struct mark *mark = calloc(1, sizeof(*mark));
+	struct lun_verification *lun_verification = calloc(1, sizeof(*lun_verification));
 	struct dsm_probe_key_config config;
 
-	if (!mark)
+	if (!lun_verification)
 		return NULL;
-	mark->task = task_new(path->nexus, &verification_ops);
-	if (!mark->task) {
-		free(mark);
+	lun_verification->task = task_new(path->nexus, &verification_ops);
+	if (!lun_verification->task) {
+		free(lun_verification);
 		return NULL;
 	}
-	mark->task->owner = mark;
-	mark->path = path;
-	mark->map_id = map->id;
-	mark->duplicate_lun = !list_empty(&path->skipped);
+	lun_verification->task->owner = lun_verification;
+	lun_verification->path = path;
+	lun_verification->map_id = map->id;
+	lun_verification->duplicate_lun = !list_empty(&path->skipped);
 	read_config(map, path, &config);
 	/* This node's key proves nothing here: a clone on the same target may list the same port. */
-	if (mark->duplicate_lun)
+	if (lun_verification->duplicate_lun)
 		config.key = 0;
-	dsm_probe_key_init(&mark->machine, &config);
-	return mark;
+	dsm_probe_key_init(&lun_verification->machine, &config);
+	return lun_verification;
 }
 
 void map_verify_lun_begin(struct map *map, struct path *path)
 {
 	struct manager *manager = map->manager;
 
-	if (path->mark && path->mark->map_id != map->id)
+	if (path->lun_verification && path->lun_verification->map_id != map->id)
 		map_verify_lun_end(path);
 	path->unplaced = true;
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
-	if (path->mark || map->marked || !is_up(path))
+	if (path->lun_verification || map->verifying_path || !is_up(path))
 		return;
-	path->mark = verification_new(map, path);
-	if (!path->mark)
+	path->lun_verification = verification_new(map, path);
+	if (!path->lun_verification)
 		return;
-	map->marked = path;
-	step(path->mark, &(struct dsm_probe_event){ .kind = DSM_PROBE_START,
-						    .now_ms = manager_now_ms(manager) });
+	map->verifying_path = path;
+	step(path->lun_verification,
+	     &(struct dsm_probe_event){ .kind = DSM_PROBE_START,
+					.now_ms = manager_now_ms(manager) });
 }
 
 void map_verify_lun_end(struct path *path)
 {
-	struct mark *mark = take(path->mark);
+	struct lun_verification *lun_verification = take(path->lun_verification);
 	struct map *map;
 
-	if (!mark)
+	if (!lun_verification)
 		return;
-	map = map_by_id(path->nexus->manager, mark->map_id);
-	task_orphan(mark->task);
-	free(mark);
-	if (!map || map->marked != path)
+	map = map_by_id(path->nexus->manager, lun_verification->map_id);
+	task_orphan(lun_verification->task);
+	free(lun_verification);
+	if (!map || map->verifying_path != path)
 		return;
-	map->marked = NULL;
+	map->verifying_path = NULL;
 	if (!map->manager->closing) /* verify the next waiting path */
 		map_place_waiting(map);
 }

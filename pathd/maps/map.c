@@ -74,7 +74,7 @@ struct map *map_find(struct manager *manager, const char *name)
 	return NULL;
 }
 
-size_t map_usable(const struct map *map, const struct path *except)
+size_t map_count_usable(const struct map *map, const struct path *except)
 {
 	const struct path *path;
 	size_t usable = 0;
@@ -196,7 +196,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->state = MANAGER_MAP_NEW;
 	map->since_us = wall_clock_us();
 	list_init(&map->dirty);
-	list_init(&map->gathered);
+	list_init(&map->settling);
 	list_init(&map->awaited);
 	list_init(&map->paths);
 	map_read_config(map);
@@ -232,10 +232,10 @@ void map_free(struct map *map)
 	port_switch_free(map);
 	command_release(take(map->removal));
 	reservation_free(take(map->reservation));
-	refusal_clear(&map->refusal);
-	refusal_clear(&map->second_user);
-	refusal_clear(&map->full);
-	refusal_clear(&map->unprotected);
+	problem_clear(&map->problem);
+	problem_clear(&map->outside_user);
+	problem_clear(&map->client_limit);
+	problem_clear(&map->unprotected);
 	map_alerts_free(map);
 	map_clear_duplicate_warnings(map);
 	map->record->map = NULL;
@@ -247,7 +247,7 @@ void map_free(struct map *map)
 						     map->record->stored.name, NULL, NULL },
 			    "removed: no paths remain");
 	list_remove(&map->dirty);
-	list_remove(&map->gathered);
+	list_remove(&map->settling);
 	list_remove(&map->awaited);
 	list_remove(&map->node);
 	hash_remove(&manager->maps_by_id, &map->by_id);
@@ -268,10 +268,10 @@ void map_remove_path(struct path *path)
 	list_remove(&path->in_map);
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;
-	refusal_clear(&path->refusal);
+	problem_clear(&path->problem);
 	map->path_count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);
-	map->kept = false;
+	map->remove_failed = false;
 	map->last_path_logged_out = !path->nexus->wanted;
 	map->unmapped_by_target = path->unmapped_by_target;
 	map_touch(map);
@@ -320,14 +320,14 @@ size_t map_count_non_owners(const struct map *map)
 static enum manager_map_state compute_state(const struct map *map, size_t usable)
 {
 	/* A map that is not published yet has no I/O to fail. */
-	if (map->refused || (usable == 0 && (!map->ever_usable || !map->published)))
+	if (map->rejected || (usable == 0 && (!map->ever_usable || !map->published)))
 		return MANAGER_MAP_NEW;
 	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
 	if (map->awaits_drain && map->published->no_path == PLANE_NO_PATH_QUEUE &&
 	    !map->published->blocked)
 		return MANAGER_MAP_QUEUEING;
 	if (usable == 0)
-		return map->expired || map->published->blocked ||
+		return map->no_path_expired || map->published->blocked ||
 				       map->published->no_path == PLANE_NO_PATH_FAIL
 			       ? MANAGER_MAP_FAILING
 			       : MANAGER_MAP_QUEUEING;
@@ -337,9 +337,9 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 
 static const char *count_paths(struct map *map, size_t usable, char text[64])
 {
-	map->counted_usable = usable;
-	map->counted = map->path_count + map->absent_count;
-	snprintf(text, 64, "%zu of %zu paths usable", usable, map->counted);
+	map->reported_usable = usable;
+	map->reported_paths = map->path_count + map->absent_count;
+	snprintf(text, 64, "%zu of %zu paths usable", usable, map->reported_paths);
 	return text;
 }
 
@@ -348,21 +348,21 @@ static void update_path_counts(struct map *map, size_t usable)
 {
 	char text[64];
 
-	if (usable > 0 &&
-	    (usable != map->counted_usable || map->path_count + map->absent_count != map->counted))
+	if (usable > 0 && (usable != map->reported_usable ||
+			   map->path_count + map->absent_count != map->reported_paths))
 		map_note(map, count_paths(map, usable, text));
 }
 
 static void update_state(struct map *map)
 {
 	const enum manager_map_state before = map->state;
-	const size_t usable = map->awaits_drain ? 0 : map_usable(map, NULL);
+	const size_t usable = map->awaits_drain ? 0 : map_count_usable(map, NULL);
 	char text[FAULT_TEXT_MAX];
 	char count[64];
 
 	if (usable > 0) {
 		map->ever_usable = true;
-		map->expired = false;
+		map->no_path_expired = false;
 	}
 	map->absent_count = map_count_missing_paths(map);
 	map->state = compute_state(map, usable);
@@ -372,7 +372,7 @@ static void update_state(struct map *map)
 	}
 	map->since_us = wall_clock_us();
 	count_paths(map, usable, count);
-	if (map->refused)
+	if (map->rejected)
 		snprintf(text, sizeof(text), "%s", map->load_error);
 	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
@@ -407,7 +407,7 @@ static void notify_dependent_paths(struct map *map)
 
 	list_for_each_safe(path, after, &map->paths, in_map) {
 		struct dsm_path_event event = {
-			.kind = DSM_PATH_OTHERS_CHANGED,
+			.kind = DSM_PATH_OTHER_PATHS_CHANGED,
 			.nexus = path->nexus->number,
 		};
 
@@ -418,7 +418,7 @@ static void notify_dependent_paths(struct map *map)
 
 void map_reconcile(struct map *map, bool may_open)
 {
-	if (map->path_count == 0 && map->clients == 0 && !map->kept) {
+	if (map->path_count == 0 && map->clients == 0 && !map->remove_failed) {
 		map_retire(map);
 		return;
 	}
@@ -429,7 +429,7 @@ void map_reconcile(struct map *map, bool may_open)
 	map_choose_policy(map);
 	map_plan(map);
 	port_switch_reconcile(map);
-	if (map_usable(map, NULL) > 0)
+	if (map_count_usable(map, NULL) > 0)
 		map->no_path_extra_ms = 0;
 	if (map->recorded && !map->hidden && !map->removing && (map->published || may_open) &&
 	    !map_settle_delays(map))

@@ -23,13 +23,13 @@ bool map_record_is_awaited(const struct manager *manager, const struct map_recor
  * Fills @loss with the number of the map's sessions that are down, and details of the oldest
  * outage.
  */
-void map_fill_loss(const struct map *map, struct manager_loss *loss);
+void map_fill_loss(const struct map *map, struct manager_session_loss *loss);
 /**
  * Like map_fill_loss(), for a map that does not exist. Reports no sessions if they are not the
  * cause.
  */
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
-			  struct manager_loss *loss);
+			  struct manager_session_loss *loss);
 
 /* map-settle.c */
 /** Starts delaying new maps, because more paths are about to be probed. */
@@ -219,9 +219,9 @@ void lun_revalidate_begin(struct nexus *nexus, uint64_t revalidation_seq);
 /**
  * Records that the path's WWID was confirmed.
  * @revalidation_seq: nexus->revalidation_seq when the commands were sent
- * @inquiries: manager->inquiries when the commands were sent
+ * @wwid_check_seq: manager->wwid_check_seq when the commands were sent
  */
-void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t inquiries);
+void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t wwid_check_seq);
 /** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
 void lun_revalidate_run(struct manager *manager);
 /**
@@ -362,7 +362,7 @@ bool reservations_pending(const struct manager *manager);
 
 /* scsi.c */
 /** Frees the outstanding pass-through commands. Call after the data plane is closed. */
-void scsi_passes_free(struct manager *manager);
+void scsi_passthroughs_free(struct manager *manager);
 /**
  * Returns whether a pass-through query is outstanding for which the kernel may have created this
  * disk.
@@ -452,8 +452,8 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 /**
  * Chooses the WWID of a new map: that of the LUN, with a numeric suffix if it is already in use.
  */
-int map_identity_new(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
-		     struct fault *fault);
+int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
+		    struct fault *fault);
 /**
  * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
  * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.
@@ -484,15 +484,15 @@ bool map_record_has_target(const struct map_record *record, const char *target_n
 
 /* refusal.c */
 /**
- * In the status until refusal_clear(). @refusal: the owner's; @hint: static, what can be done
+ * In the status until refusal_clear(). @problem: the owner's; @hint: static, what can be done
  * @event: identifies the condition; must not be EVENT_STATE_CHANGE
  */
-void refusal_set(struct manager *manager, struct refusal **refusal, enum event event,
+void problem_set(struct manager *manager, struct problem **problem, enum event event,
 		 const char *noun, const char *name, const char *reason, const char *hint);
-/** Changes the name of the object that the entry refers to. @refusal may be NULL. */
-void refusal_rename(struct refusal *refusal, const char *noun, const char *name);
-/** Removes the entry from the status and frees it. Does nothing if *@refusal is NULL. */
-void refusal_clear(struct refusal **refusal);
+/** Changes the name of the object that the entry refers to. @problem may be NULL. */
+void problem_rename(struct problem *problem, const char *noun, const char *name);
+/** Removes the entry from the status and frees it. Does nothing if *@problem is NULL. */
+void problem_clear(struct problem **problem);
 
 /* map-alerts.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
@@ -532,7 +532,7 @@ const char *map_device(const struct map *map, char name[32]);
 struct map *map_find(struct manager *manager, const char *name);
 void map_free(struct map *map);
 void map_note(struct map *map, const char *text);
-size_t map_usable(const struct map *map, const struct path *except);
+size_t map_count_usable(const struct map *map, const struct path *except);
 /** Counts the paths to controllers that are connected, but do not own the LUN. */
 size_t map_count_non_owners(const struct map *map);
 void map_read_config(struct map *map);
@@ -577,11 +577,11 @@ bool map_can_be_opened(const struct map *map);
 /** Tracks a new or renamed map, or one with a new path, until its device is ready. */
 void map_await_device(struct map *map);
 /**
- * Returns a map that has a usable path, cannot be opened yet and matches @counts; NULL if there is
+ * Returns a map that has a usable path, cannot be opened yet and matches @matches; NULL if there is
  * none.
  */
 const struct map *map_without_device(struct manager *manager,
-				     bool (*counts)(const void *owner, const struct map *map),
+				     bool (*matches)(const void *owner, const struct map *map),
 				     const void *owner);
 /**
  * Schedules another check of the commands that wait for devices. Returns false if out of memory.

@@ -96,7 +96,7 @@ static bool has_path_of(const struct map *map, const struct nexus *nexus)
 
 static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
-	return nexus->awaited && should_provide_path(nexus, map->record) &&
+	return nexus->expected && should_provide_path(nexus, map->record) &&
 	       !has_path_of(map, nexus);
 }
 
@@ -110,23 +110,23 @@ size_t map_count_missing_paths(const struct map *map)
 	return count;
 }
 
-static void add_loss(struct manager_loss *loss, const struct nexus *nexus)
+static void add_loss(struct manager_session_loss *loss, const struct nexus *nexus)
 {
 	if (nexus->number != 0 || nexus->lost_us == 0 || nexus->kind != NEXUS_ISCSI)
 		return;
 	if (loss->sessions++ > 0 && loss->since_us <= nexus->lost_us)
 		return;
 	loss->portal = nexus->portal;
-	loss->refused = nexus->refused;
+	loss->login_rejected = nexus->rejected;
 	loss->since_us = nexus->lost_us;
 }
 
-void map_fill_loss(const struct map *map, struct manager_loss *loss)
+void map_fill_loss(const struct map *map, struct manager_session_loss *loss)
 {
 	const struct nexus *nexus;
 	const struct path *path;
 
-	*loss = (struct manager_loss){ .portal = "" };
+	*loss = (struct manager_session_loss){ .portal = "" };
 	list_for_each(path, &map->paths, in_map)
 		add_loss(loss, path->nexus);
 	list_for_each(nexus, &map->manager->absent_nexuses, absent)
@@ -148,16 +148,16 @@ static bool was_unmapped(const struct manager *manager, const struct map_record 
 }
 
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
-			  struct manager_loss *loss)
+			  struct manager_session_loss *loss)
 {
 	const struct nexus *nexus;
 
-	*loss = (struct manager_loss){ .portal = "" };
+	*loss = (struct manager_session_loss){ .portal = "" };
 	list_for_each(nexus, &manager->absent_nexuses, absent)
 		if (should_provide_path(nexus, record))
 			add_loss(loss, nexus);
 	if (loss->sessions > 0 && was_unmapped(manager, record))
-		*loss = (struct manager_loss){ .portal = "" };
+		*loss = (struct manager_session_loss){ .portal = "" };
 }
 
 size_t manager_visit_absent_maps(struct manager *manager, size_t max,
@@ -171,14 +171,14 @@ size_t manager_visit_absent_maps(struct manager *manager, size_t max,
 	list_for_each(record, &manager->map_records, node) {
 		struct manager_absent_map_view view = {
 			.name = record->stored.name,
-			.identity = record->stored.wwid,
-			.bound = record->bound,
+			.wwid = record->stored.wwid,
+			.required = record->required,
 		};
 
 		if (record->map)
 			continue;
 		map_record_fill_loss(manager, record, &view.loss);
-		if (view.loss.sessions == 0 && !record->bound)
+		if (view.loss.sessions == 0 && !record->required)
 			continue;
 		if (count++ < max)
 			visit(owner, &view);

@@ -82,7 +82,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	list_init(&nexus->rechecks.waiting);
 	list_init(&nexus->skipped);
 	list_init(&nexus->settled);
-	list_init(&nexus->left_out.luns);
+	list_init(&nexus->skipped_luns.luns);
 	hash_init(&nexus->paths_by_lun);
 	if (choose_id(manager, wanted_id, &nexus->id, fault) < 0)
 		return -ENOSPC;
@@ -141,7 +141,7 @@ void nexus_clear(struct nexus *nexus)
 	 * The data plane never had this session, so no events are in flight and its ID can be
 	 * reused.
 	 */
-	if (nexus->kind == NEXUS_ISCSI && !nexus->reached)
+	if (nexus->kind == NEXUS_ISCSI && !nexus->ever_connected)
 		set_id_bit(nexus->manager->ids_used, nexus->id, false);
 	list_remove(&nexus->node);
 }
@@ -222,9 +222,9 @@ void nexus_bring_up(struct nexus *nexus)
 	struct path *after;
 
 	nexus->scanned = false;
-	nexus->listed = false;
+	nexus->scan_succeeded = false;
 	nexus->scan_again = false;
-	nexus->mute = false;
+	nexus->lun0_unsupported = false;
 	nexus_set_state(nexus, MANAGER_SESSION_PROBING, NULL);
 	/* Probe the known paths in parallel with the scan, instead of waiting for it. */
 	list_for_each_safe(path, after, &nexus->paths, node) {
@@ -263,7 +263,7 @@ void nexus_take_down(struct nexus *nexus)
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 
 		path->has_disk = false;
-		list_remove(&path->in_line);
+		list_remove(&path->in_probe_queue);
 		list_remove(&path->probed);
 		if (path->probe)
 			task_orphan(take(path->probe));
@@ -274,8 +274,8 @@ void nexus_take_down(struct nexus *nexus)
 	}
 	list_remove(&nexus->settled);
 	nexus->probes_running = 0;
-	nexus->checks.out = nexus->checks.unanswered = 0;
-	nexus->rechecks.out = nexus->rechecks.unanswered = 0;
+	nexus->checks.outstanding = nexus->checks.timeouts = 0;
+	nexus->rechecks.outstanding = nexus->rechecks.timeouts = 0;
 	complete_rescan(nexus, NULL,
 			&(struct fault){ .code = -ENOTCONN, .text = "the connection was closed" });
 }
@@ -298,7 +298,7 @@ void nexus_settle(struct nexus *nexus)
 
 	nexus_place_skipped(nexus);
 	if (nexus->number == 0 || nexus->scan || !nexus->scanned || nexus->probes_running > 0 ||
-	    nexus->left_out.looks > 0 || !list_empty(&nexus->waiting))
+	    nexus->skipped_luns.inquiries_pending > 0 || !list_empty(&nexus->waiting))
 		return;
 	nexus_summarize(nexus, text);
 	nexus_clear_duplicates(nexus);

@@ -20,9 +20,9 @@
 struct logout_wait;
 struct map;
 struct map_alerts;
-struct mark;
+struct lun_verification;
 struct port_switch;
-struct refusal;
+struct problem;
 struct reservation;
 struct task;
 struct config_object;
@@ -42,32 +42,32 @@ enum nexus_kind {
 };
 
 /** LUNs that the target of a nexus reports, but that have no path. */
-struct left_out {
-	struct list luns;   /* LUNs that are not usable disks; see skipped-luns.c */
-	unsigned int looks; /* INQUIRY commands outstanding to those LUNs */
-	uint32_t unwanted;  /* LUNs that are not attached, or were detached */
-	uint32_t beyond;    /* LUNs beyond the limit for one session */
-	uint32_t unknown;   /* LUNs with an unknown addressing method */
+struct omitted {
+	struct list luns;               /* LUNs that are not usable disks; see skipped-luns.c */
+	unsigned int inquiries_pending; /* INQUIRY commands outstanding to those LUNs */
+	uint32_t unattached;            /* LUNs that are not attached, or were detached */
+	uint32_t over_limit;            /* LUNs beyond the limit for one session */
+	uint32_t unknown_addressing;    /* LUNs with an unknown addressing method */
 };
 
 /** The authentication method of a nexus. */
 struct nexus_auth {
-	bool known;           /* false: no login yet, or the transport has no login */
-	enum store_auth now;  /* of the current login, even if it was adopted */
-	enum store_auth next; /* required for the next login */
+	bool known;              /* false: no login yet, or the transport has no login */
+	enum store_auth current; /* of the current login, even if it was adopted */
+	enum store_auth next;    /* required for the next login */
 };
 
 /** Limits the number of concurrent path checks on a nexus; see task-check.c. */
-struct check_line {
-	struct list waiting; /* struct task */
-	unsigned int out;    /* checks whose commands are outstanding */
+struct check_queue {
+	struct list waiting;      /* struct task */
+	unsigned int outstanding; /* checks whose commands are outstanding */
 	unsigned int
 		limit_reduction; /* lowers the limit: +1 for a slow response, -1 for a fast one */
 	/*
 	 * Consecutive timeouts. They raise the limit, or checking all paths of an unresponsive port
 	 * would take minutes.
 	 */
-	unsigned int unanswered;
+	unsigned int timeouts;
 };
 
 /** An I_T nexus: the transport-independent state that its paths and commands need. */
@@ -88,36 +88,36 @@ struct nexus {
 	enum manager_session_state state;
 	uint64_t since_us;
 	uint64_t lost_us;   /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
-	bool refused;       /* valid with ->lost_us: the target responds, but rejects the login */
+	bool rejected;      /* valid with ->lost_us: the target responds, but rejects the login */
 	bool known;         /* its LUNs have been scanned and probed at least once */
 	struct list absent; /* in manager->absent_nexuses while it is down and not ->known */
 	bool wanted;        /* false: it is to be logged out */
-	bool awaited;  /* it has worked before or was named explicitly: report it if it is down */
-	bool reached;  /* it has been connected, by this daemon or before it started */
-	bool reported; /* it was logged that its target shares LUNs with other targets */
-	bool adopting; /* it existed before pathd started, and its adoption is not complete */
-	bool needed;   /* exempt from a logout of all sessions; valid inside logout.c */
+	bool expected; /* it has worked before or was named explicitly: report it if it is down */
+	bool ever_connected;     /* it has been connected, by this daemon or before it started */
+	bool shared_luns_logged; /* it was logged that its target shares LUNs with other targets */
+	bool adopting;      /* it existed before pathd started, and its adoption is not complete */
+	bool logout_exempt; /* exempt from a logout of all sessions; valid inside logout.c */
 	struct list paths;
 	struct hash paths_by_lun;
 	struct list waiting; /* paths that wait for a free probe slot */
 	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */
 	struct list settled; /* in manager->settled_nexuses: probing finished in this iteration */
 	unsigned int probes_running;
-	struct check_line checks;
-	struct check_line rechecks; /* for paths that have failed with a timeout */
-	uint64_t revalidation_seq;  /* latest revalidation generation of its target; see plane.h */
-	bool needs_revalidation;    /* revalidate its paths at the end of this loop iteration */
-	bool retry_query;           /* check all its paths again when ->poll_timer fires */
-	bool mute; /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
+	struct check_queue checks;
+	struct check_queue rechecks; /* for paths that have failed with a timeout */
+	uint64_t revalidation_seq;   /* latest revalidation generation of its target; see plane.h */
+	bool needs_revalidation;     /* revalidate its paths at the end of this loop iteration */
+	bool recheck_due;            /* check all its paths again when ->poll_timer fires */
+	bool lun0_unsupported; /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
 	uint32_t polled_path;        /* ID of the path that was last polled instead of LUN 0 */
 	sd_event_source *poll_timer; /* created on first use */
-	bool scanned;       /* a LUN scan has finished on this connection, perhaps with an error */
-	bool listed;        /* a LUN scan has succeeded on this connection */
-	bool manual_scan;   /* manual scan mode: only attached LUNs get paths */
-	bool has_old_disks; /* it was adopted, and has not finished probing since */
+	bool scanned;        /* a LUN scan has finished on this connection, perhaps with an error */
+	bool scan_succeeded; /* a LUN scan has succeeded on this connection */
+	bool manual_scan;    /* manual scan mode: only attached LUNs get paths */
+	bool has_old_disks;  /* it was adopted, and has not finished probing since */
 	bool scan_again;
 	enum lun_form lun_form;
-	struct left_out left_out;
+	struct omitted skipped_luns;
 	uint16_t lun_list_capacity; /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
 	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
 	struct task *scan;  /* the running scan, or NULL */
@@ -165,17 +165,17 @@ struct path_attributes {
 struct path {
 	struct list node; /* in nexus->paths */
 	struct hash_node by_lun;
-	struct list in_line; /* in nexus->waiting, or unlinked */
-	struct list in_map;  /* in map->paths; unlinked if ->map is NULL */
-	struct list skipped; /* in nexus->skipped, or unlinked */
-	struct list probed;  /* in manager->probed_paths: probed in this loop iteration */
+	struct list in_probe_queue; /* in nexus->waiting, or unlinked */
+	struct list in_map;         /* in map->paths; unlinked if ->map is NULL */
+	struct list skipped;        /* in nexus->skipped, or unlinked */
+	struct list probed;         /* in manager->probed_paths: probed in this loop iteration */
 	struct nexus *nexus;
 	struct map *map; /* NULL: not yet probed, not claimed or refused */
 	uint32_t id;
-	uint32_t admission; /* incremented when the path is enabled again; see struct plane_path */
+	uint32_t enable_seq; /* incremented when the path is enabled again; see struct plane_path */
 	uint64_t revalidation_seq; /* the revalidation generation for which its WWID was confirmed */
-	uint64_t inquiries; /* the value of manager->inquiries for which its WWID was confirmed */
-	uint64_t duplicate_inquiry; /* manager->inquiries when it first looked like a duplicate LUN, or 0 */
+	uint64_t wwid_check_seq; /* the value of manager->wwid_check_seq for which its WWID was confirmed */
+	uint64_t duplicate_check_seq; /* manager->wwid_check_seq when it first looked like a duplicate LUN, or 0 */
 	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
 	bool registered; /* the map's reservation allows I/O on it; false without a reservation */
 	uint32_t reserved_nexus; /* nexus->number as last passed to the reservation; 0: down */
@@ -192,14 +192,15 @@ struct path {
 	bool has_disk;             /* the kernel has had a disk for it on this connection */
 	bool in_use;               /* in the active path group */
 	bool unplaced;             /* probed, but in no map; ->last_event has the reason */
-	struct refusal *refusal;   /* its problem entry in the status, or NULL */
+	struct problem *problem;   /* its problem entry in the status, or NULL */
 	bool wwid_mismatch_logged; /* it was logged that the kernel has a different WWID for it */
-	bool released;   /* iSCSI only: not claimed, so its disk was released to the host */
-	bool left_alone; /* pathd does not use it, and sends it no path checks */
+	bool released;  /* iSCSI only: not claimed, so its disk was released to the host */
+	bool unmanaged; /* pathd does not use it, and sends it no path checks */
 	struct lun_index_keys
-		*waiting;  /* in manager->waiting_by_lun: for a second path, or its map */
-	struct mark *mark; /* running or failed verification, see map-verify-lun.c; or NULL */
-	uint32_t group;    /* from plan(), or POLICY_GROUP_NONE */
+		*waiting; /* in manager->waiting_by_lun: for a second path, or its map */
+	struct lun_verification *
+		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
+	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
 	struct latency check_latency; /* of the TEST UNIT READY commands of its checks */
 	uint64_t since_us;
@@ -212,7 +213,7 @@ struct path {
  */
 enum map_crash_recovery {
 	MAP_RECOVERY_NONE,
-	MAP_RECOVERY_DUE,      /* there may be some, and the map has not been opened since */
+	MAP_RECOVERY_PENDING,  /* there may be some, and the map has not been opened since */
 	MAP_RECOVERY_UNLISTED, /* also, a session of that daemon no longer presents the LUN */
 };
 
@@ -237,8 +238,8 @@ struct map_record {
 	struct store_fence *fences;                /* one for each fenced key; owned */
 	size_t fence_count;
 	bool changing; /* new settings are being written to the state database */
-	bool bound;    /* required by services: awaited at boot, and reported if missing */
-	enum map_crash_recovery recall;
+	bool required; /* required by services: awaited at boot, and reported if missing */
+	enum map_crash_recovery crash_recovery;
 };
 
 /**
@@ -276,20 +277,20 @@ struct map {
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
 	struct list dirty;           /* in manager->dirty_maps, or unlinked */
-	struct list gathered;        /* in manager->gathering.maps, or unlinked */
-	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
-	bool late;           /* the wait for more paths has timed out; see map-settle.c */
-	bool served;         /* a table with a usable path has been published */
+	struct list settling;        /* in manager->gathering.maps, or unlinked */
+	struct list awaited;   /* in manager->awaited_maps until it can be opened, or unlinked */
+	bool settle_timed_out; /* the wait for more paths has timed out; see map-settle.c */
+	bool published_usable; /* a table with a usable path has been published */
 	struct manager *manager;
 	uint32_t id;
 	struct map_record *record;
-	bool recorded;               /* the record is stored, so the map may be published */
-	bool hidden;                 /* removed by a command, until a path is probed again */
-	struct logout_wait *leaving; /* the logout that waits for its removal, or NULL */
-	struct command *removal;     /* the command that waits for its removal, or NULL */
-	bool detaching;              /* a detach is running: a new path must not restore the map */
-	bool removing;               /* a removal is pending in the data plane */
-	bool kept; /* its removal failed; not retried until its users or paths change */
+	bool recorded;              /* the record is stored, so the map may be published */
+	bool hidden;                /* removed by a command, until a path is probed again */
+	struct logout_wait *logout; /* the logout that waits for its removal, or NULL */
+	struct command *removal;    /* the command that waits for its removal, or NULL */
+	bool detaching;             /* a detach is running: a new path must not restore the map */
+	bool removing;              /* a removal is pending in the data plane */
+	bool remove_failed; /* its removal failed; not retried until its users or paths change */
 	bool last_path_logged_out; /* the most recently removed path was logged out */
 	bool unmapped_by_target;   /* the most recently removed path was unmapped by the target */
 	bool renamed;              /* its name or alias differs from the published one */
@@ -308,33 +309,33 @@ struct map {
 	const struct policy_ops *policy;
 	enum manager_policy_source policy_source;
 	struct reservation *reservation; /* NULL: it does not use persistent reservations */
-	struct refusal *refusal; /* status entry: map ->lookalike has the same WWID; or NULL */
-	uint32_t lookalike;
-	struct refusal *second_user;    /* status entry: the LUN is used outside the map; or NULL */
-	struct refusal *full;           /* status entry: the client limit is reached; or NULL */
+	struct problem *problem; /* status entry: map ->duplicate_map_id has the same WWID; or NULL */
+	uint32_t duplicate_map_id;
+	struct problem *outside_user;   /* status entry: the LUN is used outside the map; or NULL */
+	struct problem *client_limit;   /* status entry: the client limit is reached; or NULL */
 	uint64_t client_limit_event_ms; /* time of the last client limit event */
 	struct map_alerts *alerts;      /* alerts of its LUN; NULL: none so far */
-	struct refusal *unprotected;    /* status entry: reservations are unavailable; or NULL */
+	struct problem *unprotected;    /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
-	bool starved;
+	bool has_no_path;
 	bool awaits_drain;         /* no path may be enabled; see sessions/write-drain-outage.c */
 	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
 	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */
-	bool expired;
+	bool no_path_expired;
 	bool ever_usable;
 	uint32_t clients;
 	uint32_t failovers; /* how often an active path failed and another one took over */
-	struct map_timeout silence;
-	bool looking;             /* a refresh of ->clients is pending in the data plane */
-	struct path *marked;      /* the path that is being verified against it, or NULL */
-	struct task *port_groups; /* the running REPORT TARGET PORT GROUPS, or NULL */
+	struct map_timeout adaptive_timeout;
+	bool refreshing_clients;     /* a refresh of ->clients is pending in the data plane */
+	struct path *verifying_path; /* the path that is being verified against it, or NULL */
+	struct task *port_groups;    /* the running REPORT TARGET PORT GROUPS, or NULL */
 	bool port_groups_again;
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
 	char load_error[FAULT_TEXT_MAX]; /* the last reported error in loading its table */
-	bool refused;                    /* because of that error, the map has no device at all */
-	size_t counted_usable;           /* number of usable paths, as last reported */
-	size_t counted;                  /* number of all paths, as last reported */
+	bool rejected;                   /* because of that error, the map has no device at all */
+	size_t reported_usable;          /* number of usable paths, as last reported */
+	size_t reported_paths;           /* number of all paths, as last reported */
 	char last_event[160];
 	uint64_t last_event_us;
 };

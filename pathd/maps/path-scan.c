@@ -61,7 +61,7 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	}
 	lun_form_learn(nexus, luns, count);
 	skipped_luns_begin(nexus);
-	nexus->left_out.unwanted = 0;
+	nexus->skipped_luns.unattached = 0;
 	for (size_t i = 0; i < count; i++) {
 		path = path_at(nexus, luns[i]);
 		if (path) {
@@ -70,7 +70,7 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 			continue;
 		}
 		if (!lun_should_have_path(nexus, luns[i])) {
-			nexus->left_out.unwanted++;
+			nexus->skipped_luns.unattached++;
 			continue;
 		}
 		if (skipped_luns_recheck(nexus, luns[i]))
@@ -91,5 +91,5 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	lun_records_set_missing(nexus, luns, count);
 	schedule_lun_search(nexus, lost, found);
 	nexus->scanned = true;
-	nexus->listed = true;
+	nexus->scan_succeeded = true;
 }

@@ -178,25 +178,25 @@ static void remove_path(struct path *path)
 }
 
 /* Executes the actions in the order of their bits. Returns false if the path was freed. */
-static bool perform(struct path *path, uint32_t todo, enum dsm_path_state before)
+static bool perform(struct path *path, uint32_t actions, enum dsm_path_state before)
 {
-	if (todo & DSM_PATH_DO_LOG)
+	if (actions & DSM_PATH_DO_LOG)
 		log_change(path, before);
-	if (todo & (DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE))
-		path->admission++;
+	if (actions & (DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE))
+		path->enable_seq++;
 	/* Every change of state can change which paths determine the map's attributes. */
-	if (todo & (DSM_PATH_DO_WITHDRAW | DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE |
-		    DSM_PATH_DO_RESIZE | DSM_PATH_DO_LOG))
+	if (actions & (DSM_PATH_DO_WITHDRAW | DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE |
+		       DSM_PATH_DO_RESIZE | DSM_PATH_DO_LOG))
 		map_touch(path->map);
-	if (todo & DSM_PATH_DO_PROBE)
+	if (actions & DSM_PATH_DO_PROBE)
 		task_probe(path);
-	if (todo & DSM_PATH_DO_CHECK)
+	if (actions & DSM_PATH_DO_CHECK)
 		task_check(path);
-	if ((todo & DSM_PATH_DO_PG_REFRESH) && path->map)
+	if ((actions & DSM_PATH_DO_PG_REFRESH) && path->map)
 		task_port_groups(path->map);
-	if (todo & DSM_PATH_DO_SCAN)
+	if (actions & DSM_PATH_DO_SCAN)
 		task_scan(path->nexus);
-	if (todo & DSM_PATH_DO_END) {
+	if (actions & DSM_PATH_DO_END) {
 		remove_path(path);
 		return false;
 	}
@@ -208,14 +208,14 @@ static bool handle(struct path *path, struct dsm_path_event *event)
 {
 	const enum dsm_path_state before = path->dsm.state;
 	const bool was_in_service = dsm_path_in_service(&path->dsm);
-	uint32_t todo;
+	uint32_t actions;
 
 	event->now_ms = manager_now_ms(path->nexus->manager);
-	event->other_usable = path->map ? (unsigned int)map_usable(path->map, path) : 0;
-	todo = dsm_path_handle(&path->dsm, event);
+	event->other_usable = path->map ? (unsigned int)map_count_usable(path->map, path) : 0;
+	actions = dsm_path_handle(&path->dsm, event);
 	if (path->map)
 		path->map->in_service += (size_t)dsm_path_in_service(&path->dsm) - was_in_service;
-	return perform(path, todo, before);
+	return perform(path, actions, before);
 }
 
 void path_check_now(struct path *path)
@@ -282,7 +282,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 	path->group = POLICY_GROUP_NONE;
 	path->since_us = wall_clock_us();
 	list_init(&path->in_map);
-	list_init(&path->in_line);
+	list_init(&path->in_probe_queue);
 	list_init(&path->skipped);
 	list_init(&path->probed);
 	list_append(&nexus->paths, &path->node);
@@ -300,12 +300,12 @@ void path_free(struct path *path)
 	if (path->check)
 		task_orphan(take(path->check));
 	map_remove_path(path);
-	refusal_clear(&path->refusal);
+	problem_clear(&path->problem);
 	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
 	map_verify_lun_end(path);
 	sd_event_source_disable_unref(path->timer);
 	hash_remove(&path->nexus->paths_by_lun, &path->by_lun);
-	list_remove(&path->in_line);
+	list_remove(&path->in_probe_queue);
 	list_remove(&path->skipped);
 	list_remove(&path->probed);
 	list_remove(&path->node);
@@ -321,7 +321,7 @@ void path_start_probes(struct nexus *nexus)
 				 : 0;
 
 	for (; waiting > 0 && !list_empty(&nexus->waiting); waiting--)
-		task_probe(list_first(&nexus->waiting, struct path, in_line));
+		task_probe(list_first(&nexus->waiting, struct path, in_probe_queue));
 }
 
 /*
@@ -383,7 +383,7 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *lun
 		path_note(path, fault->text);
 		return;
 	}
-	if (!path->dsm.probe_out) /* otherwise the result was discarded, and the probe repeated */
+	if (!path->dsm.probe_outstanding) /* otherwise the result was discarded, and the probe repeated */
 		path->attributes.source = dsm_alua_state_active(lun->port.state)
 						  ? PATH_PROBED_ACTIVE
 						  : PATH_PROBED_INACTIVE;
@@ -491,7 +491,7 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 				       path_id);
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
-	if (!force && map && map_usable(map, path) == 0 &&
+	if (!force && map && map_count_usable(map, path) == 0 &&
 	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_refresh_clients)))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				       "this is the last usable path of map %s, which %s in use",

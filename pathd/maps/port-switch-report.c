@@ -24,8 +24,8 @@ static void emit(struct map *map, enum event event, enum manager_event_level lev
 static void complete_request(struct port_switch *port_switch, const struct fault *fault)
 {
 	if (fault)
-		command_fail(port_switch->order, fault);
-	command_release(take(port_switch->order));
+		command_fail(port_switch->command, fault);
+	command_release(take(port_switch->command));
 }
 
 static void report_switched(struct map *map)
@@ -56,7 +56,7 @@ static void report_failed(struct map *map)
 	else if (attempt->failures == 1) /* it is retried, so log only the first failure */
 		emit(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, fault.text);
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
-		refusal_set(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
+		problem_set(map->manager, &port_switch->problem, EVENT_PORT_GROUP_SWITCH_FAILED,
 			    "map", map->record->stored.name, fault.text,
 			    "pathd will retry; restore a path to the active port group, or move "
 			    "the LUN with the array's own tools");
@@ -69,7 +69,7 @@ static void report_yielded(struct map *map)
 		"port group to which this host has no path";
 
 	emit(map, EVENT_PORT_GROUP_CONTENDED, MANAGER_EVENT_ERROR, why);
-	refusal_set(map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
+	problem_set(map->manager, &map->port_switch->problem, EVENT_PORT_GROUP_CONTENDED, "map",
 		    map->record->stored.name, why,
 		    "give all hosts paths to the same port groups; `pathctl map switch` "
 		    "switches the LUN anyway");
@@ -86,25 +86,25 @@ static void report_abandoned(struct map *map)
 	complete_request(map->port_switch, &fault);
 }
 
-void port_switch_report(struct map *map, uint32_t todo)
+void port_switch_report(struct map *map, uint32_t actions)
 {
 	struct port_switch *port_switch = map->port_switch;
 	const struct dsm_switch *machine = &port_switch->machine;
 
-	if (!machine->past.no_active_path || !map->config->alua_switch || map->hidden ||
-	    (port_switch->yielded && !machine->yields))
-		refusal_clear(&port_switch->refusal);
-	if (machine->yields && !port_switch->yielded)
+	if (!machine->history.no_active_path || !map->config->alua_switch || map->hidden ||
+	    (port_switch->yield_logged && !machine->yields))
+		problem_clear(&port_switch->problem);
+	if (machine->yields && !port_switch->yield_logged)
 		report_yielded(map);
-	port_switch->yielded = machine->yields;
-	if (todo & DSM_SWITCH_DO_SWITCHED)
+	port_switch->yield_logged = machine->yields;
+	if (actions & DSM_SWITCH_DO_SWITCHED)
 		report_switched(map);
-	if (todo & DSM_SWITCH_DO_FAILED)
+	if (actions & DSM_SWITCH_DO_FAILED)
 		report_failed(map);
-	if (todo & DSM_SWITCH_DO_ABANDON)
+	if (actions & DSM_SWITCH_DO_ABANDON)
 		report_abandoned(map);
-	if (todo & DSM_SWITCH_DO_UNNEEDED) {
-		command_part_unchanged(port_switch->order, map->record->stored.name,
+	if (actions & DSM_SWITCH_DO_UNNEEDED) {
+		command_part_unchanged(port_switch->command, map->record->stored.name,
 				       "the port group is already active/optimized");
 		complete_request(port_switch, NULL);
 	}
@@ -122,13 +122,13 @@ static const struct dsm_switch_path *choose(const struct map *map,
 {
 	const struct dsm_switch_path *preferred_path = path_id ? NULL
 							       : dsm_switch_preferred(paths, count);
-	const bool no_active_path = map_usable(map, NULL) == 0;
+	const bool no_active_path = map_count_usable(map, NULL) == 0;
 
-	if (preferred_path && (preferred_path->reach == DSM_SWITCH_READY || !no_active_path))
+	if (preferred_path && (preferred_path->readiness == DSM_SWITCH_READY || !no_active_path))
 		return preferred_path;
 	for (size_t i = 0; i < count; i++)
 		if (path_id ? paths[i].id == *path_id
-			    : no_active_path && paths[i].reach == DSM_SWITCH_READY &&
+			    : no_active_path && paths[i].readiness == DSM_SWITCH_READY &&
 				      paths[i].state == DSM_ALUA_STANDBY)
 			return &paths[i];
 	return preferred_path;
@@ -146,7 +146,7 @@ static int check_map(const struct map *map, struct fault *fault)
 			"the LUN of map %s does not support switching port groups (explicit "
 			"ALUA)",
 			name);
-	if (map->port_switch->order)
+	if (map->port_switch->command)
 		return fault_set(fault, -EALREADY,
 				 "a port group switch of map %s is already in progress", name);
 	if (obstacle)
@@ -175,12 +175,12 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 				 path_id ? "map %s has no such path in a port group"
 					 : "map %s has no preferred port group; specify a path",
 				 name);
-	if (path->reach != DSM_SWITCH_READY)
+	if (path->readiness != DSM_SWITCH_READY)
 		return fault_set(fault, -ENOTCONN,
 				 "the path to port group %u of map %s is down, has failed or has no "
 				 "registered key",
 				 path->group_id, name);
-	code = command_new(manager, reply, &map->port_switch->order, fault);
+	code = command_new(manager, reply, &map->port_switch->command, fault);
 	if (code < 0)
 		return code;
 	dsm_switch_request(&map->port_switch->machine, path->group_id, manager_now_ms(manager));

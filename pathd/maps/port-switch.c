@@ -25,7 +25,7 @@ static enum dsm_switch_readiness readiness_of(const struct path *path)
 	const struct map *map = path->map;
 
 	if (!path->nexus->wanted || path->nexus->number == 0 || path->nexus->number != dsm->nexus ||
-	    path->left_alone || dsm->not_owner)
+	    path->unmanaged || dsm->not_owner)
 		return DSM_SWITCH_UNUSABLE;
 	if (dsm->state == DSM_PATH_PROBING && dsm->reason != DSM_PATH_REASON_PROBE_FAILED &&
 	    dsm->reason != DSM_PATH_REASON_LUN_GONE)
@@ -52,10 +52,10 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 			.id = path->id,
 			.group_id = port->group_id,
 			.state = port->state,
-			.reach = readiness_of(path),
+			.readiness = readiness_of(path),
 			.marginal = path->dsm.state == DSM_PATH_MARGINAL,
-			.wanted = path->setting.preferred ||
-				  path->setting.role == POLICY_ROLE_PRIMARY,
+			.admin_preferred = path->setting.preferred ||
+					   path->setting.role == POLICY_ROLE_PRIMARY,
 			.preferred = port->preferred,
 		};
 	}
@@ -71,9 +71,10 @@ static bool is_unverified_switch_path(const struct path *path)
 {
 	const struct dsm_switch *machine = &path->map->port_switch->machine;
 
-	return machine->ordered && path->dsm.lun.port.group_id == machine->requested_group &&
+	return machine->requested && path->dsm.lun.port.group_id == machine->requested_group &&
 	       !dsm_path_in_service(&path->dsm) && readiness_of(path) == DSM_SWITCH_READY &&
-	       (path->revalidation_seq < path->nexus->revalidation_seq || path->dsm.probe_out);
+	       (path->revalidation_seq < path->nexus->revalidation_seq ||
+		path->dsm.probe_outstanding);
 }
 
 static void verify_switch_paths(struct map *map)
@@ -82,7 +83,7 @@ static void verify_switch_paths(struct map *map)
 	struct path *after;
 
 	list_for_each_safe(path, after, &map->paths, in_map)
-		if (is_unverified_switch_path(path) && !path->dsm.probe_out)
+		if (is_unverified_switch_path(path) && !path->dsm.probe_outstanding)
 			path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_IDENTITY_HINT,
 								   .nexus = path->nexus->number });
 }
@@ -107,7 +108,7 @@ static bool must_wait(const struct map *map)
 /* pathd does not switch automatically for a map that it does not use. */
 static bool is_in_use(const struct map *map)
 {
-	return !map->hidden && !map->detaching && !map->removing && !map->refused;
+	return !map->hidden && !map->detaching && !map->removing && !map->rejected;
 }
 
 bool port_switch_is_automatic(const struct map *map)
@@ -136,7 +137,7 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 		port_switch->report.active |= dsm_alua_state_active(groups[i].state);
 		port_switch->report.transition |= groups[i].state == DSM_ALUA_TRANSITIONING;
 	}
-	port_switch->looked = true;
+	port_switch->report_updated = true;
 	map_touch(map);
 }
 
@@ -188,7 +189,7 @@ static void on_response(struct task *task, const struct plane_result *result)
 	save_result_text(port_switch, &outcome);
 	dsm_switch_completed(&port_switch->machine, switch_result, manager_now_ms(map->manager));
 	/* A report that is in flight, or has just arrived, may predate this switch. */
-	port_switch->looked = false;
+	port_switch->report_updated = false;
 	port_switch->stale = map->port_groups != NULL;
 	map_touch(map);
 	if (result->outcome == PLANE_OUTCOME_RESPONSE &&
@@ -220,7 +221,7 @@ static void send_command(struct map *map)
 	port_switch->task = task;
 	task->owner = map;
 	task->command.data_out = true;
-	length = scsi_cdb_set_target_port_groups(cdb, task->room->data, attempt->group_id);
+	length = scsi_cdb_set_target_port_groups(cdb, task->buffer->data, attempt->group_id);
 	task_execute(task, path->lun, cdb, (uint8_t)length, SCSI_STPG_BYTES, DSM_SWITCH_TIMEOUT_MS);
 }
 
@@ -254,35 +255,35 @@ static uint32_t step(struct map *map)
 		.now_ms = manager_now_ms(map->manager),
 		.paths = paths,
 		.count = port_switch_paths(map, paths),
-		.report = port_switch->looked ? &port_switch->report : NULL,
+		.report = port_switch->report_updated ? &port_switch->report : NULL,
 		.delay_ms = map->config->alua_delay_ms,
 		.automatic = map->config->alua_switch && is_in_use(map),
 		.failback = map_failback(map) == POLICY_FAILBACK_IMMEDIATE,
 		.implicit = map->lun.product.tpgs & TPGS_IMPLICIT,
-		.awaited = !map->ever_usable && map_usable(map, NULL) == 0 &&
-			   (map->manager->adoption.running ||
-			    map_record_is_awaited(map->manager, map->record)),
+		.scan_pending = !map->ever_usable && map_count_usable(map, NULL) == 0 &&
+				(map->manager->adoption.running ||
+				 map_record_is_awaited(map->manager, map->record)),
 		.held = must_wait(map),
 	};
 
-	port_switch->looked = false;
+	port_switch->report_updated = false;
 	return dsm_switch_step(&port_switch->machine, &view);
 }
 
 void port_switch_reconcile(struct map *map)
 {
-	uint32_t todo;
+	uint32_t actions;
 
 	if (!map->port_switch && (map->lun.product.tpgs & TPGS_EXPLICIT) && map_asymmetric(map))
 		map->port_switch = calloc(1, sizeof(*map->port_switch));
 	if (!map->port_switch)
 		return;
 	verify_switch_paths(map);
-	todo = step(map);
-	port_switch_report(map, todo);
-	if ((todo & DSM_SWITCH_DO_REPORT) && !map->port_groups)
+	actions = step(map);
+	port_switch_report(map, actions);
+	if ((actions & DSM_SWITCH_DO_REPORT) && !map->port_groups)
 		task_port_groups(map);
-	if (todo & DSM_SWITCH_DO_SEND)
+	if (actions & DSM_SWITCH_DO_SEND)
 		send_command(map);
 	arm_timer(map);
 }
@@ -290,7 +291,7 @@ void port_switch_reconcile(struct map *map)
 void port_switch_rename(struct map *map)
 {
 	if (map->port_switch)
-		refusal_rename(map->port_switch->refusal, "map", map->record->stored.name);
+		problem_rename(map->port_switch->problem, "map", map->record->stored.name);
 }
 
 void port_switch_free(struct map *map)
@@ -303,8 +304,8 @@ void port_switch_free(struct map *map)
 	if (port_switch->task)
 		task_orphan(port_switch->task);
 	fault_set(&fault, -ENODEV, "map %s was removed", map->record->stored.name);
-	command_fail(port_switch->order, &fault);
-	command_release(port_switch->order);
-	refusal_clear(&port_switch->refusal);
+	command_fail(port_switch->command, &fault);
+	command_release(port_switch->command);
+	problem_clear(&port_switch->problem);
 	sd_event_source_disable_unref(port_switch->timer);
 }

@@ -11,15 +11,15 @@
 
 struct port_switch {
 	struct dsm_switch machine;
-	sd_event_source *timer; /* created on first use */
-	struct task *task;      /* the running SET TARGET PORT GROUPS, or NULL */
-	struct command *order;  /* the pending `map switch` command, or NULL */
+	sd_event_source *timer;  /* created on first use */
+	struct task *task;       /* the running SET TARGET PORT GROUPS, or NULL */
+	struct command *command; /* the pending `map switch` command, or NULL */
 	struct dsm_switch_report report;
-	bool looked; /* ->report was updated since the last step */
-	bool stale;  /* the running REPORT TARGET PORT GROUPS predates the last switch */
+	bool report_updated; /* ->report was updated since the last step */
+	bool stale;          /* the running REPORT TARGET PORT GROUPS predates the last switch */
 	bool has_unacked_writes; /* a write drain is pending; set before map_reconcile() */
-	bool yielded;            /* it was logged that this host yields to another one */
-	struct refusal *refusal; /* status entry: why the map has no path; or NULL */
+	bool yield_logged;       /* it was logged that this host yields to another one */
+	struct problem *problem; /* status entry: why the map has no path; or NULL */
 	char response[96];       /* human-readable result of the last command */
 };
 
@@ -39,6 +39,6 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 
 /* port-switch-report.c */
 /**
- * Emits events, updates the status and completes a pending command. @todo: actions of the last step
+ * Emits events, updates the status and completes a pending command. @actions: actions of the last step
  */
-void port_switch_report(struct map *map, uint32_t todo);
+void port_switch_report(struct map *map, uint32_t actions);

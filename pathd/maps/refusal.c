@@ -9,8 +9,8 @@
 #include "maps.h"
 #include "util/timer.h"
 
-struct refusal {
-	struct list node; /* in manager->refusals */
+struct problem {
+	struct list node; /* in manager->problems */
 	char object[PLANE_NAME_MAX + 8];
 	char reason[FAULT_TEXT_MAX];
 	const char *hint;
@@ -18,46 +18,46 @@ struct refusal {
 	uint64_t since_us;
 };
 
-void refusal_rename(struct refusal *refusal, const char *noun, const char *name)
+void problem_rename(struct problem *problem, const char *noun, const char *name)
 {
-	if (refusal)
-		snprintf(refusal->object, sizeof(refusal->object), "%s %s", noun, name);
+	if (problem)
+		snprintf(problem->object, sizeof(problem->object), "%s %s", noun, name);
 }
 
-void refusal_set(struct manager *manager, struct refusal **refusal, enum event event,
+void problem_set(struct manager *manager, struct problem **problem, enum event event,
 		 const char *noun, const char *name, const char *reason, const char *hint)
 {
-	if (!*refusal) {
-		*refusal = calloc(1, sizeof(**refusal));
-		if (!*refusal) /* out of memory: only the event reports the problem */
+	if (!*problem) {
+		*problem = calloc(1, sizeof(**problem));
+		if (!*problem) /* out of memory: only the event reports the problem */
 			return;
-		(*refusal)->since_us = wall_clock_us();
-		list_append(&manager->refusals, &(*refusal)->node);
+		(*problem)->since_us = wall_clock_us();
+		list_append(&manager->problems, &(*problem)->node);
 	}
-	refusal_rename(*refusal, noun, name);
-	snprintf((*refusal)->reason, sizeof((*refusal)->reason), "%s", reason);
-	(*refusal)->hint = hint;
-	(*refusal)->event = event;
+	problem_rename(*problem, noun, name);
+	snprintf((*problem)->reason, sizeof((*problem)->reason), "%s", reason);
+	(*problem)->hint = hint;
+	(*problem)->event = event;
 }
 
-void refusal_clear(struct refusal **refusal)
+void problem_clear(struct problem **problem)
 {
-	if (*refusal)
-		list_remove(&(*refusal)->node);
-	free(take(*refusal));
+	if (*problem)
+		list_remove(&(*problem)->node);
+	free(take(*problem));
 }
 
-void manager_visit_refusals(struct manager *manager, size_t max,
-			    void (*visit)(void *owner, const struct manager_refusal_view *view),
+void manager_visit_problems(struct manager *manager, size_t max,
+			    void (*visit)(void *owner, const struct manager_problem_view *view),
 			    void *owner)
 {
-	const struct refusal *refusal;
+	const struct problem *problem;
 	size_t count = 0;
 
-	list_for_each(refusal, &manager->refusals, node) {
-		const struct manager_refusal_view view = { refusal->object, refusal->reason,
-							   refusal->hint, refusal->since_us,
-							   refusal->event };
+	list_for_each(problem, &manager->problems, node) {
+		const struct manager_problem_view view = { problem->object, problem->reason,
+							   problem->hint, problem->since_us,
+							   problem->event };
 
 		if (count++ == max)
 			break;

@@ -80,7 +80,7 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 
 	if (code == 0)
 		port->nexus.number = config.nexus;
-	port->nexus.reached = code == 0;
+	port->nexus.ever_connected = code == 0;
 	return code;
 }
 

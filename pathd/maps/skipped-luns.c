@@ -20,7 +20,7 @@
 #define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 
 struct skipped_lun {
-	struct list node; /* in nexus->left_out.units */
+	struct list node; /* in nexus->skipped_luns.units */
 	uint64_t lun;
 	bool listed;               /* by the last REPORT LUNS */
 	struct task *inquiry_task; /* the running INQUIRY, or NULL */
@@ -31,7 +31,7 @@ static struct skipped_lun *find(const struct nexus *nexus, uint64_t lun)
 {
 	struct skipped_lun *entry;
 
-	list_for_each(entry, &nexus->left_out.luns, node)
+	list_for_each(entry, &nexus->skipped_luns.luns, node)
 		if (entry->lun == lun)
 			return entry;
 	return NULL;
@@ -41,7 +41,7 @@ static void free_entry(struct nexus *nexus, struct skipped_lun *entry)
 {
 	if (entry->inquiry_task) {
 		task_orphan(entry->inquiry_task);
-		nexus->left_out.looks--;
+		nexus->skipped_luns.inquiries_pending--;
 	}
 	list_remove(&entry->node);
 	free(entry);
@@ -97,7 +97,7 @@ void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_produc
 			return; /* the LUN is probed again after the next scan */
 		entry->lun = lun;
 		entry->listed = true;
-		list_append(&nexus->left_out.luns, &entry->node);
+		list_append(&nexus->skipped_luns.luns, &entry->node);
 	}
 	if (strcmp(entry->why, why) == 0)
 		return;
@@ -121,7 +121,7 @@ static bool is_disk(const struct nexus *nexus, const struct task *task,
 	struct scsi_inquiry inquiry;
 
 	return result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD &&
-	       scsi_inquiry_decode(task->room->data, result->transferred, &inquiry) == 0 &&
+	       scsi_inquiry_decode(task->buffer->data, result->transferred, &inquiry) == 0 &&
 	       inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
 	       (nexus->manager->setup.config->claim.management_luns ||
 		!dsm_product_is_management(&inquiry.product));
@@ -135,7 +135,7 @@ static void on_inquiry_done(struct task *task, const struct plane_result *result
 	struct skipped_lun *entry = find(nexus, lun);
 
 	entry->inquiry_task = NULL;
-	nexus->left_out.looks--;
+	nexus->skipped_luns.inquiries_pending--;
 	task_free(task);
 	if (found && !path_at(nexus, lun))
 		path_found(nexus, lun);
@@ -158,7 +158,7 @@ bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
 	if (!task)
 		return true;
 	entry->inquiry_task = task;
-	nexus->left_out.looks++;
+	nexus->skipped_luns.inquiries_pending++;
 	task_execute(task, lun, cdb, (uint8_t)scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES),
 		     SCSI_INQUIRY_BYTES, CHECK_TIMEOUT_MS);
 	return true;
@@ -170,7 +170,7 @@ void skipped_luns_begin(struct nexus *nexus)
 {
 	struct skipped_lun *entry;
 
-	list_for_each(entry, &nexus->left_out.luns, node)
+	list_for_each(entry, &nexus->skipped_luns.luns, node)
 		entry->listed = false;
 }
 
@@ -178,45 +178,45 @@ void skipped_luns_end(struct nexus *nexus)
 {
 	struct skipped_lun *entry, *after;
 
-	list_for_each_safe(entry, after, &nexus->left_out.luns, node)
+	list_for_each_safe(entry, after, &nexus->skipped_luns.luns, node)
 		if (!entry->listed)
 			free_entry(nexus, entry);
 }
 
-void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unknown)
+void skipped_luns_set_counts(struct nexus *nexus, uint32_t over_limit, uint32_t unknown)
 {
-	struct left_out *left = &nexus->left_out;
+	struct omitted *left = &nexus->skipped_luns;
 	char text[160];
 
-	if (beyond > 0 && left->beyond == 0) {
+	if (over_limit > 0 && left->over_limit == 0) {
 		snprintf(text, sizeof(text), "skipping %u LUNs: the limit is %u per session",
-			 beyond, DSM_SCAN_LUNS_MAX);
+			 over_limit, DSM_SCAN_LUNS_MAX);
 		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
-	if (unknown > 0 && left->unknown == 0) {
+	if (unknown > 0 && left->unknown_addressing == 0) {
 		snprintf(text, sizeof(text), "skipping %u LUNs: unsupported addressing method",
 			 unknown);
 		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
-	left->beyond = beyond;
-	left->unknown = unknown;
+	left->over_limit = over_limit;
+	left->unknown_addressing = unknown;
 }
 
 void skipped_luns_stop(struct nexus *nexus)
 {
 	struct skipped_lun *entry;
 
-	list_for_each(entry, &nexus->left_out.luns, node)
+	list_for_each(entry, &nexus->skipped_luns.luns, node)
 		if (entry->inquiry_task)
 			task_orphan(take(entry->inquiry_task));
-	nexus->left_out.looks = 0;
+	nexus->skipped_luns.inquiries_pending = 0;
 }
 
 void skipped_luns_free(struct nexus *nexus)
 {
 	struct skipped_lun *entry, *after;
 
-	list_for_each_safe(entry, after, &nexus->left_out.luns, node)
+	list_for_each_safe(entry, after, &nexus->skipped_luns.luns, node)
 		free_entry(nexus, entry);
 }
 
@@ -239,7 +239,7 @@ __attribute__((format(printf, 3, 4))) static void add(char *text, size_t size, c
 
 void skipped_luns_format(const struct nexus *nexus, char *text, size_t size)
 {
-	const struct left_out *left = &nexus->left_out;
+	const struct omitted *left = &nexus->skipped_luns;
 	const struct skipped_lun *entry;
 	uint32_t number = 0;
 	size_t count = 0;
@@ -252,10 +252,11 @@ void skipped_luns_format(const struct nexus *nexus, char *text, size_t size)
 	}
 	if (count > SHOWN_MAX)
 		add(text, size, "%zu more that are not disks", count - SHOWN_MAX);
-	if (left->unwanted > 0)
-		add(text, size, "%u not attached", left->unwanted);
-	if (left->beyond > 0)
-		add(text, size, "%u over the limit of %u", left->beyond, DSM_SCAN_LUNS_MAX);
-	if (left->unknown > 0)
-		add(text, size, "%u with an unsupported addressing method", left->unknown);
+	if (left->unattached > 0)
+		add(text, size, "%u not attached", left->unattached);
+	if (left->over_limit > 0)
+		add(text, size, "%u over the limit of %u", left->over_limit, DSM_SCAN_LUNS_MAX);
+	if (left->unknown_addressing > 0)
+		add(text, size, "%u with an unsupported addressing method",
+		    left->unknown_addressing);
 }

@@ -28,7 +28,7 @@ void skipped_luns_begin(struct nexus *nexus);
 bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun);
 void skipped_luns_end(struct nexus *nexus);
 /** Records how many listed LUNs exceed the session's limit, or use an unknown addressing method. */
-void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unknown);
+void skipped_luns_set_counts(struct nexus *nexus, uint32_t over_limit, uint32_t unknown);
 
 /** Abandons the outstanding INQUIRY commands. Call when the connection is lost. */
 void skipped_luns_stop(struct nexus *nexus);

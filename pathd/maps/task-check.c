@@ -25,10 +25,10 @@ struct check_command {
 	bool requested;
 };
 
-struct questions {
+struct check_commands {
 	struct check_command ready;
 	struct check_command page_83, page_80; /* sent only if the LUN provided them before */
-	size_t out;                            /* outstanding commands */
+	size_t outstanding;                    /* outstanding commands */
 	bool is_recheck;                       /* queued in nexus->rechecks, not ->checks */
 	uint64_t sent_us;
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
@@ -42,7 +42,7 @@ static void release_slot(const struct task *task);
 
 static uint64_t took_us(const struct task *task)
 {
-	return loop_now_us(task->manager->setup.event) - task->questions->sent_us;
+	return loop_now_us(task->manager->setup.event) - task->check_commands->sent_us;
 }
 
 static void on_completed(struct plane_command *command, const struct plane_result *result)
@@ -52,10 +52,10 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 
 	task_read_outcome(result, &check_command->outcome);
 	check_command->transferred = result->transferred;
-	if (!task->orphan && check_command == &task->questions->ready &&
+	if (!task->orphan && check_command == &task->check_commands->ready &&
 	    result->outcome == PLANE_OUTCOME_RESPONSE)
 		latency_add(&task->path->check_latency, took_us(task) * 1000);
-	task->busy = --task->questions->out > 0;
+	task->busy = --task->check_commands->outstanding > 0;
 	if (task->busy)
 		return;
 	release_slot(task);
@@ -80,7 +80,7 @@ static void prepare(struct task *task, struct check_command *check_command, void
 			.owner = task,
 		},
 	};
-	task->questions->out++;
+	task->check_commands->outstanding++;
 }
 
 static void prepare_page(struct task *task, struct check_command *check_command, uint8_t page,
@@ -107,51 +107,51 @@ static bool needs_revalidation(const struct task *task)
 static void send_commands(struct task *task)
 {
 	const struct dsm_identity *known = &task->path->dsm.lun.identity;
-	struct questions *questions = task->questions;
+	struct check_commands *check_commands = task->check_commands;
 
 	task->revalidation_seq = task->nexus->revalidation_seq;
-	task->inquiries = task->manager->inquiries;
-	questions->page_83.requested = false;
-	questions->page_80.requested = false;
-	prepare(task, &questions->ready, NULL, 0);
+	task->wwid_check_seq = task->manager->wwid_check_seq;
+	check_commands->page_83.requested = false;
+	check_commands->page_80.requested = false;
+	prepare(task, &check_commands->ready, NULL, 0);
 	/*
 	 * During a revalidation, each LUN repeats the same unit attention. That must not start a
 	 * new one.
 	 */
-	questions->ready.command.bring_up = needs_revalidation(task);
-	questions->ready.command.cdb_length =
-		(uint8_t)scsi_cdb_test_unit_ready(questions->ready.command.cdb);
+	check_commands->ready.command.is_probe = needs_revalidation(task);
+	check_commands->ready.command.cdb_length =
+		(uint8_t)scsi_cdb_test_unit_ready(check_commands->ready.command.cdb);
 	if (known->count > 0)
-		prepare_page(task, &questions->page_83, 0x83, questions->data_83,
-			     sizeof(questions->data_83));
+		prepare_page(task, &check_commands->page_83, 0x83, check_commands->data_83,
+			     sizeof(check_commands->data_83));
 	if (known->serial[0])
-		prepare_page(task, &questions->page_80, 0x80, questions->data_80,
-			     sizeof(questions->data_80));
+		prepare_page(task, &check_commands->page_80, 0x80, check_commands->data_80,
+			     sizeof(check_commands->data_80));
 	task->busy = true;
-	questions->sent_us = loop_now_us(task->manager->setup.event);
-	submit(task, &questions->ready,
-	       questions->page_83.requested || questions->page_80.requested);
-	submit(task, &questions->page_83, questions->page_80.requested);
-	submit(task, &questions->page_80, false);
+	check_commands->sent_us = loop_now_us(task->manager->setup.event);
+	submit(task, &check_commands->ready,
+	       check_commands->page_83.requested || check_commands->page_80.requested);
+	submit(task, &check_commands->page_83, check_commands->page_80.requested);
+	submit(task, &check_commands->page_80, false);
 }
 
 /* ---- limiting concurrent checks ---- */
 
-static void start_queued_checks(struct check_line *queue)
+static void start_queued_checks(struct check_queue *queue)
 {
 	while (!list_empty(&queue->waiting) &&
-	       queue->out + queue->limit_reduction < CHECKS_PER_NEXUS + queue->unanswered) {
-		struct task *task = list_first(&queue->waiting, struct task, in_line);
+	       queue->outstanding + queue->limit_reduction < CHECKS_PER_NEXUS + queue->timeouts) {
+		struct task *task = list_first(&queue->waiting, struct task, in_check_queue);
 
-		list_remove(&task->in_line);
-		queue->out++;
+		list_remove(&task->in_check_queue);
+		queue->outstanding++;
 		send_commands(task);
 	}
 }
 
-static struct check_line *queue_of(struct nexus *nexus, const struct task *task)
+static struct check_queue *queue_of(struct nexus *nexus, const struct task *task)
 {
-	return task->questions->is_recheck ? &nexus->rechecks : &nexus->checks;
+	return task->check_commands->is_recheck ? &nexus->rechecks : &nexus->checks;
 }
 
 /*
@@ -161,12 +161,12 @@ static struct check_line *queue_of(struct nexus *nexus, const struct task *task)
 static void enqueue_check(struct task *task)
 {
 	const struct dsm_rule *failed_by = task->path->dsm.rule;
-	struct check_line *queue;
+	struct check_queue *queue;
 
-	task->questions->is_recheck = !dsm_path_in_service(&task->path->dsm) && failed_by &&
-				      failed_by->transport == DSM_TRANSPORT_TIMEOUT;
+	task->check_commands->is_recheck = !dsm_path_in_service(&task->path->dsm) && failed_by &&
+					   failed_by->transport == DSM_TRANSPORT_TIMEOUT;
 	queue = queue_of(task->nexus, task);
-	list_append(&queue->waiting, &task->in_line);
+	list_append(&queue->waiting, &task->in_check_queue);
 	start_queued_checks(queue);
 }
 
@@ -175,9 +175,9 @@ static void enqueue_check(struct task *task)
  * others, and those outside its command window are overtaken repeatedly. Fewer checks avoid false
  * timeouts.
  */
-static void adapt_limit(struct check_line *queue, bool late)
+static void adapt_limit(struct check_queue *queue, bool late)
 {
-	queue->unanswered = 0;
+	queue->timeouts = 0;
 	if (late && queue->limit_reduction < CHECKS_PER_NEXUS - CHECKS_PER_SLOW_NEXUS)
 		queue->limit_reduction++;
 	else if (!late && queue->limit_reduction > 0)
@@ -188,14 +188,14 @@ static void adapt_limit(struct check_line *queue, bool late)
 static void release_slot(const struct task *task)
 {
 	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
-	struct check_line *queue;
+	struct check_queue *queue;
 
 	if (!nexus || nexus->number != task->number)
 		return;
 	queue = queue_of(nexus, task);
-	queue->out--;
-	if (task->questions->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
-		queue->unanswered++;
+	queue->outstanding--;
+	if (task->check_commands->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
+		queue->timeouts++;
 	else
 		adapt_limit(queue, took_us(task) > LATE_US);
 	start_queued_checks(queue);
@@ -222,39 +222,40 @@ static bool was_lost(const struct check_command *check_command)
 /* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
 static bool is_same_lun(const struct task *task)
 {
-	const struct questions *questions = task->questions;
-	const struct check_command *page_83 = &questions->page_83;
-	const struct check_command *page_80 = &questions->page_80;
+	const struct check_commands *check_commands = task->check_commands;
+	const struct check_command *page_83 = &check_commands->page_83;
+	const struct check_command *page_80 = &check_commands->page_80;
 
 	if (!page_83->requested && !page_80->requested) /* the LUN has no identifiers */
 		return true;
 	if ((page_83->requested && page_83->outcome.status != SCSI_GOOD) ||
 	    (page_80->requested && page_80->outcome.status != SCSI_GOOD))
 		return false;
-	return dsm_lun_is_same(&task->path->dsm.lun, questions->data_83,
-			       page_83->requested ? page_83->transferred : 0, questions->data_80,
+	return dsm_lun_is_same(&task->path->dsm.lun, check_commands->data_83,
+			       page_83->requested ? page_83->transferred : 0,
+			       check_commands->data_80,
 			       page_80->requested ? page_80->transferred : 0);
 }
 
 /* A LUN that responds can confirm its WWID, even if it accepts no I/O at the moment. */
 static void evaluate_check(struct task *task, const struct dsm_rule *rule)
 {
-	const struct questions *questions = task->questions;
+	const struct check_commands *check_commands = task->check_commands;
 
 	if (rule &&
 	    (rule->transport != DSM_TRANSPORT_DELIVERED || rule->action == DSM_ACTION_LUN_GONE)) {
 		finish_check(task, rule, false);
-	} else if (was_lost(&questions->page_83)) {
-		finish_check(task, dsm_classify(&questions->page_83.outcome), false);
-	} else if (was_lost(&questions->page_80)) {
-		finish_check(task, dsm_classify(&questions->page_80.outcome), false);
+	} else if (was_lost(&check_commands->page_83)) {
+		finish_check(task, dsm_classify(&check_commands->page_83.outcome), false);
+	} else if (was_lost(&check_commands->page_80)) {
+		finish_check(task, dsm_classify(&check_commands->page_80.outcome), false);
 	} else if (!is_same_lun(task)) {
 		finish_check(task, rule, true);
 	} else if (task->revalidation_seq != task->nexus->revalidation_seq &&
 		   ++task->rounds < ROUNDS_MAX) {
 		enqueue_check(task);
 	} else {
-		path_confirm_wwid(task->path, task->revalidation_seq, task->inquiries);
+		path_confirm_wwid(task->path, task->revalidation_seq, task->wwid_check_seq);
 		finish_check(task, rule, false);
 	}
 }
@@ -295,9 +296,9 @@ static void send_read(struct task *task)
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
 
-	if (!task->room)
-		task->room = task_buffer_new(DSM_PROBE_DATA_MAX);
-	if (!task->room) {
+	if (!task->buffer)
+		task->buffer = task_buffer_new(DSM_PROBE_DATA_MAX);
+	if (!task->buffer) {
 		evaluate_check(task, NULL);
 		return;
 	}
@@ -339,18 +340,18 @@ static bool was_busy(const struct check_command *check_command)
 	       check_command->outcome.status != SCSI_CHECK_CONDITION;
 }
 
-static const struct dsm_outcome *decisive_outcome(const struct questions *questions)
+static const struct dsm_outcome *decisive_outcome(const struct check_commands *check_commands)
 {
-	if (was_busy(&questions->page_83))
-		return &questions->page_83.outcome;
-	return was_busy(&questions->page_80) ? &questions->page_80.outcome
-					     : &questions->ready.outcome;
+	if (was_busy(&check_commands->page_83))
+		return &check_commands->page_83.outcome;
+	return was_busy(&check_commands->page_80) ? &check_commands->page_80.outcome
+						  : &check_commands->ready.outcome;
 }
 
 static void on_all_completed(struct task *task)
 {
 	const struct dsm_retry_context retry_context = { .now_ms = manager_now_ms(task->manager) };
-	const struct dsm_outcome *outcome = decisive_outcome(task->questions);
+	const struct dsm_outcome *outcome = decisive_outcome(task->check_commands);
 	const struct dsm_rule *rule;
 	struct dsm_step step;
 
@@ -361,7 +362,7 @@ static void on_all_completed(struct task *task)
 		}
 		/* I/O waits only for the WWID, so resume it before the possibly slow READ. */
 		if (is_same_lun(task))
-			path_confirm_wwid(task->path, task->revalidation_seq, task->inquiries);
+			path_confirm_wwid(task->path, task->revalidation_seq, task->wwid_check_seq);
 		send_read(task);
 		return;
 	}
@@ -391,17 +392,17 @@ void task_check(struct path *path)
 
 	if (path->check || path->nexus->number == 0)
 		return;
-	if (path->left_alone) { /* a local disk of the host: do not wake it up */
+	if (path->unmanaged) { /* a local disk of the host: do not wake it up */
 		path_confirm_wwid(path, path->nexus->revalidation_seq,
-				  path->nexus->manager->inquiries);
+				  path->nexus->manager->wwid_check_seq);
 		path_on_check(path, path->nexus->number, NULL, false);
 		return;
 	}
 	task = task_new(path->nexus, &check_ops);
 	if (!task)
 		return;
-	task->questions = calloc(1, sizeof(*task->questions));
-	if (!task->questions) {
+	task->check_commands = calloc(1, sizeof(*task->check_commands));
+	if (!task->check_commands) {
 		task_free(task);
 		return;
 	}

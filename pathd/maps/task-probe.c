@@ -17,13 +17,13 @@ static void finish_probe(struct task *task, const struct fault *fault)
 {
 	struct nexus *nexus = task->nexus;
 	struct path *path = task->path;
-	const struct dsm_lun lun = task->room->probe.lun;
-	const uint32_t events = task->room->probe.events;
+	const struct dsm_lun lun = task->buffer->probe.lun;
+	const uint32_t events = task->buffer->probe.events;
 	const uint32_t number = task->number;
 
 	path->probe = NULL;
 	if (!fault)
-		path_confirm_wwid(path, task->revalidation_seq, task->inquiries);
+		path_confirm_wwid(path, task->revalidation_seq, task->wwid_check_seq);
 	nexus->probes_running--;
 	task_orphan(task); /* commands that were sent ahead may still be outstanding */
 	path_on_probe(path, number, &lun, events, fault);
@@ -45,10 +45,10 @@ static void add_to_batch(struct probe_batch *probe_batch, const struct task *tas
 			.session_id = task->command.session_id,
 			.lun = task->path->lun,
 			.cdb_length = command->cdb_length,
-			.data = command->data_in_length > 0 ? task->room->data + *used : NULL,
+			.data = command->data_in_length > 0 ? task->buffer->data + *used : NULL,
 			.data_length = command->data_in_length,
 			.timeout_ms = command->timeout_ms,
-			.bring_up = true,
+			.is_probe = true,
 			.done = on_batch_command_done,
 			.owner = (void *)task,
 		},
@@ -60,18 +60,18 @@ static void add_to_batch(struct probe_batch *probe_batch, const struct task *tas
 
 static void send_batch(struct task *task)
 {
-	struct probe_batch *probe_batch = &task->room->probe_batch;
+	struct probe_batch *probe_batch = &task->buffer->probe_batch;
 	struct dsm_probe_command ahead[ARRAY_SIZE(probe_batch->batch_entries) - 1];
-	const size_t count = dsm_probe_ahead(&task->room->probe, ahead, ARRAY_SIZE(ahead));
+	const size_t count = dsm_probe_predict(&task->buffer->probe, ahead, ARRAY_SIZE(ahead));
 	size_t used = 0;
 
 	probe_batch->count = 0;
 	probe_batch->next = 0;
 	probe_batch->wanted = false;
-	add_to_batch(probe_batch, task, &task->room->probe.command, &used);
+	add_to_batch(probe_batch, task, &task->buffer->probe.command, &used);
 	for (size_t i = 0; i < count; i++)
 		add_to_batch(probe_batch, task, &ahead[i], &used);
-	probe_batch->out = probe_batch->count;
+	probe_batch->outstanding = probe_batch->count;
 	task->busy = true;
 	for (size_t i = 0; i < probe_batch->count; i++) {
 		probe_batch->batch_entries[i].command.more = i + 1 < probe_batch->count;
@@ -94,13 +94,13 @@ static bool was_sent(const struct probe_batch *probe_batch, const struct dsm_pro
  */
 static void request_command(struct task *task)
 {
-	struct probe_batch *probe_batch = &task->room->probe_batch;
+	struct probe_batch *probe_batch = &task->buffer->probe_batch;
 
-	if (was_sent(probe_batch, &task->room->probe.command))
+	if (was_sent(probe_batch, &task->buffer->probe.command))
 		return;
 	probe_batch->count = probe_batch->next;
 	probe_batch->wanted = true;
-	if (probe_batch->out == 0)
+	if (probe_batch->outstanding == 0)
 		send_batch(task);
 }
 
@@ -109,9 +109,9 @@ static void request_command(struct task *task)
 /* Returns false if the probe has finished. */
 static bool step(struct task *task, const struct dsm_probe_event *event)
 {
-	struct probe_batch *probe_batch = &task->room->probe_batch;
+	struct probe_batch *probe_batch = &task->buffer->probe_batch;
 	struct fault fault = { 0 };
-	const int action = dsm_probe_handle(&task->room->probe, event, &fault);
+	const int action = dsm_probe_handle(&task->buffer->probe, event, &fault);
 
 	if (action == DSM_PROBE_SEND) {
 		request_command(task);
@@ -119,7 +119,7 @@ static bool step(struct task *task, const struct dsm_probe_event *event)
 	}
 	if (action == DSM_PROBE_SLEEP) {
 		probe_batch->count = probe_batch->next;
-		if (task_sleep_until(task, task->room->probe.series.wake_ms))
+		if (task_sleep_until(task, task->buffer->probe.series.wake_ms))
 			return true;
 		fault_set(&fault, -ENOMEM, "cannot create a timer: out of memory");
 	}
@@ -131,7 +131,7 @@ static bool step(struct task *task, const struct dsm_probe_event *event)
 
 static void process_results(struct task *task)
 {
-	struct probe_batch *probe_batch = &task->room->probe_batch;
+	struct probe_batch *probe_batch = &task->buffer->probe_batch;
 
 	while (probe_batch->next < probe_batch->count &&
 	       probe_batch->batch_entries[probe_batch->next].done) {
@@ -148,7 +148,7 @@ static void process_results(struct task *task)
 		if (!step(task, &event))
 			return;
 	}
-	if (probe_batch->wanted && probe_batch->out == 0)
+	if (probe_batch->wanted && probe_batch->outstanding == 0)
 		send_batch(task);
 }
 
@@ -156,12 +156,12 @@ static void on_batch_command_done(struct plane_command *command, const struct pl
 {
 	struct batch_entry *batch_entry = container_of(command, struct batch_entry, command);
 	struct task *task = command->owner;
-	struct probe_batch *probe_batch = &task->room->probe_batch;
+	struct probe_batch *probe_batch = &task->buffer->probe_batch;
 
 	task_read_outcome(result, &batch_entry->outcome);
 	batch_entry->transferred = result->transferred;
 	batch_entry->done = true;
-	task->busy = --probe_batch->out > 0;
+	task->busy = --probe_batch->outstanding > 0;
 	if (!task->orphan)
 		process_results(task);
 	else if (!task->busy)
@@ -191,8 +191,8 @@ void task_probe(struct path *path)
 		task_orphan(take(path->probe));
 		nexus->probes_running--;
 	}
-	list_remove(&path->in_line);
-	list_append(&nexus->waiting, &path->in_line);
+	list_remove(&path->in_probe_queue);
+	list_append(&nexus->waiting, &path->in_probe_queue);
 	if (nexus->number == 0)
 		return;
 	if (nexus->probes_running >= PROBES_PER_NEXUS) {
@@ -202,14 +202,14 @@ void task_probe(struct path *path)
 	task = task_new(nexus, &probe_ops);
 	if (!task)
 		return;
-	list_remove(&path->in_line);
+	list_remove(&path->in_probe_queue);
 	path->probe = task;
 	task->path = path;
 	nexus->probes_running++;
 	config.register_first = nexus->manager->setup.config->reservation.use;
 	config.management_luns = nexus->manager->setup.config->claim.management_luns;
 	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;
-	dsm_probe_init(&task->room->probe, &config);
+	dsm_probe_init(&task->buffer->probe, &config);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step(task, &event);
 }

@@ -43,8 +43,8 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	if (!task)
 		return NULL;
 	if (ops->data_bytes > 0) {
-		task->room = task_buffer_new(ops->data_bytes);
-		if (!task->room) {
+		task->buffer = task_buffer_new(ops->data_bytes);
+		if (!task->buffer) {
 			free(task);
 			return NULL;
 		}
@@ -54,11 +54,11 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	task->nexus = nexus;
 	task->number = nexus->number;
 	task->revalidation_seq = nexus->revalidation_seq;
-	task->inquiries = nexus->manager->inquiries;
+	task->wwid_check_seq = nexus->manager->wwid_check_seq;
 	task->command.session_id = nexus->id;
 	task->command.done = on_done;
 	task->command.owner = task;
-	list_init(&task->in_line);
+	list_init(&task->in_check_queue);
 	list_append(&nexus->manager->tasks, &task->node);
 	return task;
 }
@@ -68,10 +68,10 @@ void task_free(struct task *task)
 	assert(!task->busy);
 	sd_event_source_disable_unref(task->timer);
 	list_remove(&task->node);
-	list_remove(&task->in_line);
+	list_remove(&task->in_check_queue);
 	free(task->luns);
-	free(task->room);
-	free(task->questions);
+	free(task->buffer);
+	free(task->check_commands);
 	free(task);
 }
 
@@ -106,7 +106,7 @@ void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t c
 	memset(command->cdb, 0, sizeof(command->cdb));
 	memcpy(command->cdb, cdb, cdb_length);
 	command->cdb_length = cdb_length;
-	command->data = data_length > 0 ? task->room->data : NULL;
+	command->data = data_length > 0 ? task->buffer->data : NULL;
 	command->data_length = data_length;
 	command->timeout_ms = timeout_ms;
 	task_execute_command(task);
@@ -158,9 +158,9 @@ bool task_sleep_until(struct task *task, uint64_t at_ms)
 /* Returns whether the LUN list was truncated. If so, enlarges the buffer for the next scan. */
 static bool grow_lun_list(struct nexus *nexus, const struct dsm_scan *scan)
 {
-	const uint32_t wanted = MAX_OF(scan->total, 2U * scan->room);
+	const uint32_t wanted = MAX_OF(scan->total, 2U * scan->capacity);
 
-	if (scan->total <= scan->room || scan->room == DSM_SCAN_LUNS_MAX)
+	if (scan->total <= scan->capacity || scan->capacity == DSM_SCAN_LUNS_MAX)
 		return false;
 	nexus->lun_list_capacity = (uint16_t)MIN_OF(wanted, (uint32_t)DSM_SCAN_LUNS_MAX);
 	return true;
@@ -168,7 +168,7 @@ static bool grow_lun_list(struct nexus *nexus, const struct dsm_scan *scan)
 
 static void finish_scan(struct task *task, const struct fault *fault)
 {
-	const struct dsm_scan *scan = &task->room->scan;
+	const struct dsm_scan *scan = &task->buffer->scan;
 	struct nexus *nexus = task->nexus;
 	const bool grows = !fault && grow_lun_list(nexus, scan);
 	const bool again = nexus->scan_again || grows;
@@ -183,7 +183,7 @@ static void finish_scan(struct task *task, const struct fault *fault)
 		nexus_scan_later(nexus, SCAN_RETRY_MS);
 		nexus->scanned = true;
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */
-		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->room) - scan->room,
+		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->capacity) - scan->capacity,
 					scan->unknown);
 		path_on_scan(nexus, scan->luns, scan->count);
 		nexus_schedule_periodic_scan(nexus);
@@ -196,9 +196,9 @@ static void finish_scan(struct task *task, const struct fault *fault)
 
 static void step_scan(struct task *task, const struct dsm_probe_event *event)
 {
-	const struct dsm_probe_command *command = &task->room->scan.command;
+	const struct dsm_probe_command *command = &task->buffer->scan.command;
 	struct fault fault = { 0 };
-	const int action = dsm_scan_handle(&task->room->scan, event, &fault);
+	const int action = dsm_scan_handle(&task->buffer->scan, event, &fault);
 
 	if (action == DSM_PROBE_SEND)
 		task_execute(task, 0, command->cdb, command->cdb_length, command->data_in_length,
@@ -208,7 +208,7 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 	else if (action == DSM_PROBE_DONE)
 		finish_scan(task, NULL);
 	else if (action == DSM_PROBE_SLEEP &&
-		 !task_sleep_until(task, task->room->scan.series.wake_ms))
+		 !task_sleep_until(task, task->buffer->scan.series.wake_ms))
 		finish_scan(task,
 			    &(struct fault){ .code = -ENOMEM,
 					     .text = "cannot create a timer: out of memory" });
@@ -219,7 +219,7 @@ static void on_scan_command(struct task *task, const struct plane_result *result
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = manager_now_ms(task->manager),
-		.data = task->room->data,
+		.data = task->buffer->data,
 		.data_length = result->transferred,
 	};
 
@@ -265,17 +265,17 @@ void task_scan(struct nexus *nexus)
 	task = task_new(nexus, &scan_ops);
 	if (!task)
 		return;
-	task->room = task_buffer_new(DSM_SCAN_BYTES((size_t)nexus->lun_list_capacity));
+	task->buffer = task_buffer_new(DSM_SCAN_BYTES((size_t)nexus->lun_list_capacity));
 	task->luns = calloc(nexus->lun_list_capacity, sizeof(*task->luns));
-	if (!task->room || !task->luns) {
+	if (!task->buffer || !task->luns) {
 		task_free(task);
 		return;
 	}
-	task->command.bring_up = !nexus->scanned;
+	task->command.is_probe = !nexus->scanned;
 	if (nexus->state == MANAGER_SESSION_UP && !nexus->needs_revalidation)
 		lun_revalidate_poll(nexus);
 	nexus->scan = task;
-	dsm_scan_init(&task->room->scan, NULL, task->luns, nexus->lun_list_capacity);
+	dsm_scan_init(&task->buffer->scan, NULL, task->luns, nexus->lun_list_capacity);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step_scan(task, &event);
 }
@@ -323,8 +323,8 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 		return;
 	}
 	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
-		count = scsi_rtpg_decode(task->room->data, result->transferred, groups, GROUPS_MAX,
-					 &transition_ms);
+		count = scsi_rtpg_decode(task->buffer->data, result->transferred, groups,
+					 GROUPS_MAX, &transition_ms);
 	again = map->port_groups_again;
 	map->port_groups = NULL;
 	map->port_groups_again = false;

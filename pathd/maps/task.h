@@ -16,7 +16,7 @@ struct task;
 
 /** The callbacks of one kind of task. */
 struct task_ops {
-	size_t data_bytes; /* size of ->room->data; 0: none, or the task allocates it itself */
+	size_t data_bytes; /* size of ->buffer->data; 0: none, or the task allocates it itself */
 	/**
 	 * Called when the command of task_execute() completes. NULL if the task has its own
 	 * callbacks.
@@ -34,9 +34,9 @@ struct task_ops {
  */
 struct probe_batch {
 	size_t count;
-	size_t next; /* the first command whose result has not been consumed */
-	size_t out;  /* outstanding commands, including those that are no longer needed */
-	bool wanted; /* send another batch when no command is outstanding */
+	size_t next;        /* the first command whose result has not been consumed */
+	size_t outstanding; /* outstanding commands, including those that are no longer needed */
+	bool wanted;        /* send another batch when no command is outstanding */
 	struct batch_entry {
 		struct plane_command command;
 		struct dsm_outcome outcome; /* valid when done */
@@ -69,14 +69,14 @@ struct task {
 	void *owner;         /* for all other tasks: the object that uses the result */
 	uint32_t number;     /* nexus->number when the task was created */
 	uint64_t revalidation_seq; /* for a probe or a check: nexus->revalidation_seq before the WWID was read */
-	uint64_t inquiries;     /* likewise, manager->inquiries */
-	sd_event_source *timer; /* created on first use */
+	uint64_t wwid_check_seq; /* likewise, manager->wwid_check_seq */
+	sd_event_source *timer;  /* created on first use */
 	struct dsm_attempts attempts;
-	unsigned int rounds;         /* for a check: repetitions due to further LUN changes */
-	struct questions *questions; /* for a check: its commands */
-	struct list in_line;         /* for a check: in a check_line of its nexus, or unlinked */
+	unsigned int rounds; /* for a check: repetitions due to further LUN changes */
+	struct check_commands *check_commands; /* for a check: its commands */
+	struct list in_check_queue; /* for a check: in a check_line of its nexus, or unlinked */
 	struct plane_command command;
-	struct task_buffer *room;
+	struct task_buffer *buffer;
 	uint64_t *luns; /* for a scan: the LUNs that it finds */
 };
 

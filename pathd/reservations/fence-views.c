@@ -121,8 +121,8 @@ static void add_fence(void *owner, const char *map, const struct store_fence *fe
 	put_number(out, "ordered_us", fence->requested_us);
 	if (fence->ended_us != 0)
 		put_number(out, "ended_us", fence->ended_us);
-	put_text(out, "abort_method", abort_method_name(fence->ending));
-	put_text(out, "ending", abort_method_name(fence->ending)); /* name in 0.1.0 */
+	put_text(out, "abort_method", abort_method_name(fence->abort_method));
+	put_text(out, "ending", abort_method_name(fence->abort_method)); /* name in 0.1.0 */
 	put_text(out, "result", fence->result);
 	put(out, "before", describe_keys(&fence->before, listing->own));
 	put(out, "after", describe_keys(&fence->after, listing->own));

@@ -7,9 +7,9 @@
 #include "pathd/cause.h"
 #include "reservation.h"
 
-bool reservation_is_fence(const struct dsm_reservation_request *order)
+bool reservation_is_fence(const struct dsm_reservation_request *request)
 {
-	return order->verb == DSM_RESERVATION_FENCE || order->verb == DSM_RESERVATION_PREEMPT;
+	return request->op == DSM_RESERVATION_FENCE || request->op == DSM_RESERVATION_PREEMPT;
 }
 
 bool reservation_is_arbiter(const struct map *map)
@@ -30,7 +30,7 @@ bool reservation_has_key(const struct reservation *reservation, uint64_t key)
 }
 
 bool reservation_is_exempt(const struct reservation *reservation,
-			   const struct dsm_reservation_request *order)
+			   const struct dsm_reservation_request *request)
 {
 	enum dsm_reservation_intent intent;
 	struct dsm_reservation_view view;
@@ -41,12 +41,12 @@ bool reservation_is_exempt(const struct reservation *reservation,
 	 * A forced join replaces a host on all its LUNs. reservation_must_be_named() protects
 	 * foreign LUNs.
 	 */
-	if (intent == DSM_RESERVATION_DUPLICATE_ID && order->verb == DSM_RESERVATION_JOIN &&
-	    order->force)
+	if (intent == DSM_RESERVATION_DUPLICATE_ID && request->op == DSM_RESERVATION_JOIN &&
+	    request->force)
 		return false;
 	if (intent == DSM_RESERVATION_FOREIGN || intent == DSM_RESERVATION_DUPLICATE_ID)
-		return order->verb != DSM_RESERVATION_VERIFY;
-	if (!reservation_is_fence(order))
+		return request->op != DSM_RESERVATION_VERIFY;
+	if (!reservation_is_fence(request))
 		return false;
 	switch (view.state) {
 	case DSM_RESERVATION_STATE_FOREIGN:
@@ -56,11 +56,11 @@ bool reservation_is_exempt(const struct reservation *reservation,
 		if (intent != DSM_RESERVATION_FENCED)
 			return true;
 		/* This node did not leave voluntarily: it was fenced, and has rebooted since. */
-		return !reservation_has_key(reservation, order->key);
+		return !reservation_has_key(reservation, request->key);
 	case DSM_RESERVATION_STATE_LOST: /* all keys were lost; the node to fence may be back */
-		return !reservation_has_key(reservation, order->key);
+		return !reservation_has_key(reservation, request->key);
 	case DSM_RESERVATION_STATE_UNKNOWN:
-		return intent == DSM_RESERVATION_OUT;
+		return intent == DSM_RESERVATION_UNREGISTERED;
 	case DSM_RESERVATION_STATE_JOINING:
 	case DSM_RESERVATION_STATE_JOINED:
 	case DSM_RESERVATION_STATE_LEAVING:
@@ -74,13 +74,13 @@ bool reservation_is_exempt(const struct reservation *reservation,
 }
 
 bool reservation_must_be_named(const struct reservation *reservation,
-			       const struct dsm_reservation_request *order)
+			       const struct dsm_reservation_request *request)
 {
 	const uint64_t own = reservation->config.key;
 	struct dsm_reservation_view view;
 
-	if (!order->force || reservation_is_fence(order) || order->verb == DSM_RESERVATION_REKEY ||
-	    order->verb == DSM_RESERVATION_LEAVE)
+	if (!request->force || reservation_is_fence(request) ||
+	    request->op == DSM_RESERVATION_REKEY || request->op == DSM_RESERVATION_LEAVE)
 		return false;
 	dsm_reservation_view(reservation->pr, &view);
 	for (size_t i = 0; i < reservation->key_count; i++)
@@ -98,29 +98,29 @@ static int compare_fence_order(const void *a, const void *b)
 {
 	const struct map *const *first = a;
 	const struct map *const *second = b;
-	const int order = reservation_is_arbiter(*second) - reservation_is_arbiter(*first);
+	const int request = reservation_is_arbiter(*second) - reservation_is_arbiter(*first);
 
-	return order != 0 ? order : map_compare_luns(*first, *second);
+	return request != 0 ? request : map_compare_luns(*first, *second);
 }
 
 /* A reservation that is no longer configured accepts only LEAVE. */
-static bool accepts_request(const struct map *map, const struct dsm_reservation_request *order)
+static bool accepts_request(const struct map *map, const struct dsm_reservation_request *request)
 {
 	return map->reservation &&
-	       (!map->reservation->ends || order->verb == DSM_RESERVATION_LEAVE);
+	       (!map->reservation->leaving || request->op == DSM_RESERVATION_LEAVE);
 }
 
-static int choose_one(struct manager *manager, const struct manager_reservation_request *order,
+static int choose_one(struct manager *manager, const struct manager_reservation_request *request,
 		      struct map **out, struct fault *fault)
 {
-	struct map *map = map_find(manager, order->map);
+	struct map *map = map_find(manager, request->map);
 	const char *missing;
 
 	if (!map)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
-				       order->map);
+				       request->map);
 	missing = reservation_why_unavailable(map);
-	if (!accepts_request(map, &order->order))
+	if (!accepts_request(map, &request->request))
 		return fault_set_cause(fault, CAUSE_RESERVATIONS_UNAVAILABLE, -EOPNOTSUPP,
 				       "the map does not use persistent reservations%s%s",
 				       missing ? ": " : "", missing ? missing : "");
@@ -128,20 +128,20 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 	return reservation_may_begin(map->reservation, fault);
 }
 
-static size_t choose_all(struct manager *manager, const struct manager_reservation_request *order,
+static size_t choose_all(struct manager *manager, const struct manager_reservation_request *request,
 			 struct map **out)
 {
 	struct map *map;
 	size_t count = 0;
 
 	list_for_each(map, &manager->maps, node)
-		if (accepts_request(map, &order->order))
+		if (accepts_request(map, &request->request))
 			out[count++] = map;
 	qsort(out, count, sizeof(struct map *), compare_fence_order);
 	return count;
 }
 
-int reservation_choose(struct manager *manager, const struct manager_reservation_request *order,
+int reservation_choose(struct manager *manager, const struct manager_reservation_request *request,
 		       struct map ***out, size_t *count, struct fault *fault)
 {
 	struct map *map;
@@ -153,9 +153,9 @@ int reservation_choose(struct manager *manager, const struct manager_reservation
 	if (!*out)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	*count = 1;
-	if (order->map)
-		return choose_one(manager, order, *out, fault);
-	*count = choose_all(manager, order, *out);
+	if (request->map)
+		return choose_one(manager, request, *out, fault);
+	*count = choose_all(manager, request, *out);
 	if (*count == 0)
 		return fault_set(fault,
 				 manager->setup.config->reservation.use ? -ENOENT : -EOPNOTSUPP,

@@ -28,8 +28,8 @@ void task_fill_reservation(struct task *task, uint64_t lun,
 	memcpy(command->cdb, from->cdb, sizeof(from->cdb));
 	command->data_out = from->data_out_length > 0;
 	command->data_length = command->data_out ? from->data_out_length : from->data_in_length;
-	command->data = command->data_length > 0 ? task->room->data : NULL;
-	memcpy(task->room->data, from->data_out, from->data_out_length);
+	command->data = command->data_length > 0 ? task->buffer->data : NULL;
+	memcpy(task->buffer->data, from->data_out, from->data_out_length);
 	command->timeout_ms = from->timeout_ms;
 }
 
@@ -38,7 +38,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 	struct reservation *reservation = task->owner;
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_RESPONSE,
-		.data = task->room->data,
+		.data = task->buffer->data,
 		.data_length = task->command.data_out ? 0 : result->transferred,
 	};
 

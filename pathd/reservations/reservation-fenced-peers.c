@@ -14,8 +14,8 @@
 /* Returns whether this is a reachable LUN that no fence may skip. */
 static bool is_required_lun(const struct map *map)
 {
-	return map->reservation && !map->reservation->ends && map->in_service > 0 &&
-	       !map->reservation->may_be_missing;
+	return map->reservation && !map->reservation->leaving && map->in_service > 0 &&
+	       !map->reservation->is_optional;
 }
 
 /*
@@ -42,7 +42,7 @@ static bool is_fenced_elsewhere(const struct reservation *reservation, uint64_t 
 	list_for_each(map, &reservation->map->manager->maps, node) {
 		if (!shows_fence_state(map))
 			continue;
-		if (map->reservation->keys_ms >= reservation->back_ms &&
+		if (map->reservation->keys_ms >= reservation->reappeared_ms &&
 		    reservation_has_key(map->reservation, key))
 			return false;
 		fenced_peer = true;
@@ -56,7 +56,7 @@ uint64_t reservation_find_fenced_peer(const struct reservation *reservation)
 	struct dsm_reservation_view view;
 
 	dsm_reservation_view(reservation->pr, &view);
-	for (size_t i = 0; reservation->returns && i < reservation->key_count; i++) {
+	for (size_t i = 0; reservation->unused_since_missing && i < reservation->key_count; i++) {
 		const uint64_t key = reservation->keys[i].key;
 
 		if (reservation_key_owner(key, own) > RESERVATION_KEY_PEER ||
@@ -77,7 +77,7 @@ static bool is_expected_soon(const struct manager *manager, const struct map_rec
 {
 	const enum dsm_reservation_intent intent = record->reservation.intent;
 
-	if (intent != DSM_RESERVATION_IN && intent != DSM_RESERVATION_FENCED)
+	if (intent != DSM_RESERVATION_REGISTERED && intent != DSM_RESERVATION_FENCED)
 		return false;
 	return record->map ? is_required_lun(record->map)
 			   : !map_record_is_optional(manager, record) &&
@@ -90,8 +90,8 @@ bool reservation_awaits_required(const struct reservation *reservation)
 	const struct map_record *record;
 	bool expected = false;
 
-	if (!reservation->returns ||
-	    manager_now_ms(manager) >= reservation->back_ms + REQUIRED_LUN_WAIT_MS)
+	if (!reservation->unused_since_missing ||
+	    manager_now_ms(manager) >= reservation->reappeared_ms + REQUIRED_LUN_WAIT_MS)
 		return false;
 	list_for_each(record, &manager->map_records, node) {
 		if (record->map && shows_fence_state(record->map))
@@ -116,12 +116,12 @@ void reservation_track_missing(struct reservation *reservation)
 {
 	const struct map *map = reservation->map;
 
-	reservation->may_be_missing = map_record_is_optional(map->manager, map->record);
-	if (reservation->may_be_missing && map->in_service == 0) {
-		reservation->returns = true;
-		reservation->back_ms = 0;
-	} else if (reservation->returns && reservation->back_ms == 0) {
-		reservation->back_ms = manager_now_ms(reservation->map->manager);
+	reservation->is_optional = map_record_is_optional(map->manager, map->record);
+	if (reservation->is_optional && map->in_service == 0) {
+		reservation->unused_since_missing = true;
+		reservation->reappeared_ms = 0;
+	} else if (reservation->unused_since_missing && reservation->reappeared_ms == 0) {
+		reservation->reappeared_ms = manager_now_ms(reservation->map->manager);
 		reread_required_luns(reservation);
 		reservation_update_paths(reservation);
 	}
@@ -132,9 +132,10 @@ static bool all_were_read(const struct reservation *reservation)
 	const struct map *map;
 
 	list_for_each(map, &reservation->map->manager->maps, node)
-		if (shows_fence_state(map) && map->reservation->keys_ms < reservation->back_ms)
+		if (shows_fence_state(map) &&
+		    map->reservation->keys_ms < reservation->reappeared_ms)
 			return false;
-	return reservation->back_ms != 0;
+	return reservation->reappeared_ms != 0;
 }
 
 static void log_fenced_peer(struct reservation *reservation)
@@ -164,7 +165,8 @@ void reservation_recheck_returned(const struct reservation *read)
 	if (!shows_fence_state(read->map))
 		return; /* skip the loop: at startup, each of many LUNs is read several times */
 	list_for_each(map, &read->map->manager->maps, node) {
-		if (!map->reservation || !map->reservation->returns || map->reservation == read)
+		if (!map->reservation || !map->reservation->unused_since_missing ||
+		    map->reservation == read)
 			continue;
 		reservation_update_paths(map->reservation);
 		log_fenced_peer(map->reservation);

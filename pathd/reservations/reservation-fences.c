@@ -137,7 +137,7 @@ static void cancel_obsolete_fences(const struct reservation *reservation)
 		const struct manager_reservation_key *key = &reservation->keys[i];
 		const struct store_fence *last = find(reservation->map->record, key->key);
 
-		if (key->registrations > 1 && last && last->met &&
+		if (key->registrations > 1 && last && last->victim_registered &&
 		    (last->state == STORE_FENCE_DONE || last->state == STORE_FENCE_LIFTED))
 			cancel_pending_fences_of(reservation->map->manager, last);
 	}
@@ -167,10 +167,10 @@ void reservation_note_keys(struct reservation *reservation)
 {
 	cancel_obsolete_fences(reservation);
 	lift_fences(reservation);
-	if (reservation->noted)
+	if (reservation->keys_before_valid)
 		return;
-	reservation->noted = true;
-	copy_keys(reservation, &reservation->before);
+	reservation->keys_before_valid = true;
+	copy_keys(reservation, &reservation->keys_before);
 }
 
 void reservation_store_fence(struct reservation *reservation, const struct reservation_fence *done,
@@ -180,14 +180,15 @@ void reservation_store_fence(struct reservation *reservation, const struct reser
 	struct store_fence fence = {
 		.victim = done->victim,
 		.state = STORE_FENCE_DONE,
-		.met = dsm_reservation_won(reservation->pr),
+		.victim_registered = dsm_reservation_won(reservation->pr),
 		.requested_us = done->requested_us,
 		.ended_us = wall_clock_us(),
-		.ending = dsm_reservation_abort_method(reservation->pr),
-		.before = reservation->before,
+		.abort_method = dsm_reservation_abort_method(reservation->pr),
+		.before = reservation->keys_before,
 	};
 
-	if (!fence.met && last && last->state == STORE_FENCE_DONE && last->met)
+	if (!fence.victim_registered && last && last->state == STORE_FENCE_DONE &&
+	    last->victim_registered)
 		return; /* keep the record of the fence that actually preempted the key */
 	copy_keys(reservation, &fence.after);
 	snprintf(fence.requester, sizeof(fence.requester), "%s", done->requester);
@@ -199,7 +200,7 @@ bool reservation_has_fenced(const struct map_record *record, uint64_t victim)
 {
 	const struct store_fence *fence = find(record, victim);
 
-	return fence && fence->state == STORE_FENCE_DONE && fence->met;
+	return fence && fence->state == STORE_FENCE_DONE && fence->victim_registered;
 }
 
 /* ---- pending fences ---- */
@@ -224,14 +225,14 @@ bool reservation_is_missing(const struct map *map)
 }
 
 int reservation_defer_fence(struct manager *manager, struct map_record *record,
-			    const struct reservation_fence *order, store_done_fn done, void *owner,
-			    struct fault *fault)
+			    const struct reservation_fence *request, store_done_fn done,
+			    void *owner, struct fault *fault)
 {
-	const struct store_fence *last = find(record, order->victim);
+	const struct store_fence *last = find(record, request->victim);
 	struct store_fence fence = {
-		.victim = order->victim,
+		.victim = request->victim,
 		.state = STORE_FENCE_PENDING,
-		.requested_us = order->requested_us,
+		.requested_us = request->requested_us,
 	};
 	int code;
 
@@ -240,7 +241,7 @@ int reservation_defer_fence(struct manager *manager, struct map_record *record,
 		fence = *last;
 		return save_fence(manager, record, &fence, done, owner, fault);
 	}
-	snprintf(fence.requester, sizeof(fence.requester), "%s", order->requester);
+	snprintf(fence.requester, sizeof(fence.requester), "%s", request->requester);
 	code = save_fence(manager, record, &fence, done, owner, fault);
 	if (record->map && record->map->reservation)
 		reservation_update_paths(record->map->reservation);
@@ -273,33 +274,33 @@ void reservation_retry_fence(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
 	const struct store_fence *pending = reservation_pending_fence(map->manager, map->record);
-	struct manager_reservation_request order = {
+	struct manager_reservation_request request = {
 		.map = map->record->stored.wwid,
-		.order.verb = DSM_RESERVATION_FENCE,
+		.request.op = DSM_RESERVATION_FENCE,
 	};
 	const uint64_t now_ms = manager_now_ms(map->manager);
 
-	if (!pending || reservation->ends || reservation->run ||
+	if (!pending || reservation->leaving || reservation->run ||
 	    now_ms < reservation->fence_retry_ms || dsm_reservation_has_request(reservation->pr) ||
 	    !has_key_now(reservation))
 		return;
 	reservation->fence_retry_ms =
 		now_ms + RETRY_INTERVALS * (uint64_t)reservation->config.check_interval_ms;
-	order.order.key = pending->victim;
-	order.requester = pending->requester;
-	order.requested_us = pending->requested_us;
-	manager_reservation_change(map->manager, &order, NULL, NULL);
+	request.request.key = pending->victim;
+	request.requester = pending->requester;
+	request.requested_us = pending->requested_us;
+	manager_reservation_change(map->manager, &request, NULL, NULL);
 }
 
-void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *order)
+void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *request)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
-		const struct store_fence *pending = find(record, order->victim);
+		const struct store_fence *pending = find(record, request->victim);
 
 		if (pending && pending->state == STORE_FENCE_PENDING &&
-		    pending->requested_us == order->requested_us)
+		    pending->requested_us == request->requested_us)
 			cancel_fence(manager, record, pending,
 				     "cancelled because the fence request as a whole failed");
 	}
@@ -312,7 +313,7 @@ void reservation_cancel_fences(struct reservation *reservation, const char *requ
 	const struct store_fence *pending;
 	char why[100];
 
-	reservation->returns = false;
+	reservation->unused_since_missing = false;
 	snprintf(why, sizeof(why), "cancelled by %s", requester);
 	while ((pending = reservation_pending_fence(manager, record))) {
 		const uint64_t victim = pending->victim;

@@ -20,10 +20,10 @@
 struct reservation_run {
 	struct manager *manager;
 	struct command *command;
-	struct dsm_reservation_request order;
+	struct dsm_reservation_request request;
 	bool all;                /* for all maps with reservations, not for one named map */
 	bool busy;               /* reentrancy guard: advance() is deferred while this is set */
-	bool counted;            /* it has finished on at least one map that it applies to */
+	bool any_finished;       /* it has finished on at least one map that it applies to */
 	bool won;                /* the key was preempted on the arbiter */
 	bool failed;             /* on at least one map */
 	bool deferred_fence;     /* the fence was stored as pending on a missing optional LUN */
@@ -53,42 +53,42 @@ static void format_request(const struct reservation_run *run, char text[64])
 		[DSM_RESERVATION_FENCE] = "fence",     [DSM_RESERVATION_CLEAR] = "clear",
 		[DSM_RESERVATION_REKEY] = "rekey",     [DSM_RESERVATION_VERIFY] = "verify",
 	};
-	const struct dsm_reservation_request *order = &run->order;
+	const struct dsm_reservation_request *request = &run->request;
 	char owner_text[32];
 
-	if (reservation_is_fence(order)) {
-		reservation_key_describe(order->key, run->manager->node.key, owner_text,
+	if (reservation_is_fence(request)) {
+		reservation_key_describe(request->key, run->manager->node.key, owner_text,
 					 sizeof(owner_text));
-		snprintf(text, 64, "%s of %s", names[order->verb], owner_text);
+		snprintf(text, 64, "%s of %s", names[request->op], owner_text);
 	} else {
-		snprintf(text, 64, "%s%s", order->force ? "forced " : "", names[order->verb]);
+		snprintf(text, 64, "%s%s", request->force ? "forced " : "", names[request->op]);
 	}
 }
 
 /* Returns whether to log the request and its requester for auditing. */
-static bool needs_audit_event(const struct dsm_reservation_request *order)
+static bool needs_audit_event(const struct dsm_reservation_request *request)
 {
-	return reservation_is_fence(order) || order->force ||
-	       order->verb == DSM_RESERVATION_UNFENCE;
+	return reservation_is_fence(request) || request->force ||
+	       request->op == DSM_RESERVATION_UNFENCE;
 }
 
 /* Reports the result for one map or target. */
 static void report_result(struct reservation_run *run, enum event event, const char *object,
 			  const char *text, const struct fault *fault)
 {
-	char order[64];
+	char request[64];
 
 	run->failed |= fault != NULL;
 	command_part(run->command, object, text, fault);
-	format_request(run, order);
-	if (needs_audit_event(&run->order) && !run->repeated_error)
+	format_request(run, request);
+	if (needs_audit_event(&run->request) && !run->repeated_error)
 		events_report(run->manager->events, event,
 			      &(struct event_subject){
 				      .level = fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_NOTICE,
 				      .noun = "reservation",
 				      .object = object,
 			      },
-			      "%s by %s: %s%s", order, run->requester, fault ? "failed: " : "",
+			      "%s by %s: %s%s", request, run->requester, fault ? "failed: " : "",
 			      fault ? fault->text : text);
 }
 
@@ -107,7 +107,7 @@ static void free_run(struct reservation_run *run)
 
 static struct reservation_fence fence_of(const struct reservation_run *run)
 {
-	return (struct reservation_fence){ run->order.key, run->requester, run->requested_us };
+	return (struct reservation_fence){ run->request.key, run->requester, run->requested_us };
 }
 
 static void complete_run(struct reservation_run *run)
@@ -128,10 +128,10 @@ static void complete_run(struct reservation_run *run)
 			  "%zu LUNs are missing and only %zu were fenced: the other node "
 			  "could continue on the missing LUNs",
 			  run->result.missing, run->result.fenced);
-	else if (run->all && !run->counted && reservation_is_fence(&run->order))
+	else if (run->all && !run->any_finished && reservation_is_fence(&run->request))
 		fault_set(&fault, -ENOKEY,
 			  "nothing was fenced: this node is not registered on any LUN");
-	else if (run->all && !run->counted)
+	else if (run->all && !run->any_finished)
 		fault_set(&fault, -EKEYREJECTED,
 			  "nothing was changed: all LUNs belong to other clusters or hosts");
 	if (run->deferred_fence && (run->failed || fault.code < 0))
@@ -151,12 +151,12 @@ static bool skip_exempt(struct reservation_run *run, const struct reservation *r
 	char text[256];
 
 	dsm_reservation_view(reservation->pr, &view);
-	if (!run->all || !reservation_is_exempt(reservation, &run->order))
+	if (!run->all || !reservation_is_exempt(reservation, &run->request))
 		return false;
 	snprintf(text, sizeof(text), "skipped because this node is not registered: %s%s%s%s",
 		 state_display_name(dsm_reservation_state_name(view.state)),
 		 *view.reason ? ", " : "", view.reason,
-		 reservation_has_key(reservation, run->order.key)
+		 reservation_has_key(reservation, run->request.key)
 			 ? "; the key to fence is still registered"
 			 : "");
 	report(run, reservation->map->record->stored.name, text, NULL);
@@ -222,7 +222,7 @@ static void defer_fence(struct reservation_run *run, struct map_record *record)
 /* Only for requests on all maps: a node that returns must not have to wait for a failed array. */
 static bool may_skip_missing(const struct reservation_run *run)
 {
-	switch (run->order.verb) {
+	switch (run->request.op) {
 	case DSM_RESERVATION_FENCE:
 	case DSM_RESERVATION_JOIN:
 	case DSM_RESERVATION_UNFENCE:
@@ -242,8 +242,8 @@ static bool may_skip_missing(const struct reservation_run *run)
 /* Right after it starts, a node may have no path yet. It must still try to join. */
 static bool is_join(const struct reservation_run *run)
 {
-	return run->order.verb == DSM_RESERVATION_JOIN ||
-	       run->order.verb == DSM_RESERVATION_UNFENCE;
+	return run->request.op == DSM_RESERVATION_JOIN ||
+	       run->request.op == DSM_RESERVATION_UNFENCE;
 }
 
 /*
@@ -253,11 +253,11 @@ static bool skip_missing(struct reservation_run *run, const struct map *map)
 {
 	if (!may_skip_missing(run) || !reservation_is_missing(map))
 		return false;
-	if (run->order.verb == DSM_RESERVATION_FENCE) {
+	if (run->request.op == DSM_RESERVATION_FENCE) {
 		defer_fence(run, map->record);
 		return true;
 	}
-	run->counted = true;
+	run->any_finished = true;
 	report_result(run, EVENT_MISSING_LUN_SKIPPED, map->record->stored.name,
 		      "optional LUN is missing: skipped", NULL);
 	return true;
@@ -268,7 +268,7 @@ static bool skip_missing(struct reservation_run *run, const struct map *map)
 int reservation_may_begin(const struct reservation *reservation, struct fault *fault)
 {
 	const struct reservation_run *run = reservation->run;
-	char order[64] = "a SCSI-2 reservation";
+	char request[64] = "a SCSI-2 reservation";
 
 	/*
 	 * Queue behind an automatic retry of a fence, because the requester cannot know when those
@@ -278,9 +278,9 @@ int reservation_may_begin(const struct reservation *reservation, struct fault *f
 	    (run && run->is_retry && !reservation->next_run))
 		return 0;
 	if (run)
-		format_request(run, order);
+		format_request(run, request);
 	return fault_set(fault, -EALREADY, "another reservation request is in progress: %s%s%s",
-			 order, run ? " by " : "", run ? run->requester : "");
+			 request, run ? " by " : "", run ? run->requester : "");
 }
 
 /* ---- running on each map ---- */
@@ -289,20 +289,20 @@ static void begin_map(struct reservation_run *run, struct map *map)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_REQUEST,
-		.order = &run->order,
+		.request = &run->request,
 	};
 	struct fault fault = { 0 };
 
 	if (skip_exempt(run, map->reservation) || (!is_join(run) && skip_missing(run, map)))
 		return;
-	if (run->all && reservation_must_be_named(map->reservation, &run->order))
+	if (run->all && reservation_must_be_named(map->reservation, &run->request))
 		fault_set_cause(&fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				"the LUN has or may have foreign keys; to force the "
 				"request, specify this map by name");
 	else
 		reservation_may_begin(map->reservation, &fault);
 	if (fault.code < 0) {
-		run->counted = true;
+		run->any_finished = true;
 		report(run, map->record->stored.name, NULL, &fault);
 		return;
 	}
@@ -311,10 +311,10 @@ static void begin_map(struct reservation_run *run, struct map *map)
 		map->reservation->next_run = run;
 		return;
 	}
-	if (run->order.force && is_join(run))
+	if (run->request.force && is_join(run))
 		reservation_cancel_fences(map->reservation, run->requester);
 	map->reservation->run = run;
-	map->reservation->noted = false;
+	map->reservation->keys_before_valid = false;
 	reservation_feed(map->reservation, &event);
 }
 
@@ -353,21 +353,21 @@ static struct reservation *choose_next(const struct reservation_run *run)
 	const uint64_t waited_ms = manager_now_ms(run->manager) - run->begun_ms;
 	size_t next;
 
-	if (!run->order.await_proceed || (run->delay_preempt && waited_ms < DSM_FENCE_NO_PATH_MS))
+	if (!run->request.await_proceed || (run->delay_preempt && waited_ms < DSM_FENCE_NO_PATH_MS))
 		return NULL;
 	for (size_t i = 0; i < run->count; i++) {
 		const struct reservation *reservation = find_running(run, i);
 
-		run->luns[i].turn = reservation       ? dsm_reservation_fence_phase(reservation->pr)
-				    : is_next(run, i) ? DSM_FENCE_PHASE_READING
-						      : DSM_FENCE_PHASE_DONE;
-		run->luns[i].reached = is_next(run, i) ||
-				       (reservation && reservation->map->in_service > 0);
+		run->luns[i].phase = reservation ? dsm_reservation_fence_phase(reservation->pr)
+				     : is_next(run, i) ? DSM_FENCE_PHASE_READING
+						       : DSM_FENCE_PHASE_DONE;
+		run->luns[i].has_path = is_next(run, i) ||
+					(reservation && reservation->map->in_service > 0);
 	}
 	next = dsm_fence_order_next(run->luns, run->count, waited_ms, run->won);
 	if (next == run->count)
 		return NULL;
-	run->luns[next].gone_ms = waited_ms;
+	run->luns[next].proceed_ms = waited_ms;
 	return find_running(run, next);
 }
 
@@ -380,7 +380,7 @@ static void abandon_missing_luns(struct reservation_run *run)
 	struct dsm_reservation_event end = { .kind = DSM_RESERVATION_PROCEED, .error = -ENODATA };
 	struct dsm_reservation_view view;
 
-	for (size_t i = 0; i < run->count && run->order.verb == DSM_RESERVATION_FENCE; i++) {
+	for (size_t i = 0; i < run->count && run->request.op == DSM_RESERVATION_FENCE; i++) {
 		struct reservation *reservation = find_running(run, i);
 		uint64_t at_ms;
 
@@ -439,7 +439,7 @@ static void begin(struct reservation_run *run)
 
 void reservation_advance_fence(struct reservation *reservation)
 {
-	if (reservation->run && reservation->run->order.await_proceed)
+	if (reservation->run && reservation->run->request.await_proceed)
 		advance(reservation->run);
 }
 
@@ -485,7 +485,7 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 	const bool untouched = fault && fault->code == -ECANCELED;
 	const struct reservation_fence fence = fence_of(run);
 
-	if (!fault && run->order.verb == DSM_RESERVATION_FENCE) {
+	if (!fault && run->request.op == DSM_RESERVATION_FENCE) {
 		reservation_store_fence(reservation, &fence, text);
 		if (reservation_has_fenced(reservation->map->record, fence.victim))
 			note_fenced(run, reservation->map->record);
@@ -497,14 +497,14 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 	    (!fault || !(skip_exempt(run, reservation) ||
 			 (fault->code == -ENODATA && skip_missing(run, reservation->map))))) {
 		report(run, reservation->map->record->stored.name, text, fault);
-		run->counted = true;
+		run->any_finished = true;
 	}
 	run->won |= dsm_reservation_won(reservation->pr) &&
 		    reservation_is_arbiter(reservation->map);
-	if (reservation->ends)
+	if (reservation->leaving)
 		map_touch(reservation->map);
 	run->running--;
-	if (reservation_is_fence(&run->order) && fault && !untouched &&
+	if (reservation_is_fence(&run->request) && fault && !untouched &&
 	    reservation_is_fenced(reservation))
 		cancel_remaining(run);
 	advance(run);
@@ -514,7 +514,7 @@ static enum cause cause_of(int result)
 {
 	return result == -EBUSY        ? CAUSE_NEEDS_FORCE
 	       : result == -EOPNOTSUPP ? CAUSE_RESERVATIONS_UNAVAILABLE
-				       : CAUSE_OF_CODE;
+				       : CAUSE_FROM_ERRNO;
 }
 
 void reservation_on_done(struct reservation *reservation)
@@ -567,7 +567,7 @@ static bool is_unreached(const struct manager *manager, const char *target)
 	list_for_each(nexus, &manager->nexuses, node) {
 		if (strcmp(nexus->target, target) != 0)
 			continue;
-		if (nexus->reached)
+		if (nexus->ever_connected)
 			return false;
 		wanted = true;
 	}
@@ -591,7 +591,7 @@ static void defer_fence_on_records(struct reservation_run *run)
 	struct map_record *record;
 
 	list_for_each(record, &run->manager->map_records, node)
-		if (!record->map && record->reservation.intent == DSM_RESERVATION_IN &&
+		if (!record->map && record->reservation.intent == DSM_RESERVATION_REGISTERED &&
 		    map_record_is_optional(run->manager, record) &&
 		    is_awaited(run->manager, record))
 			defer_fence(run, record);
@@ -620,7 +620,7 @@ static void report_unreached(struct reservation_run *run)
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &run->manager->nexuses, node)
-		if (!nexus->reached && is_first_of_target(nexus) &&
+		if (!nexus->ever_connected && is_first_of_target(nexus) &&
 		    is_unreached(run->manager, nexus->target) &&
 		    !config_optional_for_fence(run->manager->setup.config, nexus->target))
 			report(run, nexus->target, NULL, &fault);
@@ -647,9 +647,9 @@ static void prepare_ordered_fence(struct reservation_run *run)
 	const struct map *first = map_by_id(run->manager, run->map_ids[0]);
 
 	report_unreached(run);
-	if (run->order.verb == DSM_RESERVATION_FENCE)
+	if (run->request.op == DSM_RESERVATION_FENCE)
 		defer_fence_on_records(run);
-	run->order.await_proceed = true;
+	run->request.await_proceed = true;
 	if (*arbiter && !reservation_is_arbiter(first)) {
 		run->delay_preempt = true;
 		report(run, arbiter,
@@ -685,7 +685,7 @@ static int new_run(struct manager *manager, size_t count, const struct manager_r
 }
 
 int manager_reservation_change(struct manager *manager,
-			       const struct manager_reservation_request *order,
+			       const struct manager_reservation_request *request,
 			       const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(freep) struct map **maps = NULL;
@@ -693,24 +693,24 @@ int manager_reservation_change(struct manager *manager,
 	size_t count = 0;
 	int code;
 
-	if (reservation_is_fence(&order->order) && order->order.key == manager->node.key)
+	if (reservation_is_fence(&request->request) && request->request.key == manager->node.key)
 		return fault_set(fault, -EINVAL, "cannot fence or preempt this node's own key");
-	if (order->order.verb == DSM_RESERVATION_LEAVE)
-		prepare_leave(manager, order->map);
-	code = reservation_choose(manager, order, &maps, &count, fault);
+	if (request->request.op == DSM_RESERVATION_LEAVE)
+		prepare_leave(manager, request->map);
+	code = reservation_choose(manager, request, &maps, &count, fault);
 	if (code == 0)
 		code = new_run(manager, count, reply, &run, fault);
 	if (code < 0)
 		return code;
-	run->order = order->order;
-	run->all = !order->map;
-	run->is_retry = order->requested_us != 0;
-	run->requested_us = order->requested_us ? order->requested_us : wall_clock_us();
+	run->request = request->request;
+	run->all = !request->map;
+	run->is_retry = request->requested_us != 0;
+	run->requested_us = request->requested_us ? request->requested_us : wall_clock_us();
 	snprintf(run->requester, sizeof(run->requester), "%s",
-		 order->requester ? order->requester : "somebody");
+		 request->requester ? request->requester : "somebody");
 	for (size_t i = 0; i < count; i++)
 		run->map_ids[i] = maps[i]->id;
-	if (reservation_is_fence(&order->order) && run->all)
+	if (reservation_is_fence(&request->request) && run->all)
 		prepare_ordered_fence(run);
 	begin(run);
 	return 0;

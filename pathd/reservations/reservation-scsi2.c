@@ -12,8 +12,8 @@
 
 bool reservation_is_scsi2(const struct reservation *reservation)
 {
-	return !reservation->ends &&
-	       reservation->map->config->reservation == CONFIG_PROTECTION_SCSI2;
+	return !reservation->leaving &&
+	       reservation->map->config->reservation == CONFIG_RESERVATION_SCSI2;
 }
 
 /*
@@ -26,7 +26,7 @@ bool reservation_allows_writes(const struct reservation *reservation)
 	struct dsm_reservation_view view;
 
 	dsm_reservation_view(reservation->pr, &view);
-	if (view.record->intent != DSM_RESERVATION_IN)
+	if (view.record->intent != DSM_RESERVATION_REGISTERED)
 		return true;
 	return !reservation_pending_fence(map->manager, map->record) &&
 	       reservation_find_fenced_peer(reservation) == 0 &&
@@ -45,18 +45,18 @@ static void execute_action(struct reservation *reservation, enum dsm_scsi2_actio
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_REQUEST,
-		.order = &reservation->above.scsi2.order,
+		.request = &reservation->translation.scsi2.request,
 	};
 	struct dsm_reservation_view view;
 
 	if (action == DSM_SCSI2_REQUEST && dsm_reservation_has_request(reservation->pr)) {
 		dsm_reservation_view(reservation->pr, &view);
-		action = dsm_scsi2_request_done(&reservation->above.scsi2, -EALREADY, &view);
+		action = dsm_scsi2_request_done(&reservation->translation.scsi2, -EALREADY, &view);
 	}
 	if (action == DSM_SCSI2_REQUEST)
 		reservation_feed(reservation, &event);
 	else
-		send_response(&reservation->above);
+		send_response(&reservation->translation);
 }
 
 void reservation_on_translated(struct reservation *reservation)
@@ -65,18 +65,18 @@ void reservation_on_translated(struct reservation *reservation)
 	const char *text;
 	const int result = dsm_reservation_result(reservation->pr, &text);
 
-	if (!reservation->above.done)
+	if (!reservation->translation.done)
 		return;
 	dsm_reservation_view(reservation->pr, &view);
 	execute_action(reservation,
-		       dsm_scsi2_request_done(&reservation->above.scsi2, result, &view));
+		       dsm_scsi2_request_done(&reservation->translation.scsi2, result, &view));
 }
 
 bool reservation_translate(struct reservation *reservation,
 			   const struct manager_scsi_command *command, manager_scsi_fn done,
 			   void *owner)
 {
-	struct reservation_scsi2_state *above = &reservation->above;
+	struct reservation_scsi2_state *above = &reservation->translation;
 	struct dsm_reservation_view view;
 	enum dsm_scsi2_action action;
 
@@ -100,8 +100,8 @@ bool reservation_translate(struct reservation *reservation,
 void reservation_abort_scsi2(struct reservation *reservation)
 {
 	const struct fault fault = { .code = -ENOENT, .text = "the map was removed" };
-	const manager_scsi_fn done = take(reservation->above.done);
+	const manager_scsi_fn done = take(reservation->translation.done);
 
 	if (done && !reservation->map->manager->closing)
-		done(reservation->above.owner, NULL, &fault);
+		done(reservation->translation.owner, NULL, &fault);
 }

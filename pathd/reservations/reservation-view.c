@@ -58,7 +58,7 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 {
 	struct dsm_reservation_view view;
 
-	if (!map->reservation || map->reservation->ends)
+	if (!map->reservation || map->reservation->leaving)
 		return NULL;
 	dsm_reservation_view(map->reservation->pr, &view);
 	*state = view.state;
@@ -68,7 +68,7 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 		 * With scsi2 this state is normal: the key is registered when a client reserves the
 		 * LUN.
 		 */
-		return map->config->reservation == CONFIG_PROTECTION_SCSI2 ||
+		return map->config->reservation == CONFIG_RESERVATION_SCSI2 ||
 				       map->state == MANAGER_MAP_OK
 			       ? NULL
 			       : view.reason;
@@ -93,7 +93,7 @@ void reservation_fill_table(const struct map *map, struct map_table *table)
 {
 	struct dsm_reservation_view view;
 
-	if (!map->reservation || map->reservation->ends)
+	if (!map->reservation || map->reservation->leaving)
 		return;
 	dsm_reservation_view(map->reservation->pr, &view);
 	table->protected = true;
@@ -194,7 +194,7 @@ static const char *why_not_protected(const struct map *map)
 		       "`pathctl pr leave`";
 	if (!map->manager->setup.config->reservation.use)
 		return "use = no in [reservation]";
-	if (map->config->reservation == CONFIG_PROTECTION_NO)
+	if (map->config->reservation == CONFIG_RESERVATION_NO)
 		return "reservation = no in [map]";
 	if (map_record_is_system(map->manager, map->record))
 		return "the map holds the operating system";
@@ -208,7 +208,7 @@ static void describe_pending_fence(const struct map *map, char text[160])
 	char owner_text[32];
 
 	text[0] = '\0';
-	if ((!pending && fenced_peer == 0) || map->reservation->ends)
+	if ((!pending && fenced_peer == 0) || map->reservation->leaving)
 		return;
 	reservation_key_describe(pending ? pending->victim : fenced_peer, map->manager->node.key,
 				 owner_text, sizeof(owner_text));

@@ -98,16 +98,16 @@ static void log_state(struct reservation *reservation)
 			    .level = level_of(view.state),
 			    .noun = "reservation",
 			    .object = map->record->stored.name,
-			    .from = dsm_reservation_state_name(reservation->logged),
+			    .from = dsm_reservation_state_name(reservation->logged_state),
 			    .to = dsm_reservation_state_name(view.state),
 		    },
 		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers,
 		    hint_for(map, view.state));
-	reservation->logged = view.state;
+	reservation->logged_state = view.state;
 	if (view.state != DSM_RESERVATION_STATE_LOST)
-		reservation->lost_ms = 0;
-	else if (reservation->lost_ms == 0)
-		reservation->lost_ms = manager_now_ms(map->manager);
+		reservation->keys_lost_ms = 0;
+	else if (reservation->keys_lost_ms == 0)
+		reservation->keys_lost_ms = manager_now_ms(map->manager);
 	reservation_recheck_returned(reservation);
 	map_touch(map); /* a new map may have been waiting for the join */
 	if (view.state != DSM_RESERVATION_STATE_UNKNOWN && !reservation->settled) {
@@ -117,7 +117,7 @@ static void log_state(struct reservation *reservation)
 }
 
 /*
- * Enables or disables each path. Incrementing ->admission makes the data plane clear earlier
+ * Enables or disables each path. Incrementing ->enable_seq makes the data plane clear earlier
  * failures.
  */
 static void update_path_access(struct reservation *reservation)
@@ -125,22 +125,22 @@ static void update_path_access(struct reservation *reservation)
 	struct path *path;
 	bool size_unknown = false, used = false;
 
-	reservation->lets_write = reservation_allows_writes(reservation);
+	reservation->writes_allowed = reservation_allows_writes(reservation);
 	list_for_each(path, &reservation->map->paths, in_map) {
 		const bool allowed =
-			reservation->ends ||
-			(reservation->lets_write &&
+			reservation->leaving ||
+			(reservation->writes_allowed &&
 			 dsm_reservation_allows_io(reservation->pr, path->id, path->nexus->number));
 
 		if (allowed && !path->registered) {
-			path->admission++;
-			path->nexus->manager->placed++;
+			path->enable_seq++;
+			path->nexus->manager->paths_placed++;
 			size_unknown |= !path_knows_size(path);
 		}
 		path->registered = allowed;
 		used |= allowed;
 	}
-	reservation->returns &= !used || reservation->back_ms == 0;
+	reservation->unused_since_missing &= !used || reservation->reappeared_ms == 0;
 	map_touch(reservation->map);
 	if (size_unknown)
 		map_reprobe_paths(reservation->map);
@@ -148,7 +148,7 @@ static void update_path_access(struct reservation *reservation)
 
 void reservation_update_paths(struct reservation *reservation)
 {
-	if (reservation->lets_write != reservation_allows_writes(reservation))
+	if (reservation->writes_allowed != reservation_allows_writes(reservation))
 		update_path_access(reservation);
 }
 
@@ -178,7 +178,7 @@ static void store_record(struct reservation *reservation)
 
 	dsm_reservation_view(reservation->pr, &view);
 	map->record->reservation = *view.record;
-	if (reservation->ends)
+	if (reservation->leaving)
 		map_touch(map);
 	put.reservation.record = *view.record;
 	memcpy(put.reservation.wwid, map->record->stored.wwid, sizeof(put.reservation.wwid));
@@ -233,26 +233,26 @@ static void cache_keys(struct reservation *reservation, const uint8_t *data, siz
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event)
 {
 	uint64_t wake_ms;
-	uint32_t todo;
+	uint32_t actions;
 
 	event->now_ms = manager_now_ms(reservation->map->manager);
-	todo = dsm_reservation_handle(reservation->pr, event);
-	if (todo & DSM_RESERVATION_DO_SHOW)
+	actions = dsm_reservation_handle(reservation->pr, event);
+	if (actions & DSM_RESERVATION_DO_SAVE_KEYS)
 		cache_keys(reservation, event->data, event->data_length);
-	if (todo & DSM_RESERVATION_DO_LOG)
+	if (actions & DSM_RESERVATION_DO_LOG)
 		log_state(reservation);
-	if (todo & DSM_RESERVATION_DO_GATE)
+	if (actions & DSM_RESERVATION_DO_UPDATE_IO)
 		update_path_access(reservation);
 	reservation_update_paths(reservation);
 	if (dsm_reservation_wake(reservation->pr, &wake_ms))
 		timer_set(reservation->timer, wake_ms);
 	else
 		timer_stop(reservation->timer);
-	if (todo & DSM_RESERVATION_DO_SEND)
+	if (actions & DSM_RESERVATION_DO_SEND)
 		reservation_execute(reservation);
-	if (todo & DSM_RESERVATION_DO_STORE)
+	if (actions & DSM_RESERVATION_DO_STORE)
 		store_record(reservation);
-	if (todo & DSM_RESERVATION_DO_DONE)
+	if (actions & DSM_RESERVATION_DO_DONE)
 		reservation_on_done(reservation);
 	else
 		reservation_advance_fence(reservation);
@@ -270,7 +270,7 @@ bool reservation_wanted(const struct manager *manager, const struct config_map *
 			const struct map_record *record)
 {
 	return manager->setup.config->reservation.use &&
-	       config->reservation != CONFIG_PROTECTION_NO &&
+	       config->reservation != CONFIG_RESERVATION_NO &&
 	       !map_record_is_system(manager, record);
 }
 
@@ -289,8 +289,8 @@ static bool may_rejoin(const struct map *map)
 	const struct reservation *reservation = map->reservation;
 	const struct map_record *record;
 
-	if (!config->rejoin || !reservation || reservation->lost_ms == 0 ||
-	    manager_now_ms(map->manager) < reservation->lost_ms + config->check_interval_ms)
+	if (!config->rejoin || !reservation || reservation->keys_lost_ms == 0 ||
+	    manager_now_ms(map->manager) < reservation->keys_lost_ms + config->check_interval_ms)
 		return false;
 	list_for_each(record, &map->manager->map_records, node)
 		if (record->reservation.intent == DSM_RESERVATION_FENCED)
@@ -317,12 +317,12 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 	out->check_interval_ms = config->check_interval_ms;
 	out->checks_at_execution = quirks->checks_at_execution;
 	out->hides_aptpl_keys = quirks->hides_aptpl_keys;
-	out->keeps_sender = quirks->keeps_sender;
+	out->preempt_keeps_sender = quirks->preempt_keeps_sender;
 	out->command_timeout_ms = config->command_timeout_ms;
-	out->boot = map->manager->node.boot;
+	out->boot_id = map->manager->node.boot_id;
 	if (out->type == SCSI_PR_TYPE_NONE)
 		out->type = quirks->type;
-	if (map->config->reservation != CONFIG_PROTECTION_SCSI2)
+	if (map->config->reservation != CONFIG_RESERVATION_SCSI2)
 		return;
 	/* Keys are registered only while a client holds the SCSI-2 reservation. */
 	out->type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
@@ -347,7 +347,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct reservation *reservation = owner;
 
-	if (!reservation->ends)
+	if (!reservation->leaving)
 		update_config(reservation);
 	reservation_feed(reservation,
 			 &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_TICK });
@@ -387,10 +387,11 @@ static struct reservation *reservation_new(struct map *map)
 	 * A LUN that the previous daemon was using in this boot has not been missing, but is being
 	 * adopted.
 	 */
-	reservation->may_be_missing = map_record_is_optional(map->manager, map->record);
-	reservation->returns = reservation->may_be_missing &&
-			       (!map->manager->adoption.running ||
-				strcmp(record->boot, map->manager->node.boot) != 0);
+	reservation->is_optional = map_record_is_optional(map->manager, map->record);
+	reservation->unused_since_missing = reservation->is_optional &&
+					    (!map->manager->adoption.running ||
+					     strcmp(record->boot_id, map->manager->node.boot_id) !=
+						     0);
 	dsm_reservation_init(reservation->pr, &reservation->config,
 			     record->intent == DSM_RESERVATION_NEW ? NULL : record,
 			     manager_now_ms(map->manager));
@@ -432,7 +433,8 @@ static void sync_path(struct reservation *reservation, struct path *path)
 	if (nexus == path->reserved_nexus)
 		return;
 	path->reserved_nexus = nexus;
-	path->registered = reservation->ends; /* otherwise update_path_access() enables it again */
+	path->registered =
+		reservation->leaving; /* otherwise update_path_access() enables it again */
 	if (up)
 		fill_path(path, &event.path);
 	reservation_feed(reservation, &event);
@@ -480,7 +482,8 @@ bool reservation_is_left_over(const struct map *map)
 	const struct dsm_reservation_record *record = &map->record->reservation;
 
 	return !map->reservation && !is_to_be_protected(map) && record->key != 0 &&
-	       (record->intent == DSM_RESERVATION_IN || record->intent == DSM_RESERVATION_OUT);
+	       (record->intent == DSM_RESERVATION_REGISTERED ||
+		record->intent == DSM_RESERVATION_UNREGISTERED);
 }
 
 void reservation_create_for_leave(struct map *map)
@@ -490,7 +493,7 @@ void reservation_create_for_leave(struct map *map)
 	map->reservation = reservation_new(map);
 	if (!map->reservation)
 		return;
-	map->reservation->ends = true;
+	map->reservation->leaving = true;
 	map->reservation->settled = true;
 	list_for_each(path, &map->paths, in_map)
 		path->registered = true;
@@ -505,12 +508,12 @@ static bool is_still_leaving(const struct map *map)
 
 	return !is_to_be_protected(map) &&
 	       (map->reservation->run ||
-		(record->intent == DSM_RESERVATION_OUT && record->key != 0));
+		(record->intent == DSM_RESERVATION_UNREGISTERED && record->key != 0));
 }
 
 void reservation_reconcile(struct map *map)
 {
-	if (map->reservation && map->reservation->ends) {
+	if (map->reservation && map->reservation->leaving) {
 		if (is_still_leaving(map)) {
 			sync_paths(map->reservation);
 			return;

@@ -44,20 +44,20 @@ struct reservation {
 	struct manager_reservation_key *keys; /* as last read; owned */
 	size_t key_count;
 	uint64_t keys_ms;                       /* when ->keys was read */
-	struct store_keys before;               /* the keys when the last request began */
-	bool noted;                             /* ->before is valid for that request */
+	struct store_keys keys_before;          /* the keys when the last request began */
+	bool keys_before_valid;                 /* ->keys_before is valid for that request */
 	uint64_t fence_retry_ms;                /* earliest time to retry a pending fence */
 	char fence_retry_error[FAULT_TEXT_MAX]; /* error of the last retry, or "" */
-	bool may_be_missing;                    /* cached result of map_record_is_optional() */
-	bool returns;         /* the LUN is optional, and has not been used since it was missing */
-	uint64_t back_ms;     /* when the missing LUN reappeared; 0: it is still missing */
-	uint64_t fenced_peer; /* last logged result of reservation_find_fenced_peer() */
-	enum dsm_reservation_state logged;
-	uint64_t lost_ms; /* when the LUN was found to have lost all keys; 0: it has not */
-	struct reservation_scsi2_state above;
-	bool lets_write; /* reservation_allows_writes(), as last applied to the paths */
-	bool settled;    /* it is known whether the paths may be used */
-	bool ends;       /* no longer configured: it only unregisters keys, and blocks no I/O */
+	bool is_optional;                       /* cached result of map_record_is_optional() */
+	bool unused_since_missing; /* the LUN is optional, and has not been used since it was missing */
+	uint64_t reappeared_ms; /* when the missing LUN reappeared; 0: it is still missing */
+	uint64_t fenced_peer;   /* last logged result of reservation_find_fenced_peer() */
+	enum dsm_reservation_state logged_state;
+	uint64_t keys_lost_ms; /* when the LUN was found to have lost all keys; 0: it has not */
+	struct reservation_scsi2_state translation;
+	bool writes_allowed; /* reservation_allows_writes(), as last applied to the paths */
+	bool settled;        /* it is known whether the paths may be used */
+	bool leaving;        /* no longer configured: it only unregisters keys, and blocks no I/O */
 };
 
 /* reservation.c */
@@ -120,13 +120,13 @@ bool reservation_is_missing(const struct map *map);
  * Stores a fence as pending. The LUN is not used until it completes. @done: as for manager_store()
  */
 int reservation_defer_fence(struct manager *manager, struct map_record *record,
-			    const struct reservation_fence *order, store_done_fn done, void *owner,
-			    struct fault *fault);
+			    const struct reservation_fence *request, store_done_fn done,
+			    void *owner, struct fault *fault);
 /**
  * Cancels the pending fences of a request that failed as a whole, and so was not reported as
  * complete.
  */
-void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *order);
+void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *request);
 /** Returns a pending fence, or NULL. The pointer is valid until a fence is added to @record. */
 const struct store_fence *reservation_pending_fence(const struct manager *manager,
 						    const struct map_record *record);
@@ -184,7 +184,7 @@ void scsi_reply(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, 
 
 /* reservation-choose.c */
 /** Returns whether the request preempts another node's key. */
-bool reservation_is_fence(const struct dsm_reservation_request *order);
+bool reservation_is_fence(const struct dsm_reservation_request *request);
 bool reservation_is_arbiter(const struct map *map);
 /** Returns whether @key was registered when the keys were last read. */
 bool reservation_has_key(const struct reservation *reservation, uint64_t key);
@@ -193,15 +193,15 @@ bool reservation_has_key(const struct reservation *reservation, uint64_t key);
  * and a fence also skips LUNs on which this node is not registered.
  */
 bool reservation_is_exempt(const struct reservation *reservation,
-			   const struct dsm_reservation_request *order);
+			   const struct dsm_reservation_request *request);
 /**
  * Returns whether a forced request must name this map explicitly, because hosts outside the cluster
  * use the LUN or may use it.
  */
 bool reservation_must_be_named(const struct reservation *reservation,
-			       const struct dsm_reservation_request *order);
+			       const struct dsm_reservation_request *request);
 /** Selects the maps of a request, sorted identically on all nodes. Free *@out, even on failure. */
-int reservation_choose(struct manager *manager, const struct manager_reservation_request *order,
+int reservation_choose(struct manager *manager, const struct manager_reservation_request *request,
 		       struct map ***out, size_t *count, struct fault *fault);
 
 /* reservation-run.c */

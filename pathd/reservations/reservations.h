@@ -45,7 +45,7 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 
 struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
-	struct dsm_reservation_request order;
+	struct dsm_reservation_request request;
 	const char *requester; /* the requester, for the log; NULL: unknown */
 	/*
 	 * resumes the pending fence that was requested at this time (since 1970); 0: a new request
@@ -54,7 +54,7 @@ struct manager_reservation_request {
 };
 
 /**
- * manager_reservation_change - execute @order on one map, or on all protected maps in sequence.
+ * manager_reservation_change - execute @request on one map, or on all protected maps in sequence.
  *
  * If this node loses a fence race on one map (-ENOKEY, -EKEYREVOKED), the remaining maps are not
  * tried. A request for all maps skips those with foreign keys, and a fence also skips those on
@@ -68,7 +68,7 @@ struct manager_reservation_request {
  * - -EALREADY: a request is already running on the map
  */
 int manager_reservation_change(struct manager *manager,
-			       const struct manager_reservation_request *order,
+			       const struct manager_reservation_request *request,
 			       const struct manager_reply *reply, struct fault *fault);
 
 struct store_fence;

@@ -16,7 +16,7 @@
 #define TIMEOUT_MS 30000
 
 /** An outstanding pass-through command. */
-struct scsi_pass {
+struct scsi_passthrough {
 	struct list node; /* in manager->scsi_passthroughs */
 	struct plane_command command;
 	struct manager *manager;
@@ -30,7 +30,7 @@ struct scsi_pass {
 
 bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun)
 {
-	const struct scsi_pass *pass;
+	const struct scsi_passthrough *pass;
 
 	list_for_each(pass, &nexus->manager->scsi_passthroughs, node)
 		if (pass->is_query && pass->command.session_id == nexus->id &&
@@ -39,7 +39,7 @@ bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun)
 	return false;
 }
 
-static void finish_query(const struct scsi_pass *pass, const struct plane_result *result)
+static void finish_query(const struct scsi_passthrough *pass, const struct plane_result *result)
 {
 	struct nexus *nexus = nexus_by_id(pass->manager, pass->command.session_id);
 
@@ -52,7 +52,8 @@ static void finish_query(const struct scsi_pass *pass, const struct plane_result
 }
 
 /* A LUN reports a unit attention only once, to any command, so the path must process this one. */
-static void forward_unit_attention(const struct scsi_pass *pass, const struct plane_result *result)
+static void forward_unit_attention(const struct scsi_passthrough *pass,
+				   const struct plane_result *result)
 {
 	struct nexus *nexus = nexus_by_id(pass->manager, pass->command.session_id);
 	struct path *path = nexus ? path_at(nexus, pass->command.lun) : NULL;
@@ -66,7 +67,7 @@ static void forward_unit_attention(const struct scsi_pass *pass, const struct pl
 
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
-	cleanup(freep) struct scsi_pass *pass = command->owner;
+	cleanup(freep) struct scsi_passthrough *pass = command->owner;
 	const struct manager_scsi_response response = {
 		.status = result->status,
 		.sense = result->sense,
@@ -93,11 +94,11 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 	pass->done(pass->owner, fault.code < 0 ? NULL : &response, fault.code < 0 ? &fault : NULL);
 }
 
-void scsi_passes_free(struct manager *manager)
+void scsi_passthroughs_free(struct manager *manager)
 {
 	while (!list_empty(&manager->scsi_passthroughs)) {
-		struct scsi_pass *pass = list_first(&manager->scsi_passthroughs, struct scsi_pass,
-						    node);
+		struct scsi_passthrough *pass = list_first(&manager->scsi_passthroughs,
+							   struct scsi_passthrough, node);
 
 		list_remove(&pass->node);
 		free(pass);
@@ -129,7 +130,7 @@ static int send_command(const struct nexus *nexus, uint64_t lun,
 {
 	const size_t length = from->data_out_length ? from->data_out_length : from->data_in_length;
 	struct manager *manager = nexus->manager;
-	struct scsi_pass *pass = calloc(1, sizeof(*pass) + length);
+	struct scsi_passthrough *pass = calloc(1, sizeof(*pass) + length);
 
 	if (!pass)
 		return fault_set(fault, -ENOMEM, "out of memory");

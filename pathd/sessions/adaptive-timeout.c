@@ -17,7 +17,7 @@ static void update_session_timeout(struct session *session)
 {
 	if (session->nexus.number != 0 &&
 	    session_timers(session).path_timeout_ms != session->path_timeout_ms)
-		session_retime(session);
+		session_apply_timers(session);
 }
 
 static void warn_timeout_extended(struct map *map, uint32_t timeout_ms)
@@ -55,8 +55,8 @@ static int on_decay_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct map *map;
 
 	list_for_each(map, &manager->maps, node) {
-		shorter |= map_timeout_decay(&map->silence, now_ms);
-		again |= map->silence.doublings > 0;
+		shorter |= map_timeout_decay(&map->adaptive_timeout, now_ms);
+		again |= map->adaptive_timeout.doublings > 0;
 	}
 	if (shorter)
 		update_all_timeouts(manager);
@@ -86,13 +86,13 @@ void adaptive_timeout_on_expiry(struct session *session)
 			session->drain ? write_drain_find_lun(session->drain, path->lun) : NULL;
 		struct map *map = path->map;
 
-		if (!map ||
-		    !map_timeout_on_loss(&map->silence, session->nexus.id, map->in_service == 0,
-					 timeout_ms, manager_now_ms(map->manager)))
+		if (!map || !map_timeout_on_loss(&map->adaptive_timeout, session->nexus.id,
+						 map->in_service == 0, timeout_ms,
+						 manager_now_ms(map->manager)))
 			continue;
 		if (!first)
 			first = map;
-		if (entry && !entry->over) {
+		if (entry && !entry->finished) {
 			warn_timeout_extended(map, timeout_ms);
 			reported = true;
 		}
@@ -112,8 +112,9 @@ void adaptive_timeout_on_expiry(struct session *session)
 
 void adaptive_timeout_on_drained(const struct session *session, struct map *map)
 {
-	if (map && map->silence.session_id == session->nexus.id && map->silence.again_ms == 0)
-		map->silence.again_ms = manager_now_ms(map->manager);
+	if (map && map->adaptive_timeout.session_id == session->nexus.id &&
+	    map->adaptive_timeout.writes_resent_ms == 0)
+		map->adaptive_timeout.writes_resent_ms = manager_now_ms(map->manager);
 }
 
 uint32_t adaptive_timeout_ms(const struct session *session,
@@ -126,7 +127,7 @@ uint32_t adaptive_timeout_ms(const struct session *session,
 	list_for_each(path, &session->nexus.paths, node)
 		if (path->map)
 			most_ms = MAX_OF(most_ms,
-					 map_timeout_current_ms(&path->map->silence,
+					 map_timeout_current_ms(&path->map->adaptive_timeout,
 								timers->path_timeout_ms,
 								timers->command_timeout_ms));
 	return most_ms;

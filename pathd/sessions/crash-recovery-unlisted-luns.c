@@ -24,12 +24,13 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 	manager->unlisted_luns_timer = sd_event_source_disable_unref(source);
 	list_for_each(record, &manager->map_records, node) {
-		if (record->recall != MAP_RECOVERY_UNLISTED)
+		if (record->crash_recovery != MAP_RECOVERY_UNLISTED)
 			continue;
 		if (record->map)
 			map_touch(record->map);
 		else
-			record->recall = MAP_RECOVERY_NONE; /* its LUN may be gone permanently */
+			record->crash_recovery =
+				MAP_RECOVERY_NONE; /* its LUN may be gone permanently */
 	}
 	list_for_each(session, &manager->sessions, node)
 		session_update_nexus_record(session);
@@ -52,7 +53,7 @@ void unlisted_luns_init(struct manager *manager)
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
-		record->recall = MAP_RECOVERY_DUE;
+		record->crash_recovery = MAP_RECOVERY_PENDING;
 }
 
 void unlisted_luns_free(struct manager *manager)
@@ -71,7 +72,7 @@ const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drai
 {
 	const struct path *own = drain->session ? path_at(&drain->session->nexus, path->lun) : NULL;
 
-	if (strcmp(path->nexus->target, drain->row.target_name) != 0 ||
+	if (strcmp(path->nexus->target, drain->nexus_key.target_name) != 0 ||
 	    (own && own->map && own->map != path->map))
 		return NULL;
 	return write_drain_find_lun(drain, path->lun);
@@ -89,12 +90,12 @@ static bool drain_covers_map(const struct write_drain *drain, const struct map *
 
 void unlisted_luns_check_map(const struct write_drain *drain, struct map_record *record)
 {
-	if (record->recall != MAP_RECOVERY_DUE || drain->lun_list_timed_out ||
-	    !map_record_has_target(record, drain->row.target_name))
+	if (record->crash_recovery != MAP_RECOVERY_PENDING || drain->lun_list_timed_out ||
+	    !map_record_has_target(record, drain->nexus_key.target_name))
 		return;
 	if (record->map && drain_covers_map(drain, record->map))
 		return;
-	record->recall = MAP_RECOVERY_UNLISTED;
+	record->crash_recovery = MAP_RECOVERY_UNLISTED;
 	restart_timer(drain->manager);
 }
 
@@ -102,7 +103,7 @@ void unlisted_luns_check_map(const struct write_drain *drain, struct map_record 
 
 bool unlisted_luns_block_map(const struct manager *manager, const struct map_record *record)
 {
-	return manager->unlisted_luns_timer && record->recall == MAP_RECOVERY_UNLISTED;
+	return manager->unlisted_luns_timer && record->crash_recovery == MAP_RECOVERY_UNLISTED;
 }
 
 bool unlisted_luns_block_target(const struct manager *manager, const char *target_name)
@@ -119,12 +120,12 @@ bool unlisted_luns_block_target(const struct manager *manager, const char *targe
 
 void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record)
 {
-	if (record->recall == MAP_RECOVERY_UNLISTED)
+	if (record->crash_recovery == MAP_RECOVERY_UNLISTED)
 		events_report(
 			manager->events, EVENT_WRITE_DRAIN_TIMEOUT,
 			&(struct event_subject){ MANAGER_EVENT_WARNING, "map", record->stored.name,
 						 NULL, NULL },
 			"opening the map although writes of the previous daemon may not have finished: "
 			"a session to its target did not list the LUN (reinstate-timeout)");
-	record->recall = MAP_RECOVERY_NONE;
+	record->crash_recovery = MAP_RECOVERY_NONE;
 }

@@ -58,7 +58,7 @@ static bool same_nexus(const struct store_isid *row, const char *initiator_name,
 /* Returns true if the drain has no session and holds the open-nexus record of @session's nexus. */
 static bool holds_record_of(const struct write_drain *drain, const struct session *session)
 {
-	return !drain->session && same_nexus(&drain->row, session->identity.initiator_name,
+	return !drain->session && same_nexus(&drain->nexus_key, session->identity.initiator_name,
 					     session->target->name, session->identity.slot);
 }
 
@@ -114,7 +114,7 @@ static struct session *session_for_record(const struct write_drain *drain)
 
 void write_drain_release_record(const struct write_drain *drain)
 {
-	const struct store_isid *row = &drain->row;
+	const struct store_isid *row = &drain->nexus_key;
 	const struct manager *manager = drain->manager;
 	struct session *owner;
 	const struct write_drain *other;
@@ -127,14 +127,15 @@ void write_drain_release_record(const struct write_drain *drain)
 		return;
 	}
 	list_for_each(other, &manager->write_drains, node)
-		if (!other->session && same_nexus(row, other->row.initiator_name,
-						  other->row.target_name, other->row.slot))
+		if (!other->session &&
+		    same_nexus(row, other->nexus_key.initiator_name, other->nexus_key.target_name,
+			       other->nexus_key.slot))
 			return;
 	/*
 	 * No session or drain is left to delete the record, and every daemon start would wait for
 	 * it.
 	 */
-	delete_nexus_record(drain->manager, &drain->row);
+	delete_nexus_record(drain->manager, &drain->nexus_key);
 }
 
 void session_close_nexus(struct session *session)
@@ -198,7 +199,7 @@ void crash_recovery_attach_session(struct session *session)
 	struct write_drain *drain;
 
 	list_for_each(drain, &session->nexus.manager->write_drains, node) {
-		if (!drain->recalled || !holds_record_of(drain, session))
+		if (!drain->crash_recovery || !holds_record_of(drain, session))
 			continue;
 		drain->session = session;
 		drain->session_id = session->nexus.id;
@@ -214,7 +215,7 @@ static int add_unprobed_paths(struct write_drain *drain)
 {
 	const struct path *path;
 
-	if (!drain->session->nexus.listed) /* the LUNs are unknown */
+	if (!drain->session->nexus.scan_succeeded) /* the LUNs are unknown */
 		return -EAGAIN;
 	list_for_each(path, &drain->session->nexus.paths, node)
 		if (!write_drain_find_lun(drain, path->lun) &&
@@ -227,10 +228,10 @@ void crash_recovery_on_settled(struct session *session)
 {
 	struct write_drain *drain = session->drain;
 
-	if (!drain || !drain->recalled || !drain->reinstated ||
-	    (!drain->complete && add_unprobed_paths(drain) < 0))
+	if (!drain || !drain->crash_recovery || !drain->reinstated ||
+	    (!drain->luns_listed && add_unprobed_paths(drain) < 0))
 		return;
-	drain->complete = true;
+	drain->luns_listed = true;
 	if (write_drain_check_done(drain))
 		crash_recovery_recheck_maps(drain);
 }
@@ -241,14 +242,14 @@ static bool may_have_written(const struct write_drain *drain, const struct map *
 {
 	const struct path *path;
 
-	if (!map_record_has_target(map->record, drain->row.target_name))
+	if (!map_record_has_target(map->record, drain->nexus_key.target_name))
 		return false;
-	if (!drain->complete || !map_has_target(map, drain->row.target_name))
+	if (!drain->luns_listed || !map_has_target(map, drain->nexus_key.target_name))
 		return true;
 	list_for_each(path, &map->paths, in_map) {
 		const struct write_drain_lun *entry = crash_recovery_lun_of_path(drain, path);
 
-		if (entry && !entry->over)
+		if (entry && !entry->finished)
 			return true;
 	}
 	unlisted_luns_check_map(drain, map->record);
@@ -262,7 +263,7 @@ static bool may_open(const struct map *map)
 
 	if (manager->recovery_drains > 0)
 		list_for_each(drain, &manager->write_drains, node)
-			if (drain->recalled && may_have_written(drain, map))
+			if (drain->crash_recovery && may_have_written(drain, map))
 				return false;
 	return !unlisted_luns_block_map(manager, map->record);
 }
@@ -273,7 +274,7 @@ static bool has_undrained_writes(const struct map *map)
 
 	list_for_each(drain, &map->manager->write_drains, node)
 		for (size_t i = 0; i < drain->count; i++)
-			if (!drain->luns[i].over && map_path(map, drain->luns[i].path_id))
+			if (!drain->luns[i].finished && map_path(map, drain->luns[i].path_id))
 				return true;
 	return !may_open(map);
 }
@@ -307,7 +308,8 @@ void crash_recovery_recheck_maps(const struct write_drain *drain)
 	struct map *map;
 
 	list_for_each(map, &drain->manager->maps, node)
-		if (!map->published && map_record_has_target(map->record, drain->row.target_name))
+		if (!map->published &&
+		    map_record_has_target(map->record, drain->nexus_key.target_name))
 			map_touch(map);
 }
 

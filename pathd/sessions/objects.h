@@ -26,14 +26,15 @@ struct portal {
 	enum manager_portal_state state;
 	struct fault last_fault; /* code 0: none */
 	uint64_t discovered_us;
-	unsigned int auth_attempt;         /* of the running discovery, for iscsi_chap_offer() */
-	struct discovery_run *run;         /* the running SendTargets discovery, or NULL */
-	struct portal_result *result;      /* discovery result that is being applied, or NULL */
-	struct portal_result_writer *kept; /* last result, while it is being stored; or NULL */
-	sd_event_source *retry_query;      /* timer for the next discovery; created on first use */
-	uint32_t pause_ms;     /* current retry delay; 0: the last discovery succeeded */
-	struct list commands;  /* commands that wait for the discovery */
-	struct list instances; /* struct target_instance: the targets it reported */
+	unsigned int auth_attempt;    /* of the running discovery, for iscsi_chap_offer() */
+	struct discovery_run *run;    /* the running SendTargets discovery, or NULL */
+	struct portal_result *result; /* discovery result that is being applied, or NULL */
+	struct portal_result_writer
+		*result_writer;           /* last result, while it is being stored; or NULL */
+	sd_event_source *discovery_timer; /* timer for the next discovery; created on first use */
+	uint32_t pause_ms;                /* current retry delay; 0: the last discovery succeeded */
+	struct list commands;             /* commands that wait for the discovery */
+	struct list instances;            /* struct target_instance: the targets it reported */
 	size_t instance_count;
 	uint32_t result_count; /* number of discovery results so far */
 	/* targets last seen in a result numbered below this are kept if missing */
@@ -53,7 +54,7 @@ struct target_instance {
 	/* static: holds only options; has addresses only while a configured login lists some */
 	bool hidden;
 	struct list of_portal; /* in portal->instances; unlinked if static */
-	uint32_t response;     /* number of the portal's last result that listed it */
+	uint32_t last_result;  /* number of the portal's last result that listed it */
 	char mechanism[ISCSI_ADDRESS_TEXT_SIZE + 16];
 	/* static: inherited by logins; shared; otherwise NULL */
 	const struct store_options *options;
@@ -82,15 +83,15 @@ struct target {
 struct session_identity {
 	uint16_t slot;
 	struct iscsi_isid isid;
-	bool isid_stored;             /* the ISID is in the state database and may be used */
-	bool isid_pending;            /* the ISID is being written */
-	bool open;                    /* an open-nexus record exists (see crash-recovery.c) */
-	uint32_t open_group;          /* portal group in that record */
-	const char *initiator_name;   /* interned by node_intern_name() */
-	struct iscsi_address address; /* the configured portal, with its group tag */
-	char *portal;                 /* ->address as text; owned */
-	char from[PLANE_FROM_SIZE];   /* outgoing interface as specified; "": any */
-	char *name;                   /* display name: portal and interface; owned */
+	bool isid_stored;                /* the ISID is in the state database and may be used */
+	bool isid_pending;               /* the ISID is being written */
+	bool open;                       /* an open-nexus record exists (see crash-recovery.c) */
+	uint32_t open_group;             /* portal group in that record */
+	const char *initiator_name;      /* interned by node_intern_name() */
+	struct iscsi_address address;    /* the configured portal, with its group tag */
+	char *portal;                    /* ->address as text; owned */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
+	char *name;                      /* display name: portal and interface; owned */
 };
 
 /** The current connection of a session, or the previous one while the session is down. */
@@ -122,7 +123,7 @@ struct session_retry {
 	uint32_t attempts;      /* failed logins since the last success */
 	struct backoff_flap_state flap_state;
 	unsigned int auth_attempt; /* for iscsi_chap_offer() */
-	bool absent;               /* no host responded to the last attempt */
+	bool no_response;          /* no host responded to the last attempt */
 	bool other_portal_done;    /* do not drain through another portal again in this outage */
 	bool drain_deadline_passed; /* a slow login is interrupted for the drain only once per outage */
 	struct fault fault;         /* why the last attempt failed; code 0: none */
@@ -134,7 +135,7 @@ struct session_previous {
 	uint64_t login_id;                   /* ID of their record in the state database */
 	const char *name;                    /* previous initiator name; NULL: none */
 	/* mask of the previous settings that the current or next login uses; see previous-credentials.c */
-	unsigned int way;
+	unsigned int fallback_mask;
 	bool reported; /* the fallback to the previous settings was reported */
 };
 
@@ -148,10 +149,10 @@ struct session {
 	uint64_t login_id;                   /* persistent record; 0: none */
 	uint64_t boot_login_id; /* ID of the record that lasts until the host reboots */
 	bool kept_for_boot;     /* that record exists */
-	struct session_previous former;
+	struct session_previous previous;
 	uint32_t path_timeout_ms; /* value last passed to the data plane */
 	bool reported;            /* the error of this outage was logged */
-	bool forgotten;           /* plane_ops.session_discard() was already called */
+	bool discarded;           /* plane_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;
@@ -170,12 +171,12 @@ struct login_record {
 	uint64_t id;
 	struct target *target;
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE]; /* outgoing interface as specified; "": any */
-	bool awaited;               /* see nexus.awaited */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
+	bool expected;                   /* see nexus.expected */
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
 	bool boot_scoped;
-	bool former; /* holds previous credentials; in memory only until its session exists */
+	bool previous; /* holds previous credentials; in memory only until its session exists */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */
 };

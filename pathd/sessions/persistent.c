@@ -19,7 +19,7 @@ struct login_record *login_record_at(const struct target *target, uint16_t slot)
 	struct login_record *record;
 
 	list_for_each(record, &target->login_records, of_target)
-		if (record->slot == slot && !record->former)
+		if (record->slot == slot && !record->previous)
 			return record;
 	return NULL;
 }
@@ -63,15 +63,15 @@ static struct login_record *record_of(const struct session *session)
 void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);
-	const struct store_change change = { .kind = STORE_AWAIT_LOGIN,
+	const struct store_change change = { .kind = STORE_EXPECT_LOGIN,
 					     .login.id = session->login_id };
 
-	if (session->nexus.awaited)
+	if (session->nexus.expected)
 		return;
-	session->nexus.awaited = true;
+	session->nexus.expected = true;
 	if (!record)
 		return;
-	record->awaited = true;
+	record->expected = true;
 	manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
 }
 
@@ -79,15 +79,15 @@ void login_record_delete(struct manager *manager, struct login_record *record)
 {
 	struct target *target = record->target;
 
-	login_remove_row(manager, record->id);
+	login_remove_record(manager, record->id);
 	login_record_free(record);
 	target_free_if_unused(target);
 }
 
 /* ---- boot-scoped records ---- */
 
-void login_put_row(const struct session *session, uint64_t id, const struct store_options *options,
-		   bool former)
+void login_put_record(const struct session *session, uint64_t id,
+		      const struct store_options *options, bool is_previous)
 {
 	const struct session_identity *identity = &session->identity;
 	const struct login_record *record = record_of(session);
@@ -96,16 +96,16 @@ void login_put_row(const struct session *session, uint64_t id, const struct stor
 	struct store_login *login = &put.login;
 
 	login->id = id;
-	login->former = former;
+	login->is_previous = is_previous;
 	snprintf(login->initiator_name, sizeof(login->initiator_name), "%s",
 		 previous_name_or_current(session));
 	memcpy(login->target_name, session->target->name, sizeof(login->target_name));
 	if (session->login_id == 0)
-		memcpy(login->boot, manager->node.boot, sizeof(login->boot));
+		memcpy(login->boot, manager->node.boot_id, sizeof(login->boot));
 	login->address = identity->address;
 	login->slot = identity->slot;
 	strcpy(login->from, identity->from);
-	login->awaited = session->nexus.awaited;
+	login->expected = session->nexus.expected;
 	login->options = *options;
 	if (record)
 		memcpy(login->file, record->file, sizeof(login->file));
@@ -123,20 +123,20 @@ void login_store(const struct session *session)
 		record->options = options;
 	}
 	if (session->login_id != 0 || session->kept_for_boot)
-		login_put_row(session,
-			      session->login_id ? session->login_id : session->boot_login_id,
-			      session->options, false);
+		login_put_record(session,
+				 session->login_id ? session->login_id : session->boot_login_id,
+				 session->options, false);
 }
 
 void login_keep_for_boot(struct session *session)
 {
-	if (session->login_id != 0 || !*session->nexus.manager->node.boot)
+	if (session->login_id != 0 || !*session->nexus.manager->node.boot_id)
 		return;
 	session->kept_for_boot = true;
-	login_put_row(session, session->boot_login_id, session->options, false);
+	login_put_record(session, session->boot_login_id, session->options, false);
 }
 
-void login_remove_row(struct manager *manager, uint64_t id)
+void login_remove_record(struct manager *manager, uint64_t id)
 {
 	const struct store_change removal = { .kind = STORE_REMOVE_LOGIN, .login = { .id = id } };
 
@@ -146,15 +146,15 @@ void login_remove_row(struct manager *manager, uint64_t id)
 void login_drop_for_boot(struct session *session)
 {
 	if (session->kept_for_boot)
-		login_remove_row(session->nexus.manager, session->boot_login_id);
+		login_remove_record(session->nexus.manager, session->boot_login_id);
 	session->kept_for_boot = false;
 }
 
 static void claim(struct session *session, struct login_record *record)
 {
-	if (record->former) {
-		session->former.login_id = record->id;
-		session->former.options = take(record->options);
+	if (record->previous) {
+		session->previous.login_id = record->id;
+		session->previous.options = take(record->options);
 	} else {
 		session->boot_login_id = record->id;
 		session->kept_for_boot = true;
@@ -170,7 +170,7 @@ void login_claim_records(struct session *session)
 
 	list_for_each_safe(record, after, &session->target->login_records, of_target)
 		if (record->slot == session->identity.slot &&
-		    (record->boot_scoped || record->former))
+		    (record->boot_scoped || record->previous))
 			claim(session, record);
 }
 
@@ -183,10 +183,10 @@ static int add(struct manager *manager, const struct store_login *stored)
 		.target = target_get(manager, stored->target_name),
 		.address = stored->address,
 		.slot = stored->slot,
-		.boot_scoped = *stored->boot && !stored->former,
-		.former = stored->former,
+		.boot_scoped = *stored->boot && !stored->is_previous,
+		.previous = stored->is_previous,
 		.options = &stored->options,
-		.awaited = stored->awaited,
+		.expected = stored->expected,
 	};
 
 	strcpy(record.from, stored->from);
@@ -205,7 +205,7 @@ static int start(struct manager *manager, const struct store_login *stored, stru
 		.from = stored->from,
 		.slot = stored->slot,
 		.login_id = stored->id,
-		.awaited = stored->awaited,
+		.expected = stored->expected,
 	};
 	struct session *session;
 	int code = session_new(manager, &request, &session, fault);
@@ -227,15 +227,17 @@ static bool is_obsolete(struct manager *manager, const struct store_login *store
 	const struct target *target = target_find(manager, stored->target_name);
 	const bool has_record = target && login_record_at(target, stored->slot);
 
-	return (*stored->boot && strcmp(stored->boot, manager->node.boot) != 0) ||
-	       has_record != stored->former;
+	return (*stored->boot && strcmp(stored->boot, manager->node.boot_id) != 0) ||
+	       has_record != stored->is_previous;
 }
 
 enum stored_kind { PERSISTENT, BOOT_SCOPED, PREVIOUS_CREDENTIALS, STORED_KINDS };
 
 static enum stored_kind kind_of(const struct store_login *stored)
 {
-	return stored->former ? PREVIOUS_CREDENTIALS : *stored->boot ? BOOT_SCOPED : PERSISTENT;
+	return stored->is_previous ? PREVIOUS_CREDENTIALS
+	       : *stored->boot     ? BOOT_SCOPED
+				   : PERSISTENT;
 }
 
 static int add_kind(struct manager *manager, const struct store_image *image, enum stored_kind kind)
@@ -248,7 +250,7 @@ static int add_kind(struct manager *manager, const struct store_image *image, en
 		if (kind_of(stored) != kind)
 			continue;
 		if (kind != PERSISTENT && is_obsolete(manager, stored))
-			login_remove_row(manager, stored->id);
+			login_remove_record(manager, stored->id);
 		else
 			code = add(manager, stored);
 	}
@@ -278,8 +280,8 @@ static void drop_unclaimed(struct manager *manager)
 	struct login_record *after;
 
 	list_for_each_safe(record, after, &manager->login_records, node)
-		if (record->boot_scoped || record->former) {
-			login_remove_row(manager, record->id);
+		if (record->boot_scoped || record->previous) {
+			login_remove_record(manager, record->id);
 			login_record_free(record);
 		}
 }
@@ -318,7 +320,7 @@ struct removal {
 	bool has_address;
 	struct iscsi_address address;
 	bool has_from;
-	char from[PLANE_FROM_SIZE];
+	char from[PLANE_INTERFACE_SIZE];
 };
 
 static bool matches(const struct removal *removal, const struct login_record *record)
@@ -426,7 +428,7 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 	removal->has_address = portal != NULL;
 	removal->has_from = from != NULL;
 	snprintf(removal->from, sizeof(removal->from), "%s", from ? from : "");
-	code = iscsi_target_fold(target, removal->target_name, fault);
+	code = iscsi_target_normalize(target, removal->target_name, fault);
 	if (code == 0 && portal)
 		code = iscsi_address_parse(portal, &removal->address, fault);
 	if (code < 0)
@@ -445,7 +447,7 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 		return code;
 	code = submit(removal, count, fault);
 	if (code < 0)
-		command_drop(removal->command);
+		command_discard(removal->command);
 	else
 		take(removal);
 	return code;

@@ -28,41 +28,41 @@ enum { USE_OLD_CREDENTIALS = 1, USE_OLD_NAME = 2, COMBINATIONS = 4 };
  */
 void previous_credentials_save(struct session *session, const struct store_options *options)
 {
-	struct session_previous *former = &session->former;
+	struct session_previous *previous = &session->previous;
 	const enum store_auth now = session->options->credentials.auth;
 
-	former->way = 0;
-	if (former->options && now == STORE_AUTH_MUTUAL &&
-	    former->options->credentials.auth != STORE_AUTH_MUTUAL)
+	previous->fallback_mask = 0;
+	if (previous->options && now == STORE_AUTH_MUTUAL &&
+	    previous->options->credentials.auth != STORE_AUTH_MUTUAL)
 		previous_credentials_discard(session);
-	if (former->options || (now == STORE_AUTH_MUTUAL && options->credentials.auth != now))
+	if (previous->options || (now == STORE_AUTH_MUTUAL && options->credentials.auth != now))
 		return;
-	former->options = options_share(session->nexus.manager, options);
+	previous->options = options_share(session->nexus.manager, options);
 	previous_credentials_store(session);
 }
 
 void previous_credentials_store(struct session *session)
 {
-	struct session_previous *former = &session->former;
+	struct session_previous *previous = &session->previous;
 	struct manager *manager = session->nexus.manager;
 
-	if (!former->options)
+	if (!previous->options)
 		return;
-	if (former->login_id == 0)
-		former->login_id = manager->next_login_id++;
-	login_put_row(session, former->login_id, former->options, true);
+	if (previous->login_id == 0)
+		previous->login_id = manager->next_login_id++;
+	login_put_record(session, previous->login_id, previous->options, true);
 }
 
 void previous_credentials_discard(struct session *session)
 {
-	struct session_previous *former = &session->former;
+	struct session_previous *previous = &session->previous;
 	struct manager *manager = session->nexus.manager;
 
-	if (former->login_id != 0 && !manager->closing)
-		login_remove_row(manager, former->login_id);
-	options_unshare(take(former->options));
-	former->login_id = 0;
-	former->way &= ~USE_OLD_CREDENTIALS;
+	if (previous->login_id != 0 && !manager->closing)
+		login_remove_record(manager, previous->login_id);
+	options_unshare(take(previous->options));
+	previous->login_id = 0;
+	previous->fallback_mask &= ~USE_OLD_CREDENTIALS;
 }
 
 static void set_options(struct session *session, const struct store_options *options)
@@ -116,20 +116,21 @@ void previous_secret_restore(struct session *session)
 
 enum store_auth previous_credentials_auth(const struct session *session)
 {
-	const struct session_previous *former = &session->former;
-	const struct store_options *options = former->way & USE_OLD_CREDENTIALS ? former->options
-										: session->options;
+	const struct session_previous *previous = &session->previous;
+	const struct store_options *options = previous->fallback_mask & USE_OLD_CREDENTIALS
+						      ? previous->options
+						      : session->options;
 
 	return options->credentials.auth;
 }
 
 void previous_credentials_apply(const struct session *session, struct store_options *options)
 {
-	const struct session_previous *former = &session->former;
+	const struct session_previous *previous = &session->previous;
 
 	memcpy(options, session->options, sizeof(*options));
-	if (former->way & USE_OLD_CREDENTIALS)
-		memcpy(&options->credentials, &former->options->credentials,
+	if (previous->fallback_mask & USE_OLD_CREDENTIALS)
+		memcpy(&options->credentials, &previous->options->credentials,
 		       sizeof(options->credentials));
 }
 
@@ -144,7 +145,7 @@ static bool target_has_maps(const struct session *session, bool with_keys)
 	const struct map_record *record;
 
 	list_for_each(record, &session->nexus.manager->map_records, node)
-		if ((!with_keys || record->reservation.intent == DSM_RESERVATION_IN) &&
+		if ((!with_keys || record->reservation.intent == DSM_RESERVATION_REGISTERED) &&
 		    map_record_has_target(record, session->target->name))
 			return true;
 	return false;
@@ -152,15 +153,15 @@ static bool target_has_maps(const struct session *session, bool with_keys)
 
 const char *previous_name_or_current(const struct session *session)
 {
-	return session->former.name ? session->former.name : session->identity.initiator_name;
+	return session->previous.name ? session->previous.name : session->identity.initiator_name;
 }
 
 int previous_name_select(struct session *session, struct fault *fault)
 {
-	struct session_previous *former = &session->former;
+	struct session_previous *previous = &session->previous;
 	const char *now = session->identity.initiator_name;
-	const char *name = former->way & USE_OLD_NAME
-				   ? former->name
+	const char *name = previous->fallback_mask & USE_OLD_NAME
+				   ? previous->name
 				   : options_initiator(session->nexus.manager, session->options);
 
 	/*
@@ -170,8 +171,8 @@ int previous_name_select(struct session *session, struct fault *fault)
 	if (strcmp(name, now) == 0 || session->drain || session->identity.isid_pending ||
 	    target_has_maps(session, true))
 		return 0;
-	if (!former->name)
-		former->name = now;
+	if (!previous->name)
+		previous->name = now;
 	return session_rename(session, name, fault);
 }
 
@@ -185,53 +186,53 @@ static bool has_verified_path(const struct session *session)
 	return false;
 }
 
-static void rearm_warning(struct session_previous *former)
+static void rearm_warning(struct session_previous *previous)
 {
-	if (!former->options && !former->name)
-		former->reported = false;
+	if (!previous->options && !previous->name)
+		previous->reported = false;
 }
 
 bool previous_name_on_settled(struct session *session)
 {
-	struct session_previous *former = &session->former;
+	struct session_previous *previous = &session->previous;
 	struct manager *manager = session->nexus.manager;
 
-	if (!former->name || session->nexus.state != MANAGER_SESSION_UP ||
-	    strcmp(former->name, session->identity.initiator_name) == 0)
+	if (!previous->name || session->nexus.state != MANAGER_SESSION_UP ||
+	    strcmp(previous->name, session->identity.initiator_name) == 0)
 		return true;
 	if (has_verified_path(session) || !target_has_maps(session, false)) {
-		former->name = NULL;
-		rearm_warning(former);
+		previous->name = NULL;
+		rearm_warning(previous);
 		login_store(session);
 		return true;
 	}
-	former->way = USE_OLD_NAME;
+	previous->fallback_mask = USE_OLD_NAME;
 	nexus_set_state(
 		&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-		former->reported
+		previous->reported
 			? NULL
 			: "the target presents no LUNs to the new initiator name; logging in "
 			  "with the previous name. Update the target's configuration");
-	former->reported = true;
+	previous->reported = true;
 	session_log_out(session, manager->setup.config->session.logout_drain_ms);
 	return false;
 }
 
 /* ---- logins ---- */
 
-static bool can_use_combination(const struct session *session, unsigned int way)
+static bool can_use_combination(const struct session *session, unsigned int fallback_mask)
 {
-	const struct session_previous *former = &session->former;
+	const struct session_previous *previous = &session->previous;
 
-	return (!(way & USE_OLD_CREDENTIALS) || former->options) &&
-	       (!(way & USE_OLD_NAME) || (former->name && !session->drain));
+	return (!(fallback_mask & USE_OLD_CREDENTIALS) || previous->options) &&
+	       (!(fallback_mask & USE_OLD_NAME) || (previous->name && !session->drain));
 }
 
 bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry,
 				   const struct fault *fault)
 {
-	struct session_previous *former = &session->former;
-	const unsigned int refused = former->way;
+	struct session_previous *previous = &session->previous;
+	const unsigned int refused = previous->fallback_mask;
 
 	/*
 	 * Some targets reject an initiator by closing the connection without a response. Other
@@ -239,29 +240,31 @@ bool previous_credentials_try_next(struct session *session, enum iscsi_login_ret
 	 */
 	if (retry == ISCSI_LOGIN_RETRY_SOON && fault->code != -ECONNRESET)
 		return false;
-	while (++former->way < COMBINATIONS)
+	while (++previous->fallback_mask < COMBINATIONS)
 		/*
 		 * A target may report "not found" to an initiator name that is not in its access
 		 * list.
 		 */
-		if (can_use_combination(session, former->way) &&
-		    (retry != ISCSI_LOGIN_RETRY_LATER || (former->way ^ refused) & USE_OLD_NAME))
+		if (can_use_combination(session, previous->fallback_mask) &&
+		    (retry != ISCSI_LOGIN_RETRY_LATER ||
+		     (previous->fallback_mask ^ refused) & USE_OLD_NAME))
 			return true;
-	former->way = 0;
+	previous->fallback_mask = 0;
 	return false;
 }
 
 static void warn_fallback(struct session *session)
 {
-	struct session_previous *former = &session->former;
-	const char *what = former->way == USE_OLD_CREDENTIALS ? "credentials"
-			   : former->way == USE_OLD_NAME      ? "initiator name"
-							      : "initiator name and credentials";
+	struct session_previous *previous = &session->previous;
+	const char *what = previous->fallback_mask == USE_OLD_CREDENTIALS ? "credentials"
+			   : previous->fallback_mask == USE_OLD_NAME
+				   ? "initiator name"
+				   : "initiator name and credentials";
 	char name[16];
 
-	if (former->way == 0 || former->reported)
+	if (previous->fallback_mask == 0 || previous->reported)
 		return;
-	former->reported = true;
+	previous->reported = true;
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
 	events_report(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
 		      &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
@@ -272,11 +275,11 @@ static void warn_fallback(struct session *session)
 
 void previous_credentials_on_login(struct session *session)
 {
-	struct session_previous *former = &session->former;
+	struct session_previous *previous = &session->previous;
 
 	warn_fallback(session);
-	if (!(former->way & USE_OLD_CREDENTIALS))
+	if (!(previous->fallback_mask & USE_OLD_CREDENTIALS))
 		previous_credentials_discard(session);
-	former->way = 0;
-	rearm_warning(former);
+	previous->fallback_mask = 0;
+	rearm_warning(previous);
 }

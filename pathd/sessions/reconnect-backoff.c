@@ -18,49 +18,49 @@ static uint32_t clamp(uint64_t value, uint32_t low, uint32_t high)
 	return value < low ? low : value > high ? high : (uint32_t)value;
 }
 
-uint32_t backoff_delay_ms(const struct pace *pace, enum iscsi_login_retry retry)
+uint32_t backoff_delay_ms(const struct backoff_state *backoff, enum iscsi_login_retry retry)
 {
-	const uint32_t early_ms = MIN_OF((uint32_t)EARLY_DELAY_MS, pace->pause_max_ms);
-	const uint32_t most_ms = clamp(pace->age_ms / 60, early_ms, pace->pause_max_ms);
+	const uint32_t early_ms = MIN_OF((uint32_t)EARLY_DELAY_MS, backoff->pause_max_ms);
+	const uint32_t max_ms = clamp(backoff->age_ms / 60, early_ms, backoff->pause_max_ms);
 
 	switch (retry) {
 	case ISCSI_LOGIN_RETRY_NEVER:
 	case ISCSI_LOGIN_RETRY_AUTH:
-		return clamp(pace->age_ms / 2, REFUSED_PAUSE_MS, REFUSED_PAUSE_MAX_MS);
+		return clamp(backoff->age_ms / 2, REFUSED_PAUSE_MS, REFUSED_PAUSE_MAX_MS);
 	case ISCSI_LOGIN_RETRY_LATER:
-		return MAX_OF(most_ms, (uint32_t)LATER_PAUSE_MS);
+		return MAX_OF(max_ms, (uint32_t)LATER_PAUSE_MS);
 	case ISCSI_LOGIN_RETRY_SOON:
 		break;
 	}
-	if (pace->pause_ms == 0)
-		return clamp(pace->pause_min_ms, 1, most_ms);
-	return clamp(2 * (uint64_t)pace->pause_ms, 1, most_ms);
+	if (backoff->pause_ms == 0)
+		return clamp(backoff->pause_min_ms, 1, max_ms);
+	return clamp(2 * (uint64_t)backoff->pause_ms, 1, max_ms);
 }
 
 /* Returns the minimum timeout, which is at least three times the duration of the last login. */
-static uint32_t min_timeout_ms(const struct pace *pace, uint32_t early_ms)
+static uint32_t min_timeout_ms(const struct backoff_state *backoff, uint32_t early_ms)
 {
-	if (pace->login_ms == 0)
+	if (backoff->login_ms == 0)
 		return FIRST_ATTEMPT_MS;
-	return MAX_OF(early_ms, 3 * pace->login_ms);
+	return MAX_OF(early_ms, 3 * backoff->login_ms);
 }
 
-uint32_t backoff_login_timeout_ms(const struct pace *pace, uint32_t most_ms)
+uint32_t backoff_login_timeout_ms(const struct backoff_state *backoff, uint32_t max_ms)
 {
-	const uint32_t least = min_timeout_ms(pace, EARLY_LOGIN_TIMEOUT_MS);
+	const uint32_t least = min_timeout_ms(backoff, EARLY_LOGIN_TIMEOUT_MS);
 
-	return clamp(pace->age_ms / 10, MIN_OF(least, most_ms), most_ms);
+	return clamp(backoff->age_ms / 10, MIN_OF(least, max_ms), max_ms);
 }
 
 /*
  * Each attempt sends a new SYN, which is faster than the kernel's first retransmission after one
  * second.
  */
-uint32_t backoff_connect_timeout_ms(const struct pace *pace, uint32_t most_ms)
+uint32_t backoff_connect_timeout_ms(const struct backoff_state *backoff, uint32_t max_ms)
 {
-	const uint32_t least = min_timeout_ms(pace, EARLY_CONNECT_TIMEOUT_MS);
+	const uint32_t least = min_timeout_ms(backoff, EARLY_CONNECT_TIMEOUT_MS);
 
-	return clamp(pace->age_ms / 60, MIN_OF(least, most_ms), most_ms);
+	return clamp(backoff->age_ms / 60, MIN_OF(least, max_ms), max_ms);
 }
 
 /*

@@ -12,7 +12,7 @@
 #include "pathd/iscsi-login.h"
 
 /** The state of an outage: the input of the backoff calculation. */
-struct pace {
+struct backoff_state {
 	uint64_t age_ms;
 	uint32_t login_ms;     /* duration of the last successful login; 0: none yet */
 	uint32_t pause_ms;     /* last delay for ISCSI_LOGIN_RETRY_SOON, before jitter; 0: none */
@@ -21,16 +21,16 @@ struct pace {
 };
 
 /** Returns the delay before the next attempt, without jitter, after a failure of class @retry. */
-uint32_t backoff_delay_ms(const struct pace *pace, enum iscsi_login_retry retry);
+uint32_t backoff_delay_ms(const struct backoff_state *backoff_state, enum iscsi_login_retry retry);
 
-/** Returns the timeout for one attempt (connect and login), at most @most_ms. */
-uint32_t backoff_login_timeout_ms(const struct pace *pace, uint32_t most_ms);
+/** Returns the timeout for one attempt (connect and login), at most @max_ms. */
+uint32_t backoff_login_timeout_ms(const struct backoff_state *backoff_state, uint32_t max_ms);
 
 /**
- * Returns the connect timeout, at most @most_ms. It is short because a live portal answers a SYN
+ * Returns the connect timeout, at most @max_ms. It is short because a live portal answers a SYN
  * immediately.
  */
-uint32_t backoff_connect_timeout_ms(const struct pace *pace, uint32_t most_ms);
+uint32_t backoff_connect_timeout_ms(const struct backoff_state *backoff_state, uint32_t max_ms);
 
 /* our limit: consecutive flaps after which the session still reconnects immediately */
 #define BACKOFF_FLAPS_TOLERATED 3
@@ -44,7 +44,7 @@ struct backoff_flap_state {
 /**
  * backoff_on_disconnect - update the flapping state after a session was disconnected.
  * @life_ms: time since its login
- * @pause_min_ms, @pause_max_ms: as in struct pace
+ * @pause_min_ms, @pause_max_ms: as in struct backoff_state
  *
  * Returns the delay before the next login, without jitter; 0 means immediately.
  */

@@ -65,21 +65,22 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	 * Every second attempt resolves the name again, because the host's address may have
 	 * changed.
 	 */
-	plan->use_cached_address = session->nexus.reached && session->retry.attempts % 2 == 0;
+	plan->use_cached_address = session->nexus.ever_connected &&
+				   session->retry.attempts % 2 == 0;
 	if (session_kept_by_plane(session) && !session->drain)
 		plan->carrier = (struct login_carrier){
 			.ops = session->nexus.manager->setup.plane_ops,
 			.plane = session->nexus.manager->plane,
 			.session_id = session->nexus.id,
 		};
-	if (!session->nexus.awaited && session->target->session_count > 1)
+	if (!session->nexus.expected && session->target->session_count > 1)
 		plan->connect_timeout_ms = UNKNOWN_CONNECT_MS;
 	if (list_empty(&session->login_commands)) {
-		struct pace pace;
+		struct backoff_state backoff;
 
-		session_backoff_state(session, &pace);
-		plan->login_timeout_ms = backoff_login_timeout_ms(&pace, plan->login_timeout_ms);
-		plan->connect_timeout_ms = backoff_connect_timeout_ms(&pace,
+		session_backoff_state(session, &backoff);
+		plan->login_timeout_ms = backoff_login_timeout_ms(&backoff, plan->login_timeout_ms);
+		plan->connect_timeout_ms = backoff_connect_timeout_ms(&backoff,
 								      plan->login_timeout_ms);
 		plan->response_timeout_ms = MIN_OF(plan->response_timeout_ms,
 						   plan->login_timeout_ms);
@@ -109,7 +110,7 @@ static void apply_scan_mode(struct session *session)
 				      LOGIN_SCANS_MANUAL);
 }
 
-void session_retime(struct session *session)
+void session_apply_timers(struct session *session)
 {
 	const struct manager *manager = session->nexus.manager;
 	const struct plane_session_timers timers = session_timers(session);
@@ -133,7 +134,7 @@ static void fill_names(const struct session *session, struct plane_session_names
 	names->address = identity->address;
 	names->isid = identity->isid;
 	names->slot = identity->slot;
-	strcpy(names->from, identity->from);
+	strcpy(names->interface, identity->from);
 }
 
 void session_fill_config(struct session *session, struct plane_session_names *names,
@@ -152,7 +153,7 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 		.coalesce = config->coalesce,
 		.coalesce_us = config->coalesce_us,
 		.lun_reset = config->lun_reset,
-		.crowded = manager->admission->running > LOGIN_BURST_THRESHOLD,
+		.in_login_burst = manager->admission->running > LOGIN_BURST_THRESHOLD,
 		.timers = session_timers(session),
 		.names = names,
 	};
@@ -267,7 +268,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	session_note_auth(session);
 	if (!session->kept_for_boot)
 		login_keep_for_boot(session);
-	session->nexus.reached = true;
+	session->nexus.ever_connected = true;
 	session->reported = false;
 	session->link.up_ms = manager_now_ms(session->nexus.manager);
 	session->retry.attempts = 0;
@@ -310,7 +311,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	fault_prefix(&prefixed, "cannot log in to %s at %s", session->target->name,
 		     session->identity.name);
 	session_reply_to_logins(session, NULL, &prefixed);
-	if (awaited && !session->nexus.reached && session->login_id == 0 &&
+	if (awaited && !session->nexus.ever_connected && session->login_id == 0 &&
 	    !session->kept_for_boot) {
 		nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
 		session_free(session);
@@ -350,8 +351,8 @@ static void on_login(void *owner, const struct login_result *result)
 
 	session->link.driver = NULL;
 	admission_release(session->nexus.manager->admission, &session->admission);
-	session->retry.absent = result->absent;
-	if (!result->absent)
+	session->retry.no_response = result->no_response;
+	if (!result->no_response)
 		login_mark_reachable(session);
 	if (result->fault)
 		write_drain_on_login_failure(session, result->slow);
@@ -415,8 +416,8 @@ void session_connect(struct session *session, bool urgent)
 	struct fault fault = { 0 };
 
 	timer_stop(session->retry.timer);
-	session->retry.absent = false;
-	if (!session->nexus.reached && session->retry.attempts == 0)
+	session->retry.no_response = false;
+	if (!session->nexus.ever_connected && session->retry.attempts == 0)
 		session->retry.down_since_ms = manager_now_ms(session->nexus.manager);
 	nexus_set_state(&session->nexus, MANAGER_SESSION_CONNECTING, NULL);
 	if (previous_name_select(session, &fault) < 0) {

@@ -76,7 +76,7 @@ int session_change_options(struct session *session, const struct store_options *
 		previous_credentials_save(session, before);
 	options_unshare(before);
 	session_note_auth(session);
-	session_retime(session);
+	session_apply_timers(session);
 	if (session->kept_for_boot)
 		login_keep_for_boot(session);
 	/*

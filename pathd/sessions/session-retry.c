@@ -19,13 +19,13 @@
 
 /* ---- backoff ---- */
 
-void session_backoff_state(const struct session *session, struct pace *out)
+void session_backoff_state(const struct session *session, struct backoff_state *out)
 {
 	const struct config_session *config = &session->nexus.manager->setup.config->session;
 
-	*out = (struct pace){
+	*out = (struct backoff_state){
 		.age_ms = manager_now_ms(session->nexus.manager) - session->retry.down_since_ms,
-		.login_ms = session->nexus.reached ? MAX_OF(session->link.login_ms, 1U) : 0,
+		.login_ms = session->nexus.ever_connected ? MAX_OF(session->link.login_ms, 1U) : 0,
 		.pause_ms = session->retry.pause_ms,
 		.pause_min_ms = config->reconnect_min_ms,
 		.pause_max_ms = config->reconnect_max_ms,
@@ -44,11 +44,11 @@ static uint32_t jitter(uint32_t pause_ms)
 
 static uint32_t next_delay_ms(struct session *session, enum iscsi_login_retry retry)
 {
-	struct pace pace;
+	struct backoff_state backoff;
 	uint32_t pause_ms;
 
-	session_backoff_state(session, &pace);
-	pause_ms = backoff_delay_ms(&pace, retry);
+	session_backoff_state(session, &backoff);
+	pause_ms = backoff_delay_ms(&backoff, retry);
 	if (retry == ISCSI_LOGIN_RETRY_SOON)
 		session->retry.pause_ms = pause_ms;
 	return pause_ms;
@@ -68,7 +68,7 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 	session->retry.at_ms = MAX_OF(now_ms + jitter(next_delay_ms(session, retry)),
 				      session->retry.not_before_ms);
 	timer_set(session->retry.timer, session->retry.at_ms);
-	session->nexus.refused = refused || is_login_status(&session->retry.fault);
+	session->nexus.rejected = refused || is_login_status(&session->retry.fault);
 	nexus_set_state(&session->nexus, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_WAITING,
 			session->reported ? NULL : session->retry.fault.text);
 	session->reported = true;
@@ -287,7 +287,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 		logged_out; /* after a logout, the next login follows immediately */
 	session->retry.drain_deadline_passed = logged_out;
 	session->retry.fault.code = 0;
-	session->nexus.refused = false;
+	session->nexus.rejected = false;
 	nexus_set_state(&session->nexus, MANAGER_SESSION_WAITING,
 			fault && fault->code < 0 ? fault->text : "connection closed");
 	reconnect(session, reason, now_ms);

@@ -26,8 +26,8 @@ struct session *session_by_id(struct manager *manager, uint32_t session_id)
 
 void session_reply_to_logins(struct session *session, const char *detail, const struct fault *fault)
 {
-	if (fault && session->retry.absent && !session->nexus.awaited)
-		commands_part_absent(&session->login_commands, session->identity.name, fault);
+	if (fault && session->retry.no_response && !session->nexus.expected)
+		commands_part_unreachable(&session->login_commands, session->identity.name, fault);
 	else
 		commands_part_session(&session->login_commands, session->identity.name, detail,
 				      session->nexus.id, fault);
@@ -163,7 +163,8 @@ void session_note_auth(struct session *session)
 
 	session->nexus.auth = (struct nexus_auth){
 		.known = session->logins > 0 || session->foreign_login,
-		.now = session->nexus.number != 0 || only_foreign_login ? session->link.auth : own,
+		.current = session->nexus.number != 0 || only_foreign_login ? session->link.auth
+									    : own,
 		.next = own,
 	};
 }
@@ -210,7 +211,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->target = request->target;
 	session->options = options_share(manager, &options);
 	session->login_id = request->login_id;
-	session->nexus.awaited = request->awaited;
+	session->nexus.expected = request->expected;
 	session->boot_login_id = manager->next_login_id++; /* preserves the order after a restart */
 	session->identity.slot = request->slot;
 	session->identity.open_group = STORE_GROUP_UNKNOWN;
@@ -261,9 +262,9 @@ static void discard_in_plane(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 
-	if (manager->setup.plane_ops->session_discard && !session->forgotten)
+	if (manager->setup.plane_ops->session_discard && !session->discarded)
 		manager->setup.plane_ops->session_discard(manager->plane, session->nexus.id);
-	session->forgotten = true;
+	session->discarded = true;
 }
 
 static bool has_other_nexus(const struct map_record *record, const struct nexus *ending)
@@ -286,7 +287,7 @@ static void abandon_maps(const struct nexus *ending)
 	struct manager *manager = ending->manager;
 	const struct map_record *record;
 
-	if (!manager->setup.plane_ops->map_abandon || ending->wanted || !ending->reached)
+	if (!manager->setup.plane_ops->map_abandon || ending->wanted || !ending->ever_connected)
 		return;
 	list_for_each(record, &manager->map_records, node)
 		if (map_record_has_target(record, nexus_array_name(ending)) &&
@@ -404,7 +405,7 @@ bool session_can_cancel_removal(const struct session *session)
 	const struct plane_ops *ops = session->nexus.manager->setup.plane_ops;
 
 	return !session->nexus.wanted && session->nexus.number == 0 &&
-	       !(ops->session_discard && session->forgotten);
+	       !(ops->session_discard && session->discarded);
 }
 
 void session_cancel_removal(struct session *session)
@@ -412,7 +413,7 @@ void session_cancel_removal(struct session *session)
 	const struct path *path;
 
 	session->nexus.wanted = true;
-	session->forgotten = false;
+	session->discarded = false;
 	login_keep_for_boot(session);
 	command_part_session(session->logout_command, session->identity.name, NULL,
 			     session->nexus.id,

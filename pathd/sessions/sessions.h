@@ -200,7 +200,7 @@ struct discovery_params {
  * Fills @plan for a discovery login. Returns 0 or a negative errno. The caller wipes @plan in both
  * cases.
  */
-int portal_plan(struct manager *manager, const struct discovery_params *question,
+int portal_plan(struct manager *manager, const struct discovery_params *params,
 		struct login_plan *plan, struct fault *fault);
 /** Returns true if more CHAP algorithms can be offered after @attempt. */
 bool portal_algorithms_left(const struct manager *manager, unsigned int attempt);
@@ -278,7 +278,7 @@ struct session_request {
 	const char *from; /* outgoing interface; NULL or "": any */
 	uint16_t slot;
 	uint64_t login_id;
-	bool awaited;                  /* see nexus.awaited */
+	bool expected;                 /* see nexus.expected */
 	const struct iscsi_isid *isid; /* ISID of an existing session; NULL: choose by slot */
 };
 int session_new(struct manager *manager, const struct session_request *request,
@@ -339,7 +339,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 		     const struct fault *fault);
 void session_on_async(struct session *session, const struct plane_async *async);
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
-void session_backoff_state(const struct session *session, struct pace *out);
+void session_backoff_state(const struct session *session, struct backoff_state *out);
 
 /* login-failures.c */
 void login_failure_count(struct manager *manager, const struct fault *fault);
@@ -361,7 +361,7 @@ void session_on_drain_attempt(struct session *session);
 void session_log_out(struct session *session, uint32_t drain_ms);
 struct plane_session_timers session_timers(const struct session *session);
 /** Applies the current timers and scan mode of the session, which may have changed. */
-void session_retime(struct session *session);
+void session_apply_timers(struct session *session);
 /**
  * Fills @out for attaching the session to the data plane, with a new nexus number.
  * @names: storage that @out points to
@@ -509,11 +509,11 @@ void login_drop_for_boot(struct session *session);
 void login_claim_records(struct session *session);
 /**
  * Writes a login record with the same lifetime (persistent or boot-scoped) as the session's own.
- * @former: this is an additional record that holds previous credentials
+ * @is_previous: this is an additional record that holds previous credentials
  */
-void login_put_row(const struct session *session, uint64_t id, const struct store_options *options,
-		   bool former);
-void login_remove_row(struct manager *manager, uint64_t id);
+void login_put_record(const struct session *session, uint64_t id,
+		      const struct store_options *options, bool is_previous);
+void login_remove_record(struct manager *manager, uint64_t id);
 /** Rewrites the session's record, if it has one, from the session's current state. */
 void login_store(const struct session *session);
 /** Creates and connects a session for each stored login that has no adopted session. */
@@ -573,7 +573,7 @@ void previous_credentials_apply(const struct session *session, struct store_opti
  */
 void reconcile_at_startup(struct manager *manager);
 /** Starts the declared logins that are missing, for example after new targets were discovered. */
-void reconcile_add_logins(struct manager *manager, struct command *whole);
+void reconcile_add_logins(struct manager *manager, struct command *reload_command);
 void reconcile_free_steps(struct manager *manager);
 /**
  * Checks whether a command may change @what. Returns -EPERM if it is declared in @file ("": in no

@@ -55,10 +55,10 @@ static void finish_barrier(struct task *task, const struct fault *fault)
 
 static void step(struct task *task, const struct dsm_probe_event *event)
 {
-	const struct dsm_barrier *barrier = &task->room->barrier;
+	const struct dsm_barrier *barrier = &task->buffer->barrier;
 	const struct dsm_probe_command *command = &barrier->command;
 	struct fault fault = { 0 };
-	const int action = dsm_barrier_handle(&task->room->barrier, event, &fault);
+	const int action = dsm_barrier_handle(&task->buffer->barrier, event, &fault);
 	struct write_drain_lun *entry = lun_of_task(task);
 
 	if (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP)
@@ -95,7 +95,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = manager_now_ms(manager),
-		.data = task->room->data,
+		.data = task->buffer->data,
 		.data_length = result->transferred,
 	};
 
@@ -122,6 +122,6 @@ void task_barrier(struct path *path, struct write_drain *drain, struct write_dra
 		return;
 	entry->task = task;
 	task->owner = drain;
-	dsm_barrier_init(&task->room->barrier, path->dsm.lun.geometry.block_bytes);
+	dsm_barrier_init(&task->buffer->barrier, path->dsm.lun.geometry.block_bytes);
 	step(task, &start);
 }

@@ -55,11 +55,11 @@ static bool same_route(const struct write_drain_route *a, const struct write_dra
 	return iscsi_address_equal(&a->address, &b->address) && strcmp(a->from, b->from) == 0;
 }
 
-static bool listed(const struct write_drain_other_portal *elsewhere,
+static bool listed(const struct write_drain_other_portal *other_portal,
 		   const struct write_drain_route *route)
 {
-	for (size_t i = 0; i < elsewhere->count; i++)
-		if (same_route(&elsewhere->routes[i], route))
+	for (size_t i = 0; i < other_portal->count; i++)
+		if (same_route(&other_portal->routes[i], route))
 			return true;
 	return false;
 }
@@ -67,7 +67,7 @@ static bool listed(const struct write_drain_other_portal *elsewhere,
 /* The state alone is not enough: a session is also up if REPORT LUNS failed. */
 static bool has_lun_list(const struct session *session)
 {
-	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.listed;
+	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.scan_succeeded;
 }
 
 /*
@@ -82,7 +82,7 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 		if (write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, 0) <
 		    0)
 			return;
-	drain->complete = true;
+	drain->luns_listed = true;
 }
 
 /*
@@ -92,43 +92,43 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 static void collect_routes(struct write_drain *drain)
 {
 	const struct session *failed = drain->session;
-	const bool needs_lun_list = !drain->complete;
+	const bool needs_lun_list = !drain->luns_listed;
 	const struct write_drain_route failed_route = route_of(failed);
-	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
+	struct write_drain_other_portal *other_portal = &drain->other_portal;
 	const struct session *other;
 
-	elsewhere->count = 0;
-	elsewhere->next = 0;
+	other_portal->count = 0;
+	other_portal->next = 0;
 	list_for_each(other, &drain->manager->sessions, node) {
 		const struct write_drain_route route = route_of(other);
 
-		if (elsewhere->count == WRITE_DRAIN_ROUTES_MAX)
+		if (other_portal->count == WRITE_DRAIN_ROUTES_MAX)
 			return;
 		if (other->nexus.number == 0 || !same_group(drain, other) ||
-		    same_route(&failed_route, &route) || listed(elsewhere, &route))
+		    same_route(&failed_route, &route) || listed(other_portal, &route))
 			continue;
 		if (needs_lun_list && !has_lun_list(other))
 			continue;
-		if (!drain->complete)
+		if (!drain->luns_listed)
 			copy_lun_list(drain, other);
-		elsewhere->routes[elsewhere->count++] = route;
+		other_portal->routes[other_portal->count++] = route;
 	}
 }
 
 void write_drain_login_stop(struct write_drain *drain)
 {
-	login_driver_cancel(take(drain->elsewhere.driver));
-	barrier_cancel(take(drain->elsewhere.barrier));
+	login_driver_cancel(take(drain->other_portal.driver));
+	barrier_cancel(take(drain->other_portal.barrier));
 }
 
 bool write_drain_login_running(const struct write_drain *drain)
 {
-	return drain->elsewhere.driver || drain->elsewhere.barrier;
+	return drain->other_portal.driver || drain->other_portal.barrier;
 }
 
 bool write_drain_login_connected(const struct write_drain *drain)
 {
-	return drain->elsewhere.barrier || login_driver_is_connected(drain->elsewhere.driver);
+	return drain->other_portal.barrier || login_driver_is_connected(drain->other_portal.driver);
 }
 
 /* ---- the barrier ---- */
@@ -137,7 +137,7 @@ static void try_next(struct write_drain *drain);
 
 static const char *portal_name(const struct write_drain *drain)
 {
-	return drain->elsewhere.routes[drain->elsewhere.next - 1].address.host;
+	return drain->other_portal.routes[drain->other_portal.next - 1].address.host;
 }
 
 static void on_outstanding(void *owner, uint64_t lun, bool out)
@@ -167,10 +167,10 @@ static void on_barrier(void *owner, const struct fault *fault)
 	struct session *session = drain->session;
 	char name[16];
 
-	drain->elsewhere.barrier = NULL;
+	drain->other_portal.barrier = NULL;
 	for (size_t i = 0; i < drain->count; i++)
 		write_drain_set_barrier(drain, &drain->luns[i], false);
-	if (fault || !drain->elsewhere.same_nexus) {
+	if (fault || !drain->other_portal.same_nexus) {
 		try_next(drain);
 		return;
 	}
@@ -187,7 +187,7 @@ static void on_barrier(void *owner, const struct fault *fault)
 static const struct barrier_events barrier_events = {
 	.out = on_outstanding,
 	.lun_done = on_lun_done,
-	.ended = on_barrier,
+	.done = on_barrier,
 };
 
 /*
@@ -209,12 +209,12 @@ static int start_barriers(struct write_drain *drain, int fd,
 	for (size_t i = 0; i < drain->count; i++) {
 		const struct write_drain_lun *entry = &drain->luns[i];
 
-		if (drain->elsewhere.same_nexus && !entry->over)
+		if (drain->other_portal.same_nexus && !entry->finished)
 			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
 	}
 	return barrier_start(drain->manager->setup.event, fd, negotiated, luns, count,
 			     timers.path_timeout_ms, &barrier_events, drain,
-			     &drain->elsewhere.barrier, &fault);
+			     &drain->other_portal.barrier, &fault);
 }
 
 /* ---- the logins ---- */
@@ -222,10 +222,10 @@ static int start_barriers(struct write_drain *drain, int fd,
 static void drain_on_connection(struct write_drain *drain, int fd,
 				const struct iscsi_negotiated *negotiated)
 {
-	drain->elsewhere.parts = 0;
+	drain->other_portal.barrier_ticks = 0;
 	/* The portal may have changed its group, or redirected the login to another group. */
-	drain->elsewhere.same_nexus = negotiated->has_portal_group &&
-				      is_failed_group(drain, negotiated->portal_group);
+	drain->other_portal.same_nexus = negotiated->has_portal_group &&
+					 is_failed_group(drain, negotiated->portal_group);
 	if (start_barriers(drain, fd, negotiated) < 0)
 		try_next(drain);
 }
@@ -234,11 +234,11 @@ static void on_login(void *owner, const struct login_result *result)
 {
 	struct write_drain *drain = owner;
 
-	drain->elsewhere.driver = NULL;
+	drain->other_portal.driver = NULL;
 	if (result->fault) {
 		drain->slow = result->slow;
 		if (previous_credentials_try_next(drain->session, result->retry, result->fault))
-			drain->elsewhere.next--;
+			drain->other_portal.next--;
 		try_next(drain);
 		return;
 	}
@@ -248,7 +248,7 @@ static void on_login(void *owner, const struct login_result *result)
 void write_drain_own_portal(struct session *session, int fd,
 			    const struct iscsi_negotiated *negotiated)
 {
-	struct write_drain_other_portal *elsewhere = &session->drain->elsewhere;
+	struct write_drain_other_portal *other_portal = &session->drain->other_portal;
 
 	/*
 	 * A drain through another portal may still be running. This login is the same nexus and has
@@ -256,8 +256,8 @@ void write_drain_own_portal(struct session *session, int fd,
 	 */
 	write_drain_login_stop(session->drain);
 	session->drain->logged_in = true;
-	elsewhere->routes[0] = route_of(session);
-	elsewhere->count = elsewhere->next = 1;
+	other_portal->routes[0] = route_of(session);
+	other_portal->count = other_portal->next = 1;
 	drain_on_connection(session->drain, fd, negotiated);
 }
 
@@ -265,10 +265,10 @@ void write_drain_own_portal(struct session *session, int fd,
 static bool log_in_next(struct write_drain *drain)
 {
 	struct manager *manager = drain->manager;
-	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
+	struct write_drain_other_portal *other_portal = &drain->other_portal;
 
-	while (elsewhere->next < elsewhere->count) {
-		const struct write_drain_route *route = &elsewhere->routes[elsewhere->next++];
+	while (other_portal->next < other_portal->count) {
+		const struct write_drain_route *route = &other_portal->routes[other_portal->next++];
 		struct login_plan plan;
 		struct fault fault;
 		int code = session_plan(drain->session, &plan, &fault);
@@ -281,7 +281,7 @@ static bool log_in_next(struct write_drain *drain)
 		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		if (code == 0)
 			code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
-						  on_login, drain, &elsewhere->driver, &fault);
+						  on_login, drain, &other_portal->driver, &fault);
 		login_plan_wipe(&plan);
 		if (code == 0)
 			return true;

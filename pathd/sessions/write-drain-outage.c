@@ -38,7 +38,7 @@ struct map *drain_map(const struct write_drain *drain, const struct write_drain_
 	const struct map_record *record;
 
 	if (!entry->wwid[0])
-		return drain->recalled ? map_at_lun(drain, entry) : NULL;
+		return drain->crash_recovery ? map_at_lun(drain, entry) : NULL;
 	record = map_record_find(drain->manager, entry->wwid);
 	return record ? record->map : NULL;
 }
@@ -49,9 +49,10 @@ struct map *drain_map(const struct write_drain *drain, const struct write_drain_
  */
 static bool has_usable_path(const struct map *map)
 {
-	if (map->port_switch && map->port_switch->order)
+	if (map->port_switch && map->port_switch->command)
 		return true;
-	return map_usable(map, NULL) > 0 || (map->in_service > 0 && port_switch_is_automatic(map));
+	return map_count_usable(map, NULL) > 0 ||
+	       (map->in_service > 0 && port_switch_is_automatic(map));
 }
 
 static bool target_has_usable_map(const struct write_drain *drain)
@@ -59,7 +60,7 @@ static bool target_has_usable_map(const struct write_drain *drain)
 	const struct map *map;
 
 	list_for_each(map, &drain->manager->maps, node)
-		if (map_record_has_target(map->record, drain->row.target_name) &&
+		if (map_record_has_target(map->record, drain->nexus_key.target_name) &&
 		    has_usable_path(map))
 			return true;
 	return false;
@@ -92,7 +93,8 @@ bool drain_is_paused(const struct write_drain *drain, const struct write_drain_l
 	map = drain_map(drain, entry);
 	if (map)
 		return !has_usable_path(map);
-	return drain->recalled ? session->nexus.number == 0 : is_stalled_in_kernel(drain, entry);
+	return drain->crash_recovery ? session->nexus.number == 0
+				     : is_stalled_in_kernel(drain, entry);
 }
 
 /* Otherwise an idle path appears usable for up to nop-interval, which is enough for the timeout. */
@@ -130,9 +132,10 @@ static bool block_stalled_maps(struct write_drain *drain)
 		struct write_drain_lun *entry = &drain->luns[i];
 		struct map *map = drain_map(drain, entry);
 
-		if (entry->over)
+		if (entry->finished)
 			continue;
-		if (!entry->wwid[0] || (map && !entry->blocks_map && map_usable(map, NULL) > 0) ||
+		if (!entry->wwid[0] ||
+		    (map && !entry->blocks_map && map_count_usable(map, NULL) > 0) ||
 		    !is_stalled_in_kernel(drain, entry)) {
 			all = false;
 		} else if (!entry->blocks_map) {
@@ -165,7 +168,7 @@ static const struct write_drain_lun *undrained_lun(const struct write_drain *dra
 						   const struct map *map)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->luns[i].over &&
+		if (!drain->luns[i].finished &&
 		    strcmp(drain->luns[i].wwid, map->record->stored.wwid) == 0)
 			return &drain->luns[i];
 	return NULL;

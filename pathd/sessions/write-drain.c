@@ -68,7 +68,7 @@ void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *
 {
 	const struct plane_ops *ops = drain->manager->setup.plane_ops;
 
-	if (!ops->session_barrier || drain->nexus == 0 || entry->over ||
+	if (!ops->session_barrier || drain->nexus == 0 || entry->finished ||
 	    out == (entry->barrier_ms != 0))
 		return;
 	entry->barrier_ms = out ? manager_now_ms(drain->manager) : 0;
@@ -81,13 +81,13 @@ void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *e
 	const struct path *path = drain->session ? path_at(&drain->session->nexus, entry->lun)
 						 : NULL;
 
-	entry->over = true;
+	entry->finished = true;
 	entry->barrier_ms = 0;
 	if (drain->nexus != 0)
 		release_writes(drain, &entry->lun);
 	if (confirmed && path)
 		adaptive_timeout_on_drained(drain->session, path->map);
-	if (drain->recalled || entry->blocks_map)
+	if (drain->crash_recovery || entry->blocks_map)
 		map_touch(drain_map(drain, entry));
 }
 
@@ -112,7 +112,7 @@ static void free_drain(struct write_drain *drain)
 		drain->session->drain = NULL;
 	sd_event_source_disable_unref(drain->timer);
 	list_remove(&drain->node);
-	if (drain->recalled)
+	if (drain->crash_recovery)
 		crash_recovery_on_drain_freed(
 			drain); /* first, because an unlisted LUN keeps the record */
 	write_drain_release_record(drain);
@@ -130,9 +130,9 @@ void write_drains_free(struct manager *manager)
 bool write_drain_check_done(struct write_drain *drain)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->luns[i].over)
+		if (!drain->luns[i].finished)
 			return true;
-	if (!drain->complete)
+	if (!drain->luns_listed)
 		return true;
 	if (drain->nexus != 0)
 		release_writes(drain, NULL);
@@ -156,9 +156,9 @@ static bool barrier_is_pending(const struct write_drain *drain, const struct wri
 	if (entry->task || !drain->reinstated)
 		return entry->task;
 	if (!path)
-		return drain->nexus == 0 && !nexus->listed;
+		return drain->nexus == 0 && !nexus->scan_succeeded;
 	return (drain->nexus == 0 || path->id == entry->path_id) &&
-	       (path->probe || !list_empty(&path->in_line) || !list_empty(&path->probed));
+	       (path->probe || !list_empty(&path->in_probe_queue) || !list_empty(&path->probed));
 }
 
 /*
@@ -185,7 +185,7 @@ static bool is_making_progress(const struct write_drain *drain, const struct wri
 
 static void emit(const struct write_drain *drain, enum event event, const char *text)
 {
-	const bool has_session = drain->session || !drain->recalled;
+	const bool has_session = drain->session || !drain->crash_recovery;
 	char name[16];
 
 	snprintf(name, sizeof(name), "%u", drain->session_id);
@@ -193,7 +193,7 @@ static void emit(const struct write_drain *drain, enum event event, const char *
 		      &(struct event_subject){
 			      .level = MANAGER_EVENT_WARNING,
 			      .noun = has_session ? "session" : "target",
-			      .object = has_session ? name : drain->row.target_name,
+			      .object = has_session ? name : drain->nexus_key.target_name,
 		      },
 		      "%s", text);
 }
@@ -213,8 +213,8 @@ static void warn_timed_out(const struct write_drain *drain, bool late)
 			 "no confirmation from the portal group for %u ms (reinstate-timeout)",
 			 timeout_ms(manager));
 	snprintf(text, sizeof(text), "%s may not have finished: %s",
-		 drain->recalled ? "opening maps although writes of the previous daemon"
-				 : "resuming writes although unacknowledged writes",
+		 drain->crash_recovery ? "opening maps although writes of the previous daemon"
+				       : "resuming writes although unacknowledged writes",
 		 why);
 	emit(drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
@@ -229,8 +229,8 @@ static void warn_if_slow(struct write_drain *drain)
 	snprintf(text, sizeof(text),
 		 "delaying %s: the target responds but has not yet confirmed that %s have "
 		 "finished; a forced logout of this session cancels the wait",
-		 drain->recalled ? "maps" : "writes",
-		 drain->recalled ? "writes of the previous daemon" : "unacknowledged writes");
+		 drain->crash_recovery ? "maps" : "writes",
+		 drain->crash_recovery ? "writes of the previous daemon" : "unacknowledged writes");
 	emit(drain, EVENT_STATE_CHANGE, text);
 }
 
@@ -255,7 +255,7 @@ struct tick {
 static bool count(struct write_drain *drain, struct write_drain_lun *entry, struct tick *tick)
 {
 	struct manager *manager = drain->manager;
-	unsigned int *silent = entry ? &entry->silent : &drain->silent;
+	unsigned int *idle_ticks = entry ? &entry->idle_ticks : &drain->idle_ticks;
 	uint64_t *since_ms = entry ? &entry->since_ms : &drain->since_ms;
 	bool *paused = entry ? &entry->paused : &drain->paused;
 	const bool was_paused = *paused;
@@ -263,8 +263,9 @@ static bool count(struct write_drain *drain, struct write_drain_lun *entry, stru
 	*paused = drain_is_paused(drain, entry);
 	tick->running |= !*paused;
 	tick->resumed |= was_paused && !*paused;
-	*silent = *paused || was_paused || is_making_progress(drain, entry) ? 0 : *silent + 1;
-	if (*silent >= TIMEOUT_TICKS)
+	*idle_ticks = *paused || was_paused || is_making_progress(drain, entry) ? 0
+										: *idle_ticks + 1;
+	if (*idle_ticks >= TIMEOUT_TICKS)
 		return true;
 	/* The kernel's limit for holding I/O cannot be paused. */
 	if (*paused && (manager->setup.plane_ops->holds_unacked_ms == 0 || drain->released))
@@ -292,17 +293,17 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		if (entry->barrier_ms != 0 &&
 		    manager_now_ms(drain->manager) - entry->barrier_ms >= BARRIER_PAUSE_MAX_MS)
 			write_drain_set_barrier(drain, entry, false);
-		if (entry->over)
+		if (entry->finished)
 			continue;
 		if (count(drain, entry, &tick)) {
 			timed_out = true;
 			write_drain_finish_lun(drain, entry, false);
-		} else if (entry->silent > 0) {
+		} else if (entry->idle_ticks > 0) {
 			unanswered = entry;
 		}
 	}
-	if (!drain->complete && count(drain, NULL, &tick))
-		timed_out = drain->complete = drain->lun_list_timed_out = true;
+	if (!drain->luns_listed && count(drain, NULL, &tick))
+		timed_out = drain->luns_listed = drain->lun_list_timed_out = true;
 	if (timed_out)
 		warn_timed_out(drain, tick.late);
 	if (write_drain_check_done(drain)) {
@@ -312,15 +313,16 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			drain_check_paths(drain, unanswered);
 		warn_if_slow(drain);
 		set_timer(drain);
-		if (drain->recalled && drain->complete)
+		if (drain->crash_recovery && drain->luns_listed)
 			crash_recovery_recheck_maps(drain);
 		/*
 		 * After reinstate-timeout, reconnect for the sake of the session's other LUNs,
 		 * although the login aborts the barrier on the temporary connection, which is the
 		 * same nexus.
 		 */
-		if (++drain->elsewhere.parts == TIMEOUT_TICKS && drain->elsewhere.barrier &&
-		    session->nexus.wanted && !session_kept_by_plane(session))
+		if (++drain->other_portal.barrier_ticks == TIMEOUT_TICKS &&
+		    drain->other_portal.barrier && session->nexus.wanted &&
+		    !session_kept_by_plane(session))
 			session_connect(session, false);
 		else if (tick.resumed && session)
 			drain_reconnect(session);
@@ -344,7 +346,7 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 			uint32_t path_id)
 {
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
-	const bool waits = entry && !entry->over;
+	const bool waits = entry && !entry->finished;
 	const uint64_t since_ms = waits ? entry->since_ms : manager_now_ms(drain->manager);
 
 	if (!entry) {
@@ -441,8 +443,8 @@ int crash_recovery_add_drain(struct manager *manager, const struct store_open_ne
 
 	if (!drain)
 		return -ENOMEM;
-	drain->recalled = true;
-	drain->row = nexus->key;
+	drain->crash_recovery = true;
+	drain->nexus_key = nexus->key;
 	manager->recovery_drains++;
 	return 0;
 }
@@ -457,7 +459,7 @@ static struct write_drain *get_or_create_drain(struct session *session)
 		return NULL;
 	drain->session = session;
 	drain->session_id = session->nexus.id;
-	drain->complete |= !drain->recalled;
+	drain->luns_listed |= !drain->crash_recovery;
 	session->drain = drain;
 	return drain;
 }
@@ -494,7 +496,7 @@ bool write_drain_can_confirm(const struct session *session)
 {
 	const struct write_drain *drain = session->drain;
 
-	return drain && drain->complete && !write_drain_group_changed(drain);
+	return drain && drain->luns_listed && !write_drain_group_changed(drain);
 }
 
 void write_drain_on_hold_failed(const struct session *session, const struct fault *fault)
@@ -517,7 +519,7 @@ void write_drain_detach_session(struct session *session)
 		return;
 	cancel_barriers(drain);
 	if (session_needs_crash_recovery(session))
-		session_nexus_key(session, &drain->row);
+		session_nexus_key(session, &drain->nexus_key);
 	drain->session = NULL;
 	session->drain = NULL;
 }
@@ -555,11 +557,11 @@ void write_drain_on_path_probed(struct path *path)
 	if (!drain || !drain->reinstated)
 		return;
 	/* In crash recovery, any LUN of the session may have been written to. */
-	if (!drain->complete && !write_drain_find_lun(drain, path->lun))
+	if (!drain->luns_listed && !write_drain_find_lun(drain, path->lun))
 		write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, path->id);
 	entry = write_drain_find_lun(drain, path->lun);
 	if (entry && drain->nexus == 0)
 		entry->path_id = path->id;
-	if (entry && !entry->over && !entry->task && entry->path_id == path->id)
+	if (entry && !entry->finished && !entry->task && entry->path_id == path->id)
 		task_barrier(path, drain, entry);
 }

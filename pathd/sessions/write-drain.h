@@ -23,28 +23,29 @@ struct write_drain_lun {
 	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
 	uint32_t path_id;
 	struct task *task; /* barrier on the session itself, or NULL */
-	bool over;         /* drained or timed out; the data plane was notified */
+	bool finished;     /* drained or timed out; the data plane was notified */
 	uint64_t since_ms; /* start of the wait */
 	/* since when the data plane pauses the LUN for a barrier; 0: not paused */
 	uint64_t barrier_ms;
-	unsigned int silent; /* consecutive timer ticks without a response from the portal group */
-	bool paused;         /* at the last tick, no path could have taken a write */
-	bool blocks_map;     /* kernel data plane: the map's paths stay disabled until ->over */
+	unsigned int
+		idle_ticks; /* consecutive timer ticks without a response from the portal group */
+	bool paused;        /* at the last tick, no path could have taken a write */
+	bool blocks_map;    /* kernel data plane: the map's paths stay disabled until ->finished */
 	char wwid[STORE_WWID_SIZE]; /* of the LUN's map; "": none, or not known */
 };
 
 /** A route for a drain login: a portal and an outgoing interface, as in struct login_plan. */
 struct write_drain_route {
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE];
+	char from[PLANE_INTERFACE_SIZE];
 };
 
 /** State of a drain on a temporary connection, usually through another portal or interface. */
 struct write_drain_other_portal {
 	struct login_driver *driver;
 	struct barrier *barrier;
-	bool same_nexus;    /* the login reached the portal group of the failed nexus */
-	unsigned int parts; /* timer ticks since the barriers were started */
+	bool same_nexus;            /* the login reached the portal group of the failed nexus */
+	unsigned int barrier_ticks; /* timer ticks since the barriers were started */
 	struct write_drain_route routes[WRITE_DRAIN_ROUTES_MAX];
 	size_t count;
 	size_t next;
@@ -62,15 +63,16 @@ struct write_drain {
 	bool logged_in; /* the last login at its own portal succeeded, to send the barriers only */
 	bool released;  /* kernel data plane: the held I/O was returned to the blocked maps */
 	uint64_t since_ms;
-	bool reported;           /* the warning about a long drain was emitted */
-	bool recalled;           /* crash recovery: the writes are from a previous daemon */
-	struct store_isid row;   /* key of the open-nexus record that it holds without a session */
-	bool complete;           /* ->luns is complete; crash recovery must first list the LUNs */
-	unsigned int silent;     /* as in struct write_drain_lun, until ->complete */
+	bool reported;       /* the warning about a long drain was emitted */
+	bool crash_recovery; /* crash recovery: the writes are from a previous daemon */
+	struct store_isid
+		nexus_key;       /* key of the open-nexus record that it holds without a session */
+	bool luns_listed;        /* ->luns is complete; crash recovery must first list the LUNs */
+	unsigned int idle_ticks; /* as in struct write_drain_lun, until ->luns_listed */
 	bool paused;             /* likewise */
 	bool lun_list_timed_out; /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
-	struct write_drain_other_portal elsewhere;
+	struct write_drain_other_portal other_portal;
 	struct write_drain_lun *luns;
 	size_t count;
 };

@@ -62,13 +62,14 @@ static bool is_slot_assigned(const struct transfer *transfer, const char *target
 }
 
 static const struct store_login *find_own_login(const struct transfer *transfer,
-						const char *target_name, uint16_t slot, bool former)
+						const char *target_name, uint16_t slot,
+						bool previous)
 {
 	for (size_t i = 0; i < transfer->own.login_count; i++) {
 		const struct store_login *own = &transfer->own.logins[i];
 
 		if (is_current_login(transfer, own, target_name) && own->slot == slot &&
-		    own->former == former)
+		    own->is_previous == previous)
 			return own;
 	}
 	return NULL;
@@ -80,7 +81,7 @@ static const struct store_login *find_matching_login(const struct transfer *tran
 	for (size_t i = 0; i < transfer->own.login_count; i++) {
 		const struct store_login *own = &transfer->own.logins[i];
 
-		if (is_current_login(transfer, own, login->target_name) && !own->former &&
+		if (is_current_login(transfer, own, login->target_name) && !own->is_previous &&
 		    iscsi_address_equal(&own->address, &login->address) &&
 		    strcmp(own->from, login->from) == 0 &&
 		    !is_slot_assigned(transfer, own->target_name, own->slot))
@@ -158,7 +159,7 @@ static int inherit_login(struct transfer *transfer, const struct store_login *ea
 	struct store_credentials *credentials = &login.options.credentials;
 	struct store_isid *kept;
 
-	if (!isid || early->former)
+	if (!isid || early->is_previous)
 		return 0;
 	if (reseal(transfer, &credentials->secret, fault) < 0 ||
 	    reseal(transfer, &credentials->target_secret, fault) < 0)
@@ -170,7 +171,7 @@ static int inherit_login(struct transfer *transfer, const struct store_login *ea
 	if (own && !needs_early_credentials(transfer, own, credentials))
 		return 0;
 	login.id = store_next_login_id(transfer->successor->store);
-	login.former = own != NULL;
+	login.is_previous = own != NULL;
 	memcpy(login.initiator_name, isid->initiator_name, sizeof(login.initiator_name));
 	snprintf(login.boot, sizeof(login.boot), "%s", transfer->boot);
 	add_change(transfer, STORE_PUT_LOGIN)->login = login;

@@ -62,7 +62,7 @@ bool isids_renumber(struct isids *isids, const struct store_session_number *give
  *
  * Returns 0, -ENOMEM, or -EEXIST if the slot has another ISID or the ISID belongs to another slot.
  */
-int isids_adopt(struct isids *isids, const struct store_isid *kept, bool *is_new);
+int isids_adopt(struct isids *isids, const struct store_isid *existing, bool *is_new);
 
 /** isids_stored - record that STORE_PUT_ISID has succeeded for @stored. */
 void isids_stored(struct isids *isids, const struct store_isid *stored);

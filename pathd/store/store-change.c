@@ -222,7 +222,7 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_REMOVE_LOGIN:
 		return change_login(database, "DELETE FROM logins WHERE id = ?", change->login.id,
 				    fault);
-	case STORE_AWAIT_LOGIN:
+	case STORE_EXPECT_LOGIN:
 		return change_login(database, "UPDATE logins SET awaited = 1 WHERE id = ?",
 				    change->login.id, fault);
 	case STORE_PUT_ISID:

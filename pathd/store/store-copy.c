@@ -22,7 +22,7 @@
 struct names {
 	char dir[PATH_SIZE];
 	char database[PATH_SIZE + 24];
-	char copy[PATH_SIZE + 24];
+	char backup[PATH_SIZE + 24];
 	char temp[PATH_SIZE + 24]; /* temporary; renamed to one of the above when complete */
 	char damaged[PATH_SIZE + 24];
 };
@@ -31,7 +31,7 @@ static void name_files(const char *state_dir, struct names *names)
 {
 	snprintf(names->dir, sizeof(names->dir), "%s", state_dir);
 	snprintf(names->database, sizeof(names->database), "%s/pathd.db", names->dir);
-	snprintf(names->copy, sizeof(names->copy), "%s/pathd.db.copy", names->dir);
+	snprintf(names->backup, sizeof(names->backup), "%s/pathd.db.copy", names->dir);
 	snprintf(names->temp, sizeof(names->temp), "%s/pathd.db.new", names->dir);
 	snprintf(names->damaged, sizeof(names->damaged), "%s/pathd.db.damaged", names->dir);
 }
@@ -108,7 +108,7 @@ int store_backup_write(sqlite3 *database, const char *state_dir, struct fault *f
 
 	name_files(state_dir, &names);
 	if (write_temp(database, &names, fault) == 0 && check_rows(&names, fault) == 0 &&
-	    commit_temp(&names, names.copy, fault) == 0)
+	    commit_temp(&names, names.backup, fault) == 0)
 		return 0;
 	/* If the disk is full, the next database change needs the space more. */
 	unlink(names.temp);
@@ -120,7 +120,7 @@ bool store_has_backup(const char *state_dir)
 	struct names names;
 
 	name_files(state_dir, &names);
-	return access(names.copy, F_OK) == 0;
+	return access(names.backup, F_OK) == 0;
 }
 
 /* A leftover WAL file means that the daemon did not shut down cleanly. */
@@ -129,15 +129,15 @@ bool store_backup_is_stale(const char *state_dir)
 	char wal[PATH_SIZE + 32];
 	struct names names;
 	struct stat database;
-	struct stat copy;
+	struct stat backup;
 
 	name_files(state_dir, &names);
 	snprintf(wal, sizeof(wal), "%s-wal", names.database);
-	if (stat(names.copy, &copy) < 0 || stat(names.database, &database) < 0)
+	if (stat(names.backup, &backup) < 0 || stat(names.database, &database) < 0)
 		return false;
-	return access(wal, F_OK) == 0 || database.st_mtim.tv_sec > copy.st_mtim.tv_sec ||
-	       (database.st_mtim.tv_sec == copy.st_mtim.tv_sec &&
-		database.st_mtim.tv_nsec > copy.st_mtim.tv_nsec);
+	return access(wal, F_OK) == 0 || database.st_mtim.tv_sec > backup.st_mtim.tv_sec ||
+	       (database.st_mtim.tv_sec == backup.st_mtim.tv_sec &&
+		database.st_mtim.tv_nsec > backup.st_mtim.tv_nsec);
 }
 
 bool store_backup_is_orphaned(const char *state_dir)
@@ -146,7 +146,7 @@ bool store_backup_is_orphaned(const char *state_dir)
 	struct stat status;
 
 	name_files(state_dir, &names);
-	if (access(names.copy, F_OK) < 0)
+	if (access(names.backup, F_OK) < 0)
 		return false;
 	return stat(names.database, &status) < 0 ? errno == ENOENT : status.st_size == 0;
 }
@@ -159,7 +159,7 @@ void store_restore_hint(const char *state_dir, char *text, size_t size)
 	char day[32] = "";
 
 	name_files(state_dir, &names);
-	if (stat(names.copy, &status) < 0) {
+	if (stat(names.backup, &status) < 0) {
 		snprintf(text, size,
 			 "no backup exists yet; to start with an empty database, move the "
 			 "file away and add the portals and logins again (a fenced cluster "
@@ -183,20 +183,20 @@ static int mark_fenced(sqlite3 *database, struct fault *fault)
 	char text[96];
 
 	snprintf(text, sizeof(text), "UPDATE reservations SET intent = %d WHERE intent = %d",
-		 DSM_RESERVATION_FENCED, DSM_RESERVATION_IN);
+		 DSM_RESERVATION_FENCED, DSM_RESERVATION_REGISTERED);
 	return sql_execute(database, text, fault);
 }
 
 static int restore(const struct names *names, struct fault *fault)
 {
-	cleanup(close_database) sqlite3 *copy = NULL;
+	cleanup(close_database) sqlite3 *backup = NULL;
 	cleanup(close_database) sqlite3 *temp = NULL;
 
-	if (access(names->copy, F_OK) < 0)
+	if (access(names->backup, F_OK) < 0)
 		return fault_set(fault, -ENOENT, "no backup found (%s)", strerror(errno));
-	if (sqlite3_open_v2(names->copy, &copy, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
-		return sql_fault(copy, fault);
-	if (write_temp(copy, names, fault) < 0 || open_temp(names, &temp, fault) < 0)
+	if (sqlite3_open_v2(names->backup, &backup, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
+		return sql_fault(backup, fault);
+	if (write_temp(backup, names, fault) < 0 || open_temp(names, &temp, fault) < 0)
 		return fault->code;
 	return mark_fenced(temp, fault);
 }
@@ -209,7 +209,7 @@ int store_restore(const char *state_dir, struct fault *fault)
 
 	name_files(state_dir, &names);
 	if (restore(&names, fault) < 0)
-		return fault_prefix(fault, "%s", names.copy);
+		return fault_prefix(fault, "%s", names.backup);
 	/* Move the WAL together with the old database. It would corrupt the restored one. */
 	snprintf(wal, sizeof(wal), "%s-wal", names.database);
 	snprintf(damaged_wal, sizeof(damaged_wal), "%s-wal", names.damaged);

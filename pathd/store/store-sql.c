@@ -53,7 +53,7 @@ static enum cause cause_of(int extended)
 	case SQLITE_BUSY:
 	case SQLITE_LOCKED:
 	case SQLITE_CONSTRAINT:
-		return CAUSE_OF_CODE;
+		return CAUSE_FROM_ERRNO;
 	default:
 		return CAUSE_DATABASE_ERROR;
 	}
@@ -262,11 +262,11 @@ void sql_get_options(struct sql *sql, struct store_options *out)
 	out->from_target = (uint32_t)sql_get_number(sql, UINT32_MAX);
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const struct login_option *option = &login_option_table[i];
-		const uint32_t value = (uint32_t)sql_get_number(sql, option->most);
+		const uint32_t value = (uint32_t)sql_get_number(sql, option->max);
 
 		if (!(specified >> option->number & 1))
 			continue;
-		sql->failed |= value < option->least;
+		sql->failed |= value < option->min;
 		login_set(&out->values, option->number, value);
 	}
 	credentials->auth = (enum store_auth)sql_get_number(sql, STORE_AUTH_MUTUAL);

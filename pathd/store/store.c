@@ -139,8 +139,8 @@ static int disown_keys(sqlite3 *database, struct fault *fault)
 		 "UPDATE reservations SET intent = %d WHERE intent IN (%d, %d); "
 		 "UPDATE reservations SET key = zeroblob(8), confirmed = 0 WHERE intent = %d; "
 		 "UPDATE reservations SET old_key = zeroblob(8)",
-		 DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_IN, DSM_RESERVATION_LOST,
-		 DSM_RESERVATION_OUT);
+		 DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_REGISTERED, DSM_RESERVATION_LOST,
+		 DSM_RESERVATION_UNREGISTERED);
 	return sql_execute(database, text, fault);
 }
 
@@ -467,11 +467,11 @@ void store_attach(struct store *store, struct pool *pool)
 {
 	store->backup_job.run = run_backup;
 	store->backup_job.done = on_backup_done;
-	store->backup_job.lane = POOL_QUEUE_STORE;
+	store->backup_job.queue = POOL_QUEUE_STORE;
 	store->pool = pool;
 	store->job.run = run_batch;
 	store->job.done = on_batch_done;
-	store->job.lane = POOL_QUEUE_STORE;
+	store->job.queue = POOL_QUEUE_STORE;
 }
 
 int store_submit(struct store *store, const struct store_change *changes, size_t count,

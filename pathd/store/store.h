@@ -112,19 +112,19 @@ struct store_login {
 	uint64_t id; /* unique and never reused; from store_next_login_id() */
 	char initiator_name[ISCSI_NAME_SIZE];
 	char target_name[ISCSI_NAME_SIZE];
-	struct iscsi_address address; /* tag: its portal group, if known */
-	uint16_t slot;                /* index among the target's sessions; selects the ISID */
-	char from[PLANE_FROM_SIZE];   /* outgoing interface as specified; "": any */
+	struct iscsi_address address;    /* tag: its portal group, if known */
+	uint16_t slot;                   /* index among the target's sessions; selects the ISID */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
 	/*
 	 * the portal has responded before or was given explicitly, so report the session as missing
 	 * while it is down
 	 */
-	bool awaited;
+	bool expected;
 	char file[STORE_FILE_SIZE];           /* declaring file; "": created by a command */
 	struct store_options options;         /* merged; independent of portal and target records */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* valid only for this boot ID; "": always valid */
 	/* not a login to perform: holds the previous credentials of the login in this slot */
-	bool former;
+	bool is_previous;
 };
 
 /** A permanently allocated ISID. Key: initiator name, target name, slot. */
@@ -204,7 +204,7 @@ struct store_lun {
 	char target_name[ISCSI_NAME_SIZE];
 	uint32_t lun;               /* plain LUN number, not SAM-encoded */
 	char wwid[STORE_WWID_SIZE]; /* WWID at that time; "": not seen yet */
-	bool wanted;                /* true: attached; false: detached */
+	bool attached;              /* true: attached; false: detached */
 };
 
 /**
@@ -256,12 +256,12 @@ struct store_fence {
 	char wwid[STORE_WWID_SIZE];
 	uint64_t victim; /* key of the node being fenced */
 	enum store_fence_state state;
-	char requester[64];    /* requester; BY_PEER: the nodes registered at that time */
-	uint64_t requested_us; /* Unix time; BY_PEER: when it was detected */
-	uint64_t ended_us;     /* 0: not finished yet */
-	bool met;              /* the fenced node's key was registered */
-	enum dsm_reservation_abort_method ending; /* how its commands were aborted */
-	char result[160];                         /* human-readable */
+	char requester[64];     /* requester; BY_PEER: the nodes registered at that time */
+	uint64_t requested_us;  /* Unix time; BY_PEER: when it was detected */
+	uint64_t ended_us;      /* 0: not finished yet */
+	bool victim_registered; /* the fenced node's key was registered */
+	enum dsm_reservation_abort_method abort_method; /* how its commands were aborted */
+	char result[160];                               /* human-readable */
 	struct store_keys before;
 	struct store_keys after;
 };
@@ -411,7 +411,7 @@ enum store_change_kind {
 	STORE_CLEAR_DISCOVERED, /* all results of .discovered.portal */
 	STORE_PUT_LOGIN,
 	STORE_REMOVE_LOGIN, /* .login.id */
-	STORE_AWAIT_LOGIN,  /* .login.id: set ->awaited if the login still exists */
+	STORE_EXPECT_LOGIN, /* .login.id: set ->expected if the login still exists */
 	STORE_PUT_ISID,     /* -EEXIST if the key has another ISID, or the ISID another key */
 	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
 	STORE_REPLACE_ISID,

@@ -103,9 +103,9 @@ static void *work(void *argument)
 		pthread_mutex_unlock(&pool->lock);
 		job->run(job);
 		pthread_mutex_lock(&pool->lock);
-		pool->running[job->lane]--;
+		pool->running[job->queue]--;
 		/* A sleeping thread may be waiting for this serial queue, or for shutdown. */
-		if (job->lane != POOL_QUEUE_ANY)
+		if (job->queue != POOL_QUEUE_ANY)
 			pthread_cond_broadcast(&pool->work);
 		list_append(&pool->finished, &job->node);
 		eventfd_write(pool->fd, 1);
@@ -130,7 +130,7 @@ static bool deliver(struct pool *pool)
 	if (!job)
 		return false;
 	pool->pending--;
-	pool->pending_store -= job->lane == POOL_QUEUE_STORE;
+	pool->pending_store -= job->queue == POOL_QUEUE_STORE;
 	job->done(job); /* may free the job and submit others */
 	return true;
 }
@@ -226,7 +226,7 @@ int pool_new(struct sd_event *event, unsigned int threads, bool store, struct po
  */
 static void submit_late(struct pool *pool, struct pool_job *job)
 {
-	if (job->lane == POOL_QUEUE_STORE)
+	if (job->queue == POOL_QUEUE_STORE)
 		job->run(job);
 	else
 		job->cancelled = true;
@@ -235,16 +235,16 @@ static void submit_late(struct pool *pool, struct pool_job *job)
 
 void pool_submit(struct pool *pool, struct pool_job *job)
 {
-	assert(job->lane != POOL_QUEUE_STORE || pool->thread_count > pool->shared_max);
+	assert(job->queue != POOL_QUEUE_STORE || pool->thread_count > pool->shared_max);
 	job->cancelled = false;
 	list_init(&job->node);
 	pool->pending++;
-	pool->pending_store += job->lane == POOL_QUEUE_STORE;
+	pool->pending_store += job->queue == POOL_QUEUE_STORE;
 	pthread_mutex_lock(&pool->lock);
 	if (pool->stopping) {
 		submit_late(pool, job);
 	} else {
-		list_append(&pool->waiting[job->lane], &job->node);
+		list_append(&pool->waiting[job->queue], &job->node);
 		pthread_cond_signal(&pool->work);
 	}
 	pthread_mutex_unlock(&pool->lock);

@@ -22,13 +22,13 @@ enum pool_queue {
 };
 
 /**
- * One job. The caller embeds it and sets ->run, ->done and ->lane. The caller must not touch it
+ * One job. The caller embeds it and sets ->run, ->done and ->queue. The caller must not touch it
  * between pool_submit() and done().
  */
 struct pool_job {
 	void (*run)(struct pool_job *job);  /* called in a pool thread; may block */
 	void (*done)(struct pool_job *job); /* called in the main loop, exactly once */
-	enum pool_queue lane;
+	enum pool_queue queue;
 	bool cancelled;   /* for done(): run() was skipped because the pool is shutting down */
 	struct list node; /* private */
 };

@@ -71,7 +71,7 @@ static void submit(struct worker *worker, struct slot *slot)
 {
 	struct load *load = slot->load;
 	const struct load_options *options = &load->options;
-	struct io_spec *order = &slot->io.order;
+	struct io_spec *order = &slot->io.spec;
 
 	load->started++;
 	load->outstanding++;
@@ -145,8 +145,8 @@ static void begin(void *context, struct message *message)
 
 		slot->load = load;
 		slot->io.done = on_done;
-		slot->io.order.data = aligned_alloc(4096, (options->block_bytes + 4095) & ~4095u);
-		memset(slot->io.order.data, 0x5a, options->block_bytes);
+		slot->io.spec.data = aligned_alloc(4096, (options->block_bytes + 4095) & ~4095u);
+		memset(slot->io.spec.data, 0x5a, options->block_bytes);
 		if (!options->count || load->started < options->count)
 			submit(worker, slot);
 	}

@@ -396,7 +396,7 @@ bool fixture_publish(struct fixture *fixture)
 				.session_id = (uint32_t)i,
 				.usable = !fixture->paths[i].unusable,
 				.nexus = fixture->paths[i].nexus,
-				.admission = fixture->paths[i].admission,
+				.reinstate_seq = fixture->paths[i].admission,
 				.revalidation_seq = fixture->paths[i].revalidation_seq,
 				.weight = 1,
 			};

@@ -90,7 +90,7 @@ static void publish(struct harness *harness, uint32_t lun)
 				.lun = (uint64_t)lun << 48,
 				.usable = true,
 				.nexus = session->nexus,
-				.admission = session->paths[lun].admission,
+				.reinstate_seq = session->paths[lun].admission,
 				.revalidation_seq = session->revalidation_seq,
 				.group = failover ? i : 0,
 				.weight = 1,

@@ -61,7 +61,7 @@ static int run(struct script *script, struct dsm_probe *probe)
 		} else {
 			assert(++commands <= DSM_PROBE_COMMANDS_MAX);
 			assert(probe->command.data_in_length <= DSM_PROBE_DATA_MAX);
-			assert(dsm_probe_ahead(probe, ahead, ARRAY_SIZE(ahead)) <
+			assert(dsm_probe_predict(probe, ahead, ARRAY_SIZE(ahead)) <
 			       ARRAY_SIZE(ahead));
 			event.kind = DSM_PROBE_RESULT;
 			next_response(script, &event);

@@ -84,7 +84,7 @@ static void submit(struct harness *harness)
 	struct iscsi_command command = { .lun = what & 1, .cdb = cdb, .cdb_bytes = 16 };
 	static struct iovec iov[TASKS_MAX][2];
 
-	if (index == TASKS_MAX || iscsi_session_room(harness->peer->session) == 0)
+	if (index == TASKS_MAX || iscsi_session_available_slots(harness->peer->session) == 0)
 		return;
 	command.cdb_bytes += what & 16;
 	command.direction = bytes == 0 ? ISCSI_DIRECTION_NONE
@@ -180,10 +180,10 @@ static void run_step(struct harness *harness)
 		iscsi_session_abort(session, pick_itt(harness));
 		break;
 	case 6:
-		iscsi_session_manage(session,
-				     what & 16 ? ISCSI_TASK_LUN_RESET
-					       : ISCSI_TASK_TARGET_WARM_RESET,
-				     what >> 5, 1000, NULL);
+		iscsi_session_send_tmf(session,
+				       what & 16 ? ISCSI_TASK_LUN_RESET
+						 : ISCSI_TASK_TARGET_WARM_RESET,
+				       what >> 5, 1000, NULL);
 		break;
 	case 7:
 		if (what & 128)

@@ -39,7 +39,7 @@ static void check_value(const struct iscsi_text_pair *pair)
 	MUST(iscsi_key_write(&writer, pair->known, value, NULL) == 0);
 	MUST(iscsi_key_read(pair->known, bytes + pair->key_length + 1, &again, NULL) == 0);
 	MUST(again == value);
-	MUST(iscsi_key_agrees(pair->known, value, value));
+	MUST(iscsi_key_response_is_valid(pair->known, value, value));
 }
 
 static void check_names(const char *value)
@@ -56,7 +56,7 @@ static void check_names(const char *value)
 		MUST(iscsi_address_equal(&address, &again));
 		MUST(address.has_tag == again.has_tag && address.tag == again.tag);
 	}
-	if (iscsi_name_fold(value, name, NULL) == 0)
+	if (iscsi_name_normalize(value, name, NULL) == 0)
 		MUST(iscsi_name_check(name, NULL) == 0 && strlen(name) == strlen(value));
 	if (iscsi_name_of_host(value, 2026, 12, name, NULL) == 0)
 		MUST(iscsi_name_check(name, NULL) == 0);

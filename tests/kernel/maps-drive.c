@@ -102,13 +102,13 @@ static void on_vanished(void *owner, uint32_t map_id)
 
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
-	.starved = on_no_path_changed,
+	.no_path = on_no_path_changed,
 	.expired = on_expired,
 	.users = on_users,
 	.loaded = on_loaded,
 	.load_failed = on_map_error,
 	.shared = on_shared,
-	.kept = on_remove_failed,
+	.remove_failed = on_remove_failed,
 	.removed = on_removed,
 	.vanished = on_vanished,
 };

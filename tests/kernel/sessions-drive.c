@@ -371,7 +371,7 @@ static const struct netlink_sessions_events events = {
 	.down = on_down,
 	.async = on_async,
 	.gone = on_gone,
-	.not_held = on_not_held,
+	.hold_failed = on_not_held,
 };
 
 /* ---- commands ---- */

@@ -132,8 +132,8 @@ static void print_value(FILE *out, const struct metric *metric, struct json_obje
 		fputs("1\n", out);
 	else if (json_object_is_type(value, json_type_array))
 		fprintf(out, "%zu\n", json_object_array_length(value));
-	else if (metric->parts > 0)
-		fprintf(out, "%.15g\n", (double)json_object_get_int64(value) / metric->parts);
+	else if (metric->divisor > 0)
+		fprintf(out, "%.15g\n", (double)json_object_get_int64(value) / metric->divisor);
 	else
 		fprintf(out, "%" PRId64 "\n", json_object_get_int64(value));
 }

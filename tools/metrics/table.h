@@ -46,8 +46,8 @@ struct metric {
 	const char *name; /* ends with the unit; a counter has _total after that */
 	enum metric_type type;
 	enum metric_source source;
-	const char *member; /* JSON pointer; NULL if the value is 1 and ->labels carry the data */
-	unsigned int parts; /* divisor from the daemon's unit, such as 1000 for ms; 0 for none */
+	const char *member;   /* JSON pointer; NULL if the value is 1 and ->labels carry the data */
+	unsigned int divisor; /* divisor from the daemon's unit, such as 1000 for ms; 0 for none */
 	const char *help;
 	struct metric_label labels[METRIC_LABELS_MAX]; /* in addition to those of the source */
 };

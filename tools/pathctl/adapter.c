@@ -15,7 +15,7 @@
 
 #define FLASH "/sys/bus/iscsi_flashnode/devices" /* entries in the HBAs' flash memory */
 
-static const struct table instance_table = {
+static const struct table adapter_table = {
 	.list = "adapters",
 	.name = "name",
 	.columns = {
@@ -85,7 +85,7 @@ static void add_host(struct doctor *machine, const char *host, void *rows)
 	add_attribute(machine, row, "initiator", host, "initiatorname");
 }
 
-static void add_instances(struct doctor *machine, struct json_object *rows)
+static void add_adapters(struct doctor *machine, struct json_object *rows)
 {
 	add_row(rows, "sw0", "software", "pathd");
 	machine_each(machine, "/sys/class/iscsi_host/host*", add_host, rows);
@@ -163,7 +163,7 @@ static enum status list_of(struct context *context, const struct arguments *argu
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
-	return list_of(context, arguments, &instance_table, add_instances);
+	return list_of(context, arguments, &adapter_table, add_adapters);
 }
 
 static enum status run_targets(struct context *context, const struct arguments *arguments)
@@ -190,4 +190,4 @@ static const struct verb verbs[] = {
 	{ 0 },
 };
 
-const struct noun noun_instance = { "adapter", "Show the iSCSI initiators of this host", verbs };
+const struct noun noun_adapter = { "adapter", "Show the iSCSI initiators of this host", verbs };

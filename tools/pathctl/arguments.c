@@ -79,7 +79,7 @@ static enum status read_option(const struct noun *noun, const struct verb *verb,
 	} else if (!spec->value && value) {
 		return reject_argument(noun, verb, errors, text, "option does not take a value");
 	}
-	if (!spec->many && arguments_flag(out, spec->name))
+	if (!spec->repeatable && arguments_flag(out, spec->name))
 		return reject_argument(noun, verb, errors, text, "option specified more than once");
 	if (out->option_count == OPTIONS_MAX)
 		return reject_argument(noun, verb, errors, text, "too many options");
@@ -108,10 +108,10 @@ enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 	}
 	if (arguments_flag(out, "help"))
 		return STATUS_DONE;
-	if (out->word_count < verb->least)
+	if (out->word_count < verb->min_args)
 		return reject_argument(noun, verb, errors, verb->words, "missing argument");
-	if (out->word_count > verb->most)
-		return reject_argument(noun, verb, errors, words[verb->most],
+	if (out->word_count > verb->max_args)
+		return reject_argument(noun, verb, errors, words[verb->max_args],
 				       "unexpected argument");
 	return STATUS_DONE;
 }

@@ -25,7 +25,7 @@ static void run_script(const struct context *context, const char *direction)
 	_exit(127);
 }
 
-enum status changeover_run(struct context *context, const char *direction)
+enum status migration_run(struct context *context, const char *direction)
 {
 	int status = 0;
 	pid_t child;
@@ -35,9 +35,11 @@ enum status changeover_run(struct context *context, const char *direction)
 	if (child == 0)
 		run_script(context, direction);
 	if (child < 0 || waitpid(child, &status, 0) < 0)
-		return complain(context, NULL, "cannot run %s: %s", CHANGEOVER, strerror(errno));
+		return report_error(context, NULL, "cannot run %s: %s", CHANGEOVER,
+				    strerror(errno));
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 127)
-		return complain(context, "this program is part of pathd; check the installation",
-				"cannot run %s", CHANGEOVER);
+		return report_error(context,
+				    "this program is part of pathd; check the installation",
+				    "cannot run %s", CHANGEOVER);
 	return status == 0 ? STATUS_DONE : STATUS_FAILED;
 }

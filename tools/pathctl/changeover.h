@@ -11,4 +11,4 @@
  * The script prints its own progress and errors. Blocks until the services have stopped and
  * started.
  */
-enum status changeover_run(struct context *context, const char *direction);
+enum status migration_run(struct context *context, const char *direction);

@@ -47,7 +47,7 @@ struct option_spec {
 	const char *name;  /* without the dashes; NULL terminates the list */
 	const char *value; /* placeholder in the help, such as FILE; NULL for a flag */
 	const char *help;
-	bool many; /* may be repeated */
+	bool repeatable; /* may be repeated */
 };
 
 struct arguments {
@@ -64,8 +64,8 @@ struct arguments {
 struct verb {
 	const char *name;  /* "" if the noun has no subcommands */
 	const char *words; /* positional arguments for the help: "TARGET [PORTAL]" or "" */
-	size_t least;      /* minimum and maximum number of positional arguments */
-	size_t most;
+	size_t min_args;   /* minimum and maximum number of positional arguments */
+	size_t max_args;
 	const char *summary;               /* one line, no full stop */
 	const char *details;               /* for --help, which wraps it; may be NULL */
 	const struct option_spec *options; /* may be NULL */
@@ -83,7 +83,7 @@ extern const struct noun noun_portal;
 extern const struct noun noun_ping;
 extern const struct noun noun_ipsec;
 extern const struct noun noun_isns;
-extern const struct noun noun_instance;
+extern const struct noun noun_adapter;
 extern const struct noun noun_target;
 extern const struct noun noun_login;
 extern const struct noun noun_logout;
@@ -93,7 +93,7 @@ extern const struct noun noun_connection;
 extern const struct noun noun_persistent;
 extern const struct noun noun_map;
 extern const struct noun noun_lun;
-extern const struct noun noun_bind;
+extern const struct noun noun_require;
 extern const struct noun noun_wait;
 extern const struct noun noun_path;
 extern const struct noun noun_policy;

@@ -46,10 +46,11 @@ enum status call_method(struct context *context, const char *method, struct json
  * follow - call a method that sends a stream of replies, and wait for them without a timeout.
  * @on_reply: called for each reply; returns false to stop
  */
-enum status follow(struct context *context, const char *method, struct json_object *parameters,
-		   bool (*on_reply)(struct context *context, struct json_object *reply,
-				    void *owner),
-		   void *owner);
+enum status call_method_stream(struct context *context, const char *method,
+			       struct json_object *parameters,
+			       bool (*on_reply)(struct context *context, struct json_object *reply,
+						void *owner),
+			       void *owner);
 
 /**
  * show - call a method with ask() and print the reply. Most subcommands end with this.
@@ -77,7 +78,7 @@ void print_json(FILE *out, struct json_object *object);
 void print_unchanged(const struct screen *screen, struct json_object *reply);
 
 /** complain - print "pathctl: …" and, unless @hint is NULL, "hint: …". Returns STATUS_FAILED. */
-enum status complain(struct context *context, const char *hint, const char *format, ...)
+enum status report_error(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /** report_connection_error - print a connection error as ask() does; returns the exit status. */

@@ -34,7 +34,7 @@ static void print_error(struct context *context, const char *hint, const char *f
 	}
 }
 
-enum status complain(struct context *context, const char *hint, const char *format, ...)
+enum status report_error(struct context *context, const char *hint, const char *format, ...)
 {
 	va_list arguments;
 
@@ -57,7 +57,7 @@ enum status usage_error(struct context *context, const char *hint, const char *f
 enum status report_connection_error(struct context *context, const struct fault *fault)
 {
 	context->error = -fault->code;
-	complain(context, cause_row(fault)->remedy, "%s", fault->text);
+	report_error(context, cause_row(fault)->hint, "%s", fault->text);
 	return fault->cause == CAUSE_NO_DAEMON ? STATUS_NO_DAEMON : STATUS_FAILED;
 }
 
@@ -81,8 +81,10 @@ static enum status report_invalid_parameter(struct context *context, struct json
 	char hint[300];
 
 	snprintf(hint, sizeof(hint), "allowed: %s", allowed);
-	return complain(context, *allowed ? hint : "run the command with --help to see its usage",
-			"%s %s", point ? point + 1 : parameter, *reason ? reason : "is invalid");
+	return report_error(context,
+			    *allowed ? hint : "run the command with --help to see its usage",
+			    "%s %s", point ? point + 1 : parameter,
+			    *reason ? reason : "is invalid");
 }
 
 enum status report_daemon_error(struct context *context, const char *error,
@@ -95,15 +97,16 @@ enum status report_daemon_error(struct context *context, const char *error,
 	if (strcmp(error, SERVICE "InvalidParameter") == 0)
 		return report_invalid_parameter(context, parameters);
 	if (strncmp(error, SERVICE, strlen(SERVICE)) == 0)
-		return complain(context,
-				"pathctl and pathd may be different versions; run `pathctl "
-				"doctor`",
-				"pathd does not support this request: %s", error + strlen(SERVICE));
+		return report_error(context,
+				    "pathctl and pathd may be different versions; run `pathctl "
+				    "doctor`",
+				    "pathd does not support this request: %s",
+				    error + strlen(SERVICE));
 	if (!*reason)
-		return complain(context, hint, "%s: %s", *what ? what : "pathd", error);
+		return report_error(context, hint, "%s: %s", *what ? what : "pathd", error);
 	if (*what && !strstr(reason, what))
-		return complain(context, hint, "%s: %s", what, reason);
-	return complain(context, hint, "%s", reason);
+		return report_error(context, hint, "%s: %s", what, reason);
+	return report_error(context, hint, "%s", reason);
 }
 
 /* Returns the errno for a Varlink error, so that scripts can get a specific exit status. */
@@ -141,11 +144,11 @@ static enum status report_no_reply(struct context *context, const struct fault *
 	if (fault->code != -ETIMEDOUT || !daemon_is_responsive(context))
 		return report_connection_error(context, fault);
 	context->error = ETIMEDOUT;
-	return complain(context,
-			"check the progress with `pathctl status`; use --timeout to wait longer",
-			"timed out after %u s; pathd is still processing the request and "
-			"may complete it",
-			context->timeout_s);
+	return report_error(context,
+			    "check the progress with `pathctl status`; use --timeout to wait longer",
+			    "timed out after %u s; pathd is still processing the request and "
+			    "may complete it",
+			    context->timeout_s);
 }
 
 /* Receives one reply. The caller releases *parameters. */
@@ -202,10 +205,11 @@ enum status call_method(struct context *context, const char *method, struct json
 	return status;
 }
 
-enum status follow(struct context *context, const char *method, struct json_object *parameters,
-		   bool (*on_reply)(struct context *context, struct json_object *reply,
-				    void *owner),
-		   void *owner)
+enum status call_method_stream(struct context *context, const char *method,
+			       struct json_object *parameters,
+			       bool (*on_reply)(struct context *context, struct json_object *reply,
+						void *owner),
+			       void *owner)
 {
 	enum status status = send_call(context, method, parameters, true);
 	bool continues = true;
@@ -264,9 +268,9 @@ static void report_fault(struct context *context, struct json_object *fault, con
 
 	/* Repeating the same hint for each of eight portals would bury the errors. */
 	if (strstr(reason, what))
-		complain(context, repeated ? NULL : new_hint, "%s", reason);
+		report_error(context, repeated ? NULL : new_hint, "%s", reason);
 	else
-		complain(context, repeated ? NULL : new_hint, "%s: %s", what, reason);
+		report_error(context, repeated ? NULL : new_hint, "%s: %s", what, reason);
 	*hint = new_hint;
 }
 

@@ -72,7 +72,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	}
 	if (after || follow_options.only_past)
 		json_add_number(parameters, "after", sequence);
-	return follow(context, "Subscribe", parameters, on_reply, &follow_options);
+	return call_method_stream(context, "Subscribe", parameters, on_reply, &follow_options);
 }
 
 static const struct option_spec options[] = {

@@ -18,12 +18,13 @@ static const struct group {
 	{ "Monitoring",
 	  { &noun_status, &noun_events, &noun_stats, &noun_doctor, &noun_ping, &noun_what_if,
 	    &noun_support } },
-	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_instance } },
+	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_adapter } },
 	{ "Sessions",
 	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_connection,
 	    &noun_persistent } },
 	{ "Multipath",
-	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_bind, &noun_wait, &noun_scsi } },
+	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_require, &noun_wait,
+	    &noun_scsi } },
 	{ "Access control", { &noun_chap, &noun_ipsec, &noun_pr } },
 	{ "Host setup", { &noun_node, &noun_reload, &noun_import } },
 };
@@ -192,7 +193,7 @@ static void print_options(FILE *out, const struct option_spec *options)
 		char left[80];
 
 		snprintf(left, sizeof(left), "--%s%s%s%s", options->name, options->value ? " " : "",
-			 options->value ? options->value : "", options->many ? " ..." : "");
+			 options->value ? options->value : "", options->repeatable ? " ..." : "");
 		print_pair(out, left, options->help);
 	}
 }

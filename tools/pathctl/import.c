@@ -13,7 +13,7 @@
 #include "lib/text.h"
 #include "pathctl/import/write.h"
 
-static const char *const verdicts[] = {
+static const char *const outcome_names[] = {
 	[PLAN_IMPORTED] = "imported",
 	[PLAN_NOT_NEEDED] = "not needed",
 	[PLAN_NOT_IMPORTED] = "not imported",
@@ -22,18 +22,18 @@ static const char *const verdicts[] = {
 /* Settings that cannot be imported are printed last, where the user will notice them. */
 static void print(const struct screen *screen, const struct plan *plan)
 {
-	size_t counts[ARRAY_SIZE(verdicts)] = { 0 };
+	size_t counts[ARRAY_SIZE(outcome_names)] = { 0 };
 
-	for (size_t verdict = 0; verdict < ARRAY_SIZE(verdicts); verdict++)
+	for (size_t outcome = 0; outcome < ARRAY_SIZE(outcome_names); outcome++)
 		for (size_t i = 0; i < plan->line_count; i++) {
-			if (plan->lines[i].verdict != verdict)
+			if (plan->lines[i].outcome != outcome)
 				continue;
-			fprintf(screen->out, "%s: ", verdicts[verdict]);
+			fprintf(screen->out, "%s: ", outcome_names[outcome]);
 			print_safe(screen->out, plan->lines[i].what, screen->utf8);
 			fputs(": ", screen->out);
 			print_safe(screen->out, plan->lines[i].how, screen->utf8);
 			fputc('\n', screen->out);
-			counts[verdict]++;
+			counts[outcome]++;
 		}
 	fprintf(screen->out, "%zu imported, %zu not needed, %zu not imported\n",
 		counts[PLAN_IMPORTED], counts[PLAN_NOT_NEEDED], counts[PLAN_NOT_IMPORTED]);
@@ -47,7 +47,7 @@ static void print_as_json(FILE *out, const struct plan *plan)
 	for (size_t i = 0; i < plan->line_count; i++) {
 		struct json_object *line = json_object_new_object();
 
-		json_add_text(line, "verdict", verdicts[plan->lines[i].verdict]);
+		json_add_text(line, "verdict", outcome_names[plan->lines[i].outcome]);
 		json_add_text(line, "what", plan->lines[i].what);
 		json_add_text(line, "how", plan->lines[i].how);
 		json_object_array_add(lines, line);
@@ -76,22 +76,23 @@ static enum status run_import(struct context *context, const struct arguments *a
 	if (arguments_flag(arguments, "dry-run"))
 		return STATUS_DONE;
 	if (!forced && migrates && plan.lacks_login)
-		return complain(context, "use --force to import anyway",
-				"cannot import a required login or its credentials; nothing "
-				"was changed");
+		return report_error(context, "use --force to import anyway",
+				    "cannot import a required login or its credentials; nothing "
+				    "was changed");
 	if (!forced && migrates && plan.lacks_map)
-		return complain(context,
-				"use --files-only to convert the configuration and let multipathd "
-				"keep the maps",
-				"cannot import a map with disks that pathd does not manage; nothing "
-				"was changed");
+		return report_error(
+			context,
+			"use --files-only to convert the configuration and let multipathd "
+			"keep the maps",
+			"cannot import a map with disks that pathd does not manage; nothing "
+			"was changed");
 	if (!forced && import_drops_logins(&plan, root))
-		return complain(context, "use --force to import anyway",
-				"the import would remove logins from " IMPORT_FILE
-				" that open-iscsi no longer has; nothing was changed");
+		return report_error(context, "use --force to import anyway",
+				    "the import would remove logins from " IMPORT_FILE
+				    " that open-iscsi no longer has; nothing was changed");
 	if (import_write(&plan, root, &fault) < 0)
-		return complain(context, NULL, "%s", fault.text);
-	return migrates ? changeover_run(context, "import") : STATUS_DONE;
+		return report_error(context, NULL, "%s", fault.text);
+	return migrates ? migration_run(context, "import") : STATUS_DONE;
 }
 
 static enum status run_revert(struct context *context, const struct arguments *arguments)
@@ -102,7 +103,7 @@ static enum status run_revert(struct context *context, const struct arguments *a
 		if (arguments_flag(arguments, import_only[i]))
 			return usage_error(context, NULL, "--revert cannot be combined with --%s",
 					   import_only[i]);
-	return changeover_run(context, "leave");
+	return migration_run(context, "leave");
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)

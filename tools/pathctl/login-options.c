@@ -54,24 +54,24 @@ enum status secret_load(struct context *context, const char *path, struct json_o
 	/* The JSON library leaves copies of the secret in memory, so disable core dumps. */
 	prctl(PR_SET_DUMPABLE, 0);
 	if (fd < 0)
-		return complain(context, NULL, "cannot open %s: %s", path, strerror(errno));
+		return report_error(context, NULL, "cannot open %s: %s", path, strerror(errno));
 	if (!standard_input && readable_by_others(fd))
-		return complain(context, "restrict access with `chmod o-rwx FILE`",
-				"cannot use %s: the file is accessible to all users", path);
+		return report_error(context, "restrict access with `chmod o-rwx FILE`",
+				    "cannot use %s: the file is accessible to all users", path);
 	while ((count = read(fd, bytes + length, sizeof(bytes) - length)) > 0)
 		length += (size_t)count;
 	if (count < 0)
-		return complain(context, NULL, "cannot read %s: %s", path, strerror(errno));
+		return report_error(context, NULL, "cannot read %s: %s", path, strerror(errno));
 	if (length > 0 && bytes[length - 1] == '\n')
 		length--;
 	if (length > 0 && bytes[length - 1] == '\r')
 		length--;
 	if (length == 0 || length > SECRET_FILE_MAX || memchr(bytes, '\0', length)) {
 		explicit_bzero(bytes, sizeof(bytes));
-		return complain(context,
-				"provide only the secret, optionally followed by a newline",
-				"%s: %s", standard_input ? "standard input" : path,
-				length == 0 ? "empty" : "too long, or contains a NUL byte");
+		return report_error(context,
+				    "provide only the secret, optionally followed by a newline",
+				    "%s: %s", standard_input ? "standard input" : path,
+				    length == 0 ? "empty" : "too long, or contains a NUL byte");
 	}
 	*out = json_object_new_string_len(bytes, (int)length);
 	explicit_bzero(bytes, sizeof(bytes));
@@ -84,7 +84,7 @@ static enum status add_enum_option(struct context *context, const struct login_o
 	char allowed[120] = "allowed:";
 	char word[32];
 
-	for (uint32_t i = 0; i <= option->most; i++) {
+	for (uint32_t i = 0; i <= option->max; i++) {
 		if (strcasecmp(option->words[i], value) == 0) {
 			login_word_format(option->words[i], word, sizeof(word));
 			json_add_text(options, option->member, word);
@@ -108,7 +108,7 @@ static enum status add_option(struct context *context, const struct arguments *a
 	if (option->words)
 		return add_enum_option(context, option, value, options);
 	snprintf(name, sizeof(name), "--%s", option->option);
-	if (number_parse(context, name, value, option->least, option->most, &number) != STATUS_DONE)
+	if (number_parse(context, name, value, option->min, option->max, &number) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_number(options, option->member, number);
 	return STATUS_DONE;

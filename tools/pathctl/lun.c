@@ -12,8 +12,8 @@
 
 #define LUN_MAX 16383
 #define PATHS_MAX 64
-#define WITHIN_MS 30000
-#define WITHIN_MAX_MS 600000
+#define WAIT_DEFAULT_MS 30000
+#define LUN_WAIT_MAX_MS 600000
 
 /* Parses --wait, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
 static enum status add_wait_time(struct context *context, const struct arguments *arguments,
@@ -24,17 +24,17 @@ static enum status add_wait_time(struct context *context, const struct arguments
 		long long ms;
 	} units[] = { { "ms", 1 }, { "s", 1000 }, { "", 1000 }, { "m", 60000 } };
 	const char *text = arguments_value(arguments, "wait");
-	long long ms = text ? 0 : WITHIN_MS;
+	long long ms = text ? 0 : WAIT_DEFAULT_MS;
 	char *end = NULL;
 
 	for (size_t i = 0; text && i < ARRAY_SIZE(units); i++) {
 		const long long number = strtoll(text, &end, 10);
 
 		if (end != text && strcmp(end, units[i].unit) == 0 && number > 0 &&
-		    number <= WITHIN_MAX_MS)
+		    number <= LUN_WAIT_MAX_MS)
 			ms = number * units[i].ms;
 	}
-	if (ms < 100 || ms > WITHIN_MAX_MS)
+	if (ms < 100 || ms > LUN_WAIT_MAX_MS)
 		return usage_error(context, "allowed: 100ms to 10m, for example 10s",
 				   "invalid value for --wait: '%s'", text);
 	if (text)

@@ -11,7 +11,7 @@
 
 #define NO_PATH_MAX_MS 86400000
 
-static const struct table gone_table = {
+static const struct table absent_table = {
 	.list = "maps",
 	.type = "GoneMap",
 	.name = "name",
@@ -26,7 +26,7 @@ static const struct table gone_table = {
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
 	if (arguments_flag(arguments, "absent"))
-		return show_list(context, arguments, "ListGoneMaps", NULL, &gone_table);
+		return show_list(context, arguments, "ListGoneMaps", NULL, &absent_table);
 	return show_list(context, arguments, "ListMaps", NULL, &map_table);
 }
 
@@ -149,7 +149,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	return show(context, "SetMap", parameters, NULL);
 }
 
-static enum status run_forget(struct context *context, const struct arguments *arguments)
+static enum status run_purge(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = map_parameters(arguments);
 
@@ -169,7 +169,7 @@ static const struct option_spec remove_options[] = {
 	{ 0 },
 };
 
-static const struct option_spec forget_options[] = {
+static const struct option_spec purge_options[] = {
 	{ "force", NULL,
 	  "also discard this node's reservation state and pending fences for the LUN", false },
 	{ 0 },
@@ -208,7 +208,7 @@ static const struct verb verbs[] = {
 	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
 	  "Use this if the LUN will not return. The name of the map becomes available again. "
 	  "MAP is a name, alias or WWID; see `pathctl map list --absent`.",
-	  forget_options, run_forget },
+	  purge_options, run_purge },
 	{ 0 },
 };
 

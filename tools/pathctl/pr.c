@@ -65,7 +65,7 @@ static enum status run_keys(struct context *context, const struct arguments *arg
 }
 
 /* The output is meant for archives and programs, so it is always JSON. */
-static enum status run_certificate(struct context *context, const struct arguments *arguments)
+static enum status run_fences(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct json_object *reply = NULL;
@@ -97,11 +97,11 @@ static enum status print_node_key(struct context *context, struct json_object *i
 		node = (uint16_t)number_of(ids, "node_id");
 	if (reservation_cluster_parse(text_of(ids, "cluster_id"), &cluster_id, NULL) < 0 ||
 	    node == 0)
-		return complain(context,
-				"set them with `pathctl node cluster-id HEX` and `pathctl "
-				"node id N`, or in [reservation] of pathd.conf(5)",
-				"cannot derive a reservation key: the cluster ID or node ID "
-				"is not set");
+		return report_error(context,
+				    "set them with `pathctl node cluster-id HEX` and `pathctl "
+				    "node id N`, or in [reservation] of pathd.conf(5)",
+				    "cannot derive a reservation key: the cluster ID or node ID "
+				    "is not set");
 	reservation_key_format(reservation_key(cluster_id, node), key);
 	if (context->json) {
 		struct json_object *object = json_object_new_object();
@@ -177,7 +177,7 @@ static enum status change(struct context *context, const struct arguments *argum
 		report_results(context, reply, "results", NULL);
 		status = pr_status_of_results(reply);
 		if (status == STATUS_DONE && length_of(reply, "results") == 0)
-			status = complain(
+			status = report_error(
 				context,
 				"`pathctl pr status` shows the reservation state of each map",
 				"no map uses persistent reservations; nothing was done");
@@ -292,7 +292,7 @@ static const struct verb verbs[] = {
 	  "before and "
 	  "after, and how the fenced node's commands were aborted. Includes LUNs that are now "
 	  "missing.",
-	  NULL, run_certificate },
+	  NULL, run_fences },
 	{ "join", "MAP|--all", 0, 1, "Register this node's key",
 	  "Also use this after a LUN has lost all its keys. Fails while this node is fenced.",
 	  change_options, run_change },

@@ -85,4 +85,4 @@ static const struct verb verbs[] = {
 	{ 0 },
 };
 
-const struct noun noun_bind = { "require", "Manage the maps that services require", verbs };
+const struct noun noun_require = { "require", "Manage the maps that services require", verbs };

@@ -116,15 +116,16 @@ static enum status check_scsi_status(struct context *context, struct json_object
 	case SCSI_GOOD:
 		return STATUS_DONE;
 	case SCSI_RESERVATION_CONFLICT:
-		complain(context, NULL, "reservation conflict");
+		report_error(context, NULL, "reservation conflict");
 		return STATUS_CONFLICT;
 	case SCSI_CHECK_CONDITION:
 		scsi_sense_format(&sense, text, sizeof(text));
-		return complain(context, NULL, "check condition: %s", text);
+		return report_error(context, NULL, "check condition: %s", text);
 	case SCSI_BUSY:
-		return complain(context, "retry the command", "the LUN is busy");
+		return report_error(context, "retry the command", "the LUN is busy");
 	default:
-		return complain(context, NULL, "SCSI status %02llxh", (unsigned long long)status);
+		return report_error(context, NULL, "SCSI status %02llxh",
+				    (unsigned long long)status);
 	}
 }
 

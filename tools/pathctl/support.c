@@ -134,7 +134,8 @@ static enum status run(struct context *context, const struct arguments *argument
 	char program[4096] = "";
 
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
-		return complain(context, NULL, "cannot read /proc/self/exe: %s", strerror(errno));
+		return report_error(context, NULL, "cannot read /proc/self/exe: %s",
+				    strerror(errno));
 	setenv("program", program, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
 		add_command_output(context, commands[i]);

@@ -321,7 +321,7 @@ static size_t width_of(const struct choice *choice, struct libscols_table *lines
 static void fit(const struct choice *choice, struct libscols_table *lines, size_t max_width)
 {
 	for (size_t i = choice->count; i-- > 0 && width_of(choice, lines) > max_width;)
-		if (choice->columns[i]->room == COLUMN_OPTIONAL)
+		if (choice->columns[i]->overflow == COLUMN_OPTIONAL)
 			scols_column_set_flags(scols_table_get_column(lines, i), SCOLS_FL_HIDDEN);
 }
 
@@ -340,7 +340,7 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 
 		if (headings) {
 			choice->widths[i] = strlen(column->heading);
-			flags |= column->room == COLUMN_WRAPPED ? SCOLS_FL_WRAP : 0;
+			flags |= column->overflow == COLUMN_WRAPPED ? SCOLS_FL_WRAP : 0;
 		}
 		check_alloc(
 			scols_table_new_column(lines, headings ? column->heading : "", 0, flags));

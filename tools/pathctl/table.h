@@ -37,7 +37,7 @@ struct column {
 	const char *heading; /* "IN FLIGHT", which --output calls in-flight */
 	const char *member;  /* member of a row; may be nested, as in "stats.inflight" */
 	void (*format)(struct cell *cell); /* NULL prints the member unchanged */
-	enum column_overflow room;
+	enum column_overflow overflow;
 };
 
 struct table {

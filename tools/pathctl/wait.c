@@ -91,8 +91,9 @@ static enum status report_volumes(struct context *context, struct json_object *p
 		if (is_ready(volume))
 			continue;
 		missing++;
-		complain(context, NULL, "map %s is missing after %u s: %s", text_of(volume, "name"),
-			 context->timeout_s, text_of(volume, "reason"));
+		report_error(context, NULL, "map %s is missing after %u s: %s",
+			     text_of(volume, "name"), context->timeout_s,
+			     text_of(volume, "reason"));
 	}
 	if (missing > 0) {
 		fprintf(context->errors, "hint: run `pathctl status` to see the problems%s\n",

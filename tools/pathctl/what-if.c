@@ -215,13 +215,13 @@ static enum status run(struct context *context, const struct arguments *argument
 	enum status status;
 
 	if (!lost_sessions)
-		return complain(context, NULL, "out of memory");
+		return report_error(context, NULL, "out of memory");
 	status = call_method(context, "ListSessions", NULL, &sessions);
 	if (status == STATUS_DONE) {
 		choose(sessions, name, matches, lost_sessions);
 		if (lost_sessions->count == 0)
-			status = complain(context, "`pathctl session list` shows the sessions",
-					  "no session uses %s %s", arguments->verb->name, name);
+			status = report_error(context, "`pathctl session list` shows the sessions",
+					      "no session uses %s %s", arguments->verb->name, name);
 	}
 	if (status == STATUS_DONE)
 		status = call_method(context, "ListPaths", NULL, &paths);

@@ -54,7 +54,7 @@ static bool waits_for_path(const struct nbd_client *client)
 {
 	const struct engine_map *map = client->map;
 
-	return map->no_path.starved && !map->no_path.expired && !map->refusal;
+	return map->no_path.all_paths_down && !map->no_path.expired && !map->reject_errno;
 }
 
 /*
@@ -97,10 +97,10 @@ static void add_to_wait_list(struct worker *worker, struct nbd_client *client)
 {
 	struct list *wait_list = wait_list_of(worker, client);
 
-	if (!list_empty(&client->memory_wait_node) && client->line == wait_list)
+	if (!list_empty(&client->memory_wait_node) && client->wait_list == wait_list)
 		return;
 	list_remove(&client->memory_wait_node);
-	client->line = wait_list;
+	client->wait_list = wait_list;
 	list_append(wait_list, &client->memory_wait_node);
 }
 

@@ -224,8 +224,8 @@ static enum nbd_step refuse(const char *refusal, const struct client_option *mes
 static enum nbd_step on_message(struct nbd_handshake *handshake, const struct nbd_export *export,
 				const struct client_option *message, struct output *out)
 {
-	if (handshake->refusal && message->option != OPTION_ABORT)
-		return refuse(handshake->refusal, message, out);
+	if (handshake->reject_reason && message->option != OPTION_ABORT)
+		return refuse(handshake->reject_reason, message, out);
 	switch (message->option) {
 	case OPTION_EXPORT_NAME:
 		return on_export_name(handshake, export, message, out);

@@ -92,11 +92,11 @@ enum nbd_handshake_state {
 /** Handshake state. Zero it before use; there is nothing to free. */
 struct nbd_handshake {
 	enum nbd_handshake_state state;
-	const char *refusal;  /* reason to reject the client, under 200 bytes; NULL: accept it */
-	bool no_zeroes;       /* omit the padding after the EXPORT_NAME reply */
-	bool structured;      /* negotiated: read replies use chunks */
-	unsigned int options; /* number of options received */
-	uint32_t skip_bytes;  /* valid in SKIP */
+	const char *reject_reason; /* reason to reject the client, under 200 bytes; NULL: accept it */
+	bool no_zeroes;            /* omit the padding after the EXPORT_NAME reply */
+	bool structured;           /* negotiated: read replies use chunks */
+	unsigned int options;      /* number of options received */
+	uint32_t skip_bytes;       /* valid in SKIP */
 };
 
 /** What the caller does next. */

@@ -156,7 +156,7 @@ static void plan_range(struct worker *worker, struct request *request, enum io_k
 {
 	const struct plane_lun *lun = &request->client->map->lun;
 	const uint64_t left = request->wire.length - request->done_bytes;
-	struct io_spec *spec = &request->io.order;
+	struct io_spec *spec = &request->io.spec;
 
 	spec->kind = kind;
 	spec->fua = kind == IO_WRITE && fua_of(request);
@@ -176,7 +176,7 @@ static void plan_transfer(struct request *request, enum io_kind kind)
 {
 	const struct plane_lun *lun = &request->client->map->lun;
 	const uint32_t left = request->wire.length - (uint32_t)request->done_bytes;
-	struct io_spec *spec = &request->io.order;
+	struct io_spec *spec = &request->io.spec;
 
 	spec->kind = kind;
 	spec->fua = kind == IO_WRITE && fua_of(request);
@@ -187,7 +187,7 @@ static void plan_transfer(struct request *request, enum io_kind kind)
 
 static void plan_flush(struct request *request)
 {
-	request->io.order = (struct io_spec){ .kind = IO_FLUSH };
+	request->io.spec = (struct io_spec){ .kind = IO_FLUSH };
 	request->flushing = true;
 }
 
@@ -195,7 +195,7 @@ static void plan(struct worker *worker, struct request *request)
 {
 	const struct plane_lun *lun = &request->client->map->lun;
 
-	request->io.order.lba = (request->wire.offset + request->done_bytes) / lun->block_size;
+	request->io.spec.lba = (request->wire.offset + request->done_bytes) / lun->block_size;
 	switch (request->wire.command) {
 	case NBD_COMMAND_READ:
 		plan_transfer(request, IO_READ);
@@ -218,7 +218,7 @@ static void plan(struct worker *worker, struct request *request)
 /** Return the number of request bytes that the completed I/O covered. */
 static uint64_t covered(const struct request *request)
 {
-	return (uint64_t)request->io.order.blocks * request->client->map->lun.block_size;
+	return (uint64_t)request->io.spec.blocks * request->client->map->lun.block_size;
 }
 
 /** Return whether a cache flush is needed to emulate FUA. */
@@ -237,7 +237,7 @@ void request_add_ordered(struct request *request)
 
 	if (!io_changes_data(io))
 		return;
-	io->following_blocks = left / request->client->map->lun.block_size - io->order.blocks;
+	io->following_blocks = left / request->client->map->lun.block_size - io->spec.blocks;
 	order_add(io);
 }
 
@@ -262,7 +262,7 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 	struct engine_map *map = request->client->map;
 
 	if (error == EREMOTEIO && request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
-	    !request->flushing && io->order.kind != IO_WRITE) {
+	    !request->flushing && io->spec.kind != IO_WRITE) {
 		/*
 		 * The LUN advertises WRITE SAME but rejects it. Use plain writes of zeroes from now
 		 * on.
@@ -276,7 +276,7 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 		return;
 	} else if (!request->flushing) {
 		request->done_bytes += covered(request);
-		request->cached |= !io->order.fua;
+		request->cached |= !io->spec.fua;
 	}
 	if (request->flushing ||
 	    (request->client->state == CLIENT_CLOSED && !request->client->sent_disconnect))
@@ -306,7 +306,7 @@ void request_start(struct worker *worker, struct request *request)
 	plan(worker, request);
 	if ((request->wire.flags & NBD_COMMAND_FAST_ZERO) &&
 	    request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
-	    request->io.order.kind == IO_WRITE) {
+	    request->io.spec.kind == IO_WRITE) {
 		request_finish(worker, request, NBD_ENOTSUP);
 		return;
 	}

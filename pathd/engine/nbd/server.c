@@ -18,9 +18,9 @@
 /* ---- client limits ---- */
 
 /** Return why no further client can be accepted, or NULL if one can. */
-static const char *why_full(const struct worker *worker, const struct engine_map *map)
+static const char *full_reason(const struct worker *worker, const struct engine_map *map)
 {
-	const struct plane_nbd *settings = map->service.rules;
+	const struct plane_nbd *settings = map->service.settings;
 
 	if (map->counters.clients >= settings->max_clients)
 		return "this map has reached its client limit (max-clients in [nbd] of pathd.conf)";
@@ -32,12 +32,12 @@ static const char *why_full(const struct worker *worker, const struct engine_map
 
 static void set_full(struct worker *worker, struct engine_map *map, const char *why)
 {
-	if (map->service.full == why)
+	if (map->service.full_reason == why)
 		return;
 	list_remove(&map->service.full_node);
 	if (why)
 		list_append(&worker->full_maps, &map->service.full_node);
-	counter_set(map->service.full, why);
+	counter_set(map->service.full_reason, why);
 	engine_notify_map_clients(worker, map);
 }
 
@@ -49,7 +49,7 @@ static void update_client_count(struct worker *worker, struct engine_map *map, i
 	counter_add(map->counters.clients, (uint32_t)change);
 	engine_notify_map_clients(worker, map);
 	list_for_each_safe(full, after, &worker->full_maps, service.full_node)
-		if (!why_full(worker, full))
+		if (!full_reason(worker, full))
 			set_full(worker, full, NULL);
 }
 
@@ -72,7 +72,7 @@ void client_close(struct worker *worker, struct nbd_client *client)
 	close(client->watch.fd);
 	list_remove(&client->memory_wait_node);
 	client_drop_tail(worker, client);
-	if (client->handshake.refusal)
+	if (client->handshake.reject_reason)
 		worker->rejected_clients--;
 	else
 		update_client_count(worker, client->map, -1);
@@ -145,7 +145,7 @@ static void size_buffers(const struct worker *worker, int fd)
 /** Register @client with epoll and start its handshake timer. Returns false if out of resources. */
 static bool start_client(struct worker *worker, struct nbd_client *client)
 {
-	const uint32_t timeout_ms = client->map->service.rules->handshake_timeout_ms;
+	const uint32_t timeout_ms = client->map->service.settings->handshake_timeout_ms;
 
 	if (timers_reserve(&worker->timers, 1) < 0)
 		return false;
@@ -160,7 +160,7 @@ static bool start_client(struct worker *worker, struct nbd_client *client)
 
 static void accept_client(struct worker *worker, struct engine_map *map, int fd)
 {
-	const char *full = why_full(worker, map);
+	const char *full = full_reason(worker, map);
 	struct nbd_client *client = NULL;
 	uint8_t hello[NBD_HELLO_BYTES];
 
@@ -182,7 +182,7 @@ static void accept_client(struct worker *worker, struct engine_map *map, int fd)
 		return;
 	}
 	list_append(&map->service.clients, &client->node);
-	client->handshake.refusal = full;
+	client->handshake.reject_reason = full;
 	if (full)
 		worker->rejected_clients++;
 	else
@@ -295,9 +295,9 @@ void service_update_export(struct engine_map *map)
 	export->block_min = lun->block_size;
 	export->block_preferred = preferred_block(lun);
 	export->block_max = NBD_PAYLOAD_MAX;
-	export->simple_replies = !map->service.rules->structured_replies;
+	export->simple_replies = !map->service.settings->structured_replies;
 	export->flags = NBD_FLAG_HAS_FLAGS | NBD_FLAG_SEND_FLUSH | NBD_FLAG_SEND_FUA;
-	if (map->service.rules->multi_conn)
+	if (map->service.settings->multi_conn)
 		export->flags |= NBD_FLAG_CAN_MULTI_CONN;
 	if (lun->read_only) {
 		export->flags |= NBD_FLAG_READ_ONLY;

@@ -63,8 +63,8 @@ struct nbd_client {
 	struct timer handshake_timer; /* armed in CLIENT_HANDSHAKE */
 	bool sent_disconnect; /* sent NBD_CMD_DISC, so its earlier requests are still executed */
 	bool paused;          /* too much in flight: not reading until some of it completes */
-	struct list memory_wait_node; /* in ->line while the client waits for memory */
-	struct list *line;            /* one of the worker's memory_waiters lists */
+	struct list memory_wait_node; /* in ->wait_list while the client waits for memory */
+	struct list *wait_list;       /* one of the worker's memory_waiters lists */
 	struct nbd_handshake handshake;
 	struct list running;   /* struct request: received, no reply queued yet */
 	uint32_t requests;     /* number of allocated requests */

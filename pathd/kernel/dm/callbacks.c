@@ -57,8 +57,8 @@ static void run_callbacks(struct dm_map *map)
 		events->vanished(owner, map->map_id);
 	if (test_and_clear(&callbacks->paths))
 		report_failed_paths(map, events, owner);
-	if (test_and_clear(&callbacks->starved))
-		events->starved(owner, map->map_id, map->outage.starved);
+	if (test_and_clear(&callbacks->no_path))
+		events->no_path(owner, map->map_id, map->outage.no_path);
 	if (test_and_clear(&callbacks->expired))
 		events->expired(owner, map->map_id);
 	if (test_and_clear(&callbacks->loaded))
@@ -73,10 +73,10 @@ static void run_callbacks(struct dm_map *map)
 		callbacks->load_error.code = 0;
 		events->load_failed(owner, map->map_id, &load_error);
 	}
-	if (test_and_clear(&callbacks->kept)) {
+	if (test_and_clear(&callbacks->remove_failed)) {
 		const struct fault why = callbacks->remove_error;
 
-		events->kept(owner, map->map_id, &why);
+		events->remove_failed(owner, map->map_id, &why);
 	}
 }
 

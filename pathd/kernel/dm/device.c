@@ -84,7 +84,7 @@ static int load(int fd, const char *uuid, const struct dm_table *table,
 	snprintf(request.target.target_type, sizeof(request.target.target_type), "multipath");
 	dm_table_format(table, request.text);
 	result = dm_control_run(fd, DM_TABLE_LOAD, &request.header);
-	return result == 0 && check && !check->fits(check->owner) ? -ESTALE : result;
+	return result == 0 && check && !check->verify(check->owner) ? -ESTALE : result;
 }
 
 static int resume(int fd, const char *uuid, bool flush, uint32_t udev_flags)

@@ -22,7 +22,7 @@ void device_start(void);
  * I/O reaches them.
  */
 struct device_check {
-	bool (*fits)(void *owner);
+	bool (*verify)(void *owner);
 	void *owner;
 };
 

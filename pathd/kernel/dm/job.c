@@ -23,7 +23,7 @@ struct job *dm_job_new(enum job_kind kind, int control_fd)
 	job->kind = kind;
 	job->control_fd = control_fd;
 	job->pool.run = dm_job_run;
-	job->pool.lane = POOL_QUEUE_ANY;
+	job->pool.queue = POOL_QUEUE_ANY;
 	list_init(&job->pool.node);
 	return job;
 }

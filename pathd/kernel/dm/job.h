@@ -59,8 +59,8 @@ struct job {
 	void *owner;
 	uint32_t handle; /* handle of the map */
 	bool reports_users;
-	uint32_t messages; /* messages sent to the map when the job was created */
-	bool quiet;        /* all of those messages had completed by then */
+	uint32_t messages;  /* messages sent to the map when the job was created */
+	bool messages_done; /* all of those messages had completed by then */
 	enum job_kind kind;
 	int control_fd;
 	struct job_request request;

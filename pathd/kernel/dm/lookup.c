@@ -57,7 +57,7 @@ struct dm_map *dm_map_by_uuid(const struct dm_maps *maps, const char *uuid)
 	list_for_each(map, &maps->by_uuid[bucket_of_uuid(uuid)], by_uuid) {
 		if (strcmp(map->uuid, uuid) != 0)
 			continue;
-		if (!map->removal.wanted)
+		if (!map->removal.requested)
 			return map;
 		leaving = map;
 	}
@@ -95,7 +95,7 @@ struct dm_map *dm_map_find_preexisting(const struct dm_maps *maps, const char *i
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
 		snprintf(uuid, sizeof(uuid), "%s%s", prefixes[i], identity);
 		map = dm_map_by_uuid(maps, uuid);
-		if (map && !map->desired.name && !map->removal.wanted)
+		if (map && !map->desired.name && !map->removal.requested)
 			return map;
 	}
 	return NULL;

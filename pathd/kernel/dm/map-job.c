@@ -60,7 +60,7 @@ static void store_stats(struct dm_map *map, const struct job_result *result)
 static void store_job_result(struct dm_map *map, struct job *job, const struct dm_table *before)
 {
 	struct job_result *result = &job->result;
-	const bool trusted = job->quiet && job->messages == map->work.messages;
+	const bool trusted = job->messages_done && job->messages == map->work.messages;
 
 	map->work.stale = map->work.stale || !trusted;
 	if (map->kernel.users != result->users) {
@@ -109,7 +109,7 @@ static struct job *new_job(struct dm_map *map, enum job_kind kind,
 	job->owner = map->maps;
 	job->handle = map->handle;
 	job->messages = map->work.messages;
-	job->quiet = map->work.messages == map->work.completions;
+	job->messages_done = map->work.messages == map->work.completions;
 	job->pool.done = done;
 	snprintf(job->request.uuid, sizeof(job->request.uuid), "%s", map->uuid);
 	snprintf(job->request.name, sizeof(job->request.name), "%s",
@@ -296,8 +296,8 @@ static void report_removed(struct dm_map *map)
 
 static void report_remove_failed(struct dm_map *map, const struct fault *fault)
 {
-	map->removal.wanted = false;
-	map->callbacks.kept = true;
+	map->removal.requested = false;
+	map->callbacks.remove_failed = true;
 	map->callbacks.remove_error = *fault;
 	callbacks_schedule(map);
 	dm_map_update(map);
@@ -318,7 +318,7 @@ static void on_removed(struct pool_job *pool_job)
 	}
 	store_job_result(map, job, NULL);
 	now_ms = dm_maps_now_ms(map->maps);
-	if (fault->code != -EBUSY || now_ms >= map->removal.give_up_ms) {
+	if (fault->code != -EBUSY || now_ms >= map->removal.deadline_ms) {
 		report_remove_failed(map, fault);
 		return;
 	}
@@ -339,8 +339,8 @@ void dm_map_start_removal(struct dm_map *map)
 		timer_set(map->work.timer, map->removal.retry_ms);
 		return;
 	}
-	if (map->removal.give_up_ms == 0)
-		map->removal.give_up_ms = now_ms + REMOVE_TIMEOUT_MS;
+	if (map->removal.deadline_ms == 0)
+		map->removal.deadline_ms = now_ms + REMOVE_TIMEOUT_MS;
 	job = new_job(map, JOB_REMOVE, on_removed);
 	if (!job)
 		return;

@@ -60,7 +60,7 @@ static void set_alarm(struct dm_map *map)
 		timed = true;
 		at_ms += desired->no_path_timeout_ms;
 	}
-	if (timed && outage->starved && !outage->expired)
+	if (timed && outage->no_path && !outage->expired)
 		no_path_alarm_set(map->maps->no_path, outage->alarm, at_ms);
 	else
 		no_path_alarm_stop(map->maps->no_path, outage->alarm, dm_map_queues(map));
@@ -78,11 +78,11 @@ static void update_outage(struct dm_map *map)
 	struct dm_map_outage *outage = &map->outage;
 	const bool starved = map->kernel.device.exists && !has_path(map);
 
-	if (starved != outage->starved) {
-		outage->starved = starved;
+	if (starved != outage->no_path) {
+		outage->no_path = starved;
 		outage->expired = false;
 		outage->since_ms = dm_maps_now_ms(map->maps);
-		map->callbacks.starved = true;
+		map->callbacks.no_path = true;
 		callbacks_schedule(map);
 	}
 	/* The map no longer queues, so the timeout expired before this daemon started. */
@@ -96,7 +96,7 @@ void dm_map_on_expired(void *owner, uint32_t handle)
 {
 	struct dm_map *map = dm_map_by_handle(owner, handle);
 
-	if (!map || !map->outage.starved || map->outage.expired)
+	if (!map || !map->outage.no_path || map->outage.expired)
 		return;
 	if (map->kernel.table)
 		map->kernel.table->queue = false;
@@ -108,7 +108,7 @@ void dm_map_on_expired(void *owner, uint32_t handle)
 
 static void send_message(struct dm_map *map, const struct dm_message *message)
 {
-	if (message_thread_post(map->maps->lane, map->handle, map->uuid, message) < 0)
+	if (message_thread_post(map->maps->message_thread, map->handle, map->uuid, message) < 0)
 		return;
 	map->work.messages++;
 	dm_table_apply_message(map->kernel.table, message);
@@ -209,7 +209,7 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 static bool expects_paths(const struct dm_map *map)
 {
 	for (size_t i = 0; i < map->desired.path_count; i++)
-		if (!map->desired.paths[i].published.away &&
+		if (!map->desired.paths[i].published.disconnected &&
 		    !dm_map_includes_path(map, &map->desired.paths[i].published))
 			return true;
 	return false;
@@ -273,7 +273,7 @@ static void start_pending_job(struct dm_map *map, const struct dm_change *change
 
 	if (work->job)
 		return;
-	if (map->removal.wanted) {
+	if (map->removal.requested) {
 		dm_map_start_removal(map);
 		return;
 	}
@@ -295,13 +295,13 @@ void dm_map_update(struct dm_map *map)
 	cleanup(freep) struct dm_table *want = NULL;
 	struct dm_change change;
 
-	if (!map->removal.wanted)
+	if (!map->removal.requested)
 		update_outage(map);
 	want = dm_map_desired_table(map);
 	if (!want)
 		return; /* out of memory; the next event retries */
 	dm_change_find(want, map->kernel.table, &change);
-	if (map->kernel.table && !map->removal.wanted)
+	if (map->kernel.table && !map->removal.requested)
 		send_messages(map, &change);
 	start_pending_job(map, &change);
 }

@@ -56,7 +56,7 @@ struct dm_map_kernel {
 	uint32_t users;
 	struct fault shared; /* user of the LUN that bypasses the map; ->code 0: none */
 	bool locked;         /* pre-existing: no table changes while dm_maps_hold() applies */
-	bool given_up;       /* its sessions were logged out before it was published */
+	bool abandoned;      /* its sessions were logged out before it was published */
 	char found_name[DM_NAME_MAX]; /* name at startup; "" if this daemon created it */
 	bool listed;                  /* present in the latest list of all devices */
 	struct block_stats stats;
@@ -85,7 +85,7 @@ struct dm_map_work {
 
 /** State of a period without a usable path. */
 struct dm_map_outage {
-	bool starved;
+	bool no_path;
 	bool expired;
 	uint64_t since_ms;
 	struct no_path_alarm *alarm;
@@ -93,23 +93,23 @@ struct dm_map_outage {
 
 /** State of a removal that dm_maps_remove() requested. */
 struct dm_map_removal {
-	bool wanted;
+	bool requested;
 	bool force;
-	bool superseded;     /* a new map with the same WWID was published */
-	uint64_t retry_ms;   /* earliest time for the next attempt */
-	uint64_t give_up_ms; /* if the map is still open at this time, it is in use */
+	bool superseded;      /* a new map with the same WWID was published */
+	uint64_t retry_ms;    /* earliest time for the next attempt */
+	uint64_t deadline_ms; /* if the map is still open at this time, it is in use */
 };
 
 /** Callbacks to the owner (struct dm_maps_events) that are pending for a map. */
 struct dm_map_callbacks {
 	struct list node; /* in maps->callbacks, or unlinked */
 	bool paths;       /* ->callback_source is set on at least one path */
-	bool starved;
+	bool no_path;
 	bool expired;
 	bool users;
 	bool loaded;
 	bool shared;
-	bool kept;
+	bool remove_failed;
 	bool removed;
 	bool vanished;
 	struct fault load_error; /* load error to report; ->code 0: none */
@@ -155,7 +155,7 @@ struct dm_maps {
 	struct pool *executor; /* runs changes, which may block on a disk */
 	struct pool *reader;   /* runs list and status reads, which do not block */
 	int control_fd;        /* shared by both pools */
-	struct lane *lane;
+	struct message_thread *message_thread;
 	struct no_path *no_path;
 	struct dm_watch *watch;
 };

@@ -68,7 +68,7 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 
 	list_for_each(map, &maps->all, node)
 		if (map->kernel.found_name[0] &&
-		    (map->desired.name || (map->kernel.device.exists && !map->removal.wanted)))
+		    (map->desired.name || (map->kernel.device.exists && !map->removal.requested)))
 			visit(owner, map->kernel.found_name, dm_uuid_wwid(map->uuid));
 }
 
@@ -130,7 +130,7 @@ void dm_maps_close(struct dm_maps *maps)
 	maps->closing = true;
 	pool_free(maps->reader, CLOSE_WAIT_MS);
 	pool_free(maps->executor, CLOSE_WAIT_MS);
-	message_thread_free(maps->lane);
+	message_thread_free(maps->message_thread);
 	watch_close(maps->watch);
 	free_maps(&maps->all);
 	free_removed(maps);
@@ -162,7 +162,7 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
 	    pool_new(event, CHANGES_MAX, false, &maps->executor, fault) < 0 ||
 	    pool_new(event, 1, false, &maps->reader, fault) < 0 ||
-	    message_thread_new(event, dm_map_on_message, maps, &maps->lane, fault) < 0 ||
+	    message_thread_new(event, dm_map_on_message, maps, &maps->message_thread, fault) < 0 ||
 	    no_path_new(event, dm_map_on_expired, maps, &maps->no_path, fault) < 0 ||
 	    add_preexisting_maps(maps, fault) < 0)
 		return fault->code;
@@ -208,7 +208,7 @@ static int create_map(struct dm_maps *maps, const struct dm_maps_config *config,
 	}
 	snprintf(uuid, sizeof(uuid), "%s%s", maps->prefix, config->identity);
 	other = dm_map_by_uuid(maps, uuid);
-	if (other && !other->removal.wanted)
+	if (other && !other->removal.requested)
 		return fault_set(fault, -EEXIST, "map %s: WWID %s is already used by map %s",
 				 config->name, config->identity, other->desired.name);
 	if (other)
@@ -225,7 +225,7 @@ static int create_map(struct dm_maps *maps, const struct dm_maps_config *config,
 /* On the first publication, report the no-path state that the map already has. */
 static void report_initial_state(struct dm_map *map)
 {
-	map->callbacks.starved = map->outage.starved;
+	map->callbacks.no_path = map->outage.no_path;
 	map->callbacks.expired = map->outage.expired;
 	callbacks_schedule(map);
 }
@@ -319,7 +319,7 @@ void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force)
 
 	if (!map)
 		return;
-	map->removal = (struct dm_map_removal){ .wanted = true, .force = force };
+	map->removal = (struct dm_map_removal){ .requested = true, .force = force };
 	dm_map_update(map);
 }
 
@@ -416,12 +416,12 @@ static void remove_if_orphaned(struct dm_map *map, dev_t gone)
 {
 	const struct dm_table *table = map->kernel.table;
 
-	if (map->desired.name || !map->kernel.given_up || map->removal.wanted || !table)
+	if (map->desired.name || !map->kernel.abandoned || map->removal.requested || !table)
 		return;
 	for (size_t i = 0; i < table->path_count; i++)
 		if (table->paths[i].device != gone && !holder_is_gone(table->paths[i].device))
 			return;
-	map->removal = (struct dm_map_removal){ .wanted = true, .force = true };
+	map->removal = (struct dm_map_removal){ .requested = true, .force = true };
 }
 
 void dm_maps_abandon(struct dm_maps *maps, const char *identity)
@@ -430,7 +430,7 @@ void dm_maps_abandon(struct dm_maps *maps, const char *identity)
 
 	if (!map)
 		return;
-	map->kernel.given_up = true;
+	map->kernel.abandoned = true;
 	remove_if_orphaned(map, 0);
 	dm_map_update(map);
 }
@@ -464,8 +464,8 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 	return false;
 }
 
-bool dm_maps_have(const struct dm_maps *maps, bool (*matches)(void *owner, dev_t device),
-		  void *owner)
+bool dm_maps_any_device(const struct dm_maps *maps, bool (*matches)(void *owner, dev_t device),
+			void *owner)
 {
 	const struct dm_map *map;
 
@@ -522,7 +522,8 @@ bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 	char why[256];
 
 	/* Call holder_find() first: few disks are held, and there are many maps to search. */
-	return holder_find(device, why, sizeof(why)) && !dm_maps_have(maps, is_device, &device);
+	return holder_find(device, why, sizeof(why)) &&
+	       !dm_maps_any_device(maps, is_device, &device);
 }
 
 /** State of one dm_maps_check_device() call. */
@@ -601,7 +602,7 @@ bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map
 	*out = (struct plane_map_stats){
 		.clients = map->kernel.users,
 		.inflight = stats->inflight,
-		.queued = map->outage.starved ? stats->inflight : 0,
+		.queued = map->outage.no_path ? stats->inflight : 0,
 		.ios = stats->reads + stats->writes + stats->others,
 	};
 	for (size_t i = 0; i < map->desired.path_count; i++)
@@ -627,7 +628,7 @@ bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t pa
 			.inflight = stats->inflight,
 			.reads = stats->reads,
 			.writes = stats->writes,
-			.others = stats->others,
+			.other_commands = stats->others,
 			.bytes_read = stats->sectors_read * 512,
 			.bytes_written = stats->sectors_written * 512,
 			.waited_us = (stats->read_ms + stats->write_ms) * 1000,

@@ -9,7 +9,7 @@
 
 #include "change.h"
 
-struct lane;
+struct message_thread;
 struct sd_event;
 
 /**
@@ -21,14 +21,14 @@ typedef void (*message_thread_done)(void *owner, uint32_t handle, const struct d
 				    int result);
 
 int message_thread_new(struct sd_event *event, message_thread_done done, void *owner,
-		       struct lane **out, struct fault *fault);
+		       struct message_thread **out, struct fault *fault);
 
 /**
  * Queue a message. Call from the loop thread; never blocks. Returns 0 or -ENOMEM. On failure,
  * done() is not called.
  */
-int message_thread_post(struct lane *lane, uint32_t handle, const char *uuid,
+int message_thread_post(struct message_thread *message_thread, uint32_t handle, const char *uuid,
 			const struct dm_message *message);
 
 /** Stop the thread and drop all unsent messages without calling done(). Accepts NULL. */
-void message_thread_free(struct lane *lane);
+void message_thread_free(struct message_thread *message_thread);

@@ -40,7 +40,7 @@ static void add_group(struct dm_table *table, const struct dm_maps_config *confi
 			.sequence = path->sequence,
 			.group = table->group_count,
 			.active = path->usable,
-			.unverified = !path->usable && !path->away,
+			.unverified = !path->usable && !path->disconnected,
 		};
 	}
 	table->group_count++;

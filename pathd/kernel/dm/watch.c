@@ -30,7 +30,7 @@ struct dm_watch {
 	int uevent_fd;
 	struct job *job;               /* the list job in flight */
 	sd_event_source *check_source; /* enabled while maps must be checked after a list */
-	size_t left;                   /* number of maps to check, from the head of maps->all */
+	size_t maps_left;              /* number of maps to check, from the head of maps->all */
 	sd_event_source *timer;        /* enabled while a list is scheduled */
 	uint64_t next_ms;              /* earliest time for the next list */
 };
@@ -78,10 +78,10 @@ static int on_check_maps(sd_event_source *source, int fd, uint32_t revents, void
 	struct dm_watch *watch = userdata;
 	struct dm_maps *maps = watch->maps;
 
-	while (watch->left > 0 && !list_empty(&maps->all)) {
+	while (watch->maps_left > 0 && !list_empty(&maps->all)) {
 		struct dm_map *map = list_first(&maps->all, struct dm_map, node);
 
-		watch->left--;
+		watch->maps_left--;
 		list_remove(&map->node);
 		list_append(&maps->all, &map->node);
 		if (!map->work.stale)
@@ -100,7 +100,7 @@ static void on_listed(struct pool_job *pool_job)
 
 	watch->job = NULL;
 	if (!job->pool.cancelled && !watch->maps->closing && job->result.fault.code == 0) {
-		watch->left = mark_changed(watch->maps, job->result.list);
+		watch->maps_left = mark_changed(watch->maps, job->result.list);
 		sd_event_source_set_enabled(watch->check_source, SD_EVENT_ONESHOT);
 	}
 	dm_job_free(job);

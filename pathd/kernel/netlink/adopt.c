@@ -126,7 +126,7 @@ static void note_session(void *owner, uint32_t sid)
 		return;
 	/* The previous owner exited while it was creating or destroying the session. */
 	if ((state == SYSFS_SESSION_NO_CONNECTION && details.orphan) ||
-	    (state == SYSFS_SESSION_ENDING && details.found.owned)) {
+	    (state == SYSFS_SESSION_UNBINDING && details.found.owned)) {
 		destroy_unusable(all, sid);
 		return;
 	}
@@ -220,7 +220,7 @@ static void on_adopted(struct netlink_session *session, struct netlink_session_j
 	fault_set(&fault, -ECONNRESET, "the connection failed before it was adopted");
 	connection_close(session);
 	session->state = NETLINK_SESSION_WAITING;
-	if (session->ending)
+	if (session->destroy_pending)
 		netlink_session_teardown(session);
 	netlink_session_report_down(session, PLANE_DOWN_RESET, &fault);
 }
@@ -268,7 +268,7 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || !config->names)
 		return fault_set(fault, -EINVAL, "cannot adopt session %u: invalid parameters",
 				 config->session_id);
-	if (found->taken || netlink_session_find(sessions, config->session_id))
+	if (found->adopted || netlink_session_find(sessions, config->session_id))
 		return fault_set(fault, -EBUSY, "session %u is already adopted",
 				 config->session_id);
 	session = netlink_session_new(sessions, config->session_id, fault);
@@ -284,6 +284,6 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 	if (result < 0)
 		netlink_session_release(session);
 	else
-		found->taken = true;
+		found->adopted = true;
 	return result;
 }

@@ -135,7 +135,7 @@ static bool find_early_error(const struct netlink_sessions *all, uint32_t sid, u
 void netlink_session_up(struct netlink_session *session)
 {
 	struct netlink_sessions *all = session->all;
-	const bool ending = session->ending;
+	const bool ending = session->destroy_pending;
 
 	session->state = NETLINK_SESSION_UP;
 	session->up_ms = netlink_session_now_ms(all);
@@ -159,7 +159,7 @@ static void on_started(struct netlink_session *session, struct netlink_session_j
 {
 	if (job->result < 0) {
 		session->state = NETLINK_SESSION_WAITING;
-		if (session->ending)
+		if (session->destroy_pending)
 			netlink_session_teardown(session);
 		netlink_session_report_down(session, PLANE_DOWN_RESET, &job->fault);
 		return;

@@ -36,7 +36,7 @@ static void on_timer_restarted(struct netlink_session *session, struct netlink_s
 	const struct netlink_sessions *all = session->all;
 
 	if (job->result < 0 && session->state == NETLINK_SESSION_WAITING)
-		all->events->not_held(all->owner, session->session_id, &job->fault);
+		all->events->hold_failed(all->owner, session->session_id, &job->fault);
 }
 
 static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_s, bool now)
@@ -71,7 +71,7 @@ void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_i
 		return;
 	before_s = session->hold_s;
 	session->hold_s = hold_s;
-	if (session->known)
+	if (session->has_sid)
 		hold_apply(session, hold_s < before_s);
 }
 
@@ -89,6 +89,6 @@ void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t sessi
 {
 	struct netlink_session *session = netlink_session_find(sessions, session_id);
 
-	if (session && session->known && session->state == NETLINK_SESSION_WAITING)
+	if (session && session->has_sid && session->state == NETLINK_SESSION_WAITING)
 		set_recovery_timeout(session, hold_s, true);
 }

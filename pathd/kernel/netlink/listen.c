@@ -70,7 +70,7 @@ static void on_error(struct netlink_session *session, uint32_t number)
 
 	session->counters.digest_errors += error->digest;
 	session->counters.aborts += error->recovery;
-	session->ending |= error->fatal;
+	session->destroy_pending |= error->fatal;
 	fault_set(&fault, code, "%s", error->text);
 	netlink_session_lost(session, error->reason, &fault);
 }
@@ -247,7 +247,7 @@ void listen_resync(struct netlink_sessions *all)
 
 	all->resync_again = all->resyncing;
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++)
-		count += all->by_id[i] && all->by_id[i]->known;
+		count += all->by_id[i] && all->by_id[i]->has_sid;
 	if (all->resyncing || count == 0)
 		return;
 	resync = calloc(1, sizeof(*resync) + count * sizeof(resync->entries[0]));
@@ -256,7 +256,7 @@ void listen_resync(struct netlink_sessions *all)
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++) {
 		const struct netlink_session *session = all->by_id[i];
 
-		if (session && session->known)
+		if (session && session->has_sid)
 			resync->entries[resync->count++] = (struct resync_entry){
 				.sid = session->sid,
 				.nexus = session->state == NETLINK_SESSION_UP ? session->nexus : 0,
@@ -266,7 +266,7 @@ void listen_resync(struct netlink_sessions *all)
 	resync->job = (struct pool_job){
 		.run = run_resync,
 		.done = finish_resync,
-		.lane = POOL_QUEUE_ANY,
+		.queue = POOL_QUEUE_ANY,
 	};
 	all->resyncing = true;
 	all->jobs++;

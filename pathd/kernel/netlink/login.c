@@ -77,11 +77,12 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 
 	if (!session)
 		return fault_set(fault, -ENOENT, "session %u has no kernel session", session_id);
-	if (session->state != NETLINK_SESSION_WAITING || session->ending)
+	if (session->state != NETLINK_SESSION_WAITING || session->destroy_pending)
 		return fault_set(fault, -EBUSY,
 				 "cannot log in: the kernel session of session %u is %s",
 				 session_id,
-				 session->ending || session->state == NETLINK_SESSION_DESTROYING
+				 session->destroy_pending ||
+						 session->state == NETLINK_SESSION_DESTROYING
 					 ? "being removed"
 					 : "in use");
 	job = job_new(sessions, session, on_opened);

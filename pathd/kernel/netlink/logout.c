@@ -41,7 +41,7 @@ void netlink_session_teardown(struct netlink_session *session)
 	connection_close(session);
 	login_discard(session);
 	session->state = NETLINK_SESSION_DESTROYING;
-	session->ending = true;
+	session->destroy_pending = true;
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
 	if (!job)
 		return;
@@ -57,14 +57,14 @@ void netlink_session_gone(struct netlink_session *session)
 {
 	struct netlink_sessions *all = session->all;
 	const uint32_t session_id = session->session_id;
-	const bool requested = session->ending;
+	const bool requested = session->destroy_pending;
 	struct fault fault;
 
 	fault_set(&fault, requested ? -ESHUTDOWN : -ECONNRESET, "%s",
 		  requested ? "logged out" : "the kernel session was removed by another program");
 	connection_close(session);
 	session->state = NETLINK_SESSION_DESTROYING;
-	session->ending = true;
+	session->destroy_pending = true;
 	login_report_failure(session, &fault);
 	netlink_session_report_down(session, requested ? PLANE_DOWN_LOGOUT : PLANE_DOWN_RESET,
 				    &fault);
@@ -80,7 +80,7 @@ static void finish_logout(struct netlink_session *session)
 	fault_set(&fault, -ESHUTDOWN, "logged out");
 	connection_close(session);
 	session->state = NETLINK_SESSION_WAITING;
-	if (session->ending)
+	if (session->destroy_pending)
 		netlink_session_teardown(session);
 	else
 		netlink_session_stop(session, NULL);
@@ -141,11 +141,11 @@ static void drain(struct netlink_session *session)
 
 	if (busy > 0 && now_ms < session->deadline_ms) {
 		netlink_session_set_timer(session, now_ms + DRAIN_POLL_MS);
-	} else if (busy > 0 && !session->ending) {
+	} else if (busy > 0 && !session->destroy_pending) {
 		fault_set(&fault, -ETIME, "%u commands were still outstanding at logout", busy);
 		netlink_session_lost(session, PLANE_DOWN_DROPPED, &fault);
-	} else if (session->ending || session->destroy_on_logout) {
-		session->ending = true;
+	} else if (session->destroy_pending || session->destroy_on_logout) {
+		session->destroy_pending = true;
 		unbind(session);
 	} else {
 		send_logout(session);
@@ -250,7 +250,7 @@ void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t sessio
 
 	if (!session)
 		return;
-	session->ending = true;
+	session->destroy_pending = true;
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
 		netlink_session_start_logout(session, 0);
@@ -260,7 +260,7 @@ void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t sessio
 	case NETLINK_SESSION_LOGIN:
 		netlink_session_teardown(session);
 		break;
-	case NETLINK_SESSION_STARTING: /* these states check ->ending later */
+	case NETLINK_SESSION_STARTING: /* these states check ->destroy_pending later */
 	case NETLINK_SESSION_DRAINING:
 	case NETLINK_SESSION_UNBINDING:
 	case NETLINK_SESSION_LOGGING_OUT:

@@ -126,7 +126,7 @@ void netlink_session_lost(struct netlink_session *session, enum plane_down reaso
 			reason = PLANE_DOWN_LOGOUT;
 		connection_close(session);
 		session->state = NETLINK_SESSION_WAITING;
-		if (session->ending)
+		if (session->destroy_pending)
 			netlink_session_teardown(session);
 		else
 			netlink_session_stop(session, NULL);
@@ -172,7 +172,7 @@ void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_i
 		connection_close(session);
 		session->state = NETLINK_SESSION_WAITING;
 		netlink_session_stop(session, on_dropped);
-		if (session->ending)
+		if (session->destroy_pending)
 			netlink_session_teardown(session);
 		break;
 	case NETLINK_SESSION_STARTING:

@@ -68,7 +68,7 @@ void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
 	};
 	char text[NETLINK_SESSION_MARK_SIZE];
 
-	strcpy(mark.from, names->from);
+	strcpy(mark.from, names->interface);
 	netlink_set_text(batch, sid, NETLINK_TARGET_NAME, names->target_name);
 	netlink_set_text(batch, sid, NETLINK_INITIATOR_NAME, names->initiator_name);
 	if (negotiated->has_portal_group)

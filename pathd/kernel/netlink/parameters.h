@@ -15,14 +15,14 @@
 #include "message.h"
 #include "pathd/plane.h"
 
-#define NETLINK_SESSION_MARK_SIZE (40 + PLANE_FROM_SIZE)
+#define NETLINK_SESSION_MARK_SIZE (40 + PLANE_INTERFACE_SIZE)
 
 /** The content of a session mark. */
 struct netlink_session_mark {
 	struct iscsi_isid isid;
 	uint16_t slot;
 	uint16_t tsih;
-	char from[PLANE_FROM_SIZE]; /* the bound interface, as configured; "" if none */
+	char from[PLANE_INTERFACE_SIZE]; /* the bound interface, as configured; "" if none */
 };
 
 /**

@@ -102,7 +102,7 @@ void netlink_session_register(struct netlink_session *session, uint32_t sid, uin
 {
 	session->sid = sid;
 	session->host = host;
-	session->known = true;
+	session->has_sid = true;
 	session->busy_fd = sysfs_open_busy(host);
 	list_append(&session->all->by_sid[sid % NETLINK_SESSION_BUCKETS], &session->by_sid);
 }
@@ -194,7 +194,7 @@ struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink
 	job->session = session;
 	job->job.run = run_job;
 	job->job.done = finish_job;
-	job->job.lane = POOL_QUEUE_ANY;
+	job->job.queue = POOL_QUEUE_ANY;
 	job->run = job_run_batch;
 	job->done = done;
 	job->fd = -1;

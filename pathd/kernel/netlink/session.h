@@ -49,12 +49,12 @@ struct netlink_session {
 	struct netlink_sessions *all;
 	struct list by_sid;
 	uint32_t session_id;
-	uint32_t sid;  /* the kernel's session ID; valid if ->known */
-	uint32_t host; /* SCSI host number; valid if ->known */
-	bool known;
+	uint32_t sid;  /* the kernel's session ID; valid if ->has_sid */
+	uint32_t host; /* SCSI host number; valid if ->has_sid */
+	bool has_sid;
 	enum netlink_session_state state;
 	uint32_t nexus;         /* nexus number given at attach; 0 if not attached */
-	bool ending;            /* destroy the session as soon as possible */
+	bool destroy_pending;   /* destroy the session as soon as possible */
 	bool destroy_on_logout; /* destroy it when the logout has drained its commands */
 	bool released;          /* removed from the tables; freed after its last job */
 	unsigned int jobs;      /* executor jobs in flight */
@@ -118,7 +118,7 @@ struct netlink_early_error {
 struct netlink_session_found {
 	struct sysfs_details details;
 	int fd; /* from the service manager's fd store, or -1 */
-	bool taken;
+	bool adopted;
 };
 
 struct netlink_sessions {

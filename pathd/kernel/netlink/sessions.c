@@ -136,7 +136,7 @@ bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t ses
 {
 	const struct netlink_session *session = netlink_session_find(sessions, session_id);
 
-	if (!session || !session->known)
+	if (!session || !session->has_sid)
 		return false;
 	*host = session->host;
 	return true;
@@ -147,7 +147,7 @@ bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t sess
 {
 	const struct netlink_session *session = netlink_session_find(sessions, session_id);
 
-	if (!session || !session->known)
+	if (!session || !session->has_sid)
 		return false;
 	*sid = session->sid;
 	return true;

@@ -63,7 +63,7 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 	 */
 	if (read_session(sid, "target_state", target, sizeof(target)) >= 0 &&
 	    (strcmp(target, "UNBOUND") == 0 || strcmp(target, "UNBINDING") == 0))
-		return SYSFS_SESSION_ENDING;
+		return SYSFS_SESSION_UNBINDING;
 	if (read_connection(sid, "state", connection, sizeof(connection)) < 0)
 		return SYSFS_SESSION_NO_CONNECTION;
 	if (strcmp(session, "LOGGED_IN") == 0 && strcmp(connection, "up") == 0)
@@ -150,7 +150,7 @@ static struct iscsi_isid open_iscsi_isid(uint32_t sid)
  * Read the interface to which iscsid bound the session. iscsid stores it in the netdev attribute of
  * the host, which is empty or "(null)" for an unbound session.
  */
-static void read_interface(uint32_t host, char from[PLANE_FROM_SIZE])
+static void read_interface(uint32_t host, char from[PLANE_INTERFACE_SIZE])
 {
 	char path[PATH_SIZE], name[IF_NAMESIZE];
 
@@ -182,13 +182,13 @@ static void read_names(uint32_t sid, uint32_t host, struct plane_found *found)
 		found->chap = has_text(sid, "username");
 		found->mutual_chap = found->chap && has_text(sid, "username_in");
 		found->negotiated.isid = open_iscsi_isid(sid);
-		read_interface(host, names->from);
+		read_interface(host, names->interface);
 		return;
 	}
 	found->owned = true;
 	names->isid = mark.isid;
 	names->slot = mark.slot;
-	strcpy(names->from, mark.from);
+	strcpy(names->interface, mark.from);
 	found->negotiated.isid = mark.isid;
 	found->negotiated.tsih = mark.tsih;
 }
@@ -240,8 +240,8 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 	out->hold_s = read_recovery_timeout(sid);
 	out->local_port = (uint16_t)connection_number(sid, "local_port");
 	read_connection(sid, "address", out->peer, sizeof(out->peer));
-	snprintf(out->found.reached, sizeof(out->found.reached), "%s", out->peer);
-	out->found.reached_port = (uint16_t)connection_number(sid, "port");
+	snprintf(out->found.peer_address, sizeof(out->found.peer_address), "%s", out->peer);
+	out->found.peer_port = (uint16_t)connection_number(sid, "port");
 	out->orphan = creator_has_exited(sid);
 	read_names(sid, out->host, &out->found);
 	read_negotiated(sid, &out->found.negotiated, &out->found.names.address);

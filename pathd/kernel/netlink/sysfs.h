@@ -18,7 +18,7 @@ enum sysfs_session {
 	SYSFS_SESSION_LOGGED_IN,     /* its connection is up */
 	SYSFS_SESSION_WAITING,       /* FAILED or FREE, or its connection is not up */
 	SYSFS_SESSION_NO_CONNECTION, /* it has no connection object */
-	SYSFS_SESSION_ENDING,        /* its SCSI target is being removed, or has been */
+	SYSFS_SESSION_UNBINDING,     /* its SCSI target is being removed, or has been */
 };
 
 enum sysfs_session sysfs_session_state(uint32_t sid);

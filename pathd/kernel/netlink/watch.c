@@ -22,7 +22,7 @@ void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t
 	*watch = (struct silence_watch){
 		.path_timeout_ms = path_timeout_ms,
 		.nop_interval_ms = nop_interval_ms,
-		.life_ms = sample->now_ms,
+		.last_alive_ms = sample->now_ms,
 		.planned_ms = sample->now_ms,
 		.active = true,
 	};
@@ -75,7 +75,8 @@ static uint64_t sending_since(const struct silence_watch *watch, const struct wa
 
 static uint64_t silent_since(const struct silence_watch *watch)
 {
-	return watch->awaits ? MAX_OF(watch->life_ms, watch->awaited_ms) : watch->life_ms;
+	return watch->awaits_response ? MAX_OF(watch->last_alive_ms, watch->wait_start_ms)
+				      : watch->last_alive_ms;
 }
 
 static uint64_t quarter_ms(const struct silence_watch *watch)
@@ -88,9 +89,9 @@ bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sa
 	const bool progressed = has_progress(watch, sample);
 
 	if (progressed) {
-		watch->life_ms = MAX_OF(watch->life_ms,
-					ago(sample->now_ms, sample->received_ms_ago));
-		watch->awaits = false;
+		watch->last_alive_ms = MAX_OF(watch->last_alive_ms,
+					      ago(sample->now_ms, sample->received_ms_ago));
+		watch->awaits_response = false;
 	}
 	/*
 	 * Only received data completes a ping. An ACK comes from the target's TCP, not from the
@@ -98,15 +99,15 @@ bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sa
 	 */
 	if (sample->received_bytes != watch->received_bytes && watch->ping == WATCH_PING_SENT)
 		watch->ping = WATCH_PING_NONE;
-	if (sample->sending && !watch->awaits) {
-		watch->awaits = true;
-		watch->awaited_ms = sending_since(watch, sample, progressed);
+	if (sample->sending && !watch->awaits_response) {
+		watch->awaits_response = true;
+		watch->wait_start_ms = sending_since(watch, sample, progressed);
 	}
 	watch->sending = sample->sending;
 	watch->active = progressed || sample->sending;
 	note_counters(watch, sample);
 	return !watch->sending && watch->ping == WATCH_PING_NONE &&
-	       sample->now_ms >= watch->life_ms + quarter_ms(watch);
+	       sample->now_ms >= watch->last_alive_ms + quarter_ms(watch);
 }
 
 static uint64_t next_sample_ms(const struct silence_watch *watch, uint64_t now_ms)
@@ -142,8 +143,8 @@ static enum watch_action action_while_waiting(const struct silence_watch *watch,
 static enum watch_action request_ping(struct silence_watch *watch, uint64_t since_ms,
 				      uint64_t now_ms, uint64_t *next_ms)
 {
-	watch->awaits = true;
-	watch->awaited_ms = since_ms;
+	watch->awaits_response = true;
+	watch->wait_start_ms = since_ms;
 	watch->ping = WATCH_PING_REQUESTED;
 	*next_ms = next_sample_ms(watch, now_ms);
 	return WATCH_PING;
@@ -165,16 +166,16 @@ static bool grant_grace(struct silence_watch *watch, uint64_t now_ms)
 static enum watch_action choose_action(struct silence_watch *watch, uint64_t now_ms,
 				       bool outstanding, uint64_t *next_ms)
 {
-	const uint64_t quarter_at_ms = watch->life_ms + quarter_ms(watch);
-	const uint64_t nop_at_ms = watch->life_ms + watch->nop_interval_ms;
+	const uint64_t quarter_at_ms = watch->last_alive_ms + quarter_ms(watch);
+	const uint64_t nop_at_ms = watch->last_alive_ms + watch->nop_interval_ms;
 
 	if (watch->sending || watch->ping != WATCH_PING_NONE)
 		return action_while_waiting(watch, now_ms, next_ms);
 	if (now_ms >= quarter_at_ms && outstanding)
-		return request_ping(watch, watch->life_ms, now_ms, next_ms);
+		return request_ping(watch, watch->last_alive_ms, now_ms, next_ms);
 	if (now_ms >= nop_at_ms)
 		return request_ping(watch, now_ms, now_ms, next_ms);
-	watch->awaits = false;
+	watch->awaits_response = false;
 	if (watch->active)
 		*next_ms = next_sample_ms(watch, now_ms);
 	else if (now_ms < quarter_at_ms)

@@ -38,13 +38,13 @@ struct silence_watch {
 	uint64_t received_bytes; /* at the last sample */
 	uint64_t acknowledged_bytes;
 	uint64_t busy_us;
-	uint64_t life_ms;    /* time of the last sign of life */
-	uint64_t awaited_ms; /* when the wait for a response began; valid if ->awaits */
-	uint64_t ping_ms;    /* when the ping was sent; valid in WATCH_PING_SENT */
-	uint64_t planned_ms; /* when the next sample is scheduled */
-	bool grace_given;    /* a late sample has already been given a grace period */
+	uint64_t last_alive_ms; /* time of the last sign of life */
+	uint64_t wait_start_ms; /* when the wait for a response began; valid if ->awaits_response */
+	uint64_t ping_ms;       /* when the ping was sent; valid in WATCH_PING_SENT */
+	uint64_t planned_ms;    /* when the next sample is scheduled */
+	bool grace_given;       /* a late sample has already been given a grace period */
 	enum watch_ping ping;
-	bool awaits;
+	bool awaits_response;
 	bool sending;
 	bool active; /* data moved between the last two samples, or is in flight */
 };

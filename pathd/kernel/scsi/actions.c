@@ -122,11 +122,11 @@ static void on_action_done(struct worker_job *worker_job, bool ended)
 			continue;
 		if (!deletes(job->action))
 			sdev_refresh(disks, sdev);
-		else if (sdev->ending && !sysfs_exists(&job->addresses[i], "type", ""))
+		else if (sdev->deleting && !sysfs_exists(&job->addresses[i], "type", ""))
 			sdev_remove(disks, sdev);
 		/* the deletion failed, or a new device has this address */
 		else
-			sdev->ending = false;
+			sdev->deleting = false;
 	}
 	free(job);
 }
@@ -154,7 +154,7 @@ static void act_on(struct disks *disks, struct sdev *sdev, enum action action)
 	if (!job)
 		return;
 	job->addresses[job->count++] = sdev_address(sdev);
-	sdev->ending |= deletes(action);
+	sdev->deleting |= deletes(action);
 	worker_pool_submit(disks->worker_pool, &sdev->port->work, &job->job);
 }
 
@@ -167,7 +167,7 @@ void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lu
 {
 	struct sdev *sdev = find(disks, port, lun);
 
-	if (sdev && !sdev->ending)
+	if (sdev && !sdev->deleting)
 		act_on(disks, sdev, ACTION_RESCAN);
 }
 
@@ -178,7 +178,7 @@ void disks_delete(struct disks *disks, const struct disk_port *address, uint64_t
 
 	if (port)
 		scan_cancel(port, lun);
-	if (sdev && !sdev->ending)
+	if (sdev && !sdev->deleting)
 		act_on(disks, sdev, ACTION_DELETE);
 }
 
@@ -186,7 +186,7 @@ void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint
 {
 	struct sdev *sdev = find(disks, port, lun);
 
-	if (sdev && !sdev->ending)
+	if (sdev && !sdev->deleting)
 		act_on(disks, sdev, ACTION_DELETE_UNUSED);
 }
 
@@ -198,7 +198,7 @@ static void act_on_all(struct disks *disks, struct port *port, enum action actio
 	if (!job)
 		return;
 	list_for_each(sdev, &port->sdevs, node)
-		if (!sdev->ending)
+		if (!sdev->deleting)
 			job->addresses[job->count++] = sdev_address(sdev);
 	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 }
@@ -235,7 +235,7 @@ void disks_depth(struct disks *disks, const struct disk_port *address, const uin
 		return;
 	job->depth = depth;
 	list_for_each(sdev, &port->sdevs, node)
-		if (!sdev->ending && (!lun || sdev->disk.lun == *lun))
+		if (!sdev->deleting && (!lun || sdev->disk.lun == *lun))
 			job->addresses[job->count++] = sdev_address(sdev);
 	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 }

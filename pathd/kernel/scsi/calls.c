@@ -204,9 +204,9 @@ void disks_execute(struct disks *disks, const struct disk_port *port_address,
 		return;
 	}
 	if (disk_call_is_report_luns(call))
-		call->list = ++disks->lists;
+		call->report_id = ++disks->last_report_id;
 	sdev = disk_table_find(&disks->table, &address);
-	if (sdev && !sdev->ending && sdev->has_sg) {
+	if (sdev && !sdev->deleting && sdev->has_sg) {
 		if (command->reset)
 			reset_send(disks, sdev, call);
 		else if (test_read_applies(sdev, call))

@@ -104,7 +104,7 @@ static bool rejects_report_luns(const struct sdev *sdev, const struct disk_call 
 {
 	struct scsi_sense sense;
 
-	return sdev && call->command && call->list != 0 && sdev->disk.lun != call->copy.lun &&
+	return sdev && call->command && call->report_id != 0 && sdev->disk.lun != call->copy.lun &&
 	       result->outcome == PLANE_OUTCOME_RESPONSE &&
 	       result->status == SCSI_CHECK_CONDITION &&
 	       scsi_sense_decode(result->sense, result->sense_length, &sense) && sense.asc == 0x25;
@@ -112,7 +112,7 @@ static bool rejects_report_luns(const struct sdev *sdev, const struct disk_call 
 
 static void retry_on_other_lun(struct sdev *sdev, struct disk_call *call)
 {
-	sdev->declined_report = call->list;
+	sdev->rejected_report_id = call->report_id;
 	list_remove(&call->node);
 	call->stage = CALL_WAITING;
 	scan_for(call->disks, sdev->port, call);
@@ -126,7 +126,7 @@ static void on_response(struct sg_channel *channel, struct disk_call *call)
 	if (!call->command)
 		channel->abandoned--;
 	channel->sent_count--;
-	if (call->unproven && result.outcome == PLANE_OUTCOME_RESPONSE && result.status == 0)
+	if (call->is_read_retry && result.outcome == PLANE_OUTCOME_RESPONSE && result.status == 0)
 		result = (struct plane_result){ .outcome = PLANE_OUTCOME_LOST };
 	if (channel->sdev && result.outcome != PLANE_OUTCOME_RESPONSE)
 		refresh_state(channel);
@@ -218,9 +218,9 @@ static void on_sent(struct worker_job *worker_job, bool ended)
 			disk_call_free(job->calls[i]);
 		return;
 	}
-	if (!job->fresh && job->state == DISK_RUNNING)
+	if (!job->known_running && job->state == DISK_RUNNING)
 		channel->running_us = now_us(channel->disks);
-	if (channel->sdev && !job->fresh)
+	if (channel->sdev && !job->known_running)
 		sdev_set_state(channel->disks, channel->sdev, job->state);
 	for (size_t i = 0; i < job->count; i++)
 		collect_sent_call(channel, job->calls[i]);
@@ -269,8 +269,8 @@ static struct sg_send_job *new_job(struct sg_channel *channel)
 	job->opens = channel->fd < 0;
 	channel->disks->open_channels += job->opens;
 	job->state = channel->sdev->disk.state;
-	job->fresh = job->state == DISK_RUNNING &&
-		     now_us(channel->disks) < channel->running_us + STATE_FRESH_US;
+	job->known_running = job->state == DISK_RUNNING &&
+			     now_us(channel->disks) < channel->running_us + STATE_FRESH_US;
 	memcpy(job->run_dir, channel->disks->run_dir, sizeof(job->run_dir));
 	return job;
 }
@@ -337,7 +337,7 @@ static void send_waiting(struct sg_channel *channel)
 	 */
 	job->check = job->opens && job->count == 1 &&
 		     job->calls[0]->copy.cdb[0] == SCSI_TEST_UNIT_READY;
-	job->fresh |= job->check && job->state == DISK_RUNNING;
+	job->known_running |= job->check && job->state == DISK_RUNNING;
 	channel->job = job;
 	channel->used_us = now_us(disks);
 	worker_pool_submit(disks->worker_pool, &channel->sdev->port->send, &job->job);

@@ -231,15 +231,16 @@ static int on_quiet(sd_event_source *source, uint64_t usec, void *owner)
 void claims_close(struct disks *disks)
 {
 	mark_pending_sdevs(disks);
-	disks->claim = sd_event_source_disable_unref(disks->claim);
+	disks->claim_timer = sd_event_source_disable_unref(disks->claim_timer);
 }
 
 /* Start or extend the delay. Returns false if the timer cannot be allocated. */
 static bool wait_for_quiet(struct disks *disks)
 {
-	if (!disks->claim && timer_new(disks->event, on_quiet, disks, &disks->claim, NULL) < 0)
+	if (!disks->claim_timer &&
+	    timer_new(disks->event, on_quiet, disks, &disks->claim_timer, NULL) < 0)
 		return false;
-	timer_debounce(disks->claim, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_deadline_ms);
+	timer_debounce(disks->claim_timer, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_deadline_ms);
 	return true;
 }
 

@@ -48,9 +48,9 @@ struct disks {
 	struct test_reads *test_reads;
 
 	struct worker_pool *realloc_pool;
-	struct list reallocs;     /* request reallocations that wait for their session's turn */
-	struct disk_port renewed; /* the port whose requests are being reallocated */
-	unsigned int renewing;    /* number of its disks in progress */
+	struct list reallocs; /* request reallocations that wait for their session's turn */
+	struct disk_port realloc_port; /* the port whose requests are being reallocated */
+	unsigned int reallocs_running; /* number of its disks in progress */
 
 	struct list refused;                  /* struct disk_call; to be completed as NOT_SENT */
 	struct plane_command *nomem_commands; /* commands whose disk_call could not be allocated */
@@ -58,15 +58,15 @@ struct disks {
 	struct list parked;                   /* struct sg_channel; waiting for a descriptor */
 	struct list resets;                   /* struct disk_call; resets submitted to a worker */
 	size_t open_channels;
-	uint32_t lists; /* REPORT LUNS commands so far; used as their ID */
+	uint32_t last_report_id; /* REPORT LUNS commands so far; used as their ID */
 
-	sd_event_source *later;      /* runs deferred completions and callbacks */
-	sd_event_source *idle_timer; /* closes idle channels */
-	sd_event_source *poll_timer; /* polls device states */
-	sd_event_source *claim;      /* writes the pending claim markers */
-	uint64_t claim_deadline_ms;  /* deadline for ->claim */
-	struct hash wwid_index;      /* all disks by WWID; see same-lun.c */
-	struct hash wwids_by_device; /* the same entries by device number */
+	sd_event_source *deferred_work; /* runs deferred completions and callbacks */
+	sd_event_source *idle_timer;    /* closes idle channels */
+	sd_event_source *poll_timer;    /* polls device states */
+	sd_event_source *claim_timer;   /* writes the pending claim markers */
+	uint64_t claim_deadline_ms;     /* deadline for ->claim_timer */
+	struct hash wwid_index;         /* all disks by WWID; see same-lun.c */
+	struct hash wwids_by_device;    /* the same entries by device number */
 	unsigned int poll_count;
 	bool host_gone; /* stale ports and claim markers must be removed */
 };
@@ -114,10 +114,10 @@ struct disk_call {
 	struct disk_port port;
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
-	bool unproven;  /* repeats a read that failed on the block device */
-	uint32_t list;  /* ID of a REPORT LUNS (see ->declined_report), else 0 */
-	bool responded; /* SENDING: the response arrived before the job completed */
-	int error;      /* result of sending: 0 or a negative errno */
+	bool is_read_retry; /* repeats a read that failed on the block device */
+	uint32_t report_id; /* ID of a REPORT LUNS (see ->declined_report), else 0 */
+	bool responded;     /* SENDING: the response arrived before the job completed */
+	int error;          /* result of sending: 0 or a negative errno */
 };
 
 /** Complete the command and free @call. The completion callback may submit further commands. */

@@ -57,7 +57,7 @@ static int set_up(struct disks *disks, struct fault *fault)
 		return result;
 	if (disk_table_open(&disks->table) < 0)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	result = loop_add_work(disks->event, &disks->later, on_deferred, disks);
+	result = loop_add_work(disks->event, &disks->deferred_work, on_deferred, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot monitor SCSI disks: %s", strerror(-result));
 	result = worker_pool_new(disks->event, THREADS_MAX, &disks->worker_pool, fault);
@@ -162,7 +162,7 @@ void disks_close(struct disks *disks)
 	drop_refused(disks);
 	drop_table(disks);
 	same_lun_free(disks);
-	sd_event_source_disable_unref(disks->later);
+	sd_event_source_disable_unref(disks->deferred_work);
 	free(disks);
 }
 
@@ -174,7 +174,7 @@ bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_
 	const struct sdev *sdev =
 		disk_table_find(&disks->table, &(struct disk_address){ .port = *port, .lun = lun });
 
-	if (!sdev || sdev->ending)
+	if (!sdev || sdev->deleting)
 		return false;
 	*out = sdev->disk;
 	return true;
@@ -213,7 +213,7 @@ size_t disks_luns(const struct disks *disks, const struct disk_port *address, ui
 		 * List only devices that have or will get a block device; this excludes enclosures,
 		 * for example.
 		 */
-		if (sdev->ending || !sdev->is_disk || scan_is_cancelled(port, sdev->disk.lun))
+		if (sdev->deleting || !sdev->is_disk || scan_is_cancelled(port, sdev->disk.lun))
 			continue;
 		if (count < max)
 			luns[count] = sdev->disk.lun;

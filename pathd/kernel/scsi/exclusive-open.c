@@ -74,7 +74,7 @@ int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 	struct sdev *sdev = disk_table_find_device(&disks->table, device);
 	bool known;
 
-	if (!sdev || sdev->ending)
+	if (!sdev || sdev->deleting)
 		return 0;
 	known = sdev->held_ms >= since_ms;
 	if (known && !sdev->held)

@@ -105,11 +105,12 @@ static void start_due(struct disks *disks)
 		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job,
 							     node);
 
-		if (disks->renewing > 0 && !port_equal(&disks->renewed, &realloc_job->address.port))
+		if (disks->reallocs_running > 0 &&
+		    !port_equal(&disks->realloc_port, &realloc_job->address.port))
 			return;
 		list_remove(&realloc_job->node);
-		disks->renewed = realloc_job->address.port;
-		disks->renewing++;
+		disks->realloc_port = realloc_job->address.port;
+		disks->reallocs_running++;
 		worker_pool_submit(disks->realloc_pool, &realloc_job->queue, &realloc_job->job);
 	}
 }
@@ -122,9 +123,9 @@ static void on_realloc_done(struct worker_job *job, bool ended)
 	struct disks *disks = realloc_job->disks;
 	struct sdev *sdev = disk_table_find(&disks->table, &realloc_job->address);
 
-	disks->renewing--;
+	disks->reallocs_running--;
 	if (sdev && !ended) {
-		sdev->renewing = false;
+		sdev->reallocating = false;
 		sdev->temp_scheduler = realloc_job->temp_scheduler;
 		if (sdev->realloc_again)
 			schedule_realloc(disks, sdev);
@@ -142,8 +143,8 @@ static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 {
 	struct realloc_job *realloc_job;
 
-	sdev->realloc_again = sdev->renewing;
-	if (sdev->renewing || sdev->ending || sdev->block == 0)
+	sdev->realloc_again = sdev->reallocating;
+	if (sdev->reallocating || sdev->deleting || sdev->block == 0)
 		return;
 	realloc_job = calloc(1, sizeof(*realloc_job));
 	if (!realloc_job)
@@ -161,7 +162,7 @@ static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 	clock_gettime(CLOCK_MONOTONIC, &realloc_job->due);
 	realloc_job->due.tv_sec += DELAY_S;
 	worker_queue_init(&realloc_job->queue);
-	sdev->renewing = true;
+	sdev->reallocating = true;
 	list_append(&disks->reallocs, &realloc_job->node);
 	start_due(disks);
 }
@@ -183,7 +184,7 @@ void disks_restore_schedulers(struct disks *disks, const struct disk_port *addre
 
 	if (port)
 		list_for_each(sdev, &port->sdevs, node)
-			if (sdev->temp_scheduler || sdev->renewing)
+			if (sdev->temp_scheduler || sdev->reallocating)
 				schedule_realloc(disks, sdev);
 }
 

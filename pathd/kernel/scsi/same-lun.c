@@ -159,9 +159,9 @@ size_t disks_of_lun(const struct disks *disks, dev_t device,
 				       : 0;
 }
 
-size_t disks_of_mark(const struct disks *disks, const char *mark,
-		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
-		     size_t max)
+size_t disks_of_marker(const struct disks *disks, const char *mark,
+		       bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
+		       size_t max)
 {
 	return find_disks(disks, mark, 0, filter, owner, others, max);
 }
@@ -173,12 +173,12 @@ static void mark_path(const struct disks *disks, const char *mark, char out[MARK
 	snprintf(out, MARK_PATH_SIZE, "%s/claimed/%s", disks->run_dir, mark);
 }
 
-bool disks_find_mark(const char *wwid, char mark[DISK_MARK_SIZE])
+bool disks_find_marker(const char *wwid, char mark[DISK_MARKER_SIZE])
 {
-	return disk_wwid_format(wwid, mark, DISK_MARK_SIZE) && disk_wwid_is_worldwide(mark);
+	return disk_wwid_format(wwid, mark, DISK_MARKER_SIZE) && disk_wwid_is_worldwide(mark);
 }
 
-bool disks_claim_mark(struct disks *disks, const char *mark)
+bool disks_claim_marker(struct disks *disks, const char *mark)
 {
 	char path[MARK_PATH_SIZE];
 	cleanup(closep) int fd = -1;
@@ -188,13 +188,13 @@ bool disks_claim_mark(struct disks *disks, const char *mark)
 	return fd >= 0;
 }
 
-void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE])
+void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARKER_SIZE])
 {
 	char wwid[WWID_SIZE];
 
 	mark[0] = '\0';
 	if (read_wwid(device, wwid) && disk_wwid_is_worldwide(wwid) &&
-	    strlen(wwid) < DISK_MARK_SIZE && disks_claim_mark(disks, wwid))
+	    strlen(wwid) < DISK_MARKER_SIZE && disks_claim_marker(disks, wwid))
 		strcpy(mark, wwid);
 }
 

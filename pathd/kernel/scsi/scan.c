@@ -37,7 +37,7 @@ struct scan_job {
 	bool all_luns;
 	bool iscsi;
 	/* Results: */
-	bool listed; /* all LUNs were scanned, and the port was up before and after */
+	bool port_was_up; /* all LUNs were scanned, and the port was up before and after */
 	struct sysfs_device *found;
 	size_t found_count;
 	size_t found_max;
@@ -82,7 +82,7 @@ static void scan(struct scan_job *job)
 	if (job->found_count > 0 || !job->all_luns || sysfs_scan(&job->address, NULL) < 0)
 		return;
 	sysfs_visit_devices(add_found, job);
-	job->listed = port_is_up(job);
+	job->port_was_up = port_is_up(job);
 }
 
 /*
@@ -120,22 +120,22 @@ static struct sdev *any_sdev(const struct port *port, const struct disk_call *ca
 	struct sdev *sdev;
 
 	list_for_each(sdev, &port->sdevs, node)
-		if (sdev->has_sg && !sdev->ending && sdev->declined_report != call->list)
+		if (sdev->has_sg && !sdev->deleting && sdev->rejected_report_id != call->report_id)
 			return sdev;
 	return NULL;
 }
 
 static void send_after_scan(struct disks *disks, struct port *port, struct disk_call *call,
-			    bool listed)
+			    bool port_was_up)
 {
 	const struct disk_address address = { .port = port->address, .lun = call->copy.lun };
 	struct sdev *sdev = disk_table_find(&disks->table, &address);
 
 	if ((!sdev || !sdev->has_sg) && disk_call_is_report_luns(call))
 		sdev = any_sdev(port, call);
-	if (sdev && sdev->has_sg && !sdev->ending)
+	if (sdev && sdev->has_sg && !sdev->deleting)
 		channel_send(disks, sdev, call);
-	else if (!sdev && listed && disk_call_is_report_luns(call))
+	else if (!sdev && port_was_up && disk_call_is_report_luns(call))
 		complete_empty_list(call);
 	else
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
@@ -195,7 +195,7 @@ static void on_scanned(struct worker_job *worker_job, bool ended)
 
 		list_remove(&call->node);
 		call->copy.more = !list_empty(&waiting);
-		send_after_scan(job->disks, job->port, call, job->listed);
+		send_after_scan(job->disks, job->port, call, job->port_was_up);
 	}
 }
 

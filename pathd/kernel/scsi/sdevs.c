@@ -21,7 +21,7 @@ static void report_changed(struct disks *disks, const struct sdev *sdev)
 
 void disks_schedule_deferred(struct disks *disks)
 {
-	sd_event_source_set_enabled(disks->later, SD_EVENT_ONESHOT);
+	sd_event_source_set_enabled(disks->deferred_work, SD_EVENT_ONESHOT);
 }
 
 /*
@@ -120,7 +120,7 @@ static void drop_block(struct disks *disks, struct sdev *sdev)
 void sdev_remove(struct disks *disks, struct sdev *sdev)
 {
 	struct port *port = sdev->port;
-	const bool expected = sdev->ending;
+	const bool expected = sdev->deleting;
 	struct sg_channel *channel;
 
 	claims_sdev_removed(disks, sdev);
@@ -247,7 +247,7 @@ void sdev_apply(struct disks *disks, const struct sysfs_device *found, bool udev
 	if (found->block != 0)
 		same_lun_add(disks, found->block);
 	/* The device that was being deleted and the one that was found are different devices. */
-	if (sdev && sdev->ending) {
+	if (sdev && sdev->deleting) {
 		sdev_remove(disks, sdev);
 		sdev = NULL;
 	}

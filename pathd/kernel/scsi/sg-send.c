@@ -104,7 +104,7 @@ void sg_send_run(struct worker_job *worker_job)
 	struct sg_send_job *job = container_of(worker_job, struct sg_send_job, job);
 	int error = 0;
 
-	if (!job->fresh)
+	if (!job->known_running)
 		job->state = sg_await_running(&job->address, job->iscsi);
 	if (job->state != DISK_RUNNING)
 		error = -EHOSTDOWN;

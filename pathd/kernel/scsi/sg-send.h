@@ -18,7 +18,7 @@ struct sg_send_job {
 	unsigned int sg_minor;
 	char run_dir[128];
 	bool iscsi;
-	bool fresh;            /* the device is known to be running; skip the state check */
+	bool known_running;    /* the device is known to be running; skip the state check */
 	bool opens;            /* opens the descriptor; already counted in open_channels */
 	bool check;            /* a lone TEST UNIT READY; a fast response finishes it in the job */
 	int fd;                /* -1 if not open, or closed again */

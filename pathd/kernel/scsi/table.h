@@ -50,16 +50,16 @@ struct sdev {
 	bool is_disk; /* peripheral device type 0 */
 	bool has_sg;
 	unsigned int sg_minor;
-	bool ending;              /* its deletion was requested */
-	bool test_read_busy;      /* a test read is in flight on its block device */
-	bool renewing;            /* its requests are being reallocated; see realloc-requests.c */
-	bool realloc_again;       /* they must be reallocated once more afterwards */
-	bool temp_scheduler;      /* it had no I/O scheduler; pathd set one while it is in a map */
-	uint32_t declined_report; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
-	bool claim_pending;       /* its claim marker is not written yet; see claims.c */
-	bool opening;             /* an O_EXCL open is in flight; see exclusive-open.c */
-	bool held;                /* the last such open found an exclusive user */
-	uint64_t held_ms;         /* when that open was requested; 0 if never */
+	bool deleting;       /* its deletion was requested */
+	bool test_read_busy; /* a test read is in flight on its block device */
+	bool reallocating;   /* its requests are being reallocated; see realloc-requests.c */
+	bool realloc_again;  /* they must be reallocated once more afterwards */
+	bool temp_scheduler; /* it had no I/O scheduler; pathd set one while it is in a map */
+	uint32_t rejected_report_id; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
+	bool claim_pending;          /* its claim marker is not written yet; see claims.c */
+	bool opening;                /* an O_EXCL open is in flight; see exclusive-open.c */
+	bool held;                   /* the last such open found an exclusive user */
+	uint64_t held_ms;            /* when that open was requested; 0 if never */
 	struct disk_usage usage;
 	/* The block device in the kernel. It is copied to ->disk when udev has processed it. */
 	dev_t block;

@@ -230,13 +230,13 @@ static void finish_test_read(struct test_read *test_read, long result)
 							       .transferred = length });
 	} else if (state != DISK_RUNNING) {
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
-	} else if (sdev && sdev->has_sg && !sdev->ending) {
+	} else if (sdev && sdev->has_sg && !sdev->deleting) {
 		/*
 		 * Repeat the read through sg to get its sense data. Success there does not count,
 		 * because it bypasses the block device. The exception is -EAGAIN: if the kernel
 		 * only lacked AIO capacity, the sg result is better than none.
 		 */
-		call->unproven = result != -EAGAIN;
+		call->is_read_retry = result != -EAGAIN;
 		call->stage = CALL_WAITING;
 		channel_send(disks, sdev, call);
 	} else {

@@ -19,7 +19,7 @@ bool disks_is_plain(const struct disks *disks, dev_t device)
 	const struct sdev *sdev = disk_table_find_device(&disks->table, device);
 	struct disk_address address;
 
-	if (!sdev || sdev->ending)
+	if (!sdev || sdev->deleting)
 		return false;
 	address = sdev_address(sdev);
 	return sysfs_exists(&address, "block/", sdev->block_name) &&

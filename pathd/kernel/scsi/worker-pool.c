@@ -54,11 +54,11 @@ static void release(struct worker_pool *worker_pool)
 }
 
 /* Add the queue to the ready list if it can start a job; returns true if added. Needs the lock. */
-static bool make_ready(struct worker_pool *worker_pool, struct worker_queue *lane)
+static bool make_ready(struct worker_pool *worker_pool, struct worker_queue *queue)
 {
-	if (lane->running || list_empty(&lane->jobs) || !list_empty(&lane->ready))
+	if (queue->running || list_empty(&queue->jobs) || !list_empty(&queue->ready))
 		return false;
-	list_append(&worker_pool->ready, &lane->ready);
+	list_append(&worker_pool->ready, &queue->ready);
 	worker_pool->ready_count++;
 	return true;
 }
@@ -66,17 +66,17 @@ static bool make_ready(struct worker_pool *worker_pool, struct worker_queue *lan
 /* Dequeue the next job, or return NULL. The caller holds the lock. */
 static struct worker_job *begin_job(struct worker_pool *worker_pool)
 {
-	struct worker_queue *lane;
+	struct worker_queue *queue;
 	struct worker_job *job;
 
 	if (list_empty(&worker_pool->ready))
 		return NULL;
-	lane = list_first(&worker_pool->ready, struct worker_queue, ready);
-	list_remove(&lane->ready);
+	queue = list_first(&worker_pool->ready, struct worker_queue, ready);
+	list_remove(&queue->ready);
 	worker_pool->ready_count--;
-	job = list_first(&lane->jobs, struct worker_job, node);
+	job = list_first(&queue->jobs, struct worker_job, node);
 	list_remove(&job->node);
-	lane->running = true;
+	queue->running = true;
 	worker_pool->busy++;
 	return job;
 }
@@ -92,8 +92,8 @@ static bool finish_job(struct worker_pool *worker_pool, struct worker_job *job)
 	worker_pool->busy--;
 	if (worker_pool->abandoned)
 		return false;
-	job->lane->running = false;
-	make_ready(worker_pool, job->lane);
+	job->queue->running = false;
+	make_ready(worker_pool, job->queue);
 	list_append(&worker_pool->finished, &job->node);
 	pthread_cond_broadcast(&worker_pool->progress);
 	return first;
@@ -245,33 +245,33 @@ int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct wor
 	return 0;
 }
 
-void worker_queue_init(struct worker_queue *lane)
+void worker_queue_init(struct worker_queue *queue)
 {
-	list_init(&lane->jobs);
-	list_init(&lane->ready);
-	lane->running = false;
+	list_init(&queue->jobs);
+	list_init(&queue->ready);
+	queue->running = false;
 }
 
-bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *lane)
+bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *queue)
 {
 	bool idle;
 
 	pthread_mutex_lock(&worker_pool->lock);
-	idle = !lane->running && list_empty(&lane->jobs);
+	idle = !queue->running && list_empty(&queue->jobs);
 	pthread_mutex_unlock(&worker_pool->lock);
 	return idle;
 }
 
-void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane,
+void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *queue,
 			struct worker_job *job)
 {
 	bool more;
 
-	job->lane = lane;
+	job->queue = queue;
 	list_init(&job->node);
 	pthread_mutex_lock(&worker_pool->lock);
-	list_append(&lane->jobs, &job->node);
-	more = make_ready(worker_pool, lane);
+	list_append(&queue->jobs, &job->node);
+	more = make_ready(worker_pool, queue);
 	/* If no thread can be created, an existing thread runs the job later. */
 	add_thread_if_needed(worker_pool);
 	pthread_mutex_unlock(&worker_pool->lock);
@@ -283,12 +283,12 @@ void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *la
 static void drop_waiting_jobs(struct worker_pool *worker_pool)
 {
 	while (!list_empty(&worker_pool->ready)) {
-		struct worker_queue *lane = list_first(&worker_pool->ready, struct worker_queue,
-						       ready);
+		struct worker_queue *queue = list_first(&worker_pool->ready, struct worker_queue,
+							ready);
 
-		list_remove(&lane->ready);
+		list_remove(&queue->ready);
 		worker_pool->ready_count--;
-		list_splice(&worker_pool->finished, &lane->jobs);
+		list_splice(&worker_pool->finished, &queue->jobs);
 	}
 }
 

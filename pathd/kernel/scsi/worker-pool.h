@@ -32,12 +32,12 @@ struct worker_queue {
 struct worker_job {
 	void (*run)(struct worker_job *job); /* runs in a worker thread */
 	/**
-	 * Runs once, in the loop thread. @ended is true if the pool is being freed. It is never
+	 * Runs once, in the loop thread. @cancelled is true if the pool is being freed. It is never
 	 * called for a job that is still running at that point, or that is queued behind such a
 	 * job.
 	 */
-	void (*done)(struct worker_job *job, bool ended);
-	struct worker_queue *lane;
+	void (*done)(struct worker_job *job, bool cancelled);
+	struct worker_queue *queue;
 	struct list node;
 };
 
@@ -49,19 +49,19 @@ struct worker_job {
 int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct worker_pool **out,
 		    struct fault *fault);
 
-void worker_queue_init(struct worker_queue *lane);
+void worker_queue_init(struct worker_queue *queue);
 
 /** Return true if the queue has no running or pending job, so it may be freed. Loop thread only. */
-bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *lane);
+bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *queue);
 
 /** worker_pool_submit - append a job to a queue. Never blocks. Loop thread only. */
-void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane,
+void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *queue,
 			struct worker_job *job);
 
 /**
  * worker_pool_free - stop the pool. Accepts NULL.
  *
- * Calls done() with @ended set for the jobs that have not started. Waits at most @wait_ms for the
+ * Calls done() with @cancelled set for the jobs that have not started. Waits at most @wait_ms for the
  * running jobs and then abandons them: the pool no longer accesses those jobs or their queues.
  */
 void worker_pool_free(struct worker_pool *worker_pool, unsigned int wait_ms);

@@ -33,7 +33,7 @@ static void finish_first(struct pool *pool, bool cancelled)
 
 	list_remove(&job->node);
 	job->cancelled = cancelled;
-	if (!cancelled && !(crashed && job->lane == POOL_QUEUE_STORE))
+	if (!cancelled && !(crashed && job->queue == POOL_QUEUE_STORE))
 		job->run(job);
 	pool->pending--;
 	job->done(job);
@@ -84,7 +84,7 @@ void pool_free(struct pool *pool, uint32_t wait_ms)
 	if (!pool)
 		return;
 	while (!list_empty(&pool->jobs))
-		finish_first(pool, list_first(&pool->jobs, struct pool_job, node)->lane ==
+		finish_first(pool, list_first(&pool->jobs, struct pool_job, node)->queue ==
 					   POOL_QUEUE_ANY);
 	sd_event_source_disable_unref(pool->defer);
 	free(pool);

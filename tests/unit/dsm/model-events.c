@@ -46,10 +46,10 @@ static bool choose_request(struct fixture *fixture, size_t node,
 		DSM_RESERVATION_RESERVE,
 	};
 	struct dsm_reservation_request order = {
-		.verb = verbs[choose(fixture, ARRAY_SIZE(verbs))],
+		.op = verbs[choose(fixture, ARRAY_SIZE(verbs))],
 	};
 
-	if (order.verb == DSM_RESERVATION_FENCE) {
+	if (order.op == DSM_RESERVATION_FENCE) {
 		order.await_proceed = choose(fixture, 2);
 		const size_t peer = choose_peer(fixture, node);
 		const uint64_t key = fixture_registered_key(fixture, peer);
@@ -60,7 +60,7 @@ static bool choose_request(struct fixture *fixture, size_t node,
 		    RESERVATION_KEY_PEER)
 			return false;
 	}
-	if (order.verb == DSM_RESERVATION_REKEY)
+	if (order.op == DSM_RESERVATION_REKEY)
 		order.force = choose(fixture, 2);
 	*out = order;
 	return true;

@@ -22,7 +22,7 @@ void fixture_on_write(struct fixture *fixture, struct fixture_node *node,
 /* reservation-oracle.c: invariant checks */
 void fixture_report_violation(struct fixture *fixture, const struct fixture_node *node,
 			      const char *what);
-/** Reread the I/O permissions. They may change only if @reported: DSM_RESERVATION_DO_GATE was set. */
+/** Reread the I/O permissions. They may change only if @reported: DSM_RESERVATION_DO_UPDATE_IO was set. */
 void fixture_check_io_permission(struct fixture *fixture, struct fixture_node *node, bool reported);
 void fixture_check_state(struct fixture *fixture, struct fixture_node *node);
 void fixture_check_done(struct fixture *fixture, struct fixture_node *node);

@@ -71,9 +71,9 @@ static void init_node(struct fixture *fixture, size_t index, size_t paths)
 		.join = true,
 		.check_interval_ms = 5000,
 		.command_timeout_ms = 20000,
-		.boot = "boot 1",
+		.boot_id = "boot 1",
 		.checks_at_execution = fixture->lun.quirks & SIM_ABORT_IGNORED,
-		.keeps_sender = fixture->lun.quirks & SIM_SENDER_STAYS,
+		.preempt_keeps_sender = fixture->lun.quirks & SIM_SENDER_STAYS,
 		.hides_aptpl_keys = fixture->lun.quirks & SIM_HIDES_APTPL_KEYS,
 	};
 	node->path_count = paths;
@@ -155,7 +155,7 @@ void fixture_feed(struct fixture *fixture, struct fixture_node *node,
 			      dsm_reservation_state_name(view.state), view.reason);
 		fixture_check_state(fixture, node);
 	}
-	fixture_check_io_permission(fixture, node, todo & DSM_RESERVATION_DO_GATE);
+	fixture_check_io_permission(fixture, node, todo & DSM_RESERVATION_DO_UPDATE_IO);
 	if (todo & DSM_RESERVATION_DO_STORE) {
 		if (node->storing)
 			fixture_report_violation(
@@ -320,7 +320,7 @@ void fixture_restart(struct fixture *fixture, size_t index, const char *boot)
 		return;
 	fixture_trace(fixture, index, "daemon restarts");
 	if (boot[0] != '\0')
-		node->config.boot = boot;
+		node->config.boot_id = boot;
 	fixture_note_restart(node, boot[0] != '\0');
 	init_machine(fixture, node);
 	fixture_check_io_permission(fixture, node, true);
@@ -336,12 +336,12 @@ bool fixture_request(struct fixture *fixture, size_t index,
 	struct fixture_node *node = &fixture->nodes[index];
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_REQUEST,
-		.order = order,
+		.request = order,
 	};
 
 	if (!node->running || dsm_reservation_has_request(node->machine))
 		return false;
-	fixture_trace(fixture, index, "receives request %d, key %016" PRIx64, order->verb,
+	fixture_trace(fixture, index, "receives request %d, key %016" PRIx64, order->op,
 		      order->key);
 	node->order = *order;
 	node->done = false;

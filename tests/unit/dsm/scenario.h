@@ -62,14 +62,14 @@ static inline int submit_request(struct fixture *fixture, enum node node,
 				 enum dsm_reservation_op verb, uint64_t key)
 {
 	return submit_with(fixture, node,
-			   &(struct dsm_reservation_request){ .verb = verb, .key = key });
+			   &(struct dsm_reservation_request){ .op = verb, .key = key });
 }
 
 static inline int submit_forced(struct fixture *fixture, enum node node,
 				enum dsm_reservation_op verb)
 {
 	return submit_with(fixture, node,
-			   &(struct dsm_reservation_request){ .verb = verb, .force = true });
+			   &(struct dsm_reservation_request){ .op = verb, .force = true });
 }
 
 /** Try @count writes in sequence, and return the number that reached the medium. */

@@ -52,7 +52,7 @@ static bool takes_part(const struct cluster *cluster, size_t lun, enum node node
 static void begin_fence(struct cluster *cluster, enum node node)
 {
 	const struct dsm_reservation_request fence = {
-		.verb = DSM_RESERVATION_FENCE,
+		.op = DSM_RESERVATION_FENCE,
 		.key = fixture_key(1 - node, false),
 		.await_proceed = true,
 	};
@@ -75,12 +75,12 @@ static size_t choose_next(const struct cluster *cluster, enum node node)
 	struct dsm_fence_order_lun luns[LUNS];
 
 	for (size_t i = 0; i < LUNS; i++) {
-		luns[i].turn =
+		luns[i].phase =
 			takes_part(cluster, i, node)
 				? dsm_reservation_fence_phase(cluster->luns[i]->nodes[node].machine)
 				: DSM_FENCE_PHASE_DONE;
-		luns[i].reached = cluster->uses[i][node] == USES;
-		luns[i].gone_ms = cluster->gone_ms[i][node];
+		luns[i].has_path = cluster->uses[i][node] == USES;
+		luns[i].proceed_ms = cluster->gone_ms[i][node];
 	}
 	return dsm_fence_order_next(luns, LUNS, cluster->now_ms - cluster->begun_ms[node], false);
 }

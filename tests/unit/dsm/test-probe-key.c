@@ -47,7 +47,7 @@ static void log_in(struct host *host)
 static void begin(struct host *host, uint32_t number, uint64_t key)
 {
 	struct dsm_probe_key_config config = {
-		.host = number, .known = KNOWN, .fresh = FRESH, .key = key
+		.host = number, .known_path = KNOWN, .new_path = FRESH, .key = key
 	};
 
 	strcpy(config.initiator, host->ports[0].initiator);

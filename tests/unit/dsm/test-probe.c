@@ -248,8 +248,8 @@ struct batch {
 static void send_batch(struct batch *batch, const struct dsm_probe *probe, struct target *target)
 {
 	batch->commands[0] = probe->command;
-	batch->count = 1 +
-		       dsm_probe_ahead(probe, batch->commands + 1, ARRAY_SIZE(batch->commands) - 1);
+	batch->count = 1 + dsm_probe_predict(probe, batch->commands + 1,
+					     ARRAY_SIZE(batch->commands) - 1);
 	batch->next = 0;
 	batch->sent++;
 	for (size_t i = 0; i < batch->count; i++) {

@@ -54,7 +54,7 @@ static void check_row(void **state)
 	quirks = dsm_quirks(&identity, row->vendor);
 	assert_int_equal(quirks->no_ordered, row->lio);
 	assert_int_equal(quirks->checks_at_execution, row->lio);
-	assert_int_equal(quirks->keeps_sender, row->tgt);
+	assert_int_equal(quirks->preempt_keeps_sender, row->tgt);
 	assert_int_equal(quirks->type,
 			 row->tgt ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS : SCSI_PR_TYPE_NONE);
 }

@@ -77,7 +77,7 @@ static const struct scene {
 static void issue_request(struct fixture *fixture, enum node node, enum dsm_reservation_op verb)
 {
 	const struct dsm_reservation_request order = {
-		.verb = verb,
+		.op = verb,
 		.key = verb == DSM_RESERVATION_FENCE ? fixture_key(1 - node, false) : 0,
 		.force = verb == DSM_RESERVATION_REKEY || verb == DSM_RESERVATION_RELEASE,
 	};

@@ -200,8 +200,8 @@ static void request_times_out_on_unresponsive_lun(void **state)
 {
 	const struct dsm_reservation_request orders[] = {
 		{ DSM_RESERVATION_FENCE, KEY_A, 0, false, false },
-		{ .verb = DSM_RESERVATION_LEAVE },
-		{ .verb = DSM_RESERVATION_JOIN },
+		{ .op = DSM_RESERVATION_LEAVE },
+		{ .op = DSM_RESERVATION_JOIN },
 	};
 	struct fixture *fixture = *state;
 
@@ -209,7 +209,7 @@ static void request_times_out_on_unresponsive_lun(void **state)
 		uint64_t from_ms;
 
 		join_both(fixture, 0);
-		if (orders[i].verb == DSM_RESERVATION_JOIN)
+		if (orders[i].op == DSM_RESERVATION_JOIN)
 			assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_LEAVE, 0), 0);
 		from_ms = fixture->now_ms;
 		assert_true(fixture_request(fixture, B, &orders[i]));
@@ -886,7 +886,7 @@ static bool has_preempted(const struct fixture_node *node)
  */
 static void rejoin_while_leaving(struct fixture *fixture, uint32_t quirks, bool responded)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 
 	fixture_start(fixture, quirks, 2, 3);
 	for (int node = B; node >= A; node--) {
@@ -966,7 +966,7 @@ static void join_request_does_not_undo_fence_during_join(void **state)
 
 static void fence_during_unfence_takes_effect(void **state)
 {
-	const struct dsm_reservation_request unfence = { .verb = DSM_RESERVATION_UNFENCE };
+	const struct dsm_reservation_request unfence = { .op = DSM_RESERVATION_UNFENCE };
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
@@ -1041,14 +1041,14 @@ static bool has_unconfirmed_record(const struct fixture_node *node)
 
 static bool is_unregistering(const struct fixture_node *node)
 {
-	return sends_own_key(node) && node->disk.intent == DSM_RESERVATION_OUT;
+	return sends_own_key(node) && node->disk.intent == DSM_RESERVATION_UNREGISTERED;
 }
 
 /* A leaves just before a REGISTER, and is asked to join again before its older key is removed. */
 static void leave_clears_unconfirmed_registration(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
-	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request join = { .op = DSM_RESERVATION_JOIN };
 	const struct fixture_plan busy = {
 		.times = 1,
 		.fate = FIXTURE_INJECTED,

@@ -44,7 +44,7 @@ static void scenario_19_release_keeps_registrations(void **state)
 /* A waiting initiator reserves the LUN before A has verified the release. */
 static void scenario_19_release_succeeds_if_reserved_again(void **state)
 {
-	const struct dsm_reservation_request release = { .verb = DSM_RESERVATION_RELEASE };
+	const struct dsm_reservation_request release = { .op = DSM_RESERVATION_RELEASE };
 	struct fixture *fixture = *state;
 	uint32_t other, status = 0;
 
@@ -109,7 +109,7 @@ static void scenario_22_all_registrants_release_needs_force(void **state)
 /* Crash at many points. Afterwards every path must be registered before it handles I/O. */
 static void scenario_23_crash_during_reservation_move_recovers(void **state)
 {
-	const struct dsm_reservation_request release = { .verb = DSM_RESERVATION_RELEASE };
+	const struct dsm_reservation_request release = { .op = DSM_RESERVATION_RELEASE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 1500; ms += 7) {
@@ -131,7 +131,7 @@ static void scenario_23_crash_during_reservation_move_recovers(void **state)
 /* Moving the reservation also removes A's other keys. A must distinguish that from a fence. */
 static void scenario_24_fence_during_reservation_move_is_detected(void **state)
 {
-	const struct dsm_reservation_request release = { .verb = DSM_RESERVATION_RELEASE };
+	const struct dsm_reservation_request release = { .op = DSM_RESERVATION_RELEASE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 1200; ms += 7) {
@@ -153,7 +153,7 @@ static void scenario_24_fence_during_reservation_move_is_detected(void **state)
 static void scenario_25_release_of_wrong_type_is_refused(void **state)
 {
 	const struct dsm_reservation_request other = {
-		.verb = DSM_RESERVATION_RELEASE,
+		.op = DSM_RESERVATION_RELEASE,
 		.type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS,
 	};
 	struct fixture *fixture = *state;
@@ -190,7 +190,7 @@ static void scenario_27_released_reservation_is_restored(void **state)
 static void scenario_74_holder_leave_keeps_lun_reserved(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < 3; i++) {
@@ -222,7 +222,7 @@ static void scenario_74_holder_leave_keeps_lun_reserved(void **state)
 /* A's paths have just recovered, and the LUN does not report which of them has the key. */
 static void holder_leave_after_reconnect_keeps_lun_reserved(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	join_with_holder(fixture, SIM_NO_FULL_STATUS);
@@ -243,7 +243,7 @@ static void holder_leave_after_reconnect_keeps_lun_reserved(void **state)
 static void holder_leave_with_lost_preempt_keeps_lun_reserved(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	const struct fixture_plan lost = {
 		.times = 1,
 		.fate = FIXTURE_LOST,
@@ -273,7 +273,7 @@ static void holder_leave_with_lost_preempt_keeps_lun_reserved(void **state)
  */
 static void holder_leave_after_probe_key_keeps_lun_reserved(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	const struct fixture_plan lost = {
 		.times = 1,
 		.fate = FIXTURE_LOST,
@@ -309,7 +309,7 @@ static void holder_leave_after_probe_key_keeps_lun_reserved(void **state)
 static void holder_leave_with_late_register_keeps_lun_reserved(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
@@ -340,7 +340,7 @@ static void holder_leave_with_late_register_keeps_lun_reserved(void **state)
  */
 static void join_during_last_leave_reserves_lun(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 120; ms++) {
@@ -393,7 +393,7 @@ static void own_preempt_during_leave_is_not_a_fence(void **state)
 static void join_succeeds_after_interrupted_leave(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 200; ms++) {
@@ -420,7 +420,7 @@ static void join_succeeds_after_interrupted_leave(void **state)
 static void node_crashed_during_leave_can_be_fenced(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 150; ms++) {
@@ -445,7 +445,7 @@ static void node_crashed_during_leave_can_be_fenced(void **state)
 static void restarted_daemon_completes_leave(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 150; ms++) {
@@ -459,7 +459,7 @@ static void restarted_daemon_completes_leave(void **state)
 		fixture_restart(fixture, A, "");
 		bring_up(fixture, A);
 		pass(fixture, 30000);
-		if (fixture->nodes[A].disk.intent == DSM_RESERVATION_IN)
+		if (fixture->nodes[A].disk.intent == DSM_RESERVATION_REGISTERED)
 			continue; /* nothing was stored yet */
 		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LEFT);
 		assert_int_equal(fixture->lun.registration_count, 0);
@@ -566,7 +566,7 @@ static void holder_leave_with_truncated_list_keeps_lun_reserved(void **state)
 /* A restarted daemon must leave when it knows that the holder's path has a key, but not which. */
 static void holder_leave_right_after_restart_keeps_lun_reserved(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 60; ms++) {
@@ -627,7 +627,7 @@ static void change_key(struct fixture *fixture, enum node node, uint64_t key)
 
 static bool has_begun_to_leave(const struct dsm_reservation_record *record)
 {
-	return record->intent == DSM_RESERVATION_OUT && !record->confirmed;
+	return record->intent == DSM_RESERVATION_UNREGISTERED && !record->confirmed;
 }
 
 /*
@@ -637,8 +637,8 @@ static bool has_begun_to_leave(const struct dsm_reservation_record *record)
  */
 static void holder_backing_off_with_new_id_keeps_lun_reserved(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
-	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request join = { .op = DSM_RESERVATION_JOIN };
 	struct fixture *fixture = *state;
 	uint32_t other;
 
@@ -736,7 +736,7 @@ static void scenario_30_rekey_with_holder_down_keeps_reservation(void **state)
 
 static void scenario_31_crash_during_rekey_leaves_no_mixed_keys(void **state)
 {
-	const struct dsm_reservation_request rekey = { .verb = DSM_RESERVATION_REKEY };
+	const struct dsm_reservation_request rekey = { .op = DSM_RESERVATION_REKEY };
 	struct fixture *fixture = *state;
 
 	for (uint64_t ms = 0; ms < 60; ms++) {

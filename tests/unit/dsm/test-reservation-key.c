@@ -66,7 +66,7 @@ static void key_owner_is_classified_and_described(void **state)
 	/* A cluster ID may resemble the keys of other software. */
 	assert_int_equal(reservation_key_owner(0x5646000012340002, 0x5646000012340001),
 			 RESERVATION_KEY_PEER);
-	assert_null(reservation_key_maker(OWN));
+	assert_null(reservation_key_software(OWN));
 	/* A node without a key cannot classify other keys. */
 	assert_int_equal(reservation_key_owner(0x0000000000000002, 0), RESERVATION_KEY_UNKNOWN);
 	reservation_key_describe(OWN, 0, text, sizeof(text));

@@ -398,7 +398,7 @@ static void scenario_16_leave_waits_for_busy_path(void **state)
  */
 static void join_succeeds_after_leave_with_hidden_key(void **state)
 {
-	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .op = DSM_RESERVATION_LEAVE };
 	const struct fixture_flight *flight = &((struct fixture *)*state)->nodes[A].flight;
 	struct fixture *fixture = *state;
 
@@ -425,7 +425,7 @@ static void join_succeeds_after_leave_with_hidden_key(void **state)
 /* Request a join at every moment while A is unregistering its keys. */
 static void join_during_leave_writes_only_when_registered(void **state)
 {
-	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
+	const struct dsm_reservation_request join = { .op = DSM_RESERVATION_JOIN };
 	const struct fixture_flight *flight = &((struct fixture *)*state)->nodes[A].flight;
 	struct fixture *fixture = *state;
 

@@ -52,7 +52,7 @@ static void step(struct cluster *cluster, enum node node)
 {
 	assert_int_equal(cluster->action[node], DSM_SCSI2_REQUEST);
 	complete_request(cluster, node,
-			 submit_with(cluster->fixture, node, &cluster->emulation[node].order));
+			 submit_with(cluster->fixture, node, &cluster->emulation[node].request));
 }
 
 /** Return the SCSI status, or sense key, ASC and ASCQ. */
@@ -184,7 +184,7 @@ static void concurrent_reserves_have_one_winner(void **state)
 			if (fixture->nodes[node].done)
 				complete_request(&cluster, node, fixture->nodes[node].result);
 			if (cluster.action[node] == DSM_SCSI2_REQUEST)
-				fixture_request(fixture, node, &cluster.emulation[node].order);
+				fixture_request(fixture, node, &cluster.emulation[node].request);
 		}
 		pass(fixture, 1);
 	}

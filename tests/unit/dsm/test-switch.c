@@ -438,7 +438,7 @@ static void step(struct world *world, struct node *node)
 		.automatic = !row->manual,
 		.failback = !row->no_failback,
 		.implicit = row->implicit,
-		.awaited = row->awaited,
+		.scan_pending = row->awaited,
 		.held = world->held,
 	};
 	uint32_t todo;
@@ -448,11 +448,12 @@ static void step(struct world *world, struct node *node)
 			.id = i + 1U,
 			.group_id = i,
 			.state = state_of(node->known[i]),
-			.reach = node->reach[i] == '-' || is_failing(world, i) ? DSM_SWITCH_UNUSABLE
-				 : node->reach[i] == 'c'                       ? DSM_SWITCH_PENDING
-									       : DSM_SWITCH_READY,
+			.readiness = node->reach[i] == '-' || is_failing(world, i)
+					     ? DSM_SWITCH_UNUSABLE
+				     : node->reach[i] == 'c' ? DSM_SWITCH_PENDING
+							     : DSM_SWITCH_READY,
 			.marginal = node->reach[i] == 'm',
-			.wanted = node->reach[i] == 'w',
+			.admin_preferred = node->reach[i] == 'w',
 			.preferred = row->preferred == i + 1,
 		};
 	node->touched = node->looked = false;

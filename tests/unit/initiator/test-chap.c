@@ -487,7 +487,7 @@ static void wipe_clears_stored_digests(void **state)
 	assert_memory_not_equal(exchange.chap.expected, zero, sizeof(zero));
 	iscsi_chap_wipe(&exchange.chap);
 	assert_memory_equal(exchange.chap.expected, zero, sizeof(zero));
-	assert_memory_equal(exchange.chap.mirrored, zero, sizeof(zero));
+	assert_memory_equal(exchange.chap.own_response, zero, sizeof(zero));
 }
 
 int main(void)

@@ -202,10 +202,10 @@ static void format_outcome(struct peer *peer, char text[2048])
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
 
 	note(text, "%s%s%s%s%u s%s[", summary->was_unknown ? "unknown " : "",
-	     summary->registered ? "registered " : "", summary->notified ? "notified " : "",
-	     summary->partial ? "partial " : "", summary->period_s, summary->refusal);
+	     summary->registered ? "registered " : "", summary->scn_registered ? "notified " : "",
+	     summary->partial ? "partial " : "", summary->period_s, summary->register_error);
 	for (size_t cursor = 0; iscsi_discovery_next(found, &cursor, &record);)
-		note(text, "%s %s;", record.spelling,
+		note(text, "%s %s;", record.raw_name,
 		     iscsi_address_format(&record.address, true, address));
 	note(text, "]%s", iscsi_discovery_summary(found)->first_dropped);
 	iscsi_discovery_free(found);
@@ -457,7 +457,7 @@ static void leave_deregisters_entity(void **state)
 {
 	struct peer peer;
 
-	start(&peer, (struct isns_query_config){ .leave = true });
+	start(&peer, (struct isns_query_config){ .deregister = true });
 	assert_string_equal(peer.requests, "4 0 1:" ME ";");
 	assert_int_equal(respond(&peer, "0"), ISNS_QUERY_FINISH);
 	assert_null(isns_query_take_targets(peer.query));

@@ -65,7 +65,7 @@ static void check_name(void **state)
 	const struct name_row *row = *state;
 	struct fault fault = { 0 };
 	char out[ISCSI_NAME_SIZE] = "untouched";
-	const int result = iscsi_name_fold(row->text, out, &fault);
+	const int result = iscsi_name_normalize(row->text, out, &fault);
 
 	assert_int_equal(result, row->folded ? 0 : -EINVAL);
 	assert_string_equal(out, row->folded ? row->folded : "untouched");
@@ -87,9 +87,9 @@ static void target_names_may_contain_underscores(void **state)
 	char out[ISCSI_NAME_SIZE] = "";
 
 	(void)state;
-	assert_int_equal(iscsi_target_fold("iqn.2001-04.com.example:My_Disk", out, NULL), 0);
+	assert_int_equal(iscsi_target_normalize("iqn.2001-04.com.example:My_Disk", out, NULL), 0);
 	assert_string_equal(out, "iqn.2001-04.com.example:my_disk");
-	assert_int_equal(iscsi_target_fold("iqn.2001-04.com.example:a/b", out, NULL), -EINVAL);
+	assert_int_equal(iscsi_target_normalize("iqn.2001-04.com.example:a/b", out, NULL), -EINVAL);
 }
 
 static const struct host_row {

@@ -304,8 +304,8 @@ static void tmf_response_before_request(struct scene *scene)
 	struct iovec iov[ISCSI_SESSION_IOV_MIN];
 	size_t bytes;
 
-	assert_int_equal(iscsi_session_manage(scene->peer->session, ISCSI_TASK_LUN_RESET,
-					      0x0001000000000000ULL, 1000, NULL),
+	assert_int_equal(iscsi_session_send_tmf(scene->peer->session, ISCSI_TASK_LUN_RESET,
+						0x0001000000000000ULL, 1000, NULL),
 			 0);
 	iscsi_session_gather(scene->peer->session, iov, ARRAY_SIZE(iov), &bytes);
 	iscsi_session_sent(scene->peer->session, 0); /* the socket is full */
@@ -459,7 +459,7 @@ static void rejected_reset_completes_as_rejected(void **state)
 {
 	struct scene scene = open_scene();
 
-	iscsi_session_manage(scene.peer->session, ISCSI_TASK_LUN_RESET, 1, 1000, NULL);
+	iscsi_session_send_tmf(scene.peer->session, ISCSI_TASK_LUN_RESET, 1, 1000, NULL);
 	peer_flush(scene.peer);
 	peer_reject(scene.peer, ISCSI_REJECT_TOO_MANY_IMMEDIATE,
 		    peer_last(scene.peer, ISCSI_OPCODE_TASK_REQUEST)->bhs);

@@ -402,7 +402,7 @@ static void aborts_are_sent_one_at_a_time(void **state)
 
 static int reset_lun(struct peer *peer)
 {
-	return iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000, NULL);
+	return iscsi_session_send_tmf(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000, NULL);
 }
 
 static void lun_reset_aborts_only_earlier_tasks_of_lun(void **state)
@@ -413,8 +413,8 @@ static void lun_reset_aborts_only_earlier_tasks_of_lun(void **state)
 
 	for (intptr_t i = 0; i < 4; i++)
 		submit_at(peer, (uint64_t)i % 2, 0, 0, (void *)i);
-	assert_int_equal(iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000,
-					      &cookie),
+	assert_int_equal(iscsi_session_send_tmf(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000,
+						&cookie),
 			 0);
 	peer_flush(peer);
 	late = submit_at(peer, 1, 0, 0, (void *)9); /* submitted after the reset, so not affected */
@@ -443,7 +443,7 @@ static void target_reset_aborts_all_tasks(void **state)
 
 	for (uint64_t i = 0; i < 4; i++)
 		submit_at(peer, i, 0, 0, NULL);
-	iscsi_session_manage(peer->session, ISCSI_TASK_TARGET_WARM_RESET, 0, 1000, NULL);
+	iscsi_session_send_tmf(peer->session, ISCSI_TASK_TARGET_WARM_RESET, 0, 1000, NULL);
 	peer_flush(peer);
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), 0);
 	assert_int_equal(peer_deliver(peer), 0);
@@ -472,7 +472,7 @@ static void reset_uses_separate_timeout(void **state)
 	struct peer *peer = new_peer();
 
 	/* Use a longer timeout than that of aborts, which is 2000 ms. */
-	iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 4000, NULL);
+	iscsi_session_send_tmf(peer->session, ISCSI_TASK_LUN_RESET, 1, 4000, NULL);
 	peer_flush(peer);
 	for (uint64_t now_ms = 1000; now_ms <= 5000; now_ms += 500) {
 		assert_int_equal(peer->event_count, 0);
@@ -509,8 +509,8 @@ static void reset_cancels_pending_data_out(void **state)
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, buffer, 65536, NULL);
 
 	peer_flush(peer);
-	iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 0x0001000000000000ULL, 1000,
-			     NULL);
+	iscsi_session_send_tmf(peer->session, ISCSI_TASK_LUN_RESET, 0x0001000000000000ULL, 1000,
+			       NULL);
 	peer_flush(peer);
 	peer_r2t(peer, task, 1, 0, 8192, 65536 - 8192);
 	assert_int_equal(peer_deliver(peer), 0);
@@ -538,7 +538,7 @@ static void logout_response_raises_event(void **state)
 	assert_int_equal(iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_CONNECTION), 0);
 	assert_int_equal(iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_CONNECTION),
 			 -EALREADY);
-	assert_int_equal(iscsi_session_room(peer->session), 0);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 0);
 	peer_flush(peer);
 	pdu = peer_last(peer, ISCSI_OPCODE_LOGOUT_REQUEST);
 	assert_int_equal(pdu->bhs[0], 0x46);

@@ -134,18 +134,18 @@ static void a_closed_window_stops_commands(void **state)
 
 	negotiated.numbers.max_cmd_sn = 2;
 	peer = peer_new(&config, &negotiated);
-	assert_int_equal(iscsi_session_room(peer->session), 2);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 2);
 	assert_int_equal(try_submit(peer), 0);
-	assert_int_equal(iscsi_session_room(peer->session), 1);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 1);
 	assert_int_equal(try_submit(peer), 0);
-	assert_int_equal(iscsi_session_room(peer->session), 0);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 0);
 	assert_int_equal(try_submit(peer), -EAGAIN);
 	/* A NOP-In opens the window. */
 	peer->exp_cmd_sn = 3;
 	peer->max_cmd_sn = 5;
 	peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE);
 	assert_int_equal(peer_deliver(peer), 0);
-	assert_int_equal(iscsi_session_room(peer->session), 3);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 3);
 	/* The window never shrinks, and an invalid ExpCmdSN and MaxCmdSN pair is ignored. */
 	peer->max_cmd_sn = 4;
 	peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE);
@@ -153,7 +153,7 @@ static void a_closed_window_stops_commands(void **state)
 	peer->max_cmd_sn = 98;
 	peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE);
 	assert_int_equal(peer_deliver(peer), 0);
-	assert_int_equal(iscsi_session_room(peer->session), 3);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 3);
 	peer_free(peer);
 }
 
@@ -167,7 +167,7 @@ static void the_window_wraps_around(void **state)
 	negotiated.numbers.max_cmd_sn = 1;
 	negotiated.numbers.exp_stat_sn = 0xffffffff;
 	peer = peer_new(&config, &negotiated);
-	assert_int_equal(iscsi_session_room(peer->session), 4);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 4);
 	for (int i = 0; i < 4; i++) {
 		const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
 
@@ -175,14 +175,14 @@ static void the_window_wraps_around(void **state)
 		assert_int_equal(get_be32(peer->pdus[i].bhs + 24), 0xfffffffe + (uint32_t)i);
 		peer_response(peer, (struct peer_response){ .itt = task });
 	}
-	assert_int_equal(iscsi_session_room(peer->session), 0);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 0);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 4);
 	peer->exp_cmd_sn = 2;
 	peer->max_cmd_sn = 20;
 	peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE);
 	assert_int_equal(peer_deliver(peer), 0);
-	assert_int_equal(iscsi_session_room(peer->session), 19);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 19);
 	peer_free(peer);
 }
 
@@ -195,10 +195,10 @@ static void slot_count_limits_outstanding_commands(void **state)
 	config.slots = 3;
 	peer = peer_new(&config, &negotiated);
 	for (uint32_t i = 3; i > 0; i--) {
-		assert_int_equal(iscsi_session_room(peer->session), i);
+		assert_int_equal(iscsi_session_available_slots(peer->session), i);
 		assert_int_equal(try_submit(peer), 0);
 	}
-	assert_int_equal(iscsi_session_room(peer->session), 0);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 0);
 	assert_int_equal(try_submit(peer), -EAGAIN);
 	assert_int_equal(iscsi_session_outstanding(peer->session), 3);
 	peer_free(peer);
@@ -503,7 +503,7 @@ static void lost_tasks_are_returned_in_cmd_sn_order(void **state)
 		assert_int_equal(lost.sent, i < 7);
 	}
 	assert_false(iscsi_session_lost(peer->session, &lost));
-	assert_int_equal(iscsi_session_room(peer->session), 0);
+	assert_int_equal(iscsi_session_available_slots(peer->session), 0);
 	assert_int_equal(try_submit(peer), -ESHUTDOWN);
 	assert_int_equal(peer_deliver_chunk(peer, image, 1), -ESHUTDOWN);
 	peer_free(peer);

@@ -251,11 +251,11 @@ static void response_must_satisfy_result_function(void **state)
 		const struct agreement_row *row = &agreement_rows[i];
 		const struct iscsi_key *key = iscsi_key(row->id);
 
-		if (key->fallback != row->fallback)
-			fail_msg("%s: fallback %u", key->name, key->fallback);
-		if (!iscsi_key_agrees(key, row->offer, row->good))
+		if (key->default_value != row->fallback)
+			fail_msg("%s: fallback %u", key->name, key->default_value);
+		if (!iscsi_key_response_is_valid(key, row->offer, row->good))
 			fail_msg("%s: %u refused", key->name, row->good);
-		if (row->bad != row->good && iscsi_key_agrees(key, row->offer, row->bad))
+		if (row->bad != row->good && iscsi_key_response_is_valid(key, row->offer, row->bad))
 			fail_msg("%s: %u accepted", key->name, row->bad);
 	}
 }
@@ -337,8 +337,8 @@ static void displayed_text_is_truncated_and_sanitized(void **state)
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 
 	(void)state;
-	assert_string_equal(iscsi_text_show("a b\x1b[1m\xff", 8, shown), "a b?[1m?");
-	assert_int_equal(strlen(iscsi_text_show(V250, 250, shown)), ISCSI_TEXT_SHOWN_SIZE - 1);
+	assert_string_equal(iscsi_text_sanitize("a b\x1b[1m\xff", 8, shown), "a b?[1m?");
+	assert_int_equal(strlen(iscsi_text_sanitize(V250, 250, shown)), ISCSI_TEXT_SHOWN_SIZE - 1);
 }
 
 int main(void)

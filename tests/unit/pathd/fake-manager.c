@@ -209,7 +209,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	     options->target_secret ? (const char *)options->target_secret->bytes : "",
 	     login_has(&options->values, LOGIN_TIME2WAIT), options->values.values[LOGIN_TIME2WAIT],
 	     options->from_count, options->from_count ? options->from[0] : "-",
-	     options->unlisted ? " unlisted" : "");
+	     options->allow_unknown_portals ? " unlisted" : "");
 	return defer_reply(manager, reply, fault);
 }
 
@@ -417,8 +417,8 @@ int manager_reservation_change(struct manager *manager,
 {
 	snprintf(manager->requester, sizeof(manager->requester), "%s", order->requester);
 	note(manager, "reservation %s verb=%d key=%016llx type=%d force=%d", or_none(order->map),
-	     (int)order->order.verb, (unsigned long long)order->order.key, (int)order->order.type,
-	     order->order.force);
+	     (int)order->request.op, (unsigned long long)order->request.key,
+	     (int)order->request.type, order->request.force);
 	return defer_reply(manager, reply, fault);
 }
 
@@ -508,11 +508,11 @@ void manager_visit_missing_logins(struct manager *manager,
 {
 }
 
-void manager_visit_refusals(struct manager *manager, size_t max,
-			    void (*visit)(void *owner, const struct manager_refusal_view *view),
+void manager_visit_problems(struct manager *manager, size_t max,
+			    void (*visit)(void *owner, const struct manager_problem_view *view),
 			    void *owner)
 {
-	visit(owner, &(struct manager_refusal_view){ "path 0:2", "another unit", "look at it", 1234,
+	visit(owner, &(struct manager_problem_view){ "path 0:2", "another unit", "look at it", 1234,
 						     EVENT_LUN_SKIPPED });
 }
 
@@ -542,7 +542,7 @@ void manager_visit_sessions(struct manager *manager,
 		.target = TARGET,
 		.portal = "127.0.0.1:3260",
 		.from = "10.0.0.1",
-		.awaited = true,
+		.expected = true,
 		.state = MANAGER_SESSION_UP,
 		.last_error = "",
 	};
@@ -654,7 +654,7 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 		.path_count = 2,
 		.usable_count = 1,
 		.loss = { 1, "127.0.0.2:3260", false, 1700000000000000 },
-		.obstacle = manager->obstacle,
+		.denied_reason = manager->obstacle,
 		.reservation = manager->reservation,
 	};
 

@@ -259,26 +259,26 @@ size_t disks_of_lun(const struct disks *disks, dev_t device,
 	return 1;
 }
 
-size_t disks_of_mark(const struct disks *disks, const char *mark,
-		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
-		     size_t max)
+size_t disks_of_marker(const struct disks *disks, const char *mark,
+		       bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+		       size_t max)
 {
 	return disks_of_lun(disks, 0, counts, owner, others, max);
 }
 
-void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE])
+void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARKER_SIZE])
 {
 	strcpy(mark, the_fixture->other != 0 ? "naa.6001" : "");
 	if (mark[0])
 		fixture_note(the_fixture, "mark %s; ", mark);
 }
 
-bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE])
+bool disks_find_marker(const char *identity, char mark[DISK_MARKER_SIZE])
 {
-	return snprintf(mark, DISK_MARK_SIZE, "naa.%s", identity + 1) > 0 && identity[0] == '3';
+	return snprintf(mark, DISK_MARKER_SIZE, "naa.%s", identity + 1) > 0 && identity[0] == '3';
 }
 
-bool disks_claim_mark(struct disks *disks, const char *mark)
+bool disks_claim_marker(struct disks *disks, const char *mark)
 {
 	fixture_note(the_fixture, "mark %s; ", mark);
 	return true;
@@ -472,7 +472,8 @@ bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t devic
 	return false;
 }
 
-bool dm_maps_have(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t device), void *owner)
+bool dm_maps_any_device(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t device),
+			void *owner)
 {
 	for (size_t map = 0; map < FIXTURE_MAPS; map++)
 		for (size_t i = 0; i < the_fixture->given[map].path_count; i++) {
@@ -545,10 +546,10 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 void conflict_detect(const char *root, struct conflict *out)
 {
 	memset(out, 0, sizeof(*out));
-	out->iscsid = the_fixture->iscsid ? CONFLICT_RUNS : CONFLICT_ABSENT;
+	out->iscsid = the_fixture->iscsid ? CONFLICT_RUNNING : CONFLICT_ABSENT;
 }
 
-int conflict_refuse(const struct conflict *conflict, bool coexist, struct fault *fault)
+int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault)
 {
 	return 0;
 }
@@ -657,8 +658,8 @@ static const struct plane_events manager_events = {
 	.map_load_error = on_map_load_error,
 	.map_shared = on_map_shared,
 	.map_remove_failed = on_map_remove_failed,
-	.map_gone = on_map_gone,
-	.map_vanished = on_map_vanished,
+	.map_removed = on_map_gone,
+	.map_removed_externally = on_map_vanished,
 	.session_hold_failed = on_session_hold_failed,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
@@ -714,7 +715,7 @@ static void attach(struct fixture *fixture, uint32_t id, uint32_t nexus, bool cr
 		.target = id <= 2 ? 1 : id,
 		.slots = 32,
 		.lun_reset = true,
-		.crowded = crowded,
+		.in_login_burst = crowded,
 		.timers = { .command_timeout_ms = 30000, .abort_timeout_ms = 2500 },
 	};
 	const struct iscsi_negotiated negotiated = { 0 };
@@ -782,7 +783,7 @@ struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, s
 			.session_id = (uint32_t)i + 1,
 			.usable = true,
 			.nexus = (uint32_t)i + 1,
-			.admission = 1,
+			.reinstate_seq = 1,
 			.lun = lun,
 		};
 	return (struct plane_map_config){
@@ -804,8 +805,8 @@ const char *fixture_table(const struct fixture *fixture, uint32_t map_id)
 	snprintf(text, sizeof(text), "none");
 	for (size_t i = 0; i < given->path_count; i++)
 		snprintf(text + i, sizeof(text) - i, "%c",
-			 fixture->given_paths[map_id][i].usable ? 'A'
-			 : fixture->given_paths[map_id][i].away ? 'f'
-								: 'F');
+			 fixture->given_paths[map_id][i].usable         ? 'A'
+			 : fixture->given_paths[map_id][i].disconnected ? 'f'
+									: 'F');
 	return text;
 }

@@ -99,7 +99,7 @@ struct refusals {
 	char hint[FAULT_TEXT_MAX];
 };
 
-static inline void record_refusal(void *owner, const struct manager_refusal_view *view)
+static inline void record_refusal(void *owner, const struct manager_problem_view *view)
 {
 	struct refusals *refusals = owner;
 
@@ -113,6 +113,6 @@ static inline struct refusals refusals_of(struct fixture *fixture)
 {
 	struct refusals refusals = { 0 };
 
-	manager_visit_refusals(fixture->manager, 32, record_refusal, &refusals);
+	manager_visit_problems(fixture->manager, 32, record_refusal, &refusals);
 	return refusals;
 }

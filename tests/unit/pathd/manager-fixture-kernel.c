@@ -32,7 +32,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 {
 	struct fixture_kernel *kernel = &the_fixture->kernel;
 
-	assert_int_equal(config->all_transports, config_claims_others(the_fixture->config));
+	assert_int_equal(config->all_transports, config_claims_non_iscsi(the_fixture->config));
 	assert_true(sd_event_add_defer(config->event, &kernel->turn, on_turn, the_fixture) >= 0);
 	sd_event_source_set_enabled(kernel->turn, SD_EVENT_OFF);
 	kernel->adoption_ends = 0;
@@ -449,7 +449,7 @@ static int on_turn(sd_event_source *source, void *owner)
 			the_fixture->events->map_remove_failed(the_fixture->manager,
 							       kernel->removals[i], &in_use);
 		else
-			the_fixture->events->map_gone(the_fixture->manager, kernel->removals[i]);
+			the_fixture->events->map_removed(the_fixture->manager, kernel->removals[i]);
 	}
 	kernel->removal_count = 0;
 	if (kernel->looked_count > 0 && kernel->looks == kernel->users_close_after)

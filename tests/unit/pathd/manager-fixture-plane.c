@@ -251,7 +251,7 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 			fixture->events->unit_attention(fixture->manager, command->session_id,
 							command->lun, lun->attention_asc,
 							lun->attention_ascq);
-		if (lun->attention_asc == 0x3f && !command->bring_up)
+		if (lun->attention_asc == 0x3f && !command->is_probe)
 			fixture_report_lun_change(fixture, command->session_id);
 		sense(result, 6, lun->attention_asc, lun->attention_ascq);
 		return;
@@ -398,7 +398,7 @@ static int session_attach(struct plane *plane, const struct plane_session_config
 	session->nexus = config->nexus;
 	session->names = *config->names;
 	session->left = false;
-	session->crowded = config->crowded;
+	session->crowded = config->in_login_burst;
 	session->path_timeout_ms = config->timers.path_timeout_ms;
 	memcpy(session->isid, negotiated->isid.bytes, sizeof(session->isid));
 	return 0;
@@ -470,7 +470,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 	struct fixture_lun *lun = lun_at(plane->fixture, command->lun);
 	struct pending_command *pending;
 
-	if (plane->fixture->stall_ms > 0 && command->bring_up &&
+	if (plane->fixture->stall_ms > 0 && command->is_probe &&
 	    command->cdb[0] == SCSI_TEST_UNIT_READY) {
 		usleep(plane->fixture->stall_ms * 1000);
 		plane->fixture->stall_ms = 0;

@@ -69,7 +69,7 @@ static void check_stored(struct fixture_reserve *reserve)
 
 	assert_int_equal(store_load(reserve->fixture->store, &image, NULL), 0);
 	for (size_t i = 0; i < image.reservation_count; i++)
-		found |= image.reservations[i].record.intent == DSM_RESERVATION_IN;
+		found |= image.reservations[i].record.intent == DSM_RESERVATION_REGISTERED;
 	reserve->stored_late |= !found;
 	store_image_free(&image);
 }

@@ -41,8 +41,8 @@ static void open_all(struct fixture *fixture)
 		.secret_key = fixture->key,
 		.store = fixture->store,
 		.pool = fixture->pool,
-		.host_name_file = fixture->host_name_file,
-		.known_file = *fixture->known_file ? fixture->known_file : NULL,
+		.initiator_name_file = fixture->host_name_file,
+		.boot_maps_file = *fixture->known_file ? fixture->known_file : NULL,
 		.system_maps = &fixture->system_maps,
 		.early = fixture->early,
 		.read_cluster_ids = fixture->read_cluster_ids,
@@ -202,7 +202,7 @@ static void on_part(void *owner, const struct manager_part *part)
 	assert_false(result->done);
 	result->parts++;
 	result->failed_parts += part->fault != NULL;
-	result->unneeded += part->unneeded;
+	result->unneeded += part->unchanged;
 	snprintf(result->last_object, sizeof(result->last_object), "%s", part->object);
 	snprintf(result->last_detail, sizeof(result->last_detail), "%s",
 		 part->detail ? part->detail : "");

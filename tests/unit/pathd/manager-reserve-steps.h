@@ -85,7 +85,7 @@ static inline void log_in_again(void)
 static inline void run_reservation_request(const struct dsm_reservation_request *order,
 					   struct fixture_command_result *result)
 {
-	const struct manager_reservation_request change = { .order = *order,
+	const struct manager_reservation_request change = { .request = *order,
 							    .requester = "the test" };
 	const struct manager_reply reply = fixture_reply(result);
 
@@ -162,7 +162,7 @@ static inline void make_lun_2_reachable(void)
 
 static inline void fence_node_two(struct fixture_command_result *result)
 {
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_FENCE,
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_FENCE,
 								   .key = fixture_node_key(2) },
 				result);
 }

@@ -97,7 +97,7 @@ static void check_scenario(void **state)
 		else
 			map_timeout_on_loss(&silence, step->lost, step->alone, before_ms, now_ms);
 		if (step->drained)
-			silence.again_ms = now_ms;
+			silence.writes_resent_ms = now_ms;
 		assert_int_equal(map_timeout_current_ms(&silence, 1000, 30000), step->now_ms);
 	}
 }

@@ -27,7 +27,7 @@ static void each_cause_has_one_unique_entry(void **state)
 		}
 		assert_true(i < CAUSE_ROWS_MAX);
 	}
-	for (size_t i = CAUSE_OF_CODE + 1; i < CAUSE_COUNT; i++)
+	for (size_t i = CAUSE_FROM_ERRNO + 1; i < CAUSE_COUNT; i++)
 		if (rows[i] != 1)
 			fail_msg("cause %zu has %u table entries, expected 1", i, rows[i]);
 }

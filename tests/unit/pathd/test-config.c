@@ -272,7 +272,7 @@ static void empty_file_gives_reservation_defaults(void **state)
 	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_RESET);
 	assert_int_equal(reservation->check_interval_ms, 4000);
 	assert_int_equal(reservation->command_timeout_ms, 20000);
-	assert_int_equal(config->map.reservation, CONFIG_PROTECTION_YES);
+	assert_int_equal(config->map.reservation, CONFIG_RESERVATION_YES);
 }
 
 static void reservation_options_are_parsed(void **state)
@@ -336,13 +336,13 @@ static void old_option_name_is_accepted(void **state)
 		"[reservation]\nmay-be-missing = iqn.c\n");
 
 	assert_true(config->daemon.coexist_with_multipathd);
-	assert_false(config->daemon.neighbours);
+	assert_false(config->daemon.watch_conflicts);
 	assert_true(config->daemon.unprivileged_status);
 	assert_int_equal(config->session.reinstate_timeout_ms, 4321);
 	assert_false(config->session.revalidate_all_sessions);
 	assert_string_equal(config->claim.same_arrays[0].targets, "iqn.a iqn.b");
 	assert_true(config->claim.management_luns);
-	assert_string_equal(config->reservation.missing[0].targets, "iqn.c");
+	assert_string_equal(config->reservation.fence_optional[0].targets, "iqn.c");
 }
 
 static void only_hexadecimal_wwids_are_lowercased(void **state)
@@ -432,7 +432,7 @@ static void claim_follows_include_and_exclude_patterns(void **state)
 	/* Local disks are claimed only if a pattern names their transport. */
 	assert_int_equal(config_claims(all, "ATA", "disk", "ata"), CONFIG_CLAIM_NO);
 	assert_int_equal(config_claims(all, "Generic", "reader", "usb"), CONFIG_CLAIM_NO);
-	assert_true(config_claims_others(all));
+	assert_true(config_claims_non_iscsi(all));
 }
 
 /* Otherwise a reload would report the pattern as changed. */
@@ -458,18 +458,18 @@ static void claim_follows_transports_option(void **state)
 
 	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
-	assert_false(config_claims_others(iscsi));
+	assert_false(config_claims_non_iscsi(iscsi));
 	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(coexisting, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
-	assert_false(config_claims_others(coexisting));
+	assert_false(config_claims_non_iscsi(coexisting));
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_NO);
-	assert_true(config_claims_others(named));
+	assert_true(config_claims_non_iscsi(named));
 	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_NO);
 	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
-	assert_false(config_claims_others(none));
+	assert_false(config_claims_non_iscsi(none));
 }
 
 static void reload_reports_changed_start_only_option(void **state)

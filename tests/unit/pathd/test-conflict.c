@@ -94,7 +94,7 @@ static void empty_root_has_no_conflict(void **state)
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 	assert_int_equal(conflict.iscsid, CONFLICT_ABSENT);
-	assert_int_equal(conflict_refuse(&conflict, false, &fault), 0);
+	assert_int_equal(conflict_check_start(&conflict, false, &fault), 0);
 	assert_null(conflict_warning(&conflict, true, true));
 }
 
@@ -110,9 +110,9 @@ static void locked_pid_file_means_running(void **state)
 	pid = lock_file(*state, "run/multipathd.pid");
 	conflict_detect(*state, &conflict);
 	kill_process(pid);
-	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
+	assert_int_equal(conflict.multipathd, CONFLICT_RUNNING);
 	assert_int_equal(conflict.multipathd_pid, pid);
-	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
+	assert_int_equal(conflict_check_start(&conflict, false, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "multipathd is running"));
 	assert_non_null(strstr(fault.text, "systemctl mask --now multipathd.socket"));
 	assert_non_null(strstr(fault.text, "plane = engine")); /* the message is not truncated */
@@ -131,17 +131,17 @@ static void running_replacement_is_not_a_conflict(void **state)
 	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
 	conflict_detect(*state, &conflict);
 	/* the replacement's lock is not held */
-	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
+	assert_int_equal(conflict.multipathd, CONFLICT_RUNNING);
 	pid = lock_file(*state, CONFLICT_OWN_LOCK + 1);
 	conflict_detect(*state, &conflict);
 	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
-	assert_true(conflict.replaced);
+	assert_true(conflict.is_replacement);
 	put_file(*state, "run/multipathd.pid", "12\n");
 	pid = lock_file(*state, "run/multipathd.pid");
 	conflict_detect(*state, &conflict);
 	kill_process(pid);
-	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
+	assert_int_equal(conflict.multipathd, CONFLICT_RUNNING);
 }
 
 /* The service manager owns the socket and would start pathd's replacement for multipathd. */
@@ -169,7 +169,7 @@ static void matching_process_name_means_running(void **state)
 	put_file(*state, "proc/812/comm", "iscsid\n");
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
-	assert_int_equal(conflict.iscsid, CONFLICT_RUNS);
+	assert_int_equal(conflict.iscsid, CONFLICT_RUNNING);
 	assert_int_equal(conflict.iscsid_pid, 812);
 }
 
@@ -187,16 +187,16 @@ static void listening_socket_means_activatable(void **state)
 	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ACTIVATABLE);
-	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
+	assert_int_equal(conflict_check_start(&conflict, false, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "socket-activated"));
 }
 
 static void coexist_option_allows_multipathd(void **state)
 {
-	struct conflict conflict = { .multipathd = CONFLICT_RUNS };
+	struct conflict conflict = { .multipathd = CONFLICT_RUNNING };
 	struct fault fault = { 0 };
 
-	assert_int_equal(conflict_refuse(&conflict, true, &fault), 0);
+	assert_int_equal(conflict_check_start(&conflict, true, &fault), 0);
 	assert_null(conflict_warning(&conflict, false, false));
 	assert_non_null(strstr(conflict_warning(&conflict, true, false), "\"scsi:iscsi\""));
 	conflict.blacklists_iscsi = true;

@@ -609,7 +609,7 @@ static void partial_failure_returns_all_results(void **state)
 	struct fixture *fixture = *state;
 	const struct fault refused = { .code = -ECONNREFUSED, .text = "cannot connect" };
 	const struct manager_part there = {
-		.object = "127.0.0.3:3260", .has_session = true, .session_id = 7, .unneeded = true
+		.object = "127.0.0.3:3260", .has_session = true, .session_id = 7, .unchanged = true
 	};
 	const int fd = fixture_connect(fixture);
 	struct json_object *reply;
@@ -649,7 +649,7 @@ static void each_cause_has_an_error_and_a_hint(void **state)
 		reply = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 		fixture_check_reply(fixture, "RemoveTarget", reply);
 		assert_string_equal(reply_text(reply, "/parameters/cause"), row->name);
-		assert_string_equal(reply_text(reply, "/parameters/hint"), row->remedy);
+		assert_string_equal(reply_text(reply, "/parameters/hint"), row->hint);
 		json_object_put(reply);
 	}
 	close(fd);

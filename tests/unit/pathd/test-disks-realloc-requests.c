@@ -179,7 +179,7 @@ static void renew_host(struct disks *disks, uint32_t host)
 
 static void wait_until_idle(struct disks *disks)
 {
-	while (disks->renewing > 0 || !list_empty(&disks->reallocs))
+	while (disks->reallocs_running > 0 || !list_empty(&disks->reallocs))
 		assert_true(sd_event_run(disks->event, TIMEOUT_US) > 0);
 }
 

@@ -91,11 +91,11 @@ static void assert_reported(const struct plan *plan, enum plan_outcome verdict, 
 			    const char *how)
 {
 	for (size_t i = 0; i < plan->line_count; i++)
-		if (plan->lines[i].verdict == verdict && strstr(plan->lines[i].what, what) &&
+		if (plan->lines[i].outcome == verdict && strstr(plan->lines[i].what, what) &&
 		    strstr(plan->lines[i].how, how))
 			return;
 	for (size_t i = 0; i < plan->line_count; i++)
-		print_error("%u: %s: %s\n", plan->lines[i].verdict, plan->lines[i].what,
+		print_error("%u: %s: %s\n", plan->lines[i].outcome, plan->lines[i].what,
 			    plan->lines[i].how);
 	fail_msg("missing from the report: outcome %u: %s: %s", verdict, what, how);
 }
@@ -454,7 +454,7 @@ static void assert_login_imported(const char *root, const char *secret)
 	assert_int_equal(plan.secret_count, 1);
 	assert_string_equal(plan.secrets[0].text, secret);
 	for (size_t i = 0; i < plan.line_count; i++)
-		assert_int_not_equal(plan.lines[i].verdict, PLAN_NOT_IMPORTED);
+		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_IMPORTED);
 }
 
 static void running_session_supplies_missing_login_and_secret(void **state)
@@ -638,7 +638,7 @@ static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 	plan_free(&plan);
 	free(import(*state, &plan));
 	for (size_t i = 0; i < plan.line_count; i++)
-		assert_int_not_equal(plan.lines[i].verdict, PLAN_NOT_IMPORTED);
+		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_IMPORTED);
 }
 
 #define SESSION_DISK(session, lun, name) \
@@ -647,7 +647,7 @@ static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 static bool is_reported(const struct plan *plan, const char *disk)
 {
 	for (size_t i = 0; i < plan->line_count; i++)
-		if (plan->lines[i].verdict == PLAN_NOT_IMPORTED &&
+		if (plan->lines[i].outcome == PLAN_NOT_IMPORTED &&
 		    strstr(plan->lines[i].what, disk))
 			return true;
 	return false;

@@ -140,9 +140,9 @@ static const char *inherit(struct fixture *fixture)
 		length += (size_t)snprintf(text + length, sizeof(text) - length,
 					   "%u %s %s %.*s %02x/%u; ", login->slot,
 					   login->address.host,
-					   login->former  ? "former"
-					   : *login->boot ? login->boot
-							  : "persistent",
+					   login->is_previous ? "former"
+					   : *login->boot     ? login->boot
+							      : "persistent",
 					   secret.length, secret.bytes, isid[3], isid[5]);
 	}
 	return text;

@@ -154,13 +154,13 @@ static void fill(struct kernel_path *path, size_t index, const struct path_input
 	path->path = (struct plane_path){
 		.path_id = (uint32_t)index + 10,
 		.usable = path_input->usable,
-		.admission = (uint32_t)index + 20,
+		.reinstate_seq = (uint32_t)index + 20,
 		.group = (uint32_t)index + 30,
 		.weight = (uint32_t)index + 40,
 	};
-	path->admitted = path_input->admitted;
+	path->enabled = path_input->admitted;
 	path->reachable = path_input->admitted;
-	path->away = !path_input->admitted;
+	path->disconnected = !path_input->admitted;
 	path->device = path_input->device;
 	path->sequence = index + 50;
 	path->size_sectors = path_input->sectors;
@@ -172,11 +172,11 @@ static void check_path(const struct kernel_path *path, const struct dm_maps_path
 	assert_int_equal(given->path_id, path->path.path_id);
 	assert_int_equal(given->device, path->device);
 	assert_int_equal(given->sequence, path->sequence);
-	assert_int_equal(given->admission, path->path.admission);
+	assert_int_equal(given->admission, path->path.reinstate_seq);
 	assert_int_equal(given->group, path->path.group);
 	assert_int_equal(given->weight, path->path.weight);
 	assert_int_equal(given->usable, path->usable);
-	assert_int_equal(given->away, path->away);
+	assert_int_equal(given->disconnected, path->disconnected);
 }
 
 static void check(const struct table_case *table_case, bool guarded)
@@ -187,7 +187,7 @@ static void check(const struct table_case *table_case, bool guarded)
 
 	for (size_t i = 0; i < PATHS; i++) {
 		fill(&paths[i], i, &table_case->paths[i]);
-		paths[i].guarded = guarded;
+		paths[i].protected = guarded;
 	}
 	kernel_table_make(paths, PATHS, table_case->wanted, table_case->present, &table);
 	assert_int_equal(table.size_sectors, table_case->size);

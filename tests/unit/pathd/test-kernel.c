@@ -378,11 +378,11 @@ static void failure_to_hold_unacked_io_is_reported(void **state)
 {
 	const struct fault fault = { .code = -EMFILE, .text = "no socket" };
 
-	fixture.sessions_events->not_held(fixture.owner, 1,
-					  &fault); /* no I/O is unacknowledged yet */
+	fixture.sessions_events->hold_failed(fixture.owner, 1,
+					     &fault); /* no I/O is unacknowledged yet */
 	fixture.disks[0].writes = true;
 	fixture_down(&fixture, 1, 1);
-	fixture.sessions_events->not_held(fixture.owner, 1, &fault);
+	fixture.sessions_events->hold_failed(fixture.owner, 1, &fault);
 	fixture_assert_log(&fixture, "fail 1; down 1 lost; unheld 1: no socket; ");
 }
 
@@ -518,7 +518,7 @@ static void disk_with_wrong_size_is_rescanned_when_reenabled(void **state)
 
 	fixture_disk(&fixture, 1, 2, 5, 0);
 	fixture_assert_log(&fixture, "rescan 102:5; table 1: A; end loans 102; hold 2 for 120 s; ");
-	paths[1].admission++;
+	paths[1].reinstate_seq++;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "rescan 102:5; table 1: A; ");
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
@@ -534,11 +534,11 @@ static void disk_is_rescanned_after_port_group_switch(void **state)
 	plane_kernel.execute(fixture.plane, &order);
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "execute 102:5; table 1: AA; ");
-	paths[0].admission++;
-	paths[1].admission++;
+	paths[0].reinstate_seq++;
+	paths[1].reinstate_seq++;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "rescan 102:5; table 1: AA; ");
-	paths[1].admission++;
+	paths[1].reinstate_seq++;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "table 1: AA; ");
 }
@@ -574,7 +574,7 @@ static void path_failed_by_kernel_is_reported_once(void **state)
 	fixture.maps_events->path_failed(fixture.owner, 1, 99);
 	fixture.maps_events->path_failed(fixture.owner, 3, 11);
 	fixture_assert_log(&fixture, "");
-	paths[0].admission++;
+	paths[0].reinstate_seq++;
 	publish(1, 2);
 	assert_int_equal(fixture.given_paths[1][0].admission, 2);
 	fixture_assert_log(&fixture, "table 1: AA; ");
@@ -834,7 +834,7 @@ static void failed_map_removal_republishes_the_table(void **state)
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 
 	plane_kernel.map_remove(fixture.plane, 1, false);
-	fixture.maps_events->kept(fixture.owner, 1, &fault);
+	fixture.maps_events->remove_failed(fixture.owner, 1, &fault);
 	fixture_turn(&fixture);
 	fixture_assert_log(&fixture, "remove 1; kept 1; table 1: AA; ");
 }
@@ -855,8 +855,8 @@ static void map_events_and_queries_are_forwarded(void **state)
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 	char name[32], serial[264], found[PLANE_NAME_MAX];
 
-	fixture.maps_events->starved(fixture.owner, 1, true);
-	fixture.maps_events->starved(fixture.owner, 1, false);
+	fixture.maps_events->no_path(fixture.owner, 1, true);
+	fixture.maps_events->no_path(fixture.owner, 1, false);
 	fixture.maps_events->expired(fixture.owner, 1);
 	fixture.maps_events->users(fixture.owner, 1, 4);
 	fixture.maps_events->load_failed(fixture.owner, 1, &fault);

@@ -14,7 +14,7 @@
 static void fence_preempts_in_wwid_order(void **state)
 {
 	const struct dsm_reservation_request fence = {
-		.verb = DSM_RESERVATION_FENCE,
+		.op = DSM_RESERVATION_FENCE,
 		.key = fixture_node_key(2),
 	};
 	struct fixture_command_result result;
@@ -47,7 +47,7 @@ static bool two_are_held(struct fixture *fixture)
 static void preempt_first_key(struct fixture_command_result *result)
 {
 	const struct manager_reservation_request fence = {
-		.order = { .verb = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
 	};
 	const struct manager_reply reply = fixture_reply(result);
 
@@ -99,7 +99,7 @@ static void fence_runs_concurrently_after_winning_arbiter(void **state)
 static void dead_lun_does_not_block_fence_on_other_luns(void **state)
 {
 	const struct manager_reservation_request fence = {
-		.order = { .verb = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
 	};
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
@@ -126,7 +126,7 @@ static void dead_lun_does_not_block_fence_on_other_luns(void **state)
 static void lun_failing_during_fence_does_not_block_other_luns(void **state)
 {
 	const struct manager_reservation_request fence = {
-		.order = { .verb = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
 	};
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
@@ -188,7 +188,7 @@ static bool live_luns_are_fenced(struct fixture *fixture)
 static void many_dead_luns_do_not_block_fence_on_other_luns(void **state)
 {
 	const struct manager_reservation_request fence = {
-		.order = { .verb = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
 	};
 	struct fixture *fixture = reserve->fixture;
 	struct fixture_command_result result;
@@ -246,7 +246,7 @@ static void fence_record_survives_a_restart(void **state)
 	assert_string_equal(fence.requester, "the test");
 	assert_string_equal(fence.result, "node 2 has no key any more");
 	assert_true(fence.requested_us > 0 && fence.ended_us >= fence.requested_us);
-	assert_int_equal(fence.ending, DSM_ABORT_METHOD_PREEMPT);
+	assert_int_equal(fence.abort_method, DSM_ABORT_METHOD_PREEMPT);
 	assert_int_equal(fence.before.count, 2);
 	assert_true(fence.before.keys[1] == fixture_node_key(2));
 	assert_int_equal(fence.before.registrations[1], 1);
@@ -283,7 +283,7 @@ static void drop_registrations(unsigned int lun)
 
 static void fence_skips_lun_that_this_node_left(void **state)
 {
-	struct manager_reservation_request leave = { .order.verb = DSM_RESERVATION_LEAVE };
+	struct manager_reservation_request leave = { .request.op = DSM_RESERVATION_LEAVE };
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
@@ -395,8 +395,8 @@ static void fenced_node_does_not_rejoin_lun_that_lost_keys(void **state)
 	fixture_run(reserve->fixture, is_blocked_somewhere);
 	run_event_loop_ms(1000);
 	assert_int_equal(registrations(2, 1), 0);
-	run_reservation_request(
-		&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_UNFENCE }, &result);
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_UNFENCE },
+				&result);
 	assert_int_equal(result.code, 0);
 	assert_int_equal(registrations(2, 1), 4);
 	drop_registrations(2);
@@ -409,7 +409,7 @@ static void unregistered_node_cannot_fence(void **state)
 	uint32_t peers[3];
 
 	share_three_luns(peers);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_LEAVE },
 				&result);
 	assert_int_equal(result.code, 0);
 	fence_node_two(&result);
@@ -434,7 +434,7 @@ static void forced_request_for_all_maps_skips_other_clusters(void **state)
 	fixture_peer(reserve, 0, FOREIGN_KEY); /* on a LUN where this node is registered */
 	run_event_loop_ms(200);
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
-		run_reservation_request(&(struct dsm_reservation_request){ .verb = verbs[i],
+		run_reservation_request(&(struct dsm_reservation_request){ .op = verbs[i],
 									   .force = true },
 					&result);
 		assert_int_equal(result.code, -EBUSY);
@@ -458,10 +458,10 @@ static void foreign_lun_fails_verify_but_not_unfence(void **state)
 	reserve->fixture->luns[3] =
 		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
 	share_three_luns(peers);
-	run_reservation_request(
-		&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_UNFENCE }, &result);
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_UNFENCE },
+				&result);
 	assert_int_equal(result.code, 0);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY },
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_VERIFY },
 				&result);
 	assert_int_equal(result.code, -EKEYREJECTED);
 }
@@ -470,7 +470,7 @@ static void foreign_lun_fails_verify_but_not_unfence(void **state)
 static void fence_fails_while_a_target_was_never_reached(void **state)
 {
 	const struct dsm_reservation_request fence = {
-		.verb = DSM_RESERVATION_FENCE,
+		.op = DSM_RESERVATION_FENCE,
 		.key = fixture_node_key(2),
 	};
 	const struct manager_login_options persistent = { .persistent = true };
@@ -502,7 +502,7 @@ static void fence_fails_while_a_target_was_never_reached(void **state)
 static void fence_stops_after_losing_the_race_on_first_lun(void **state)
 {
 	const struct dsm_reservation_request fence = {
-		.verb = DSM_RESERVATION_FENCE,
+		.op = DSM_RESERVATION_FENCE,
 		.key = fixture_node_key(2),
 	};
 	struct fixture_command_result result;

@@ -83,8 +83,8 @@ static void restart_with_session_at(struct fixture *fixture, unsigned int reache
 			.target_name = FIXTURE_TARGET,
 			.address = { .host = "127.0.0.1", .port = requested->port, .has_tag = true, .tag = requested->tag },
 		},
-		.reached = "127.0.0.1",
-		.reached_port = fixture->portals[reached].port,
+		.peer_address = "127.0.0.1",
+		.peer_port = fixture->portals[reached].port,
 		.negotiated = { .isid = { { 0x00, 0x02, 0x3d, 0, 0, 77 } } },
 	};
 	fixture->kernel.found_count = 1;
@@ -166,7 +166,7 @@ static void hanging_name_lookup_does_not_block_ipsec_login(void **state)
 {
 	static struct pool_job job = { .run = run_hanging_lookup,
 				       .done = on_lookup_done,
-				       .lane = POOL_QUEUE_ANY };
+				       .queue = POOL_QUEUE_ANY };
 	struct fixture *fixture = start(state);
 
 	fixture->portals_listed = 1;

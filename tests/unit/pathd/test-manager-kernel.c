@@ -172,7 +172,7 @@ static void data_digest_is_preferred_with_sends_from_memory(void **state)
 
 	fixture_log_in(fixture, NULL);
 	assert_false(fixture->portals[0].digest_requested);
-	fixture->ops.sends_from_memory = true;
+	fixture->ops.zero_copy_send = true;
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, map_has_three_paths);
 	fixture_run(fixture, has_four_up);
@@ -183,7 +183,7 @@ static void configured_data_digest_overrides_the_default(void **state)
 {
 	struct fixture *fixture = *state;
 
-	fixture->ops.sends_from_memory = true;
+	fixture->ops.zero_copy_send = true;
 	fixture->config->session.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 	fixture_log_in(fixture, NULL);
 	assert_false(fixture->portals[0].digest_requested);
@@ -687,7 +687,7 @@ static void map_load_error_is_reported_once_per_table(void **state)
 
 static void note_refusal(void *owner, const struct manager_map_view *view)
 {
-	snprintf(owner, 160, "%s: %s", manager_map_state_name(view->state), view->refusal);
+	snprintf(owner, 160, "%s: %s", manager_map_state_name(view->state), view->load_error);
 }
 
 static void map_that_fails_to_load_is_not_ok(void **state)
@@ -711,7 +711,7 @@ static void map_that_fails_to_load_is_not_ok(void **state)
 	assert_int_equal(status_of(fixture).maps_ok, 1);
 }
 
-static void note_reason(void *owner, const struct manager_refusal_view *view)
+static void note_reason(void *owner, const struct manager_problem_view *view)
 {
 	snprintf(owner, 160, "%s", view->reason);
 }
@@ -724,7 +724,7 @@ static void status_reports_second_user_while_it_exists(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
-	manager_visit_refusals(fixture->manager, 9, note_reason, reported);
+	manager_visit_problems(fixture->manager, 9, note_reason, reported);
 	assert_string_equal(reported,
 			    "the LUN is also in use outside the map, which can corrupt data: "
 			    "sdb is mounted at /mnt");
@@ -732,7 +732,7 @@ static void status_reports_second_user_while_it_exists(void **state)
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id,
 				    &(struct fault){ 0 });
 	reported[0] = '\0';
-	manager_visit_refusals(fixture->manager, 9, note_reason, reported);
+	manager_visit_problems(fixture->manager, 9, note_reason, reported);
 	assert_string_equal(reported, "");
 }
 
@@ -742,10 +742,10 @@ static void allowed_second_user_is_reported_as_unusable_path(void **state)
 	struct fixture *fixture = *state;
 	char reported[160] = "";
 
-	fixture->config->map.allow_second_user = true;
+	fixture->config->map.allow_direct_use = true;
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
-	manager_visit_refusals(fixture->manager, 9, note_reason, reported);
+	manager_visit_problems(fixture->manager, 9, note_reason, reported);
 	assert_string_equal(reported,
 			    "one path is unavailable for failover: sdb is mounted at /mnt");
 }

@@ -438,7 +438,7 @@ static void login_uses_target_name_case_from_discovery(void **state)
 /* A caller of iscsiadm knows the target from elsewhere; pathd has not discovered it. */
 static void login_without_discovery_keeps_callers_name_case(void **state)
 {
-	const struct manager_login_options unlisted = { .unlisted = true };
+	const struct manager_login_options unlisted = { .allow_unknown_portals = true };
 	struct fixture *fixture = *state;
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);

@@ -306,7 +306,7 @@ static void queueing_is_reenabled_when_dm_device_vanishes(void **state)
 	assert_int_equal(manager_map_set(fixture->manager, map->name, &disable, &reply, NULL), 0);
 	fixture_wait(fixture, &result);
 	assert_int_equal(map->no_path, PLANE_NO_PATH_FAIL);
-	fixture->events->map_vanished(fixture->manager, map->id);
+	fixture->events->map_removed_externally(fixture->manager, map->id);
 	fixture_run(fixture, NULL);
 	assert_int_equal(map->no_path, PLANE_NO_PATH_TIMEOUT);
 }

@@ -117,7 +117,7 @@ static void store_absent_map(struct fixture *fixture, enum dsm_reservation_inten
 static void purging_map_with_keys_or_fences_needs_force(void **state)
 {
 	static const enum dsm_reservation_intent blocking_intents[] = {
-		DSM_RESERVATION_IN,           DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
+		DSM_RESERVATION_REGISTERED,   DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
 		DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_LOST,
 	};
 	struct fixture *fixture = *state;
@@ -130,7 +130,7 @@ static void purging_map_with_keys_or_fences_needs_force(void **state)
 		assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault),
 				 -EBUSY);
 	}
-	store_absent_map(fixture, DSM_RESERVATION_OUT, STORE_FENCE_PENDING);
+	store_absent_map(fixture, DSM_RESERVATION_UNREGISTERED, STORE_FENCE_PENDING);
 	assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault), -EBUSY);
 	assert_int_equal(manager_map_purge(fixture->manager, "far", true, &reply, &fault), 0);
 	assert_int_equal(absent_maps(fixture), 0); /* a LUN that reappears now is treated as new */
@@ -147,7 +147,7 @@ static void map_record_remains_if_database_delete_fails(void **state)
 	struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	store_absent_map(fixture, DSM_RESERVATION_OUT, STORE_FENCE_DONE);
+	store_absent_map(fixture, DSM_RESERVATION_UNREGISTERED, STORE_FENCE_DONE);
 	fixture_restart_changed(fixture, "CREATE TRIGGER broken BEFORE DELETE ON maps "
 					 "BEGIN SELECT RAISE(ABORT, 'broken'); END");
 	assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault), 0);
@@ -657,7 +657,7 @@ static void path_failure_without_cause_triggers_test_read(void **state)
 	assert_true(last_two_are_active(fixture));
 }
 
-static void join_reasons(void *owner, const struct manager_refusal_view *view)
+static void join_reasons(void *owner, const struct manager_problem_view *view)
 {
 	char *reported = owner;
 
@@ -678,7 +678,7 @@ static void each_lun_alert_is_reported_once(void **state)
 	}
 	assert_int_equal(count_events_of(fixture, EVENT_LUN_OUT_OF_SPACE), 1);
 	assert_int_equal(count_events_of(fixture, EVENT_LUN_MEDIUM_ERROR), 1);
-	manager_visit_refusals(fixture->manager, 9, join_reasons, reported);
+	manager_visit_problems(fixture->manager, 9, join_reasons, reported);
 	assert_string_equal(
 		reported,
 		"map mpath0: writes fail because the LUN is out of space\n"
@@ -812,7 +812,7 @@ static void map_removed_during_rename_returns_with_new_name(void **state)
 	struct fixture *fixture = *state;
 	const struct manager_session_selector all = { .all = true };
 	struct busy_store busy = {
-		.job = { .run = wait_for_mutex, .done = on_job_done, .lane = POOL_QUEUE_STORE },
+		.job = { .run = wait_for_mutex, .done = on_job_done, .queue = POOL_QUEUE_STORE },
 		.mutex = PTHREAD_MUTEX_INITIALIZER,
 	};
 	struct fixture_command_result result;

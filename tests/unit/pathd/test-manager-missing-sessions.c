@@ -75,7 +75,7 @@ static void portal_down_at_start_is_reported_as_missing_path(void **state)
 	fixture_run(fixture, one_path_is_missing);
 	assert_int_equal(unhealthy_map(fixture).map.loss.sessions, 1);
 	assert_string_equal(unhealthy_map(fixture).portal, fixture_portal_name(fixture, 2, portal));
-	assert_false(unhealthy_map(fixture).map.loss.refused);
+	assert_false(unhealthy_map(fixture).map.loss.login_rejected);
 	since_us = unhealthy_map(fixture).map.loss.since_us;
 	fixture->portals[2].refusals = 0;
 	while (fixture->portals[2].refusals < 3)
@@ -94,7 +94,7 @@ static void denied_login_is_reported_as_refused(void **state)
 	fixture->portals[1].behavior = FIXTURE_DENIES;
 	fixture_restart(fixture);
 	fixture_run(fixture, one_path_is_missing);
-	assert_true(unhealthy_map(fixture).map.loss.refused);
+	assert_true(unhealthy_map(fixture).map.loss.login_rejected);
 }
 
 static void service_unavailable_is_reported_as_refused(void **state)
@@ -105,7 +105,7 @@ static void service_unavailable_is_reported_as_refused(void **state)
 	fixture->portals[1].behavior = FIXTURE_FAILS;
 	fixture_restart(fixture);
 	fixture_run(fixture, one_path_is_missing);
-	assert_true(unhealthy_map(fixture).map.loss.refused);
+	assert_true(unhealthy_map(fixture).map.loss.login_rejected);
 }
 
 static bool has_three_of_three(struct fixture *fixture)

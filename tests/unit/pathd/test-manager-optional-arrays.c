@@ -29,9 +29,9 @@ static void make_optional_for_fence(const char *name)
 {
 	struct config_reservation *config = &reserve->fixture->config->reservation;
 
-	strcpy(config->missing[0].targets, "*:another ");
-	strcat(config->missing[0].targets, name);
-	config->missing_count = 1;
+	strcpy(config->fence_optional[0].targets, "*:another ");
+	strcat(config->fence_optional[0].targets, name);
+	config->fence_optional_count = 1;
 }
 
 static const char *wwid_of(unsigned int lun)
@@ -118,7 +118,8 @@ static void optional_lun_unseen_since_start_gets_pending_fence(void **state)
 	const struct store_change reservation = {
 		.kind = STORE_PUT_RESERVATION,
 		.reservation = { "naa.7",
-				 { .intent = DSM_RESERVATION_IN, .key = fixture_node_key(1) } },
+				 { .intent = DSM_RESERVATION_REGISTERED,
+				   .key = fixture_node_key(1) } },
 	};
 	struct store_fence fence = { 0 };
 	struct fixture_command_result result;
@@ -152,7 +153,7 @@ static bool the_fence_has_failed(struct fixture *fixture)
 static void forced_join_cancels_a_failing_pending_fence(void **state)
 {
 	struct manager_reservation_request join = {
-		.order = { .verb = DSM_RESERVATION_JOIN, .force = true },
+		.request = { .op = DSM_RESERVATION_JOIN, .force = true },
 		.requester = "the test",
 	};
 	struct fixture_command_result result;
@@ -201,7 +202,7 @@ static void failing_pending_fence_is_reported_once(void **state)
 /* This happens after a start, when the cluster manager is faster than the logins. */
 static void unfence_waits_for_an_optional_lun(void **state)
 {
-	const struct manager_reservation_request unfence = { .order.verb =
+	const struct manager_reservation_request unfence = { .request.op =
 								     DSM_RESERVATION_UNFENCE };
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
@@ -225,7 +226,7 @@ static void unfence_waits_for_an_optional_lun(void **state)
 static void reserve_reports_a_skipped_missing_lun(void **state)
 {
 	const struct manager_reservation_request order = {
-		.order = { .verb = DSM_RESERVATION_RESERVE, .force = true },
+		.request = { .op = DSM_RESERVATION_RESERVE, .force = true },
 	};
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
@@ -254,8 +255,8 @@ static void fence_fails_with_less_than_half_of_the_luns(void **state)
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
-	strcat(reserve->fixture->config->reservation.missing[0].targets, " ");
-	strcat(reserve->fixture->config->reservation.missing[0].targets, wwid_of(1));
+	strcat(reserve->fixture->config->reservation.fence_optional[0].targets, " ");
+	strcat(reserve->fixture->config->reservation.fence_optional[0].targets, wwid_of(1));
 	fixture->luns[1].silent = true;
 	make_lun_2_unreachable();
 	fixture_run(fixture, one_map_has_all_paths);
@@ -289,7 +290,7 @@ static void fence_fails_on_missing_lun_if_all_are_optional(void **state)
 static void optional_lun_failing_in_a_fence_gets_pending_fence(void **state)
 {
 	const struct manager_reservation_request fence = {
-		.order = { .verb = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
 		.requester = "the test",
 	};
 	struct fixture_command_result result;
@@ -380,8 +381,8 @@ static void key_of_fenced_peer_is_detected_after_reboot(void **state)
 
 	share_three_luns(peers);
 	make_optional_for_fence(wwid_of(2));
-	strcat(fixture->config->reservation.missing[0].targets, " ");
-	strcat(fixture->config->reservation.missing[0].targets, wwid_of(0));
+	strcat(fixture->config->reservation.fence_optional[0].targets, " ");
+	strcat(fixture->config->reservation.fence_optional[0].targets, wwid_of(0));
 	strcpy(lun_2_map_name, name_of(2));
 	fixture_peer(reserve, 0, 0);
 	fixture_peer(reserve, 1, 0);
@@ -487,7 +488,7 @@ static void lifted_fence_does_not_decide_a_new_one(void **state)
 	assert_int_equal(result.code, 0);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		peers[lun] = fixture_peer(reserve, lun, fixture_node_key(2));
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_VERIFY },
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_VERIFY },
 				&result);
 	assert_int_equal(fence_on(0).state, STORE_FENCE_LIFTED);
 	for (unsigned int lun = 0; lun < 2; lun++)
@@ -504,7 +505,7 @@ static void lifted_fence_does_not_decide_a_new_one(void **state)
 /* LUN 2 was missing when this node changed its key, so it still has the previous key. */
 static void own_previous_key_is_not_taken_for_a_fenced_node(void **state)
 {
-	struct manager_reservation_request rekey = { .order.verb = DSM_RESERVATION_REKEY };
+	struct manager_reservation_request rekey = { .request.op = DSM_RESERVATION_REKEY };
 	struct fixture *fixture = reserve->fixture;
 	char names[2][128];
 	uint32_t peers[3];

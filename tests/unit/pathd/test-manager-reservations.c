@@ -72,7 +72,7 @@ static void log_in_without_joining(void)
 
 static void join_publishes_all_paths_in_one_table(void **state)
 {
-	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
+	const struct dsm_reservation_request join = { .op = DSM_RESERVATION_JOIN };
 	struct fixture_command_result result;
 
 	log_in_without_joining();
@@ -96,7 +96,7 @@ static bool one_has_joined(struct fixture *fixture)
 
 static void a_new_map_does_not_wait_for_a_path_that_hangs(void **state)
 {
-	const struct manager_reservation_request join = { .order.verb = DSM_RESERVATION_JOIN };
+	const struct manager_reservation_request join = { .request.op = DSM_RESERVATION_JOIN };
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 
@@ -220,7 +220,7 @@ static void fenced_node_stays_blocked_after_restart(void **state)
 
 /* ---- maps that cannot use reservations ---- */
 
-static void count_refusal(void *owner, const struct manager_refusal_view *view)
+static void count_refusal(void *owner, const struct manager_problem_view *view)
 {
 	++*(unsigned int *)owner;
 }
@@ -236,7 +236,7 @@ static void without_a_key_one_path_is_used_at_a_time(void **state)
 	assert_true(has_event_text(
 		"policy restricted to failover: persistent reservations are configured, but this node has "
 		"no key: set cluster-id and node-id; if the map needs no reservations, set reservation = no in [map]"));
-	manager_visit_refusals(reserve->fixture->manager, 1, count_refusal, &warnings);
+	manager_visit_problems(reserve->fixture->manager, 1, count_refusal, &warnings);
 	assert_int_equal(warnings, 1);
 	assert_int_equal(reserve->changes, 0);
 }
@@ -261,7 +261,7 @@ static void reason_for_not_using_reservations_is_reported(void **state)
 	fixture_log_in(reserve->fixture, NULL);
 	assert_string_equal(reservation_field(NULL, "/0/reason"),
 			    "this node has no key: set cluster-id and node-id");
-	config->map.reservation = CONFIG_PROTECTION_NO;
+	config->map.reservation = CONFIG_RESERVATION_NO;
 	assert_string_equal(reservation_field(NULL, "/0/reason"), "reservation = no in [map]");
 	config->reservation.use = false;
 	assert_string_equal(reservation_field(NULL, "/0/reason"), "use = no in [reservation]");
@@ -317,7 +317,7 @@ static bool has_no_key(struct fixture *fixture)
 
 static void leave_works_after_reservations_are_disabled(void **state)
 {
-	const struct manager_reservation_request join = { .order.verb = DSM_RESERVATION_JOIN };
+	const struct manager_reservation_request join = { .request.op = DSM_RESERVATION_JOIN };
 	struct fixture_command_result result;
 
 	fixture_log_in(reserve->fixture, NULL);
@@ -333,7 +333,7 @@ static void leave_works_after_reservations_are_disabled(void **state)
 	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
 	reserve->tables = 0;
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_LEAVE },
 				&result);
 	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, NULL, NULL),
 			 -EOPNOTSUPP);
@@ -352,7 +352,7 @@ static void leave_works_after_reservations_are_disabled(void **state)
 
 static void new_node_id_takes_effect_only_on_rekey(void **state)
 {
-	const struct dsm_reservation_request rekey = { .verb = DSM_RESERVATION_REKEY };
+	const struct dsm_reservation_request rekey = { .op = DSM_RESERVATION_REKEY };
 	struct fixture_command_result result;
 
 	fixture_log_in(reserve->fixture, NULL);
@@ -490,7 +490,7 @@ static void map_with_reservations_rejects_pr_pass_through(void **state)
 
 static void log_in_for_scsi2(void)
 {
-	reserve->fixture->config->map.reservation = CONFIG_PROTECTION_SCSI2;
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_SCSI2;
 	fixture_log_in(reserve->fixture, NULL);
 	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 1), 0);
@@ -544,12 +544,12 @@ static void path_can_be_removed_with_pr_out_in_flight(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture_run(fixture, has_four_paths);
-	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_LEAVE },
+	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_LEAVE },
 				&(struct fixture_command_result){ 0 });
 	reserve->hold = true;
 	assert_int_equal(manager_reservation_change(fixture->manager,
 						    &(struct manager_reservation_request){
-							    .order.verb = DSM_RESERVATION_JOIN },
+							    .request.op = DSM_RESERVATION_JOIN },
 						    NULL, NULL),
 			 0);
 	fixture_run(fixture, is_held);
@@ -566,10 +566,10 @@ static void unconfirmed_registration_state_is_stored(void **state)
 	const struct store_change put = {
 		.kind = STORE_PUT_RESERVATION,
 		.reservation = { "naa.1",
-				 { .intent = DSM_RESERVATION_IN,
+				 { .intent = DSM_RESERVATION_REGISTERED,
 				   .key = 1,
 				   .confirmed = true,
-				   .boot = "boot",
+				   .boot_id = "boot",
 				   .unconfirmed = 2,
 				   .confirmed_offset = UINT32_MAX,
 				   .anchor_port = UINT64_MAX } },
@@ -579,7 +579,7 @@ static void unconfirmed_registration_state_is_stored(void **state)
 	fixture_store(reserve->fixture, &put);
 	assert_int_equal(store_load(reserve->fixture->store, &image, NULL), 0);
 	assert_int_equal(image.reservation_count, 1);
-	assert_string_equal(image.reservations[0].record.boot, "boot");
+	assert_string_equal(image.reservations[0].record.boot_id, "boot");
 	assert_int_equal(image.reservations[0].record.unconfirmed, 2);
 	assert_int_equal(image.reservations[0].record.confirmed_offset, UINT32_MAX);
 	assert_int_equal(image.reservations[0].record.anchor_port, UINT64_MAX);

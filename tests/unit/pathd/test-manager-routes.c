@@ -308,7 +308,7 @@ static void count_missed(void *owner, const struct manager_session_view *view)
 {
 	size_t *missed = owner;
 
-	*missed += view->awaited && view->state != MANAGER_SESSION_UP &&
+	*missed += view->expected && view->state != MANAGER_SESSION_UP &&
 		   view->state != MANAGER_SESSION_PROBING;
 }
 

@@ -264,7 +264,7 @@ static void one_shot_discovery_stores_nothing(void **state)
 
 static void login_without_discovery_needs_a_portal(void **state)
 {
-	const struct manager_login_options unlisted = { .unlisted = true };
+	const struct manager_login_options unlisted = { .allow_unknown_portals = true };
 	const struct manager_session_selector which = { .target = FIXTURE_TARGET };
 	struct fixture *fixture = *state;
 	struct fixture_command_result result;

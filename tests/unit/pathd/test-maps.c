@@ -87,7 +87,7 @@ static int check_table(const struct dm_table *table, const struct device_check *
 	pthread_mutex_unlock(&kernel.lock);
 	if (used)
 		return fault_set(fault, -EBUSY, "busy");
-	return check->fits(check->owner) ? 0 : fault_set(fault, -ESTALE, "another disk");
+	return check->verify(check->owner) ? 0 : fault_set(fault, -ESTALE, "another disk");
 }
 
 void device_start(void)
@@ -314,13 +314,13 @@ static void on_vanished(void *owner, uint32_t map_id)
 
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
-	.starved = on_no_path,
+	.no_path = on_no_path,
 	.expired = on_ignored_event,
 	.users = on_users,
 	.loaded = on_ignored_event,
 	.load_failed = on_fault,
 	.shared = on_shared,
-	.kept = on_fault,
+	.remove_failed = on_fault,
 	.removed = on_ignored_event,
 	.vanished = on_vanished,
 };
@@ -395,7 +395,7 @@ static void publish_as(uint32_t map_id, const char *identity, const char *text)
 				.path_id = i + 1,
 				.device = makedev(8, i + 1),
 				.usable = text[i] == 'A',
-				.away = text[i] == 'f',
+				.disconnected = text[i] == 'f',
 			};
 	assert_int_equal(dm_maps_publish(maps, &config, &fault), 0);
 }

@@ -42,7 +42,7 @@ static void metric_names_are_sorted_and_have_correct_suffix(void **state)
 		if (ends_with(metric->name, "_total") != (metric->type == METRIC_COUNTER))
 			fail_msg("%s: only counters end in _total", metric->name);
 		if ((ends_with(metric->name, "_seconds") ||
-		     ends_with(metric->name, "_seconds_total")) != (metric->parts > 0))
+		     ends_with(metric->name, "_seconds_total")) != (metric->divisor > 0))
 			fail_msg("%s: the _seconds suffix does not match the unit of the value",
 				 metric->name);
 		before = metric;

@@ -182,7 +182,7 @@ static void rejected_client_gets_policy_error_with_reason(void **state)
 	struct conversation conv;
 
 	greet(&conv, 3);
-	conv.handshake.refusal = why;
+	conv.handshake.reject_reason = why;
 	add_option(&conv, 7, "\0\0\0\0\0\0", 6); /* GO */
 	feed(&conv);
 	assert_int_equal(conv.step, NBD_STEP_NEXT);

@@ -35,7 +35,7 @@ static void retry_deadline_restarts_after_drain(void **state)
 {
 	struct io unacked = {
 		.map = &map,
-		.order = { .kind = IO_WRITE, .blocks = 8 },
+		.spec = { .kind = IO_WRITE, .blocks = 8 },
 		.retried = true,
 		.deadline_ms = worker.clock.now_ms + RETRY_MS,
 		.drain = { .pending = true, .session_id = 1, .nexus = 1 },
@@ -69,7 +69,7 @@ static void write_error_is_reported_only_after_drain(void **state)
 	int error = 0;
 	struct io unacked = {
 		.map = &map,
-		.order = { .kind = IO_WRITE, .blocks = 8 },
+		.spec = { .kind = IO_WRITE, .blocks = 8 },
 		.done = on_done,
 		.owner = &error,
 	};
@@ -98,7 +98,7 @@ static const struct io_drain unacknowledged = {
 static void submit(struct io *io, enum io_kind kind, uint64_t lba, int *error)
 {
 	*io = (struct io){
-		.order = { .kind = kind, .lba = lba, .blocks = 8 },
+		.spec = { .kind = kind, .lba = lba, .blocks = 8 },
 		.done = on_done,
 		.owner = error,
 	};
@@ -141,10 +141,10 @@ static void new_writes_wait_for_the_drain_of_a_failed_write(void **state)
 	order_drained(&worker, &map, 1, 2, &other_lun);
 	assert_int_equal(write.state, IO_HELD);
 	order_barrier(&worker, &map, 1, unacknowledged.lun, true);
-	assert_true(map.quiet);
+	assert_true(map.quiesced);
 	order_drained(&worker, &map, 1, 2, &unacknowledged.lun);
 	assert_int_equal(write.state, IO_FRESH);
-	assert_false(map.quiet);
+	assert_false(map.quiesced);
 	assert_int_equal(error, 0);
 }
 

@@ -112,7 +112,7 @@ static struct numbered *submit(struct fixture *fixture, enum pool_queue lane,
 
 	assert_non_null(numbered);
 	*numbered = (struct numbered){
-		.job = { .run = run, .done = count_done, .lane = lane },
+		.job = { .run = run, .done = count_done, .queue = lane },
 		.fixture = fixture,
 		.number = number,
 	};

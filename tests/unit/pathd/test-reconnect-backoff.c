@@ -14,7 +14,7 @@
 
 struct row {
 	const char *name;
-	struct pace pace;
+	struct backoff_state pace;
 	enum iscsi_login_retry retry;
 	uint32_t pause_ms;
 	uint32_t attempt_ms; /* at most 15000 */

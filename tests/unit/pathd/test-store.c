@@ -135,7 +135,7 @@ static const struct store_change changes[] = {
 		     .address = { .host = "host.example", .port = 3261 },
 		     .slot = 65535,
 		     .from = "enP1p1s0",
-		     .awaited = true } },
+		     .expected = true } },
 	{ .kind = STORE_PUT_ISID, .isid = { NODE, DISK, 65535, { { 0x80, 0, 0xff, 1, 2, 3 } } } },
 	{ .kind = STORE_PUT_MAP,
 	  .map = { .wwid = WWID,
@@ -164,7 +164,7 @@ static const struct store_change changes[] = {
 			     .confirmed = true,
 			     .fenced_peer = true,
 			     .generation = UINT32_MAX,
-			     .boot = "01234567-89ab-cdef-0123-456789abcdef" } } },
+			     .boot_id = "01234567-89ab-cdef-0123-456789abcdef" } } },
 	{ .kind = STORE_PUT_MAP_TARGET,
 	  .map_target = { .wwid = WWID, .target_name = DISK, .auth = STORE_AUTH_MUTUAL } },
 	{ .kind = STORE_PUT_FENCE,
@@ -174,8 +174,8 @@ static const struct store_change changes[] = {
 		     .requester = "node \"2\"",
 		     .requested_us = 1800000000000000,
 		     .ended_us = INT64_MAX,
-		     .met = true,
-		     .ending = DSM_ABORT_METHOD_FLUSH,
+		     .victim_registered = true,
+		     .abort_method = DSM_ABORT_METHOD_FLUSH,
 		     .result = "as it should be",
 		     .before = { .generation = UINT32_MAX,
 				 .count = 2,
@@ -185,7 +185,7 @@ static const struct store_change changes[] = {
 	{ .kind = STORE_PUT_TARGET_PORTAL,
 	  .target_portal = { .target_name = DISK, .address = { "10.0.0.3", 3260, true, 3 } } },
 	{ .kind = STORE_PUT_LUN,
-	  .lun = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .wanted = true } },
+	  .lun = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .attached = true } },
 };
 
 static void put_everything(struct fixture *fixture, struct store_change all[ARRAY_SIZE(changes)])
@@ -280,10 +280,10 @@ static void put_replaces_record_and_keeps_order(void **state)
 	all[6].path.role = POLICY_ROLE_PRIMARY;
 	all[7].chap_memory.algorithm = ISCSI_CHAP_SHA1;
 	all[8].reservation.record =
-		(struct dsm_reservation_record){ .intent = DSM_RESERVATION_OUT };
+		(struct dsm_reservation_record){ .intent = DSM_RESERVATION_UNREGISTERED };
 	all[9].map_target.auth = STORE_AUTH_CHAP;
 	all[10].fence.state = STORE_FENCE_PENDING;
-	all[12].lun.wanted = false;
+	all[12].lun.attached = false;
 	assert_int_equal(store_apply(fixture->store, all, ARRAY_SIZE(all), NULL), 0);
 	image = load(fixture);
 	assert_int_equal(image.portal_count, 2);
@@ -301,7 +301,7 @@ static void put_replaces_record_and_keeps_order(void **state)
 	assert_int_equal(image.fence_count, 1);
 	assert_int_equal(image.fences[0].state, STORE_FENCE_PENDING);
 	assert_int_equal(image.lun_count, 1);
-	assert_false(image.luns[0].wanted);
+	assert_false(image.luns[0].attached);
 	assert_int_equal(image.reservation_count, 1);
 	assert_memory_equal(&image.reservations[0], &all[8].reservation,
 			    sizeof(all[8].reservation));
@@ -707,7 +707,7 @@ static void corrupt_database_is_restored_from_backup(void **state)
 	assert_non_null(strstr(hint, "no backup exists"));
 	assert_int_equal(store_restore(fixture->state_dir, &fault), -ENOENT);
 	put_everything(fixture, all);
-	in.reservation.record.intent = DSM_RESERVATION_IN;
+	in.reservation.record.intent = DSM_RESERVATION_REGISTERED;
 	apply(fixture, &in);
 	make_backup(fixture);
 	reopen_after_sql(fixture, "UPDATE maps SET failback = 2");
@@ -817,16 +817,18 @@ static void state_copied_from_other_host_drops_registrations(void **state)
 	struct fixture *fixture = *state;
 
 	restart_on(fixture, "id-1", "");
-	assert_int_equal(record_after_restart_on(fixture, "id-1", DSM_RESERVATION_IN).intent,
-			 DSM_RESERVATION_IN);
-	assert_int_equal(record_after_restart_on(fixture, "id-2", DSM_RESERVATION_IN).intent,
+	assert_int_equal(record_after_restart_on(fixture, "id-1", DSM_RESERVATION_REGISTERED).intent,
+			 DSM_RESERVATION_REGISTERED);
+	assert_int_equal(record_after_restart_on(fixture, "id-2", DSM_RESERVATION_REGISTERED).intent,
 			 DSM_RESERVATION_DUPLICATE_ID);
 	assert_int_equal(record_after_restart_on(fixture, "id-3", DSM_RESERVATION_LOST).intent,
 			 DSM_RESERVATION_DUPLICATE_ID);
 	assert_int_equal(record_after_restart_on(fixture, "id-4", DSM_RESERVATION_FENCED).intent,
 			 DSM_RESERVATION_FENCED);
-	assert_int_equal(record_after_restart_on(fixture, "id-5", DSM_RESERVATION_OUT).key, 0);
-	assert_int_equal(record_after_restart_on(fixture, "id-6", DSM_RESERVATION_IN).old_key, 0);
+	assert_int_equal(record_after_restart_on(fixture, "id-5", DSM_RESERVATION_UNREGISTERED).key,
+			 0);
+	assert_int_equal(
+		record_after_restart_on(fixture, "id-6", DSM_RESERVATION_REGISTERED).old_key, 0);
 }
 
 /* Otherwise the old sessions would remain on the target, and pathd would not drain their writes. */

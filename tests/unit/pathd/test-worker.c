@@ -161,24 +161,24 @@ static void repeated_notifications_are_coalesced(void **state)
 
 static void cached_buffers_are_freed_under_memory_pressure(void **state)
 {
-	struct buffers buffers = { .keep_bytes_max = 1 << 20, .bytes_max = 1 << 20 };
+	struct buffers buffers = { .cache_bytes_max = 1 << 20, .bytes_max = 1 << 20 };
 	void *large = buffer_get(&buffers, 512 << 10);
 	void *small[64];
 
 	assert_int_equal(buffers_left(&buffers), 512 << 10);
 	buffer_put(&buffers, large, 512 << 10);
-	assert_int_equal(buffers.kept_bytes, 512 << 10);
+	assert_int_equal(buffers.cached_bytes, 512 << 10);
 	assert_int_equal(buffers_left(&buffers), 1 << 20);
 	for (size_t i = 0; i < ARRAY_SIZE(small); i++) {
 		small[i] = buffer_get(&buffers, 16 << 10);
-		assert_in_range(buffers.used_bytes + buffers.kept_bytes, 0, buffers.bytes_max);
+		assert_in_range(buffers.used_bytes + buffers.cached_bytes, 0, buffers.bytes_max);
 	}
 	assert_int_equal(buffers_left(&buffers), 0);
 	for (size_t i = 0; i < ARRAY_SIZE(small); i++)
 		buffer_put(&buffers, small[i], 16 << 10);
 	assert_int_equal(buffers.used_bytes, 0);
 	buffers_close(&buffers);
-	assert_int_equal(buffers.kept_bytes, 0);
+	assert_int_equal(buffers.cached_bytes, 0);
 }
 
 /** An NBD client without an I/O thread, so its requests stay in flight. */
@@ -217,7 +217,7 @@ static void open_map(struct engine_map *map)
 	static const struct plane_nbd rules = { 0 };
 
 	*map = (struct engine_map){
-		.service.rules = &rules,
+		.service.settings = &rules,
 		.lun = { .block_size = 512, .capacity_blocks = 1 << 20 },
 	};
 	list_init(&map->paths);
@@ -313,7 +313,7 @@ static void clients_without_path_leave_memory_for_others(void **state)
 	worker.outbox = &outbox;
 	open_map(&lost);
 	open_map(&good);
-	lost.no_path.starved = true;
+	lost.no_path.all_paths_down = true;
 	connect_client(&other, &good);
 	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++) {
 		connect_client(&no_path_clients[i], &lost);
@@ -335,7 +335,7 @@ static void clients_without_path_leave_memory_for_others(void **state)
 		served += no_path_clients[i].client.requests;
 	assert_in_range(served, 1, 100);
 
-	lost.refusal = good.refusal = EIO;
+	lost.reject_errno = good.reject_errno = EIO;
 	while (!list_empty(&worker.fresh)) {
 		io_run_fresh(&worker);
 		clients_flush(&worker);

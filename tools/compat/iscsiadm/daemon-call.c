@@ -45,7 +45,7 @@ int adm_fault_read(struct json_object *object, struct fault *fault)
 
 	if (*parameter)
 		return fault_set(fault, -EINVAL, "%s %s", parameter, reason);
-	return fault_set_cause(fault, row ? (int)row->cause : CAUSE_OF_CODE,
+	return fault_set_cause(fault, row ? (int)row->cause : CAUSE_FROM_ERRNO,
 			       code > 0 && code < 4096 ? (int)-code : -known, "%s",
 			       *reason ? reason : "pathd reported no reason");
 }

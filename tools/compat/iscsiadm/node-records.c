@@ -138,7 +138,7 @@ static int set_number(struct record *record, const char *key, int number, struct
 static int fill(const struct adm *adm, const struct adm_node_spec *spec, struct record *record,
 		struct fault *fault)
 {
-	const struct adm_portal *found = spec->found;
+	const struct adm_portal *found = spec->discovery_portal;
 
 	if (record_read_defaults(record, adm->settings, fault) < 0 ||
 	    adm_iface_copy(adm, spec->interface, record, fault) < 0 ||

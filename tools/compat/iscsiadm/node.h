@@ -18,8 +18,8 @@ enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *node
 struct adm_node_spec {
 	const char *target;
 	const struct adm_portal *portal;
-	const char *interface;          /* name of the iface record */
-	const struct adm_portal *found; /* the discovery portal; NULL if added manually */
+	const char *interface;                     /* name of the iface record */
+	const struct adm_portal *discovery_portal; /* the discovery portal; NULL if added manually */
 };
 
 /**

@@ -87,8 +87,8 @@ void adm_portal_resolve(struct adm_portal *portal)
 		return;
 	for (const struct addrinfo *each = found; each && count < ADM_ADDRESSES_MAX;
 	     each = each->ai_next)
-		if (getnameinfo(each->ai_addr, each->ai_addrlen, portal->others[count],
-				sizeof(portal->others[count]), NULL, 0, NI_NUMERICHOST) == 0)
+		if (getnameinfo(each->ai_addr, each->ai_addrlen, portal->resolved[count],
+				sizeof(portal->resolved[count]), NULL, 0, NI_NUMERICHOST) == 0)
 			count++;
 	freeaddrinfo(found);
 }
@@ -107,8 +107,8 @@ bool adm_portal_matches(const struct adm_portal *pattern, const struct adm_porta
 {
 	if (pattern->has_port && pattern->port != portal->port)
 		return false;
-	for (size_t i = 0; i < ADM_ADDRESSES_MAX && pattern->others[i][0]; i++)
-		if (strcmp(pattern->others[i], portal->address) == 0)
+	for (size_t i = 0; i < ADM_ADDRESSES_MAX && pattern->resolved[i][0]; i++)
+		if (strcmp(pattern->resolved[i], portal->address) == 0)
 			return true;
 	return is_same_address(pattern->address, portal->address);
 }

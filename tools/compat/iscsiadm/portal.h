@@ -16,11 +16,11 @@
 #define ADM_ADDRESSES_MAX 8 /* our own limit per host name */
 
 struct adm_portal {
-	char address[ADM_ADDRESS_SIZE];     /* or a host name; without brackets */
-	char others[ADM_ADDRESSES_MAX][48]; /* resolved addresses; "" after the last */
-	bool has_port;                      /* if false, any port matches */
-	uint16_t port;                      /* ADM_PORT if not given */
-	int tag;                            /* -1 if unknown */
+	char address[ADM_ADDRESS_SIZE];       /* or a host name; without brackets */
+	char resolved[ADM_ADDRESSES_MAX][48]; /* resolved addresses; "" after the last */
+	bool has_port;                        /* if false, any port matches */
+	uint16_t port;                        /* ADM_PORT if not given */
+	int tag;                              /* -1 if unknown */
 };
 
 /** adm_portal_parse - parse a portal. Returns 0, or -EINVAL in @fault. */

@@ -10,14 +10,14 @@
 #include "view.h"
 #include "words.h"
 
-static const struct command *const tables[] = { command_show_table, command_do_table };
+static const struct command *const tables[] = { command_show_table, command_modify_table };
 
 /* Replaces a synonym with the word that the patterns use. */
 static const char *canonical_word(const char *word)
 {
 	static const struct {
 		const char *word;
-		const char *same;
+		const char *canonical;
 	} rows[] = {
 		{ "list", "show" },     { "remove", "del" },         { "multipaths", "maps" },
 		{ "multipath", "map" }, { "switchgroup", "switch" },
@@ -25,7 +25,7 @@ static const char *canonical_word(const char *word)
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (strcmp(word, rows[i].word) == 0)
-			return rows[i].same;
+			return rows[i].canonical;
 	return word;
 }
 
@@ -98,7 +98,7 @@ static void run(const struct words *words, bool privileged, struct command_call 
 		write_help(call->out);
 		return;
 	}
-	if (call->command->changes && !privileged) {
+	if (call->command->modifies && !privileged) {
 		fputs("fail\npermission deny: need to be root\n", call->out);
 		return;
 	}

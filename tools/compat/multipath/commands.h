@@ -30,11 +30,11 @@ struct command {
 	 */
 	int (*run)(const struct command_call *call, struct fault *fault);
 	const char *format; /* output format; if NULL, a listing uses the last argument */
-	bool changes;       /* modifies state, so it requires root */
+	bool modifies;      /* modifies state, so it requires root */
 };
 
 extern const struct command command_show_table[];
-extern const struct command command_do_table[];
+extern const struct command command_modify_table[];
 
 /**
  * command_reply - execute one command line and return the complete reply.

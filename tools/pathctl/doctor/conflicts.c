@@ -33,10 +33,11 @@ static void report_multipathd(struct doctor *doctor, enum level level, const cha
 	machine_each(doctor, "/sys/block/dm-*", add_map, maps);
 	if (doctor->conflict.multipathd_pid > 0)
 		snprintf(pid, sizeof(pid), " (pid %d)", doctor->conflict.multipathd_pid);
-	found(doctor, level, "multipathd", remedy, "%s%s%s%s%s",
-	      doctor->conflict.multipathd == CONFLICT_RUNS ? "running"
-							   : "can be started by socket activation",
-	      pid, consequence, *maps ? "; maps that multipathd would manage: " : "", maps);
+	add_finding(doctor, level, "multipathd", remedy, "%s%s%s%s%s",
+		    doctor->conflict.multipathd == CONFLICT_RUNNING
+			    ? "running"
+			    : "can be started by socket activation",
+		    pid, consequence, *maps ? "; maps that multipathd would manage: " : "", maps);
 }
 
 static void check_multipathd(struct doctor *doctor)
@@ -45,9 +46,9 @@ static void check_multipathd(struct doctor *doctor)
 	const char *danger = conflict_warning(conflict, true, false);
 
 	if (conflict->multipathd == CONFLICT_ABSENT)
-		found(doctor, LEVEL_OK, "multipathd", NULL,
-		      conflict->replaced ? "replaced by pathd's multipathd front end"
-					 : "not running");
+		add_finding(doctor, LEVEL_OK, "multipathd", NULL,
+			    conflict->is_replacement ? "replaced by pathd's multipathd front end"
+						     : "not running");
 	else if (!doctor->kernel_plane)
 		report_multipathd(doctor, LEVEL_NOTE, NULL,
 				  "; this does not affect the engine data plane");
@@ -57,11 +58,11 @@ static void check_multipathd(struct doctor *doctor)
 				  "; it would take over or remove pathd's maps, so the kernel data "
 				  "plane refuses to start");
 	else if (danger)
-		found(doctor, LEVEL_WARNING, "multipathd", NULL, "%s", danger);
+		add_finding(doctor, LEVEL_WARNING, "multipathd", NULL, "%s", danger);
 	else
-		found(doctor, LEVEL_OK, "multipathd", NULL,
-		      "running alongside pathd (coexist-with-multipathd = yes); its blacklist "
-		      "excludes pathd's disks");
+		add_finding(doctor, LEVEL_OK, "multipathd", NULL,
+			    "running alongside pathd (coexist-with-multipathd = yes); its blacklist "
+			    "excludes pathd's disks");
 }
 
 /* When iscsid starts, it logs in again on every session whose sysfs creator is not -1. */
@@ -77,21 +78,22 @@ static void check_iscsid(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_at_risk, at_risk);
 	if (doctor->conflict.iscsid == CONFLICT_ABSENT)
-		found(doctor, LEVEL_OK, "iscsid", NULL, "not running");
+		add_finding(doctor, LEVEL_OK, "iscsid", NULL, "not running");
 	else if (*at_risk)
-		found(doctor, LEVEL_WARNING, "iscsid", MASK_ISCSID,
-		      "%s; at its next start, iscsid will log in again on these sessions, which "
-		      "it created but pathd now manages: %s",
-		      doctor->conflict.iscsid == CONFLICT_RUNS
-			      ? "running"
-			      : "can be started by socket activation",
-		      at_risk);
+		add_finding(
+			doctor, LEVEL_WARNING, "iscsid", MASK_ISCSID,
+			"%s; at its next start, iscsid will log in again on these sessions, which "
+			"it created but pathd now manages: %s",
+			doctor->conflict.iscsid == CONFLICT_RUNNING
+				? "running"
+				: "can be started by socket activation",
+			at_risk);
 	else
-		found(doctor, LEVEL_NOTE, "iscsid", NULL,
-		      "%s; iscsid and pathd each manage only their own sessions",
-		      doctor->conflict.iscsid == CONFLICT_RUNS
-			      ? "running"
-			      : "can be started by socket activation");
+		add_finding(doctor, LEVEL_NOTE, "iscsid", NULL,
+			    "%s; iscsid and pathd each manage only their own sessions",
+			    doctor->conflict.iscsid == CONFLICT_RUNNING
+				    ? "running"
+				    : "can be started by socket activation");
 }
 
 static void check_open_iscsi(struct doctor *doctor)
@@ -100,7 +102,8 @@ static void check_open_iscsi(struct doctor *doctor)
 
 	conflict_check_services(doctor->root, true, conflicts);
 	if (doctor->kernel_plane && conflicts[1].code < 0)
-		found(doctor, LEVEL_WARNING, "open-iscsi.service", NULL, "%s", conflicts[1].text);
+		add_finding(doctor, LEVEL_WARNING, "open-iscsi.service", NULL, "%s",
+			    conflicts[1].text);
 }
 
 static void add_unless_masked(struct doctor *doctor, const char *path, void *owner)
@@ -127,10 +130,11 @@ static void check_next_boot(struct doctor *doctor)
 	char names[200] = "";
 
 	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
-	if (*names && !doctor->conflict.replaced && doctor->kernel_plane &&
+	if (*names && !doctor->conflict.is_replacement && doctor->kernel_plane &&
 	    !doctor->settings.coexist_with_multipathd)
-		found(doctor, LEVEL_WARNING, "next boot", MASK_MULTIPATHD,
-		      "%s: enabled, which will prevent the kernel data plane from starting", names);
+		add_finding(doctor, LEVEL_WARNING, "next boot", MASK_MULTIPATHD,
+			    "%s: enabled, which will prevent the kernel data plane from starting",
+			    names);
 }
 
 static void add_session(struct doctor *doctor, const char *path, void *owner)
@@ -151,10 +155,11 @@ static void check_foreign_sessions(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session, sessions);
 	if (*sessions)
-		found(doctor, LEVEL_NOTE, "sessions not managed by pathd",
-		      "see `iscsiadm -m session`; with adopt = all, pathd adopts them at its next "
-		      "start unless iscsid is running",
-		      "%s", sessions);
+		add_finding(
+			doctor, LEVEL_NOTE, "sessions not managed by pathd",
+			"see `iscsiadm -m session`; with adopt = all, pathd adopts them at its next "
+			"start unless iscsid is running",
+			"%s", sessions);
 }
 
 const struct check conflict_checks[] = {

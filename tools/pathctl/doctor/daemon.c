@@ -16,8 +16,8 @@
 static void check_configuration(struct doctor *doctor)
 {
 	if (*doctor->settings_error)
-		found(doctor, LEVEL_PROBLEM, "configuration",
-		      "run `pathd --check-config` for details", "%s", doctor->settings_error);
+		add_finding(doctor, LEVEL_PROBLEM, "configuration",
+			    "run `pathd --check-config` for details", "%s", doctor->settings_error);
 }
 
 static void check_daemon(struct doctor *doctor)
@@ -25,22 +25,23 @@ static void check_daemon(struct doctor *doctor)
 	const char *version;
 
 	if (!doctor->status) {
-		found(doctor, LEVEL_PROBLEM, "daemon",
-		      doctor->context->error == EACCES
-			      ? "run pathctl as root, or add yourself to group pathd"
-			      : "run `systemctl start pathd`; if it fails, see `journalctl -u pathd`",
-		      "cannot reach pathd at %s: %s", doctor->context->socket_path,
-		      strerror(doctor->context->error));
+		add_finding(
+			doctor, LEVEL_PROBLEM, "daemon",
+			doctor->context->error == EACCES
+				? "run pathctl as root, or add yourself to group pathd"
+				: "run `systemctl start pathd`; if it fails, see `journalctl -u pathd`",
+			"cannot reach pathd at %s: %s", doctor->context->socket_path,
+			strerror(doctor->context->error));
 		return;
 	}
 	version = text_of(doctor->status, "version");
 	if (strcmp(version, PATHD_VERSION) == 0)
-		found(doctor, LEVEL_OK, "daemon", NULL, "pathd %s is running, pid %lld", version,
-		      (long long)number_of(doctor->status, "pid"));
+		add_finding(doctor, LEVEL_OK, "daemon", NULL, "pathd %s is running, pid %lld",
+			    version, (long long)number_of(doctor->status, "pid"));
 	else
-		found(doctor, LEVEL_PROBLEM, "daemon",
-		      "restart pathd, or install the same version of both programs",
-		      "version mismatch: pathctl is %s, pathd is %s", PATHD_VERSION, version);
+		add_finding(doctor, LEVEL_PROBLEM, "daemon",
+			    "restart pathd, or install the same version of both programs",
+			    "version mismatch: pathctl is %s, pathd is %s", PATHD_VERSION, version);
 }
 
 static void check_reported_problems(struct doctor *doctor)
@@ -48,8 +49,8 @@ static void check_reported_problems(struct doctor *doctor)
 	for (size_t i = 0; i < length_of(doctor->status, "problems"); i++) {
 		struct json_object *problem = element_of(doctor->status, "problems", i);
 
-		found(doctor, LEVEL_PROBLEM, text_of(problem, "what"), text_of(problem, "hint"),
-		      "%s", text_of(problem, "reason"));
+		add_finding(doctor, LEVEL_PROBLEM, text_of(problem, "what"),
+			    text_of(problem, "hint"), "%s", text_of(problem, "reason"));
 	}
 }
 
@@ -58,9 +59,9 @@ static void check_ignored_options(struct doctor *doctor)
 	const char *options = text_of(doctor->status, "ignored_options");
 
 	if (*options)
-		found(doctor, LEVEL_NOTE, "configuration", NULL,
-		      "the %s data plane ignores these options: %s",
-		      text_of(doctor->status, "plane"), options);
+		add_finding(doctor, LEVEL_NOTE, "configuration", NULL,
+			    "the %s data plane ignores these options: %s",
+			    text_of(doctor->status, "plane"), options);
 }
 
 static bool same(struct json_object *a, struct json_object *b, const char *member)
@@ -123,13 +124,14 @@ static void check_portal_groups(struct doctor *doctor)
 		listed[single++] = session;
 	}
 	if (*portals)
-		found(doctor, LEVEL_NOTE, "portal groups",
-		      "log in to a second portal of the group, or put the target's ports into one "
-		      "portal group; otherwise, increase reinstate-timeout",
-		      "only one portal of the group is in use; if it fails, unacknowledged writes "
-		      "are resent after reinstate-timeout, and the originals may still overwrite "
-		      "newer data: %s",
-		      portals);
+		add_finding(
+			doctor, LEVEL_NOTE, "portal groups",
+			"log in to a second portal of the group, or put the target's ports into one "
+			"portal group; otherwise, increase reinstate-timeout",
+			"only one portal of the group is in use; if it fails, unacknowledged writes "
+			"are resent after reinstate-timeout, and the originals may still overwrite "
+			"newer data: %s",
+			portals);
 }
 
 /*
@@ -145,10 +147,10 @@ static void check_portal_redundancy(struct doctor *doctor)
 	for (size_t i = 1; i < length_of(doctor->sessions, "sessions"); i++)
 		if (!same(first, element_of(doctor->sessions, "sessions", i), "portal"))
 			return;
-	found(doctor, LEVEL_NOTE, "paths",
-	      "add another portal of the array with `pathctl portal add`, then log in again",
-	      "all sessions use portal %s, which is a single point of failure",
-	      text_of(first, "portal"));
+	add_finding(doctor, LEVEL_NOTE, "paths",
+		    "add another portal of the array with `pathctl portal add`, then log in again",
+		    "all sessions use portal %s, which is a single point of failure",
+		    text_of(first, "portal"));
 }
 
 const struct check daemon_checks[] = {

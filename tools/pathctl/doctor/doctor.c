@@ -30,8 +30,8 @@ static const struct check *const check_groups[] = {
 	queue_checks,  timer_checks,  network_checks,  host_checks,
 };
 
-void found(struct doctor *doctor, enum level level, const char *what, const char *remedy,
-	   const char *format, ...)
+void add_finding(struct doctor *doctor, enum level level, const char *what, const char *hint,
+		 const char *format, ...)
 {
 	struct json_object *finding = json_object_new_object();
 	char why[600];
@@ -45,7 +45,7 @@ void found(struct doctor *doctor, enum level level, const char *what, const char
 	json_add_text(finding, "level", level_names[level]);
 	json_add_text(finding, "what", what);
 	json_add_text(finding, "why", why);
-	json_add_text(finding, "remedy", remedy);
+	json_add_text(finding, "remedy", hint);
 	json_object_array_add(doctor->findings, finding);
 	if (level > doctor->worst)
 		doctor->worst = level;
@@ -131,7 +131,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	settings_read(&doctor);
 	conflict_detect(doctor.root, &doctor.conflict);
 	doctor.status = call_quietly(context, "GetStatus");
-	if (doctor.status && live(&doctor))
+	if (doctor.status && is_live_host(&doctor))
 		detect_run_dir(&doctor);
 	doctor.maps = doctor.status ? call_quietly(context, "ListMaps") : NULL;
 	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions") : NULL;

@@ -74,15 +74,15 @@ extern const struct check host_checks[];     /* limits, permissions, directories
 /**
  * found - add a finding to the report.
  * @what: the object or setting that the finding is about
- * @remedy: the suggested fix, or NULL
+ * @hint: the suggested fix, or NULL
  * @format: the explanation
  */
-void found(struct doctor *doctor, enum level level, const char *what, const char *remedy,
-	   const char *format, ...) __attribute__((format(printf, 5, 6)));
+void add_finding(struct doctor *doctor, enum level level, const char *what, const char *hint,
+		 const char *format, ...) __attribute__((format(printf, 5, 6)));
 
 /* machine.c: access to files relative to doctor->root */
 
-bool live(const struct doctor *doctor);
+bool is_live_host(const struct doctor *doctor);
 bool machine_has(const struct doctor *doctor, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /** machine_read - read the first line of a file, without its newline. Returns false on failure. */

@@ -59,16 +59,18 @@ static void check_limits(struct doctor *doctor)
 	if (read_proc_line(doctor, "limits", prefix, line, sizeof(line)) &&
 	    sscanf(line + strlen(prefix), "%*s %31s", hard) == 1) {
 		if (strcmp(hard, "unlimited") != 0 && atoll(hard) < DESCRIPTORS_MIN)
-			found(doctor, LEVEL_WARNING, "open files",
-			      "set LimitNOFILE=65536 in pathd.service",
-			      "the daemon's limit is %s, which is too low for 8192 sessions", hard);
+			add_finding(doctor, LEVEL_WARNING, "open files",
+				    "set LimitNOFILE=65536 in pathd.service",
+				    "the daemon's limit is %s, which is too low for 8192 sessions",
+				    hard);
 		else
-			found(doctor, LEVEL_OK, "open files", NULL, "the daemon's limit is %s",
-			      hard);
+			add_finding(doctor, LEVEL_OK, "open files", NULL,
+				    "the daemon's limit is %s", hard);
 	}
 	if (read_proc_line(doctor, "oom_score_adj", "", oom, sizeof(oom)) && atoi(oom) > -1000)
-		found(doctor, LEVEL_NOTE, "memory", "set OOMScoreAdjust=-1000 in pathd.service",
-		      "the OOM killer may kill the daemon (oom_score_adj %d)", atoi(oom));
+		add_finding(doctor, LEVEL_NOTE, "memory",
+			    "set OOMScoreAdjust=-1000 in pathd.service",
+			    "the OOM killer may kill the daemon (oom_score_adj %d)", atoi(oom));
 }
 
 static void check_capabilities(struct doctor *doctor)
@@ -91,10 +93,11 @@ static void check_capabilities(struct doctor *doctor)
 		return;
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (!(set >> needed[i].number & 1))
-			found(doctor, LEVEL_PROBLEM, needed[i].name,
-			      "run pathd as root, and add the capability to CapabilityBoundingSet=",
-			      "the daemon lacks this capability, which it needs for %s",
-			      needed[i].use);
+			add_finding(
+				doctor, LEVEL_PROBLEM, needed[i].name,
+				"run pathd as root, and add the capability to CapabilityBoundingSet=",
+				"the daemon lacks this capability, which it needs for %s",
+				needed[i].use);
 }
 
 static void check_group(struct doctor *doctor)
@@ -113,11 +116,11 @@ static void check_group(struct doctor *doctor)
 		matched = strncmp(line, prefix, strlen(prefix)) == 0;
 	if (file)
 		fclose(file);
-	if (matched || (live(doctor) && getgrnam(name)))
-		found(doctor, LEVEL_OK, "control-group", NULL, "group %s exists", name);
+	if (matched || (is_live_host(doctor) && getgrnam(name)))
+		add_finding(doctor, LEVEL_OK, "control-group", NULL, "group %s exists", name);
 	else
-		found(doctor, LEVEL_NOTE, "control-group", "`systemd-sysusers`",
-		      "group %s does not exist, so only root can use pathctl", name);
+		add_finding(doctor, LEVEL_NOTE, "control-group", "`systemd-sysusers`",
+			    "group %s does not exist, so only root can use pathctl", name);
 }
 
 /* Write access to this file or directory gives control over what runs as root. */
@@ -131,8 +134,8 @@ static void check_write_permission(struct doctor *doctor, const char *path, void
 	    (file.st_mode & (S_IWGRP | S_IWOTH)) == 0)
 		return;
 	snprintf(remedy, sizeof(remedy), "`chmod go-w %s`", path);
-	found(doctor, LEVEL_PROBLEM, path, remedy, "writable by group or others (mode %04o)",
-	      file.st_mode & 07777);
+	add_finding(doctor, LEVEL_PROBLEM, path, remedy, "writable by group or others (mode %04o)",
+		    file.st_mode & 07777);
 }
 
 /* The state files hold keys and encrypted secrets, so only root may read them. */
@@ -146,8 +149,8 @@ static void check_read_permission(struct doctor *doctor, const char *path, void 
 	    (file.st_mode & (S_IRWXG | S_IRWXO)) == 0)
 		return;
 	snprintf(remedy, sizeof(remedy), "`chmod go= %s`", path);
-	found(doctor, LEVEL_PROBLEM, path, remedy, "accessible by group or others (mode %04o)",
-	      file.st_mode & 07777);
+	add_finding(doctor, LEVEL_PROBLEM, path, remedy,
+		    "accessible by group or others (mode %04o)", file.st_mode & 07777);
 }
 
 static void check_permissions(struct doctor *doctor)
@@ -200,9 +203,10 @@ static void check_state_device(struct doctor *doctor)
 	if (find_backing_device(doctor, dir, device) &&
 	    machine_read(doctor, uuid, sizeof(uuid), "/sys/dev/block/%s/dm/uuid", device) &&
 	    (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0))
-		found(doctor, LEVEL_WARNING, dir, "set state-dir to a directory on a local disk",
-		      "the state directory is on a multipath device; if all its paths fail, pathd "
-		      "cannot write the state that it needs to restore them");
+		add_finding(
+			doctor, LEVEL_WARNING, dir, "set state-dir to a directory on a local disk",
+			"the state directory is on a multipath device; if all its paths fail, pathd "
+			"cannot write the state that it needs to restore them");
 }
 
 static void check_directories(struct doctor *doctor)
@@ -213,18 +217,19 @@ static void check_directories(struct doctor *doctor)
 	struct statvfs space;
 
 	if (machine_has(doctor, "%s", state))
-		found(doctor, LEVEL_OK, state, NULL, "the state directory exists");
+		add_finding(doctor, LEVEL_OK, state, NULL, "the state directory exists");
 	else
-		found(doctor, LEVEL_NOTE, state, NULL,
-		      "the state directory will be created when the daemon starts");
+		add_finding(doctor, LEVEL_NOTE, state, NULL,
+			    "the state directory will be created when the daemon starts");
 	if (doctor->status && !machine_has(doctor, "%s", run_dir))
-		found(doctor, LEVEL_PROBLEM, run_dir, "restart pathd",
-		      "the runtime directory, which holds the daemon's sockets, is missing");
-	if (live(doctor) && machine_path(doctor, full, sizeof(full), "%s", state) &&
+		add_finding(doctor, LEVEL_PROBLEM, run_dir, "restart pathd",
+			    "the runtime directory, which holds the daemon's sockets, is missing");
+	if (is_live_host(doctor) && machine_path(doctor, full, sizeof(full), "%s", state) &&
 	    statvfs(full, &space) == 0 &&
 	    (uint64_t)space.f_bavail * space.f_frsize < STATE_FREE_BYTES_MIN)
-		found(doctor, LEVEL_PROBLEM, state, "free up space on that file system",
-		      "the file system is almost full, so pathd may be unable to store changes");
+		add_finding(
+			doctor, LEVEL_PROBLEM, state, "free up space on that file system",
+			"the file system is almost full, so pathd may be unable to store changes");
 }
 
 /* A state database dated in the future means that the clock was set back or was wrong earlier. */
@@ -236,9 +241,9 @@ static void check_clock(struct doctor *doctor)
 
 	if (machine_path(doctor, full, sizeof(full), "%s/pathd.db", doctor->settings.state_dir) &&
 	    stat(full, &file) == 0 && file.st_mtime > now + CLOCK_SLACK_S)
-		found(doctor, LEVEL_NOTE, "clock", "set the clock (`timedatectl`)",
-		      "the modification time of the state database is in the future, so "
-		      "timestamps in events and logs may be wrong");
+		add_finding(doctor, LEVEL_NOTE, "clock", "set the clock (`timedatectl`)",
+			    "the modification time of the state database is in the future, so "
+			    "timestamps in events and logs may be wrong");
 }
 
 const struct check host_checks[] = {

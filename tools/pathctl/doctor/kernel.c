@@ -109,23 +109,24 @@ static void check_data_plane(struct doctor *doctor)
 
 	if (doctor->status) {
 		doctor->kernel_plane = strcmp(text_of(doctor->status, "plane"), "kernel") == 0;
-		found(doctor, LEVEL_OK, "plane", NULL, "the %s data plane is in use%s%s",
-		      text_of(doctor->status, "plane"), *reason ? ": " : "", reason);
+		add_finding(doctor, LEVEL_OK, "plane", NULL, "the %s data plane is in use%s%s",
+			    text_of(doctor->status, "plane"), *reason ? ": " : "", reason);
 		return;
 	}
 	doctor->kernel_plane = strcmp(configured, "kernel") == 0 ||
 			       (strcmp(configured, "auto") == 0 && !missing);
 	if (strcmp(configured, "kernel") == 0 && missing)
-		found(doctor, LEVEL_PROBLEM, "plane",
-		      "set plane = auto to fall back to the engine data plane",
-		      "plane = kernel, but this kernel has no %s", missing);
+		add_finding(doctor, LEVEL_PROBLEM, "plane",
+			    "set plane = auto to fall back to the engine data plane",
+			    "plane = kernel, but this kernel has no %s", missing);
 	else
-		found(doctor, LEVEL_OK, "plane", NULL,
-		      "plane = %s: pathd will use the %s data plane%s%s", configured,
-		      doctor->kernel_plane ? "kernel" : "engine",
-		      missing && strcmp(configured, "auto") == 0 ? ", because this kernel has no "
-								 : "",
-		      missing && strcmp(configured, "auto") == 0 ? missing : "");
+		add_finding(doctor, LEVEL_OK, "plane", NULL,
+			    "plane = %s: pathd will use the %s data plane%s%s", configured,
+			    doctor->kernel_plane ? "kernel" : "engine",
+			    missing && strcmp(configured, "auto") == 0
+				    ? ", because this kernel has no "
+				    : "",
+			    missing && strcmp(configured, "auto") == 0 ? missing : "");
 }
 
 static void check_features(struct doctor *doctor)
@@ -134,7 +135,7 @@ static void check_features(struct doctor *doctor)
 	char modprobe[80];
 
 	machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease");
-	found(doctor, LEVEL_OK, "kernel", NULL, "Linux %s", release);
+	add_finding(doctor, LEVEL_OK, "kernel", NULL, "Linux %s", release);
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
 		const struct feature *feature = &features[i];
 		const enum level level = !doctor->kernel_plane ? LEVEL_NOTE
@@ -144,13 +145,14 @@ static void check_features(struct doctor *doctor)
 		snprintf(modprobe, sizeof(modprobe), "run `modprobe %s`, or use another kernel",
 			 feature->module);
 		if (machine_has(doctor, "%s", feature->sysfs_path))
-			found(doctor, LEVEL_OK, feature->what, NULL, "available in the kernel");
+			add_finding(doctor, LEVEL_OK, feature->what, NULL,
+				    "available in the kernel");
 		else if (can_be_loaded(doctor, feature->module))
-			found(doctor, LEVEL_OK, feature->what, NULL,
-			      "module %s will be loaded on demand", feature->module);
+			add_finding(doctor, LEVEL_OK, feature->what, NULL,
+				    "module %s will be loaded on demand", feature->module);
 		else
-			found(doctor, level, feature->what, modprobe,
-			      "not available in this kernel: %s", feature->use);
+			add_finding(doctor, level, feature->what, modprobe,
+				    "not available in this kernel: %s", feature->use);
 	}
 }
 
@@ -163,17 +165,18 @@ static void check_netlink(struct doctor *doctor)
 	cleanup(closep) int fd = -1;
 
 	/* Opening the socket would load the transport's module if it is not loaded yet. */
-	if (!live(doctor) || !machine_has(doctor, "/sys/class/iscsi_transport"))
+	if (!is_live_host(doctor) || !machine_has(doctor, "/sys/class/iscsi_transport"))
 		return;
 	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ISCSI);
 	if (fd >= 0 &&
 	    sendto(fd, &nothing, sizeof(nothing), 0, (struct sockaddr *)&kernel, sizeof(kernel)) <
 		    0 &&
 	    errno == ECONNREFUSED)
-		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "NETLINK_ISCSI",
-		      "run pathd in the initial network namespace (in a container, use host "
-		      "networking), or set plane = engine",
-		      "the kernel's iSCSI transport is not reachable from this network namespace");
+		add_finding(
+			doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "NETLINK_ISCSI",
+			"run pathd in the initial network namespace (in a container, use host "
+			"networking), or set plane = engine",
+			"the kernel's iSCSI transport is not reachable from this network namespace");
 }
 
 static void check_device_mapper(struct doctor *doctor)
@@ -182,23 +185,23 @@ static void check_device_mapper(struct doctor *doctor)
 				    .data_size = sizeof(request) };
 	cleanup(closep) int fd = -1;
 
-	if (!live(doctor) || !machine_has(doctor, "/dev/mapper/control"))
+	if (!is_live_host(doctor) || !machine_has(doctor, "/dev/mapper/control"))
 		return;
 	fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 	if (fd < 0 && errno == ENODEV) /* node without a driver; check_features() reports this */
 		return;
 	if (fd < 0 || ioctl(fd, DM_VERSION, &request) < 0)
-		found(doctor, LEVEL_NOTE, "device-mapper", "run `pathctl doctor` as root",
-		      "cannot query its version: %s", strerror(errno));
+		add_finding(doctor, LEVEL_NOTE, "device-mapper", "run `pathctl doctor` as root",
+			    "cannot query its version: %s", strerror(errno));
 	else if (request.version[0] < DM_MAJOR_MIN ||
 		 (request.version[0] == DM_MAJOR_MIN && request.version[1] < DM_MINOR_MIN))
-		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "device-mapper",
-		      "use Linux 4.14 or newer, or set plane = engine",
-		      "version %u.%u.%u does not support event polling", request.version[0],
-		      request.version[1], request.version[2]);
+		add_finding(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE,
+			    "device-mapper", "use Linux 4.14 or newer, or set plane = engine",
+			    "version %u.%u.%u does not support event polling", request.version[0],
+			    request.version[1], request.version[2]);
 	else
-		found(doctor, LEVEL_OK, "device-mapper", NULL, "version %u.%u.%u",
-		      request.version[0], request.version[1], request.version[2]);
+		add_finding(doctor, LEVEL_OK, "device-mapper", NULL, "version %u.%u.%u",
+			    request.version[0], request.version[1], request.version[2]);
 }
 
 /* A uevent identifies the failed path only if the kernel was built with CONFIG_DM_UEVENT. */
@@ -214,9 +217,10 @@ static void check_uevents(struct doctor *doctor)
 	file = machine_open(doctor, path);
 	while (file && fgets(line, sizeof(line), file))
 		if (strcmp(line, "# CONFIG_DM_UEVENT is not set\n") == 0)
-			found(doctor, LEVEL_NOTE, "device-mapper", NULL,
-			      "the kernel was built without CONFIG_DM_UEVENT, so pathd reads the "
-			      "map's status to find out which path failed");
+			add_finding(
+				doctor, LEVEL_NOTE, "device-mapper", NULL,
+				"the kernel was built without CONFIG_DM_UEVENT, so pathd reads the "
+				"map's status to find out which path failed");
 	if (file)
 		fclose(file);
 }

@@ -10,7 +10,7 @@
 
 #include "doctor.h"
 
-bool live(const struct doctor *doctor)
+bool is_live_host(const struct doctor *doctor)
 {
 	return *doctor->root == '\0';
 }

@@ -104,14 +104,15 @@ static void check_nic_redundancy(struct doctor *doctor)
 		list_add(maps, sizeof(maps), map);
 	}
 	if (*maps)
-		found(doctor, has_other_nics ? LEVEL_WARNING : LEVEL_NOTE, single,
-		      has_other_nics
-			      ? "`pathctl login TARGET --from all` uses every interface that is in "
-				"the same subnet as a portal"
-			      : NULL,
-		      "this NIC%s is a single point of failure, because all paths of these maps "
-		      "use it: %s",
-		      has_other_nics ? "" : " (the host's only NIC)", maps);
+		add_finding(
+			doctor, has_other_nics ? LEVEL_WARNING : LEVEL_NOTE, single,
+			has_other_nics
+				? "`pathctl login TARGET --from all` uses every interface that is in "
+				  "the same subnet as a portal"
+				: NULL,
+			"this NIC%s is a single point of failure, because all paths of these maps "
+			"use it: %s",
+			has_other_nics ? "" : " (the host's only NIC)", maps);
 }
 
 /* ---- several interfaces in one subnet ---- */
@@ -181,23 +182,24 @@ static void check_interface(struct doctor *doctor, const char *interface)
 	if (!find_same_subnet(doctor, interface, other))
 		return;
 	if (read_ipv4_sysctl(doctor, other, "arp_ignore") == 0)
-		found(doctor, LEVEL_WARNING, interface,
-		      "run `sysctl -w net.ipv4.conf.all.arp_ignore=1`, and add the setting to "
-		      "/etc/sysctl.d",
-		      "%s is in the same subnet and also replies to ARP requests for this "
-		      "interface's address; packets that arrive there do not reach sessions bound "
-		      "to %s",
-		      other, interface);
+		add_finding(
+			doctor, LEVEL_WARNING, interface,
+			"run `sysctl -w net.ipv4.conf.all.arp_ignore=1`, and add the setting to "
+			"/etc/sysctl.d",
+			"%s is in the same subnet and also replies to ARP requests for this "
+			"interface's address; packets that arrive there do not reach sessions bound "
+			"to %s",
+			other, interface);
 	if (read_ipv4_sysctl(doctor, interface, "rp_filter") != 1)
 		return;
 	snprintf(remedy, sizeof(remedy),
 		 "run `sysctl -w net/ipv4/conf/%s/rp_filter=2`, and add the setting to "
 		 "/etc/sysctl.d",
 		 interface);
-	found(doctor, LEVEL_WARNING, interface, remedy,
-	      "%s is in the same subnet, and strict rp_filter drops incoming packets whose "
-	      "replies would be routed through that interface",
-	      other);
+	add_finding(doctor, LEVEL_WARNING, interface, remedy,
+		    "%s is in the same subnet, and strict rp_filter drops incoming packets whose "
+		    "replies would be routed through that interface",
+		    other);
 }
 
 /* These settings only affect sessions that are bound to an interface. */

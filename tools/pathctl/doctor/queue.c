@@ -32,7 +32,7 @@ static bool read_table(const struct doctor *doctor, const char *name, char *out,
 	char prefix[160];
 	FILE *file;
 
-	if (!live(doctor)) {
+	if (!is_live_host(doctor)) {
 		snprintf(prefix, sizeof(prefix), "%s: ", name);
 		file = machine_open(doctor, "/dmsetup-table");
 		out[0] = '\0';
@@ -84,10 +84,10 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 		 "start pathd, or run `dmsetup message %s 0 fail_if_no_path` to fail the "
 		 "queued I/O",
 		 name);
-	if (!daemon_map(doctor, name) && doctor->conflict.multipathd != CONFLICT_RUNS)
-		found(doctor, LEVEL_WARNING, what, remedy,
-		      "queue_if_no_path is set, but no daemon manages this map; if all paths "
-		      "fail, I/O is queued indefinitely");
+	if (!daemon_map(doctor, name) && doctor->conflict.multipathd != CONFLICT_RUNNING)
+		add_finding(doctor, LEVEL_WARNING, what, remedy,
+			    "queue_if_no_path is set, but no daemon manages this map; if all paths "
+			    "fail, I/O is queued indefinitely");
 }
 
 static void check_unmanaged_maps(struct doctor *doctor)
@@ -108,9 +108,10 @@ static void check_indefinite_queueing(struct doctor *doctor)
 		snprintf(what, sizeof(what), "map %s", text_of(map, "name"));
 		snprintf(remedy, sizeof(remedy), "`pathctl map set %s --no-path 900000`",
 			 text_of(map, "name"));
-		found(doctor, LEVEL_NOTE, what, remedy,
-		      "no-path = queue: if all paths fail, I/O is queued indefinitely, and the "
-		      "waiting processes cannot be killed");
+		add_finding(
+			doctor, LEVEL_NOTE, what, remedy,
+			"no-path = queue: if all paths fail, I/O is queued indefinitely, and the "
+			"waiting processes cannot be killed");
 	}
 }
 
@@ -127,18 +128,18 @@ static void check_kernel_timer(struct doctor *doctor)
 		return;
 	snprintf(remedy, sizeof(remedy), "run `echo 0 >%s`, or write a larger value", file);
 	if (timeout_s == 0)
-		found(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
-		      "disabled; pathd's no-path setting limits how long I/O is queued");
+		add_finding(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
+			    "disabled; pathd's no-path setting limits how long I/O is queued");
 	else if (wait_ms < 0 || timeout_s * 1000 < wait_ms)
-		found(doctor, doctor->kernel_plane ? LEVEL_WARNING : LEVEL_NOTE,
-		      "queue_if_no_path_timeout_secs", remedy,
-		      "the kernel fails queued I/O after %lld s, earlier than no-path in "
-		      "pathd.conf specifies",
-		      (long long)timeout_s);
+		add_finding(doctor, doctor->kernel_plane ? LEVEL_WARNING : LEVEL_NOTE,
+			    "queue_if_no_path_timeout_secs", remedy,
+			    "the kernel fails queued I/O after %lld s, earlier than no-path in "
+			    "pathd.conf specifies",
+			    (long long)timeout_s);
 	else
-		found(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
-		      "%lld s, which does not expire before pathd's no-path-timeout",
-		      (long long)timeout_s);
+		add_finding(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
+			    "%lld s, which does not expire before pathd's no-path-timeout",
+			    (long long)timeout_s);
 }
 
 static void check_hung_task_panic(struct doctor *doctor)
@@ -149,11 +150,12 @@ static void check_hung_task_panic(struct doctor *doctor)
 	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
 
 	if (panics > 0 && limit_s > 0 && (wait_ms < 0 || wait_ms >= limit_s * 1000))
-		found(doctor, LEVEL_PROBLEM, "hung_task_panic",
-		      "run `sysctl kernel.hung_task_panic=0`, or set a shorter no-path-timeout",
-		      "the kernel panics if a process is blocked for %lld s, but I/O may be "
-		      "queued for longer when all paths fail",
-		      (long long)limit_s);
+		add_finding(
+			doctor, LEVEL_PROBLEM, "hung_task_panic",
+			"run `sysctl kernel.hung_task_panic=0`, or set a shorter no-path-timeout",
+			"the kernel panics if a process is blocked for %lld s, but I/O may be "
+			"queued for longer when all paths fail",
+			(long long)limit_s);
 }
 
 static void add_without_digest(struct doctor *doctor, const char *path, void *owner)
@@ -172,12 +174,13 @@ static void check_data_digests(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_without_digest, sessions);
 	if (*sessions)
-		found(doctor, LEVEL_WARNING, "data digest",
-		      "enable CRC32C data digests on the target, and keep data-digest = auto",
-		      "disabled; after a path failure, the old connection may still send a write "
-		      "from memory that has been reused, and the target would store unrelated "
-		      "data: %s",
-		      sessions);
+		add_finding(
+			doctor, LEVEL_WARNING, "data digest",
+			"enable CRC32C data digests on the target, and keep data-digest = auto",
+			"disabled; after a path failure, the old connection may still send a write "
+			"from memory that has been reused, and the target would store unrelated "
+			"data: %s",
+			sessions);
 }
 
 const struct check queue_checks[] = {

@@ -122,27 +122,30 @@ static void check_sessions(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", check_session, &mismatches);
 	if (*mismatches.sessions)
-		found(doctor, LEVEL_WARNING, "recovery_tmo",
-		      mismatches.by_multipathd
-			      ? "blacklist these disks in multipath.conf, then log out and log in again"
-			      : "log out and log in again",
-		      "set through sysfs by another program, so pathd no longer controls how long "
-		      "the kernel blocks the I/O of a failed path: %s%s",
-		      mismatches.sessions,
-		      mismatches.by_multipathd ? " (multipathd writes 5 by default)" : "");
+		add_finding(
+			doctor, LEVEL_WARNING, "recovery_tmo",
+			mismatches.by_multipathd
+				? "blacklist these disks in multipath.conf, then log out and log in again"
+				: "log out and log in again",
+			"set through sysfs by another program, so pathd no longer controls how long "
+			"the kernel blocks the I/O of a failed path: %s%s",
+			mismatches.sessions,
+			mismatches.by_multipathd ? " (multipathd writes 5 by default)" : "");
 	if (*mismatches.timeouts)
-		found(doctor, LEVEL_WARNING, "device/timeout",
-		      "remove the udev rule that sets it (`grep -r timeout /etc/udev/rules.d "
-		      "/lib/udev/rules.d`), or set command-timeout",
-		      "the SCSI command timeout of these disks differs from command-timeout (%lld "
-		      "ms): %s",
-		      (long long)doctor->settings.command_timeout_ms, mismatches.timeouts);
+		add_finding(
+			doctor, LEVEL_WARNING, "device/timeout",
+			"remove the udev rule that sets it (`grep -r timeout /etc/udev/rules.d "
+			"/lib/udev/rules.d`), or set command-timeout",
+			"the SCSI command timeout of these disks differs from command-timeout (%lld "
+			"ms): %s",
+			(long long)doctor->settings.command_timeout_ms, mismatches.timeouts);
 	if (*mismatches.hosts)
-		found(doctor, LEVEL_NOTE, "eh_deadline",
-		      "set a limit with `echo 10 >/sys/class/scsi_host/HOST/eh_deadline`",
-		      "off: if a LUN stops responding while its connection stays up, SCSI error "
-		      "handling may block its SCSI host for minutes: %s",
-		      mismatches.hosts);
+		add_finding(
+			doctor, LEVEL_NOTE, "eh_deadline",
+			"set a limit with `echo 10 >/sys/class/scsi_host/HOST/eh_deadline`",
+			"off: if a LUN stops responding while its connection stays up, SCSI error "
+			"handling may block its SCSI host for minutes: %s",
+			mismatches.hosts);
 }
 
 static void check_settings(struct doctor *doctor)
@@ -151,28 +154,31 @@ static void check_settings(struct doctor *doctor)
 	const int64_t queue_ms = settings_queue_ms(settings);
 
 	if (settings->command_timeout_ms < settings->path_timeout_ms)
-		found(doctor, LEVEL_WARNING, "command-timeout",
-		      "set command-timeout higher than path-timeout",
-		      "%lld ms is less than path-timeout (%lld ms), so commands are aborted "
-		      "before an unresponsive path is failed",
-		      (long long)settings->command_timeout_ms,
-		      (long long)settings->path_timeout_ms);
+		add_finding(doctor, LEVEL_WARNING, "command-timeout",
+			    "set command-timeout higher than path-timeout",
+			    "%lld ms is less than path-timeout (%lld ms), so commands are aborted "
+			    "before an unresponsive path is failed",
+			    (long long)settings->command_timeout_ms,
+			    (long long)settings->path_timeout_ms);
 	if (queue_ms > 0 && queue_ms < settings->path_timeout_ms + settings->reconnect_max_ms)
-		found(doctor, LEVEL_WARNING, "no-path-timeout",
-		      "set no-path-timeout higher than the sum of path-timeout and reconnect-max",
-		      "%lld ms: a map may fail its I/O before pathd tries to reconnect a failed "
-		      "session (path-timeout %lld ms, reconnect-max %lld ms)",
-		      (long long)queue_ms, (long long)settings->path_timeout_ms,
-		      (long long)settings->reconnect_max_ms);
+		add_finding(
+			doctor, LEVEL_WARNING, "no-path-timeout",
+			"set no-path-timeout higher than the sum of path-timeout and reconnect-max",
+			"%lld ms: a map may fail its I/O before pathd tries to reconnect a failed "
+			"session (path-timeout %lld ms, reconnect-max %lld ms)",
+			(long long)queue_ms, (long long)settings->path_timeout_ms,
+			(long long)settings->reconnect_max_ms);
 	if (settings->path_timeout_ms < TCP_RTO_MIN_MS + TCP_RTO_MIN_MS / 4)
-		found(doctor, LEVEL_NOTE, "path-timeout", "set path-timeout to 250 ms or more",
-		      "%lld ms: TCP waits at least %d ms before it retransmits, so a single lost "
-		      "segment can fail the path",
-		      (long long)settings->path_timeout_ms, TCP_RTO_MIN_MS);
+		add_finding(
+			doctor, LEVEL_NOTE, "path-timeout", "set path-timeout to 250 ms or more",
+			"%lld ms: TCP waits at least %d ms before it retransmits, so a single lost "
+			"segment can fail the path",
+			(long long)settings->path_timeout_ms, TCP_RTO_MIN_MS);
 	if (doctor->kernel_plane && settings->has_nbd_options)
-		found(doctor, LEVEL_NOTE, "[nbd]", NULL,
-		      "these options apply only to the engine data plane; the kernel data plane "
-		      "ignores them");
+		add_finding(
+			doctor, LEVEL_NOTE, "[nbd]", NULL,
+			"these options apply only to the engine data plane; the kernel data plane "
+			"ignores them");
 }
 
 const struct check timer_checks[] = {

@@ -36,11 +36,12 @@ static const char *find_rules_dir(const struct doctor *doctor, const char *name)
 static void check_udev(struct doctor *doctor)
 {
 	if (machine_has(doctor, "/run/udev/control"))
-		found(doctor, LEVEL_OK, "udev", NULL, "running");
+		add_finding(doctor, LEVEL_OK, "udev", NULL, "running");
 	else if (doctor->kernel_plane)
-		found(doctor, LEVEL_PROBLEM, "udev", "`systemctl start systemd-udevd`",
-		      "not running, so disks get no symlinks and paths are not hidden from LVM, "
-		      "md and blkid");
+		add_finding(
+			doctor, LEVEL_PROBLEM, "udev", "`systemctl start systemd-udevd`",
+			"not running, so disks get no symlinks and paths are not hidden from LVM, "
+			"md and blkid");
 }
 
 /* Reads the version from a line "# pathd VERSION" near the top of the file. */
@@ -64,21 +65,22 @@ static void check_rules_file(struct doctor *doctor, const char *name)
 	char version[32];
 
 	if (!dir) {
-		found(doctor, LEVEL_PROBLEM, name,
-		      "remove the empty file from /etc/udev/rules.d, then run `udevadm control "
-		      "--reload`",
-		      "masked by an empty file, so LVM, md and blkid may use the individual paths "
-		      "of a map");
+		add_finding(
+			doctor, LEVEL_PROBLEM, name,
+			"remove the empty file from /etc/udev/rules.d, then run `udevadm control "
+			"--reload`",
+			"masked by an empty file, so LVM, md and blkid may use the individual paths "
+			"of a map");
 		return;
 	}
 	snprintf(path, sizeof(path), "%s/%s", dir, name);
 	read_version(doctor, path, version);
 	if (strcmp(version, PATHD_VERSION) == 0)
-		found(doctor, LEVEL_OK, name, NULL, "installed in %s, version matches", dir);
+		add_finding(doctor, LEVEL_OK, name, NULL, "installed in %s, version matches", dir);
 	else
-		found(doctor, LEVEL_WARNING, name,
-		      "install the rules file from this version of pathd",
-		      "%s has version %s, expected %s", path, version, PATHD_VERSION);
+		add_finding(doctor, LEVEL_WARNING, name,
+			    "install the rules file from this version of pathd",
+			    "%s has version %s, expected %s", path, version, PATHD_VERSION);
 }
 
 struct names {
@@ -109,10 +111,11 @@ static void check_rules(struct doctor *doctor)
 	for (size_t i = 0; i < names.count; i++)
 		check_rules_file(doctor, names.names[i]);
 	if (names.count == 0 && doctor->kernel_plane)
-		found(doctor, LEVEL_PROBLEM, "udev rules",
-		      "install pathd's rules (`meson install`), then run `udevadm control --reload`",
-		      "pathd's rules are not installed, so LVM, md and blkid may use the "
-		      "individual paths of a map");
+		add_finding(
+			doctor, LEVEL_PROBLEM, "udev rules",
+			"install pathd's rules (`meson install`), then run `udevadm control --reload`",
+			"pathd's rules are not installed, so LVM, md and blkid may use the "
+			"individual paths of a map");
 }
 
 /*
@@ -121,20 +124,22 @@ static void check_rules(struct doctor *doctor)
 static void check_multipath_rules(struct doctor *doctor)
 {
 	if (doctor->kernel_plane && find_rules_dir(doctor, "60-multipath.rules"))
-		found(doctor, LEVEL_NOTE, "60-multipath.rules",
-		      "if multipathd is not used, run `ln -s /dev/null "
-		      "/etc/udev/rules.d/60-multipath.rules`",
-		      "these rules run `multipath -u` for every disk uevent, which is slow and "
-		      "may start multipathd");
+		add_finding(
+			doctor, LEVEL_NOTE, "60-multipath.rules",
+			"if multipathd is not used, run `ln -s /dev/null "
+			"/etc/udev/rules.d/60-multipath.rules`",
+			"these rules run `multipath -u` for every disk uevent, which is slow and "
+			"may start multipathd");
 }
 
 static void check_kpartx_rules(struct doctor *doctor)
 {
 	if (doctor->kernel_plane && !find_rules_dir(doctor, "60-kpartx.rules"))
-		found(doctor, LEVEL_NOTE, "partitions",
-		      "install the kpartx package if any map has partitions",
-		      "60-kpartx.rules is not installed, so no devices are created for partitions "
-		      "of maps");
+		add_finding(
+			doctor, LEVEL_NOTE, "partitions",
+			"install the kpartx package if any map has partitions",
+			"60-kpartx.rules is not installed, so no devices are created for partitions "
+			"of maps");
 }
 
 const struct check udev_checks[] = {

@@ -125,7 +125,7 @@ bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t cou
 		if (!is_valid_from(node_binding_name(bindings[i].record)))
 			return false;
 		own[own_count++] = bindings[i].record;
-		running += bindings[i].runs;
+		running += bindings[i].iface_matches;
 		if (is_link_local(bindings[i].record))
 			min_interfaces = 1;
 	}

@@ -13,8 +13,8 @@ struct record;
 /** A node record and its relation to the running sessions. */
 struct node_binding {
 	const struct record *record;
-	bool in_use; /* it is the best match for a kernel session to its portal */
-	bool runs;   /* that session also uses the record's iface */
+	bool in_use;        /* it is the best match for a kernel session to its portal */
+	bool iface_matches; /* that session also uses the record's iface */
 };
 
 /**

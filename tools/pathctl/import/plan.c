@@ -74,7 +74,7 @@ char *plan_format(const char *format, ...)
 
 /* ---- report ---- */
 
-void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what, const char *format,
+void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what, const char *format,
 		 ...)
 {
 	cleanup(freep) char *how = NULL;
@@ -88,7 +88,7 @@ void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what,
 			return;
 	plan->lines = grow(plan->lines, plan->line_count, sizeof(*plan->lines));
 	plan->lines[plan->line_count++] = (struct plan_line){
-		.verdict = verdict,
+		.outcome = outcome,
 		.what = plan_check_alloc(strdup(what)),
 		.how = take(how),
 	};

@@ -20,7 +20,7 @@ enum plan_outcome {
 };
 
 struct plan_line {
-	enum plan_outcome verdict;
+	enum plan_outcome outcome;
 	char *what; /* the item as it appears in the original files */
 	char *how;  /* the pathd equivalent, or why there is none */
 };
@@ -57,7 +57,7 @@ char *plan_format_list(const char *format, va_list arguments);
  * plan_report - add a report line with the outcome for @what, unless the same line already exists.
  * @format: how the item was imported, or why it was not; must never contain a secret
  */
-void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what, const char *format,
+void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));
 
 /**

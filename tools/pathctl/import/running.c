@@ -119,7 +119,8 @@ static bool mark_records(struct record_list *list, struct node_binding *bindings
 		if (match_score(list->records[i], session) < best)
 			continue;
 		bindings[i].in_use = true;
-		bindings[i].runs |= same_value(list->records[i], session, "iface.iscsi_ifacename");
+		bindings[i].iface_matches |= same_value(list->records[i], session,
+							"iface.iscsi_ifacename");
 		copy_credentials(list->records[i], session);
 	}
 	return best > 0;
