@@ -405,7 +405,8 @@ void reservation_set_baseline(struct dsm_reservation *pr);
 /** Confirm all registrations. Older ones still exist, so this node was not preempted. */
 void reservation_confirm_all(struct dsm_reservation *pr);
 /**
- * Likewise, unless a REGISTER may still be executed. The last read also covers paths that are down.
+ * Call reservation_confirm_all(), unless a REGISTER may still be executed. The last read of the
+ * keys also covers paths that are down.
  */
 void reservation_confirm_completed(struct dsm_reservation *pr);
 
@@ -475,5 +476,5 @@ __attribute__((format(printf, 3, 4))) void reservation_request_finish(struct dsm
 /* reservation-fence.c */
 /** Take the next step of a FENCE or PREEMPT. Returns like reservation_request_next(). */
 bool reservation_preempt(struct dsm_reservation *pr);
-/** Likewise for any request if the port groups differ: preempt what is possible, then fail. */
+/** If the port groups report different keys, preempt what is possible and fail the request. */
 bool reservation_preempt_split(struct dsm_reservation *pr);

@@ -57,7 +57,7 @@ struct scsi_mode {
 };
 /** Decode a MODE SENSE (6) response for any page. Page 08h or 3Fh also provides ->write_cache. */
 int scsi_mode_6_decode(const uint8_t *data, size_t length, struct scsi_mode *out);
-/** Likewise for MODE SENSE (10). */
+/** Decode a MODE SENSE (10) response, like scsi_mode_6_decode(). */
 int scsi_mode_10_decode(const uint8_t *data, size_t length, struct scsi_mode *out);
 
 /**

@@ -52,8 +52,8 @@ int secret_parse(const char *text, size_t length, unsigned int exceptions, struc
 
 /**
  * secret_read_fd - read to end of file, then call secret_parse(). Blocks.
- * secret_read_file - the same for a path. Returns -EPERM for a world-readable or world-writable
- * file.
+ * secret_read_file - call secret_read_fd() on @path. Returns -EPERM for a world-readable or
+ * world-writable file.
  */
 int secret_read_fd(int fd, unsigned int exceptions, struct secret *out, struct fault *fault);
 int secret_read_file(const char *path, unsigned int exceptions, struct secret *out,

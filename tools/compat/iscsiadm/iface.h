@@ -23,7 +23,8 @@ int adm_iface_binding(const struct record *record, struct adm_binding *binding,
 		      struct fault *fault);
 
 /**
- * adm_iface_binding_by_name - the same for the iface record @name; -ENOENT if it does not exist.
+ * adm_iface_binding_by_name - call adm_iface_binding() for the iface record @name. Returns -ENOENT
+ * if the record does not exist.
  */
 int adm_iface_binding_by_name(const struct adm *adm, const char *name, struct adm_binding *binding,
 			      struct fault *fault);

@@ -45,7 +45,7 @@ bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record
  */
 enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list *nodes);
 
-/** adm_nodes_delete_unused - the same, but print nothing and skip nodes that have a session. */
+/** adm_nodes_delete_unused - like adm_nodes_delete(), but silently skip nodes with a session. */
 void adm_nodes_delete_unused(const struct adm *adm, const struct record_list *nodes);
 
 /**
