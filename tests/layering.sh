@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Checks that the core libraries perform no I/O and that includes follow the layering.
+# Checks that the core libraries perform no I/O and that includes and calls follow the rules in tests/layers.
 # Usage: layering.sh SOURCE BUILD
 set -u
 source=$1
@@ -30,52 +30,7 @@ for archive in initiator dsm policies; do
 	result "$archive is pure" "$(echo "$symbols" | grep -Ex "$world|nm read.*")"
 done
 
-# Check that a directory's quoted includes name only its own files or match ALLOWED-REGEX.
-check_includes() { # DIRECTORY ALLOWED-REGEX
-	local findings
-	findings=$(grep -rnE '^#include "' "$source/$1" --include='*.[ch]' 2>/dev/null |
-		grep -vE "#include \"($2)" | grep -vE "#include \"[a-z0-9-]+\.h\"" || true)
-	result "includes of $1 point the right way" "$findings"
-}
-check_includes include/base 'base/'
-check_includes include/pathd 'base/|pathd/'
-check_includes initiator 'base/|pathd/|initiator/'
-check_includes dsm 'base/|pathd/|dsm/'
-check_includes policies 'base/|pathd/|policies/'
-check_includes tools 'base/|pathd/'
-
-for directory in include/base include/pathd initiator dsm policies tools; do
-	[ -d "$source/$directory" ] || continue
-	findings=$(grep -rnE '^#include "pathd/(manager|kernel|engine|control|state)/' "$source/$directory" --include='*.[ch]')
-	result "$directory does not look into the daemon" "$findings"
-done
-
-findings=$(grep -rnE '#include "([a-z/]*/)?sessions/' "$source/pathd/maps")
-result "maps include nothing of sessions" "$findings"
-called=$(find "$build/pathd/maps" -name '*.o' -exec nm --undefined-only {} + 2>/dev/null | awk '$1 == "U" {print $2}' | sort -u)
-[ -n "$called" ] || called=nm_read_no_symbols
-findings=$( (echo nm_read_no_symbols; find "$build/pathd/sessions" -name '*.o' -exec nm --extern-only --defined-only {} + 2>/dev/null |
-	awk 'NF == 3 {print $3}') | sort -u | comm -12 - <(echo "$called"))
-result "maps call nothing of sessions" "$findings"
-
-# maps/ must not reach sessions/ indirectly either. Follow the calls from file to file through manager/.
-findings=$(find "$build"/pathd/{maps,manager,sessions} -path '*.a.p/*' -name '*.o' -exec nm --extern-only -A {} + 2>/dev/null | awk '
-	{ file = $1; sub(/:.*/, "", file) }
-	$(NF - 1) == "U" { caller[++calls] = file; called[calls] = $NF; next }
-	{ home[$NF] = file }
-	file ~ /libmaps/ { reached[file] }
-	END {
-		if (calls == 0) print "nm read no symbols"
-		for (more = 1; more; ) {
-			more = 0
-			for (i = 1; i <= calls; i++) {
-				if (!(caller[i] in reached) || !(called[i] in home) || home[called[i]] in reached) continue
-				if (home[called[i]] ~ /libsessions/) print caller[i], called[i]
-				else { reached[home[called[i]]]; more = 1 }
-			}
-		}
-	}' | sed 's,.*/,,' | sort -u)
-result "maps call nothing that calls sessions" "$findings"
+python3 "$source/tests/lib/layers.py" "$source" "$build" || failed=1
 
 # Find duplicate function names: the linker silently uses the first definition.
 symbols=$(find "$build/pathd" -name 'lib*.a' -exec nm --extern-only --defined-only {} + 2>/dev/null |

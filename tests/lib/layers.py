@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Checks the includes and calls of the source files against tests/layers. Run by tests/layering.sh.
+
+Usage: layers.py SOURCE BUILD
+"""
+import collections
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+SOURCE_DIRECTORIES = ["include", "initiator", "dsm", "policies", "pathd", "tools"]
+INCLUDE_PATH = ["include", "pathd", "tools"]
+
+
+class Table:
+    """The contents of tests/layers, which describes the format."""
+
+    def __init__(self, path):
+        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "unreachable", "largest-cycle", "include", "call")}
+        for line in path.read_text().splitlines():
+            words = line.partition("#")[0].split()
+            if words and words[0] not in self.rows:
+                sys.exit(f"{path}: unknown keyword {words[0]}")
+            if words:
+                self.rows[words[0]].append(tuple(words[1:]))
+        self.level = {directory: level for level, row in enumerate(self.rows["layer"]) for directory in row}
+        self.for_tools = {file for row in self.rows["tools-may-use"] for file in row}
+
+    def directory_of(self, file):
+        return next((directory for directory in self.level if file.startswith(directory)), None)
+
+    def allows(self, user, used):
+        if user.startswith("tools/") and used.startswith("pathd/"):
+            return used in self.for_tools
+        upper, lower = self.directory_of(user), self.directory_of(used)
+        return upper == lower or (None not in (upper, lower) and self.level[upper] > self.level[lower])
+
+
+def read_includes(source, files):
+    """Returns {(file, header): set of include names} and the quoted includes that name no source file."""
+    includes, unknown = collections.defaultdict(set), []
+    for file in sorted(files):
+        for quote, name in re.findall(r'^\s*#\s*include\s*(["<])([^">]+)', (source / file).read_text(), re.MULTILINE):
+            directories = [os.path.dirname(file), file.split("/")[0], *INCLUDE_PATH] if quote == '"' else INCLUDE_PATH
+            candidates = (os.path.normpath(os.path.join(directory, name)) for directory in directories)
+            header = next((candidate for candidate in candidates if candidate in files), None)
+            if header:
+                includes[file, header].add(name)
+            elif quote == '"':
+                unknown.append(f"{file}: {name}")
+    return includes, unknown
+
+
+def read_calls(source, build, files):
+    """Returns {(file, file that defines a symbol which it uses): set of symbols} and the files without symbols."""
+    file_of = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        file = os.path.relpath((build / entry["file"]).resolve(), source)
+        # Some tests compile a source file again, with other options.
+        if file in files and not entry["output"].startswith("tests/"):
+            file_of[entry["output"]] = file
+    listing = subprocess.run(["nm", "--extern-only", "--print-file-name", "--portability", *file_of],
+                             cwd=build, stdout=subprocess.PIPE, text=True, check=False).stdout
+    definitions, uses, read = collections.defaultdict(list), [], set()
+    for line in listing.splitlines():
+        output, symbol, kind = line.split()[:3]
+        file = file_of[output.rstrip(":")]
+        read.add(file)
+        if kind == "U":
+            uses.append((file, symbol))
+        else:
+            definitions[symbol].append(file)
+    calls = collections.defaultdict(set)
+    for file, symbol in uses:
+        if symbol in definitions:
+            # Separate programs may define the same name. The nearest definition is the one that is linked.
+            nearest = max(definitions[symbol], key=lambda other: (len(os.path.commonpath([file, other])), other.startswith("tools/lib/")))
+            calls[file, nearest].add(symbol)
+    return calls, sorted(file for file in files - read if file.endswith(".c"))
+
+
+def call_chains(callees, starts):
+    """Returns a shortest chain of calls to each file that can be reached from one of the files in starts."""
+    chains = {start: [start] for start in starts}
+    queue = collections.deque(starts)
+    while queue:
+        file = queue.popleft()
+        for callee in callees[file]:
+            if callee not in chains:
+                chains[callee] = chains[file] + [callee]
+                queue.append(callee)
+    return chains
+
+
+def largest_cycle(callees, files):
+    """Returns the largest set of files in which each file reaches all others."""
+    reached = {file: call_chains(callees, [file]) for file in files}
+    return max(([other for other in files if other in reached[file] and file in reached[other]] for file in files), key=len)
+
+
+def checks(source, build):
+    """Yields the name and the findings of each check."""
+    table = Table(source / "tests/layers")
+    files = {str(path.relative_to(source)) for top in SOURCE_DIRECTORIES for path in (source / top).rglob("*.[ch]")}
+    includes, unknown = read_includes(source, files)
+    calls, unread = read_calls(source, build, files)
+
+    yield "every source file is in a layer", sorted(file for file in files if not table.directory_of(file))
+    named = [*table.level, *table.for_tools, *(directory for row in table.rows["unreachable"] for directory in row)]
+    yield "every path in the table exists", [path for path in named if not (source / path).exists()]
+    yield "every quoted include names a source file", unknown
+    yield "every C file has an object with symbols", unread
+
+    for kind, edges in ("include", includes), ("call", calls):
+        upward = {edge for edge in edges if not table.allows(*edge)}
+        listed = set(table.rows[kind])
+        yield f"every {kind} follows the layers or is a listed exception", [
+            f"{kind} {' '.join(edge)} ({', '.join(sorted(edges[edge]))})" for edge in sorted(upward - listed)]
+        yield f"every listed {kind} exception still exists", [f"{kind} {' '.join(edge)}" for edge in sorted(listed - upward)]
+
+    callees = collections.defaultdict(list)
+    for caller, callee in sorted(calls):
+        callees[caller].append(callee)
+    for start, end in table.rows["unreachable"]:
+        chains = call_chains(callees, sorted(file for file in files if file.startswith(start)))
+        yield f"no chain of calls leads from {start} to {end}", [
+            " -> ".join(chain) for file, chain in chains.items() if file.startswith(end)]
+
+    limit = int(table.rows["largest-cycle"][0][0])
+    cycle = largest_cycle(callees, sorted(file for file in files if file.startswith("pathd/")))
+    yield "the largest call cycle of the daemon has not grown", [
+        f"{len(cycle)} files, limit {limit}: {' '.join(cycle)}"] if len(cycle) > limit else []
+
+
+def main():
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    failed = False
+    for name, findings in checks(Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()):
+        print(f"not ok {name}: {findings[0]}" if findings else f"ok {name}")
+        for finding in findings[1:]:
+            print(f"# {finding}")
+        failed = failed or bool(findings)
+    sys.exit(failed)
+
+
+main()
