@@ -221,11 +221,6 @@ static void visit_map(const struct map *map,
 	visit(owner, &view);
 }
 
-bool map_is_removed(const struct map *map)
-{
-	return map->hidden && !map->removing && !map->logout;
-}
-
 bool map_has_no_path(const struct map *map)
 {
 	return (map->state == MANAGER_MAP_NEW && !map->rejected) ||

@@ -90,6 +90,11 @@ size_t map_in_service(const struct map *map)
 	return map->in_service - MIN_OF(map->in_service, map->mismatched);
 }
 
+bool map_is_removed(const struct map *map)
+{
+	return map->hidden && !map->removing && !map->leaving;
+}
+
 void map_unhide(struct map *map)
 {
 	if (map->detaching)

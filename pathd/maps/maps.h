@@ -540,6 +540,10 @@ void map_read_config(struct map *map);
 void path_config_from(const struct config_map *config, struct dsm_path_config *out);
 /** Counts the paths for which path_in_service() is true, in constant time. */
 size_t map_in_service(const struct map *map);
+/**
+ * Returns whether a command has removed the map. Its paths remain; a rescan or login restores it.
+ */
+bool map_is_removed(const struct map *map);
 
 /* map-attributes.c */
 /** Recomputes the map's size, write protection and limits, and which of its paths are mismatched. */
@@ -604,10 +608,6 @@ const char *boot_maps_find_name(const struct manager *manager, const char *wwid)
 bool boot_maps_should_defer(const struct path *path);
 
 /* map-views.c */
-/**
- * Returns whether a command has removed the map. Its paths remain; a rescan or login restores it.
- */
-bool map_is_removed(const struct map *map);
 bool map_has_no_path(const struct map *map);
 
 /* map-config.c */

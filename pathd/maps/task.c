@@ -363,3 +363,19 @@ void task_port_groups(struct map *map)
 	map->port_groups = task;
 	send_port_groups(task, through->lun);
 }
+
+void task_fill_reservation(struct task *task, uint64_t lun,
+			   const struct dsm_reservation_command *from)
+{
+	struct plane_command *command = &task->command;
+
+	command->lun = lun;
+	command->reset = from->reset;
+	command->cdb_length = from->cdb_length;
+	memcpy(command->cdb, from->cdb, sizeof(from->cdb));
+	command->data_out = from->data_out_length > 0;
+	command->data_length = command->data_out ? from->data_out_length : from->data_in_length;
+	command->data = command->data_length > 0 ? task->room->data : NULL;
+	memcpy(task->room->data, from->data_out, from->data_out_length);
+	command->timeout_ms = from->timeout_ms;
+}

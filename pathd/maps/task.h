@@ -94,10 +94,7 @@ void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t c
 		  uint32_t data_length, uint32_t timeout_ms);
 /** Like task_execute(), for the command that is already in task->command. */
 void task_execute_command(struct task *task);
-/**
- * Copies @from to task->command. The task's buffer must have SCSI_PR_IN_MAX bytes of data. See
- * reservation-command.c.
- */
+/** Copies @from to task->command. The task's buffer must have SCSI_PR_IN_MAX bytes of data. */
 void task_fill_reservation(struct task *task, uint64_t lun,
 			   const struct dsm_reservation_command *from);
 void task_read_outcome(const struct plane_result *result, struct dsm_outcome *outcome);

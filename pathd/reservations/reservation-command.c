@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Sends the SCSI commands of a reservation, one at a time for each LUN. */
-#include <string.h>
-
 #include "base/cleanup.h"
 
 #include "reservation.h"
@@ -15,22 +13,6 @@ static void not_sent(struct reservation *reservation)
 	};
 
 	reservation_feed(reservation, &event);
-}
-
-void task_fill_reservation(struct task *task, uint64_t lun,
-			   const struct dsm_reservation_command *from)
-{
-	struct plane_command *command = &task->command;
-
-	command->lun = lun;
-	command->reset = from->reset;
-	command->cdb_length = from->cdb_length;
-	memcpy(command->cdb, from->cdb, sizeof(from->cdb));
-	command->data_out = from->data_out_length > 0;
-	command->data_length = command->data_out ? from->data_out_length : from->data_in_length;
-	command->data = command->data_length > 0 ? task->buffer->data : NULL;
-	memcpy(task->buffer->data, from->data_out, from->data_out_length);
-	command->timeout_ms = from->timeout_ms;
 }
 
 static void on_command(struct task *task, const struct plane_result *result)
