@@ -27,23 +27,9 @@ unsigned int scsi_cdb_read_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba, uint16_t
 	return transfer_10(cdb, SCSI_READ_10, lba, blocks, fua);
 }
 
-unsigned int scsi_cdb_write_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba, uint16_t blocks, bool fua)
-{
-	return transfer_10(cdb, SCSI_WRITE_10, lba, blocks, fua);
-}
-
 unsigned int scsi_cdb_test_unit_ready(uint8_t cdb[SCSI_CDB_SIZE])
 {
 	begin(cdb, SCSI_TEST_UNIT_READY);
-	return 6;
-}
-
-unsigned int scsi_cdb_request_sense(uint8_t cdb[SCSI_CDB_SIZE], uint8_t allocation_bytes,
-				    bool descriptor)
-{
-	begin(cdb, SCSI_REQUEST_SENSE);
-	cdb[1] = descriptor ? 0x01 : 0x00;
-	cdb[4] = allocation_bytes;
 	return 6;
 }
 
@@ -136,14 +122,6 @@ unsigned int scsi_cdb_synchronize_cache_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t 
 					   uint16_t blocks)
 {
 	return transfer_10(cdb, SCSI_SYNCHRONIZE_CACHE_10, lba, blocks, false);
-}
-
-unsigned int scsi_cdb_synchronize_cache_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba,
-					   uint32_t blocks)
-{
-	scsi_cdb_read_16(cdb, lba, blocks, false);
-	cdb[0] = SCSI_SYNCHRONIZE_CACHE_16;
-	return 16;
 }
 
 unsigned int scsi_cdb_write_same_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba, uint32_t blocks,

@@ -1,47 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Claim rules, and the assignment of paths to maps. */
+/* The assignment of paths to maps. */
 #include <errno.h>
 #include <string.h>
-#include <strings.h>
 
 #include "pathd/dsm-group.h"
-
-static bool has_prefix(const char *text, const char *prefix)
-{
-	return strncasecmp(text, prefix, strlen(prefix)) == 0;
-}
-
-static bool matches(const struct dsm_claim_rule *rule, const struct dsm_product *product,
-		    const char *transport)
-{
-	return has_prefix(product->vendor, rule->vendor) &&
-	       has_prefix(product->product, rule->product) &&
-	       (!rule->transport[0] || strcasecmp(rule->transport, transport) == 0);
-}
-
-static unsigned int specificity(const struct dsm_claim_rule *rule)
-{
-	return (rule->product[0] ? 4U : 0U) + (rule->vendor[0] ? 2U : 0U) +
-	       (rule->transport[0] ? 1U : 0U);
-}
-
-struct dsm_claim dsm_claim_lun(const struct dsm_claim_rule *rules, size_t count,
-			       const struct dsm_product *product, const char *transport)
-{
-	struct dsm_claim claim = { 0 };
-	bool including = false;
-
-	for (size_t i = 0; i < count; i++) {
-		including = including || !rules[i].exclude;
-		if (!matches(&rules[i], product, transport))
-			continue;
-		if (!claim.rule || specificity(&rules[i]) >= specificity(claim.rule))
-			claim.rule = &rules[i];
-	}
-	claim.claimed = claim.rule ? !claim.rule->exclude : !including;
-	claim.allow_weak_id = claim.claimed && claim.rule && claim.rule->allow_weak_id;
-	return claim;
-}
 
 static int check_fit(const struct dsm_lun *map, const struct dsm_lun *candidate,
 		     struct fault *fault)

@@ -79,17 +79,6 @@ int scsi_vpd_00_decode(const uint8_t *data, size_t length, uint32_t *pages)
 	return 0;
 }
 
-/* SPC-4, "Unit Serial Number VPD page". */
-int scsi_vpd_80_decode(const uint8_t *data, size_t length, char *serial, size_t size)
-{
-	size_t end;
-
-	if (scsi_vpd_page(data, length, 0x80, &end) < 0)
-		return -EPROTO;
-	dsm_text_copy(serial, size, data + 4, end - 4);
-	return 0;
-}
-
 /* SPC-4, "Device Identification VPD page"; association 01b is the target port. */
 int scsi_vpd_83_port_decode(const uint8_t *data, size_t length, struct dsm_port *port)
 {

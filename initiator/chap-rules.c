@@ -19,13 +19,12 @@
 static const struct digest {
 	uint8_t algorithm;
 	uint8_t length; /* bytes */
-	const char *name;
 	const struct nettle_hash *hash;
 } digests[] = {
-	{ ISCSI_CHAP_MD5, MD5_DIGEST_SIZE, "MD5", &nettle_md5 },
-	{ ISCSI_CHAP_SHA1, SHA1_DIGEST_SIZE, "SHA1", &nettle_sha1 },
-	{ ISCSI_CHAP_SHA256, SHA256_DIGEST_SIZE, "SHA-256", &nettle_sha256 },
-	{ ISCSI_CHAP_SHA3_256, SHA3_256_DIGEST_SIZE, "SHA3-256", &nettle_sha3_256 },
+	{ ISCSI_CHAP_MD5, MD5_DIGEST_SIZE, &nettle_md5 },
+	{ ISCSI_CHAP_SHA1, SHA1_DIGEST_SIZE, &nettle_sha1 },
+	{ ISCSI_CHAP_SHA256, SHA256_DIGEST_SIZE, &nettle_sha256 },
+	{ ISCSI_CHAP_SHA3_256, SHA3_256_DIGEST_SIZE, &nettle_sha3_256 },
 };
 
 static const struct digest *find_digest(uint8_t algorithm)
@@ -41,13 +40,6 @@ size_t iscsi_chap_digest_length(uint8_t algorithm)
 	const struct digest *digest = find_digest(algorithm);
 
 	return digest ? digest->length : 0;
-}
-
-const char *iscsi_chap_algorithm_name(uint8_t algorithm)
-{
-	const struct digest *digest = find_digest(algorithm);
-
-	return digest ? digest->name : "unknown";
 }
 
 int iscsi_chap_response(uint8_t algorithm, uint8_t identifier,

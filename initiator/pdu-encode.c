@@ -126,14 +126,3 @@ void iscsi_logout_request_encode(uint8_t *bhs, const struct iscsi_logout_request
 	put_be32(bhs + 24, pdu->cmd_sn);
 	put_be32(bhs + 28, pdu->exp_stat_sn);
 }
-
-void iscsi_snack_request_encode(uint8_t *bhs, const struct iscsi_snack_request *pdu)
-{
-	begin(bhs, ISCSI_OPCODE_SNACK_REQUEST, false, 0, pdu->itt);
-	bhs[1] = (uint8_t)(FINAL | (pdu->type & 0x0f));
-	put_be64(bhs + 8, pdu->lun);
-	put_be32(bhs + 20, pdu->ttt);
-	put_be32(bhs + 28, pdu->exp_stat_sn);
-	put_be32(bhs + 40, pdu->begin);
-	put_be32(bhs + 44, pdu->length);
-}

@@ -155,12 +155,6 @@ void iscsi_session_free(struct iscsi_session *session)
 		free(session->slots);
 }
 
-void iscsi_session_freep(struct iscsi_session **session)
-{
-	iscsi_session_free(*session);
-	*session = NULL;
-}
-
 void iscsi_session_set_timers(struct iscsi_session *session,
 			      const struct iscsi_session_timers *timers)
 {

@@ -365,18 +365,3 @@ const char *dsm_reservation_state_name(enum dsm_reservation_state state)
 
 	return names[state];
 }
-
-const char *dsm_registration_name(enum dsm_registration registration)
-{
-	switch (registration) {
-	case DSM_REGISTRATION_UNKNOWN:
-		break;
-	case DSM_REGISTRATION_NO:
-		return "not registered";
-	case DSM_REGISTRATION_YES:
-		return "registered";
-	case DSM_REGISTRATION_REFUSED:
-		return "refused";
-	}
-	return "unknown";
-}

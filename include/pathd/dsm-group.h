@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Decide which LUNs pathd claims, and which map a path belongs to. */
+/* Decide which map a path belongs to. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,34 +9,6 @@
 #include "base/fault.h"
 
 #include "pathd/dsm-lun.h"
-
-/**
- * One claim rule. An empty string matches everything. Vendor and product are case-insensitive
- * prefixes of the INQUIRY strings, as in Microsoft's MPIO lists. An underscore is a literal.
- */
-struct dsm_claim_rule {
-	char vendor[9];
-	char product[17];
-	char transport[8];  /* "iscsi", "fc", "sas", …; no prefix match */
-	bool exclude;       /* do not claim matching LUNs */
-	bool allow_weak_id; /* group their paths even if the device identifier is weak */
-};
-
-struct dsm_claim {
-	bool claimed;
-	bool allow_weak_id;
-	const struct dsm_claim_rule *rule; /* the deciding rule; NULL: no rule matched */
-};
-
-/**
- * dsm_claim_lun - decide whether pathd claims a LUN.
- *
- * The most specific matching rule wins; of equally specific rules, the last. Product is more
- * specific than vendor, and vendor more than transport. If no rule matches, the LUN is claimed only
- * if @rules contains no include rule.
- */
-struct dsm_claim dsm_claim_lun(const struct dsm_claim_rule *rules, size_t count,
-			       const struct dsm_product *product, const char *transport);
 
 enum dsm_join {
 	DSM_JOIN_MEMBER,         /* the path belongs to this map */

@@ -344,5 +344,3 @@ bool dsm_reservation_won(const struct dsm_reservation *pr);
 
 /** Return "joined", "fenced", …; never NULL. */
 const char *dsm_reservation_state_name(enum dsm_reservation_state state);
-/** Return "registered", "not registered", "refused" or "unknown". */
-const char *dsm_registration_name(enum dsm_registration registration);

@@ -97,9 +97,6 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t authenticated, unsigned in
 /** Return the algorithm's response length in bytes, or 0 if the algorithm is unknown. */
 size_t iscsi_chap_digest_length(uint8_t algorithm);
 
-/** Return "MD5", "SHA1", "SHA-256", "SHA3-256" or "unknown". */
-const char *iscsi_chap_algorithm_name(uint8_t algorithm);
-
 /**
  * iscsi_chap_response - compute the CHAP response H(identifier | secret | challenge).
  * @out: ISCSI_CHAP_DIGEST_MAX bytes, of which iscsi_chap_digest_length() are written

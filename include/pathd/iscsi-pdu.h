@@ -222,26 +222,6 @@ struct iscsi_logout_request {
 };
 void iscsi_logout_request_encode(uint8_t *bhs, const struct iscsi_logout_request *pdu);
 
-/** RFC 7143, 11.16.1. */
-enum iscsi_snack_type {
-	ISCSI_SNACK_DATA_OR_R2T = 0,
-	ISCSI_SNACK_STATUS = 1,
-	ISCSI_SNACK_DATA_ACK = 2,
-	ISCSI_SNACK_R_DATA = 3,
-};
-
-/** RFC 7143, 11.16. pathd never sends it, because it requires error recovery level 1 or higher. */
-struct iscsi_snack_request {
-	enum iscsi_snack_type type;
-	uint64_t lun;
-	uint32_t itt;
-	uint32_t ttt; /* the SNACK tag for R-Data, the TTT for a DataACK */
-	uint32_t exp_stat_sn;
-	uint32_t begin;  /* BegRun */
-	uint32_t length; /* RunLength; 0: everything starting at begin */
-};
-void iscsi_snack_request_encode(uint8_t *bhs, const struct iscsi_snack_request *pdu);
-
 /*
  * ---- PDUs that the initiator receives ----
  *

@@ -79,11 +79,9 @@ int iscsi_session_new(const struct iscsi_session_config *config,
 /**
  * iscsi_session_free - free a session. NULL is allowed.
  *
- * Tasks that were not collected with iscsi_session_lost() are discarded. iscsi_session_freep() is
- * for cleanup().
+ * Tasks that were not collected with iscsi_session_lost() are discarded.
  */
 void iscsi_session_free(struct iscsi_session *session);
-void iscsi_session_freep(struct iscsi_session **session);
 
 /** Change the timeouts, effective from the next tick. The caller must validate the ranges. */
 void iscsi_session_set_timers(struct iscsi_session *session,

@@ -81,14 +81,9 @@ static inline unsigned int scsi_cdb_write_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_
 
 /** READ (10), for LUNs that reject READ (16). @lba < 2^32, @blocks < 2^16. */
 unsigned int scsi_cdb_read_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba, uint16_t blocks, bool fua);
-/** WRITE (10); same limits. */
-unsigned int scsi_cdb_write_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba, uint16_t blocks, bool fua);
 
 /** TEST UNIT READY. */
 unsigned int scsi_cdb_test_unit_ready(uint8_t cdb[SCSI_CDB_SIZE]);
-/** REQUEST SENSE; @descriptor requests descriptor format. */
-unsigned int scsi_cdb_request_sense(uint8_t cdb[SCSI_CDB_SIZE], uint8_t allocation_bytes,
-				    bool descriptor);
 /** Standard INQUIRY. */
 unsigned int scsi_cdb_inquiry(uint8_t cdb[SCSI_CDB_SIZE], uint16_t allocation_bytes);
 /** INQUIRY for vital product data page @page. */
@@ -121,9 +116,6 @@ unsigned int scsi_cdb_start_stop(uint8_t cdb[SCSI_CDB_SIZE], bool start);
 /** SYNCHRONIZE CACHE of @blocks at @lba; 0 blocks: to the end of the medium. */
 unsigned int scsi_cdb_synchronize_cache_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba,
 					   uint16_t blocks);
-/** SYNCHRONIZE CACHE (16), with the same arguments. */
-unsigned int scsi_cdb_synchronize_cache_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba,
-					   uint32_t blocks);
 /** WRITE SAME (16); @flags are SCSI_WRITE_SAME_*. Without NDOB one block of data-out follows. */
 unsigned int scsi_cdb_write_same_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba, uint32_t blocks,
 				    uint8_t flags);

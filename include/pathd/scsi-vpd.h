@@ -36,8 +36,6 @@ enum scsi_vpd_page_bit {
 };
 /** Decode Supported VPD Pages into @pages, a mask of enum scsi_vpd_page_bit. */
 int scsi_vpd_00_decode(const uint8_t *data, size_t length, uint32_t *pages);
-/** Decode the Unit Serial Number page; the text is trimmed and truncated to @size - 1. */
-int scsi_vpd_80_decode(const uint8_t *data, size_t length, char *serial, size_t size);
 /**
  * Decode the relative port and target port group designators. For the LUN's, see dsm-identity.h.
  */

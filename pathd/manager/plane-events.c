@@ -121,10 +121,8 @@ static void on_map_no_path_changed(void *owner, uint32_t map_id, bool has_no_pat
 {
 	struct map *map = map_by_id(owner, map_id);
 
-	if (map) {
-		map->has_no_path = has_no_path;
+	if (map)
 		map_touch(map);
-	}
 }
 
 static void on_map_expired(void *owner, uint32_t map_id)

@@ -318,7 +318,6 @@ struct map {
 	struct problem *unprotected;    /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
-	bool has_no_path;
 	bool awaits_drain;         /* no path may be enabled; see sessions/write-drain-outage.c */
 	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
 	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */

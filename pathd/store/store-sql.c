@@ -235,12 +235,6 @@ void sql_get_secret(struct sql *sql, struct secret_sealed *out)
 	out->length = (uint8_t)(length - head);
 }
 
-void sql_get_address(struct sql *sql, struct iscsi_address *out)
-{
-	sql_get_text(sql, out->host, sizeof(out->host));
-	out->port = (uint16_t)sql_get_number(sql, UINT16_MAX);
-}
-
 void sql_get_tag(struct sql *sql, struct iscsi_address *out)
 {
 	out->has_tag = sqlite3_column_type(sql->statement, sql->index) != SQLITE_NULL;

@@ -52,7 +52,6 @@ uint64_t sql_get_number(struct sql *sql, uint64_t highest);
 void sql_get_text(struct sql *sql, char *out, size_t size);
 void sql_get_bytes(struct sql *sql, void *out, size_t length); /* exactly @length bytes */
 void sql_get_secret(struct sql *sql, struct secret_sealed *out);
-void sql_get_address(struct sql *sql, struct iscsi_address *out);
 void sql_get_tag(struct sql *sql, struct iscsi_address *out);
 void sql_get_options(struct sql *sql, struct store_options *out);
 

@@ -70,12 +70,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct dsm_limits limits = { 0 };
 	uint64_t luns[8];
 	uint32_t number;
-	char serial[16];
 
 	if (scsi_inquiry_decode(data, size, &inquiry) == 0)
 		check_text(inquiry.product.product, sizeof(inquiry.product.product));
-	if (scsi_vpd_80_decode(data, size, serial, sizeof(serial)) == 0)
-		check_text(serial, sizeof(serial));
 	scsi_vpd_00_decode(data, size, &number);
 	scsi_vpd_83_port_decode(data, size, &port);
 	scsi_vpd_b0_decode(data, size, &limits);

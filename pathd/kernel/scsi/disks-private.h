@@ -199,8 +199,6 @@ void realloc_requests_close(struct disks *disks);
 
 int states_open(struct disks *disks, struct fault *fault);
 void states_close(struct disks *disks);
-/** Schedule a read of the states of all devices of the port. */
-void states_sweep(struct disks *disks, struct port *port);
 
 /* ---- targets.c ---- */
 

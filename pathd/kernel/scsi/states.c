@@ -91,13 +91,6 @@ static int on_poll(sd_event_source *source, uint64_t now, void *userdata)
 	return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
-void states_sweep(struct disks *disks, struct port *port)
-{
-	port->sweep_left = port->sdev_count;
-	sd_event_source_set_time_accuracy(disks->poll_timer, SWEEP_US);
-	sd_event_source_set_time_relative(disks->poll_timer, 0);
-}
-
 int states_open(struct disks *disks, struct fault *fault)
 {
 	const int result = sd_event_add_time_relative(disks->event, &disks->poll_timer,

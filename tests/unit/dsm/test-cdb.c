@@ -25,10 +25,7 @@ static const struct row rows[] = {
 	{ "WRITE (16)", 16, { 0x8a, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff } },
 	{ "WRITE (16) with FUA", 16, { 0x8a, 8, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 1 } },
 	{ "READ (10)", 10, { 0x28, 0, 0x12, 0x34, 0x56, 0x78, 0, 0x9a, 0xbc } },
-	{ "WRITE (10) with FUA", 10, { 0x2a, 8, 0xff, 0xff, 0xff, 0xff, 0, 0xff, 0xff } },
 	{ "TEST UNIT READY", 6, { 0x00 } },
-	{ "REQUEST SENSE", 6, { 0x03, 0, 0, 0, 252 } },
-	{ "REQUEST SENSE, descriptor format", 6, { 0x03, 1, 0, 0, 18 } },
 	{ "INQUIRY", 6, { 0x12, 0, 0, 0, 96 } },
 	{ "INQUIRY, VPD 83h", 6, { 0x12, 1, 0x83, 4, 0 } },
 	{ "READ CAPACITY (10)", 10, { 0x25 } },
@@ -41,7 +38,6 @@ static const struct row rows[] = {
 	{ "START", 6, { 0x1b, 0, 0, 0, 1 } },
 	{ "STOP", 6, { 0x1b } },
 	{ "SYNCHRONIZE CACHE (10)", 10, { 0x35, 0, 0, 0, 0, 1, 0, 0, 2 } },
-	{ "SYNCHRONIZE CACHE (16)", 16, { 0x91, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
 	{ "WRITE SAME (16), zeroes by unmapping",
 	  16,
 	  { 0x93, 0x09, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2 } },
@@ -65,43 +61,35 @@ static unsigned int build(size_t index, uint8_t *cdb)
 	case 4:
 		return scsi_cdb_read_10(cdb, 0x12345678, 0x9abc, false);
 	case 5:
-		return scsi_cdb_write_10(cdb, UINT32_MAX, UINT16_MAX, true);
-	case 6:
 		return scsi_cdb_test_unit_ready(cdb);
-	case 7:
-		return scsi_cdb_request_sense(cdb, 252, false);
-	case 8:
-		return scsi_cdb_request_sense(cdb, 18, true);
-	case 9:
+	case 6:
 		return scsi_cdb_inquiry(cdb, 96);
-	case 10:
+	case 7:
 		return scsi_cdb_inquiry_vpd(cdb, 0x83, 1024);
-	case 11:
+	case 8:
 		return scsi_cdb_read_capacity_10(cdb);
-	case 12:
+	case 9:
 		return scsi_cdb_read_capacity_16(cdb, 32);
-	case 13:
+	case 10:
 		return scsi_cdb_report_luns(cdb, 4096);
-	case 14:
+	case 11:
 		return scsi_cdb_mode_sense_6(cdb, 0x08, 192);
-	case 15:
+	case 12:
 		return scsi_cdb_mode_sense_10(cdb, 0x3f, 256);
-	case 16:
+	case 13:
 		return scsi_cdb_report_target_port_groups(cdb, 1024, false);
-	case 17:
+	case 14:
 		return scsi_cdb_report_target_port_groups(cdb, 1024, true);
-	case 18:
+	case 15:
 		return scsi_cdb_start_stop(cdb, true);
-	case 19:
+	case 16:
 		return scsi_cdb_start_stop(cdb, false);
-	case 20:
+	case 17:
 		return scsi_cdb_synchronize_cache_10(cdb, 1, 2);
-	case 21:
-		return scsi_cdb_synchronize_cache_16(cdb, 1, 2);
-	case 22:
+	case 18:
 		return scsi_cdb_write_same_16(cdb, 1, 2,
 					      SCSI_WRITE_SAME_NDOB | SCSI_WRITE_SAME_UNMAP);
-	case 23:
+	case 19:
 		return scsi_cdb_write_same_16(cdb, 1, 2, 0xe0 | SCSI_WRITE_SAME_NDOB);
 	default:
 		return scsi_cdb_unmap(cdb, 24);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Claim rules, assignment of paths to maps, and detection of LUN changes. */
+/* Assignment of paths to maps, and detection of LUN changes. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -207,123 +207,6 @@ static void check_other_array_case(void **state)
 			 row->verdict == DSM_JOIN_MEMBER ? DSM_JOIN_REFUSED : DSM_JOIN_OTHER);
 }
 
-#define INCLUDE(vendor, product, transport)              \
-	{                                                \
-		vendor, product, transport, false, false \
-	}
-#define EXCLUDE(vendor, product, transport)             \
-	{                                               \
-		vendor, product, transport, true, false \
-	}
-
-struct row {
-	const char *name;
-	struct dsm_claim_rule rules[4];
-	size_t count;
-	const char *vendor, *product;
-	bool claimed;
-	int rule; /* index, -1: none */
-};
-
-static const struct row rows[] = {
-	{ "no rules: every LUN is claimed",
-	  { { "", "", "", false, false } },
-	  0,
-	  "IET",
-	  "X",
-	  true,
-	  -1 },
-	{ "only include rules: unmatched LUN is not claimed",
-	  { INCLUDE("ACME", "", "") },
-	  1,
-	  "IET",
-	  "X",
-	  false,
-	  -1 },
-	{ "only exclude rules: unmatched LUN is claimed",
-	  { EXCLUDE("ACME", "", "") },
-	  1,
-	  "IET",
-	  "X",
-	  true,
-	  -1 },
-	{ "rule matches a prefix, case-insensitively",
-	  { INCLUDE("ie", "virtual", "ISCSI") },
-	  1,
-	  "IET",
-	  "VIRTUAL-DISK",
-	  true,
-	  0 },
-	{ "a rule longer than the text does not match",
-	  { INCLUDE("IETX", "", "") },
-	  1,
-	  "IET",
-	  "X",
-	  false,
-	  -1 },
-	{ "underscore does not match a space",
-	  { INCLUDE("", "iSCSI_DISK", "") },
-	  1,
-	  "FreeBSD",
-	  "iSCSI DISK",
-	  false,
-	  -1 },
-	{ "rule for another transport does not match",
-	  { INCLUDE("", "", "fc") },
-	  1,
-	  "IET",
-	  "X",
-	  false,
-	  -1 },
-	{ "transport prefix does not match", { INCLUDE("", "", "iscs") }, 1, "IET", "X", false, -1 },
-	{ "product rule takes precedence over vendor rule",
-	  { INCLUDE("IET", "", ""), EXCLUDE("", "Contr", ""), INCLUDE("IET", "", "iscsi") },
-	  3,
-	  "IET",
-	  "Controller",
-	  false,
-	  1 },
-	{ "vendor rule takes precedence over transport rule",
-	  { EXCLUDE("IET", "", ""), INCLUDE("", "", "iscsi") },
-	  2,
-	  "IET",
-	  "X",
-	  false,
-	  0 },
-	{ "later rule wins among equally specific rules",
-	  { EXCLUDE("IET", "", ""), INCLUDE("IE", "", "") },
-	  2,
-	  "IET",
-	  "X",
-	  true,
-	  1 },
-};
-
-static void check_row(void **state)
-{
-	const struct row *row = *state;
-	struct dsm_product product = { 0 };
-	struct dsm_claim claim;
-
-	strncpy(product.vendor, row->vendor, sizeof(product.vendor) - 1);
-	strncpy(product.product, row->product, sizeof(product.product) - 1);
-	claim = dsm_claim_lun(row->rules, row->count, &product, "iscsi");
-	assert_int_equal(claim.claimed, row->claimed);
-	assert_ptr_equal(claim.rule, row->rule < 0 ? NULL : &row->rules[row->rule]);
-}
-
-static void most_specific_rule_sets_allow_weak_id(void **state)
-{
-	const struct dsm_claim_rule rules[] = {
-		INCLUDE("IET", "", ""),
-		{ "IET", "VIRTUAL-DISK", "", false, true },
-	};
-	struct dsm_lun lun = sample();
-
-	assert_true(dsm_claim_lun(rules, 2, &lun.product, "iscsi").allow_weak_id);
-	assert_false(dsm_claim_lun(rules, 1, &lun.product, "iscsi").allow_weak_id);
-}
-
 static void combined_limits_are_safe_on_both_paths(void **state)
 {
 	const struct dsm_limits large = {
@@ -367,20 +250,15 @@ static void combined_limits_are_safe_on_both_paths(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[5 + ARRAY_SIZE(rows) + ARRAY_SIZE(other_array_cases)] = {
+	struct CMUnitTest tests[4 + ARRAY_SIZE(other_array_cases)] = {
 		cmocka_unit_test(lun_compare_reports_each_change),
 		cmocka_unit_test(path_with_other_geometry_or_product_is_refused),
 		cmocka_unit_test(weak_identifier_joins_only_if_allowed),
-		cmocka_unit_test(most_specific_rule_sets_allow_weak_id),
 		cmocka_unit_test(combined_limits_are_safe_on_both_paths),
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		tests[5 + i] = (struct CMUnitTest){ .name = rows[i].name,
-						    .test_func = check_row,
-						    .initial_state = (void *)&rows[i] };
 	for (size_t i = 0; i < ARRAY_SIZE(other_array_cases); i++)
-		tests[5 + ARRAY_SIZE(rows) + i] =
+		tests[4 + i] =
 			(struct CMUnitTest){ .name = other_array_cases[i].name,
 					     .test_func = check_other_array_case,
 					     .initial_state = (void *)&other_array_cases[i] };

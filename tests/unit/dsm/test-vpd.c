@@ -68,11 +68,10 @@ static void inquiry_strings_are_sanitized(void **state)
 	assert_int_equal(inquiry.product.device_type, 0x1f);
 }
 
-static void page_list_and_serial_are_decoded(void **state)
+static void page_list_is_decoded(void **state)
 {
 	const uint32_t all = SCSI_VPD_80 | SCSI_VPD_83 | SCSI_VPD_B0 | SCSI_VPD_B1 | SCSI_VPD_B2;
 	uint32_t pages = 0;
-	char serial[16];
 
 	assert_int_equal(scsi_vpd_00_decode(tgt_vpd_00, sizeof(tgt_vpd_00), &pages), 0);
 	assert_int_equal(pages, all);
@@ -81,11 +80,6 @@ static void page_list_and_serial_are_decoded(void **state)
 	assert_int_equal(scsi_vpd_00_decode(tgt_vpd_00, 7, &pages), 0);
 	assert_int_equal(pages, SCSI_VPD_80 | SCSI_VPD_83);
 	assert_int_equal(scsi_vpd_00_decode(tgt_vpd_80, sizeof(tgt_vpd_80), &pages), -EPROTO);
-	assert_int_equal(scsi_vpd_80_decode(tgt_vpd_80, sizeof(tgt_vpd_80), serial, 16), 0);
-	assert_string_equal(serial, "beaf11");
-	assert_int_equal(scsi_vpd_80_decode(istgt_vpd_80, sizeof(istgt_vpd_80), serial, 5), 0);
-	assert_string_equal(serial, "1000");
-	assert_int_equal(scsi_vpd_80_decode(istgt_vpd_80, 3, serial, 16), -EPROTO);
 }
 
 static void check_limits(void **state)
@@ -332,7 +326,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(check_inquiry),
 		cmocka_unit_test(inquiry_strings_are_sanitized),
-		cmocka_unit_test(page_list_and_serial_are_decoded),
+		cmocka_unit_test(page_list_is_decoded),
 		cmocka_unit_test(check_limits),
 		cmocka_unit_test(check_capacity_10),
 		cmocka_unit_test(check_capacity_16),

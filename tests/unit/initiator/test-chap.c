@@ -79,8 +79,6 @@ static void unknown_algorithms_have_no_response(void **state)
 	(void)state;
 	assert_int_equal(iscsi_chap_digest_length(4), 0);
 	assert_int_equal(iscsi_chap_digest_length(9), 0);
-	assert_string_equal(iscsi_chap_algorithm_name(9), "unknown");
-	assert_string_equal(iscsi_chap_algorithm_name(8), "SHA3-256");
 	assert_int_equal(iscsi_chap_response(9, 0, &auth.outgoing, out, 1, out, NULL), -EINVAL);
 }
 

@@ -100,17 +100,6 @@ static void logout_request(uint8_t *bytes)
 						   .exp_stat_sn = 0x41424344 });
 }
 
-static void snack_request(uint8_t *bytes)
-{
-	iscsi_snack_request_encode(bytes, &(struct iscsi_snack_request){ .type = ISCSI_SNACK_STATUS,
-									 .lun = LUN,
-									 .itt = 0x11121314,
-									 .ttt = 0x21222324,
-									 .exp_stat_sn = 0x41424344,
-									 .begin = 0x51525354,
-									 .length = 0x61626364 });
-}
-
 static void command_read(uint8_t *bytes)
 {
 	static const uint8_t cdb[10] = { 0x28, 1, 2, 3, 4, 5, 6, 7, 8, 9 };
@@ -175,11 +164,6 @@ static const struct encode_row encodes[] = {
 				  0x52,      0x53, 0x54, 0x61, 0x62, 0x63, 0x64 } },
 	{ "Logout Request", logout_request, { 0x46, 0x81, 0, 0, 0, 0,   0,    0,    0, 0, 0,
 					      0,    0,    0, 0, 0, ITT, 0x21, 0x22, 0, 0, SN } },
-	{ "SNACK Request",
-	  snack_request,
-	  { 0x10, 0x81, 0, 0,    0,    0,    0,    0,    LUN_BYTES, ITT,  TTT, 0,
-	    0,    0,    0, 0x41, 0x42, 0x43, 0x44, 0,    0,         0,    0,   0,
-	    0,    0,    0, 0x51, 0x52, 0x53, 0x54, 0x61, 0x62,      0x63, 0x64 } },
 };
 
 static void check_encode(void **state)
