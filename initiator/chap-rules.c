@@ -69,16 +69,17 @@ int iscsi_chap_response(uint8_t algorithm, uint8_t identifier,
 static int check_credential(const struct iscsi_chap_credential *credential, unsigned int exceptions,
 			    const char *owner, struct fault *fault)
 {
+	const unsigned int missing = iscsi_chap_required_exception(credential->secret_length) &
+				     ~exceptions;
+
 	if (credential->secret_length > ISCSI_CHAP_SECRET_MAX || credential->secret_length == 0)
 		return fault_set(fault, -EINVAL, "the %s CHAP secret must be 1 to %d bytes long",
 				 owner, ISCSI_CHAP_SECRET_MAX);
-	if (credential->secret_length < ISCSI_CHAP_SECRET_MIN &&
-	    !(exceptions & ISCSI_CHAP_ALLOW_SHORT_SECRET))
+	if (missing == ISCSI_CHAP_ALLOW_SHORT_SECRET)
 		return fault_set(fault, -EINVAL,
 				 "the %s CHAP secret has %zu bytes; fewer than %d are unsafe",
 				 owner, credential->secret_length, ISCSI_CHAP_SECRET_MIN);
-	if (credential->secret_length > ISCSI_CHAP_SECRET_COMMON &&
-	    !(exceptions & ISCSI_CHAP_ALLOW_LONG_SECRET))
+	if (missing == ISCSI_CHAP_ALLOW_LONG_SECRET)
 		return fault_set(fault, -EINVAL,
 				 "the %s CHAP secret has %zu bytes; some targets accept at "
 				 "most %d",

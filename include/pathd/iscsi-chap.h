@@ -42,6 +42,14 @@ enum iscsi_chap_exception {
 	ISCSI_CHAP_ALLOW_LONG_SECRET = 1 << 1,  /* 17 .. 255 bytes */
 };
 
+/** Return the iscsi_chap_exception that a secret of @length bytes requires, or 0 if none. */
+static inline unsigned int iscsi_chap_required_exception(size_t length)
+{
+	if (length < ISCSI_CHAP_SECRET_MIN)
+		return ISCSI_CHAP_ALLOW_SHORT_SECRET;
+	return length > ISCSI_CHAP_SECRET_COMMON ? ISCSI_CHAP_ALLOW_LONG_SECRET : 0;
+}
+
 /** User name and secret for one direction. The caller owns the memory and wipes it. */
 struct iscsi_chap_credential {
 	const char *user;      /* NUL-terminated; 1 .. ISCSI_CHAP_USER_MAX bytes */

@@ -93,7 +93,7 @@ int config_objects_check(const struct config_objects *config_objects, struct fau
 
 /**
  * config_objects_read_secrets - read and seal the secret files of all objects. Blocks.
- * @exceptions: mask of secret_exception
+ * @exceptions: mask of iscsi_chap_exception
  *
  * Returns 0 or the first error. After an error it still reads the remaining files.
  */

@@ -97,7 +97,7 @@ struct config_chap {
 	bool required;           /* reject sessions without CHAP */
 	bool allow_none;         /* skip one-way CHAP if the target does not require it */
 	unsigned int algorithms; /* mask of 1 << iscsi_chap_algorithm */
-	unsigned int exceptions; /* mask of iscsi_chap_exception and secret_exception */
+	unsigned int exceptions; /* mask of iscsi_chap_exception */
 	/* "": discovery uses no CHAP, unless the portal has its own credentials */
 	char discovery_user[ISCSI_CHAP_USER_MAX + 1];
 	char discovery_secret_file[CONFIG_TEXT_MAX];

@@ -15,8 +15,6 @@
 #include "base/fault.h"
 #include "base/hex.h"
 
-#define COMMON_MIN 12 /* 96 bits; RFC 7143, 9.2.1 */
-#define COMMON_MAX 16
 #define INPUT_MAX (2 + 2 * SECRET_MAX + 2) /* 0x, hex, CRLF */
 #define KEY_BYTES 32
 
@@ -67,18 +65,20 @@ static int parse_text(const char *text, size_t length, struct secret *out, struc
 
 static int check_length(const struct secret *secret, unsigned int exceptions, struct fault *fault)
 {
+	const unsigned int missing = iscsi_chap_required_exception(secret->length) & ~exceptions;
+
 	if (secret->length == 0)
 		return fault_set(fault, -EINVAL, "is empty");
-	if (secret->length < COMMON_MIN && !(exceptions & SECRET_ALLOW_SHORT))
+	if (missing == ISCSI_CHAP_ALLOW_SHORT_SECRET)
 		return fault_set(fault, -EINVAL,
 				 "is shorter than %u bytes; set allow-short-secret in [chap] "
 				 "to accept it",
-				 COMMON_MIN);
-	if (secret->length > COMMON_MAX && !(exceptions & SECRET_ALLOW_LONG))
+				 ISCSI_CHAP_SECRET_MIN);
+	if (missing == ISCSI_CHAP_ALLOW_LONG_SECRET)
 		return fault_set(fault, -EINVAL,
 				 "is longer than %u bytes; set allow-long-secret in [chap] "
 				 "to accept it",
-				 COMMON_MAX);
+				 ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
 

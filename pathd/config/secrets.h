@@ -14,16 +14,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "pathd/iscsi-chap.h"
+
 struct fault;
 struct secret_key;
 
-#define SECRET_MAX 255 /* bytes; ISCSI_CHAP_SECRET_MAX */
-
-/** Secret lengths allowed in addition to 12 .. 16 bytes. A mask, like iscsi_chap_exception. */
-enum secret_exception {
-	SECRET_ALLOW_SHORT = 1 << 0, /* 1 .. 11 */
-	SECRET_ALLOW_LONG = 1 << 1,  /* 17 .. 255 */
-};
+#define SECRET_MAX ISCSI_CHAP_SECRET_MAX /* bytes */
 
 /** A plaintext secret. Keep it on the stack for one login, then call secret_wipe(). */
 struct secret {
@@ -42,7 +38,7 @@ struct secret_sealed {
 /**
  * secret_parse - parse a secret given as text, or as hex digits after `0x`.
  * @text: @length bytes; one trailing LF or CRLF is dropped, and NUL bytes are rejected
- * @exceptions: mask of secret_exception
+ * @exceptions: mask of iscsi_chap_exception
  *
  * Returns 0, or -EINVAL with @out wiped. The message in @fault states the violated rule and never
  * contains the secret.

@@ -18,8 +18,8 @@
 #include "base/fault.h"
 #include "config/secrets.h"
 
-#define SHORT SECRET_ALLOW_SHORT
-#define LONG SECRET_ALLOW_LONG
+#define SHORT ISCSI_CHAP_ALLOW_SHORT_SECRET
+#define LONG ISCSI_CHAP_ALLOW_LONG_SECRET
 #define TEXT(text_) (text_), sizeof(text_) - 1
 
 struct row {

@@ -13,6 +13,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "pathd/iscsi-chap.h"
 #include "pathd/iscsi-name.h"
 
 #include "import.h"
@@ -22,9 +23,6 @@
 #include "plan.h"
 #include "lib/open-iscsi/record.h"
 #include "running.h"
-
-#define SECRET_MIN_BYTES 12 /* length limits, unless [chap] allows exceptions */
-#define SECRET_MAX_BYTES 16
 
 /* ---- this host ---- */
 
@@ -94,11 +92,11 @@ static const struct auth_keys discovery_auth = {
 /* Allows a secret whose length pathd would otherwise reject. The option applies to all secrets. */
 static void allow_length(struct plan *plan, const char *what, const char *secret)
 {
-	const char *option = strlen(secret) < SECRET_MIN_BYTES   ? "allow-short-secret"
-			     : strlen(secret) > SECRET_MAX_BYTES ? "allow-long-secret"
-								 : NULL;
+	const unsigned int exception = iscsi_chap_required_exception(strlen(secret));
+	const char *option = exception == ISCSI_CHAP_ALLOW_SHORT_SECRET ? "allow-short-secret"
+									: "allow-long-secret";
 
-	if (!option)
+	if (!exception)
 		return;
 	plan_set(plan, "chap", option, "yes", NULL);
 	plan_report(plan, PLAN_IMPORTED, what,
