@@ -52,6 +52,19 @@ static int error_code(const char *error, struct json_object *parameters)
 	return code > 0 && code < 4096 ? (int)-code : -EPROTO;
 }
 
+int pathd_call_start(const char *socket, const char *method, struct json_object *parameters,
+		     int timeout_ms, struct client **client, struct fault *fault)
+{
+	char name[80];
+
+	snprintf(name, sizeof(name), INTERFACE "%s", method);
+	if (client_open(socket, timeout_ms, client, fault) < 0) {
+		json_object_put(parameters);
+		return fault->code;
+	}
+	return client_send(*client, name, parameters, false, fault);
+}
+
 int pathd_call(const char *socket, const char *method, struct json_object *parameters,
 	       int timeout_ms, struct json_object **reply, struct fault *fault)
 {
@@ -59,14 +72,8 @@ int pathd_call(const char *socket, const char *method, struct json_object *param
 	cleanup(json_putp) struct json_object *message = NULL;
 	struct json_object *body;
 	const char *error;
-	char name[80];
 
-	snprintf(name, sizeof(name), INTERFACE "%s", method);
-	if (client_open(socket, timeout_ms, &client, fault) < 0) {
-		json_object_put(parameters);
-		return fault->code;
-	}
-	if (client_send(client, name, parameters, false, fault) < 0 ||
+	if (pathd_call_start(socket, method, parameters, timeout_ms, &client, fault) < 0 ||
 	    client_receive(client, timeout_ms, &message, fault) < 0)
 		return fault->code;
 	error = text_of(message, "error");

@@ -14,14 +14,9 @@
 
 void adm_call_begin(struct adm_call *call, const char *method, struct json_object *parameters)
 {
-	char name[80];
-
 	*call = (struct adm_call){ 0 };
-	snprintf(name, sizeof(name), "org.pathd.%s", method);
-	if (client_open(pathd_socket(), ADM_QUERY_TIMEOUT_MS, &call->client, &call->fault) < 0)
-		json_object_put(parameters);
-	else
-		client_send(call->client, name, parameters, false, &call->fault);
+	pathd_call_start(pathd_socket(), method, parameters, ADM_QUERY_TIMEOUT_MS, &call->client,
+			 &call->fault);
 }
 
 static const struct cause_row *row_of_name(const char *name)
