@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "connect/address-scope.h"
+#include "host/interface.h"
 #include "pathd/cause.h"
 #include "config-reconcile-steps.h"
 
@@ -133,7 +134,7 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 	list_for_each(record, &target->login_records, of_target)
 		if (iscsi_address_equal(&record->address, address) &&
 		    strcmp(record->file, declared->file) == 0 &&
-		    (!from || login_interfaces_same(record->from, from)) &&
+		    (!from || interface_same_or_unset(record->from, from)) &&
 		    reconcile_options_match(manager, record->options, declared))
 			list_for_each(session, &target->sessions, of_target)
 				count += session->login_id == record->id && session->nexus.wanted;

@@ -12,7 +12,6 @@
 #include "base/cleanup.h"
 #include "charon.h"
 #include "ipsec.h"
-#include "discovery/login-interfaces.h"
 #include "host/interface.h"
 #include "util/pool.h"
 #include "sessions/sessions.h"
@@ -290,7 +289,7 @@ static int negotiate_keys(struct ipsec_portal *portal, const union resolve_addre
 static bool shares_keys(const struct session *session, const struct ipsec_check *check)
 {
 	return ipsec_is_peer_of(check->portal, session) &&
-	       (login_interfaces_same(session->identity.from, check->from) ||
+	       (interface_same_or_unset(session->identity.from, check->from) ||
 		(*check->interface && strcmp(session->link.interface, check->interface) == 0));
 }
 

@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "base/list.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 #include "util/log.h"
 #include "pathd/state-names.h"
 #include "util/timer.h"

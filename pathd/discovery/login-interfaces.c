@@ -34,15 +34,10 @@ bool login_interfaces_explicit(const struct manager_login_options *options)
 	return false;
 }
 
-bool login_interfaces_same(const char *a, const char *b)
-{
-	return strcmp(a, b) == 0 || (*a && *b && interface_same(a, b));
-}
-
 bool login_interfaces_include(const struct manager_login_options *options, const char *from)
 {
 	for (size_t i = 0; i < options->from_count; i++)
-		if (is_all(options->from[i]) || login_interfaces_same(options->from[i], from))
+		if (is_all(options->from[i]) || interface_same_or_unset(options->from[i], from))
 			return true;
 	return options->from_count == 0;
 }
@@ -50,7 +45,7 @@ bool login_interfaces_include(const struct manager_login_options *options, const
 static void add(struct login_interfaces *interfaces, const char *from)
 {
 	for (size_t i = 0; i < interfaces->count; i++)
-		if (login_interfaces_same(interfaces->from[i], from))
+		if (interface_same_or_unset(interfaces->from[i], from))
 			return;
 	if (interfaces->count < LOGIN_INTERFACES_MAX)
 		snprintf(interfaces->from[interfaces->count++], PLANE_INTERFACE_SIZE, "%s", from);
@@ -137,7 +132,7 @@ void login_interfaces_find(const struct target *target, const struct iscsi_addre
 
 static bool is_bound_to(const struct session *session, const char *from)
 {
-	return login_interfaces_same(session->identity.from, from);
+	return interface_same_or_unset(session->identity.from, from);
 }
 
 /*

@@ -24,12 +24,6 @@ int login_interfaces_check(const struct manager_login_options *options, struct f
 bool login_interfaces_explicit(const struct manager_login_options *options);
 
 /**
- * login_interfaces_same - return true if @a and @b currently refer to the same interface, or both
- * are empty.
- */
-bool login_interfaces_same(const char *a, const char *b);
-
-/**
  * login_interfaces_include - return true if @options list @from, list "all", or list no interface.
  */
 bool login_interfaces_include(const struct manager_login_options *options, const char *from);

@@ -153,6 +153,11 @@ bool interface_same(const char *a, const char *b)
 		strcmp(first, second) == 0);
 }
 
+bool interface_same_or_unset(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0 || (*a && *b && interface_same(a, b));
+}
+
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE])
 {
 	const struct route_host host = route_host_of(to);

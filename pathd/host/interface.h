@@ -48,6 +48,9 @@ int interface_bound(int fd);
 /** interface_same - return whether @a and @b currently refer to the same interface. */
 bool interface_same(const char *a, const char *b);
 
+/** interface_same_or_unset - like interface_same(), but "" (no interface) matches only "". */
+bool interface_same_or_unset(const char *a, const char *b);
+
 /** interface_to - get the interface through which the kernel routes to @to; "" if no route. */
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE]);
 

@@ -343,3 +343,28 @@ void map_records_free(struct manager *manager)
 	hash_clear(&manager->records_by_alias);
 	hash_clear(&manager->records_by_reported_wwid);
 }
+
+struct store_fence *map_record_fence(const struct map_record *record, uint64_t victim)
+{
+	for (size_t i = 0; i < record->fence_count; i++)
+		if (record->fences[i].victim == victim)
+			return &record->fences[i];
+	return NULL;
+}
+
+int map_record_add_fence(struct map_record *record, const struct store_fence *stored)
+{
+	struct store_fence *fence = map_record_fence(record, stored->victim);
+
+	if (!fence) {
+		struct store_fence *grown = reallocarray(record->fences, record->fence_count + 1,
+							 sizeof(*grown));
+
+		if (!grown)
+			return -ENOMEM;
+		record->fences = grown;
+		fence = &grown[record->fence_count++];
+	}
+	*fence = *stored;
+	return 0;
+}

@@ -20,39 +20,6 @@
 
 /* ---- storing fences ---- */
 
-static struct store_fence *find(const struct map_record *record, uint64_t victim)
-{
-	for (size_t i = 0; i < record->fence_count; i++)
-		if (record->fences[i].victim == victim)
-			return &record->fences[i];
-	return NULL;
-}
-
-static struct store_fence *get(struct map_record *record, uint64_t victim)
-{
-	struct store_fence *fence = find(record, victim);
-	struct store_fence *grown;
-
-	if (fence)
-		return fence;
-	grown = reallocarray(record->fences, record->fence_count + 1, sizeof(*grown));
-	if (!grown)
-		return NULL;
-	record->fences = grown;
-	grown[record->fence_count] = (struct store_fence){ .victim = victim };
-	return &grown[record->fence_count++];
-}
-
-int map_record_add_fence(struct map_record *record, const struct store_fence *stored)
-{
-	struct store_fence *fence = get(record, stored->victim);
-
-	if (!fence)
-		return -ENOMEM;
-	*fence = *stored;
-	return 0;
-}
-
 /* Saves @fence in memory and in the state database. @done: as for manager_store() */
 static int save_fence(struct manager *manager, struct map_record *record,
 		      const struct store_fence *fence, store_done_fn done, void *owner,
@@ -116,7 +83,7 @@ static void cancel_pending_fences_of(struct manager *manager, const struct store
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
-		const struct store_fence *pending = find(record, victim);
+		const struct store_fence *pending = map_record_fence(record, victim);
 
 		if (!pending || pending->state != STORE_FENCE_PENDING ||
 		    pending->requested_us > requested_us)
@@ -135,7 +102,8 @@ static void cancel_obsolete_fences(const struct reservation *reservation)
 {
 	for (size_t i = 0; i < reservation->key_count && !reservation->run; i++) {
 		const struct manager_reservation_key *key = &reservation->keys[i];
-		const struct store_fence *last = find(reservation->map->record, key->key);
+		const struct store_fence *last = map_record_fence(reservation->map->record,
+								  key->key);
 
 		if (key->registrations > 1 && last && last->victim_registered &&
 		    (last->state == STORE_FENCE_DONE || last->state == STORE_FENCE_LIFTED))
@@ -152,7 +120,8 @@ static void lift_fences(struct reservation *reservation)
 	struct map *map = reservation->map;
 
 	for (size_t i = 0; i < reservation->key_count; i++) {
-		const struct store_fence *last = find(map->record, reservation->keys[i].key);
+		const struct store_fence *last = map_record_fence(map->record,
+								  reservation->keys[i].key);
 		struct store_fence fence;
 
 		if (!last || last->state != STORE_FENCE_DONE)
@@ -176,7 +145,7 @@ void reservation_note_keys(struct reservation *reservation)
 void reservation_store_fence(struct reservation *reservation, const struct reservation_fence *done,
 			     const char *text)
 {
-	const struct store_fence *last = find(reservation->map->record, done->victim);
+	const struct store_fence *last = map_record_fence(reservation->map->record, done->victim);
 	struct store_fence fence = {
 		.victim = done->victim,
 		.state = STORE_FENCE_DONE,
@@ -198,7 +167,7 @@ void reservation_store_fence(struct reservation *reservation, const struct reser
 
 bool reservation_has_fenced(const struct map_record *record, uint64_t victim)
 {
-	const struct store_fence *fence = find(record, victim);
+	const struct store_fence *fence = map_record_fence(record, victim);
 
 	return fence && fence->state == STORE_FENCE_DONE && fence->victim_registered;
 }
@@ -228,7 +197,7 @@ int reservation_defer_fence(struct manager *manager, struct map_record *record,
 			    const struct reservation_fence *request, store_done_fn done,
 			    void *owner, struct fault *fault)
 {
-	const struct store_fence *last = find(record, request->victim);
+	const struct store_fence *last = map_record_fence(record, order->victim);
 	struct store_fence fence = {
 		.victim = request->victim,
 		.state = STORE_FENCE_PENDING,
@@ -297,7 +266,7 @@ void reservation_cancel_deferred(struct manager *manager, const struct reservati
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
-		const struct store_fence *pending = find(record, request->victim);
+		const struct store_fence *pending = map_record_fence(record, order->victim);
 
 		if (pending && pending->state == STORE_FENCE_PENDING &&
 		    pending->requested_us == request->requested_us)
@@ -331,7 +300,7 @@ const struct store_fence *reservation_fence_by_peer(const struct reservation *re
 	const struct store_fence *fence;
 
 	dsm_reservation_view(reservation->pr, &view);
-	fence = find(reservation->map->record, view.record->key);
+	fence = map_record_fence(reservation->map->record, view.record->key);
 	return fence && fence->state == STORE_FENCE_BY_PEER ? fence : NULL;
 }
 

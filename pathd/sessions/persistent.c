@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 #include "util/log.h"
 #include "core/removed.h"
-#include "discovery/login-interfaces.h"
+#include "host/interface.h"
 #include "sessions.h"
 
 struct login_record *login_record_at(const struct target *target, uint16_t slot)
@@ -328,7 +328,7 @@ static bool matches(const struct removal *removal, const struct login_record *re
 	return strcmp(record->target->name, removal->target_name) == 0 &&
 	       (!removal->has_address ||
 		iscsi_address_equal(&record->address, &removal->address)) &&
-	       (!removal->has_from || login_interfaces_same(record->from, removal->from));
+	       (!removal->has_from || interface_same_or_unset(record->from, removal->from));
 }
 
 static void note_removed(const struct login_record *record, const char *portal)
