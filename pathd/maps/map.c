@@ -92,7 +92,7 @@ size_t map_in_service(const struct map *map)
 
 bool map_is_removed(const struct map *map)
 {
-	return map->hidden && !map->removing && !map->leaving;
+	return map->hidden && !map->removing && !map->logout;
 }
 
 void map_unhide(struct map *map)

@@ -375,7 +375,7 @@ void task_fill_reservation(struct task *task, uint64_t lun,
 	memcpy(command->cdb, from->cdb, sizeof(from->cdb));
 	command->data_out = from->data_out_length > 0;
 	command->data_length = command->data_out ? from->data_out_length : from->data_in_length;
-	command->data = command->data_length > 0 ? task->room->data : NULL;
-	memcpy(task->room->data, from->data_out, from->data_out_length);
+	command->data = command->data_length > 0 ? task->buffer->data : NULL;
+	memcpy(task->buffer->data, from->data_out, from->data_out_length);
 	command->timeout_ms = from->timeout_ms;
 }

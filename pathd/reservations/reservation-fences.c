@@ -197,7 +197,7 @@ int reservation_defer_fence(struct manager *manager, struct map_record *record,
 			    const struct reservation_fence *request, store_done_fn done,
 			    void *owner, struct fault *fault)
 {
-	const struct store_fence *last = map_record_fence(record, order->victim);
+	const struct store_fence *last = map_record_fence(record, request->victim);
 	struct store_fence fence = {
 		.victim = request->victim,
 		.state = STORE_FENCE_PENDING,
@@ -266,7 +266,7 @@ void reservation_cancel_deferred(struct manager *manager, const struct reservati
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
-		const struct store_fence *pending = map_record_fence(record, order->victim);
+		const struct store_fence *pending = map_record_fence(record, request->victim);
 
 		if (pending && pending->state == STORE_FENCE_PENDING &&
 		    pending->requested_us == request->requested_us)
