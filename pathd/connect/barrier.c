@@ -122,13 +122,13 @@ static void send_command(struct barrier *barrier, struct lun_job *lun_job)
 	if (iscsi_session_submit(barrier->session, &command, NULL) < 0)
 		return;
 	lun_job->lun_state = LUN_OUTSTANDING;
-	barrier->events->out(barrier->owner, lun_job->lun, true);
+	barrier->events->outstanding(barrier->owner, lun_job->lun, true);
 }
 
 static void wait_for_retry(struct barrier *barrier, struct lun_job *lun_job)
 {
 	lun_job->lun_state = LUN_RETRY_WAIT;
-	barrier->events->out(barrier->owner, lun_job->lun, false);
+	barrier->events->outstanding(barrier->owner, lun_job->lun, false);
 }
 
 static void step(struct barrier *barrier, struct lun_job *lun_job,

@@ -29,7 +29,7 @@ struct barrier_events {
 	 * A command was sent to @lun (@out is true), or the LUN waits to retry and has none
 	 * outstanding.
 	 */
-	void (*out)(void *owner, uint64_t lun, bool out);
+	void (*outstanding)(void *owner, uint64_t lun, bool out);
 	/**
 	 * All writes to @lun from before the login have finished, or @fault says why this target
 	 * port cannot confirm that. Called once per LUN, unless the connection fails first.

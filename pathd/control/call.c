@@ -261,7 +261,7 @@ void call_slow_subscriber(struct call *call)
 
 /* ---- manager commands ---- */
 
-static void on_part(void *owner, const struct manager_part *part)
+static void on_partial_result(void *owner, const struct manager_part *part)
 {
 	struct call *call = owner;
 	struct json_object *result = json_object_new_object();
@@ -341,7 +341,7 @@ struct manager_reply call_await_parts(struct call *call, const char *kind, const
 	call->what = what;
 	call->list = list;
 	call->results = json_object_new_array();
-	return (struct manager_reply){ .part = on_part, .done = on_done, .owner = call };
+	return (struct manager_reply){ .part = on_partial_result, .done = on_done, .owner = call };
 }
 
 struct manager_reply call_await_then(struct call *call, const char *kind, const char *what,

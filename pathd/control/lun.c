@@ -94,7 +94,7 @@ static void on_attach(struct call *call)
  * Add a detail of the detach to the reply: that the LUN was already detached, what could not be
  * flushed, or (for a part without an object) the reservation key that remains registered.
  */
-static void on_part(void *owner, const struct manager_part *part)
+static void on_partial_result(void *owner, const struct manager_part *part)
 {
 	if (!part->fault)
 		call_add_text(owner,
@@ -114,7 +114,7 @@ static void on_detach(struct call *call)
 	if (!read_lun(call, "map", &lun_spec) || !read_wait_ms(call, &timeout_ms))
 		return;
 	reply = call_await(call, "lun", name_of(&lun_spec));
-	reply.part = on_part;
+	reply.part = on_partial_result;
 	if (manager_lun_detach(call_manager(call), &lun_spec, call_flag(call, "force"), timeout_ms,
 			       &reply, &fault) < 0)
 		call_fault(call, "lun", name_of(&lun_spec), &fault);

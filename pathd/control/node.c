@@ -19,7 +19,7 @@ static const char *source_name(enum manager_name_source source)
 	return source == MANAGER_NAME_CONFIGURED ? "configured" : "stored";
 }
 
-static const char *ids_source_name(enum manager_ids_source source)
+static const char *reservation_ids_source_name(enum manager_ids_source source)
 {
 	switch (source) {
 	case MANAGER_IDS_NONE:
@@ -56,7 +56,7 @@ static void put_ids(struct json_object *parameters, const struct manager_node_id
 	if (ids->node_id != 0)
 		put_number(parameters, "node_id", ids->node_id);
 	put_key(parameters, ids);
-	put_text(parameters, "ids_source", ids_source_name(ids->source));
+	put_text(parameters, "ids_source", reservation_ids_source_name(ids->source));
 }
 
 static void on_get(struct call *call)

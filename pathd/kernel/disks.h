@@ -55,9 +55,9 @@ struct disks_events {
 	/** The kernel reported a unit attention (SDEV_UA in a uevent). */
 	void (*attention)(void *owner, const struct disk *disk, uint8_t asc, uint8_t ascq);
 	/** A non-iSCSI port has gained disks or lost its last one. */
-	void (*target)(void *owner, const struct disk_target *target);
+	void (*non_iscsi_port_changed)(void *owner, const struct disk_target *target);
 	/** The set of LUNs on a port has changed. */
-	void (*luns)(void *owner, const struct disk_port *port);
+	void (*luns_changed)(void *owner, const struct disk_port *port);
 	/**
 	 * One of pathd's commands has had no response for @waited_ms, which exceeds the limit set
 	 * by disks_timeouts(). It may not even have been sent to the target. Repeated every second.

@@ -73,7 +73,7 @@ static bool describe(struct plane *plane, const struct disk_target *target, stru
 	return out->key != 0;
 }
 
-static void on_target(void *owner, const struct disk_target *target)
+static void adopt_port(void *owner, const struct disk_target *target)
 {
 	const struct found_visitor *found_visitor = owner;
 	struct plane_found found;
@@ -89,11 +89,11 @@ void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct p
 
 	netlink_sessions_found(plane->kernel_sessions, on_session, &found_visitor);
 	if (plane->all_transports)
-		disks_visit_targets(plane->disks, on_target, &found_visitor);
+		disks_visit_targets(plane->disks, adopt_port, &found_visitor);
 }
 
 /* Called when a non-iSCSI port has gained disks or lost its last one. */
-void kernel_on_target(struct plane *plane, const struct disk_target *target)
+void kernel_on_non_iscsi_port_changed(struct plane *plane, const struct disk_target *target)
 {
 	struct kernel_session *session = kernel_session_at(plane, &target->port);
 	const bool has_disks = disks_luns(plane->disks, &target->port, NULL, 0) > 0;

@@ -41,12 +41,12 @@ static void on_attention(void *owner, const struct disk *disk, uint8_t asc, uint
 	plane->events->unit_attention(plane->owner, session->session_id, disk->lun, asc, ascq);
 }
 
-static void on_target(void *owner, const struct disk_target *target)
+static void on_non_iscsi_port_changed(void *owner, const struct disk_target *target)
 {
-	kernel_on_target(owner, target);
+	kernel_on_non_iscsi_port_changed(owner, target);
 }
 
-static void on_luns(void *owner, const struct disk_port *port)
+static void on_luns_changed(void *owner, const struct disk_port *port)
 {
 	struct plane *plane = owner;
 	const struct kernel_session *session = kernel_session_at(plane, port);
@@ -72,8 +72,8 @@ const struct disks_events kernel_disks_events = {
 	.changed = on_changed,
 	.removed = on_removed,
 	.attention = on_attention,
-	.target = on_target,
-	.luns = on_luns,
+	.non_iscsi_port_changed = on_non_iscsi_port_changed,
+	.luns_changed = on_luns_changed,
 	.overdue = on_overdue,
 };
 

@@ -109,7 +109,7 @@ static void on_expired(void *owner, uint32_t map_id)
 	plane->events->map_expired(plane->owner, map_id);
 }
 
-static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
+static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
 {
 	struct plane *plane = owner;
 
@@ -130,7 +130,7 @@ static void on_load_error(void *owner, uint32_t map_id, const struct fault *faul
 	plane->events->map_load_error(plane->owner, map_id, fault);
 }
 
-static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
 
@@ -183,10 +183,10 @@ const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
 	.no_path = on_no_path_changed,
 	.expired = on_expired,
-	.users = on_users,
+	.open_count_changed = on_open_count_changed,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
-	.shared = on_shared,
+	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_remove_failed,
 	.removed = on_removed,
 	.vanished = on_vanished,

@@ -73,13 +73,13 @@ struct dm_maps_events {
 	void (*path_failed)(void *owner, uint32_t map_id, uint32_t path_id);
 	void (*no_path)(void *owner, uint32_t map_id, bool no_path);
 	void (*expired)(void *owner, uint32_t map_id);
-	void (*users)(void *owner, uint32_t map_id, uint32_t open_count);
+	void (*open_count_changed)(void *owner, uint32_t map_id, uint32_t open_count);
 	void (*load_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/**
 	 * An existing map's LUN is also in use through another disk. @fault names the user, or has
 	 * code 0 when that use has stopped.
 	 */
-	void (*shared)(void *owner, uint32_t map_id, const struct fault *fault);
+	void (*used_outside_map)(void *owner, uint32_t map_id, const struct fault *fault);
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** A new table has been loaded; see dm_maps_any_device(). */
 	void (*loaded)(void *owner, uint32_t map_id);

@@ -185,7 +185,7 @@ static void on_barrier(void *owner, const struct fault *fault)
 }
 
 static const struct barrier_events barrier_events = {
-	.out = on_outstanding,
+	.outstanding = on_outstanding,
 	.lun_done = on_lun_done,
 	.done = on_barrier,
 };

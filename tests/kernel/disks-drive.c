@@ -108,7 +108,7 @@ static void print_target(void *owner, const struct disk_target *target)
 	       target->port.channel, target->port.target, target->transport, target->name);
 }
 
-static void on_luns(void *owner, const struct disk_port *port)
+static void on_luns_changed(void *owner, const struct disk_port *port)
 {
 	struct drive *drive = owner;
 
@@ -127,8 +127,8 @@ static const struct disks_events events = {
 	.changed = on_changed,
 	.removed = on_removed,
 	.attention = on_attention,
-	.target = print_target,
-	.luns = on_luns,
+	.non_iscsi_port_changed = print_target,
+	.luns_changed = on_luns_changed,
 	.overdue = on_overdue,
 };
 

@@ -65,7 +65,7 @@ static void on_expired(void *owner, uint32_t map_id)
 	print_line("expired %" PRIu32, map_id);
 }
 
-static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
+static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
 {
 	print_line("users %" PRIu32 " %" PRIu32, map_id, open_count);
 }
@@ -80,7 +80,7 @@ static void on_map_error(void *owner, uint32_t map_id, const struct fault *fault
 	print_line("map_error %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
-static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	print_line("shared %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
@@ -104,10 +104,10 @@ static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.no_path = on_no_path_changed,
 	.expired = on_expired,
-	.users = on_users,
+	.open_count_changed = on_open_count_changed,
 	.loaded = on_loaded,
 	.load_failed = on_map_error,
-	.shared = on_shared,
+	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_remove_failed,
 	.removed = on_removed,
 	.vanished = on_vanished,

@@ -64,9 +64,9 @@ static void run_callbacks(struct dm_map *map)
 	if (test_and_clear(&callbacks->loaded))
 		events->loaded(owner, map->map_id);
 	if (test_and_clear(&callbacks->users))
-		events->users(owner, map->map_id, map->kernel.users);
+		events->open_count_changed(owner, map->map_id, map->kernel.users);
 	if (test_and_clear(&callbacks->shared))
-		events->shared(owner, map->map_id, &map->kernel.shared);
+		events->used_outside_map(owner, map->map_id, &map->kernel.shared);
 	if (callbacks->load_error.code < 0) {
 		const struct fault load_error = callbacks->load_error;
 

@@ -222,7 +222,7 @@ static void mark_pending_sdevs(struct disks *disks)
 				mark_sdev(disks, sdev, true);
 }
 
-static int on_quiet(sd_event_source *source, uint64_t usec, void *owner)
+static int on_mark_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	mark_pending_sdevs(owner);
 	return 0;
@@ -238,7 +238,7 @@ void claims_close(struct disks *disks)
 static bool wait_for_quiet(struct disks *disks)
 {
 	if (!disks->claim_timer &&
-	    timer_new(disks->event, on_quiet, disks, &disks->claim_timer, NULL) < 0)
+	    timer_new(disks->event, on_mark_timer, disks, &disks->claim_timer, NULL) < 0)
 		return false;
 	timer_debounce(disks->claim_timer, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_deadline_ms);
 	return true;

@@ -151,7 +151,7 @@ static bool receive_uevent(struct disks *disks)
 	return true;
 }
 
-static int on_kernel(sd_event_source *source, int fd, uint32_t events, void *userdata)
+static int on_kernel_uevent(sd_event_source *source, int fd, uint32_t events, void *userdata)
 {
 	struct disks *disks = userdata;
 
@@ -178,7 +178,7 @@ static int open_kernel(struct disks *disks, struct fault *fault)
 		return fault_set(fault, -errno, "cannot listen to kernel uevents: %s",
 				 strerror(errno));
 	result = sd_event_add_io(disks->event, &listen->kernel_source, listen->kernel_fd, EPOLLIN,
-				 on_kernel, disks);
+				 on_kernel_uevent, disks);
 	if (result < 0)
 		return fault_set(fault, result,
 				 "cannot add the uevent socket to the event loop: %s",

@@ -51,7 +51,7 @@ void disks_report_lun_changes(struct disks *disks)
 				continue;
 			port->luns_changed = false;
 			target_report(disks, port);
-			disks->events->luns(disks->owner, &address);
+			disks->events->luns_changed(disks->owner, &address);
 			again = true;
 			break;
 		}

@@ -101,5 +101,5 @@ void target_report(struct disks *disks, struct port *port)
 	if (disks->opening)
 		return;
 	target_describe(port, &target);
-	disks->events->target(disks->owner, &target);
+	disks->events->non_iscsi_port_changed(disks->owner, &target);
 }

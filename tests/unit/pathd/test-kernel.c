@@ -643,7 +643,7 @@ static void lun_change_delay_is_per_target(void **state)
 
 static void new_luns_are_reported_for_their_session(void **state)
 {
-	fixture.disks_events->luns(fixture.owner, &fixture.disks[0].disk.port);
+	fixture.disks_events->luns_changed(fixture.owner, &fixture.disks[0].disk.port);
 	fixture_assert_log(&fixture, "luns of 1; ");
 }
 
@@ -858,9 +858,9 @@ static void map_events_and_queries_are_forwarded(void **state)
 	fixture.maps_events->no_path(fixture.owner, 1, true);
 	fixture.maps_events->no_path(fixture.owner, 1, false);
 	fixture.maps_events->expired(fixture.owner, 1);
-	fixture.maps_events->users(fixture.owner, 1, 4);
+	fixture.maps_events->open_count_changed(fixture.owner, 1, 4);
 	fixture.maps_events->load_failed(fixture.owner, 1, &fault);
-	fixture.maps_events->shared(fixture.owner, 1, &fault);
+	fixture.maps_events->used_outside_map(fixture.owner, 1, &fault);
 	fixture_assert_log(
 		&fixture,
 		"starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
@@ -1214,14 +1214,14 @@ static void a_port_of_another_transport_is_adopted(void **state)
 	fixture_assert_log(&fixture, "table 1: A; claim 1:5; ");
 	/* The port's last disk disappears and reappears. */
 	fixture.disks[0].there = false;
-	fixture.disks_events->target(fixture.owner, &fixture.target);
+	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
 	fixture_assert_log(&fixture, "fail 1; down 3 lost; ");
 	fixture.disks[0].there = true;
-	fixture.disks_events->target(fixture.owner, &fixture.target);
+	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
 	fixture_assert_log(&fixture, "found third; ");
 	assert_int_equal(fixture.keys[3], fixture.keys[2]);
 	assert_int_equal(adopt(3, 2, fixture.keys[3]), 0);
-	fixture.disks_events->target(fixture.owner, &fixture.target);
+	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
 	fixture_assert_log(&fixture, "luns of 3; ");
 	publish(1, 0);
 	fixture_assert_log(&fixture, "unclaim 1:5; table 1: none; ");

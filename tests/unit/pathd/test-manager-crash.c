@@ -40,7 +40,7 @@ static unsigned int drain_reads_at_portals(const struct fixture *fixture)
 	return count;
 }
 
-static void every_session_is_drained_before_map_opens(void **state)
+static void map_opens_after_write_drain_of_every_session(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -52,7 +52,7 @@ static void every_session_is_drained_before_map_opens(void **state)
 }
 
 /* A session whose REPORT LUNS failed has not confirmed that the writes to its LUNs are drained. */
-static void lost_report_luns_does_not_skip_the_drain(void **state)
+static void lost_report_luns_does_not_skip_the_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -64,7 +64,7 @@ static void lost_report_luns_does_not_skip_the_drain(void **state)
 	assert_true(fixture->barriers + drain_reads_at_portals(fixture) >= FIXTURE_PORTALS);
 }
 
-static void clean_shutdown_needs_no_drain(void **state)
+static void clean_shutdown_needs_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -74,7 +74,7 @@ static void clean_shutdown_needs_no_drain(void **state)
 	assert_int_equal(fixture->barriers + drain_reads_at_portals(fixture), 0);
 }
 
-static void shutdown_with_writes_in_flight_needs_a_drain(void **state)
+static void shutdown_with_writes_in_flight_needs_a_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -85,7 +85,7 @@ static void shutdown_with_writes_in_flight_needs_a_drain(void **state)
 	assert_true(fixture->barriers + drain_reads_at_portals(fixture) >= FIXTURE_PORTALS);
 }
 
-static void dead_portal_is_drained_through_another_portal(void **state)
+static void write_drain_of_dead_portal_uses_another_portal(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -112,7 +112,7 @@ static bool first_portal_refused(struct fixture *fixture)
 /*
  * A session without a LUN list has no paths. That does not imply that the dead session had no LUNs.
  */
-static void session_without_lun_list_confirms_no_drain(void **state)
+static void session_without_lun_list_confirms_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct manager_session_selector which = { .all = true };
@@ -282,7 +282,7 @@ static void wait_for_busy_lun(struct fixture *fixture, struct fixture_lun *lun)
 	assert_int_equal(drain_timeouts(fixture, "session"), 0);
 }
 
-static void drain_does_not_time_out_during_slow_probe(void **state)
+static void write_drain_does_not_time_out_during_slow_probe(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -291,7 +291,7 @@ static void drain_does_not_time_out_during_slow_probe(void **state)
 }
 
 /* REPORT LUNS is sent to LUN 0. */
-static void drain_does_not_time_out_during_slow_report_luns(void **state)
+static void write_drain_does_not_time_out_during_slow_report_luns(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -361,7 +361,7 @@ static void late_lun_opens_only_after_timeout(void **state)
 }
 
 /* The write drains are still running, because the other LUN is stuck. */
-static void lun_appearing_during_drain_opens_after_timeout(void **state)
+static void lun_appearing_during_write_drain_opens_after_timeout(void **state)
 {
 	struct fixture *fixture = *state;
 	uint64_t begun_us;
@@ -401,7 +401,7 @@ static void clean_restart_keeps_waiting_for_late_lun(void **state)
 		assert_timeout_expired(fixture, begun_us);
 }
 
-static void drain_of_replaced_lun_does_not_open_the_old_map(void **state)
+static void write_drain_of_replaced_lun_does_not_open_the_old_map(void **state)
 {
 	struct fixture *fixture = *state;
 	uint64_t begun_us;
@@ -523,7 +523,7 @@ static void crash_and_expect_drain(struct fixture *fixture)
 	assert_true(fixture->barriers + drain_reads_at_portals(fixture) > 0);
 }
 
-static void redirect_to_other_group_confirms_no_drain(void **state)
+static void redirect_to_other_group_confirms_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -532,7 +532,7 @@ static void redirect_to_other_group_confirms_no_drain(void **state)
 	crash_and_expect_timeout(fixture);
 }
 
-static void login_at_formerly_redirecting_portal_confirms_no_drain(void **state)
+static void login_at_formerly_redirecting_portal_confirms_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -541,7 +541,7 @@ static void login_at_formerly_redirecting_portal_confirms_no_drain(void **state)
 	crash_and_expect_timeout(fixture);
 }
 
-static void redirect_to_the_recorded_group_confirms_the_drain(void **state)
+static void redirect_to_the_recorded_group_confirms_the_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -550,7 +550,7 @@ static void redirect_to_the_recorded_group_confirms_the_drain(void **state)
 }
 
 /* The dead portal had redirected the session to a portal group other than its own. */
-static void other_portals_confirm_drain_only_for_their_group(void **state)
+static void other_portals_confirm_write_drain_only_for_their_group(void **state)
 {
 	struct fixture *fixture = *state;
 	uint64_t begun_us;
@@ -594,7 +594,7 @@ static void record_with_several_groups_waits_for_timeout(void **state)
 	crash_and_expect_timeout(fixture);
 }
 
-static void old_group_stays_recorded_until_drain_times_out(void **state)
+static void old_group_stays_recorded_until_write_drain_times_out(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -708,7 +708,7 @@ static void orphaned_nexus_record_delays_only_one_start(void **state)
 	fixture_run(fixture, is_open);
 }
 
-static void outage_without_unacked_writes_needs_no_drain(void **state)
+static void outage_without_unacked_writes_needs_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -784,7 +784,7 @@ static void logout_with_unacked_writes_keeps_nexus_record(void **state)
 	assert_int_equal(count_nexus_records(fixture), FIXTURE_PORTALS);
 }
 
-static void nexus_record_is_deleted_after_drain_timeout(void **state)
+static void nexus_record_is_deleted_after_write_drain_timeout(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -825,40 +825,40 @@ static void cancelled_login_leaves_no_nexus_record(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(every_session_is_drained_before_map_opens),
-		ROW(lost_report_luns_does_not_skip_the_drain),
-		ROW(clean_shutdown_needs_no_drain),
-		ROW(shutdown_with_writes_in_flight_needs_a_drain),
-		ROW(dead_portal_is_drained_through_another_portal),
-		ROW(session_without_lun_list_confirms_no_drain),
+		ROW(map_opens_after_write_drain_of_every_session),
+		ROW(lost_report_luns_does_not_skip_the_write_drain),
+		ROW(clean_shutdown_needs_no_write_drain),
+		ROW(shutdown_with_writes_in_flight_needs_a_write_drain),
+		ROW(write_drain_of_dead_portal_uses_another_portal),
+		ROW(session_without_lun_list_confirms_no_write_drain),
 		ROW(map_opens_after_timeout_if_group_is_unreachable),
 		ROW(login_that_is_not_restored_delays_only_one_start),
 		ROW(a_path_that_cannot_be_probed_is_waited_for),
 		ROW(stuck_lun_blocks_only_its_own_map),
 		ROW(unopened_map_stays_new_after_losing_all_paths),
-		ROW(drain_does_not_time_out_during_slow_probe),
-		ROW(drain_does_not_time_out_during_slow_report_luns),
+		ROW(write_drain_does_not_time_out_during_slow_probe),
+		ROW(write_drain_does_not_time_out_during_slow_report_luns),
 		ROW(late_lun_opens_only_after_timeout),
 		ROW(lun_hidden_from_other_initiator_opens_after_timeout),
-		ROW(lun_appearing_during_drain_opens_after_timeout),
+		ROW(lun_appearing_during_write_drain_opens_after_timeout),
 		ROW(new_lun_opens_without_waiting),
 		ROW(clean_restart_keeps_waiting_for_late_lun),
-		ROW(drain_of_replaced_lun_does_not_open_the_old_map),
-		ROW(redirect_to_other_group_confirms_no_drain),
-		ROW(login_at_formerly_redirecting_portal_confirms_no_drain),
-		ROW(redirect_to_the_recorded_group_confirms_the_drain),
-		ROW(other_portals_confirm_drain_only_for_their_group),
+		ROW(write_drain_of_replaced_lun_does_not_open_the_old_map),
+		ROW(redirect_to_other_group_confirms_no_write_drain),
+		ROW(login_at_formerly_redirecting_portal_confirms_no_write_drain),
+		ROW(redirect_to_the_recorded_group_confirms_the_write_drain),
+		ROW(other_portals_confirm_write_drain_only_for_their_group),
 		ROW(record_without_group_uses_group_of_its_portal),
 		ROW(record_with_several_groups_waits_for_timeout),
-		ROW(old_group_stays_recorded_until_drain_times_out),
+		ROW(old_group_stays_recorded_until_write_drain_times_out),
 		ROW(old_group_stays_recorded_for_hidden_lun),
 		ROW(old_group_of_hidden_lun_is_dropped_after_timeout),
 		ROW(assumed_portal_group_tag_causes_no_timeout),
 		ROW(orphaned_nexus_record_delays_only_one_start),
-		ROW(outage_without_unacked_writes_needs_no_drain),
+		ROW(outage_without_unacked_writes_needs_no_write_drain),
 		ROW(new_login_takes_over_pending_crash_recovery),
 		ROW(logout_with_unacked_writes_keeps_nexus_record),
-		ROW(nexus_record_is_deleted_after_drain_timeout),
+		ROW(nexus_record_is_deleted_after_write_drain_timeout),
 		ROW(login_in_other_group_keeps_old_group_recorded),
 		ROW(cancelled_login_leaves_no_nexus_record),
 	};

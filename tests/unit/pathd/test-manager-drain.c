@@ -314,12 +314,12 @@ static void check_io_waits_for_the_drain(struct fixture *fixture, enum plane_no_
 	assert_int_equal(fixture->maps[0].no_path, policy);
 }
 
-static void io_waits_for_the_drain_with_no_path_fail(void **state)
+static void io_waits_for_the_write_drain_with_no_path_fail(void **state)
 {
 	check_io_waits_for_the_drain(*state, PLANE_NO_PATH_FAIL);
 }
 
-static void io_waits_for_the_drain_after_the_no_path_timeout(void **state)
+static void io_waits_for_the_write_drain_after_the_no_path_timeout(void **state)
 {
 	check_io_waits_for_the_drain(*state, PLANE_NO_PATH_TIMEOUT);
 }
@@ -362,8 +362,8 @@ int main(void)
 		ROW(idle_paths_are_checked_before_the_timeout),
 		ROW(a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits),
 		KERNEL_ROW(no_path_fail_releases_held_io_without_waiting_for_the_timer),
-		KERNEL_ROW(io_waits_for_the_drain_with_no_path_fail),
-		KERNEL_ROW(io_waits_for_the_drain_after_the_no_path_timeout),
+		KERNEL_ROW(io_waits_for_the_write_drain_with_no_path_fail),
+		KERNEL_ROW(io_waits_for_the_write_drain_after_the_no_path_timeout),
 	};
 
 	return cmocka_run_group_tests_name("manager drain", tests, NULL, NULL);

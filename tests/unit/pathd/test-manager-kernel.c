@@ -251,7 +251,7 @@ static bool other_portals_are_idle(struct fixture *fixture)
 }
 
 /* The drain runs through another portal during the reconnect delay, which a manual login skips. */
-static void manual_login_moves_drain_to_own_portal(void **state)
+static void manual_login_moves_write_drain_to_own_portal(void **state)
 {
 	const struct manager_login_options patient = { .values = LOGIN_ONE(TIME2WAIT, 60) };
 	struct fixture *fixture = *state;
@@ -275,7 +275,7 @@ static void manual_login_moves_drain_to_own_portal(void **state)
 	fixture_run(fixture, other_portals_are_idle);
 }
 
-static void session_reconnects_after_drain_timeout(void **state)
+static void session_reconnects_after_write_drain_timeout(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -1139,7 +1139,7 @@ static void login_sets_credentials_of_adopted_session(void **state)
 	assert_int_equal(fixture_count_chap(fixture), 1);
 }
 
-static void adopted_iscsid_session_is_drained_with_its_isid(void **state)
+static void write_drain_of_adopted_iscsid_session_uses_its_isid(void **state)
 {
 	static const uint8_t theirs[] = { 0x00, 0x02, 0x3d, 0, 0, 77 };
 	struct fixture *fixture = fixture_new_kernel(add_adoptable_iscsid_session);
@@ -1177,8 +1177,8 @@ int main(void)
 		KERNEL_ROW(existing_map_keeps_its_name),
 		KERNEL_ROW(invalid_name_of_existing_map_is_not_kept),
 		KERNEL_ROW(writes_are_drained_before_kernel_relogin),
-		KERNEL_ROW(manual_login_moves_drain_to_own_portal),
-		KERNEL_ROW(session_reconnects_after_drain_timeout),
+		KERNEL_ROW(manual_login_moves_write_drain_to_own_portal),
+		KERNEL_ROW(session_reconnects_after_write_drain_timeout),
 		KERNEL_ROW(a_login_through_the_plane_follows_a_redirect),
 		KERNEL_ROW(login_to_unresponsive_target_is_retried),
 		KERNEL_ROW(logout_cancels_a_login_through_the_data_plane),
@@ -1220,7 +1220,7 @@ int main(void)
 		cmocka_unit_test_teardown(iscsid_sessions_are_not_adopted_by_default, tear_down),
 		cmocka_unit_test_teardown(iscsid_sessions_are_adopted_with_adopt_all, tear_down),
 		cmocka_unit_test_teardown(login_sets_credentials_of_adopted_session, tear_down),
-		cmocka_unit_test_teardown(adopted_iscsid_session_is_drained_with_its_isid,
+		cmocka_unit_test_teardown(write_drain_of_adopted_iscsid_session_uses_its_isid,
 					  tear_down),
 	};
 

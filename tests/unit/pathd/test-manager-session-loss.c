@@ -158,7 +158,7 @@ static void no_path_setting_can_be_reset_to_auto(void **state)
 	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, 15 * 60 * 1000);
 }
 
-static void dead_portal_is_drained_through_another_portal(void **state)
+static void write_drain_of_dead_portal_uses_another_portal(void **state)
 {
 	struct fixture *fixture = *state;
 	uint32_t nexus;
@@ -184,7 +184,7 @@ static bool deadline_passed(struct fixture *fixture)
 	return now_us(fixture) >= until_us;
 }
 
-static void no_drain_without_unacked_writes(void **state)
+static void no_write_drain_without_unacked_writes(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -207,7 +207,7 @@ static void set_all_portals(struct fixture *fixture, enum fixture_portal_behavio
 		fixture->portals[i].behavior = behavior;
 }
 
-static void drain_times_out_if_all_portals_are_down(void **state)
+static void write_drain_times_out_if_all_portals_are_down(void **state)
 {
 	struct fixture *fixture = *state;
 	uint64_t lost_us;
@@ -237,7 +237,7 @@ static void execute_until(struct plane *plane, struct plane_command *command)
 	fixture_plane.execute(plane, command);
 }
 
-static void probe_finishing_at_timeout_still_drains(void **state)
+static void probe_finishing_at_timeout_confirms_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -256,7 +256,7 @@ static void probe_finishing_at_timeout_still_drains(void **state)
 }
 
 /* Another login, to an unresponsive portal, occupies the only login slot. */
-static void drain_does_not_time_out_waiting_for_login_slot(void **state)
+static void write_drain_does_not_time_out_waiting_for_login_slot(void **state)
 {
 	static const char other[] = "iqn.2026-01.org.example:other";
 	struct fixture *fixture = *state;
@@ -284,7 +284,7 @@ static void drain_does_not_time_out_waiting_for_login_slot(void **state)
 	assert_int_equal(drain_timeouts(fixture, "session"), 0);
 }
 
-static void drain_waits_for_slow_login_response(void **state)
+static void write_drain_waits_for_slow_login_response(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -304,7 +304,7 @@ static void drain_waits_for_slow_login_response(void **state)
  * A controller reports "service unavailable" both during a takeover and when it is permanently
  * broken.
  */
-static void target_error_extends_drain_up_to_the_hold_limit(void **state)
+static void target_error_extends_write_drain_up_to_the_hold_limit(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -321,7 +321,7 @@ static void target_error_extends_drain_up_to_the_hold_limit(void **state)
 	assert_true(drain_timeouts(fixture, "session") > 0);
 }
 
-static void drain_of_stuck_lun_ends_at_the_hold_limit(void **state)
+static void write_drain_of_stuck_lun_ends_at_the_hold_limit(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -344,7 +344,7 @@ static bool drain_read_was_refused(struct fixture *fixture)
 }
 
 /* During the takeover, the LUN accepts I/O through the other controller. */
-static void drain_waits_for_alua_transition(void **state)
+static void write_drain_waits_for_alua_transition(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -363,7 +363,7 @@ static void drain_waits_for_alua_transition(void **state)
 }
 
 /* An administrator disables a bad path, and its connection then fails with writes in flight. */
-static void manually_failed_path_is_still_drained(void **state)
+static void manually_failed_path_still_gets_a_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 	uint32_t path_id;
@@ -389,7 +389,7 @@ static bool other_portal_got_drain_read(struct fixture *fixture)
 }
 
 /* The session must reconnect, because it may have paths to other LUNs, too. */
-static void stuck_drain_does_not_block_reconnect(void **state)
+static void stuck_write_drain_does_not_block_reconnect(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -473,7 +473,7 @@ static void logout_with_writes_in_flight_drains_them(void **state)
 	assert_int_equal(status_of(fixture).sessions, 3);
 }
 
-static void logout_of_lost_session_waits_for_drain_unless_forced(void **state)
+static void logout_of_lost_session_waits_for_write_drain_unless_forced(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fixture_command_result first, second;
@@ -528,7 +528,7 @@ static void login_reuses_session_that_is_still_draining(void **state)
  * The other portals have left the session's portal group. A login there is another I_T nexus and
  * does not terminate the old commands.
  */
-static void portal_that_changed_group_confirms_no_drain(void **state)
+static void portal_that_changed_group_confirms_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -548,7 +548,7 @@ static void portal_that_changed_group_confirms_no_drain(void **state)
  * The second login in the new group only reinstates the first one, which did not terminate the
  * commands of the lost session either.
  */
-static void repeated_login_in_other_group_confirms_no_drain(void **state)
+static void repeated_login_in_other_group_confirms_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -567,7 +567,7 @@ static void repeated_login_in_other_group_confirms_no_drain(void **state)
 	assert_int_equal(fixture->sessions[1].drained, 0);
 }
 
-static void unresponsive_portal_is_drained_through_another(void **state)
+static void write_drain_of_unresponsive_portal_uses_another_portal(void **state)
 {
 	struct fixture *fixture = *state;
 	uint32_t nexus;
@@ -966,24 +966,24 @@ int main(void)
 		ROW(map_with_reservations_queues_for_20_seconds),
 		ROW(configured_timeout_applies_with_reservations),
 		ROW(no_path_setting_can_be_reset_to_auto),
-		ROW(dead_portal_is_drained_through_another_portal),
-		ROW(no_drain_without_unacked_writes),
-		ROW(drain_times_out_if_all_portals_are_down),
-		ROW(probe_finishing_at_timeout_still_drains),
-		ROW(drain_does_not_time_out_waiting_for_login_slot),
-		ROW(drain_waits_for_slow_login_response),
-		ROW(target_error_extends_drain_up_to_the_hold_limit),
-		ROW(drain_of_stuck_lun_ends_at_the_hold_limit),
-		ROW(drain_waits_for_alua_transition),
-		ROW(manually_failed_path_is_still_drained),
-		ROW(stuck_drain_does_not_block_reconnect),
+		ROW(write_drain_of_dead_portal_uses_another_portal),
+		ROW(no_write_drain_without_unacked_writes),
+		ROW(write_drain_times_out_if_all_portals_are_down),
+		ROW(probe_finishing_at_timeout_confirms_write_drain),
+		ROW(write_drain_does_not_time_out_waiting_for_login_slot),
+		ROW(write_drain_waits_for_slow_login_response),
+		ROW(target_error_extends_write_drain_up_to_the_hold_limit),
+		ROW(write_drain_of_stuck_lun_ends_at_the_hold_limit),
+		ROW(write_drain_waits_for_alua_transition),
+		ROW(manually_failed_path_still_gets_a_write_drain),
+		ROW(stuck_write_drain_does_not_block_reconnect),
 		ROW(short_outage_is_retried_several_times_a_second),
 		ROW(logout_with_writes_in_flight_drains_them),
-		ROW(logout_of_lost_session_waits_for_drain_unless_forced),
+		ROW(logout_of_lost_session_waits_for_write_drain_unless_forced),
 		ROW(login_reuses_session_that_is_still_draining),
-		ROW(portal_that_changed_group_confirms_no_drain),
-		ROW(repeated_login_in_other_group_confirms_no_drain),
-		ROW(unresponsive_portal_is_drained_through_another),
+		ROW(portal_that_changed_group_confirms_no_write_drain),
+		ROW(repeated_login_in_other_group_confirms_no_write_drain),
+		ROW(write_drain_of_unresponsive_portal_uses_another_portal),
 		ROW(timeout_after_resent_writes_doubles_path_timeout),
 		ROW(path_timeout_is_updated_once_per_session),
 		ROW(replaced_lun_never_joins_the_old_map),

@@ -689,7 +689,7 @@ static void a_permanent_redirect_is_kept_while_it_works(void **state)
  * Another portal group is another I_T nexus, so this login does not terminate the commands of the
  * lost session.
  */
-static void redirect_to_other_portal_group_confirms_no_drain(void **state)
+static void redirect_to_other_portal_group_confirms_no_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fixture_command_result result;
@@ -1159,7 +1159,7 @@ int main(void)
 		ROW(failed_login_leaves_no_session),
 		ROW(temporary_redirect_applies_to_one_login),
 		ROW(a_permanent_redirect_is_kept_while_it_works),
-		ROW(redirect_to_other_portal_group_confirms_no_drain),
+		ROW(redirect_to_other_portal_group_confirms_no_write_drain),
 		ROW(redirect_loop_fails_with_eloop),
 		ROW(a_persistent_login_is_stored_though_it_fails),
 		ROW(failing_login_accepts_new_credentials),

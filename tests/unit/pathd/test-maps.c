@@ -279,7 +279,7 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 	last_failed_path = path_id;
 }
 
-static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
+static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
 {
 }
 
@@ -300,7 +300,7 @@ static void on_fault(void *owner, uint32_t map_id, const struct fault *fault)
 
 static char shared_by[FAULT_TEXT_MAX]; /* last reported second user */
 
-static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	snprintf(shared_by, sizeof(shared_by), "%s", fault->text);
 }
@@ -316,10 +316,10 @@ static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.no_path = on_no_path,
 	.expired = on_ignored_event,
-	.users = on_users,
+	.open_count_changed = on_open_count_changed,
 	.loaded = on_ignored_event,
 	.load_failed = on_fault,
-	.shared = on_shared,
+	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_fault,
 	.removed = on_ignored_event,
 	.vanished = on_vanished,
