@@ -17,6 +17,7 @@ response-timeout = 600000
 nop-interval = 100
 CONF
 check "login creates a map" attach "${proxy_ports[@]}"
+equals "--output accepts the old name of a renamed column" "$(ctl map list --output unit)" "$(ctl map list --output model || echo failed)"
 equals "event_count rejects an unknown event name" "$(event_count no-such-event)" "unknown event no-such-event"
 equals "problem_count rejects an unknown name" "$(problem_count no-such-name)" "unknown event or cause no-such-name"
 equals "event_count fails without a daemon" "$(pathd_run=$work/none event_count path-failed 2>/dev/null)" "cannot read the events"

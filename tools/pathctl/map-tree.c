@@ -256,7 +256,7 @@ const struct table map_table = {
 		{ "POLICY", "policy", NULL, COLUMN_OPTIONAL },
 		{ "CLIENTS", "stats.clients", cell_number, COLUMN_OPTIONAL },
 		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },
-		{ "UNIT", "vendor", format_product, COLUMN_OPTIONAL },
+		{ "MODEL", "vendor", format_product, COLUMN_OPTIONAL },
 		{ "IDENTITY", "identity", NULL, COLUMN_OPTIONAL },
 	},
 };

@@ -27,7 +27,7 @@ static const struct table portal_table = {
 		{ "PORTAL", "name", NULL, COLUMN_REQUIRED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
-		{ "ASKED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
+		{ "QUERIED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
 		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
 	},
 };

@@ -67,7 +67,7 @@ static const struct table key_rows = {
 	.list = "keys",
 	.columns = {
 		{ "KEY", "key", NULL, COLUMN_REQUIRED },
-		{ "WHOSE", "owner_text", NULL, COLUMN_REQUIRED },
+		{ "USED BY", "owner_text", NULL, COLUMN_REQUIRED },
 		{ "REGISTRATIONS", "registrations", format_registrations, COLUMN_REQUIRED },
 	},
 };
@@ -113,7 +113,7 @@ static const struct table registration_rows = {
 		{ "PATH", "path", NULL, COLUMN_REQUIRED },
 		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
 		{ "REGISTRATION", "registration", format_registration, COLUMN_REQUIRED },
-		{ "ADMITTED", "admitted", format_admitted, COLUMN_REQUIRED },
+		{ "ALLOWS", "admitted", format_admitted, COLUMN_REQUIRED },
 	},
 };
 
@@ -202,7 +202,7 @@ const struct table pr_key_table = {
 	.columns = {
 		{ "MAP", "map", NULL, COLUMN_WRAPPED },
 		{ "KEY", "key", NULL, COLUMN_REQUIRED },
-		{ "WHOSE", "owner_text", NULL, COLUMN_REQUIRED },
+		{ "USED BY", "owner_text", NULL, COLUMN_REQUIRED },
 		{ "REGISTRATIONS", "registrations", cell_number, COLUMN_OPTIONAL },
 		{ "HOLDS", "holds", NULL, COLUMN_REQUIRED },
 	},

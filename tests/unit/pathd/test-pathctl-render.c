@@ -189,7 +189,7 @@ static void reservations_are_printed_as_trees(void **state)
 static void keys_are_printed_as_table(void **state)
 {
 	check(pr_print_keys, reservations_text, true,
-	      "MAP   KEY               WHOSE      REGISTRATIONS  HOLDS\n"
+	      "MAP   KEY               USED BY    REGISTRATIONS  HOLDS\n"
 	      "data  aabbccccbbaa0001  this node              2  -\n"
 	      "data  aabbccccbbaa0002  node 2                 1  write-exclusive-registrants\n"
 	      "new   not known         -                      -  -\n"
@@ -206,7 +206,7 @@ static void maps_are_printed_as_table(void **state)
 	      "\"paths\":10,\"policy\":\"least-queue-depth\",\"identity\":\"37\"}]}",
 	      true,
 	      "MAP        DEVICE  STATE     SIZE     PATHS  POLICY             CLIENTS  IN FLIGHT  "
-	      "UNIT      IDENTITY\n"
+	      "MODEL     IDENTITY\n"
 	      "data (db)  -       ok        1.0 GiB  4/4    failover                 2        100  "
 	      "IET DISK  36\n"
 	      "x          -       queueing  512 B    0/10   least-queue-depth        -          -  "
@@ -215,8 +215,8 @@ static void maps_are_printed_as_table(void **state)
 	      "{\"maps\":[{\"name\":\"data\",\"state\":\"ok\",\"size_bytes\":512,"
 	      "\"device\":\"dm-3\"}]}",
 	      true,
-	      "MAP   DEVICE  STATE  SIZE   PATHS  POLICY  CLIENTS  IN FLIGHT  UNIT  IDENTITY\n"
-	      "data  dm-3    ok     512 B  0/0    -             -          -  -     -\n");
+	      "MAP   DEVICE  STATE  SIZE   PATHS  POLICY  CLIENTS  IN FLIGHT  MODEL  IDENTITY\n"
+	      "data  dm-3    ok     512 B  0/0    -             -          -  -      -\n");
 	check(print_maps, "{\"maps\":[]}", true,
 	      "no maps; log in to a target with `pathctl login TARGET`\n");
 }
