@@ -19,7 +19,7 @@ enum alarm_state {
 	ALARM_OFF,
 	ALARM_SET,       /* in ->set */
 	ALARM_FIRING,    /* the thread is sending fail_if_no_path, without the lock */
-	ALARM_CANCELLED, /* stopped or reset while firing; the thread undoes the message */
+	ALARM_CANCELLED, /* stopped or reset during or after firing; the thread undoes that */
 	ALARM_FIRED,     /* in ->fired, waiting for the event loop */
 };
 
@@ -47,6 +47,7 @@ struct no_path {
 	pthread_cond_t changed;
 	struct list set;
 	struct list fired;
+	struct list cancelled; /* fired alarms that the thread must undo */
 	bool stopping;
 };
 
@@ -93,8 +94,9 @@ static int send_text(struct no_path *no_path, const char *uuid, const char *text
 }
 
 /*
- * Handle an alarm that was cancelled while fail_if_no_path was being sent: a path came back at that
- * moment, or the map must stop queueing anyway. The requested state may change again meanwhile.
+ * Handle an alarm that was cancelled while or right after fail_if_no_path was sent: a path came
+ * back at that moment, or the map must stop queueing anyway. The requested state may change again
+ * meanwhile.
  */
 static void undo_firing(struct no_path *no_path, struct no_path_alarm *alarm)
 {
@@ -137,11 +139,15 @@ static void *work(void *argument)
 	struct no_path *no_path = argument;
 
 	pthread_mutex_lock(&no_path->lock);
-	while (!no_path->stopping) {
+	while (!no_path->stopping || !list_empty(&no_path->cancelled)) {
 		struct no_path_alarm *alarm = earliest(no_path);
 		struct timespec at;
 
-		if (!alarm) {
+		if (!list_empty(&no_path->cancelled)) {
+			alarm = list_first(&no_path->cancelled, struct no_path_alarm, node);
+			list_remove(&alarm->node);
+			undo_firing(no_path, alarm);
+		} else if (!alarm) {
 			pthread_cond_wait(&no_path->changed, &no_path->lock);
 		} else if (alarm->at_ms <= now_ms()) {
 			fire_alarm(no_path, alarm);
@@ -194,9 +200,23 @@ struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle
 	return alarm;
 }
 
+/*
+ * Pass a fired alarm back to the thread. The event loop is then never notified that the map stopped
+ * queueing, so the thread must turn queueing back on. The caller holds the lock.
+ */
+static void cancel_fired(struct no_path *no_path, struct no_path_alarm *alarm)
+{
+	list_remove(&alarm->node);
+	alarm->state = ALARM_CANCELLED;
+	list_append(&no_path->cancelled, &alarm->node);
+	pthread_cond_signal(&no_path->changed);
+}
+
 void no_path_alarm_set(struct no_path *no_path, struct no_path_alarm *alarm, uint64_t at_ms)
 {
 	pthread_mutex_lock(&no_path->lock);
+	if (alarm->state == ALARM_FIRED && at_ms > now_ms())
+		cancel_fired(no_path, alarm);
 	if (alarm->state == ALARM_FIRING || alarm->state == ALARM_CANCELLED) {
 		alarm->state = ALARM_CANCELLED;
 		alarm->rearm = true;
@@ -226,6 +246,8 @@ static void stop_alarm(struct no_path_alarm *alarm, bool queues)
 void no_path_alarm_stop(struct no_path *no_path, struct no_path_alarm *alarm, bool queues)
 {
 	pthread_mutex_lock(&no_path->lock);
+	if (alarm->state == ALARM_FIRED && queues)
+		cancel_fired(no_path, alarm);
 	stop_alarm(alarm, queues);
 	pthread_mutex_unlock(&no_path->lock);
 }
@@ -279,6 +301,7 @@ static struct no_path *new_no_path(no_path_expired expired, void *owner)
 	no_path->fired_fd = -1;
 	list_init(&no_path->set);
 	list_init(&no_path->fired);
+	list_init(&no_path->cancelled);
 	pthread_mutex_init(&no_path->lock, NULL);
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);

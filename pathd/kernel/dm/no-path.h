@@ -36,6 +36,7 @@ void no_path_alarm_set(struct no_path *no_path, struct no_path_alarm *alarm, uin
 
 /**
  * Cancel the alarm.
- * @queues: if the thread is sending fail_if_no_path right now, turn queueing back on afterwards
+ * @queues: turn queueing back on if the thread is sending fail_if_no_path, or has sent it and the
+ *   expiry has not been reported yet
  */
 void no_path_alarm_stop(struct no_path *no_path, struct no_path_alarm *alarm, bool queues);

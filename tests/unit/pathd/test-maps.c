@@ -189,13 +189,17 @@ bool dm_control_list_next(struct dm_control_list *list, struct dm_control_device
 int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_table **table,
 	    struct fault *fault)
 {
+	cleanup(freep) struct dm_table *cached = take(*table);
+
 	pthread_mutex_lock(&kernel.lock);
-	free(take(*table));
 	*out = (struct device){ .device = makedev(254, 0) };
 	if (kernel.table && strcmp(uuid, kernel.uuid) == 0) {
 		out->exists = true;
 		snprintf(out->name, sizeof(out->name), "%s", kernel.name);
 		*table = copy_table(kernel.table);
+		/* With a matching cached table, only the status is read, which lacks this flag. */
+		if (cached && cached->path_count == kernel.table->path_count)
+			(*table)->queue = cached->queue;
 	}
 	pthread_mutex_unlock(&kernel.lock);
 	return 0;
@@ -274,6 +278,8 @@ static bool holds_io;              /* passed to dm_maps_publish() */
 static bool shared;                /* passed to dm_maps_publish() */
 static uint32_t last_failed_path;  /* last path reported by path_failed() */
 
+static uint32_t no_path_timeout_ms; /* passed to dm_maps_publish() */
+
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
 	last_failed_path = path_id;
@@ -338,6 +344,7 @@ static int set_up(void **state)
 	vanished = 0;
 	shared_by[0] = '\0';
 	no_path = PLANE_NO_PATH_QUEUE;
+	no_path_timeout_ms = 50;
 	holds_io = false;
 	shared = false;
 	assert_int_equal(sd_event_new(&event), 0);
@@ -379,7 +386,7 @@ static void publish_as(uint32_t map_id, const char *identity, const char *text)
 		.size_sectors = 2048,
 		.policy = policy_find("round-robin"),
 		.no_path = no_path,
-		.no_path_timeout_ms = 50,
+		.no_path_timeout_ms = no_path_timeout_ms,
 		.paths = paths,
 		.others = others,
 		.shared = shared,
@@ -819,6 +826,37 @@ static void fence_during_timeout_leaves_queueing_off(void **state)
 	assert_false(is_queueing());
 }
 
+/* Lets the timer thread stop the queueing, without running the event loop that it notifies. */
+static void expire_no_path_timeout_unnoticed(void)
+{
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	publish("A");
+	expect("create a; ", "A");
+	publish("F");
+	run(49);
+	usleep(2000); /* virtual time */
+	assert_false(is_queueing());
+}
+
+static void path_recovery_right_after_timeout_restores_queueing(void **state)
+{
+	expire_no_path_timeout_unnoticed();
+	publish("A");
+	expect("", "A");
+	assert_true(is_queueing());
+}
+
+static void timeout_extended_right_after_expiry_restores_queueing(void **state)
+{
+	expire_no_path_timeout_unnoticed();
+	no_path_timeout_ms = 200;
+	publish("F");
+	run(20);
+	assert_true(is_queueing());
+	expect("", "a");
+	assert_false(is_queueing());
+}
+
 static void queueing_stops_exactly_at_no_path_timeout(void **state)
 {
 	no_path = PLANE_NO_PATH_TIMEOUT;
@@ -893,6 +931,8 @@ int main(void)
 		TEST(returning_lun_waits_for_removal_of_old_map),
 		TEST(queueing_stops_exactly_at_no_path_timeout),
 		TEST(path_recovery_during_timeout_restores_queueing),
+		TEST(path_recovery_right_after_timeout_restores_queueing),
+		TEST(timeout_extended_right_after_expiry_restores_queueing),
 		TEST(fence_during_timeout_leaves_queueing_off),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
