@@ -233,22 +233,20 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 		struct login_plan *plan, struct fault *fault)
 {
 	const struct config_chap *chap = &manager->setup.config->chap;
-	int code = options_plan(manager, params->options, NULL, params->auth_attempt, plan, fault);
+	struct store_options options = *params->options;
+	struct store_credentials *credentials = &options.credentials;
+	int code;
 
+	if ((credentials->auth == STORE_AUTH_NONE || credentials->secret.length == 0) &&
+	    chap->discovery_user[0] && manager->node.discovery_secret.length > 0) {
+		if (credentials->auth == STORE_AUTH_NONE)
+			credentials->auth = STORE_AUTH_CHAP;
+		memcpy(credentials->user, chap->discovery_user, sizeof(credentials->user));
+		credentials->secret = manager->node.discovery_secret;
+	}
+	code = options_plan(manager, &options, NULL, params->auth_attempt, plan, fault);
 	if (code < 0)
 		return code;
-	if (plan->secret.length == 0 && chap->discovery_user[0] &&
-	    manager->node.discovery_secret.length > 0) {
-		plan->auth_methods = ISCSI_AUTH_CHAP;
-		plan->auth_exceptions = chap->exceptions;
-		plan->algorithm_count = iscsi_chap_offer(chap->algorithms, 0, params->auth_attempt,
-							 plan->algorithms);
-		memcpy(plan->user, chap->discovery_user, sizeof(plan->user));
-		code = secret_unseal(manager->setup.secret_key, &manager->node.discovery_secret,
-				     &plan->secret, fault);
-		if (code < 0)
-			return code;
-	}
 	/*
 	 * Many targets support mutual CHAP only for normal sessions, so the default target secret
 	 * is not used here. A portal with its own target secret must authenticate during discovery

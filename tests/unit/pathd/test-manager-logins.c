@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests of changes to the options, credentials and names of existing logins. */
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -477,6 +479,40 @@ static void discovery_without_chap_accepts_portal_credentials(void **state)
 	assert_int_equal(fixture_count_chap(fixture), 4);
 }
 
+static void required_chap_uses_discovery_user_for_portal_without_credentials(void **state)
+{
+	struct fixture *fixture = *state;
+	struct config_chap *chap = &fixture->config->chap;
+	const struct manager_login_options no_credentials = { 0 };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+	char text[32];
+	int fd;
+
+	snprintf(chap->discovery_secret_file, sizeof(chap->discovery_secret_file), "%s/secret",
+		 fixture->state_dir);
+	fd = open(chap->discovery_secret_file, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	assert_int_equal(write(fd, secret.bytes, secret.length), secret.length);
+	close(fd);
+	strcpy(chap->discovery_user, "finder");
+	chap->required = true;
+	fixture_restart(fixture);
+
+	fixture->portals[0].user = "finder";
+	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
+					    &no_credentials, &reply, NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+
+	/* The discovery credentials do not apply to normal sessions. */
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL,
+				       (struct manager_reply[]){ fixture_reply(&result) }, NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, -EACCES);
+}
+
 static void add_portal(struct fixture *fixture, const char *user)
 {
 	const struct manager_login_options options = as_user(user);
@@ -593,6 +629,7 @@ int main(void)
 		ROW(login_uses_target_name_case_from_discovery),
 		ROW(login_without_discovery_keeps_callers_name_case),
 		ROW(discovery_without_chap_accepts_portal_credentials),
+		ROW(required_chap_uses_discovery_user_for_portal_without_credentials),
 		ROW(discovery_retries_with_another_chap_algorithm),
 		ROW(new_portal_credentials_apply_to_its_logins),
 		ROW(a_restart_logs_in_again),
