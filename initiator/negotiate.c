@@ -8,6 +8,7 @@
 
 #include "pathd/cause.h"
 #include "pathd/iscsi-login.h"
+#include "pathd/iscsi-session.h"
 
 #include "negotiate.h"
 
@@ -122,7 +123,8 @@ void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer
 	propose(negotiation, ISCSI_KEY_FIRST_BURST_LENGTH, offer->first_burst_length);
 	propose(negotiation, ISCSI_KEY_DEFAULT_TIME2WAIT, offer->time2wait_s);
 	propose(negotiation, ISCSI_KEY_DEFAULT_TIME2RETAIN, offer->time2retain_s);
-	propose(negotiation, ISCSI_KEY_MAX_OUTSTANDING_R2T, offer->max_outstanding_r2t);
+	propose(negotiation, ISCSI_KEY_MAX_OUTSTANDING_R2T,
+		MIN_OF((uint32_t)offer->max_outstanding_r2t, (uint32_t)ISCSI_SESSION_R2T_MAX));
 	propose(negotiation, ISCSI_KEY_DATA_PDU_IN_ORDER, 1);
 	propose(negotiation, ISCSI_KEY_DATA_SEQUENCE_IN_ORDER, 1);
 	propose(negotiation, ISCSI_KEY_ERROR_RECOVERY_LEVEL, 0);

@@ -46,7 +46,7 @@ struct iscsi_offer {
 	uint32_t max_recv_data_segment_length; /* bytes per PDU; 512 .. 2^24-1; default 262144 */
 	uint32_t max_burst_length;             /* 512 .. 2^24-1; default 1048576 */
 	uint32_t first_burst_length;           /* 512 .. max_burst_length; default 262144 */
-	uint16_t max_outstanding_r2t;          /* 1 .. 65535; default 8 */
+	uint16_t max_outstanding_r2t;          /* 1 .. 65535, capped at 256; default 8 */
 	uint16_t time2wait_s;                  /* 0 .. 3600; default 0; the larger value wins */
 	uint16_t time2retain_s;                /* 0 .. 3600; default 0; the smaller value wins */
 	bool initial_r2t;                      /* default false: allow unsolicited data */

@@ -58,10 +58,9 @@ static int check_ranges(const struct plane_session_config *config, struct fault 
 	const struct plane_session_timers *timers = &config->timers;
 
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || config->slots == 0 ||
-	    config->slots > ISCSI_SESSION_SLOTS_MAX - LINK_SPARE_SLOTS)
+	    config->slots > ISCSI_SESSION_SLOTS_MAX)
 		return fault_set(fault, -EINVAL, "session %u: queue depth %u must be 1 to %u",
-				 config->session_id, config->slots,
-				 ISCSI_SESSION_SLOTS_MAX - LINK_SPARE_SLOTS);
+				 config->session_id, config->slots, ISCSI_SESSION_SLOTS_MAX);
 	if (timers->path_timeout_ms < 100 || timers->path_timeout_ms > 600000 ||
 	    timers->nop_interval_ms < 100 || timers->nop_interval_ms > 600000 ||
 	    timers->command_timeout_ms < 1000 || timers->command_timeout_ms > 600000 ||
@@ -80,8 +79,10 @@ static void link_freep(struct link **link)
 int link_new(const struct plane_session_config *config, const struct iscsi_negotiated *negotiated,
 	     int fd, struct link **out, struct fault *fault)
 {
+	const uint32_t slots = MIN_OF(config->slots,
+				      (uint32_t)(ISCSI_SESSION_SLOTS_MAX - LINK_SPARE_SLOTS));
 	const struct iscsi_session_config session_config = {
-		.slots = config->slots + LINK_SPARE_SLOTS,
+		.slots = slots + LINK_SPARE_SLOTS,
 		.cdb_bytes_max = PLANE_CDB_MAX,
 		.timers = session_timers(&config->timers),
 	};
@@ -97,7 +98,7 @@ int link_new(const struct plane_session_config *config, const struct iscsi_negot
 	link->session_id = config->session_id;
 	link->nexus = config->nexus;
 	link->target = config->target;
-	link->slots = config->slots;
+	link->slots = slots;
 	link->timers = config->timers;
 	link->lun_reset = config->lun_reset;
 	link->coalescing.allowed = config->coalesce;

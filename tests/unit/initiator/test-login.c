@@ -679,6 +679,16 @@ static void discovery_login_omits_irrelevant_keys(void **state)
 	assert_null(peer_value(request, "InitialR2T"));
 }
 
+static void r2t_offer_is_limited_to_what_a_session_supports(void **state)
+{
+	struct session *session = *state;
+	struct iscsi_login_config config = plain();
+
+	config.offer.max_outstanding_r2t = 257;
+	run(session, &config, (struct peer_reply[PEER_REPLIES_MAX]){ { 0 } });
+	assert_string_equal(peer_value(&session->peer.requests[0], "MaxOutstandingR2T"), "256");
+}
+
 static void added_connection_offers_no_session_keys(void **state)
 {
 	struct session *session = *state;
@@ -1223,6 +1233,7 @@ int main(void)
 	static const struct CMUnitTest single[] = {
 		SESSION_TEST(first_request_has_all_fields_and_keys),
 		SESSION_TEST(discovery_login_omits_irrelevant_keys),
+		SESSION_TEST(r2t_offer_is_limited_to_what_a_session_supports),
 		SESSION_TEST(added_connection_offers_no_session_keys),
 		SESSION_TEST(security_stage_precedes_operational_keys),
 		SESSION_TEST(keys_proposed_by_target_get_responses),

@@ -395,6 +395,33 @@ static void no_path_fail_ignores_the_timeout(void **state)
 	check_queueing_time(PLANE_NO_PATH_FAIL, 900000, 0);
 }
 
+static void largest_queue_depth_is_limited_instead_of_rejected(void **state)
+{
+	const struct plane_session_config config = {
+		.session_id = 1,
+		.nexus = 1,
+		.slots = 4096,
+		.timers = { .path_timeout_ms = 1000,
+			    .nop_interval_ms = 1000,
+			    .command_timeout_ms = 1000,
+			    .abort_timeout_ms = 1000 },
+	};
+	const struct iscsi_negotiated negotiated = {
+		.parameters = { .data_pdu_in_order = true,
+				.data_sequence_in_order = true,
+				.max_outstanding_r2t = 1,
+				.max_send_data_segment_length = 8192,
+				.max_recv_data_segment_length = 8192,
+				.max_burst_length = 8192 },
+	};
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct link *link;
+
+	assert_int_equal(link_new(&config, &negotiated, fd, &link, NULL), 0);
+	assert_int_equal(link->slots, 4088);
+	link_free(link);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -402,6 +429,7 @@ int main(void)
 		cmocka_unit_test(clients_without_path_leave_memory_for_others),
 		cmocka_unit_test(queueing_stops_exactly_at_no_path_timeout),
 		cmocka_unit_test(no_path_fail_ignores_the_timeout),
+		cmocka_unit_test(largest_queue_depth_is_limited_instead_of_rejected),
 		cmocka_unit_test(repeated_notifications_are_coalesced),
 		cmocka_unit_test(cached_buffers_are_freed_under_memory_pressure),
 		cmocka_unit_test(ready_descriptors_are_handled_before_timers),
