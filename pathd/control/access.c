@@ -79,7 +79,7 @@ void access_describe_peer(int fd, char text[ACCESS_PEER_TEXT_SIZE])
 	char path[40];
 	FILE *file;
 
-	snprintf(text, ACCESS_PEER_TEXT_SIZE, "somebody");
+	snprintf(text, ACCESS_PEER_TEXT_SIZE, "an unknown user");
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) < 0)
 		return;
 	snprintf(path, sizeof(path), "/proc/%d/comm", (int)credentials.pid);

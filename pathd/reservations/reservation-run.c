@@ -707,7 +707,7 @@ int manager_reservation_change(struct manager *manager,
 	run->is_retry = request->requested_us != 0;
 	run->requested_us = request->requested_us ? request->requested_us : wall_clock_us();
 	snprintf(run->requester, sizeof(run->requester), "%s",
-		 request->requester ? request->requester : "somebody");
+		 request->requester ? request->requester : "an unknown user");
 	for (size_t i = 0; i < count; i++)
 		run->map_ids[i] = maps[i]->id;
 	if (reservation_is_fence(&request->request) && run->all)
