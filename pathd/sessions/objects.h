@@ -116,7 +116,7 @@ struct session_link {
 /** Reconnect state of a session. */
 struct session_retry {
 	sd_event_source *timer;
-	uint64_t at_ms;         /* valid while WAITING or FAILED */
+	uint64_t at_ms;         /* time of the next login; 0 once it has started */
 	uint64_t down_since_ms; /* start of this outage */
 	uint64_t not_before_ms; /* from the target's Time2Wait, capped; 0: none */
 	uint32_t pause_ms;      /* the last delay before jitter */

@@ -416,6 +416,7 @@ void session_connect(struct session *session, bool urgent)
 	struct fault fault = { 0 };
 
 	timer_stop(session->retry.timer);
+	session->retry.at_ms = 0; /* a login that starts early cancels the rest of the delay */
 	session->retry.no_response = false;
 	if (!session->nexus.ever_connected && session->retry.attempts == 0)
 		session->retry.down_since_ms = manager_now_ms(session->nexus.manager);

@@ -8,6 +8,7 @@
 
 #include "manager-fixture-checks.h"
 #include "pathd/plane.h"
+#include "sessions/reconnect-backoff.h"
 
 #define TIMEOUT_MS 200
 
@@ -169,6 +170,34 @@ static void the_reconnect_backoff_does_not_use_up_the_timeout(void **state)
 	run_for(fixture, TIMEOUT_MS);
 	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
 	fixture_run(fixture, can_overwrite);
+	assert_false(has_timed_out(fixture));
+}
+
+/* The drain starts a login before the flapping delay has expired. */
+static void a_flapping_session_logs_in_after_its_drain(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in(fixture);
+	fixture->config->session.reconnect_min_ms = 5000;
+	fixture->config->session.reconnect_max_ms = 5000;
+	fixture->no_unacked_writes = true;
+	for (unsigned int i = 0; i < BACKOFF_FLAPS_TOLERATED; i++) {
+		fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+		fixture_run(fixture, has_four_up);
+	}
+	set_portals(fixture, FIXTURE_REFUSES);
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture->no_unacked_writes = true;
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	outlast_timeout(fixture);
+	assert_string_equal(fixture_session_field(fixture, 1, "failures"), "0");
+
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, has_four_up);
+	fixture_run(fixture, has_barrier);
 	assert_false(has_timed_out(fixture));
 }
 
@@ -355,6 +384,7 @@ int main(void)
 		BOTH_ROWS(writes_wait_for_a_slow_barrier_after_an_outage),
 		BOTH_ROWS(the_timeout_starts_when_another_path_returns),
 		BOTH_ROWS(the_reconnect_backoff_does_not_use_up_the_timeout),
+		BOTH_ROWS(a_flapping_session_logs_in_after_its_drain),
 		BOTH_ROWS(a_logout_does_not_wait_for_the_end_of_an_outage),
 		BOTH_ROWS(the_barrier_is_sent_after_a_crash_during_an_outage),
 		BOTH_ROWS(after_a_crash_the_timeout_starts_when_another_path_returns),
