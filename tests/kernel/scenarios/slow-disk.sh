@@ -137,12 +137,17 @@ are_up() { # MIN
 paths_recover() { # NAME [MIN]
 	wait_until 40 are_up "${2:-3}" && [ ! -s "$work/stamps.log" ] && return
 	not_ok "$1" "paths $(path_states "$map") $(head -3 "$work/stamps.log")"
+	{
+		ctl session list --json | jq -c '.sessions[]'
+		ss -tan
+		in_target ss -tan
+	} >&2
 	return 1
 }
 
 begin_stamps
 for ((cut = 1; cut <= cuts; cut++)); do
-	paths_recover "paths recover before failure $cut" $((RANDOM % 3 + 1)) || break # other paths may still be recovering
+	paths_recover "paths recover before failure $cut" $((RANDOM % 3 + 1)) || exit # other paths may still be recovering
 	nap_up_to 400
 	cut
 done
@@ -152,7 +157,7 @@ end_stamps "$cuts path failures"
 
 begin_stamps
 for ((kill = 1; kill <= kills; kill++)); do
-	paths_recover "paths recover before daemon kill $kill" || break
+	paths_recover "paths recover before daemon kill $kill" || exit
 	nap_up_to 500
 	[ $((RANDOM % 2)) = 0 ] || cut
 	nap_up_to 500
@@ -170,7 +175,7 @@ end_stamps "$kills daemon kills"
 
 begin_stamps
 for ((leave = 1; leave <= cuts; leave += 2)); do
-	paths_recover "paths recover before logout $leave" || break
+	paths_recover "paths recover before logout $leave" || exit
 	nap_up_to 500
 	log logout
 	check "logout $leave succeeds" ctl logout "$iqn" --portal 10.0.1.2
