@@ -210,8 +210,30 @@ traffic_runs() {
 	[ $((now - traffic_sectors)) -gt 800 ]
 }
 mark_traffic() { read -r _ traffic_sectors _ <<<"$(sectors)"; }
-map_is_idle() {
-	local node reads writes
-	node=$(readlink -e "${device:-/dev/mapper/$map}")
-	read -r reads writes <"/sys/class/block/${node##*/}/inflight" && [ $((reads + writes)) = 0 ]
+# A busy guest may never have an idle map, so watch each job of start_traffic instead. A job has one synchronous
+# I/O at a time, and the kernel adds it to the thread's byte counters when the system call returns.
+wait_for_outstanding_io() {
+	local thread job_bytes
+	local -A bytes_before=()
+	wait_until 10 all_jobs_started || return # udev's reads can make start_traffic return early
+	# The eight jobs are fio's newest threads, and /proc lists threads in the order of their creation.
+	for thread in $(ls -U "/proc/$fio_pid/task" | tail -n 8); do
+		read_job_bytes "$thread" || return
+		bytes_before[$thread]=$job_bytes
+	done
+	wait_until 10 all_jobs_advanced
+}
+all_jobs_started() { # fio also has a main thread and a helper thread
+	local threads=("/proc/$fio_pid/task"/*)
+	[ ${#threads[@]} -ge 10 ]
+}
+read_job_bytes() { # THREAD: sets $job_bytes
+	local rchar wchar
+	{ read -r _ rchar && read -r _ wchar; } <"/proc/$fio_pid/task/$1/io" && job_bytes=$((rchar + wchar))
+}
+all_jobs_advanced() {
+	local thread
+	for thread in "${!bytes_before[@]}"; do
+		read_job_bytes "$thread" && [ "$job_bytes" -gt "${bytes_before[$thread]}" ] || return
+	done
 }

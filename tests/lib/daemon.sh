@@ -82,7 +82,7 @@ stall() {
 		END { if (longest == "") exit 1; printf "%d", longest / 1000000 }'
 }
 # Succeeds when all I/O that was outstanding has completed, and new I/O has completed after it.
-# The library of the data plane provides map_is_idle, mark_traffic and traffic_runs.
+# The library of the data plane provides wait_for_outstanding_io, mark_traffic and traffic_runs.
 io_completes() {
-	wait_until 10 map_is_idle && mark_traffic && wait_until 10 traffic_runs
+	wait_for_outstanding_io && mark_traffic && wait_until 10 traffic_runs
 }

@@ -97,4 +97,5 @@ run_traffic() { # run the jobs in traffic.fio
 }
 mark_traffic() { ios_before=$(map_field "$map" stats.ios); }
 map_is_idle() { [ "$(map_field "$map" 'stats | .inflight + .queued')" = 0 ]; }
+wait_for_outstanding_io() { wait_until 10 map_is_idle; }
 traffic_runs() { [ "$(map_field "$map" stats.ios)" -gt $((ios_before + 100)) ]; }
