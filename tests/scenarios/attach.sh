@@ -50,7 +50,7 @@ check "lun detach removes the socket" test ! -e "$socket"
 ctl rescan "$target" >/dev/null
 equals "rescan does not reattach a detached LUN" "$(count)" 0
 equals "reattaching a LUN creates the same map" "$(ctl lun attach "$target" 300)" "$socket"
-check "the reattached LUN has its data" eval 'io "read -P 7 0 64k" "$socket" | tee -a "$work/io.log" | grep -qv -i "error\|fail"'
+check "the reattached LUN has its data" io "read -P 7 0 64k" "$socket"
 kill_pathd
 start_pathd
 check "the LUN is attached again after a crash" wait_until 30 io "read -P 7 0 64k" "$socket"
