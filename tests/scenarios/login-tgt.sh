@@ -51,7 +51,7 @@ fails_with "login with a wrong secret fails" login-unauthenticated ctl login "$i
 check "login with one-way CHAP succeeds" ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice --secret-file "$work/one"
 equals "the session reports one-way CHAP" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].auth')" chap
 check "logout of the one-way CHAP session" ctl logout "$iqn.chap"
-refused "mutual CHAP fails if the target has the wrong secret" "." 1 \
+fails_with "mutual CHAP fails if the target has the wrong secret" target-auth-failed \
 	ctl login "$iqn.mutual" --portal "127.0.0.1:${tgt_ports[0]}" --user bob --secret-file "$work/two" --target-secret-file "$work/wrong"
 check "login with mutual CHAP succeeds" ctl login "$iqn.mutual" --portal "127.0.0.1:${tgt_ports[0]}" --user bob --secret-file "$work/two" --target-secret-file "$work/target"
 equals "the session reports mutual CHAP" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].auth')" mutual_chap
