@@ -71,8 +71,11 @@ reader=$!
 multipathd() { "$scenario_build/tools/multipathd" "$@"; }
 spawn multipathd.log "$scenario_build/tools/multipathd" -d -s 7<&-
 check "the multipathd front end runs" wait_until 20 multipathd show daemon
+check "the read is queued" kill -0 $reader
 equals "multipathd disablequeueing succeeds" "$(multipathd disablequeueing map "$map")" ok
 check "the queued read returns" wait_until 30 eval '! kill -0 $reader' || exit
+wait $reader
+equals "the queued read fails" $? 1
 equals "multipathd restorequeueing succeeds" "$(multipathd restorequeueing map "$map")" ok
 check "the map has queue_if_no_path again" wait_until 30 queues
 fault refuse off 1

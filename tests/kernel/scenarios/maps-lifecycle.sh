@@ -96,6 +96,7 @@ nap 0.5
 send_line "$base round-robin queue $all"
 check "the empty table gets its paths back" eventually states_are disk "A A A A"
 check "the read that was queued on the empty table returns" wait_until 15 has_read
+equals "the read that was queued on the empty table succeeds" "$(cat "$work/read")" 0
 send_line "uses $d"
 expect_line "the restored device is reported as used" " uses yes" 5
 

@@ -29,7 +29,7 @@ changes() { echo $(($(generation) - $(registrations b))); }
 
 exits "36: node b fences node a" 0 on b pr fence 1 "$map"
 fails_immediately "36: a write fails"
-check "40: node a reports that it is fenced" wait_until 30 is_state fenced
+check "36: node a reports that it is fenced" wait_until 30 is_state fenced
 equals "36: no path is active" "$(wait_until 2 has_active "$map" 0; active_paths "$map")" 0
 exits "47: a repeated fence succeeds" 0 on b pr fence 1 "$map"
 before=$(changes)
@@ -56,6 +56,15 @@ check "43: the node is unregistered after a reboot" wait_until 60 is_state left
 equals "43: the restarts register no key" "$(registrations a) $(changes)" "0 $before"
 exits "43: pr unfence succeeds" 0 pr unfence "$map"
 check "43: a write succeeds after pr unfence" wait_until 30 write
+
+# ---- fenced while idle ----
+
+check "40: all three paths are registered" wait_until 60 has_registrations a 3
+settle # udev reads the map after a write
+exits "40: node b fences node a while it is idle" 0 on b pr fence 1 "$map"
+check "40: node a detects the fence without I/O" wait_until 30 is_state fenced
+exits "40: pr unfence succeeds" 0 pr unfence "$map"
+check "40: a write succeeds after pr unfence" wait_until 30 write
 
 # ---- fenced while pathd is not running ----
 
