@@ -127,7 +127,11 @@ ctl persistent remove "$iqn" >/dev/null
 check "one portal: login from two interfaces succeeds" ctl login "$iqn" --portal 10.9.0.10 --from i0 --from 10.9.0.2
 equals "one portal: there are two sessions" "$(sessions_up)" 2
 map=$(maps)
-check "one portal: I/O starts" start_traffic 600
+# A drain needs an unacknowledged write on i0. The usual jobs also read, and each can block on a read, so
+# add a job that only writes, and send all I/O through i0.
+path_on_i0=$(ctl path list --json | jq -r '.paths[] | select(.interface == "i0") | .name')
+check "one portal: the path on i0 is preferred" ctl policy set "$map" failover --preferred "$path_on_i0"
+check "one portal: I/O starts" start_traffic 600 '[writes]' rw=randwrite offset=32M size=32M rate_iops=200
 drain_logins() { event_count session-reinstated-elsewhere; }
 drain_logins_exceed() { [ "$(drain_logins)" -gt "$1" ]; } # N
 drain_logins_before=$(drain_logins)
