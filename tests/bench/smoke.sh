@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Runs a benchmark in a short form and checks that it produces every figure. A missed goal is not a
 # failure here, because other tests share the machine.
-# OPTIONAL is a pattern for figures that a short run cannot always produce: a ratio to a peer that used
-# no measurable CPU time, or the recovery time of a path that did not fail in the only round.
 # Usage: smoke.sh BENCHMARK BUILD [OPTION...]
 set -u
 work=$(mktemp -d) || exit 1
@@ -17,7 +15,6 @@ status=$?
 cat "$work/figures" "$work/errors" >&2
 grep -h '^\(skip\|not ok\) ' "$work/figures" "$work/errors"
 at_least "the benchmark prints figures" "$(grep -c '^figure ' "$work/figures")" 1
-equals "every figure has a value" "$(awk -v optional="${OPTIONAL:-^$}" \
-	'$1 == "figure" && $3 == "none" && $2 !~ optional { print $2 }' "$work/figures" | xargs)" ""
+equals "every figure has a value" "$(awk '$1 == "figure" && $3 == "none" { print $2 }' "$work/figures" | xargs)" ""
 equals "the shell reports no error" "$(grep -m1 -E ': line [0-9]+: [^ ]' "$work/errors")" ""
 equals "the exit status agrees with the figures" $status "$(grep -cm1 '^figure .* miss$' "$work/figures")"
