@@ -46,10 +46,10 @@ check "background I/O starts" start_traffic 600
 from=$(epoch_ms)
 swap 1 0
 ended=$(epoch_ms)
-check "64: the ALUA transition takes 5 s" [ $((ended - from)) -ge 4900 ]
-check "64: I/O completes after the transition" io_completes
-stop_traffic "64: no I/O error during the transition"
-check "64: I/O uses the newly optimized path" wait_until 30 handles_writes 2
+check "the ALUA transition takes 5 s" [ $((ended - from)) -ge 4900 ]
+check "I/O completes after the transition" io_completes
+stop_traffic "no I/O error during the transition"
+check "I/O uses the newly optimized path" wait_until 30 handles_writes 2
 
 # ---- two nodes prefer different port groups ----
 
@@ -57,25 +57,25 @@ start_node b 2
 on b attach
 check "node b joins" wait_until 60 has_registrations b 2
 prefer() { ctl policy set "$map" failover --preferred "$1"; } # PATH
-check "66: node a prefers the first path" prefer "$(ctl path list --names | sed -n 1p)"
-check "66: node b prefers the second path" on b prefer "$(on b ctl path list --names | sed -n 2p)"
+check "node a prefers the first path" prefer "$(ctl path list --names | sed -n 1p)"
+check "node b prefers the second path" on b prefer "$(on b ctl path list --names | sed -n 2p)"
 for _ in 1 2 3 4 5; do
-	check "66: node a can write" write 8
+	check "node a can write" write 8
 	nap 1
 done
 for group in "$first" "$second"; do
-	equals "65: neither node changes the ALUA state: ${group##*/}" \
+	equals "neither node changes the ALUA state: ${group##*/}" \
 		"$(<"$group/alua_access_status")" "Altered by Implicit ALUA"
 done
 end_node b
 
 # ---- a key that was registered with ALL_TG_PT ----
 
-check "12: pr leave succeeds" pr leave "$map"
-equals "12: no registration is left after pr leave" "$(registrations a)" 0
-check "12: sg_persist registers the node's key with ALL_TG_PT" sg_persist --out --register --param-sark=aabbccccbbaa0001 \
+check "pr leave succeeds" pr leave "$map"
+equals "no registration is left after pr leave" "$(registrations a)" 0
+check "sg_persist registers the node's key with ALL_TG_PT" sg_persist --out --register --param-sark=aabbccccbbaa0001 \
 	--param-alltgpt "/dev/$(disks_of 1)"
-check "12: pr join succeeds with the ALL_TG_PT registration" pr join "$map"
-check "12: a write succeeds" wait_until 30 write
-check "12: pr leave succeeds with the ALL_TG_PT registration" pr leave "$map"
-equals "12: the ALL_TG_PT registration is removed" "$(registrations a)" 0
+check "pr join succeeds with the ALL_TG_PT registration" pr join "$map"
+check "a write succeeds" wait_until 30 write
+check "pr leave succeeds with the ALL_TG_PT registration" pr leave "$map"
+equals "the ALL_TG_PT registration is removed" "$(registrations a)" 0

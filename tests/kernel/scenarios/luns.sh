@@ -54,7 +54,7 @@ map=$one
 check "background I/O starts" start_traffic 600
 lio_resize one 48
 check "resized: rescan succeeds" ctl rescan "$iqn"
-check "71: resized: the map grows" wait_until 10 eval '[ "$(blockdev --getsize64 "/dev/mapper/$one")" = $((48 << 20)) ]'
+check "resized: the map grows" wait_until 10 eval '[ "$(blockdev --getsize64 "/dev/mapper/$one")" = $((48 << 20)) ]'
 check "resized: both paths stay active" has_active "$one" 2
 check "resized: the added space is writable" dd if=/dev/urandom of="/dev/mapper/$one" bs=1M count=1 \
 	seek=47 oflag=direct
@@ -75,7 +75,7 @@ other=$(map_of other)
 check "replaced during an outage: the new map has one path" wait_until 5 has_active "$other" 1
 equals "replaced during an outage: the original map has one path" "$(path_states "$one")" A
 stop_traffic "replaced during an outage: no I/O error"
-intact check "69: replaced during an outage: nothing is written to the new LUN" is_zero /tmp/other.img
+intact check "replaced during an outage: nothing is written to the new LUN" is_zero /tmp/other.img
 check "the original LUN is restored during an outage" eval 'fault disabled on 2; lio_no_lun 2 1; lio_lun 2 1 one; fault disabled off 2'
 check "LUN restored: the original map has two paths" wait_until 20 has_active "$one" 2
 check "LUN restored: the replacement's map is removed" wait_until 15 eval '[ "$(count_maps)" = 2 ]'

@@ -27,69 +27,69 @@ changes() { echo $(($(generation) - $(registrations b))); }
 
 # ---- fenced ----
 
-exits "36: node b fences node a" 0 on b pr fence 1 "$map"
-fails_immediately "36: a write fails"
-check "36: node a reports that it is fenced" wait_until 30 is_state fenced
-equals "36: no path is active" "$(wait_until 2 has_active "$map" 0; active_paths "$map")" 0
-exits "47: a repeated fence succeeds" 0 on b pr fence 1 "$map"
+exits "node b fences node a" 0 on b pr fence 1 "$map"
+fails_immediately "a write fails"
+check "node a reports that it is fenced" wait_until 30 is_state fenced
+equals "no path is active" "$(wait_until 2 has_active "$map" 0; active_paths "$map")" 0
+exits "a repeated fence succeeds" 0 on b pr fence 1 "$map"
 before=$(changes)
-fails_immediately "36: a second write also fails"
+fails_immediately "a second write also fails"
 fault refuse on 1
 fault refuse on 2
-check "37: both sessions fail" wait_until 30 eval '[ "$(sessions_up)" = 0 ]'
-fails_immediately "37: a write without a path fails instead of queueing"
+check "both sessions fail" wait_until 30 eval '[ "$(sessions_up)" = 0 ]'
+fails_immediately "a write without a path fails instead of queueing"
 fault refuse off 1
 fault refuse off 2
 attach --portal 10.0.3.2
-check "42: three sessions log in" wait_until 60 eval '[ "$(sessions_up)" = 3 ]'
+check "three sessions log in" wait_until 60 eval '[ "$(sessions_up)" = 3 ]'
 nap 2
-equals "42: no path registers the key again" "$(registrations a) $(changes)" "0 $before"
+equals "no path registers the key again" "$(registrations a) $(changes)" "0 $before"
 kill_pathd
 start_pathd
-check "43: the node is still fenced after a daemon restart" wait_until 60 is_state fenced
-fails_immediately "43: a write fails"
+check "the node is still fenced after a daemon restart" wait_until 60 is_state fenced
+fails_immediately "a write fails"
 kill_pathd
 cat /proc/sys/kernel/random/uuid >"$work/boot_id"
 mount --bind "$work/boot_id" /proc/sys/kernel/random/boot_id
 start_pathd
-check "43: the node is unregistered after a reboot" wait_until 60 is_state left
-equals "43: the restarts register no key" "$(registrations a) $(changes)" "0 $before"
-exits "43: pr unfence succeeds" 0 pr unfence "$map"
-check "43: a write succeeds after pr unfence" wait_until 30 write
+check "the node is unregistered after a reboot" wait_until 60 is_state left
+equals "the restarts register no key" "$(registrations a) $(changes)" "0 $before"
+exits "pr unfence succeeds" 0 pr unfence "$map"
+check "a write succeeds after pr unfence" wait_until 30 write
 
 # ---- fenced while idle ----
 
-check "40: all three paths are registered" wait_until 60 has_registrations a 3
+check "all three paths are registered" wait_until 60 has_registrations a 3
 settle # udev reads the map after a write
-exits "40: node b fences node a while it is idle" 0 on b pr fence 1 "$map"
-check "40: node a detects the fence without I/O" wait_until 30 is_state fenced
-exits "40: pr unfence succeeds" 0 pr unfence "$map"
-check "40: a write succeeds after pr unfence" wait_until 30 write
+exits "node b fences node a while it is idle" 0 on b pr fence 1 "$map"
+check "node a detects the fence without I/O" wait_until 30 is_state fenced
+exits "pr unfence succeeds" 0 pr unfence "$map"
+check "a write succeeds after pr unfence" wait_until 30 write
 
 # ---- fenced while pathd is not running ----
 
 kill_pathd
-exits "33: node b fences node a while its daemon is not running" 0 on b pr fence 1 "$map"
+exits "node b fences node a while its daemon is not running" 0 on b pr fence 1 "$map"
 before=$(changes)
 start_pathd
-check "33: the restarted daemon detects the fence" wait_until 60 is_state fenced
-equals "33: the restarted daemon registers no key" "$(registrations a) $(changes)" "0 $before"
-exits "33: pr unfence succeeds" 0 pr unfence "$map"
-check "33: a write succeeds after pr unfence" wait_until 30 write
+check "the restarted daemon detects the fence" wait_until 60 is_state fenced
+equals "the restarted daemon registers no key" "$(registrations a) $(changes)" "0 $before"
+exits "pr unfence succeeds" 0 pr unfence "$map"
+check "a write succeeds after pr unfence" wait_until 30 write
 ctl logout "$iqn" --portal 10.0.3.2 >/dev/null
 fault refuse on 1
 fault refuse on 2
-check "48: all paths fail" wait_until 60 has_active "$map" 0
+check "all paths fail" wait_until 60 has_active "$map" 0
 write >"$work/queued.log" 2>&1 &
 queued=$!
-exits "48: node b fences node a while it has no path" 0 on b pr fence 1 "$map"
-check "48: a write is queued" kill -0 $queued
+exits "node b fences node a while it has no path" 0 on b pr fence 1 "$map"
+check "a write is queued" kill -0 $queued
 fault refuse off 1
 fault refuse off 2
-check "48: the fence is detected when the paths recover" wait_until 60 is_state fenced
+check "the fence is detected when the paths recover" wait_until 60 is_state fenced
 wait $queued
 status=$?
-equals "48: the queued write fails" $status 1
+equals "the queued write fails" $status 1
 [ $status != 0 ] || fatal "a queued write of the fenced node was acknowledged"
-equals "48: path recovery registers no key" "$(registrations a)" 0
+equals "path recovery registers no key" "$(registrations a)" 0
 end_node b

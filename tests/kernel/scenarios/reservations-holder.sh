@@ -19,35 +19,35 @@ check "both nodes are registered" wait_until 60 has_keys aabbccccbbaa0001 aabbcc
 
 # ---- all registrants hold the reservation ----
 
-exits "17: pr reserve succeeds if the reservation already exists" 0 pr reserve "$map"
-exits "19: releasing an all-registrants reservation needs --force" 1 pr release "$map"
+exits "pr reserve succeeds if the reservation already exists" 0 pr reserve "$map"
+exits "releasing an all-registrants reservation needs --force" 1 pr release "$map"
 fault refuse on 1
-check "22: one path fails" wait_until 30 has_active "$map" 1
-exits "22: pr release --force succeeds on the remaining path" 0 pr release --force "$map"
-equals "19: no reservation is left" "$(pr_field type)" none
-check "19: the registrations remain" has_keys aabbccccbbaa0001 aabbccccbbaa0002
-check "19: the other node stays joined" on b wait_until 30 is_state joined
+check "one path fails" wait_until 30 has_active "$map" 1
+exits "pr release --force succeeds on the remaining path" 0 pr release --force "$map"
+equals "no reservation is left" "$(pr_field type)" none
+check "the registrations remain" has_keys aabbccccbbaa0001 aabbccccbbaa0002
+check "the other node stays joined" on b wait_until 30 is_state joined
 fault refuse off 1
 check "both paths are active again" wait_until 60 has_active "$map" 2
 
 # ---- a single holder ----
 
 exits "node a takes a registrants-only reservation" 0 pr reserve --type write-exclusive-registrants "$map"
-exits "18: pr reserve of the same type succeeds on the other node" 0 on b pr reserve --type write-exclusive-registrants "$map"
-check "18: pr reserve names node 1 as the holder" grep -q 'node 1' "$work/exits.out"
-exits "18: pr reserve of another type reports a conflict" 8 on b pr reserve --type exclusive-access-registrants "$map"
-exits "26: pr release fails on a node that is not the holder" 8 on b pr release "$map"
-equals "26: node a still holds the reservation" "$(pr_field holder)" aabbccccbbaa0001
+exits "pr reserve of the same type succeeds on the other node" 0 on b pr reserve --type write-exclusive-registrants "$map"
+check "pr reserve names node 1 as the holder" grep -q 'node 1' "$work/exits.out"
+exits "pr reserve of another type reports a conflict" 8 on b pr reserve --type exclusive-access-registrants "$map"
+exits "pr release fails on a node that is not the holder" 8 on b pr release "$map"
+equals "node a still holds the reservation" "$(pr_field holder)" aabbccccbbaa0001
 holder=$(sed -n 's/.*Portal Group Tag: \([0-9]*\).*/\1/p' "$lio/core/fileio_0/one/pr/res_pr_holder_tg_port")
 check "background I/O starts" start_traffic 600
 fault refuse on "$holder"
-check "20: the holder's path fails" wait_until 30 has_active "$map" 1
-exits "20: pr release succeeds without the holder's path" 0 pr release "$map"
-check "20: the other node, which requested the reservation, becomes the holder" wait_until 30 eval \
+check "the holder's path fails" wait_until 30 has_active "$map" 1
+exits "pr release succeeds without the holder's path" 0 pr release "$map"
+check "the other node, which requested the reservation, becomes the holder" wait_until 30 eval \
 	'[ "$(pr_field holder)" = aabbccccbbaa0002 ]'
-check "20: I/O completes without the holder's path" io_completes
+check "I/O completes without the holder's path" io_completes
 fault refuse off "$holder"
-check "20: both paths are registered" wait_until 60 has_registered 2
+check "both paths are registered" wait_until 60 has_registered 2
 
 # ---- key change ----
 
@@ -57,19 +57,19 @@ set_id() { # N
 	nap 1
 }
 set_id 7
-exits "28: pr rekey succeeds" 0 pr rekey "$map"
-check "28: the new key replaces the old key" wait_until 30 has_keys aabbccccbbaa0002 aabbccccbbaa0007
-check "28: I/O completes with the new key" io_completes
-stop_traffic "20, 28: no I/O error"
+exits "pr rekey succeeds" 0 pr rekey "$map"
+check "the new key replaces the old key" wait_until 30 has_keys aabbccccbbaa0002 aabbccccbbaa0007
+check "I/O completes with the new key" io_completes
+stop_traffic "no I/O error"
 fault refuse on 2
-check "29: one path fails" wait_until 30 has_active "$map" 1
+check "one path fails" wait_until 30 has_active "$map" 1
 set_id 8
-exits "29: pr rekey is refused while a path is down" 1 pr rekey "$map"
-exits "29: pr rekey --force succeeds" 0 pr rekey --force "$map"
-exits "29: node b fences node a by its new key" 0 on b pr fence 8 "$map"
+exits "pr rekey is refused while a path is down" 1 pr rekey "$map"
+exits "pr rekey --force succeeds" 0 pr rekey --force "$map"
+exits "node b fences node a by its new key" 0 on b pr fence 8 "$map"
 fault refuse off 2
-check "29: the failed session recovers" wait_until 60 eval '[ "$(sessions_up)" = 2 ]'
+check "the failed session recovers" wait_until 60 eval '[ "$(sessions_up)" = 2 ]'
 nap 2
-equals "29: the fenced node has no registration" "$(registrations a)" 0
-fatal_on_success refused "29: a write from the fenced node fails" "" 1 write
+equals "the fenced node has no registration" "$(registrations a)" 0
+fatal_on_success refused "a write from the fenced node fails" "" 1 write
 end_node b

@@ -40,10 +40,10 @@ in_flight() {
 }
 check "32 writes are in flight" wait_until 60 in_flight
 (nap 3; epoch_ms >"$work/resumed"; dmsetup resume slow) &
-exits "39: node b fences node a" 0 on b pr fence 1 "$map"
-at_least "39: the fence does not complete while the writes are blocked" "$(epoch_ms)" "$(cat "$work/resumed")"
-check "39: node b overwrites the same blocks" qemu-io -f raw -c "write -P 34 0 128k" "$socket" || { end_node b; exit 1; }
+exits "node b fences node a" 0 on b pr fence 1 "$map"
+at_least "the fence does not complete while the writes are blocked" "$(epoch_ms)" "$(cat "$work/resumed")"
+check "node b overwrites the same blocks" qemu-io -f raw -c "write -P 34 0 128k" "$socket" || { end_node b; exit 1; }
 wait $victim
 nap 2
-check "39: no write of the fenced node overwrites node b's data" qemu-io -f raw -c "read -P 34 0 128k" "$socket"
+check "no write of the fenced node overwrites node b's data" qemu-io -f raw -c "read -P 34 0 128k" "$socket"
 end_node b

@@ -31,53 +31,53 @@ release_6() { sg_raw $other 17 00 00 00 00 00; }
 
 # ---- ownership of the LUN ----
 
-check "51: a key of another cluster is registered" other_key 1122334455660001
+check "a key of another cluster is registered" other_key 1122334455660001
 before=$(generation)
 start_a
 attach
-check "51: pathd lists a map for the LUN" wait_until 60 eval '[ -n "$(maps)" ]'
+check "pathd lists a map for the LUN" wait_until 60 eval '[ -n "$(maps)" ]'
 map=$(maps)
-check "51: the reservation state is foreign" wait_until 60 is_state foreign
-exits "51: pr join is refused" 6 pr join "$map"
-equals "51: no key is registered" "$(registrations a) $(generation)" "0 $before"
-equals "51: no path is active" "$(active_paths "$map")" 0
-check "51: the foreign key is unregistered" wait_until 20 other_key 0 # a unit attention can fail the first attempt
+check "the reservation state is foreign" wait_until 60 is_state foreign
+exits "pr join is refused" 6 pr join "$map"
+equals "no key is registered" "$(registrations a) $(generation)" "0 $before"
+equals "no path is active" "$(active_paths "$map")" 0
+check "the foreign key is unregistered" wait_until 20 other_key 0 # a unit attention can fail the first attempt
 nap 12
-check "51: the state stays foreign after the key is removed" is_state foreign
-exits "51: an explicit pr join succeeds" 0 pr join "$map"
-check "51: both paths are active" wait_map 2 60
+check "the state stays foreign after the key is removed" is_state foreign
+exits "an explicit pr join succeeds" 0 pr join "$map"
+check "both paths are active" wait_map 2 60
 start_node c 1
 on c attach
 before=$(generation)
-check "53: a second node with the same ID detects the duplicate" on c wait_until 60 is_state twin
-equals "53: the duplicate node registers no key" "$(registrations c) $(generation)" "0 $before"
+check "a second node with the same ID detects the duplicate" on c wait_until 60 is_state twin
+equals "the duplicate node registers no key" "$(registrations c) $(generation)" "0 $before"
 end_node c
 
 # ---- events on the LUN ----
 
 listed=$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")
 check "background I/O starts" start_traffic 60
-check "61: the other initiator resets the LUN" sg_reset --device $other
+check "the other initiator resets the LUN" sg_reset --device $other
 nap 2
-stop_traffic "61: no I/O error"
-check "61: the node is still joined" is_state joined
-equals "61: the registrations are unchanged" "$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")" "$listed"
+stop_traffic "no I/O error"
+check "the node is still joined" is_state joined
+equals "the registrations are unchanged" "$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")" "$listed"
 
 exits "pr leave succeeds" 0 pr leave "$map"
 clear_attentions >/dev/null 2>&1
-check "56: the other initiator takes a SCSI-2 reservation" reserve_6
-check "56: the reservation state is blocked" wait_until 60 is_state blocked
-equals "56: the sessions stay logged in" "$(sessions_up)" 2
-check "56: the SCSI-2 reservation is released" release_6
-check "56: the state returns to unregistered" wait_until 60 is_state left
-exits "56: pr join succeeds" 0 pr join "$map"
-check "56: a write succeeds" wait_until 30 write
+check "the other initiator takes a SCSI-2 reservation" reserve_6
+check "the reservation state is blocked" wait_until 60 is_state blocked
+equals "the sessions stay logged in" "$(sessions_up)" 2
+check "the SCSI-2 reservation is released" release_6
+check "the state returns to unregistered" wait_until 60 is_state left
+exits "pr join succeeds" 0 pr join "$map"
+check "a write succeeds" wait_until 30 write
 exits "pr leave succeeds" 0 pr leave "$map"
 
 mv /etc/target/pr /etc/target/away
-exits "72: the target cannot store registrations: pr join succeeds" 0 pr join "$map"
-equals "72: both paths are registered" "$(registrations a)" 2
-check "72: a write succeeds" wait_until 30 write
-exits "72: pr leave succeeds" 0 pr leave "$map"
-equals "72: no registration is left" "$(registrations a)" 0
+exits "the target cannot store registrations: pr join succeeds" 0 pr join "$map"
+equals "both paths are registered" "$(registrations a)" 2
+check "a write succeeds" wait_until 30 write
+exits "pr leave succeeds" 0 pr leave "$map"
+equals "no registration is left" "$(registrations a)" 0
 mv /etc/target/away /etc/target/pr

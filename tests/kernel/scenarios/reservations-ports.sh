@@ -36,49 +36,49 @@ log_in_to() { # TARGET: sets $map to the new map
 # ---- two sessions to one portal group ----
 
 log_in_to "$iqn-one"
-check "9: the node joins" wait_until 60 is_state joined
-check "9: both paths are active" wait_until 60 has_active "$map" 2
-check "9: 100 writes succeed" write 100
-equals "9: both sessions are registered" "$(registrations a)" 2
-equals "11: APTPL is active on the LUN" \
+check "the node joins" wait_until 60 is_state joined
+check "both paths are active" wait_until 60 has_active "$map" 2
+check "100 writes succeed" write 100
+equals "both sessions are registered" "$(registrations a)" 2
+equals "APTPL is active on the LUN" \
 	"$(<"$lio/core/fileio_0/one/pr/res_aptpl_active")" "APTPL Bit Status: Activated"
 start_node b 2
 iqn=$iqn-one on b attach
 check "node b joins" wait_until 60 has_registrations b 2
-exits "41: node b fences node a" 0 on b pr fence 1 "$map"
-check "41: node a reports that it is fenced" wait_until 30 is_state fenced
+exits "node b fences node a" 0 on b pr fence 1 "$map"
+check "node a reports that it is fenced" wait_until 30 is_state fenced
 nap 2
-equals "41: only one node-fenced event is logged" "$(event_count node-fenced "\"object\":\"$map\"")" 1
-fatal_on_success refused "41: a write from the fenced node fails" "" 1 write
+equals "only one node-fenced event is logged" "$(event_count node-fenced "\"object\":\"$map\"")" 1
+fatal_on_success refused "a write from the fenced node fails" "" 1 write
 end_node b
 
 # ---- a port in standby ----
 
 log_in_to "$iqn-aside"
-check "62: the node joins" wait_until 60 is_state joined
-equals "62: the standby path is also registered" "$(registrations a aside)" 2
-check "62: a write succeeds" wait_until 30 write
+check "the node joins" wait_until 60 is_state joined
+equals "the standby path is also registered" "$(registrations a aside)" 2
+check "a write succeeds" wait_until 30 write
 before=$(generation aside)
 echo 2 >"$lio/core/fileio_0/aside/alua/default_tg_pt_gp/alua_access_state"
 echo 0 >"$standby/alua_access_state"
-check "62: a write succeeds after the other port becomes active" wait_until 30 write
-equals "62: the ALUA change causes no new registration" "$(generation aside)" "$before"
+check "a write succeeds after the other port becomes active" wait_until 30 write
+equals "the ALUA change causes no new registration" "$(generation aside)" "$before"
 
 # ---- no reservations ----
 
 log_in_to "$iqn-bare"
-check "59: the reservation state is unsupported" wait_until 60 is_state unsupported
-check "59: a write succeeds" wait_until 30 write
-exits "59: pr fence fails on a LUN without reservation support" 7 pr fence 2 "$map"
+check "the reservation state is unsupported" wait_until 60 is_state unsupported
+check "a write succeeds" wait_until 30 write
+exits "pr fence fails on a LUN without reservation support" 7 pr fence 2 "$map"
 
 # ---- another node has an exclusive access reservation ----
 
 start_node c 3 'type = exclusive-access-registrants'
 iqn=$iqn-wide on c attach
-check "60: node c registers for an exclusive access reservation" wait_until 60 has_registrations c 2 wide
+check "node c registers for an exclusive access reservation" wait_until 60 has_registrations c 2 wide
 log_in_to "$iqn-wide"
-check "60: node a joins although READ CAPACITY fails until it is registered" wait_until 60 is_state joined
-check "60: both paths are active" wait_until 60 has_active "$map" 2
-equals "60: the map has the LUN's size" "$(blockdev --getsize64 "/dev/mapper/$map")" $((48 << 20))
-check "60: a write succeeds" write
+check "node a joins although READ CAPACITY fails until it is registered" wait_until 60 is_state joined
+check "both paths are active" wait_until 60 has_active "$map" 2
+equals "the map has the LUN's size" "$(blockdev --getsize64 "/dev/mapper/$map")" $((48 << 20))
+check "a write succeeds" write
 end_node c

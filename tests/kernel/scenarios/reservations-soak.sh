@@ -60,7 +60,7 @@ random_event() {
 # ---- rounds ----
 
 writes() { [ "$(read_medium)" != "$before" ]; }
-fail() { not_ok "73: round $round: $1" "$2"; report_wrong_stamps "${3:-$2}" "${4:-}"; exit; } # NAME WHY [STAMPS STAMPS]
+fail() { not_ok "round $round: $1" "$2"; report_wrong_stamps "${3:-$2}" "${4:-}"; exit; } # NAME WHY [STAMPS STAMPS]
 round() {
 	local writer after fenced written why
 	before=$(read_medium) || fail "the stamps on the medium are valid" "$before"
@@ -87,6 +87,6 @@ end=$((SECONDS + seconds))
 for ((round = 0; SECONDS < end || round < 3; round++)); do
 	round # exits the script on failure
 done
-ok "73: no write of a fenced node reaches the medium"
+ok "no write of a fenced node reaches the medium"
 echo "$round rounds in $seconds s" >&2
 end_node b

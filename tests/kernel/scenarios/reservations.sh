@@ -16,46 +16,46 @@ fault refuse on 2
 start_a
 attach
 check "a map with one path is created" wait_map 1 60 || exit
-check "1: the node joins automatically" wait_until 30 is_state joined
+check "the node joins automatically" wait_until 30 is_state joined
 start_node b 2
 on b attach
 check "node b joins" wait_until 60 has_registrations b 1
 check "background I/O starts" start_traffic 600
 fault refuse off 2
-check "2: a second path becomes active" wait_until 60 has_active "$map" 2
-equals "2: the new path is registered" "$(registrations a)" 2
+check "a second path becomes active" wait_until 60 has_active "$map" 2
+equals "the new path is registered" "$(registrations a)" 2
 nap 1
 before=$(listed)
 failed=$(failures "$map")
 kill_pathd
-check "32: I/O completes without the daemon" io_completes
+check "I/O completes without the daemon" io_completes
 start_pathd
-check "32: the restarted daemon reports both paths as registered" wait_until 60 has_registered 2
-equals "32: the registrations are unchanged" "$(listed)" "$before"
-check "32: both paths stay active" has_active "$map" 2
-check "32: I/O completes after the restart" io_completes
-equals "32: no path has failed" "$(failures "$map")" "$failed"
-stop_traffic "2, 32: no I/O error"
-equals "1: the key consists of the cluster ID and the node ID" "$(pr_field key)" aabbccccbbaa0001
+check "the restarted daemon reports both paths as registered" wait_until 60 has_registered 2
+equals "the registrations are unchanged" "$(listed)" "$before"
+check "both paths stay active" has_active "$map" 2
+check "I/O completes after the restart" io_completes
+equals "no path has failed" "$(failures "$map")" "$failed"
+stop_traffic "no I/O error"
+equals "the key consists of the cluster ID and the node ID" "$(pr_field key)" aabbccccbbaa0001
 check "the keys of both nodes are reported" wait_until 30 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
 before=$(listed)
 logins() { ctl session list --json | jq '.sessions[0].logins'; }
 logins_before=$(logins)
 ctl session drop "$(ctl session list --json | jq -r '.sessions[0].id')" >/dev/null
-check "8: a dropped session logs in again" wait_until 60 eval '[ "$(logins)" -gt "$logins_before" ] && has_registered 2'
-check "8: both paths are active again" wait_until 60 has_active "$map" 2
-equals "8: the registrations are unchanged" "$(listed)" "$before"
+check "a dropped session logs in again" wait_until 60 eval '[ "$(logins)" -gt "$logins_before" ] && has_registered 2'
+check "both paths are active again" wait_until 60 has_active "$map" 2
+equals "the registrations are unchanged" "$(listed)" "$before"
 
 exits "pr leave succeeds on node a" 0 pr leave "$map"
 equals "node a has no registration after pr leave" "$(registrations a)" 0
 second=/dev/$(disks_of 2)
-check "3: another key is registered on one path" sg_persist --out --register --param-sark=aabbccccbbaa0063 "$second"
-exits "3: pr join still succeeds" 0 pr join "$map"
-equals "3: only the other path is registered" "$(registered)" 1
+check "another key is registered on one path" sg_persist --out --register --param-sark=aabbccccbbaa0063 "$second"
+exits "pr join still succeeds" 0 pr join "$map"
+equals "only the other path is registered" "$(registered)" 1
 read -r _ _ written <<<"$(sectors "$second")"
-check "3: 100 writes succeed" write 100
-equals "3: no write uses the path with the other key" "$(sectors "$second" | cut -d' ' -f3)" "$written"
+check "100 writes succeed" write 100
+equals "no write uses the path with the other key" "$(sectors "$second" | cut -d' ' -f3)" "$written"
 sg_persist --out --register --param-rk=aabbccccbbaa0063 --param-sark=0 "$second" >/dev/null
-check "3: the path is enabled after the other key is removed" wait_until 60 has_active "$map" 2
+check "the path is enabled after the other key is removed" wait_until 60 has_active "$map" 2
 end_node b
