@@ -24,7 +24,8 @@ trap interrupt INT TERM
 
 run_queue() { # QUEUE JOBS ROWS
 	local names
-	names=$(awk -v queue="$1" 'index($3, queue) == 1 { print $1 }' <<<"$3")
+	# meson starts named tests in the order given, so name the longest first.
+	names=$(sort -sk4,4rn <<<"$3" | awk -v queue="$1" 'index($3, queue) == 1 { print $1 }')
 	# shellcheck disable=SC2086 # one argument for each name
 	[ -z "$names" ] || meson_test release "$1" "$2" --timeout-multiplier $((${PATHD_TEST_SECONDS:-60} / 60)) $names
 }
