@@ -283,14 +283,14 @@ bool path_event(struct path *path, struct dsm_path_event *event);
 /**
  * Handles the result of a probe. @events: mask of the dsm_event_flag values seen during the probe
  */
-void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *lun, uint32_t events,
-		   const struct fault *fault);
+void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lun *lun,
+		   uint32_t events, const struct fault *fault);
 /**
  * Handles the result of a path check.
  * @rule: NULL for GOOD status
  * @different_lun: the LUN did not confirm the identity that the path has recorded
  */
-void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule,
+void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
 		   bool different_lun);
 /** Checks the path now, if it is in service. */
 void path_check_now(struct path *path);
@@ -301,7 +301,8 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
  * Applies the error rule that an I/O or a command of pathd has matched. Returns false if @path was
  * freed.
  */
-bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule, bool failed);
+bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
+		  bool failed);
 void path_name(const struct path *path, char text[32]);
 enum manager_path_state path_state(const struct path *path);
 enum policy_access path_access(const struct path *path);
@@ -338,7 +339,7 @@ void reservation_free(struct reservation *reservation);
 /** Removes @path from its map's reservation. Call before the path leaves the map. */
 void reservation_remove_path(struct path *path);
 /** Handles a command result that may indicate a change of the registered keys. */
-void reservation_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule);
+void reservation_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule);
 /**
  * Rereads the keys. Like reservation_on_rule(), for a result that a probe or port switch received.
  */

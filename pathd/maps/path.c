@@ -355,15 +355,15 @@ static void compare_identity(struct path *path)
 		      "the LUN reports WWID %s, but the kernel has %s", wwid, text);
 }
 
-void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *lun, uint32_t events,
-		   const struct fault *fault)
+void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lun *lun,
+		   uint32_t events, const struct fault *fault)
 {
 	struct nexus *nexus = path->nexus;
 	const uint64_t old_blocks = path->dsm.lun.geometry.capacity_blocks;
 	const bool was_read_only = path->dsm.lun.read_only;
 	const bool was_verified = path->dsm.verified &&
 				  path->attributes.source == PATH_PROBED_ACTIVE;
-	struct dsm_path_event event = { .nexus = number };
+	struct dsm_path_event event = { .nexus = nexus_number };
 
 	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV)) {
 		skipped_luns_add(nexus, path->lun, &lun->product, fault);
@@ -425,17 +425,17 @@ static bool triggers_revalidation(const struct path *path, const struct dsm_rule
 				 path->revalidation_seq >= path->nexus->revalidation_seq);
 }
 
-void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule,
+void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
 		   bool different_lun)
 {
 	const struct manager *manager = path->nexus->manager;
 	struct dsm_path_event event = {
 		.kind = DSM_PATH_CHECK_RESULT,
-		.nexus = number,
+		.nexus = nexus_number,
 		.rule = rule,
 		.other_lun = different_lun,
 	};
-	struct dsm_path_event reprobe = { .kind = DSM_PATH_IDENTITY_HINT, .nexus = number };
+	struct dsm_path_event reprobe = { .kind = DSM_PATH_IDENTITY_HINT, .nexus = nexus_number };
 
 	if (triggers_revalidation(path, rule, different_lun))
 		manager->setup.plane_ops->session_revalidate(manager->plane, path->nexus->id);
@@ -449,17 +449,18 @@ void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *ru
 		nexus_place_skipped(path->nexus);
 }
 
-bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule, bool failed)
+bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
+		  bool failed)
 {
 	struct dsm_path_event event = {
 		.kind = DSM_PATH_IO_RESULT,
-		.nexus = number,
+		.nexus = nexus_number,
 		.rule = rule,
 		.path_failed = failed,
 	};
 
 	if (rule->events & DSM_EVENT_RESV_CHECK)
-		reservation_on_rule(path, number, rule);
+		reservation_on_rule(path, nexus_number, rule);
 	if (path->map)
 		map_alerts_on_rule(path->map, rule);
 	return path_event(path, &event);

@@ -206,11 +206,11 @@ static void release_slot(const struct task *task)
 static void finish_check(struct task *task, const struct dsm_rule *rule, bool different_lun)
 {
 	struct path *path = task->path;
-	const uint32_t number = task->number;
+	const uint32_t nexus_number = task->number;
 
 	path->check = NULL;
 	task_free(task);
-	path_on_check(path, number, rule, different_lun);
+	path_on_check(path, nexus_number, rule, different_lun);
 }
 
 static bool was_lost(const struct check_command *check_command)

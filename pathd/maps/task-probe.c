@@ -19,14 +19,14 @@ static void finish_probe(struct task *task, const struct fault *fault)
 	struct path *path = task->path;
 	const struct dsm_lun lun = task->buffer->probe.lun;
 	const uint32_t events = task->buffer->probe.events;
-	const uint32_t number = task->number;
+	const uint32_t nexus_number = task->number;
 
 	path->probe = NULL;
 	if (!fault)
 		path_confirm_wwid(path, task->revalidation_seq, task->wwid_check_seq);
 	nexus->probes_running--;
 	task_orphan(task); /* commands that were sent ahead may still be outstanding */
-	path_on_probe(path, number, &lun, events, fault);
+	path_on_probe(path, nexus_number, &lun, events, fault);
 	path_start_probes(nexus);
 	nexus_settle(nexus);
 }

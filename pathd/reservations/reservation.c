@@ -536,11 +536,11 @@ void reservation_reconcile(struct map *map)
 		reservation_advance_fence(map->reservation);
 }
 
-void reservation_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule)
+void reservation_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_SUSPECT,
-		.path = { .id = path->id, .nexus = number },
+		.path = { .id = path->id, .nexus = nexus_number },
 		/* A conflict on a path check does not show that reads and writes would conflict. */
 		.conflict = rule->status == SCSI_RESERVATION_CONFLICT &&
 			    rule->commands != DSM_COMMAND_PROBE,

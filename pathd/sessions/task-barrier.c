@@ -23,7 +23,7 @@ static struct write_drain_lun *lun_of_task(const struct task *task)
  * result.
  */
 static void forward_unit_attention(const struct plane_result *result, struct manager *manager,
-				   uint32_t path_id, uint32_t number)
+				   uint32_t path_id, uint32_t nexus_number)
 {
 	struct path *path = path_find(manager, path_id);
 	const struct dsm_rule *rule;
@@ -32,7 +32,7 @@ static void forward_unit_attention(const struct plane_result *result, struct man
 	task_read_outcome(result, &outcome);
 	rule = dsm_classify(&outcome);
 	if (path && (rule->events & DSM_EVENT_ATTENTION))
-		path_on_rule(path, number, rule, false);
+		path_on_rule(path, nexus_number, rule, false);
 }
 
 static void finish_barrier(struct task *task, const struct fault *fault)
@@ -91,7 +91,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 {
 	struct manager *manager = task->manager;
 	const uint32_t path_id = lun_of_task(task)->path_id;
-	const uint32_t number = task->number;
+	const uint32_t nexus_number = task->number;
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = manager_now_ms(manager),
@@ -101,7 +101,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 
 	task_read_outcome(result, &event.outcome);
 	step(task, &event);
-	forward_unit_attention(result, manager, path_id, number);
+	forward_unit_attention(result, manager, path_id, nexus_number);
 }
 
 static const struct task_ops barrier_ops = {
