@@ -77,13 +77,12 @@ static int check_credential(const struct iscsi_chap_credential *credential, unsi
 				 owner, ISCSI_CHAP_SECRET_MAX);
 	if (missing == ISCSI_CHAP_ALLOW_SHORT_SECRET)
 		return fault_set(fault, -EINVAL,
-				 "the %s CHAP secret has %zu bytes; fewer than %d are unsafe",
-				 owner, credential->secret_length, ISCSI_CHAP_SECRET_MIN);
+				 "the %s CHAP secret is too short (%zu bytes, minimum %d)", owner,
+				 credential->secret_length, ISCSI_CHAP_SECRET_MIN);
 	if (missing == ISCSI_CHAP_ALLOW_LONG_SECRET)
 		return fault_set(fault, -EINVAL,
-				 "the %s CHAP secret has %zu bytes; some targets accept at "
-				 "most %d",
-				 owner, credential->secret_length, ISCSI_CHAP_SECRET_COMMON);
+				 "the %s CHAP secret is too long (%zu bytes, maximum %d)", owner,
+				 credential->secret_length, ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
 

@@ -129,7 +129,8 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 		snprintf(text, sizeof(text), "%zu targets; %zu skipped: %s", summary->targets,
 			 summary->dropped, summary->first_dropped);
 	else
-		snprintf(text, sizeof(text), "%zu targets", summary->targets);
+		snprintf(text, sizeof(text), "%zu target%s", summary->targets,
+			 summary->targets == 1 ? "" : "s");
 	emit(portal, MANAGER_PORTAL_DISCOVERING, text);
 	if (list_empty(&portal->commands)) /* otherwise the command's issuer starts the logins */
 		reconcile_add_logins(portal->manager, NULL);

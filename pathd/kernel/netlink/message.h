@@ -15,7 +15,7 @@
 
 struct fault;
 
-/* Our own limit: about twice the size of an 8 KiB Login PDU or of all parameters. */
+/* Our limit: about twice the largest batch, which is an 8 KiB Login PDU. */
 #define NETLINK_BATCH_BYTES 16384
 #define NETLINK_BATCH_MESSAGES 64 /* our own limit; the kernel buffers about 270 replies */
 #define NETLINK_MESSAGE_MAX 16384 /* our own limit per event; a PDU has 8 KiB of data */
