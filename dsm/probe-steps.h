@@ -29,5 +29,5 @@ enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_pro
 enum dsm_probe_step probe_step_predict(const struct dsm_probe *probe, enum dsm_probe_step step);
 /** Set the ALUA state that sense data implies, unless RTPG has reported one. */
 void probe_set_sensed_state(struct dsm_probe *probe, enum dsm_alua_state state);
-/** Complete ->unit after the last step: derive the WWID if needed, and the UNMAP limits. */
+/** Complete ->lun after the last step: derive the WWID if needed, and the UNMAP limits. */
 void probe_finish(struct dsm_probe *probe);

@@ -25,7 +25,10 @@ static const struct dsm_quirks families[] = {
 		.checks_at_execution = true,
 		.hides_aptpl_keys = true,
 	},
-	/* tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may crash. */
+	/*
+	 * tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may
+	 * crash.
+	 */
 	{
 		.vendor = "IET",
 		.preempt_keeps_sender = true,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Discovery state shared by discovery.c (the protocol) and discovery-list.c (the response parser).
+ * Discovery state shared by discovery.c (the protocol), discovery-list.c (the response parser) and
+ * isns-list.c (results from iSNS).
  */
 #pragma once
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Login state shared by login.c (I/O and timeouts) and login-steps.c (protocol decisions). */
+/*
+ * Login state shared by login.c (I/O and timeouts), login-steps.c (protocol decisions) and
+ * login-status.c (failures and redirects).
+ */
 #pragma once
 
 #include "pathd/iscsi-login.h"

@@ -65,7 +65,10 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 
 /* ---- parsing a text sequence ---- */
 
-/* A key may appear only once per sequence. Unknown keys are compared with every earlier key. */
+/*
+ * A key may appear only once per sequence, unless it has ISCSI_KEY_REPEATS. Unknown keys are
+ * compared with every earlier key.
+ */
 static int check_duplicate(const struct iscsi_login *login,
 			   const struct received_keys *received_keys,
 			   const struct iscsi_text_pair *pair, struct fault *fault)
@@ -143,7 +146,7 @@ static int handle_text_key(struct iscsi_login *login, struct received_keys *rece
 		login->negotiated.portal_group = (uint16_t)number;
 		return 1;
 	default:
-		/* Ignore the other text keys (TargetName, TargetAddress, X#NodeArchitecture). */
+		/* Ignore the other text keys, such as TargetName, unless they are obsolete. */
 		return pair->known->type == ISCSI_KEY_TEXT &&
 		       !(pair->known->uses & ISCSI_KEY_OBSOLETE);
 	}

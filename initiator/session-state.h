@@ -75,7 +75,7 @@ struct transfer {
 	uint32_t expected_bytes;
 	uint32_t done_bytes;  /* read: received; write: unsolicited or requested by R2T */
 	uint32_t data_sn;     /* of the next Data-In or R2T */
-	struct cursor cursor; /* read: the position of done_bytes */
+	struct cursor cursor; /* read into several iovecs: the position of done_bytes */
 };
 
 struct slot {
@@ -167,7 +167,7 @@ struct input {
 	uint32_t data_left;
 	uint32_t trailer_bytes;
 	uint32_t running;     /* running digest */
-	uint32_t saved_bytes; /* valid bytes in kept */
+	uint32_t saved_bytes; /* valid bytes in ->saved */
 	struct slot *slot;    /* Data-In only: its task */
 	uint8_t flags;        /* Data-In only: byte 1 */
 	uint8_t status;       /* Data-In only */
@@ -219,7 +219,7 @@ struct management {
 
 struct managements {
 	struct control_pdu_request request;
-	struct management current; /* current request; valid while request.out or sweep.active */
+	struct management current; /* valid while request.outstanding or sweep.active */
 	struct management queue[MANAGEMENT_QUEUE_MAX];
 	uint32_t queued;
 	struct slot_list aborts;

@@ -122,7 +122,7 @@ static int check_subset(const struct request *request, struct fault *fault)
 	return 0;
 }
 
-/* The other policies do not distinguish roles, so a role must match the path's ALUA state. */
+/* Except with failover and round-robin-subset, a role must match the path's ALUA state. */
 static int check_roles_match_alua(const struct request *request, struct fault *fault)
 {
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Failover-only policy: one path handles all I/O, and the others are ordered standbys. I/O fails
- * back immediately to the preferred path, or to the primary path if the preferred one is not
- * available. Any other path that recovers becomes a standby.
+ * Failover-only policy: one path handles all I/O, and the others are ordered standbys. Unless
+ * failback is manual, I/O fails back immediately to the preferred path or, if that is not
+ * available, to the primary path if it is active/optimized. Any other path that recovers becomes a
+ * standby, unless its ALUA state is better than that of the path in use.
  * Source: Microsoft MPIO, "Fail Over Only".
  */
 #include "grouping.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Round-robin-with-subset policy: rotates over the primary paths. If none is usable, a single
- * standby path is used until a primary path recovers.
+ * Round-robin-with-subset policy: rotates over the primary paths. If none is usable, I/O moves to a
+ * single standby path or rotates over the non-optimized paths; see grouping_subset(). Unless
+ * failback is manual, I/O returns as soon as a primary path recovers.
  * Source: Microsoft MPIO, "Round Robin With Subset".
  */
 #include "grouping.h"

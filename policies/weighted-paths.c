@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Weighted-paths policy: selects the path with the lowest weight. The first path wins a tie, so
- * paths of equal weight do not share I/O. A path with POLICY_WEIGHT_NEVER is never used.
+ * Weighted-paths policy: among the paths with the best ALUA state, selects the one with the lowest
+ * weight. The first path wins a tie, so paths of equal weight do not share I/O. A path with
+ * POLICY_WEIGHT_NEVER is never used.
  * Source: Microsoft MPIO, "Weighted Paths".
  */
 #include "grouping.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Intents IN and LOST: keep our key on every path and a reservation on the LUN, and verify both. */
+/* Intents REGISTERED and LOST: keep and verify our key on every path, and the LUN's reservation. */
 #include <string.h>
 
 #include "base/array.h"

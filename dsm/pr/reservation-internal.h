@@ -73,7 +73,7 @@ enum reservation_guess {
 	GUESS_OWN,
 	GUESS_OLD,
 	GUESS_OTHER,
-	GUESS_SPARE, /* GUESS_SPARE + i stands for reservation_facts.spare[i] */
+	GUESS_SPARE, /* GUESS_SPARE + i stands for reservation_observed.spare[i] */
 };
 
 /* pathd's limit; a host leaves a probe key behind only if it crashes during the check */
@@ -104,7 +104,7 @@ struct reservation_observed {
 	bool reservation_fresh, reservation_known;
 	struct scsi_pr_reservation reservation;
 	bool status_fresh;       /* READ FULL STATUS was read after READ KEYS */
-	bool status_complete;    /* not truncated; it holds fewer entries than READ KEYS */
+	bool status_complete;    /* READ FULL STATUS was not truncated */
 	uint32_t own_earlier;    /* its entries with our key that predate the unconfirmed ones */
 	uint32_t status_entries; /* all its entries with our key or old key */
 	uint32_t local_entries;  /* those of them under this node's initiator names */
@@ -131,7 +131,7 @@ struct reservation_request_state {
 	bool awaiting_proceed; /* ->params.await_proceed: now waiting for PROCEED */
 	bool peer_key_found;   /* the peer key was registered */
 	bool peer_key_absent;  /* the LUN has confirmed that the peer key is not registered */
-	/* Nexus on which PREEMPT got a conflict. If it has our key, that confirms ->peer_key_absent. */
+	/* Nexus on which PREEMPT got a conflict. If it has our key, the peer key is absent. */
 	uint32_t conflict_nexus;
 	bool commands_finished; /* the peer's outstanding commands have finished */
 	enum dsm_reservation_abort_method abort_method; /* how that was ensured */
@@ -180,8 +180,8 @@ struct dsm_reservation {
 	uint64_t anchor_port;         /* as in the record; its path may not exist now */
 	uint32_t unconfirmed_removed; /* unconfirmed registrations of removed paths */
 	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
-	uint32_t new_registrations; /* new registrations that must exist unless they were preempted */
-	uint32_t confirmed_offset; /* generation offset when no registration was unconfirmed */
+	uint32_t new_registrations; /* new registrations that must exist unless preempted */
+	uint32_t confirmed_offset;  /* generation offset when no registration was unconfirmed */
 	/* Generation offset expected at the next read, unless another node removes keys. */
 	uint32_t expected_offset;
 	/*
@@ -204,7 +204,7 @@ struct dsm_reservation {
 	uint64_t seen[RESERVATION_SEEN_MAX];
 	size_t seen_count;
 	uint64_t pause_until_ms;        /* send nothing before this time */
-	unsigned int unstable_commands; /* commands since the last stable state, for rate limiting */
+	unsigned int unstable_commands; /* sent since the last stable state, for rate limiting */
 	uint32_t todo;
 };
 
@@ -291,7 +291,7 @@ bool reservation_too_many_keys(struct dsm_reservation *pr);
 /* reservation-out.c */
 bool reservation_on_intent_unregistered(struct dsm_reservation *pr);
 /* reservation-in.c */
-/** For the intent DSM_RESERVATION_REGISTERED, to be registered; unrelated to PERSISTENT RESERVE IN. */
+/** Take the next step for the intent DSM_RESERVATION_REGISTERED. */
 bool reservation_on_intent_registered(struct dsm_reservation *pr);
 bool reservation_on_lost(struct dsm_reservation *pr);
 
@@ -311,8 +311,9 @@ bool reservation_register_next(struct dsm_reservation *pr);
 /** Whether @step can register our key on a nexus that did not have it. */
 bool reservation_step_registers(enum reservation_step step);
 /**
- * Unregister the next nexus; returns false if there is none. If the flag is set, only unconfirmed
- * registrations are removed. See reservation_withdraw() for one that holds the reservation.
+ * Unregister the next nexus; returns false if there is none. With @unconfirmed_regs, only
+ * unconfirmed registrations are removed. See reservation_withdraw() for one that holds the
+ * reservation.
  */
 bool reservation_unregister_next(struct dsm_reservation *pr, bool unconfirmed_regs);
 /** Whether a connected nexus may still be registered, to be unregistered after its backoff. */

@@ -96,7 +96,7 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		reservation_confirm_all(pr);
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", "");
-	if (!pr->joined_without_key) /* the key may have belonged to another node that has since left */
+	if (!pr->joined_without_key) /* the key may belong to a node that has since left */
 		reservation_invalidate(pr);
 	reservation_change_record(pr);
 	return true;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Intent OUT: unregister this node, one path at a time. */
+/* Intent UNREGISTERED: unregister this node, one path at a time. */
 #include "reservation-internal.h"
 
 bool reservation_on_intent_unregistered(struct dsm_reservation *pr)

@@ -302,7 +302,7 @@ static bool conclude_not_fenced(struct dsm_reservation *pr)
 bool reservation_check_fenced(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_nexus *reader = reservation_pick_nexus(pr, false);
-	/* then counting our key is meaningless */
+	/* with a duplicate node ID, counting our key is meaningless */
 	const bool duplicate_id = pr->observed.status_fresh && pr->observed.duplicate_id;
 	bool held;
 

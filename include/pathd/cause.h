@@ -38,7 +38,7 @@ enum cause {
 	CAUSE_INTERFACE_IS_MEMBER, /* the interface is a member of a bond or bridge */
 	CAUSE_NO_USABLE_PORTAL,    /* no portal of the target is usable from this host */
 	CAUSE_NAME_NOT_RESOLVED,
-	CAUSE_DIGEST_NEGOTIATION_FAILED, /* one side requires a digest that the other does not accept */
+	CAUSE_DIGEST_NEGOTIATION_FAILED, /* one side requires a digest that the other rejects */
 	CAUSE_IPSEC_NO_IKE_DAEMON,
 	CAUSE_IPSEC_KEY_REJECTED,
 	CAUSE_IPSEC_NEGOTIATION_FAILED,

@@ -32,7 +32,7 @@ struct conflict {
 	enum conflict_peer multipathd;
 	enum conflict_peer iscsid;
 	int multipathd_pid;    /* valid while it runs; 0: unknown */
-	int iscsid_pid;        /* likewise */
+	int iscsid_pid;        /* valid while it runs; 0: unknown */
 	bool is_replacement;   /* multipathd is pathd's replacement, see pathd-multipath(8) */
 	bool blacklists_iscsi; /* multipath.conf blacklists iSCSI disks */
 	bool blacklists_all;   /* multipath.conf also blacklists all other SCSI disks */
@@ -51,7 +51,7 @@ struct conflict {
 void conflict_detect(const char *root, struct conflict *out);
 
 /**
- * conflict_refuse - check whether the kernel data plane may start.
+ * conflict_check_start - check whether the kernel data plane may start.
  * @coexist: the administrator allows running alongside multipathd
  *
  * Returns 0, or -EBUSY if multipathd is running or socket-activated and @coexist is false. @fault
@@ -60,7 +60,7 @@ void conflict_detect(const char *root, struct conflict *out);
 int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault);
 
 /**
- * conflict_warning - describe the risk that remains if conflict_refuse() allowed the start.
+ * conflict_warning - describe the risk that remains if conflict_check_start() allowed the start.
  * @all_transports: pathd also manages disks of transports other than iSCSI
  *
  * Returns a sentence that includes a hint, or NULL.

@@ -68,7 +68,7 @@ struct dsm_identity {
  * @out: always completely written
  *
  * Returns 0, or -ENODATA if there is neither a designator nor a serial number (@out then has
- * weakness NONE and an empty wwid). Invalid lengths in the page only set ->incomplete.
+ * weakness NONE or BLANK, and an empty wwid). Invalid lengths in the page only set ->incomplete.
  */
 int dsm_identity_decode(const uint8_t *page_83, size_t page_83_length, const uint8_t *page_80,
 			size_t page_80_length, const char *vendor, const char *product,
@@ -93,9 +93,9 @@ enum dsm_identity_reason {
  * @allow_weak: the administrator has declared weak identifiers of these LUNs trustworthy
  * @reason: optional; always written
  *
- * DSM_IDENTITY_SAME requires that every designator type present in both is equal, and that at least
- * one equal designator is strong. With @allow_weak, an equal weak designator or serial number is
- * enough. The comparison is symmetric.
+ * DSM_IDENTITY_SAME requires that every designator type present in both is equal, that the serial
+ * numbers do not differ, and that at least one equal designator is strong. With @allow_weak, an
+ * equal weak designator or serial number is enough. The comparison is symmetric.
  */
 enum dsm_identity_match dsm_identity_compare(const struct dsm_identity *a,
 					     const struct dsm_identity *b, bool allow_weak,
@@ -113,7 +113,7 @@ bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm
 const char *dsm_identity_weakness_text(enum dsm_identity_weakness weakness);
 
 /**
- * dsm_identity_describe_refusal - explain why dsm_identity_compare() refused to match @path to @map.
+ * dsm_identity_describe_refusal - explain why dsm_identity_compare() refused @path for @map.
  *
  * The text includes the designators or serial numbers that differ. It is truncated to @size, which
  * must be at least 1.

@@ -71,8 +71,8 @@ struct dsm_path {
 	const struct dsm_path_config *config; /* global or per map; must outlive the path */
 	enum dsm_path_state state;
 	enum dsm_path_reason reason;
-	int error;                   /* positive errno for PROBE_FAILED, otherwise 0 */
-	const struct dsm_rule *rule; /* for IO_FAILED and CHECK_FAILED, otherwise NULL */
+	int error;                   /* positive errno of a failed probe, otherwise 0 */
+	const struct dsm_rule *rule; /* of the failed I/O or check, otherwise NULL */
 	uint64_t since_ms;           /* time of the last state change */
 	bool has_wake;
 	uint64_t wake_ms;  /* earliest timer; valid if has_wake */
@@ -171,7 +171,10 @@ void dsm_path_retime(struct dsm_path *path, uint64_t now_ms);
 
 /** Whether @path may be in the published table: USABLE, STANDBY, or MARGINAL as last resort. */
 bool dsm_path_in_service(const struct dsm_path *path);
-/** Whether @path may handle reads and writes: it is in service and its port group is active. */
+/**
+ * Whether @path may handle reads and writes: it is in service, its port group is active, and no
+ * other controller owns the LUN.
+ */
 bool dsm_path_carries_io(const struct dsm_path *path);
 
 /** Returns whether a probe is running or scheduled, so that ->lun may be about to change. */

@@ -16,7 +16,7 @@
  *     action = dsm_probe_handle(&probe, &event, &fault);
  *     DSM_PROBE_SEND:  execute probe.command, then send DSM_PROBE_RESULT
  *     DSM_PROBE_SLEEP: send DSM_PROBE_TICK at probe.series.wake_ms
- *     DSM_PROBE_DONE:  probe.unit is filled in
+ *     DSM_PROBE_DONE:  probe.lun is filled in
  *     negative:        the probe failed, see @fault
  */
 #pragma once
@@ -30,7 +30,7 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-#define DSM_PROBE_DATA_MAX 4096 /* largest data-in length of any step */
+#define DSM_PROBE_DATA_MAX 4096 /* upper bound on the data-in length of any step */
 #define DSM_PROBE_PAGE_83_MAX 1024
 #define DSM_PROBE_COMMANDS_MAX 96 /* pathd's limit: about five times a normal probe */
 
@@ -73,7 +73,7 @@ enum dsm_probe_action {
 struct dsm_probe_command {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	uint8_t cdb_length;
-	uint32_t data_in_length; /* 0 .. DSM_PROBE_DATA_MAX; 0: no data */
+	uint32_t data_in_length; /* 0: no data; in a probe at most DSM_PROBE_DATA_MAX */
 	uint32_t timeout_ms;
 };
 
@@ -180,8 +180,8 @@ struct dsm_scan {
  * dsm_scan_init - initialize @scan. As with a probe, the first event is DSM_PROBE_START.
  * @config: copied; NULL selects the defaults
  * @luns: array owned by the caller; must outlive @scan
- * @capacity: capacity of @luns, 1 .. DSM_SCAN_LUNS_MAX; a response has up to DSM_SCAN_BYTES(@capacity)
- *   bytes
+ * @capacity: capacity of @luns, 1 .. DSM_SCAN_LUNS_MAX; a response has up to
+ *   DSM_SCAN_BYTES(@capacity) bytes
  */
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
 		   uint16_t capacity);

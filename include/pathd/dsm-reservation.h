@@ -85,7 +85,8 @@ enum dsm_reservation_intent {
 	DSM_RESERVATION_FENCED, /* preempted: do not register again in this boot without UNFENCE */
 	/*
 	 * When first seen, the LUN had keys of another cluster (FOREIGN), or another node had
-	 * registered this node's key (DUPLICATE_ID). Only JOIN clears these.
+	 * registered this node's key (DUPLICATE_ID). JOIN, UNFENCE or a change of this node's key
+	 * clears these.
 	 */
 	DSM_RESERVATION_FOREIGN,
 	DSM_RESERVATION_DUPLICATE_ID,
@@ -98,14 +99,14 @@ struct dsm_reservation_record {
 	uint64_t key;           /* registered or about to be; 0: none */
 	uint64_t old_key;       /* previous key that may still be registered; 0: none */
 	enum scsi_pr_type type; /* reservation type to maintain; NONE: none */
-	bool confirmed;         /* ->key was seen on the LUN since the intent became IN */
+	bool confirmed;         /* ->key was seen on the LUN since the intent became REGISTERED */
 	bool fenced_peer;       /* this node preempted a peer in this boot */
 	uint32_t generation;    /* PRGENERATION at the last confirmation */
 	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
-	/* Upper bound on this node's unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
+	/* Upper bound on unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
 	uint32_t unconfirmed;
 	uint32_t confirmed_offset; /* private: see reservation_gen_offset() */
-	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones; 0: unknown */
+	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones, or 0 */
 };
 
 /** The current state, as reported to users and programs. */
@@ -116,12 +117,12 @@ enum dsm_reservation_state {
 	DSM_RESERVATION_STATE_JOINED,  /* registered on all usable paths */
 	DSM_RESERVATION_STATE_LEAVING,
 	DSM_RESERVATION_STATE_FENCED,
-	DSM_RESERVATION_STATE_FOREIGN, /* has another cluster's keys; left unchanged */
-	DSM_RESERVATION_STATE_DUPLICATE_ID, /* another node uses this node ID; the LUN is left unchanged */
+	DSM_RESERVATION_STATE_FOREIGN,      /* has another cluster's keys; left unchanged */
+	DSM_RESERVATION_STATE_DUPLICATE_ID, /* another node uses this node ID; left unchanged */
 	DSM_RESERVATION_STATE_LOST,         /* the LUN lost all keys; waiting for JOIN */
-	DSM_RESERVATION_STATE_BLOCKED,     /* a SCSI-2 reservation exists, or too many keys */
-	DSM_RESERVATION_STATE_UNSUPPORTED, /* the LUN has no persistent reservations */
-	DSM_RESERVATION_STATE_SPLIT,       /* target port groups report different keys */
+	DSM_RESERVATION_STATE_BLOCKED,      /* a SCSI-2 reservation exists, or too many keys */
+	DSM_RESERVATION_STATE_UNSUPPORTED,  /* the LUN has no persistent reservations */
+	DSM_RESERVATION_STATE_SPLIT,        /* target port groups report different keys */
 };
 
 /** Whether this node's key is registered on a nexus. */
@@ -156,7 +157,7 @@ struct dsm_reservation_nexus {
 	bool has_old_key;         /* registered with the record's old key */
 	uint8_t guess;            /* private: the key it may have, enum reservation_guess */
 	uint8_t unconfirmed_regs; /* private: unconfirmed registrations since its last login */
-	uint8_t earlier_unconfirmed_regs; /* private: unconfirmed registrations from earlier logins */
+	uint8_t earlier_unconfirmed_regs; /* private: unconfirmed ones from earlier logins */
 	bool register_pending; /* private: a REGISTER got no response and may still execute */
 	bool key_seen;         /* private: our key was registered or seen on it in this join */
 	bool anchor_port; /* private: its key was seen at the last read; none registered since */
@@ -252,7 +253,7 @@ struct dsm_reservation_command {
 };
 
 /*
- * The result of a request is 0 or one of these:
+ * The result of a request is 0, the ->error of a PROCEED event that cancelled it, or one of these:
  *   -EKEYREVOKED   this node is fenced
  *   -EKEYREJECTED  the LUN belongs to another cluster, or another node uses this node ID
  *   -ENOKEY        not registered, fenced by a faster peer, or the LUN lost its keys

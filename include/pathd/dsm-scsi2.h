@@ -7,8 +7,8 @@
  *
  *     action = dsm_scsi2_command(&scsi2, cdb, &view);
  *     while (action == DSM_SCSI2_REQUEST)
- *         action = dsm_scsi2_request_done(&scsi2, result of scsi2.order, &view);
- *     DSM_SCSI2_RESPOND: scsi2.answer is the complete response
+ *         action = dsm_scsi2_request_done(&scsi2, result of scsi2.request, &view);
+ *     DSM_SCSI2_RESPOND: scsi2.response is the complete response
  *     DSM_SCSI2_PASS:    forward the command to the LUN
  *
  * Source: SPC-2, "RESERVE(6) command", "RELEASE(6) command"; SPC-4, "Persistent reservations

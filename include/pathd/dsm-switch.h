@@ -120,8 +120,8 @@ struct dsm_switch {
 	struct dsm_switch_history history;
 	struct dsm_switch_series series;
 	bool requested;
-	uint16_t requested_group;     /* valid if ordered */
-	uint64_t switch_requested_ms; /* likewise */
+	uint16_t requested_group;     /* valid if ->requested */
+	uint64_t switch_requested_ms; /* valid if ->requested */
 	uint64_t check_ms;            /* earliest time for the next REPORT TARGET PORT GROUPS */
 	bool yields;                  /* no active path, but the LUN is left to another node */
 	bool may_provide_path;        /* a switch may provide a path, so I/O should wait */

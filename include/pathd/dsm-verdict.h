@@ -150,7 +150,7 @@ const char *dsm_action_name(enum dsm_action action);
 struct dsm_attempts {
 	uint32_t since_ms;      /* low 32 bits of the monotonic time when ->rule began to match */
 	uint16_t path_failures; /* path failures during this command */
-	uint8_t rule;           /* index of the last rule; valid if met */
+	uint8_t rule;           /* index of the last rule; valid if ->has_rule */
 	uint8_t same;           /* consecutive retries on the same path for ->rule */
 	uint8_t other;          /* consecutive retries on another path for ->rule */
 	uint8_t total;          /* all retries except those after path failures */

@@ -89,13 +89,14 @@ int iscsi_auth_check(const struct iscsi_auth *auth, struct fault *fault);
 /**
  * iscsi_chap_offer - select the CHAP algorithms to offer in a login attempt.
  * @allowed: mask of 1 << algorithm that the administrator allows; 0: all
- * @authenticated: the algorithm that the target accepted earlier, or 0; weaker ones are never offered
+ * @authenticated: the algorithm that the target accepted earlier, or 0; weaker ones are never
+ *   offered
  * @attempt: 0 for the first login, incremented after each authentication failure (status 0201)
  * @out: receives up to ISCSI_CHAP_OFFER_MAX algorithms in order of preference
  *
- * If @authenticated is 0, the attempts offer 8,6,5 (tgt, istgt and LIO each support one of these), then
- * only 7 (for a target that requires SHA-256), then only 5 (old LIO and Synology targets accept no
- * other offer).
+ * If @authenticated is 0, the attempts offer 8,6,5 (tgt, istgt and LIO each support one of these),
+ * then only 7 (for a target that requires SHA-256), then only 5 (old LIO and Synology targets
+ * accept no other offer).
  *
  * Returns the number of algorithms written, or 0 if no offer is left to try.
  */

@@ -129,8 +129,8 @@ enum iscsi_login_action {
 
 /** Whether and when to retry a failed login. */
 enum iscsi_login_retry {
-	ISCSI_LOGIN_RETRY_SOON,  /* connection error, timeout, target error (class 3) */
-	ISCSI_LOGIN_RETRY_LATER, /* not found, removed, loop: may recover in minutes */
+	ISCSI_LOGIN_RETRY_SOON,  /* such as a timeout, a target error or an unknown session */
+	ISCSI_LOGIN_RETRY_LATER, /* may recover in minutes: not found, removed, loop, … */
 	ISCSI_LOGIN_RETRY_AUTH,  /* CHAP_A rejected: use the next iscsi_chap_offer() */
 	/* Wrong credentials, access denied or a protocol mismatch: an administrator must act. */
 	ISCSI_LOGIN_RETRY_NEVER,
@@ -191,7 +191,7 @@ size_t iscsi_login_want(const struct iscsi_login *login);
  * Returns an iscsi_login_action, or the negative errno recorded in @fault:
  *   -EACCES        authentication failed or is not as configured (0201, 0202, CHAP rules)
  *   -ENOENT        the target does not exist at this portal (0203)
- *   -ESTALE        unknown session (020a); log in again with tsih 0
+ *   -ESTALE        unknown session (0208, 020a); log in again with tsih 0
  *   -ECONNREFUSED  any other status of class 2
  *   -EREMOTEIO     target error (class 3)
  *   -EPROTO        the response violates RFC 7143

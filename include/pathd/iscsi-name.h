@@ -29,9 +29,9 @@ int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fau
 /**
  * iscsi_target_normalize - normalize a target name from any source, so that it can be compared.
  *
- * Like iscsi_name_normalize(), but also allows '_'. Some arrays have upper-case letters and '_' in their
- * target names, although RFC 3722 forbids this, and compare names bytewise. So send a target its
- * own spelling of the name, and use the normalized name only for comparison.
+ * Like iscsi_name_normalize(), but also allows '_'. Some arrays have upper-case letters and '_' in
+ * their target names, although RFC 3722 forbids this, and compare names bytewise. So send a target
+ * its own spelling of the name, and use the normalized name only for comparison.
  */
 int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault);
 
@@ -40,8 +40,8 @@ int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct f
  *
  * The valid formats are iqn.yyyy-mm.…, eui. with 16 hex digits, and naa. with 16 or 32 hex digits.
  * The valid characters are a-z, 0-9, '-', '.' and ':'. Bytes >= 0x80 and upper case are rejected,
- * so call iscsi_name_normalize() first. The hex digits of eui. and naa. names may be upper case, because
- * targets send them that way.
+ * so call iscsi_name_normalize() first. The hex digits of eui. and naa. names may be upper case,
+ * because targets send them that way.
  *
  * Returns 0, or -EINVAL with the reason in @fault.
  */

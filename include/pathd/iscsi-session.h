@@ -5,7 +5,7 @@
  * thread safe: only one thread at a time may use a session.
  *
  * Usage (the functions have the prefix iscsi_session_):
- * - Submit commands while room() > 0.
+ * - Submit commands while available_slots() > 0.
  * - To send, call gather(), sendmsg() and sent(), with no other call on the session in between.
  * - To receive, call direct(), then readv() into its iovecs followed by a staging buffer. Report
  *   the bytes in the iovecs with received_direct(). Pass the staging buffer to receive(), and
@@ -95,7 +95,7 @@ enum iscsi_direction {
 	ISCSI_DIRECTION_WRITE,
 };
 
-/** A SCSI command. iscsi_session_submit() copies everything except the buffers (see @data). */
+/** A SCSI command. iscsi_session_submit() copies everything except the buffers (see ->data). */
 struct iscsi_command {
 	uint64_t lun; /* the eight bytes of the SAM LUN as one big-endian number */
 	const uint8_t *cdb;
@@ -187,7 +187,7 @@ struct iscsi_task_result {
 struct iscsi_management_result {
 	enum iscsi_task_function function;
 	bool responded;                  /* false: it timed out */
-	enum iscsi_task_status response; /* valid if answered */
+	enum iscsi_task_status response; /* valid if ->responded */
 	void *cookie;  /* from iscsi_session_send_tmf(), or the task's for ABORT TASK */
 	uint32_t task; /* the task's handle for ABORT TASK, otherwise ISCSI_TAG_NONE */
 };

@@ -12,14 +12,14 @@
 #include <stdio.h>
 
 /*
- * ROW(NAME, number, option, member, column, least, most, words, value, help)
+ * ROW(NAME, number, option, member, column, min, max, words, value, help)
  *
  * - number: bit in the mask and index of the value, also in the database. Never change or reuse
  *   one. 11 to 30 are free.
  * - option: name in pathctl
  * - member: field of LoginOptions in org.pathd.varlink
  * - column: database column, created automatically
- * - least, most: range of the value
+ * - min, max: range of the value
  * - words: names of the values for an enumerated option, otherwise NULL
  * - value, help: texts for `pathctl login --help`
  */
@@ -61,7 +61,7 @@ struct login_option {
 	const char *column;
 	uint32_t min;
 	uint32_t max;
-	const char *const *words; /* names, indexed by value 0 .. most */
+	const char *const *words; /* names, indexed by value 0 .. max */
 };
 
 /** Indexed by enum iscsi_digest_offer. */

@@ -103,7 +103,7 @@ struct plane_session_config {
 enum plane_down {
 	PLANE_DOWN_RESET,    /* the peer or the network closed it */
 	PLANE_DOWN_TIMEOUT,  /* no response for path_timeout_ms */
-	PLANE_DOWN_PROTOCOL, /* the target violated RFC 7143; details in @fault */
+	PLANE_DOWN_PROTOCOL, /* the target violated RFC 7143; see session_down()'s @fault */
 	PLANE_DOWN_LOGOUT,   /* requested by session_logout() */
 	PLANE_DOWN_DROPPED,  /* session_drop(), or session_logout() with commands outstanding */
 	PLANE_DOWN_TARGET,   /* requested by the target: Async Message 2 or 3 */
@@ -130,7 +130,7 @@ struct plane_session_stats {
 	uint64_t digest_errors;
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
 	uint16_t time2wait_s;       /* reconnect delay from the last Logout Response; 0: none */
-	/* Kernel data plane: a disk that is in use without a map on a session with maps; "": none. */
+	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
 	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */
 };
@@ -236,7 +236,7 @@ struct plane_path {
 	bool usable;     /* may handle I/O; if false, it is kept ready when that costs nothing */
 	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
 	uint32_t nexus;  /* see "Nexus numbers" above; 0 while not usable */
-	uint32_t reinstate_seq; /* increases after a good probe or check; reinstates a failed path */
+	uint32_t reinstate_seq;    /* increases after a good probe or check; clears a failure */
 	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
 	uint64_t lun;
 	uint32_t group;  /* from policy_ops.plan(); never POLICY_GROUP_NONE here */
@@ -328,8 +328,8 @@ struct plane_events {
 	/**
 	 * The session's target reported that its LUN mapping may have changed, in response to I/O
 	 * or to a command that is not part of a probe. None of its paths handles I/O until it is
-	 * published with a ->revalidation_seq of at least @revalidation_seq. Notifications for the sessions of one
-	 * target arrive in any order; the highest @revalidation_seq applies.
+	 * published with a ->revalidation_seq of at least @revalidation_seq. Notifications for the
+	 * sessions of one target arrive in any order; the highest @revalidation_seq applies.
 	 */
 	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t revalidation_seq);
 	/** An I/O result needs the manager's attention: rule->events is set, or the path failed. */
@@ -390,7 +390,7 @@ struct plane_config {
 	const char *run_dir;          /* NBD sockets are created in RUN_DIR/nbd/ */
 	uint32_t busy_poll_us;        /* 0 .. 1000 */
 	const struct plane_nbd *nbd;  /* copied; NULL: the defaults of pathd.conf(5) */
-	bool coexist_with_multipathd; /* kernel: start even if multipathd or iscsid is running */
+	bool coexist_with_multipathd; /* kernel: start even if multipathd is running */
 	bool all_transports;          /* kernel: also manage SCSI disks of non-iSCSI transports */
 	const struct plane_events *events;
 	void *owner;
@@ -570,7 +570,10 @@ struct plane_ops {
 	 * none.
 	 */
 	bool (*map_found)(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
-	/** Reads the size and mode of such a map's table. Returns false if there is no table. */
+	/**
+	 * Get the size and mode from the table of the map with this WWID that existed before
+	 * open(). False if there is no table.
+	 */
 	bool (*map_found_table)(struct plane *plane, const char *identity, uint64_t *size_bytes,
 				bool *read_only);
 	/**
@@ -579,8 +582,9 @@ struct plane_ops {
 	void (*lun_map_wwid)(struct plane *plane, uint32_t session_id, uint64_t lun,
 			     char identity[PLANE_NAME_MAX]);
 	/**
-	 * Is the LUN's disk in a map that cannot send I/O, because each of its paths is failed or belongs
-	 * to a session that is down? Also covers maps that existed before open() and are not published.
+	 * Whether the LUN's disk is in a map that cannot send I/O, because each of its paths is
+	 * failed or belongs to a session that is down. Also covers maps that existed before open()
+	 * and are not published.
 	 */
 	bool (*lun_stalled)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Refresh the map's open count. map_clients() follows even if it is unchanged. */

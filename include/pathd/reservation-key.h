@@ -33,9 +33,9 @@ static inline uint16_t reservation_key_node(uint64_t key)
 }
 
 /*
- * A probe key is registered briefly to check that two paths reach the same LUN (dsm-probe-key.h). It has
- * node ID 0, which no node uses. It blocks no node, and the reservation code does not treat it as a
- * foreign key.
+ * A probe key is registered briefly to check that two paths reach the same LUN (dsm-probe-key.h).
+ * It has node ID 0, which no node uses. It blocks no node, and the reservation code does not treat
+ * it as a foreign key.
  */
 #define RESERVATION_PROBE_KEY_MASK 0xffff00000000ffff
 #define RESERVATION_PROBE_KEY_BITS 0x706d000000000000
@@ -67,8 +67,8 @@ enum reservation_key_owner reservation_key_owner(uint64_t key, uint64_t own);
 void reservation_key_describe(uint64_t key, uint64_t own, char *text, size_t size);
 
 /**
- * Return the software whose keys have the format of @key ("fence_scsi", "LVM", "Veritas"), or NULL
- * if unknown. Static storage.
+ * Return the software whose keys have the format of @key ("fence_scsi", "LVM", "Veritas", "pathd
+ * probe key"), or NULL if unknown. Static storage.
  */
 const char *reservation_key_software(uint64_t key);
 

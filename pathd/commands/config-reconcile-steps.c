@@ -44,7 +44,7 @@ void reconcile_free_steps(struct manager *manager)
 void reconcile_continue(struct manager *manager, struct command *reload_command, bool is_map_step)
 {
 	const struct reconcile_step *step;
-	struct reconcile_step *maps; /* placeholder step, pending until all map steps have started */
+	struct reconcile_step *maps; /* placeholder, pending until all map steps have started */
 	bool last = reload_command && !is_map_step && !manager->closing;
 
 	list_for_each(step, &manager->config_steps, node)

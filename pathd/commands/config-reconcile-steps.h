@@ -12,7 +12,7 @@
 struct reconcile_step {
 	struct list node; /* in manager->config_steps */
 	struct manager *manager;
-	struct command *reload_command; /* the reload command that receives the result; NULL: none */
+	struct command *reload_command;    /* receives the result; NULL: none */
 	char target_name[ISCSI_NAME_SIZE]; /* target of a login or logout; otherwise "" */
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	uint64_t login_id; /* record that a logout deletes; 0: not a logout */
@@ -24,7 +24,8 @@ struct reconcile_step {
 };
 
 /**
- * Creates a step with the success text @detail. If out of memory, fails @reload_command and returns NULL.
+ * Creates a step with the success text @detail. If out of memory, fails @reload_command and
+ * returns NULL.
  */
 struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *reload_command,
 					  const char *detail);
@@ -39,8 +40,8 @@ void reconcile_step_started(struct reconcile_step *step, int code, const struct 
 /** Completes and frees the step @owner. @fault is NULL on success. */
 void reconcile_step_done(void *owner, const struct fault *fault);
 /**
- * Continues the reload @reload_command after a step. Starts the map steps once, after the last portal or
- * login step, because logins may create maps.
+ * Continues the reload @reload_command after a step. Starts the map steps once, after the last
+ * portal or login step, because logins may create maps.
  */
 void reconcile_continue(struct manager *manager, struct command *reload_command, bool is_map_step);
 

@@ -270,7 +270,7 @@ int manager_apply_config(struct manager *manager, const struct manager_reply *re
 			 struct fault *fault)
 {
 	struct command *reload_command = NULL;
-	struct reconcile_step *all; /* placeholder step, pending until all other steps have started */
+	struct reconcile_step *all; /* placeholder, pending until all other steps have started */
 	const int code = command_new(manager, reply, &reload_command, fault);
 
 	if (code < 0)

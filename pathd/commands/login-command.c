@@ -12,7 +12,7 @@
 #include "login-change.h"
 #include "pathd/cause.h"
 
-#define LOGIN_SESSIONS_MAX 1024 /* per portal; our limit */
+#define LOGIN_SESSIONS_MAX 1024 /* per portal and interface; our limit */
 
 static void free_change(struct login_change *change)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Bound maps are maps that services depend on. The daemon only stores the bindings and reports
- * whether each map can be opened. pathctl does the waiting, because it survives a daemon restart
- * and may start before the daemon.
+ * Required maps are maps that services depend on. The daemon only stores a record ("binding") for
+ * each and reports whether the map can be opened. pathctl does the waiting, because it survives a
+ * daemon restart and may start before the daemon.
  */
 #include "required-maps.h"
 

@@ -77,7 +77,7 @@ bool config_object_is_section(const char *section);
 /**
  * config_objects_add - add the object that @section declares.
  *
- * Returns 0, -EINVAL if its name is invalid, or -EEXIST if it has already been declared.
+ * Returns 0, -EINVAL (invalid name or too many objects), -EEXIST (already declared) or -ENOMEM.
  */
 int config_objects_add(struct config_objects *config_objects, const char *section, const char *file,
 		       unsigned int line, struct fault *fault);

@@ -20,7 +20,7 @@
 #include "config-objects.h"
 
 #define DEVICES_MAX 256
-#define SECTION_MAX 48 /* inih's limit on a section name, including the NUL */
+#define SECTION_MAX 48 /* size of a section name, including the NUL; must fit inih's buffer */
 #define DEVICE_PREFIX "device "
 
 /* An option of a [device] section. It is applied after all [map] options are known. */

@@ -50,7 +50,7 @@ enum config_adopt {
 struct config_daemon {
 	enum config_plane plane;
 	enum config_adopt adopt;
-	bool coexist_with_multipathd; /* start even if multipathd or iscsid is running */
+	bool coexist_with_multipathd; /* allow the kernel plane while multipathd is running */
 	bool watch_conflicts;         /* detect conflicting services that start later */
 	enum config_log_level log_level;
 	uint32_t busy_poll_us; /* 0 .. 1000 */
@@ -78,7 +78,7 @@ struct config_session {
 	uint32_t login_timeout_ms;     /* for connect() plus the whole login */
 	uint32_t response_timeout_ms;  /* for each login response */
 	uint32_t reconnect_min_ms;     /* first delay after a failed login; then doubles */
-	uint32_t reconnect_max_ms;     /* upper limit of that delay */
+	uint32_t reconnect_max_ms;     /* longest delay between login attempts */
 	uint32_t logout_drain_ms;      /* time for in-flight commands to finish at logout */
 	uint32_t scan_interval_ms;     /* REPORT LUNS period; 0: only on a reported change */
 	enum login_scan_mode scan;
@@ -128,7 +128,7 @@ enum config_reservation_mode {
 /** Which targets may add paths to a map. */
 enum config_join {
 	CONFIG_JOIN_AUTHENTICATED, /* those that authenticate like the map's other targets */
-	CONFIG_JOIN_VERIFIED, /* in addition, a new target must be verified to export the same LUN */
+	CONFIG_JOIN_VERIFIED,      /* authenticated, and verified to export the same LUN */
 	CONFIG_JOIN_ANY,
 };
 
@@ -149,8 +149,8 @@ struct config_map {
 	struct config_marginal marginal;
 	uint32_t recovery_interval_ms; /* longest delay between tests of a failed path */
 	uint32_t retry_count;          /* or CONFIG_RETRY_AUTO */
-	uint32_t retry_interval_ms;    /* likewise */
-	bool allow_weak_id; /* accept LUNs identified only by vendor, product and serial number */
+	uint32_t retry_interval_ms;    /* or CONFIG_RETRY_AUTO */
+	bool allow_weak_id; /* group paths by a weak identifier, such as a serial number */
 	enum config_join join;
 	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
 	bool allow_direct_use; /* allow the LUN's disks to be used directly, bypassing the map */
@@ -189,7 +189,7 @@ struct config_array {
 
 /**
  * [claim]: a LUN gets a map if it matches an include pattern (or there is none) and matches no
- * exclude pattern.
+ * exclude pattern, and if ->transports allows it; see config_claims().
  */
 struct config_claim {
 	struct config_pattern include[CONFIG_PATTERNS_MAX];

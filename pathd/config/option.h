@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The table of configuration options, and operations on its entries. Internal to state/. */
+/* The table of configuration options, and operations on its entries. Internal to config/. */
 #pragma once
 
 #include "config.h"
@@ -41,7 +41,7 @@ struct option {
 	enum option_type type;
 	size_t offset; /* in struct config */
 	size_t size;
-	uint32_t low; /* minimum; for TEXT, PATH and GROUP: 0 if the value may be empty */
+	uint32_t low; /* minimum; for PATH and GROUP: 0 allows ""; for EXCEPTION: its bit */
 	uint32_t high;
 	const char *unit; /* unit of measure; NULL: none */
 	/* keywords; for NUMBER: allowed instead of a number, or NULL */

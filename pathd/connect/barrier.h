@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Runs a write drain (see write-drain.h) on a temporary connection that the manager owns, without the
- * data plane.
+ * Runs a write drain (see write-drain.h) on a temporary connection that the manager owns,
+ * without the data plane.
  *
  * The caller has logged in with the ISID of a failed session. This module sends each LUN a barrier,
  * an ORDERED read that completes only after the commands that the failed session left behind (state
@@ -49,7 +49,7 @@ struct barrier_events {
  * @luns: copied; if @count is 0, the session is only logged out
  * @timeout_ms: the connection fails if the target sends nothing for this long; 100 .. 600000
  *
- * Returns 0 and *out, which is valid until ended() is called, or a negative errno in @fault. No
+ * Returns 0 and *out, which is valid until ->done() is called, or a negative errno in @fault. No
  * callback runs before this function returns.
  */
 int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,

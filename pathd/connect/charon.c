@@ -14,7 +14,7 @@
 #include "pathd/cause.h"
 #include "vici.h"
 
-/* time for three IKE attempts; restarting is faster than its growing backoff */
+/* time for three IKE attempts; restarting is faster than charon's growing backoff */
 #define EXCHANGE_MS "14000"
 #define TOTAL_TIMEOUT_MS 20000 /* EXCHANGE_MS plus time for the other steps */
 #define RESPONSE_MAX 16384     /* our limit; the longest packet is a log line */

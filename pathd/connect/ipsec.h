@@ -60,7 +60,7 @@ struct ipsec_portal {
 	struct fault fault; /* valid when FAILED */
 	struct list waits;
 	struct ipsec_run run;
-	uint64_t no_response_since_ms; /* since when connects get no response; 0: the last one got one */
+	uint64_t no_response_since_ms; /* start of unanswered connects; 0: last one answered */
 	bool keys_suspect;             /* the portal may have lost our keys */
 	bool had_drop_policy;          /* the drop policy existed when the daemon started */
 	void (*on_teardown)(void *owner,
@@ -138,10 +138,11 @@ void ipsec_check(struct ipsec_portal *portal);
 
 /**
  * ipsec_teardown - remove the portal's keys and drop policy.
- * @on_teardown: called once, never during this call; an error means that the drop policy or the key may
- *   remain
+ * @on_teardown: called once, never during this call; an error means that the drop policy or the
+ *   key may remain
  *
- * No connection to the portal is made until @portal->on_teardown is NULL again. Returns 0 or -ENOMEM.
+ * No connection to the portal is made until @portal->on_teardown is NULL again. Returns 0 or
+ * -ENOMEM.
  */
 int ipsec_teardown(struct ipsec_portal *portal,
 		   void (*on_teardown)(void *owner, const struct fault *fault), void *owner);

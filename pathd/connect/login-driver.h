@@ -78,7 +78,7 @@ struct login_result {
 	bool no_response; /* failed because no host responded, not even with a TCP reset */
 	bool slow;        /* connected, but then timed out or got a target error (status class 3) */
 	struct iscsi_address address; /* final address, after redirects */
-	union resolve_address peer;   /* the same, numeric; zeroed on failure */
+	union resolve_address peer;   /* final address, numeric; zeroed on failure */
 	bool redirected;
 	bool ipsec; /* the socket is pinned to IPsec */
 	bool moved; /* permanent redirect (status 0102): use moved_to next time */

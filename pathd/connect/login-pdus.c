@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Transfers the PDUs of a login. They go either over the socket, reading only as many bytes as the
- * state machine expects, or as whole PDUs through a data plane that keeps the session and gives its
- * next connection the same numbers.
+ * state machine expects, or as whole PDUs through a data plane that keeps the session between
+ * connections.
  */
 #include "login-internal.h"
 

@@ -119,7 +119,8 @@ void call_slow_subscriber(struct call *call);
  * call_await - return the reply callbacks for a manager command with a single result.
  * @kind, @what: as in call_fault(); must remain valid until the call is finished
  *
- * When the command completes, the callbacks finish the call with an empty reply or with the error.
+ * When the command completes, the callbacks finish the call with the error or with a reply. The
+ * reply is empty except for `unchanged`, if nothing changed, and members from call_add_text().
  */
 struct manager_reply call_await(struct call *call, const char *kind, const char *what);
 

@@ -20,8 +20,8 @@ struct sd_event;
  * @event, @manager: must outlive the server
  * @config: run_dir and unprivileged_status are read only here
  *
- * A stale socket file is replaced. The socket's mode is 0660, or 0666 with unprivileged_status. This
- * function may block briefly.
+ * A stale socket file is replaced. The socket's mode is 0660, or 0666 with unprivileged_status.
+ * This function may block briefly.
  *
  * Returns 0 and sets *out, or a negative errno in @fault: -EADDRINUSE if another daemon is
  * listening on the socket.

@@ -70,8 +70,9 @@ struct varlink_call {
  * Any string in a call may be a secret, so every copy is wiped when it is freed, also after an
  * error. The caller must wipe @message.
  *
- * Returns 0, -ENOMEM, or -EBADMSG with the reason in @fault: invalid JSON, not an object, a missing
- * member, a member of the wrong type, or a method name without an interface.
+ * Returns 0, -ENOMEM, or -EBADMSG with the reason in @fault: too long, invalid JSON, not an object,
+ * a missing or unknown member, a member of the wrong type, a malformed method name, or both `more`
+ * and `oneway`.
  */
 int varlink_call_parse(const char *message, size_t length, struct varlink_call *out,
 		       struct fault *fault);

@@ -68,7 +68,7 @@ struct idl_error {
  *
  * A type may be used before its definition, but must not be recursive.
  *
- * Returns 0, -ENOMEM, or -EINVAL with the line number in @fault.
+ * Returns 0, -ENOMEM, or -EINVAL with the line number or the offending type in @fault.
  */
 int idl_parse(const char *text, struct idl **out, struct fault *fault);
 
@@ -97,8 +97,8 @@ struct idl_violation {
 /**
  * idl_check - validate @object against the struct @type. A NULL @object means no parameters.
  *
- * It rejects unknown and missing members, wrong types, invalid enum values, numbers that exceed 64
- * bits and strings that contain a NUL.
+ * It rejects unknown and missing members, wrong types, invalid enum values, integers above
+ * INT64_MAX and strings that contain a NUL.
  *
  * Returns 0, or -EINVAL with the details in @violation.
  */

@@ -4,7 +4,7 @@
  * collects the per-object results ("parts") and replies from the event loop.
  *
  * The functions accept a NULL command, for work that no client has requested, and then do nothing.
- * The exception is command_withdraw().
+ * The exception is command_cancel_reply().
  */
 #pragma once
 
@@ -74,7 +74,7 @@ void command_part_unchanged(struct command *command, const char *object, const c
 void command_discard(struct command *command);
 
 /**
- * Like command_drop(), if other code already holds references: cancels the reply and drops the
+ * Like command_discard(), if other code already holds references: cancels the reply and drops the
  * caller's reference. The started operations continue. @command must not be NULL.
  */
 void command_cancel_reply(struct command *command);

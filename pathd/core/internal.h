@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Manager functions for use by maps/ and sessions/, grouped by source file. All of them run in the
- * main event loop.
+ * Manager functions for internal use by maps/, sessions/, commands/ and other modules, grouped by
+ * source file. All of them run in the main event loop.
  */
 #pragma once
 

@@ -79,7 +79,7 @@ struct manager {
 	struct list commands;
 	struct list portals;
 	struct list portal_results; /* struct portal_result: discovery results being applied */
-	struct list discoveries;    /* struct question: one-shot discoveries */
+	struct list discoveries;    /* struct oneshot: one-shot discoveries */
 	struct list pings;
 	struct list ipsec_portals;
 	/*
@@ -108,7 +108,7 @@ struct manager {
 	struct list maps;
 	struct hash maps_by_id;
 	struct hash maps_by_lun;
-	/* paths of LUNs that get a map only once they have a second path */
+	/* paths that wait for a second path to their LUN, or for verification against its map */
 	struct hash waiting_by_lun;
 	struct list dirty_maps;
 	struct list awaited_maps; /* maps whose devices may not exist yet */
@@ -131,7 +131,7 @@ struct manager {
 	struct boot_maps_writer *boot_maps_writer; /* NULL: the boot maps file is not being written */
 	struct list lun_records;
 	struct hash lun_records_by_lun;
-	uint64_t wwid_check_seq; /* sequence number of the last WWID check for an attach or flush */
+	uint64_t wwid_check_seq;  /* last WWID check for an attach, flush or duplicate LUN */
 	struct list lun_attaches; /* attach commands in progress */
 	struct list lun_detaches; /* detach commands in progress */
 	struct list lun_deletions;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Services that the manager provides to maps/ and sessions/: the time, deferred work and the state
- * database. This file calls neither of them.
+ * Services that the manager provides to other modules: the time, deferred work and the state
+ * database. This file calls neither maps/ nor sessions/.
  */
 #include "internal.h"
 

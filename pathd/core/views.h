@@ -55,7 +55,7 @@ struct manager_session_view {
 };
 
 enum manager_path_state {
-	MANAGER_PATH_CHECKING,     /* being verified after a login */
+	MANAGER_PATH_CHECKING,     /* being probed or verified */
 	MANAGER_PATH_UP,           /* handles I/O */
 	MANAGER_PATH_READY,        /* usable, but its path group is not active */
 	MANAGER_PATH_STANDBY,      /* the LUN does not accept I/O on this port now */
@@ -77,7 +77,7 @@ struct manager_path_view {
 };
 
 enum manager_map_state {
-	MANAGER_MAP_NEW, /* has not had a usable path yet */
+	MANAGER_MAP_NEW, /* no usable path yet, or its device could not be created */
 	MANAGER_MAP_OK,
 	MANAGER_MAP_DEGRADED, /* some path is not usable */
 	MANAGER_MAP_QUEUEING, /* no path; I/O is queued */
@@ -131,9 +131,9 @@ void manager_visit_paths(struct manager *manager, const char *map,
 			 void (*visit)(void *owner, const struct manager_path_view *view),
 			 void *owner);
 /**
- * Visits up to @max maps that are degraded, queueing or failing, or that have paths only to
- * controllers that do not own the LUN. Maps without a path come first. The views contain no I/O
- * counters.
+ * Visits up to @max maps that are degraded, queueing or failing, could not be created, were removed
+ * by a command, are denied to this node by a reservation, or are new and have paths to controllers
+ * that do not own the LUN. Maps without a path come first. The views contain no I/O counters.
  */
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				  void (*visit)(void *owner, const struct manager_map_view *view),
@@ -149,7 +149,7 @@ struct manager_problem_view {
 
 /**
  * A stored map that is expected but absent: either no session to its targets has logged in since
- * startup, or the map is bound.
+ * startup, or the map is required (`pathctl require`).
  */
 struct manager_absent_map_view {
 	const char *name;
@@ -182,7 +182,7 @@ void manager_visit_missing_logins(struct manager *manager,
 						const struct manager_missing_login_view *view),
 				  void *owner);
 
-/** Visits up to @max unresolved refusals. */
+/** Visits up to @max unresolved problems. */
 void manager_visit_problems(struct manager *manager, size_t max,
 			    void (*visit)(void *owner, const struct manager_problem_view *view),
 			    void *owner);
@@ -245,7 +245,8 @@ struct manager_event {
 	uint64_t sequence; /* 1, 2, 3 … since the daemon started */
 	uint64_t time_us;  /* CLOCK_REALTIME */
 	enum manager_event_level level;
-	const char *noun; /* "portal", "isns", "target", "session", "path", "map", "node", "daemon" */
+	/* "portal", "isns", "target", "session", "path", "map", "reservation", "node", "daemon" */
+	const char *noun;
 	const char *object; /* its name as commands accept it: "3:0" for a path */
 	const char *from;   /* states, as in the views; NULL when no state changed */
 	const char *to;

@@ -54,8 +54,8 @@ static int lock_object(struct dl_phdr_info *object, size_t size, void *owner)
 }
 
 /*
- * Lock the program and its libraries completely. Lock other memory only when it is first touched,
- * or every thread would pin its whole stack.
+ * Lock the program and the libraries that it uses completely. Lock other memory only when it is
+ * first touched, or every thread would pin its whole stack.
  */
 static int lock_memory(void)
 {

@@ -18,7 +18,7 @@
 #define BATCH_RECORDS 512 /* records per database write */
 
 struct portal_result {
-	struct list node; /* in manager->result_count */
+	struct list node; /* in manager->portal_results */
 	struct portal *portal;
 	struct iscsi_discovery *found;
 	size_t cursor;

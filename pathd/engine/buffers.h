@@ -20,7 +20,7 @@ struct buffers {
 	size_t used_bytes;
 	/* limit for used plus cached; the caller enforces it with buffers_left() */
 	size_t bytes_max;
-	bool returned; /* set when a buffer is released; cleared by clients_resume_waiting() */
+	bool returned; /* clients_resume_waiting() must recheck, e.g. after a buffer release */
 };
 
 /** Return the size actually allocated for a buffer of @bytes (1 .. BUFFER_BYTES_MAX). */

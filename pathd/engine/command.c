@@ -165,7 +165,7 @@ static void submit_command(struct worker *worker, struct link *link, struct call
 	link_submit(worker, link, &call->task, &command);
 }
 
-/** Returns false if the session has no free slot. */
+/** Returns false if the session has no free slot or, for a reset, cannot queue the request. */
 static bool submit(struct worker *worker, struct link *link, struct call *call)
 {
 	const struct plane_command *command = call->command;

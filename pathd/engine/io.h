@@ -28,15 +28,15 @@ enum io_kind {
 	IO_FLUSH,            /* SYNCHRONIZE CACHE for the whole LUN */
 	IO_UNMAP,            /* one range */
 	IO_WRITE_SAME,       /* repeat one block of zeroes over a range */
-	IO_WRITE_SAME_UNMAP, /* the same, but the LUN may unmap instead */
+	IO_WRITE_SAME_UNMAP, /* like IO_WRITE_SAME, but the LUN may unmap instead */
 };
 
 enum io_state {
 	IO_IDLE,          /* not started, or finished */
 	IO_FRESH,         /* in worker->fresh: gets a path at the end of this pass */
-	IO_WAITING,       /* in map->waiting: no usable path, or all paths are full */
+	IO_WAITING,       /* in map->waiting: no usable path or free slot, or map->quiesced */
 	IO_DELAYED,       /* in worker->delayed: waiting for its retry */
-	IO_CONFLICT_WAIT, /* in worker->delayed: got RESERVATION CONFLICT; waiting for the key check */
+	IO_CONFLICT_WAIT, /* in worker->delayed: got RESERVATION CONFLICT; awaits the key check */
 	IO_HELD, /* only in map->ordered: waiting for a write drain or an earlier overlapping I/O */
 	IO_SENT, /* submitted to a session */
 };
@@ -47,7 +47,7 @@ struct io_drain {
 	uint32_t session_id;
 	uint32_t nexus; /* the nexus that may still execute the original */
 	uint64_t lun;
-	bool barrier; /* the drain's ORDERED read is outstanding; see map->quiet */
+	bool barrier; /* the drain's ORDERED read is outstanding; see map->quiesced */
 };
 
 /** The operation to perform. The owner sets it before io_start(). */
@@ -133,7 +133,7 @@ void io_on_good(struct worker *worker, struct io *io);
 /** Encode @io as a SCSI command and submit it to the session of io->path. */
 void io_submit_command(struct worker *worker, struct io *io);
 
-/* retry.c: handling of every result other than GOOD. */
+/* retry.c: handling of every result other than GOOD with all data transferred. */
 /** Resend @io and ignore its response, which may have come from a different LUN. */
 void io_on_suspect_lun(struct worker *worker, struct io *io);
 void io_on_response(struct worker *worker, struct io *io, const struct io_response *response);

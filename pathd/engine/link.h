@@ -25,7 +25,7 @@ struct link_task {
 	/** Called on completion. May submit again. */
 	void (*done)(struct worker *worker, struct link_task *task,
 		     const struct iscsi_task_result *result);
-	/** Called instead if the connection closes first. @link is no longer usable. */
+	/** Called instead of done() if the connection closes first. @link is no longer usable. */
 	void (*lost)(struct worker *worker, struct link_task *task, struct link *link, bool sent);
 	uint32_t bytes; /* data length, for load accounting */
 	uint64_t lun;   /* set by link_submit() */
@@ -48,7 +48,7 @@ struct link_coalescing {
 	struct timer guard;
 };
 
-/** The distinct LUNs with unacknowledged writes. LUNs that do not fit are only counted. */
+/** The distinct LUNs with unacknowledged writes. A LUN that does not fit counts once per write. */
 struct link_unacked_luns {
 	size_t count;
 	uint64_t luns[PLANE_UNACKED_LUNS_MAX];
@@ -160,7 +160,10 @@ static inline void link_mark_dirty(struct worker *worker, struct link *link)
 void link_submit(struct worker *worker, struct link *link, struct link_task *task,
 		 struct iscsi_command *command);
 
-/** Return whether a reset that pathd requested aborted the command. That is no path failure. */
+/**
+ * Return whether a LUN reset from the manager (plane_command.reset) aborted the command. That is
+ * not a path failure, unlike a reset that follows a failed abort.
+ */
 static inline bool link_aborted_by_reset(const struct link *link,
 					 const struct iscsi_task_result *result)
 {

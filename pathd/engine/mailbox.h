@@ -5,7 +5,7 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-/** Embedded as the first member of a larger struct. Once posted, it belongs to run(). */
+/** Embedded in a larger struct. Once posted, it belongs to run(). */
 struct message {
 	struct message *next;
 	/** Called in the receiving thread, with the @context passed to mailbox_drain(). */
@@ -40,11 +40,11 @@ void mailbox_close(struct mailbox *mailbox);
 /** Post @message from any thread and transfer its ownership. Messages run in posting order. */
 void mailbox_post(struct mailbox *mailbox, struct message *message);
 
-/** Post @pending_notice unless it is already queued. Write the state that it reports first. */
+/** Post @pending unless it is already queued. Write the state that it reports first. */
 void mailbox_post_coalesced(struct mailbox *mailbox, struct pending_notice *pending,
 			    void (*run)(void *context, struct message *message));
 
-/** Allow @pending_notice to be posted again. Call it in run(), before reading the reported state. */
+/** Allow @pending to be posted again. Call it in run(), before reading the reported state. */
 void mailbox_ack_coalesced(struct pending_notice *pending);
 
 /** Run all queued messages in the receiving thread. */

@@ -168,7 +168,7 @@ struct engine_map {
 	struct list waiting_node; /* in worker->waiting_maps */
 	struct list ordered;      /* struct io, sorted by sequence; see order.c */
 	struct list undrained;    /* struct undrained_write; see order.c */
-	uint32_t held;            /* of ->ordered, not started */
+	uint32_t held;            /* number of I/Os in ->ordered with state IO_HELD */
 	bool quiesced;            /* send no I/O: a write drain's ORDERED read is outstanding */
 	struct map_service service;
 	struct dsm_retries retries;
@@ -233,7 +233,7 @@ void path_drop(struct io *io);
 void map_wake(struct worker *worker, struct engine_map *map);
 void map_on_no_path(struct worker *worker, struct engine_map *map);
 void map_on_usable_path(struct worker *worker, struct engine_map *map);
-/** Queue @io because the map has no usable path or no free slot. */
+/** Queue @io because the map has no usable path or free slot, is quiesced, or has waiting I/O. */
 void map_wait(struct worker *worker, struct io *io);
 void maps_run_waiting(struct worker *worker);
 void map_fail_waiting(struct worker *worker, struct engine_map *map, int error);

@@ -144,7 +144,10 @@ void engine_notify_luns_suspect(struct worker *worker, struct link *link)
 	mailbox_post_coalesced(worker->outbox, &link->notices.revalidation, on_luns_suspect);
 }
 
-/* Such a message is never dropped: it occurs only once and specifies when to reconnect. */
+/*
+ * An Async Message that announces a connection or session drop is exempt from ASYNCS_MAX: it occurs
+ * only once and specifies when to reconnect.
+ */
 static bool drops_connection(const struct plane_async *async)
 {
 	return async->event == ISCSI_ASYNC_CONNECTION_DROP ||

@@ -214,7 +214,10 @@ void order_fail(struct worker *worker, struct engine_map *map, int error)
 	list_for_each_safe(io, after, &map->ordered, order_node) {
 		if (io->state != IO_HELD)
 			continue;
-		/* Without a record, only holding the write protects later ones, if the map accepts any. */
+		/*
+		 * If the record cannot be allocated, keep holding the write so that later writes
+		 * wait behind it. That is unnecessary if the map rejects all I/O.
+		 */
 		if (io->drain.pending && !record_undrained(map, &io->drain) && !map->reject_errno)
 			continue;
 		map->held--;

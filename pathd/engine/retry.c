@@ -227,8 +227,8 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 	link_on_lun_events(worker, worker->links[io->path->config.session_id], rule);
 	report_result(worker, io, rule);
 	/*
-	 * This nexus may have lost its key while others still have theirs. Check it before further
-	 * I/O.
+	 * This nexus may have lost its key while other nexuses still have theirs. Check its key
+	 * before further I/O.
 	 */
 	if (step.kind == DSM_STEP_HOLD)
 		io->path->had_conflict = true;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The engine's I/O thread. It owns the session sockets, the NBD client sockets, all I/O and all
- * timers. The main loop communicates with it only through messages.
+ * timers. The main loop controls it through messages and the maps' RCU tables.
  *
  * One iteration of the thread is called a pass:
  *   1. wait for events;
  *   2. for each ready socket, read, parse and complete everything available;
- *   3. choose paths for new and retried I/O;
+ *   3. run the expired timers, then choose paths for waiting, new and retried I/O;
  *   4. send once on each socket that has output.
  */
 #pragma once
@@ -91,7 +91,7 @@ struct worker {
 	struct list dirty_links;  /* links with output to flush */
 	struct list dirty_clients;
 	struct list memory_waiters; /* clients that wait for memory and hold none, in FIFO order */
-	/* waiting clients that hold some memory; served after those above */
+	/* clients that wait for memory and hold some; served after ->memory_waiters */
 	struct list memory_waiters_holding;
 	/* waiting clients of maps without a usable path; no memory is reserved for them */
 	struct list memory_waiters_no_path;

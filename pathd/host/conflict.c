@@ -17,14 +17,14 @@
 #include "multipath-conf.h"
 
 #define MULTIPATHD "/usr/sbin/multipathd"
-#define OWN_DIRECTORY "/pathd-compat/" /* where a link leads when pathd's own is in its place */
+#define OWN_DIRECTORY "/pathd-compat/" /* in the symlink target if MULTIPATHD is replaced */
 #define OPEN_ISCSI_DROPIN "/etc/systemd/system/open-iscsi.service.d/pathd.conf"
 
-/* One of the daemons, and how it can be known. */
+/* The process name, lock file and socket that identify multipathd or iscsid. */
 struct signature {
-	const char *name;      /* of its process */
+	const char *name;      /* process name, as in /proc/PID/comm */
 	const char *lock_file; /* locked (fcntl) while it runs */
-	const char *socket;    /* abstract, as /proc/net/unix writes it */
+	const char *socket;    /* abstract name, as shown in /proc/net/unix */
 };
 
 static const struct signature multipathd = {
@@ -45,7 +45,7 @@ static void closedirp(DIR **directory)
 		closedir(*directory);
 }
 
-/* The process that holds the lock; 0: none. */
+/* Returns the PID of the lock holder, 0 if there is none, or -1 if its PID is not visible. */
 static int lock_holder(const char *root, const char *lock_file)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
@@ -56,7 +56,7 @@ static int lock_holder(const char *root, const char *lock_file)
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 || fcntl(fd, F_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
 		return 0;
-	/* In another PID namespace: it runs, but has no number here. */
+	/* A lock holder in another PID namespace has no PID in this one. */
 	return lock.l_pid > 0 ? lock.l_pid : -1;
 }
 
@@ -70,7 +70,7 @@ static bool process_is(const char *root, const char *pid, const char *name)
 	return strcmp(line, name) == 0;
 }
 
-/* The first process of this name; 0: none. One that was started by hand may hold no lock. */
+/* Returns the first PID with this name, or 0. A manually started daemon may hold no lock. */
 static int find_process(const char *root, const char *name)
 {
 	cleanup(closedirp) DIR *directory = NULL;
@@ -86,7 +86,10 @@ static int find_process(const char *root, const char *name)
 	return 0;
 }
 
-/* Num RefCount Protocol Flags Type St Inode Path; proc(5). An abstract name ends in more '@'. */
+/*
+ * Fields of /proc/net/unix: Num RefCount Protocol Flags Type St Inode Path; see proc(5). An
+ * abstract name may be padded with NUL bytes, which are shown as '@'.
+ */
 static bool socket_listens(const char *root, const char *name)
 {
 	cleanup(fclosep) FILE *file = NULL;
@@ -105,7 +108,10 @@ static bool socket_listens(const char *root, const char *name)
 	return false;
 }
 
-/* A program of pathd's own has its name and its socket: it runs, or would be started. */
+/*
+ * Whether pathd's replacement for multipathd is running or installed. It uses the same process name
+ * and socket as the original.
+ */
 static bool is_replaced(const char *root)
 {
 	char path[PATH_MAX];
@@ -120,7 +126,10 @@ static bool is_replaced(const char *root)
 	return strstr(target, OWN_DIRECTORY) != NULL;
 }
 
-/* @replaced: only its lock tells the original, which may have been started before. */
+/*
+ * @replaced: pathd's replacement is running or installed. The original daemon may still be running,
+ * but only its lock file distinguishes it from the replacement.
+ */
 static enum conflict_peer search_for(const char *root, const struct signature *signature,
 				     bool replaced, int *pid)
 {
@@ -169,7 +178,7 @@ const char *conflict_warning(const struct conflict *conflict, bool coexist, bool
 	return NULL;
 }
 
-/* systemd keeps a link there as long as the service counts as started; it leads nowhere. */
+/* systemd keeps a symlink in /run/systemd/units while a service is active. The link dangles. */
 static bool is_started(const char *root, const char *service)
 {
 	char path[PATH_MAX];

@@ -17,11 +17,11 @@ typedef void (*group_found_fn)(void *owner, const char *name, int code, uint32_t
 /**
  * group_find - look up a group and wait up to @wait_ms for the result. For startup only.
  * @name: shorter than GROUP_NAME_MAX
- * @on_late_result: called in the main loop if the result arrives after the wait, possibly as late as
- *   pool_free()
+ * @on_late_result: called in the main loop if the result arrives after the wait, possibly as late
+ *   as pool_free()
  *
- * Returns 0 and sets *gid; -ENOENT if the group does not exist; -EINPROGRESS if @on_late_result will deliver
- * the result; or the name service's error.
+ * Returns 0 and sets *gid; -ENOENT if the group does not exist; -EINPROGRESS if @on_late_result
+ * will deliver the result; or the name service's error.
  */
 int group_find(struct pool *pool, const char *name, uint32_t wait_ms, uint32_t *gid,
 	       group_found_fn on_late_result, void *owner);

@@ -5,7 +5,8 @@
  *
  * These functions avoid listing the kernel's interfaces, which blocks while an interface is being
  * reconfigured. They also avoid if_nametoindex(3), which makes the kernel try to load a module if
- * the name is unknown.
+ * the name is unknown. Only an alternative name that does not fit in IF_NAMESIZE can block; see
+ * route_find_altname().
  */
 #pragma once
 
@@ -30,7 +31,7 @@ int interface_check(const char *from, struct fault *fault);
  * @name: IF_NAMESIZE bytes; unchanged on failure
  *
  * Returns 0, or in @fault: -ENODEV if the interface does not exist; -ENOTUNIQ if it is a member of
- * a bond or bridge, which holds the addresses.
+ * a bond or bridge, which holds the addresses; or the error of a socket call.
  */
 int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault);
 

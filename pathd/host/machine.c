@@ -15,7 +15,9 @@
 
 #define VALUE_SIZE 128
 
-/* Source: Linux Documentation/ABI/testing/sysfs-firmware-dmi-tables; devicetree specification, 2.3. */
+/*
+ * Source: Linux Documentation/ABI/testing/sysfs-firmware-dmi-tables; devicetree specification, 2.3.
+ */
 static const char *const serials[] = {
 	"sys/class/dmi/id/product_uuid",
 	"sys/class/dmi/id/product_serial",

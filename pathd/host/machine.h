@@ -21,7 +21,10 @@ struct machine {
 	char host[MACHINE_TEXT_SIZE];
 };
 
-/** machine_read - compute this host's hashes. @root is "" or an alternative root directory. */
+/**
+ * machine_read - compute this host's hashes.
+ * @root: "", or an alternative root directory, in which case ->id stays ""
+ */
 void machine_read(const char *root, const char *state_dir, struct machine *out);
 
 /**

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * multipath.conf(5): sections open with `NAME {` and close with `}`, each on a line of its own,
- * everything behind on such a line is ignored; `KEYWORD VALUE` else. A value is a regular
- * expression, extended, negated by a leading '!'. # and ! begin comments outside quotes.
+ * Syntax of multipath.conf(5): a section opens with `NAME {` and closes with `}`, each on a
+ * separate line, and the rest of such a line is ignored. Other lines are `KEYWORD VALUE`. A value
+ * is an extended regular expression, negated by a leading '!'. Outside quotes, # and ! begin a
+ * comment.
  */
 #include "multipath-conf.h"
 
@@ -15,17 +16,17 @@
 
 #include "base/array.h"
 
-/* A regular expression that matches all samples of a kind is taken to match the kind. */
+/* A regular expression that matches all of these samples is assumed to match the whole class. */
 static const char *const iscsi_protocols[] = { "scsi:iscsi" };
 static const char *const all_protocols[] = { "scsi:iscsi", "scsi:fcp", "scsi:sas", "scsi:unspec" };
 static const char *const devnodes[] = { "sda", "sdq", "sdzz" };
 static const char *const wwids[] = { "36001405abd1000000000000000000000", "0QEMU_disk", "2e3a" };
 
-/* What is known of one keyword. */
+/* The combined effect of the rules with one keyword: protocol, devnode or wwid. */
 struct kind {
-	bool iscsi; /* the blacklist has it */
+	bool iscsi; /* the blacklist covers all iSCSI disks */
 	bool all;
-	bool excepted; /* and blacklist_exceptions something of it */
+	bool excepted; /* blacklist_exceptions has a rule with this keyword */
 };
 
 struct blacklist {

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What multipath.conf keeps multipathd away from. */
+/* Determines which disks the blacklist in multipath.conf excludes from multipathd. */
 #pragma once
 
 #include <stdbool.h>
 
 /**
  * multipath_conf_blacklists - read /etc/multipath.conf and /etc/multipath/conf.d below @root.
- * @iscsi: the blacklist names every disk of an iSCSI session
- * @all: it names every SCSI disk
+ * @iscsi: set to whether the blacklist covers all iSCSI disks
+ * @all: set to whether the blacklist covers all SCSI disks
  *
- * Whole kinds count only, by protocol, devnode or wwid; a file that cannot be read names nothing.
+ * Only protocol, devnode and wwid rules that match a whole class of disks are considered, and only
+ * if blacklist_exceptions has no rule with the same keyword. An unreadable file is skipped.
  */
 void multipath_conf_blacklists(const char *root, bool *iscsi, bool *all);

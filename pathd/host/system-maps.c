@@ -95,7 +95,10 @@ static void device_sysfs_dir(const char *root, const char *numbers, const char *
 		snprintf(device, PATH_MAX, "%s/sys/class/block%s", root, strrchr(node, '/'));
 }
 
-/* ID PARENT MAJOR:MINOR ROOT WHERE OPTIONS … - TYPE SOURCE OPTIONS. Source: proc_pid_mountinfo(5). */
+/*
+ * Fields of /proc/self/mountinfo: ID PARENT MAJOR:MINOR ROOT WHERE OPTIONS … - TYPE SOURCE OPTIONS.
+ * Source: proc_pid_mountinfo(5).
+ */
 static bool find_device(const char *root, const char *dir, char device[PATH_MAX])
 {
 	cleanup(fclosep) FILE *file = open_file("%s/proc/self/mountinfo", root);

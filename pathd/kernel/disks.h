@@ -44,7 +44,7 @@ struct disk {
 /** A non-iSCSI target port that has disks. */
 struct disk_target {
 	struct disk_port port;
-	char transport[16]; /* "fc", "sas", "virtio", "scsi_debug", "ata", "usb", "scsi" */
+	char transport[16]; /* such as "fc", "sas", "virtio" or "usb"; "scsi" if unknown */
 	char name[64]; /* a stable name (WWPN, SAS address) if possible, else HOST:CHANNEL:TARGET */
 };
 

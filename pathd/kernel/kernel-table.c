@@ -92,7 +92,7 @@ bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors,
 	if (path->device == 0 || !path->reachable || path->size_sectors == wanted_sectors)
 		return false;
 	/*
-	 * Rescan after each new admission too, because a standby port may not have reported the
+	 * Rescan after each reinstatement too, because a standby port may not have reported the
 	 * size.
 	 */
 	if (path->rescan_nexus == nexus && path->rescan_sectors == wanted_sectors &&

@@ -44,7 +44,7 @@ struct kernel_path {
 	uint32_t rescan_admission;
 	bool maybe_read_only;      /* the sd driver may have cached that it is write-protected */
 	bool switching;            /* a switch to its port group was requested */
-	uint32_t switch_admission; /* ->path.admission at that time */
+	uint32_t switch_admission; /* ->path.reinstate_seq at that time */
 };
 
 struct kernel_table {
@@ -66,7 +66,7 @@ void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_
 
 /**
  * Returns true if the kernel must read the device's size again, but only once for each combination
- * of size, nexus and admission number.
+ * of size, nexus and ->path.reinstate_seq.
  */
 bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus);
 

@@ -128,7 +128,7 @@ struct kernel_login_burst {
 struct plane {
 	const struct plane_events *events;
 	void *owner;
-	sd_event_source *deferred_work;  /* completes rejected commands, updates dirty maps */
+	sd_event_source *deferred_work;  /* handles revalidations, dirty maps, rejected commands */
 	sd_event_source *teardown_timer; /* timer for pending teardowns */
 	sd_event_source *hold_timer;     /* timer for the held I/O of failed sessions */
 	sd_event_source *plain_poll;     /* checks which disks are in use without a map */
@@ -166,7 +166,7 @@ void kernel_session_free(struct plane *plane, struct kernel_session *session);
 void kernel_session_set_port(struct plane *plane, struct kernel_session *session,
 			     const struct disk_port *port);
 void kernel_session_drop_port(struct plane *plane, struct kernel_session *session);
-/** Stores the timeouts for the session's disks. They are applied once it has a port. */
+/** Stores the timeouts for the session's disks. They are applied when it comes up. */
 void kernel_session_set_timeouts(struct kernel_session *session,
 				 const struct plane_session_timers *timers, bool lun_reset);
 /** Marks the session as up when its queue runs, so that commands and I/O can be sent. */
@@ -265,8 +265,8 @@ bool kernel_teardown_defer_command(struct plane *plane, struct plane_command *co
 void kernel_teardown_schedule(struct plane *plane);
 int kernel_teardown_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 /**
- * Called when the session is down. Cancels its pending logout, and schedules its destruction if it
- * is unwanted.
+ * Called when the session is down. Cancels its pending logout, and schedules its destruction if
+ * ->destroy_on_logout is set.
  */
 void kernel_teardown_on_down(struct plane *plane, uint32_t session_id);
 void kernel_teardown_free(struct plane *plane);

@@ -9,7 +9,8 @@
  * never from within a call. The ioctls run in:
  * - the executor threads (create, load, resume, remove, rename), so that a disk that blocks one map
  *   does not block the other maps;
- * - the message thread (fail_path, reinstate_path, switch_group), which never waits behind a load;
+ * - the reader thread (list, status);
+ * - the message thread (target messages such as fail_path), which never waits behind a load;
  * - the no-path timer thread (fail_if_no_path), which depends on nothing else.
  */
 #pragma once
@@ -121,7 +122,7 @@ void dm_maps_abandon(struct dm_maps *maps, const char *identity);
 /** Reports that the kernel has removed the device, so no table may refer to it any more. */
 void dm_maps_device_removed(struct dm_maps *maps, dev_t device);
 
-/** Returns whether a loaded table, or one that is being loaded, uses the device. */
+/** Returns whether a published map lists the device, has it in its table or is loading it. */
 bool dm_maps_use_device(const struct dm_maps *maps, dev_t device);
 
 /**
@@ -190,8 +191,8 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 		    uint32_t timeout_ms);
 
 /**
- * Reads the map's open count and checks the disks in @others for users. ->users() is always called
- * afterwards, and ->shared() only if the result has changed.
+ * Reads the map's open count and checks the disks in @others for users. ->open_count_changed() is
+ * always called afterwards, and ->used_outside_map() only if the result has changed.
  */
 void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
 			   size_t other_count);
@@ -205,6 +206,6 @@ void dm_maps_visit_found(const struct dm_maps *maps,
  * valid until the next call.
  */
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
-/** Reads the size and mode of a map that existed at open. Returns false if it has no table. */
+/** Reads the size and mode of an unpublished pre-existing map. Returns false if it has no table. */
 bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
 			 bool *read_only);

@@ -21,6 +21,7 @@
  * - -ENOENT: no such object
  * - -EEXIST: the object already exists
  * - -EINVAL: a value is out of range or malformed
+ * - -EPERM: a configuration file declares the object or sets the value
  * - -EBUSY: the object is in use (overridden by @force, if the command has it)
  * - -EALREADY: a similar command is in progress
  * - -ENOSPC: a limit has been reached
@@ -95,8 +96,9 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 
 /**
  * manager_close - abort logins in progress, close the data plane and free all objects. No further
- * callbacks are made. Sessions are not logged out: the target sees closed connections, and the next
- * start reinstates the sessions with the same ISIDs.
+ * callbacks are made. Sessions are not logged out. With the engine data plane, the target sees
+ * closed connections, and the next start reinstates the sessions with the same ISIDs. With the
+ * kernel data plane, the sessions keep running, and the next start adopts them.
  */
 void manager_close(struct manager *manager);
 
@@ -134,7 +136,7 @@ int manager_apply_config(struct manager *manager, const struct manager_reply *re
 /** A "part" is the result of a command for one object, such as a discovered target or a login. */
 struct manager_part {
 	const char *object; /* for example "127.0.0.1:3261" or a target name */
-	const char *detail; /* the result, such as "session 3, 2 paths"; or NULL */
+	const char *detail; /* the result, such as "session 3, 2 paths, 2 usable"; or NULL */
 	bool has_session;
 	uint32_t session_id;       /* valid if has_session */
 	bool unchanged;            /* the object was already in the requested state */
@@ -189,7 +191,7 @@ struct manager_login_options {
 	uint32_t sessions; /* login: minimum per portal, 0 .. 1024; 0 means 1 */
 	/* login: outgoing interfaces (name, address or "all"), one session each */
 	const char *const *from;
-	size_t from_count; /* 0 .. 16; 0: use the routing table */
+	size_t from_count; /* 0 .. 16; 0: those of existing logins, else the routing table */
 	/* login, manager_discover(): initiator name; "": the node's; NULL: unchanged */
 	const char *initiator;
 	bool persistent;            /* login: store it first, and repeat it at every start */
@@ -208,8 +210,9 @@ struct manager_login_options {
  * @options: for discovery logins and, as options of the target instances, for logins to the targets
  *   that the portal reports; may be NULL
  *
- * Reports one part per discovered target, with its portals as detail. If discovery fails, the
- * portal is kept and the reply has the error. Returns -EEXIST if the portal already exists.
+ * Reports one part per discovered target, with the number of its portals as detail. If discovery
+ * fails, the portal is kept and the reply has the error. An existing portal is updated with
+ * @options and queried again. Returns -EEXIST if an iSNS server has this address.
  */
 int manager_portal_add(struct manager *manager, const char *portal,
 		       const struct manager_login_options *options,
@@ -294,10 +297,10 @@ int manager_target_remove(struct manager *manager, const char *target,
  * @portals: portals of the target; with @portal_count 0, all of them, with one session each
  * @options: may be NULL
  *
- * Reports one part per portal, with the detail "session N". A portal that is already logged in is a
- * success, and the detail states this. If the first login fails, a persistent session is retried
- * until logout and any other session is abandoned. ->done() is called once the paths of all new
- * sessions, if any, have been probed, so the maps exist by then.
+ * Reports one part per session, with a detail such as "session 3, 2 paths, 2 usable". A session
+ * that is already logged in is a success, and the detail states this. If the first login fails, a
+ * persistent session is retried until logout and any other session is abandoned. ->done() is called
+ * once the paths of all new sessions, if any, have been probed, so the maps exist by then.
  */
 int manager_login(struct manager *manager, const char *target, const char *const *portals,
 		  size_t portal_count, const struct manager_login_options *options,
@@ -310,7 +313,7 @@ struct manager_session_selector {
 	bool has_session;
 	uint32_t session_id; /* valid if has_session */
 	bool all;
-	bool keep_used_paths; /* logout: remove no path at all from a map that is or may be in use */
+	bool keep_used_paths; /* logout: remove no path from a map that is or may be in use */
 };
 
 /**
@@ -360,8 +363,8 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 
 /**
  * manager_map_rename - change the stored name of a map. Returns -EEXIST if the name is taken,
- * -EINVAL unless it has 1 to 127 characters from [a-zA-Z0-9._-], or -EPERM if a configuration file
- * sets the name.
+ * -EINVAL unless it has 1 to 127 characters from [a-zA-Z0-9._-] and no leading dot, or -EPERM if a
+ * configuration file sets the name.
  */
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
 		       const struct manager_reply *reply, struct fault *fault);
@@ -414,6 +417,8 @@ struct manager_lun {
  * Completes when the map can be opened. Like a detach, it first waits for earlier detaches of the
  * LUN. Errors:
  * - -ETIMEDOUT: timed out, with the reason in the text; nothing new stays attached
+ * - -ENOENT: the target does not present the LUN, or it is now a different logical unit
+ * - -EINVAL: the LUN is attached, but gets no map
  * - -ENOTCONN: no session to the target is logged in
  * - -ECANCELED: a later detach cancelled it
  * - -EALREADY: the timeout expired while waiting for earlier detaches
@@ -428,8 +433,8 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
  *
  * Reports one part, whose detail describes any flush error. Errors:
  * - -EBUSY: the LUN is in use, and nothing was changed
- * - -ETIMEDOUT: the LUN is detached, but the kernel has not removed all of its disks yet
- * - -ENOTCONN: nothing is known about the target
+ * - -ETIMEDOUT: the LUN is being detached, but the kernel has not removed its map or disks yet
+ * - -ENOTCONN: the target is not logged in, and the LUN is not known
  */
 int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
 		       uint32_t timeout_ms, const struct manager_reply *reply, struct fault *fault);
@@ -504,16 +509,17 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault);
 
-/** Stored CHAP credentials that apply if a login, portal or target has no credentials. */
+/** Default CHAP credentials. Only the target secret for all targets is supported. */
 struct manager_chap_default {
-	const char *target;          /* for this target only; NULL: for all */
-	bool incoming;               /* false: authenticates the initiator; true: the target */
-	const char *user;            /* NULL: the initiator name (outgoing), any (incoming) */
+	const char *target;          /* must be NULL: for all targets */
+	bool incoming;               /* must be true: the secret authenticates the target */
+	const char *user;            /* ignored */
 	const struct secret *secret; /* NULL: remove the entry */
 };
 
 /**
- * manager_node_set_chap - set default CHAP credentials for future logins. They are stored sealed.
+ * manager_node_set_chap - set the default target secret for mutual CHAP in future logins. It is
+ * stored sealed. Returns -EOPNOTSUPP if @chap->target is set or @chap->incoming is false.
  */
 int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
 			  const struct manager_reply *reply, struct fault *fault);

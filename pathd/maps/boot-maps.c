@@ -22,7 +22,7 @@
 #define PROTECTED "protected"
 
 struct boot_map {
-	struct list node; /* in manager->boot_map */
+	struct list node; /* in manager->boot_maps */
 	struct hash_node by_wwid;
 	char wwid[PLANE_NAME_MAX];
 	char name[PLANE_NAME_MAX]; /* "": no name yet */

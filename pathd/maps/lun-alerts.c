@@ -7,7 +7,7 @@
 #include "pathd/dsm-verdict.h"
 
 #define QUIET_MS 10000U            /* our limit: error-free time before a write clears an alert */
-#define QUIET_MAX_MS 3600000U      /* upper limit of that time, for recurring alerts */
+#define QUIET_MAX_MS 3600000U      /* upper limit of the error-free time, for recurring alerts */
 #define ALERT_LIFETIME_MS 86400000 /* our limit: other alerts last a day after their last report */
 
 enum lun_alert lun_alert_from_rule(const struct dsm_rule *rule)

@@ -21,8 +21,8 @@ struct lun_flush {
 	struct task *task;            /* the running SYNCHRONIZE CACHE, or NULL */
 	uint32_t path_id;             /* path of the last attempt; 0: there was none */
 	uint64_t attempt_deadline_ms; /* deadline of the last attempt */
-	uint64_t wwid_check_seq; /* path->inquiries that confirms the WWID after the flush; or 0 */
-	char error[160];         /* human-readable error; "": nothing is left to flush */
+	uint64_t wwid_check_seq;      /* path->wwid_check_seq to reach after the flush; or 0 */
+	char error[160];              /* human-readable error; "": nothing is left to flush */
 };
 
 /** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */

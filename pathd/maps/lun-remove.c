@@ -102,8 +102,8 @@ static void delete_disks_without_path(struct lun_removal *removal,
 }
 
 /*
- * Another logical unit now has this LUN number. Delete the record, so that it also stays after a
- * restart.
+ * Another logical unit now has this LUN number. Delete the LUN record, so that the new logical
+ * unit is not treated as detached, even after a restart.
  */
 static void keep_reused_lun(struct manager *manager, const struct store_lun *location)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The locations (target and LUN number) of a logical unit. Used by lun-attach.c and lun-detach.c.
+ * The locations (target and LUN number) of a logical unit, mainly for attach and detach.
  */
 #pragma once
 
@@ -66,7 +66,7 @@ bool lun_location_is_known(struct manager *manager, const struct store_lun *loca
 const struct map_record *lun_find_map_record(const struct manager *manager, const char *name);
 /** Returns whether a pre-existing map with this WWID has not been adopted yet. False for "". */
 bool map_awaits_adoption(struct manager *manager, const char *wwid);
-/** Returns whether such a map uses a disk at one of these locations. */
+/** Returns whether a pre-existing map that is not adopted yet uses a disk at these locations. */
 bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *locations);
 
 /** Returns whether a detach of any of these locations is running or queued. */

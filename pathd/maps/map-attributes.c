@@ -43,7 +43,7 @@ static bool is_counted(const struct path *path)
 }
 
 /*
- * Likewise, a session that has not come up since pathd adopted the map may have the only good path.
+ * A session that has not come up since pathd adopted the map may have the only good path.
  */
 static bool awaits_sessions(const struct map *map)
 {

@@ -15,7 +15,7 @@
 #define ROUND_ROBIN_NUMBER 2
 #define REVALIDATE_HOLD_MS 2000 /* our limit: how long I/O is queued while paths are revalidated */
 #define SWITCH_MS 30000U        /* our limit: how long I/O is queued for a port group switch */
-#define SWITCH_WORK_MS 20000U   /* the part of that for the switch itself, without alua-delay */
+#define SWITCH_WORK_MS 20000U   /* time for the switch itself, without alua-delay */
 #define UNMAPPED_HOLD_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
 
 bool map_asymmetric(const struct map *map)
@@ -250,8 +250,8 @@ static bool is_logged_out(const struct map *map)
 }
 
 /*
- * The longest wait before a switch is four times alua-delay. The switch itself needs time after
- * that.
+ * The longest wait before a failover is four times alua-delay. Allow five times alua-delay, plus
+ * the time for the switch itself.
  */
 static uint32_t switch_hold_ms(const struct map *map)
 {

@@ -164,7 +164,7 @@ bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun);
 void lun_deletions_run(struct manager *manager);
 void lun_deletions_free(struct manager *manager);
 
-/* nexus.c */
+/* nexus.c; nexus_selected() and nexus_error_*() are in commands/session-commands.c */
 /**
  * Initializes @nexus and adds it to the manager, not yet attached to the data plane. @nexus must be
  * zeroed except for its names. Returns -ENOSPC if there are too many sessions.
@@ -198,8 +198,8 @@ void nexus_schedule_periodic_scan(struct nexus *nexus);
 /** Returns whether the session selector @which of a command matches @nexus. */
 bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which);
 /**
- * Set @fault for such commands: -ENOENT if no session matches, -EOPNOTSUPP if pathd cannot manage
- * it.
+ * Set @fault for a command that selects sessions: -ENOENT if no session matches, -EOPNOTSUPP if
+ * pathd cannot manage the session.
  */
 int nexus_error_not_found(struct fault *fault);
 int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault);
@@ -252,7 +252,7 @@ void scsi_port_list(struct scsi_port *port);
 void scsi_port_remove(struct scsi_port *port, const char *why);
 struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
 
-/* task.c: SCSI commands that pathd itself sends */
+/* task.c, task-probe.c, task-check.c: SCSI commands that pathd itself sends */
 #define PROBES_PER_NEXUS 8      /* our limit: a target's command window starts small */
 #define CHECKS_PER_NEXUS 32     /* our limit: their commands fit a command window of 128 */
 #define CHECKS_PER_SLOW_NEXUS 8 /* our limit: their commands fit a command window of 32 */
@@ -267,7 +267,7 @@ void task_port_groups(struct map *map);
 void task_orphan(struct task *task);
 void tasks_free(struct manager *manager);
 
-/* path.c */
+/* path.c, path-scan.c */
 struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault);
 void path_free(struct path *path);
 struct path *path_find(struct manager *manager, uint32_t path_id);
@@ -323,11 +323,11 @@ static inline bool path_in_service(const struct path *path)
 
 /**
  * Returns whether the path can handle reads and writes: it is verified, is in an active port group,
- * and has a registered key if the map uses reservations.
+ * has a known size, is not mismatched, and has a registered key if the map uses reservations.
  */
 bool path_carries_io(const struct path *path);
 
-/* reservation.c: has no effect on maps that do not use persistent reservations */
+/* reservation.c, reservation-view.c: no effect on maps that do not use persistent reservations */
 /** Returns whether a map with these options should use persistent reservations. */
 bool reservation_wanted(const struct manager *manager, const struct config_map *config,
 			const struct map_record *record);
@@ -485,7 +485,9 @@ bool map_record_has_target(const struct map_record *record, const char *target_n
 
 /* refusal.c */
 /**
- * In the status until refusal_clear(). @problem: the owner's; @hint: static, what can be done
+ * Creates or updates an entry that `pathctl status` shows until problem_clear().
+ * @problem: the owner's pointer to the entry; *@problem is NULL if there is none yet
+ * @hint: suggested fix, a static string
  * @event: identifies the condition; must not be EVENT_STATE_CHANGE
  */
 void problem_set(struct manager *manager, struct problem **problem, enum event event,
@@ -502,7 +504,7 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
 void map_alerts_rename(struct map *map);
 void map_alerts_free(struct map *map);
 
-/* map.c */
+/* map.c; map_device() is in commands/map-views.c */
 /**
  * Creates a map for the path's LUN, which has none yet. Returns NULL and sets @fault on failure.
  */

@@ -277,7 +277,7 @@ struct map {
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
 	struct list dirty;           /* in manager->dirty_maps, or unlinked */
-	struct list settling;        /* in manager->gathering.maps, or unlinked */
+	struct list settling;        /* in manager->map_settle.maps, or unlinked */
 	struct list awaited;   /* in manager->awaited_maps until it can be opened, or unlinked */
 	bool settle_timed_out; /* the wait for more paths has timed out; see map-settle.c */
 	bool published_usable; /* a table with a usable path has been published */

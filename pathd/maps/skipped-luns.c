@@ -20,7 +20,7 @@
 #define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 
 struct skipped_lun {
-	struct list node; /* in nexus->skipped_luns.units */
+	struct list node; /* in nexus->skipped_luns.luns */
 	uint64_t lun;
 	bool listed;               /* by the last REPORT LUNS */
 	struct task *inquiry_task; /* the running INQUIRY, or NULL */

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Tracks the LUNs that a target reports but pathd skips. Used by nexus.c, path.c, task.c and the
- * views.
- */
+/* Tracks the LUNs that a target reports but pathd skips. */
 #pragma once
 
 #include "maps.h"

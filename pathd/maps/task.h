@@ -74,7 +74,7 @@ struct task {
 	struct dsm_attempts attempts;
 	unsigned int rounds; /* for a check: repetitions due to further LUN changes */
 	struct check_commands *check_commands; /* for a check: its commands */
-	struct list in_check_queue; /* for a check: in a check_line of its nexus, or unlinked */
+	struct list in_check_queue; /* for a check: in a check_queue of its nexus, or unlinked */
 	struct plane_command command;
 	struct task_buffer *buffer;
 	uint64_t *luns; /* for a scan: the LUNs that it finds */

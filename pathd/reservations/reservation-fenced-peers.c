@@ -19,8 +19,8 @@ static bool is_required_lun(const struct map *map)
 }
 
 /*
- * Also requires that this node is joined or fenced there, so that the LUN's keys show which
- * nodes are fenced.
+ * Returns whether this is a required LUN on which this node is joined or fenced, so that the LUN's
+ * keys show which nodes are fenced.
  */
 static bool shows_fence_state(const struct map *map)
 {
@@ -33,7 +33,10 @@ static bool shows_fence_state(const struct map *map)
 	       view.state == DSM_RESERVATION_STATE_FENCED;
 }
 
-/* Without such a LUN, there is no evidence of a fence, and the reappeared LUN is used. */
+/*
+ * If shows_fence_state() is false for all maps, there is no evidence of a fence, and the reappeared
+ * LUN is used.
+ */
 static bool is_fenced_elsewhere(const struct reservation *reservation, uint64_t key)
 {
 	const struct map *map;

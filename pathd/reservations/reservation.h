@@ -10,6 +10,7 @@
  * - reservation-fenced-peers.c: detects fences that other nodes have left pending
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
  * - reservation-view.c: reports the state
+ * - fence-views.c: describes keys and stored fences as JSON
  */
 #pragma once
 
@@ -72,7 +73,10 @@ void reservation_update_paths(struct reservation *reservation);
  * reservations.
  */
 bool reservation_is_left_over(const struct map *map);
-/** Creates a reservation for such a map, to run a LEAVE request. It is freed with the last key. */
+/**
+ * Creates a reservation for a map for which reservation_is_left_over() is true, to run a LEAVE
+ * request. It is freed when the last key has been unregistered.
+ */
 void reservation_create_for_leave(struct map *map);
 
 /* reservation-view.c */

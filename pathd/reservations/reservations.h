@@ -54,18 +54,22 @@ struct manager_reservation_request {
 };
 
 /**
- * manager_reservation_change - execute @request on one map, or on all protected maps in sequence.
+ * manager_reservation_change - execute @request on one map, or on all protected maps.
+ *
+ * All maps start concurrently, but a fence preempts the key on one LUN after another.
  *
  * If this node loses a fence race on one map (-ENOKEY, -EKEYREVOKED), the remaining maps are not
- * tried. A request for all maps skips those with foreign keys, and a fence also skips those on
- * which this node is not registered. Their parts report this and are not failures. A fence
- * completes without absent LUNs that are configured as optional-for-fencing, and is executed on them when
- * they return.
+ * tried. A request for all maps skips those with foreign keys or a duplicate node ID, and a fence
+ * also skips those on which this node is not registered. Their parts report this and are not
+ * failures. A fence completes without absent LUNs that are configured as optional-for-fencing, and
+ * is executed on them when they return.
  *
  * Reports one part per map, with the errors of dsm-reservation.h. Immediate errors:
  * - -ENOENT: no such map, or no protected map at all
+ * - -EINVAL: the request would fence or preempt this node's own key
  * - -EOPNOTSUPP: reservations are not in use
  * - -EALREADY: a request is already running on the map
+ * - -ENOMEM
  */
 int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *request,

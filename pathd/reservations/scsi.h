@@ -47,7 +47,7 @@ typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response 
  * - -ENOENT: no such map or session
  * - -EINVAL: an invalid length, or a command other than a query to a session's LUN
  * - -EBUSY: the command may modify the LUN and ->force is not set
- * - -ENOTCONN: no path
+ * - -ENOTCONN: the map has no verified path, or the session is not logged in
  * - -ENOMEM
  */
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,

@@ -20,7 +20,7 @@ struct portal {
 	uint32_t number; /* unique; determines the ISID of its discovery sessions */
 	struct iscsi_address address;
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct store_options options; /* for discovery; also inherited by logins (see options.c) */
+	struct store_options options; /* for discovery; logins inherit (discovery/options.c) */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	bool transient;
 	enum manager_portal_state state;
@@ -122,10 +122,10 @@ struct session_retry {
 	uint32_t pause_ms;      /* the last delay before jitter */
 	uint32_t attempts;      /* failed logins since the last success */
 	struct backoff_flap_state flap_state;
-	unsigned int auth_attempt; /* for iscsi_chap_offer() */
-	bool no_response;          /* no host responded to the last attempt */
-	bool other_portal_done;    /* do not drain through another portal again in this outage */
-	bool drain_deadline_passed; /* a slow login is interrupted for the drain only once per outage */
+	unsigned int auth_attempt;  /* for iscsi_chap_offer() */
+	bool no_response;           /* no host responded to the last attempt */
+	bool other_portal_done;     /* do not drain through another portal again in this outage */
+	bool drain_deadline_passed; /* the drain interrupts a slow login only once per outage */
 	struct fault fault;         /* why the last attempt failed; code 0: none */
 };
 
@@ -134,7 +134,7 @@ struct session_previous {
 	const struct store_options *options; /* previous credentials; shared; NULL: none */
 	uint64_t login_id;                   /* ID of their record in the state database */
 	const char *name;                    /* previous initiator name; NULL: none */
-	/* mask of the previous settings that the current or next login uses; see previous-credentials.c */
+	/* previous settings that the current or next login uses; see previous-credentials.c */
 	unsigned int fallback_mask;
 	bool reported; /* the fallback to the previous settings was reported */
 };

@@ -17,7 +17,7 @@
 #include "maps/maps.h"
 #include "sessions.h"
 
-/* Bits of session_previous.way: the previous settings that a login uses. */
+/* Bits of session_previous.fallback_mask: the previous settings that a login uses. */
 enum { USE_OLD_CREDENTIALS = 1, USE_OLD_NAME = 2, COMBINATIONS = 4 };
 
 /* ---- credentials ---- */

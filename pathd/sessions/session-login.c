@@ -17,7 +17,8 @@
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
 #define UNKNOWN_CONNECT_MS 3500
-#define DRAIN_DELAY_MIN_MS 5 /* if the login takes longer, drain through another portal */
+/* If a login takes 3 times as long as the last, within these bounds, drain via another portal. */
+#define DRAIN_DELAY_MIN_MS 5
 #define DRAIN_DELAY_MAX_MS 15
 
 /* ---- the login ---- */
@@ -380,7 +381,8 @@ static int start_login(struct session *session, struct fault *fault)
 }
 
 /*
- * Reports a login that could not start from the timer, so that no callback runs inside a command.
+ * Defers the failure of a login that could not start to the session's timer, so that no callback
+ * runs inside a command.
  */
 static void fail_later(struct session *session, const struct fault *fault)
 {

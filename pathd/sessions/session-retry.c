@@ -94,8 +94,8 @@ void session_on_drain_attempt(struct session *session)
 }
 
 /*
- * Depending on the state, the timer means: retry the login, drain through another portal because
- * the login is slow, or stop waiting for the Logout Response.
+ * Depending on the state, the timer means: retry the login, report a login that could not start,
+ * drain through another portal because the login is slow, or stop waiting for the Logout Response.
  */
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {

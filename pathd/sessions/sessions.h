@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Internal interface of pathd/sessions: discovery portals, targets, logins, and the write drain
- * (see write-drain.h) after a session fails. Declarations are grouped by source file. Everything runs in
- * the main event loop thread.
+ * Internal interface for discovery portals, targets, logins, and the write drain (see
+ * write-drain.h) after a session fails. Declarations are grouped by source file, in sessions/,
+ * discovery/, commands/ and connect/. Everything runs in the main event loop thread.
  */
 #pragma once
 
@@ -344,7 +344,7 @@ void session_backoff_state(const struct session *session, struct backoff_state *
 /* login-failures.c */
 void login_failure_count(struct manager *manager, const struct fault *fault);
 
-/* session-login.c */
+/* session-login.c; session_on_drain_attempt(): session-retry.c; session_log_out(): session.c */
 /** Handles a login that failed or could not be started. May free the session. */
 void session_on_failure(struct session *session, const struct fault *fault,
 			enum iscsi_login_retry retry);
@@ -375,7 +375,7 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 bool session_kept_by_plane(const struct session *session);
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
-/* adaptive-timeout.c: adaptive path-timeout for targets that stop responding while their disk is slow */
+/* adaptive-timeout.c: longer path-timeout for targets that do not respond while a disk is slow */
 /** Called when the session has failed because path-timeout expired. */
 void adaptive_timeout_on_expiry(struct session *session);
 /**
@@ -465,9 +465,9 @@ bool write_drains_reconcile_next(struct manager *manager);
 /**
  * Starts the drain through other portals of the same group, or through other interfaces.
  *
- * Returns false if there is nothing to drain or no route. Otherwise session_on_drain_attempt() is
- * called later. Until then the session does not log in, because it is the same I_T nexus, unless a
- * barrier takes longer than reinstate-timeout.
+ * Returns false if no attempt was started, for example because there is nothing to drain or no
+ * route. Otherwise session_on_drain_attempt() is called later. Until then the session does not log
+ * in, because it is the same I_T nexus, unless a barrier takes longer than reinstate-timeout.
  */
 bool write_drain_other_portal(struct session *session);
 /**
@@ -566,7 +566,7 @@ enum store_auth previous_credentials_auth(const struct session *session);
  */
 void previous_credentials_apply(const struct session *session, struct store_options *options);
 
-/* config-reconcile.c */
+/* config-reconcile*.c */
 /**
  * At startup, adds the portals and logins that configuration files declare. Only a reload removes
  * undeclared ones.

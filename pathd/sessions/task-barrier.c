@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sends the barrier of a write drain (see write-drain.h) to one LUN, on the reinstated session itself. */
+/* Sends the barrier of a write drain (see write-drain.h) to one LUN, on the reinstated session. */
 #include "write-drain.h"
 
 #include "base/cleanup.h"

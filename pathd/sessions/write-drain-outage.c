@@ -5,10 +5,10 @@
  * reinstate-timeout trades safety for availability. Without a path there is nothing to gain, so the
  * timeout is paused, and the drain continues when a path returns.
  *
- * The no-path policy must still apply to the held writes. The engine fails them itself and then holds
- * new writes (engine/order.c). The kernel holds them in the blocked SCSI device, beyond the reach of
- * dm-multipath, and only for a few minutes. So they are released to the map, which queues or fails
- * them, and all paths of the map stay disabled until the drain has completed or timed out.
+ * The no-path policy must still apply to the held writes. The engine fails them itself and then
+ * holds new writes (engine/order.c). The kernel holds them in the blocked SCSI device, beyond the
+ * reach of dm-multipath, and only for a few minutes. So they are released to the map, which queues
+ * or fails them, and all paths of the map stay disabled until the drain has completed or timed out.
  */
 #include <string.h>
 
@@ -19,7 +19,10 @@
 
 _Static_assert(STORE_WWID_SIZE >= PLANE_NAME_MAX, "lun_map() writes to write_drain_lun.wwid");
 
-/* After a crash, only the LUN number is known. A path of any session to the target identifies the map. */
+/*
+ * After a crash, only the LUN number is known. A path of any session to the target identifies the
+ * map.
+ */
 static struct map *map_at_lun(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
 	struct session *session;
@@ -44,8 +47,8 @@ struct map *drain_map(const struct write_drain *drain, const struct write_drain_
 }
 
 /*
- * A standby path counts if pathd will activate it, automatically or for `pathctl map switch`, because
- * SET TARGET PORT GROUPS waits for the drain.
+ * A standby path counts if pathd will activate it, automatically or for `pathctl map switch`,
+ * because SET TARGET PORT GROUPS waits for the drain.
  */
 static bool has_usable_path(const struct map *map)
 {
@@ -83,8 +86,8 @@ bool drain_is_paused(const struct write_drain *drain, const struct write_drain_l
 	const struct map *map;
 
 	/*
-	 * A logout must not wait for the end of an outage. In the kernel data plane, a session that can
-	 * log in provides no paths until the drain completes or times out.
+	 * A logout must not wait for the end of an outage. In the kernel data plane, a session that
+	 * can log in provides no paths until the drain completes or times out.
 	 */
 	if (!session || !session->nexus.wanted || drain->logged_in)
 		return false;
@@ -97,7 +100,10 @@ bool drain_is_paused(const struct write_drain *drain, const struct write_drain_l
 				     : is_stalled_in_kernel(drain, entry);
 }
 
-/* Otherwise an idle path appears usable for up to nop-interval, which is enough for the timeout. */
+/*
+ * Without a check, a failed idle path appears usable for up to nop-interval, which is long enough
+ * for reinstate-timeout to expire.
+ */
 void drain_check_paths(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
 	struct map *map = drain_map(drain, entry);

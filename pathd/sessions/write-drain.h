@@ -69,7 +69,7 @@ struct write_drain {
 		nexus_key;       /* key of the open-nexus record that it holds without a session */
 	bool luns_listed;        /* ->luns is complete; crash recovery must first list the LUNs */
 	unsigned int idle_ticks; /* as in struct write_drain_lun, until ->luns_listed */
-	bool paused;             /* likewise */
+	bool paused;             /* as in struct write_drain_lun, until ->luns_listed */
 	bool lun_list_timed_out; /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
 	struct write_drain_other_portal other_portal;
@@ -135,7 +135,7 @@ bool drain_is_paused(const struct write_drain *drain, const struct write_drain_l
 void drain_check_paths(const struct write_drain *drain, const struct write_drain_lun *entry);
 /** Starts the session's next login now, without the reconnect backoff. */
 void drain_reconnect(struct session *session);
-/** Kernel data plane: blocks the maps that have no path, and releases the held I/O if all are blocked. */
+/** Kernel data plane: blocks the maps without a path; releases the held I/O if all are blocked. */
 void drain_release(struct write_drain *drain);
 /** Calls drain_release() for each drain that holds writes of @map. */
 void drains_release_map(const struct map *map);
@@ -175,9 +175,9 @@ const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drai
  * barrier can be sent, and the map has to wait for reinstate-timeout.
  */
 void unlisted_luns_check_map(const struct write_drain *drain, struct map_record *record);
-/** Returns true if the map of @record is waiting for that timeout. */
+/** Returns true if the map of @record waits for reinstate-timeout because its LUN is unlisted. */
 bool unlisted_luns_block_map(const struct manager *manager, const struct map_record *record);
-/** Returns true if any map of @target_name (NULL: of any target) is waiting for that timeout. */
+/** Returns true if unlisted_luns_block_map() holds for a map of @target_name (NULL: any). */
 bool unlisted_luns_block_target(const struct manager *manager, const char *target_name);
 /** Called when the map of @record is published. Emits a warning if its drain was not confirmed. */
 void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record);

@@ -17,11 +17,12 @@ struct inherit_side {
 };
 
 /**
- * inherit_logins - copy all logins of @early to @successor in one transaction.
+ * inherit_logins - copy the attempted logins of @early to @successor in one transaction.
  * @boot: the kernel's current boot ID
  *
  * If @successor already has a login with the same portal and interface, that login receives the
- * early ISID, and the early credentials are stored as its previous credentials. The call is
+ * early ISID. The early credentials are stored as its previous credentials, unless they are the
+ * same or use a weaker authentication method, or it already has previous credentials. The call is
  * idempotent. Returns 0, or a negative errno in @fault. Blocks.
  */
 int inherit_logins(const struct inherit_side *early, const struct inherit_side *successor,

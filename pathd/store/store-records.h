@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Schema, record and backup functions of the state database. Internal to state/. */
+/* Schema, record and backup functions of the state database. Internal to store/. */
 #pragma once
 
 #include <sqlite3.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The database schema. A change requires a new version: append a step, and never edit an existing
- * one.
+ * The database schema. A change that an older pathd cannot ignore requires a new version: append a
+ * step, and never edit an existing one. Other additions go into add_columns().
  */
 #include <assert.h>
 #include <errno.h>
@@ -97,7 +97,7 @@ static const char version_6[] =
 /* The host that created the state directory: ->id of struct machine. "": unknown. */
 static const char version_7[] = "ALTER TABLE node ADD COLUMN machine TEXT NOT NULL DEFAULT '';";
 
-/* ->host of struct machine. */
+/* A second identifier of the host that created the state directory: ->host of struct machine. */
 static const char version_8[] = "ALTER TABLE node ADD COLUMN host TEXT NOT NULL DEFAULT '';";
 
 /* The outgoing interface of a login. */
@@ -207,8 +207,8 @@ static const char bindings[] =
 	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE);";
 
 /*
- * Their discovery results go into the discovered table, whose rows are ignored if their portal is
- * unknown.
+ * The discovery results of iSNS servers go into the discovered table, whose rows are ignored if
+ * their portal is unknown.
  */
 static const char isns_servers[] =
 	"CREATE TABLE IF NOT EXISTS isns_servers (host TEXT NOT NULL, port INTEGER NOT NULL, "

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Thin SQLite wrappers that report errors through struct fault. Internal to state/. */
+/* Thin SQLite wrappers that report errors through struct fault. Internal to store/. */
 #pragma once
 
 #include <sqlite3.h>

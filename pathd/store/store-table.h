@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Maps the columns of each database table to the members of its record struct. Internal to state/.
+ * Maps the columns of each database table to the members of its record struct. Internal to store/.
  */
 #pragma once
 

@@ -38,7 +38,7 @@ struct store {
 	char state_dir[PATH_SIZE];
 	uint64_t next_login_id;
 	bool was_copied;
-	bool keep_old_backup; /* was newer than the backup at startup, and has not been backed up since */
+	bool keep_old_backup; /* the backup was stale at startup; no store_backup() since */
 
 	/* Main loop thread only, except that the pool owns ->batch while the job runs. */
 	struct pool *pool;

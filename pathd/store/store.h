@@ -154,10 +154,10 @@ enum store_map_field {
 	STORE_MAP_NO_PATH = 0x4,
 };
 
-/** A map's settings. Key: wwid. The record also reserves the map's name permanently. */
+/** A map's settings. Key: wwid. The record also reserves the map's name until it is purged. */
 struct store_map {
 	char wwid[STORE_WWID_SIZE];
-	char name[PLANE_NAME_MAX];  /* such as "mpath0"; assigned once */
+	char name[PLANE_NAME_MAX];  /* such as "mpath0"; changed only by a rename */
 	char alias[PLANE_NAME_MAX]; /* set by the administrator; "": none */
 	unsigned int specified;     /* mask of store_map_field */
 	char policy[STORE_POLICY_SIZE];
@@ -186,7 +186,7 @@ struct store_map_target {
 	enum store_auth auth;              /* how its session authenticated */
 };
 
-/** The LUN at which a target presents a map's logical unit. Key: both texts. */
+/** The LUN at which a target presents a map's logical unit. Key: wwid and target name. */
 struct store_map_lun {
 	char wwid[STORE_WWID_SIZE];
 	char target_name[ISCSI_NAME_SIZE];
@@ -273,7 +273,7 @@ struct store_node {
 	/* 24 bits of the ISIDs; chosen when the database was created or copied to this host */
 	uint32_t host_random;
 	struct secret_sealed target_secret; /* mutual CHAP: default secret for all targets */
-	struct secret_sealed file_secret;   /* the same, as last read from target-secret-file */
+	struct secret_sealed file_secret;   /* default secret last read from target-secret-file */
 	uint64_t cluster_id;                /* for reservation keys; 0: not set */
 	uint16_t node_id;                   /* 0: not set */
 };
@@ -398,7 +398,7 @@ uint64_t store_next_login_id(struct store *store);
 /* ---- changes ---- */
 
 enum store_change_kind {
-	STORE_PUT_PORTAL, /* insert or replace, like all PUTs */
+	STORE_PUT_PORTAL, /* insert or replace, like all PUTs except STORE_PUT_ISID */
 	/* .portal.address; also for an iSNS server; removes its discovery results */
 	STORE_REMOVE_PORTAL,
 	STORE_PUT_ISNS_SERVER, /* .portal */
@@ -418,7 +418,7 @@ enum store_change_kind {
 	STORE_OPEN_NEXUS,  /* the nexus may now have writes, or its portal group changed */
 	STORE_CLOSE_NEXUS, /* .open_nexus.key: closed, with no writes in flight */
 	STORE_PUT_MAP,
-	STORE_REMOVE_MAP,     /* .map.wwid; also removes its paths, targets and binding */
+	STORE_REMOVE_MAP,     /* .map.wwid; also its paths, targets, map LUNs, binding and fences */
 	STORE_PUT_PATH,       /* -ENOENT if there is no such map */
 	STORE_REMOVE_PATHS,   /* all paths of .path.wwid */
 	STORE_PUT_MAP_TARGET, /* -ENOENT as above */
@@ -426,7 +426,7 @@ enum store_change_kind {
 	STORE_PUT_BINDING,    /* -ENOENT as above */
 	STORE_REMOVE_BINDING,
 	STORE_PUT_LUN,
-	STORE_REMOVE_LUN, /* key fields of .unit */
+	STORE_REMOVE_LUN, /* key fields of .lun */
 	STORE_PUT_CHAP_MEMORY,
 	STORE_PUT_SESSION_NUMBER,
 	STORE_PUT_SPELLING,
@@ -467,7 +467,8 @@ struct store_change {
  * store_apply - apply all @changes in one transaction. Blocks.
  *
  * The changes are on disk when it returns 0. Removing a record that does not exist is not an error.
- * Errors: -EEXIST and -ENOENT as listed in enum store_change_kind; -EIO; -ENOSPC.
+ * Errors: -EEXIST and -ENOENT as listed in enum store_change_kind; -EEXIST for a map name that is
+ * in use; other SQLite errors, such as -EIO and -ENOSPC.
  */
 int store_apply(struct store *store, const struct store_change *changes, size_t count,
 		struct fault *fault);

@@ -33,7 +33,7 @@ void hash_put(struct hash *hash, struct hash_node *node, uint64_t key_hash);
 void hash_remove(struct hash *hash, struct hash_node *node);
 /**
  * Return the first node with @key_hash, or NULL. Continue with hash_next(). Other nodes may be
- * inserted or removed during the iteration.
+ * removed during the iteration. Do not insert any: growing the table reorders the nodes.
  */
 struct hash_node *hash_first(const struct hash *hash, uint64_t key_hash);
 struct hash_node *hash_next(const struct hash_node *node);

@@ -24,7 +24,8 @@ enum log_level {
  * log_start - start logging, and discard messages that are less severe than @level.
  *
  * Uses JOURNAL_STREAM to detect the journal. If standard error is a pipe or terminal, it is
- * reopened as non-blocking. If it is a regular file, a thread writes to it from now on.
+ * reopened as non-blocking. If it is a regular file or cannot be reopened, a thread writes to it
+ * from now on.
  */
 void log_start(enum log_level level);
 
@@ -47,5 +48,5 @@ struct log_field {
 void log_fields(enum log_level level, const struct log_field *fields, size_t count,
 		const char *text);
 
-/** log_line - log one line, given without a newline. Truncates at 1000 bytes; preserves errno. */
+/** log_line - log one line, given without a newline. Truncates at about 1 KiB; preserves errno. */
 __attribute__((format(printf, 2, 3))) void log_line(enum log_level level, const char *format, ...);

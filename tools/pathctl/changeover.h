@@ -5,7 +5,7 @@
 #include "context.h"
 
 /**
- * changeover_run - run the migration script tools/compat/changeover/pathd-changeover.
+ * migration_run - run the migration script tools/compat/changeover/pathd-changeover.
  * @direction: "import" (to pathd) or "leave" (back to open-iscsi and multipath-tools)
  *
  * The script prints its own progress and errors. Blocks until the services have stopped and

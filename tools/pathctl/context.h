@@ -33,7 +33,7 @@ struct context {
 };
 
 /**
- * ask - call a Varlink method of org.pathd and wait for the reply.
+ * call_method - call a Varlink method of org.pathd and wait for the reply.
  * @parameters: consumed; may be NULL
  * @reply: the parameters of the reply; the caller releases them with json_object_put()
  *
@@ -43,7 +43,7 @@ enum status call_method(struct context *context, const char *method, struct json
 			struct json_object **reply);
 
 /**
- * follow - call a method that sends a stream of replies, and wait for them without a timeout.
+ * call_method_stream - call a method that streams its replies, and wait for them without a timeout.
  * @on_reply: called for each reply; returns false to stop
  */
 enum status call_method_stream(struct context *context, const char *method,
@@ -53,7 +53,7 @@ enum status call_method_stream(struct context *context, const char *method,
 			       void *owner);
 
 /**
- * show - call a method with ask() and print the reply. Most subcommands end with this.
+ * show - call a method with call_method() and print the reply. Most subcommands end with this.
  * @print: formats the reply unless --json was given; NULL selects print_unchanged()
  */
 enum status show(struct context *context, const char *method, struct json_object *parameters,
@@ -77,17 +77,17 @@ void print_json(FILE *out, struct json_object *object);
 /** print_unchanged - print "nothing changed: …" if @reply says that the command had no effect. */
 void print_unchanged(const struct screen *screen, struct json_object *reply);
 
-/** complain - print "pathctl: …" and, unless @hint is NULL, "hint: …". Returns STATUS_FAILED. */
+/** report_error - print "pathctl: …" and, if @hint is set, "hint: …". Returns STATUS_FAILED. */
 enum status report_error(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/** report_connection_error - print a connection error as ask() does; returns the exit status. */
+/** report_connection_error - print a connection error and its hint; returns the exit status. */
 enum status report_connection_error(struct context *context, const struct fault *fault);
 
-/** report_daemon_error - print the Varlink @error as ask() does; returns STATUS_FAILED. */
+/** report_daemon_error - print the Varlink @error as call_method() does; returns STATUS_FAILED. */
 enum status report_daemon_error(struct context *context, const char *error,
 				struct json_object *parameters);
 
-/** usage_error - like complain(), but returns STATUS_USAGE. */
+/** usage_error - like report_error(), but returns STATUS_USAGE. */
 enum status usage_error(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

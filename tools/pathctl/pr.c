@@ -13,7 +13,7 @@
 #include "pr.h"
 #include "table.h"
 
-/* Like ask(), but maps a failure to the exit statuses of `pathctl pr`. */
+/* Like call_method(), but maps a failure to the exit statuses of `pathctl pr`. */
 static enum status call_daemon(struct context *context, const char *method,
 			       struct json_object *parameters, struct json_object **reply)
 {

@@ -54,7 +54,7 @@ struct table {
 	struct column columns[COLUMNS_MAX + 1]; /* terminated by a NULL heading */
 };
 
-/** The option --output, for every subcommand that calls table_print(). */
+/** The option --output, for every subcommand that calls table_choose() or show_list(). */
 #define TABLE_OPTIONS                                                                    \
 	{                                                                                \
 		"output", "COLUMN,...", "print only these columns or JSON fields", false \

@@ -12,8 +12,8 @@ struct screen;
  * @is_lost: returns true if the path's session would be lost
  *
  * Returns a new object whose array "maps" lists the maps that would lose paths. Each entry has
- * "map", "loses" (all, redundancy or some), "paths" (those that can handle I/O now) and
- * "paths_left".
+ * "map", "loses" (all, redundancy or some), "paths" (those that can handle I/O now),
+ * "paths_left" and "redundant" (the remaining paths use more than one portal or target port).
  */
 struct json_object *what_if_evaluate(struct json_object *paths,
 				     bool (*is_lost)(const void *owner, struct json_object *path),

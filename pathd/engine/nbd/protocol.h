@@ -15,12 +15,12 @@
 #define NBD_SIMPLE_REPLY_BYTES 16
 #define NBD_CHUNK_BYTES 20             /* header of a structured reply chunk */
 #define NBD_CHUNK_OFFSET_BYTES 8       /* offset field before a read chunk's data */
-#define NBD_REPLY_HEADER_MAX 32        /* longest output of the reply encoders */
+#define NBD_REPLY_HEADER_MAX 32        /* fits the output of any reply encoder */
 #define NBD_PAYLOAD_MAX (32u << 20)    /* the maximum that clients assume by default */
 #define NBD_OPTION_DATA_MAX 8192       /* our limit: names are shorter than 4096 */
 #define NBD_OPTION_SKIP_MAX (1u << 20) /* our limit: longer options close the connection */
 #define NBD_OPTIONS_MAX 64             /* our limit: a client that sends more is looping */
-#define NBD_OUTPUT_MAX 2048            /* longest output of one nbd_handshake_feed() */
+#define NBD_OUTPUT_MAX 2048            /* fits the output of one nbd_handshake_feed() */
 #define NBD_NAMES_MAX 3
 
 /** Transmission flags of an export. */
@@ -92,7 +92,7 @@ enum nbd_handshake_state {
 /** Handshake state. Zero it before use; there is nothing to free. */
 struct nbd_handshake {
 	enum nbd_handshake_state state;
-	const char *reject_reason; /* reason to reject the client, under 200 bytes; NULL: accept it */
+	const char *reject_reason; /* why the client is rejected, under 200 bytes; NULL: accept */
 	bool no_zeroes;            /* omit the padding after the EXPORT_NAME reply */
 	bool structured;           /* negotiated: read replies use chunks */
 	unsigned int options;      /* number of options received */
@@ -104,7 +104,7 @@ enum nbd_step {
 	NBD_STEP_MORE,     /* read more, and pass the unconsumed bytes again */
 	NBD_STEP_NEXT,     /* send @out, then feed the remaining input */
 	NBD_STEP_TRANSMIT, /* send @out; the transmission phase begins */
-	NBD_STEP_END,      /* send @out, then close: client abort or protocol error */
+	NBD_STEP_END,      /* send @out, then close: abort, protocol error or refused EXPORT_NAME */
 };
 
 /** Encode the server's 18-byte greeting. */

@@ -10,7 +10,7 @@
 #include "engine/map.h"
 
 #define SOCKET_BUFFER_BYTES ((size_t)4 << 20)
-/* total; with many clients each gets a smaller buffer */
+/* send buffers of all clients together; with many clients each gets a smaller buffer */
 #define SOCKET_BUFFERS_BYTES ((size_t)16 << 20)
 #define ACCEPT_ROUNDS 16
 #define ACCEPT_PAUSE_MS 100

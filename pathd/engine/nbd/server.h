@@ -20,7 +20,7 @@ struct map_names;
 struct map_service;
 
 #define CLIENT_REQUESTS_MAX 1024     /* our limit: requests in flight per connection */
-#define CLIENT_BYTES_MAX (64u << 20) /* our limit: their buffers; one request always fits */
+#define CLIENT_BYTES_MAX (64u << 20) /* our limit: buffers per connection; fits any request */
 /* longest message that is parsed in one piece */
 #define CLIENT_TAIL_BYTES (NBD_OPTION_DATA_MAX + 16)
 /*
@@ -62,7 +62,7 @@ struct nbd_client {
 	enum client_state state;
 	struct timer handshake_timer; /* armed in CLIENT_HANDSHAKE */
 	bool sent_disconnect; /* sent NBD_CMD_DISC, so its earlier requests are still executed */
-	bool paused;          /* too much in flight: not reading until some of it completes */
+	bool paused;          /* not reading: at its request limit, or waiting for memory */
 	struct list memory_wait_node; /* in ->wait_list while the client waits for memory */
 	struct list *wait_list;       /* one of the worker's memory_waiters lists */
 	struct nbd_handshake handshake;
@@ -116,7 +116,10 @@ void client_on_ready(struct worker *worker, struct watch *watch, uint32_t events
 void client_resume(struct worker *worker, struct nbd_client *client);
 /** Resume the clients waiting for memory, if conditions have changed. True if any was resumed. */
 bool clients_resume_waiting(struct worker *worker);
-/** Force such a recheck, because a map lost or regained its paths or began to fail its I/O. */
+/**
+ * Make clients_resume_waiting() recheck the clients that wait for memory, because a map lost or
+ * regained its paths or began to fail its I/O.
+ */
 static inline void clients_schedule_resume(struct worker *worker)
 {
 	worker->memory.buffers.returned = true;

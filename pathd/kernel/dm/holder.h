@@ -9,8 +9,8 @@
 
 /**
  * holder_find - find the reason why device-mapper cannot claim or release a device.
- * @text: receives the reason: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)", "8:16 is
- *   gone"
+ * @text: receives the reason: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)",
+ *   "device 8:16 no longer exists"
  *
  * Returns false if no user is visible in /sys or /proc.
  */

@@ -9,8 +9,8 @@
 #include "util/timer.h"
 
 /* Paths of a LUN that appear together are loaded in one table. These are our own limits. */
-#define QUIET_MS 30       /* load when nothing was published for this long, */
-#define SETTLE_MAX_MS 200 /* but at most this long after the first change */
+#define QUIET_MS 30       /* load when no change was published for this long */
+#define SETTLE_MAX_MS 200 /* longest delay of a load after the first change */
 /*
  * Poll interval for a map that is kept only for its users, or whose LUN has users that bypass it.
  */

@@ -78,7 +78,7 @@ struct dm_map_work {
 	bool urgent;       /* load without waiting for further changes */
 	bool stale;        /* the status must be read again */
 	bool reread;       /* the table must be read again as well */
-	bool report_users; /* call users() after the next status read */
+	bool report_users; /* call open_count_changed() after the next status read */
 	bool want_stats;
 	bool want_user_check; /* check for users of the LUN that bypass the map */
 };
@@ -103,7 +103,7 @@ struct dm_map_removal {
 /** Callbacks to the owner (struct dm_maps_events) that are pending for a map. */
 struct dm_map_callbacks {
 	struct list node; /* in maps->callbacks, or unlinked */
-	bool paths;       /* ->callback_source is set on at least one path */
+	bool paths;       /* ->report_failure is set on at least one path */
 	bool no_path;
 	bool expired;
 	bool users;

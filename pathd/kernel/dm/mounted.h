@@ -7,8 +7,8 @@
 
 /**
  * mounted_find - find a user of a block device other than device-mapper or md.
- * @text: receives the use: "mounted at /mnt", "part of a mounted btrfs", "swap space", "used by
- *   loop0"
+ * @text: receives the use: "mounted at /mnt", "part of a mounted btrfs file system",
+ *   "used as swap space", "used by loop0"
  *
  * Returns false if no such use is visible. Reads /proc and /sys, and may block briefly.
  */

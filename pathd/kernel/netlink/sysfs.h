@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Read the kernel's iSCSI sessions from sysfs. These reads do not take the netlink lock, but they
- * should still run only in the executor thread or during setup.
+ * should still run only in the executor thread or during setup, except for those of host_busy.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Detect an unresponsive target on a connection that the kernel drives, from samples of the TCP
- * counters. While data is moving, there are tens of samples per path_timeout; on an idle
+ * counters. While data is moving, there are ten or more samples per path_timeout; on an idle
  * connection, about one. This module does no I/O: it takes times and counters and returns an
  * action.
  *

@@ -39,7 +39,7 @@ void disk_address_format(const struct disk_address *address, char out[DISK_ADDRE
  */
 bool disk_address_in_path(const char *path, struct disk_address *out);
 
-/** Parse a device's `state` attribute. Other states than running or blocked map to DISK_OFFLINE. */
+/** Parse a device's `state` attribute. Deleted, offline and unknown states map to DISK_OFFLINE. */
 enum disk_state disk_state_parse(const char *word);
 
 /**

@@ -14,6 +14,7 @@
  * - realloc-requests.c makes the kernel reallocate the requests of a disk.
  * - claims.c maintains the claim marker files for udev.
  * - exclusive-open.c detects exclusive users of a disk.
+ * - usage.c detects users that appear neither in sysfs nor in the mount table.
  * - same-lun.c finds the disks that belong to the same LUN.
  * - targets.c describes the target ports of other transports than iSCSI.
  */
@@ -115,7 +116,7 @@ struct disk_call {
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
 	bool is_read_retry; /* repeats a read that failed on the block device */
-	uint32_t report_id; /* ID of a REPORT LUNS (see ->declined_report), else 0 */
+	uint32_t report_id; /* ID of a REPORT LUNS (see sdev->rejected_report_id), else 0 */
 	bool responded;     /* SENDING: the response arrived before the job completed */
 	int error;          /* result of sending: 0 or a negative errno */
 };
@@ -151,7 +152,7 @@ void channels_close(struct disks *disks);
  * block on the disk, so call it from a worker thread.
  */
 bool exclusive_open_is_busy(const struct disk_address *address);
-/** Start exclusive_open_is_busy() in a worker thread, unless it is running. The result goes to unit->held. */
+/** Start exclusive_open_is_busy() in a worker thread, unless it is running. Updates sdev->held. */
 void held_probe(struct disks *disks, struct sdev *sdev);
 
 /* ---- test-read.c ---- */
@@ -203,7 +204,7 @@ void states_close(struct disks *disks);
 /* ---- targets.c ---- */
 
 void target_describe(const struct port *port, struct disk_target *out);
-/** Call the target() callback if the port has gained its first disk or lost its last one. */
+/** Call non_iscsi_port_changed() if the port has gained its first disk or lost its last one. */
 void target_report(struct disks *disks, struct port *port);
 
 /* ---- claims.c ---- */

@@ -25,7 +25,7 @@ void disks_schedule_deferred(struct disks *disks)
 }
 
 /*
- * Schedule the luns() callback. @expected means that pathd caused the change, so for an iSCSI port
+ * Schedule luns_changed(). @expected means that pathd caused the change, so for an iSCSI port
  * the requester already knows about it.
  */
 static void note_luns(struct disks *disks, struct port *port, bool expected)

@@ -38,6 +38,6 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 int sg_open(const struct disk_address *address, unsigned int sg_minor, const char *run_dir);
 /**
  * Send the commands of an sg_send_job. Sets ->state and ->fd of the job and ->error of each call.
- * Also sets ->answered of the call if a ->check job has read the response.
+ * Also sets ->responded of the call if a ->check job has read the response.
  */
 void sg_send_run(struct worker_job *job);

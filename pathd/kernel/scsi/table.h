@@ -31,9 +31,9 @@ struct port {
 	uint32_t command_s; /* see disks_timeouts(); 0 keeps the kernel's default */
 	uint32_t recover_s;
 	bool target_reported;     /* reported to the owner as having disks */
-	bool luns_changed;        /* the luns() callback is pending */
+	bool luns_changed;        /* the luns_changed() callback is pending */
 	struct worker_queue send; /* sg commands and test reads */
-	struct worker_queue work; /* scans, deletions, writes to sysfs */
+	struct worker_queue work; /* scans, deletions, LUN resets, writes to sysfs */
 	struct worker_queue open; /* O_EXCL opens that detect users of a disk */
 	struct list scans;        /* struct scan; scans in flight */
 	size_t sweep_left;        /* devices whose state must still be read; see states.c */

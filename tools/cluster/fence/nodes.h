@@ -12,7 +12,7 @@
 #include "base/fault.h"
 
 struct node {
-	unsigned int position; /* index in corosync's list; unrelated to the ID */
+	unsigned int position; /* index in corosync's list, or line number; unrelated to the ID */
 	char name[256];        /* "" if it has none */
 	char address[256];     /* corosync's ring0_addr, or "" */
 	char id[16];           /* not validated; may be out of range */

@@ -39,7 +39,7 @@ struct record *adm_iface_builtin(const char *name);
 /**
  * adm_iface_copy - copy the settings of iface @name into a node record.
  *
- * Returns 0, -ENOENT or -ENOMEM.
+ * Returns 0, -ENOENT, -ENOMEM, or the error from reading the iface records.
  */
 int adm_iface_copy(const struct adm *adm, const char *name, struct record *node,
 		   struct fault *fault);

@@ -19,13 +19,14 @@ struct adm_node_spec {
 	const char *target;
 	const struct adm_portal *portal;
 	const char *interface;                     /* name of the iface record */
-	const struct adm_portal *discovery_portal; /* the discovery portal; NULL if added manually */
+	const struct adm_portal *discovery_portal; /* NULL if the node was added manually */
 };
 
 /**
  * adm_node_fill - create a node record in memory, with the defaults from iscsid.conf.
  *
- * Returns 0 and sets *out, or -ENOENT (no such iface), -EINVAL or -ENOMEM.
+ * Returns 0 and sets *out, or -ENOENT (no such iface), -EINVAL, -ENOMEM, or the error from reading
+ * iscsid.conf or the iface records.
  */
 int adm_node_fill(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		  struct fault *fault);

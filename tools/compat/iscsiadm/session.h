@@ -37,6 +37,8 @@ void adm_sessions_free(struct adm_sessions *sessions); /* also usable with clean
  * adm_sessions_select - list the sessions that match the options -T, -p, -I and -r.
  * @sessions: must be empty
  *
+ * If -I was given several times, only the first one applies.
+ *
  * Returns ADM_DONE even if none matches. Otherwise prints an error and returns ADM_INVALID,
  * ADM_FAILED, ADM_NO_SUCH_SESSION (for -r), or the status for a failure to read the sessions.
  */

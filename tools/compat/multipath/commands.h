@@ -25,8 +25,8 @@ struct command_call {
 struct command {
 	const char *pattern; /* '*' matches any one word; NULL terminates the table */
 	/**
-	 * Returns 0 or a negative errno. -EBUSY, -ENODEV and -ETIMEDOUT produce fixed messages that
-	 * clients recognize. Other errors are described in @fault.
+	 * Returns 0 or a negative errno. -EBUSY, -ENODEV, -ENOENT and -ETIMEDOUT produce fixed
+	 * messages that clients recognize. Other errors are described in @fault.
 	 */
 	int (*run)(const struct command_call *call, struct fault *fault);
 	const char *format; /* output format; if NULL, a listing uses the last argument */

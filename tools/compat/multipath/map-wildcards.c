@@ -91,8 +91,9 @@ static void write_loads(const struct multipath_item *item, char *field)
 }
 
 /*
- * pathd does not count path group switches or time without a path. Its tables specify no hardware
- * handler, because the kernel keeps the one that it attached to the disk.
+ * For the map's failures, path group switches, queueing time and queueing timeouts, which are not
+ * reported, and for the hardware handler. pathd's tables specify no hardware handler, because the
+ * kernel keeps the one that it attached to the disk.
  */
 static void write_zero(const struct multipath_item *item, char *field)
 {

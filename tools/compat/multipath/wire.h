@@ -30,7 +30,8 @@ int wire_connect(struct fault *fault);
 /**
  * wire_listen - listen on @name, which is WIRE_SOCKET or a path. An existing file is replaced.
  *
- * Returns the socket, or a negative errno in @fault: -EADDRINUSE if another process listens there.
+ * Returns the socket, or a negative errno in @fault: -EADDRINUSE if another process listens on
+ * the abstract name.
  */
 int wire_listen(const char *name, struct fault *fault);
 

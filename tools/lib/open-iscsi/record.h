@@ -61,8 +61,9 @@ bool record_is_valid_key(enum record_kind kind, const char *key);
 /**
  * record_get - return the value of @key, for example "node.session.auth.username".
  *
- * Returns the built-in default if the record does not set the key. Returns "" for an empty value,
- * for `<empty>` and for an unknown key; never NULL. The result is valid until the record changes.
+ * Returns the built-in default if the record does not set the key. An empty value or `<empty>`
+ * leaves a key unset. Returns "" for an unset key without a default; never NULL. The result is
+ * valid until the record changes.
  */
 const char *record_get(const struct record *record, const char *key);
 

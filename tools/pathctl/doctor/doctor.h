@@ -62,17 +62,17 @@ struct check {
 };
 
 /* One table per group of checks, in the order of the report. */
-extern const struct check daemon_checks[];   /* daemon: reachability, version, reported problems */
+extern const struct check daemon_checks[];   /* configuration, daemon status, portal redundancy */
 extern const struct check kernel_checks[];   /* kernel features and the data plane */
 extern const struct check conflict_checks[]; /* iscsid, multipathd, their sessions and maps */
 extern const struct check udev_checks[];     /* udev and its rules */
-extern const struct check queue_checks[];    /* queueing of I/O while no path is usable */
+extern const struct check queue_checks[];    /* queueing of I/O without a path; data digests */
 extern const struct check timer_checks[];    /* conflicting timeouts */
 extern const struct check network_checks[];  /* the interfaces that sessions use */
 extern const struct check host_checks[];     /* limits, permissions, directories, clock */
 
 /**
- * found - add a finding to the report.
+ * add_finding - add a finding to the report.
  * @what: the object or setting that the finding is about
  * @hint: the suggested fix, or NULL
  * @format: the explanation
@@ -115,7 +115,7 @@ int64_t settings_queue_ms(const struct settings *settings);
 
 /** last_component - return the part of @path after the last '/'. */
 const char *last_component(const char *path);
-/** is_pathd_session - whether pathd created the kernel session at the sysfs path @session. */
+/** is_pathd_session - whether pathd created or adopted the session at the sysfs path @session. */
 bool is_pathd_session(const struct doctor *doctor, const char *session);
 /** list_add - append @text to a comma-separated list. If it does not fit, append ", …" once. */
 void list_add(char *list, size_t size, const char *text);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* File access for the checks, relative to doctor->root. live() is true if no other root is set. */
+/* File access for the checks, relative to doctor->root. An empty root means this host. */
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>

@@ -20,8 +20,8 @@
 enum disk_use {
 	DISK_UNUSED,
 	DISK_PATH,      /* of a multipath map */
-	DISK_EXCLUSIVE, /* cannot get a map while that lasts */
-	DISK_OPEN,      /* without O_EXCL, which does not prevent a map */
+	DISK_EXCLUSIVE, /* mounted, held or opened with O_EXCL, which prevents a map */
+	DISK_OPEN,      /* open without O_EXCL, which does not prevent a map */
 };
 
 /* @device: a disk or partition in sysfs */
