@@ -32,7 +32,7 @@ const char *dsm_path_reason_text(enum dsm_path_reason reason)
 		[DSM_PATH_REASON_GROUP_TRANSITION] = "target port group is in transition",
 		[DSM_PATH_REASON_NOT_OWNER] = "another controller owns the LUN",
 		[DSM_PATH_REASON_FLAPPING] = "failed too often (marginal-failures)",
-		[DSM_PATH_REASON_ERROR_RATE] = "too many I/O errors (marginal-failures)",
+		[DSM_PATH_REASON_ERROR_RATE] = "too many I/O errors within marginal-window",
 		[DSM_PATH_REASON_ADMIN] = "requested by the administrator",
 		[DSM_PATH_REASON_IDENTITY_CHANGED] = "the LUN's WWID changed",
 		[DSM_PATH_REASON_BLOCK_SIZE_CHANGED] = "the LUN's block size changed",

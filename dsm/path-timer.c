@@ -99,13 +99,13 @@ void path_flap_record(struct dsm_path *path, uint64_t now_ms)
 
 bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms)
 {
-	unsigned int unconfirmed_regs = 0;
+	unsigned int recent = 0;
 
 	for (size_t i = 0; i < path->failure_count; i++) {
 		if (now_ms - path->failures_ms[i] < path->config->marginal_window_ms)
-			unconfirmed_regs++;
+			recent++;
 	}
-	return path->config->marginal && unconfirmed_regs >= path->config->marginal_failures;
+	return path->config->marginal && recent >= path->config->marginal_failures;
 }
 
 bool path_flap_error(struct dsm_path *path, uint64_t now_ms)

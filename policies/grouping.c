@@ -73,7 +73,7 @@ void grouping_keep_in_use(const struct policy_path *paths, size_t count,
  * The groups in order of use: primary paths, optimized standby paths, non-optimized paths, the
  * rest.
  */
-void grouping_subset(const struct policy_path *paths, size_t count, bool heed_roles,
+void grouping_subset(const struct policy_path *paths, size_t count, bool use_roles,
 		     enum policy_failback failback, uint32_t *groups)
 {
 	size_t order[POLICY_PATHS_MAX];
@@ -91,7 +91,7 @@ void grouping_subset(const struct policy_path *paths, size_t count, bool heed_ro
 			continue;
 		}
 		if (path->access == POLICY_ACCESS_STANDBY ||
-		    (heed_roles && path->role == POLICY_ROLE_STANDBY)) {
+		    (use_roles && path->role == POLICY_ROLE_STANDBY)) {
 			*group = next++;
 			continue;
 		}

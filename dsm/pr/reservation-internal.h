@@ -311,11 +311,11 @@ bool reservation_register_next(struct dsm_reservation *pr);
 /** Whether @step can register our key on a nexus that did not have it. */
 bool reservation_step_registers(enum reservation_step step);
 /**
- * Unregister the next nexus; returns false if there is none. With @unconfirmed_regs, only
+ * Unregister the next nexus; returns false if there is none. With @only_unconfirmed, only
  * unconfirmed registrations are removed. See reservation_withdraw() for one that holds the
  * reservation.
  */
-bool reservation_unregister_next(struct dsm_reservation *pr, bool unconfirmed_regs);
+bool reservation_unregister_next(struct dsm_reservation *pr, bool only_unconfirmed);
 /** Whether a connected nexus may still be registered, to be unregistered after its backoff. */
 bool reservation_has_registered(const struct dsm_reservation *pr);
 /**

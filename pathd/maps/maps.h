@@ -483,7 +483,7 @@ void map_remember_target(struct map *map, struct nexus *nexus);
 /** Returns whether this target has ever presented the map's LUN. */
 bool map_record_has_target(const struct map_record *record, const char *target_name);
 
-/* refusal.c */
+/* problem.c */
 /**
  * Creates or updates an entry that `pathctl status` shows until problem_clear().
  * @problem: the owner's pointer to the entry; *@problem is NULL if there is none yet

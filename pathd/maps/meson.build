@@ -33,7 +33,7 @@ maps_lib = static_library(
     'path.c',
     'port-switch-report.c',
     'port-switch.c',
-    'refusal.c',
+    'problem.c',
     'removed-luns.c',
     'scsi-port.c',
     'skipped-luns.c',

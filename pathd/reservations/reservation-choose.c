@@ -98,9 +98,9 @@ static int compare_fence_order(const void *a, const void *b)
 {
 	const struct map *const *first = a;
 	const struct map *const *second = b;
-	const int request = reservation_is_arbiter(*second) - reservation_is_arbiter(*first);
+	const int order = reservation_is_arbiter(*second) - reservation_is_arbiter(*first);
 
-	return request != 0 ? request : map_compare_luns(*first, *second);
+	return order != 0 ? order : map_compare_luns(*first, *second);
 }
 
 /* A reservation that is no longer configured accepts only LEAVE. */

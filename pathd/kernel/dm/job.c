@@ -232,10 +232,10 @@ static const char *second_user_hint(dev_t device)
 }
 
 static int refuse_second_user(struct job *job, const char *user, const char *detail,
-			      const char *second_user_hint)
+			      const char *hint)
 {
 	return fault_set(&job->result.fault, -EBUSY, "map %s was not created: %s%s (%s)",
-			 job->request.name, user, detail, second_user_hint);
+			 job->request.name, user, detail, hint);
 }
 
 static bool is_foreign_holder(void *owner, const char *uuid)

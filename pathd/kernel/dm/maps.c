@@ -44,16 +44,16 @@ static int add_preexisting_maps(struct dm_maps *maps, struct fault *fault)
 	struct dm_control_list list = { 0 };
 	cleanup(freep) char *buffer = NULL;
 	struct dm_control_device device;
-	struct device shared_valid;
+	struct device existing;
 	int result = dm_control_list(maps->control_fd, &list, fault);
 
 	if (result < 0)
 		return result;
 	buffer = list.buffer;
 	while (result == 0 && dm_control_list_next(&list, &device)) {
-		if (!device.uuid_reported && dm_control_status(maps->control_fd, NULL, device.name,
-							       &shared_valid, NULL) == 0)
-			device.uuid = shared_valid.uuid;
+		if (!device.uuid_reported &&
+		    dm_control_status(maps->control_fd, NULL, device.name, &existing, NULL) == 0)
+			device.uuid = existing.uuid;
 		if (dm_uuid_wwid(device.uuid))
 			result = add_preexisting_map(maps, &device, fault);
 	}

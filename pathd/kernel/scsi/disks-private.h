@@ -153,7 +153,7 @@ void channels_close(struct disks *disks);
  */
 bool exclusive_open_is_busy(const struct disk_address *address);
 /** Start exclusive_open_is_busy() in a worker thread, unless it is running. Updates sdev->held. */
-void held_probe(struct disks *disks, struct sdev *sdev);
+void probe_exclusive_open(struct disks *disks, struct sdev *sdev);
 
 /* ---- test-read.c ---- */
 

@@ -54,7 +54,7 @@ static void on_opened(struct worker_job *worker_job, bool ended)
 	sdev->held_ms = job->requested_ms;
 }
 
-void held_probe(struct disks *disks, struct sdev *sdev)
+void probe_exclusive_open(struct disks *disks, struct sdev *sdev)
 {
 	struct exclusive_open_job *job = sdev->opening ? NULL : calloc(1, sizeof(*job));
 
@@ -79,6 +79,6 @@ int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 	known = sdev->held_ms >= since_ms;
 	if (known && !sdev->held)
 		return 0;
-	held_probe(disks, sdev);
+	probe_exclusive_open(disks, sdev);
 	return known ? -EBUSY : -EAGAIN;
 }

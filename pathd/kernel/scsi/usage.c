@@ -67,7 +67,7 @@ bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
 	/* A probe can make a simultaneous mount fail with EBUSY, so an idle, free disk gets none. */
 	if (probe && (sdev->held || reads + writes != usage->probed_ios)) {
 		usage->probed_ios = reads + writes;
-		held_probe(disks, sdev);
+		probe_exclusive_open(disks, sdev);
 	}
 	if (sdev->held)
 		ignore_writes(usage);

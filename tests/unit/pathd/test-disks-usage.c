@@ -49,7 +49,7 @@ bool sysfs_read_attribute(const struct disk_address *address, const char *file, 
 	return host.exists;
 }
 
-void held_probe(struct disks *all, struct sdev *probed)
+void probe_exclusive_open(struct disks *all, struct sdev *probed)
 {
 	host.probes++;
 }
