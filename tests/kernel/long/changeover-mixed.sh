@@ -53,6 +53,9 @@ start_traffic 1800 || not_ok "background I/O starts" "$(tail -1 "$work/fio.log")
 
 refused "import fails and reports the map that it cannot adopt, with the reason" "map mpath.: .*same-array" 1 ctl import
 check "multipathd has all paths after the failed import" wait_until 30 multipathd_checks 9
+# A restarted iscsid logs in again, one session after the other. The next import must not interrupt that.
+check "iscsid has all sessions after the failed import" wait_until 30 \
+	eval '[ "$(grep -c "operational after recovery" "$work/iscsid.log")" -ge 4 ]'
 settle
 equals "no disk is marked as a pathd path after the failed import" "$(hidden_disks)" 0
 check "no known-maps file is left for the next boot" test ! -e /etc/pathd/known-maps
