@@ -378,18 +378,21 @@ static void run_batch(struct pool_job *job)
 		fail_batch(store, &fault);
 		return;
 	}
-	list_for_each(submission, &store->batch, node)
+	list_for_each(submission, &store->batch, node) {
 		change_submission(store->database, submission);
-	/*
-	 * After a full disk or an I/O error, SQLite has already rolled back the whole transaction.
-	 */
-	if (sqlite3_get_autocommit(store->database)) {
-		fault_set_cause(&fault, CAUSE_DATABASE_ERROR, -EIO,
-				"state database: disk full or I/O error");
-		fail_batch(store, &fault);
-	} else if (commit(store->database, &fault) < 0) {
-		fail_batch(store, &fault);
+		/*
+		 * After a full disk or an I/O error, SQLite may have rolled back the whole
+		 * transaction. Stop, because each later submission would commit on its own.
+		 */
+		if (sqlite3_get_autocommit(store->database)) {
+			fault_set_cause(&fault, CAUSE_DATABASE_ERROR, -EIO,
+					"state database: disk full or I/O error");
+			fail_batch(store, &fault);
+			return;
+		}
 	}
+	if (commit(store->database, &fault) < 0)
+		fail_batch(store, &fault);
 }
 
 static void start_batch(struct store *store)

@@ -1006,6 +1006,41 @@ static void writes_fail_on_full_disk_and_succeed_afterwards(void **state)
 	store_image_free(&image);
 }
 
+/* The trigger rolls back the whole transaction, as SQLite does after an I/O error. */
+static void rolled_back_batch_stores_nothing(void **state)
+{
+	struct fixture *fixture = *state;
+	struct submitted submitted = { 0 };
+	struct store_change change = { .kind = STORE_PUT_PORTAL };
+	struct store_image image;
+	sd_event *event;
+	struct pool *pool;
+
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "CREATE TRIGGER io_error BEFORE INSERT ON portals WHEN NEW.port = 3 "
+			 "BEGIN SELECT RAISE(ROLLBACK, 'simulated'); END");
+	reopen(fixture);
+	assert_true(sd_event_new(&event) >= 0);
+	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
+	store_attach(fixture->store, pool);
+	/* Port 1 starts a batch immediately. Ports 2 to 4 form the next batch. */
+	for (uint16_t port = 1; port <= 4; port++) {
+		change.portal.address.port = port;
+		assert_int_equal(store_submit(fixture->store, &change, 1, on_done, &submitted), 0);
+	}
+	pool_free(pool, 0);
+	sd_event_unref(event);
+	assert_int_equal(submitted.done, 4);
+	assert_int_equal(submitted.codes[0], 0);
+	for (int i = 1; i < 4; i++)
+		assert_true(submitted.codes[i] < 0);
+	image = load(fixture);
+	assert_int_equal(image.portal_count, 1);
+	assert_int_equal(image.portals[0].address.port, 1);
+	store_image_free(&image);
+}
+
 static void submit_another(void *owner, int code, const struct fault *fault)
 {
 	struct submitted *submitted = owner;
@@ -1077,6 +1112,7 @@ int main(void)
 		WITH_STORE(submissions_fail_independently_and_keep_order),
 		WITH_STORE(shutdown_completes_pending_submissions),
 		WITH_STORE(writes_fail_on_full_disk_and_succeed_afterwards),
+		WITH_STORE(rolled_back_batch_stores_nothing),
 	};
 
 	return cmocka_run_group_tests_name("store", tests, NULL, NULL);
