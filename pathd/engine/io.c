@@ -117,8 +117,7 @@ void io_send(struct worker *worker, struct io *io)
 	io_submit_command(worker, io);
 }
 
-/* A deferred error fails the next flush, and only that one. */
-static int flush_error(struct engine_map *map)
+int io_consume_deferred_error(struct engine_map *map)
 {
 	const int error = map->deferred_error ? EIO : 0;
 
@@ -128,7 +127,7 @@ static int flush_error(struct engine_map *map)
 
 void io_finish_good(struct worker *worker, struct io *io)
 {
-	io_finish(worker, io, io->spec.kind == IO_FLUSH ? flush_error(io->map) : 0);
+	io_finish(worker, io, io->spec.kind == IO_FLUSH ? io_consume_deferred_error(io->map) : 0);
 }
 
 void io_on_good(struct worker *worker, struct io *io)

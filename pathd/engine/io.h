@@ -120,6 +120,9 @@ void io_requeue(struct worker *worker, struct io *io);
 /** Complete @io with @error (0 or a positive errno). */
 void io_finish(struct worker *worker, struct io *io, int error);
 
+/** Clear the deferred error of @map, which fails only one flush. Returns EIO, or 0 if none. */
+int io_consume_deferred_error(struct engine_map *map);
+
 /** Complete @io successfully. A flush still fails if the map has a deferred error. */
 void io_finish_good(struct worker *worker, struct io *io);
 

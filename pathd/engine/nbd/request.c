@@ -300,7 +300,9 @@ void request_start(struct worker *worker, struct request *request)
 		return;
 	}
 	if (request->wire.command == NBD_COMMAND_FLUSH && !map->lun.write_cache) {
-		request_finish(worker, request, NBD_OK);
+		/* The target can report a deferred error even if it reports no write cache. */
+		request_finish(worker, request,
+			       nbd_error_from_errno(io_consume_deferred_error(map)));
 		return;
 	}
 	plan(worker, request);

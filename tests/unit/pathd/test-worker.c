@@ -351,6 +351,39 @@ static void clients_without_path_leave_memory_for_others(void **state)
 	mailbox_close(&outbox);
 }
 
+/* ---- flushes ---- */
+
+/* Sends a flush that completes without a SCSI command, and returns the error in its reply. */
+static uint32_t flush_without_command(struct test_client *test_client)
+{
+	uint8_t bytes[NBD_REQUEST_BYTES] = { 0 };
+
+	put_be32(bytes, 0x25609513);
+	put_be16(bytes + 6, NBD_COMMAND_FLUSH);
+	assert_int_equal(write(test_client->peer_fd, bytes, sizeof(bytes)), sizeof(bytes));
+	client_on_ready(&worker, &test_client->client.watch, EPOLLIN);
+	clients_flush(&worker);
+	assert_int_equal(read(test_client->peer_fd, bytes, sizeof(bytes)), 16);
+	return get_be32(bytes + 4);
+}
+
+static void flush_without_write_cache_reports_deferred_error_once(void **state)
+{
+	struct test_client test_client;
+	struct engine_map map;
+
+	setup_worker();
+	open_map(&map);
+	map.lun.write_cache = false;
+	connect_client(&test_client, &map);
+	assert_int_equal(flush_without_command(&test_client), NBD_OK);
+	map.deferred_error = true;
+	assert_int_equal(flush_without_command(&test_client), NBD_EIO);
+	assert_int_equal(flush_without_command(&test_client), NBD_OK);
+	close_client(&test_client);
+	teardown_worker();
+}
+
 /* ---- no-path timeout, in virtual time ---- */
 
 #define OUTAGE_START_NS (1000 * NS_PER_MS)
@@ -427,6 +460,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(client_at_request_limit_is_not_resumed_by_free_memory),
 		cmocka_unit_test(clients_without_path_leave_memory_for_others),
+		cmocka_unit_test(flush_without_write_cache_reports_deferred_error_once),
 		cmocka_unit_test(queueing_stops_exactly_at_no_path_timeout),
 		cmocka_unit_test(no_path_fail_ignores_the_timeout),
 		cmocka_unit_test(largest_queue_depth_is_limited_instead_of_rejected),
