@@ -733,6 +733,26 @@ static void default_settings_match_daemon(void **state)
 	assert_int_equal(settings.reservations, config->reservation.use);
 }
 
+static void indented_configuration_is_read_like_the_daemon(void **state)
+{
+	static const char text[] = "[session]\n"
+				   "\tcommand-timeout = 40000\n"
+				   "\treconnect-max = 7000\n"
+				   " \n"
+				   "  [map]\n"
+				   "    no-path-timeout = 90000\n";
+	struct doctor doctor = { .root = *state };
+	cleanup(config_freep) struct config *config = NULL;
+	struct fault fault = { 0 };
+
+	assert_int_equal(config_load_text("pathd.conf", text, &config, &fault), 0);
+	put(*state, "etc/pathd/pathd.conf", text);
+	settings_read(&doctor);
+	assert_string_equal(doctor.settings_error, "");
+	assert_int_equal(doctor.settings.reconnect_max_ms, config->session.reconnect_max_ms);
+	assert_int_equal(doctor.settings.no_path_timeout_ms, config->map.no_path_timeout_ms);
+}
+
 static void long_list_is_truncated_with_ellipsis(void **state)
 {
 	char list[16] = "";
@@ -764,6 +784,7 @@ int main(void)
 		ROOT_TEST(coexisting_multipathd_needs_blacklist),
 		ROOT_TEST(unsuitable_timeouts_and_queueing_are_reported),
 		ROOT_TEST(wrong_permissions_and_udev_rules_are_reported),
+		ROOT_TEST(indented_configuration_is_read_like_the_daemon),
 		cmocka_unit_test(default_settings_match_daemon),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};

@@ -3,6 +3,7 @@
  * Reads the few pathd.conf options that the checks need. Validation is left to the daemon: here, a
  * numeric option with an invalid value keeps its default.
  */
+#include <ctype.h>
 #include <ini.h>
 #include <stdlib.h>
 #include <string.h>
@@ -97,6 +98,19 @@ int64_t settings_queue_ms(const struct settings *settings)
 	return settings->reservations ? PLANE_HOLD_PROTECTED_MS : PLANE_HOLD_MS;
 }
 
+/* Skip indentation, as the daemon does. inih would treat an indented line as a continuation. */
+static char *next_line(char *line, int size, void *stream)
+{
+	FILE *file = stream;
+	int byte;
+
+	do
+		byte = getc(file);
+	while (byte != '\n' && isspace(byte));
+	ungetc(byte, file);
+	return fgets(line, size, file);
+}
+
 static void read_file(struct doctor *doctor, const char *path, void *owner)
 {
 	FILE *file = machine_open(doctor, path);
@@ -104,7 +118,7 @@ static void read_file(struct doctor *doctor, const char *path, void *owner)
 
 	if (!file)
 		return;
-	line = ini_parse_file(file, on_option, &doctor->settings);
+	line = ini_parse_stream(next_line, file, on_option, &doctor->settings);
 	fclose(file);
 	if (line > 0 && *doctor->settings_error == '\0')
 		snprintf(doctor->settings_error, sizeof(doctor->settings_error),
