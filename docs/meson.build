@@ -14,7 +14,7 @@ install_man(
 )
 install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md',
-  'limits.md', 'microsoft.md', 'testing.md', 'tutorial.md',
+  'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
 install_data(

@@ -124,6 +124,7 @@ fi
 %{_docdir}/pathd/CHANGELOG.md
 %{_docdir}/pathd/README.md
 %{_docdir}/pathd/architecture.md
+%{_docdir}/pathd/comparison.svg
 %dir %{_docdir}/pathd/explanation
 %{_docdir}/pathd/explanation/data-loss.md
 %{_docdir}/pathd/explanation/data-planes.md
@@ -144,6 +145,7 @@ fi
 %{_docdir}/pathd/index.md
 %{_docdir}/pathd/limits.md
 %{_docdir}/pathd/microsoft.md
+%{_docdir}/pathd/performance.md
 %{_docdir}/pathd/testing.md
 %{_docdir}/pathd/tutorial.md
 %{_datadir}/pathd/engine.conf
