@@ -154,6 +154,34 @@ fi
 status_is "doctor --root inspects another root directory" 1 "^ok: kernel: Linux lab$" "$pathctl" doctor --root "$unprivileged_dir"
 status_is "support works without a daemon" 0 "^problem: daemon: .*$unprivileged_dir/no" \
 	"$pathctl" support --socket "$unprivileged_dir/no"
+# Run support with a fake kernel log and a fake configuration. Only lines with KEEP may reach the report.
+fakes=$unprivileged_dir/fakes
+mkdir "$fakes"
+cat >"$fakes/journalctl" <<'END'
+#!/bin/sh
+case $* in *--dmesg*) ;; *) exit ;; esac
+printf '2026-01-01T00:00:00.000000+0000 host %b\n' \
+	'kernel: Command line: ro mistyped=SECRET' \
+	'kernel: Kernel command line: ro pathd.login=user:SECRET@192.0.2.1,iqn.a' \
+	'kernel: Unknown kernel command line parameters "mistyped=SECRET", will be passed to user space.' \
+	'kernel:   with environment:' \
+	'kernel:     mistyped=SECRET' \
+	'dracut: + echo pathd.login=user:SECRET@192.0.2.1,iqn.a' \
+	'dracut: + netroot=iscsi:user:SECRET@192.0.2.1::::iqn.a' \
+	'dracut: + echo rd.iscsi.in.password=SECRET' \
+	'kernel: a byte that is not UTF-8: \0377 KEEP' \
+	'kernel: iscsi: registered transport (tcp) KEEP'
+END
+cat >"$fakes/grep" <<END
+#!/bin/sh
+case \$* in */etc/pathd/pathd.conf*) ;; *) exec $(command -v grep) "\$@" ;; esac
+printf '/etc/pathd/pathd.conf:%s\n' 'secret = SECRET' '  target-secret=SECRET' 'node.session.auth.password_in = SECRET' \\
+	'secret-file = /KEEP' 'allow-short-secret = yes KEEP'
+END
+chmod +x "$fakes"/*
+PATH=$fakes:$PATH "$pathctl" support >"$fakes/report"
+status_is "support omits secrets in the kernel log and the configuration" 1 '^0$' grep -ac SECRET "$fakes/report"
+status_is "support retains the lines without secrets" 0 '^4$' grep -ac KEEP "$fakes/report"
 status_is "no command: exit status 2" 2 "Usage" "$pathctl"
 status_is "unknown command: exit status 2" 2 "^pathctl: .*'maps'" "$pathctl" maps
 status_is "unknown subcommand: lists the subcommands, exit status 2" 2 "hint: .*show.*rename" "$pathctl" map frobnicate

@@ -18,6 +18,20 @@
 #define COMMAND_LIMIT_MS 20000 /* so that a command stuck on a dead disk does not block the rest */
 
 /*
+ * The kernel command line can contain CHAP secrets; see pathd-boot(7). This filter omits the log
+ * lines that repeat all of it, the arguments and environment of init (which the kernel indents by
+ * four spaces), and any other line that quotes a parameter with a secret. Each line is matched on
+ * its own, so it does not matter where the excerpt of the log starts.
+ */
+#define OMIT_BOOT_PARAMETERS                                   \
+	" | grep -aiv -e 'command line' -e 'kernel:     [^ ]'" \
+	" -e 'pathd.login=' -e 'iscsi:[^ ]' -e 'password='"
+
+/* pathd rejects a secret in a configuration file, but the file may contain one by mistake. */
+#define OMIT_SECRET_OPTIONS \
+	" | grep -aiEv '([:.[:space:]]secret|target-secret|password(_in)?)[[:space:]]*[=:]'"
+
+/*
  * Shell commands. None of them may print a secret: note that dm-crypt tables contain keys and that
  * iscsid.conf contains passwords.
  */
@@ -40,7 +54,8 @@ static const char *const commands[] = {
 	"pathctl pr status",
 	"pathctl stats",
 	"pathctl events --past",
-	"grep -Hsv -e '^ *#' -e '^ *$' /etc/pathd/pathd.conf /etc/pathd/conf.d/*.conf",
+	"grep -Hsv -e '^ *#' -e '^ *$' /etc/pathd/pathd.conf"
+	" /etc/pathd/conf.d/*.conf" OMIT_SECRET_OPTIONS,
 	"systemctl --no-pager --lines 0 status pathd iscsid multipathd",
 	"dmsetup info --columns",
 	"dmsetup table --target multipath",
@@ -48,7 +63,7 @@ static const char *const commands[] = {
 	"lsblk --output NAME,TYPE,SIZE,TRAN,WWN,STATE,FSTYPE,MOUNTPOINT",
 	"ip -brief address",
 	"journalctl --no-pager --output short-iso-precise --unit pathd --lines 2000",
-	"journalctl --no-pager --output short-iso-precise --dmesg --lines 1000",
+	"journalctl --no-pager --output short-iso-precise --dmesg --lines 1000" OMIT_BOOT_PARAMETERS,
 };
 
 static uint64_t now_ms(void)
