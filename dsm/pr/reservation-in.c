@@ -45,7 +45,7 @@ bool reservation_on_lost(struct dsm_reservation *pr)
 	    pr->observed.foreign_key == 0 && !reservation_uses_aptpl(pr)) {
 		record->intent = DSM_RESERVATION_REGISTERED;
 		record->confirmed = false;
-		record->anchor_port = 0;
+		record->earlier_port = 0;
 		pr->restarted = false;
 		pr->new_registrations = 0;
 		pr->confirmed_offset = reservation_gen_offset(pr);

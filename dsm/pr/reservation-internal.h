@@ -8,7 +8,7 @@
  *   (reservation-handover.c).
  * - unconfirmed registration: one that this node has made, or may have made, and has not yet seen
  *   alongside an older one (reservation-unconfirmed.c).
- * - anchor port: a port of this node that was registered before all unconfirmed registrations.
+ * - earlier port: a port of this node that was registered before all unconfirmed registrations.
  * - generation offset: see reservation_gen_offset().
  */
 #pragma once
@@ -177,7 +177,7 @@ struct dsm_reservation {
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
-	uint64_t anchor_port;         /* as in the record; its path may not exist now */
+	uint64_t earlier_port;        /* as in the record; its path may not exist now */
 	uint32_t unconfirmed_removed; /* unconfirmed registrations of removed paths */
 	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
 	uint32_t new_registrations; /* new registrations that must exist unless preempted */
@@ -359,12 +359,12 @@ void reservation_note_reregister(struct dsm_reservation *pr);
  * record already covers it or does not need to.
  */
 bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus);
-/** Use the port of @registration, which predates all unconfirmed ones, as the anchor port. */
-void reservation_set_anchor(struct dsm_reservation *pr,
-			    const struct scsi_pr_registration *registration);
-/** Whether @registration is on the anchor port, as noted by this daemon or a previous one. */
-bool reservation_is_anchor(const struct dsm_reservation *pr,
-			   const struct scsi_pr_registration *registration);
+/** Use the port of @registration, which predates all unconfirmed ones, as the earlier port. */
+void reservation_set_earlier_port(struct dsm_reservation *pr,
+				  const struct scsi_pr_registration *registration);
+/** Whether @registration is on the earlier port, as noted by this daemon or a previous one. */
+bool reservation_is_earlier_port(const struct dsm_reservation *pr,
+				 const struct scsi_pr_registration *registration);
 /** Clear the record's count if no registration is unconfirmed. Returns true if it changed. */
 bool reservation_clear_unconfirmed(struct dsm_reservation *pr);
 /** Count the unconfirmed registrations. */

@@ -94,6 +94,11 @@ bool reservation_uses_aptpl(const struct dsm_reservation *pr)
 
 /* ---- fenced ---- */
 
+/*
+ * Like all state functions (on_*() and reservation_on_*() that evaluate() calls), this returns true
+ * if reservation_next() must run another iteration now, for example to store a changed record. It
+ * returns false to wait for the next event: a command was sent, or there is nothing to do.
+ */
 static bool on_fenced(struct dsm_reservation *pr)
 {
 	if (strcmp(pr->record.boot_id, pr->config->boot_id) != 0) {

@@ -64,14 +64,14 @@ void reservation_backoff(struct dsm_reservation *pr, struct dsm_reservation_nexu
 
 void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration registration)
 {
-	pr->anchor_port = 0;
+	pr->earlier_port = 0;
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		nexus->registration = registration;
 		nexus->confirmed = false;
 		nexus->has_old_key = false;
-		nexus->anchor_port = false;
+		nexus->on_earlier_port = false;
 		nexus->key_seen = false;
 		nexus->guess = GUESS_NONE;
 		nexus->backoff_until_ms = 0;

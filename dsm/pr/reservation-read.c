@@ -175,8 +175,8 @@ static bool is_earlier_registration(const struct dsm_reservation *pr,
 {
 	uint32_t moved = pr->unconfirmed_removed;
 
-	if (pr->inherited > 0 || reservation_is_anchor(pr, registration))
-		return reservation_is_anchor(pr, registration) &&
+	if (pr->inherited > 0 || reservation_is_earlier_port(pr, registration))
+		return reservation_is_earlier_port(pr, registration) &&
 		       is_own_initiator(pr, registration->initiator);
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		const struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
@@ -197,7 +197,7 @@ static void process_registration(struct dsm_reservation *pr,
 	const bool earlier = own && is_earlier_registration(pr, registration);
 
 	if (earlier)
-		reservation_set_anchor(pr, registration);
+		reservation_set_earlier_port(pr, registration);
 	pr->observed.own_earlier += earlier;
 	pr->observed.status_entries += own;
 	pr->observed.local_entries += own && is_own_initiator(pr, registration->initiator);
@@ -207,7 +207,7 @@ static void process_registration(struct dsm_reservation *pr,
 
 		if (!is_port(&nexus->path, registration))
 			continue;
-		nexus->anchor_port |= earlier;
+		nexus->on_earlier_port |= earlier;
 		nexus->listed |= registration->key == record->key;
 		nexus->key_seen |= nexus->listed;
 		if (nexus->registration == DSM_REGISTRATION_YES || nexus->path.nexus == 0)

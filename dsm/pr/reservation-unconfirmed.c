@@ -19,9 +19,9 @@ void reservation_confirm_all(struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		nexus->anchor_port |= nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs >
-					      0 &&
-				      nexus->registration == DSM_REGISTRATION_YES;
+		nexus->on_earlier_port |=
+			nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs > 0 &&
+			nexus->registration == DSM_REGISTRATION_YES;
 		nexus->key_seen = false;
 		nexus->unconfirmed_regs = 0;
 		nexus->earlier_unconfirmed_regs = 0;
@@ -78,33 +78,34 @@ static uint64_t port_of(const struct dsm_reservation_path *path)
 		       : 0;
 }
 
-/* Choose an anchor port other than @except. Prefer the current one, which saves a disk write. */
-static uint64_t find_anchor_port(const struct dsm_reservation *pr, uint64_t except)
+/* Choose an earlier port other than @except. Prefer the current one, which saves a disk write. */
+static uint64_t find_earlier_port(const struct dsm_reservation *pr, uint64_t except)
 {
 	if (except == 0)
 		return 0;
-	if (pr->record.anchor_port != 0 && pr->record.anchor_port != except)
-		return pr->record.anchor_port;
+	if (pr->record.earlier_port != 0 && pr->record.earlier_port != except)
+		return pr->record.earlier_port;
 	for (size_t i = 0; i < pr->nexus_count; i++)
-		if (pr->nexuses[i].anchor_port && port_of(&pr->nexuses[i].path) != except)
+		if (pr->nexuses[i].on_earlier_port && port_of(&pr->nexuses[i].path) != except)
 			return port_of(&pr->nexuses[i].path);
-	return pr->anchor_port == except ? 0 : pr->anchor_port;
+	return pr->earlier_port == except ? 0 : pr->earlier_port;
 }
 
-void reservation_set_anchor(struct dsm_reservation *pr,
-			    const struct scsi_pr_registration *registration)
+void reservation_set_earlier_port(struct dsm_reservation *pr,
+				  const struct scsi_pr_registration *registration)
 {
 	if (registration->has_isid && !registration->all_target_ports)
-		pr->anchor_port = port_number(registration->isid, registration->relative_port);
+		pr->earlier_port = port_number(registration->isid, registration->relative_port);
 }
 
-bool reservation_is_anchor(const struct dsm_reservation *pr,
-			   const struct scsi_pr_registration *registration)
+bool reservation_is_earlier_port(const struct dsm_reservation *pr,
+				 const struct scsi_pr_registration *registration)
 {
-	const uint64_t anchor_port = pr->inherited > 0 ? pr->record.anchor_port : pr->anchor_port;
+	const uint64_t earlier_port = pr->inherited > 0 ? pr->record.earlier_port
+							: pr->earlier_port;
 
 	return registration->has_isid && !registration->all_target_ports &&
-	       port_number(registration->isid, registration->relative_port) == anchor_port;
+	       port_number(registration->isid, registration->relative_port) == earlier_port;
 }
 
 /*
@@ -114,16 +115,16 @@ bool reservation_is_anchor(const struct dsm_reservation *pr,
 bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus)
 {
 	const uint32_t unconfirmed = reservation_count_unconfirmed(pr);
-	const uint64_t anchor_port = find_anchor_port(pr, port_of(&nexus->path));
+	const uint64_t earlier_port = find_earlier_port(pr, port_of(&nexus->path));
 
-	nexus->anchor_port = false;
-	if (pr->anchor_port == port_of(&nexus->path))
-		pr->anchor_port = 0;
+	nexus->on_earlier_port = false;
+	if (pr->earlier_port == port_of(&nexus->path))
+		pr->earlier_port = 0;
 	if (!pr->record.confirmed ||
-	    (pr->record.unconfirmed > unconfirmed && pr->record.anchor_port == anchor_port))
+	    (pr->record.unconfirmed > unconfirmed && pr->record.earlier_port == earlier_port))
 		return false;
 	pr->record.unconfirmed = MAX_OF(pr->record.unconfirmed, unconfirmed + 1);
-	pr->record.anchor_port = anchor_port;
+	pr->record.earlier_port = earlier_port;
 	pr->record.confirmed_offset = pr->confirmed_offset;
 	pr->record_dirty = true;
 	return true;

@@ -37,7 +37,7 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 {
 	struct dsm_reservation_nexus *nexus = reservation_nexus(pr, path->id);
 	uint8_t carried = 0;
-	bool late = false, anchor_port = false, shown = false;
+	bool late = false, on_earlier_port = false, shown = false;
 
 	if (nexus && nexus->path.nexus == path->nexus) {
 		nexus->path = *path;
@@ -48,7 +48,7 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 	if (nexus) {
 		carried = (uint8_t)(nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs);
 		late = nexus->register_pending;
-		anchor_port = nexus->anchor_port;
+		on_earlier_port = nexus->on_earlier_port;
 		shown = nexus->key_seen;
 	} else {
 		nexus = &pr->nexuses[pr->nexus_count++];
@@ -57,7 +57,7 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 		.path = *path,
 		.earlier_unconfirmed_regs = carried,
 		.register_pending = late,
-		.anchor_port = anchor_port,
+		.on_earlier_port = on_earlier_port,
 		.key_seen = shown,
 		.since_ms = pr->now_ms,
 	};

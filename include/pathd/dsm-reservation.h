@@ -106,7 +106,7 @@ struct dsm_reservation_record {
 	/* Upper bound on unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
 	uint32_t unconfirmed;
 	uint32_t confirmed_offset; /* private: see reservation_gen_offset() */
-	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones, or 0 */
+	uint64_t earlier_port; /* private: a port registered before the unconfirmed ones, or 0 */
 };
 
 /** The current state, as reported to users and programs. */
@@ -160,8 +160,8 @@ struct dsm_reservation_nexus {
 	uint8_t earlier_unconfirmed_regs; /* private: unconfirmed ones from earlier logins */
 	bool register_pending; /* private: a REGISTER got no response and may still execute */
 	bool key_seen;         /* private: our key was registered or seen on it in this join */
-	bool anchor_port; /* private: its key was seen at the last read; none registered since */
-	uint8_t group;    /* private: progress of comparing its port group */
+	bool on_earlier_port;  /* private: key seen at the last read; none registered since */
+	uint8_t group;         /* private: progress of comparing its port group */
 	bool group_has_own_key,
 		group_has_peer_key; /* private: that group lists our key, the key to preempt */
 	bool unresponsive;          /* private: no response to its last command in this request */

@@ -335,7 +335,7 @@ const struct store_table store_reservations = {
 		TEXT("boot", store_reservation, record.boot_id),
 		NUMBER("doubts", store_reservation, record.unconfirmed, UINT32_MAX),
 		NUMBER("calm", store_reservation, record.confirmed_offset, UINT32_MAX),
-		OF(STORE_KEY, "elder", store_reservation, record.anchor_port),
+		OF(STORE_KEY, "elder", store_reservation, record.earlier_port),
 		END,
 	},
 };

@@ -572,7 +572,7 @@ static void unconfirmed_registration_state_is_stored(void **state)
 				   .boot_id = "boot",
 				   .unconfirmed = 2,
 				   .confirmed_offset = UINT32_MAX,
-				   .anchor_port = UINT64_MAX } },
+				   .earlier_port = UINT64_MAX } },
 	};
 	struct store_image image = { 0 };
 
@@ -582,7 +582,7 @@ static void unconfirmed_registration_state_is_stored(void **state)
 	assert_string_equal(image.reservations[0].record.boot_id, "boot");
 	assert_int_equal(image.reservations[0].record.unconfirmed, 2);
 	assert_int_equal(image.reservations[0].record.confirmed_offset, UINT32_MAX);
-	assert_int_equal(image.reservations[0].record.anchor_port, UINT64_MAX);
+	assert_int_equal(image.reservations[0].record.earlier_port, UINT64_MAX);
 	store_image_free(&image);
 }
 
