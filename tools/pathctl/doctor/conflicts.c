@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Checks for iscsid and multipathd: whether they run now or will start at the next boot, and which
- * sessions and maps they have left behind.
+ * Checks for iscsid and multipathd: whether they run now or are socket-activated, whether
+ * multipathd will start at the next boot, and which sessions pathd does not manage.
  */
 #include <limits.h>
 #include <stdio.h>
