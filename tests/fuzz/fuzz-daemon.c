@@ -339,7 +339,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
 	struct fault fault = { 0 };
 
-	log_start(getenv("GAME_LOG") ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
+	log_start(getenv("SIMULATION_LOG") ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
 	check(secret_key_open(simulation_directory(), &secret_key, &fault), &fault);
 	sqlite3_initialize();
 	return sqlite3_vfs_register(sqlite3_vfs_find("memdb"), true);
