@@ -266,6 +266,9 @@ static void healthy_daemon_passes_all_checks(void **state)
 
 	put_healthy_host(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
+	/* A session that is reconnecting has no digests yet, which must not cause a warning. */
+	put(*state, SESSION "/iscsi_session/session1/state", "FREE\n");
+	put(*state, "sys/class/iscsi_connection/connection1:0/data_digest", "0\n");
 	put(*state, "dmsetup-table", "data: 0 8192 multipath 1 queue_if_no_path 0 1 1 x\n");
 	put_good_daemon(*state);
 	daemon_start(&daemon, *state, replies);

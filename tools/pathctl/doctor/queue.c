@@ -161,8 +161,12 @@ static void check_hung_task_panic(struct doctor *doctor)
 static void add_without_digest(struct doctor *doctor, const char *path, void *owner)
 {
 	const char *session = last_component(path);
+	char state[32];
 
+	/* A connection has its negotiated digests only while it is logged in. */
 	if (is_pathd_session(doctor, path) &&
+	    machine_read(doctor, state, sizeof(state), "%s/state", path) &&
+	    strcmp(state, "LOGGED_IN") == 0 &&
 	    machine_number(doctor, 1, "/sys/class/iscsi_connection/connection%s:0/data_digest",
 			   session + strlen("session")) == 0)
 		list_add(owner, 300, session);
