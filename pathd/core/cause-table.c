@@ -195,7 +195,7 @@ static const struct cause_row rows[] = {
 	  "unmount the disk or stop the process that uses it; a logout or detach with --force "
 	  "proceeds anyway and fails its I/O" },
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
-	  "disconnect the clients of its maps first (`pathctl map list`), or use --force" },
+	  "unmount the map or stop the programs that use it first, or use --force" },
 	{ CAUSE_LOGIN_IN_USE, 0, "login-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "the login is kept in case its file is missing by mistake; to remove it, run "
 	  "`pathctl logout`, then `pathctl reload`" },
