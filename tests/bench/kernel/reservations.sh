@@ -116,6 +116,9 @@ register >"$work/again.log" 2>&1
 python3 "$PATHD_SOURCE/tests/bench/kernel/writes.py" 1000 10 2>"$work/writes.log" ||
 	not_ok "writes" "$(tail -n 1 "$work/writes.log")"
 check "all paths are active again" wait_until 300 has_maps $paths
+# multipathd may have left the recovered path unregistered, and mpathpersist could fence through that path.
+[ "$PEER" = pathd ] || mpathpersist_all --register-ignore --param-sark=$key >"$work/repair.log" 2>&1
+check "registered on all paths again" wait_until 60 all_registered $paths
 
 timed fence fence
 check "the other node has no key" eval '! is_reserved'
