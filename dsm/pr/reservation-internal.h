@@ -403,7 +403,10 @@ bool reservation_check_fenced(struct dsm_reservation *pr);
 bool reservation_test_unlisted(struct dsm_reservation *pr);
 /** Accept the current state as the new baseline: this node was not fenced. */
 void reservation_set_baseline(struct dsm_reservation *pr);
-/** Confirm all registrations. Older ones still exist, so this node was not preempted. */
+/**
+ * Stop tracking unconfirmed registrations, because this node is known not to have been fenced or
+ * starts again without registrations.
+ */
 void reservation_confirm_all(struct dsm_reservation *pr);
 /**
  * Call reservation_confirm_all(), unless a REGISTER may still be executed. The last read of the

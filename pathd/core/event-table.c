@@ -223,7 +223,8 @@ static const struct event_row rows[] = {
 	{ EVENT_WWID_MISMATCH, NULL, NULL, "wwid-mismatch", "e734343fcad44c6687f900f8cc76c945",
 	  "The kernel reports a different WWID for path @PATHD_OBJECT@",
 	  "The WWID that pathd read from the LUN differs from the one that the kernel has for the "
-	  "SCSI device. Check whether the LUN was reassigned on the array." },
+	  "SCSI device. This is only a warning: pathd continues to use the path. Check whether "
+	  "the LUN was reassigned on the array." },
 	{ EVENT_TARGET_SHARES_LUNS, NULL, NULL, "target-shares-luns",
 	  "0478561f823448b5a4b251245c5805e6",
 	  "Target @PATHD_OBJECT@ presents the same LUNs as another target",

@@ -16,7 +16,7 @@ void map_add(struct worker *worker, struct engine_map *map)
 	list_append(&worker->maps, &map->node);
 	map_rebuild(worker, map);
 	service_update_export(map);
-	service_start(worker, map);
+	map_service_start(worker, map);
 }
 
 static void free_paths(struct engine_map *map)
@@ -92,7 +92,7 @@ void map_shut_down(struct worker *worker, struct engine_map *map)
 		return;
 	}
 	map_fail_all_io(worker, map, ESHUTDOWN);
-	service_stop(worker, map);
+	map_service_stop(worker, map);
 	map_reap(worker, map);
 }
 

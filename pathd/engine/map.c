@@ -223,7 +223,7 @@ static struct engine_map *new_map(const struct plane *plane, const struct plane_
 	list_init(&map->service.clients);
 	list_init(&map->service.full_node);
 	map->names = names_of(config);
-	service_set_names(&map->service, &map->names);
+	map_service_set_names(&map->service, &map->names);
 	return map;
 }
 
@@ -332,9 +332,9 @@ static void run_renaming(void *context, struct message *message)
 	struct renaming *renaming = container_of(message, struct renaming, message);
 	struct engine_map *map = renaming->map;
 
-	service_set_names(&map->service, &renaming->names);
+	map_service_set_names(&map->service, &renaming->names);
 	if (renaming->listener_fd >= 0 && !map->removed)
-		service_move(context, map, take_fd(&renaming->listener_fd));
+		map_service_replace_listener(context, map, take_fd(&renaming->listener_fd));
 	discard_renaming(message);
 }
 

@@ -92,8 +92,8 @@ bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors,
 	if (path->device == 0 || !path->reachable || path->size_sectors == wanted_sectors)
 		return false;
 	/*
-	 * Rescan after each reinstatement too, because a standby port may not have reported the
-	 * size.
+	 * While the size differs, rescan again after each reinstatement, because a standby port
+	 * may not have reported the size.
 	 */
 	if (path->rescan_nexus == nexus && path->rescan_sectors == wanted_sectors &&
 	    path->rescan_admission == path->path.reinstate_seq)

@@ -6,7 +6,7 @@
 #include "list.h"
 #include "table.h"
 
-static void format_changes(struct cell *cell)
+static void format_notification_port(struct cell *cell)
 {
 	const long long port = number_of(cell->row, cell->member);
 
@@ -34,7 +34,7 @@ static const struct table server_table = {
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
 		{ "QUERIED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
-		{ "NOTIFICATIONS", "notification_port", format_changes, COLUMN_OPTIONAL },
+		{ "NOTIFICATIONS", "notification_port", format_notification_port, COLUMN_OPTIONAL },
 		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
 	},
 };

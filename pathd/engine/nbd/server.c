@@ -225,14 +225,14 @@ static void on_listener(struct worker *worker, struct watch *watch, uint32_t eve
 	}
 }
 
-int service_start(struct worker *worker, struct engine_map *map)
+int map_service_start(struct worker *worker, struct engine_map *map)
 {
 	map->service.listener.ready = on_listener;
 	map->service.accept_timer.fire = on_accept_timer;
 	return worker_watch(worker, &map->service.listener, EPOLLIN);
 }
 
-void service_set_names(struct map_service *service, const struct map_names *names)
+void map_service_set_names(struct map_service *service, const struct map_names *names)
 {
 	service->names = *names;
 	service->export.name_count = names->count;
@@ -240,15 +240,15 @@ void service_set_names(struct map_service *service, const struct map_names *name
 		service->export.names[i] = service->names.text[i];
 }
 
-void service_move(struct worker *worker, struct engine_map *map, int fd)
+void map_service_replace_listener(struct worker *worker, struct engine_map *map, int fd)
 {
 	worker_unwatch(worker, &map->service.listener);
 	close(map->service.listener.fd);
 	map->service.listener.fd = fd;
-	service_start(worker, map);
+	map_service_start(worker, map);
 }
 
-void service_stop(struct worker *worker, struct engine_map *map)
+void map_service_stop(struct worker *worker, struct engine_map *map)
 {
 	struct nbd_client *client, *after;
 

@@ -93,13 +93,13 @@ struct request {
 /* server.c */
 
 /** Start serving @map on its listening socket. Returns 0 or a negative errno. */
-int service_start(struct worker *worker, struct engine_map *map);
+int map_service_start(struct worker *worker, struct engine_map *map);
 /** Stop accepting clients. Existing clients get their pending replies and are then closed. */
-void service_stop(struct worker *worker, struct engine_map *map);
+void map_service_stop(struct worker *worker, struct engine_map *map);
 /** Replace the export names. */
-void service_set_names(struct map_service *service, const struct map_names *names);
+void map_service_set_names(struct map_service *service, const struct map_names *names);
 /** Replace the listening socket with @fd, and take ownership of it. */
-void service_move(struct worker *worker, struct engine_map *map, int fd);
+void map_service_replace_listener(struct worker *worker, struct engine_map *map, int fd);
 /**
  * Update the export's size and flags from the LUN. NBD reports the size only during the handshake,
  * so connected clients keep the old one. Requests beyond the end of a shrunk LUN are rejected, and
