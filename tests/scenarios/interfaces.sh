@@ -128,9 +128,8 @@ check "one portal: login from two interfaces succeeds" ctl login "$iqn" --portal
 equals "one portal: there are two sessions" "$(sessions_up)" 2
 map=$(maps)
 # A drain needs an unacknowledged write on i0. The usual jobs also read, and each can block on a read, so
-# add a job that only writes, and send all I/O through i0.
-path_on_i0=$(ctl path list --json | jq -r '.paths[] | select(.interface == "i0") | .name')
-check "one portal: the path on i0 is preferred" ctl policy set "$map" failover --preferred "$path_on_i0"
+# add a job that only writes, and alternate between the paths.
+check "one portal: the policy is round-robin" ctl policy set "$map" round-robin
 check "one portal: I/O starts" start_traffic 600 '[writes]' rw=randwrite offset=32M size=32M rate_iops=200
 drain_logins() { event_count session-reinstated-elsewhere; }
 drain_logins_exceed() { [ "$(drain_logins)" -gt "$1" ]; } # N
