@@ -9,9 +9,11 @@ needs fio jq python3
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 steady=${scripted_ports[0]} flapping=${scripted_ports[1]}
+# The write drain is off. A write in flight would otherwise wait for the stalled login below, and block the traffic.
 start_pathd - <<CONF
 [session]
 path-timeout = 10000
+reinstate-timeout = 0
 [map]
 marginal-failures = 3
 marginal-window = 20000
