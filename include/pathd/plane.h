@@ -21,18 +21,19 @@
  */
 #pragma once
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
 #include "base/fault.h"
+#include "pathd/dsm-verdict.h"
 #include "pathd/iscsi-login.h"
 #include "pathd/iscsi-name.h"
 #include "pathd/latency.h"
 #include "pathd/policy.h"
 
-struct dsm_rule;
 struct plane;
 struct sd_event;
 
@@ -262,19 +263,23 @@ struct plane_lun {
 	bool unmap_reads_zero;
 };
 
-/** The complete desired state of a map. The data plane copies what it needs. */
-struct plane_map_config {
-	uint32_t map_id;
-	const char *name;  /* NBD export name, socket NAME.sock; [a-zA-Z0-9._-], < PLANE_NAME_MAX */
-	const char *alias; /* second export name, or NULL */
-	const char *identity; /* WWID: third export name */
+/** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
+struct plane_map_options {
+	uint32_t rr_min_io;         /* I/Os on one path before switching to the next; 1 .. 1000 */
+	struct dsm_retries retries; /* engine only */
+	bool allow_direct_use;      /* kernel only: the LUN's disks may also be used directly */
+};
+
+/**
+ * The map specification: all settings of a map. It owns no memory, so the manager and the data
+ * planes copy it as a whole, and a new member needs no code to pass it on.
+ */
+struct plane_map_spec {
 	struct plane_lun lun;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
-	uint32_t rr_min_io;   /* I/Os on one path before switching to the next; 1 .. 1000 */
-	uint32_t retry_count; /* engine only; this and the next as in struct dsm_retries */
-	uint32_t retry_interval_ms;
+	struct plane_map_options options;
 	/*
 	 * Persistent reservations. If ->protected is set, I/O that gets a reservation conflict
 	 * waits until ->checks increases, which means that the keys were reread, and is then
@@ -285,10 +290,37 @@ struct plane_map_config {
 	bool protected;
 	bool blocked;
 	uint32_t checks;
-	bool shared; /* kernel only: the LUN's disks may also be used directly */
+};
+
+/** The complete desired state of a map. Its pointers are valid only during map_publish(). */
+struct plane_map_config {
+	uint32_t map_id;
+	const char *name;  /* NBD export name, socket NAME.sock; [a-zA-Z0-9._-], < PLANE_NAME_MAX */
+	const char *alias; /* second export name, or NULL */
+	const char *identity; /* WWID: third export name */
+	struct plane_map_spec spec;
 	const struct plane_path *paths;
 	size_t path_count; /* 0 .. POLICY_PATHS_MAX */
 };
+
+/** plane_map_check - check the limits of all data planes. Returns 0, or -EINVAL in @fault. */
+static inline int plane_map_check(const struct plane_map_config *config, struct fault *fault)
+{
+	const struct plane_lun *lun = &config->spec.lun;
+	const uint32_t block_size = lun->block_size;
+
+	if (config->path_count > POLICY_PATHS_MAX)
+		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
+				 config->name, config->path_count, POLICY_PATHS_MAX);
+	if (block_size < 512 || block_size > 65536 || (block_size & (block_size - 1)))
+		return fault_set(fault, -EINVAL,
+				 "map %s: block size %u must be a power of two from 512 to 65536",
+				 config->name, block_size);
+	if (lun->capacity_blocks > INT64_MAX / block_size)
+		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
+				 config->name, (unsigned long long)lun->capacity_blocks);
+	return 0;
+}
 
 struct plane_path_stats {
 	uint32_t inflight;

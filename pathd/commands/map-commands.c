@@ -655,7 +655,7 @@ void map_on_outside_user(struct map *map, const struct fault *fault)
 			    "the LUN is no longer in use outside the map");
 		return;
 	}
-	if (map->config->allow_direct_use) { /* map_on_load_error() emits the event */
+	if (map->config->plane.allow_direct_use) { /* map_on_load_error() emits the event */
 		snprintf(why, sizeof(why), "one path is unavailable for failover: %.200s",
 			 fault->text);
 		problem_set(map->manager, &map->outside_user, EVENT_MAP_LOAD_FAILED, "map", name,

@@ -32,7 +32,7 @@ void map_await_device(struct map *map)
 /* A map that has no path, is blocked or failed to load will not get a device soon. */
 static bool expects_device(const struct map *map)
 {
-	return !map->rejected && !map->published->blocked && map_count_usable(map, NULL) > 0;
+	return !map->rejected && !map->published->spec.blocked && map_count_usable(map, NULL) > 0;
 }
 
 const struct map *map_without_device(struct manager *manager,

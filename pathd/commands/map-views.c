@@ -94,10 +94,10 @@ static void put_timers(struct json_object *out, const struct map *map)
 	put_number(out, "recovery_interval_ms", config->recovery_interval_ms);
 	if (map->manager->setup.plane_ops->map_device) /* the kernel has its own retry rules */
 		return;
-	if (config->retry_count != CONFIG_RETRY_AUTO)
-		put_number(out, "retry_count", config->retry_count);
-	if (config->retry_interval_ms != CONFIG_RETRY_AUTO)
-		put_number(out, "retry_interval_ms", config->retry_interval_ms);
+	if (config->plane.retries.count != CONFIG_RETRY_AUTO)
+		put_number(out, "retry_count", config->plane.retries.count);
+	if (config->plane.retries.interval_ms != CONFIG_RETRY_AUTO)
+		put_number(out, "retry_interval_ms", config->plane.retries.interval_ms);
 }
 
 static void put_paths(struct json_object *out, const struct map *map)

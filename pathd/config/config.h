@@ -143,17 +143,14 @@ struct config_map {
 	uint32_t alua_delay_ms; /* 100 .. 30000 */
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT; or CONFIG_NO_PATH_AUTO */
-	uint32_t rr_min_io;          /* 1 .. 1000 */
+	struct plane_map_options plane;
 	enum config_verify verify_with;
 	uint32_t verify_interval_ms; /* period of the path test; 0: never */
 	struct config_marginal marginal;
 	uint32_t recovery_interval_ms; /* longest delay between tests of a failed path */
-	uint32_t retry_count;          /* or CONFIG_RETRY_AUTO */
-	uint32_t retry_interval_ms;    /* or CONFIG_RETRY_AUTO */
 	bool allow_weak_id; /* group paths by a weak identifier, such as a serial number */
 	enum config_join join;
 	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
-	bool allow_direct_use; /* allow the LUN's disks to be used directly, bypassing the map */
 	char name_prefix[32];  /* maps are named prefix + number; "": named by WWID */
 	bool read_only;
 	enum config_reservation_mode reservation;

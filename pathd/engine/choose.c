@@ -114,13 +114,7 @@ static void read_table(struct engine_map *map)
 		path->listed = false;
 	for (size_t i = 0; i < table->path_count; i++)
 		list_path(map, &table->paths[i]);
-	map->lun = table->lun;
-	map->choice.policy = table->policy;
-	map->choice.rr_min_io = table->rr_min_io;
-	map->no_path.action = table->no_path;
-	map->no_path.timeout_ms = table->no_path_timeout_ms;
-	map->reservation = table->reservation;
-	map->retries = table->retries;
+	map->spec = table->spec;
 	map_table_handover(table);
 	urcu_memb_read_unlock();
 	reap_paths(map);
@@ -198,9 +192,9 @@ static void on_keys_checked(struct worker *worker, struct engine_map *map)
 }
 
 static void apply_reservation(struct worker *worker, struct engine_map *map,
-			      const struct map_reservation *before)
+			      const struct plane_map_spec *before)
 {
-	const struct map_reservation *now = &map->reservation;
+	const struct plane_map_spec *now = &map->spec;
 
 	if (now->blocked)
 		map_fail_all_io(worker, map, EBADE);
@@ -212,7 +206,7 @@ static void apply_reservation(struct worker *worker, struct engine_map *map,
 
 void map_rebuild(struct worker *worker, struct engine_map *map)
 {
-	const struct map_reservation before = map->reservation;
+	const struct plane_map_spec before = map->spec;
 
 	save_positions(&map->choice);
 	map->choice.count = 0; /* read_table() may free paths */
@@ -274,15 +268,15 @@ void maps_on_revalidate(struct worker *worker)
 	}
 }
 
-static bool is_round_robin(const struct map_choice *choice)
+static bool is_round_robin(const struct plane_map_spec *spec)
 {
-	return choice->policy->number == POLICY_NUMBER_ROUND_ROBIN ||
-	       choice->policy->number == POLICY_NUMBER_ROUND_ROBIN_SUBSET;
+	return spec->policy->number == POLICY_NUMBER_ROUND_ROBIN ||
+	       spec->policy->number == POLICY_NUMBER_ROUND_ROBIN_SUBSET;
 }
 
-static bool uses_runs(const struct map_choice *choice)
+static bool uses_runs(const struct plane_map_spec *spec)
 {
-	return is_round_robin(choice) || choice->policy->number == POLICY_NUMBER_LEAST_QUEUE_DEPTH;
+	return is_round_robin(spec) || spec->policy->number == POLICY_NUMBER_LEAST_QUEUE_DEPTH;
 }
 
 /*
@@ -301,27 +295,30 @@ static bool run_continues(struct map_path_run *run, const struct policy_io *io, 
 	return true;
 }
 
-static size_t run_policy(struct map_choice *choice, const struct policy_io *io, uint64_t now_ns)
+static size_t run_policy(struct engine_map *map, const struct policy_io *io, uint64_t now_ns)
 {
-	const bool with_runs = uses_runs(choice);
+	const struct plane_map_spec *spec = &map->spec;
+	struct map_choice *choice = &map->choice;
+	const bool with_runs = uses_runs(spec);
 	size_t index;
 
 	if (with_runs && run_continues(&choice->run, io, now_ns))
 		return choice->run.index;
-	index = choice->policy->choose(choice->memory, choice->candidates, choice->count, io);
+	index = spec->policy->choose(choice->memory, choice->candidates, choice->count, io);
 	assert(index < choice->count);
 	if (with_runs)
 		choice->run = (struct map_path_run){
 			.index = index,
-			.ios_left = is_round_robin(choice) ? choice->rr_min_io - 1 : 0,
+			.ios_left = is_round_robin(spec) ? spec->options.rr_min_io - 1 : 0,
 			.bytes_left = io->bytes < RUN_BYTES ? RUN_BYTES - io->bytes : 0,
 			.pass_ns = now_ns,
 		};
 	return index;
 }
 
-static size_t choose_index(struct map_choice *choice, const struct io *io, uint64_t now_ns)
+static size_t choose_index(struct engine_map *map, const struct io *io, uint64_t now_ns)
 {
+	const struct map_choice *choice = &map->choice;
 	const struct policy_io policy_io = {
 		.lba = io->spec.lba,
 		.bytes = io->spec.bytes,
@@ -336,7 +333,7 @@ static size_t choose_index(struct map_choice *choice, const struct io *io, uint6
 				return i;
 		}
 	}
-	index = run_policy(choice, &policy_io, now_ns);
+	index = run_policy(map, &policy_io, now_ns);
 	if (io->other_path && choice->paths[index] == io->path)
 		index = (index + 1) % choice->count;
 	return index;
@@ -356,7 +353,7 @@ void map_watch_windows(struct worker *worker, const struct engine_map *map)
 bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns)
 {
 	struct map_choice *choice = &map->choice;
-	size_t index = choice->count > 1 ? choose_index(choice, io, now_ns) : 0;
+	size_t index = choice->count > 1 ? choose_index(map, io, now_ns) : 0;
 
 	for (size_t tried = 1; !has_free_slot(choice, index); tried++) {
 		if (tried == choice->count)

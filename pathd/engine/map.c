@@ -55,17 +55,7 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 		engine_alloc_message(plane,
 				     sizeof(*table) + config->path_count * sizeof(table->paths[0]));
 
-	table->lun = config->lun;
-	table->policy = config->policy;
-	table->no_path = config->no_path;
-	table->no_path_timeout_ms = config->no_path_timeout_ms;
-	table->rr_min_io = config->rr_min_io;
-	table->retries = (struct dsm_retries){ config->retry_count, config->retry_interval_ms };
-	table->reservation = (struct map_reservation){
-		.protected = config->protected,
-		.blocked = config->blocked,
-		.checks = config->checks,
-	};
+	table->spec = config->spec;
 	for (size_t i = 0; i < config->path_count; i++) {
 		struct table_path *path = &table->paths[table->path_count];
 
@@ -81,41 +71,29 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 	return take(table);
 }
 
-static int check_lun(const struct plane_map_config *config, struct fault *fault)
-{
-	const uint32_t block_size = config->lun.block_size;
-
-	if (block_size < 512 || block_size > 65536 || (block_size & (block_size - 1)))
-		return fault_set(fault, -EINVAL,
-				 "map %s: block size %u must be a power of two from 512 to 65536",
-				 config->name, block_size);
-	if (config->lun.capacity_blocks > INT64_MAX / block_size)
-		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
-				 config->name, (unsigned long long)config->lun.capacity_blocks);
-	return 0;
-}
-
 static int check_config(const struct plane_map_config *config, struct fault *fault)
 {
+	const uint32_t rr_min_io = config->spec.options.rr_min_io;
+	const int result = plane_map_check(config, fault);
+
 	if (!plane_name_is_valid(config->name))
 		return fault_set(
 			fault, -EINVAL,
 			"map name %.40s: must be 1 to %d characters from [a-zA-Z0-9._-] and "
 			"not start with a dot",
 			config->name, PLANE_NAME_MAX - 1);
-	if (config->path_count > POLICY_PATHS_MAX)
-		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
-				 config->name, config->path_count, POLICY_PATHS_MAX);
+	if (result < 0)
+		return result;
 	for (size_t i = 0; i < config->path_count; i++) {
 		if (config->paths[i].session_id >= PLANE_SESSIONS_MAX)
 			return fault_set(fault, -EINVAL, "map %s: path %u: invalid session %u",
 					 config->name, config->paths[i].path_id,
 					 config->paths[i].session_id);
 	}
-	if (config->rr_min_io == 0 || config->rr_min_io > 1000)
+	if (rr_min_io == 0 || rr_min_io > 1000)
 		return fault_set(fault, -EINVAL, "map %s: rr_min_io %u: must be 1 to 1000",
-				 config->name, config->rr_min_io);
-	return check_lun(config, fault);
+				 config->name, rr_min_io);
+	return 0;
 }
 
 /* ---- the socket ---- */
@@ -391,10 +369,10 @@ static int replace(struct plane *plane, struct engine_map *map,
 {
 	struct engine_table *table, *before;
 
-	if (map->table->lun.block_size != config->lun.block_size)
+	if (map->table->spec.lun.block_size != config->spec.lun.block_size)
 		return fault_set(fault, -EINVAL,
 				 "map %s: cannot change the block size from %u to %u", config->name,
-				 map->table->lun.block_size, config->lun.block_size);
+				 map->table->spec.lun.block_size, config->spec.lun.block_size);
 	table = new_table(plane, config, map);
 	if (!table)
 		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",

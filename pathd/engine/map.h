@@ -56,23 +56,10 @@ static inline void map_table_handover(const void *table)
 }
 #endif
 
-/** See struct plane_map_config. */
-struct map_reservation {
-	bool protected;
-	bool blocked;
-	uint32_t checks;
-};
-
 /** The table that the main loop publishes. Immutable; freed through call_rcu(). */
 struct engine_table {
 	struct rcu_head rcu;
-	struct plane_lun lun;
-	const struct policy_ops *policy;
-	enum plane_no_path no_path;
-	uint32_t no_path_timeout_ms;
-	uint32_t rr_min_io;
-	struct dsm_retries retries;
-	struct map_reservation reservation;
+	struct plane_map_spec spec;
 	size_t path_count;
 	struct table_path paths[];
 };
@@ -101,11 +88,9 @@ struct map_path_run {
 
 /** Input for path selection. Rebuilt when a table or a session changes. */
 struct map_choice {
-	const struct policy_ops *policy;
 	size_t count; /* 0: no usable path */
 	struct policy_candidate candidates[POLICY_PATHS_MAX];
 	struct engine_path *paths[POLICY_PATHS_MAX];
-	uint32_t rr_min_io;
 	struct map_path_run run;
 	_Alignas(uint64_t) uint8_t memory[POLICY_MEMORY_MAX];
 };
@@ -130,8 +115,6 @@ struct map_service {
 };
 
 struct engine_no_path {
-	enum plane_no_path action;
-	uint32_t timeout_ms;
 	bool all_paths_down;
 	bool expired;
 	uint64_t since_ns; /* when the last path was lost; valid if ->all_paths_down */
@@ -159,11 +142,10 @@ struct engine_map {
 	int reject_errno;        /* errno for all I/O if removed or blocked; 0: I/O is accepted */
 	bool deferred_error;     /* the next flush must report an earlier error */
 	bool write_same_refused; /* the LUN advertises WRITE SAME but rejects it */
-	struct plane_lun lun;
+	struct plane_map_spec spec; /* copied from the newest table */
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;
-	struct map_reservation reservation;
 	struct list waiting;      /* struct io, in FIFO order */
 	struct list waiting_node; /* in worker->waiting_maps */
 	struct list ordered;      /* struct io, sorted by sequence; see order.c */
@@ -171,7 +153,6 @@ struct engine_map {
 	uint32_t held;            /* number of I/Os in ->ordered with state IO_HELD */
 	bool quiesced;            /* send no I/O: a write drain's ORDERED read is outstanding */
 	struct map_service service;
-	struct dsm_retries retries;
 };
 
 /* path-counters.c and map.c: the main loop's side */

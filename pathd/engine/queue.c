@@ -68,7 +68,7 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 	}
 	if (no_path->expired)
 		return;
-	switch (no_path->action) {
+	switch (map->spec.no_path) {
 	case PLANE_NO_PATH_QUEUE:
 		timer_disarm(&worker->timers, &no_path->timer);
 		break;
@@ -79,7 +79,7 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 			expire(worker, map);
 		break;
 	case PLANE_NO_PATH_TIMEOUT:
-		arm_no_path_timer(worker, no_path, no_path->timeout_ms);
+		arm_no_path_timer(worker, no_path, map->spec.no_path_timeout_ms);
 		break;
 	}
 }

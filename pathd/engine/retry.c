@@ -53,9 +53,9 @@ static struct dsm_step decide(struct worker *worker, struct io *io, const struct
 	struct dsm_retry_context retry_context = {
 		.now_ms = worker->clock.now_ms,
 		.has_deadline = true,
-		.can_check_resv = io->map->reservation.protected,
+		.can_check_resv = io->map->spec.protected,
 		.other_paths = choice->count > 1 ? (unsigned int)choice->count - 1 : 0,
-		.retries = io->map->retries,
+		.retries = io->map->spec.options.retries,
 	};
 
 	if (!io->retried) {

@@ -42,7 +42,7 @@ static size_t find_foreign(struct plane *plane, struct kernel_map *map,
 size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
 				 dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
-	return map->shared ? 0 : find_foreign(plane, map, others);
+	return map->spec.options.allow_direct_use ? 0 : find_foreign(plane, map, others);
 }
 
 /* Finds the foreign disks even if the map no longer has any paths. */
@@ -96,9 +96,9 @@ void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map)
 {
 	const dev_t device = any_device(map);
 
-	if (map->shared)
+	if (map->spec.options.allow_direct_use)
 		kernel_foreign_disks_release(plane, map);
-	if (map->shared || map->claimed_by_udev || device == 0 ||
+	if (map->spec.options.allow_direct_use || map->claimed_by_udev || device == 0 ||
 	    !dm_maps_has_device(plane->kernel_maps, map->map_id, device))
 		return;
 	map->claimed_by_udev = true;
@@ -121,7 +121,7 @@ static bool is_shared(const struct plane *plane, dev_t device)
 	struct kernel_map *map;
 
 	list_for_each(map, &plane->maps, node)
-		if (map->shared && !is_foreign(map, device))
+		if (map->spec.options.allow_direct_use && !is_foreign(map, device))
 			return true;
 	return false;
 }

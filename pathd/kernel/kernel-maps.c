@@ -147,17 +147,7 @@ static int copy_config(struct plane *plane, struct kernel_map *map,
 	map->paths = take(paths);
 	map->path_count = config->path_count;
 	kernel_map_index_paths(plane, map);
-	map->lun = config->lun;
-	map->policy = config->policy;
-	map->no_path = config->no_path;
-	map->no_path_timeout_ms = config->no_path_timeout_ms;
-	/*
-	 * ->checks is ignored: dm-multipath fails I/O immediately on a reservation conflict, and
-	 * cannot hold it.
-	 */
-	map->protected = config->protected;
-	map->blocked = config->blocked;
-	map->shared = config->shared;
+	map->spec = config->spec;
 	map->removing = false;
 	return 0;
 }
@@ -166,7 +156,7 @@ static int copy_config(struct plane *plane, struct kernel_map *map,
 
 static uint64_t wanted_sectors(const struct kernel_map *map)
 {
-	return map->lun.capacity_blocks * (map->lun.block_size / SECTOR_BYTES);
+	return map->spec.lun.capacity_blocks * (map->spec.lun.block_size / SECTOR_BYTES);
 }
 
 static void update_path_state(struct plane *plane, const struct kernel_map *map,
@@ -178,10 +168,10 @@ static void update_path_state(struct plane *plane, const struct kernel_map *map,
 	bool rescan;
 
 	path->reachable = has_port && session->state == KERNEL_SESSION_UP;
-	path->enabled = path->reachable && path->path.nexus == session->nexus && !map->blocked;
+	path->enabled = path->reachable && path->path.nexus == session->nexus && !map->spec.blocked;
 	path->disconnected = has_port && session->state == KERNEL_SESSION_DOWN &&
 			     !session->logging_in;
-	path->protected = map->protected;
+	path->protected = map->spec.protected;
 	path->device = 0;
 	if (!has_port || !disks_find(plane->disks, &session->port, path->path.lun, &disk))
 		return;
@@ -193,7 +183,7 @@ static void update_path_state(struct plane *plane, const struct kernel_map *map,
 	 * scsi_dh_alua read the new state.
 	 */
 	rescan = kernel_path_has_switched(path);
-	rescan |= kernel_path_became_writable(path, map->lun.read_only);
+	rescan |= kernel_path_became_writable(path, map->spec.lun.read_only);
 	rescan |= kernel_path_needs_rescan(path, wanted_sectors(map), session->nexus);
 	if (rescan)
 		disks_rescan(plane->disks, &session->port, path->path.lun);
@@ -312,12 +302,8 @@ static int publish_table(struct plane *plane, struct kernel_map *map, struct fau
 		.map_id = map->map_id,
 		.name = map->name,
 		.identity = map->identity,
-		.read_only = map->lun.read_only,
-		.policy = map->policy,
-		.no_path = map->blocked ? PLANE_NO_PATH_FAIL : map->no_path,
-		.no_path_timeout_ms = map->no_path_timeout_ms,
+		.spec = map->spec,
 		.paths = table.paths,
-		.shared = map->shared,
 	};
 	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
 	int result;
@@ -333,6 +319,9 @@ static int publish_table(struct plane *plane, struct kernel_map *map, struct fau
 	 */
 	if (table.size_sectors == 0 || (map->size_sectors == 0 && table.path_count == 0))
 		return 0;
+	/* dm-multipath can reject I/O only by having no active path and not queueing. */
+	if (map->spec.blocked)
+		config.spec.no_path = PLANE_NO_PATH_FAIL;
 	config.size_sectors = table.size_sectors;
 	config.path_count = table.path_count;
 	config.others = others;
@@ -401,23 +390,6 @@ void kernel_maps_publish_dirty(struct plane *plane)
 
 /* ---- plane_ops ---- */
 
-static int check_config(const struct plane_map_config *config, struct fault *fault)
-{
-	const uint32_t block_size = config->lun.block_size;
-
-	if (config->path_count > POLICY_PATHS_MAX)
-		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
-				 config->name, config->path_count, POLICY_PATHS_MAX);
-	if (block_size < SECTOR_BYTES || block_size > 65536 || (block_size & (block_size - 1)))
-		return fault_set(fault, -EINVAL,
-				 "map %s: block size %u must be a power of two from 512 to 65536",
-				 config->name, block_size);
-	if (config->lun.capacity_blocks > INT64_MAX / block_size)
-		return fault_set(fault, -EINVAL, "map %s: capacity of %llu blocks is too large",
-				 config->name, (unsigned long long)config->lun.capacity_blocks);
-	return 0;
-}
-
 int kernel_map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault)
 {
@@ -427,7 +399,7 @@ int kernel_map_publish(struct plane *plane, const struct plane_map_config *confi
 
 	if (!fault)
 		fault = &ignored;
-	result = check_config(config, fault);
+	result = plane_map_check(config, fault);
 	if (result < 0)
 		return result;
 	if (!map)

@@ -98,13 +98,7 @@ struct kernel_map {
 	dev_t foreign_disk; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 	char *name;
 	char *identity;
-	struct plane_lun lun;
-	const struct policy_ops *policy;
-	enum plane_no_path no_path;
-	uint32_t no_path_timeout_ms;
-	bool protected;        /* by a reservation: I/O on a path without a key fails */
-	bool blocked;          /* by a reservation: no path is used and no I/O is queued */
-	bool shared;           /* other users may access the LUN's disks directly */
+	struct plane_map_spec spec;
 	uint64_t size_sectors; /* of the last table; 0: none yet */
 	struct kernel_path *paths;
 	size_t path_count;

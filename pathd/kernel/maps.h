@@ -43,19 +43,15 @@ struct dm_maps_config {
 	const char *name;
 	const char *identity;  /* WWID; the dm UUID is "mpath-" followed by it */
 	uint64_t size_sectors; /* 512-byte sectors */
-	bool read_only;
-	const struct policy_ops *policy;
-	enum plane_no_path no_path;
-	uint32_t no_path_timeout_ms;
+	struct plane_map_spec spec;
 	const struct dm_maps_path *paths;
 	size_t path_count; /* 0: an empty table, which keeps the map and queues I/O */
 	/*
 	 * Other disks of the same LUN that are not paths. The map is not created while one is in
-	 * use.
+	 * use, unless ->spec allows direct use.
 	 */
 	const dev_t *others;
 	size_t other_count;
-	bool shared; /* create the map anyway, from the disks that are not in use */
 	/*
 	 * The kernel is holding I/O of a failed session that has paths in this map. A table load
 	 * would wait for that I/O and block all other I/O, so a table is loaded only if the current

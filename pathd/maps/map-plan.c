@@ -258,12 +258,12 @@ static uint32_t switch_hold_ms(const struct map *map)
 	return MAX_OF(SWITCH_MS, SWITCH_WORK_MS + 5 * map->config->alua_delay_ms);
 }
 
-static void fill_no_path(const struct map *map, struct map_table *table)
+static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 {
 	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
 
 	if (is_logged_out(map)) {
-		table->no_path = PLANE_NO_PATH_FAIL;
+		spec->no_path = PLANE_NO_PATH_FAIL;
 		return;
 	}
 	/*
@@ -271,33 +271,33 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 	 * reinstate-timeout limits the wait.
 	 */
 	if (map->awaits_drain && !map->no_queueing && map_count_usable(map, NULL) > 0) {
-		table->no_path = PLANE_NO_PATH_QUEUE;
+		spec->no_path = PLANE_NO_PATH_QUEUE;
 		return;
 	}
-	table->no_path = no_path.action;
-	table->no_path_timeout_ms = no_path.timeout_ms + map->no_path_extra_ms;
+	spec->no_path = no_path.action;
+	spec->no_path_timeout_ms = no_path.timeout_ms + map->no_path_extra_ms;
 	/*
 	 * The target has unmapped the LUN on a working session. This is not an outage, so fail
 	 * sooner.
 	 */
 	if (map->path_count == 0 && map->unmapped_by_target &&
-	    table->no_path == PLANE_NO_PATH_TIMEOUT)
-		table->no_path_timeout_ms = MIN_OF(table->no_path_timeout_ms, UNMAPPED_HOLD_MS);
+	    spec->no_path == PLANE_NO_PATH_TIMEOUT)
+		spec->no_path_timeout_ms = MIN_OF(spec->no_path_timeout_ms, UNMAPPED_HOLD_MS);
 	/*
 	 * Queue I/O if a switch can provide a path. The data plane needs this before its last path
 	 * fails.
 	 */
 	if (port_switch_may_provide_path(map) &&
-	    (table->no_path == PLANE_NO_PATH_FAIL ||
-	     (table->no_path == PLANE_NO_PATH_TIMEOUT && !map->reservation &&
-	      table->no_path_timeout_ms < switch_hold_ms(map)))) {
-		table->no_path = PLANE_NO_PATH_TIMEOUT;
-		table->no_path_timeout_ms = map->reservation ? PLANE_HOLD_PROTECTED_MS
-							     : switch_hold_ms(map);
+	    (spec->no_path == PLANE_NO_PATH_FAIL ||
+	     (spec->no_path == PLANE_NO_PATH_TIMEOUT && !map->reservation &&
+	      spec->no_path_timeout_ms < switch_hold_ms(map)))) {
+		spec->no_path = PLANE_NO_PATH_TIMEOUT;
+		spec->no_path_timeout_ms = map->reservation ? PLANE_HOLD_PROTECTED_MS
+							    : switch_hold_ms(map);
 	}
-	if (table->no_path == PLANE_NO_PATH_FAIL && awaits_revalidation(map)) {
-		table->no_path = PLANE_NO_PATH_TIMEOUT;
-		table->no_path_timeout_ms = REVALIDATE_HOLD_MS;
+	if (spec->no_path == PLANE_NO_PATH_FAIL && awaits_revalidation(map)) {
+		spec->no_path = PLANE_NO_PATH_TIMEOUT;
+		spec->no_path_timeout_ms = REVALIDATE_HOLD_MS;
 	}
 }
 
@@ -313,14 +313,11 @@ static struct map_table *build_table(const struct map *map)
 
 	if (!table)
 		return NULL;
-	map_fill_lun(map, &table->lun);
-	table->policy = map->policy;
-	fill_no_path(map, table);
-	table->rr_min_io = map->config->rr_min_io;
-	table->retry_count = map->config->retry_count;
-	table->retry_interval_ms = map->config->retry_interval_ms;
-	table->shared = map->config->allow_direct_use;
-	reservation_fill_table(map, table);
+	map_fill_lun(map, &table->spec.lun);
+	table->spec.policy = map->policy;
+	table->spec.options = map->config->plane;
+	fill_no_path(map, &table->spec);
+	reservation_fill_spec(map, &table->spec);
 	fill_paths(map, table);
 	return table;
 }
@@ -338,17 +335,7 @@ static int publish_table(struct map *map, const struct map_table *table, struct 
 		.name = stored->name,
 		.alias = stored->alias[0] ? stored->alias : NULL,
 		.identity = stored->wwid,
-		.lun = table->lun,
-		.policy = table->policy,
-		.no_path = table->no_path,
-		.no_path_timeout_ms = table->no_path_timeout_ms,
-		.rr_min_io = table->rr_min_io,
-		.retry_count = table->retry_count,
-		.retry_interval_ms = table->retry_interval_ms,
-		.protected = table->protected,
-		.blocked = table->blocked,
-		.checks = table->checks,
-		.shared = table->shared,
+		.spec = table->spec,
 		.paths = table->paths,
 		.path_count = table->path_count,
 	};
@@ -368,7 +355,7 @@ bool map_publish(struct map *map)
 	 * Publish a blocked table even without a path, so that I/O to a fenced node's pre-existing
 	 * map fails.
 	 */
-	if (!map->published && map_count_usable(map, NULL) == 0 && !table->blocked)
+	if (!map->published && map_count_usable(map, NULL) == 0 && !table->spec.blocked)
 		return false;
 	if (publish_table(map, table, &fault) < 0) {
 		map_note(map, fault.text);

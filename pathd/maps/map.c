@@ -328,12 +328,12 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 	if (map->rejected || (usable == 0 && (!map->ever_usable || !map->published)))
 		return MANAGER_MAP_NEW;
 	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
-	if (map->awaits_drain && map->published->no_path == PLANE_NO_PATH_QUEUE &&
-	    !map->published->blocked)
+	if (map->awaits_drain && map->published->spec.no_path == PLANE_NO_PATH_QUEUE &&
+	    !map->published->spec.blocked)
 		return MANAGER_MAP_QUEUEING;
 	if (usable == 0)
-		return map->no_path_expired || map->published->blocked ||
-				       map->published->no_path == PLANE_NO_PATH_FAIL
+		return map->no_path_expired || map->published->spec.blocked ||
+				       map->published->spec.no_path == PLANE_NO_PATH_FAIL
 			       ? MANAGER_MAP_FAILING
 			       : MANAGER_MAP_QUEUEING;
 	return all_paths_healthy(map) && map->absent_count == 0 ? MANAGER_MAP_OK

@@ -357,7 +357,7 @@ bool reservation_is_joining(const struct map *map);
 bool reservation_is_fenced(const struct reservation *reservation);
 /** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
-void reservation_fill_table(const struct map *map, struct map_table *table);
+void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec);
 /** Returns whether any map has yet to determine if its reservation allows I/O. */
 bool reservations_pending(const struct manager *manager);
 

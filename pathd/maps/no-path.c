@@ -48,8 +48,8 @@ void no_path_restart_timeout(struct map *map)
 
 	if (map->state != MANAGER_MAP_QUEUEING || !table || now.action != PLANE_NO_PATH_TIMEOUT)
 		return;
-	if (table->no_path == PLANE_NO_PATH_QUEUE ||
-	    table->no_path_timeout_ms > now.timeout_ms + map->no_path_extra_ms)
+	if (table->spec.no_path == PLANE_NO_PATH_QUEUE ||
+	    table->spec.no_path_timeout_ms > now.timeout_ms + map->no_path_extra_ms)
 		map->no_path_extra_ms = now_us > map->since_us
 						? (uint32_t)MIN_OF((now_us - map->since_us) / 1000,
 								   EXTRA_MAX_MS)
@@ -60,7 +60,8 @@ uint64_t no_path_until_us(const struct map *map)
 {
 	const struct map_table *table = map->published;
 
-	if (map->state != MANAGER_MAP_QUEUEING || !table || table->no_path != PLANE_NO_PATH_TIMEOUT)
+	if (map->state != MANAGER_MAP_QUEUEING || !table ||
+	    table->spec.no_path != PLANE_NO_PATH_TIMEOUT)
 		return 0;
-	return map->since_us + table->no_path_timeout_ms * 1000ULL;
+	return map->since_us + table->spec.no_path_timeout_ms * 1000ULL;
 }

@@ -259,15 +259,7 @@ struct lun_record {
 
 /** The table that was last published to the data plane. */
 struct map_table {
-	struct plane_lun lun;
-	const struct policy_ops *policy;
-	enum plane_no_path no_path;
-	uint32_t no_path_timeout_ms;
-	uint32_t rr_min_io;
-	uint32_t retry_count, retry_interval_ms;
-	bool protected, blocked;
-	uint32_t checks;
-	bool shared;
+	struct plane_map_spec spec;
 	size_t path_count;
 	struct plane_path paths[];
 };

@@ -89,16 +89,16 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 	return NULL;
 }
 
-void reservation_fill_table(const struct map *map, struct map_table *table)
+void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec)
 {
 	struct dsm_reservation_view view;
 
 	if (!map->reservation || map->reservation->leaving)
 		return;
 	dsm_reservation_view(map->reservation->pr, &view);
-	table->protected = true;
-	table->blocked = dsm_reservation_blocked(map->reservation->pr);
-	table->checks = view.checks;
+	spec->protected = true;
+	spec->blocked = dsm_reservation_blocked(map->reservation->pr);
+	spec->checks = view.checks;
 }
 
 bool reservations_pending(const struct manager *manager)

@@ -262,19 +262,19 @@ static void publish(struct plane *plane, const struct load_options *options)
 		.map_id = 1,
 		.name = "load",
 		.identity = "load",
-		.lun = { .block_size = 512,
-			 .capacity_blocks = options->size_bytes / 512,
-			 .write_cache = true,
-			 .physical_block_size = 512 },
-		.policy = policy_find(options->policy),
-		.no_path = PLANE_NO_PATH_FAIL,
-		.rr_min_io = 1,
+		.spec.lun = { .block_size = 512,
+			      .capacity_blocks = options->size_bytes / 512,
+			      .write_cache = true,
+			      .physical_block_size = 512 },
+		.spec.policy = policy_find(options->policy),
+		.spec.no_path = PLANE_NO_PATH_FAIL,
+		.spec.options.rr_min_io = 1,
 		.paths = paths,
 		.path_count = options->portal_count,
 	};
 	struct fault fault = { 0 };
 
-	if (!config.policy) {
+	if (!config.spec.policy) {
 		fprintf(stderr, "engine-load: --policy %s: must be one of %s\n", options->policy,
 			policy_names());
 		exit(2);

@@ -369,9 +369,9 @@ static void publish_extra_map(uint32_t map_id, const char *name)
 		.name = name,
 		.alias = "",
 		.identity = name,
-		.lun = fixture.lun,
-		.policy = policy_find("round-robin"),
-		.rr_min_io = 1,
+		.spec.lun = fixture.lun,
+		.spec.policy = policy_find("round-robin"),
+		.spec.options.rr_min_io = 1,
 	};
 
 	assert_int_equal(plane_engine.map_publish(fixture.plane, &config, NULL), 0);

@@ -376,15 +376,16 @@ bool fixture_publish(struct fixture *fixture)
 		.name = "rig",
 		.alias = "second-name",
 		.identity = "naa.600000000000000000000001",
-		.lun = fixture->lun,
-		.policy = policy_find(fixture->options.policy ? fixture->options.policy
-							      : "round-robin"),
-		.no_path = fixture->options.no_path,
-		.no_path_timeout_ms = fixture->options.no_path_timeout_ms,
-		.rr_min_io = fixture->options.rr_min_io ? fixture->options.rr_min_io : 1,
-		.protected = fixture->protected,
-		.blocked = fixture->blocked,
-		.checks = fixture->checks,
+		.spec.lun = fixture->lun,
+		.spec.policy = policy_find(fixture->options.policy ? fixture->options.policy
+								   : "round-robin"),
+		.spec.no_path = fixture->options.no_path,
+		.spec.no_path_timeout_ms = fixture->options.no_path_timeout_ms,
+		.spec.options.rr_min_io = fixture->options.rr_min_io ? fixture->options.rr_min_io
+								     : 1,
+		.spec.protected = fixture->protected,
+		.spec.blocked = fixture->blocked,
+		.spec.checks = fixture->checks,
 		.paths = paths,
 	};
 	struct fault fault = { 0 };

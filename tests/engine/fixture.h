@@ -70,7 +70,7 @@ struct fixture {
 	struct plane *plane;
 	struct fixture_path paths[FIXTURE_PATHS_MAX];
 	struct plane_lun lun;
-	bool protected; /* these three are copied to struct plane_map_config */
+	bool protected; /* these three are copied to struct plane_map_spec */
 	bool blocked;
 	uint32_t checks;
 	struct fixture_seen seen;

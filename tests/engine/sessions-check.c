@@ -173,9 +173,9 @@ static void invalid_map_config_is_rejected(void **state)
 	struct plane_map_config config = {
 		.map_id = 9,
 		.name = "good",
-		.lun = { .block_size = 512, .capacity_blocks = 8 },
-		.policy = policy_find("round-robin"),
-		.rr_min_io = 1,
+		.spec.lun = { .block_size = 512, .capacity_blocks = 8 },
+		.spec.policy = policy_find("round-robin"),
+		.spec.options.rr_min_io = 1,
 	};
 	struct plane_map_config invalid[6];
 	struct fault fault;
@@ -184,9 +184,9 @@ static void invalid_map_config_is_rejected(void **state)
 		invalid[i] = config;
 	invalid[0].name = "../evil";
 	invalid[1].name = "";
-	invalid[2].lun.block_size = 520;
-	invalid[3].lun.capacity_blocks = UINT64_MAX;
-	invalid[4].rr_min_io = 0;
+	invalid[2].spec.lun.block_size = 520;
+	invalid[3].spec.lun.capacity_blocks = UINT64_MAX;
+	invalid[4].spec.options.rr_min_io = 0;
 	invalid[5].path_count = POLICY_PATHS_MAX + 1;
 	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++) {
 		memset(&fault, 0, sizeof(fault));
@@ -195,7 +195,7 @@ static void invalid_map_config_is_rejected(void **state)
 		assert_string_not_equal(fault.text, "");
 	}
 	assert_int_equal(plane_engine.map_publish(fixture.plane, &config, &fault), 0);
-	config.lun.block_size = 4096;
+	config.spec.lun.block_size = 4096;
 	assert_int_equal(plane_engine.map_publish(fixture.plane, &config, &fault), -EINVAL);
 }
 

@@ -27,7 +27,7 @@ static void check_map(const struct config_map *map)
 	assert(map->failback <= POLICY_FAILBACK_MANUAL);
 	assert(map->no_path <= PLANE_NO_PATH_QUEUE);
 	assert(map->no_path_timeout_ms <= 86400000);
-	assert(map->rr_min_io >= 1 && map->rr_min_io <= 1000);
+	assert(map->plane.rr_min_io >= 1 && map->plane.rr_min_io <= 1000);
 	assert(map->marginal.window_ms >= 1000);
 	assert(!map->policy || policy_find(map->policy->name) == map->policy);
 	assert(strnlen(map->name_prefix, sizeof(map->name_prefix)) < sizeof(map->name_prefix));

@@ -144,13 +144,13 @@ static void read_path(const char *text, uint32_t path_id, struct dm_maps_path *p
 
 static void read_no_path(const char *text, struct dm_maps_config *config)
 {
-	config->no_path = PLANE_NO_PATH_TIMEOUT;
+	config->spec.no_path = PLANE_NO_PATH_TIMEOUT;
 	if (strcmp(text, "fail") == 0)
-		config->no_path = PLANE_NO_PATH_FAIL;
+		config->spec.no_path = PLANE_NO_PATH_FAIL;
 	else if (strcmp(text, "queue") == 0)
-		config->no_path = PLANE_NO_PATH_QUEUE;
+		config->spec.no_path = PLANE_NO_PATH_QUEUE;
 	else
-		config->no_path_timeout_ms = (uint32_t)strtoul(text, NULL, 10);
+		config->spec.no_path_timeout_ms = (uint32_t)strtoul(text, NULL, 10);
 }
 
 static void do_publish(struct drive *drive, char **words, size_t count)
@@ -165,8 +165,8 @@ static void do_publish(struct drive *drive, char **words, size_t count)
 	config.name = words[2];
 	config.identity = words[3];
 	config.size_sectors = strtoull(words[4], NULL, 10);
-	config.read_only = strncmp(words[5], "ro:", 3) == 0;
-	config.policy = policy_find(words[5] + (config.read_only ? 3 : 0));
+	config.spec.lun.read_only = strncmp(words[5], "ro:", 3) == 0;
+	config.spec.policy = policy_find(words[5] + (config.spec.lun.read_only ? 3 : 0));
 	read_no_path(words[6], &config);
 	for (size_t i = 7; i < count && config.path_count <= POLICY_PATHS_MAX; i++) {
 		read_path(words[i], (uint32_t)i - 6, &paths[config.path_count]);
@@ -181,7 +181,7 @@ static void do_expect(struct drive *drive, char **words)
 	struct dm_maps_config config = { 0 };
 
 	read_no_path(words[2], &config);
-	dm_maps_expect(drive->maps, words[1], config.no_path, config.no_path_timeout_ms);
+	dm_maps_expect(drive->maps, words[1], config.spec.no_path, config.spec.no_path_timeout_ms);
 }
 
 static void do_fail(struct drive *drive, char **words, size_t count)

@@ -125,7 +125,7 @@ static uint32_t transfer_limit(const struct plane_lun *lun)
 static enum io_kind zero_kind(const struct request *request)
 {
 	const struct engine_map *map = request->client->map;
-	const struct plane_lun *lun = &map->lun;
+	const struct plane_lun *lun = &map->spec.lun;
 
 	if (map->write_same_refused)
 		return IO_WRITE;
@@ -148,13 +148,13 @@ static uint32_t range_limit(const struct plane_lun *lun, enum io_kind kind)
 
 static bool fua_of(const struct request *request)
 {
-	return (request->wire.flags & NBD_COMMAND_FUA) && request->client->map->lun.fua;
+	return (request->wire.flags & NBD_COMMAND_FUA) && request->client->map->spec.lun.fua;
 }
 
 /** Prepare the next I/O of a trim or write-zeroes request. */
 static void plan_range(struct worker *worker, struct request *request, enum io_kind kind)
 {
-	const struct plane_lun *lun = &request->client->map->lun;
+	const struct plane_lun *lun = &request->client->map->spec.lun;
 	const uint64_t left = request->wire.length - request->done_bytes;
 	struct io_spec *spec = &request->io.spec;
 
@@ -174,7 +174,7 @@ static void plan_range(struct worker *worker, struct request *request, enum io_k
 
 static void plan_transfer(struct request *request, enum io_kind kind)
 {
-	const struct plane_lun *lun = &request->client->map->lun;
+	const struct plane_lun *lun = &request->client->map->spec.lun;
 	const uint32_t left = request->wire.length - (uint32_t)request->done_bytes;
 	struct io_spec *spec = &request->io.spec;
 
@@ -193,7 +193,7 @@ static void plan_flush(struct request *request)
 
 static void plan(struct worker *worker, struct request *request)
 {
-	const struct plane_lun *lun = &request->client->map->lun;
+	const struct plane_lun *lun = &request->client->map->spec.lun;
 
 	request->io.spec.lba = (request->wire.offset + request->done_bytes) / lun->block_size;
 	switch (request->wire.command) {
@@ -218,13 +218,13 @@ static void plan(struct worker *worker, struct request *request)
 /** Return the number of request bytes that the completed I/O covered. */
 static uint64_t covered(const struct request *request)
 {
-	return (uint64_t)request->io.spec.blocks * request->client->map->lun.block_size;
+	return (uint64_t)request->io.spec.blocks * request->client->map->spec.lun.block_size;
 }
 
 /** Return whether a cache flush is needed to emulate FUA. */
 static bool needs_fua_flush(const struct request *request)
 {
-	const struct plane_lun *lun = &request->client->map->lun;
+	const struct plane_lun *lun = &request->client->map->spec.lun;
 
 	return (request->wire.flags & NBD_COMMAND_FUA) && lun->write_cache && !request->flushing &&
 	       request->wire.command != NBD_COMMAND_READ && request->cached;
@@ -237,7 +237,7 @@ void request_add_ordered(struct request *request)
 
 	if (!io_changes_data(io))
 		return;
-	io->following_blocks = left / request->client->map->lun.block_size - io->spec.blocks;
+	io->following_blocks = left / request->client->map->spec.lun.block_size - io->spec.blocks;
 	order_add(io);
 }
 
@@ -299,7 +299,7 @@ void request_start(struct worker *worker, struct request *request)
 		request_finish(worker, request, NBD_ESHUTDOWN);
 		return;
 	}
-	if (request->wire.command == NBD_COMMAND_FLUSH && !map->lun.write_cache) {
+	if (request->wire.command == NBD_COMMAND_FLUSH && !map->spec.lun.write_cache) {
 		/* The target can report a deferred error even if it reports no write cache. */
 		request_finish(worker, request,
 			       nbd_error_from_errno(io_consume_deferred_error(map)));

@@ -288,7 +288,7 @@ static uint32_t preferred_block(const struct plane_lun *lun)
 
 void service_update_export(struct engine_map *map)
 {
-	const struct plane_lun *lun = &map->lun;
+	const struct plane_lun *lun = &map->spec.lun;
 	struct nbd_export *export = &map->service.export;
 
 	export->size_bytes = lun->capacity_blocks * lun->block_size;

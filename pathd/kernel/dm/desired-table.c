@@ -66,9 +66,12 @@ int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, 
 
 	if (!paths || !name || (config->other_count > 0 && !others))
 		return -ENOMEM;
-	*changed = config->path_count != desired->path_count || config->policy != desired->policy ||
+	*changed = config->path_count != desired->path_count ||
+		   config->spec.policy != desired->spec.policy ||
 		   config->size_sectors != desired->size_sectors ||
-		   config->read_only != desired->read_only || config->shared != desired->shared ||
+		   config->spec.lun.read_only != desired->spec.lun.read_only ||
+		   config->spec.options.allow_direct_use !=
+			   desired->spec.options.allow_direct_use ||
 		   !desired->name || strcmp(name, desired->name) != 0;
 	for (size_t i = 0; i < config->path_count; i++)
 		paths[i] = merge_path(desired, &config->paths[i], changed);
@@ -78,15 +81,11 @@ int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, 
 	*desired = (struct dm_map_desired){
 		.name = take(name),
 		.size_sectors = config->size_sectors,
-		.read_only = config->read_only,
-		.policy = config->policy,
-		.no_path = config->no_path,
-		.no_path_timeout_ms = config->no_path_timeout_ms,
+		.spec = config->spec,
 		.paths = take(paths),
 		.path_count = config->path_count,
 		.others = take(others),
 		.other_count = config->other_count,
-		.shared = config->shared,
 		.holds_io = config->holds_io,
 	};
 	return 0;
@@ -99,7 +98,7 @@ bool dm_map_path_is_active(const struct dm_map_path *path)
 
 bool dm_map_queues(const struct dm_map *map)
 {
-	switch (map->desired.no_path) {
+	switch (map->desired.spec.no_path) {
 	case PLANE_NO_PATH_FAIL:
 		return false;
 	case PLANE_NO_PATH_TIMEOUT:
@@ -127,8 +126,7 @@ struct dm_table *dm_map_desired_table(const struct dm_map *map)
 	struct dm_maps_path paths[POLICY_PATHS_MAX];
 	struct dm_maps_config config = {
 		.size_sectors = desired->size_sectors,
-		.read_only = desired->read_only,
-		.policy = desired->policy,
+		.spec = desired->spec,
 		.paths = paths,
 	};
 

@@ -120,7 +120,7 @@ struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid)
 		return NULL;
 	map->maps = maps;
 	map->handle = ++maps->last_handle;
-	map->desired.no_path = PLANE_NO_PATH_QUEUE;
+	map->desired.spec.no_path = PLANE_NO_PATH_QUEUE;
 	snprintf(map->uuid, sizeof(map->uuid), "%s", uuid);
 	list_init(&map->node);
 	list_init(&map->by_handle);

@@ -176,7 +176,7 @@ static struct dm_table *copy_table(const struct dm_table *table)
  */
 static void request_user_check(struct dm_map *map, struct job_request *request)
 {
-	request->shared = map->desired.shared;
+	request->shared = map->desired.spec.options.allow_direct_use;
 	request->had_other_user = map->kernel.shared.code < 0;
 	if (!map->work.want_user_check || map->work.failures > 0)
 		return;
@@ -265,7 +265,7 @@ void dm_map_start_apply(struct dm_map *map)
 	job->request.table = dm_map_desired_table(map);
 	job->request.others = dm_copy_devices(map->desired.others, map->desired.other_count);
 	job->request.other_count = map->desired.other_count;
-	job->request.shared = map->desired.shared;
+	job->request.shared = map->desired.spec.options.allow_direct_use;
 	if (!job->request.table || (job->request.other_count > 0 && !job->request.others)) {
 		dm_job_free(job);
 		return;

@@ -54,11 +54,11 @@ static void set_alarm(struct dm_map *map)
 	struct dm_map_outage *outage = &map->outage;
 	uint64_t at_ms = outage->since_ms;
 	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
-	bool timed = desired->no_path == PLANE_NO_PATH_FAIL && is_locked(map);
+	bool timed = desired->spec.no_path == PLANE_NO_PATH_FAIL && is_locked(map);
 
-	if (desired->no_path == PLANE_NO_PATH_TIMEOUT) {
+	if (desired->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
 		timed = true;
-		at_ms += desired->no_path_timeout_ms;
+		at_ms += desired->spec.no_path_timeout_ms;
 	}
 	if (timed && outage->no_path && !outage->expired)
 		no_path_alarm_set(map->maps->no_path, outage->alarm, at_ms);
@@ -87,7 +87,7 @@ static void update_outage(struct dm_map *map)
 	}
 	/* The map no longer queues, so the timeout expired before this daemon started. */
 	if (starved && !outage->expired && is_locked(map) && map->kernel.table &&
-	    !map->kernel.table->queue && map->desired.no_path == PLANE_NO_PATH_TIMEOUT)
+	    !map->kernel.table->queue && map->desired.spec.no_path == PLANE_NO_PATH_TIMEOUT)
 		note_expired(map);
 	set_alarm(map);
 }

@@ -36,15 +36,11 @@ struct dm_map_path {
 struct dm_map_desired {
 	char *name; /* NULL if not published yet */
 	uint64_t size_sectors;
-	bool read_only;
-	const struct policy_ops *policy;
-	enum plane_no_path no_path;
-	uint32_t no_path_timeout_ms;
+	struct plane_map_spec spec;
 	struct dm_map_path *paths;
 	size_t path_count;
 	dev_t *others; /* disks of the same LUN that are not paths of the map */
 	size_t other_count;
-	bool shared;
 	bool holds_io;
 };
 

@@ -273,10 +273,10 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 
 	if (!map)
 		return;
-	if (no_path != map->desired.no_path && no_path != PLANE_NO_PATH_FAIL)
+	if (no_path != map->desired.spec.no_path && no_path != PLANE_NO_PATH_FAIL)
 		dm_map_queue_again(map);
-	map->desired.no_path = no_path;
-	map->desired.no_path_timeout_ms = timeout_ms;
+	map->desired.spec.no_path = no_path;
+	map->desired.spec.no_path_timeout_ms = timeout_ms;
 	dm_map_update(map);
 }
 

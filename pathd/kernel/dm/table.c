@@ -57,12 +57,13 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
 		return NULL;
 	table->size_sectors = config->size_sectors;
 	table->queue = queue;
-	table->read_only = config->read_only;
+	table->read_only = config->spec.lun.read_only;
 	table->plain = true;
 	if (config->path_count > 0) {
-		snprintf(table->selector, sizeof(table->selector), "%s", config->policy->selector);
+		snprintf(table->selector, sizeof(table->selector), "%s",
+			 config->spec.policy->selector);
 		snprintf(table->path_args, sizeof(table->path_args), "%s",
-			 config->policy->selector_path_args);
+			 config->spec.policy->selector_path_args);
 	}
 	for (bool first = true; next_group(config, first, group, &group); first = false)
 		add_group(table, config, group);

@@ -790,8 +790,8 @@ struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, s
 		.map_id = map_id,
 		.name = "map",
 		.identity = "wwid",
-		.lun = { .block_size = 4096, .capacity_blocks = 100 },
-		.no_path = PLANE_NO_PATH_QUEUE,
+		.spec.lun = { .block_size = 4096, .capacity_blocks = 100 },
+		.spec.no_path = PLANE_NO_PATH_QUEUE,
 		.paths = paths,
 		.path_count = count,
 	};

@@ -200,7 +200,7 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 		const struct fixture_nexus *nexus =
 			&the_reserve->nexuses[path->lun >> 48][path->session_id];
 
-		if (config->protected && path->usable && nexus->confirmed != path->nexus)
+		if (config->spec.protected && path->usable && nexus->confirmed != path->nexus)
 			the_reserve->unconfirmed = true;
 	}
 	the_reserve->tables++;

@@ -398,15 +398,15 @@ static void device_section_inherits_from_map_section(void **state)
 		"[map]\nmarginal-failures = 3\nrr-min-io = 2\n");
 	const struct config_map *map = config_map_for(config, "IET", "VIRTUAL-DISK");
 
-	assert_int_equal(map->rr_min_io, 7);
+	assert_int_equal(map->plane.rr_min_io, 7);
 	assert_int_equal(map->marginal.failures, 3); /* inherited from the later [map] */
 	assert_string_equal(map->policy->name, "failover");
 	map = config_map_for(config, "IET", "SPECIAL"); /* only the last matching section applies */
-	assert_int_equal(map->rr_min_io, 8);
+	assert_int_equal(map->plane.rr_min_io, 8);
 	assert_null(map->policy);
 	map = config_map_for(config, "LIO-ORG", "disk0");
 	assert_ptr_equal(map, &config->map);
-	assert_int_equal(map->rr_min_io, 2);
+	assert_int_equal(map->plane.rr_min_io, 2);
 }
 
 static void claim_follows_include_and_exclude_patterns(void **state)

@@ -108,8 +108,8 @@ static struct dm_table *read_table(const char *text)
 		policy = text;
 	if (strcmp(text, "larger") == 0)
 		config.size_sectors = 4096;
-	config.read_only = strcmp(text, "read-only") == 0;
-	config.policy = policy_find(policy);
+	config.spec.lun.read_only = strcmp(text, "read-only") == 0;
+	config.spec.policy = policy_find(policy);
 	table = dm_table_build(&config, queue);
 	table->current = current;
 	table->plain = strcmp(text, "strange") != 0;

@@ -76,7 +76,7 @@ static struct dm_table *build(const char *policy, const char *text, bool queue)
 	struct dm_maps_path paths[POLICY_PATHS_MAX];
 	const struct dm_maps_config config = {
 		.size_sectors = 2048,
-		.policy = policy_find(policy),
+		.spec.policy = policy_find(policy),
 		.paths = paths,
 		.path_count = read_paths(text, paths),
 	};
@@ -119,7 +119,7 @@ static void the_largest_table_fits(void **state)
 	struct dm_maps_path paths[POLICY_PATHS_MAX] = { 0 };
 	const struct dm_maps_config config = {
 		.size_sectors = UINT64_MAX,
-		.policy = policy_find("least-blocks"),
+		.spec.policy = policy_find("least-blocks"),
 		.paths = paths,
 		.path_count = POLICY_PATHS_MAX,
 	};

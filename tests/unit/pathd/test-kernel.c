@@ -437,20 +437,20 @@ static void blocked_map_fails_all_paths_and_does_not_queue(void **state)
 {
 	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
-	config.no_path = PLANE_NO_PATH_QUEUE;
-	config.blocked = true;
+	config.spec.no_path = PLANE_NO_PATH_QUEUE;
+	config.spec.blocked = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "table 1: FF; ");
-	assert_int_equal(fixture.given[1].no_path, PLANE_NO_PATH_FAIL);
+	assert_int_equal(fixture.given[1].spec.no_path, PLANE_NO_PATH_FAIL);
 	fixture_down(&fixture, 1, 1);
 	fixture_up(&fixture, 1, 3);
 	paths[0].nexus = 3;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "table 1: FF; "); /* also applies to a recovered path */
-	config.blocked = false;
+	config.spec.blocked = false;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture_assert_log(&fixture, "table 1: AA; ");
-	assert_int_equal(fixture.given[1].no_path, PLANE_NO_PATH_QUEUE);
+	assert_int_equal(fixture.given[1].spec.no_path, PLANE_NO_PATH_QUEUE);
 }
 
 /* I/O to a session without a connection can only fail. During a login it may still succeed. */
@@ -500,7 +500,7 @@ static void map_is_resized_after_all_disks_are_rescanned(void **state)
 {
 	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
-	config.lun.capacity_blocks = 200;
+	config.spec.lun.capacity_blocks = 200;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
 	fixture_assert_log(&fixture, "rescan 101:5; rescan 102:5; table 1: AA; ");
@@ -553,12 +553,12 @@ static void publish_failure_is_reported(void **state)
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture_assert_log(&fixture, "trouble 1; ");
 	fixture.refusal = 0;
-	config.lun.block_size = 520;
+	config.spec.lun.block_size = 520;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
-	config.lun.block_size = 512;
-	config.lun.capacity_blocks = UINT64_MAX;
+	config.spec.lun.block_size = 512;
+	config.spec.lun.capacity_blocks = UINT64_MAX;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
-	config.lun.capacity_blocks = 1;
+	config.spec.lun.capacity_blocks = 1;
 	config.path_count = POLICY_PATHS_MAX + 1;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
 }
@@ -1160,7 +1160,7 @@ static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
 	fixture_assert_log(
 		&fixture,
 		"table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
-	config.shared = true;
+	config.spec.options.allow_direct_use = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
 	fixture_assert_log(&fixture, "table 1: A; unmark naa.6001; show 77; ");
 	assert_int_equal(fixture.given[1].other_count, 0); /* no check for a second user */

@@ -742,7 +742,7 @@ static void allowed_second_user_is_reported_as_unusable_path(void **state)
 	struct fixture *fixture = *state;
 	char reported[160] = "";
 
-	fixture->config->map.allow_direct_use = true;
+	fixture->config->map.plane.allow_direct_use = true;
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
 	manager_visit_problems(fixture->manager, 9, note_reason, reported);

@@ -384,12 +384,12 @@ static void publish_as(uint32_t map_id, const char *identity, const char *text)
 		.name = "disk",
 		.identity = identity,
 		.size_sectors = 2048,
-		.policy = policy_find("round-robin"),
-		.no_path = no_path,
-		.no_path_timeout_ms = no_path_timeout_ms,
+		.spec.policy = policy_find("round-robin"),
+		.spec.no_path = no_path,
+		.spec.no_path_timeout_ms = no_path_timeout_ms,
 		.paths = paths,
 		.others = others,
-		.shared = shared,
+		.spec.options.allow_direct_use = shared,
 		.holds_io = holds_io,
 	};
 	struct fault fault = { 0 };

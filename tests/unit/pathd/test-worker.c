@@ -218,7 +218,7 @@ static void open_map(struct engine_map *map)
 
 	*map = (struct engine_map){
 		.service.settings = &rules,
-		.lun = { .block_size = 512, .capacity_blocks = 1 << 20 },
+		.spec.lun = { .block_size = 512, .capacity_blocks = 1 << 20 },
 	};
 	list_init(&map->paths);
 	list_init(&map->waiting);
@@ -374,7 +374,7 @@ static void flush_without_write_cache_reports_deferred_error_once(void **state)
 
 	setup_worker();
 	open_map(&map);
-	map.lun.write_cache = false;
+	map.spec.lun.write_cache = false;
 	connect_client(&test_client, &map);
 	assert_int_equal(flush_without_command(&test_client), NBD_OK);
 	map.deferred_error = true;
@@ -400,8 +400,8 @@ static void check_queueing_time(enum plane_no_path action, uint32_t timeout_ms, 
 	worker.outbox = &outbox;
 	assert_int_equal(timers_reserve(&worker.timers, 1), 0);
 	open_map(&map);
-	map.no_path.action = action;
-	map.no_path.timeout_ms = timeout_ms;
+	map.spec.no_path = action;
+	map.spec.no_path_timeout_ms = timeout_ms;
 	worker.clock.now_ns = OUTAGE_START_NS;
 	map_on_no_path(&worker, &map);
 	if (queued_ms > 0) {
