@@ -248,7 +248,7 @@ void reconcile_map_settings(struct manager *manager, struct command *reload_comm
 		record->config_changed = false;
 		if (!record->map)
 			continue;
-		if (map_record_excluded(record) && !record->map->hidden)
+		if (map_record_excluded(record) && !(record->map->holds & MAP_HOLD_REMOVED))
 			exclude_map(manager, record, reload_command);
 	}
 	rename_maps(manager, reload_command);

@@ -397,7 +397,8 @@ static bool remove_maps(struct logout_wait *wait)
 	mark_skipped_needed(wait, NULL);
 	find_needed(wait->manager, &wait->which, false, NULL);
 	list_for_each(map, &wait->manager->maps, node)
-		if (map->published && !map->removing && loses_last_path(map, &wait->which)) {
+		if (map->published && map->life != MAP_REMOVING &&
+		    loses_last_path(map, &wait->which)) {
 			map->logout = wait;
 			map_remove_for_logout(map);
 			any = true;
@@ -411,7 +412,7 @@ static void continue_logout(struct logout_wait *wait)
 	const struct map *map;
 
 	list_for_each(map, &wait->manager->maps, node)
-		if (map->logout == wait && map->removing)
+		if (map->logout == wait && map->life == MAP_REMOVING)
 			return;
 	if (wait->refusal.code < 0 && !wait->which.all) {
 		refuse(wait, &wait->refusal);

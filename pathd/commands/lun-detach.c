@@ -146,7 +146,7 @@ static void finish(struct lun_detach_op *detach, const struct fault *fault)
 	const bool ended = detach->stage == DETACH_DELETING;
 
 	if (map)
-		map->detaching = false;
+		map_set_hold(map, MAP_HOLD_DETACH, false);
 	if (map && !ended)
 		map_unhide(map);
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
@@ -485,7 +485,7 @@ static void retry_removal(struct lun_detach_op *detach)
 		detach->map_id = map ? map->id : 0;
 	}
 	if (map)
-		map->detaching = true;
+		map_set_hold(map, MAP_HOLD_DETACH, true);
 	if (!map)
 		on_removed(detach, NULL);
 	else if (remove_map(detach, map, &fault) < 0)
@@ -751,7 +751,7 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	code = add_map(detach, map, fault);
 	if (code == 0)
 		code = remove_map(detach, map, fault);
-	map->detaching = code == 0;
+	map_set_hold(map, MAP_HOLD_DETACH, code == 0);
 	return code;
 }
 

@@ -288,16 +288,13 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 
 void map_on_removed(struct map *map)
 {
-	if (!map->removing)
-		return;
-	map->removing = false;
-	map->remove_failed = false;
+	map_life_handle(map, MAP_ON_REMOVED);
 	map->clients = 0;
 	map->refreshing_clients = false;
 	map->no_queueing = false;
 	problem_clear(&map->outside_user);
 	free(take(map->published));
-	if (map->hidden && !map->logout)
+	if ((map->holds & MAP_HOLD_REMOVED) && !map->logout)
 		map_note(map, "removed by the administrator");
 	command_release(take(map->removal));
 	if (map_record_excluded(map->record))
@@ -307,11 +304,8 @@ void map_on_removed(struct map *map)
 
 void map_on_remove_failed(struct map *map, struct fault *fault)
 {
-	if (!map->removing)
-		return;
-	map->removing = false;
-	map->hidden = false;
-	map->remove_failed = true;
+	map_life_handle(map, MAP_ON_REFUSED);
+	map_set_hold(map, MAP_HOLD_REMOVED, false);
 	fault_prefix(fault, "cannot remove map %s", map->record->stored.name);
 	map_note(map, fault->text);
 	if (map->removal)
@@ -329,7 +323,7 @@ void map_retire(struct map *map)
 {
 	struct manager *manager = map->manager;
 
-	if (map->removing)
+	if (map->life == MAP_REMOVING)
 		return;
 	if (!map->published || !can_refuse(manager)) {
 		map_free(map);
@@ -340,14 +334,14 @@ void map_retire(struct map *map)
 	 * anyway.
 	 */
 	map_publish(map);
-	map->removing = true;
+	map_life_handle(map, MAP_ON_REMOVE);
 	manager->setup.plane_ops->map_remove(manager->plane, map->id, false);
 }
 
 void map_remove_for_logout(struct map *map)
 {
-	map->hidden = true;
-	map->removing = true;
+	map_set_hold(map, MAP_HOLD_REMOVED, true);
+	map_life_handle(map, MAP_ON_REMOVE);
 	map->manager->setup.plane_ops->map_remove(map->manager->plane, map->id, false);
 }
 
@@ -357,8 +351,8 @@ static void remove_map(struct map *map, bool force, struct command *command)
 	struct manager *manager = map->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	map->hidden = true;
-	map->removing = true;
+	map_set_hold(map, MAP_HOLD_REMOVED, true);
+	map_life_handle(map, MAP_ON_REMOVE);
 	map->removal = command;
 	if (map->published)
 		ops->map_remove(manager->plane, map->id, force);
@@ -396,11 +390,11 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 
 	if (!found)
 		return reply_to_missing_map(manager, map, reply, fault);
-	if (found->hidden && !found->removing)
-		return command_reply_unchanged(manager, reply, map, "already removed", fault);
-	if (found->removing)
+	if (found->life == MAP_REMOVING)
 		return fault_set(fault, -EALREADY, "map %s is already being removed",
 				 found->record->stored.name);
+	if (found->holds & MAP_HOLD_REMOVED)
+		return command_reply_unchanged(manager, reply, map, "already removed", fault);
 	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
 		return fault_set(fault, -EBUSY,
 				 "cannot remove map %s: it existed before pathd started and has not "

@@ -14,7 +14,7 @@ bool map_can_be_opened(const struct map *map)
 {
 	const struct plane_ops *ops = map->manager->setup.plane_ops;
 
-	return map->published && !map->hidden && !map->rejected &&
+	return map->published && !(map->holds & MAP_HOLD_REMOVED) && !map->rejected &&
 	       map_count_usable(map, NULL) > 0 &&
 	       (!ops->map_ready || ops->map_ready(map->manager->plane, map->id));
 }

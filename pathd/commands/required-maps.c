@@ -41,7 +41,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 		return "excluded by the configuration";
 	if (map && map->rejected)
 		return map->load_error;
-	if (map && map->hidden)
+	if (map && (map->holds & MAP_HOLD_REMOVED))
 		return "removed by the administrator";
 	if (obstacle)
 		return *obstacle ? obstacle : "this node has unregistered from the LUN";
@@ -204,7 +204,8 @@ static bool changes(const struct map_record *record, const struct map_record *na
 {
 	if (record->required == bound)
 		return false;
-	return named ? record == named : !bound || (record->map && !record->map->hidden);
+	return named ? record == named
+		     : !bound || (record->map && !(record->map->holds & MAP_HOLD_REMOVED));
 }
 
 static int handle_unknown_map(struct manager *manager, const char *name, bool bound,

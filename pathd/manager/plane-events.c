@@ -142,7 +142,7 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 	if (map) {
 		map->clients = clients;
 		map->refreshing_clients = false;
-		map->remove_failed = false;
+		map_life_handle(map, MAP_ON_USE_CHANGED);
 		map_touch(map);
 	}
 }
@@ -193,7 +193,7 @@ static void on_map_remove_failed(void *owner, uint32_t map_id, const struct faul
 	struct map *map = map_by_id(owner, map_id);
 	struct fault error = *fault;
 
-	if (!map || !map->removing)
+	if (!map || map->life != MAP_REMOVING)
 		return;
 	map_on_remove_failed(map, &error);
 	logout_on_map(map, &error);
@@ -203,7 +203,7 @@ static void on_map_gone(void *owner, uint32_t map_id)
 {
 	struct map *map = map_by_id(owner, map_id);
 
-	if (!map || !map->removing)
+	if (!map || map->life != MAP_REMOVING)
 		return;
 	map_on_removed(map);
 	logout_on_map(map, NULL);

@@ -195,8 +195,9 @@ void luns_sync_removed(struct nexus *nexus)
 			lun_record_delete(nexus->manager, record);
 	}
 	list_for_each_safe(path, after, &nexus->paths, node)
-		if (path->map && map_is_removed(path->map) && !path->map->detaching &&
-		    !has_lun(&disks, path->lun) && scsi_lun_number(path->lun, &number) == 0)
+		if (path->map && map_is_removed(path->map) &&
+		    !(path->map->holds & MAP_HOLD_DETACH) && !has_lun(&disks, path->lun) &&
+		    scsi_lun_number(path->lun, &number) == 0)
 			record_deleted(path);
 }
 

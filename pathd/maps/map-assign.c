@@ -59,7 +59,7 @@ static void join(struct map *map, struct path *path)
 	map->path_count++;
 	map->in_service += dsm_path_in_service(&path->dsm);
 	map->manager->paths_placed++;
-	map->hidden = map->detaching;
+	map_set_hold(map, MAP_HOLD_REMOVED, map->holds & MAP_HOLD_DETACH);
 	map_remember_target(map, path->nexus);
 	map_store_luns(map);
 	read_setting(path);

@@ -194,7 +194,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map) {
-		const bool usable = !map->awaits_drain && is_usable(path);
+		const bool usable = !(map->holds & MAP_HOLD_REQUEUED_WRITES) && is_usable(path);
 
 		if (path->group == POLICY_GROUP_NONE || !path->nexus->wanted)
 			continue;
@@ -270,7 +270,8 @@ static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 	 * Only the write drain keeps a usable path disabled. This is not an outage, and
 	 * reinstate-timeout limits the wait.
 	 */
-	if (map->awaits_drain && !map->no_queueing && map_count_usable(map, NULL) > 0) {
+	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) && !map->no_queueing &&
+	    map_count_usable(map, NULL) > 0) {
 		spec->no_path = PLANE_NO_PATH_QUEUE;
 		return;
 	}
@@ -370,6 +371,7 @@ bool map_publish(struct map *map)
 		map_await_device(map);
 	free(map->published);
 	map->published = take(table);
+	map_life_handle(map, MAP_ON_PUBLISH);
 	map->published_usable |= map_count_usable(map, NULL) > 0;
 	map->renamed = false;
 	if (!map->rejected)

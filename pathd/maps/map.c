@@ -92,16 +92,15 @@ size_t map_in_service(const struct map *map)
 
 bool map_is_removed(const struct map *map)
 {
-	return map->hidden && !map->removing && !map->logout;
+	return (map->holds & MAP_HOLD_REMOVED) && map->life != MAP_REMOVING && !map->logout;
 }
 
 void map_unhide(struct map *map)
 {
-	if (map->detaching)
+	if (!(map->holds & MAP_HOLD_REMOVED) || (map->holds & MAP_HOLD_DETACH))
 		return;
-	if (map->hidden)
-		map_touch(map);
-	map->hidden = false;
+	map_set_hold(map, MAP_HOLD_REMOVED, false);
+	map_touch(map);
 }
 
 /* ---- configuration, creation and destruction ---- */
@@ -159,7 +158,7 @@ static void on_recorded(void *owner, int code, const struct fault *fault)
 	if (code < 0) /* publish anyway: a name that may change is better than no map */
 		log_line(LOG_LEVEL_ERROR, "cannot store the name of map %s: %s",
 			 map->record->stored.name, fault->text);
-	map->recorded = true;
+	map_set_hold(map, MAP_HOLD_NOT_STORED, false);
 	map_touch(map);
 }
 
@@ -171,7 +170,6 @@ static void record_map(struct map *map)
 	};
 	struct record_change *change = calloc(1, sizeof(*change));
 
-	map->recorded = true;
 	if (!change)
 		return;
 	change->manager = map->manager;
@@ -180,7 +178,7 @@ static void record_map(struct map *map)
 		free(change);
 		return;
 	}
-	map->recorded = false;
+	map_set_hold(map, MAP_HOLD_NOT_STORED, true);
 	map->manager->records_pending++;
 }
 
@@ -198,6 +196,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->manager = manager;
 	map->id = ++manager->last_map_id;
 	map->lun = *lun;
+	map->life = MAP_UNPUBLISHED;
 	map->state = MANAGER_MAP_NEW;
 	map->since_us = wall_clock_us();
 	list_init(&map->dirty);
@@ -222,7 +221,6 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map_read_config(map); /* again, now with the map's own configuration section */
 	list_append(&manager->maps, &map->node);
 	hash_put(&manager->maps_by_id, &map->by_id, hash_number(map->id));
-	map->recorded = true;
 	if (is_new)
 		record_map(map);
 	return map;
@@ -244,7 +242,7 @@ void map_free(struct map *map)
 	map_alerts_free(map);
 	map_clear_duplicate_warnings(map);
 	map->record->map = NULL;
-	if (map->published && !map->removing && !manager->closing)
+	if (map->published && map->life != MAP_REMOVING && !manager->closing)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
 	if (!manager->closing)
 		events_emit(manager->events,
@@ -276,7 +274,7 @@ void map_remove_path(struct path *path)
 	problem_clear(&path->problem);
 	map->path_count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);
-	map->remove_failed = false;
+	map_life_handle(map, MAP_ON_USE_CHANGED);
 	map->last_path_logged_out = !path->nexus->wanted;
 	map->unmapped_by_target = path->unmapped_by_target;
 	map_touch(map);
@@ -328,8 +326,8 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 	if (map->rejected || (usable == 0 && (!map->ever_usable || !map->published)))
 		return MANAGER_MAP_NEW;
 	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
-	if (map->awaits_drain && map->published->spec.no_path == PLANE_NO_PATH_QUEUE &&
-	    !map->published->spec.blocked)
+	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) &&
+	    map->published->spec.no_path == PLANE_NO_PATH_QUEUE && !map->published->spec.blocked)
 		return MANAGER_MAP_QUEUEING;
 	if (usable == 0)
 		return map->no_path_expired || map->published->spec.blocked ||
@@ -361,7 +359,8 @@ static void update_path_counts(struct map *map, size_t usable)
 static void update_state(struct map *map)
 {
 	const enum manager_map_state before = map->state;
-	const size_t usable = map->awaits_drain ? 0 : map_count_usable(map, NULL);
+	const size_t usable = map->holds & MAP_HOLD_REQUEUED_WRITES ? 0
+								    : map_count_usable(map, NULL);
 	char text[FAULT_TEXT_MAX];
 	char count[64];
 
@@ -421,9 +420,9 @@ static void notify_dependent_paths(struct map *map)
 	}
 }
 
-void map_reconcile(struct map *map, bool may_open)
+void map_reconcile(struct map *map)
 {
-	if (map->path_count == 0 && map->clients == 0 && !map->remove_failed) {
+	if (map->path_count == 0 && map->clients == 0 && map->life != MAP_REMOVAL_REFUSED) {
 		map_retire(map);
 		return;
 	}
@@ -436,8 +435,7 @@ void map_reconcile(struct map *map, bool may_open)
 	port_switch_reconcile(map);
 	if (map_count_usable(map, NULL) > 0)
 		map->no_path_extra_ms = 0;
-	if (map->recorded && !map->hidden && !map->removing && (map->published || may_open) &&
-	    !map_settle_delays(map))
+	if (map_may_publish(map) && !map_settle_delays(map))
 		map_publish(map);
 	update_state(map);
 	boot_maps_update(map);

@@ -519,12 +519,11 @@ void map_touch(struct map *map); /* schedules map_reconcile() */
 struct map *maps_next_touched(struct manager *manager);
 /**
  * Recomputes the map's table and state, and publishes the table. May free @map.
- * @may_open: the map may be created in the data plane if it does not exist there yet
  *
  * This can touch maps again, for example when a marginal path is enabled. The number of their state
  * changes bounds the repetitions.
  */
-void map_reconcile(struct map *map, bool may_open);
+void map_reconcile(struct map *map);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
 /** Returns the map's path with this ID, or NULL. */
 struct path *map_path(const struct map *map, uint32_t path_id);

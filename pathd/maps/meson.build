@@ -19,6 +19,7 @@ maps_lib = static_library(
     'map-assign.c',
     'map-attributes.c',
     'map-config.c',
+    'map-life.c',
     'map-lun.c',
     'map-plan.c',
     'map-record.c',

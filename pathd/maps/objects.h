@@ -16,6 +16,7 @@
 #include "util/hash.h"
 #include "store/store.h"
 #include "lun-index.h"
+#include "map-life.h"
 
 struct logout_wait;
 struct map;
@@ -276,16 +277,13 @@ struct map {
 	struct manager *manager;
 	uint32_t id;
 	struct map_record *record;
-	bool recorded;              /* the record is stored, so the map may be published */
-	bool hidden;                /* removed by a command, until a path is probed again */
+	enum map_life life;         /* changed only by map_life_handle() */
+	unsigned int holds;         /* mask of map_hold; changed only by map_set_hold() */
 	struct logout_wait *logout; /* the logout that waits for its removal, or NULL */
 	struct command *removal;    /* the command that waits for its removal, or NULL */
-	bool detaching;             /* a detach is running: a new path must not restore the map */
-	bool removing;              /* a removal is pending in the data plane */
-	bool remove_failed; /* its removal failed; not retried until its users or paths change */
-	bool last_path_logged_out; /* the most recently removed path was logged out */
-	bool unmapped_by_target;   /* the most recently removed path was unmapped by the target */
-	bool renamed;              /* its name or alias differs from the published one */
+	bool last_path_logged_out;  /* the most recently removed path was logged out */
+	bool unmapped_by_target;    /* the most recently removed path was unmapped by the target */
+	bool renamed;               /* its name or alias differs from the published one */
 	bool inherited; /* its first size and write protection came from an existing kernel table */
 	bool allow_weak_id;
 	const struct config_map *config; /* options for its product, or &->own_config */
@@ -310,7 +308,6 @@ struct map {
 	struct problem *unprotected;    /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
-	bool awaits_drain;         /* no path may be enabled; see sessions/write-drain-outage.c */
 	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
 	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */
 	bool no_path_expired;

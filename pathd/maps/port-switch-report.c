@@ -91,8 +91,8 @@ void port_switch_report(struct map *map, uint32_t actions)
 	struct port_switch *port_switch = map->port_switch;
 	const struct dsm_switch *machine = &port_switch->machine;
 
-	if (!machine->history.no_active_path || !map->config->alua_switch || map->hidden ||
-	    (port_switch->yield_logged && !machine->yields))
+	if (!machine->history.no_active_path || !map->config->alua_switch ||
+	    (map->holds & MAP_HOLD_REMOVED) || (port_switch->yield_logged && !machine->yields))
 		problem_clear(&port_switch->problem);
 	if (machine->yields && !port_switch->yield_logged)
 		report_yielded(map);

@@ -102,13 +102,15 @@ static bool must_wait(const struct map *map)
 		     path->revalidation_seq < path->nexus->revalidation_seq) ||
 		    is_unverified_switch_path(path))
 			return true;
-	return map->port_switch->has_unacked_writes || reservation_is_checking(map);
+	return (map->holds & (MAP_HOLD_UNACKED_WRITES | MAP_HOLD_CRASH_RECOVERY)) ||
+	       reservation_is_checking(map);
 }
 
 /* pathd does not switch automatically for a map that it does not use. */
 static bool is_in_use(const struct map *map)
 {
-	return !map->hidden && !map->detaching && !map->removing && !map->rejected;
+	return !(map->holds & (MAP_HOLD_REMOVED | MAP_HOLD_DETACH)) && map->life != MAP_REMOVING &&
+	       !map->rejected;
 }
 
 bool port_switch_is_automatic(const struct map *map)

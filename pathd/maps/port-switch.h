@@ -17,8 +17,7 @@ struct port_switch {
 	struct dsm_switch_report report;
 	bool report_updated; /* ->report was updated since the last step */
 	bool stale;          /* the running REPORT TARGET PORT GROUPS predates the last switch */
-	bool has_unacked_writes; /* a write drain is pending; set before map_reconcile() */
-	bool yield_logged;       /* it was logged that this host yields to another one */
+	bool yield_logged;   /* it was logged that this host yields to another one */
 	struct problem *problem; /* status entry: why the map has no path; or NULL */
 	char response[96];       /* human-readable result of the last command */
 };

@@ -16,7 +16,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/port-switch.h"
 #include "util/log.h"
 
 /* A data plane whose sessions outlive the daemon also keeps their writes in order. */
@@ -268,34 +267,9 @@ static bool may_open(const struct map *map)
 	return !unlisted_luns_block_map(manager, map->record);
 }
 
-static bool has_undrained_writes(const struct map *map)
+void crash_recovery_set_hold(struct map *map)
 {
-	const struct write_drain *drain;
-
-	list_for_each(drain, &map->manager->write_drains, node)
-		for (size_t i = 0; i < drain->count; i++)
-			if (!drain->luns[i].finished && map_path(map, drain->luns[i].path_id))
-				return true;
-	return !may_open(map);
-}
-
-bool write_drains_reconcile_next(struct manager *manager)
-{
-	struct map *map = maps_next_touched(manager);
-	struct map_record *record;
-
-	if (!map)
-		return false;
-	record = map->record;
-	if (map->port_switch)
-		map->port_switch->has_unacked_writes = has_undrained_writes(map);
-	map->awaits_drain = drains_block_map(map);
-	map_reconcile(map, may_open(map));
-	if (record->map && record->map->state == MANAGER_MAP_FAILING)
-		drains_release_map(record->map);
-	if (record->map && record->map->published)
-		unlisted_luns_on_map_open(manager, record);
-	return true;
+	map_set_hold(map, MAP_HOLD_CRASH_RECOVERY, !may_open(map));
 }
 
 bool crash_recovery_blocks_maps(const struct manager *manager)

@@ -344,8 +344,8 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 		path_event(path, &event);
 	}
 	/* Publish tables without this session's paths before the data plane stops sending on it. */
-	while (write_drains_reconcile_next(manager))
-		;
+	for (struct map *map; (map = maps_next_touched(manager));)
+		write_drains_reconcile_map(map);
 	if (!session->nexus.wanted)
 		discard_in_plane(session);
 	manager->setup.plane_ops->session_logout(manager->plane, session->nexus.id, drain_ms);

@@ -413,6 +413,8 @@ void write_drain_detach_session(struct session *session);
 void write_drains_free(struct manager *manager);
 
 /* write-drain-outage.c */
+/** Updates the hold reasons that the drains own, and calls map_reconcile(). May free @map. */
+void write_drains_reconcile_map(struct map *map);
 /** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
 void drain_on_adoption(struct session *session);
 
@@ -455,11 +457,6 @@ void crash_recovery_attach_session(struct session *session);
  * recovery drain.
  */
 void crash_recovery_on_settled(struct session *session);
-/**
- * Updates the table of the next map marked by map_touch(). A map that must wait for crash recovery
- * is not published, and is marked again later. Returns false if no map is marked.
- */
-bool write_drains_reconcile_next(struct manager *manager);
 
 /* write-drain-other-portal.c */
 /**

@@ -180,7 +180,7 @@ static const struct write_drain_lun *undrained_lun(const struct write_drain *dra
 	return NULL;
 }
 
-void drains_release_map(const struct map *map)
+static void release_map(const struct map *map)
 {
 	struct write_drain *drain;
 
@@ -192,7 +192,7 @@ void drains_release_map(const struct map *map)
 	}
 }
 
-bool drains_block_map(const struct map *map)
+static bool has_requeued_writes(const struct map *map)
 {
 	const struct write_drain *drain;
 
@@ -205,4 +205,32 @@ bool drains_block_map(const struct map *map)
 			return true;
 	}
 	return false;
+}
+
+/* ---- the hold reasons of maps ---- */
+
+static bool has_undrained_writes(const struct map *map)
+{
+	const struct write_drain *drain;
+
+	list_for_each(drain, &map->manager->write_drains, node)
+		for (size_t i = 0; i < drain->count; i++)
+			if (!drain->luns[i].finished && map_path(map, drain->luns[i].path_id))
+				return true;
+	return false;
+}
+
+void write_drains_reconcile_map(struct map *map)
+{
+	struct map_record *record = map->record;
+
+	crash_recovery_set_hold(map);
+	map_set_hold(map, MAP_HOLD_UNACKED_WRITES, map->port_switch && has_undrained_writes(map));
+	map_set_hold(map, MAP_HOLD_REQUEUED_WRITES, has_requeued_writes(map));
+	map_reconcile(map);
+	map = record->map;
+	if (map && map->state == MANAGER_MAP_FAILING)
+		release_map(map);
+	if (map && map->published)
+		unlisted_luns_on_map_open(map->manager, record);
 }

@@ -137,12 +137,10 @@ void drain_check_paths(const struct write_drain *drain, const struct write_drain
 void drain_reconnect(struct session *session);
 /** Kernel data plane: blocks the maps without a path; releases the held I/O if all are blocked. */
 void drain_release(struct write_drain *drain);
-/** Calls drain_release() for each drain that holds writes of @map. */
-void drains_release_map(const struct map *map);
-/** Must the paths of @map stay disabled? */
-bool drains_block_map(const struct map *map);
 
 /* crash-recovery.c */
+/** Sets or clears MAP_HOLD_CRASH_RECOVERY. The map is touched when the hold may have ended. */
+void crash_recovery_set_hold(struct map *map);
 /**
  * Schedules a new check of the unpublished maps that may be waiting for this crash recovery drain.
  */

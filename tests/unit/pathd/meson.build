@@ -221,7 +221,7 @@ foreach name : ['manager-fences', 'manager-probe-key', 'manager-optional-arrays'
     timeout : 120,
   )
 endforeach
-foreach name : ['admission', 'events', 'hash', 'adaptive-timeout', 'reconnect-backoff', 'lun-alerts']
+foreach name : ['admission', 'events', 'hash', 'adaptive-timeout', 'reconnect-backoff', 'lun-alerts', 'map-life']
   test(
     name,
     executable(
