@@ -428,8 +428,15 @@ struct plane_config {
 	void *owner;
 };
 
+/** The operations of every data plane. All are required. */
 struct plane_ops {
 	const char *name; /* "engine" or "kernel" */
+
+	/**
+	 * NULL if sessions and maps exist only in this process. There are then no disks and nothing
+	 * to adopt, a map is ready once it is published, and map_remove() completes immediately.
+	 */
+	const struct plane_host_ops *host;
 
 	/**
 	 * Without a data digest, TCP sends directly from the writer's pages. If an unacknowledged
@@ -444,9 +451,6 @@ struct plane_ops {
 	/** Maximum time it can hold unacknowledged writes; 0: until session_drained(). */
 	uint32_t holds_unacked_ms;
 
-	/** Maximum time a login waits for map_ready(); 0: maps are ready once published. */
-	uint32_t map_ready_ms;
-
 	/**
 	 * Start the data plane. Returns 0 and sets *out, or the negative errno in @fault. May
 	 * block.
@@ -459,13 +463,13 @@ struct plane_ops {
 	void (*close)(struct plane *plane);
 
 	/**
-	 * Optional. Stop all connections and I/O. Only session_stats() and close() may follow.
-	 * Makes no callbacks. May block briefly.
+	 * Stop all connections and I/O, or return false if they continue after close(). Only
+	 * session_stats() and close() may follow. Makes no callbacks. May block briefly.
 	 */
-	void (*halt)(struct plane *plane);
+	bool (*halt)(struct plane *plane);
 
 	/**
-	 * Optional. Set the group that owns existing and future map sockets. Returns 0, or the
+	 * Set the group that owns existing and future map sockets, if any. Returns 0, or the
 	 * negative errno in @fault.
 	 */
 	int (*set_socket_group)(struct plane *plane, uint32_t gid, struct fault *fault);
@@ -503,7 +507,7 @@ struct plane_ops {
 				const uint64_t *lun);
 
 	/**
-	 * Optional: list the LUNs that had unacknowledged writes when the session's last connection
+	 * List the LUNs that had unacknowledged writes when the session's last connection
 	 * failed. Valid from session_down() until the next attach. Returns their number and fills
 	 * in at most @max (up to PLANE_UNACKED_LUNS_MAX). If the number is larger, any LUN may be
 	 * affected.
@@ -515,7 +519,7 @@ struct plane_ops {
 				       size_t max);
 
 	/**
-	 * Optional. An ORDERED read for a write drain is outstanding on @lun (@out), or has failed.
+	 * An ORDERED read for a write drain is outstanding on @lun (@out), or has failed.
 	 * While it is outstanding, little or no new I/O is sent to the LUN on any path, because
 	 * some targets let SIMPLE commands overtake an ORDERED one and starve it. session_drained()
 	 * also lifts this limit.
@@ -550,14 +554,18 @@ struct plane_ops {
 			   struct plane_path_stats *out);
 	bool (*map_stats)(struct plane *plane, uint32_t map_id, bool reset_longest,
 			  struct plane_map_stats *out);
+};
 
-	/**
-	 * Optional, with ->map_ready_ms. Whether the map has its paths and can be opened by name.
-	 */
+/**
+ * The operations of a data plane whose sessions, disks and maps are objects of the host's kernel,
+ * and survive close(). All are required.
+ */
+struct plane_host_ops {
+	/** Maximum time a login waits for map_ready(). */
+	uint32_t map_ready_ms;
+
+	/** Whether the map has its paths and can be opened by name. */
 	bool (*map_ready)(struct plane *plane, uint32_t map_id);
-
-	/* The rest is optional, all or none. With them, sessions and maps survive close(). */
-
 	/**
 	 * Delete the kernel's session and its disks. If the session is attached, that happens in
 	 * the session_logout() that follows; otherwise immediately. Without this call, a logout

@@ -84,8 +84,8 @@ static bool is_missing_from_table(const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 
 	return path->map->outside_user &&
-	       manager->setup.plane_ops->check_disks(manager->plane, path->nexus->id, &path->lun, 1,
-						     NULL) == -EBUSY;
+	       manager->setup.plane_ops->host->check_disks(manager->plane, path->nexus->id,
+							   &path->lun, 1, NULL) == -EBUSY;
 }
 
 static bool loses_last_path(const struct map *map, const struct manager_session_selector *which)
@@ -294,7 +294,8 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 		if ((!again || map->clients > 0 || map->refreshing_clients) &&
 		    *map_device(map, device) && affects_users(map, which)) {
 			map->refreshing_clients = true;
-			manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
+			manager->setup.plane_ops->host->map_refresh_clients(manager->plane,
+									    map->id);
 			any = true;
 		}
 	return any;
@@ -307,7 +308,7 @@ static void refuse(struct logout_wait *wait, const struct fault *fault)
 	free_wait(wait);
 }
 
-/* Calls plane_ops.check_disks() for @nexus if it would be logged out, and returns the result. */
+/* Returns the result of plane_host_ops.check_disks() for @nexus if it would be logged out. */
 static int check_session(const struct nexus *nexus, const struct manager_session_selector *which,
 			 uint64_t since_ms, struct fault *fault)
 {
@@ -316,8 +317,8 @@ static int check_session(const struct nexus *nexus, const struct manager_session
 	int code = 0;
 
 	if (nexus->wanted && will_log_out(nexus, which))
-		code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, NULL,
-							     since_ms, &why);
+		code = manager->setup.plane_ops->host->check_disks(manager->plane, nexus->id, NULL,
+								   since_ms, &why);
 	if (code < 0)
 		fault_set_cause(fault,
 				which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE,
@@ -559,7 +560,7 @@ static int reply_no_portal_session(struct manager *manager,
 int manager_logout(struct manager *manager, const struct manager_session_selector *which,
 		   bool force, const struct manager_reply *reply, struct fault *fault)
 {
-	const bool must_poll = !force && manager->setup.plane_ops->map_refresh_clients;
+	const bool must_poll = !force && manager->setup.plane_ops->host;
 	struct command *command;
 	struct fault own = { 0 };
 	int code;

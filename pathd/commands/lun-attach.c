@@ -202,11 +202,11 @@ static void succeed(struct lun_attach_op *attach, const struct progress *progres
 static bool has_no_logical_unit(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 
 	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
-	       path->dsm.error != ETIMEDOUT && ops->lun_is_gone &&
-	       ops->lun_is_gone(manager->plane, path->nexus->id, path->lun);
+	       path->dsm.error != ETIMEDOUT && host &&
+	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
 
 static void explain_timeout(const struct lun_attach_op *attach, const struct progress *progress,

@@ -607,7 +607,7 @@ static bool is_logged_out(const struct manager *manager, const struct map_record
 /* Returns whether a detach would change anything: the LUN is attached, or has a path or a disk. */
 static bool needs_detach(struct manager *manager, const struct lun_locations *locations)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct nexus *nexus;
 
 	for (size_t i = 0; i < locations->count; i++) {
@@ -618,9 +618,8 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *lo
 		list_for_each(nexus, &manager->nexuses, node)
 			if (lun_location_is_on(location, nexus) &&
 			    (lun_location_path(location, nexus) ||
-			     (ops->lun_is_gone &&
-			      !ops->lun_is_gone(manager->plane, nexus->id,
-						nexus_lun(nexus, location->lun)))))
+			     (host && !host->lun_is_gone(manager->plane, nexus->id,
+							 nexus_lun(nexus, location->lun)))))
 				return true;
 	}
 	return false;

@@ -316,7 +316,7 @@ void map_on_remove_failed(struct map *map, struct fault *fault)
 
 static bool can_refuse(const struct manager *manager)
 {
-	return manager->setup.plane_ops->adoption_end != NULL;
+	return manager->setup.plane_ops->host != NULL;
 }
 
 void map_retire(struct map *map)
@@ -538,8 +538,8 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	} else if (on) {
 		no_path_set_preexisting(manager, record);
 	} else {
-		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid,
-						     PLANE_NO_PATH_FAIL, 0);
+		manager->setup.plane_ops->host->map_expect(manager->plane, record->stored.wwid,
+							   PLANE_NO_PATH_FAIL, 0);
 	}
 	command_release(command);
 	return 0;

@@ -12,18 +12,18 @@
 
 bool map_can_be_opened(const struct map *map)
 {
-	const struct plane_ops *ops = map->manager->setup.plane_ops;
+	const struct plane_host_ops *host = map->manager->setup.plane_ops->host;
 
 	return map->published && !(map->holds & MAP_HOLD_REMOVED) && !map->rejected &&
 	       map_count_usable(map, NULL) > 0 &&
-	       (!ops->map_ready || ops->map_ready(map->manager->plane, map->id));
+	       (!host || host->map_ready(map->manager->plane, map->id));
 }
 
 void map_await_device(struct map *map)
 {
 	struct manager *manager = map->manager;
 
-	if (!manager->setup.plane_ops->map_ready)
+	if (!manager->setup.plane_ops->host)
 		return;
 	list_remove(&map->awaited);
 	list_append(&manager->awaited_maps, &map->awaited);
@@ -43,7 +43,8 @@ const struct map *map_without_device(struct manager *manager,
 	struct map *after;
 
 	list_for_each_safe(map, after, &manager->awaited_maps, awaited) {
-		if (!map->published || manager->setup.plane_ops->map_ready(manager->plane, map->id))
+		if (!map->published ||
+		    manager->setup.plane_ops->host->map_ready(manager->plane, map->id))
 			list_remove(&map->awaited);
 		else if (expects_device(map) && counts(owner, map))
 			return map;

@@ -15,8 +15,8 @@ const char *map_device(const struct map *map, char name[32])
 	const struct manager *manager = map->manager;
 
 	name[0] = '\0';
-	if (map->published && manager->setup.plane_ops->map_device)
-		manager->setup.plane_ops->map_device(manager->plane, map->id, name);
+	if (map->published && manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->map_device(manager->plane, map->id, name);
 	return name;
 }
 
@@ -50,7 +50,7 @@ static void put_endpoints(struct json_object *out, const struct map *map)
 	char node[SOCKET_PATH_MAX] = "";
 	char device[32];
 
-	if (map->published && !manager->setup.plane_ops->map_device)
+	if (map->published && !manager->setup.plane_ops->host)
 		snprintf(socket, sizeof(socket), "%s/nbd/%s.sock",
 			 manager->setup.config->daemon.run_dir, name);
 	if (*map_device(map, device))
@@ -92,7 +92,7 @@ static void put_timers(struct json_object *out, const struct map *map)
 
 	put_number(out, "verify_interval_ms", config->verify_interval_ms);
 	put_number(out, "recovery_interval_ms", config->recovery_interval_ms);
-	if (map->manager->setup.plane_ops->map_device) /* the kernel has its own retry rules */
+	if (map->manager->setup.plane_ops->host) /* the kernel has its own retry rules */
 		return;
 	if (config->plane.retries.count != CONFIG_RETRY_AUTO)
 		put_number(out, "retry_count", config->plane.retries.count);

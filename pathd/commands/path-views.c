@@ -27,9 +27,9 @@ static void put_device(struct json_object *out, const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 	char name[32] = "";
 
-	if (manager->setup.plane_ops->lun_device_name)
-		manager->setup.plane_ops->lun_device_name(manager->plane, path->nexus->id,
-							  path->lun, name);
+	if (manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_device_name(manager->plane, path->nexus->id,
+								path->lun, name);
 	put_text(out, "device", name);
 }
 

@@ -204,10 +204,10 @@ static void put_device(struct json_object *out, const struct nexus *nexus)
 	char host[32] = "";
 	uint32_t sid;
 
-	if (ops->session_device)
-		ops->session_device(manager->plane, nexus->id, host);
+	if (ops->host)
+		ops->host->session_device(manager->plane, nexus->id, host);
 	put_text(out, "device", host);
-	if (ops->session_sid && ops->session_sid(manager->plane, nexus->id, &sid))
+	if (ops->host && ops->host->session_sid(manager->plane, nexus->id, &sid))
 		put_number(out, "sid", sid);
 }
 

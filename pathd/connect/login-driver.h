@@ -32,10 +32,10 @@ struct sd_event;
 
 /**
  * The data plane that transfers the login PDUs of a session it already has; see
- * plane_ops.login_open().
+ * plane_host_ops.login_open().
  */
 struct login_carrier {
-	const struct plane_ops *ops; /* NULL: the driver uses the socket directly */
+	const struct plane_host_ops *ops; /* NULL: the driver uses the socket directly */
 	struct plane *plane;
 	uint32_t session_id;
 };

@@ -57,7 +57,7 @@ static bool waits_for_device(struct command *command)
 	if (!map)
 		return false;
 	if (command->deadline_ms == 0)
-		command->deadline_ms = now_ms + manager->setup.plane_ops->map_ready_ms;
+		command->deadline_ms = now_ms + manager->setup.plane_ops->host->map_ready_ms;
 	if (now_ms < command->deadline_ms && map_devices_poll_later(manager))
 		return true;
 	snprintf(text, sizeof(text),

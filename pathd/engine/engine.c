@@ -123,11 +123,12 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	return 0;
 }
 
-static void engine_halt(struct plane *plane)
+static bool engine_halt(struct plane *plane)
 {
 	if (!plane->halted)
 		worker_stop(&plane->worker);
 	plane->halted = true;
+	return true;
 }
 
 static void engine_close(struct plane *plane)

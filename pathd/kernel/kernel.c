@@ -145,28 +145,18 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	return 0;
 }
 
-const struct plane_ops plane_kernel = {
-	.name = "kernel",
-	.zero_copy_send = true,
-	.knows_limits = true,
-	.holds_unacked_ms = KERNEL_HOLD_MAX_MS,
+static bool keep_running(struct plane *plane)
+{
+	return false;
+}
+
+static int ignore_socket_group(struct plane *plane, uint32_t gid, struct fault *fault)
+{
+	return 0;
+}
+
+static const struct plane_host_ops host_ops = {
 	.map_ready_ms = 10000,
-	.open = kernel_open,
-	.close = free_plane,
-	.session_attach = kernel_session_attach,
-	.session_retime = kernel_session_retime,
-	.session_logout = kernel_session_logout,
-	.session_drop = kernel_session_drop,
-	.session_drained = kernel_session_drained,
-	.session_barrier = kernel_session_barrier,
-	.session_revalidate = kernel_session_revalidate,
-	.session_unacked_luns = kernel_session_unacked_luns,
-	.execute = kernel_execute,
-	.map_publish = kernel_map_publish,
-	.map_remove = kernel_map_remove,
-	.session_stats = kernel_session_stats,
-	.path_stats = kernel_path_stats,
-	.map_stats = kernel_map_stats,
 	.session_discard = kernel_session_discard,
 	.found = kernel_found,
 	.map_expect = kernel_map_expect,
@@ -194,4 +184,30 @@ const struct plane_ops plane_kernel = {
 	.lun_udev_serial = kernel_lun_udev_serial,
 	.map_device = kernel_map_device,
 	.map_ready = kernel_map_ready,
+};
+
+const struct plane_ops plane_kernel = {
+	.name = "kernel",
+	.host = &host_ops,
+	.zero_copy_send = true,
+	.knows_limits = true,
+	.holds_unacked_ms = KERNEL_HOLD_MAX_MS,
+	.open = kernel_open,
+	.close = free_plane,
+	.halt = keep_running,
+	.set_socket_group = ignore_socket_group,
+	.session_attach = kernel_session_attach,
+	.session_retime = kernel_session_retime,
+	.session_logout = kernel_session_logout,
+	.session_drop = kernel_session_drop,
+	.session_drained = kernel_session_drained,
+	.session_barrier = kernel_session_barrier,
+	.session_revalidate = kernel_session_revalidate,
+	.session_unacked_luns = kernel_session_unacked_luns,
+	.execute = kernel_execute,
+	.map_publish = kernel_map_publish,
+	.map_remove = kernel_map_remove,
+	.session_stats = kernel_session_stats,
+	.path_stats = kernel_path_stats,
+	.map_stats = kernel_map_stats,
 };

@@ -18,7 +18,7 @@
 #define ADOPTION_MS 10000     /* our limit: how long maps wait for sessions that do not come up */
 #define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */
 
-/* Copies of the entries from plane_ops->found(), which are valid only during its callback. */
+/* Copies of the entries from plane_host_ops.found(), which are valid only during its callback. */
 struct found_list {
 	struct plane_found *all;
 	size_t count;
@@ -174,8 +174,8 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	}
 	cache_host_address(manager, found);
 	session_fill_config(session, &names, &config);
-	if (manager->setup.plane_ops->nexus_adopt(manager->plane, &config, found->key, &fault) <
-	    0) {
+	if (manager->setup.plane_ops->host->nexus_adopt(manager->plane, &config, found->key,
+							&fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "cannot adopt the session to %s at %s: %s",
 			 session->nexus.target, session->nexus.portal, fault.text);
 		session->discarded = true; /* the data plane never knew this session ID */
@@ -258,17 +258,17 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 void adoption_begin(struct manager *manager)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct adoption *adoption = &manager->adoption;
 	struct found_list found_list = { 0 };
 	const struct map_record *record;
 
-	if (!ops->found)
+	if (!host)
 		return;
 	adoption->running = true;
 	if (timer_new(manager->setup.event, on_timer, manager, &adoption->timer, NULL) == 0)
 		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MS);
-	ops->found(manager->plane, collect_found, &found_list);
+	host->found(manager->plane, collect_found, &found_list);
 	list_for_each(record, &manager->map_records, node)
 		no_path_set_preexisting(manager, record);
 	for (size_t i = 0; i < found_list.count; i++)
@@ -290,7 +290,7 @@ void adoption_check(struct manager *manager)
 		return;
 	adoption->running = false;
 	adoption->timer = sd_event_source_disable_unref(adoption->timer);
-	manager->setup.plane_ops->adoption_end(manager->plane);
+	manager->setup.plane_ops->host->adoption_end(manager->plane);
 }
 
 void adoption_free(struct manager *manager)

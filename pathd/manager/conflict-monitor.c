@@ -109,7 +109,7 @@ static void refresh_next_maps(struct conflict_monitor *conflict_monitor)
 			conflict_monitor->last_map_id = last;
 			return;
 		}
-		manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
+		manager->setup.plane_ops->host->map_refresh_clients(manager->plane, map->id);
 		last = map->id;
 	}
 }
@@ -137,7 +137,7 @@ int conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
 {
 	cleanup(freep) struct conflict_monitor *conflict_monitor = NULL;
 
-	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->map_refresh_clients)
+	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->host)
 		return 0;
 	conflict_monitor = calloc(1, sizeof(*conflict_monitor));
 	if (!conflict_monitor)

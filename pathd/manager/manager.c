@@ -170,9 +170,7 @@ static int open_plane(struct manager *manager, struct fault *fault)
 
 int manager_set_socket_group(struct manager *manager, uint32_t gid, struct fault *fault)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
-
-	return ops->set_socket_group ? ops->set_socket_group(manager->plane, gid, fault) : 0;
+	return manager->setup.plane_ops->set_socket_group(manager->plane, gid, fault);
 }
 
 static void load_session_numbers(struct manager *manager, const struct store_image *image)

@@ -143,7 +143,7 @@ static void write_file(struct manager *manager)
 
 static bool is_list_enabled(const struct manager *manager)
 {
-	return manager->setup.boot_maps_file && manager->setup.plane_ops->lun_expect;
+	return manager->setup.boot_maps_file && manager->setup.plane_ops->host;
 }
 
 /* Returns 0, also for an empty line, a comment or a duplicate, or -ENOMEM. */
@@ -163,7 +163,7 @@ static int read_line(struct manager *manager, const char *line)
 		strcpy(boot_map->name, name);
 	boot_map->protected = strcmp(word, PROTECTED) == 0;
 	if (config_claims_non_iscsi(manager->setup.config))
-		manager->setup.plane_ops->lun_expect(manager->plane, wwid, true);
+		manager->setup.plane_ops->host->lun_expect(manager->plane, wwid, true);
 	else if (!manager->setup.early && !system_maps_have(manager->setup.system_maps, wwid))
 		boot_maps_remove(manager, wwid);
 	return 0;
@@ -204,7 +204,7 @@ void boot_maps_remove(struct manager *manager, const char *wwid)
 
 	if (!boot_map)
 		return;
-	manager->setup.plane_ops->lun_expect(manager->plane, wwid, false);
+	manager->setup.plane_ops->host->lun_expect(manager->plane, wwid, false);
 	list_remove(&boot_map->node);
 	hash_remove(&manager->boot_maps_by_wwid, &boot_map->by_wwid);
 	free(boot_map);

@@ -120,16 +120,16 @@ bool map_awaits_adoption(struct manager *manager, const char *wwid)
 
 bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *locations)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const struct nexus *nexus;
 	char wwid[PLANE_NAME_MAX];
 
 	list_for_each(nexus, &manager->nexuses, node)
-		for (size_t i = 0; ops->lun_map_wwid && i < locations->count; i++) {
+		for (size_t i = 0; host && i < locations->count; i++) {
 			if (!lun_location_is_on(&locations->locations[i], nexus))
 				continue;
-			ops->lun_map_wwid(manager->plane, nexus->id,
-					  nexus_lun(nexus, locations->locations[i].lun), wwid);
+			host->lun_map_wwid(manager->plane, nexus->id,
+					   nexus_lun(nexus, locations->locations[i].lun), wwid);
 			if (map_awaits_adoption(manager, wwid))
 				return true;
 		}

@@ -25,17 +25,17 @@ static void clear_list(struct disk_list *list)
 /* Returns false if the data plane has no disks, the nexus is not iSCSI, or memory is exhausted. */
 static bool list_disks(const struct nexus *nexus, struct disk_list *out)
 {
-	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 	size_t capacity;
 
-	if (!ops->nexus_luns || nexus->kind != NEXUS_ISCSI)
+	if (!host || nexus->kind != NEXUS_ISCSI)
 		return false;
-	capacity = ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0);
+	capacity = host->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0);
 	out->luns = calloc(capacity + 1, sizeof(*out->luns));
 	if (!out->luns)
 		return false;
-	out->count = MIN_OF(capacity,
-			    ops->nexus_luns(nexus->manager->plane, nexus->id, out->luns, capacity));
+	out->count = MIN_OF(capacity, host->nexus_luns(nexus->manager->plane, nexus->id, out->luns,
+						       capacity));
 	return true;
 }
 
@@ -114,10 +114,10 @@ static bool has_deleted(const struct nexus *nexus)
  */
 bool luns_can_be_listed(const struct nexus *nexus)
 {
-	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 
-	return !ops->nexus_luns || (!nexus->manual_scan && !has_deleted(nexus)) ||
-	       ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) > 0;
+	return !host || (!nexus->manual_scan && !has_deleted(nexus)) ||
+	       host->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) > 0;
 }
 
 /*
@@ -216,13 +216,13 @@ void lun_delete_disk(struct nexus *nexus, uint64_t lun)
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
 	if (list_disks(nexus, &disks) && has_lun(&disks, lun))
-		nexus->manager->setup.plane_ops->lun_delete_unused(nexus->manager->plane, nexus->id,
-								   lun);
+		nexus->manager->setup.plane_ops->host->lun_delete_unused(nexus->manager->plane,
+									 nexus->id, lun);
 }
 
 void luns_delete_unwanted(struct nexus *nexus)
 {
-	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
 	if (nexus->manual_scan || !list_disks(nexus, &disks))
@@ -232,20 +232,20 @@ void luns_delete_unwanted(struct nexus *nexus)
 		const struct lun_record *record = record_at(nexus, disks.luns[i], &number);
 
 		if (record && !record->stored.attached && !path_at(nexus, disks.luns[i]))
-			ops->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
+			host->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
 	}
 }
 
 void luns_delete_leftover(struct nexus *nexus)
 {
-	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
 	if (nexus->has_old_disks && nexus->manual_scan && list_disks(nexus, &disks))
 		for (size_t i = 0; i < disks.count; i++)
 			if (is_left_over(nexus, disks.luns[i]))
-				ops->lun_delete_unused(nexus->manager->plane, nexus->id,
-						       disks.luns[i]);
+				host->lun_delete_unused(nexus->manager->plane, nexus->id,
+							disks.luns[i]);
 	nexus->has_old_disks = false;
 }
 

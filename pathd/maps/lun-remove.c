@@ -20,8 +20,9 @@ static void check_disk(struct check *check, const struct nexus *nexus, uint64_t 
 	const struct manager *manager = nexus->manager;
 
 	if (check->code != -EBUSY)
-		check->code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, &lun,
-								    check->since_ms, check->fault)
+		check->code = manager->setup.plane_ops->host->check_disks(manager->plane, nexus->id,
+									  &lun, check->since_ms,
+									  check->fault)
 				      ?: check->code;
 }
 
@@ -49,7 +50,7 @@ int lun_removal_check(struct manager *manager, const struct lun_locations *locat
 	const struct path *path;
 	struct nexus *nexus;
 
-	if (!manager->setup.plane_ops->check_disks)
+	if (!manager->setup.plane_ops->host)
 		return 0;
 	if (map)
 		list_for_each(path, &map->paths, in_map)
@@ -138,11 +139,11 @@ void lun_removal_start(struct lun_removal *removal, struct manager *manager,
 const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal,
 						    const struct manager *manager)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 
-	for (size_t i = 0; ops->lun_is_gone && i < removal->disk_count; i++)
-		if (!ops->lun_is_gone(manager->plane, removal->disks[i].nexus_id,
-				      removal->disks[i].lun))
+	for (size_t i = 0; host && i < removal->disk_count; i++)
+		if (!host->lun_is_gone(manager->plane, removal->disks[i].nexus_id,
+				       removal->disks[i].lun))
 			return &removal->disks[i];
 	return NULL;
 }

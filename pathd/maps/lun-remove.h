@@ -23,7 +23,7 @@ struct lun_removal {
  * lun_removal_check - check whether lun_removal_start() would delete a disk that is used outside
  * @map.
  *
- * @since_ms and the return value are those of plane_ops.check_disks.
+ * @since_ms and the return value are those of plane_host_ops.check_disks.
  */
 int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
 		      const struct map *map, uint64_t since_ms, struct fault *fault);

@@ -176,14 +176,14 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 static bool find_preexisting_wwid(const struct manager *manager, const struct path *path,
 				  const char *reported, char wwid[STORE_WWID_SIZE])
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const size_t length = strlen(reported);
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node) {
 		if (strcmp(nexus->target, path->nexus->target) != 0)
 			continue;
-		ops->lun_map_wwid(manager->plane, nexus->id, path->lun, wwid);
+		host->lun_map_wwid(manager->plane, nexus->id, path->lun, wwid);
 		if (strncmp(wwid, reported, length) == 0 &&
 		    (wwid[length] == '\0' ||
 		     is_suffix_of(wwid + length, nexus_array_name(path->nexus))))
@@ -194,12 +194,11 @@ static bool find_preexisting_wwid(const struct manager *manager, const struct pa
 
 static bool is_taken(struct manager *manager, const struct path *path, const char *wwid)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	char name[PLANE_NAME_MAX];
 
-	return map_record_find(manager, wwid) ||
-	       (!path->dsm.lun.identity.worldwide && ops->map_found &&
-		ops->map_found(manager->plane, wwid, name));
+	return map_record_find(manager, wwid) || (!path->dsm.lun.identity.worldwide && host &&
+						  host->map_found(manager->plane, wwid, name));
 }
 
 int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
@@ -209,7 +208,7 @@ int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[
 	uint32_t number = (uint32_t)hash_text(nexus_array_name(path->nexus));
 	int length;
 
-	if (!path->dsm.lun.identity.worldwide && manager->setup.plane_ops->lun_map_wwid &&
+	if (!path->dsm.lun.identity.worldwide && manager->setup.plane_ops->host &&
 	    find_preexisting_wwid(manager, path, reported, wwid) && !map_record_find(manager, wwid))
 		return 0;
 	length = snprintf(wwid, STORE_WWID_SIZE, "%s", reported);

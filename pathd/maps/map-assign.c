@@ -352,8 +352,9 @@ static void release(struct path *path, const char *why)
 
 	map_refuse_path(path, why, NULL);
 	path->released = true;
-	if (manager->setup.plane_ops->lun_release)
-		manager->setup.plane_ops->lun_release(manager->plane, path->nexus->id, path->lun);
+	if (manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_release(manager->plane, path->nexus->id,
+							    path->lun);
 }
 
 static bool accepts_lun(struct path *path, const struct map_match *found)

@@ -287,14 +287,14 @@ static bool differs_from_map(const struct path *path)
 static void inherit_attributes(struct map *map)
 {
 	const struct manager *manager = map->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct dsm_geometry *geometry = &map->lun.geometry;
 	uint64_t size_bytes;
 	bool read_only;
 
-	if (geometry->capacity_blocks == 0 || !ops->map_found_table ||
-	    !ops->map_found_table(manager->plane, map->record->stored.wwid, &size_bytes,
-				  &read_only))
+	if (geometry->capacity_blocks == 0 || !host ||
+	    !host->map_found_table(manager->plane, map->record->stored.wwid, &size_bytes,
+				   &read_only))
 		return;
 	map->inherited = true;
 	map->lun.read_only &= read_only;

@@ -99,10 +99,10 @@ bool map_record_excluded(const struct map_record *record)
 
 bool map_is_preexisting(const struct manager *manager, const char *wwid)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	char name[PLANE_NAME_MAX];
 
-	return ops->map_found && ops->map_found(manager->plane, wwid, name);
+	return host && host->map_found(manager->plane, wwid, name);
 }
 
 /*

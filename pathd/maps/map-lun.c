@@ -135,9 +135,9 @@ static bool is_in_kernel_map(const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 	char wwid[PLANE_NAME_MAX] = "";
 
-	if (manager->setup.plane_ops->lun_map_wwid)
-		manager->setup.plane_ops->lun_map_wwid(manager->plane, path->nexus->id, path->lun,
-						       wwid);
+	if (manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_map_wwid(manager->plane, path->nexus->id,
+							     path->lun, wwid);
 	return wwid[0] != '\0';
 }
 

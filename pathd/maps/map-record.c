@@ -150,10 +150,10 @@ static void name_of_wwid(const char *wwid, char name[PLANE_NAME_MAX])
 /* A pre-existing map keeps its name, because configuration files may refer to it. */
 static bool keep_name(struct manager *manager, struct map_record *record)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	char name[PLANE_NAME_MAX];
 
-	if (!ops->map_found || !ops->map_found(manager->plane, record->stored.wwid, name) ||
+	if (!host || !host->map_found(manager->plane, record->stored.wwid, name) ||
 	    !plane_name_is_valid(name) || map_name_taken(manager, name, record))
 		return false;
 	memcpy(record->stored.name, name, sizeof(name));

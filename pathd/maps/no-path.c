@@ -32,12 +32,12 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 /* The LUN's product is not known yet, so [device] sections do not apply. */
 void no_path_set_preexisting(struct manager *manager, const struct map_record *record)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const struct map_no_path no_path = no_path_of(manager, &manager->setup.config->map, record);
 
-	if (ops->map_expect && !(record->map && record->map->published))
-		ops->map_expect(manager->plane, record->stored.wwid, no_path.action,
-				no_path.timeout_ms);
+	if (host && !(record->map && record->map->published))
+		host->map_expect(manager->plane, record->stored.wwid, no_path.action,
+				 no_path.timeout_ms);
 }
 
 void no_path_restart_timeout(struct map *map)

@@ -330,14 +330,14 @@ void path_start_probes(struct nexus *nexus)
 static void compare_identity(struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const char *wwid = path->dsm.lun.identity.wwid;
 	char text[DSM_WWID_SIZE] = "";
 	char name[32];
 
-	if (!ops->lun_udev_serial || !path->dsm.has_lun) /* being probed again: WWID unknown */
+	if (!host || !path->dsm.has_lun) /* being probed again: WWID unknown */
 		return;
-	ops->lun_udev_serial(manager->plane, path->nexus->id, path->lun, text);
+	host->lun_udev_serial(manager->plane, path->nexus->id, path->lun, text);
 	/*
 	 * A LUN has several types of designator, and the kernel may prefer a different type than
 	 * pathd.
@@ -493,7 +493,7 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_count_usable(map, path) == 0 &&
-	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_refresh_clients)))
+	    (map->clients > 0 || (map->published && manager->setup.plane_ops->host)))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				       "this is the last usable path of map %s, which %s in use",
 				       map->record->stored.name,

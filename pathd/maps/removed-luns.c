@@ -44,13 +44,13 @@ bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun)
 
 static void run_deletion(struct manager *manager, const struct lun_deletion *deletion)
 {
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct nexus *nexus = nexus_by_id(manager, deletion->nexus_id);
 
 	if (!nexus || path_at(nexus, deletion->lun))
 		return; /* the session was removed with all its LUNs, or this LUN is back */
-	if (ops->lun_delete)
-		ops->lun_delete(manager->plane, deletion->nexus_id, deletion->lun);
+	if (host)
+		host->lun_delete(manager->plane, deletion->nexus_id, deletion->lun);
 	if (deletion->replaced && nexus->number != 0)
 		path_found(nexus, deletion->lun);
 }

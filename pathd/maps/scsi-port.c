@@ -18,14 +18,14 @@
 static ssize_t read_luns(const struct nexus *nexus, uint64_t **out)
 {
 	const struct manager *manager = nexus->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
-	const size_t capacity = ops->nexus_luns(manager->plane, nexus->id, NULL, 0);
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const size_t capacity = host->nexus_luns(manager->plane, nexus->id, NULL, 0);
 	size_t count;
 
 	*out = calloc(capacity + 1, sizeof(**out));
 	if (!*out)
 		return -1;
-	count = ops->nexus_luns(manager->plane, nexus->id, *out, capacity);
+	count = host->nexus_luns(manager->plane, nexus->id, *out, capacity);
 	return (ssize_t)MIN_OF(count, capacity);
 }
 
@@ -76,7 +76,7 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 		.slots = manager->setup.config->session.queue_depth,
 		.timers = manager->setup.config->session.timers,
 	};
-	int code = manager->setup.plane_ops->nexus_adopt(manager->plane, &config, key, fault);
+	int code = manager->setup.plane_ops->host->nexus_adopt(manager->plane, &config, key, fault);
 
 	if (code == 0)
 		port->nexus.number = config.nexus;
@@ -117,7 +117,7 @@ void scsi_port_free(struct scsi_port *port)
 	struct manager *manager = port->nexus.manager;
 
 	if (port->nexus.number != 0 && !manager->closing)
-		manager->setup.plane_ops->session_discard(manager->plane, port->nexus.id);
+		manager->setup.plane_ops->host->session_discard(manager->plane, port->nexus.id);
 	port->nexus.number = 0;
 	nexus_clear(&port->nexus);
 	free(port);

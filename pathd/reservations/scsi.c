@@ -119,9 +119,9 @@ static const struct path *choose_path(const struct map *map)
 
 static bool is_without_disks(const struct nexus *nexus)
 {
-	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 
-	return ops->nexus_luns && ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) == 0;
+	return host && host->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) == 0;
 }
 
 static int send_command(const struct nexus *nexus, uint64_t lun,

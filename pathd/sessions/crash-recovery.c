@@ -160,9 +160,8 @@ void crash_recovery_shutdown(struct manager *manager)
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	struct session *session;
 
-	if (!ops->halt)
+	if (!ops->halt(manager->plane))
 		return;
-	ops->halt(manager->plane);
 	list_for_each(session, &manager->sessions, node) {
 		struct plane_session_stats stats = { 0 };
 
@@ -181,7 +180,7 @@ void crash_recovery_shutdown(struct manager *manager)
 
 void crash_recovery_start(struct manager *manager, const struct store_image *image)
 {
-	if (manager->setup.plane_ops->login_open ||
+	if (manager->setup.plane_ops->host ||
 	    manager->setup.config->session.reinstate_timeout_ms == 0 ||
 	    image->open_nexus_count == 0)
 		return;

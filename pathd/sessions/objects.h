@@ -152,7 +152,7 @@ struct session {
 	struct session_previous previous;
 	uint32_t path_timeout_ms; /* value last passed to the data plane */
 	bool reported;            /* the error of this outage was logged */
-	bool discarded;           /* plane_ops.session_discard() was already called */
+	bool discarded;           /* plane_host_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;

@@ -70,7 +70,7 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 				   session->retry.attempts % 2 == 0;
 	if (session_kept_by_plane(session) && !session->drain)
 		plan->carrier = (struct login_carrier){
-			.ops = session->nexus.manager->setup.plane_ops,
+			.ops = session->nexus.manager->setup.plane_ops->host,
 			.plane = session->nexus.manager->plane,
 			.session_id = session->nexus.id,
 		};
@@ -91,7 +91,7 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 
 bool session_kept_by_plane(const struct session *session)
 {
-	return session->nexus.manager->setup.plane_ops->login_open != NULL;
+	return session->nexus.manager->setup.plane_ops->host != NULL;
 }
 
 struct plane_session_timers session_timers(const struct session *session)

@@ -262,8 +262,8 @@ static void discard_in_plane(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 
-	if (manager->setup.plane_ops->session_discard && !session->discarded)
-		manager->setup.plane_ops->session_discard(manager->plane, session->nexus.id);
+	if (manager->setup.plane_ops->host && !session->discarded)
+		manager->setup.plane_ops->host->session_discard(manager->plane, session->nexus.id);
 	session->discarded = true;
 }
 
@@ -287,12 +287,13 @@ static void abandon_maps(const struct nexus *ending)
 	struct manager *manager = ending->manager;
 	const struct map_record *record;
 
-	if (!manager->setup.plane_ops->map_abandon || ending->wanted || !ending->ever_connected)
+	if (!manager->setup.plane_ops->host || ending->wanted || !ending->ever_connected)
 		return;
 	list_for_each(record, &manager->map_records, node)
 		if (map_record_has_target(record, nexus_array_name(ending)) &&
 		    !has_other_nexus(record, ending))
-			manager->setup.plane_ops->map_abandon(manager->plane, record->stored.wwid);
+			manager->setup.plane_ops->host->map_abandon(manager->plane,
+								    record->stored.wwid);
 }
 
 void session_free(struct session *session)
@@ -402,10 +403,10 @@ void session_remove_after_drain(struct session *session)
  */
 bool session_can_cancel_removal(const struct session *session)
 {
-	const struct plane_ops *ops = session->nexus.manager->setup.plane_ops;
+	const struct plane_host_ops *host = session->nexus.manager->setup.plane_ops->host;
 
 	return !session->nexus.wanted && session->nexus.number == 0 &&
-	       !(ops->session_discard && session->discarded);
+	       !(host && session->discarded);
 }
 
 void session_cancel_removal(struct session *session)

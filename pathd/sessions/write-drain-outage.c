@@ -73,9 +73,9 @@ static bool is_stalled_in_kernel(const struct write_drain *drain,
 				 const struct write_drain_lun *entry)
 {
 	const struct manager *manager = drain->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 
-	return ops->lun_stalled && ops->lun_stalled(manager->plane, drain->session_id, entry->lun);
+	return host && host->lun_stalled(manager->plane, drain->session_id, entry->lun);
 }
 
 /* ---- the timeout ---- */
@@ -158,7 +158,7 @@ void drain_release(struct write_drain *drain)
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
 	/* The kernel releases the I/O of all LUNs of a session together. */
-	if (!ops->lun_stalled || drain->released || !block_stalled_maps(drain))
+	if (!ops->host || drain->released || !block_stalled_maps(drain))
 		return;
 	drain->released = true;
 	ops->session_drained(manager->plane, drain->session_id, drain->nexus, NULL);
@@ -196,7 +196,7 @@ static bool has_requeued_writes(const struct map *map)
 {
 	const struct write_drain *drain;
 
-	if (!map->manager->setup.plane_ops->lun_stalled)
+	if (!map->manager->setup.plane_ops->host)
 		return false;
 	list_for_each(drain, &map->manager->write_drains, node) {
 		const struct write_drain_lun *entry = undrained_lun(drain, map);

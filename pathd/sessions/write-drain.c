@@ -68,8 +68,7 @@ void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *
 {
 	const struct plane_ops *ops = drain->manager->setup.plane_ops;
 
-	if (!ops->session_barrier || drain->nexus == 0 || entry->finished ||
-	    out == (entry->barrier_ms != 0))
+	if (drain->nexus == 0 || entry->finished || out == (entry->barrier_ms != 0))
 		return;
 	entry->barrier_ms = out ? manager_now_ms(drain->manager) : 0;
 	ops->session_barrier(drain->manager->plane, drain->session_id, entry->lun, out);
@@ -371,7 +370,7 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 {
 	const struct manager *manager = drain->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const struct path *path = path_at(&drain->session->nexus, lun);
 	const int code = write_drain_add_lun(drain, lun,
 					     path ? path->dsm.lun.geometry.block_bytes : 0,
@@ -382,8 +381,8 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 		return code;
 	if (path && path->map)
 		strcpy(entry->wwid, path->map->record->stored.wwid);
-	else if (ops->lun_map_wwid)
-		ops->lun_map_wwid(manager->plane, drain->session_id, lun, entry->wwid);
+	else if (host)
+		host->lun_map_wwid(manager->plane, drain->session_id, lun, entry->wwid);
 	return 0;
 }
 
@@ -391,10 +390,10 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 static int add_adopted_luns(struct write_drain *drain)
 {
 	const struct manager *manager = drain->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
-	const size_t max = ops->nexus_luns(manager->plane, drain->session_id, NULL, 0);
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const size_t max = host->nexus_luns(manager->plane, drain->session_id, NULL, 0);
 	cleanup(freep) uint64_t *luns = calloc(max + 1, sizeof(*luns));
-	const size_t count = luns ? ops->nexus_luns(manager->plane, drain->session_id, luns, max)
+	const size_t count = luns ? host->nexus_luns(manager->plane, drain->session_id, luns, max)
 				  : 0;
 	int code = luns ? 0 : -ENOMEM;
 
@@ -469,10 +468,8 @@ void write_drain_begin(struct session *session, uint32_t nexus)
 	struct manager *manager = session->nexus.manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	uint64_t luns[PLANE_UNACKED_LUNS_MAX];
-	const size_t count = ops->session_unacked_luns
-				     ? ops->session_unacked_luns(manager->plane, session->nexus.id,
-								 luns, PLANE_UNACKED_LUNS_MAX)
-				     : 0;
+	const size_t count = ops->session_unacked_luns(manager->plane, session->nexus.id, luns,
+						       PLANE_UNACKED_LUNS_MAX);
 
 	if (session->drain)
 		cancel_barriers(session->drain);

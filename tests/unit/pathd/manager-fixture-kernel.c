@@ -483,40 +483,50 @@ static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 	return fault_set(fault, -EBUSY, "sdb is mounted at /mnt");
 }
 
+static void map_abandon(struct plane *plane, const char *identity)
+{
+}
+
+static void lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+}
+
 void fixture_make_kernel_plane(struct fixture *fixture)
 {
 	the_fixture = fixture;
 	fixture->ops = fixture_plane;
-	fixture->ops.halt = NULL;
+	fixture->ops.host = &fixture->host;
 	fixture->no_unacked_writes = true;
 	fixture->ops.open = kernel_open;
 	fixture->ops.close = kernel_close;
 	fixture->ops.session_attach = kernel_attach;
-	fixture->ops.session_discard = session_discard;
-	fixture->ops.found = found;
-	fixture->ops.nexus_adopt = nexus_adopt;
-	fixture->ops.adoption_end = adoption_end;
-	fixture->ops.login_open = login_open;
-	fixture->ops.login_send = login_send;
-	fixture->ops.login_close = login_close;
-	fixture->ops.nexus_luns = nexus_luns;
-	fixture->ops.lun_delete = lun_delete;
-	fixture->ops.lun_delete_unused = lun_delete;
-	fixture->ops.lun_is_gone = lun_is_gone;
-	fixture->ops.session_device = session_device;
-	fixture->ops.session_sid = session_sid;
-	fixture->ops.lun_device_name = lun_device_name;
-	fixture->ops.lun_udev_serial = lun_udev_serial;
-	fixture->ops.map_device = map_device;
-	fixture->ops.map_ready = map_ready;
-	fixture->ops.map_ready_ms = 4000;
+	fixture->host.session_discard = session_discard;
+	fixture->host.found = found;
+	fixture->host.nexus_adopt = nexus_adopt;
+	fixture->host.adoption_end = adoption_end;
+	fixture->host.login_open = login_open;
+	fixture->host.login_send = login_send;
+	fixture->host.login_close = login_close;
+	fixture->host.nexus_luns = nexus_luns;
+	fixture->host.lun_delete = lun_delete;
+	fixture->host.lun_delete_unused = lun_delete;
+	fixture->host.lun_is_gone = lun_is_gone;
+	fixture->host.session_device = session_device;
+	fixture->host.session_sid = session_sid;
+	fixture->host.lun_device_name = lun_device_name;
+	fixture->host.lun_udev_serial = lun_udev_serial;
+	fixture->host.map_device = map_device;
+	fixture->host.map_ready = map_ready;
+	fixture->host.map_ready_ms = 4000;
 	fixture->ops.map_remove = kernel_map_remove;
-	fixture->ops.map_refresh_clients = map_refresh_clients;
-	fixture->ops.check_disks = check_disks;
-	fixture->ops.map_expect = map_expect;
-	fixture->ops.lun_expect = lun_expect;
-	fixture->ops.map_found = map_found;
-	fixture->ops.map_found_table = map_found_table;
-	fixture->ops.lun_map_wwid = lun_map_wwid;
-	fixture->ops.lun_stalled = lun_stalled;
+	fixture->host.map_refresh_clients = map_refresh_clients;
+	fixture->host.check_disks = check_disks;
+	fixture->host.map_abandon = map_abandon;
+	fixture->host.lun_release = lun_release;
+	fixture->host.map_expect = map_expect;
+	fixture->host.lun_expect = lun_expect;
+	fixture->host.map_found = map_found;
+	fixture->host.map_found_table = map_found_table;
+	fixture->host.lun_map_wwid = lun_map_wwid;
+	fixture->host.lun_stalled = lun_stalled;
 }

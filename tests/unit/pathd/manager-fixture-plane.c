@@ -195,7 +195,7 @@ static bool find_disk(const struct fixture *fixture, struct fixture_session *ses
 {
 	const uint64_t number = command->lun >> 48;
 
-	if (!fixture->ops.nexus_luns || session->is_port || number >= FIXTURE_PORT_LUNS ||
+	if (!fixture->ops.host || session->is_port || number >= FIXTURE_PORT_LUNS ||
 	    (session->luns >> number & 1) || (command->cdb[0] == SCSI_REPORT_LUNS && session->luns))
 		return true;
 	if (is_there && !command->no_new_disk)
@@ -562,8 +562,15 @@ static bool session_stats(struct plane *plane, uint32_t session_id, struct plane
 	return true;
 }
 
-static void halt(struct plane *plane)
+/* After a simulated crash, no nexus may be recorded as closed. */
+static bool halt(struct plane *plane)
 {
+	return !plane->fixture->killed && !plane->fixture->ops.host;
+}
+
+static int set_socket_group(struct plane *plane, uint32_t gid, struct fault *fault)
+{
+	return 0;
 }
 
 static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
@@ -588,6 +595,7 @@ const struct plane_ops fixture_plane = {
 	.open = plane_open,
 	.close = plane_close,
 	.halt = halt,
+	.set_socket_group = set_socket_group,
 	.session_attach = session_attach,
 	.session_retime = session_retime,
 	.session_logout = session_logout,

@@ -222,18 +222,19 @@ static void plane_close(struct plane *plane)
 {
 	drop_commands(the_reserve);
 	memset(the_reserve->nexuses, 0, sizeof(the_reserve->nexuses));
-	fixture_plane.close(plane);
+	the_reserve->close_plane(plane);
 }
 
 /* ---- setup and teardown ---- */
 
-struct fixture_reserve *fixture_reserve_new(uint32_t quirks)
+static struct fixture_reserve *reserve_new(struct fixture *fixture, uint32_t quirks)
 {
 	struct fixture_reserve *reserve = calloc(1, sizeof(*reserve));
 	struct config_reservation *config;
 
 	assert_non_null(reserve);
-	reserve->fixture = fixture_new();
+	reserve->fixture = fixture;
+	reserve->close_plane = fixture->ops.close;
 	list_init(&reserve->commands);
 	for (size_t i = 0; i < FIXTURE_LUNS; i++)
 		sim_lun_init(&reserve->luns[i], quirks);
@@ -253,6 +254,16 @@ struct fixture_reserve *fixture_reserve_new(uint32_t quirks)
 	snprintf(reserve->initiator, sizeof(reserve->initiator), "%s",
 		 manager_node_name(reserve->fixture->manager));
 	return reserve;
+}
+
+struct fixture_reserve *fixture_reserve_new(uint32_t quirks)
+{
+	return reserve_new(fixture_new(), quirks);
+}
+
+struct fixture_reserve *fixture_reserve_new_kernel(void)
+{
+	return reserve_new(fixture_new_kernel(NULL), 0);
 }
 
 void fixture_reserve_free(struct fixture_reserve *reserve)

@@ -20,6 +20,7 @@ static inline uint64_t fixture_node_key(uint16_t node)
 
 struct fixture_reserve {
 	struct fixture *fixture;
+	void (*close_plane)(struct plane *plane); /* the original fixture->ops.close */
 	struct sim_lun luns[FIXTURE_LUNS];
 	struct fixture_nexus {
 		uint32_t login;     /* login handle of the simulated LUN */
@@ -43,6 +44,7 @@ struct fixture_reserve {
 
 /** Create a fixture whose maps use reservations, as node 1 of FIXTURE_CLUSTER. All LUNs get @quirks. */
 struct fixture_reserve *fixture_reserve_new(uint32_t quirks);
+struct fixture_reserve *fixture_reserve_new_kernel(void);
 void fixture_reserve_free(struct fixture_reserve *reserve);
 
 /** Stop holding commands and execute the held ones. */

@@ -55,13 +55,8 @@ static void open_all(struct fixture *fixture)
 
 static void close_all(struct fixture *fixture)
 {
-	const struct plane_ops ops = fixture->ops;
-
 	pool_drain(fixture->pool);
-	if (fixture->killed)
-		fixture->ops.halt = NULL; /* so that no nexus is recorded as closed */
 	manager_close(fixture->manager);
-	fixture->ops = ops;
 	pool_free(fixture->pool, 1000);
 	store_close(fixture->store);
 	secret_key_free(fixture->key);

@@ -191,6 +191,7 @@ struct fixture {
 	struct config *config;
 	struct manager *manager;
 	struct plane_ops ops;
+	struct plane_host_ops host;           /* ->ops.host of a kernel data plane */
 	const char *host_name_file;           /* applies to the first start only */
 	manager_ids_fn read_cluster_ids;      /* used with ids-from=corosync */
 	manager_conflicts_fn check_conflicts; /* NULL: no check for conflicting services */

@@ -105,12 +105,12 @@ static void command_queued_before_lun_delete_creates_no_disk(void **state)
 	fixture_attach(&fixture, 1, 7);
 	plane_kernel.execute(fixture.plane, &before);
 	plane_kernel.execute(fixture.plane, &other);
-	plane_kernel.lun_delete(fixture.plane, 1, 5);
+	plane_kernel.host->lun_delete(fixture.plane, 1, 5);
 	plane_kernel.execute(fixture.plane, &after);
 	assert_true(before.no_new_disk);
 	assert_false(other.no_new_disk);
 	assert_false(after.no_new_disk);
-	plane_kernel.lun_delete(fixture.plane, 1, 5);
+	plane_kernel.host->lun_delete(fixture.plane, 1, 5);
 	assert_true(after.no_new_disk);
 	fixture_run(&fixture, 20);
 	fixture_attached(&fixture, 1, 7);
@@ -407,7 +407,8 @@ static void held_io_is_released_before_kernel_login(void **state)
 	fixture.disks[0].writes = true;
 	fixture_down(&fixture, 1, 1);
 	fixture.log[0] = '\0';
-	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
+	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
+			 0);
 	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; login open 1; ");
 }
 
@@ -463,15 +464,17 @@ static void path_is_unavailable_unless_login_is_in_progress(void **state)
 	fixture.log[0] = '\0';
 	publish(1, 2);
 	fixture_assert_log(&fixture, "table 1: fA; ");
-	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
+	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
+			 0);
 	publish(1, 2);
 	fixture_assert_log(&fixture, "login open 1; table 1: FA; ");
-	plane_kernel.login_close(fixture.plane, 1);
+	plane_kernel.host->login_close(fixture.plane, 1);
 	publish(1, 2);
 	fixture_assert_log(&fixture, "login close 1; table 1: fA; ");
-	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
+	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
+			 0);
 	fixture_attach(&fixture, 1, 3);
-	plane_kernel.login_close(fixture.plane, 1);
+	plane_kernel.host->login_close(fixture.plane, 1);
 	publish(1, 2);
 	fixture_assert_log(&fixture, "login open 1; attach 1; login close 1; table 1: FA; ");
 }
@@ -652,7 +655,7 @@ static void new_luns_are_reported_for_their_session(void **state)
 static void final_logout_waits_until_maps_release_disks(void **state)
 {
 	fixture.disks[0].in_use = true;
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 5000);
 	fixture_run(&fixture, 20);
 	fixture_assert_log(&fixture, "fail 1; ");
@@ -661,7 +664,7 @@ static void final_logout_waits_until_maps_release_disks(void **state)
 	fixture_assert_log(&fixture, "logout 1 for good; ");
 	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_LOGOUT, NULL);
 	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
-	plane_kernel.session_discard(fixture.plane, 1); /* the manager releases the session */
+	plane_kernel.host->session_discard(fixture.plane, 1); /* the manager releases the session */
 	fixture.sessions_events->gone(fixture.owner, 1);
 	fixture_run(&fixture, 20);
 	fixture_assert_log(&fixture, "unclaim 101; table 1: A; ");
@@ -675,25 +678,26 @@ static void disk_is_opened_only_if_no_user_is_known(void **state)
 	fixture_disk(&fixture, 2, 1, other, SECTORS);
 	fixture.log[0] = '\0';
 	fixture.disks[0].in_use = true;
-	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, &lun, 1, &fault), 0);
+	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, &lun, 1, &fault), 0);
 	fixture_assert_log(&fixture, "");
 	fixture.disks[0].in_use = false;
 	fixture.disks[0].opens = -EAGAIN;
-	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, NULL, 1, &fault), -EAGAIN);
+	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault),
+			 -EAGAIN);
 	fixture_assert_log(&fixture, "open 1; open 3; ");
 	fixture.disks[2].opens = -EBUSY;
-	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
+	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "is opened exclusively"));
 	fixture.disks[0].held = true;
-	assert_int_equal(plane_kernel.check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
+	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_string_equal(fault.text, "mounted");
-	assert_int_equal(plane_kernel.check_disks(fixture.plane, 2, NULL, 1, &fault), 0);
+	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 2, NULL, 1, &fault), 0);
 }
 
 static void logout_proceeds_after_drain_timeout(void **state)
 {
 	fixture.disks[0].in_use = true;
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 10);
 	fixture_run(&fixture, 50);
 	fixture_assert_log(&fixture, "fail 1; logout 1 for good; ");
@@ -719,7 +723,7 @@ static void connection_loss_cancels_pending_logout(void **state)
 static void session_lost_during_final_logout_is_destroyed(void **state)
 {
 	fixture.disks[0].in_use = true;
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 5000);
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 20);
@@ -733,7 +737,7 @@ static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 {
 	fixture.disks[0].writes = true;
 	fixture_down(&fixture, 1, 1);
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 5200);
 	fixture_assert_log(&fixture, "fail 1; down 1 lost; hold what 1 lost for 16 s; ");
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
@@ -747,7 +751,7 @@ static void session_is_not_polled_while_its_io_is_held(void **state)
 {
 	fixture.disks[0].writes = true;
 	fixture_down(&fixture, 1, 1);
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 20);
 	assert_int_equal(sd_event_run(fixture.event, 100000), 0);
 	fixture.log[0] = '\0';
@@ -766,7 +770,7 @@ static void logout_with_writes_in_flight_requires_drain(void **state)
 	uint64_t lun;
 
 	fixture.disks[0].writes = true;
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 0);
 	fixture_run(&fixture, 20);
 	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_DROPPED, &fault);
@@ -783,7 +787,7 @@ static void discarding_a_lost_session_destroys_it(void **state)
 {
 	fixture_down(&fixture, 1, 1);
 	fixture.log[0] = '\0';
-	plane_kernel.session_discard(fixture.plane, 1);
+	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 20);
 	fixture_assert_log(&fixture, "destroy 1; ");
 	fixture.sessions_events->gone(fixture.owner, 1);
@@ -801,11 +805,11 @@ static void externally_destroyed_session_is_reported_lost(void **state)
 static void lun_is_deleted_after_maps_release_its_disk(void **state)
 {
 	struct plane_command next = command(1, 5), other = command(1, 6);
-	const size_t luns = plane_kernel.nexus_luns(fixture.plane, 1, (uint64_t[8]){ 0 }, 8);
+	const size_t luns = plane_kernel.host->nexus_luns(fixture.plane, 1, (uint64_t[8]){ 0 }, 8);
 
 	fixture.disks[0].in_use = true;
-	plane_kernel.lun_delete(fixture.plane, 1, 5);
-	assert_int_equal(plane_kernel.nexus_luns(fixture.plane, 1, (uint64_t[8]){ 0 }, 8),
+	plane_kernel.host->lun_delete(fixture.plane, 1, 5);
+	assert_int_equal(plane_kernel.host->nexus_luns(fixture.plane, 1, (uint64_t[8]){ 0 }, 8),
 			 luns - 1);
 	plane_kernel.execute(fixture.plane, &next);
 	plane_kernel.execute(fixture.plane, &other);
@@ -866,30 +870,30 @@ static void map_events_and_queries_are_forwarded(void **state)
 		"starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
 	fixture.maps_events->vanished(fixture.owner, 1);
 	fixture_assert_log(&fixture, "vanished 1; ");
-	plane_kernel.map_expect(fixture.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
-	plane_kernel.map_refresh_clients(fixture.plane, 1);
+	plane_kernel.host->map_expect(fixture.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
+	plane_kernel.host->map_refresh_clients(fixture.plane, 1);
 	fixture_assert_log(&fixture, "expect other 3000 ms; look at 1 and 0 others; ");
-	assert_true(plane_kernel.map_found(fixture.plane, "somebody", found));
+	assert_true(plane_kernel.host->map_found(fixture.plane, "somebody", found));
 	assert_string_equal(found, "mpatha");
-	assert_false(plane_kernel.map_found(fixture.plane, "nobody", found));
-	plane_kernel.lun_map_wwid(fixture.plane, 2, 5, found);
+	assert_false(plane_kernel.host->map_found(fixture.plane, "nobody", found));
+	plane_kernel.host->lun_map_wwid(fixture.plane, 2, 5, found);
 	assert_string_equal(found, "somebody");
-	plane_kernel.lun_map_wwid(fixture.plane, 2, 6, found);
+	plane_kernel.host->lun_map_wwid(fixture.plane, 2, 6, found);
 	assert_string_equal(found, "");
-	plane_kernel.map_device(fixture.plane, 1, name);
+	plane_kernel.host->map_device(fixture.plane, 1, name);
 	assert_string_equal(name, "dm-1");
-	plane_kernel.lun_device_name(fixture.plane, 2, 5, name);
+	plane_kernel.host->lun_device_name(fixture.plane, 2, 5, name);
 	assert_string_equal(name, "sdb");
-	plane_kernel.lun_device_name(fixture.plane, 2, 6, name);
+	plane_kernel.host->lun_device_name(fixture.plane, 2, 6, name);
 	assert_string_equal(name, "");
-	plane_kernel.session_device(fixture.plane, 2, name);
+	plane_kernel.host->session_device(fixture.plane, 2, name);
 	assert_string_equal(name, "host102");
-	plane_kernel.session_device(fixture.plane, 3, name);
+	plane_kernel.host->session_device(fixture.plane, 3, name);
 	assert_string_equal(name, "");
-	assert_true(plane_kernel.session_sid(fixture.plane, 2, &sid));
+	assert_true(plane_kernel.host->session_sid(fixture.plane, 2, &sid));
 	assert_int_equal(sid, 42);
-	assert_false(plane_kernel.session_sid(fixture.plane, 3, &sid));
-	plane_kernel.lun_udev_serial(fixture.plane, 1, 5, serial);
+	assert_false(plane_kernel.host->session_sid(fixture.plane, 3, &sid));
+	plane_kernel.host->lun_udev_serial(fixture.plane, 1, 5, serial);
 	assert_string_equal(serial, "serial of 101:5");
 }
 
@@ -944,12 +948,12 @@ static int adopt(uint32_t session_id, uint32_t nexus, uint32_t key)
 	const struct plane_session_config config = { .session_id = session_id, .nexus = nexus };
 	struct fault fault = { 0 };
 
-	return plane_kernel.nexus_adopt(fixture.plane, &config, key, &fault);
+	return plane_kernel.host->nexus_adopt(fixture.plane, &config, key, &fault);
 }
 
 static void found_sessions_and_ports_have_unique_keys(void **state)
 {
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_assert_log(&fixture, "ours first; second; third; ");
 	assert_int_equal(fixture.key_count, 3);
 	assert_int_not_equal(fixture.keys[0], fixture.keys[1]);
@@ -964,7 +968,7 @@ static void sessions_of_running_iscsid_are_not_adopted(void **state)
 	fixture_stop(&fixture);
 	fixture.iscsid = true;
 	fixture_start(&fixture, false);
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_assert_log(&fixture, "ours first; ");
 }
 
@@ -972,7 +976,7 @@ static void a_running_session_is_adopted_without_a_login(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture.log[0] = '\0';
 	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
 	plane_kernel.execute(fixture.plane, &waiting);
@@ -980,14 +984,14 @@ static void a_running_session_is_adopted_without_a_login(void **state)
 	assert_int_equal(adopt(1, 2, fixture.keys[1]), -EBUSY);
 	fixture_attached(&fixture, 1, 1);
 	fixture_assert_log(&fixture, "limits 101: 0 and 0 s; revive 101; execute 101:5; ");
-	plane_kernel.adoption_end(fixture.plane);
+	plane_kernel.host->adoption_end(fixture.plane);
 	fixture_assert_log(&fixture, "release maps; ");
 }
 
 /* The session may have lost commands while no daemon ran, or just before the last one exited. */
 static void adoption_reallocates_requests_of_mapped_disks(void **state)
 {
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
 	fixture.given[0].path_count = 1;
@@ -998,7 +1002,7 @@ static void adoption_reallocates_requests_of_mapped_disks(void **state)
 
 static void adopted_disconnected_session_keeps_its_disks(void **state)
 {
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture_map(1, paths, 1, 5);
@@ -1018,21 +1022,21 @@ static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(vo
 {
 	uint64_t lun = 0;
 
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].stalled = true;
 	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
 	fixture.given[0].path_count = 1;
 	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
 	fixture.log[0] = '\0';
-	assert_true(plane_kernel.lun_stalled(fixture.plane, 1, 5));
+	assert_true(plane_kernel.host->lun_stalled(fixture.plane, 1, 5));
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 5);
 }
 
 static void directly_used_disk_is_not_claimed(void **state)
 {
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].held = true;
 	fixture.log[0] = '\0';
@@ -1053,7 +1057,7 @@ static void io_hold_time_is_unchanged_for_directly_used_disk(void **state)
 {
 	uint64_t lun;
 
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].held = true;
 	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
@@ -1135,14 +1139,14 @@ static void new_foreign_disk_of_a_mapped_lun_is_claimed(void **state)
 
 static void expected_lun_is_claimed_unless_already_in_use(void **state)
 {
-	plane_kernel.lun_expect(fixture.plane, "36001", true);
+	plane_kernel.host->lun_expect(fixture.plane, "36001", true);
 	fixture_assert_log(&fixture, "mark naa.6001; ");
 	fixture.other = makedev(8, 77);
-	plane_kernel.lun_expect(fixture.plane, "36001", false);
+	plane_kernel.host->lun_expect(fixture.plane, "36001", false);
 	fixture_assert_log(&fixture, "unmark naa.6001; show 77; ");
 	fixture.other_is_used = true;
-	plane_kernel.lun_expect(fixture.plane, "36001", true);
-	plane_kernel.lun_expect(fixture.plane, "1IET", true);
+	plane_kernel.host->lun_expect(fixture.plane, "36001", true);
+	plane_kernel.host->lun_expect(fixture.plane, "1IET", true);
 	fixture_assert_log(&fixture, "");
 }
 
@@ -1156,7 +1160,7 @@ static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
 	fixture.other = makedev(8, 77);
 	fixture.log[0] = '\0';
 	publish(1, 1);
-	plane_kernel.map_refresh_clients(fixture.plane, 1);
+	plane_kernel.host->map_refresh_clients(fixture.plane, 1);
 	fixture_assert_log(
 		&fixture,
 		"table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
@@ -1177,10 +1181,10 @@ static void a_map_is_ready_when_its_paths_have_their_disks(void **state)
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture_map(1, paths, 2, 5);
 	publish(1, 2);
-	assert_false(plane_kernel.map_ready(fixture.plane, 1));
+	assert_false(plane_kernel.host->map_ready(fixture.plane, 1));
 	fixture_disk(&fixture, 1, 2, 5, SECTORS);
 	publish(1, 2);
-	assert_true(plane_kernel.map_ready(fixture.plane, 1));
+	assert_true(plane_kernel.host->map_ready(fixture.plane, 1));
 }
 
 static void map_load_after_error_is_reported_once(void **state)
@@ -1199,7 +1203,7 @@ static void a_port_of_another_transport_is_adopted(void **state)
 {
 	struct plane_command waiting = command(3, 5);
 
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	assert_int_equal(adopt(3, 1, fixture.keys[2]), -ENOENT); /* no disks */
 	fixture_disk(&fixture, 0, 3, 5, SECTORS);
 	fixture.disks[0].disk.port.host = 1;
@@ -1225,7 +1229,7 @@ static void a_port_of_another_transport_is_adopted(void **state)
 	fixture_assert_log(&fixture, "luns of 3; ");
 	publish(1, 0);
 	fixture_assert_log(&fixture, "unclaim 1:5; table 1: none; ");
-	plane_kernel.session_discard(fixture.plane, 3);
+	plane_kernel.host->session_discard(fixture.plane, 3);
 	plane_kernel.session_logout(fixture.plane, 3, 1000);
 	fixture_run(&fixture, 10);
 	fixture_assert_log(&fixture, "down 3 logout; ");
@@ -1236,9 +1240,10 @@ static void logins_go_through_the_kernel(void **state)
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
 
-	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, &fault), 0);
-	assert_int_equal(plane_kernel.login_send(fixture.plane, 1, NULL, 0), 0);
-	plane_kernel.login_close(fixture.plane, 1);
+	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
+			 0);
+	assert_int_equal(plane_kernel.host->login_send(fixture.plane, 1, NULL, 0), 0);
+	plane_kernel.host->login_close(fixture.plane, 1);
 	fixture_assert_log(&fixture, "login open 1; login send 1; login close 1; ");
 }
 
@@ -1264,7 +1269,7 @@ static void assert_plain_disk(const char *name, uint32_t timeout_s)
 /* Adopts session 1, whose LUN 5 is in an existing map. @found: 0 if it is logged in, 1 if not */
 static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
 {
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
 	fixture.given[0].path_count = 1;
@@ -1276,7 +1281,7 @@ static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
 
 static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 {
-	plane_kernel.found(fixture.plane, record_found, &fixture);
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	add_plain_disk()->held = true;
 	fixture.recovery_timeout_s = 900;
@@ -1303,7 +1308,7 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 			   "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 6);
-	assert_int_equal(plane_kernel.login_open(fixture.plane, 1, -1, &none, NULL, NULL), 0);
+	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, NULL), 0);
 	fixture_assert_log(&fixture, "login open 1; ");
 }
 
@@ -1378,7 +1383,7 @@ static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
 	fixture.no_found_maps = true;
 	fixture_up(&fixture, 1, 1);
 	add_plain_disk();
-	plane_kernel.lun_release(fixture.plane, 1, 6);
+	plane_kernel.host->lun_release(fixture.plane, 1, 6);
 	fixture_assert_log(&fixture, "hold 1 for 120 s; ");
 }
 

@@ -33,7 +33,7 @@ static void set_portals(struct fixture *fixture, enum fixture_portal_behavior be
 
 static bool is_kernel(const struct fixture *fixture)
 {
-	return fixture->ops.login_open != NULL;
+	return fixture->ops.host != NULL;
 }
 
 static unsigned int barriers(const struct fixture *fixture)

@@ -115,7 +115,7 @@ static void login_warns_if_device_node_does_not_appear(void **state)
 	struct fixture *fixture = *state;
 	struct fixture_command_result result;
 
-	fixture->ops.map_ready_ms = 100;
+	fixture->host.map_ready_ms = 100;
 	fixture->kernel.has_no_nodes = true;
 	begin_login(fixture, &result);
 	fixture_wait(fixture, &result);
@@ -158,7 +158,7 @@ static void login_and_rename_do_not_wait_for_other_maps(void **state)
 		0);
 	fixture_wait(fixture, &result);
 	assert_int_equal(result.parts, 0);
-	fixture->ops.map_ready_ms = 100;
+	fixture->host.map_ready_ms = 100;
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_rescan(fixture->manager, &port, &reply, NULL), 0);
 	fixture_wait(fixture, &result);

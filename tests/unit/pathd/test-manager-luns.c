@@ -956,7 +956,7 @@ static void last_concurrent_attach_or_detach_wins(void **state)
 		rescan(fixture);
 		assert_int_equal(count_maps(fixture), sequence[count - 1] == 'a');
 		assert_int_equal(disks(fixture) != 0,
-				 sequence[count - 1] == 'a' && fixture->ops.nexus_luns);
+				 sequence[count - 1] == 'a' && fixture->ops.host);
 	}
 }
 
@@ -1073,14 +1073,14 @@ static bool never_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
 static void flush_error_is_reported_to_a_retried_detach(void **state)
 {
 	struct fixture *fixture = *state;
-	const struct plane_ops ops = fixture->ops;
+	const struct plane_host_ops host = fixture->host;
 	struct fixture_command_result result;
 
 	fixture_log_in(fixture, NULL);
 	fixture->foreign = ALL_SESSIONS;
-	fixture->ops.lun_is_gone = never_gone;
+	fixture->host.lun_is_gone = never_gone;
 	assert_int_equal(detach(fixture, &lun_1, 100).code, -ETIMEDOUT);
-	fixture->ops = ops;
+	fixture->host = host;
 	result = detach(fixture, &lun_1, 60000);
 	assert_int_equal(result.code, 0);
 	assert_int_equal(result.unneeded, 0);

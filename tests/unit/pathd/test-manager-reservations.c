@@ -617,9 +617,11 @@ static void timed_out_detach_reports_remaining_registration(void **state)
 	struct fixture_command_result result;
 	struct manager_reply reply = fixture_reply(&result);
 
+	fixture_reserve_free(reserve);
+	reserve = fixture_reserve_new_kernel();
 	fixture_log_in(reserve->fixture, NULL);
 	fixture_run(reserve->fixture, has_four_paths);
-	reserve->fixture->ops.lun_is_gone = is_never_gone;
+	reserve->fixture->host.lun_is_gone = is_never_gone;
 	assert_int_equal(manager_lun_detach(reserve->fixture->manager, &lun, false, 100, &reply,
 					    NULL),
 			 0);
