@@ -83,7 +83,7 @@ static bool is_missing_from_table(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 
-	return path->map->outside_user &&
+	return condition_is_active(&path->map->origin, CONDITION_USED_OUTSIDE_MAP) &&
 	       manager->setup.plane_ops->host->check_disks(manager->plane, path->nexus->id,
 							   &path->lun, 1, NULL) == -EBUSY;
 }

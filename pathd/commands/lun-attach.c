@@ -229,14 +229,15 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 			  progress->path->dsm.lun.identity.wwid);
 	else if (!map)
 		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s has no map: %s", location->lun,
-			  location->target_name, progress->path->last_event);
-	else if (!map_can_be_opened(map) && !map->load_error[0] && map_count_usable(map, NULL) > 0)
+			  location->target_name, progress->path->origin.last_event);
+	else if (!map_can_be_opened(map) && !*map_load_failure(map) &&
+		 map_count_usable(map, NULL) > 0)
 		fault_set_cause(fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
 				"the device of map %s is not ready yet", map->record->stored.name);
 	else if (!map_can_be_opened(map))
 		fault_set(fault, -ETIMEDOUT, "map %s is not ready yet%s%s",
-			  map->record->stored.name, map->load_error[0] ? ": " : "",
-			  map->load_error);
+			  map->record->stored.name, *map_load_failure(map) ? ": " : "",
+			  map_load_failure(map));
 	else
 		fault_set(fault, -ETIMEDOUT, "map %s has only %u of %u paths",
 			  map->record->stored.name, progress->paths, attach->paths_wanted);
@@ -264,7 +265,7 @@ static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path
 
 	hand_over(attach, false);
 	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but has no map: %s",
-		  location->lun, location->target_name, path->last_event);
+		  location->lun, location->target_name, path->origin.last_event);
 	fail(attach, &fault);
 }
 

@@ -91,10 +91,8 @@ static void report_remaining_key(const struct lun_detach_op *detach, struct comm
 		 "`pathctl pr leave %s`",
 		 (unsigned long long)detach->key, detach->name);
 	command_part(command, "", text, NULL);
-	events_emit(detach->manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "reservation", detach->name,
-					     NULL, NULL },
-		    "%s", text);
+	named_event(detach->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "reservation",
+		    detach->name, "%s", text);
 }
 
 /* Queued detaches of the LUN will find no map, and must not assume that its cache was flushed. */
@@ -151,10 +149,8 @@ static void finish(struct lun_detach_op *detach, const struct fault *fault)
 		map_unhide(map);
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
 	if (ended && unflushed[0]) { /* the client may have disconnected */
-		events_report(manager->events, EVENT_CACHE_NOT_FLUSHED,
-			      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name,
-						       NULL, NULL },
-			      "detached; %s", unflushed);
+		named_event(manager, EVENT_CACHE_NOT_FLUSHED, MANAGER_EVENT_WARNING, "map",
+			    detach->name, "detached; %s", unflushed);
 		propagate_unflushed(detach);
 	}
 	if (ended)

@@ -100,22 +100,14 @@ static void apply(struct map_change *change)
 		record->paths = take(change->paths);
 		record->path_count = change->path_count;
 	}
-	events_emit(change->manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", record->stored.name, NULL,
-					     NULL },
-		    "%s", change->what);
+	named_event(change->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
+		    record->stored.name, "%s", change->what);
 	no_path_set_preexisting(change->manager, record);
 	if (!map)
 		return;
 	map->renamed |= renamed;
 	if (map->renamed)
 		command_await_map(change->command, map->id);
-	problem_rename(map->problem, "map", record->stored.name);
-	problem_rename(map->outside_user, "map", record->stored.name);
-	problem_rename(map->client_limit, "map", record->stored.name);
-	problem_rename(map->unprotected, "map", record->stored.name);
-	map_alerts_rename(map);
-	port_switch_rename(map);
 	if (change->with_paths)
 		apply_settings(map);
 	map_note(map, change->what);
@@ -292,7 +284,7 @@ void map_on_removed(struct map *map)
 	map->clients = 0;
 	map->refreshing_clients = false;
 	map->no_queueing = false;
-	problem_clear(&map->outside_user);
+	condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
 	free(take(map->published));
 	if ((map->holds & MAP_HOLD_REMOVED) && !map->logout)
 		map_note(map, "removed by the administrator");
@@ -529,8 +521,7 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 					       "the map already has these settings", fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
-	events_emit(manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
+	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map", name,
 		    "queueing %s by the administrator", on ? "restored" : "disabled");
 	if (!awaited) {
 		record->map->no_queueing = !on;
@@ -607,7 +598,7 @@ int manager_map_set(struct manager *manager, const char *map,
 static void on_table_loaded(struct map *map)
 {
 	map->rejected = false;
-	map->load_error[0] = '\0';
+	condition_clear(&map->origin, CONDITION_LOAD_FAILED);
 	map_touch(map);
 }
 
@@ -622,45 +613,22 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 	map->rejected = can_refuse(map->manager) && !*map_device(map, device);
 	map_touch(map);
 	map_note(map, fault->text);
-	if (strncmp(map->load_error, fault->text, sizeof(map->load_error) - 1) == 0)
-		return;
-	snprintf(map->load_error, sizeof(map->load_error), "%.*s", (int)sizeof(map->load_error) - 1,
-		 fault->text);
-	events_report(map->manager->events, EVENT_MAP_LOAD_FAILED,
-		      &(struct event_subject){ MANAGER_EVENT_ERROR, "map", map->record->stored.name,
-					       NULL, NULL },
-		      "%s", fault->text);
+	condition_raise(&map->origin, CONDITION_LOAD_FAILED, "%s", fault->text);
 }
 
 void map_on_outside_user(struct map *map, const struct fault *fault)
 {
-	static const char hint[] =
-		"use the map instead of the disk; to disable this check, set allow-second-user = "
-		"yes in [map] of pathd.conf";
-	const char *name = map->record->stored.name;
-	const struct event_subject subject = { fault->code < 0 ? MANAGER_EVENT_ERROR
-							       : MANAGER_EVENT_NOTICE,
-					       "map", name, NULL, NULL };
-	char why[FAULT_TEXT_MAX];
-
 	if (fault->code == 0) {
-		problem_clear(&map->outside_user);
-		events_emit(map->manager->events, &subject,
-			    "the LUN is no longer in use outside the map");
-		return;
+		condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
+		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
+			  "the LUN is no longer in use outside the map");
+	} else if (map->config->plane.allow_direct_use) {
+		condition_raise(&map->origin, CONDITION_DISK_IN_USE,
+				"one path is unavailable for failover: %.200s", fault->text);
+	} else {
+		condition_raise(
+			&map->origin, CONDITION_USED_OUTSIDE_MAP,
+			"the LUN is also in use outside the map, which can corrupt data: %.200s",
+			fault->text);
 	}
-	if (map->config->plane.allow_direct_use) { /* map_on_load_error() emits the event */
-		snprintf(why, sizeof(why), "one path is unavailable for failover: %.200s",
-			 fault->text);
-		problem_set(map->manager, &map->outside_user, EVENT_MAP_LOAD_FAILED, "map", name,
-			    why, "pathd adds the path when its disk is no longer in use");
-		return;
-	}
-	snprintf(why, sizeof(why),
-		 "the LUN is also in use outside the map, which can corrupt data: %.200s",
-		 fault->text);
-	problem_set(map->manager, &map->outside_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why,
-		    hint);
-	events_report(map->manager->events, EVENT_LUN_USED_OUTSIDE_MAP, &subject, "%s; %s", why,
-		      hint);
 }

@@ -156,9 +156,9 @@ static struct json_object *describe_map(const struct map *map)
 	put_timers(out, map);
 	put_paths(out, map);
 	put_number(out, "since_us", map->since_us);
-	put_text(out, "last_event", map->last_event);
-	if (map->last_event_us > 0)
-		put_number(out, "last_event_us", map->last_event_us);
+	put_text(out, "last_event", map->origin.last_event);
+	if (map->origin.last_event_us > 0)
+		put_number(out, "last_event_us", map->origin.last_event_us);
 	put(out, "stats", describe_stats(map));
 	return out;
 }
@@ -212,7 +212,7 @@ static void visit_map(const struct map *map,
 		.path_count = map->path_count + map->absent_count,
 		.usable_count = map_count_usable(map, NULL),
 		.non_owner_count = map_count_non_owners(map),
-		.load_error = map->rejected ? map->load_error : "",
+		.load_error = map->rejected ? map_load_failure(map) : "",
 		.removed = map_is_removed(map),
 	};
 

@@ -142,9 +142,9 @@ static struct json_object *describe_path(const struct path *path)
 	put_selection(out, path);
 	put_number(out, "failures", path->failures);
 	put_number(out, "since_us", path->since_us);
-	put_text(out, "last_event", path->last_event);
-	if (path->last_event_us > 0)
-		put_number(out, "last_event_us", path->last_event_us);
+	put_text(out, "last_event", path->origin.last_event);
+	if (path->origin.last_event_us > 0)
+		put_number(out, "last_event_us", path->origin.last_event_us);
 	put(out, "stats", describe_stats(path));
 	return out;
 }

@@ -40,7 +40,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	if (map_record_excluded(record))
 		return "excluded by the configuration";
 	if (map && map->rejected)
-		return map->load_error;
+		return map_load_failure(map);
 	if (map && (map->holds & MAP_HOLD_REMOVED))
 		return "removed by the administrator";
 	if (obstacle)

@@ -31,7 +31,7 @@ static const char *last_error(const struct session *session)
 {
 	if (session->retry.fault.code < 0)
 		return session->retry.fault.text;
-	return session->previous.reported
+	return condition_is_active(&session->nexus.origin, CONDITION_PREVIOUS_SETTINGS)
 		       ? "the target rejected the new initiator name or credentials; using the "
 			 "previous settings"
 		       : "";

@@ -82,9 +82,7 @@ static void apply(struct target_change *change)
 		target_instance_add_address(instance, &change->addresses[i]);
 	sessions_inherit(manager);
 	command_part(change->command, target->name, instance->hidden ? "hidden" : "static", NULL);
-	events_emit(manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_INFO, "target", target->name, NULL,
-					     NULL },
+	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "target", target->name,
 		    "added manually");
 }
 

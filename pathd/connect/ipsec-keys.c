@@ -190,17 +190,17 @@ static void set_state(struct ipsec_portal *portal, enum ipsec_state state,
 {
 	const bool changed = state != portal->state ||
 			     (fault && fault->cause != portal->fault.cause);
-	const struct event_subject subject = { fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
-					       "portal", portal->name, NULL, NULL };
 
 	portal->state = state;
 	if (fault)
 		portal->fault = *fault;
 	if (changed && fault)
-		events_emit(portal->manager->events, &subject,
-			    "traffic is blocked until IPsec is established: %s", fault->text);
+		named_event(portal->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING, "portal",
+			    portal->name, "traffic is blocked until IPsec is established: %s",
+			    fault->text);
 	else if (changed)
-		events_emit(portal->manager->events, &subject, "protected by IPsec%s",
+		named_event(portal->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "portal",
+			    portal->name, "protected by IPsec%s",
 			    state == IPSEC_EXTERNAL ? " (external policy)" : "");
 }
 

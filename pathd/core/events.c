@@ -195,15 +195,26 @@ void events_report(struct events *events, enum event event, const struct event_s
 	va_end(arguments);
 }
 
-void events_report_path(struct events *events, enum event event,
-			const struct event_subject *subject, const char *map, const char *format,
-			...)
+void origin_state_event(const struct event_origin *origin, enum event event,
+			enum manager_event_level level, const char *from, const char *to,
+			const char *format, ...)
 {
+	struct origin_name name = { 0 };
 	va_list arguments;
 
+	origin->identify(origin, &name);
 	va_start(arguments, format);
-	report(events, event, subject, map, format, arguments);
+	report(origin->manager->events, event,
+	       &(struct event_subject){ level, name.noun, name.object, from, to }, name.map, format,
+	       arguments);
 	va_end(arguments);
+}
+
+void origin_note(struct event_origin *origin, const char *text)
+{
+	snprintf(origin->last_event, sizeof(origin->last_event), "%.*s",
+		 (int)sizeof(origin->last_event) - 1, text);
+	origin->last_event_us = wall_clock_us();
 }
 
 int manager_subscribe(struct manager *manager, uint64_t after,

@@ -35,15 +35,40 @@ __attribute__((format(printf, 4, 5))) void events_report(struct events *events, 
 							 const struct event_subject *subject,
 							 const char *format, ...);
 
-/**
- * events_report_path - like events_report(), for a path. @map is the name of the path's map, so
- * that a search for the map also finds the event; NULL if the path has no map.
- */
-__attribute__((format(printf, 5, 6))) void events_report_path(struct events *events,
-							      enum event event,
-							      const struct event_subject *subject,
-							      const char *map, const char *format,
-							      ...);
-
 /** events_emit - report an event that is identified only by its noun and new state. */
 #define events_emit(events, ...) events_report(events, EVENT_STATE_CHANGE, __VA_ARGS__)
+
+/** Reports an event without a state change, about an object that has no struct event_origin. */
+#define named_event(manager, event, level, noun, object, ...) \
+	events_report((manager)->events, event,               \
+		      &(struct event_subject){ level, noun, object, NULL, NULL }, __VA_ARGS__)
+
+struct origin_name {
+	const char *noun;
+	const char *object; /* may point to ->buffer */
+	const char
+		*map; /* the map of a path, so that a search for the map finds the event; or NULL */
+	char buffer[32];
+};
+
+/** The part of a map, path, nexus or this node that its events and conditions refer to. */
+struct event_origin {
+	struct manager *manager;
+	/** Writes the current name of the object to @name, which is zeroed. */
+	void (*identify)(const struct event_origin *origin, struct origin_name *name);
+	struct condition *conditions; /* see conditions.h */
+	char last_event[160];         /* for `pathctl map show` and `pathctl path show` */
+	uint64_t last_event_us;
+};
+
+/** Sets the object's last event. Nothing is logged. */
+void origin_note(struct event_origin *origin, const char *text);
+
+/** Like events_report(). @from and @to are the old and the new state, or NULL. */
+__attribute__((format(printf, 6, 7))) void origin_state_event(const struct event_origin *origin,
+							      enum event event,
+							      enum manager_event_level level,
+							      const char *from, const char *to,
+							      const char *format, ...);
+#define origin_event(origin, event, level, ...) \
+	origin_state_event(origin, event, level, NULL, NULL, __VA_ARGS__)

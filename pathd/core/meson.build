@@ -12,7 +12,16 @@ causes_dep = declare_dependency(link_with : causes_lib, include_directories : in
 manager_needs = [store_dep, causes_dep]
 core_lib = static_library(
   'core',
-  files('command-reply.c', 'command.c', 'events.c', 'names.c', 'removed.c', 'services.c'),
+  files(
+    'command-reply.c',
+    'command.c',
+    'condition-table.c',
+    'conditions.c',
+    'events.c',
+    'names.c',
+    'removed.c',
+    'services.c',
+  ),
   include_directories : daemon_includes,
   dependencies : manager_needs,
   gnu_symbol_visibility : 'hidden',

@@ -2,7 +2,7 @@
 /* struct manager and its parts: the state that exists once per daemon. */
 #pragma once
 
-#include "events.h"
+#include "conditions.h"
 #include "manager/manager.h"
 #include "maps/objects.h"
 #include "pathd/cause.h"
@@ -15,6 +15,7 @@ struct boot_maps_writer;
 struct conflict_monitor;
 
 struct manager_node {
+	struct event_origin origin;
 	uint64_t key;                            /* this node's reservation key; 0: it has no IDs */
 	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's boot ID */
 	struct manager_node_ids ids;             /* the IDs that form the reservation key */
@@ -119,7 +120,7 @@ struct manager {
 	sd_event_source *quiet_timer;
 	/* polls ->awaited_maps while a command waits; created on first use */
 	sd_event_source *devices_timer;
-	struct list problems;
+	struct list conditions; /* the active ones, oldest first */
 	struct list map_records;
 	struct hash records_by_wwid;
 	struct hash records_by_name;

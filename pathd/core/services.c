@@ -41,10 +41,8 @@ void manager_on_config(struct manager *manager, const struct fault *error, const
 	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s",
 		 error ? error->text : "");
 	if (error)
-		events_report(manager->events, EVENT_CONFIGURATION_INVALID,
-			      &(struct event_subject){ MANAGER_EVENT_ERROR, "daemon",
-						       "configuration", NULL, NULL },
-			      "%s; %s", error->text, fallback);
+		named_event(manager, EVENT_CONFIGURATION_INVALID, MANAGER_EVENT_ERROR, "daemon",
+			    "configuration", "%s; %s", error->text, fallback);
 }
 
 /* ---- state database ---- */

@@ -138,7 +138,7 @@ void manager_visit_paths(struct manager *manager, const char *map,
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				  void (*visit)(void *owner, const struct manager_map_view *view),
 				  void *owner);
-/** A standing problem, such as a path that was not allowed to join a map. */
+/** An active condition, such as a path that was not allowed to join a map. */
 struct manager_problem_view {
 	const char *object; /* "path 3:1", "map mpath0" */
 	const char *reason;

@@ -173,9 +173,8 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 
 	if (summary->register_error[0] &&
 	    strcmp(summary->register_error, server->last.register_error) != 0)
-		events_emit(portal->manager->events,
-			    &(struct event_subject){ MANAGER_EVENT_WARNING, "isns", portal->name,
-						     NULL, NULL },
+		named_event(portal->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING, "isns",
+			    portal->name,
 			    "no change notifications, so changes are detected only by polling: %s",
 			    summary->register_error);
 	server->last = *summary;

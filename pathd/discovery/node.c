@@ -149,13 +149,11 @@ static int apply_secrets(struct manager *manager, const struct file_secrets *sec
  */
 static void warn_state_copied(struct manager *manager)
 {
-	events_emit(manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
-					     NULL, NULL },
-		    "the state directory was copied from another host, or /etc/machine-id "
-		    "changed (see NOTES in pathd(8)); using new ISIDs. If another host has the "
-		    "same initiator name, change this host's name (`pathctl node set-name`) and "
-		    "node ID, then log in again");
+	origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING,
+		     "the state directory was copied from another host, or /etc/machine-id "
+		     "changed (see NOTES in pathd(8)); using new ISIDs. If another host has the "
+		     "same initiator name, change this host's name (`pathctl node set-name`) and "
+		     "node ID, then log in again");
 }
 
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault)
@@ -314,10 +312,8 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		select_name(manager);
 		node_ids_read(manager);
 		isns_servers_on_name(manager);
-		events_emit(manager->events,
-			    &(struct event_subject){ MANAGER_EVENT_NOTICE, "node",
-						     manager->node.name, NULL, NULL },
-			    "node settings changed");
+		origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
+			     "node settings changed");
 	}
 	command_release(change->command);
 	free(change);

@@ -128,10 +128,8 @@ static void store_result(struct portal *portal, struct iscsi_discovery *found)
 static void warn_duplicate_name(const struct portal *portal, const struct target *target,
 				const char *spelling)
 {
-	events_emit(portal->manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_WARNING,
-					     portal->isns ? "isns" : "portal", portal->name, NULL,
-					     NULL },
+	named_event(portal->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING,
+		    portal->isns ? "isns" : "portal", portal->name,
 		    "ignoring target %s: its name differs from %s only in case", spelling,
 		    target_spelling(target));
 }

@@ -183,10 +183,8 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 		return;
 	}
 	nexus_adoption_begin(&session->nexus);
-	events_emit(manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", session->nexus.portal,
-					     NULL, NULL },
-		    "adopted the session to %s, %s", session->nexus.target,
+	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "session",
+		    session->nexus.portal, "adopted the session to %s, %s", session->nexus.target,
 		    found->running ? "running" : "not logged in");
 	resume_session(session, found, config.nexus);
 }
@@ -204,12 +202,10 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 	}
 	if (found->owned || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
-	events_report(manager->events, EVENT_SESSION_NOT_ADOPTED,
-		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL,
-					       NULL },
-		      "ignoring the kernel session to %s, which pathd did not create; to adopt "
-		      "such sessions, stop iscsid and set adopt=all in [daemon] of pathd.conf",
-		      found->names.target_name);
+	named_event(manager, EVENT_SESSION_NOT_ADOPTED, MANAGER_EVENT_NOTICE, "session", portal,
+		    "ignoring the kernel session to %s, which pathd did not create; to adopt "
+		    "such sessions, stop iscsid and set adopt=all in [daemon] of pathd.conf",
+		    found->names.target_name);
 	return false;
 }
 

@@ -52,12 +52,11 @@ static void apply_result(struct conflict_monitor *conflict_monitor,
 
 		/* Compare only the codes, because the text may contain a PID. */
 		if (found->code < 0 && conflict_monitor->found[i].code == 0)
-			events_report(conflict_monitor->manager->events, EVENT_CONFLICTING_SERVICE,
-				      &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
-							       "conflicts", NULL, NULL },
-				      "%s (to disable this check, set detect-conflicts = no in "
-				      "[daemon])",
-				      found->text);
+			named_event(conflict_monitor->manager, EVENT_CONFLICTING_SERVICE,
+				    MANAGER_EVENT_WARNING, "daemon", "conflicts",
+				    "%s (to disable this check, set detect-conflicts = no in "
+				    "[daemon])",
+				    found->text);
 		conflict_monitor->found[i] = *found;
 	}
 }

@@ -107,7 +107,7 @@ static void init_lists(struct manager *manager)
 	list_init(&manager->dirty_maps);
 	list_init(&manager->awaited_maps);
 	list_init(&manager->map_settle.maps);
-	list_init(&manager->problems);
+	list_init(&manager->conditions);
 	list_init(&manager->map_records);
 	list_init(&manager->boot_maps);
 	list_init(&manager->lun_records);
@@ -231,6 +231,12 @@ static int load(struct manager *manager, struct fault *fault)
 	return 0;
 }
 
+static void identify_node(const struct event_origin *origin, struct origin_name *name)
+{
+	name->noun = "node";
+	name->object = origin->manager->node.name;
+}
+
 int manager_open(const struct manager_setup *setup, struct manager **out, struct fault *fault)
 {
 	struct manager *manager = calloc(1, sizeof(*manager));
@@ -239,6 +245,8 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	if (!manager)
 		return fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	manager->setup = *setup;
+	manager->node.origin = (struct event_origin){ .manager = manager,
+						      .identify = identify_node };
 	manager->started_us = wall_clock_us();
 	init_lists(manager);
 	manager->admission = admission_new();
@@ -342,6 +350,7 @@ void manager_close(struct manager *manager)
 	commands_free(manager);
 	reconcile_free_steps(manager);
 	removed_free(manager);
+	conditions_free(&manager->node.origin);
 	sd_event_source_disable_unref(manager->settle);
 	sd_event_source_disable_unref(manager->trim_timer);
 	sd_event_source_disable_unref(manager->backup_timer);

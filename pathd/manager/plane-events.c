@@ -7,8 +7,6 @@
 
 #define PORT_SCAN_DELAY_MS 10 /* the LUNs of a port appear and disappear together */
 #define SESSION_SCAN_DELAY_MS 1000
-#define CLIENT_LIMIT_EVENT_MS \
-	60000 /* our limit: minimum interval between client limit events of a map */
 
 /* ---- sessions ---- */
 
@@ -147,29 +145,14 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 	}
 }
 
-/* Clients that keep retrying cause only one event per minute. */
 static void on_map_full(void *owner, uint32_t map_id, const char *why)
 {
 	struct map *map = map_by_id(owner, map_id);
-	const uint64_t now_ms = manager_now_ms(owner);
 
-	if (!map)
-		return;
-	if (!why) {
-		problem_clear(&map->client_limit);
-		return;
-	}
-	problem_set(owner, &map->client_limit, EVENT_MAP_CLIENT_LIMIT, "map",
-		    map->record->stored.name, why,
-		    "disconnect unused clients, or raise that limit and restart pathd");
-	if (map->client_limit_event_ms != 0 &&
-	    now_ms < map->client_limit_event_ms + CLIENT_LIMIT_EVENT_MS)
-		return;
-	map->client_limit_event_ms = now_ms;
-	events_report(map->manager->events, EVENT_MAP_CLIENT_LIMIT,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map",
-					       map->record->stored.name, NULL, NULL },
-		      "rejecting new clients: %s", why);
+	if (map && why)
+		condition_raise(&map->origin, CONDITION_CLIENT_LIMIT, "%s", why);
+	else if (map)
+		condition_clear(&map->origin, CONDITION_CLIENT_LIMIT);
 }
 
 static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)

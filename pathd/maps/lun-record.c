@@ -138,7 +138,6 @@ bool lun_may_keep_path(const struct path *path)
 	struct lun_record *record = record_of(path->nexus, path->lun);
 	const char *wwid = path->dsm.lun.identity.wwid;
 	struct manager *manager = path->nexus->manager;
-	char name[32];
 
 	if (!record)
 		return !path->nexus->manual_scan;
@@ -154,12 +153,10 @@ bool lun_may_keep_path(const struct path *path)
 		record->suspect = false;
 		return record->stored.attached;
 	}
-	path_name(path, name);
-	events_report(manager->events, EVENT_LUN_REASSIGNED,
-		      &(struct event_subject){ MANAGER_EVENT_NOTICE, "path", name, NULL, NULL },
-		      "LUN %u of %s is a different logical unit than when it was %s",
-		      record->stored.lun, path->nexus->target,
-		      record->stored.attached ? "attached" : "detached");
+	origin_event(&path->origin, EVENT_LUN_REASSIGNED, MANAGER_EVENT_NOTICE,
+		     "LUN %u of %s is a different logical unit than when it was %s",
+		     record->stored.lun, path->nexus->target,
+		     record->stored.attached ? "attached" : "detached");
 	lun_record_delete(manager, record);
 	return !path->nexus->manual_scan;
 }

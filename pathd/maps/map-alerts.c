@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Reports the LUN alerts of maps: one event when an alert is raised, a status entry while it is
- * active, and an event when writes succeed again.
+ * Turns the LUN alerts of maps into conditions, and clears those when the alerts expire.
  */
 #include <stdlib.h>
 
@@ -12,33 +11,21 @@
 
 struct map_alerts {
 	struct lun_alert_state states[LUN_ALERT_COUNT];
-	struct problem *status_entries[LUN_ALERT_COUNT];
 	sd_event_source *timer;
 };
 
 static const struct {
-	enum event event;
-	enum manager_event_level level;
-	const char *text;
-	const char *hint;
-} alert_messages[] = {
-	[LUN_ALERT_OUT_OF_SPACE] = { EVENT_LUN_OUT_OF_SPACE, MANAGER_EVENT_ERROR,
-				     "writes fail because the LUN is out of space",
-				     "add or free space on the array" },
-	[LUN_ALERT_RESERVED] = { EVENT_LUN_RESERVATION_CONFLICT, MANAGER_EVENT_ERROR,
-				 "I/O fails because another initiator has reserved the LUN",
-				 "the holder must release the reservation; `pathctl pr keys` "
-				 "lists the registered keys" },
-	[LUN_ALERT_SPACE_LOW] = { EVENT_LUN_SPACE_LOW, MANAGER_EVENT_WARNING,
-				  "the thin-provisioned LUN is low on space",
-				  "add space on the array, or run `fstrim` to release unused "
-				  "blocks" },
-	[LUN_ALERT_HEALTH] = { EVENT_LUN_FAILURE_PREDICTED, MANAGER_EVENT_WARNING,
-			       "the LUN reports a predicted failure",
-			       "make sure that you have a backup, and check the disks of the array" },
-	[LUN_ALERT_MEDIUM] = { EVENT_LUN_MEDIUM_ERROR, MANAGER_EVENT_ERROR,
-			       "the LUN reports a medium error: some blocks cannot be read or written",
-			       "check the disks of the array and the data on the map" },
+	enum condition_kind kind;
+	const char *reason;
+} alert_conditions[] = {
+	[LUN_ALERT_OUT_OF_SPACE] = { CONDITION_OUT_OF_SPACE,
+				     "writes fail because the LUN is out of space" },
+	[LUN_ALERT_RESERVED] = { CONDITION_RESERVATION_CONFLICT,
+				 "I/O fails because another initiator has reserved the LUN" },
+	[LUN_ALERT_SPACE_LOW] = { CONDITION_SPACE_LOW, "the thin-provisioned LUN is low on space" },
+	[LUN_ALERT_HEALTH] = { CONDITION_FAILURE_PREDICTED, "the LUN reports a predicted failure" },
+	[LUN_ALERT_MEDIUM] = { CONDITION_MEDIUM_ERROR,
+			       "the LUN reports a medium error: some blocks cannot be read or written" },
 };
 
 /*
@@ -62,20 +49,12 @@ static uint64_t count_writes(const struct map *map, enum lun_alert alert)
 	return writes;
 }
 
-static void emit_event(const struct map *map, enum event event, enum manager_event_level level,
-		       const char *text, const char *hint)
-{
-	events_report(map->manager->events, event,
-		      &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL },
-		      "%s%s%s", text, hint ? "; " : "", hint ? hint : "");
-}
-
 static void clear_alert(struct map *map, enum lun_alert alert)
 {
-	problem_clear(&map->alerts->status_entries[alert]);
+	condition_clear(&map->origin, alert_conditions[alert].kind);
 	if (lun_alert_fails_writes(alert))
-		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
-			   "the LUN accepts writes again", NULL);
+		map_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
+			  "the LUN accepts writes again");
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -124,27 +103,15 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	alert_state = &map->alerts->states[alert];
 	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
 		return;
-	map_note(map, alert_messages[alert].text);
-	problem_set(map->manager, &map->alerts->status_entries[alert], alert_messages[alert].event,
-		    "map", map->record->stored.name, alert_messages[alert].text,
-		    alert_messages[alert].hint);
-	emit_event(map, alert_messages[alert].event, alert_messages[alert].level,
-		   alert_messages[alert].text, alert_messages[alert].hint);
+	condition_raise(&map->origin, alert_conditions[alert].kind, "%s",
+			alert_conditions[alert].reason);
 	timer_set_earlier(map->alerts->timer, lun_alert_next_check_ms(alert_state, alert, now_ms));
-}
-
-void map_alerts_rename(struct map *map)
-{
-	for (size_t i = 0; map->alerts && i < LUN_ALERT_COUNT; i++)
-		problem_rename(map->alerts->status_entries[i], "map", map->record->stored.name);
 }
 
 void map_alerts_free(struct map *map)
 {
 	if (!map->alerts)
 		return;
-	for (size_t i = 0; i < LUN_ALERT_COUNT; i++)
-		problem_clear(&map->alerts->status_entries[i]);
 	sd_event_source_disable_unref(map->alerts->timer);
 	free(take(map->alerts));
 }

@@ -10,28 +10,12 @@
 #include "pathd/dsm-group.h"
 #include "util/log.h"
 
-static const char duplicate_wwid_hint[] =
-	"if these are different LUNs, change the serial number of one on the array; if they "
-	"are the same LUN, list both targets in same-array in [claim] of pathd.conf, then "
-	"log out of one and log in again";
-
 void map_refuse_path(struct path *path, const char *why, const char *hint)
 {
-	char name[32];
-
-	path_name(path, name);
-	if (hint)
-		problem_set(path->nexus->manager, &path->problem, EVENT_LUN_SKIPPED, "path", name,
-			    why, hint);
-	else
-		problem_clear(&path->problem);
-	if (path->unplaced && strncmp(path->last_event, why, sizeof(path->last_event) - 1) == 0)
-		return;
 	path->unplaced = true;
-	path_note(path, why);
-	events_report(path->nexus->manager->events, EVENT_LUN_SKIPPED,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-		      "not added to a map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
+	condition_raise_with_hint(&path->origin,
+				  hint ? CONDITION_PATH_SKIPPED : CONDITION_PATH_RELEASED, hint,
+				  "%s", why);
 }
 
 static void read_setting(struct path *path)
@@ -51,7 +35,7 @@ static void join(struct map *map, struct path *path)
 	if (path->unplaced) /* replace the reason why it was in no map */
 		path_note(path, "added to its map");
 	path->unplaced = false;
-	problem_clear(&path->problem);
+	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
 	map_verify_lun_end(path);
 	path->dsm.config = &map->path_config;
 	path_update_timer(path);
@@ -80,17 +64,18 @@ static void leave_unused(struct path *path, const char *why)
 {
 	path->unplaced = true;
 	path->unmanaged = true;
-	problem_clear(&path->problem);
+	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
 	path_note(path, why);
 }
 
-static void describe_duplicate(const struct map *duplicate, const struct path *path,
-			       char why[FAULT_TEXT_MAX])
+/* pathd cannot determine whether the two LUNs hold the same data, so it warns the administrator. */
+static void report_duplicate(struct event_origin *origin, enum condition_kind kind,
+			     const struct map *duplicate, const struct path *path)
 {
-	snprintf(why, FAULT_TEXT_MAX,
-		 "not merged with map %s: %.100s reports the same WWID, which is not "
-		 "globally unique",
-		 duplicate->record->stored.name, path->nexus->target);
+	condition_raise(origin, kind,
+			"not merged with map %s: %.100s reports the same WWID, which is not "
+			"globally unique",
+			duplicate->record->stored.name, path->nexus->target);
 }
 
 /* @another: the result of find_second_path(); @duplicate: a map with a duplicate WWID, or NULL */
@@ -98,8 +83,6 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 				 const struct map *duplicate)
 {
 	struct manager *manager = path->nexus->manager;
-	char why[FAULT_TEXT_MAX];
-	char name[32];
 
 	leave_unused(path,
 		     another == DSM_JOIN_DUPLICATE_WWID
@@ -107,12 +90,8 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 			       "unique; see same-array in pathd.conf(5)"
 			     : "not claimed: the LUN has only one path");
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
-	if (!duplicate)
-		return;
-	path_name(path, name);
-	describe_duplicate(duplicate, path, why);
-	problem_set(manager, &path->problem, EVENT_LUN_DUPLICATE_WWID, "path", name, why,
-		    duplicate_wwid_hint);
+	if (duplicate)
+		report_duplicate(&path->origin, CONDITION_PATH_DUPLICATE_WWID, duplicate, path);
 }
 
 static const struct config_map *config_of(const struct path *path)
@@ -247,22 +226,6 @@ static void find_map(struct path *path, struct map_match *out)
 	}
 }
 
-/* pathd cannot determine whether the two LUNs hold the same data, so it warns the administrator. */
-static void report_duplicate_wwid(struct map *map, const struct map *other, const struct path *path)
-{
-	struct manager *manager = map->manager;
-	const char *name = map->record->stored.name;
-	char why[FAULT_TEXT_MAX];
-
-	describe_duplicate(other, path, why);
-	map->duplicate_map_id = other->id;
-	problem_set(manager, &map->problem, EVENT_LUN_DUPLICATE_WWID, "map", name, why,
-		    duplicate_wwid_hint);
-	events_report(manager->events, EVENT_LUN_DUPLICATE_WWID,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
-		      "%s; %s", why, duplicate_wwid_hint);
-}
-
 void map_clear_duplicate_warnings(const struct map *map)
 {
 	struct lun_index_iter walk = {
@@ -273,7 +236,7 @@ void map_clear_duplicate_warnings(const struct map *map)
 
 	while ((other = lun_index_next(&walk)))
 		if (other->duplicate_map_id == map->id)
-			problem_clear(&other->problem);
+			condition_clear(&other->origin, CONDITION_DUPLICATE_WWID);
 }
 
 /*
@@ -308,8 +271,10 @@ static void create_map(struct path *path, const struct map *duplicate)
 		return;
 	}
 	join(map, path);
-	if (duplicate)
-		report_duplicate_wwid(map, duplicate, path);
+	if (duplicate) {
+		map->duplicate_map_id = duplicate->id;
+		report_duplicate(&map->origin, CONDITION_DUPLICATE_WWID, duplicate, path);
+	}
 	map_place_waiting(map);
 }
 

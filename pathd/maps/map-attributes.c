@@ -124,10 +124,7 @@ static void resize(struct map *map, uint64_t blocks)
 		 geometry->capacity_blocks, blocks, geometry->block_bytes);
 	geometry->capacity_blocks = blocks;
 	map_note(map, text);
-	events_emit(map->manager->events,
-		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", map->record->stored.name,
-					     NULL, NULL },
-		    "%s", text);
+	map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "%s", text);
 	map_place_again(map->manager);
 }
 
@@ -179,31 +176,17 @@ static void combine_limits(struct map *map)
 
 static void report_mismatch(struct path *path)
 {
-	static const char hint[] =
-		"correct the LUN's settings on that portal; if the whole LUN has changed and its other "
-		"portals are down, log out of those";
 	const struct map *map = path->map;
 	const char *map_name = map->record->stored.name;
-	const bool reported = path->problem != NULL;
-	char why[FAULT_TEXT_MAX];
-	char name[32];
 
 	if (path->attributes.mismatch == PATH_MISMATCH_SIZE)
-		snprintf(why, sizeof(why),
-			 "not used: it reports %" PRIu64 " blocks, but map %s has %" PRIu64,
-			 blocks_of(path), map_name, map->lun.geometry.capacity_blocks);
+		condition_raise(&path->origin, CONDITION_PATH_MISMATCH,
+				"not used: it reports %" PRIu64 " blocks, but map %s has %" PRIu64,
+				blocks_of(path), map_name, map->lun.geometry.capacity_blocks);
 	else
-		snprintf(why, sizeof(why),
-			 "not used: it is write-protected, but map %s is writable", map_name);
-	path_name(path, name);
-	problem_set(map->manager, &path->problem, EVENT_PATH_MISMATCH, "path", name, why, hint);
-	if (reported)
-		return;
-	path_note(path, why);
-	events_report_path(map->manager->events, EVENT_PATH_MISMATCH,
-			   &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL,
-						    NULL },
-			   map_name, "%s; %s", why, hint);
+		condition_raise(&path->origin, CONDITION_PATH_MISMATCH,
+				"not used: it is write-protected, but map %s is writable",
+				map_name);
 }
 
 static void update_mismatches(struct map *map)
@@ -223,7 +206,7 @@ static void update_mismatches(struct map *map)
 		map->mismatched += mismatch != PATH_MISMATCH_NONE &&
 				   dsm_path_in_service(&path->dsm);
 		if (mismatch == PATH_MISMATCH_NONE || !is_authoritative(path))
-			problem_clear(&path->problem);
+			condition_clear(&path->origin, CONDITION_PATH_MISMATCH);
 		else if (!undecided)
 			report_mismatch(path);
 	}

@@ -44,26 +44,17 @@ static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, b
  */
 static void restrict_to_failover(struct map *map)
 {
-	static const char hint[] =
-		"if the map needs no reservations, set reservation = no in [map] of pathd.conf";
 	const char *missing = reservation_why_unavailable(map);
-	const char *name = map->record->stored.name;
-	char why[200];
 
 	if (!missing) {
-		problem_clear(&map->unprotected);
+		condition_clear(&map->origin, CONDITION_UNPROTECTED);
 		return;
 	}
 	map->policy = policy_find("failover");
-	if (map->unprotected)
-		return;
-	snprintf(why, sizeof(why),
-		 "policy restricted to failover: persistent reservations are configured, but %s",
-		 missing);
-	problem_set(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
-	events_report(map->manager->events, EVENT_MAP_UNPROTECTED,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
-		      "%s; %s", why, hint);
+	condition_raise(
+		&map->origin, CONDITION_UNPROTECTED,
+		"policy restricted to failover: persistent reservations are configured, but %s",
+		missing);
 }
 
 void map_choose_policy(struct map *map)
@@ -360,10 +351,8 @@ bool map_publish(struct map *map)
 		return false;
 	if (publish_table(map, table, &fault) < 0) {
 		map_note(map, fault.text);
-		events_emit(map->manager->events,
-			    &(struct event_subject){ MANAGER_EVENT_ERROR, "map",
-						     map->record->stored.name, NULL, NULL },
-			    "cannot create the map's device or export: %s", fault.text);
+		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_ERROR,
+			  "cannot create the map's device or export: %s", fault.text);
 		return false;
 	}
 	if (!map->published || !map->published_usable || map->renamed ||
@@ -375,6 +364,6 @@ bool map_publish(struct map *map)
 	map->published_usable |= map_count_usable(map, NULL) > 0;
 	map->renamed = false;
 	if (!map->rejected)
-		map->load_error[0] = '\0';
+		condition_clear(&map->origin, CONDITION_LOAD_FAILED);
 	return true;
 }

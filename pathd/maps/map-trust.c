@@ -137,11 +137,10 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 		if (other->shared_luns_logged && other->target == nexus->target)
 			return;
 	nexus->shared_luns_logged = true;
-	events_report(map->manager->events, EVENT_TARGET_SHARES_LUNS,
-		      &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
-					       NULL },
-		      "presents the same LUNs as another target, including that of map %s",
-		      map->record->stored.name);
+	named_event(map->manager, EVENT_TARGET_SHARES_LUNS, MANAGER_EVENT_INFO, "target",
+		    nexus->target,
+		    "presents the same LUNs as another target, including that of map %s",
+		    map->record->stored.name);
 }
 
 /*

@@ -17,11 +17,10 @@
 #include "util/timer.h"
 #include "port-switch.h"
 
-void map_note(struct map *map, const char *text)
+static void identify(const struct event_origin *origin, struct origin_name *name)
 {
-	snprintf(map->last_event, sizeof(map->last_event), "%.*s", (int)sizeof(map->last_event) - 1,
-		 text);
-	map->last_event_us = wall_clock_us();
+	name->noun = "map";
+	name->object = container_of(origin, struct map, origin)->record->stored.name;
 }
 
 void map_touch(struct map *map)
@@ -194,6 +193,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		return NULL;
 	}
 	map->manager = manager;
+	map->origin = (struct event_origin){ .manager = manager, .identify = identify };
 	map->id = ++manager->last_map_id;
 	map->lun = *lun;
 	map->life = MAP_UNPUBLISHED;
@@ -235,20 +235,14 @@ void map_free(struct map *map)
 	port_switch_free(map);
 	command_release(take(map->removal));
 	reservation_free(take(map->reservation));
-	problem_clear(&map->problem);
-	problem_clear(&map->outside_user);
-	problem_clear(&map->client_limit);
-	problem_clear(&map->unprotected);
+	conditions_free(&map->origin);
 	map_alerts_free(map);
 	map_clear_duplicate_warnings(map);
 	map->record->map = NULL;
 	if (map->published && map->life != MAP_REMOVING && !manager->closing)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
 	if (!manager->closing)
-		events_emit(manager->events,
-			    &(struct event_subject){ MANAGER_EVENT_INFO, "map",
-						     map->record->stored.name, NULL, NULL },
-			    "removed: no paths remain");
+		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
 	list_remove(&map->dirty);
 	list_remove(&map->settling);
 	list_remove(&map->awaited);
@@ -271,7 +265,7 @@ void map_remove_path(struct path *path)
 	list_remove(&path->in_map);
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;
-	problem_clear(&path->problem);
+	condition_clear(&path->origin, CONDITION_PATH_MISMATCH);
 	map->path_count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);
 	map_life_handle(map, MAP_ON_USE_CHANGED);
@@ -377,7 +371,7 @@ static void update_state(struct map *map)
 	map->since_us = wall_clock_us();
 	count_paths(map, usable, count);
 	if (map->rejected)
-		snprintf(text, sizeof(text), "%s", map->load_error);
+		snprintf(text, sizeof(text), "%s", map_load_failure(map));
 	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
 			 "0 of %zu paths usable; %zu go to controllers that do not own the "
@@ -386,18 +380,13 @@ static void update_state(struct map *map)
 	else
 		snprintf(text, sizeof(text), "%s", count);
 	map_note(map, text);
-	events_emit(map->manager->events,
-		    &(struct event_subject){
-			    .level = map->state == MANAGER_MAP_OK ? MANAGER_EVENT_INFO
-				     : map->state == MANAGER_MAP_DEGRADED || map->clients == 0
-					     ? MANAGER_EVENT_WARNING
-					     : MANAGER_EVENT_ERROR,
-			    .noun = "map",
-			    .object = map->record->stored.name,
-			    .from = manager_map_state_name(before),
-			    .to = manager_map_state_name(map->state),
-		    },
-		    "%s", text);
+	origin_state_event(&map->origin, EVENT_STATE_CHANGE,
+			   map->state == MANAGER_MAP_OK ? MANAGER_EVENT_INFO
+			   : map->state == MANAGER_MAP_DEGRADED || map->clients == 0
+				   ? MANAGER_EVENT_WARNING
+				   : MANAGER_EVENT_ERROR,
+			   manager_map_state_name(before), manager_map_state_name(map->state), "%s",
+			   text);
 }
 
 /*

@@ -204,6 +204,8 @@ bool nexus_selected(const struct nexus *nexus, const struct manager_session_sele
 int nexus_error_not_found(struct fault *fault);
 int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault);
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
+/** Reports an event of a session. Arguments after the nexus: the event, its level, and a format. */
+#define nexus_event(nexus, ...) origin_event(&(nexus)->origin, __VA_ARGS__)
 /**
  * If the scan and all probes have finished, marks the session as up and completes waiting commands.
  */
@@ -306,7 +308,7 @@ bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rul
 void path_name(const struct path *path, char text[32]);
 enum manager_path_state path_state(const struct path *path);
 enum policy_access path_access(const struct path *path);
-void path_note(struct path *path, const char *text);
+#define path_note(path, text) origin_note(&(path)->origin, text)
 void path_start_probes(struct nexus *nexus);
 
 /** The size can be unknown at first: a standby port or a reservation can block READ CAPACITY. */
@@ -483,25 +485,9 @@ void map_remember_target(struct map *map, struct nexus *nexus);
 /** Returns whether this target has ever presented the map's LUN. */
 bool map_record_has_target(const struct map_record *record, const char *target_name);
 
-/* problem.c */
-/**
- * Creates or updates an entry that `pathctl status` shows until problem_clear().
- * @problem: the owner's pointer to the entry; *@problem is NULL if there is none yet
- * @hint: suggested fix, a static string
- * @event: identifies the condition; must not be EVENT_STATE_CHANGE
- */
-void problem_set(struct manager *manager, struct problem **problem, enum event event,
-		 const char *noun, const char *name, const char *reason, const char *hint);
-/** Changes the name of the object that the entry refers to. @problem may be NULL. */
-void problem_rename(struct problem *problem, const char *noun, const char *name);
-/** Removes the entry from the status and frees it. Does nothing if *@problem is NULL. */
-void problem_clear(struct problem **problem);
-
 /* map-alerts.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
 void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
-/** Updates the status entries of the map's alerts after a rename. */
-void map_alerts_rename(struct map *map);
 void map_alerts_free(struct map *map);
 
 /* map.c; map_device() is in commands/map-views.c */
@@ -533,7 +519,11 @@ bool map_has_target(const struct map *map, const char *target_name);
 const char *map_device(const struct map *map, char name[32]);
 struct map *map_find(struct manager *manager, const char *name);
 void map_free(struct map *map);
-void map_note(struct map *map, const char *text);
+#define map_note(map, text) origin_note(&(map)->origin, text)
+/** Arguments after the map: the event, its level, and a format. */
+#define map_event(map, ...) origin_event(&(map)->origin, __VA_ARGS__)
+/** Returns the last reported error in loading the table of the map, or "". */
+#define map_load_failure(map) condition_reason(&(map)->origin, CONDITION_LOAD_FAILED)
 size_t map_count_usable(const struct map *map, const struct path *except);
 /** Counts the paths to controllers that are connected, but do not own the LUN. */
 size_t map_count_non_owners(const struct map *map);

@@ -34,7 +34,6 @@ maps_lib = static_library(
     'path.c',
     'port-switch-report.c',
     'port-switch.c',
-    'problem.c',
     'removed-luns.c',
     'scsi-port.c',
     'skipped-luns.c',

@@ -65,10 +65,19 @@ static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, str
 
 /* ---- creation, destruction and state ---- */
 
+static void identify(const struct event_origin *origin, struct origin_name *name)
+{
+	snprintf(name->buffer, sizeof(name->buffer), "%u",
+		 container_of(origin, struct nexus, origin)->id);
+	name->noun = "session";
+	name->object = name->buffer;
+}
+
 int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind,
 	       uint32_t wanted_id, struct fault *fault)
 {
 	nexus->manager = manager;
+	nexus->origin = (struct event_origin){ .manager = manager, .identify = identify };
 	nexus->kind = kind;
 	nexus->wanted = true;
 	nexus->lun_list_capacity = DSM_SCAN_LUNS_INITIAL;
@@ -143,13 +152,14 @@ void nexus_clear(struct nexus *nexus)
 	 */
 	if (nexus->kind == NEXUS_ISCSI && !nexus->ever_connected)
 		set_id_bit(nexus->manager->ids_used, nexus->id, false);
+	conditions_free(&nexus->origin);
 	list_remove(&nexus->node);
 }
 
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why)
 {
 	const enum manager_session_state before = nexus->state;
-	char name[16];
+	const bool lost = state == MANAGER_SESSION_WAITING || state == MANAGER_SESSION_FAILED;
 
 	if (state == before)
 		return;
@@ -158,20 +168,11 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
 	nexus_update_missing(nexus);
 	if (!why)
 		return;
-	snprintf(name, sizeof(name), "%u", nexus->id);
-	events_emit(nexus->manager->events,
-		    &(struct event_subject){
-			    .level = state == MANAGER_SESSION_WAITING ||
-						     state == MANAGER_SESSION_FAILED
-					     ? MANAGER_EVENT_WARNING
-					     : MANAGER_EVENT_INFO,
-			    .noun = "session",
-			    .object = name,
-			    .from = manager_session_state_name(before),
-			    .to = manager_session_state_name(state),
-		    },
-		    "%s%s%s: %s", nexus->target, nexus->portal[0] ? " at " : "", nexus->portal,
-		    why);
+	origin_state_event(&nexus->origin, EVENT_STATE_CHANGE,
+			   lost ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
+			   manager_session_state_name(before), manager_session_state_name(state),
+			   "%s%s%s: %s", nexus->target, nexus->portal[0] ? " at " : "",
+			   nexus->portal, why);
 }
 
 /* ---- rescans ---- */

@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "core/command.h"
+#include "core/conditions.h"
 #include "reservations/reservations.h"
 #include "core/views.h"
 #include "adaptive-timeout.h"
@@ -23,7 +24,6 @@ struct map;
 struct map_alerts;
 struct lun_verification;
 struct port_switch;
-struct problem;
 struct reservation;
 struct task;
 struct config_object;
@@ -74,6 +74,7 @@ struct check_queue {
 /** An I_T nexus: the transport-independent state that its paths and commands need. */
 struct nexus {
 	struct list node; /* in manager->nexuses */
+	struct event_origin origin;
 	struct manager *manager;
 	enum nexus_kind kind;
 	uint32_t id;           /* session ID, for users and the data plane */
@@ -165,6 +166,7 @@ struct path_attributes {
 
 struct path {
 	struct list node; /* in nexus->paths */
+	struct event_origin origin;
 	struct hash_node by_lun;
 	struct list in_probe_queue; /* in nexus->waiting, or unlinked */
 	struct list in_map;         /* in map->paths; unlinked if ->map is NULL */
@@ -190,11 +192,9 @@ struct path {
 	bool on_target; /* the last REPORT LUNS listed it */
 	/* the last REPORT LUNS omitted it, unlike the previous one on this connection */
 	bool unmapped_by_target;
-	bool has_disk;             /* the kernel has had a disk for it on this connection */
-	bool in_use;               /* in the active path group */
-	bool unplaced;             /* probed, but in no map; ->last_event has the reason */
-	struct problem *problem;   /* its problem entry in the status, or NULL */
-	bool wwid_mismatch_logged; /* it was logged that the kernel has a different WWID for it */
+	bool has_disk;  /* the kernel has had a disk for it on this connection */
+	bool in_use;    /* in the active path group */
+	bool unplaced;  /* probed, but in no map; its last event has the reason */
 	bool released;  /* iSCSI only: not claimed, so its disk was released to the host */
 	bool unmanaged; /* pathd does not use it, and sends it no path checks */
 	struct lun_index_keys
@@ -205,8 +205,6 @@ struct path {
 	uint32_t failures;
 	struct latency check_latency; /* of the TEST UNIT READY commands of its checks */
 	uint64_t since_us;
-	char last_event[120];
-	uint64_t last_event_us;
 };
 
 /**
@@ -267,6 +265,7 @@ struct map_table {
 
 struct map {
 	struct list node; /* in manager->maps */
+	struct event_origin origin;
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
 	struct list dirty;           /* in manager->dirty_maps, or unlinked */
@@ -299,13 +298,8 @@ struct map {
 	const struct policy_ops *policy;
 	enum manager_policy_source policy_source;
 	struct reservation *reservation; /* NULL: it does not use persistent reservations */
-	struct problem *problem; /* status entry: map ->duplicate_map_id has the same WWID; or NULL */
-	uint32_t duplicate_map_id;
-	struct problem *outside_user;   /* status entry: the LUN is used outside the map; or NULL */
-	struct problem *client_limit;   /* status entry: the client limit is reached; or NULL */
-	uint64_t client_limit_event_ms; /* time of the last client limit event */
-	struct map_alerts *alerts;      /* alerts of its LUN; NULL: none so far */
-	struct problem *unprotected;    /* status entry: reservations are unavailable; or NULL */
+	uint32_t duplicate_map_id;       /* the other map of CONDITION_DUPLICATE_WWID */
+	struct map_alerts *alerts;       /* alerts of its LUN; NULL: none so far */
 	enum manager_map_state state;
 	uint64_t since_us;
 	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
@@ -320,10 +314,7 @@ struct map {
 	struct task *port_groups;    /* the running REPORT TARGET PORT GROUPS, or NULL */
 	bool port_groups_again;
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
-	char load_error[FAULT_TEXT_MAX]; /* the last reported error in loading its table */
-	bool rejected;                   /* because of that error, the map has no device at all */
-	size_t reported_usable;          /* number of usable paths, as last reported */
-	size_t reported_paths;           /* number of all paths, as last reported */
-	char last_event[160];
-	uint64_t last_event_us;
+	bool rejected;          /* because of CONDITION_LOAD_FAILED, the map has no device at all */
+	size_t reported_usable; /* number of usable paths, as last reported */
+	size_t reported_paths;  /* number of all paths, as last reported */
 };

@@ -23,11 +23,14 @@ void path_name(const struct path *path, char text[32])
 		snprintf(text, 32, "%u:0x%016llx", path->nexus->id, (unsigned long long)path->lun);
 }
 
-void path_note(struct path *path, const char *text)
+static void identify(const struct event_origin *origin, struct origin_name *name)
 {
-	snprintf(path->last_event, sizeof(path->last_event), "%.*s",
-		 (int)sizeof(path->last_event) - 1, text);
-	path->last_event_us = wall_clock_us();
+	const struct path *path = container_of(origin, struct path, origin);
+
+	path_name(path, name->buffer);
+	name->noun = "path";
+	name->object = name->buffer;
+	name->map = path->map ? path->map->record->stored.name : NULL;
 }
 
 struct path *path_find(struct manager *manager, uint32_t path_id)
@@ -121,32 +124,23 @@ static void log_change(struct path *path, enum dsm_path_state before)
 	const enum dsm_path_state now = path->dsm.state;
 	const bool replaced = path->dsm.reason == DSM_PATH_REASON_IDENTITY_CHANGED;
 	const char *map = path->map ? path->map->record->stored.name : NULL;
-	struct manager *manager = path->nexus->manager;
-	char name[32];
+	const bool warn = replaced || now == DSM_PATH_FAILED || now == DSM_PATH_MARGINAL ||
+			  (now == DSM_PATH_DOWN && path->nexus->wanted);
 	char why[160];
 
 	if (now == DSM_PATH_FAILED && before != now)
 		path->failures++;
 	path->since_us = wall_clock_us();
 	path_note(path, reason(path, why));
-	path_name(path, name);
 	/* Emit no events for the intermediate states, only for the state that they lead to. */
 	if (now == DSM_PATH_PROBING || now == DSM_PATH_VERIFYING)
 		return;
-	events_report_path(
-		manager->events, replaced ? EVENT_LUN_WWID_CHANGED : EVENT_STATE_CHANGE,
-		&(struct event_subject){
-			.level = replaced || now == DSM_PATH_FAILED || now == DSM_PATH_MARGINAL ||
-						 (now == DSM_PATH_DOWN && path->nexus->wanted)
-					 ? MANAGER_EVENT_WARNING
-					 : MANAGER_EVENT_INFO,
-			.noun = "path",
-			.object = name,
-			.from = manager_path_state_name(state_of(before, true)),
-			.to = manager_path_state_name(state_of(now, true)),
-		},
-		map, "%s%s%s: %s", map ? map : "", map ? " through " : "",
-		path->nexus->portal[0] ? path->nexus->portal : path->nexus->target, why);
+	origin_state_event(&path->origin, replaced ? EVENT_LUN_WWID_CHANGED : EVENT_STATE_CHANGE,
+			   warn ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
+			   manager_path_state_name(state_of(before, true)),
+			   manager_path_state_name(state_of(now, true)), "%s%s%s: %s",
+			   map ? map : "", map ? " through " : "",
+			   path->nexus->portal[0] ? path->nexus->portal : path->nexus->target, why);
 }
 
 static void arm_timer(struct path *path)
@@ -276,6 +270,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 		fault_set(fault, -ENOMEM, "cannot create a path: out of memory");
 		return NULL;
 	}
+	path->origin = (struct event_origin){ .manager = manager, .identify = identify };
 	path->nexus = nexus;
 	path->lun = lun;
 	path->id = ++manager->last_path_id;
@@ -300,7 +295,7 @@ void path_free(struct path *path)
 	if (path->check)
 		task_orphan(take(path->check));
 	map_remove_path(path);
-	problem_clear(&path->problem);
+	conditions_free(&path->origin);
 	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
 	map_verify_lun_end(path);
 	sd_event_source_disable_unref(path->timer);
@@ -333,7 +328,6 @@ static void compare_identity(struct path *path)
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const char *wwid = path->dsm.lun.identity.wwid;
 	char text[DSM_WWID_SIZE] = "";
-	char name[32];
 
 	if (!host || !path->dsm.has_lun) /* being probed again: WWID unknown */
 		return;
@@ -342,17 +336,11 @@ static void compare_identity(struct path *path)
 	 * A LUN has several types of designator, and the kernel may prefer a different type than
 	 * pathd.
 	 */
-	if (text[0] != wwid[0] || strcmp(text, wwid) == 0) {
-		path->wwid_mismatch_logged = false;
-		return;
-	}
-	if (path->wwid_mismatch_logged)
-		return;
-	path->wwid_mismatch_logged = true;
-	path_name(path, name);
-	events_report(manager->events, EVENT_WWID_MISMATCH,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
-		      "the LUN reports WWID %s, but the kernel has %s", wwid, text);
+	if (text[0] != wwid[0] || strcmp(text, wwid) == 0)
+		condition_clear(&path->origin, CONDITION_WWID_MISMATCH);
+	else
+		condition_raise(&path->origin, CONDITION_WWID_MISMATCH,
+				"the LUN reports WWID %s, but the kernel has %s", wwid, text);
 }
 
 void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lun *lun,

@@ -13,14 +13,6 @@ static const char *const reasons[] = {
 	[DSM_SWITCH_MANUAL] = "requested by the administrator",
 };
 
-static void emit(struct map *map, enum event event, enum manager_event_level level,
-		 const char *text)
-{
-	events_report(map->manager->events, event,
-		      &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL },
-		      "%s", text);
-}
-
 static void complete_request(struct port_switch *port_switch, const struct fault *fault)
 {
 	if (fault)
@@ -31,11 +23,9 @@ static void complete_request(struct port_switch *port_switch, const struct fault
 static void report_switched(struct map *map)
 {
 	const struct dsm_switch_attempt *attempt = &map->port_switch->machine.attempt;
-	char text[100];
 
-	snprintf(text, sizeof(text), "switched to port group %u: %s", attempt->group_id,
-		 reasons[attempt->reason]);
-	emit(map, EVENT_PORT_GROUP_SWITCHED, MANAGER_EVENT_NOTICE, text);
+	map_event(map, EVENT_PORT_GROUP_SWITCHED, MANAGER_EVENT_NOTICE,
+		  "switched to port group %u: %s", attempt->group_id, reasons[attempt->reason]);
 	if (attempt->reason == DSM_SWITCH_MANUAL)
 		complete_request(map->port_switch, NULL);
 }
@@ -54,25 +44,10 @@ static void report_failed(struct map *map)
 	if (attempt->reason == DSM_SWITCH_MANUAL)
 		complete_request(port_switch, &fault);
 	else if (attempt->failures == 1) /* it is retried, so log only the first failure */
-		emit(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, fault.text);
+		map_event(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, "%s",
+			  fault.text);
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
-		problem_set(map->manager, &port_switch->problem, EVENT_PORT_GROUP_SWITCH_FAILED,
-			    "map", map->record->stored.name, fault.text,
-			    "pathd will retry; restore a path to the active port group, or move "
-			    "the LUN with the array's own tools");
-}
-
-static void report_yielded(struct map *map)
-{
-	static const char why[] =
-		"stopped switching port groups: another host repeatedly moves the LUN to a "
-		"port group to which this host has no path";
-
-	emit(map, EVENT_PORT_GROUP_CONTENDED, MANAGER_EVENT_ERROR, why);
-	problem_set(map->manager, &map->port_switch->problem, EVENT_PORT_GROUP_CONTENDED, "map",
-		    map->record->stored.name, why,
-		    "give all hosts paths to the same port groups; `pathctl map switch` "
-		    "switches the LUN anyway");
+		condition_raise(&map->origin, CONDITION_FAILOVER_FAILED, "%s", fault.text);
 }
 
 static void report_abandoned(struct map *map)
@@ -90,13 +65,17 @@ void port_switch_report(struct map *map, uint32_t actions)
 {
 	struct port_switch *port_switch = map->port_switch;
 	const struct dsm_switch *machine = &port_switch->machine;
+	const bool needs_failover = machine->history.no_active_path && map->config->alua_switch &&
+				    !(map->holds & MAP_HOLD_REMOVED);
 
-	if (!machine->history.no_active_path || !map->config->alua_switch ||
-	    (map->holds & MAP_HOLD_REMOVED) || (port_switch->yield_logged && !machine->yields))
-		problem_clear(&port_switch->problem);
-	if (machine->yields && !port_switch->yield_logged)
-		report_yielded(map);
-	port_switch->yield_logged = machine->yields;
+	if (!needs_failover || machine->yields)
+		condition_clear(&map->origin, CONDITION_FAILOVER_FAILED);
+	if (needs_failover && machine->yields)
+		condition_raise(&map->origin, CONDITION_PORT_GROUP_CONTENDED,
+				"stopped switching port groups: another host repeatedly moves the "
+				"LUN to a port group to which this host has no path");
+	else
+		condition_clear(&map->origin, CONDITION_PORT_GROUP_CONTENDED);
 	if (actions & DSM_SWITCH_DO_SWITCHED)
 		report_switched(map);
 	if (actions & DSM_SWITCH_DO_FAILED)

@@ -290,12 +290,6 @@ void port_switch_reconcile(struct map *map)
 	arm_timer(map);
 }
 
-void port_switch_rename(struct map *map)
-{
-	if (map->port_switch)
-		problem_rename(map->port_switch->problem, "map", map->record->stored.name);
-}
-
 void port_switch_free(struct map *map)
 {
 	cleanup(freep) struct port_switch *port_switch = take(map->port_switch);
@@ -308,6 +302,5 @@ void port_switch_free(struct map *map)
 	fault_set(&fault, -ENODEV, "map %s was removed", map->record->stored.name);
 	command_fail(port_switch->command, &fault);
 	command_release(port_switch->command);
-	problem_clear(&port_switch->problem);
 	sd_event_source_disable_unref(port_switch->timer);
 }

@@ -17,9 +17,7 @@ struct port_switch {
 	struct dsm_switch_report report;
 	bool report_updated; /* ->report was updated since the last step */
 	bool stale;          /* the running REPORT TARGET PORT GROUPS predates the last switch */
-	bool yield_logged;   /* it was logged that this host yields to another one */
-	struct problem *problem; /* status entry: why the map has no path; or NULL */
-	char response[96];       /* human-readable result of the last command */
+	char response[96];   /* human-readable result of the last command */
 };
 
 /** Runs the state machine. Call from map_reconcile(), before the table is built. */
@@ -30,7 +28,6 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 bool port_switch_is_automatic(const struct map *map);
 /** Returns whether a switch could give the map a usable path. */
 bool port_switch_may_provide_path(const struct map *map);
-void port_switch_rename(struct map *map);
 void port_switch_free(struct map *map);
 
 /** Fills @paths with the map's paths that are in a port group, and returns their number. */

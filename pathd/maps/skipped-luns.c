@@ -47,15 +47,6 @@ static void free_entry(struct nexus *nexus, struct skipped_lun *entry)
 	free(entry);
 }
 
-static void emit_event(const struct nexus *nexus, enum manager_event_level level, const char *text)
-{
-	char name[16];
-
-	snprintf(name, sizeof(name), "%u", nexus->id);
-	events_report(nexus->manager->events, EVENT_LUN_UNSUPPORTED,
-		      &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
-}
-
 /* ---- adding and removing ---- */
 
 /*
@@ -72,7 +63,7 @@ static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun 
 	snprintf(text, sizeof(text), "skipping LUN %u: %s%s", number, entry->why,
 		 is_management ? "; to use it, set management-luns = yes in [claim]" : "");
 	if (nexus->kind == NEXUS_ISCSI && !gone && (number != 0 || is_management))
-		emit_event(nexus, MANAGER_EVENT_INFO, text);
+		nexus_event(nexus, EVENT_LUN_UNSUPPORTED, MANAGER_EVENT_INFO, "%s", text);
 	else
 		log_line(LOG_LEVEL_DEBUG, "session %u: %s", nexus->id, text);
 }
@@ -186,18 +177,14 @@ void skipped_luns_end(struct nexus *nexus)
 void skipped_luns_set_counts(struct nexus *nexus, uint32_t over_limit, uint32_t unknown)
 {
 	struct omitted *left = &nexus->skipped_luns;
-	char text[160];
 
-	if (over_limit > 0 && left->over_limit == 0) {
-		snprintf(text, sizeof(text), "skipping %u LUNs: the limit is %u per session",
-			 over_limit, DSM_SCAN_LUNS_MAX);
-		emit_event(nexus, MANAGER_EVENT_WARNING, text);
-	}
-	if (unknown > 0 && left->unknown_addressing == 0) {
-		snprintf(text, sizeof(text), "skipping %u LUNs: unsupported addressing method",
-			 unknown);
-		emit_event(nexus, MANAGER_EVENT_WARNING, text);
-	}
+	if (over_limit > 0 && left->over_limit == 0)
+		nexus_event(nexus, EVENT_LUN_UNSUPPORTED, MANAGER_EVENT_WARNING,
+			    "skipping %u LUNs: the limit is %u per session", over_limit,
+			    DSM_SCAN_LUNS_MAX);
+	if (unknown > 0 && left->unknown_addressing == 0)
+		nexus_event(nexus, EVENT_LUN_UNSUPPORTED, MANAGER_EVENT_WARNING,
+			    "skipping %u LUNs: unsupported addressing method", unknown);
 	left->over_limit = over_limit;
 	left->unknown_addressing = unknown;
 }

@@ -176,10 +176,9 @@ static void finish_scan(struct task *task, const struct fault *fault)
 	nexus->scan = NULL;
 	nexus->scan_again = false;
 	if (fault) {
-		events_report(nexus->manager->events, EVENT_LUN_SCAN_FAILED,
-			      &(struct event_subject){ MANAGER_EVENT_WARNING, "session",
-						       nexus->portal, NULL, NULL },
-			      "cannot list the LUNs of %s: %s", nexus->target, fault->text);
+		named_event(nexus->manager, EVENT_LUN_SCAN_FAILED, MANAGER_EVENT_WARNING, "session",
+			    nexus->portal, "cannot list the LUNs of %s: %s", nexus->target,
+			    fault->text);
 		nexus_scan_later(nexus, SCAN_RETRY_MS);
 		nexus->scanned = true;
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */

@@ -29,13 +29,7 @@ static void warn_timeout_extended(struct map *map, uint32_t timeout_ms)
 		 "extending path-timeout beyond %u ms",
 		 timeout_ms);
 	map_note(map, text);
-	events_report(map->manager->events, EVENT_PATH_TIMEOUT_EXTENDED,
-		      &(struct event_subject){
-			      .level = MANAGER_EVENT_WARNING,
-			      .noun = "map",
-			      .object = map->record->stored.name,
-		      },
-		      "%s", text);
+	map_event(map, EVENT_PATH_TIMEOUT_EXTENDED, MANAGER_EVENT_WARNING, "%s", text);
 }
 
 static void update_all_timeouts(struct manager *manager)

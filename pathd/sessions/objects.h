@@ -136,7 +136,6 @@ struct session_previous {
 	const char *name;                    /* previous initiator name; NULL: none */
 	/* previous settings that the current or next login uses; see previous-credentials.c */
 	unsigned int fallback_mask;
-	bool reported; /* the fallback to the previous settings was reported */
 };
 
 struct session {

@@ -186,34 +186,33 @@ static bool has_verified_path(const struct session *session)
 	return false;
 }
 
-static void rearm_warning(struct session_previous *previous)
+static void clear_warning(struct session *session)
 {
-	if (!previous->options && !previous->name)
-		previous->reported = false;
+	if (!session->previous.options && !session->previous.name)
+		condition_clear(&session->nexus.origin, CONDITION_PREVIOUS_SETTINGS);
 }
 
 bool previous_name_on_settled(struct session *session)
 {
+	static const char why[] =
+		"the target presents no LUNs to the new initiator name; logging in "
+		"with the previous name. Update the target's configuration";
 	struct session_previous *previous = &session->previous;
 	struct manager *manager = session->nexus.manager;
+	bool is_new;
 
 	if (!previous->name || session->nexus.state != MANAGER_SESSION_UP ||
 	    strcmp(previous->name, session->identity.initiator_name) == 0)
 		return true;
 	if (has_verified_path(session) || !target_has_maps(session, false)) {
 		previous->name = NULL;
-		rearm_warning(previous);
+		clear_warning(session);
 		login_store(session);
 		return true;
 	}
 	previous->fallback_mask = USE_OLD_NAME;
-	nexus_set_state(
-		&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-		previous->reported
-			? NULL
-			: "the target presents no LUNs to the new initiator name; logging in "
-			  "with the previous name. Update the target's configuration");
-	previous->reported = true;
+	is_new = condition_raise(&session->nexus.origin, CONDITION_PREVIOUS_NAME, "%s", why);
+	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT, is_new ? why : NULL);
 	session_log_out(session, manager->setup.config->session.logout_drain_ms);
 	return false;
 }
@@ -260,17 +259,13 @@ static void warn_fallback(struct session *session)
 			   : previous->fallback_mask == USE_OLD_NAME
 				   ? "initiator name"
 				   : "initiator name and credentials";
-	char name[16];
 
-	if (previous->fallback_mask == 0 || previous->reported)
+	if (previous->fallback_mask == 0)
 		return;
-	previous->reported = true;
-	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_report(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
-		      "target %s at %s rejected the new %s; logged in with the previous settings. "
-		      "Update the target's configuration",
-		      session->target->name, session->identity.portal, what);
+	condition_raise(&session->nexus.origin, CONDITION_PREVIOUS_SETTINGS,
+			"target %s at %s rejected the new %s; logged in with the previous settings. "
+			"Update the target's configuration",
+			session->target->name, session->identity.portal, what);
 }
 
 void previous_credentials_on_login(struct session *session)
@@ -281,5 +276,5 @@ void previous_credentials_on_login(struct session *session)
 	if (!(previous->fallback_mask & USE_OLD_CREDENTIALS))
 		previous_credentials_discard(session);
 	previous->fallback_mask = 0;
-	rearm_warning(previous);
+	clear_warning(session);
 }

@@ -178,7 +178,6 @@ static void log_session_flapping(const struct session *session, enum plane_down 
 {
 	const bool by_target = reason == PLANE_DOWN_RESET || reason == PLANE_DOWN_TARGET;
 	const uint8_t *isid = session->identity.isid.bytes;
-	char name[16];
 	char why[400];
 
 	if (session->retry.flap_state.short_lived_count != BACKOFF_FLAPS_TOLERATED + 1 ||
@@ -193,18 +192,13 @@ static void log_session_flapping(const struct session *session, enum plane_down 
 			 isid[4], isid[5]);
 	else
 		snprintf(why, sizeof(why), "%s", fault ? fault->text : "connection closed");
-	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_report(session->nexus.manager->events,
-		      by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
-		      &(struct event_subject){
-			      .level = MANAGER_EVENT_WARNING,
-			      .noun = "session",
-			      .object = name,
-		      },
-		      "%s at %s: connection lost soon after login %u times in a row, increasing "
-		      "the reconnect delay: %s",
-		      session->target->name, session->identity.name,
-		      session->retry.flap_state.short_lived_count, why);
+	nexus_event(&session->nexus,
+		    by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
+		    MANAGER_EVENT_WARNING,
+		    "%s at %s: connection lost soon after login %u times in a row, increasing "
+		    "the reconnect delay: %s",
+		    session->target->name, session->identity.name,
+		    session->retry.flap_state.short_lived_count, why);
 }
 
 /*

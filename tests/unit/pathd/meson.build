@@ -221,6 +221,16 @@ foreach name : ['manager-fences', 'manager-probe-key', 'manager-optional-arrays'
     timeout : 120,
   )
 endforeach
+test(
+  'conditions',
+  executable(
+    'test-conditions',
+    files('test-conditions.c'),
+    dependencies : [manager_dep, cmocka_dep],
+    link_args : '-Wl,--wrap=sd_event_now',
+  ),
+  suite : ['unit', 'manager'],
+)
 foreach name : ['admission', 'events', 'hash', 'adaptive-timeout', 'reconnect-backoff', 'lun-alerts', 'map-life']
   test(
     name,

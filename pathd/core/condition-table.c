@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* How each condition is reported. event-table.c has the name and the explanation of each event. */
+#include "conditions.h"
+
+/* Arguments: the event, its level, and at least one more member of the row. */
+#define ROW(name, severity, ...)                                                      \
+	{                                                                             \
+		.event = EVENT_##name, .level = MANAGER_EVENT_##severity, __VA_ARGS__ \
+	}
+
+static const char duplicate_wwid_hint[] =
+	"if these are different LUNs, change the serial number of one on the array; if they "
+	"are the same LUN, list both targets in same-array in [claim] of pathd.conf, then "
+	"log out of one and log in again";
+
+/* clang-format off */
+const struct condition_row condition_rows[CONDITION_COUNT] = {
+	[CONDITION_OUT_OF_SPACE] = ROW(LUN_OUT_OF_SPACE, ERROR, .noted = true,
+		.hint = "add or free space on the array"),
+	[CONDITION_RESERVATION_CONFLICT] = ROW(LUN_RESERVATION_CONFLICT, ERROR, .noted = true,
+		.hint = "the holder must release the reservation; `pathctl pr keys` lists the "
+			"registered keys"),
+	[CONDITION_SPACE_LOW] = ROW(LUN_SPACE_LOW, WARNING, .noted = true,
+		.hint = "add space on the array, or run `fstrim` to release unused blocks"),
+	[CONDITION_FAILURE_PREDICTED] = ROW(LUN_FAILURE_PREDICTED, WARNING, .noted = true,
+		.hint = "make sure that you have a backup, and check the disks of the array"),
+	[CONDITION_MEDIUM_ERROR] = ROW(LUN_MEDIUM_ERROR, ERROR, .noted = true,
+		.hint = "check the disks of the array and the data on the map"),
+	[CONDITION_DUPLICATE_WWID] = ROW(LUN_DUPLICATE_WWID, WARNING, .hint = duplicate_wwid_hint),
+	[CONDITION_USED_OUTSIDE_MAP] = ROW(LUN_USED_OUTSIDE_MAP, ERROR,
+		.emit = CONDITION_EMIT_ALWAYS,
+		.hint = "use the map instead of the disk; to disable this check, set "
+			"allow-second-user = yes in [map] of pathd.conf"),
+	/* CONDITION_LOAD_FAILED emits the event. */
+	[CONDITION_DISK_IN_USE] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_NEVER,
+		.variant_of = CONDITION_USED_OUTSIDE_MAP,
+		.hint = "pathd adds the path when its disk is no longer in use"),
+	/* If the map has no device, the status shows this reason as the state of the map. */
+	[CONDITION_LOAD_FAILED] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
+		.unlisted = true),
+	/* Our limit: clients that keep retrying cause one event per minute. */
+	[CONDITION_CLIENT_LIMIT] = ROW(MAP_CLIENT_LIMIT, WARNING, .emit = CONDITION_EMIT_ALWAYS,
+		.interval_ms = 60000, .prefix = "rejecting new clients: ", .brief = true,
+		.hint = "disconnect unused clients, or raise that limit and restart pathd"),
+	[CONDITION_UNPROTECTED] = ROW(MAP_UNPROTECTED, WARNING,
+		.hint = "if the map needs no reservations, set reservation = no in [map] of "
+			"pathd.conf"),
+	/* port-switch-report.c emits the event, because a failed failback has the same one. */
+	[CONDITION_FAILOVER_FAILED] = ROW(PORT_GROUP_SWITCH_FAILED, WARNING,
+		.emit = CONDITION_EMIT_NEVER,
+		.hint = "pathd will retry; restore a path to the active port group, or move the "
+			"LUN with the array's own tools"),
+	[CONDITION_PORT_GROUP_CONTENDED] = ROW(PORT_GROUP_CONTENDED, ERROR, .brief = true,
+		.hint = "give all hosts paths to the same port groups; `pathctl map switch` "
+			"switches the LUN anyway"),
+
+	[CONDITION_PATH_SKIPPED] = ROW(LUN_SKIPPED, WARNING, .emit = CONDITION_EMIT_UNLESS_LAST,
+		.prefix = "not added to a map: ", .noted = true),
+	/* The configuration excludes the LUN, so there is nothing to fix. */
+	[CONDITION_PATH_RELEASED] = ROW(LUN_SKIPPED, WARNING, .emit = CONDITION_EMIT_UNLESS_LAST,
+		.prefix = "not added to a map: ", .noted = true, .unlisted = true,
+		.variant_of = CONDITION_PATH_SKIPPED),
+	[CONDITION_PATH_DUPLICATE_WWID] = ROW(LUN_DUPLICATE_WWID, WARNING,
+		.emit = CONDITION_EMIT_NEVER, .variant_of = CONDITION_PATH_SKIPPED,
+		.hint = duplicate_wwid_hint),
+	[CONDITION_PATH_MISMATCH] = ROW(PATH_MISMATCH, WARNING, .noted = true,
+		.hint = "correct the LUN's settings on that portal; if the whole LUN has changed "
+			"and its other portals are down, log out of those"),
+	[CONDITION_WWID_MISMATCH] = ROW(WWID_MISMATCH, WARNING, .unlisted = true),
+
+	[CONDITION_PREVIOUS_SETTINGS] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,
+		.unlisted = true),
+	/* The state change of the session reports it. */
+	[CONDITION_PREVIOUS_NAME] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,
+		.emit = CONDITION_EMIT_NEVER, .unlisted = true,
+		.variant_of = CONDITION_PREVIOUS_SETTINGS),
+};
+/* clang-format on */

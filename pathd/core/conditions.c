@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "conditions.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "internal.h"
+#include "util/timer.h"
+
+/* It stays allocated while it is inactive, so that clearing it does not reset the rate limit. */
+struct condition {
+	struct list node;       /* in manager->conditions while it is active; otherwise unlinked */
+	struct condition *next; /* of the same object */
+	const struct event_origin *origin;
+	enum condition_kind kind;
+	uint64_t since_us;           /* CLOCK_REALTIME */
+	uint64_t next_event_ms;      /* no event before this time */
+	char reason[FAULT_TEXT_MAX]; /* "" while it is inactive */
+	char hint[FAULT_TEXT_MAX];
+};
+
+static enum condition_kind base_kind(enum condition_kind kind)
+{
+	return condition_rows[kind].variant_of ? condition_rows[kind].variant_of : kind;
+}
+
+static struct condition *find(const struct event_origin *origin, enum condition_kind kind)
+{
+	struct condition *condition = origin->conditions;
+
+	while (condition && base_kind(condition->kind) != base_kind(kind))
+		condition = condition->next;
+	return condition;
+}
+
+static struct condition *find_or_add(struct event_origin *origin, enum condition_kind kind)
+{
+	struct condition *condition = find(origin, kind);
+
+	if (condition || !(condition = malloc(sizeof(*condition))))
+		return condition;
+	*condition =
+		(struct condition){ .next = origin->conditions, .origin = origin, .kind = kind };
+	list_init(&condition->node);
+	origin->conditions = condition;
+	return condition;
+}
+
+static bool is_event_due(const struct condition *before, enum condition_emit emit,
+			 const char *reason)
+{
+	const struct event_origin *origin = before->origin;
+	const bool is_new = list_empty(&before->node);
+
+	if (manager_now_ms(origin->manager) < before->next_event_ms)
+		return false;
+	if (emit == CONDITION_EMIT_ON_CHANGE)
+		return is_new || strcmp(before->reason, reason) != 0;
+	if (emit == CONDITION_EMIT_UNLESS_LAST)
+		return is_new ||
+		       strncmp(origin->last_event, reason, sizeof(origin->last_event) - 1) != 0;
+	return emit == CONDITION_EMIT_ALWAYS || (emit == CONDITION_EMIT_ONCE && is_new);
+}
+
+bool condition_raise_with_hint(struct event_origin *origin, enum condition_kind kind,
+			       const char *hint, const char *format, ...)
+{
+	const struct condition_row *row = &condition_rows[kind];
+	struct condition *condition = find_or_add(origin, kind);
+	const bool is_new = !condition || list_empty(&condition->node);
+	bool emit = row->emit != CONDITION_EMIT_NEVER;
+	char reason[FAULT_TEXT_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(reason, sizeof(reason), format, arguments);
+	va_end(arguments);
+	if (!hint)
+		hint = row->hint ? row->hint : "";
+	if (condition) {
+		emit = is_event_due(condition, row->emit, reason);
+		if (emit)
+			condition->next_event_ms = manager_now_ms(origin->manager) +
+						   row->interval_ms;
+		if (is_new) {
+			condition->since_us = wall_clock_us();
+			list_append(&origin->manager->conditions, &condition->node);
+		}
+		condition->kind = kind;
+		strcpy(condition->reason, reason);
+		snprintf(condition->hint, sizeof(condition->hint), "%s", hint);
+	}
+	if (emit && row->noted)
+		origin_note(origin, reason);
+	if (emit)
+		origin_event(origin, row->event, row->level, "%s%s%s%s",
+			     row->prefix ? row->prefix : "", reason,
+			     *hint && !row->brief ? "; " : "", row->brief ? "" : hint);
+	return is_new;
+}
+
+void condition_clear(struct event_origin *origin, enum condition_kind kind)
+{
+	struct condition *condition = find(origin, kind);
+
+	if (!condition)
+		return;
+	list_remove(&condition->node);
+	condition->reason[0] = '\0';
+}
+
+const char *condition_reason(const struct event_origin *origin, enum condition_kind kind)
+{
+	const struct condition *condition = find(origin, kind);
+
+	return condition ? condition->reason : "";
+}
+
+void conditions_free(struct event_origin *origin)
+{
+	for (struct condition *condition; (condition = origin->conditions); free(condition)) {
+		origin->conditions = condition->next;
+		list_remove(&condition->node);
+	}
+}
+
+void manager_visit_problems(struct manager *manager, size_t max,
+			    void (*visit)(void *owner, const struct manager_problem_view *view),
+			    void *owner)
+{
+	const struct condition *condition;
+
+	list_for_each(condition, &manager->conditions, node) {
+		const struct condition_row *row = &condition_rows[condition->kind];
+		struct origin_name name = { 0 };
+		char object[ISCSI_NAME_SIZE + 16];
+
+		if (row->unlisted)
+			continue;
+		if (max-- == 0)
+			break;
+		condition->origin->identify(condition->origin, &name);
+		snprintf(object, sizeof(object), "%s %s", name.noun, name.object);
+		visit(owner,
+		      &(struct manager_problem_view){ object, condition->reason, condition->hint,
+						      condition->since_us, row->event });
+	}
+}

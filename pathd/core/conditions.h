@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Conditions: lasting problems of a map, path, session or this node. The code that detects a
+ * problem raises its condition as often as it likes, and clears it when the problem is resolved.
+ * The row in condition-table.c decides what the administrator sees.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "events.h"
+
+enum condition_kind {
+	CONDITION_NONE,
+	/* maps */
+	CONDITION_OUT_OF_SPACE,
+	CONDITION_RESERVATION_CONFLICT,
+	CONDITION_SPACE_LOW,
+	CONDITION_FAILURE_PREDICTED,
+	CONDITION_MEDIUM_ERROR,
+	CONDITION_DUPLICATE_WWID,
+	CONDITION_USED_OUTSIDE_MAP,
+	CONDITION_DISK_IN_USE,
+	CONDITION_LOAD_FAILED,
+	CONDITION_CLIENT_LIMIT,
+	CONDITION_UNPROTECTED,
+	CONDITION_FAILOVER_FAILED,
+	CONDITION_PORT_GROUP_CONTENDED,
+	/* paths */
+	CONDITION_PATH_SKIPPED,
+	CONDITION_PATH_RELEASED,
+	CONDITION_PATH_DUPLICATE_WWID,
+	CONDITION_PATH_MISMATCH,
+	CONDITION_WWID_MISMATCH,
+	/* sessions */
+	CONDITION_PREVIOUS_SETTINGS,
+	CONDITION_PREVIOUS_NAME,
+	CONDITION_COUNT,
+};
+
+/** When raising a condition emits its event. */
+enum condition_emit {
+	CONDITION_EMIT_ONCE,      /* if it was not active */
+	CONDITION_EMIT_ON_CHANGE, /* also if its reason has changed */
+	CONDITION_EMIT_UNLESS_LAST, /* unless it is active and its reason is the object's last event */
+	CONDITION_EMIT_ALWAYS,
+	CONDITION_EMIT_NEVER, /* another event reports it, or none does */
+};
+
+struct condition_row {
+	enum event event; /* its name also identifies the condition in the status and the metric */
+	enum manager_event_level level;
+	enum condition_emit emit;
+	uint32_t interval_ms; /* minimum time between its events for one object; 0: no limit */
+	/* Another form of that condition: raising one replaces the other; clearing one clears both. */
+	enum condition_kind variant_of;
+	const char *prefix; /* precedes the reason in the event; or NULL */
+	const char *hint;   /* suggested fix; NULL: none, or given by the caller */
+	bool brief;         /* the event omits the hint */
+	bool noted;         /* each event makes the reason the object's last event */
+	bool unlisted;      /* it has no line of its own in `pathctl status` */
+};
+
+extern const struct condition_row condition_rows[CONDITION_COUNT];
+
+/**
+ * condition_raise_with_hint - make a condition active, or update its reason.
+ * @hint: replaces the hint of the row, and is copied; may be NULL
+ * @format: the reason, without the name of the object; must not be empty
+ *
+ * Returns whether the condition was inactive. If memory allocation fails, the condition stays
+ * inactive, but its event is emitted.
+ */
+__attribute__((format(printf, 4, 5))) bool condition_raise_with_hint(struct event_origin *origin,
+								     enum condition_kind kind,
+								     const char *hint,
+								     const char *format, ...);
+#define condition_raise(origin, kind, ...) \
+	condition_raise_with_hint(origin, kind, NULL, __VA_ARGS__)
+
+/** Makes a condition inactive, if it is active. Emits no event. */
+void condition_clear(struct event_origin *origin, enum condition_kind kind);
+
+/** Returns the reason of an active condition until it is raised or cleared; otherwise "". */
+const char *condition_reason(const struct event_origin *origin, enum condition_kind kind);
+#define condition_is_active(origin, kind) (*condition_reason(origin, kind) != '\0')
+
+/** Clears all conditions of an object. Call it before the object is freed. */
+void conditions_free(struct event_origin *origin);
