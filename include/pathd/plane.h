@@ -230,6 +230,9 @@ enum plane_no_path {
 #define PLANE_HOLD_MS (15 * 60 * 1000)
 #define PLANE_HOLD_PROTECTED_MS (20 * 1000)
 
+/* Our limit: with no-path = fail, how long I/O waits while WWIDs or keys are reread. */
+#define PLANE_HOLD_CHECK_MS 2000
+
 /** A path of a map. */
 struct plane_path {
 	uint32_t path_id; /* set by the manager; never reused for another path */

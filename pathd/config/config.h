@@ -132,7 +132,7 @@ enum config_join {
 	CONFIG_JOIN_ANY,
 };
 
-#define CONFIG_NO_PATH_AUTO 0 /* timeout depends on the map; see maps/no-path.c */
+#define CONFIG_NO_PATH_AUTO 0 /* timeout depends on the map; see no_path_policy() */
 #define CONFIG_RETRY_AUTO 0   /* use the default for each error; see struct dsm_retries */
 
 /** Map options, from [map] and overridden by [device "VENDOR/PRODUCT"]. */

@@ -8,9 +8,6 @@
 #include "map.h"
 #include "engine/nbd/server.h"
 
-/* our limit: with no-path=fail, how long I/O waits for the check of a connected path */
-#define CHECK_WAIT_MS 2000
-
 static void set_queued(struct engine_map *map, uint32_t queued)
 {
 	counter_set(map->counters.queued, queued);
@@ -74,7 +71,7 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 		break;
 	case PLANE_NO_PATH_FAIL:
 		if (awaits_check(worker, map))
-			arm_no_path_timer(worker, no_path, CHECK_WAIT_MS);
+			arm_no_path_timer(worker, no_path, PLANE_HOLD_CHECK_MS);
 		else
 			expire(worker, map);
 		break;

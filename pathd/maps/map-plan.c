@@ -13,10 +13,6 @@
 #include "port-switch.h"
 
 #define ROUND_ROBIN_NUMBER 2
-#define REVALIDATE_HOLD_MS 2000 /* our limit: how long I/O is queued while paths are revalidated */
-#define SWITCH_MS 30000U        /* our limit: how long I/O is queued for a port group switch */
-#define SWITCH_WORK_MS 20000U   /* time for the switch itself, without alua-delay */
-#define UNMAPPED_HOLD_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
 
 bool map_asymmetric(const struct map *map)
 {
@@ -226,10 +222,7 @@ static bool awaits_revalidation(const struct map *map)
 	return found;
 }
 
-/*
- * Returns whether an administrator has logged out all paths. Queued I/O must then fail: no path
- * will return, and a process that waits for one could never close the map.
- */
+/* Returns whether an administrator has logged out all paths. */
 static bool is_logged_out(const struct map *map)
 {
 	const struct path *path;
@@ -240,57 +233,21 @@ static bool is_logged_out(const struct map *map)
 	return map->path_count > 0 || map->last_path_logged_out;
 }
 
-/*
- * The longest wait before a failover is four times alua-delay. Allow five times alua-delay, plus
- * the time for the switch itself.
- */
-static uint32_t switch_hold_ms(const struct map *map)
-{
-	return MAX_OF(SWITCH_MS, SWITCH_WORK_MS + 5 * map->config->alua_delay_ms);
-}
-
 static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 {
-	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
+	struct no_path_input input = no_path_settings(map->manager, map->config, map->record);
+	struct map_no_path no_path;
 
-	if (is_logged_out(map)) {
-		spec->no_path = PLANE_NO_PATH_FAIL;
-		return;
-	}
-	/*
-	 * Only the write drain keeps a usable path disabled. This is not an outage, and
-	 * reinstate-timeout limits the wait.
-	 */
-	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) && !map->no_queueing &&
-	    map_count_usable(map, NULL) > 0) {
-		spec->no_path = PLANE_NO_PATH_QUEUE;
-		return;
-	}
+	input.logged_out = is_logged_out(map);
+	input.draining = (map->holds & MAP_HOLD_REQUEUED_WRITES) && map_count_usable(map, NULL) > 0;
+	input.unmapped = map->path_count == 0 && map->unmapped_by_target;
+	input.may_switch = port_switch_may_provide_path(map);
+	input.has_reservation = map->reservation != NULL;
+	input.revalidating = awaits_revalidation(map);
+	input.extra_ms = map->no_path_extra_ms;
+	no_path = no_path_policy(&input);
 	spec->no_path = no_path.action;
-	spec->no_path_timeout_ms = no_path.timeout_ms + map->no_path_extra_ms;
-	/*
-	 * The target has unmapped the LUN on a working session. This is not an outage, so fail
-	 * sooner.
-	 */
-	if (map->path_count == 0 && map->unmapped_by_target &&
-	    spec->no_path == PLANE_NO_PATH_TIMEOUT)
-		spec->no_path_timeout_ms = MIN_OF(spec->no_path_timeout_ms, UNMAPPED_HOLD_MS);
-	/*
-	 * Queue I/O if a switch can provide a path. The data plane needs this before its last path
-	 * fails.
-	 */
-	if (port_switch_may_provide_path(map) &&
-	    (spec->no_path == PLANE_NO_PATH_FAIL ||
-	     (spec->no_path == PLANE_NO_PATH_TIMEOUT && !map->reservation &&
-	      spec->no_path_timeout_ms < switch_hold_ms(map)))) {
-		spec->no_path = PLANE_NO_PATH_TIMEOUT;
-		spec->no_path_timeout_ms = map->reservation ? PLANE_HOLD_PROTECTED_MS
-							    : switch_hold_ms(map);
-	}
-	if (spec->no_path == PLANE_NO_PATH_FAIL && awaits_revalidation(map)) {
-		spec->no_path = PLANE_NO_PATH_TIMEOUT;
-		spec->no_path_timeout_ms = REVALIDATE_HOLD_MS;
-	}
+	spec->no_path_timeout_ms = no_path.timeout_ms;
 }
 
 static size_t table_bytes(size_t paths)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "core/internal.h"
+#include "no-path-policy.h"
 
 /* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
@@ -41,14 +42,14 @@ bool map_settle_delays(struct map *map);
 void map_settle_check(struct manager *manager);
 
 /* no-path.c */
-struct map_no_path {
-	enum plane_no_path action;
-	uint32_t timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT */
-};
 /**
- * Returns the no-path policy of a map: its own setting, or else that of @config, its product's
- * options.
+ * Returns the input of no_path_policy() without the map's state. The map's own setting takes
+ * precedence over @config, its product's options.
  */
+struct no_path_input no_path_settings(const struct manager *manager,
+				      const struct config_map *config,
+				      const struct map_record *record);
+/** Returns the no-path policy that results from no_path_settings() alone. */
 struct map_no_path no_path_of(const struct manager *manager, const struct config_map *config,
 			      const struct map_record *record);
 /**

@@ -29,6 +29,7 @@ maps_lib = static_library(
     'map.c',
     'missing-sessions.c',
     'nexus.c',
+    'no-path-policy.c',
     'no-path.c',
     'path-scan.c',
     'path.c',

@@ -1,32 +1,36 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The no-path policy: whether a map queues I/O while it has no usable path, and for how long. */
+/* Supplies a map's settings to no_path_policy(), and tracks the time until queued I/O fails. */
 #include "base/array.h"
 #include "util/timer.h"
 #include "maps.h"
 
 #define EXTRA_MAX_MS UINT64_C(0x7fffffff) /* plus the longest timeout, this fits 32 bits */
 
+struct no_path_input no_path_settings(const struct manager *manager,
+				      const struct config_map *config,
+				      const struct map_record *record)
+{
+	struct no_path_input input = {
+		.configured = { config->no_path, config->no_path_timeout_ms },
+		.no_queueing = record->map && record->map->no_queueing,
+		.system = map_record_is_system(manager, record),
+		.reservation_wanted = reservation_wanted(manager, config, record),
+		.alua_delay_ms = config->alua_delay_ms,
+	};
+	struct store_map own;
+
+	map_record_settings(record, &own);
+	if (own.specified & STORE_MAP_NO_PATH)
+		input.configured = (struct map_no_path){ own.no_path, own.no_path_timeout_ms };
+	return input;
+}
+
 struct map_no_path no_path_of(const struct manager *manager, const struct config_map *config,
 			      const struct map_record *record)
 {
-	struct map_no_path no_path = { config->no_path, config->no_path_timeout_ms };
-	struct store_map settings;
+	const struct no_path_input input = no_path_settings(manager, config, record);
 
-	if (record->map && record->map->no_queueing)
-		return (struct map_no_path){ .action = PLANE_NO_PATH_FAIL };
-	map_record_settings(record, &settings);
-	if (settings.specified & STORE_MAP_NO_PATH)
-		no_path = (struct map_no_path){ settings.no_path, settings.no_path_timeout_ms };
-	if (no_path.action != PLANE_NO_PATH_TIMEOUT || no_path.timeout_ms != CONFIG_NO_PATH_AUTO)
-		return no_path;
-	/*
-	 * An I/O error on a system map would bring down the host, whereas queued I/O resumes later.
-	 */
-	if (map_record_is_system(manager, record))
-		no_path.action = PLANE_NO_PATH_QUEUE;
-	no_path.timeout_ms = reservation_wanted(manager, config, record) ? PLANE_HOLD_PROTECTED_MS
-									 : PLANE_HOLD_MS;
-	return no_path;
+	return no_path_policy(&input);
 }
 
 /* The LUN's product is not known yet, so [device] sections do not apply. */

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "no-path-policy.h"
+
+#include "base/array.h"
+#include "config/config.h"
+
+#define SWITCH_MS 30000U        /* our limit: how long I/O is queued for a port group switch */
+#define SWITCH_WORK_MS 20000U   /* time for the switch itself, without alua-delay */
+#define UNMAPPED_HOLD_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
+
+static struct map_no_path from_settings(const struct no_path_input *input)
+{
+	struct map_no_path no_path = input->configured;
+
+	if (input->no_queueing)
+		return (struct map_no_path){ .action = PLANE_NO_PATH_FAIL };
+	if (no_path.action != PLANE_NO_PATH_TIMEOUT || no_path.timeout_ms != CONFIG_NO_PATH_AUTO)
+		return no_path;
+	/* An I/O error on a system map would bring down the host. Queued I/O resumes later. */
+	if (input->system)
+		no_path.action = PLANE_NO_PATH_QUEUE;
+	no_path.timeout_ms = input->reservation_wanted ? PLANE_HOLD_PROTECTED_MS : PLANE_HOLD_MS;
+	return no_path;
+}
+
+struct map_no_path no_path_policy(const struct no_path_input *input)
+{
+	/* The longest wait before a failover is four times alua-delay. */
+	const uint32_t switch_ms = MAX_OF(SWITCH_MS, SWITCH_WORK_MS + 5 * input->alua_delay_ms);
+	struct map_no_path no_path = from_settings(input);
+	const bool fails = no_path.action == PLANE_NO_PATH_FAIL;
+	const bool timed = no_path.action == PLANE_NO_PATH_TIMEOUT;
+
+	/* No path will return, and a process that waits for one could never close the map. */
+	if (input->logged_out)
+		return (struct map_no_path){ .action = PLANE_NO_PATH_FAIL };
+	/* This is not an outage, and reinstate-timeout limits the wait. */
+	if (input->draining && !input->no_queueing)
+		return (struct map_no_path){ .action = PLANE_NO_PATH_QUEUE };
+	no_path.timeout_ms += input->extra_ms;
+	if (timed && input->unmapped)
+		no_path.timeout_ms = MIN_OF(no_path.timeout_ms, UNMAPPED_HOLD_MS);
+	/* The data plane needs the time for a switch before its last path fails. */
+	if (input->may_switch && input->has_reservation && fails)
+		return (struct map_no_path){ PLANE_NO_PATH_TIMEOUT, PLANE_HOLD_PROTECTED_MS };
+	if (input->may_switch && !input->has_reservation &&
+	    (fails || (timed && no_path.timeout_ms < switch_ms)))
+		return (struct map_no_path){ PLANE_NO_PATH_TIMEOUT, switch_ms };
+	if (fails && input->revalidating)
+		return (struct map_no_path){ PLANE_NO_PATH_TIMEOUT, PLANE_HOLD_CHECK_MS };
+	return no_path;
+}

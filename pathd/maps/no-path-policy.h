@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The no-path policy: whether a map queues I/O while it has no usable path, and for how long. */
+#pragma once
+
+#include "pathd/plane.h"
+
+struct map_no_path {
+	enum plane_no_path action;
+	uint32_t timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT */
+};
+
+/** Everything that the no-path policy depends on. */
+struct no_path_input {
+	/* The map's settings. */
+	struct map_no_path configured; /* its timeout may be CONFIG_NO_PATH_AUTO */
+	bool no_queueing;              /* a command has disabled queueing */
+	bool system;                   /* the map holds the operating system */
+	bool reservation_wanted;       /* persistent reservations are configured for it */
+	uint32_t alua_delay_ms;
+
+	/* The map's state. If all are zero, the result is the policy that pathctl shows. */
+	bool logged_out;      /* an administrator has logged out all paths */
+	bool draining;        /* only the write drain keeps a usable path disabled */
+	bool unmapped;        /* the target has unmapped the LUN on a working session */
+	bool may_switch;      /* a port group switch can provide a path */
+	bool has_reservation; /* persistent reservations are in use */
+	bool revalidating;    /* no path is usable only because WWIDs or keys are being reread */
+	uint32_t extra_ms;    /* added to the timeout; see no_path_restart_timeout() */
+};
+
+/** no_path_policy - return the policy that the data plane must apply. Has no side effects. */
+struct map_no_path no_path_policy(const struct no_path_input *input);
