@@ -7,7 +7,6 @@
 #include <errno.h>
 
 #include "grouping.h"
-#include "table.h"
 
 struct request {
 	const struct policy_ops *policy;
@@ -50,12 +49,12 @@ static int check_preferred(const struct request *request, struct fault *fault)
 
 		if (!setting->preferred)
 			continue;
-		if (request->policy != &policy_failover)
+		if (!(request->policy->flags & POLICY_HAS_PREFERRED))
 			return fault_set(
 				fault, -EINVAL,
-				"path %s: policy %s does not support a preferred path; only "
-				"failover does",
-				setting->name, request->policy->name);
+				"path %s: policy %s does not support a preferred path; only %s does",
+				setting->name, request->policy->name,
+				policy_names(POLICY_HAS_PREFERRED).text);
 		if (first)
 			return fault_set(fault, -EINVAL,
 					 "path %s: only one path can be preferred, and path %s "
@@ -75,11 +74,11 @@ static int check_weights(const struct request *request, struct fault *fault)
 
 		if (setting->weight == 0)
 			continue;
-		if (request->policy != &policy_weighted_paths)
+		if (!(request->policy->flags & POLICY_HAS_WEIGHTS))
 			return fault_set(fault, -EINVAL,
-					 "path %s: policy %s does not support weights; only "
-					 "weighted-paths does",
-					 setting->name, request->policy->name);
+					 "path %s: policy %s does not support weights; only %s does",
+					 setting->name, request->policy->name,
+					 policy_names(POLICY_HAS_WEIGHTS).text);
 		if (setting->weight == POLICY_WEIGHT_NEVER)
 			never++;
 	}
@@ -92,7 +91,7 @@ static int check_weights(const struct request *request, struct fault *fault)
 	return 0;
 }
 
-/* With failover and round-robin-subset, the administrator chooses the primary and standby paths. */
+/* With POLICY_HAS_ROLES, the administrator chooses the primary and standby paths. */
 static int check_subset(const struct request *request, struct fault *fault)
 {
 	const struct policy_path_setting *primary = NULL;
@@ -108,11 +107,11 @@ static int check_subset(const struct request *request, struct fault *fault)
 			standby++;
 		if (setting->role != POLICY_ROLE_PRIMARY)
 			continue;
-		if (primary && request->policy == &policy_failover)
+		if (primary && (request->policy->flags & POLICY_ONE_PRIMARY))
 			return fault_set(fault, -EINVAL,
-					 "path %s: failover allows only one primary path, and path "
+					 "path %s: %s allows only one primary path, and path "
 					 "%s already is primary",
-					 setting->name, primary->name);
+					 setting->name, request->policy->name, primary->name);
 		primary = setting;
 	}
 	if (standby > 0 && standby == request->count && some_optimized)
@@ -122,15 +121,16 @@ static int check_subset(const struct request *request, struct fault *fault)
 	return 0;
 }
 
-/* Except with failover and round-robin-subset, a role must match the path's ALUA state. */
+/* Without POLICY_HAS_ROLES, a role must match the path's ALUA state. */
 static int check_roles_match_alua(const struct request *request, struct fault *fault)
 {
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);
 
-	if (asymmetric && request->policy == &policy_round_robin)
+	if (asymmetric && request->policy->with_alua)
 		return fault_set(fault, -EINVAL,
-				 "round-robin cannot be used because the LUN has asymmetric access "
-				 "(ALUA); use round-robin-subset");
+				 "%s cannot be used because the LUN has asymmetric access "
+				 "(ALUA); use %s",
+				 request->policy->name, request->policy->with_alua->name);
 	for (size_t i = 0; i < request->setting_count; i++) {
 		const struct policy_path_setting *setting = &request->settings[i];
 		const struct policy_path *path = find_path(request, setting->path_id);
@@ -165,7 +165,7 @@ int policy_check(const struct policy_ops *policy, const struct policy_path *path
 		result = check_preferred(&request, fault);
 	if (result == 0)
 		result = check_weights(&request, fault);
-	if (result == 0 && (policy == &policy_failover || policy == &policy_round_robin_subset))
+	if (result == 0 && (policy->flags & POLICY_HAS_ROLES))
 		return check_subset(&request, fault);
 	if (result == 0)
 		result = check_roles_match_alua(&request, fault);

@@ -64,6 +64,7 @@ const struct policy_ops policy_least_blocks = {
 	.name = "least-blocks",
 	.alias = "lb",
 	.number = 6,
+	.help = "use the path with the fewest outstanding bytes",
 	.memory_bytes = sizeof(struct last_path),
 	.selector = "service-time",
 	.selector_path_args = "1 1",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "table.h"
 
+#include <stdio.h>
 #include <string.h>
 
 const struct policy_ops *const policy_table[] = {
@@ -26,14 +27,26 @@ const struct policy_ops *policy_find(const char *name)
 	return NULL;
 }
 
-const char *policy_names(void)
+struct policy_names policy_names(unsigned int flags)
 {
-	/* A unit test checks that this string lists every entry of policy_table. */
-	return "failover, round-robin, round-robin-subset, least-queue-depth, weighted-paths, "
-	       "least-blocks";
+	struct policy_names names = { "" };
+
+	for (size_t i = 0; policy_table[i]; i++) {
+		const size_t used = strlen(names.text);
+
+		if ((policy_table[i]->flags & flags) == flags)
+			snprintf(names.text + used, sizeof(names.text) - used, "%s%s",
+				 used ? ", " : "", policy_table[i]->name);
+	}
+	return names;
 }
 
 const struct policy_ops *policy_default(void)
 {
 	return &policy_least_queue_depth;
+}
+
+const struct policy_ops *policy_single_path(void)
+{
+	return &policy_failover;
 }

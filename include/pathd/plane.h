@@ -244,7 +244,7 @@ struct plane_path {
 	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
 	uint64_t lun;
 	uint32_t group;  /* from policy_ops.plan(); never POLICY_GROUP_NONE here */
-	uint32_t weight; /* for weighted-paths */
+	uint32_t weight; /* for a policy with POLICY_HAS_WEIGHTS */
 };
 
 /** Properties of the LUN that the map exposes to its users. */

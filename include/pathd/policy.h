@@ -49,7 +49,7 @@ struct policy_path {
 	bool target_preferred; /* the PREF bit of its target port group */
 	enum policy_access access;
 	enum policy_role role;
-	uint32_t weight; /* weighted-paths: lower is better */
+	uint32_t weight; /* with POLICY_HAS_WEIGHTS; lower is better */
 	bool in_use;     /* in the group that was active before this plan */
 };
 
@@ -76,11 +76,28 @@ struct policy_io {
 	bool is_write;
 };
 
+/** What a policy supports and needs. Other code tests these flags, never a policy's identity. */
+enum policy_flag {
+	POLICY_HAS_ROLES = 1 << 0, /* roles are free; otherwise they must match the ALUA states */
+	POLICY_HAS_PREFERRED = 1 << 1, /* accepts a preferred path */
+	POLICY_HAS_WEIGHTS = 1 << 2,   /* accepts weights */
+	POLICY_ONE_PRIMARY = 1 << 3,   /* accepts at most one primary path */
+	/* Small I/Os that arrive together may follow the first one without a call of choose(). */
+	POLICY_BATCHES = 1 << 4,
+	/* With POLICY_BATCHES: each choice also applies to at least rr-min-io I/Os. */
+	POLICY_USES_MIN_IO = 1 << 5,
+};
+
 struct policy_ops {
 	const char *name;    /* as written in pathd.conf: round-robin, … */
 	const char *alias;   /* second accepted name, or NULL */
-	unsigned int number; /* Microsoft's number: 1 .. 6 */
+	unsigned int number; /* 1 .. 9; 1 .. 6 are Microsoft's numbers */
+	const char *help;    /* for pathctl's help: one phrase, no full stop */
+	unsigned int flags;  /* enum policy_flag */
 	size_t memory_bytes; /* state size; the caller provides it zeroed per map and I/O thread */
+
+	/** The policy that replaces this one on a LUN with ALUA; NULL: none is needed. */
+	const struct policy_ops *with_alua;
 
 	/**
 	 * The dm-multipath path selector that replaces choose() in the kernel data plane, and its
@@ -111,14 +128,18 @@ struct policy_ops {
 			 const struct policy_io *io);
 };
 
-/** All policies, ordered by Microsoft's number; NULL-terminated. */
+/** All policies, ordered by number; NULL-terminated. */
 extern const struct policy_ops *const policy_table[];
 
 /** policy_find - look up a policy by name, alias or number ("2"). Returns NULL if not found. */
 const struct policy_ops *policy_find(const char *name);
 
-/** policy_names - return the static string "failover, round-robin, …" for error messages. */
-const char *policy_names(void);
+struct policy_names {
+	char text[256];
+};
+
+/** policy_names - list the policies that have all of @flags: "failover, round-robin, …". */
+struct policy_names policy_names(unsigned int flags);
 
 /** The settings for one path from `pathctl policy set`. */
 struct policy_path_setting {
@@ -148,3 +169,6 @@ int policy_check(const struct policy_ops *policy, const struct policy_path *path
 
 /** policy_default - return least-queue-depth, which uses the paths with the best ALUA state. */
 const struct policy_ops *policy_default(void);
+
+/** policy_single_path - return the policy for a map that must use only one path at a time. */
+const struct policy_ops *policy_single_path(void);

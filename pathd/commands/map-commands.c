@@ -466,7 +466,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 	if (!ops)
 		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
 				       "unknown policy %s; valid policies: %s",
-				       policy ? policy : "", policy_names());
+				       policy ? policy : "", policy_names(0).text);
 	code = policy_check(ops, paths, fill_policy_paths(found, paths), settings, setting_count,
 			    fault);
 	if (code < 0 && fault)

@@ -131,7 +131,7 @@ void option_values(const struct option *option, char *text, size_t size)
 		snprintf(text, size, "an iSCSI name (iqn., eui. or naa.)%s", empty);
 		break;
 	case OPTION_POLICY:
-		snprintf(text, size, "default, %s", policy_names());
+		snprintf(text, size, "default, %s", policy_names(0).text);
 		break;
 	case OPTION_CLUSTER_ID:
 		snprintf(text, size, "12 hexadecimal digits, not all 0, or empty");

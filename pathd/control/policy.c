@@ -110,7 +110,7 @@ static void on_set(struct call *call)
 		char reason[80];
 
 		snprintf(reason, sizeof(reason), "%.60s is unknown", policy);
-		call_invalid_parameter(call, "policy", reason, policy_names());
+		call_invalid_parameter(call, "policy", reason, policy_names(0).text);
 		return;
 	}
 	if (!read_settings(call, settings, &count))

@@ -9,9 +9,6 @@
 #include "link.h"
 #include "map.h"
 
-#define POLICY_NUMBER_ROUND_ROBIN 2
-#define POLICY_NUMBER_ROUND_ROBIN_SUBSET 3
-#define POLICY_NUMBER_LEAST_QUEUE_DEPTH 4
 #define RUN_BYTES (32 * 1024)
 
 static struct engine_path *find_path(struct engine_map *map, uint32_t path_id)
@@ -268,17 +265,6 @@ void maps_on_revalidate(struct worker *worker)
 	}
 }
 
-static bool is_round_robin(const struct plane_map_spec *spec)
-{
-	return spec->policy->number == POLICY_NUMBER_ROUND_ROBIN ||
-	       spec->policy->number == POLICY_NUMBER_ROUND_ROBIN_SUBSET;
-}
-
-static bool uses_runs(const struct plane_map_spec *spec)
-{
-	return is_round_robin(spec) || spec->policy->number == POLICY_NUMBER_LEAST_QUEUE_DEPTH;
-}
-
 /*
  * Return whether @io continues the current run on one path. Small I/Os from the same pass stay
  * together, so that one system call sends them and one receives their responses.
@@ -299,7 +285,7 @@ static size_t run_policy(struct engine_map *map, const struct policy_io *io, uin
 {
 	const struct plane_map_spec *spec = &map->spec;
 	struct map_choice *choice = &map->choice;
-	const bool with_runs = uses_runs(spec);
+	const bool with_runs = spec->policy->flags & POLICY_BATCHES;
 	size_t index;
 
 	if (with_runs && run_continues(&choice->run, io, now_ns))
@@ -309,7 +295,9 @@ static size_t run_policy(struct engine_map *map, const struct policy_io *io, uin
 	if (with_runs)
 		choice->run = (struct map_path_run){
 			.index = index,
-			.ios_left = is_round_robin(spec) ? spec->options.rr_min_io - 1 : 0,
+			.ios_left = spec->policy->flags & POLICY_USES_MIN_IO
+					    ? spec->options.rr_min_io - 1
+					    : 0,
 			.bytes_left = io->bytes < RUN_BYTES ? RUN_BYTES - io->bytes : 0,
 			.pass_ns = now_ns,
 		};

@@ -12,8 +12,6 @@
 #include "maps.h"
 #include "port-switch.h"
 
-#define ROUND_ROBIN_NUMBER 2
-
 bool map_asymmetric(const struct map *map)
 {
 	const struct path *path;
@@ -24,14 +22,10 @@ bool map_asymmetric(const struct map *map)
 	return false;
 }
 
-/*
- * On a LUN with ALUA, round robin silently becomes round robin with subset, as in Microsoft MPIO.
- */
+/* The replacement is silent, as in Microsoft MPIO. */
 static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, bool asymmetric)
 {
-	if (asymmetric && policy->number == ROUND_ROBIN_NUMBER)
-		return policy_find("round-robin-subset");
-	return policy;
+	return asymmetric && policy->with_alua ? policy->with_alua : policy;
 }
 
 /*
@@ -46,7 +40,7 @@ static void restrict_to_failover(struct map *map)
 		condition_clear(&map->origin, CONDITION_UNPROTECTED);
 		return;
 	}
-	map->policy = policy_find("failover");
+	map->policy = policy_single_path();
 	condition_raise(
 		&map->origin, CONDITION_UNPROTECTED,
 		"policy restricted to failover: persistent reservations are configured, but %s",

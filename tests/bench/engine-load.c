@@ -276,7 +276,7 @@ static void publish(struct plane *plane, const struct load_options *options)
 
 	if (!config.spec.policy) {
 		fprintf(stderr, "engine-load: --policy %s: must be one of %s\n", options->policy,
-			policy_names());
+			policy_names(0).text);
 		exit(2);
 	}
 	for (uint32_t i = 0; i < options->portal_count; i++)

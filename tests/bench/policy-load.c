@@ -72,7 +72,8 @@ int main(int argc, char **argv)
 	if (load.policy)
 		load.count = strtoul(argv[2], NULL, 10);
 	if (load.count < 1 || load.count > POLICY_PATHS_MAX) {
-		fprintf(stderr, "usage: policy-load POLICY PATHS\npolicies: %s\n", policy_names());
+		fprintf(stderr, "usage: policy-load POLICY PATHS\npolicies: %s\n",
+			policy_names(0).text);
 		return 2;
 	}
 	prepare(&load);

@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/near.h"
+#include "pathd/policy.h"
 
 #include "command.h"
 
@@ -263,6 +264,11 @@ void help_verb(FILE *out, const struct noun *noun, const struct verb *verb)
 	if (verb->details) {
 		fputc('\n', out);
 		print_wrapped(out, verb->details, 0);
+	}
+	if (strstr(verb->words, "POLICY")) {
+		fputs("\nPolicies:\n", out);
+		for (size_t i = 0; policy_table[i]; i++)
+			print_pair(out, policy_table[i]->name, policy_table[i]->help);
 	}
 	if (verb->options) {
 		fputs("\nOptions:\n", out);

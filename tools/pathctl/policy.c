@@ -166,11 +166,9 @@ static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List the path selection policies", NULL, list_options, run_list },
 	{ "show", "MAP", 1, 1, "Show the policy and path settings of a map", NULL, NULL, run_show },
 	{ "set", "MAP [POLICY]", 1, 2, "Change the policy or path settings of a map",
-	  "The change is stored, and does not interrupt I/O. POLICY is failover, round-robin, "
-	  "round-robin-subset, least-queue-depth, weighted-paths, least-blocks, or the number "
-	  "of a policy. If you omit it, the policy stays the same. PATH is SESSION:LUN. Paths "
-	  "that you do not specify are reset to no role and weight 0, unless you specify only "
-	  "--failback.",
+	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of a "
+	  "policy. If you omit it, the policy stays the same. PATH is SESSION:LUN. Paths that you "
+	  "do not specify are reset to no role and weight 0, unless you specify only --failback.",
 	  set_options, run_set },
 	{ "reset", "MAP", 1, 1, "Return to the policy set in pathd.conf", NULL, NULL, run_reset },
 	{ 0 },

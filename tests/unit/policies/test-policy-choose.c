@@ -218,11 +218,14 @@ static void policies_are_found_by_name_alias_and_number(void **state)
 		assert_ptr_equal(policy_find(names[i]), policy_table[i]);
 		assert_ptr_equal(policy_find(number), policy_table[i]);
 		assert_ptr_equal(policy_find(policy_table[i]->alias), policy_table[i]);
+		assert_non_null(policy_table[i]->help);
 		strcat(list, i ? ", " : "");
 		strcat(list, names[i]);
 	}
 	assert_null(policy_table[ARRAY_SIZE(names)]);
-	assert_string_equal(policy_names(), list);
+	assert_string_equal(policy_names(0).text, list);
+	assert_string_equal(policy_names(POLICY_HAS_ROLES | POLICY_BATCHES).text,
+			    "round-robin-subset");
 	assert_null(policy_find("0"));
 	assert_null(policy_find("7"));
 	assert_null(policy_find("11"));

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/array.h"
+#include "pathd/policy.h"
 
 #include "lib/json.h"
 #include "view.h"
@@ -163,12 +164,12 @@ const struct multipath_wildcard multipath_map_wildcards[] = {
 
 /* ---- path groups ---- */
 
-/* Maps the policy to the kernel's path selector. All other policies use round-robin. */
+/* A newer daemon may report a policy that this program does not know. */
 static void write_selector(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, member_equals(item, "policy", "least-queue-depth") ? "queue-length 0"
-			     : member_equals(item, "policy", "least-blocks")    ? "service-time 0"
-										: "round-robin 0");
+	const struct policy_ops *policy = policy_find(text_of(item->map->map, "policy"));
+
+	multipath_put(field, "%s 0", (policy ? policy : policy_single_path())->selector);
 }
 
 /* The mean priority of the group's usable paths, which is what multipathd orders groups by. */
