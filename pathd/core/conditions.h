@@ -58,7 +58,7 @@ struct condition_row {
 	const char *hint;   /* suggested fix; NULL: none, or given by the caller */
 	bool brief;         /* the event omits the hint */
 	bool noted;         /* each event makes the reason the object's last event */
-	bool unlisted;      /* it has no line of its own in `pathctl status` */
+	bool unlisted;      /* `pathctl status` has no separate line for it */
 };
 
 extern const struct condition_row condition_rows[CONDITION_COUNT];

@@ -46,8 +46,7 @@ __attribute__((format(printf, 4, 5))) void events_report(struct events *events, 
 struct origin_name {
 	const char *noun;
 	const char *object; /* may point to ->buffer */
-	const char
-		*map; /* the map of a path, so that a search for the map finds the event; or NULL */
+	const char *map;    /* of a path, so that a search for the map finds the event; or NULL */
 	char buffer[32];
 };
 

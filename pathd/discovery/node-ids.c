@@ -48,12 +48,12 @@ static void warn_key_changed(struct manager *manager, uint64_t before)
 		return;
 	reservation_key_format(before, old_key);
 	reservation_key_format(manager->node.key, new_key);
-	events_report(manager->events, EVENT_RESERVATION_KEY_CHANGED,
-		      &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
-					       old_key, new_key },
-		      "the reservation key changed; %zu maps use the previous key until you run "
-		      "`pathctl pr rekey`",
-		      registered);
+	origin_state_event(
+		&manager->node.origin, EVENT_RESERVATION_KEY_CHANGED, MANAGER_EVENT_WARNING,
+		old_key, new_key,
+		"the reservation key changed; %zu maps use the previous key until you run "
+		"`pathctl pr rekey`",
+		registered);
 }
 
 void node_ids_read(struct manager *manager)

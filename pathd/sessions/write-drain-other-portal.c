@@ -165,7 +165,6 @@ static void on_barrier(void *owner, const struct fault *fault)
 {
 	struct write_drain *drain = owner;
 	struct session *session = drain->session;
-	char name[16];
 
 	drain->other_portal.barrier = NULL;
 	for (size_t i = 0; i < drain->count; i++)
@@ -174,11 +173,9 @@ static void on_barrier(void *owner, const struct fault *fault)
 		try_next(drain);
 		return;
 	}
-	snprintf(name, sizeof(name), "%u", drain->session_id);
-	events_report(drain->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
-		      &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
-		      "%s closed nexus %u after session reinstatement through %s",
-		      session->target->name, drain->nexus, portal_name(drain));
+	nexus_event(&session->nexus, EVENT_SESSION_REINSTATED_ELSEWHERE, MANAGER_EVENT_INFO,
+		    "%s closed nexus %u after session reinstatement through %s",
+		    session->target->name, drain->nexus, portal_name(drain));
 	session->retry.other_portal_done = true;
 	write_drain_check_done(drain);
 	session_on_drain_attempt(session);

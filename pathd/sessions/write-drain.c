@@ -188,13 +188,9 @@ static void emit(const struct write_drain *drain, enum event event, const char *
 	char name[16];
 
 	snprintf(name, sizeof(name), "%u", drain->session_id);
-	events_report(drain->manager->events, event,
-		      &(struct event_subject){
-			      .level = MANAGER_EVENT_WARNING,
-			      .noun = has_session ? "session" : "target",
-			      .object = has_session ? name : drain->nexus_key.target_name,
-		      },
-		      "%s", text);
+	named_event(drain->manager, event, MANAGER_EVENT_WARNING,
+		    has_session ? "session" : "target",
+		    has_session ? name : drain->nexus_key.target_name, "%s", text);
 }
 
 static void warn_timed_out(const struct write_drain *drain, bool late)
