@@ -84,4 +84,5 @@ void manager_status(struct manager *manager, struct manager_status *out)
 			       sizeof(out->ignored_options));
 	count_sessions(manager, out);
 	count_maps(manager, out);
+	conditions_count(manager, out->conditions);
 }

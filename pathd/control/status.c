@@ -376,6 +376,21 @@ static const char *overall_state(const struct manager_status *status, size_t abs
 	return json_object_array_length(problems) > 0 ? "degraded" : "ok";
 }
 
+static struct json_object *conditions_json(const struct manager_status *status)
+{
+	struct json_object *list = json_object_new_array();
+
+	for (size_t event = 0; event < EVENT_COUNT; event++)
+		if (status->conditions[event] > 0) {
+			struct json_object *entry = json_object_new_object();
+
+			put_event(entry, event);
+			put_number(entry, "count", status->conditions[event]);
+			json_object_array_add(list, entry);
+		}
+	return list;
+}
+
 static void on_status(struct call *call)
 {
 	struct manager *manager = call_manager(call);
@@ -416,6 +431,7 @@ static void on_status(struct call *call)
 	put(parameters, "slow_failover", manager_describe_slow_failover(manager));
 	put_number(parameters, "last_event", status.last_event);
 	put(parameters, "problems", problems);
+	put(parameters, "conditions", conditions_json(&status));
 	call_reply(call, parameters);
 }
 

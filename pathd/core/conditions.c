@@ -124,6 +124,14 @@ void conditions_free(struct event_origin *origin)
 	}
 }
 
+void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT])
+{
+	const struct condition *condition;
+
+	list_for_each(condition, &manager->conditions, node)
+		counts[condition_rows[condition->kind].event]++;
+}
+
 void manager_visit_problems(struct manager *manager, size_t max,
 			    void (*visit)(void *owner, const struct manager_problem_view *view),
 			    void *owner)

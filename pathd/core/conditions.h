@@ -85,5 +85,8 @@ void condition_clear(struct event_origin *origin, enum condition_kind kind);
 const char *condition_reason(const struct event_origin *origin, enum condition_kind kind);
 #define condition_is_active(origin, kind) (*condition_reason(origin, kind) != '\0')
 
+/** Adds the number of active conditions to @counts, indexed by event. */
+void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT]);
+
 /** Clears all conditions of an object. Call it before the object is freed. */
 void conditions_free(struct event_origin *origin);

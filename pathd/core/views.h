@@ -213,8 +213,9 @@ struct manager_status {
 	uint64_t fenced_us;     /* 0: unknown */
 	size_t clients;
 	size_t persistents;
-	uint64_t write_drain_timeouts; /* events of that name since the daemon started */
-	uint64_t last_event;           /* sequence number of the newest event; 0: none yet */
+	uint64_t write_drain_timeouts;  /* events of that name since the daemon started */
+	size_t conditions[EVENT_COUNT]; /* active conditions, by their event */
+	uint64_t last_event;            /* sequence number of the newest event; 0: none yet */
 };
 
 void manager_status(struct manager *manager, struct manager_status *out);

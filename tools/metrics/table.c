@@ -13,6 +13,7 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 	[METRIC_SOURCE_LOGIN_FAILURES] = { "GetStatus",
 					   "/login_failures",
 					   { { "cause", "/cause" } } },
+	[METRIC_SOURCE_CONDITIONS] = { "GetStatus", "/conditions", { { "event", "/event" } } },
 	[METRIC_SOURCE_PORTALS] = { "ListPortals", "/portals", { { "portal", "/name" } } },
 	[METRIC_SOURCE_SESSIONS] = { "ListSessions",
 				     "/sessions",
@@ -82,6 +83,8 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 #define STATE(name, source, help) INFO(name, source, help, { "state", "/state" })
 
 static const struct metric metrics[] = {
+	GAUGE("pathd_conditions", CONDITIONS, "/count",
+	      "Number of lasting problems, by event; see pathd-events(7)."),
 	SECONDS("pathd_fence_requested_time_seconds", FENCES, "/ordered_us", SECOND_US,
 		"Time when the latest fence of a node was requested, in seconds since the "
 		"Unix epoch."),

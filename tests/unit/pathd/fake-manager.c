@@ -677,7 +677,8 @@ int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 
 void manager_status(struct manager *manager, struct manager_status *out)
 {
-	*out = (struct manager_status){ .plane = manager->kernel_plane ? "kernel" : "engine",
+	*out = (struct manager_status){ .conditions[EVENT_LUN_SKIPPED] = 1,
+					.plane = manager->kernel_plane ? "kernel" : "engine",
 					.plane_reason = "asked for",
 					.ignored_options = "adopt",
 					.node_name = "iqn.2026-01.org.example:node",

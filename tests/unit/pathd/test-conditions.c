@@ -178,6 +178,18 @@ static void status_lists_the_oldest_and_omits_unlisted_conditions(void **state)
 	assert_int_equal(test.line.event, EVENT_LUN_SPACE_LOW);
 }
 
+static void active_conditions_are_counted_by_event(void **state)
+{
+	size_t counts[EVENT_COUNT] = { 0 };
+
+	emits(CONDITION_LOAD_FAILED, "A");
+	emits(CONDITION_SPACE_LOW, "B");
+	condition_clear(&test.origin, CONDITION_SPACE_LOW);
+	conditions_count(&test.manager, counts);
+	assert_int_equal(counts[EVENT_MAP_LOAD_FAILED], 1);
+	assert_int_equal(counts[EVENT_LUN_SPACE_LOW], 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -191,6 +203,7 @@ int main(void)
 		TEST(event_is_repeated_as_the_row_specifies),
 		TEST(variant_replaces_its_condition_and_is_cleared_with_it),
 		TEST(status_lists_the_oldest_and_omits_unlisted_conditions),
+		TEST(active_conditions_are_counted_by_event),
 	};
 
 	return cmocka_run_group_tests_name("conditions", tests, NULL, NULL);

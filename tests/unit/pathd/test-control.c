@@ -67,6 +67,8 @@ static const struct query queries[] = {
 	{ "GetStatus", NULL, "/parameters/problems/2/hint",
 	  "retry with `pathctl portal refresh`, or remove it with `pathctl portal remove "
 	  "127.0.0.2:3260`" },
+	{ "GetStatus", NULL, "/parameters/conditions/0/event", "lun-skipped" },
+	{ "GetStatus", NULL, "/parameters/conditions/0/count", "1" },
 	{ "GetStatus", NULL, "/parameters/problems/3/what", "path 0:2" },
 	{ "GetStatus", NULL, "/parameters/problems/3/event", "lun-skipped" },
 	{ "GetStatus", NULL, "/parameters/problems/1/cause", "connection-refused" },

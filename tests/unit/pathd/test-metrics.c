@@ -126,6 +126,9 @@ static const struct text_row text_rows[] = {
 	  "# TYPE pathd_login_failures_total counter\n"
 	  "pathd_login_failures_total{cause=\"timed-out\"} 3\n"
 	  "pathd_login_failures_total{cause=\"no-route\"} 1\n" },
+	{ "conditions are counted by event", METRIC_SOURCE_CONDITIONS,
+	  "{\"conditions\":[{\"event\":\"lun-skipped\",\"count\":2}]}",
+	  "\npathd_conditions{event=\"lun-skipped\"} 2\n" },
 	{ "write drain timeouts are counted", METRIC_SOURCE_STATUS, "{\"write_drain_timeouts\":2}",
 	  "# TYPE pathd_write_drain_timeouts_total counter\npathd_write_drain_timeouts_total 2\n" },
 	{ "an empty list produces no output", METRIC_SOURCE_LOGIN_FAILURES,
