@@ -121,7 +121,7 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 	if (resolve_numeric(stored->address.host, stored->address.port, &address) < 0)
 		return NULL;
 	if (!manager->ipsec_pool &&
-	    pool_new(manager->setup.event, 1, false, &manager->ipsec_pool, NULL) < 0)
+	    pool_new(manager->setup.event, 1, 0, &manager->ipsec_pool, NULL) < 0)
 		return NULL;
 	portal = calloc(1, sizeof(*portal));
 	if (!portal)

@@ -389,7 +389,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		return fault_set(fault, result, "cannot create the event loop: %s",
 				 strerror(-result));
 	if (watch_signals(daemon, fault) < 0 ||
-	    pool_new(daemon->event, POOL_THREADS, true, &daemon->pool, fault) < 0 ||
+	    pool_new(daemon->event, POOL_THREADS, POOL_WITH_STORE, &daemon->pool, fault) < 0 ||
 	    open_directories(daemon, plane, fault) < 0)
 		return fault->code;
 	store_attach(daemon->store, daemon->pool);

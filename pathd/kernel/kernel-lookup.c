@@ -47,14 +47,11 @@ struct kernel_path *kernel_path_of_lun(struct plane *plane, uint32_t session_id,
 
 struct kernel_map *kernel_map_by_id(struct plane *plane, uint32_t map_id)
 {
-	struct hash_node *node = hash_first(&plane->maps_by_id, hash_number(map_id));
+	struct kernel_map *map;
 
-	for (; node; node = hash_next(node)) {
-		struct kernel_map *map = container_of(node, struct kernel_map, by_id);
-
+	hash_for_each(map, &plane->maps_by_id, hash_number(map_id), by_id)
 		if (map->map_id == map_id)
 			return map;
-	}
 	return NULL;
 }
 

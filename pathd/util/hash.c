@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "hash.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,7 +53,7 @@ void hash_put(struct hash *hash, struct hash_node *node, uint64_t key_hash)
 {
 	struct hash_node **bucket;
 
-	if (hash->count == 2 * hash->bucket_count)
+	if (hash->count == hash->bucket_count)
 		grow(hash);
 	bucket = bucket_of(hash, key_hash);
 	node->hash = key_hash;
@@ -67,10 +66,10 @@ void hash_remove(struct hash *hash, struct hash_node *node)
 {
 	struct hash_node **place = bucket_of(hash, node->hash);
 
-	while (*place != node) {
-		assert(*place);
+	while (*place && *place != node)
 		place = &(*place)->next;
-	}
+	if (!*place)
+		return;
 	*place = node->next;
 	node->next = NULL;
 	hash->count--;

@@ -29,7 +29,7 @@ void hash_init(struct hash *hash);
 void hash_clear(struct hash *hash);
 /** Insert @node, which must not be in a table. If memory is short, the table only gets slower. */
 void hash_put(struct hash *hash, struct hash_node *node, uint64_t key_hash);
-/** Remove @node, which must be in this table. */
+/** Remove @node if it is in this table. It must be zeroed or have been in a table. */
 void hash_remove(struct hash *hash, struct hash_node *node);
 /**
  * Return the first node with @key_hash, or NULL. Continue with hash_next(). Other nodes may be
@@ -48,3 +48,8 @@ uint64_t hash_number(uint64_t number);
 		struct hash_node *node_ = (node);                 \
 		node_ ? container_of(node_, type, member) : NULL; \
 	})
+
+/** Iterate over the objects with @key_hash. The loop body must not remove the current one. */
+#define hash_for_each(entry, table, key_hash, member)                                            \
+	for (entry = hash_entry(hash_first(table, key_hash), __typeof__(*entry), member); entry; \
+	     entry = hash_entry(hash_next(&entry->member), __typeof__(*entry), member))

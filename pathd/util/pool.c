@@ -4,117 +4,255 @@
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <systemd/sd-event.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
 
 #include "time-slice.h"
 
-#define THREADS_MAX 16
-#define POOL_QUEUES (POOL_QUEUE_STORE + 1)
+#define IDLE_MS 10000            /* POOL_ON_DEMAND: an idle thread exits after this time */
+#define STACK_BYTES (128 * 1024) /* POOL_ON_DEMAND: enough for system calls with small buffers */
+
+/** Jobs that share a limit on the number of threads. */
+struct job_class {
+	struct list scheduled; /* jobs that wait only for a thread or their time; sorted by time */
+	unsigned int count;    /* length of that list */
+	unsigned int running;
+	unsigned int limit; /* for ->running */
+};
 
 struct pool {
+	unsigned int flags;
+	int fd; /* eventfd: signals finished jobs */
+
 	pthread_mutex_t lock;
-	pthread_cond_t work;          /* a job may be runnable, or the pool is stopping */
-	pthread_cond_t thread_exited; /* a thread has exited */
-	struct list waiting[POOL_QUEUES];
+	pthread_cond_t work;     /* a job was scheduled, or the pool is stopping */
+	pthread_cond_t progress; /* a job has finished, or a thread has exited */
+	struct job_class store, shared;
+	struct hash queues;   /* the first job of each serial queue that is not idle */
 	struct list finished; /* jobs whose done() is still to be called */
-	unsigned int running[POOL_QUEUES];
-	unsigned int shared_max; /* limit on concurrent ANY and FILES jobs */
+	unsigned int threads;
 	bool stopping;
-	unsigned int alive;      /* threads that have not exited */
-	unsigned int references; /* the threads and the owner; the last one frees the pool */
+	bool abandoned; /* pool_free() has returned; the last thread frees the pool */
 
 	/* Main loop thread only. */
 	unsigned int pending;
 	unsigned int pending_store; /* the part of ->pending in the STORE queue */
 	sd_event_source *source;
-	int fd; /* eventfd: signals finished jobs */
-	unsigned int thread_count;
-	pthread_t threads[THREADS_MAX];
 };
 
-/* The caller holds the lock. */
-static bool may_run(const struct pool *pool, enum pool_queue queue)
+static uint64_t now_ms(void)
 {
-	const unsigned int shared = pool->running[POOL_QUEUE_ANY] + pool->running[POOL_QUEUE_FILES];
+	struct timespec now;
 
-	if (list_empty(&pool->waiting[queue]))
-		return false;
-	return (queue == POOL_QUEUE_ANY || pool->running[queue] == 0) &&
-	       (queue == POOL_QUEUE_STORE || shared < pool->shared_max);
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/* Dequeue the next job that may run now, or return NULL. The caller holds the lock. */
-static struct pool_job *next_job(struct pool *pool)
+/* ---- scheduling; the caller of these functions holds the lock ---- */
+
+/* Returns false on a timeout. */
+static bool wait_until(struct pool *pool, pthread_cond_t *condition, uint64_t at_ms)
 {
-	static const enum pool_queue order[] = { POOL_QUEUE_STORE, POOL_QUEUE_FILES,
-						 POOL_QUEUE_ANY };
+	const struct timespec at = { (time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000 };
+
+	return pthread_cond_timedwait(condition, &pool->lock, &at) != ETIMEDOUT;
+}
+
+static struct job_class *class_of(struct pool *pool, const struct pool_job *job)
+{
+	return job->queue == POOL_QUEUE_STORE ? &pool->store : &pool->shared;
+}
+
+static struct pool_job *queue_head(struct pool *pool, uint64_t queue)
+{
 	struct pool_job *job;
 
-	for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
-		if (!may_run(pool, order[i]))
-			continue;
-		job = list_first(&pool->waiting[order[i]], struct pool_job, node);
-		list_remove(&job->node);
-		pool->running[order[i]]++;
-		return job;
-	}
+	hash_for_each(job, &pool->queues, hash_number(queue), head)
+		if (job->queue == queue)
+			return job;
 	return NULL;
 }
 
-/* Drop a reference and release the lock. */
+static void schedule(struct pool *pool, struct pool_job *job)
+{
+	struct job_class *class = class_of(pool, job);
+	struct list *before = class->scheduled.prev;
+
+	while (before != &class->scheduled &&
+	       list_entry(before, struct pool_job, node)->not_before_ms > job->not_before_ms)
+		before = before->prev;
+	list_insert_between(&job->node, before, before->next);
+	job->scheduled = true;
+	class->count++;
+}
+
+static void unschedule(struct pool *pool, struct pool_job *job)
+{
+	list_remove(&job->node);
+	job->scheduled = false;
+	class_of(pool, job)->count--;
+}
+
+static void start_queue(struct pool *pool, struct pool_job *job)
+{
+	if (job->queue != POOL_QUEUE_ANY)
+		hash_put(&pool->queues, &job->head, hash_number(job->queue));
+	schedule(pool, job);
+}
+
+static bool is_stopped(const struct pool *pool, const struct pool_job *job)
+{
+	return pool->stopping && job->queue != POOL_QUEUE_STORE;
+}
+
+/* Pass a job to the main loop, and schedule the next job of its queue. */
+static void finish(struct pool *pool, struct pool_job *job)
+{
+	list_append(&pool->finished, &job->node);
+	if (job->queue != POOL_QUEUE_ANY)
+		hash_remove(&pool->queues, &job->head);
+	if (is_stopped(pool, job))
+		list_splice(&pool->finished, &job->followers);
+	if (!list_empty(&job->followers)) {
+		struct pool_job *next = list_first(&job->followers, struct pool_job, node);
+
+		list_remove(&next->node);
+		list_splice(&next->followers, &job->followers);
+		start_queue(pool, next);
+	}
+	pthread_cond_broadcast(&pool->progress);
+}
+
+static struct pool_job *next_job(struct job_class *class)
+{
+	if (list_empty(&class->scheduled) || class->running == class->limit)
+		return NULL;
+	return list_first(&class->scheduled, struct pool_job, node);
+}
+
+/* ---- threads ---- */
+
+/* Release the lock. If the owner and all threads are gone, also free the pool. */
 static void release(struct pool *pool)
 {
-	const bool last = --pool->references == 0;
+	const bool last = pool->abandoned && pool->threads == 0;
 
 	pthread_mutex_unlock(&pool->lock);
 	if (!last)
 		return;
 	pthread_cond_destroy(&pool->work);
-	pthread_cond_destroy(&pool->thread_exited);
+	pthread_cond_destroy(&pool->progress);
 	pthread_mutex_destroy(&pool->lock);
-	if (pool->fd >= 0)
-		close(pool->fd);
+	hash_clear(&pool->queues);
+	closep(&pool->fd);
 	free(pool);
+}
+
+/* The caller holds the lock, which is released while the job runs. */
+static void run_job(struct pool *pool, struct pool_job *job)
+{
+	struct job_class *class = class_of(pool, job);
+	bool wake;
+
+	unschedule(pool, job);
+	job->not_before_ms = 0;
+	class->running++;
+	pthread_mutex_unlock(&pool->lock);
+	job->run(job);
+	pthread_mutex_lock(&pool->lock);
+	class->running--;
+	if (pool->abandoned)
+		return;
+	if (job->not_before_ms != 0 && !job->cancelled && !is_stopped(pool, job)) {
+		schedule(pool, job);
+		return;
+	}
+	wake = list_empty(&pool->finished);
+	finish(pool, job);
+	if (!wake)
+		return;
+	/* Signal without the lock, because the woken main loop takes it immediately. */
+	pthread_mutex_unlock(&pool->lock);
+	eventfd_write(pool->fd, 1);
+	pthread_mutex_lock(&pool->lock);
+}
+
+/* Wait until @job is due or another one is scheduled. Returns false if the thread must exit. */
+static bool await_work(struct pool *pool, const struct pool_job *job)
+{
+	if (job)
+		wait_until(pool, &pool->work, job->not_before_ms);
+	else if (pool->stopping)
+		return false;
+	else if (pool->flags & POOL_ON_DEMAND)
+		return wait_until(pool, &pool->work, now_ms() + IDLE_MS) || pool->shared.count > 0;
+	else
+		pthread_cond_wait(&pool->work, &pool->lock);
+	return true;
 }
 
 static void *work(void *argument)
 {
 	struct pool *pool = argument;
-	struct pool_job *job;
+	uint64_t began_ms = now_ms();
 
-	thread_set_background();
+	if (!(pool->flags & POOL_URGENT))
+		thread_set_background();
 	pthread_mutex_lock(&pool->lock);
 	for (;;) {
-		job = next_job(pool);
-		if (!job) {
-			if (pool->stopping && list_empty(&pool->waiting[POOL_QUEUE_STORE]))
+		struct pool_job *job = next_job(&pool->store) ?: next_job(&pool->shared);
+		const uint64_t now = now_ms();
+
+		if (!job || job->not_before_ms > now) {
+			if (!await_work(pool, job))
 				break;
-			pthread_cond_wait(&pool->work, &pool->lock);
-			continue;
+			began_ms = now_ms();
+		} else if ((pool->flags & POOL_URGENT) && now >= began_ms + TIME_SLICE_MS) {
+			/* The main loop has the same priority, so it runs only if this thread yields. */
+			pthread_mutex_unlock(&pool->lock);
+			sched_yield();
+			pthread_mutex_lock(&pool->lock);
+			began_ms = now_ms();
+		} else {
+			run_job(pool, job);
 		}
-		pthread_mutex_unlock(&pool->lock);
-		job->run(job);
-		pthread_mutex_lock(&pool->lock);
-		pool->running[job->queue]--;
-		/* A sleeping thread may be waiting for this serial queue, or for shutdown. */
-		if (job->queue != POOL_QUEUE_ANY)
-			pthread_cond_broadcast(&pool->work);
-		list_append(&pool->finished, &job->node);
-		eventfd_write(pool->fd, 1);
 	}
-	pool->alive--;
-	pthread_cond_signal(&pool->thread_exited);
+	pool->threads--;
+	pthread_cond_broadcast(&pool->progress);
 	release(pool);
 	return NULL;
 }
+
+/* Returns 0 or a negative errno. The caller holds the lock. */
+static int add_thread(struct pool *pool)
+{
+	pthread_attr_t attributes;
+	pthread_t thread;
+	int error;
+
+	pthread_attr_init(&attributes);
+	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+	if (pool->flags & POOL_ON_DEMAND)
+		pthread_attr_setstacksize(&attributes, STACK_BYTES);
+	error = pthread_create(&thread, &attributes, work, pool);
+	pthread_attr_destroy(&attributes);
+	pool->threads += error == 0;
+	return -error;
+}
+
+void pool_retry(struct pool_job *job, uint32_t delay_ms)
+{
+	job->not_before_ms = now_ms() + delay_ms;
+}
+
+/* ---- main loop ---- */
 
 /* Call done() for one finished job. Returns false if there was none. */
 static bool deliver(struct pool *pool)
@@ -125,6 +263,7 @@ static bool deliver(struct pool *pool)
 	if (!list_empty(&pool->finished)) {
 		job = list_first(&pool->finished, struct pool_job, node);
 		list_remove(&job->node);
+		job->cancelled |= is_stopped(pool, job);
 	}
 	pthread_mutex_unlock(&pool->lock);
 	if (!job)
@@ -146,36 +285,15 @@ static int on_finished(sd_event_source *source, int fd, uint32_t events, void *u
 	return 0;
 }
 
-static int start_threads(struct pool *pool, unsigned int threads, struct fault *fault)
-{
-	int error;
-
-	for (unsigned int i = 0; i < threads; i++) {
-		pthread_mutex_lock(&pool->lock);
-		pool->alive++;
-		pool->references++;
-		pthread_mutex_unlock(&pool->lock);
-		error = pthread_create(&pool->threads[i], NULL, work, pool);
-		if (error) {
-			pthread_mutex_lock(&pool->lock);
-			pool->alive--;
-			pool->references--;
-			pthread_mutex_unlock(&pool->lock);
-			return fault_set(fault, -error, "cannot start a worker thread: %s",
-					 strerror(error));
-		}
-		pool->thread_count++;
-	}
-	return 0;
-}
-
 static void pool_freep(struct pool **pool)
 {
 	pool_free(*pool, 0);
 }
 
-static int prepare(struct pool *pool, struct sd_event *event, struct fault *fault)
+static int start(struct pool *pool, struct sd_event *event, struct fault *fault)
 {
+	const unsigned int threads = (pool->flags & POOL_ON_DEMAND ? 1 : pool->shared.limit) +
+				     pool->store.limit;
 	int result;
 
 	pool->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -185,69 +303,105 @@ static int prepare(struct pool *pool, struct sd_event *event, struct fault *faul
 	if (result < 0)
 		return fault_set(fault, result, "cannot add the worker pool to the event loop: %s",
 				 strerror(-result));
+	pthread_mutex_lock(&pool->lock);
+	while (result >= 0 && pool->threads < threads)
+		result = add_thread(pool);
+	pthread_mutex_unlock(&pool->lock);
+	if (result < 0)
+		return fault_set(fault, result, "cannot start a worker thread: %s",
+				 strerror(-result));
 	return 0;
 }
 
-int pool_new(struct sd_event *event, unsigned int threads, bool store, struct pool **out,
+int pool_new(struct sd_event *event, unsigned int threads, unsigned int flags, struct pool **out,
 	     struct fault *fault)
 {
-	cleanup(pool_freep) struct pool *pool = NULL;
+	cleanup(pool_freep) struct pool *pool = calloc(1, sizeof(*pool));
 	pthread_condattr_t monotonic;
 	int result;
 
-	assert(threads >= 1 && threads + store <= THREADS_MAX);
-	pool = calloc(1, sizeof(*pool));
+	assert(threads >= 1 && !((flags & POOL_WITH_STORE) && (flags & POOL_ON_DEMAND)));
 	if (!pool)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	pool->fd = -1;
-	pool->references = 1;
-	pool->shared_max = threads;
-	for (size_t i = 0; i < POOL_QUEUES; i++)
-		list_init(&pool->waiting[i]);
+	pool->flags = flags;
+	pool->shared.limit = threads;
+	pool->store.limit = flags & POOL_WITH_STORE ? 1 : 0;
+	list_init(&pool->shared.scheduled);
+	list_init(&pool->store.scheduled);
 	list_init(&pool->finished);
+	hash_init(&pool->queues);
 	pthread_mutex_init(&pool->lock, NULL);
-	pthread_cond_init(&pool->work, NULL);
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&pool->thread_exited, &monotonic);
+	pthread_cond_init(&pool->work, &monotonic);
+	pthread_cond_init(&pool->progress, &monotonic);
 	pthread_condattr_destroy(&monotonic);
-	result = prepare(pool, event, fault);
-	if (result == 0)
-		result = start_threads(pool, threads + store, fault);
+	result = start(pool, event, fault);
 	if (result < 0)
 		return result;
 	*out = take(pool);
 	return 0;
 }
 
-/*
- * Handle a job that a done() callback submits during pool_free(). The threads are gone, but
- * database changes must not be lost, so STORE jobs run synchronously.
- */
-static void submit_late(struct pool *pool, struct pool_job *job)
+void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms)
 {
-	if (job->queue == POOL_QUEUE_STORE)
-		job->run(job);
-	else
-		job->cancelled = true;
-	list_append(&pool->finished, &job->node);
+	const struct job_class *shared = &pool->shared;
+	struct pool_job *head;
+
+	assert(job->queue != POOL_QUEUE_STORE || (pool->store.limit > 0 && at_ms == 0));
+	job->cancelled = false;
+	job->scheduled = false;
+	job->not_before_ms = at_ms;
+	list_init(&job->followers);
+	pool->pending++;
+	pool->pending_store += job->queue == POOL_QUEUE_STORE;
+	pthread_mutex_lock(&pool->lock);
+	head = queue_head(pool, job->queue);
+	if (pool->stopping) {
+		/* A done() callback in pool_free() submits it. Database changes must not be lost. */
+		if (job->queue == POOL_QUEUE_STORE)
+			job->run(job);
+		list_append(&pool->finished, &job->node);
+	} else if (head) {
+		list_append(&head->followers, &job->node);
+	} else {
+		start_queue(pool, job);
+	}
+	/* If no thread can be created, an existing thread runs the job later. */
+	if (!pool->stopping &&
+	    pool->threads < MIN_OF(shared->count + shared->running, shared->limit))
+		add_thread(pool);
+	pthread_mutex_unlock(&pool->lock);
+	if (!head)
+		pthread_cond_signal(&pool->work);
 }
 
 void pool_submit(struct pool *pool, struct pool_job *job)
 {
-	assert(job->queue != POOL_QUEUE_STORE || pool->thread_count > pool->shared_max);
-	job->cancelled = false;
-	list_init(&job->node);
-	pool->pending++;
-	pool->pending_store += job->queue == POOL_QUEUE_STORE;
+	pool_submit_at(pool, job, 0);
+}
+
+void pool_cancel(struct pool *pool, struct pool_job *job)
+{
+	assert(job->queue == POOL_QUEUE_ANY);
 	pthread_mutex_lock(&pool->lock);
-	if (pool->stopping) {
-		submit_late(pool, job);
-	} else {
-		list_append(&pool->waiting[job->queue], &job->node);
-		pthread_cond_signal(&pool->work);
+	job->cancelled = true;
+	if (job->scheduled) {
+		unschedule(pool, job);
+		finish(pool, job);
+		eventfd_write(pool->fd, 1);
 	}
 	pthread_mutex_unlock(&pool->lock);
+}
+
+bool pool_queue_is_idle(struct pool *pool, uint64_t queue)
+{
+	bool idle;
+
+	pthread_mutex_lock(&pool->lock);
+	idle = !queue_head(pool, queue);
+	pthread_mutex_unlock(&pool->lock);
+	return idle;
 }
 
 unsigned int pool_pending(const struct pool *pool)
@@ -258,8 +412,8 @@ unsigned int pool_pending(const struct pool *pool)
 /* The caller holds the lock. */
 static void await_store_queue(struct pool *pool)
 {
-	while (pool->running[POOL_QUEUE_STORE] || !list_empty(&pool->waiting[POOL_QUEUE_STORE]))
-		pthread_cond_wait(&pool->work, &pool->lock);
+	while (queue_head(pool, POOL_QUEUE_STORE))
+		pthread_cond_wait(&pool->progress, &pool->lock);
 }
 
 void pool_drain(struct pool *pool)
@@ -272,59 +426,29 @@ void pool_drain(struct pool *pool)
 	}
 }
 
-/* Wait for all STORE jobs, then up to @wait_ms for the others. The caller holds the lock. */
-static void await_threads(struct pool *pool, uint32_t wait_ms)
-{
-	struct timespec until;
-
-	await_store_queue(pool);
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += wait_ms / 1000;
-	until.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-	if (until.tv_nsec >= 1000000000) {
-		until.tv_sec++;
-		until.tv_nsec -= 1000000000;
-	}
-	while (pool->alive > 0)
-		if (pthread_cond_timedwait(&pool->thread_exited, &pool->lock, &until) == ETIMEDOUT)
-			return;
-}
-
-/* Cancel the jobs of a queue that have not started. The caller holds the lock. */
-static void cancel_queue(struct pool *pool, enum pool_queue queue)
-{
-	while (!list_empty(&pool->waiting[queue])) {
-		struct pool_job *job = list_first(&pool->waiting[queue], struct pool_job, node);
-
-		list_remove(&job->node);
-		job->cancelled = true;
-		list_append(&pool->finished, &job->node);
-	}
-}
-
 void pool_free(struct pool *pool, uint32_t wait_ms)
 {
-	bool all_exited;
+	struct pool_job *job, *after;
+	uint64_t until_ms;
 
 	if (!pool)
 		return;
 	pthread_mutex_lock(&pool->lock);
 	pool->stopping = true;
-	cancel_queue(pool, POOL_QUEUE_ANY);
-	cancel_queue(pool, POOL_QUEUE_FILES);
-	pthread_cond_broadcast(&pool->work);
-	await_threads(pool, wait_ms);
-	all_exited = pool->alive == 0;
-	pthread_mutex_unlock(&pool->lock);
-	for (unsigned int i = 0; i < pool->thread_count; i++) {
-		if (all_exited)
-			pthread_join(pool->threads[i], NULL);
-		else
-			pthread_detach(pool->threads[i]);
+	list_for_each_safe(job, after, &pool->shared.scheduled, node) {
+		unschedule(pool, job);
+		finish(pool, job);
 	}
+	pthread_cond_broadcast(&pool->work);
+	await_store_queue(pool);
+	until_ms = now_ms() + wait_ms;
+	while (pool->threads > 0 && wait_until(pool, &pool->progress, until_ms))
+		;
+	pthread_mutex_unlock(&pool->lock);
 	while (deliver(pool))
 		;
 	sd_event_source_disable_unref(pool->source);
 	pthread_mutex_lock(&pool->lock);
+	pool->abandoned = true;
 	release(pool);
 }

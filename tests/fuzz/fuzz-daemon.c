@@ -89,7 +89,8 @@ static void start_daemon(struct harness *harness)
 	};
 	struct fault fault = { 0 };
 
-	check(pool_new(harness->simulation.event, 1, true, &daemon->pool, &fault), &fault);
+	check(pool_new(harness->simulation.event, 1, POOL_WITH_STORE, &daemon->pool, &fault),
+	      &fault);
 	check(store_open(simulation_directory(), &daemon->store, &fault), &fault);
 	store_attach(daemon->store, daemon->pool);
 	setup.pool = daemon->pool;

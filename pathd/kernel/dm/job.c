@@ -23,8 +23,6 @@ struct job *dm_job_new(enum job_kind kind, int control_fd)
 	job->kind = kind;
 	job->control_fd = control_fd;
 	job->pool.run = dm_job_run;
-	job->pool.queue = POOL_QUEUE_ANY;
-	list_init(&job->pool.node);
 	return job;
 }
 

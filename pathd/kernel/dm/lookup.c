@@ -2,29 +2,14 @@
 #include "map.h"
 
 #include <stdlib.h>
-#include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
-
-static size_t bucket_of_number(uint32_t number)
-{
-	return number % DM_MAPS_BUCKETS;
-}
-
-static size_t bucket_of_uuid(const char *uuid)
-{
-	size_t hash = 5381;
-
-	for (; *uuid; uuid++)
-		hash = hash * 33 + (unsigned char)*uuid;
-	return hash % DM_MAPS_BUCKETS;
-}
 
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle)
 {
 	struct dm_map *map;
 
-	list_for_each(map, &maps->by_handle[bucket_of_number(handle)], by_handle)
+	hash_for_each(map, &maps->by_handle, hash_number(handle), by_handle)
 		if (map->handle == handle)
 			return map;
 	return NULL;
@@ -34,7 +19,7 @@ struct dm_map *dm_map_by_id(const struct dm_maps *maps, uint32_t map_id)
 {
 	struct dm_map *map;
 
-	list_for_each(map, &maps->by_id[bucket_of_number(map_id)], by_id)
+	hash_for_each(map, &maps->by_id, hash_number(map_id), by_id)
 		if (map->map_id == map_id)
 			return map;
 	return NULL;
@@ -44,7 +29,7 @@ struct dm_map *dm_map_by_device(const struct dm_maps *maps, dev_t device)
 {
 	struct dm_map *map;
 
-	list_for_each(map, &maps->by_device[bucket_of_number(minor(device))], by_device)
+	hash_for_each(map, &maps->by_device, hash_number(device), by_device)
 		if (map->kernel.device.device == device)
 			return map;
 	return NULL;
@@ -54,12 +39,13 @@ struct dm_map *dm_map_by_uuid(const struct dm_maps *maps, const char *uuid)
 {
 	struct dm_map *map, *leaving = NULL;
 
-	list_for_each(map, &maps->by_uuid[bucket_of_uuid(uuid)], by_uuid) {
+	hash_for_each(map, &maps->by_uuid, hash_text(uuid), by_uuid) {
 		if (strcmp(map->uuid, uuid) != 0)
 			continue;
 		if (!map->removal.requested)
 			return map;
-		leaving = map;
+		if (!leaving || map->handle > leaving->handle)
+			leaving = map;
 	}
 	return leaving;
 }
@@ -68,7 +54,7 @@ bool dm_map_predecessor_busy(const struct dm_map *map)
 {
 	const struct dm_map *other;
 
-	list_for_each(other, &map->maps->by_uuid[bucket_of_uuid(map->uuid)], by_uuid)
+	hash_for_each(other, &map->maps->by_uuid, hash_text(map->uuid), by_uuid)
 		if (other != map && other->work.job && strcmp(other->uuid, map->uuid) == 0)
 			return true;
 	return false;
@@ -123,55 +109,50 @@ struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid)
 	map->desired.spec.no_path = PLANE_NO_PATH_QUEUE;
 	snprintf(map->uuid, sizeof(map->uuid), "%s", uuid);
 	list_init(&map->node);
-	list_init(&map->by_handle);
-	list_init(&map->by_id);
-	list_init(&map->by_uuid);
-	list_init(&map->by_device);
 	list_init(&map->callbacks.node);
-	map->outage.alarm = no_path_alarm_new(maps->no_path, map->handle, uuid);
-	if (!map->outage.alarm ||
-	    sd_event_add_time(maps->event, &map->work.timer, CLOCK_MONOTONIC, 0, 500, on_timer,
+	if (sd_event_add_time(maps->event, &map->work.timer, CLOCK_MONOTONIC, 0, 500, on_timer,
 			      map) < 0 ||
 	    sd_event_source_set_enabled(map->work.timer, SD_EVENT_OFF) < 0)
 		return NULL;
 	list_append(&maps->all, &map->node);
-	list_append(&maps->by_handle[bucket_of_number(map->handle)], &map->by_handle);
-	list_append(&maps->by_uuid[bucket_of_uuid(uuid)], &map->by_uuid);
+	hash_put(&maps->by_handle, &map->by_handle, hash_number(map->handle));
+	hash_put(&maps->by_uuid, &map->by_uuid, hash_text(uuid));
 	return take(map);
 }
 
 void dm_map_set_id(struct dm_map *map, uint32_t map_id)
 {
 	map->map_id = map_id;
-	list_append(&map->maps->by_id[bucket_of_number(map_id)], &map->by_id);
+	hash_put(&map->maps->by_id, &map->by_id, hash_number(map_id));
 }
 
 void dm_map_set_device(struct dm_map *map, const struct device *device)
 {
 	map->kernel.device = *device;
-	list_remove(&map->by_device);
+	hash_remove(&map->maps->by_device, &map->by_device);
 	if (device->exists)
-		list_append(&map->maps->by_device[bucket_of_number(minor(device->device))],
-			    &map->by_device);
+		hash_put(&map->maps->by_device, &map->by_device, hash_number(device->device));
 }
 
 void dm_map_unlist(struct dm_map *map)
 {
 	list_remove(&map->node);
-	list_remove(&map->by_handle);
-	list_remove(&map->by_id);
-	list_remove(&map->by_uuid);
-	list_remove(&map->by_device);
+	hash_remove(&map->maps->by_handle, &map->by_handle);
+	hash_remove(&map->maps->by_id, &map->by_id);
+	hash_remove(&map->maps->by_uuid, &map->by_uuid);
+	hash_remove(&map->maps->by_device, &map->by_device);
 }
 
-/* A job that is still in flight is safe: on completion, the lookup of its map's handle fails. */
+/*
+ * A job that is still in flight is safe: on completion, the lookup of its map's handle fails. The
+ * alarm must not be pending.
+ */
 void dm_map_free(struct dm_map *map)
 {
 	if (!map)
 		return;
 	dm_map_unlist(map);
 	list_remove(&map->callbacks.node);
-	no_path_alarm_free(map->maps->no_path, map->outage.alarm);
 	sd_event_source_disable_unref(map->work.timer);
 	dm_map_desired_clear(&map->desired);
 	free(map->kernel.table);

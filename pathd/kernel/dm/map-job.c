@@ -286,7 +286,7 @@ static void report_removed(struct dm_map *map)
 
 	dm_map_unlist(map);
 	sd_event_source_set_enabled(map->work.timer, SD_EVENT_OFF);
-	no_path_alarm_stop(map->maps->no_path, map->outage.alarm, false);
+	dm_map_stop_alarm(map);
 	map->callbacks.removed = true;
 	callbacks_schedule(map);
 	next = dm_map_by_uuid(map->maps, map->uuid);

@@ -60,10 +60,10 @@ static void set_alarm(struct dm_map *map)
 		timed = true;
 		at_ms += desired->spec.no_path_timeout_ms;
 	}
-	if (timed && outage->no_path && !outage->expired)
-		no_path_alarm_set(map->maps->no_path, outage->alarm, at_ms);
-	else
-		no_path_alarm_stop(map->maps->no_path, outage->alarm, dm_map_queues(map));
+	if (!timed || !outage->no_path || outage->expired)
+		dm_map_stop_alarm(map);
+	else if (!dm_map_set_alarm(map, at_ms))
+		timer_set_earlier(map->work.timer, dm_maps_now_ms(map->maps) + QUIET_MS);
 }
 
 static void note_expired(struct dm_map *map)
@@ -92,27 +92,15 @@ static void update_outage(struct dm_map *map)
 	set_alarm(map);
 }
 
-void dm_map_on_expired(void *owner, uint32_t handle)
+void dm_map_on_expired(struct dm_map *map)
 {
-	struct dm_map *map = dm_map_by_handle(owner, handle);
-
-	if (!map || !map->outage.no_path || map->outage.expired)
-		return;
-	if (map->kernel.table)
-		map->kernel.table->queue = false;
+	/* Repeat the message, because the alarm may have overtaken a pending queue_if_no_path. */
+	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
 	note_expired(map);
 	dm_map_update(map);
 }
 
 /* ---- messages ---- */
-
-static void send_message(struct dm_map *map, const struct dm_message *message)
-{
-	if (message_thread_post(map->maps->message_thread, map->handle, map->uuid, message) < 0)
-		return;
-	map->work.messages++;
-	dm_table_apply_message(map->kernel.table, message);
-}
 
 void dm_map_queue_again(struct dm_map *map)
 {
@@ -120,7 +108,7 @@ void dm_map_queue_again(struct dm_map *map)
 		return;
 	map->outage.expired = false;
 	map->outage.since_ms = dm_maps_now_ms(map->maps);
-	send_message(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
+	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
 }
 
 /*
@@ -158,7 +146,7 @@ static void send_messages(struct dm_map *map, const struct dm_change *change)
 			continue;
 		if (message->kind == DM_MESSAGE_FAIL || message->kind == DM_MESSAGE_REINSTATE)
 			map->work.switched_to = 0;
-		send_message(map, message);
+		dm_map_send(map, message);
 	}
 }
 
@@ -166,23 +154,6 @@ void dm_map_refresh_status(struct dm_map *map)
 {
 	map->work.stale = true;
 	dm_map_update(map);
-}
-
-void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *message, int result)
-{
-	struct dm_map *map = dm_map_by_handle(owner, handle);
-
-	if (!map)
-		return;
-	map->work.completions++;
-	/*
-	 * The path is no longer in the table, or the map is gone or stayed suspended. Reread the
-	 * state.
-	 */
-	if (result < 0)
-		map->work.stale = true;
-	if (map->work.stale && map->work.completions == map->work.messages)
-		dm_map_update(map);
 }
 
 /* ---- scheduling jobs ---- */

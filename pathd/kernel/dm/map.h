@@ -14,10 +14,6 @@
 #include "kernel/maps.h"
 
 #include "job.h"
-#include "message-thread.h"
-#include "no-path.h"
-
-#define DM_MAPS_BUCKETS 1024
 
 /** A path as it was published, and what has happened to it since. */
 struct dm_map_path {
@@ -84,7 +80,8 @@ struct dm_map_outage {
 	bool no_path;
 	bool expired;
 	uint64_t since_ms;
-	struct no_path_alarm *alarm;
+	struct dm_message_job *alarm; /* the pending fail_if_no_path, or NULL */
+	uint64_t alarm_ms;            /* when it is due */
 };
 
 /** State of a removal that dm_maps_remove() requested. */
@@ -114,11 +111,11 @@ struct dm_map_callbacks {
 };
 
 struct dm_map {
-	struct list node;      /* in maps->all */
-	struct list by_handle; /* in maps->by_handle[] */
-	struct list by_id;     /* in maps->by_id[]; unlinked until published */
-	struct list by_uuid;   /* in maps->by_uuid[] */
-	struct list by_device; /* in maps->by_device[]; unlinked without a kernel device */
+	struct list node;           /* in maps->all */
+	struct hash_node by_handle; /* in maps->by_handle */
+	struct hash_node by_id;     /* in maps->by_id; unlinked until published */
+	struct hash_node by_uuid;   /* in maps->by_uuid */
+	struct hash_node by_device; /* in maps->by_device; unlinked without a kernel device */
 	struct dm_maps *maps;
 	uint32_t handle; /* internal ID, never reused; threads refer to the map by it */
 	uint32_t map_id; /* the owner's ID; valid once published */
@@ -142,17 +139,17 @@ struct dm_maps {
 	bool closing;
 	struct list all;
 	uint32_t last_handle;
-	struct list by_handle[DM_MAPS_BUCKETS];
-	struct list by_id[DM_MAPS_BUCKETS];
-	struct list by_uuid[DM_MAPS_BUCKETS];
-	struct list by_device[DM_MAPS_BUCKETS];
+	struct hash by_handle;
+	struct hash by_id;
+	struct hash by_uuid;
+	struct hash by_device;
 	struct list callbacks;
 	sd_event_source *callback_source;
 	struct pool *executor; /* runs changes, which may block on a disk */
 	struct pool *reader;   /* runs list and status reads, which do not block */
-	int control_fd;        /* shared by both pools */
-	struct message_thread *message_thread;
-	struct no_path *no_path;
+	struct pool *messages; /* sends target messages */
+	struct pool *alarms;   /* sends fail_if_no_path at the no-path timeout */
+	int control_fd;        /* shared by all pools */
 	struct dm_watch *watch;
 };
 
@@ -210,9 +207,8 @@ void dm_map_update(struct dm_map *map);
 /** Reconcile the map when its timer expires. */
 void dm_map_on_timer(struct dm_map *map);
 uint64_t dm_maps_now_ms(const struct dm_maps *maps);
-/** Handle the completion of a message. */
-void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *message, int result);
-void dm_map_on_expired(void *owner, uint32_t handle);
+/** Handle the no-path alarm, after it has stopped the queueing. */
+void dm_map_on_expired(struct dm_map *map);
 /** Read the status of the map as soon as no message is in flight. */
 void dm_map_refresh_status(struct dm_map *map);
 /**
@@ -220,6 +216,14 @@ void dm_map_refresh_status(struct dm_map *map);
  * restart that timeout.
  */
 void dm_map_queue_again(struct dm_map *map);
+
+/* message.c */
+/** Queue a message, and apply it to the cached table. If out of memory, do neither. */
+void dm_map_send(struct dm_map *map, const struct dm_message *content);
+/** Stop the map's queueing at @at_ms (CLOCK_MONOTONIC). Returns false if out of memory. */
+bool dm_map_set_alarm(struct dm_map *map, uint64_t at_ms);
+/** Cancel the alarm. If it has just fired and the map must queue, queueing is turned back on. */
+void dm_map_stop_alarm(struct dm_map *map);
 
 /* map-job.c */
 /** Start a job for the map. If out of memory, do nothing; the next update retries. */

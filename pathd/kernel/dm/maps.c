@@ -101,12 +101,10 @@ static struct dm_maps *new_maps(struct sd_event *event, const char *prefix,
 	snprintf(maps->prefix, sizeof(maps->prefix), "%s", prefix);
 	list_init(&maps->all);
 	list_init(&maps->callbacks);
-	for (size_t i = 0; i < DM_MAPS_BUCKETS; i++) {
-		list_init(&maps->by_handle[i]);
-		list_init(&maps->by_id[i]);
-		list_init(&maps->by_uuid[i]);
-		list_init(&maps->by_device[i]);
-	}
+	hash_init(&maps->by_handle);
+	hash_init(&maps->by_id);
+	hash_init(&maps->by_uuid);
+	hash_init(&maps->by_device);
 	return maps;
 }
 
@@ -130,11 +128,15 @@ void dm_maps_close(struct dm_maps *maps)
 	maps->closing = true;
 	pool_free(maps->reader, CLOSE_WAIT_MS);
 	pool_free(maps->executor, CLOSE_WAIT_MS);
-	message_thread_free(maps->message_thread);
+	pool_free(maps->alarms, CLOSE_WAIT_MS); /* its completions may send messages */
+	pool_free(maps->messages, CLOSE_WAIT_MS);
 	watch_close(maps->watch);
 	free_maps(&maps->all);
 	free_removed(maps);
-	no_path_free(maps->no_path);
+	hash_clear(&maps->by_handle);
+	hash_clear(&maps->by_id);
+	hash_clear(&maps->by_uuid);
+	hash_clear(&maps->by_device);
 	sd_event_source_disable_unref(maps->callback_source);
 	closep(&maps->control_fd);
 	free(maps);
@@ -160,10 +162,10 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 		return maps->control_fd;
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
-	    pool_new(event, CHANGES_MAX, false, &maps->executor, fault) < 0 ||
-	    pool_new(event, 1, false, &maps->reader, fault) < 0 ||
-	    message_thread_new(event, dm_map_on_message, maps, &maps->message_thread, fault) < 0 ||
-	    no_path_new(event, dm_map_on_expired, maps, &maps->no_path, fault) < 0 ||
+	    pool_new(event, CHANGES_MAX, 0, &maps->executor, fault) < 0 ||
+	    pool_new(event, 1, 0, &maps->reader, fault) < 0 ||
+	    pool_new(event, 1, POOL_URGENT, &maps->messages, fault) < 0 ||
+	    pool_new(event, 1, POOL_URGENT, &maps->alarms, fault) < 0 ||
 	    add_preexisting_maps(maps, fault) < 0)
 		return fault->code;
 	*out = take(maps);
@@ -244,7 +246,7 @@ int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, s
 	if (dm_map_desired_set(map, config, &changed) < 0) {
 		/* Keep a pre-existing map, but remove its ID. */
 		if (!was_published && map->kernel.locked)
-			list_remove(&map->by_id);
+			hash_remove(&maps->by_id, &map->by_id);
 		else if (!was_published)
 			dm_map_free(map);
 		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",

@@ -67,7 +67,6 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 	session->session_id = session_id;
 	session->fd = -1;
 	session->busy_fd = -1;
-	list_init(&session->by_sid);
 	list_init(&session->login.requests);
 	if (sd_event_add_time(all->event, &session->timer, CLOCK_MONOTONIC, 0, accuracy_us,
 			      on_timer, session) < 0) {
@@ -88,10 +87,9 @@ struct netlink_session *netlink_session_find(const struct netlink_sessions *all,
 
 struct netlink_session *netlink_session_by_sid(const struct netlink_sessions *all, uint32_t sid)
 {
-	const struct list *bucket = &all->by_sid[sid % NETLINK_SESSION_BUCKETS];
 	struct netlink_session *session;
 
-	list_for_each(session, bucket, by_sid) {
+	hash_for_each(session, &all->by_sid, hash_number(sid), by_sid) {
 		if (session->sid == sid)
 			return session;
 	}
@@ -104,7 +102,7 @@ void netlink_session_register(struct netlink_session *session, uint32_t sid, uin
 	session->host = host;
 	session->has_sid = true;
 	session->busy_fd = sysfs_open_busy(host);
-	list_append(&session->all->by_sid[sid % NETLINK_SESSION_BUCKETS], &session->by_sid);
+	hash_put(&session->all->by_sid, &session->by_sid, hash_number(sid));
 }
 
 void netlink_session_free(struct netlink_session *session)
@@ -112,7 +110,7 @@ void netlink_session_free(struct netlink_session *session)
 	login_discard(session);
 	closep(&session->fd);
 	closep(&session->busy_fd);
-	list_remove(&session->by_sid);
+	hash_remove(&session->all->by_sid, &session->by_sid);
 	sd_event_source_disable_unref(session->timer);
 	free(session);
 }
@@ -120,7 +118,7 @@ void netlink_session_free(struct netlink_session *session)
 void netlink_session_release(struct netlink_session *session)
 {
 	session->all->by_id[session->session_id] = NULL;
-	list_remove(&session->by_sid);
+	hash_remove(&session->all->by_sid, &session->by_sid);
 	netlink_session_stop_timer(session);
 	session->released = true;
 	if (session->jobs == 0)

@@ -16,8 +16,6 @@
 #include "sysfs.h"
 #include "watch.h"
 
-#define NETLINK_SESSION_BUCKETS 256
-
 enum netlink_session_state {
 	NETLINK_SESSION_STARTING, /* the executor is creating it or starting its connection */
 	NETLINK_SESSION_UP,
@@ -47,7 +45,7 @@ struct netlink_session_login {
 
 struct netlink_session {
 	struct netlink_sessions *all;
-	struct list by_sid;
+	struct hash_node by_sid;
 	uint32_t session_id;
 	uint32_t sid;  /* the kernel's session ID; valid if ->has_sid */
 	uint32_t host; /* SCSI host number; valid if ->has_sid */
@@ -141,7 +139,7 @@ struct netlink_sessions {
 	size_t early_error_next;
 	struct netlink_session_found *found;
 	size_t found_count;
-	struct list by_sid[NETLINK_SESSION_BUCKETS];
+	struct hash by_sid;
 	struct netlink_session *by_id[PLANE_SESSIONS_MAX];
 };
 

@@ -47,7 +47,7 @@ static int open_all(struct netlink_sessions *sessions, struct fault *fault)
 	if (result == 0)
 		result = carrier_open(sessions, fault);
 	if (result == 0)
-		result = pool_new(sessions->event, 1, false, &sessions->executor, fault);
+		result = pool_new(sessions->event, 1, 0, &sessions->executor, fault);
 	if (result < 0)
 		return result;
 	result = sd_event_add_time_relative(sessions->event, &sessions->resync_timer,
@@ -70,8 +70,7 @@ int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_
 	sessions->owner = owner;
 	sessions->event_fd = -1;
 	sessions->route_fd = -1;
-	for (size_t i = 0; i < NETLINK_SESSION_BUCKETS; i++)
-		list_init(&sessions->by_sid[i]);
+	hash_init(&sessions->by_sid);
 	result = open_all(sessions, fault);
 	if (result < 0) {
 		netlink_sessions_close(sessions);
@@ -95,6 +94,7 @@ void netlink_sessions_close(struct netlink_sessions *sessions)
 		if (sessions->by_id[i])
 			netlink_session_free(sessions->by_id[i]);
 	}
+	hash_clear(&sessions->by_sid);
 	adopt_close(sessions);
 	/* A command that still hangs in the kernel uses the socket and @sessions, so leak both. */
 	if (sessions->jobs > 0)

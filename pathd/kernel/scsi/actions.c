@@ -18,7 +18,7 @@ enum action {
 };
 
 struct action_job {
-	struct worker_job job;
+	struct pool_job job;
 	struct disks *disks;
 	enum action action;
 	uint32_t command_s; /* for ACTION_TIMEOUTS */
@@ -69,9 +69,9 @@ static void set_depth(const struct disk_address *address, uint32_t depth)
 	while (sysfs_write_attribute(address, "queue_depth", text) == -EINVAL && (depth /= 2) > 0);
 }
 
-static void run_action(struct worker_job *worker_job)
+static void run_action(struct pool_job *pool_job)
 {
-	const struct action_job *job = container_of(worker_job, struct action_job, job);
+	const struct action_job *job = container_of(pool_job, struct action_job, job);
 
 	for (size_t i = 0; i < job->count; i++)
 		switch (job->action) {
@@ -104,18 +104,18 @@ static bool deletes(enum action action)
 	return action == ACTION_DELETE || action == ACTION_DELETE_UNUSED;
 }
 
-static void on_action_done(struct worker_job *worker_job, bool ended)
+static void on_action_done(struct pool_job *pool_job)
 {
-	struct action_job *job = container_of(worker_job, struct action_job, job);
+	struct action_job *job = container_of(pool_job, struct action_job, job);
 	struct disks *disks = job->disks;
 
 	/*
 	 * The daemon is exiting. Run the job now, because nothing else would restore the queue
 	 * depth.
 	 */
-	if (ended && job->action == ACTION_DEPTH)
-		run_action(worker_job);
-	for (size_t i = 0; i < job->count && !ended; i++) {
+	if (pool_job->cancelled && job->action == ACTION_DEPTH)
+		run_action(pool_job);
+	for (size_t i = 0; i < job->count && !pool_job->cancelled; i++) {
 		struct sdev *sdev = disk_table_find(&disks->table, &job->addresses[i]);
 
 		if (!sdev || job->action == ACTION_TIMEOUTS || job->action == ACTION_DEPTH)
@@ -155,7 +155,7 @@ static void act_on(struct disks *disks, struct sdev *sdev, enum action action)
 		return;
 	job->addresses[job->count++] = sdev_address(sdev);
 	sdev->deleting |= deletes(action);
-	worker_pool_submit(disks->worker_pool, &sdev->port->work, &job->job);
+	port_submit(disks, sdev->port, PORT_QUEUE_WORK, &job->job);
 }
 
 static struct sdev *find(struct disks *disks, const struct disk_port *port, uint64_t lun)
@@ -200,7 +200,7 @@ static void act_on_all(struct disks *disks, struct port *port, enum action actio
 	list_for_each(sdev, &port->sdevs, node)
 		if (!sdev->deleting)
 			job->addresses[job->count++] = sdev_address(sdev);
-	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
+	port_submit(disks, port, PORT_QUEUE_WORK, &job->job);
 }
 
 void disks_set_online(struct disks *disks, const struct disk_port *address)
@@ -237,7 +237,7 @@ void disks_depth(struct disks *disks, const struct disk_port *address, const uin
 	list_for_each(sdev, &port->sdevs, node)
 		if (!sdev->deleting && (!lun || sdev->disk.lun == *lun))
 			job->addresses[job->count++] = sdev_address(sdev);
-	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
+	port_submit(disks, port, PORT_QUEUE_WORK, &job->job);
 }
 
 void actions_on_new(struct disks *disks, struct sdev *sdev)

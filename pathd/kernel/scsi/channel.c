@@ -206,14 +206,14 @@ static void collect_sent_call(struct sg_channel *channel, struct disk_call *call
 		on_response(channel, call);
 }
 
-static void on_sent(struct worker_job *worker_job, bool ended)
+static void on_sent(struct pool_job *pool_job)
 {
-	cleanup(freep) struct sg_send_job *job = container_of(worker_job, struct sg_send_job, job);
+	cleanup(freep) struct sg_send_job *job = container_of(pool_job, struct sg_send_job, job);
 	struct sg_channel *channel = job->channel;
 
 	channel->job = NULL;
 	adopt_descriptor(channel, job);
-	if (ended) {
+	if (pool_job->cancelled) {
 		for (size_t i = 0; i < job->count; i++)
 			disk_call_free(job->calls[i]);
 		return;
@@ -340,7 +340,7 @@ static void send_waiting(struct sg_channel *channel)
 	job->known_running |= job->check && job->state == DISK_RUNNING;
 	channel->job = job;
 	channel->used_us = now_us(disks);
-	worker_pool_submit(disks->worker_pool, &channel->sdev->port->send, &job->job);
+	port_submit(disks, channel->sdev->port, PORT_QUEUE_SEND, &job->job);
 }
 
 static int on_idle_timer(sd_event_source *source, uint64_t now, void *userdata)

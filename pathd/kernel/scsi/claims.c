@@ -137,23 +137,23 @@ void claims_open(const char *run_dir)
 /* ---- triggering udev for disks that existed before their marker ---- */
 
 struct trigger_job {
-	struct worker_job job;
+	struct pool_job job;
 	const char *action; /* a static string */
 	size_t count;
 	char names[][32];
 };
 
-static void run_trigger(struct worker_job *worker_job)
+static void run_trigger(struct pool_job *pool_job)
 {
-	struct trigger_job *job = container_of(worker_job, struct trigger_job, job);
+	struct trigger_job *job = container_of(pool_job, struct trigger_job, job);
 
 	for (size_t i = 0; i < job->count; i++)
 		sysfs_trigger(job->names[i], job->action);
 }
 
-static void on_triggered(struct worker_job *worker_job, bool ended)
+static void on_triggered(struct pool_job *pool_job)
 {
-	free(container_of(worker_job, struct trigger_job, job));
+	free(container_of(pool_job, struct trigger_job, job));
 }
 
 /* Trigger a uevent for the device @only or, if it is NULL, for all disks of the port. */
@@ -172,7 +172,7 @@ static void trigger(struct disks *disks, struct port *port, const struct sdev *o
 	list_for_each(sdev, &port->sdevs, node)
 		if (sdev->block != 0 && (!only || sdev == only))
 			memcpy(job->names[job->count++], sdev->block_name, sizeof(job->names[0]));
-	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
+	port_submit(disks, port, PORT_QUEUE_WORK, &job->job);
 }
 
 /* Create or remove a marker file. Returns true if that changed anything. */

@@ -23,8 +23,8 @@
 #include <systemd/sd-event.h>
 
 #include "util/hash.h"
+#include "util/pool.h"
 
-#include "worker-pool.h"
 #include "sg-command.h"
 #include "sysfs.h"
 #include "table.h"
@@ -44,11 +44,11 @@ struct disks {
 	char run_dir[128];
 
 	struct disk_table table;
-	struct worker_pool *worker_pool;
+	struct pool *worker_pool;
 	struct listen *listen;
 	struct test_reads *test_reads;
 
-	struct worker_pool *realloc_pool;
+	struct pool *realloc_pool;
 	struct list reallocs; /* request reallocations that wait for their session's turn */
 	struct disk_port realloc_port; /* the port whose requests are being reallocated */
 	unsigned int reallocs_running; /* number of its disks in progress */
@@ -71,6 +71,26 @@ struct disks {
 	unsigned int poll_count;
 	bool host_gone; /* stale ports and claim markers must be removed */
 };
+
+/** The serial queues of a port in ->worker_pool. A hung port blocks no other port. */
+enum port_queue {
+	PORT_QUEUE_SEND, /* sg commands and test reads */
+	PORT_QUEUE_WORK, /* scans, deletions, LUN resets, writes to sysfs */
+	PORT_QUEUE_OPEN, /* O_EXCL opens that detect users of a disk */
+};
+
+/** The number is unique because a port is not freed before its queues are idle. */
+static inline uint64_t port_queue(const struct port *port, enum port_queue queue)
+{
+	return (uintptr_t)port + queue;
+}
+
+static inline void port_submit(struct disks *disks, const struct port *port, enum port_queue queue,
+			       struct pool_job *job)
+{
+	job->queue = port_queue(port, queue);
+	pool_submit(disks->worker_pool, job);
+}
 
 /* ---- sdevs.c ---- */
 

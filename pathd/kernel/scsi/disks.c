@@ -55,12 +55,10 @@ static int set_up(struct disks *disks, struct fault *fault)
 
 	if (result < 0)
 		return result;
-	if (disk_table_open(&disks->table) < 0)
-		return fault_set(fault, -ENOMEM, "out of memory");
 	result = loop_add_work(disks->event, &disks->deferred_work, on_deferred, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot monitor SCSI disks: %s", strerror(-result));
-	result = worker_pool_new(disks->event, THREADS_MAX, &disks->worker_pool, fault);
+	result = pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND, &disks->worker_pool, fault);
 	if (result < 0)
 		return result;
 	result = realloc_requests_open(disks, fault);
@@ -100,7 +98,7 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 
 	if (!disks)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	list_init(&disks->table.ports);
+	disk_table_open(&disks->table);
 	list_init(&disks->refused);
 	list_init(&disks->channels);
 	list_init(&disks->parked);
@@ -152,7 +150,7 @@ void disks_close(struct disks *disks)
 		return;
 	states_close(disks);
 	claims_close(disks);
-	worker_pool_free(disks->worker_pool, CLOSE_WAIT_MS);
+	pool_free(disks->worker_pool, CLOSE_WAIT_MS);
 	realloc_requests_close(disks);
 	disks_listen_close(disks);
 	channels_close(disks);

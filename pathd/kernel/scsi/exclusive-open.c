@@ -14,7 +14,7 @@
 #include "util/timer.h"
 
 struct exclusive_open_job {
-	struct worker_job job;
+	struct pool_job job;
 	struct disks *disks;
 	struct disk_address address;
 	uint64_t requested_ms;
@@ -34,18 +34,20 @@ bool exclusive_open_is_busy(const struct disk_address *address)
 	return fd < 0 && errno == EBUSY;
 }
 
-static void run_open(struct worker_job *worker_job)
+static void run_open(struct pool_job *pool_job)
 {
-	struct exclusive_open_job *job = container_of(worker_job, struct exclusive_open_job, job);
+	struct exclusive_open_job *job = container_of(pool_job, struct exclusive_open_job, job);
 
 	job->held = exclusive_open_is_busy(&job->address);
 }
 
-static void on_opened(struct worker_job *worker_job, bool ended)
+static void on_opened(struct pool_job *pool_job)
 {
 	cleanup(freep) struct exclusive_open_job *job =
-		container_of(worker_job, struct exclusive_open_job, job);
-	struct sdev *sdev = ended ? NULL : disk_table_find(&job->disks->table, &job->address);
+		container_of(pool_job, struct exclusive_open_job, job);
+	struct sdev *sdev = pool_job->cancelled
+				    ? NULL
+				    : disk_table_find(&job->disks->table, &job->address);
 
 	if (!sdev || !sdev->opening) /* another disk may have reused the address */
 		return;
@@ -66,7 +68,7 @@ void probe_exclusive_open(struct disks *disks, struct sdev *sdev)
 	job->address = sdev_address(sdev);
 	job->requested_ms = loop_now_ms(disks->event);
 	sdev->opening = true;
-	worker_pool_submit(disks->worker_pool, &sdev->port->open, &job->job);
+	port_submit(disks, sdev->port, PORT_QUEUE_OPEN, &job->job);
 }
 
 int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)

@@ -27,7 +27,6 @@ struct listen {
 	struct udev *udev;
 	struct udev_monitor *monitor;
 	sd_event_source *udev_source;
-	struct worker_queue queue;
 	bool resyncing;
 	bool resync_again;
 };
@@ -35,7 +34,7 @@ struct listen {
 /* ---- resync from sysfs ---- */
 
 struct resync_job {
-	struct worker_job job;
+	struct pool_job job;
 	struct disks *disks;
 	struct sysfs_device *found;
 	size_t count;
@@ -63,9 +62,9 @@ static void note_device(void *owner, const struct disk_address *address)
 	job->found[job->count++] = device;
 }
 
-static void run_resync(struct worker_job *worker_job)
+static void run_resync(struct pool_job *pool_job)
 {
-	struct resync_job *job = container_of(worker_job, struct resync_job, job);
+	struct resync_job *job = container_of(pool_job, struct resync_job, job);
 
 	sysfs_visit_devices(note_device, job);
 }
@@ -85,13 +84,13 @@ static void remove_missing(struct disks *disks)
 		}
 }
 
-static void on_resynced(struct worker_job *worker_job, bool ended)
+static void on_resynced(struct pool_job *pool_job)
 {
-	cleanup(freep) struct resync_job *job = container_of(worker_job, struct resync_job, job);
+	cleanup(freep) struct resync_job *job = container_of(pool_job, struct resync_job, job);
 	cleanup(freep) struct sysfs_device *found = job->found;
 	struct disks *disks = job->disks;
 
-	if (ended)
+	if (pool_job->cancelled)
 		return;
 	/*
 	 * A device may have been removed since the job read it, and that event may have been
@@ -121,7 +120,8 @@ static void resync(struct disks *disks)
 	job->job.done = on_resynced;
 	job->disks = disks;
 	listen->resyncing = true;
-	worker_pool_submit(disks->worker_pool, &listen->queue, &job->job);
+	job->job.queue = (uintptr_t)listen;
+	pool_submit(disks->worker_pool, &job->job);
 }
 
 /* ---- kernel uevents ---- */
@@ -262,7 +262,6 @@ int disks_listen_open(struct disks *disks, struct fault *fault)
 	if (!disks->listen)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	disks->listen->kernel_fd = -1;
-	worker_queue_init(&disks->listen->queue);
 	/* Start listening before reading sysfs, so that no event is missed. */
 	result = open_kernel(disks, fault);
 	if (result == 0)

@@ -8,7 +8,6 @@ disks_lib = static_library(
     'calls.c',
     'channel.c',
     'claims.c',
-    'worker-pool.c',
     'disks.c',
     'exclusive-open.c',
     'listen.c',

@@ -28,9 +28,8 @@
 #define CLOSE_WAIT_MS 500
 
 struct realloc_job {
-	struct worker_job job;
-	struct worker_queue queue; /* a separate queue, because the disk may be removed */
-	struct list node;          /* in disks->reallocs until its session's turn */
+	struct pool_job job;
+	struct list node; /* in disks->reallocs until its session's turn */
 	struct timespec due;
 	struct disks *disks;
 	struct disk_address address;
@@ -72,7 +71,7 @@ static void replace_scheduler(const struct realloc_job *realloc_job, const char 
  * Such a disk therefore gets a temporary scheduler while it is in a map. The map bypasses the
  * scheduler, so this does not affect how I/O is scheduled.
  */
-static void run_realloc(struct worker_job *job)
+static void run_realloc(struct pool_job *job)
 {
 	struct realloc_job *realloc_job = container_of(job, struct realloc_job, job);
 	char name[32];
@@ -111,28 +110,28 @@ static void start_due(struct disks *disks)
 		list_remove(&realloc_job->node);
 		disks->realloc_port = realloc_job->address.port;
 		disks->reallocs_running++;
-		worker_pool_submit(disks->realloc_pool, &realloc_job->queue, &realloc_job->job);
+		pool_submit(disks->realloc_pool, &realloc_job->job);
 	}
 }
 
 static void schedule_realloc(struct disks *disks, struct sdev *sdev);
 
-static void on_realloc_done(struct worker_job *job, bool ended)
+static void on_realloc_done(struct pool_job *job)
 {
 	struct realloc_job *realloc_job = container_of(job, struct realloc_job, job);
 	struct disks *disks = realloc_job->disks;
 	struct sdev *sdev = disk_table_find(&disks->table, &realloc_job->address);
 
 	disks->reallocs_running--;
-	if (sdev && !ended) {
+	if (sdev && !job->cancelled) {
 		sdev->reallocating = false;
 		sdev->temp_scheduler = realloc_job->temp_scheduler;
 		if (sdev->realloc_again)
 			schedule_realloc(disks, sdev);
 	}
-	free(realloc_job);
-	if (!ended)
+	if (!job->cancelled)
 		start_due(disks);
+	free(realloc_job);
 }
 
 /*
@@ -161,7 +160,6 @@ static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 	snprintf(realloc_job->name, sizeof(realloc_job->name), "%s", sdev->block_name);
 	clock_gettime(CLOCK_MONOTONIC, &realloc_job->due);
 	realloc_job->due.tv_sec += DELAY_S;
-	worker_queue_init(&realloc_job->queue);
 	sdev->reallocating = true;
 	list_append(&disks->reallocs, &realloc_job->node);
 	start_due(disks);
@@ -191,14 +189,14 @@ void disks_restore_schedulers(struct disks *disks, const struct disk_port *addre
 int realloc_requests_open(struct disks *disks, struct fault *fault)
 {
 	list_init(&disks->reallocs);
-	return worker_pool_new(disks->event, THREADS_MAX, &disks->realloc_pool, fault);
+	return pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND, &disks->realloc_pool, fault);
 }
 
 void realloc_requests_close(struct disks *disks)
 {
 	if (!disks->realloc_pool)
 		return;
-	worker_pool_free(disks->realloc_pool, CLOSE_WAIT_MS);
+	pool_free(disks->realloc_pool, CLOSE_WAIT_MS);
 	while (!list_empty(&disks->reallocs)) {
 		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job,
 							     node);

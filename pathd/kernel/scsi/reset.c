@@ -21,7 +21,7 @@
 #define NO_ESCALATE 0x100
 
 struct reset_job {
-	struct worker_job job;
+	struct pool_job job;
 	struct disk_call *call; /* loop thread only */
 	struct disk_address address;
 	unsigned int sg_minor;
@@ -29,9 +29,9 @@ struct reset_job {
 	enum plane_outcome outcome;
 };
 
-static void run_reset(struct worker_job *worker_job)
+static void run_reset(struct pool_job *pool_job)
 {
-	struct reset_job *job = container_of(worker_job, struct reset_job, job);
+	struct reset_job *job = container_of(pool_job, struct reset_job, job);
 	cleanup(closep) int fd = sg_open(&job->address, job->sg_minor, job->run_dir);
 	int what = SG_SCSI_RESET_DEVICE | NO_ESCALATE;
 
@@ -47,11 +47,11 @@ static void run_reset(struct worker_job *worker_job)
 							    : PLANE_OUTCOME_LOST;
 }
 
-static void on_reset(struct worker_job *worker_job, bool ended)
+static void on_reset(struct pool_job *pool_job)
 {
-	cleanup(freep) struct reset_job *job = container_of(worker_job, struct reset_job, job);
+	cleanup(freep) struct reset_job *job = container_of(pool_job, struct reset_job, job);
 
-	if (ended)
+	if (pool_job->cancelled)
 		disk_call_free(job->call);
 	else
 		disk_call_end(job->call, job->outcome);
@@ -73,7 +73,7 @@ void reset_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 	memcpy(job->run_dir, disks->run_dir, sizeof(job->run_dir));
 	call->stage = CALL_SENDING;
 	list_append(&disks->resets, &call->node);
-	worker_pool_submit(disks->worker_pool, &sdev->port->work, &job->job);
+	port_submit(disks, sdev->port, PORT_QUEUE_WORK, &job->job);
 }
 
 void resets_close(struct disks *disks)

@@ -28,7 +28,7 @@ struct scan {
 };
 
 struct scan_job {
-	struct worker_job job;
+	struct pool_job job;
 	struct disks *disks;
 	struct port *port;
 	struct scan *scan;
@@ -89,13 +89,13 @@ static void scan(struct scan_job *job)
  * New disks need a lot of memory. Unlike all other jobs, a scan therefore clears PR_SET_IO_FLUSHER,
  * so that the kernel may write to other disks to reclaim memory.
  */
-static void run_scan(struct worker_job *worker_job)
+static void run_scan(struct pool_job *pool_job)
 {
 	const int flusher = prctl(PR_GET_IO_FLUSHER, 0, 0, 0, 0);
 
 	if (flusher == 1)
 		prctl(PR_SET_IO_FLUSHER, 0, 0, 0, 0);
-	scan(container_of(worker_job, struct scan_job, job));
+	scan(container_of(pool_job, struct scan_job, job));
 	if (flusher == 1)
 		prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
 }
@@ -173,14 +173,14 @@ static void restart_timeouts(const struct port *port)
 			disk_call_restart_timeout(call);
 }
 
-static void on_scanned(struct worker_job *worker_job, bool ended)
+static void on_scanned(struct pool_job *pool_job)
 {
-	cleanup(freep) struct scan_job *job = container_of(worker_job, struct scan_job, job);
+	cleanup(freep) struct scan_job *job = container_of(pool_job, struct scan_job, job);
 	cleanup(freep) struct sysfs_device *found = job->found;
 	struct scan *scan = job->scan;
 	struct list waiting;
 
-	if (ended)
+	if (pool_job->cancelled)
 		return;
 	for (size_t i = 0; i < job->found_count; i++)
 		sdev_apply(job->disks, &found[i], false);
@@ -220,7 +220,7 @@ static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t 
 				  .lun = lun,
 				  .all_luns = all_luns,
 				  .iscsi = port->iscsi };
-	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
+	port_submit(disks, port, PORT_QUEUE_WORK, &job->job);
 	return take(scan);
 }
 

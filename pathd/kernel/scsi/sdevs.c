@@ -83,9 +83,10 @@ void disks_free_stale_ports(struct disks *disks)
 
 	list_for_each_safe(port, after, &disks->table.ports, node)
 		if (port->gone && port->sdev_count == 0 && list_empty(&port->scans) &&
-		    !port->luns_changed && worker_queue_is_idle(disks->worker_pool, &port->send) &&
-		    worker_queue_is_idle(disks->worker_pool, &port->work) &&
-		    worker_queue_is_idle(disks->worker_pool, &port->open))
+		    !port->luns_changed &&
+		    pool_queue_is_idle(disks->worker_pool, port_queue(port, PORT_QUEUE_SEND)) &&
+		    pool_queue_is_idle(disks->worker_pool, port_queue(port, PORT_QUEUE_WORK)) &&
+		    pool_queue_is_idle(disks->worker_pool, port_queue(port, PORT_QUEUE_OPEN)))
 			disk_table_remove_port(port);
 }
 

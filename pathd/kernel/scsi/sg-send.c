@@ -99,9 +99,9 @@ static void finish_check(struct sg_send_job *job)
 	job->fd = -1;
 }
 
-void sg_send_run(struct worker_job *worker_job)
+void sg_send_run(struct pool_job *pool_job)
 {
-	struct sg_send_job *job = container_of(worker_job, struct sg_send_job, job);
+	struct sg_send_job *job = container_of(pool_job, struct sg_send_job, job);
 	int error = 0;
 
 	if (!job->known_running)

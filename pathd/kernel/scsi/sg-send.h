@@ -12,7 +12,7 @@
 #define SG_SENT_MAX 16 /* SG_MAX_QUEUE: sg's limit of commands per descriptor */
 
 struct sg_send_job {
-	struct worker_job job;
+	struct pool_job job;
 	struct sg_channel *channel; /* loop thread only */
 	struct disk_address address;
 	unsigned int sg_minor;
@@ -40,4 +40,4 @@ int sg_open(const struct disk_address *address, unsigned int sg_minor, const cha
  * Send the commands of an sg_send_job. Sets ->state and ->fd of the job and ->error of each call.
  * Also sets ->responded of the call if a ->check job has read the response.
  */
-void sg_send_run(struct worker_job *job);
+void sg_send_run(struct pool_job *job);

@@ -6,9 +6,9 @@
 #pragma once
 
 #include "base/list.h"
+#include "util/hash.h"
 
 #include "address.h"
-#include "worker-pool.h"
 #include "usage.h"
 
 struct disks;
@@ -30,23 +30,20 @@ struct port {
 	bool gone;          /* its SCSI host was removed */
 	uint32_t command_s; /* see disks_timeouts(); 0 keeps the kernel's default */
 	uint32_t recover_s;
-	bool target_reported;     /* reported to the owner as having disks */
-	bool luns_changed;        /* the luns_changed() callback is pending */
-	struct worker_queue send; /* sg commands and test reads */
-	struct worker_queue work; /* scans, deletions, LUN resets, writes to sysfs */
-	struct worker_queue open; /* O_EXCL opens that detect users of a disk */
-	struct list scans;        /* struct scan; scans in flight */
-	size_t sweep_left;        /* devices whose state must still be read; see states.c */
-	bool sweep_again;         /* a state has changed since the last sweep began */
+	bool target_reported; /* reported to the owner as having disks */
+	bool luns_changed;    /* the luns_changed() callback is pending */
+	struct list scans;    /* struct scan; scans in flight */
+	size_t sweep_left;    /* devices whose state must still be read; see states.c */
+	bool sweep_again;     /* a state has changed since the last sweep began */
 };
 
 /** A SCSI device. */
 struct sdev {
 	struct disk disk; /* as reported; ->device is 0 until udev has processed it */
 	struct port *port;
-	struct list node;       /* in port->sdevs */
-	struct list in_address; /* hash chains */
-	struct list in_device;
+	struct list node; /* in port->sdevs */
+	struct hash_node in_address;
+	struct hash_node in_device;
 	bool is_disk; /* peripheral device type 0 */
 	bool has_sg;
 	unsigned int sg_minor;
@@ -70,14 +67,11 @@ struct sdev {
 
 struct disk_table {
 	struct list ports;
-	struct list *addresses; /* hash buckets */
-	struct list *devices;
-	size_t buckets; /* a power of two */
-	size_t count;
+	struct hash addresses;
+	struct hash devices;
 };
 
-/** Initialize the table. Returns 0 or -ENOMEM. */
-int disk_table_open(struct disk_table *table);
+void disk_table_open(struct disk_table *table);
 /** Free the hash buckets. The caller must have removed all devices. */
 void disk_table_close(struct disk_table *table);
 

@@ -38,8 +38,7 @@ struct test_reads {
 };
 
 struct test_read {
-	struct worker_job job;
-	struct worker_queue closing; /* a separate queue, so close() waits for no other disk */
+	struct pool_job job;
 	struct disks *disks;
 	struct disk_call *call;
 	struct disk_address address;
@@ -128,7 +127,7 @@ static int open_block(const struct test_read *test_read)
 	return fd;
 }
 
-static void submit(struct worker_job *job)
+static void submit(struct pool_job *job)
 {
 	struct test_read *test_read = container_of(job, struct test_read, job);
 	struct iocb *list[] = { &test_read->iocb };
@@ -163,7 +162,7 @@ static void free_test_read(struct test_read *test_read)
 	free(test_read);
 }
 
-static void close_block(struct worker_job *job)
+static void close_block(struct pool_job *job)
 {
 	struct test_read *test_read = container_of(job, struct test_read, job);
 
@@ -171,11 +170,11 @@ static void close_block(struct worker_job *job)
 	test_read->fd = -1;
 }
 
-static void on_closed(struct worker_job *job, bool ended)
+static void on_closed(struct pool_job *job)
 {
 	struct test_read *test_read = container_of(job, struct test_read, job);
 
-	if (ended)
+	if (job->cancelled)
 		test_read->fd = -1; /* process exit closes it */
 	free_test_read(test_read);
 }
@@ -192,8 +191,8 @@ static void release_test_read(struct disks *disks, struct test_read *test_read)
 	}
 	test_read->job.run = close_block;
 	test_read->job.done = on_closed;
-	worker_queue_init(&test_read->closing);
-	worker_pool_submit(disks->worker_pool, &test_read->closing, &test_read->job);
+	test_read->job.queue = POOL_QUEUE_ANY; /* close() must not wait for another disk */
+	pool_submit(disks->worker_pool, &test_read->job);
 }
 
 static void test_read_freep(struct test_read **test_read)
@@ -244,11 +243,11 @@ static void finish_test_read(struct test_read *test_read, long result)
 	}
 }
 
-static void on_submitted(struct worker_job *job, bool ended)
+static void on_submitted(struct pool_job *job)
 {
 	struct test_read *test_read = container_of(job, struct test_read, job);
 
-	if (ended) {
+	if (job->cancelled) {
 		/*
 		 * If the read was submitted, leak its buffer, because the kernel may still write to
 		 * it.
@@ -335,7 +334,7 @@ void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *ca
 	}
 	sdev->test_read_busy = true;
 	call->stage = CALL_SENDING;
-	worker_pool_submit(disks->worker_pool, &sdev->port->send, &test_read->job);
+	port_submit(disks, sdev->port, PORT_QUEUE_SEND, &test_read->job);
 }
 
 /* ---- setup ---- */

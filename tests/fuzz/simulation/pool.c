@@ -48,7 +48,7 @@ static int on_defer(sd_event_source *source, void *owner)
 	return list_empty(&pool->jobs) ? 0 : sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
-int pool_new(struct sd_event *event, unsigned int threads, bool store, struct pool **out,
+int pool_new(struct sd_event *event, unsigned int threads, unsigned int flags, struct pool **out,
 	     struct fault *fault)
 {
 	struct pool *pool = calloc(1, sizeof(*pool));

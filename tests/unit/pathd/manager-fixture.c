@@ -28,7 +28,7 @@ static void open_all(struct fixture *fixture)
 	struct fault fault = { 0 };
 	struct manager_setup setup;
 
-	assert_int_equal(pool_new(fixture->event, 1, true, &fixture->pool, &fault), 0);
+	assert_int_equal(pool_new(fixture->event, 1, POOL_WITH_STORE, &fixture->pool, &fault), 0);
 	if (store_open(fixture->state_dir, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
 	store_attach(fixture->store, fixture->pool);

@@ -53,7 +53,6 @@ pathd_tests = {
     'dm-change' : [dm_table_dep, policies_dep],
     'dm-table' : [dm_table_dep, policies_dep],
     'disks-address' : [disks_dep],
-    'disks-worker-pool' : [disks_dep],
     'disks-realloc-requests' : [disks_dep],
     'disks-scan' : [disks_dep, virtual_time_dep],
     'disks-sg' : [disks_dep],
@@ -85,6 +84,7 @@ pathd_tests = {
   'util' : {
     'notify' : [util_dep],
     'pool' : [host_dep],
+    'pool-queues' : [util_dep],
   },
   'tools' : {
     'import' : [import_dep, store_dep],

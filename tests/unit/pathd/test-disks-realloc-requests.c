@@ -126,7 +126,7 @@ static int set_up(void **state)
 	assert_non_null(disks);
 	assert_true(sd_event_new(&disks->event) >= 0);
 	list_init(&disks->table.ports);
-	assert_int_equal(disk_table_open(&disks->table), 0);
+	disk_table_open(&disks->table);
 	assert_int_equal(realloc_requests_open(disks, &fault), 0);
 	memset(fake_sysfs.disks, 0, sizeof(fake_sysfs.disks));
 	memset(fake_sysfs.switching, 0, sizeof(fake_sysfs.switching));

@@ -29,12 +29,12 @@ struct pending_command {
 	uint64_t completed_us;
 };
 
-static void wait_at_gate(struct worker_job *job)
+static void wait_at_gate(struct pool_job *job)
 {
 	sem_wait(&gate);
 }
 
-static void on_job_done(struct worker_job *job, bool ended)
+static void on_job_done(struct pool_job *job)
 {
 }
 
@@ -46,12 +46,11 @@ static void on_command_done(struct plane_command *command, const struct plane_re
 }
 
 /* Submits a command whose scan cannot complete until the test posts the gate semaphore. */
-static void submit_command(struct disks *disks, struct worker_job *job,
+static void submit_command(struct disks *disks, struct pool_job *job,
 			   struct pending_command *pending_command, uint64_t lun)
 {
-	*job = (struct worker_job){ .run = wait_at_gate, .done = on_job_done };
-	worker_pool_submit(disks->worker_pool, &disk_table_find_port(&disks->table, &address)->work,
-			   job);
+	*job = (struct pool_job){ .run = wait_at_gate, .done = on_job_done };
+	port_submit(disks, disk_table_find_port(&disks->table, &address), PORT_QUEUE_WORK, job);
 	pending_command->command = (struct plane_command){ .lun = lun << 48,
 							   .timeout_ms = TIMEOUT_MS,
 							   .done = on_command_done };
@@ -68,7 +67,7 @@ static void timeout_excludes_wait_for_earlier_scans(void **state)
 {
 	struct disks disks = { 0 };
 	struct pending_command first = { 0 }, second = { 0 };
-	struct worker_job jobs[2];
+	struct pool_job jobs[2];
 	struct port *port;
 	struct fault fault;
 	uint64_t begun_us;
@@ -77,8 +76,8 @@ static void timeout_excludes_wait_for_earlier_scans(void **state)
 	sem_init(&gate, 0, 0);
 	disks.event = event;
 	list_init(&disks.table.ports);
-	assert_int_equal(disk_table_open(&disks.table), 0);
-	assert_int_equal(worker_pool_new(event, 2, &disks.worker_pool, &fault), 0);
+	disk_table_open(&disks.table);
+	assert_int_equal(pool_new(event, 2, POOL_ON_DEMAND, &disks.worker_pool, &fault), 0);
 	port = disk_table_port(&disks.table, &address);
 	port->managed = true;
 
@@ -95,7 +94,7 @@ static void timeout_excludes_wait_for_earlier_scans(void **state)
 	sem_post(&gate);
 	while (!list_empty(&port->scans))
 		assert_true(sd_event_run(event, TIMEOUT_US) > 0);
-	worker_pool_free(disks.worker_pool, TIMEOUT_US / 1000);
+	pool_free(disks.worker_pool, TIMEOUT_US / 1000);
 	disk_table_remove_port(port);
 	disk_table_close(&disks.table);
 	sd_event_unref(event);

@@ -49,7 +49,7 @@ static void clear_table(struct disk_table *table)
 		assert_int_equal(port->sdev_count, 0);
 		disk_table_remove_port(port);
 	}
-	assert_int_equal(table->count, 0);
+	assert_int_equal(table->addresses.count, 0);
 	disk_table_close(table);
 }
 
@@ -57,9 +57,9 @@ static void test_find(void **state)
 {
 	struct disk_table table;
 
-	assert_int_equal(disk_table_open(&table), 0);
+	disk_table_open(&table);
 	fill(&table);
-	assert_int_equal(table.count, HOSTS * LUNS);
+	assert_int_equal(table.addresses.count, HOSTS * LUNS);
 	for (uint32_t host = 0; host < HOSTS; host++)
 		for (uint64_t lun = 0; lun < LUNS; lun++) {
 			const struct disk_address address = address_of(host, lun);
@@ -84,7 +84,7 @@ static void reused_device_number_finds_new_disk(void **state)
 	struct sdev *first, *second;
 	const dev_t device = makedev(8, 16);
 
-	assert_int_equal(disk_table_open(&table), 0);
+	disk_table_open(&table);
 	port = disk_table_port(&table, &(struct disk_port){ .host = 1 });
 	first = disk_table_add(&table, port, 0);
 	second = disk_table_add(&table, port, 1);
@@ -104,17 +104,16 @@ static void hash_chains_stay_short(void **state)
 	struct disk_table table;
 	size_t longest = 0;
 
-	assert_int_equal(disk_table_open(&table), 0);
+	disk_table_open(&table);
 	fill(&table);
-	for (size_t i = 0; i < table.buckets; i++) {
-		const struct sdev *sdev;
+	for (size_t i = 0; i < table.addresses.bucket_count; i++) {
 		size_t length = 0;
 
-		list_for_each(sdev, &table.addresses[i], in_address)
+		for (struct hash_node *node = table.addresses.buckets[i]; node; node = node->next)
 			length++;
 		longest = MAX_OF(longest, length);
 	}
-	assert_true(table.buckets >= HOSTS * LUNS);
+	assert_true(table.addresses.bucket_count >= HOSTS * LUNS);
 	assert_true(longest <= 16);
 	clear_table(&table);
 }

@@ -60,7 +60,7 @@ static int set_up(void **state)
 	memset(&host, 0, sizeof(host));
 	host.exists = true;
 	list_init(&disks.table.ports);
-	assert_int_equal(disk_table_open(&disks.table), 0);
+	disk_table_open(&disks.table);
 	sdev = disk_table_add(&disks.table, disk_table_port(&disks.table, &(struct disk_port){ 0 }),
 			      0);
 	disk_table_set_device(&disks.table, sdev, DEVICE);

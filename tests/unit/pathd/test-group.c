@@ -50,7 +50,7 @@ static int set_up(void **state)
 	*state = &fixture;
 	return sd_event_new(&fixture.event) < 0
 		       ? -1
-		       : pool_new(fixture.event, 1, false, &fixture.pool, NULL);
+		       : pool_new(fixture.event, 1, 0, &fixture.pool, NULL);
 }
 
 static int tear_down(void **state)

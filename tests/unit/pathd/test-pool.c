@@ -48,7 +48,7 @@ static int set_up(void **state)
 
 	pthread_mutex_init(&fixture->gate, NULL);
 	if (sd_event_new(&fixture->event) < 0 ||
-	    pool_new(fixture->event, 2, true, &fixture->pool, NULL) < 0)
+	    pool_new(fixture->event, 2, POOL_WITH_STORE, &fixture->pool, NULL) < 0)
 		return -1;
 	*state = fixture;
 	return 0;

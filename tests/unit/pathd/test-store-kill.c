@@ -72,7 +72,7 @@ static void run_child(const char *state_dir, uint32_t stored, int pipe)
 	struct pool *pool;
 
 	if (store_open(state_dir, &child.store, NULL) < 0 || sd_event_new(&event) < 0 ||
-	    pool_new(event, 1, true, &pool, NULL) < 0)
+	    pool_new(event, 1, POOL_WITH_STORE, &pool, NULL) < 0)
 		_exit(1);
 	store_attach(child.store, pool);
 	for (int i = 0; i < IN_FLIGHT_MAX; i++)

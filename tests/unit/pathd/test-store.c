@@ -685,7 +685,7 @@ static void make_backup(struct fixture *fixture)
 	struct pool *pool;
 
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
 	store_attach(fixture->store, pool);
 	store_backup(fixture->store);
 	pool_free(pool, 0);
@@ -942,7 +942,7 @@ static void submissions_fail_independently_and_keep_order(void **state)
 	struct pool *pool;
 
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
 	store_attach(fixture->store, pool);
 	for (int i = 0; i < SUBMISSIONS; i++) {
 		change.portal.address.port = (uint16_t)(1 + i);
@@ -981,7 +981,7 @@ static void writes_fail_on_full_disk_and_succeed_afterwards(void **state)
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
 	full = (struct rlimit){ 4096, before.rlim_max };
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
 	store_attach(fixture->store, pool);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &full), 0);
 	for (int i = 0; i < 10; i++) {
@@ -1022,7 +1022,7 @@ static void rolled_back_batch_stores_nothing(void **state)
 			 "BEGIN SELECT RAISE(ROLLBACK, 'simulated'); END");
 	reopen(fixture);
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
 	store_attach(fixture->store, pool);
 	/* Port 1 starts a batch immediately. Ports 2 to 4 form the next batch. */
 	for (uint16_t port = 1; port <= 4; port++) {
@@ -1065,7 +1065,7 @@ static void shutdown_completes_pending_submissions(void **state)
 	struct pool *pool;
 
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
 	store_attach(fixture->store, pool);
 	assert_int_equal(store_submit(fixture->store, &change, 1, submit_another, &submitted), 0);
 	pool_free(pool, 0);

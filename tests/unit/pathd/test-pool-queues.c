@@ -14,14 +14,14 @@
 
 #include "base/array.h"
 #include "base/fault.h"
-#include "kernel/scsi/worker-pool.h"
+#include "util/pool.h"
 
 #define TIMEOUT_US 20000000
+#define QUEUE(number) (100 + (number))
 
 struct fixture {
 	struct sd_event *event;
-	struct worker_pool *worker_pool;
-	struct worker_queue lanes[64];
+	struct pool *pool;
 	sem_t gate; /* stuck jobs wait on this */
 	unsigned int order[128];
 	unsigned int done, ended;
@@ -30,15 +30,16 @@ struct fixture {
 };
 
 struct job {
-	struct worker_job job;
+	struct pool_job job;
 	struct fixture *fixture;
 	unsigned int number;
 	bool stuck;
+	unsigned int retries;
 };
 
-static void run(struct worker_job *worker_job)
+static void run(struct pool_job *pool_job)
 {
-	struct job *job = container_of(worker_job, struct job, job);
+	struct job *job = container_of(pool_job, struct job, job);
 	struct fixture *fixture = job->fixture;
 
 	pthread_mutex_lock(&fixture->lock);
@@ -54,9 +55,10 @@ static void run(struct worker_job *worker_job)
 	pthread_mutex_unlock(&fixture->lock);
 }
 
-static void done(struct worker_job *worker_job, bool ended)
+static void done(struct pool_job *pool_job)
 {
-	struct job *job = container_of(worker_job, struct job, job);
+	const bool ended = pool_job->cancelled;
+	struct job *job = container_of(pool_job, struct job, job);
 
 	if (!ended)
 		job->fixture->order[job->fixture->done] = job->number;
@@ -70,11 +72,11 @@ static void submit(struct fixture *fixture, unsigned int lane, unsigned int numb
 	struct job *job = calloc(1, sizeof(*job));
 
 	assert_non_null(job);
-	*job = (struct job){ .job = { .run = run, .done = done },
+	*job = (struct job){ .job = { .run = run, .done = done, .queue = QUEUE(lane) },
 			     .fixture = fixture,
 			     .number = number,
 			     .stuck = stuck };
-	worker_pool_submit(fixture->worker_pool, &fixture->lanes[lane], &job->job);
+	pool_submit(fixture->pool, &job->job);
 }
 
 static void await(struct fixture *fixture, unsigned int count)
@@ -90,12 +92,10 @@ static int set_up(void **state)
 	struct fault fault;
 
 	assert_non_null(fixture);
-	for (size_t i = 0; i < ARRAY_SIZE(fixture->lanes); i++)
-		worker_queue_init(&fixture->lanes[i]);
 	sem_init(&fixture->gate, 0, 0);
 	pthread_mutex_init(&fixture->lock, NULL);
 	assert_true(sd_event_new(&fixture->event) >= 0);
-	assert_int_equal(worker_pool_new(fixture->event, 40, &fixture->worker_pool, &fault), 0);
+	assert_int_equal(pool_new(fixture->event, 40, POOL_ON_DEMAND, &fixture->pool, &fault), 0);
 	*state = fixture;
 	return 0;
 }
@@ -104,7 +104,7 @@ static int tear_down(void **state)
 {
 	struct fixture *fixture = *state;
 
-	worker_pool_free(fixture->worker_pool, 10000);
+	pool_free(fixture->pool, 10000);
 	sd_event_unref(fixture->event);
 	sem_destroy(&fixture->gate);
 	pthread_mutex_destroy(&fixture->lock);
@@ -122,7 +122,7 @@ static void jobs_of_one_queue_run_serially_in_order(void **state)
 	for (unsigned int i = 0; i < 20; i++)
 		assert_int_equal(fixture->order[i], i);
 	assert_int_equal(fixture->max_running, 1);
-	assert_true(worker_queue_is_idle(fixture->worker_pool, &fixture->lanes[0]));
+	assert_true(pool_queue_is_idle(fixture->pool, QUEUE(0)));
 }
 
 static void stuck_queue_does_not_block_other_queues(void **state)
@@ -138,7 +138,7 @@ static void stuck_queue_does_not_block_other_queues(void **state)
 	await(fixture, 32);
 	for (unsigned int i = 0; i < 32; i++)
 		assert_true(fixture->order[i] >= 32);
-	assert_false(worker_queue_is_idle(fixture->worker_pool, &fixture->lanes[0]));
+	assert_false(pool_queue_is_idle(fixture->pool, QUEUE(0)));
 	for (unsigned int i = 0; i < 32; i++)
 		sem_post(&fixture->gate);
 	while (fixture->done < 96)
@@ -156,11 +156,60 @@ static void free_cancels_all_pending_jobs(void **state)
 	for (unsigned int i = 0; i < 3; i++)
 		submit(fixture, 0, i, false);
 	sem_post(&fixture->gate);
-	worker_pool_free(fixture->worker_pool, 10000);
-	fixture->worker_pool = NULL;
-	/* All four jobs were reported as ended by worker_pool_free(); none completed normally. */
+	pool_free(fixture->pool, 10000);
+	fixture->pool = NULL;
+	/* All four jobs were reported as ended by pool_free(); none completed normally. */
 	assert_int_equal(fixture->done, 0);
 	assert_int_equal(fixture->ended, 4);
+}
+
+static void retry(struct pool_job *pool_job)
+{
+	struct job *job = container_of(pool_job, struct job, job);
+
+	if (job->retries-- > 0)
+		pool_retry(pool_job, 100);
+}
+
+static struct job *new_retrying_job(struct fixture *fixture, uint64_t queue, unsigned int retries)
+{
+	struct job *job = calloc(1, sizeof(*job));
+
+	assert_non_null(job);
+	job->job = (struct pool_job){ .run = retry, .done = done, .queue = queue };
+	job->fixture = fixture;
+	job->retries = retries;
+	return job;
+}
+
+static void retry_delays_only_its_own_queue(void **state)
+{
+	struct fixture *fixture = *state;
+
+	pool_free(fixture->pool, 10000);
+	assert_int_equal(pool_new(fixture->event, 1, POOL_URGENT, &fixture->pool, NULL), 0);
+	pool_submit(fixture->pool, &new_retrying_job(fixture, QUEUE(0), 2)->job);
+	submit(fixture, 0, 1, false);
+	submit(fixture, 1, 2, false);
+	await(fixture, 3);
+	assert_memory_equal(fixture->order, ((unsigned int[]){ 2, 0, 1 }), 3 * sizeof(int));
+}
+
+static void cancel_completes_delayed_and_retrying_jobs(void **state)
+{
+	struct fixture *fixture = *state;
+	struct job *delayed = new_retrying_job(fixture, POOL_QUEUE_ANY, 0);
+	struct job *retrying = new_retrying_job(fixture, POOL_QUEUE_ANY, 1000000);
+
+	pool_submit_at(fixture->pool, &delayed->job, UINT64_C(1) << 40);
+	pool_submit(fixture->pool, &retrying->job);
+	submit(fixture, 0, 1, false);
+	await(fixture, 1);
+	pool_cancel(fixture->pool, &delayed->job);
+	pool_cancel(fixture->pool, &retrying->job);
+	while (pool_pending(fixture->pool) > 0)
+		assert_true(sd_event_run(fixture->event, TIMEOUT_US) > 0);
+	assert_int_equal(fixture->ended, 2);
 }
 
 int main(void)
@@ -172,7 +221,11 @@ int main(void)
 		  stuck_queue_does_not_block_other_queues, set_up, tear_down, NULL },
 		{ "freeing the pool cancels all pending jobs", free_cancels_all_pending_jobs,
 		  set_up, tear_down, NULL },
+		{ "a retry delays only its own queue", retry_delays_only_its_own_queue, set_up,
+		  tear_down, NULL },
+		{ "cancelling completes delayed and retrying jobs",
+		  cancel_completes_delayed_and_retrying_jobs, set_up, tear_down, NULL },
 	};
 
-	return cmocka_run_group_tests_name("disks: worker pool", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("pool: serial queues", tests, NULL, NULL);
 }
