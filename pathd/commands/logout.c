@@ -95,7 +95,7 @@ static bool loses_last_path(const struct map *map, const struct manager_session_
 	size_t lost = 0;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path_in_service(path)) {
+		if (path_allows(path, PATH_HOLDS_SERVICE)) {
 			if (will_log_out(path->nexus, which))
 				lost++;
 			else if (!is_missing_from_table(path))

@@ -120,7 +120,7 @@ static void count_location(const struct lun_attach_op *attach, const struct stor
 	if (!path->map || lun_location_is_reused(location, path))
 		return;
 	out->map = path->map;
-	if (!path_in_service(path) || !is_wwid_confirmed(attach, path))
+	if (!path_allows(path, PATH_HOLDS_SERVICE) || !is_wwid_confirmed(attach, path))
 		return;
 	out->paths++;
 	lun_record_learn_wwid(path);

@@ -413,7 +413,7 @@ static size_t fill_policy_paths(const struct map *map, struct policy_path paths[
 	list_for_each(path, &map->paths, in_map)
 		paths[count++] = (struct policy_path){
 			.path_id = path->id,
-			.usable = dsm_path_carries_io(&path->dsm),
+			.usable = path_allows(path, PATH_HOLDS_ACCESS),
 			.target_preferred = path->dsm.lun.port.preferred,
 			.access = path_access(path),
 		};

@@ -119,6 +119,37 @@ static struct json_object *describe_stats(const struct path *path)
 	return out;
 }
 
+static struct json_object *describe_holds(const struct path *path)
+{
+	static const struct {
+		enum path_hold hold;
+		const char *name;
+	} rows[] = {
+		{ PATH_HOLD_NO_MAP, "no_map" },
+		{ PATH_HOLD_LOGOUT, "logout" },
+		{ PATH_HOLD_NO_SESSION, "no_session" },
+		{ PATH_HOLD_UNVERIFIED, "unverified" },
+		{ PATH_HOLD_OUT_OF_SERVICE, "out_of_service" },
+		{ PATH_HOLD_INACTIVE, "inactive" },
+		{ PATH_HOLD_NOT_OWNER, "not_owner" },
+		{ PATH_HOLD_NO_SIZE, "no_size" },
+		{ PATH_HOLD_MISMATCH, "mismatch" },
+		{ PATH_HOLD_NO_KEY, "no_key" },
+		{ PATH_HOLD_REVALIDATION, "revalidation" },
+		{ PATH_HOLD_WRITE_DRAIN, "write_drain" },
+	};
+	struct json_object *out = json_object_new_array();
+	unsigned int holds = path_holds(path);
+
+	/* Without a connection, the other reasons are out of date or merely follow from that. */
+	if (holds & PATH_HOLD_NO_SESSION)
+		holds &= PATH_HOLD_NO_MAP | PATH_HOLD_LOGOUT | PATH_HOLD_NO_SESSION;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (holds & rows[i].hold)
+			json_object_array_add(out, json_object_new_string(rows[i].name));
+	return out;
+}
+
 static struct json_object *describe_path(const struct path *path)
 {
 	const enum dsm_path_reason reason = path->dsm.reason;
@@ -137,8 +168,9 @@ static struct json_object *describe_path(const struct path *path)
 	put_device(out, path);
 	put_enum(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason == DSM_PATH_REASON_NONE ? "" : dsm_path_reason_text(reason));
-	put_flag(out, "usable", path->map && path_in_service(path));
+	put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
 	put_flag(out, "in_use", path->in_use);
+	put(out, "holds", describe_holds(path));
 	put_selection(out, path);
 	put_number(out, "failures", path->failures);
 	put_number(out, "since_us", path->since_us);

@@ -76,11 +76,6 @@ static void on_flushed(struct task *task, const struct plane_result *result)
 
 static const struct task_ops flush_ops = { .step = on_flushed };
 
-static bool is_working(const struct path *path)
-{
-	return path && path->nexus->number != 0 && path_carries_io(path);
-}
-
 /*
  * Returns the next working path after @last_id. Skips paths that await revalidation: they may reach
  * another LUN.
@@ -92,7 +87,7 @@ static const struct path *choose_path(const struct map *map, uint32_t last_id)
 	bool passed = false;
 
 	list_for_each(path, &map->paths, in_map) {
-		if (is_working(path) && path->revalidation_seq >= path->nexus->revalidation_seq) {
+		if (path_allows(path, PATH_HOLDS_FLUSH | PATH_HOLD_REVALIDATION)) {
 			if (passed)
 				return path;
 			first = first ? first : path;
@@ -128,8 +123,10 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
  */
 static bool is_attempt_pending(const struct lun_flush *flush, const struct map *map)
 {
-	return (flush->task || flush->wwid_check_seq != 0) && map &&
-	       is_working(map_path(map, flush->path_id)) &&
+	const struct path *path = map ? map_path(map, flush->path_id) : NULL;
+
+	return (flush->task || flush->wwid_check_seq != 0) && path &&
+	       path_allows(path, PATH_HOLDS_FLUSH) &&
 	       manager_now_ms(flush->manager) < flush->attempt_deadline_ms;
 }
 

@@ -194,7 +194,6 @@ static void update_mismatches(struct map *map)
 	const bool undecided = awaits_probes(map);
 	struct path *path;
 
-	map->mismatched = 0;
 	list_for_each(path, &map->paths, in_map) {
 		const enum path_mismatch mismatch = find_mismatch(map, path);
 
@@ -203,8 +202,6 @@ static void update_mismatches(struct map *map)
 			path_note(path, "matches the size and write protection of its map again");
 		}
 		path->attributes.mismatch = mismatch;
-		map->mismatched += mismatch != PATH_MISMATCH_NONE &&
-				   dsm_path_in_service(&path->dsm);
 		if (mismatch == PATH_MISMATCH_NONE || !is_authoritative(path))
 			condition_clear(&path->origin, CONDITION_PATH_MISMATCH);
 		else if (!undecided)

@@ -88,7 +88,7 @@ static void mark_in_use(struct map *map)
 	struct path *path;
 
 	list_for_each(path, &map->paths, in_map) {
-		const bool carries = path_carries_io(path);
+		const bool carries = path_allows(path, PATH_HOLDS_IO);
 
 		lost |= path->in_use && !carries;
 		if (carries && path->group < active)
@@ -98,7 +98,7 @@ static void mark_in_use(struct map *map)
 		map->failovers++;
 	list_for_each(path, &map->paths, in_map)
 		path->in_use = active != POLICY_GROUP_NONE && path->group == active &&
-			       path_carries_io(path);
+			       path_allows(path, PATH_HOLDS_IO);
 }
 
 void map_plan(struct map *map)
@@ -111,7 +111,7 @@ void map_plan(struct map *map)
 	list_for_each(path, &map->paths, in_map)
 		paths[count++] = (struct policy_path){
 			.path_id = path->id,
-			.usable = path_carries_io(path),
+			.usable = path_allows(path, PATH_HOLDS_IO),
 			.preferred = path->setting.preferred,
 			.target_preferred = path->dsm.lun.port.preferred,
 			.access = path_access(path),
@@ -153,18 +153,18 @@ void map_fill_lun(const struct map *map, struct plane_lun *lun)
 }
 
 /*
- * A usable path is in service, is verified on the current connection, and has a registered key if
- * the map uses reservations. With automatic switching, standby paths are excluded: I/O to them
- * would make the kernel's device handler switch port groups, regardless of pathd's decision.
+ * A path in an inactive port group is enabled even if its size is unknown. With automatic switching
+ * it is not: I/O to it would make the kernel's device handler switch port groups, regardless of
+ * pathd's decision.
  */
 static bool is_usable(const struct path *path)
 {
-	if (port_switch_is_automatic(path->map) && !dsm_path_carries_io(&path->dsm))
+	const unsigned int holds = path_holds(path);
+
+	if (holds & PATH_HOLDS_TABLE)
 		return false;
-	return path_in_service(path) && !path->dsm.not_owner &&
-	       path->nexus->number == path->dsm.nexus &&
-	       (path_knows_size(path) || !dsm_path_carries_io(&path->dsm)) &&
-	       (!path->map->reservation || path->registered);
+	return holds & PATH_HOLD_INACTIVE ? !port_switch_is_automatic(path->map)
+					  : !(holds & PATH_HOLD_NO_SIZE);
 }
 
 /*
@@ -175,7 +175,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map) {
-		const bool usable = !(map->holds & MAP_HOLD_REQUEUED_WRITES) && is_usable(path);
+		const bool usable = is_usable(path);
 
 		if (path->group == POLICY_GROUP_NONE || !path->nexus->wanted)
 			continue;
@@ -204,12 +204,13 @@ static bool awaits_revalidation(const struct map *map)
 	bool found = reservation_is_checking(map);
 
 	list_for_each(path, &map->paths, in_map) {
-		if (path_carries_io(path))
+		if (path_allows(path, PATH_HOLDS_IO))
 			return false;
 		found |= path->dsm.state == DSM_PATH_PROBING &&
 			 path->dsm.reason == DSM_PATH_REASON_IDENTITY_CHECK;
 		/* A port that has just become active may still have the attributes of standby. */
-		found |= dsm_path_carries_io(&path->dsm) && dsm_path_probe_pending(&path->dsm) &&
+		found |= path_allows(path, PATH_HOLDS_ACCESS) &&
+			 dsm_path_probe_pending(&path->dsm) &&
 			 path->attributes.mismatch != PATH_MISMATCH_NONE &&
 			 path->attributes.source != PATH_PROBED_ACTIVE;
 	}

@@ -30,12 +30,6 @@ struct lun_verification {
 		machine; /* after a failure, the path waits for a retry or its next login */
 };
 
-static bool is_up(const struct path *path)
-{
-	return path->dsm.verified && path->nexus->number != 0 &&
-	       path->nexus->number == path->dsm.nexus;
-}
-
 /* Chooses the map's path to compare with. Prefers one on which this node's key is registered. */
 static struct path *choose_reference_path(const struct map *map)
 {
@@ -43,7 +37,8 @@ static struct path *choose_reference_path(const struct map *map)
 	struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (is_up(path) && (!known || (path->registered && !known->registered)))
+		if (path_allows(path, PATH_HOLDS_COMMAND) &&
+		    (!known || (path->registered && !known->registered)))
 			known = path;
 	return known;
 }
@@ -97,7 +92,7 @@ static bool send_command(struct lun_verification *lun_verification)
 
 	if (command->path_id != through->id)
 		through = map ? map_path(map, command->path_id) : NULL;
-	if (!through || !is_up(through))
+	if (!through || !path_allows(through, PATH_HOLDS_COMMAND))
 		return false;
 	task_fill_reservation(lun_verification->task, through->lun, command);
 	lun_verification->task->command.session_id = through->nexus->id;
@@ -212,7 +207,7 @@ void map_verify_lun_begin(struct map *map, struct path *path)
 		map_verify_lun_end(path);
 	path->unplaced = true;
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
-	if (path->lun_verification || map->verifying_path || !is_up(path))
+	if (path->lun_verification || map->verifying_path || !path_allows(path, PATH_HOLDS_COMMAND))
 		return;
 	path->lun_verification = verification_new(map, path);
 	if (!path->lun_verification)

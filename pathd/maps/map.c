@@ -79,14 +79,18 @@ size_t map_count_usable(const struct map *map, const struct path *except)
 	size_t usable = 0;
 
 	list_for_each(path, &map->paths, in_map)
-		usable += path != except && path_carries_io(path);
+		usable += path != except && path_allows(path, PATH_HOLDS_IO);
 	return usable;
 }
 
 size_t map_in_service(const struct map *map)
 {
-	/* ->mismatched is updated later than ->in_service, at the end of the loop iteration. */
-	return map->in_service - MIN_OF(map->in_service, map->mismatched);
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		count += path_allows(path, PATH_HOLDS_SERVICE);
+	return count;
 }
 
 bool map_is_removed(const struct map *map)
@@ -299,7 +303,7 @@ static bool all_paths_healthy(const struct map *map)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (!path_carries_io(path) && path->dsm.state != DSM_PATH_STANDBY)
+		if (!path_allows(path, PATH_HOLDS_IO) && path->dsm.state != DSM_PATH_STANDBY)
 			return false;
 	return true;
 }

@@ -318,18 +318,6 @@ static inline bool path_knows_size(const struct path *path)
 	return path->dsm.lun.geometry.capacity_blocks != 0;
 }
 
-/** Like dsm_path_in_service(), but false for a mismatched path. */
-static inline bool path_in_service(const struct path *path)
-{
-	return dsm_path_in_service(&path->dsm) && path->attributes.mismatch == PATH_MISMATCH_NONE;
-}
-
-/**
- * Returns whether the path can handle reads and writes: it is verified, is in an active port group,
- * has a known size, is not mismatched, and has a registered key if the map uses reservations.
- */
-bool path_carries_io(const struct path *path);
-
 /* reservation.c, reservation-view.c: no effect on maps that do not use persistent reservations */
 /** Returns whether a map with these options should use persistent reservations. */
 bool reservation_wanted(const struct manager *manager, const struct config_map *config,
@@ -531,7 +519,7 @@ size_t map_count_non_owners(const struct map *map);
 void map_read_config(struct map *map);
 /** Converts the path options of @config to a configuration for the path state machine. */
 void path_config_from(const struct config_map *config, struct dsm_path_config *out);
-/** Counts the paths for which path_in_service() is true, in constant time. */
+/** Counts the paths that have none of the reasons in PATH_HOLDS_SERVICE. */
 size_t map_in_service(const struct map *map);
 /**
  * Returns whether a command has removed the map. Its paths remain; a rescan or login restores it.

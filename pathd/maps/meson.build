@@ -31,6 +31,7 @@ maps_lib = static_library(
     'nexus.c',
     'no-path-policy.c',
     'no-path.c',
+    'path-holds.c',
     'path-scan.c',
     'path.c',
     'port-switch-report.c',

@@ -288,7 +288,7 @@ void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])
 	size_t usable = 0;
 
 	list_for_each(path, &nexus->paths, node)
-		usable += path_in_service(path);
+		usable += path_allows(path, PATH_HOLDS_SERVICE);
 	snprintf(text, NEXUS_SUMMARY_SIZE, "session %u, %zu path%s, %zu usable", nexus->id, count,
 		 count == 1 ? "" : "s", usable);
 }

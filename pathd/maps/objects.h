@@ -18,6 +18,7 @@
 #include "store/store.h"
 #include "lun-index.h"
 #include "map-life.h"
+#include "path-holds.h"
 
 struct logout_wait;
 struct map;
@@ -292,7 +293,6 @@ struct map {
 	struct list paths;
 	size_t path_count;
 	size_t in_service;           /* paths for which dsm_path_in_service() is true */
-	size_t mismatched;           /* paths in service that handle no I/O; see map-attributes.c */
 	size_t absent_count;         /* expected paths that it lacks; see missing-sessions.c */
 	struct map_table *published; /* NULL: the map does not exist in the data plane */
 	const struct policy_ops *policy;

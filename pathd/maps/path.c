@@ -65,13 +65,6 @@ enum policy_access path_access(const struct path *path)
 	return POLICY_ACCESS_UNAVAILABLE;
 }
 
-bool path_carries_io(const struct path *path)
-{
-	return dsm_path_carries_io(&path->dsm) && path_knows_size(path) &&
-	       path->attributes.mismatch == PATH_MISMATCH_NONE &&
-	       (!path->map || !path->map->reservation || path->registered);
-}
-
 static enum manager_path_state state_of(enum dsm_path_state state, bool in_use)
 {
 	switch (state) {
@@ -97,10 +90,10 @@ static enum manager_path_state state_of(enum dsm_path_state state, bool in_use)
 
 enum manager_path_state path_state(const struct path *path)
 {
-	if (dsm_path_carries_io(&path->dsm) && path->attributes.mismatch != PATH_MISMATCH_NONE)
-		return MANAGER_PATH_FAILED;
-	if (dsm_path_carries_io(&path->dsm) && !path_carries_io(path))
-		return MANAGER_PATH_AWAITING_KEY;
+	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
+
+	if (holds && !(holds & PATH_HOLDS_ACCESS))
+		return holds & PATH_HOLD_MISMATCH ? MANAGER_PATH_FAILED : MANAGER_PATH_AWAITING_KEY;
 	return state_of(path->dsm.state, path->in_use);
 }
 
@@ -430,7 +423,7 @@ void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_ru
 	if (!path_event(path, &event))
 		return;
 	/* The reservation that blocked READ CAPACITY may have been released. */
-	if (dsm_path_carries_io(&path->dsm) && !path_knows_size(path))
+	if (path_allows(path, PATH_HOLDS_ACCESS) && !path_knows_size(path))
 		path_event(path, &reprobe);
 	map_attributes_on_check(path);
 	if (path->map && !rule && !different_lun && map_has_unconfirmed_duplicate(path))

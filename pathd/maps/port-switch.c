@@ -22,10 +22,8 @@
 static enum dsm_switch_readiness readiness_of(const struct path *path)
 {
 	const struct dsm_path *dsm = &path->dsm;
-	const struct map *map = path->map;
 
-	if (!path->nexus->wanted || path->nexus->number == 0 || path->nexus->number != dsm->nexus ||
-	    path->unmanaged || dsm->not_owner)
+	if (!path_allows(path, PATH_HOLDS_SWITCH))
 		return DSM_SWITCH_UNUSABLE;
 	if (dsm->state == DSM_PATH_PROBING && dsm->reason != DSM_PATH_REASON_PROBE_FAILED &&
 	    dsm->reason != DSM_PATH_REASON_LUN_GONE)
@@ -35,7 +33,7 @@ static enum dsm_switch_readiness readiness_of(const struct path *path)
 				dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE))
 		return DSM_SWITCH_UNUSABLE;
 	/* A node that is fenced, or has not joined, has no registered path and so cannot switch. */
-	return !map->reservation || path->registered ? DSM_SWITCH_READY : DSM_SWITCH_PENDING;
+	return path_allows(path, PATH_HOLD_NO_KEY) ? DSM_SWITCH_READY : DSM_SWITCH_PENDING;
 }
 
 size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POLICY_PATHS_MAX])

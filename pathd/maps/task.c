@@ -352,7 +352,7 @@ void task_port_groups(struct map *map)
 		return;
 	}
 	list_for_each(path, &map->paths, in_map)
-		if (path->nexus->number != 0 && path->dsm.verified &&
+		if (path_allows(path, PATH_HOLDS_COMMAND) &&
 		    (!through || dsm_path_in_service(&path->dsm)))
 			through = path;
 	task = through ? task_new(through->nexus, &port_groups_ops) : NULL;

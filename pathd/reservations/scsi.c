@@ -111,8 +111,7 @@ static const struct path *choose_path(const struct map *map)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path->dsm.verified && path->nexus->number != 0 &&
-		    path->nexus->number == path->dsm.nexus)
+		if (path_allows(path, PATH_HOLDS_COMMAND))
 			return path;
 	return NULL;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -82,6 +83,15 @@ static void format_flags(struct cell *cell)
 	if (number_of(path, "weight") > 0)
 		snprintf(cell->text + strlen(cell->text), sizeof(cell->text) - strlen(cell->text),
 			 " weight %lld", (long long)number_of(path, "weight"));
+	for (size_t i = 0; i < length_of(path, "holds"); i++) {
+		const size_t length = strlen(cell->text);
+
+		snprintf(cell->text + length, sizeof(cell->text) - length, "%s%s",
+			 i > 0        ? ","
+			 : length > 0 ? " held: "
+				      : "held: ",
+			 json_object_get_string(element_of(path, "holds", i)));
+	}
 }
 
 static void format_event(struct cell *cell)

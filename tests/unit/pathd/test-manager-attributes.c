@@ -47,6 +47,9 @@ static void assert_only_path_2_is_out(struct fixture *fixture)
 	assert_string_equal(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 2),
 					       "/0/usable"),
 			    "false");
+	assert_string_equal(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 2),
+					       "/0/holds/0"),
+			    "mismatch");
 	assert_int_equal(events_named(fixture, "path-mismatch"), 1);
 }
 

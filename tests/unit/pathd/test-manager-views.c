@@ -142,6 +142,30 @@ static void failed_logins_are_counted_by_cause(void **state)
 			    "");
 }
 
+static const char *holds_of(struct fixture *fixture, uint32_t session_id)
+{
+	return fixture_json_field(manager_describe_paths(fixture->manager, NULL, session_id),
+				  "/0/holds");
+}
+
+static void path_reports_why_it_handles_no_io(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct plane_path *path;
+	uint32_t session_id;
+	bool seen[ARRAY_SIZE(lists)] = { false };
+
+	fixture_log_in(fixture, NULL);
+	path = &fixture_map(fixture, NULL)->paths[0];
+	session_id = path->session_id;
+	assert_string_equal(holds_of(fixture, session_id), "[ ]");
+	assert_int_equal(manager_path_fail(fixture->manager, path->path_id, false, NULL), 0);
+	assert_string_equal(holds_of(fixture, session_id), "[ \"out_of_service\" ]");
+	check_lists(fixture, seen);
+	fixture_lose(fixture, session_id, PLANE_DOWN_RESET);
+	assert_string_equal(holds_of(fixture, session_id), "[ \"no_session\" ]");
+}
+
 static void latency_falls_into_the_right_bucket(void **state)
 {
 	static const struct {
@@ -280,6 +304,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(objects_have_the_members_of_the_interface),
 		ROW(failed_logins_are_counted_by_cause),
+		ROW(path_reports_why_it_handles_no_io),
 		cmocka_unit_test(latency_falls_into_the_right_bucket),
 		ROW(checks_are_timed_and_unknown_latency_is_omitted),
 		ROW(persistent_login_reports_its_options),

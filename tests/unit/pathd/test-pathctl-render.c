@@ -92,6 +92,17 @@ static void map_is_printed_as_tree(void **state)
 	      "errors 3  preferred                                   -\n");
 }
 
+static void held_path_shows_its_reasons(void **state)
+{
+	struct json_object *reply = json_tokener_parse(
+		"{\"paths\":[{\"name\":\"0:1\",\"holds\":[\"inactive\",\"no_key\"]}]}");
+	char *rows = path_rows(&(struct screen){ .out = stdout }, reply, 0);
+
+	assert_non_null(strstr(rows, "held: inactive,no_key"));
+	free(rows);
+	json_object_put(reply);
+}
+
 static void map_without_path_shows_queueing_deadline(void **state)
 {
 	setenv("TZ", "UTC", 1);
@@ -485,6 +496,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(map_is_printed_as_tree),
+		cmocka_unit_test(held_path_shows_its_reasons),
 		cmocka_unit_test(map_without_path_shows_queueing_deadline),
 		cmocka_unit_test(a_tree_without_utf8_is_ascii),
 		cmocka_unit_test(kernel_map_shows_its_device),

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "path-holds.h"
+
+#include "objects.h"
+
+static unsigned int map_holds(const struct path *path)
+{
+	const struct map *map = path->map;
+	unsigned int holds = 0;
+
+	if (!map)
+		return PATH_HOLD_NO_MAP;
+	if (path->attributes.mismatch != PATH_MISMATCH_NONE)
+		holds |= PATH_HOLD_MISMATCH;
+	if (map->reservation && !path->registered)
+		holds |= PATH_HOLD_NO_KEY;
+	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) ||
+	    (map->life == MAP_UNPUBLISHED && (map->holds & MAP_HOLD_CRASH_RECOVERY)))
+		holds |= PATH_HOLD_WRITE_DRAIN;
+	return holds;
+}
+
+unsigned int path_holds(const struct path *path)
+{
+	const struct nexus *nexus = path->nexus;
+	const struct dsm_path *dsm = &path->dsm;
+	unsigned int holds = map_holds(path);
+
+	if (!nexus->wanted)
+		holds |= PATH_HOLD_LOGOUT;
+	if (nexus->number == 0 || nexus->number != dsm->nexus || dsm->state == DSM_PATH_DOWN)
+		holds |= PATH_HOLD_NO_SESSION;
+	if (!dsm->verified)
+		holds |= PATH_HOLD_UNVERIFIED;
+	if (!dsm_path_in_service(dsm))
+		holds |= PATH_HOLD_OUT_OF_SERVICE;
+	if (!dsm_alua_state_active(dsm->lun.port.state))
+		holds |= PATH_HOLD_INACTIVE;
+	if (dsm->not_owner)
+		holds |= PATH_HOLD_NOT_OWNER;
+	if (dsm->lun.geometry.capacity_blocks == 0)
+		holds |= PATH_HOLD_NO_SIZE;
+	if (path->revalidation_seq < nexus->revalidation_seq)
+		holds |= PATH_HOLD_REVALIDATION;
+	return holds;
+}

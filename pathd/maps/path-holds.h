@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Why a path handles no I/O. Each use of a path has a mask of the reasons that prevent it. */
+#pragma once
+
+#include <stdbool.h>
+
+struct path;
+
+/** The type Path in org.pathd.varlink describes these reasons for users. */
+enum path_hold {
+	PATH_HOLD_NO_MAP = 1 << 0,
+	PATH_HOLD_LOGOUT = 1 << 1,
+	PATH_HOLD_NO_SESSION = 1 << 2,     /* it is not up on its session's current connection */
+	PATH_HOLD_UNVERIFIED = 1 << 3,     /* its LUN is not identified on this connection */
+	PATH_HOLD_OUT_OF_SERVICE = 1 << 4, /* see dsm_path_in_service() */
+	PATH_HOLD_INACTIVE = 1 << 5,       /* ALUA */
+	PATH_HOLD_NOT_OWNER = 1 << 6,
+	PATH_HOLD_NO_SIZE = 1 << 7,  /* a standby port or a reservation has blocked READ CAPACITY */
+	PATH_HOLD_MISMATCH = 1 << 8, /* see enum path_mismatch */
+	PATH_HOLD_NO_KEY = 1 << 9,
+	PATH_HOLD_REVALIDATION = 1 << 10, /* the data plane enforces this one; see plane.h */
+	PATH_HOLD_WRITE_DRAIN = 1 << 11,
+
+	/* Any command, such as a pass-through command or a reservation command. */
+	PATH_HOLDS_COMMAND = PATH_HOLD_NO_SESSION | PATH_HOLD_UNVERIFIED,
+	/* Being reported as working. A standby path works. */
+	PATH_HOLDS_SERVICE = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_MISMATCH,
+	/* Reads and writes, as far as the target is concerned. */
+	PATH_HOLDS_ACCESS = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER,
+	/* Reads and writes of its map. A map without such a path has an outage. */
+	PATH_HOLDS_IO = PATH_HOLDS_ACCESS | PATH_HOLD_NO_SIZE | PATH_HOLD_MISMATCH |
+			PATH_HOLD_NO_KEY,
+	/* Being enabled in the map's table. map-plan.c adds the rules for inactive port groups. */
+	PATH_HOLDS_TABLE = PATH_HOLDS_SERVICE | PATH_HOLD_NO_SESSION | PATH_HOLD_NOT_OWNER |
+			   PATH_HOLD_NO_KEY | PATH_HOLD_WRITE_DRAIN,
+	/* SYNCHRONIZE CACHE before a detach. */
+	PATH_HOLDS_FLUSH = PATH_HOLDS_IO | PATH_HOLD_NO_SESSION,
+	/* SET TARGET PORT GROUPS, now or after a probe. */
+	PATH_HOLDS_SWITCH = PATH_HOLD_LOGOUT | PATH_HOLD_NO_SESSION | PATH_HOLD_NOT_OWNER,
+};
+
+/** Returns the mask of all reasons why @path handles no I/O. They are computed, never stored. */
+unsigned int path_holds(const struct path *path);
+
+/** Returns whether none of the reasons in @mask applies to @path. */
+static inline bool path_allows(const struct path *path, unsigned int mask)
+{
+	return !(path_holds(path) & mask);
+}
