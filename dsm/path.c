@@ -42,12 +42,6 @@ bool dsm_path_in_service(const struct dsm_path *path)
 	       (path->state == DSM_PATH_MARGINAL && path->last_resort);
 }
 
-bool dsm_path_carries_io(const struct dsm_path *path)
-{
-	return dsm_path_in_service(path) && !path->not_owner &&
-	       dsm_alua_state_active(path->lun.port.state);
-}
-
 bool dsm_path_probe_pending(const struct dsm_path *path)
 {
 	return path->probe_outstanding || (path->timers & PATH_TIMER_PROBE);

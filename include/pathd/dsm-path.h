@@ -171,11 +171,6 @@ void dsm_path_retime(struct dsm_path *path, uint64_t now_ms);
 
 /** Whether @path may be in the published table: USABLE, STANDBY, or MARGINAL as last resort. */
 bool dsm_path_in_service(const struct dsm_path *path);
-/**
- * Whether @path may handle reads and writes: it is in service, its port group is active, and no
- * other controller owns the LUN.
- */
-bool dsm_path_carries_io(const struct dsm_path *path);
 
 /** Returns whether a probe is running or scheduled, so that ->lun may be about to change. */
 bool dsm_path_probe_pending(const struct dsm_path *path);

@@ -115,7 +115,7 @@ static void count_location(const struct lun_attach_op *attach, const struct stor
 	if (!path)
 		return;
 	out->path = path;
-	if (path->released && !lun_location_is_reused(location, path))
+	if (path->membership == PATH_RELEASED && !lun_location_is_reused(location, path))
 		out->released = path;
 	if (!path->map || lun_location_is_reused(location, path))
 		return;

@@ -10,9 +10,30 @@
 #include "pathd/dsm-group.h"
 #include "util/log.h"
 
+static void set_membership(struct path *path, enum path_membership membership)
+{
+	static const unsigned int allowed_from[] = {
+		[PATH_UNDECIDED] = 1U << PATH_MEMBER,
+		[PATH_MEMBER] = 1U << PATH_UNDECIDED | 1U << PATH_UNPLACED,
+		[PATH_UNPLACED] = 1U << PATH_UNDECIDED | 1U << PATH_UNMANAGED | 1U << PATH_RELEASED,
+		[PATH_UNMANAGED] = 1U << PATH_UNDECIDED | 1U << PATH_UNPLACED,
+		[PATH_RELEASED] = 1U << PATH_UNPLACED,
+	};
+
+	assert(allowed_from[membership] & 1U << path->membership);
+	path->membership = membership;
+}
+
+/* map_place_again() considers only paths for which a decision was made. */
+static void leave_unplaced(struct path *path)
+{
+	if (path->membership == PATH_UNDECIDED)
+		set_membership(path, PATH_UNPLACED);
+}
+
 void map_refuse_path(struct path *path, const char *why, const char *hint)
 {
-	path->unplaced = true;
+	leave_unplaced(path);
 	condition_raise_with_hint(&path->origin,
 				  hint ? CONDITION_PATH_SKIPPED : CONDITION_PATH_RELEASED, hint,
 				  "%s", why);
@@ -32,9 +53,9 @@ static void read_setting(struct path *path)
 static void join(struct map *map, struct path *path)
 {
 	path->map = map;
-	if (path->unplaced) /* replace the reason why it was in no map */
+	if (path->membership == PATH_UNPLACED) /* replace the reason why it was in no map */
 		path_note(path, "added to its map");
-	path->unplaced = false;
+	set_membership(path, PATH_MEMBER);
 	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
 	map_verify_lun_end(path);
 	path->dsm.config = &map->path_config;
@@ -62,8 +83,7 @@ static void stop_waiting(struct path *path)
 /* This is not reported as a problem, because most hosts have such disks. */
 static void leave_unused(struct path *path, const char *why)
 {
-	path->unplaced = true;
-	path->unmanaged = true;
+	set_membership(path, PATH_UNMANAGED);
 	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
 	path_note(path, why);
 }
@@ -126,7 +146,8 @@ static enum dsm_join find_second_path(struct path *path)
 	while (nearest != DSM_JOIN_MEMBER && (other = lun_index_next(&walk))) {
 		enum dsm_join join;
 
-		if (other == path || other->nexus == path->nexus || !other->unmanaged)
+		if (other == path || other->nexus == path->nexus ||
+		    other->membership != PATH_UNMANAGED)
 			continue;
 		join = compare(&other->dsm.lun, path, nexus_same_array(other->nexus, path->nexus),
 			       allow_weak_id, &unused);
@@ -316,10 +337,16 @@ static void release(struct path *path, const char *why)
 	const struct manager *manager = path->nexus->manager;
 
 	map_refuse_path(path, why, NULL);
-	path->released = true;
+	set_membership(path, PATH_RELEASED);
 	if (manager->setup.plane_ops->host)
 		manager->setup.plane_ops->host->lun_release(manager->plane, path->nexus->id,
 							    path->lun);
+}
+
+static void verify(struct map *map, struct path *path)
+{
+	leave_unplaced(path);
+	map_verify_lun_begin(map, path);
 }
 
 static bool accepts_lun(struct path *path, const struct map_match *found)
@@ -328,7 +355,7 @@ static bool accepts_lun(struct path *path, const struct map_match *found)
 		map_choose_lun(found->map, found->map ? found->map->config : config_of(path), path);
 
 	if (choice == LUN_VERIFY)
-		map_verify_lun_begin(found->map, path);
+		verify(found->map, path);
 	return choice == LUN_USE;
 }
 
@@ -343,10 +370,10 @@ void map_place_path(struct path *path)
 	if (path->map || !path->dsm.has_lun)
 		return;
 	stop_waiting(path);
-	path->unmanaged = false;
-	path->released = false;
+	if (path->membership == PATH_UNMANAGED || path->membership == PATH_RELEASED)
+		set_membership(path, PATH_UNPLACED);
 	if (lun_detach_blocks_map(path)) {
-		path->unplaced = true;
+		leave_unplaced(path);
 		return;
 	}
 	find_map(path, &found);
@@ -364,7 +391,7 @@ void map_place_path(struct path *path)
 		   !accepts_lun(path, &found)) {
 		return;
 	} else if (found.fault.code < 0) {
-		const bool first = !path->unplaced;
+		const bool first = path->membership == PATH_UNDECIDED;
 
 		map_refuse_path(path, found.fault.text, refusal_hint(found.fault.code));
 		if (found.fault.code == -EFBIG && first)
@@ -374,7 +401,7 @@ void map_place_path(struct path *path)
 				"log out of redundant sessions to this LUN");
 	} else if (found.map &&
 		   map_record_must_verify(found.map->record, found.map->config, path)) {
-		map_verify_lun_begin(found.map, path);
+		verify(found.map, path);
 	} else if (found.map) {
 		join(found.map, path);
 	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !had_map(path) &&
@@ -388,6 +415,7 @@ void map_place_path(struct path *path)
 static void leave_map(struct path *path)
 {
 	map_remove_path(path);
+	set_membership(path, PATH_UNDECIDED);
 	path->dsm.config = &path->nexus->manager->path_config;
 	path->in_use = false;
 	path->group = POLICY_GROUP_NONE;
@@ -417,7 +445,7 @@ void map_release_paths(struct map *map)
 
 	list_for_each_safe(path, after, &map->paths, in_map) {
 		leave_map(path);
-		path->unplaced = true;
+		leave_unplaced(path);
 	}
 	map_place_again(map->manager);
 }
@@ -429,6 +457,6 @@ void map_place_again(struct manager *manager)
 
 	list_for_each(nexus, &manager->nexuses, node)
 		list_for_each(path, &nexus->paths, node)
-			if (path->unplaced)
+			if (path->membership != PATH_UNDECIDED)
 				map_place_path(path);
 }

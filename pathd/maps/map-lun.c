@@ -206,7 +206,7 @@ static bool confirm_original(struct path *original, struct path *path)
 		path->duplicate_check_seq = ++path->nexus->manager->wwid_check_seq;
 	if (original->dsm.verified && original->wwid_check_seq >= path->duplicate_check_seq)
 		return true;
-	if (!original->unmanaged)
+	if (original->membership != PATH_UNMANAGED)
 		path_check_now(original);
 	return false;
 }

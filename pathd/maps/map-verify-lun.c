@@ -205,7 +205,6 @@ void map_verify_lun_begin(struct map *map, struct path *path)
 
 	if (path->lun_verification && path->lun_verification->map_id != map->id)
 		map_verify_lun_end(path);
-	path->unplaced = true;
 	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
 	if (path->lun_verification || map->verifying_path || !path_allows(path, PATH_HOLDS_COMMAND))
 		return;

@@ -165,6 +165,15 @@ struct path_attributes {
 	bool restores_size; /* the map took a smaller size without this path, which can overrule it */
 };
 
+/** Whether a path is in a map. Only map-assign.c changes it. The last event has the reason. */
+enum path_membership {
+	PATH_UNDECIDED, /* not probed yet, or it has just left its map */
+	PATH_MEMBER,
+	PATH_UNPLACED,  /* refused, or waiting for a verification or a detach */
+	PATH_UNMANAGED, /* not claimed: pathd sends it no path checks */
+	PATH_RELEASED,  /* not claimed, on iSCSI: its disk was released to the host */
+};
+
 struct path {
 	struct list node; /* in nexus->paths */
 	struct event_origin origin;
@@ -174,7 +183,8 @@ struct path {
 	struct list skipped;        /* in nexus->skipped, or unlinked */
 	struct list probed;         /* in manager->probed_paths: probed in this loop iteration */
 	struct nexus *nexus;
-	struct map *map; /* NULL: not yet probed, not claimed or refused */
+	enum path_membership membership;
+	struct map *map; /* NULL unless it is PATH_MEMBER */
 	uint32_t id;
 	uint32_t enable_seq; /* incremented when the path is enabled again; see struct plane_path */
 	uint64_t revalidation_seq; /* the revalidation generation for which its WWID was confirmed */
@@ -193,11 +203,8 @@ struct path {
 	bool on_target; /* the last REPORT LUNS listed it */
 	/* the last REPORT LUNS omitted it, unlike the previous one on this connection */
 	bool unmapped_by_target;
-	bool has_disk;  /* the kernel has had a disk for it on this connection */
-	bool in_use;    /* in the active path group */
-	bool unplaced;  /* probed, but in no map; its last event has the reason */
-	bool released;  /* iSCSI only: not claimed, so its disk was released to the host */
-	bool unmanaged; /* pathd does not use it, and sends it no path checks */
+	bool has_disk; /* the kernel has had a disk for it on this connection */
+	bool in_use;   /* in the active path group */
 	struct lun_index_keys
 		*waiting; /* in manager->waiting_by_lun: for a second path, or its map */
 	struct lun_verification *

@@ -392,7 +392,7 @@ void task_check(struct path *path)
 
 	if (path->check || path->nexus->number == 0)
 		return;
-	if (path->unmanaged) { /* a local disk of the host: do not wake it up */
+	if (path->membership == PATH_UNMANAGED) { /* a local disk of the host: do not wake it up */
 		path_confirm_wwid(path, path->nexus->revalidation_seq,
 				  path->nexus->manager->wwid_check_seq);
 		path_on_check(path, path->nexus->number, NULL, false);

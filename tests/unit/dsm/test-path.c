@@ -596,7 +596,7 @@ static void standby_without_capacity_keeps_known_capacity(void **state)
 	assert_int_equal(fixture.path.state, S(STANDBY));
 	assert_int_equal(fixture.path.lun.geometry.capacity_blocks, 1000);
 	assert_true(dsm_path_in_service(&fixture.path));
-	assert_false(dsm_path_carries_io(&fixture.path));
+	assert_false(dsm_alua_state_active(fixture.path.lun.port.state));
 }
 
 /* The check of a working path may be delayed slightly, but that of a failed path may not. */
