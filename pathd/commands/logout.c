@@ -147,7 +147,7 @@ static int check_unscanned_sessions(const struct manager *manager,
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node) {
-		if (nexus->known || !will_log_out(nexus, which))
+		if (nexus->presence.state == NEXUS_KNOWN || !will_log_out(nexus, which))
 			continue;
 		list_for_each(record, &manager->map_records, node)
 			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))

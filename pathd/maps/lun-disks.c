@@ -127,7 +127,9 @@ bool luns_can_be_listed(const struct nexus *nexus)
 static bool is_left_over(struct nexus *nexus, uint64_t lun)
 {
 	uint32_t number;
-	struct lun_record *record = nexus->has_old_disks ? record_at(nexus, lun, &number) : NULL;
+	struct lun_record *record = nexus->adoption != NEXUS_ADOPTION_NONE
+					    ? record_at(nexus, lun, &number)
+					    : NULL;
 
 	return record && !record->stored.attached && !path_at(nexus, lun) &&
 	       !lun_locations_await_adoption(nexus->manager,
@@ -241,12 +243,12 @@ void luns_delete_leftover(struct nexus *nexus)
 	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
-	if (nexus->has_old_disks && nexus->manual_scan && list_disks(nexus, &disks))
+	if (nexus->adoption != NEXUS_ADOPTION_NONE && nexus->manual_scan &&
+	    list_disks(nexus, &disks))
 		for (size_t i = 0; i < disks.count; i++)
 			if (is_left_over(nexus, disks.luns[i]))
 				host->lun_delete_unused(nexus->manager->plane, nexus->id,
 							disks.luns[i]);
-	nexus->has_old_disks = false;
 }
 
 void luns_delete_queried(struct nexus *nexus, const uint64_t *lun)

@@ -8,6 +8,7 @@
  * it.
  */
 #include "base/array.h"
+#include "base/cleanup.h"
 #include "maps.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
@@ -32,10 +33,10 @@ static void schedule_poll(struct nexus *nexus, uint32_t pause_ms)
 
 	if (nexus->kind != NEXUS_ISCSI)
 		return;
-	if (!nexus->poll_timer &&
-	    timer_new(manager->setup.event, on_poll_timer, nexus, &nexus->poll_timer, NULL) < 0)
+	if (!nexus->watch.timer &&
+	    timer_new(manager->setup.event, on_poll_timer, nexus, &nexus->watch.timer, NULL) < 0)
 		return;
-	timer_set_with_slack(nexus->poll_timer, manager_now_ms(manager) + pause_ms - slack_ms,
+	timer_set_with_slack(nexus->watch.timer, manager_now_ms(manager) + pause_ms - slack_ms,
 			     slack_ms);
 }
 
@@ -43,7 +44,7 @@ void lun_revalidate_repeat(struct nexus *nexus)
 {
 	const uint32_t pause_ms = nexus->manager->setup.config->session.timers.nop_interval_ms;
 
-	nexus->recheck_due = true;
+	nexus->watch.recheck_due = true;
 	if (nexus->state == MANAGER_SESSION_UP)
 		schedule_poll(nexus, MIN_OF(pause_ms, (uint32_t)RECHECK_MS));
 }
@@ -58,7 +59,7 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 		if (!revalidate_together(reporter, nexus))
 			continue;
 		nexus->revalidation_seq = MAX_OF(nexus->revalidation_seq, revalidation_seq);
-		nexus->needs_revalidation = true;
+		nexus->watch.pending = true;
 		lun_revalidate_repeat(nexus);
 		if (nexus->kind == NEXUS_ISCSI && nexus->state == MANAGER_SESSION_UP)
 			nexus_scan_later(nexus, SCAN_PAUSE_MS);
@@ -84,7 +85,7 @@ static void on_poll_done(struct task *task, const struct plane_result *result)
 	task_read_outcome(result, &outcome);
 	if (nexus && nexus->number == task->number && outcome.sense.valid &&
 	    outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST)
-		nexus->lun0_unsupported = true;
+		nexus->watch.lun0_unsupported = true;
 	task_free(task);
 }
 
@@ -93,7 +94,7 @@ static const struct task_ops poll_ops = { .step = on_poll_done };
 /* Do not poll an unwanted LUN 0: the command would make the kernel create a disk for it. */
 static bool may_poll_lun_zero(const struct nexus *nexus)
 {
-	return !nexus->lun0_unsupported && lun_should_have_path(nexus, 0);
+	return !nexus->watch.lun0_unsupported && lun_should_have_path(nexus, 0);
 }
 
 /* @again: a LUN change is already known, so a unit attention must not start another revalidation */
@@ -118,8 +119,8 @@ static void revalidate_paths(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	nexus->needs_revalidation = false;
-	nexus->polled_path = 0;
+	nexus->watch.pending = false;
+	nexus->watch.polled_path = 0;
 	if (nexus->kind == NEXUS_ISCSI && nexus->number != 0 && !path_at(nexus, 0) &&
 	    may_poll_lun_zero(nexus))
 		poll_lun_zero(nexus, true);
@@ -136,7 +137,7 @@ void lun_revalidate_run(struct manager *manager)
 		return;
 	manager->needs_revalidation = false;
 	list_for_each(nexus, &manager->nexuses, node)
-		if (nexus->needs_revalidation)
+		if (nexus->watch.pending)
 			revalidate_paths(nexus);
 }
 
@@ -154,7 +155,7 @@ static struct path *next_path(struct nexus *nexus)
 	list_for_each(path, &nexus->paths, node) {
 		if (!dsm_path_in_service(&path->dsm))
 			continue;
-		if (path->id > nexus->polled_path)
+		if (path->id > nexus->watch.polled_path)
 			return path;
 		if (!first)
 			first = path;
@@ -168,7 +169,7 @@ static void check_all_paths(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	nexus->recheck_due = false;
+	nexus->watch.recheck_due = false;
 	list_for_each_safe(path, after, &nexus->paths, node)
 		path_check_now(path);
 }
@@ -185,7 +186,7 @@ void lun_revalidate_poll(struct nexus *nexus)
 		path = next_path(nexus);
 	if (!path)
 		return;
-	nexus->polled_path = path->id;
+	nexus->watch.polled_path = path->id;
 	path_check_now(path);
 }
 
@@ -196,7 +197,7 @@ static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
 	lun_revalidate_arm_poll(nexus);
 	if (nexus->manager->setup.config->map.verify_interval_ms == 0)
 		return 0;
-	if (nexus->recheck_due)
+	if (nexus->watch.recheck_due)
 		check_all_paths(nexus);
 	else
 		lun_revalidate_poll(nexus);
@@ -206,4 +207,10 @@ static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
 void lun_revalidate_arm_poll(struct nexus *nexus)
 {
 	schedule_poll(nexus, nexus->manager->setup.config->session.timers.nop_interval_ms);
+}
+
+void lun_revalidate_stop(struct nexus *nexus)
+{
+	nexus->watch.lun0_unsupported = false;
+	sd_event_source_disable_unref(take(nexus->watch.timer));
 }

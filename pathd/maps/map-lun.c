@@ -268,7 +268,7 @@ static enum lun_choice choose(struct map *map, const struct map_record *record, 
 		}
 		return refuse(map, record, path, original->lun, duplicate_lun_hint);
 	}
-	if (stored && !path->nexus->scanned)
+	if (stored && path->nexus->scan.state == SCAN_NOT_DONE)
 		return LUN_SKIP;
 	if (stored && stored->duplicated)
 		return refuse(map, record, path, stored->lun, missing_lun_hint);
@@ -347,7 +347,7 @@ static bool may_have_duplicate(const struct path *member)
 	list_for_each(nexus, &member->nexus->manager->nexuses, node) {
 		if (strcmp(nexus->target, member->nexus->target) != 0)
 			continue;
-		if (!nexus->scan_succeeded || lowest_unprobed(nexus) != UINT64_MAX)
+		if (nexus->scan.state != SCAN_LISTED || lowest_unprobed(nexus) != UINT64_MAX)
 			return true;
 		list_for_each(path, &nexus->skipped, skipped)
 			if (is_same_wwid(path, member))

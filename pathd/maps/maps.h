@@ -192,10 +192,6 @@ void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
 void nexus_bring_up(struct nexus *nexus);
 /** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
-/** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
-void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
-/** Schedules a LUN scan after scan-interval, because not all targets announce new LUNs. */
-void nexus_schedule_periodic_scan(struct nexus *nexus);
 /** Returns whether the session selector @which of a command matches @nexus. */
 bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which);
 /**
@@ -239,6 +235,8 @@ void lun_revalidate_poll(struct nexus *nexus);
 void lun_revalidate_repeat(struct nexus *nexus);
 /** Arms the timer that polls for LUN changes every nop-interval while the nexus is up. */
 void lun_revalidate_arm_poll(struct nexus *nexus);
+/** Stops polling. Call when the connection is lost. */
+void lun_revalidate_stop(struct nexus *nexus);
 
 /* scsi-port.c */
 /**
@@ -259,7 +257,6 @@ struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
 #define PROBES_PER_NEXUS 8      /* our limit: a target's command window starts small */
 #define CHECKS_PER_NEXUS 32     /* our limit: their commands fit a command window of 128 */
 #define CHECKS_PER_SLOW_NEXUS 8 /* our limit: their commands fit a command window of 32 */
-void task_scan(struct nexus *nexus);
 void task_probe(struct path *path);
 void task_check(struct path *path);
 void task_port_groups(struct map *map);
@@ -299,6 +296,14 @@ void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_ru
 void path_check_now(struct path *path);
 /** Recomputes the path's timer after its configuration has changed. */
 void path_update_timer(struct path *path);
+/** Discards the scan state of the previous connection. */
+void lun_scan_reset(struct nexus *nexus);
+/** Cancels the running and the scheduled scan. */
+void lun_scan_stop(struct nexus *nexus);
+/** Scans for LUNs now, or after the running scan. */
+void task_scan(struct nexus *nexus);
+/** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
+void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
 void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
 /**
  * Applies the error rule that an I/O or a command of pathd has matched. Returns false if @path was

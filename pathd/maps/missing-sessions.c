@@ -20,7 +20,7 @@ bool map_record_is_awaited(const struct manager *manager, const struct map_recor
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		if (!nexus->known && should_provide_path(nexus, record))
+		if (nexus->presence.state != NEXUS_KNOWN && should_provide_path(nexus, record))
 			return true;
 	return false;
 }
@@ -46,12 +46,26 @@ static void touch_inherited_maps(struct manager *manager)
 			map_touch(map);
 }
 
+static void set_presence(struct nexus *nexus, enum nexus_presence_state state)
+{
+	const enum nexus_presence_state before = nexus->presence.state;
+
+	assert(before != NEXUS_KNOWN && before != state);
+	nexus->presence.state = state;
+	if (state == NEXUS_KNOWN)
+		touch_inherited_maps(nexus->manager);
+	if (state == NEXUS_ABSENT)
+		list_append(&nexus->manager->absent_nexuses, &nexus->presence.node);
+	if (before == NEXUS_ABSENT)
+		list_remove(&nexus->presence.node);
+	if (state == NEXUS_ABSENT || before == NEXUS_ABSENT)
+		touch_maps(nexus);
+}
+
 void nexus_clear_missing(struct nexus *nexus)
 {
-	if (list_empty(&nexus->absent))
-		return;
-	list_remove(&nexus->absent);
-	touch_maps(nexus);
+	if (nexus->presence.state == NEXUS_ABSENT)
+		set_presence(nexus, NEXUS_UNKNOWN);
 }
 
 void nexus_update_missing(struct nexus *nexus)
@@ -59,19 +73,15 @@ void nexus_update_missing(struct nexus *nexus)
 	switch (nexus->state) {
 	case MANAGER_SESSION_WAITING:
 	case MANAGER_SESSION_FAILED:
-		if (nexus->lost_us == 0)
-			nexus->lost_us = nexus->since_us;
-		if (nexus->known || !list_empty(&nexus->absent))
-			break;
-		list_append(&nexus->manager->absent_nexuses, &nexus->absent);
-		touch_maps(nexus);
+		if (nexus->presence.lost_us == 0)
+			nexus->presence.lost_us = nexus->since_us;
+		if (nexus->presence.state == NEXUS_UNKNOWN)
+			set_presence(nexus, NEXUS_ABSENT);
 		break;
 	case MANAGER_SESSION_UP:
-		nexus->lost_us = 0;
-		if (!nexus->known)
-			touch_inherited_maps(nexus->manager);
-		nexus->known = true;
-		nexus_clear_missing(nexus);
+		nexus->presence.lost_us = 0;
+		if (nexus->presence.state != NEXUS_KNOWN)
+			set_presence(nexus, NEXUS_KNOWN);
 		break;
 	case MANAGER_SESSION_LOGGING_OUT:
 		nexus_clear_missing(nexus);
@@ -105,20 +115,20 @@ size_t map_count_missing_paths(const struct map *map)
 	const struct nexus *nexus;
 	size_t count = 0;
 
-	list_for_each(nexus, &map->manager->absent_nexuses, absent)
+	list_for_each(nexus, &map->manager->absent_nexuses, presence.node)
 		count += lacks_path_of(map, nexus);
 	return count;
 }
 
 static void add_loss(struct manager_session_loss *loss, const struct nexus *nexus)
 {
-	if (nexus->number != 0 || nexus->lost_us == 0 || nexus->kind != NEXUS_ISCSI)
+	if (nexus->number != 0 || nexus->presence.lost_us == 0 || nexus->kind != NEXUS_ISCSI)
 		return;
-	if (loss->sessions++ > 0 && loss->since_us <= nexus->lost_us)
+	if (loss->sessions++ > 0 && loss->since_us <= nexus->presence.lost_us)
 		return;
 	loss->portal = nexus->portal;
 	loss->login_rejected = nexus->rejected;
-	loss->since_us = nexus->lost_us;
+	loss->since_us = nexus->presence.lost_us;
 }
 
 void map_fill_loss(const struct map *map, struct manager_session_loss *loss)
@@ -129,7 +139,7 @@ void map_fill_loss(const struct map *map, struct manager_session_loss *loss)
 	*loss = (struct manager_session_loss){ .portal = "" };
 	list_for_each(path, &map->paths, in_map)
 		add_loss(loss, path->nexus);
-	list_for_each(nexus, &map->manager->absent_nexuses, absent)
+	list_for_each(nexus, &map->manager->absent_nexuses, presence.node)
 		if (lacks_path_of(map, nexus))
 			add_loss(loss, nexus);
 }
@@ -142,7 +152,8 @@ static bool was_unmapped(const struct manager *manager, const struct map_record 
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		if (nexus->number != 0 && nexus->known && should_provide_path(nexus, record))
+		if (nexus->number != 0 && nexus->presence.state == NEXUS_KNOWN &&
+		    should_provide_path(nexus, record))
 			return true;
 	return false;
 }
@@ -153,7 +164,7 @@ void map_record_fill_loss(const struct manager *manager, const struct map_record
 	const struct nexus *nexus;
 
 	*loss = (struct manager_session_loss){ .portal = "" };
-	list_for_each(nexus, &manager->absent_nexuses, absent)
+	list_for_each(nexus, &manager->absent_nexuses, presence.node)
 		if (should_provide_path(nexus, record))
 			add_loss(loss, nexus);
 	if (loss->sessions > 0 && was_unmapped(manager, record))

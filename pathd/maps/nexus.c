@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/dsm-probe.h"
 #include "util/timer.h"
 
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
@@ -80,11 +79,9 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	nexus->origin = (struct event_origin){ .manager = manager, .identify = identify };
 	nexus->kind = kind;
 	nexus->wanted = true;
-	nexus->lun_list_capacity = DSM_SCAN_LUNS_INITIAL;
 	nexus->state = MANAGER_SESSION_CONNECTING;
 	nexus->since_us = wall_clock_us();
 	list_init(&nexus->node);
-	list_init(&nexus->absent);
 	list_init(&nexus->paths);
 	list_init(&nexus->waiting);
 	list_init(&nexus->checks.waiting);
@@ -116,16 +113,16 @@ static void free_paths(struct nexus *nexus)
 
 void nexus_adoption_begin(struct nexus *nexus)
 {
-	nexus->adopting = true;
-	nexus->has_old_disks = true;
+	assert(nexus->adoption == NEXUS_ADOPTION_NONE);
+	nexus->adoption = NEXUS_ADOPTION_AWAITED;
 	nexus->manager->adopting++;
 }
 
 void nexus_adoption_end(struct nexus *nexus)
 {
-	if (!nexus->adopting)
+	if (nexus->adoption != NEXUS_ADOPTION_AWAITED)
 		return;
-	nexus->adopting = false;
+	nexus->adoption = NEXUS_ADOPTION_LATE;
 	nexus->manager->adopting--;
 	manager_settle_soon(nexus->manager);
 }
@@ -134,15 +131,13 @@ void nexus_clear(struct nexus *nexus)
 {
 	nexus_adoption_end(nexus);
 	nexus_clear_missing(nexus);
-	if (nexus->scan)
-		task_orphan(take(nexus->scan));
 	skipped_luns_free(nexus);
 	free_paths(nexus);
+	lun_scan_stop(nexus);
 	lun_records_delete_transient(nexus);
 	hash_clear(&nexus->paths_by_lun);
 	command_release(take(nexus->rescan_command));
-	nexus->rescan_timer = sd_event_source_disable_unref(nexus->rescan_timer);
-	nexus->poll_timer = sd_event_source_disable_unref(nexus->poll_timer);
+	lun_revalidate_stop(nexus);
 	list_remove(&nexus->settled);
 	if (nexus->id != 0)
 		nexus->manager->by_id[nexus->id] = NULL;
@@ -163,6 +158,10 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
 
 	if (state == before)
 		return;
+	/* A connection is probed once, and is up only after that. It can fail in any state. */
+	assert(state != MANAGER_SESSION_PROBING ||
+	       (before != MANAGER_SESSION_UP && before != MANAGER_SESSION_LOGGING_OUT));
+	assert(state != MANAGER_SESSION_UP || before == MANAGER_SESSION_PROBING);
 	nexus->state = state;
 	nexus->since_us = wall_clock_us();
 	nexus_update_missing(nexus);
@@ -175,46 +174,6 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
 			   nexus->portal, why);
 }
 
-/* ---- rescans ---- */
-
-static int on_rescan_timer(sd_event_source *source, uint64_t usec, void *owner)
-{
-	struct nexus *nexus = owner;
-
-	switch (nexus->kind) {
-	case NEXUS_ISCSI:
-		task_scan(nexus);
-		break;
-	case NEXUS_SCSI:
-		scsi_port_list(container_of(nexus, struct scsi_port, nexus));
-		break;
-	}
-	return 0;
-}
-
-void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
-{
-	struct manager *manager = nexus->manager;
-	const uint64_t at_ms = manager_now_ms(manager) + pause_ms;
-
-	if (!nexus->rescan_timer &&
-	    timer_new(manager->setup.event, on_rescan_timer, nexus, &nexus->rescan_timer, NULL) < 0)
-		return;
-	timer_set_earlier(nexus->rescan_timer, at_ms);
-}
-
-/*
- * Staggers the interval by session ID, so that sessions that log in together do not always scan
- * together.
- */
-void nexus_schedule_periodic_scan(struct nexus *nexus)
-{
-	const uint32_t interval_ms = nexus->manager->setup.config->session.scan_interval_ms;
-
-	if (interval_ms > 0 && nexus->kind == NEXUS_ISCSI)
-		nexus_scan_later(nexus, interval_ms - interval_ms / 64 * (nexus->id % 16));
-}
-
 /* ---- connecting and disconnecting ---- */
 
 void nexus_bring_up(struct nexus *nexus)
@@ -222,10 +181,7 @@ void nexus_bring_up(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	nexus->scanned = false;
-	nexus->scan_succeeded = false;
-	nexus->scan_again = false;
-	nexus->lun0_unsupported = false;
+	lun_scan_reset(nexus);
 	nexus_set_state(nexus, MANAGER_SESSION_PROBING, NULL);
 	/* Probe the known paths in parallel with the scan, instead of waiting for it. */
 	list_for_each_safe(path, after, &nexus->paths, node) {
@@ -253,13 +209,9 @@ void nexus_take_down(struct nexus *nexus)
 	struct path *path;
 	struct path *after;
 
-	if (nexus->scan)
-		task_orphan(take(nexus->scan));
+	lun_scan_stop(nexus);
 	skipped_luns_stop(nexus);
-	if (nexus->rescan_timer)
-		timer_stop(nexus->rescan_timer);
-	if (nexus->poll_timer)
-		timer_stop(nexus->poll_timer);
+	lun_revalidate_stop(nexus);
 	list_for_each_safe(path, after, &nexus->paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 
@@ -298,8 +250,9 @@ void nexus_settle(struct nexus *nexus)
 	char text[NEXUS_SUMMARY_SIZE];
 
 	nexus_place_skipped(nexus);
-	if (nexus->number == 0 || nexus->scan || !nexus->scanned || nexus->probes_running > 0 ||
-	    nexus->skipped_luns.inquiries_pending > 0 || !list_empty(&nexus->waiting))
+	if (nexus->number == 0 || nexus->scan.task || nexus->scan.state == SCAN_NOT_DONE ||
+	    nexus->probes_running > 0 || nexus->skipped_luns.inquiries_pending > 0 ||
+	    !list_empty(&nexus->waiting))
 		return;
 	nexus_summarize(nexus, text);
 	nexus_clear_duplicates(nexus);
@@ -311,6 +264,7 @@ void nexus_settle(struct nexus *nexus)
 		lun_revalidate_arm_poll(nexus);
 	}
 	nexus_adoption_end(nexus);
+	nexus->adoption = NEXUS_ADOPTION_NONE;
 	list_remove(&nexus->settled);
 	list_append(&nexus->manager->settled_nexuses, &nexus->settled);
 	manager_settle_soon(nexus->manager);

@@ -72,6 +72,51 @@ struct check_queue {
 	unsigned int timeouts;
 };
 
+enum lun_scan_state {
+	SCAN_NOT_DONE, /* no scan has finished on this connection */
+	SCAN_UNLISTED, /* all scans on this connection have failed, or REPORT LUNS cannot be used */
+	SCAN_LISTED,
+};
+
+/** The LUN scans of a nexus. Only path-scan.c changes this. */
+struct lun_scan {
+	enum lun_scan_state state;
+	struct task *task;  /* the running scan, or NULL */
+	bool again;         /* scan again when ->task has finished */
+	uint16_t capacity;  /* of the REPORT LUNS buffer, in LUNs; grows as needed */
+	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
+	sd_event_source *timer; /* created on first use */
+};
+
+/** How a nexus watches for LUN changes. Only lun-revalidate.c changes this. */
+struct lun_watch {
+	bool pending;           /* revalidate its paths at the end of this loop iteration */
+	bool recheck_due;       /* check all its paths again when ->timer fires */
+	bool lun0_unsupported;  /* LUN 0 returned ILLEGAL REQUEST, so it is not polled */
+	uint32_t polled_path;   /* ID of the path that was last polled instead of LUN 0 */
+	sd_event_source *timer; /* created on first use */
+};
+
+enum nexus_presence_state {
+	NEXUS_UNKNOWN, /* its LUNs have not been scanned and probed since pathd started */
+	NEXUS_ABSENT,  /* likewise, and a login has failed: its maps count a missing path */
+	NEXUS_KNOWN,
+};
+
+/** Whether the LUNs of a nexus are known. Only missing-sessions.c changes this. */
+struct nexus_presence {
+	enum nexus_presence_state state;
+	struct list node; /* in manager->absent_nexuses while it is NEXUS_ABSENT */
+	uint64_t lost_us; /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
+};
+
+/** For a nexus that existed before pathd started, until its LUNs are probed. Set by nexus.c. */
+enum nexus_adoption {
+	NEXUS_ADOPTION_NONE,
+	NEXUS_ADOPTION_AWAITED, /* pre-existing maps wait for it */
+	NEXUS_ADOPTION_LATE,    /* they no longer wait */
+};
+
 /** An I_T nexus: the transport-independent state that its paths and commands need. */
 struct nexus {
 	struct list node; /* in manager->nexuses */
@@ -90,16 +135,14 @@ struct nexus {
 	struct nexus_auth auth;
 	enum manager_session_state state;
 	uint64_t since_us;
-	uint64_t lost_us;   /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
-	bool rejected;      /* valid with ->lost_us: the target responds, but rejects the login */
-	bool known;         /* its LUNs have been scanned and probed at least once */
-	struct list absent; /* in manager->absent_nexuses while it is down and not ->known */
-	bool wanted;        /* false: it is to be logged out */
+	struct nexus_presence presence;
+	enum nexus_adoption adoption;
+	bool rejected; /* while it is down: the target responds, but rejects the login */
+	bool wanted;   /* false: it is to be logged out */
 	bool expected; /* it has worked before or was named explicitly: report it if it is down */
 	bool ever_connected;     /* it has been connected, by this daemon or before it started */
 	bool shared_luns_logged; /* it was logged that its target shares LUNs with other targets */
-	bool adopting;      /* it existed before pathd started, and its adoption is not complete */
-	bool logout_exempt; /* exempt from a logout of all sessions; valid inside logout.c */
+	bool logout_exempt;      /* exempt from a logout of all sessions; valid inside logout.c */
 	struct list paths;
 	struct hash paths_by_lun;
 	struct list waiting; /* paths that wait for a free probe slot */
@@ -109,22 +152,11 @@ struct nexus {
 	struct check_queue checks;
 	struct check_queue rechecks; /* for paths that have failed with a timeout */
 	uint64_t revalidation_seq;   /* latest revalidation generation of its target; see plane.h */
-	bool needs_revalidation;     /* revalidate its paths at the end of this loop iteration */
-	bool recheck_due;            /* check all its paths again when ->poll_timer fires */
-	bool lun0_unsupported; /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
-	uint32_t polled_path;        /* ID of the path that was last polled instead of LUN 0 */
-	sd_event_source *poll_timer; /* created on first use */
-	bool scanned;        /* a LUN scan has finished on this connection, perhaps with an error */
-	bool scan_succeeded; /* a LUN scan has succeeded on this connection */
-	bool manual_scan;    /* manual scan mode: only attached LUNs get paths */
-	bool has_old_disks;  /* it was adopted, and has not finished probing since */
-	bool scan_again;
+	bool manual_scan;            /* manual scan mode: only attached LUNs get paths */
 	enum lun_form lun_form;
 	struct omitted skipped_luns;
-	uint16_t lun_list_capacity; /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
-	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
-	struct task *scan;  /* the running scan, or NULL */
-	sd_event_source *rescan_timer; /* created on first use */
+	struct lun_scan scan;
+	struct lun_watch watch;
 	struct command *rescan_command;
 };
 

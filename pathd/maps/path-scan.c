@@ -1,11 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Applies a target's LUN list: creates paths for new LUNs, and removes the paths of vanished LUNs.
+ * Scans a target's LUNs with REPORT LUNS, and applies the list: creates paths for new LUNs, and
+ * removes the paths of vanished LUNs.
  */
-#include "skipped-luns.h"
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
 #include "lun-form.h"
+#include "skipped-luns.h"
+#include "task.h"
 #include "util/log.h"
 
+#define SCAN_RETRY_MS 5000   /* retry delay after a failed scan */
 #define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */
 #define SEARCH_LAST_MS 64000
 
@@ -32,13 +40,13 @@ static void schedule_lun_search(struct nexus *nexus, bool lost, bool found)
 	if (nexus->kind != NEXUS_ISCSI)
 		return;
 	if (found)
-		nexus->search_ms = 0;
+		nexus->scan.search_ms = 0;
 	if (lost)
-		nexus->search_ms = SEARCH_FIRST_MS;
-	if (nexus->search_ms == 0 || nexus->search_ms > SEARCH_LAST_MS)
+		nexus->scan.search_ms = SEARCH_FIRST_MS;
+	if (nexus->scan.search_ms == 0 || nexus->scan.search_ms > SEARCH_LAST_MS)
 		return;
-	nexus_scan_later(nexus, nexus->search_ms);
-	nexus->search_ms *= 2;
+	nexus_scan_later(nexus, nexus->scan.search_ms);
+	nexus->scan.search_ms *= 2;
 }
 
 /* A target lists LUN 0 even if it has no logical units at all. SPC-4, "REPORT LUNS command". */
@@ -55,7 +63,7 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	struct path *after;
 
 	list_for_each(path, &nexus->paths, node) {
-		path->unmapped_by_target = path->on_target && nexus->scanned &&
+		path->unmapped_by_target = path->on_target && nexus->scan.state != SCAN_NOT_DONE &&
 					   nexus->kind == NEXUS_ISCSI;
 		path->on_target = false;
 	}
@@ -90,6 +98,192 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	luns_delete_unwanted(nexus);
 	lun_records_set_missing(nexus, luns, count);
 	schedule_lun_search(nexus, lost, found);
-	nexus->scanned = true;
-	nexus->scan_succeeded = true;
+	nexus->scan.state = SCAN_LISTED;
+}
+
+/* ---- rescans ---- */
+
+static int on_rescan_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct nexus *nexus = owner;
+
+	switch (nexus->kind) {
+	case NEXUS_ISCSI:
+		task_scan(nexus);
+		break;
+	case NEXUS_SCSI:
+		scsi_port_list(container_of(nexus, struct scsi_port, nexus));
+		break;
+	}
+	return 0;
+}
+
+void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
+{
+	struct manager *manager = nexus->manager;
+	const uint64_t at_ms = manager_now_ms(manager) + pause_ms;
+
+	if (!nexus->scan.timer &&
+	    timer_new(manager->setup.event, on_rescan_timer, nexus, &nexus->scan.timer, NULL) < 0)
+		return;
+	timer_set_earlier(nexus->scan.timer, at_ms);
+}
+
+/*
+ * Not all targets announce new LUNs. Staggers scan-interval by session ID, so that sessions that
+ * log in together do not always scan together.
+ */
+static void schedule_periodic_scan(struct nexus *nexus)
+{
+	const uint32_t interval_ms = nexus->manager->setup.config->session.scan_interval_ms;
+
+	if (interval_ms > 0 && nexus->kind == NEXUS_ISCSI)
+		nexus_scan_later(nexus, interval_ms - interval_ms / 64 * (nexus->id % 16));
+}
+
+/* ---- REPORT LUNS ---- */
+
+/* Returns whether the LUN list was truncated. If so, enlarges the buffer for the next scan. */
+static bool grow_lun_list(struct nexus *nexus, const struct dsm_scan *scan)
+{
+	const uint32_t wanted = MAX_OF(scan->total, 2U * scan->capacity);
+
+	if (scan->total <= scan->capacity || scan->capacity == DSM_SCAN_LUNS_MAX)
+		return false;
+	nexus->scan.capacity = (uint16_t)MIN_OF(wanted, (uint32_t)DSM_SCAN_LUNS_MAX);
+	return true;
+}
+
+/* The list of an earlier scan on this connection stays valid. */
+static void set_unlisted(struct nexus *nexus)
+{
+	if (nexus->scan.state == SCAN_NOT_DONE)
+		nexus->scan.state = SCAN_UNLISTED;
+}
+
+static void finish_scan(struct task *task, const struct fault *fault)
+{
+	const struct dsm_scan *scan = &task->buffer->scan;
+	struct nexus *nexus = task->nexus;
+	const bool grows = !fault && grow_lun_list(nexus, scan);
+	const bool again = nexus->scan.again || grows;
+
+	nexus->scan.task = NULL;
+	nexus->scan.again = false;
+	if (fault) {
+		named_event(nexus->manager, EVENT_LUN_SCAN_FAILED, MANAGER_EVENT_WARNING, "session",
+			    nexus->portal, "cannot list the LUNs of %s: %s", nexus->target,
+			    fault->text);
+		nexus_scan_later(nexus, SCAN_RETRY_MS);
+		set_unlisted(nexus);
+	} else if (!grows) { /* a truncated list would remove the paths that it omits */
+		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->capacity) - scan->capacity,
+					scan->unknown);
+		path_on_scan(nexus, scan->luns, scan->count);
+		schedule_periodic_scan(nexus);
+	}
+	task_free(task);
+	if (again)
+		task_scan(nexus);
+	nexus_settle(nexus);
+}
+
+static void step_scan(struct task *task, const struct dsm_probe_event *event)
+{
+	const struct dsm_probe_command *command = &task->buffer->scan.command;
+	struct fault fault = { 0 };
+	const int action = dsm_scan_handle(&task->buffer->scan, event, &fault);
+
+	if (action == DSM_PROBE_SEND)
+		task_execute(task, 0, command->cdb, command->cdb_length, command->data_in_length,
+			     command->timeout_ms);
+	else if (action < 0)
+		finish_scan(task, &fault);
+	else if (action == DSM_PROBE_DONE)
+		finish_scan(task, NULL);
+	else if (action == DSM_PROBE_SLEEP &&
+		 !task_sleep_until(task, task->buffer->scan.series.wake_ms))
+		finish_scan(task,
+			    &(struct fault){ .code = -ENOMEM,
+					     .text = "cannot create a timer: out of memory" });
+}
+
+static void on_scan_command(struct task *task, const struct plane_result *result)
+{
+	struct dsm_probe_event event = {
+		.kind = DSM_PROBE_RESULT,
+		.now_ms = manager_now_ms(task->manager),
+		.data = task->buffer->data,
+		.data_length = result->transferred,
+	};
+
+	task_read_outcome(result, &event.outcome);
+	step_scan(task, &event);
+}
+
+static void tick_scan(struct task *task)
+{
+	const struct dsm_probe_event tick = {
+		.kind = DSM_PROBE_TICK,
+		.now_ms = manager_now_ms(task->manager),
+	};
+
+	step_scan(task, &tick);
+}
+
+static const struct task_ops scan_ops = { .step = on_scan_command, .tick = tick_scan };
+
+void task_scan(struct nexus *nexus)
+{
+	struct dsm_probe_event event = { .kind = DSM_PROBE_START };
+	struct task *task;
+
+	if (nexus->number == 0)
+		return;
+	if (nexus->kind == NEXUS_SCSI) { /* the data plane already has the list */
+		nexus->scan.state = SCAN_NOT_DONE;
+		nexus_scan_later(nexus, 0);
+		return;
+	}
+	if (nexus->scan.task) {
+		nexus->scan.again = true;
+		return;
+	}
+	if (!luns_can_be_listed(nexus)) {
+		luns_probe_attached(nexus);
+		set_unlisted(nexus);
+		schedule_periodic_scan(nexus);
+		nexus_settle(nexus);
+		return;
+	}
+	task = task_new(nexus, &scan_ops);
+	if (!task)
+		return;
+	nexus->scan.capacity = MAX_OF(nexus->scan.capacity, (uint16_t)DSM_SCAN_LUNS_INITIAL);
+	task->buffer = task_buffer_new(DSM_SCAN_BYTES((size_t)nexus->scan.capacity));
+	task->luns = calloc(nexus->scan.capacity, sizeof(*task->luns));
+	if (!task->buffer || !task->luns) {
+		task_free(task);
+		return;
+	}
+	task->command.is_probe = nexus->scan.state == SCAN_NOT_DONE;
+	if (nexus->state == MANAGER_SESSION_UP && !nexus->watch.pending)
+		lun_revalidate_poll(nexus);
+	nexus->scan.task = task;
+	dsm_scan_init(&task->buffer->scan, NULL, task->luns, nexus->scan.capacity);
+	event.now_ms = manager_now_ms(nexus->manager);
+	step_scan(task, &event);
+}
+
+void lun_scan_reset(struct nexus *nexus)
+{
+	nexus->scan.state = SCAN_NOT_DONE;
+}
+
+void lun_scan_stop(struct nexus *nexus)
+{
+	if (nexus->scan.task)
+		task_orphan(take(nexus->scan.task));
+	nexus->scan.again = false;
+	sd_event_source_disable_unref(take(nexus->scan.timer));
 }

@@ -387,7 +387,7 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 					path->dsm.lun.geometry.capacity_blocks != old_blocks ||
 						path->dsm.lun.read_only != was_read_only,
 					was_verified);
-	if ((events & DSM_EVENT_LUNS) && nexus->scanned) {
+	if ((events & DSM_EVENT_LUNS) && nexus->scan.state != SCAN_NOT_DONE) {
 		task_scan(nexus);
 		lun_revalidate_repeat(nexus);
 	}

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Common code for all tasks, and the tasks for REPORT LUNS and REPORT TARGET PORT GROUPS. Path
- * probes are in task-probe.c, and path checks in task-check.c.
+ * Common code for all tasks, and the task for REPORT TARGET PORT GROUPS. LUN scans are in
+ * path-scan.c, path probes in task-probe.c, and path checks in task-check.c.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "skipped-luns.h"
 #include "pathd/dsm-probe.h"
 #include "pathd/scsi-reserve.h"
 #include "pathd/scsi-vpd.h"
@@ -16,7 +15,6 @@
 #include "task.h"
 #include "util/timer.h"
 
-#define SCAN_RETRY_MS 5000 /* retry delay after a failed scan */
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
@@ -151,132 +149,6 @@ bool task_sleep_until(struct task *task, uint64_t at_ms)
 		return false;
 	timer_set(task->timer, at_ms);
 	return true;
-}
-
-/* ---- REPORT LUNS ---- */
-
-/* Returns whether the LUN list was truncated. If so, enlarges the buffer for the next scan. */
-static bool grow_lun_list(struct nexus *nexus, const struct dsm_scan *scan)
-{
-	const uint32_t wanted = MAX_OF(scan->total, 2U * scan->capacity);
-
-	if (scan->total <= scan->capacity || scan->capacity == DSM_SCAN_LUNS_MAX)
-		return false;
-	nexus->lun_list_capacity = (uint16_t)MIN_OF(wanted, (uint32_t)DSM_SCAN_LUNS_MAX);
-	return true;
-}
-
-static void finish_scan(struct task *task, const struct fault *fault)
-{
-	const struct dsm_scan *scan = &task->buffer->scan;
-	struct nexus *nexus = task->nexus;
-	const bool grows = !fault && grow_lun_list(nexus, scan);
-	const bool again = nexus->scan_again || grows;
-
-	nexus->scan = NULL;
-	nexus->scan_again = false;
-	if (fault) {
-		named_event(nexus->manager, EVENT_LUN_SCAN_FAILED, MANAGER_EVENT_WARNING, "session",
-			    nexus->portal, "cannot list the LUNs of %s: %s", nexus->target,
-			    fault->text);
-		nexus_scan_later(nexus, SCAN_RETRY_MS);
-		nexus->scanned = true;
-	} else if (!grows) { /* a truncated list would remove the paths that it omits */
-		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->capacity) - scan->capacity,
-					scan->unknown);
-		path_on_scan(nexus, scan->luns, scan->count);
-		nexus_schedule_periodic_scan(nexus);
-	}
-	task_free(task);
-	if (again)
-		task_scan(nexus);
-	nexus_settle(nexus);
-}
-
-static void step_scan(struct task *task, const struct dsm_probe_event *event)
-{
-	const struct dsm_probe_command *command = &task->buffer->scan.command;
-	struct fault fault = { 0 };
-	const int action = dsm_scan_handle(&task->buffer->scan, event, &fault);
-
-	if (action == DSM_PROBE_SEND)
-		task_execute(task, 0, command->cdb, command->cdb_length, command->data_in_length,
-			     command->timeout_ms);
-	else if (action < 0)
-		finish_scan(task, &fault);
-	else if (action == DSM_PROBE_DONE)
-		finish_scan(task, NULL);
-	else if (action == DSM_PROBE_SLEEP &&
-		 !task_sleep_until(task, task->buffer->scan.series.wake_ms))
-		finish_scan(task,
-			    &(struct fault){ .code = -ENOMEM,
-					     .text = "cannot create a timer: out of memory" });
-}
-
-static void on_scan_command(struct task *task, const struct plane_result *result)
-{
-	struct dsm_probe_event event = {
-		.kind = DSM_PROBE_RESULT,
-		.now_ms = manager_now_ms(task->manager),
-		.data = task->buffer->data,
-		.data_length = result->transferred,
-	};
-
-	task_read_outcome(result, &event.outcome);
-	step_scan(task, &event);
-}
-
-static void tick_scan(struct task *task)
-{
-	const struct dsm_probe_event tick = {
-		.kind = DSM_PROBE_TICK,
-		.now_ms = manager_now_ms(task->manager),
-	};
-
-	step_scan(task, &tick);
-}
-
-static const struct task_ops scan_ops = { .step = on_scan_command, .tick = tick_scan };
-
-void task_scan(struct nexus *nexus)
-{
-	struct dsm_probe_event event = { .kind = DSM_PROBE_START };
-	struct task *task;
-
-	if (nexus->number == 0)
-		return;
-	if (nexus->kind == NEXUS_SCSI) { /* the data plane already has the list */
-		nexus->scanned = false;
-		nexus_scan_later(nexus, 0);
-		return;
-	}
-	if (nexus->scan) {
-		nexus->scan_again = true;
-		return;
-	}
-	if (!luns_can_be_listed(nexus)) {
-		luns_probe_attached(nexus);
-		nexus->scanned = true;
-		nexus_schedule_periodic_scan(nexus);
-		nexus_settle(nexus);
-		return;
-	}
-	task = task_new(nexus, &scan_ops);
-	if (!task)
-		return;
-	task->buffer = task_buffer_new(DSM_SCAN_BYTES((size_t)nexus->lun_list_capacity));
-	task->luns = calloc(nexus->lun_list_capacity, sizeof(*task->luns));
-	if (!task->buffer || !task->luns) {
-		task_free(task);
-		return;
-	}
-	task->command.is_probe = !nexus->scanned;
-	if (nexus->state == MANAGER_SESSION_UP && !nexus->needs_revalidation)
-		lun_revalidate_poll(nexus);
-	nexus->scan = task;
-	dsm_scan_init(&task->buffer->scan, NULL, task->luns, nexus->lun_list_capacity);
-	event.now_ms = manager_now_ms(nexus->manager);
-	step_scan(task, &event);
 }
 
 /* ---- port groups ---- */

@@ -295,7 +295,7 @@ static int send_to_lun(struct manager *manager, const struct manager_scsi_comman
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in", nexus->id);
 	luns_sync_disks(nexus); /* disks that exist before this query count as attached */
 	if (command->cdb[0] == SCSI_REPORT_LUNS && !list_empty(&nexus->paths) &&
-	    nexus->state == MANAGER_SESSION_UP && !nexus->needs_revalidation)
+	    nexus->state == MANAGER_SESSION_UP && !nexus->watch.pending)
 		lun_revalidate_poll(nexus);
 	return send_command(nexus, nexus_lun(nexus, command->lun), command, done, owner, fault);
 }

@@ -213,7 +213,7 @@ static int add_unprobed_paths(struct write_drain *drain)
 {
 	const struct path *path;
 
-	if (!drain->session->nexus.scan_succeeded) /* the LUNs are unknown */
+	if (drain->session->nexus.scan.state != SCAN_LISTED) /* the LUNs are unknown */
 		return -EAGAIN;
 	list_for_each(path, &drain->session->nexus.paths, node)
 		if (!write_drain_find_lun(drain, path->lun) &&

@@ -67,7 +67,8 @@ static bool listed(const struct write_drain_other_portal *other_portal,
 /* The state alone is not enough: a session is also up if REPORT LUNS failed. */
 static bool has_lun_list(const struct session *session)
 {
-	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.scan_succeeded;
+	return session->nexus.state == MANAGER_SESSION_UP &&
+	       session->nexus.scan.state == SCAN_LISTED;
 }
 
 /*

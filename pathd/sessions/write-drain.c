@@ -155,7 +155,7 @@ static bool barrier_is_pending(const struct write_drain *drain, const struct wri
 	if (entry->task || !drain->reinstated)
 		return entry->task;
 	if (!path)
-		return drain->nexus == 0 && !nexus->scan_succeeded;
+		return drain->nexus == 0 && nexus->scan.state != SCAN_LISTED;
 	return (drain->nexus == 0 || path->id == entry->path_id) &&
 	       (path->probe || !list_empty(&path->in_probe_queue) || !list_empty(&path->probed));
 }
