@@ -25,18 +25,13 @@ static void clear_list(struct disk_list *list)
 /* Returns false if the data plane has no disks, the nexus is not iSCSI, or memory is exhausted. */
 static bool list_disks(const struct nexus *nexus, struct disk_list *out)
 {
-	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
-	size_t capacity;
+	ssize_t count;
 
-	if (!host || nexus->kind != NEXUS_ISCSI)
+	if (!nexus->manager->setup.plane_ops->host || nexus->kind != NEXUS_ISCSI)
 		return false;
-	capacity = host->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0);
-	out->luns = calloc(capacity + 1, sizeof(*out->luns));
-	if (!out->luns)
-		return false;
-	out->count = MIN_OF(capacity, host->nexus_luns(nexus->manager->plane, nexus->id, out->luns,
-						       capacity));
-	return true;
+	count = nexus_read_luns(nexus, &out->luns);
+	out->count = count < 0 ? 0 : (size_t)count;
+	return count >= 0;
 }
 
 static bool has_lun(const struct disk_list *list, uint64_t lun)

@@ -190,6 +190,8 @@ void nexus_adoption_end(struct nexus *nexus);
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
 /** Probes the known paths and scans for LUNs. Call when the nexus has connected. */
 void nexus_bring_up(struct nexus *nexus);
+/** Lists the LUNs that have a disk. Returns their number or -ENOMEM. The caller frees *@out. */
+ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out);
 /** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
 /** Returns whether the session selector @which of a command matches @nexus. */

@@ -3,6 +3,7 @@
  * The code that iSCSI sessions share with the ports of other transports: session IDs, state, LUN
  * scans, and bringing paths up and down.
  */
+#include "base/array.h"
 #include "skipped-luns.h"
 
 #include <errno.h>
@@ -269,4 +270,18 @@ void nexus_settle(struct nexus *nexus)
 	list_append(&nexus->manager->settled_nexuses, &nexus->settled);
 	manager_settle_soon(nexus->manager);
 	complete_rescan(nexus, text, NULL);
+}
+
+ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out)
+{
+	const struct manager *manager = nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const size_t capacity = host->nexus_luns(manager->plane, nexus->id, NULL, 0);
+	size_t count;
+
+	*out = calloc(capacity + 1, sizeof(**out));
+	if (!*out)
+		return -ENOMEM;
+	count = host->nexus_luns(manager->plane, nexus->id, *out, capacity);
+	return (ssize_t)MIN_OF(count, capacity);
 }

@@ -14,26 +14,11 @@
 
 /* ---- LUNs ---- */
 
-/* Returns the number of LUNs, or -1 if out of memory. The caller frees *@out. */
-static ssize_t read_luns(const struct nexus *nexus, uint64_t **out)
-{
-	const struct manager *manager = nexus->manager;
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	const size_t capacity = host->nexus_luns(manager->plane, nexus->id, NULL, 0);
-	size_t count;
-
-	*out = calloc(capacity + 1, sizeof(**out));
-	if (!*out)
-		return -1;
-	count = host->nexus_luns(manager->plane, nexus->id, *out, capacity);
-	return (ssize_t)MIN_OF(count, capacity);
-}
-
 void scsi_port_list(struct scsi_port *port)
 {
 	struct nexus *nexus = &port->nexus;
 	cleanup(freep) uint64_t *luns = NULL;
-	const ssize_t count = read_luns(nexus, &luns);
+	const ssize_t count = nexus_read_luns(nexus, &luns);
 
 	if (count < 0) {
 		log_line(LOG_LEVEL_ERROR, "port %s: cannot list its LUNs: out of memory",

@@ -385,15 +385,11 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 /* A session that was already down when it was adopted has disks, but no paths yet. */
 static int add_adopted_luns(struct write_drain *drain)
 {
-	const struct manager *manager = drain->manager;
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	const size_t max = host->nexus_luns(manager->plane, drain->session_id, NULL, 0);
-	cleanup(freep) uint64_t *luns = calloc(max + 1, sizeof(*luns));
-	const size_t count = luns ? host->nexus_luns(manager->plane, drain->session_id, luns, max)
-				  : 0;
-	int code = luns ? 0 : -ENOMEM;
+	cleanup(freep) uint64_t *luns = NULL;
+	const ssize_t count = nexus_read_luns(&drain->session->nexus, &luns);
+	int code = count < 0 ? -ENOMEM : 0;
 
-	for (size_t i = 0; i < MIN_OF(count, max) && code == 0; i++)
+	for (ssize_t i = 0; i < count && code == 0; i++)
 		code = add_unacked_lun(drain, luns[i]);
 	return code;
 }
