@@ -103,3 +103,9 @@ void grouping_subset(const struct policy_path *paths, size_t count, bool use_rol
 	}
 	grouping_keep_in_use(paths, count, failback, groups);
 }
+
+void grouping_by_access(const struct policy_path *paths, size_t count,
+			enum policy_failback failback, uint32_t *groups)
+{
+	grouping_subset(paths, count, false, failback, groups);
+}

@@ -29,6 +29,10 @@ void grouping_failover_order(const struct policy_path *paths, size_t count, size
 void grouping_subset(const struct policy_path *paths, size_t count, bool use_roles,
 		     enum policy_failback failback, uint32_t *groups);
 
+/** grouping_by_access - the plan() of a policy that uses all paths with the best ALUA state. */
+void grouping_by_access(const struct policy_path *paths, size_t count,
+			enum policy_failback failback, uint32_t *groups);
+
 /**
  * grouping_keep_in_use - implement manual failback: move the group that is in use to the front
  * while it has a path that is usable and in an active ALUA state.

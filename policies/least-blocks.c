@@ -20,12 +20,6 @@ struct last_path {
 	bool known;
 };
 
-static void plan(const struct policy_path *paths, size_t count, enum policy_failback failback,
-		 uint32_t *groups)
-{
-	grouping_subset(paths, count, false, failback, groups);
-}
-
 static bool stays_on_path(const struct policy_candidate *path, const struct policy_io *io)
 {
 	if (!io->is_read && !io->is_write)
@@ -68,6 +62,6 @@ const struct policy_ops policy_least_blocks = {
 	.memory_bytes = sizeof(struct last_path),
 	.selector = "service-time",
 	.selector_path_args = "1 1",
-	.plan = plan,
+	.plan = grouping_by_access,
 	.choose = choose,
 };

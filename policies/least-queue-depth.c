@@ -25,12 +25,6 @@ struct fair_queue {
 	uint64_t next[POLICY_PATHS_MAX]; /* virtual time at which each candidate is due */
 };
 
-static void plan(const struct policy_path *paths, size_t count, enum policy_failback failback,
-		 uint32_t *groups)
-{
-	grouping_subset(paths, count, false, failback, groups);
-}
-
 /* Return the virtual time that one I/O costs. It is at least 1, even without a latency sample. */
 static uint64_t virtual_cost(const struct policy_nexus_load *nexus)
 {
@@ -70,6 +64,6 @@ const struct policy_ops policy_least_queue_depth = {
 	.memory_bytes = sizeof(struct fair_queue),
 	.selector = "queue-length",
 	.selector_path_args = "1",
-	.plan = plan,
+	.plan = grouping_by_access,
 	.choose = choose,
 };
