@@ -149,7 +149,7 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 
 /* ---- maps ---- */
 
-static void free_map(struct engine_map *map)
+void engine_map_free(struct engine_map *map)
 {
 	if (!map)
 		return;
@@ -163,7 +163,7 @@ static void free_map(struct engine_map *map)
 
 static void free_mapp(struct engine_map **map)
 {
-	free_map(*map);
+	engine_map_free(*map);
 }
 
 static void add_name(struct map_names *names, const char *name)
@@ -409,11 +409,6 @@ void engine_map_remove(struct plane *plane, uint32_t map_id, bool force)
 		return;
 	unlink_map(plane, map);
 	post_message(plane, map, run_remove);
-}
-
-void engine_map_free(struct engine_map *map)
-{
-	free_map(map);
 }
 
 void engine_maps_unlink(struct plane *plane)
