@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "connect/address-scope.h"
+#include "discovery/address-scope.h"
 #include "host/interface.h"
 #include "pathd/cause.h"
 #include "config-reconcile-steps.h"

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "discovery/login-interfaces.h"
+#include "login-interfaces.h"
 #include "config/config-objects.h"
 
 /** An internal command, issued for a reload or in the background. */

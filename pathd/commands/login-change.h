@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "discovery/login-interfaces.h"
+#include "login-interfaces.h"
 
 /** A session that a login command creates, or whose record it updates. */
 struct planned_session {

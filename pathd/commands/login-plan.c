@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "connect/address-scope.h"
+#include "discovery/address-scope.h"
 #include "login-change.h"
 #include "pathd/cause.h"
 

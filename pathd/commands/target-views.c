@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "connect/address-scope.h"
+#include "discovery/address-scope.h"
 #include "util/json-members.h"
 #include "core/describe.h"
 #include "sessions/sessions.h"

@@ -3,7 +3,6 @@
 connect_lib = static_library(
   'connect',
   files(
-    'address-scope.c',
     'admission.c',
     'barrier.c',
     'charon.c',
@@ -13,7 +12,6 @@ connect_lib = static_library(
     'isns-run.c',
     'isns-scn-listener.c',
     'login-driver.c',
-    'login-failures.c',
     'login-pdus.c',
     'vici.c',
   ),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The state of a running command, shared by command.c, which collects the results, and
- * command-reply.c, which sends the reply.
+ * commands/command-reply.c, which sends the reply.
  */
 #pragma once
 

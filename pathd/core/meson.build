@@ -13,7 +13,6 @@ manager_needs = [store_dep, causes_dep]
 core_lib = static_library(
   'core',
   files(
-    'command-reply.c',
     'command.c',
     'condition-table.c',
     'conditions.c',

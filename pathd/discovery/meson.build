@@ -3,10 +3,8 @@
 discovery_lib = static_library(
   'discovery',
   files(
-    'discovery-oneshot.c',
+    'address-scope.c',
     'isns-server.c',
-    'login-interfaces.c',
-    'node-corosync.c',
     'node-ids.c',
     'node.c',
     'options.c',

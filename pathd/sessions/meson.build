@@ -6,6 +6,7 @@ sessions_lib = static_library(
     'adaptive-timeout.c',
     'crash-recovery-unlisted-luns.c',
     'crash-recovery.c',
+    'login-failures.c',
     'persistent.c',
     'previous-credentials.c',
     'reconnect-backoff.c',

@@ -3,7 +3,7 @@
  * Delivers the replies to commands. A command completes when it has no references left and the maps
  * that it waits for can be opened.
  */
-#include "command-internal.h"
+#include "core/command-internal.h"
 
 #include <stdio.h>
 

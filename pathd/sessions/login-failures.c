@@ -4,7 +4,7 @@
 
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "sessions/sessions.h"
+#include "sessions.h"
 
 void login_failure_count(struct manager *manager, const struct fault *fault)
 {

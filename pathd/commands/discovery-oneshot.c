@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "connect/address-scope.h"
+#include "discovery/address-scope.h"
 
 struct oneshot {
 	struct list node; /* in manager->discoveries */
