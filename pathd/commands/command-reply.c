@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "maps/maps.h"
+#include "internal.h"
 
 static void deliver_parts(struct command *command)
 {

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "discovery/address-scope.h"
+#include "internal.h"
 
 struct oneshot {
 	struct list node; /* in manager->discoveries */

@@ -5,6 +5,7 @@
  * policy that the next daemon does not know.
  */
 #include <errno.h>
+#include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,8 @@
 #include "connect/ipsec.h"
 #include "ipsec-commands.h"
 #include "core/removed.h"
-#include "sessions/sessions.h"
+#include "internal.h"
+#include "util/json-members.h"
 
 #define NOUN "IPsec portal"
 
@@ -282,4 +284,57 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 	manager->ipsec_changing = true;
 	take(change);
 	return 0;
+}
+
+/* ---- views ---- */
+
+static size_t count_sessions(const struct ipsec_portal *portal)
+{
+	const struct session *session;
+	size_t count = 0;
+
+	list_for_each(session, &portal->manager->sessions, node)
+		count += session->nexus.number != 0 && ipsec_applies_to(portal, session);
+	return count;
+}
+
+struct json_object *manager_describe_ipsec(struct manager *manager)
+{
+	struct json_object *portals = json_object_new_array();
+	const struct ipsec_portal *portal;
+
+	list_for_each(portal, &manager->ipsec_portals, node) {
+		const bool failed = portal->state == IPSEC_FAILED;
+		const bool has_key = portal->stored.key.length > 0;
+		const bool own = portal->state == IPSEC_OWN ||
+				 (has_key && portal->state != IPSEC_EXTERNAL);
+		struct json_object *out = json_object_new_object();
+
+		put_text(out, "name", portal->name);
+		put_enum(out, "state",
+			 failed                        ? "failed"
+			 : portal->state == IPSEC_IDLE ? "idle"
+						       : "protected");
+		put_enum(out, "keys", own ? "pathd" : "external");
+		put_flag(out, "has_key", has_key);
+		put_number(out, "sessions", count_sessions(portal));
+		put_text(out, "last_error", failed ? portal->fault.text : "");
+		json_object_array_add(portals, out);
+	}
+	return portals;
+}
+
+size_t manager_visit_ipsec(struct manager *manager,
+			   void (*visit)(void *owner, const char *portal,
+					 const struct fault *fault),
+			   void *owner)
+{
+	const struct ipsec_portal *portal;
+	size_t count = 0;
+
+	list_for_each(portal, &manager->ipsec_portals, node) {
+		visit(owner, portal->name, portal->state == IPSEC_FAILED ? &portal->fault : NULL);
+		count++;
+	}
+	return count;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Portals that must be reached through IPsec. As in manager.h, all functions run in the main event
+ * Portals that must be reached through IPsec. As in commands.h, all functions run in the main event
  * loop and never block.
  */
 #pragma once
 
-#include "manager/manager.h"
+#include "commands.h"
 
 struct json_object;
 struct secret;

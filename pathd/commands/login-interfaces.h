@@ -2,7 +2,7 @@
 /* Selects the outgoing interfaces for a login to a portal. Each interface gets its own session. */
 #pragma once
 
-#include "sessions/sessions.h"
+#include "internal.h"
 
 #define LOGIN_INTERFACES_MAX 16 /* our limit: interfaces for one portal */
 

@@ -53,12 +53,7 @@ static const struct planned_session *find_pending_slot(struct manager *manager,
 
 bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot)
 {
-	const struct session *session;
-
-	list_for_each(session, &target->sessions, of_target)
-		if (session->identity.slot == slot)
-			return true;
-	return find_pending_slot(manager, target, slot) != NULL;
+	return session_at_slot(target, slot) || find_pending_slot(manager, target, slot);
 }
 
 uint16_t session_free_slot(struct manager *manager, const struct target *target,

@@ -17,7 +17,7 @@
 #include "base/cleanup.h"
 #include "base/near.h"
 #include "pathd/cause.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 #include "core/removed.h"
 #include "util/timer.h"
 

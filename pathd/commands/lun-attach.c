@@ -15,7 +15,7 @@
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
-#include "maps/luns.h"
+#include "internal.h"
 
 #define REPROBE_MS 500 /* our limit: probe interval for a LUN that is not present yet */
 

@@ -22,7 +22,7 @@
 #include "pathd/scsi-cdb.h"
 #include "maps/lun-remove.h"
 #include "maps/lun-flush.h"
-#include "maps/luns.h"
+#include "internal.h"
 
 #define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
 #define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
@@ -206,20 +206,6 @@ static void remove_paths(struct lun_detach_op *detach)
 	lun_removal_start(&detach->removal, detach->manager, &detach->locations, map);
 }
 
-bool lun_detach_blocks_map(const struct path *path)
-{
-	const struct lun_detach_op *detach;
-
-	list_for_each(detach, &path->nexus->manager->lun_detaches, node) {
-		const struct store_lun *location = lun_location_of(&detach->locations, path);
-
-		if (location && detach->stage >= DETACH_FLUSHING && !map_of(detach) &&
-		    !lun_location_is_reused(location, path))
-			return true;
-	}
-	return false;
-}
-
 /* ---- storing the records ---- */
 
 static bool all_scan_manually(const struct manager *manager, const struct store_lun *location)
@@ -356,6 +342,12 @@ static void on_flush_tried(struct lun_flush *flush, bool again)
 	store(detach);
 }
 
+static void enter_flushing(struct lun_detach_op *detach)
+{
+	detach->stage = DETACH_FLUSHING;
+	lun_removal_announce(&detach->removal, detach->manager, &detach->locations, detach->map_id);
+}
+
 static void flush(struct lun_detach_op *detach)
 {
 	detach->flush.manager = detach->manager;
@@ -423,7 +415,7 @@ static void on_removed(void *owner, const struct fault *fault)
 
 	detach->removing = false;
 	if (!fault) {
-		detach->stage = DETACH_FLUSHING;
+		enter_flushing(detach);
 		flush(detach);
 		return;
 	}
@@ -737,12 +729,13 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 				fault);
 		detach->flush.has_cache = true;
 	}
-	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
 	if (!map) {
+		enter_flushing(detach);
 		detach->flush.has_cache |= was_left_unflushed(manager, &detach->locations);
 		poll_later(detach);
 		return 0;
 	}
+	detach->stage = DETACH_REMOVING;
 	code = add_map(detach, map, fault);
 	if (code == 0)
 		code = remove_map(detach, map, fault);

@@ -7,9 +7,8 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "core/removed.h"
-#include "maps/maps.h"
+#include "internal.h"
 #include "maps/port-switch.h"
-#include "maps/luns.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 

@@ -5,7 +5,7 @@
  * after reading its contents. Commands also wait for a new path of an existing map, because callers
  * immediately check which device holds their disk.
  */
-#include "maps/maps.h"
+#include "internal.h"
 #include "util/timer.h"
 
 #define POLL_INTERVAL_MS 20
@@ -17,16 +17,6 @@ bool map_can_be_opened(const struct map *map)
 	return map->published && !(map->holds & MAP_HOLD_REMOVED) && !map->rejected &&
 	       map_count_usable(map, NULL) > 0 &&
 	       (!host || host->map_ready(map->manager->plane, map->id));
-}
-
-void map_await_device(struct map *map)
-{
-	struct manager *manager = map->manager;
-
-	if (!manager->setup.plane_ops->host)
-		return;
-	list_remove(&map->awaited);
-	list_append(&manager->awaited_maps, &map->awaited);
 }
 
 /* A map that has no path, is blocked or failed to load will not get a device soon. */

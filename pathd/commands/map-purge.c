@@ -13,6 +13,7 @@
 #include "core/describe.h"
 #include "pathd/cause.h"
 #include "core/removed.h"
+#include "internal.h"
 #include "reservations/reservation.h"
 
 /* A purge that is being written to the state database. */

@@ -5,20 +5,9 @@
 
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "maps/maps.h"
+#include "internal.h"
 
 #define SOCKET_PATH_MAX 384
-
-/* With a data plane that has no block devices, the name stays "". */
-const char *map_device(const struct map *map, char name[32])
-{
-	const struct manager *manager = map->manager;
-
-	name[0] = '\0';
-	if (map->published && manager->setup.plane_ops->host)
-		manager->setup.plane_ops->host->map_device(manager->plane, map->id, name);
-	return name;
-}
 
 /* A map that was removed by a command cannot be used, so it is reported as new. */
 static enum manager_map_state state_of(const struct map *map)

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 #include "util/log.h"
 #include "util/pool.h"
 #include "util/timer.h"

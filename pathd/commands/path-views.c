@@ -5,7 +5,7 @@
 #include "base/array.h"
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "maps/maps.h"
+#include "internal.h"
 #include "pathd/scsi-cdb.h"
 
 static const char *map_of(const struct path *path)

@@ -12,7 +12,7 @@
 
 #include "base/cleanup.h"
 #include "host/interface.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 
 struct ping {
 	struct list node; /* in manager->pings */

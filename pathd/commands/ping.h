@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Tests whether a portal responds. As in manager.h, this runs in the main event loop and never
+ * Tests whether a portal responds. As in commands.h, this runs in the main event loop and never
  * blocks.
  */
 #pragma once
 
-#include "manager/manager.h"
+#include "commands.h"
 
 struct manager_ping_result {
 	const char *portal;    /* the portal that responded; differs after a redirect */

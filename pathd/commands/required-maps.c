@@ -14,7 +14,7 @@
 #include "base/cleanup.h"
 #include "util/json-members.h"
 #include "core/removed.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 
 #define REASON_SIZE (ISCSI_ADDRESS_TEXT_SIZE + 60)
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Required maps are maps that services depend on (`pathctl require`). As in manager.h, all
+ * Required maps are maps that services depend on (`pathctl require`). As in commands.h, all
  * functions run in the main event loop and never block.
  */
 #pragma once
 
-#include "manager/manager.h"
+#include "commands.h"
 
 struct json_object;
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "pathd/cause.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 
 static bool is_at(const struct nexus *nexus, const char *portal)
 {

@@ -9,7 +9,7 @@
 #include "util/json-members.h"
 #include "core/describe.h"
 #include "maps/skipped-luns.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 
 #define SHOWN_ISID_SIZE 16
 

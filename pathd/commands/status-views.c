@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The overall status of the manager: its data plane and the number of objects of each kind. */
-#include "sessions/sessions.h"
+#include "internal.h"
 
 static size_t count_list(const struct list *head)
 {

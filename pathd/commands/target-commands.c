@@ -7,7 +7,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "core/removed.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 
 struct target_change {
 	struct manager *manager;

@@ -7,7 +7,7 @@
 #include "discovery/address-scope.h"
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "sessions/sessions.h"
+#include "internal.h"
 
 #define TARGET_PORTALS_MAX 256 /* maximum shown per target */
 

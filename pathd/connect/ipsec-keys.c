@@ -14,7 +14,7 @@
 #include "ipsec.h"
 #include "host/interface.h"
 #include "util/pool.h"
-#include "sessions/sessions.h"
+#include "maps/maps.h"
 
 /*
  * Our limit: after this long without a response, the keys are considered stale. A restarted portal
@@ -286,22 +286,22 @@ static int negotiate_keys(struct ipsec_portal *portal, const union resolve_addre
 }
 
 /* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
-static bool shares_keys(const struct session *session, const struct ipsec_check *check)
+static bool shares_keys(const struct nexus *nexus, const struct ipsec_check *check)
 {
-	return ipsec_is_peer_of(check->portal, session) &&
-	       (interface_same_or_unset(session->identity.from, check->from) ||
-		(*check->interface && strcmp(session->link.interface, check->interface) == 0));
+	return ipsec_is_peer_of(check->portal, nexus) &&
+	       (interface_same_or_unset(nexus->from, check->from) ||
+		(*check->interface && strcmp(nexus->interface, check->interface) == 0));
 }
 
 /* Keys that a logged-in session uses are valid, even if new connections fail. */
 static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *check)
 {
-	const struct session *session;
+	const struct nexus *nexus;
 
 	if (!portal->keys_suspect || portal->run.negotiated || portal->stored.key.length == 0)
 		return false;
-	list_for_each(session, &portal->manager->sessions, node)
-		if (shares_keys(session, check))
+	list_for_each(nexus, &portal->manager->nexuses, node)
+		if (shares_keys(nexus, check))
 			return false;
 	portal->keys_suspect = false;
 	portal->no_response_since_ms = 0;

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The list of IPsec portals, their matching to sessions, and their status output. */
+/* The list of IPsec portals, and their matching to addresses. */
 #include <errno.h>
-#include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "ipsec.h"
-#include "util/json-members.h"
-#include "commands/ipsec-commands.h"
 #include "util/pool.h"
-#include "sessions/sessions.h"
+#include "maps/maps.h"
 
 #define END_WAIT_MS 2000 /* our limit for a pending kernel request at exit */
 
@@ -57,7 +54,7 @@ struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_add
  * A host name matches the address at which it was last reached, and all addresses from its last
  * resolution.
  */
-static bool is_at(const struct ipsec_portal *portal, const struct iscsi_address *address)
+bool ipsec_is_at(const struct ipsec_portal *portal, const struct iscsi_address *address)
 {
 	const struct known_hosts *hosts = &portal->manager->hosts;
 	union resolve_address found[RESOLVE_ADDRESSES_MAX + 1];
@@ -78,37 +75,14 @@ struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscs
 	struct ipsec_portal *portal;
 
 	list_for_each(portal, &manager->ipsec_portals, node)
-		if (is_at(portal, address))
+		if (ipsec_is_at(portal, address))
 			return portal;
 	return NULL;
 }
 
-/* ---- sessions ---- */
-
-bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session)
+bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct nexus *nexus)
 {
-	struct iscsi_address reached;
-
-	return is_at(portal, &session->identity.address) || ipsec_is_peer_of(portal, session) ||
-	       (session->link.redirected &&
-		iscsi_address_parse(session->link.address, &reached, NULL) == 0 &&
-		is_at(portal, &reached));
-}
-
-bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct session *session)
-{
-	return session->nexus.number != 0 && has_address(portal, &session->link.peer);
-}
-
-void ipsec_drop_plain(struct manager *manager)
-{
-	const struct ipsec_portal *portal;
-	struct session *session, *after;
-
-	list_for_each(portal, &manager->ipsec_portals, node)
-		list_for_each_safe(session, after, &manager->sessions, node)
-			if (!session->link.ipsec && ipsec_applies_to(portal, session))
-				manager_session_drop(manager, session->nexus.id, NULL);
+	return nexus->number != 0 && nexus->peer && has_address(portal, nexus->peer);
 }
 
 /* ---- creation and destruction ---- */
@@ -181,57 +155,4 @@ void ipsec_free(struct manager *manager)
 		ipsec_portal_free(portal);
 	}
 	pool_free(manager->ipsec_pool, END_WAIT_MS);
-}
-
-/* ---- views ---- */
-
-static size_t count_sessions(const struct ipsec_portal *portal)
-{
-	const struct session *session;
-	size_t count = 0;
-
-	list_for_each(session, &portal->manager->sessions, node)
-		count += session->nexus.number != 0 && ipsec_applies_to(portal, session);
-	return count;
-}
-
-struct json_object *manager_describe_ipsec(struct manager *manager)
-{
-	struct json_object *portals = json_object_new_array();
-	const struct ipsec_portal *portal;
-
-	list_for_each(portal, &manager->ipsec_portals, node) {
-		const bool failed = portal->state == IPSEC_FAILED;
-		const bool has_key = portal->stored.key.length > 0;
-		const bool own = portal->state == IPSEC_OWN ||
-				 (has_key && portal->state != IPSEC_EXTERNAL);
-		struct json_object *out = json_object_new_object();
-
-		put_text(out, "name", portal->name);
-		put_enum(out, "state",
-			 failed                        ? "failed"
-			 : portal->state == IPSEC_IDLE ? "idle"
-						       : "protected");
-		put_enum(out, "keys", own ? "pathd" : "external");
-		put_flag(out, "has_key", has_key);
-		put_number(out, "sessions", count_sessions(portal));
-		put_text(out, "last_error", failed ? portal->fault.text : "");
-		json_object_array_add(portals, out);
-	}
-	return portals;
-}
-
-size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal,
-					 const struct fault *fault),
-			   void *owner)
-{
-	const struct ipsec_portal *portal;
-	size_t count = 0;
-
-	list_for_each(portal, &manager->ipsec_portals, node) {
-		visit(owner, portal->name, portal->state == IPSEC_FAILED ? &portal->fault : NULL);
-		count++;
-	}
-	return count;
 }

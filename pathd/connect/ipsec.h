@@ -14,7 +14,7 @@
 struct charon_exchange;
 struct ipsec_check;
 struct manager;
-struct session;
+struct nexus;
 
 /**
  * A request to wait for IPsec protection before connecting. Embedded in its owner; idle when
@@ -98,17 +98,11 @@ struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_add
  */
 struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscsi_address *address);
 
-/** ipsec_applies_to - return true if @session is configured for @portal or was redirected to it. */
-bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session);
+/** ipsec_is_at - return true if @address, which may be a host name, refers to @portal. */
+bool ipsec_is_at(const struct ipsec_portal *portal, const struct iscsi_address *address);
 
-/** ipsec_is_peer_of - return true if @session is logged in and its connection ends at @portal. */
-bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct session *session);
-
-/**
- * ipsec_drop_plain - force a reconnect of the sessions that require IPsec but are logged in without
- * it.
- */
-void ipsec_drop_plain(struct manager *manager);
+/** ipsec_is_peer_of - return true if @nexus is logged in and its connection ends at @portal. */
+bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct nexus *nexus);
 
 /* ---- ipsec-keys.c ---- */
 

@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-#include "manager/manager.h"
+#include "commands/commands.h"
 
 #include "reply.h"
 #include "call.h"

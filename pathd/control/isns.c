@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "core/describe.h"
-#include "manager/manager.h"
+#include "commands/commands.h"
 
 #include "methods.h"
 

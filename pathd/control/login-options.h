@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "manager/manager.h"
+#include "commands/commands.h"
 #include "config/secrets.h"
 
 struct call;

@@ -6,7 +6,7 @@
 #include "pathd/policy.h"
 #include "pathd/scsi-cdb.h"
 
-#include "manager/manager.h"
+#include "commands/commands.h"
 
 #include "reply.h"
 #include "map-reply.h"

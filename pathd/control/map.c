@@ -5,6 +5,7 @@
 
 #include "pathd/cause.h"
 
+#include "commands/commands.h"
 #include "core/describe.h"
 #include "core/views.h"
 

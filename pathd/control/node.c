@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 
-#include "manager/manager.h"
+#include "commands/commands.h"
 #include "reservations/reservations.h"
 #include "config/secrets.h"
 

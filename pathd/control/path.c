@@ -6,6 +6,7 @@
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
 
+#include "commands/commands.h"
 #include "core/describe.h"
 #include "core/views.h"
 

@@ -4,7 +4,7 @@
 #include "base/cleanup.h"
 
 #include "core/describe.h"
-#include "manager/manager.h"
+#include "commands/commands.h"
 #include "commands/ping.h"
 
 #include "reply.h"

@@ -7,7 +7,7 @@
 #include "pathd/cause.h"
 
 #include "core/describe.h"
-#include "manager/manager.h"
+#include "commands/commands.h"
 
 #include "reply.h"
 #include "login-options.h"

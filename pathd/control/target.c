@@ -6,7 +6,7 @@
 #include "pathd/cause.h"
 
 #include "core/describe.h"
-#include "manager/manager.h"
+#include "commands/commands.h"
 
 #include "login-options.h"
 #include "methods.h"

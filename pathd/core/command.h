@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
-#include "manager/manager.h"
+#include "manager-types.h"
 
 struct command;
 

@@ -2,12 +2,17 @@
 /* struct manager and its parts: the state that exists once per daemon. */
 #pragma once
 
+#include <systemd/sd-event.h>
+
+#include "command.h"
 #include "conditions.h"
-#include "manager/manager.h"
-#include "maps/objects.h"
+#include "config/config.h"
+#include "manager-types.h"
 #include "pathd/cause.h"
+#include "pathd/dsm-path.h"
 #include "store/isids.h"
 #include "host/known-hosts.h"
+#include "util/hash.h"
 
 struct admission;
 struct corosync_watch;
@@ -135,6 +140,7 @@ struct manager {
 	uint64_t wwid_check_seq;  /* last WWID check for an attach, flush or duplicate LUN */
 	struct list lun_attaches; /* attach commands in progress */
 	struct list lun_detaches; /* detach commands in progress */
+	struct list lun_removals; /* LUNs that must not get a new map; see maps/lun-remove.h */
 	struct list lun_deletions;
 	struct list logouts;                    /* logouts that wait for maps to be closed */
 	struct list config_steps;               /* commands that apply the configuration files */

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 #include "pathd/cause.h"
-#include "manager/manager.h"
+#include "manager-types.h"
 
 /** removed_note - record that @name was removed. @noun is a static string: "portal", "map", … */
 void removed_note(struct manager *manager, const char *noun, const char *name);

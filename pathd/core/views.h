@@ -12,7 +12,7 @@
 
 #include "base/fault.h"
 #include "event-table.h"
-#include "manager/manager.h"
+#include "manager-types.h"
 #include "pathd/dsm-reservation.h"
 #include "pathd/plane.h"
 #include "pathd/policy.h"

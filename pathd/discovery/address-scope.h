@@ -2,7 +2,7 @@
 /* Handling of link-local and loopback addresses that targets report during discovery. */
 #pragma once
 
-#include "sessions/sessions.h"
+#include "discovery.h"
 
 /**
  * address_localize - give a link-local @address the zone (interface) of the discovery portal

@@ -13,7 +13,7 @@
 #include "core/describe.h"
 #include "util/timer.h"
 #include "pathd/cause.h"
-#include "sessions/sessions.h"
+#include "discovery.h"
 
 /* Our limits. */
 #define SCN_COALESCE_MS 1000 /* a starting array causes one notification per target */

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sessions/sessions.h"
+#include "discovery.h"
 #include "pathd/cause.h"
 #include "util/log.h"
 #include "host/machine.h"
@@ -81,23 +81,4 @@ void node_ids_load(struct manager *manager)
 			 "cannot read the kernel's boot_id, so reboots are not detected: if "
 			 "this node is fenced, it remains marked as fenced after a reboot");
 	node_ids_read(manager);
-}
-
-int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
-			 const struct manager_reply *reply, struct fault *fault)
-{
-	const struct config_reservation *config = &manager->setup.config->reservation;
-	struct store_node node = manager->node.planned;
-
-	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
-		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "the ID is set in pathd.conf; change it there");
-	if (manager->node.corosync)
-		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "the ID comes from corosync; see ids-from in pathd.conf");
-	if (cluster_id)
-		node.cluster_id = cluster_id;
-	if (node_id)
-		node.node_id = node_id;
-	return node_set(manager, &node, reply, fault);
 }

@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
-#include "sessions/sessions.h"
+#include "discovery.h"
 
 const char *options_auth_name(const struct store_options *options)
 {

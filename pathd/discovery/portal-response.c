@@ -11,7 +11,7 @@
 #include <time.h>
 
 #include "base/cleanup.h"
-#include "sessions/sessions.h"
+#include "discovery.h"
 #include "util/log.h"
 
 #define BATCH_TARGETS 64  /* targets per event loop iteration */
@@ -233,23 +233,25 @@ void portal_result_replay(const struct portal *portal, struct command *command)
 				     NULL);
 }
 
-bool portal_results_apply_batch(struct manager *manager)
+enum portal_batch portal_results_apply_batch(struct manager *manager)
 {
 	struct portal_result *result;
+	bool in_background;
 	struct iscsi_discovery *found;
 	struct portal *portal;
 
 	if (list_empty(&manager->portal_results))
-		return false;
+		return PORTAL_BATCH_NONE;
 	result = list_first(&manager->portal_results, struct portal_result, node);
 	if (apply_records(result) || drop_stale(result) || report_targets(result))
-		return true;
+		return PORTAL_BATCH_APPLIED;
 	portal = result->portal;
+	in_background = list_empty(&portal->commands);
 	found = take(result->found);
 	portal_result_stop(portal);
 	portal_on_result_applied(portal, iscsi_discovery_summary(found));
 	store_result(portal, found);
-	return true;
+	return in_background ? PORTAL_BATCH_BACKGROUND_DONE : PORTAL_BATCH_APPLIED;
 }
 
 int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)

@@ -11,8 +11,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
-#include "sessions/sessions.h"
-#include "core/removed.h"
+#include "discovery.h"
 #include "util/timer.h"
 
 /* first retry delay, then doubled; an array may start after its hosts */
@@ -42,16 +41,6 @@ struct portal *portal_find(struct manager *manager, const struct iscsi_address *
 		if (iscsi_address_equal(&portal->address, address))
 			return portal;
 	return NULL;
-}
-
-int portal_check_kind(const struct portal *portal, bool isns, struct fault *fault)
-{
-	if (!portal || (portal->isns != NULL) == isns)
-		return 0;
-	return fault_set(fault, -EEXIST,
-			 "%s already exists as %s; remove it first with `pathctl %s remove`",
-			 portal->name, isns ? "a discovery portal" : "an iSNS server",
-			 isns ? "portal" : "isns");
 }
 
 struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns)
@@ -132,8 +121,6 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 		snprintf(text, sizeof(text), "%zu target%s", summary->targets,
 			 summary->targets == 1 ? "" : "s");
 	emit(portal, MANAGER_PORTAL_DISCOVERING, text);
-	if (list_empty(&portal->commands)) /* otherwise the command's issuer starts the logins */
-		reconcile_add_logins(portal->manager, NULL);
 	end_discovery(portal);
 }
 
@@ -302,32 +289,6 @@ static void join(struct portal *portal, struct command *command)
 	portal_result_replay(portal, command);
 }
 
-/* ---- startup ---- */
-
-int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault)
-{
-	for (size_t i = 0; i < image->portal_count; i++)
-		if (!portal_new(manager, &image->portals[i], false))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored portals: out of memory");
-	for (size_t i = 0; i < image->isns_server_count; i++)
-		if (!portal_find(manager, &image->isns_servers[i].address) &&
-		    !portal_new(manager, &image->isns_servers[i], true))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored iSNS servers: out of memory");
-	return 0;
-}
-
-/* ---- commands ---- */
-
-/* A portal change that waits for the state database. */
-struct portal_change {
-	struct manager *manager;
-	struct store_portal stored;
-	bool transient;
-	struct command *command;
-};
-
 /* A background discovery can be cancelled, because no command waits for its result. */
 void portal_rediscover(struct portal *portal, struct command *command)
 {
@@ -342,218 +303,18 @@ void portal_rediscover(struct portal *portal, struct command *command)
 	portal_discover(portal, command);
 }
 
-static void on_added(void *owner, int code, const struct fault *fault)
+/* ---- startup ---- */
+
+int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
-	struct portal_change *change = owner;
-	struct manager *manager = change->manager;
-	struct portal *portal = NULL;
-
-	if (code == 0) {
-		portal = portal_find(manager, &change->stored.address);
-		if (portal) {
-			portal->options = change->stored.options;
-			memcpy(portal->file, change->stored.file, sizeof(portal->file));
-			sessions_inherit(manager);
-		} else {
-			portal = portal_new(manager, &change->stored, false);
-		}
-	}
-	if (code < 0) {
-		command_fail(change->command, fault);
-	} else if (!portal) {
-		command_fail(change->command,
-			     &(struct fault){ .code = -ENOMEM,
-					      .text = "cannot add the portal: out of memory" });
-	} else {
-		portal->transient = change->transient;
-		portal_rediscover(portal, change->command);
-	}
-	command_release(change->command);
-	free(change);
-}
-
-/*
- * Prepares the update of an existing portal. A configuration file specifies all options, a command
- * only those that change. Returns true if the portal must be stored again.
- */
-static bool prepare_update(struct portal *portal, const struct manager_login_options *given,
-			   struct portal_change *change)
-{
-	const bool by_file = change->stored.file[0];
-	bool changes;
-
-	if (!by_file)
-		options_keep_omitted(&change->stored.options, given, &portal->options);
-	changes = by_file ||
-		  !options_same(portal->manager, &change->stored.options, &portal->options);
-	command_part(change->command, portal->name, changes ? "options updated" : "already exists",
-		     NULL);
-	if (!by_file)
-		memcpy(change->stored.file, portal->file, sizeof(portal->file));
-	change->transient = change->transient && portal->transient;
-	return changes || portal->transient != change->transient;
-}
-
-int manager_portal_add(struct manager *manager, const char *portal,
-		       const struct manager_login_options *options,
-		       const struct manager_reply *reply, struct fault *fault)
-{
-	cleanup(freep) struct portal_change *change = calloc(1, sizeof(*change));
-	struct store_change put = { .kind = STORE_PUT_PORTAL };
-	struct portal *found;
-	int code;
-
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot add the portal: out of memory");
-	change->manager = manager;
-	change->transient = options && options->transient;
-	code = iscsi_address_parse(portal, &change->stored.address, fault);
-	if (code < 0)
-		return code;
-	change->stored.address.has_tag = false;
-	change->stored.address.tag = 0;
-	if (options && options->file)
-		snprintf(change->stored.file, sizeof(change->stored.file), "%s", options->file);
-	found = portal_find(manager, &change->stored.address);
-	if (portal_check_kind(found, false, fault) < 0)
-		return -EEXIST;
-	if (!found && iscsi_address_check(&change->stored.address, fault) < 0)
-		return -EINVAL;
-	if (found)
-		change->stored.address = found->address;
-	if (found && found->file[0] && options && !options->file &&
-	    (options->has_auth || options->values.given != 0))
-		return reconcile_check_not_declared(found->file, "the portal", fault);
-	code = options_from_login(manager, options, &change->stored.options, fault);
-	if (code == 0)
-		code = command_new(manager, reply, &change->command, fault);
-	if (code < 0)
-		return code;
-	if ((found && !prepare_update(found, options, change)) || change->transient) {
-		on_added(take(change), 0, NULL);
-		return 0;
-	}
-	put.portal = change->stored;
-	code = manager_store(manager, &put, 1, on_added, change, fault);
-	if (code < 0)
-		command_discard(change->command);
-	else
-		take(change);
-	return code;
-}
-
-static void on_removed(void *owner, int code, const struct fault *fault)
-{
-	struct portal_change *change = owner;
-	struct portal *portal = portal_find(change->manager, &change->stored.address);
-
-	if (code < 0) {
-		command_fail(change->command, fault);
-	} else if (portal) {
-		removed_note(change->manager, portal->isns ? "iSNS server" : "portal",
-			     portal->name);
-		if (portal->isns)
-			isns_server_deregister(portal);
-		portal_free(portal);
-	}
-	command_release(change->command);
-	free(change);
-}
-
-static struct portal *find_by_text(struct manager *manager, const char *text, struct fault *fault)
-{
-	struct iscsi_address address;
-	struct portal *portal;
-
-	if (iscsi_address_parse(text, &address, fault) < 0)
-		return NULL;
-	portal = portal_find(manager, &address);
-	if (portal && !portal->isns)
-		return portal;
-	fault_set_cause(fault, CAUSE_PORTAL_NOT_FOUND, -ENOENT, "portal %s not found", text);
-	return NULL;
-}
-
-int portal_remove(const struct portal *portal, const struct manager_reply *reply,
-		  struct fault *fault)
-{
-	struct manager *manager = portal->manager;
-	struct store_change removal = { .kind = STORE_REMOVE_PORTAL };
-	cleanup(freep) struct portal_change *change = calloc(1, sizeof(*change));
-	int code;
-
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot remove the portal: out of memory");
-	change->manager = manager;
-	change->stored.address = portal->address;
-	code = command_new(manager, reply, &change->command, fault);
-	if (code < 0)
-		return code;
-	removal.portal = change->stored;
-	code = manager_store(manager, &removal, 1, on_removed, change, fault);
-	if (code < 0)
-		command_discard(change->command);
-	else
-		take(change);
-	return code;
-}
-
-/* Replies to the removal of a portal that does not exist. */
-static int reply_not_found(struct manager *manager, const char *text,
-			   const struct manager_reply *reply, struct fault *fault)
-{
-	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct removed_suggestions others = { 0 };
-	struct iscsi_address address;
-	const struct portal *portal;
-
-	if (iscsi_address_parse(text, &address, fault) < 0)
-		return -EINVAL;
-	list_for_each(portal, &manager->portals, node)
-		if (!portal->isns)
-			removed_suggest(&others, portal->name);
-	return removed_reply(manager, reply, "portal", iscsi_address_format(&address, false, name),
-			     &others, CAUSE_PORTAL_NOT_FOUND, fault);
-}
-
-int manager_portal_remove(struct manager *manager, const char *portal,
-			  const struct manager_reply *reply, struct fault *fault)
-{
-	struct fault own = { 0 };
-	const struct portal *found = find_by_text(manager, portal, &own);
-
-	if (!found && own.code == -ENOENT)
-		return reply_not_found(manager, portal, reply, fault);
-	if (!found && fault)
-		*fault = own;
-	if (!found)
-		return own.code;
-	if (reconcile_check_not_declared(found->file, "the portal", fault) < 0)
-		return -EPERM;
-	return portal_remove(found, reply, fault);
-}
-
-int manager_portal_refresh(struct manager *manager, const char *portal,
-			   const struct manager_reply *reply, struct fault *fault)
-{
-	struct portal *only = NULL;
-	struct fault own = { 0 };
-	struct command *command;
-	struct portal *each;
-	int code;
-
-	if (portal) {
-		only = find_by_text(manager, portal, fault ? fault : &own);
-		if (!only)
-			return fault ? fault->code : own.code;
-	}
-	code = command_new(manager, reply, &command, fault);
-	if (code < 0)
-		return code;
-	list_for_each(each, &manager->portals, node) {
-		if (only ? each == only : !each->isns)
-			portal_rediscover(each, command);
-	}
-	command_release(command);
+	for (size_t i = 0; i < image->portal_count; i++)
+		if (!portal_new(manager, &image->portals[i], false))
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored portals: out of memory");
+	for (size_t i = 0; i < image->isns_server_count; i++)
+		if (!portal_find(manager, &image->isns_servers[i].address) &&
+		    !portal_new(manager, &image->isns_servers[i], true))
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the stored iSNS servers: out of memory");
 	return 0;
 }

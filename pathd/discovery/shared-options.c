@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "sessions/sessions.h"
+#include "discovery.h"
 
 struct shared_options {
 	struct hash_node node; /* in manager->shared_options */

@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
-#include "sessions/sessions.h"
+#include "commands/internal.h"
 #include "util/log.h"
 #include "host/interface.h"
 #include "util/timer.h"

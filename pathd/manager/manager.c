@@ -13,7 +13,7 @@
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
-#include "sessions/sessions.h"
+#include "commands/internal.h"
 #include "core/removed.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
@@ -60,9 +60,14 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	 */
 	commands_flush(manager,
 		       manager->records_pending == 0 && list_empty(&manager->map_settle.maps));
-	while (portal_results_apply_batch(manager))
+	for (enum portal_batch batch;
+	     (batch = portal_results_apply_batch(manager)) != PORTAL_BATCH_NONE;) {
+		/* After a command's discovery, the issuer of the command starts the logins. */
+		if (batch == PORTAL_BATCH_BACKGROUND_DONE)
+			reconcile_add_logins(manager, NULL);
 		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
+	}
 	return 0;
 }
 
@@ -113,6 +118,7 @@ static void init_lists(struct manager *manager)
 	list_init(&manager->lun_records);
 	list_init(&manager->lun_attaches);
 	list_init(&manager->lun_detaches);
+	list_init(&manager->lun_removals);
 	list_init(&manager->lun_deletions);
 	list_init(&manager->logouts);
 	list_init(&manager->config_steps);
@@ -198,6 +204,8 @@ static int load(struct manager *manager, struct fault *fault)
 		load_session_numbers(manager, &image);
 		code = node_load(manager, &image, fault);
 	}
+	if (code == 0)
+		code = node_settings_load(manager, &image, fault);
 	if (code == 0)
 		code = ipsec_load(manager, &image, fault);
 	if (code == 0)
@@ -360,6 +368,7 @@ void manager_close(struct manager *manager)
 	isids_free(manager->isids);
 	known_hosts_clear(&manager->hosts);
 	events_free(manager->events);
+	node_settings_free(manager);
 	node_free(manager);
 	free(manager->admission);
 	free(manager->by_id);

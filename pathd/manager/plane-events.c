@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Dispatches events from the data plane to the affected session, path or map. */
-#include "sessions/sessions.h"
+#include "commands/internal.h"
 
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"

@@ -114,6 +114,14 @@ static void keep_reused_lun(struct manager *manager, const struct store_lun *loc
 		lun_record_delete(manager, record);
 }
 
+void lun_removal_announce(struct lun_removal *removal, struct manager *manager,
+			  const struct lun_locations *locations, uint32_t map_id)
+{
+	removal->locations = locations;
+	removal->map_id = map_id;
+	list_append(&manager->lun_removals, &removal->node);
+}
+
 void lun_removal_start(struct lun_removal *removal, struct manager *manager,
 		       const struct lun_locations *locations, const struct map *map)
 {
@@ -150,6 +158,8 @@ const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *re
 
 void lun_removal_clear(struct lun_removal *removal)
 {
+	if (removal->locations)
+		list_remove(&removal->node);
 	free(removal->disks);
 	*removal = (struct lun_removal){ 0 };
 }

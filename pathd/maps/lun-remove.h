@@ -15,6 +15,9 @@ struct pending_disk {
 
 /** The owner must zero this before use. */
 struct lun_removal {
+	struct list node; /* in manager->lun_removals, after lun_removal_announce() */
+	const struct lun_locations *locations; /* not owned; NULL: not announced */
+	uint32_t map_id;                       /* 0: the LUN had no map */
 	struct pending_disk *disks;
 	size_t disk_count;
 };
@@ -27,6 +30,9 @@ struct lun_removal {
  */
 int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
 		      const struct map *map, uint64_t since_ms, struct fault *fault);
+/** lun_removal_announce - prevent a new map for the LUN at @locations, until lun_removal_clear(). */
+void lun_removal_announce(struct lun_removal *removal, struct manager *manager,
+			  const struct lun_locations *locations, uint32_t map_id);
 /**
  * lun_removal_start - remove the paths of @map, and all paths at @locations except those that now
  * reach a different logical unit. @map may be NULL. Never blocks.

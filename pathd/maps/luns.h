@@ -69,17 +69,6 @@ bool map_awaits_adoption(struct manager *manager, const char *wwid);
 /** Returns whether a pre-existing map that is not adopted yet uses a disk at these locations. */
 bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *locations);
 
-/** Returns whether a detach of any of these locations is running or queued. */
-bool lun_is_detaching(const struct manager *manager, const struct lun_locations *locations);
 /** Returns whether the two sets have a location in common. */
 bool lun_locations_overlap(const struct lun_locations *locations,
 			   const struct lun_locations *others);
-/** Returns whether an attach of any of these locations is being written to the state database. */
-bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *locations);
-/**
- * Fails attaches of these locations with -ECANCELED, because the LUN is being detached.
- * @begun: true for attaches that wait for the LUN, false for those queued behind a detach
- */
-void lun_attach_cancel(struct manager *manager, const struct lun_locations *locations, bool begun);
-/** Detaches the LUN of a failed attach in the background. Takes ownership of @locations. */
-void lun_detach_in_background(struct manager *manager, struct lun_locations *locations);

@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "maps.h"
+#include "lun-remove.h"
 #include "pathd/dsm-group.h"
 #include "util/log.h"
 
@@ -359,6 +359,22 @@ static bool accepts_lun(struct path *path, const struct map_match *found)
 	return choice == LUN_USE;
 }
 
+/* Returns whether the path's LUN is being detached and has no map. It must not get a new one. */
+static bool is_being_removed(const struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	const struct lun_removal *removal;
+
+	list_for_each(removal, &manager->lun_removals, node) {
+		const struct store_lun *location = lun_location_of(removal->locations, path);
+
+		if (location && !map_by_id(manager, removal->map_id) &&
+		    !lun_location_is_reused(location, path))
+			return true;
+	}
+	return false;
+}
+
 void map_place_path(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
@@ -372,7 +388,7 @@ void map_place_path(struct path *path)
 	stop_waiting(path);
 	if (path->membership == PATH_UNMANAGED || path->membership == PATH_RELEASED)
 		set_membership(path, PATH_UNPLACED);
-	if (lun_detach_blocks_map(path)) {
+	if (is_being_removed(path)) {
 		leave_unplaced(path);
 		return;
 	}

@@ -287,6 +287,17 @@ static int publish_table(struct map *map, const struct map_table *table, struct 
 	return map->manager->setup.plane_ops->map_publish(map->manager->plane, &config, fault);
 }
 
+/* Tracks the map until its device is ready, for the commands that wait for it. */
+static void await_device(struct map *map)
+{
+	struct manager *manager = map->manager;
+
+	if (!manager->setup.plane_ops->host)
+		return;
+	list_remove(&map->awaited);
+	list_append(&manager->awaited_maps, &map->awaited);
+}
+
 bool map_publish(struct map *map)
 {
 	cleanup(freep) struct map_table *table = NULL;
@@ -309,7 +320,7 @@ bool map_publish(struct map *map)
 	}
 	if (!map->published || !map->published_usable || map->renamed ||
 	    table->path_count > map->published->path_count)
-		map_await_device(map);
+		await_device(map);
 	free(map->published);
 	map->published = take(table);
 	map_life_handle(map, MAP_ON_PUBLISH);

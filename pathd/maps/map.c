@@ -444,3 +444,14 @@ struct map *maps_next_touched(struct manager *manager)
 	list_remove(&map->dirty);
 	return map;
 }
+
+/* With a data plane that has no block devices, the name stays "". */
+const char *map_device(const struct map *map, char name[32])
+{
+	const struct manager *manager = map->manager;
+
+	name[0] = '\0';
+	if (map->published && manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->map_device(manager->plane, map->id, name);
+	return name;
+}

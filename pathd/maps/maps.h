@@ -7,6 +7,8 @@
 
 #include "core/internal.h"
 #include "no-path-policy.h"
+#include "objects.h"
+#include "path-control.h"
 
 /* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
@@ -110,15 +112,6 @@ void lun_records_delete_transient(const struct nexus *nexus);
 /** Sets whether only attached LUNs get paths. LUNs that already have a path count as attached. */
 void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan);
 
-/* lun-attach.c, lun-detach.c */
-void lun_attaches_free(struct manager *manager);
-void lun_detaches_free(struct manager *manager);
-/**
- * Returns whether the path's LUN is being detached and has no map. No new map may be created for
- * it.
- */
-bool lun_detach_blocks_map(const struct path *path);
-
 /* lun-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
 /**
  * In manual scan mode, treats a new disk as an attach of its LUN, and a deleted disk as a detach.
@@ -165,7 +158,7 @@ bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun);
 void lun_deletions_run(struct manager *manager);
 void lun_deletions_free(struct manager *manager);
 
-/* nexus.c; nexus_selected() and nexus_error_*() are in commands/session-commands.c */
+/* nexus.c */
 /**
  * Initializes @nexus and adds it to the manager, not yet attached to the data plane. @nexus must be
  * zeroed except for its names. Returns -ENOSPC if there are too many sessions.
@@ -194,14 +187,6 @@ void nexus_bring_up(struct nexus *nexus);
 ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out);
 /** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
-/** Returns whether the session selector @which of a command matches @nexus. */
-bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which);
-/**
- * Set @fault for a command that selects sessions: -ENOENT if no session matches, -EOPNOTSUPP if
- * pathd cannot manage the session.
- */
-int nexus_error_not_found(struct fault *fault);
-int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault);
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
 /** Reports an event of a session. Arguments after the nexus: the event, its level, and a format. */
 #define nexus_event(nexus, ...) origin_event(&(nexus)->origin, __VA_ARGS__)
@@ -486,7 +471,7 @@ bool map_record_has_target(const struct map_record *record, const char *target_n
 void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
 void map_alerts_free(struct map *map);
 
-/* map.c; map_device() is in commands/map-views.c */
+/* map.c */
 /**
  * Creates a map for the path's LUN, which has none yet. Returns NULL and sets @fault on failure.
  */
@@ -554,31 +539,11 @@ void map_retire(struct map *map);
 void map_remove_for_logout(struct map *map);
 /** Callbacks for a map removal: the data plane has refused it, or has completed it. */
 void map_on_remove_failed(struct map *map, struct fault *fault); /* prefixes @fault with the name */
-/** Like manager_map_rename(), but also if a configuration file sets the name. */
-int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
-	       struct fault *fault);
 void map_on_removed(struct map *map);
 /** The data plane cannot load the published table; or it now has, if @fault->code is 0. */
 void map_on_load_error(struct map *map, const struct fault *fault);
 /** The map's LUN is also in use outside the map; or it no longer is, if @fault->code is 0. */
 void map_on_outside_user(struct map *map, const struct fault *fault);
-
-/* map-device.c */
-/** Returns whether the map can be opened by its name and has a usable path. */
-bool map_can_be_opened(const struct map *map);
-/** Tracks a new or renamed map, or one with a new path, until its device is ready. */
-void map_await_device(struct map *map);
-/**
- * Returns a map that has a usable path, cannot be opened yet and matches @matches; NULL if there is
- * none.
- */
-const struct map *map_without_device(struct manager *manager,
-				     bool (*matches)(const void *owner, const struct map *map),
-				     const void *owner);
-/**
- * Schedules another check of the commands that wait for devices. Returns false if out of memory.
- */
-bool map_devices_poll_later(struct manager *manager);
 
 /* boot-maps.c: maps that are created early at boot */
 /** Reads the list of boot maps, and has the data plane claim their disks. Blocks. */

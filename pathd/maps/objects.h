@@ -129,6 +129,8 @@ struct nexus {
 	const char *target;    /* target or port name; its nexuses share the pointer */
 	const char *portal;    /* as requested; "" if there is none */
 	const char *interface; /* outgoing network interface; "": none or unknown */
+	const char *from;      /* iSCSI: the interface that it is bound to; "": any */
+	const union resolve_address *peer; /* iSCSI: remote address while connected; otherwise NULL */
 	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
 	const char *initiator;               /* NULL, like ->isid, if the transport has none */
 	const struct iscsi_isid *isid;

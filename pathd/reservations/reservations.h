@@ -11,20 +11,6 @@
 
 #include "manager/manager.h"
 
-/** The source of the cluster ID and node ID. */
-enum manager_ids_source {
-	MANAGER_IDS_NONE,       /* at least one ID is missing, so there is no key */
-	MANAGER_IDS_CONFIGURED, /* pathd.conf */
-	MANAGER_IDS_STORED,     /* manager_node_set_ids() */
-	MANAGER_IDS_COROSYNC,
-};
-
-struct manager_node_ids {
-	enum manager_ids_source source;
-	uint64_t cluster_id; /* 0: not set */
-	uint16_t node_id;    /* 0: not set */
-};
-
 void manager_node_ids(const struct manager *manager, struct manager_node_ids *out);
 
 /** Returns the reservation key for @ids, or 0 if either ID is missing. */

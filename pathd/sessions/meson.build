@@ -10,6 +10,7 @@ sessions_lib = static_library(
     'persistent.c',
     'previous-credentials.c',
     'reconnect-backoff.c',
+    'session-ipsec.c',
     'session-login.c',
     'session-options.c',
     'session-retry.c',

@@ -2,83 +2,12 @@
 #pragma once
 
 #include "connect/admission.h"
-#include "connect/discovery.h"
 #include "connect/login-driver.h"
+#include "discovery/objects.h"
 #include "maps/objects.h"
 #include "reconnect-backoff.h"
 
-struct isns_server;
 struct write_drain;
-struct portal_result;
-
-/* ---- portals and targets ---- */
-
-/** A source of targets: a SendTargets discovery portal or an iSNS server. */
-struct portal {
-	struct list node; /* in manager->portals */
-	struct manager *manager;
-	uint32_t number; /* unique; determines the ISID of its discovery sessions */
-	struct iscsi_address address;
-	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct store_options options; /* for discovery; logins inherit (discovery/options.c) */
-	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
-	bool transient;
-	enum manager_portal_state state;
-	struct fault last_fault; /* code 0: none */
-	uint64_t discovered_us;
-	unsigned int auth_attempt;    /* of the running discovery, for iscsi_chap_offer() */
-	struct discovery_run *run;    /* the running SendTargets discovery, or NULL */
-	struct portal_result *result; /* discovery result that is being applied, or NULL */
-	struct portal_result_writer
-		*result_writer;           /* last result, while it is being stored; or NULL */
-	sd_event_source *discovery_timer; /* timer for the next discovery; created on first use */
-	uint32_t pause_ms;                /* current retry delay; 0: the last discovery succeeded */
-	struct list commands;             /* commands that wait for the discovery */
-	struct list instances;            /* struct target_instance: the targets it reported */
-	size_t instance_count;
-	uint32_t result_count; /* number of discovery results so far */
-	/* targets last seen in a result numbered below this are kept if missing */
-	uint32_t keep_targets_below;
-	struct isns_server *isns; /* owned; NULL: SendTargets */
-};
-
-/**
- * A target as reported by one discovery mechanism. The precedence is that of Microsoft's initiator:
- * SendTargets, iSNS, static.
- */
-struct target_instance {
-	struct list node; /* in target->instances, by precedence, then age */
-	struct target *target;
-	struct portal *portal; /* the portal that reported it; NULL: static */
-	bool transient;        /* static: not stored */
-	/* static: holds only options; has addresses only while a configured login lists some */
-	bool hidden;
-	struct list of_portal; /* in portal->instances; unlinked if static */
-	uint32_t last_result;  /* number of the portal's last result that listed it */
-	char mechanism[ISCSI_ADDRESS_TEXT_SIZE + 16];
-	/* static: inherited by logins; shared; otherwise NULL */
-	const struct store_options *options;
-	struct iscsi_address *addresses;
-	size_t address_count;
-};
-
-struct target {
-	struct list node; /* in manager->targets */
-	struct hash_node by_name;
-	struct manager *manager;
-	char name[ISCSI_NAME_SIZE]; /* normalized (lower-case) name */
-	char *spelling;             /* the target's own spelling if it differs; owned */
-	char alias[ISCSI_ALIAS_SIZE];
-	struct list instances;
-	struct list sessions;        /* struct session */
-	struct list login_records;   /* struct login_record */
-	unsigned int logins_running; /* for login throttling (admission.h) */
-	size_t session_count;
-	uint8_t best_chap_algorithm; /* strongest CHAP algorithm it accepted; 0: none */
-	uint32_t number;             /* ID for the data plane; never reused */
-};
-
-/* ---- sessions ---- */
 
 struct session_identity {
 	uint16_t slot;

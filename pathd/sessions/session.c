@@ -24,6 +24,16 @@ struct session *session_by_id(struct manager *manager, uint32_t session_id)
 	return nexus_session(nexus_by_id(manager, session_id));
 }
 
+struct session *session_at_slot(const struct target *target, uint16_t slot)
+{
+	struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->identity.slot == slot)
+			return session;
+	return NULL;
+}
+
 void session_reply_to_logins(struct session *session, const char *detail, const struct fault *fault)
 {
 	if (fault && session->retry.no_response && !session->nexus.expected)
@@ -222,6 +232,8 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->nexus.target = request->target->name;
 	session->nexus.portal = session->identity.portal;
 	session->nexus.interface = session->link.interface;
+	session->nexus.from = session->identity.from;
+	session->nexus.peer = &session->link.peer;
 	session->nexus.address = &session->identity.address;
 	session->nexus.initiator = session->identity.initiator_name;
 	session->nexus.isid = &session->identity.isid;

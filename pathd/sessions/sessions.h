@@ -1,133 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Internal interface for discovery portals, targets, logins, and the write drain (see
- * write-drain.h) after a session fails. Declarations are grouped by source file, in sessions/,
- * discovery/, commands/ and connect/. Everything runs in the main event loop thread.
+ * Internal interface for sessions, stored logins, and the write drain (see write-drain.h) after a
+ * session fails. Declarations are grouped by source file. Everything runs in the main event loop
+ * thread.
  */
 #pragma once
 
-#include "maps/maps.h"
+#include "discovery/discovery.h"
 #include "objects.h"
 
-/* isns-server.c: for portals that have ->isns */
-/** NULL: out of memory. */
-struct isns_server *isns_server_new(void);
-/** NULL is allowed. */
-void isns_server_free(struct isns_server *server);
-/**
- * Starts a query. It ends with portal_result_begin() or portal_fail(), unless the portal's state is
- * OK and the list of targets is unchanged.
- */
-void isns_server_query(struct portal *portal);
-bool isns_server_query_running(const struct isns_server *server);
-void isns_server_cancel(struct isns_server *server);
-/** Schedules the next query. Called after a result has been applied. */
-void isns_server_schedule_query(struct portal *portal);
-/** Deregisters this node in the background. The portal may be freed immediately. */
-void isns_server_deregister(struct portal *portal);
-/** Schedules a query of each server if the node's initiator name has changed. */
-void isns_servers_on_name(struct manager *manager);
-
-/* logout.c */
-void logouts_free(struct manager *manager);
-/**
- * Called when the data plane has removed a map that a logout may be waiting for, or has refused to
- * (@refusal).
- */
-void logout_on_map(struct map *map, const struct fault *refusal);
-
-/* node.c */
-/** Rereads the secret files listed in pathd.conf, in a worker thread. */
-void node_reload_secrets(struct manager *manager);
-int node_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-void node_free(struct manager *manager);
-/**
- * Returns the default target secret for mutual CHAP, for logins without their own. Length 0: none.
- */
-const struct secret_sealed *node_target_secret(const struct manager *manager);
-/**
- * Returns a shared copy of @name that lives as long as the manager, because reservations identify
- * nexuses by it. Returns NULL if out of memory.
- */
-const char *node_intern_name(struct manager *manager, const char *name);
-/**
- * Stores new node settings and then applies them. @node is a modified copy of
- * manager->node.planned.
- */
-int node_store(struct manager *manager, const struct store_node *node,
-	       const struct manager_reply *reply, struct fault *fault);
-/**
- * Like node_store(), for a command that sets the name, IDs or secret. Reports if nothing would
- * change.
- */
-int node_set(struct manager *manager, const struct store_node *node,
-	     const struct manager_reply *reply, struct fault *fault);
-
-/* options.c */
-int options_from_login(struct manager *manager, const struct manager_login_options *from,
-		       struct store_options *to, struct fault *fault);
-/**
- * Fills the options that @over does not set from @under. Credentials are copied as a whole.
- * @from: receives a bit for each option taken from @under
- */
-void options_merge(struct store_options *over, const struct store_options *under, uint32_t *from);
-/**
- * Returns the effective value of an option: from @options if set there, otherwise from the
- * configuration.
- */
-uint32_t options_value(const struct manager *manager, const struct store_options *options,
-		       enum login_option_number number);
-/**
- * Overwrites @options with the options set in @requested, including "no authentication". Others are
- * kept.
- */
-void options_change(struct store_options *options, const struct store_options *requested);
-/**
- * Returns the mask of the options that are set on the login itself (not inherited) and absent from
- * @requested.
- */
-uint32_t options_omitted(const struct store_options *options,
-			 const struct store_options *requested);
-/** Resets the options in the mask @numbers to what the portal, target or configuration provides. */
-void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
-		  const struct iscsi_address *address);
-/** The parts of the credentials that a command omits, and that therefore keep their values. */
-struct credentials_omitted {
-	bool user;
-	bool target_user;
-	bool mutual; /* whether CHAP is mutual, and the target's secret */
-};
-struct credentials_omitted options_credentials_omitted(const struct manager_login_options *from);
-/** Copies the @omitted parts of the credentials from @current to @requested. */
-void options_amend(struct store_credentials *requested, struct credentials_omitted omitted,
-		   const struct store_credentials *current);
-/**
- * Completes @requested, which was built from @from, with the options in @current that it omits.
- * Used when a portal or static target is added again.
- */
-void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
-			  const struct store_options *current);
-bool options_same(const struct manager *manager, const struct store_options *a,
-		  const struct store_options *b);
-/** Returns true if applying @requested to @options would change nothing. */
-bool options_contain(const struct manager *manager, const struct store_options *options,
-		     const struct store_options *requested);
-/**
- * Returns the initiator name for a login with @options: its own if it has one, otherwise the
- * node's.
- */
-const char *options_initiator(const struct manager *manager, const struct store_options *options);
-/**
- * Fills @plan except for target name, address and ISID. Returns -EACCES if CHAP is required but no
- * secret or algorithm is available.
- */
-int options_plan(struct manager *manager, const struct store_options *options,
-		 const struct target *target, unsigned int auth_attempt, struct login_plan *plan,
-		 struct fault *fault);
-/** Returns the authentication method as it is named in the API. */
-const char *options_auth_name(const struct store_options *options);
-/** Returns the CHAP user name, which defaults to @initiator, or "" without CHAP. */
-const char *options_user(const struct store_options *options, const char *initiator);
+struct ipsec_portal;
 
 /* session-options.c */
 /**
@@ -148,126 +30,6 @@ int session_change_options(struct session *session, const struct store_options *
  * changed.
  */
 void sessions_inherit(struct manager *manager);
-
-/* shared-options.c: deduplication, because most objects have identical options */
-/**
- * Returns a reference-counted copy of @options, to be released with options_unshare(). NULL: out of
- * memory.
- */
-const struct store_options *options_share(struct manager *manager,
-					  const struct store_options *options);
-/** NULL is allowed. */
-void options_unshare(const struct store_options *options);
-
-/* portal.c */
-/** Returns the ISID for a discovery session of the portal with this @number. */
-struct iscsi_isid portal_isid(const struct manager *manager, uint32_t number);
-int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-/** NULL: out of memory. */
-struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns);
-/**
- * Returns -EEXIST if @portal is not of the kind (iSNS or SendTargets) that @isns selects. NULL is
- * allowed.
- */
-int portal_check_kind(const struct portal *portal, bool isns, struct fault *fault);
-void portal_discover(struct portal *portal, struct command *command);
-/**
- * Starts a discovery for @command. A running one is joined if other commands wait for it, otherwise
- * restarted.
- */
-void portal_rediscover(struct portal *portal, struct command *command);
-/** Schedules a discovery within @delay_ms. It is skipped if one is running at that time. */
-void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms);
-/** Records a failed discovery, fails the waiting commands and schedules a retry. */
-void portal_fail(struct portal *portal, const struct fault *fault);
-/** Finds a SendTargets portal or an iSNS server. An address cannot be both. */
-struct portal *portal_find(struct manager *manager, const struct iscsi_address *address);
-/** Like manager_portal_remove(), but also removes a portal that a configuration file declares. */
-int portal_remove(const struct portal *portal, const struct manager_reply *reply,
-		  struct fault *fault);
-void portal_free(struct portal *portal);
-/** Called when a discovery result has been applied completely. */
-void portal_on_result_applied(struct portal *portal, const struct iscsi_discovery_summary *summary);
-
-/** The parameters of a discovery login. */
-struct discovery_params {
-	const struct iscsi_address *address;
-	const struct store_options *options;
-	uint32_t number;           /* gives concurrent discoveries different ISIDs */
-	unsigned int auth_attempt; /* number of earlier attempts with other CHAP algorithms */
-};
-/**
- * Fills @plan for a discovery login. Returns 0 or a negative errno. The caller wipes @plan in both
- * cases.
- */
-int portal_plan(struct manager *manager, const struct discovery_params *params,
-		struct login_plan *plan, struct fault *fault);
-/** Returns true if more CHAP algorithms can be offered after @attempt. */
-bool portal_algorithms_left(const struct manager *manager, unsigned int attempt);
-
-/* ping.c */
-void pings_free(struct manager *manager);
-
-/* discovery-oneshot.c */
-void discovery_oneshots_free(struct manager *manager);
-
-/* portal-response.c */
-/** Starts applying a discovery result. Consumes @found even on failure. Returns 0 or -ENOMEM. */
-int portal_result_begin(struct portal *portal, struct iscsi_discovery *found);
-/** Applies one batch of the pending discovery results. Returns false if there was nothing to do. */
-bool portal_results_apply_batch(struct manager *manager);
-/**
- * Sends @command, which joined a running discovery, the targets that other commands have already
- * received.
- */
-void portal_result_replay(const struct portal *portal, struct command *command);
-/** Stops applying the portal's result. The part that was already applied is kept. */
-void portal_result_stop(struct portal *portal);
-
-/* target.c */
-#define INSTANCE_PORTALS_MAX 64 /* our limit: per target and discovery mechanism */
-
-struct target *target_find(struct manager *manager, const char *name);
-struct target *target_get(struct manager *manager, const char *name);
-/** Returns the target's name in its original case, as it must be sent in a login. */
-const char *target_spelling(const struct target *target);
-/**
- * Returns true if @spelling, reported by @instance, should replace the known spelling of the
- * target's name.
- */
-bool target_prefers_spelling(const struct target_instance *instance, const char *spelling);
-/** Sets and stores the spelling of the target's name. */
-void target_set_spelling(struct target *target, const char *spelling);
-/** Loads the stored spellings. Call it after everything that creates targets at startup. */
-void targets_load_spellings(struct manager *manager, const struct store_image *image);
-/**
- * Returns true if discovery or a static entry provides the target. A hidden entry without addresses
- * does not.
- */
-bool target_is_reported(const struct target *target);
-/**
- * Returns true if nothing is left of the target but a hidden instance or its stored CHAP algorithm.
- */
-bool target_is_hidden(const struct target *target);
-/** Frees @target if it has no instance, no session and no stored login. */
-void target_free_if_unused(struct target *target);
-void target_free(struct target *target);
-struct target_instance *target_instance_get(struct target *target, struct portal *portal);
-int target_instance_add_address(struct target_instance *instance,
-				const struct iscsi_address *reported);
-void target_instance_free(struct target_instance *instance);
-int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-/**
- * Fills the unset @options of a login to @address from the discovery portal, then from the static
- * entry.
- */
-void target_options(const struct target *target, const struct iscsi_address *address,
-		    struct store_options *options);
-/**
- * Returns the matching address among the target's instances, with its portal group tag, or NULL.
- */
-const struct iscsi_address *target_address(const struct target *target,
-					   const struct iscsi_address *address);
 
 /* session.c */
 struct session_request {
@@ -304,6 +66,7 @@ int session_store_isid(struct session *session, struct fault *fault);
 /** Returns NULL if @nexus is not an iSCSI session. */
 struct session *nexus_session(struct nexus *nexus);
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
+struct session *session_at_slot(const struct target *target, uint16_t slot);
 /** Reports the result to the commands that wait for the session's login, and releases them. */
 void session_reply_to_logins(struct session *session, const char *detail,
 			     const struct fault *fault);
@@ -320,18 +83,6 @@ void session_cancel_removal(struct session *session);
 /** Called when all LUNs of the session have been scanned. Completes the waiting login commands. */
 void session_on_settled(struct session *session);
 
-/* login-plan.c */
-/**
- * Returns true if @slot is used by a session, or by one that is created once its record is stored.
- */
-bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot);
-/**
- * Returns the unused slot of a stored login to @address through @from (NULL: any interface), or
- * else the lowest free slot.
- */
-uint16_t session_free_slot(struct manager *manager, const struct target *target,
-			   const struct iscsi_address *address, const char *from);
-
 /* session-retry.c */
 /** Schedules the next login after a backoff delay. @retry classifies the last failure. */
 void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
@@ -340,6 +91,15 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 void session_on_async(struct session *session, const struct plane_async *async);
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 void session_backoff_state(const struct session *session, struct backoff_state *out);
+
+/* session-ipsec.c */
+/** ipsec_applies_to - return true if @session is configured for @portal or was redirected to it. */
+bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session);
+/**
+ * ipsec_drop_plain - force a reconnect of the sessions that require IPsec but are logged in without
+ * it.
+ */
+void ipsec_drop_plain(struct manager *manager);
 
 /* login-failures.c */
 void login_failure_count(struct manager *manager, const struct fault *fault);
@@ -562,35 +322,3 @@ enum store_auth previous_credentials_auth(const struct session *session);
  * selected.
  */
 void previous_credentials_apply(const struct session *session, struct store_options *options);
-
-/* config-reconcile*.c */
-/**
- * At startup, adds the portals and logins that configuration files declare. Only a reload removes
- * undeclared ones.
- */
-void reconcile_at_startup(struct manager *manager);
-/** Starts the declared logins that are missing, for example after new targets were discovered. */
-void reconcile_add_logins(struct manager *manager, struct command *reload_command);
-void reconcile_free_steps(struct manager *manager);
-/**
- * Checks whether a command may change @what. Returns -EPERM if it is declared in @file ("": in no
- * file).
- */
-int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault);
-
-/* node-corosync.c */
-/**
- * Queries corosync for the cluster and node IDs, now and then periodically, and stores the results.
- */
-int corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault);
-/** NULL is allowed. */
-void corosync_watch_free(struct corosync_watch *watch);
-
-/* node-ids.c */
-/** Reads the kernel's boot_id and computes the IDs. Blocks, so call it only during startup. */
-void node_ids_load(struct manager *manager);
-/**
- * Recomputes the IDs and the reservation key after the configuration or the stored values have
- * changed.
- */
-void node_ids_read(struct manager *manager);

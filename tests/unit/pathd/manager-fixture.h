@@ -15,6 +15,7 @@
 #include "core/views.h"
 #include "config/config.h"
 #include "host/system-maps.h"
+#include "manager/manager.h"
 
 struct store_change;
 

@@ -4,7 +4,7 @@
 
 #include "base/array.h"
 #include "manager-reserve-steps.h"
-#include "core/internal.h"
+#include "maps/maps.h"
 #include "manager-fixture-interface.h"
 
 #define FOREIGN_KEY 0x1122334455660001

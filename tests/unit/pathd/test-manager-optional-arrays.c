@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "manager-reserve-steps.h"
-#include "core/internal.h"
+#include "maps/maps.h"
 
 /* Does not wait for the login, because an unresponsive LUN keeps it from completing. */
 static void begin_login(void)

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* What the commands share with each other and with manager/, grouped by source file. */
+#pragma once
+
+#include "commands.h"
+#include "maps/luns.h"
+#include "sessions/sessions.h"
+
+/* logout.c */
+void logouts_free(struct manager *manager);
+/**
+ * Called when the data plane has removed a map that a logout may be waiting for, or has refused to
+ * (@refusal).
+ */
+void logout_on_map(struct map *map, const struct fault *refusal);
+
+/* ping.c */
+void pings_free(struct manager *manager);
+
+/* discovery-oneshot.c */
+void discovery_oneshots_free(struct manager *manager);
+
+/* login-plan.c */
+/**
+ * Returns true if @slot is used by a session, or by one that is created once its record is stored.
+ */
+bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot);
+/**
+ * Returns the unused slot of a stored login to @address through @from (NULL: any interface), or
+ * else the lowest free slot.
+ */
+uint16_t session_free_slot(struct manager *manager, const struct target *target,
+			   const struct iscsi_address *address, const char *from);
+
+/* config-reconcile*.c */
+/**
+ * At startup, adds the portals and logins that configuration files declare. Only a reload removes
+ * undeclared ones.
+ */
+void reconcile_at_startup(struct manager *manager);
+/** Starts the declared logins that are missing, for example after new targets were discovered. */
+void reconcile_add_logins(struct manager *manager, struct command *reload_command);
+void reconcile_free_steps(struct manager *manager);
+/** Returns -EPERM if @what is declared in @file ("": in no file), so that no command may change it. */
+int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault);
+
+/* node-corosync.c */
+/**
+ * Queries corosync for the cluster and node IDs, now and then periodically, and stores the results.
+ */
+int corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault);
+/** NULL is allowed. */
+void corosync_watch_free(struct corosync_watch *watch);
+
+/* node-commands.c */
+/** Reads the secret files and starts polling corosync. Call it after node_load(). Blocks. */
+int node_settings_load(struct manager *manager, const struct store_image *image,
+		       struct fault *fault);
+void node_settings_free(struct manager *manager);
+/** Rereads the secret files listed in pathd.conf, in a worker thread. */
+void node_reload_secrets(struct manager *manager);
+/**
+ * Stores new node settings and then applies them. @node is a modified copy of
+ * manager->node.planned.
+ */
+int node_store(struct manager *manager, const struct store_node *node,
+	       const struct manager_reply *reply, struct fault *fault);
+
+/* portal-commands.c */
+/** Like manager_portal_remove(), but also removes a portal that a configuration file declares. */
+int portal_remove(const struct portal *portal, const struct manager_reply *reply,
+		  struct fault *fault);
+
+/* lun-attach.c, lun-detach.c */
+void lun_attaches_free(struct manager *manager);
+void lun_detaches_free(struct manager *manager);
+/** Returns whether a detach of any of these locations is running or queued. */
+bool lun_is_detaching(const struct manager *manager, const struct lun_locations *locations);
+/** Returns whether an attach of any of these locations is being written to the state database. */
+bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *locations);
+/**
+ * Fails attaches of these locations with -ECANCELED, because the LUN is being detached.
+ * @begun: true for attaches that wait for the LUN, false for those queued behind a detach
+ */
+void lun_attach_cancel(struct manager *manager, const struct lun_locations *locations, bool begun);
+/** Detaches the LUN of a failed attach in the background. Takes ownership of @locations. */
+void lun_detach_in_background(struct manager *manager, struct lun_locations *locations);
+
+/* session-commands.c */
+/** Returns whether the session selector @which of a command matches @nexus. */
+bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which);
+/**
+ * Set @fault for a command that selects sessions: -ENOENT if no session matches, -EOPNOTSUPP if
+ * pathd cannot manage the session.
+ */
+int nexus_error_not_found(struct fault *fault);
+int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault);
+
+/* map-commands.c */
+/** Like manager_map_rename(), but also if a configuration file sets the name. */
+int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
+	       struct fault *fault);
+
+/* map-device.c */
+/** Returns whether the map can be opened by its name and has a usable path. */
+bool map_can_be_opened(const struct map *map);
+/**
+ * Returns a map that has a usable path, cannot be opened yet and matches @matches; NULL if there is
+ * none.
+ */
+const struct map *map_without_device(struct manager *manager,
+				     bool (*matches)(const void *owner, const struct map *map),
+				     const void *owner);
+/**
+ * Schedules another check of the commands that wait for devices. Returns false if out of memory.
+ */
+bool map_devices_poll_later(struct manager *manager);

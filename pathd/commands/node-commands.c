@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Changes to the settings of this node: by command, and through the secret files in pathd.conf. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "internal.h"
+#include "util/pool.h"
+
+/* ---- secret files ---- */
+
+/** The contents of the secret files listed in pathd.conf. Length 0: no file is configured. */
+struct file_secrets {
+	struct secret discovery;
+	struct secret target;
+};
+
+static void file_secrets_wipe(struct file_secrets *secrets)
+{
+	explicit_bzero(secrets, sizeof(*secrets));
+}
+
+static int read_secrets(const struct config_chap *chap, struct file_secrets *out,
+			struct fault *fault)
+{
+	const char *const paths[] = { chap->discovery_secret_file, chap->target_secret_file };
+	struct secret *const secrets[] = { &out->discovery, &out->target };
+	int code = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(paths) && code == 0; i++)
+		if (paths[i][0] != '\0')
+			code = secret_read_file(paths[i], chap->exceptions, secrets[i], fault);
+	return code;
+}
+
+static void store_file_secret(struct manager *manager, const struct secret_sealed *target)
+{
+	struct store_change put = { .kind = STORE_PUT_FILE_SECRET, .node.file_secret = *target };
+
+	if (!secret_same(manager->setup.secret_key, &manager->node.target_secret, target))
+		manager_store(manager, &put, 1, NULL, NULL, NULL);
+}
+
+static int apply_secrets(struct manager *manager, const struct file_secrets *secrets,
+			 struct fault *fault)
+{
+	const struct secret_key *key = manager->setup.secret_key;
+	struct manager_node *node = &manager->node;
+	struct secret_sealed target = { 0 };
+	int code = secret_seal(key, &secrets->discovery, &node->discovery_secret, fault);
+
+	if (code == 0)
+		code = secret_seal(key, &secrets->target, &target, fault);
+	if (code < 0)
+		return code;
+	previous_secret_on_change(manager, node->stored.target_secret.length > 0
+						   ? &node->stored.target_secret
+						   : &target);
+	store_file_secret(manager, &target);
+	node->target_secret = target;
+	return 0;
+}
+
+int node_settings_load(struct manager *manager, const struct store_image *image,
+		       struct fault *fault)
+{
+	cleanup(file_secrets_wipe) struct file_secrets secrets = { 0 };
+	int code;
+
+	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC &&
+	    corosync_watch_new(manager, &manager->node.corosync, fault) < 0)
+		return fault->code;
+	code = read_secrets(&manager->setup.config->chap, &secrets, fault);
+	/*
+	 * If no stored copy of the target secret exists either, fail: logins would skip target
+	 * authentication.
+	 */
+	if (code < 0 && manager->setup.config->chap.target_secret_file[0] &&
+	    image->node.file_secret.length == 0)
+		return code;
+	manager->node.target_secret = image->node.file_secret;
+	if (code < 0) {
+		manager_on_config(manager, fault, "using the previous target secret");
+		return 0;
+	}
+	if (manager->node.stored.target_secret.length == 0)
+		manager->node.previous_target_secret = image->node.file_secret;
+	return apply_secrets(manager, &secrets, fault);
+}
+
+/* ---- reload ---- */
+
+/** Allocated with secret_memory_new(), because its thread may block indefinitely on a hung disk. */
+struct secrets_job {
+	struct pool_job job;
+	struct manager *manager; /* NULL: the result is no longer needed */
+	struct config_chap chap; /* a copy, because the configuration may change meanwhile */
+	struct file_secrets secrets;
+	struct fault fault; /* code 0: both were read */
+};
+
+static void run_secrets(struct pool_job *job)
+{
+	struct secrets_job *reading = container_of(job, struct secrets_job, job);
+
+	read_secrets(&reading->chap, &reading->secrets, &reading->fault);
+}
+
+static void finish_secrets_job(struct manager *manager, struct secrets_job *reading)
+{
+	manager->node.reading = NULL;
+	if (reading->fault.code < 0 ||
+	    apply_secrets(manager, &reading->secrets, &reading->fault) < 0)
+		manager_on_config(manager, &reading->fault, "using the previous CHAP secrets");
+}
+
+static void on_secrets(struct pool_job *job)
+{
+	struct secrets_job *reading = container_of(job, struct secrets_job, job);
+
+	if (reading->manager)
+		finish_secrets_job(reading->manager, reading);
+	secret_memory_free(reading, sizeof(*reading));
+}
+
+static void abandon_secrets_job(struct manager_node *node)
+{
+	if (node->reading)
+		node->reading->manager = NULL;
+	node->reading = NULL;
+}
+
+void node_reload_secrets(struct manager *manager)
+{
+	struct secrets_job *reading = secret_memory_new(sizeof(*reading));
+
+	if (!reading)
+		return;
+	abandon_secrets_job(&manager->node);
+	manager->node.reading = reading;
+	reading->manager = manager;
+	reading->chap = manager->setup.config->chap;
+	reading->job = (struct pool_job){
+		.run = run_secrets,
+		.done = on_secrets,
+		.queue = POOL_QUEUE_FILES,
+	};
+	pool_submit(manager->setup.pool, &reading->job);
+}
+
+void node_settings_free(struct manager *manager)
+{
+	abandon_secrets_job(&manager->node);
+	corosync_watch_free(manager->node.corosync);
+}
+
+/* ---- commands ---- */
+
+/* A change of the node's settings that waits for the state database. */
+struct node_change {
+	struct manager *manager;
+	struct store_node node;
+	struct command *command;
+};
+
+const char *manager_node_name(const struct manager *manager)
+{
+	return manager->node.name;
+}
+
+enum manager_name_source manager_node_name_source(const struct manager *manager)
+{
+	return manager->node.source;
+}
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	struct node_change *change = owner;
+	struct manager *manager = change->manager;
+
+	manager->node.pending_changes--;
+	if (code < 0) {
+		command_fail(change->command, fault);
+		if (manager->node.pending_changes == 0)
+			manager->node.planned = manager->node.stored;
+	} else {
+		previous_secret_on_change(manager, change->node.target_secret.length > 0
+							   ? &change->node.target_secret
+							   : &manager->node.target_secret);
+		manager->node.stored = change->node;
+		node_select_name(manager);
+		node_ids_read(manager);
+		isns_servers_on_name(manager);
+		origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
+			     "node settings changed");
+	}
+	command_release(change->command);
+	free(change);
+}
+
+int node_store(struct manager *manager, const struct store_node *node,
+	       const struct manager_reply *reply, struct fault *fault)
+{
+	const struct store_change put = { .kind = STORE_PUT_NODE, .node = *node };
+	cleanup(freep) struct node_change *change = calloc(1, sizeof(*change));
+	int code;
+
+	if (!change)
+		return fault_set(fault, -ENOMEM, "cannot change the node settings: out of memory");
+	change->manager = manager;
+	change->node = *node;
+	code = command_new(manager, reply, &change->command, fault);
+	if (code < 0)
+		return code;
+	code = manager_store(manager, &put, 1, on_stored, change, fault);
+	if (code < 0) {
+		command_discard(change->command);
+		return code;
+	}
+	manager->node.planned = *node;
+	manager->node.pending_changes++;
+	take(change);
+	return 0;
+}
+
+static bool is_stored(const struct manager *manager, const struct store_node *node)
+{
+	const struct store_node *stored = &manager->node.stored;
+
+	return manager->node.pending_changes == 0 && strcmp(node->name, stored->name) == 0 &&
+	       node->cluster_id == stored->cluster_id && node->node_id == stored->node_id &&
+	       secret_same(manager->setup.secret_key, &node->target_secret, &stored->target_secret);
+}
+
+/* Like node_store(), but reports if nothing would change. */
+static int node_set(struct manager *manager, const struct store_node *node,
+		    const struct manager_reply *reply, struct fault *fault)
+{
+	if (is_stored(manager, node))
+		return command_reply_unchanged(manager, reply, "node",
+					       "already set; nothing changed", fault);
+	return node_store(manager, node, reply, fault);
+}
+
+int manager_node_set_name(struct manager *manager, const char *name,
+			  const struct manager_reply *reply, struct fault *fault)
+{
+	struct store_node node = manager->node.planned;
+	int code;
+
+	if (manager->node.source == MANAGER_NAME_CONFIGURED)
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+				       "the initiator name is set in pathd.conf; change it there");
+	code = iscsi_name_normalize(name, node.name, fault);
+	if (code < 0)
+		return code;
+	return node_set(manager, &node, reply, fault);
+}
+
+static int set_target_secret(struct manager *manager, const struct manager_chap_default *chap,
+			     const struct manager_reply *reply, struct fault *fault)
+{
+	struct store_node node = manager->node.planned;
+	int code = 0;
+
+	memset(&node.target_secret, 0, sizeof(node.target_secret));
+	if (chap->secret)
+		code = secret_seal(manager->setup.secret_key, chap->secret, &node.target_secret,
+				   fault);
+	if (code < 0)
+		return code;
+	return node_set(manager, &node, reply, fault);
+}
+
+int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
+			  const struct manager_reply *reply, struct fault *fault)
+{
+	if (chap->target)
+		return fault_set_cause(
+			fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
+			"set the credentials for a specific target with `pathctl target "
+			"add` or `pathctl login`");
+	if (!chap->incoming)
+		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
+				       "the initiator's CHAP user and secret cannot be set "
+				       "globally; set them for a portal, target or login");
+	return set_target_secret(manager, chap, reply, fault);
+}
+
+int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
+			 const struct manager_reply *reply, struct fault *fault)
+{
+	const struct config_reservation *config = &manager->setup.config->reservation;
+	struct store_node node = manager->node.planned;
+
+	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+				       "the ID is set in pathd.conf; change it there");
+	if (manager->node.corosync)
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+				       "the ID comes from corosync; see ids-from in pathd.conf");
+	if (cluster_id)
+		node.cluster_id = cluster_id;
+	if (node_id)
+		node.node_id = node_id;
+	return node_set(manager, &node, reply, fault);
+}

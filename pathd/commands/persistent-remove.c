@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The command that deletes stored logins. Their sessions remain until the host reboots. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "core/removed.h"
+#include "host/interface.h"
+#include "internal.h"
+
+/* A removal that waits for the state database. */
+struct removal {
+	struct manager *manager;
+	struct command *command;
+	char target_name[ISCSI_NAME_SIZE];
+	bool has_address;
+	struct iscsi_address address;
+	bool has_from;
+	char from[PLANE_INTERFACE_SIZE];
+};
+
+static bool matches(const struct removal *removal, const struct login_record *record)
+{
+	return strcmp(record->target->name, removal->target_name) == 0 &&
+	       (!removal->has_address ||
+		iscsi_address_equal(&record->address, &removal->address)) &&
+	       (!removal->has_from || interface_same_or_unset(record->from, removal->from));
+}
+
+static void note_removed(const struct login_record *record, const char *portal)
+{
+	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8];
+
+	snprintf(name, sizeof(name), "%s at %s", record->target->name, portal);
+	removed_note(record->target->manager, "stored login to", name);
+}
+
+static void on_removed(void *owner, int code, const struct fault *fault)
+{
+	cleanup(freep) struct removal *removal = owner;
+	struct manager *manager = removal->manager;
+	struct login_record *record;
+	struct login_record *after;
+	struct session *session;
+	struct target *target;
+
+	if (code < 0)
+		command_fail(removal->command, fault);
+	list_for_each_safe(record, after, &manager->login_records, node) {
+		char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+		if (code < 0 || !matches(removal, record))
+			continue;
+		iscsi_address_format(&record->address, false, portal);
+		command_part(removal->command, portal, "removed", NULL);
+		note_removed(record, portal);
+		list_for_each(session, &record->target->sessions, of_target)
+			if (session->login_id == record->id) {
+				session->login_id = 0;
+				login_keep_for_boot(session);
+				previous_credentials_store(session);
+			}
+		login_record_free(record);
+	}
+	target = target_find(manager, removal->target_name);
+	if (target)
+		target_free_if_unused(target);
+	command_release(removal->command);
+}
+
+static int submit(struct removal *removal, size_t count, struct fault *fault)
+{
+	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
+	const struct login_record *record;
+	size_t next = 0;
+
+	if (!changes)
+		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
+	list_for_each(record, &removal->manager->login_records, node)
+		if (matches(removal, record)) {
+			changes[next].kind = STORE_REMOVE_LOGIN;
+			changes[next++].login.id = record->id;
+		}
+	return manager_store(removal->manager, changes, next, on_removed, removal, fault);
+}
+
+static int reply_not_found(const struct removal *removal, const struct manager_reply *reply,
+			   struct fault *fault)
+{
+	struct manager *manager = removal->manager;
+	const struct target *target = target_find(manager, removal->target_name);
+	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8],
+		portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
+	struct removed_suggestions others = { 0 };
+	const struct login_record *record;
+
+	if (removal->has_address)
+		iscsi_address_format(&removal->address, false, portal);
+	snprintf(name, sizeof(name), "%s%s%s", removal->target_name, *portal ? " at " : "", portal);
+	/* It is not an error if a known target or portal has no stored login. */
+	if (removal->has_address ? target && target_address(target, &removal->address)
+				 : target || isids_has_target(manager->isids, removal->target_name))
+		return command_reply_unchanged(manager, reply, name, "no stored login", fault);
+	list_for_each(record, &manager->login_records, node) {
+		iscsi_address_format(&record->address, false, portal);
+		removed_suggest(&others, removal->has_address ? portal : record->target->name);
+	}
+	return removed_reply(manager, reply, "stored login to", name, &others,
+			     CAUSE_TARGET_NOT_FOUND, fault);
+}
+
+int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
+			      const char *from, const struct manager_reply *reply,
+			      struct fault *fault)
+{
+	cleanup(freep) struct removal *removal = calloc(1, sizeof(*removal));
+	const struct login_record *record;
+	size_t count = 0;
+	int code;
+
+	if (!removal)
+		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
+	removal->manager = manager;
+	removal->has_address = portal != NULL;
+	removal->has_from = from != NULL;
+	snprintf(removal->from, sizeof(removal->from), "%s", from ? from : "");
+	code = iscsi_target_normalize(target, removal->target_name, fault);
+	if (code == 0 && portal)
+		code = iscsi_address_parse(portal, &removal->address, fault);
+	if (code < 0)
+		return code;
+	list_for_each(record, &manager->login_records, node) {
+		if (!matches(removal, record))
+			continue;
+		if (reconcile_check_not_declared(record->file, "the login", fault) < 0)
+			return -EPERM;
+		count++;
+	}
+	if (count == 0)
+		return reply_not_found(removal, reply, fault);
+	code = command_new(manager, reply, &removal->command, fault);
+	if (code < 0)
+		return code;
+	code = submit(removal, count, fault);
+	if (code < 0)
+		command_discard(removal->command);
+	else
+		take(removal);
+	return code;
+}
