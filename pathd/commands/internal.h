@@ -8,11 +8,6 @@
 
 /* logout.c */
 void logouts_free(struct manager *manager);
-/**
- * Called when the data plane has removed a map that a logout may be waiting for, or has refused to
- * (@refusal).
- */
-void logout_on_map(struct map *map, const struct fault *refusal);
 
 /* ping.c */
 void pings_free(struct manager *manager);

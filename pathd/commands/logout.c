@@ -257,12 +257,9 @@ static void free_wait(struct logout_wait *wait)
 	struct map *map;
 
 	/* Maps that were already removed are created again if they still have a path. */
-	list_for_each(map, &wait->manager->maps, node) {
-		if (map->logout != wait)
-			continue;
-		map->logout = NULL;
-		map_unhide(map);
-	}
+	list_for_each(map, &wait->manager->maps, node)
+		if (map->removal.owner == wait)
+			map_removal_end(map);
 	list_remove(&wait->node);
 	sd_event_source_disable_unref(wait->timer);
 	free(wait->target);
@@ -386,6 +383,32 @@ static void mark_skipped_needed(const struct logout_wait *wait, struct command *
 	}
 }
 
+static void continue_logout(struct logout_wait *wait)
+{
+	const struct map *map;
+
+	list_for_each(map, &wait->manager->maps, node)
+		if (map->removal.owner == wait && map->life == MAP_REMOVING)
+			return;
+	if (wait->refusal.code < 0 && !wait->which.all) {
+		refuse(wait, &wait->refusal);
+		return;
+	}
+	mark_skipped_needed(wait, wait->command);
+	find_needed(wait->manager, &wait->which, true, wait->command);
+	log_out(wait->manager, &wait->which, false, take(wait->command));
+	free_wait(wait);
+}
+
+static void on_map_removed(void *owner, const struct fault *refusal)
+{
+	struct logout_wait *wait = owner;
+
+	if (refusal)
+		wait->refusal = *refusal;
+	continue_logout(wait);
+}
+
 /*
  * Starts removing the maps that would lose their last path. Returns false if there is none to wait
  * for.
@@ -400,42 +423,11 @@ static bool remove_maps(struct logout_wait *wait)
 	list_for_each(map, &wait->manager->maps, node)
 		if (map->published && map->life != MAP_REMOVING &&
 		    loses_last_path(map, &wait->which)) {
-			map->logout = wait;
-			map_remove_for_logout(map);
+			map_remove(map, MAP_REMOVAL_LOGOUT, on_map_removed, wait);
 			any = true;
 		}
 	clear_needed(wait->manager);
 	return any;
-}
-
-static void continue_logout(struct logout_wait *wait)
-{
-	const struct map *map;
-
-	list_for_each(map, &wait->manager->maps, node)
-		if (map->logout == wait && map->life == MAP_REMOVING)
-			return;
-	if (wait->refusal.code < 0 && !wait->which.all) {
-		refuse(wait, &wait->refusal);
-		return;
-	}
-	mark_skipped_needed(wait, wait->command);
-	find_needed(wait->manager, &wait->which, true, wait->command);
-	log_out(wait->manager, &wait->which, false, take(wait->command));
-	free_wait(wait);
-}
-
-void logout_on_map(struct map *map, const struct fault *refusal)
-{
-	struct logout_wait *wait = map->logout;
-
-	if (!wait)
-		return;
-	if (refusal) {
-		map->logout = NULL;
-		wait->refusal = *refusal;
-	}
-	continue_logout(wait);
 }
 
 static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)

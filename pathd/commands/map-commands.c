@@ -277,78 +277,12 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 
 /* ---- removal ---- */
 
-void map_on_removed(struct map *map)
+/* Completes the command @owner. */
+static void on_removed(void *owner, const struct fault *refusal)
 {
-	map_life_handle(map, MAP_ON_REMOVED);
-	map->clients = 0;
-	map->refreshing_clients = false;
-	map->no_queueing = false;
-	condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
-	free(take(map->published));
-	if ((map->holds & MAP_HOLD_REMOVED) && !map->logout)
-		map_note(map, "removed by the administrator");
-	command_release(take(map->removal));
-	if (map_record_excluded(map->record))
-		map_release_paths(map);
-	map_touch(map);
-}
-
-void map_on_remove_failed(struct map *map, struct fault *fault)
-{
-	map_life_handle(map, MAP_ON_REFUSED);
-	map_set_hold(map, MAP_HOLD_REMOVED, false);
-	fault_prefix(fault, "cannot remove map %s", map->record->stored.name);
-	map_note(map, fault->text);
-	if (map->removal)
-		command_fail(map->removal, fault);
-	command_release(take(map->removal));
-	map_touch(map);
-}
-
-static bool can_refuse(const struct manager *manager)
-{
-	return manager->setup.plane_ops->host != NULL;
-}
-
-void map_retire(struct map *map)
-{
-	struct manager *manager = map->manager;
-
-	if (map->life == MAP_REMOVING)
-		return;
-	if (!map->published || !can_refuse(manager)) {
-		map_free(map);
-		return;
-	}
-	/*
-	 * A process may have opened the map meanwhile. Publish the empty table to release the disks
-	 * anyway.
-	 */
-	map_publish(map);
-	map_life_handle(map, MAP_ON_REMOVE);
-	manager->setup.plane_ops->map_remove(manager->plane, map->id, false);
-}
-
-void map_remove_for_logout(struct map *map)
-{
-	map_set_hold(map, MAP_HOLD_REMOVED, true);
-	map_life_handle(map, MAP_ON_REMOVE);
-	map->manager->setup.plane_ops->map_remove(map->manager->plane, map->id, false);
-}
-
-/* A data plane that can refuse a removal reports the result asynchronously. */
-static void remove_map(struct map *map, bool force, struct command *command)
-{
-	struct manager *manager = map->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
-
-	map_set_hold(map, MAP_HOLD_REMOVED, true);
-	map_life_handle(map, MAP_ON_REMOVE);
-	map->removal = command;
-	if (map->published)
-		ops->map_remove(manager->plane, map->id, force);
-	if (!map->published || !can_refuse(manager))
-		map_on_removed(map);
+	if (refusal)
+		command_fail(owner, refusal);
+	command_release(owner);
 }
 
 /* Replies to the removal of a map that does not exist. Its LUN may be gone. */
@@ -392,13 +326,13 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 				 "been adopted yet; retry the command",
 				 found->record->stored.name);
 	/* A data plane that can refuse a removal has more recent information about users. */
-	if (found->clients > 0 && !force && !can_refuse(manager))
+	if (found->clients > 0 && !force && !manager->setup.plane_ops->host)
 		return fault_set_cause(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
 				       found->record->stored.name, found->clients,
 				       found->clients == 1 ? "" : "s");
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
-	remove_map(found, force, command);
+	map_remove(found, force ? MAP_REMOVAL_FORCED : MAP_REMOVAL_COMMAND, on_removed, command);
 	return 0;
 }
 
@@ -609,7 +543,7 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 		on_table_loaded(map);
 		return;
 	}
-	map->rejected = can_refuse(map->manager) && !*map_device(map, device);
+	map->rejected = map->manager->setup.plane_ops->host && !*map_device(map, device);
 	map_touch(map);
 	map_note(map, fault->text);
 	condition_raise(&map->origin, CONDITION_LOAD_FAILED, "%s", fault->text);

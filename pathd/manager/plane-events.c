@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Dispatches events from the data plane to the affected session, path or map. */
-#include "commands/internal.h"
+#include "sessions/sessions.h"
 
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
@@ -171,25 +171,17 @@ static void on_map_shared(void *owner, uint32_t map_id, const struct fault *faul
 		map_on_outside_user(map, fault);
 }
 
-static void on_map_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_map_removal_result(void *owner, uint32_t map_id, const struct fault *refusal)
 {
 	struct map *map = map_by_id(owner, map_id);
-	struct fault error = *fault;
 
-	if (!map || map->life != MAP_REMOVING)
-		return;
-	map_on_remove_failed(map, &error);
-	logout_on_map(map, &error);
+	if (map && map->life == MAP_REMOVING)
+		map_on_removal_result(map, refusal);
 }
 
 static void on_map_gone(void *owner, uint32_t map_id)
 {
-	struct map *map = map_by_id(owner, map_id);
-
-	if (!map || map->life != MAP_REMOVING)
-		return;
-	map_on_removed(map);
-	logout_on_map(map, NULL);
+	on_map_removal_result(owner, map_id, NULL);
 }
 
 /* A request to disable queueing applied only to the device that has now been removed. */
@@ -214,7 +206,7 @@ const struct plane_events manager_plane_events = {
 	.map_full = on_map_full,
 	.map_load_error = on_map_load_error,
 	.map_shared = on_map_shared,
-	.map_remove_failed = on_map_remove_failed,
+	.map_remove_failed = on_map_removal_result,
 	.map_removed = on_map_gone,
 	.map_removed_externally = on_map_vanished,
 	.session_hold_failed = on_session_hold_failed,

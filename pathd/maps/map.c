@@ -95,7 +95,8 @@ size_t map_in_service(const struct map *map)
 
 bool map_is_removed(const struct map *map)
 {
-	return (map->holds & MAP_HOLD_REMOVED) && map->life != MAP_REMOVING && !map->logout;
+	return (map->holds & MAP_HOLD_REMOVED) && map->life != MAP_REMOVING &&
+	       map->removal.why != MAP_REMOVAL_LOGOUT;
 }
 
 void map_unhide(struct map *map)
@@ -237,7 +238,6 @@ void map_free(struct map *map)
 	if (map->port_groups)
 		task_orphan(take(map->port_groups));
 	port_switch_free(map);
-	command_release(take(map->removal));
 	reservation_free(take(map->reservation));
 	conditions_free(&map->origin);
 	map_alerts_free(map);
@@ -416,7 +416,8 @@ static void notify_dependent_paths(struct map *map)
 void map_reconcile(struct map *map)
 {
 	if (map->path_count == 0 && map->clients == 0 && map->life != MAP_REMOVAL_REFUSED) {
-		map_retire(map);
+		if (map->life != MAP_REMOVING)
+			map_remove(map, MAP_REMOVAL_UNUSED, NULL, NULL);
 		return;
 	}
 	map_store_luns(map);

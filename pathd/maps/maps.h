@@ -533,13 +533,6 @@ void map_attributes_on_probe(struct path *path, bool changed, bool was_verified)
 void map_attributes_on_check(struct path *path);
 
 /* map-commands.c */
-/** Removes a map that has no paths and no known users. May free @map. */
-void map_retire(struct map *map);
-/** Removes the map from the data plane before a logout. map_unhide() reverts this. */
-void map_remove_for_logout(struct map *map);
-/** Callbacks for a map removal: the data plane has refused it, or has completed it. */
-void map_on_remove_failed(struct map *map, struct fault *fault); /* prefixes @fault with the name */
-void map_on_removed(struct map *map);
 /** The data plane cannot load the published table; or it now has, if @fault->code is 0. */
 void map_on_load_error(struct map *map, const struct fault *fault);
 /** The map's LUN is also in use outside the map; or it no longer is, if @fault->code is 0. */

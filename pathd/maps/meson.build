@@ -23,6 +23,7 @@ maps_lib = static_library(
     'map-lun.c',
     'map-plan.c',
     'map-record.c',
+    'map-remove.c',
     'map-settle.c',
     'map-trust.c',
     'map-verify-lun.c',

@@ -18,9 +18,9 @@
 #include "store/store.h"
 #include "lun-index.h"
 #include "map-life.h"
+#include "map-remove.h"
 #include "path-holds.h"
 
-struct logout_wait;
 struct map;
 struct map_alerts;
 struct lun_verification;
@@ -320,8 +320,7 @@ struct map {
 	struct map_record *record;
 	enum map_life life;         /* changed only by map_life_handle() */
 	unsigned int holds;         /* mask of map_hold; changed only by map_set_hold() */
-	struct logout_wait *logout; /* the logout that waits for its removal, or NULL */
-	struct command *removal;    /* the command that waits for its removal, or NULL */
+	struct map_removal removal;
 	bool last_path_logged_out;  /* the most recently removed path was logged out */
 	bool unmapped_by_target;    /* the most recently removed path was unmapped by the target */
 	bool renamed;               /* its name or alias differs from the published one */

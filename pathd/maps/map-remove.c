@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "map-remove.h"
+
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+#include "maps.h"
+
+static void on_removed(struct map *map)
+{
+	map_life_handle(map, MAP_ON_REMOVED);
+	map->clients = 0;
+	map->refreshing_clients = false;
+	map->no_queueing = false;
+	condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
+	free(take(map->published));
+	if (map_is_removed(map))
+		map_note(map, "removed by the administrator");
+	if (map_record_excluded(map->record))
+		map_release_paths(map);
+}
+
+void map_on_removal_result(struct map *map, const struct fault *refusal)
+{
+	const struct map_removal removal = map->removal;
+	struct fault fault;
+
+	if (refusal || removal.why != MAP_REMOVAL_LOGOUT)
+		map->removal = (struct map_removal){ 0 };
+	if (refusal) {
+		fault = *refusal;
+		fault_prefix(&fault, "cannot remove map %s", map->record->stored.name);
+		map_life_handle(map, MAP_ON_REFUSED);
+		map_set_hold(map, MAP_HOLD_REMOVED, false);
+		map_note(map, fault.text);
+	} else {
+		on_removed(map);
+	}
+	map_touch(map);
+	if (removal.done)
+		removal.done(removal.owner, refusal ? &fault : NULL);
+}
+
+void map_remove(struct map *map, enum map_removal_reason why, map_removed_fn done, void *owner)
+{
+	const struct plane_ops *ops = map->manager->setup.plane_ops;
+	const bool is_immediate = !map->published || !ops->host;
+
+	if (why == MAP_REMOVAL_UNUSED && is_immediate) {
+		map_free(map);
+		return;
+	}
+	/* A process may have just opened the map. The empty table releases the disks anyway. */
+	if (why == MAP_REMOVAL_UNUSED)
+		map_publish(map);
+	else
+		map_set_hold(map, MAP_HOLD_REMOVED, true);
+	map_life_handle(map, MAP_ON_REMOVE);
+	map->removal = (struct map_removal){ why, done, owner };
+	if (map->published)
+		ops->map_remove(map->manager->plane, map->id, why == MAP_REMOVAL_FORCED);
+	if (is_immediate)
+		map_on_removal_result(map, NULL);
+}
+
+void map_removal_end(struct map *map)
+{
+	map->removal = (struct map_removal){ 0 };
+	map_unhide(map);
+}
