@@ -2,6 +2,7 @@
 /* What the commands share with each other and with manager/, grouped by source file. */
 #pragma once
 
+#include "command-steps.h"
 #include "commands.h"
 #include "maps/luns.h"
 #include "sessions/sessions.h"

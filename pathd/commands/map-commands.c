@@ -15,7 +15,6 @@
 /* New map settings that are being written to the state database. */
 struct map_change {
 	struct manager *manager;
-	struct command *command;
 	struct map_record *record; /* its map may be freed and recreated in the meantime */
 	struct store_map stored;
 	bool with_paths; /* ->paths replaces all stored path settings */
@@ -24,16 +23,9 @@ struct map_change {
 	const char *what; /* event text; a static string */
 };
 
-static void free_change(struct map_change *change)
+static void change_clear(struct map_change *change)
 {
 	free(change->paths);
-	free(change);
-}
-
-static void free_changep(struct map_change **change)
-{
-	if (*change)
-		free_change(*change);
 }
 
 static struct map *find(struct manager *manager, const char *name, struct fault *fault)
@@ -83,20 +75,22 @@ static const char *old_name(const char *name, const struct map_record *record,
 	return out;
 }
 
-static void apply(struct map_change *change)
+static void apply(const struct command_change *stored)
 {
+	const struct map_change *change = stored->data;
 	struct map_record *record = change->record;
 	struct map *map = record->map;
 	const bool renamed = strcmp(record->stored.name, change->stored.name) != 0 ||
 			     strcmp(record->stored.alias, change->stored.alias) != 0;
 	char old[OLD_NAME_SIZE];
 
+	record->changing = false;
 	if (strcmp(record->stored.name, change->stored.name) != 0)
 		removed_note(change->manager, "name", old_name(record->stored.name, record, old));
 	map_record_change(change->manager, record, &change->stored);
 	if (change->with_paths) {
 		free(record->paths);
-		record->paths = take(change->paths);
+		record->paths = change->paths;
 		record->path_count = change->path_count;
 	}
 	named_event(change->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
@@ -106,31 +100,31 @@ static void apply(struct map_change *change)
 		return;
 	map->renamed |= renamed;
 	if (map->renamed)
-		command_await_map(change->command, map->id);
+		command_await_map(stored->command, map->id);
 	if (change->with_paths)
 		apply_settings(map);
 	map_note(map, change->what);
 	map_touch(map);
 }
 
-static void on_stored(void *owner, int code, const struct fault *fault)
+static void undo(const struct command_change *stored)
 {
-	struct map_change *change = owner;
+	const struct map_change *change = stored->data;
 
 	change->record->changing = false;
-	if (code < 0)
-		command_fail(change->command, fault);
-	else
-		apply(change);
-	command_release(change->command);
-	free_change(change);
+	free(change->paths);
 }
 
 static int store(struct map_change *change, const struct manager_reply *reply, struct fault *fault)
 {
 	const size_t count = 1 + (change->with_paths ? 1 + change->path_count : 0);
 	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
-	int code;
+	const struct command_change stored = { .records = changes,
+					       .count = count,
+					       .data = change,
+					       .size = sizeof(*change),
+					       .apply = apply,
+					       .undo = undo };
 
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "out of memory");
@@ -144,15 +138,11 @@ static int store(struct map_change *change, const struct manager_reply *reply, s
 			changes[2 + i].path = change->paths[i];
 		}
 	}
-	code = command_new(change->manager, reply, &change->command, fault);
-	if (code < 0)
-		return code;
-	code = manager_store(change->manager, changes, count, on_stored, change, fault);
-	if (code < 0)
-		command_discard(change->command);
-	else
-		change->record->changing = true;
-	return code;
+	if (command_store(change->manager, reply, &stored, fault) < 0)
+		return -ENOMEM;
+	change->record->changing = true;
+	change->paths = NULL; /* now owned by the command's copy */
+	return 0;
 }
 
 static bool changes_paths(const struct map_change *change)
@@ -165,42 +155,30 @@ static bool changes_paths(const struct map_change *change)
 					      change->path_count * sizeof(*change->paths)) != 0));
 }
 
-/* Takes ownership of *@change if it starts a write to the state database. */
-static int submit(struct map_change **change, const struct manager_reply *reply,
-		  struct fault *fault)
+static int submit(struct map_change *change, const struct manager_reply *reply, struct fault *fault)
 {
-	const struct map_record *record = (*change)->record;
-	int code;
+	const struct map_record *record = change->record;
 
-	if (memcmp(&(*change)->stored, &record->stored, sizeof(record->stored)) == 0 &&
-	    !changes_paths(*change))
-		return command_reply_unchanged((*change)->manager, reply, record->stored.name,
+	if (memcmp(&change->stored, &record->stored, sizeof(record->stored)) == 0 &&
+	    !changes_paths(change))
+		return command_reply_unchanged(change->manager, reply, record->stored.name,
 					       "the map already has these settings", fault);
-	code = store(*change, reply, fault);
-	if (code == 0)
-		take(*change);
-	return code;
+	return store(change, reply, fault);
 }
 
 /*
  * Allows one change at a time: each writes all settings, so a concurrent one would undo the first.
  */
-static int change_new(struct manager *manager, struct map_record *record, const char *what,
-		      struct map_change **out, struct fault *fault)
+static int change_begin(struct manager *manager, struct map_record *record, const char *what,
+			struct map_change *change, struct fault *fault)
 {
-	struct map_change *change;
-
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "another change to map %s is in progress",
 				 record->stored.name);
-	change = calloc(1, sizeof(*change));
-	if (!change)
-		return fault_set(fault, -ENOMEM, "out of memory");
 	change->manager = manager;
 	change->record = record;
 	change->stored = record->stored;
 	change->what = what;
-	*out = change;
 	return 0;
 }
 
@@ -221,15 +199,15 @@ static int check_name(const struct map *map, const char *name, struct fault *fau
 int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
 	       struct fault *fault)
 {
-	cleanup(free_changep) struct map_change *change = NULL;
+	cleanup(change_clear) struct map_change change = { 0 };
 	int code = check_name(map, name, fault);
 
 	if (code < 0)
 		return code;
-	code = change_new(map->manager, map->record, "renamed", &change, fault);
+	code = change_begin(map->manager, map->record, "renamed", &change, fault);
 	if (code < 0)
 		return code;
-	snprintf(change->stored.name, sizeof(change->stored.name), "%s", name);
+	snprintf(change.stored.name, sizeof(change.stored.name), "%s", name);
 	return submit(&change, reply, fault);
 }
 
@@ -258,7 +236,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 int manager_map_alias(struct manager *manager, const char *map, const char *alias,
 		      const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(free_changep) struct map_change *change = NULL;
+	cleanup(change_clear) struct map_change change = { 0 };
 	struct map *found = find(manager, map, fault);
 	int code = 0;
 
@@ -268,10 +246,10 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 		code = check_name(found, alias, fault);
 	if (code < 0)
 		return code;
-	code = change_new(manager, found->record, "alias changed", &change, fault);
-	if (!change)
+	code = change_begin(manager, found->record, "alias changed", &change, fault);
+	if (code < 0)
 		return code;
-	snprintf(change->stored.alias, sizeof(change->stored.alias), "%s", alias ? alias : "");
+	snprintf(change.stored.alias, sizeof(change.stored.alias), "%s", alias ? alias : "");
 	return submit(&change, reply, fault);
 }
 
@@ -385,7 +363,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		       const struct policy_path_setting *settings, size_t setting_count,
 		       const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(free_changep) struct map_change *change = NULL;
+	cleanup(change_clear) struct map_change change = { 0 };
 	struct policy_path paths[POLICY_PATHS_MAX];
 	struct map *found = find(manager, map, fault);
 	const struct policy_ops *ops;
@@ -406,21 +384,21 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		fault->cause = CAUSE_BAD_POLICY;
 	if (code < 0)
 		return code;
-	code = change_new(manager, found->record, "policy changed", &change, fault);
+	code = change_begin(manager, found->record, "policy changed", &change, fault);
 	if (code < 0)
 		return code;
 	if (policy) {
-		change->stored.specified |= STORE_MAP_POLICY;
-		snprintf(change->stored.policy, sizeof(change->stored.policy), "%s", ops->name);
+		change.stored.specified |= STORE_MAP_POLICY;
+		snprintf(change.stored.policy, sizeof(change.stored.policy), "%s", ops->name);
 	}
-	code = copy_path_settings(change, found, settings, setting_count, fault);
+	code = copy_path_settings(&change, found, settings, setting_count, fault);
 	return code < 0 ? code : submit(&change, reply, fault);
 }
 
 int manager_policy_reset(struct manager *manager, const char *map,
 			 const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(free_changep) struct map_change *change = NULL;
+	cleanup(change_clear) struct map_change change = { 0 };
 	struct map *found = find(manager, map, fault);
 	int code;
 
@@ -428,12 +406,12 @@ int manager_policy_reset(struct manager *manager, const char *map,
 		return -ENOENT;
 	if (map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
 		return -EPERM;
-	code = change_new(manager, found->record, "policy reset to the default", &change, fault);
+	code = change_begin(manager, found->record, "policy reset to the default", &change, fault);
 	if (code < 0)
 		return code;
-	change->stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
-	change->stored.policy[0] = '\0';
-	change->with_paths = true;
+	change.stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
+	change.stored.policy[0] = '\0';
+	change.with_paths = true;
 	return submit(&change, reply, fault);
 }
 
@@ -488,7 +466,7 @@ int manager_map_set(struct manager *manager, const char *map,
 		    const struct manager_map_options *options, const struct manager_reply *reply,
 		    struct fault *fault)
 {
-	cleanup(free_changep) struct map_change *change = NULL;
+	cleanup(change_clear) struct map_change change = { 0 };
 	struct map_record *record = find_record(manager, map, fault);
 	const uint32_t max_timeout_ms = 86400000;
 	int code;
@@ -506,7 +484,7 @@ int manager_map_set(struct manager *manager, const char *map,
 	    ((options->no_path || options->no_path_auto) &&
 	     map_record_may_set(record, STORE_MAP_NO_PATH, "no-path", fault) < 0))
 		return -EPERM;
-	code = change_new(manager, record, "settings changed", &change, fault);
+	code = change_begin(manager, record, "settings changed", &change, fault);
 	if (code < 0)
 		return code;
 	if (record->map && record->map->no_queueing &&
@@ -515,16 +493,16 @@ int manager_map_set(struct manager *manager, const char *map,
 		map_touch(record->map);
 	}
 	if (options->failback) {
-		change->stored.specified |= STORE_MAP_FAILBACK;
-		change->stored.failback = *options->failback;
+		change.stored.specified |= STORE_MAP_FAILBACK;
+		change.stored.failback = *options->failback;
 	}
 	if (options->no_path) {
-		change->stored.specified |= STORE_MAP_NO_PATH;
-		change->stored.no_path = *options->no_path;
-		change->stored.no_path_timeout_ms = options->no_path_timeout_ms;
+		change.stored.specified |= STORE_MAP_NO_PATH;
+		change.stored.no_path = *options->no_path;
+		change.stored.no_path_timeout_ms = options->no_path_timeout_ms;
 	}
 	if (options->no_path_auto)
-		change->stored.specified &= ~(unsigned int)STORE_MAP_NO_PATH;
+		change.stored.specified &= ~(unsigned int)STORE_MAP_NO_PATH;
 	return submit(&change, reply, fault);
 }
 

@@ -5,23 +5,14 @@
  */
 #include <errno.h>
 #include <json-c/json.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "util/json-members.h"
 #include "core/describe.h"
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
 #include "reservations/reservation.h"
-
-/* A purge that is being written to the state database. */
-struct purge {
-	struct manager *manager;
-	struct command *command;
-	struct map_record *record; /* owned, unregistered: the LUN would now count as new */
-};
 
 static struct json_object *describe(const struct map_record *record)
 {
@@ -45,24 +36,28 @@ struct json_object *manager_describe_gone_maps(struct manager *manager)
 	return maps;
 }
 
-static void on_removed(void *owner, int code, const struct fault *fault)
+/* The change owns the record, which is unregistered: its LUN would now be treated as new. */
+static void apply(const struct command_change *change)
 {
-	cleanup(freep) struct purge *purge = owner;
-	struct map_record *record = purge->record;
+	struct map_record *record = *(struct map_record *const *)change->data;
 
-	if (code < 0)
-		command_fail(purge->command, fault);
-	if (code < 0 && !map_record_find(purge->manager, record->stored.wwid)) {
-		map_record_link_config(purge->manager, record); /* after a possible reload */
-		map_record_register(purge->manager, record);
-	} else {
-		removed_note(purge->manager, "map", record->stored.name);
-		removed_note(purge->manager, "map", record->stored.wwid);
-		boot_maps_remove(purge->manager, record->stored.wwid);
-		lun_records_purge(purge->manager, record);
-		map_record_free(record);
+	removed_note(change->manager, "map", record->stored.name);
+	removed_note(change->manager, "map", record->stored.wwid);
+	boot_maps_remove(change->manager, record->stored.wwid);
+	lun_records_purge(change->manager, record);
+	map_record_free(record);
+}
+
+static void undo(const struct command_change *change)
+{
+	struct map_record *record = *(struct map_record *const *)change->data;
+
+	if (map_record_find(change->manager, record->stored.wwid)) {
+		apply(change); /* the LUN has returned, and has a new record */
+		return;
 	}
-	command_release(purge->command);
+	map_record_link_config(change->manager, record); /* after a possible reload */
+	map_record_register(change->manager, record);
 }
 
 /* Returns the reservation state that would be lost if the LUN returned after a purge, or NULL. */
@@ -121,10 +116,15 @@ static int reply_to_unknown_map(struct manager *manager, const char *name,
 int manager_map_purge(struct manager *manager, const char *map, bool force,
 		      const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) struct purge *purge = calloc(1, sizeof(*purge));
 	struct map_record *record = map_record_find_by_name(manager, map);
 	struct store_change removals[] = { { .kind = STORE_REMOVE_MAP },
 					   { .kind = STORE_REMOVE_RESERVATION } };
+	const struct command_change change = { .records = removals,
+					       .count = ARRAY_SIZE(removals),
+					       .data = &record,
+					       .size = sizeof(struct map_record *),
+					       .apply = apply,
+					       .undo = undo };
 	int code;
 
 	if (!record)
@@ -132,22 +132,11 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 	code = check(manager, record, force, fault);
 	if (code < 0)
 		return code;
-	if (!purge)
-		return fault_set(fault, -ENOMEM, "out of memory");
-	purge->manager = manager;
-	purge->record = record;
 	removals[0].map = record->stored;
 	memcpy(removals[1].reservation.wwid, record->stored.wwid,
 	       sizeof(removals[1].reservation.wwid));
-	code = command_new(manager, reply, &purge->command, fault);
-	if (code < 0)
-		return code;
-	code = manager_store(manager, removals, ARRAY_SIZE(removals), on_removed, purge, fault);
-	if (code < 0) {
-		command_discard(purge->command);
-		return code;
-	}
-	map_record_unregister(manager, record);
-	take(purge);
-	return 0;
+	code = command_store(manager, reply, &change, fault);
+	if (code == 0)
+		map_record_unregister(manager, record);
+	return code;
 }

@@ -4,6 +4,7 @@ commands_lib = static_library(
   'commands',
   files(
     'command-reply.c',
+    'command-steps.c',
     'config-reconcile-logins.c',
     'config-reconcile-steps.c',
     'config-reconcile.c',

@@ -157,13 +157,6 @@ void node_settings_free(struct manager *manager)
 
 /* ---- commands ---- */
 
-/* A change of the node's settings that waits for the state database. */
-struct node_change {
-	struct manager *manager;
-	struct store_node node;
-	struct command *command;
-};
-
 const char *manager_node_name(const struct manager *manager)
 {
 	return manager->node.name;
@@ -174,53 +167,43 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
 	return manager->node.source;
 }
 
-static void on_stored(void *owner, int code, const struct fault *fault)
+static void undo_change(const struct command_change *change)
 {
-	struct node_change *change = owner;
+	struct manager_node *node = &change->manager->node;
+
+	if (--node->pending_changes == 0)
+		node->planned = node->stored;
+}
+
+static void apply_change(const struct command_change *change)
+{
+	const struct store_node *stored = &change->records->node;
 	struct manager *manager = change->manager;
 
 	manager->node.pending_changes--;
-	if (code < 0) {
-		command_fail(change->command, fault);
-		if (manager->node.pending_changes == 0)
-			manager->node.planned = manager->node.stored;
-	} else {
-		previous_secret_on_change(manager, change->node.target_secret.length > 0
-							   ? &change->node.target_secret
-							   : &manager->node.target_secret);
-		manager->node.stored = change->node;
-		node_select_name(manager);
-		node_ids_read(manager);
-		isns_servers_on_name(manager);
-		origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
-			     "node settings changed");
-	}
-	command_release(change->command);
-	free(change);
+	previous_secret_on_change(manager, stored->target_secret.length > 0
+						   ? &stored->target_secret
+						   : &manager->node.target_secret);
+	manager->node.stored = *stored;
+	node_select_name(manager);
+	node_ids_read(manager);
+	isns_servers_on_name(manager);
+	origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
+		     "node settings changed");
 }
 
 int node_store(struct manager *manager, const struct store_node *node,
 	       const struct manager_reply *reply, struct fault *fault)
 {
 	const struct store_change put = { .kind = STORE_PUT_NODE, .node = *node };
-	cleanup(freep) struct node_change *change = calloc(1, sizeof(*change));
-	int code;
+	const struct command_change change = {
+		.records = &put, .count = 1, .apply = apply_change, .undo = undo_change
+	};
 
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot change the node settings: out of memory");
-	change->manager = manager;
-	change->node = *node;
-	code = command_new(manager, reply, &change->command, fault);
-	if (code < 0)
-		return code;
-	code = manager_store(manager, &put, 1, on_stored, change, fault);
-	if (code < 0) {
-		command_discard(change->command);
-		return code;
-	}
+	if (command_store(manager, reply, &change, fault) < 0)
+		return -ENOMEM;
 	manager->node.planned = *node;
 	manager->node.pending_changes++;
-	take(change);
 	return 0;
 }
 

@@ -9,10 +9,8 @@
 #include "host/interface.h"
 #include "internal.h"
 
-/* A removal that waits for the state database. */
+/* Selects the stored logins to remove. */
 struct removal {
-	struct manager *manager;
-	struct command *command;
 	char target_name[ISCSI_NAME_SIZE];
 	bool has_address;
 	struct iscsi_address address;
@@ -36,24 +34,22 @@ static void note_removed(const struct login_record *record, const char *portal)
 	removed_note(record->target->manager, "stored login to", name);
 }
 
-static void on_removed(void *owner, int code, const struct fault *fault)
+static void apply(const struct command_change *change)
 {
-	cleanup(freep) struct removal *removal = owner;
-	struct manager *manager = removal->manager;
+	const struct removal *removal = change->data;
+	struct manager *manager = change->manager;
 	struct login_record *record;
 	struct login_record *after;
 	struct session *session;
 	struct target *target;
 
-	if (code < 0)
-		command_fail(removal->command, fault);
 	list_for_each_safe(record, after, &manager->login_records, node) {
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
-		if (code < 0 || !matches(removal, record))
+		if (!matches(removal, record))
 			continue;
 		iscsi_address_format(&record->address, false, portal);
-		command_part(removal->command, portal, "removed", NULL);
+		command_part(change->command, portal, "removed", NULL);
 		note_removed(record, portal);
 		list_for_each(session, &record->target->sessions, of_target)
 			if (session->login_id == record->id) {
@@ -66,10 +62,10 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	target = target_find(manager, removal->target_name);
 	if (target)
 		target_free_if_unused(target);
-	command_release(removal->command);
 }
 
-static int submit(struct removal *removal, size_t count, struct fault *fault)
+static int submit(struct manager *manager, const struct removal *removal, size_t count,
+		  const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
 	const struct login_record *record;
@@ -77,18 +73,23 @@ static int submit(struct removal *removal, size_t count, struct fault *fault)
 
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
-	list_for_each(record, &removal->manager->login_records, node)
+	list_for_each(record, &manager->login_records, node)
 		if (matches(removal, record)) {
 			changes[next].kind = STORE_REMOVE_LOGIN;
 			changes[next++].login.id = record->id;
 		}
-	return manager_store(removal->manager, changes, next, on_removed, removal, fault);
+	return command_store(manager, reply,
+			     &(struct command_change){ .records = changes,
+						       .count = count,
+						       .data = removal,
+						       .size = sizeof(*removal),
+						       .apply = apply },
+			     fault);
 }
 
-static int reply_not_found(const struct removal *removal, const struct manager_reply *reply,
-			   struct fault *fault)
+static int reply_not_found(struct manager *manager, const struct removal *removal,
+			   const struct manager_reply *reply, struct fault *fault)
 {
-	struct manager *manager = removal->manager;
 	const struct target *target = target_find(manager, removal->target_name);
 	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8],
 		portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
@@ -114,38 +115,23 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 			      const char *from, const struct manager_reply *reply,
 			      struct fault *fault)
 {
-	cleanup(freep) struct removal *removal = calloc(1, sizeof(*removal));
+	struct removal removal = { .has_address = portal != NULL, .has_from = from != NULL };
+	int code = iscsi_target_normalize(target, removal.target_name, fault);
 	const struct login_record *record;
 	size_t count = 0;
-	int code;
 
-	if (!removal)
-		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
-	removal->manager = manager;
-	removal->has_address = portal != NULL;
-	removal->has_from = from != NULL;
-	snprintf(removal->from, sizeof(removal->from), "%s", from ? from : "");
-	code = iscsi_target_normalize(target, removal->target_name, fault);
+	snprintf(removal.from, sizeof(removal.from), "%s", from ? from : "");
 	if (code == 0 && portal)
-		code = iscsi_address_parse(portal, &removal->address, fault);
+		code = iscsi_address_parse(portal, &removal.address, fault);
 	if (code < 0)
 		return code;
 	list_for_each(record, &manager->login_records, node) {
-		if (!matches(removal, record))
+		if (!matches(&removal, record))
 			continue;
 		if (reconcile_check_not_declared(record->file, "the login", fault) < 0)
 			return -EPERM;
 		count++;
 	}
-	if (count == 0)
-		return reply_not_found(removal, reply, fault);
-	code = command_new(manager, reply, &removal->command, fault);
-	if (code < 0)
-		return code;
-	code = submit(removal, count, fault);
-	if (code < 0)
-		command_discard(removal->command);
-	else
-		take(removal);
-	return code;
+	return count == 0 ? reply_not_found(manager, &removal, reply, fault)
+			  : submit(manager, &removal, count, reply, fault);
 }

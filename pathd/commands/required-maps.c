@@ -101,15 +101,6 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 
 /* ---- binding ---- */
 
-/* A change of bindings that is being written to the state database. */
-struct binding_change {
-	struct manager *manager;
-	struct command *command;
-	bool bound;
-	size_t count;
-	char wwids[][STORE_WWID_SIZE];
-};
-
 /*
  * Returns true if no persistent login will find the map's LUN after the next boot. Other transports
  * need no login.
@@ -140,22 +131,21 @@ static const char *change_detail(const struct manager *manager, const struct map
 		       : "required";
 }
 
-static void on_stored(void *owner, int code, const struct fault *fault)
+static void apply(const struct command_change *change)
 {
-	cleanup(freep) struct binding_change *change = owner;
+	for (size_t i = 0; i < change->count; i++) {
+		const struct store_change *stored = &change->records[i];
+		struct map_record *record;
 
-	if (code < 0)
-		command_fail(change->command, fault);
-	for (size_t i = 0; code == 0 && i < change->count; i++) {
-		struct map_record *record = map_record_find(change->manager, change->wwids[i]);
-
+		if (stored->kind != STORE_PUT_BINDING && stored->kind != STORE_REMOVE_BINDING)
+			continue;
+		record = map_record_find(change->manager, stored->binding.wwid);
 		if (!record)
 			continue; /* the record is being purged */
-		record->required = change->bound;
+		record->required = stored->kind == STORE_PUT_BINDING;
 		command_part(change->command, record->stored.name,
 			     change_detail(change->manager, record), NULL);
 	}
-	command_release(change->command);
 }
 
 /*
@@ -174,27 +164,6 @@ static size_t put_record(const struct map_record *record, struct store_change *o
 		out[1 + i] = (struct store_change){ .kind = STORE_PUT_MAP_TARGET,
 						    .map_target = record->targets[i] };
 	return 1 + record->target_count;
-}
-
-static int store(struct binding_change *change, struct fault *fault)
-{
-	cleanup(freep) struct store_change *changes = NULL;
-	size_t count = change->count;
-
-	for (size_t i = 0; change->bound && i < change->count; i++)
-		count += put_record(map_record_find(change->manager, change->wwids[i]), NULL);
-	changes = calloc(count, sizeof(*changes));
-	if (!changes)
-		return fault_set(fault, -ENOMEM, "out of memory");
-	count = 0;
-	for (size_t i = 0; i < change->count; i++) {
-		if (change->bound)
-			count += put_record(map_record_find(change->manager, change->wwids[i]),
-					    &changes[count]);
-		changes[count].kind = change->bound ? STORE_PUT_BINDING : STORE_REMOVE_BINDING;
-		memcpy(changes[count++].binding.wwid, change->wwids[i], STORE_WWID_SIZE);
-	}
-	return manager_store(change->manager, changes, count, on_stored, change, fault);
 }
 
 /*
@@ -232,43 +201,35 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 		 const struct manager_reply *reply, struct fault *fault)
 {
 	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
-	cleanup(freep) struct binding_change *change = NULL;
+	cleanup(freep) struct store_change *records = NULL;
+	struct command_change change = { .apply = apply };
 	const struct map_record *record;
 	size_t count = 0;
-	int code;
 
 	if (manager->setup.early)
 		return early_boot_error(fault);
 	if (map && !named)
 		return handle_unknown_map(manager, map, bound, reply, fault);
 	list_for_each(record, &manager->map_records, node)
-		count += changes(record, named, bound);
+		if (changes(record, named, bound))
+			count += 1 + (bound ? put_record(record, NULL) : 0);
 	if (count == 0 && named)
 		return command_reply_unchanged(manager, reply, named->stored.name,
 					       bound ? "the map is already required"
 						     : "the map is not required",
 					       fault);
-	change = calloc(1, sizeof(*change) + count * STORE_WWID_SIZE);
-	if (!change)
+	records = calloc(count + 1, sizeof(*records));
+	if (!records)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	change->manager = manager;
-	change->bound = bound;
-	list_for_each(record, &manager->map_records, node)
-		if (changes(record, named, bound))
-			memcpy(change->wwids[change->count++], record->stored.wwid,
-			       STORE_WWID_SIZE);
-	code = command_new(manager, reply, &change->command, fault);
-	if (code < 0)
-		return code;
-	if (count == 0) {
-		command_release(change->command);
-		return 0;
+	list_for_each(record, &manager->map_records, node) {
+		if (!changes(record, named, bound))
+			continue;
+		if (bound)
+			change.count += put_record(record, &records[change.count]);
+		records[change.count].kind = bound ? STORE_PUT_BINDING : STORE_REMOVE_BINDING;
+		memcpy(records[change.count++].binding.wwid, record->stored.wwid, STORE_WWID_SIZE);
 	}
-	code = store(change, fault);
-	if (code < 0) {
-		command_discard(change->command);
-		return code;
-	}
-	take(change);
-	return 0;
+	change.records = records;
+	change.is_stored = count == 0;
+	return command_store(manager, reply, &change, fault);
 }

@@ -10,13 +10,11 @@
 #include "internal.h"
 
 struct target_change {
-	struct manager *manager;
 	struct store_target stored;
 	char spelling[ISCSI_NAME_SIZE];
 	struct iscsi_address addresses[INSTANCE_PORTALS_MAX];
 	size_t address_count;
 	bool transient;
-	struct command *command;
 };
 
 static int fill_addresses(struct target_change *change, const char *const *portals, size_t count,
@@ -57,16 +55,17 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 	return 0;
 }
 
-static void apply(struct target_change *change)
+static void apply_addition(const struct command_change *stored)
 {
-	struct manager *manager = change->manager;
+	const struct target_change *change = stored->data;
+	struct manager *manager = stored->manager;
 	struct target *target = target_get(manager, change->stored.name);
 	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
 	const struct store_options *options = options_share(manager, &change->stored.options);
 
 	if (!instance || !options) {
 		options_unshare(options);
-		command_fail(change->command,
+		command_fail(stored->command,
 			     &(struct fault){ .code = -ENOMEM,
 					      .text = "cannot add the target: out of memory" });
 		return;
@@ -81,24 +80,13 @@ static void apply(struct target_change *change)
 	for (size_t i = 0; i < change->address_count; i++)
 		target_instance_add_address(instance, &change->addresses[i]);
 	sessions_inherit(manager);
-	command_part(change->command, target->name, instance->hidden ? "hidden" : "static", NULL);
+	command_part(stored->command, target->name, instance->hidden ? "hidden" : "static", NULL);
 	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "target", target->name,
 		    "added manually");
 }
 
-static void on_added(void *owner, int code, const struct fault *fault)
-{
-	struct target_change *change = owner;
-
-	if (code < 0)
-		command_fail(change->command, fault);
-	else
-		apply(change);
-	command_release(change->command);
-	free(change);
-}
-
-static int store_static_target(struct target_change *change, struct fault *fault)
+static int store_static_target(struct manager *manager, const struct target_change *change,
+			       const struct manager_reply *reply, struct fault *fault)
 {
 	size_t count = MAX_OF(change->address_count, (size_t)1);
 	cleanup(freep) struct store_change *puts = calloc(count + 1, sizeof(*puts));
@@ -115,14 +103,21 @@ static int store_static_target(struct target_change *change, struct fault *fault
 		portal->address = change->addresses[i];
 	}
 	/* The database may still have another spelling, from a target that was removed. */
-	if (!target_find(change->manager, change->stored.name)) {
+	if (!target_find(manager, change->stored.name)) {
 		struct store_spelling *spelling = &puts[count].spelling;
 
 		puts[count++].kind = STORE_PUT_SPELLING;
 		memcpy(spelling->target_name, change->stored.name, sizeof(spelling->target_name));
 		memcpy(spelling->spelling, change->spelling, sizeof(spelling->spelling));
 	}
-	return manager_store(change->manager, puts, count, on_added, change, fault);
+	return command_store(manager, reply,
+			     &(struct command_change){ .records = puts,
+						       .count = count,
+						       .data = change,
+						       .size = sizeof(*change),
+						       .transient = change->transient,
+						       .apply = apply_addition },
+			     fault);
 }
 
 static struct target_instance *static_instance(struct target *target)
@@ -135,9 +130,10 @@ static struct target_instance *static_instance(struct target *target)
 	return NULL;
 }
 
-static void merge_existing(struct target_change *change, const struct manager_login_options *given)
+static void merge_existing(struct manager *manager, struct target_change *change,
+			   const struct manager_login_options *given)
 {
-	struct target *target = target_find(change->manager, change->stored.name);
+	struct target *target = target_find(manager, change->stored.name);
 	const struct target_instance *instance = target ? static_instance(target) : NULL;
 
 	if (!instance || !instance->options)
@@ -149,9 +145,9 @@ static void merge_existing(struct target_change *change, const struct manager_lo
 	change->transient = change->transient && instance->transient;
 }
 
-static bool is_unchanged(const struct target_change *change)
+static bool is_unchanged(struct manager *manager, const struct target_change *change)
 {
-	struct target *target = target_find(change->manager, change->stored.name);
+	struct target *target = target_find(manager, change->stored.name);
 	const struct target_instance *instance = target ? static_instance(target) : NULL;
 
 	if (!instance || !instance->options || instance->transient != change->transient ||
@@ -162,63 +158,43 @@ static bool is_unchanged(const struct target_change *change)
 		if (!iscsi_address_equal(&instance->addresses[i], &change->addresses[i]) ||
 		    instance->addresses[i].tag != change->addresses[i].tag)
 			return false;
-	return options_same(change->manager, instance->options, &change->stored.options);
+	return options_same(manager, instance->options, &change->stored.options);
 }
 
 int manager_target_add(struct manager *manager, const char *target, const char *const *portals,
 		       size_t portal_count, const struct manager_login_options *options,
 		       const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) struct target_change *change = calloc(1, sizeof(*change));
-	int code;
+	struct target_change change = {
+		.stored.hidden = options && options->hidden,
+		.transient = options && options->transient,
+	};
+	int code = iscsi_target_normalize(target, change.stored.name, fault);
 
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot add the target: out of memory");
-	change->manager = manager;
-	change->transient = options && options->transient;
-	change->stored.hidden = options && options->hidden;
-	code = iscsi_target_normalize(target, change->stored.name, fault);
-	snprintf(change->spelling, sizeof(change->spelling), "%s", target);
+	snprintf(change.spelling, sizeof(change.spelling), "%s", target);
 	if (code == 0)
-		code = fill_addresses(change, portals, portal_count, fault);
+		code = fill_addresses(&change, portals, portal_count, fault);
 	if (code == 0)
-		code = options_from_login(manager, options, &change->stored.options, fault);
-	if (code == 0)
-		merge_existing(change, options);
-	if (code == 0 && is_unchanged(change))
-		return command_reply_unchanged(manager, reply, change->stored.name,
-					       "already exists; nothing changed", fault);
-	if (code == 0)
-		code = command_new(manager, reply, &change->command, fault);
+		code = options_from_login(manager, options, &change.stored.options, fault);
 	if (code < 0)
 		return code;
-	if (change->transient) {
-		on_added(take(change), 0, NULL);
-		return 0;
-	}
-	code = store_static_target(change, fault);
-	if (code < 0)
-		command_discard(change->command);
-	else
-		take(change);
-	return code;
+	merge_existing(manager, &change, options);
+	if (is_unchanged(manager, &change))
+		return command_reply_unchanged(manager, reply, change.stored.name,
+					       "already exists; nothing changed", fault);
+	return store_static_target(manager, &change, reply, fault);
 }
 
-static void on_removed(void *owner, int code, const struct fault *fault)
+static void apply_removal(const struct command_change *change)
 {
-	struct target_change *change = owner;
-	struct target *target = target_find(change->manager, change->stored.name);
+	struct target *target = target_find(change->manager, change->records->target.name);
 	struct target_instance *instance = target ? static_instance(target) : NULL;
 
-	if (code < 0) {
-		command_fail(change->command, fault);
-	} else if (instance) {
-		removed_note(change->manager, "target", target->name);
-		target_instance_free(instance);
-		target_free_if_unused(target);
-	}
-	command_release(change->command);
-	free(change);
+	if (!instance)
+		return;
+	removed_note(change->manager, "target", target->name);
+	target_instance_free(instance);
+	target_free_if_unused(target);
 }
 
 /* Replies to the removal of a target that has no static entry. */
@@ -243,28 +219,17 @@ static int reply_not_found(struct manager *manager, const char *name,
 int manager_target_remove(struct manager *manager, const char *target,
 			  const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) struct target_change *change = calloc(1, sizeof(*change));
 	struct store_change removal = { .kind = STORE_REMOVE_TARGET };
+	const struct command_change change = { .records = &removal,
+					       .count = 1,
+					       .apply = apply_removal };
+	const int code = iscsi_target_normalize(target, removal.target.name, fault);
 	struct target *found;
-	int code;
 
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot remove the target: out of memory");
-	change->manager = manager;
-	code = iscsi_target_normalize(target, change->stored.name, fault);
 	if (code < 0)
 		return code;
-	found = target_find(manager, change->stored.name);
+	found = target_find(manager, removal.target.name);
 	if (!found || !static_instance(found))
-		return reply_not_found(manager, change->stored.name, reply, fault);
-	code = command_new(manager, reply, &change->command, fault);
-	if (code < 0)
-		return code;
-	removal.target = change->stored;
-	code = manager_store(manager, &removal, 1, on_removed, change, fault);
-	if (code < 0)
-		command_discard(change->command);
-	else
-		take(change);
-	return code;
+		return reply_not_found(manager, removal.target.name, reply, fault);
+	return command_store(manager, reply, &change, fault);
 }

@@ -6,22 +6,6 @@
 
 #include "maps.h"
 
-#define LUN_POLL_MIN_MS 20
-#define LUN_POLL_MAX_MS 500
-
-/**
- * Returns when a waiting command should poll again. The interval grows with the time waited, so
- * that many such commands do not take CPU time from the work that they wait for. Times are
- * monotonic.
- */
-static inline uint64_t lun_next_poll_ms(uint64_t begun_ms, uint64_t now_ms, uint64_t deadline_ms)
-{
-	const uint64_t pause_ms = MIN_OF((now_ms - begun_ms) / 4, (uint64_t)LUN_POLL_MAX_MS);
-	const uint64_t at_ms = MIN_OF(now_ms + pause_ms, deadline_ms);
-
-	return MAX_OF(at_ms, now_ms + LUN_POLL_MIN_MS);
-}
-
 /**
  * A set of locations. Each is a target and a LUN number, and applies to all sessions to that
  * target.

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "command-steps.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "util/timer.h"
+
+#define POLL_MAX_MS 500
+
+/* ---- store, then apply ---- */
+
+struct pending_change {
+	struct command_change change;
+	struct store_change records[]; /* followed by the data */
+};
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	cleanup(freep) struct pending_change *pending = owner;
+	const struct command_change *change = &pending->change;
+
+	if (code < 0)
+		command_fail(change->command, fault);
+	if (code == 0)
+		change->apply(change);
+	else if (change->undo)
+		change->undo(change);
+	command_release(change->command);
+}
+
+int command_store(struct manager *manager, const struct manager_reply *reply,
+		  const struct command_change *change, struct fault *fault)
+{
+	const size_t records_size = change->count * sizeof(*change->records);
+	cleanup(freep) struct pending_change *pending =
+		malloc(sizeof(*pending) + records_size + change->size);
+	struct command *command;
+
+	if (!pending)
+		return fault_set(fault, -ENOMEM, "cannot store the change: out of memory");
+	if (command_new(manager, reply, &command, fault) < 0)
+		return -ENOMEM;
+	pending->change = *change;
+	pending->change.manager = manager;
+	pending->change.command = command;
+	pending->change.records = memcpy(pending->records, change->records, records_size);
+	if (change->data)
+		pending->change.data = memcpy(pending->records + change->count, change->data,
+					      change->size);
+	if (change->object)
+		command_part(command, change->object, change->detail, NULL);
+	if (change->transient || change->is_stored) {
+		on_stored(take(pending), 0, NULL);
+		return 0;
+	}
+	if (manager_store(manager, change->records, change->count, on_stored, pending, fault) < 0) {
+		command_discard(command);
+		return -ENOMEM;
+	}
+	take(pending);
+	return 0;
+}
+
+/* ---- wait for a condition ---- */
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct command_wait *wait = owner;
+
+	wait->poll(wait);
+	return 0;
+}
+
+int command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
+		       uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
+		       struct fault *fault)
+{
+	const int code = timer_new(manager->setup.event, on_timer, wait, &wait->timer, fault);
+
+	if (code < 0)
+		return code;
+	wait->manager = manager;
+	wait->begun_ms = manager_now_ms(manager);
+	wait->deadline_ms = wait->begun_ms + timeout_ms;
+	wait->poll = poll;
+	list_append(list, &wait->node);
+	return 0;
+}
+
+void command_wait_again(struct command_wait *wait)
+{
+	const uint64_t now_ms = manager_now_ms(wait->manager);
+	const uint64_t pause_ms = MIN_OF((now_ms - wait->begun_ms) / 4, (uint64_t)POLL_MAX_MS);
+	const uint64_t at_ms = MIN_OF(now_ms + pause_ms, wait->deadline_ms);
+
+	timer_set(wait->timer, MAX_OF(at_ms, now_ms + COMMAND_POLL_MIN_MS));
+}
+
+void command_wait_for(struct command_wait *wait, uint64_t delay_ms)
+{
+	timer_set(wait->timer, manager_now_ms(wait->manager) + delay_ms);
+}
+
+bool command_wait_expired(const struct command_wait *wait)
+{
+	return manager_now_ms(wait->manager) >= wait->deadline_ms;
+}
+
+void command_wait_end(struct command_wait *wait, const struct fault *fault)
+{
+	if (fault)
+		command_fail(wait->command, fault);
+	command_release(wait->command);
+	sd_event_source_disable_unref(wait->timer);
+	list_remove(&wait->node);
+}
