@@ -19,7 +19,6 @@
 #include "pathd/cause.h"
 #include "internal.h"
 #include "core/removed.h"
-#include "util/timer.h"
 
 #define FIRST_POLL_MS 20
 #define POLL_INTERVAL_MS 100
@@ -33,16 +32,12 @@ struct skipped {
 };
 
 /* A logout that waits for maps and disks to be closed. */
-struct logout_wait {
-	struct list node; /* in manager->logouts */
-	struct manager *manager;
-	struct command *command;
+struct logout_op {
+	struct command_wait wait; /* in manager->logouts; the deadline is that of the disk check */
 	struct manager_session_selector
 		which; /* its strings are ->target and ->portal, which are owned */
 	char *target;
 	char *portal;
-	sd_event_source *timer;
-	uint64_t begun_ms;
 	unsigned int polls;
 	struct skipped *skipped;
 	size_t skipped_count;
@@ -252,26 +247,26 @@ static void log_out(struct manager *manager, const struct manager_session_select
 
 /* ---- data planes that must be polled for users ---- */
 
-static void free_wait(struct logout_wait *wait)
+/* Completes and frees @logout. @fault: why it is refused, or NULL */
+static void finish(struct logout_op *logout, const struct fault *fault)
 {
 	struct map *map;
 
 	/* Maps that were already removed are created again if they still have a path. */
-	list_for_each(map, &wait->manager->maps, node)
-		if (map->removal.owner == wait)
+	list_for_each(map, &logout->wait.manager->maps, node)
+		if (map->removal.owner == logout)
 			map_removal_end(map);
-	list_remove(&wait->node);
-	sd_event_source_disable_unref(wait->timer);
-	free(wait->target);
-	free(wait->portal);
-	free(wait->skipped);
-	free(wait);
+	command_wait_end(&logout->wait, fault);
+	free(logout->target);
+	free(logout->portal);
+	free(logout->skipped);
+	free(logout);
 }
 
 void logouts_free(struct manager *manager)
 {
 	while (!list_empty(&manager->logouts))
-		free_wait(list_first(&manager->logouts, struct logout_wait, node));
+		finish(list_first(&manager->logouts, struct logout_op, wait.node), NULL);
 }
 
 /*
@@ -296,13 +291,6 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 			any = true;
 		}
 	return any;
-}
-
-static void refuse(struct logout_wait *wait, const struct fault *fault)
-{
-	command_fail(wait->command, fault);
-	command_release(take(wait->command));
-	free_wait(wait);
 }
 
 /* Returns the result of plane_host_ops.check_disks() for @nexus if it would be logged out. */
@@ -347,21 +335,21 @@ static int check_disks(struct manager *manager, const struct manager_session_sel
  * Records the sessions whose disks are in use. This must precede the removal of the maps, after
  * which nothing is known about their disks.
  */
-static int skip_busy_sessions(struct logout_wait *wait, struct fault *fault)
+static int skip_busy_sessions(struct logout_op *logout, struct fault *fault)
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &wait->manager->nexuses, node) {
+	list_for_each(nexus, &logout->wait.manager->nexuses, node) {
 		struct skipped skipped = { .session_id = nexus->id };
 		struct skipped *grown;
 
-		if (check_session(nexus, &wait->which, wait->begun_ms, &skipped.why) == 0)
+		if (check_session(nexus, &logout->which, logout->wait.begun_ms, &skipped.why) == 0)
 			continue;
-		grown = reallocarray(wait->skipped, wait->skipped_count + 1, sizeof(*grown));
+		grown = reallocarray(logout->skipped, logout->skipped_count + 1, sizeof(*grown));
 		if (!grown)
 			return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
-		wait->skipped = grown;
-		grown[wait->skipped_count++] = skipped;
+		logout->skipped = grown;
+		grown[logout->skipped_count++] = skipped;
 	}
 	return 0;
 }
@@ -370,110 +358,108 @@ static int skip_busy_sessions(struct logout_wait *wait, struct fault *fault)
  * Marks the skipped sessions as needed. Call it before find_needed(), because a map with a path
  * through one of them does not lose its last path.
  */
-static void mark_skipped_needed(const struct logout_wait *wait, struct command *command)
+static void mark_skipped_needed(const struct logout_op *logout, struct command *command)
 {
-	for (size_t i = 0; i < wait->skipped_count; i++) {
-		struct nexus *nexus = nexus_by_id(wait->manager, wait->skipped[i].session_id);
+	for (size_t i = 0; i < logout->skipped_count; i++) {
+		struct nexus *nexus = nexus_by_id(logout->wait.manager,
+						  logout->skipped[i].session_id);
 
 		if (!nexus)
 			continue;
 		nexus->logout_exempt = true;
 		command_part_session(command, nexus->portal, NULL, nexus->id,
-				     &wait->skipped[i].why);
+				     &logout->skipped[i].why);
 	}
 }
 
-static void continue_logout(struct logout_wait *wait)
+static void continue_logout(struct logout_op *logout)
 {
 	const struct map *map;
 
-	list_for_each(map, &wait->manager->maps, node)
-		if (map->removal.owner == wait && map->life == MAP_REMOVING)
+	list_for_each(map, &logout->wait.manager->maps, node)
+		if (map->removal.owner == logout && map->life == MAP_REMOVING)
 			return;
-	if (wait->refusal.code < 0 && !wait->which.all) {
-		refuse(wait, &wait->refusal);
+	if (logout->refusal.code < 0 && !logout->which.all) {
+		finish(logout, &logout->refusal);
 		return;
 	}
-	mark_skipped_needed(wait, wait->command);
-	find_needed(wait->manager, &wait->which, true, wait->command);
-	log_out(wait->manager, &wait->which, false, take(wait->command));
-	free_wait(wait);
+	mark_skipped_needed(logout, logout->wait.command);
+	find_needed(logout->wait.manager, &logout->which, true, logout->wait.command);
+	log_out(logout->wait.manager, &logout->which, false, take(logout->wait.command));
+	finish(logout, NULL);
 }
 
 static void on_map_removed(void *owner, const struct fault *refusal)
 {
-	struct logout_wait *wait = owner;
+	struct logout_op *logout = owner;
 
 	if (refusal)
-		wait->refusal = *refusal;
-	continue_logout(wait);
+		logout->refusal = *refusal;
+	continue_logout(logout);
 }
 
 /*
  * Starts removing the maps that would lose their last path. Returns false if there is none to wait
  * for.
  */
-static bool remove_maps(struct logout_wait *wait)
+static bool remove_maps(struct logout_op *logout)
 {
 	struct map *map;
 	bool any = false;
 
-	mark_skipped_needed(wait, NULL);
-	find_needed(wait->manager, &wait->which, false, NULL);
-	list_for_each(map, &wait->manager->maps, node)
+	mark_skipped_needed(logout, NULL);
+	find_needed(logout->wait.manager, &logout->which, false, NULL);
+	list_for_each(map, &logout->wait.manager->maps, node)
 		if (map->published && map->life != MAP_REMOVING &&
-		    loses_last_path(map, &wait->which)) {
-			map_remove(map, MAP_REMOVAL_LOGOUT, on_map_removed, wait);
+		    loses_last_path(map, &logout->which)) {
+			map_remove(map, MAP_REMOVAL_LOGOUT, on_map_removed, logout);
 			any = true;
 		}
-	clear_needed(wait->manager);
+	clear_needed(logout->wait.manager);
 	return any;
 }
 
-static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void on_poll(struct command_wait *wait)
 {
-	struct logout_wait *wait = owner;
+	struct logout_op *logout = container_of(wait, struct logout_op, wait);
 	struct manager *manager = wait->manager;
-	const uint64_t now_ms = manager_now_ms(manager);
-	const bool last = ++wait->polls >= POLLS_MAX;
+	const bool last = ++logout->polls >= POLLS_MAX;
 	struct fault fault = { 0 };
-	int code = check_users(manager, &wait->which, &fault);
+	int code = check_users(manager, &logout->which, &fault);
 
-	if (code == 0 || (last && wait->which.all))
-		code = check_disks(manager, &wait->which, wait->begun_ms, &fault);
-	if (code == -EAGAIN ? now_ms < wait->begun_ms + DISK_CHECK_TIMEOUT_MS : code < 0 && !last) {
-		poll_open_counts(manager, &wait->which, true);
-		timer_set(wait->timer, now_ms + POLL_INTERVAL_MS);
-	} else if (code < 0 && (!wait->which.all || skip_busy_sessions(wait, &fault) < 0)) {
-		refuse(wait, &fault);
-	} else if (!remove_maps(wait)) {
-		continue_logout(wait);
+	if (code == 0 || (last && logout->which.all))
+		code = check_disks(manager, &logout->which, logout->wait.begun_ms, &fault);
+	if (code == -EAGAIN ? !command_wait_expired(wait) : code < 0 && !last) {
+		poll_open_counts(manager, &logout->which, true);
+		command_wait_for(wait, POLL_INTERVAL_MS);
+	} else if (code < 0 && (!logout->which.all || skip_busy_sessions(logout, &fault) < 0)) {
+		finish(logout, &fault);
+	} else if (!remove_maps(logout)) {
+		continue_logout(logout);
 	}
-	return 0;
 }
 
 static int wait_for_users(struct manager *manager, const struct manager_session_selector *which,
 			  struct command *command, struct fault *fault)
 {
-	struct logout_wait *wait = calloc(1, sizeof(*wait));
+	struct logout_op *logout = calloc(1, sizeof(*logout));
 
-	if (!wait)
-		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
-	list_append(&manager->logouts, &wait->node);
-	wait->manager = manager;
-	wait->command = command;
-	wait->begun_ms = manager_now_ms(manager);
-	wait->target = which->target ? strdup(which->target) : NULL;
-	wait->portal = which->portal ? strdup(which->portal) : NULL;
-	wait->which = *which;
-	wait->which.target = wait->target;
-	wait->which.portal = wait->portal;
-	if ((which->target && !wait->target) || (which->portal && !wait->portal) ||
-	    timer_new(manager->setup.event, on_poll_timer, wait, &wait->timer, NULL) < 0) {
-		free_wait(wait);
+	if (!logout || command_wait_begin(&logout->wait, manager, &manager->logouts,
+					  DISK_CHECK_TIMEOUT_MS, on_poll, NULL) < 0) {
+		free(logout);
 		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
 	}
-	timer_set(wait->timer, manager_now_ms(manager) + FIRST_POLL_MS);
+	logout->target = which->target ? strdup(which->target) : NULL;
+	logout->portal = which->portal ? strdup(which->portal) : NULL;
+	logout->which = *which;
+	logout->which.target = logout->target;
+	logout->which.portal = logout->portal;
+	if ((which->target && !logout->target) || (which->portal && !logout->portal)) {
+		finish(logout, NULL);
+		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
+	}
+	logout->wait.command = command;
+	command_wait_for(&logout->wait, FIRST_POLL_MS);
 	return 0;
 }
 

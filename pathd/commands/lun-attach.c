@@ -12,7 +12,6 @@
 #include "base/cleanup.h"
 #include "maps/skipped-luns.h"
 #include "maps/lun-form.h"
-#include "util/timer.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 #include "internal.h"
@@ -26,18 +25,13 @@ enum attach_stage {
 };
 
 struct lun_attach_op {
-	struct list node; /* in manager->lun_attaches */
-	struct manager *manager;
-	struct command *command;
+	struct command_wait wait; /* in manager->lun_attaches */
 	struct lun_locations locations;
 	enum attach_stage stage;
 	bool was_detached;     /* it was not attached before, so detach it on failure */
 	uint64_t number;       /* manager->wwid_check_seq: only later WWID checks count */
 	uint32_t paths_wanted; /* 0: one for each logged-in session */
-	uint64_t begun_ms;
-	uint64_t deadline_ms;
 	uint64_t reprobe_ms; /* when to probe missing LUNs again */
-	sd_event_source *timer;
 };
 
 struct progress {
@@ -48,10 +42,10 @@ struct progress {
 	const struct path *path; /* the last path found */
 };
 
-static void free_attach(struct lun_attach_op *attach)
+/* Completes and frees @attach. @fault: NULL on success */
+static void finish(struct lun_attach_op *attach, const struct fault *fault)
 {
-	list_remove(&attach->node);
-	sd_event_source_disable_unref(attach->timer);
+	command_wait_end(&attach->wait, fault);
 	lun_locations_clear(&attach->locations);
 	free(attach);
 }
@@ -59,21 +53,14 @@ static void free_attach(struct lun_attach_op *attach)
 void lun_attaches_free(struct manager *manager)
 {
 	while (!list_empty(&manager->lun_attaches))
-		free_attach(list_first(&manager->lun_attaches, struct lun_attach_op, node));
-}
-
-static void fail(struct lun_attach_op *attach, const struct fault *fault)
-{
-	command_fail(attach->command, fault);
-	command_release(attach->command);
-	free_attach(attach);
+		finish(list_first(&manager->lun_attaches, struct lun_attach_op, wait.node), NULL);
 }
 
 bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *locations)
 {
 	const struct lun_attach_op *attach;
 
-	list_for_each(attach, &manager->lun_attaches, node)
+	list_for_each(attach, &manager->lun_attaches, wait.node)
 		if (attach->stage == ATTACH_STORING &&
 		    lun_locations_overlap(&attach->locations, locations))
 			return true;
@@ -87,9 +74,9 @@ void lun_attach_cancel(struct manager *manager, const struct lun_locations *loca
 	struct lun_attach_op *attach;
 	struct lun_attach_op *after;
 
-	list_for_each_safe(attach, after, &manager->lun_attaches, node)
+	list_for_each_safe(attach, after, &manager->lun_attaches, wait.node)
 		if (attach->stage == stage && lun_locations_overlap(&attach->locations, locations))
-			fail(attach, &fault);
+			finish(attach, &fault);
 }
 
 /* ---- polling ---- */
@@ -131,7 +118,7 @@ static struct progress get_progress(const struct lun_attach_op *attach)
 	struct progress progress = { 0 };
 	struct nexus *nexus;
 
-	list_for_each(nexus, &attach->manager->nexuses, node)
+	list_for_each(nexus, &attach->wait.manager->nexuses, node)
 		for (size_t i = 0; i < attach->locations.count; i++)
 			count_location(attach, &attach->locations.locations[i], nexus, &progress);
 	return progress;
@@ -142,8 +129,8 @@ static void probe_missing_paths(struct lun_attach_op *attach)
 {
 	struct nexus *nexus;
 
-	attach->reprobe_ms = manager_now_ms(attach->manager) + REPROBE_MS;
-	list_for_each(nexus, &attach->manager->nexuses, node)
+	attach->reprobe_ms = manager_now_ms(attach->wait.manager) + REPROBE_MS;
+	list_for_each(nexus, &attach->wait.manager->nexuses, node)
 		for (size_t i = 0; i < attach->locations.count; i++) {
 			const struct store_lun *location = &attach->locations.locations[i];
 			struct path *path;
@@ -175,7 +162,7 @@ static bool hand_over(const struct lun_attach_op *attach, bool was_detached)
 	struct lun_attach_op *other;
 	bool any = false;
 
-	list_for_each(other, &attach->manager->lun_attaches, node) {
+	list_for_each(other, &attach->wait.manager->lun_attaches, wait.node) {
 		if (other == attach || other->stage == ATTACH_WAITING ||
 		    !lun_locations_overlap(&other->locations, &attach->locations))
 			continue;
@@ -191,9 +178,8 @@ static void succeed(struct lun_attach_op *attach, const struct progress *progres
 
 	hand_over(attach, false);
 	snprintf(detail, sizeof(detail), "%u of %u paths", progress->paths, progress->sessions);
-	command_part(attach->command, progress->map->record->stored.name, detail, NULL);
-	command_release(attach->command);
-	free_attach(attach);
+	command_part(attach->wait.command, progress->map->record->stored.name, detail, NULL);
+	finish(attach, NULL);
 }
 
 /*
@@ -249,9 +235,9 @@ static void fail_on_timeout(struct lun_attach_op *attach, const struct progress 
 
 	explain_timeout(attach, progress, &fault);
 	if (attach->was_detached && !hand_over(attach, true) &&
-	    !lun_is_detaching(attach->manager, &attach->locations))
-		lun_detach_in_background(attach->manager, &attach->locations);
-	fail(attach, &fault);
+	    !lun_is_detaching(attach->wait.manager, &attach->locations))
+		lun_detach_in_background(attach->wait.manager, &attach->locations);
+	finish(attach, &fault);
 }
 
 /*
@@ -266,14 +252,14 @@ static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path
 	hand_over(attach, false);
 	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but has no map: %s",
 		  location->lun, location->target_name, path->origin.last_event);
-	fail(attach, &fault);
+	finish(attach, &fault);
 }
 
 static void poll_attach(struct lun_attach_op *attach)
 {
 	const struct progress progress = get_progress(attach);
-	const uint64_t now_ms = manager_now_ms(attach->manager);
-	const bool is_late = now_ms >= attach->deadline_ms;
+	const uint64_t now_ms = manager_now_ms(attach->wait.manager);
+	const bool is_late = command_wait_expired(&attach->wait);
 	const uint32_t wanted = attach->paths_wanted ? attach->paths_wanted
 				: is_late            ? 1
 						     : MAX_OF(progress.sessions, 1U);
@@ -292,7 +278,7 @@ static void poll_attach(struct lun_attach_op *attach)
 	}
 	if (now_ms >= attach->reprobe_ms)
 		probe_missing_paths(attach);
-	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
+	command_wait_again(&attach->wait);
 }
 
 /* ---- starting ---- */
@@ -302,15 +288,15 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	struct lun_attach_op *attach = owner;
 
 	if (code < 0) {
-		fail(attach, fault);
+		finish(attach, fault);
 		return;
 	}
 	attach->stage = ATTACH_PROBING;
 	for (size_t i = 0; i < attach->locations.count; i++)
-		lun_record_set(attach->manager, &attach->locations.locations[i], true);
-	map_settle_begin(attach->manager); /* publish one table with all paths */
+		lun_record_set(attach->wait.manager, &attach->locations.locations[i], true);
+	map_settle_begin(attach->wait.manager); /* publish one table with all paths */
 	probe_missing_paths(attach);
-	timer_set(attach->timer, manager_now_ms(attach->manager));
+	command_wait_for(&attach->wait, 0);
 }
 
 static bool is_detached(struct manager *manager, const struct store_lun *location)
@@ -337,38 +323,35 @@ static int store(struct lun_attach_op *attach, struct fault *fault)
 	for (size_t i = 0; i < count; i++) {
 		struct store_lun *location = &attach->locations.locations[i];
 
-		attach->was_detached |= is_detached(attach->manager, location);
+		attach->was_detached |= is_detached(attach->wait.manager, location);
 		location->attached = true;
 		changes[i] = (struct store_change){ .kind = STORE_PUT_LUN };
 		changes[i].lun = *location;
 	}
 	attach->stage = ATTACH_STORING;
-	return manager_store(attach->manager, changes, count, on_stored, attach, fault);
+	return manager_store(attach->wait.manager, changes, count, on_stored, attach, fault);
 }
 
 /* If this returns 0, on_stored() or the timer continues the attach. */
 static int try_start(struct lun_attach_op *attach, struct fault *fault)
 {
-	const uint64_t now_ms = manager_now_ms(attach->manager);
-
-	if (!lun_is_detaching(attach->manager, &attach->locations))
+	if (!lun_is_detaching(attach->wait.manager, &attach->locations))
 		return store(attach, fault);
-	if (now_ms >= attach->deadline_ms)
+	if (command_wait_expired(&attach->wait))
 		return fault_set(fault, -EALREADY, "the LUN is still being detached");
-	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
+	command_wait_again(&attach->wait);
 	return 0;
 }
 
-static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void on_poll(struct command_wait *wait)
 {
-	struct lun_attach_op *attach = owner;
+	struct lun_attach_op *attach = container_of(wait, struct lun_attach_op, wait);
 	struct fault fault = { 0 };
 
 	if (attach->stage == ATTACH_PROBING)
 		poll_attach(attach);
 	else if (try_start(attach, &fault) < 0)
-		fail(attach, &fault);
-	return 0;
+		finish(attach, &fault);
 }
 
 static int check_sessions(const struct manager *manager, const struct lun_locations *locations,
@@ -401,25 +384,21 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 	if (code < 0)
 		return code;
 	attach = calloc(1, sizeof(*attach));
-	if (!attach ||
-	    timer_new(manager->setup.event, on_timer, attach, &attach->timer, NULL) < 0) {
+	if (!attach || command_wait_begin(&attach->wait, manager, &manager->lun_attaches, within_ms,
+					  on_poll, NULL) < 0) {
 		free(attach);
 		return fault_set(fault, -ENOMEM, "out of memory");
 	}
-	list_append(&manager->lun_attaches, &attach->node);
-	attach->manager = manager;
 	attach->number = ++manager->wwid_check_seq;
 	attach->paths_wanted = paths;
-	attach->begun_ms = manager_now_ms(manager);
-	attach->deadline_ms = attach->begun_ms + within_ms;
 	attach->locations = locations;
 	locations = (struct lun_locations){ 0 };
-	code = command_new(manager, reply, &attach->command, fault);
+	code = command_new(manager, reply, &attach->wait.command, fault);
 	if (code == 0)
 		code = try_start(attach, fault);
 	if (code < 0) {
-		command_discard(attach->command);
-		free_attach(attach);
+		command_discard(take(attach->wait.command));
+		finish(attach, NULL);
 	}
 	return code;
 }

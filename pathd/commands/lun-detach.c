@@ -36,9 +36,7 @@ enum detach_stage {
 };
 
 struct lun_detach_op {
-	struct list node; /* in manager->lun_detaches */
-	struct manager *manager;
-	struct command *command;    /* NULL: no client waits for the result */
+	struct command_wait wait;   /* in manager->lun_detaches */
 	char name[PLANE_NAME_MAX];  /* the map's name, or "LUN n of TARGET" */
 	uint32_t map_id;            /* 0: the LUN has no map */
 	char wwid[STORE_WWID_SIZE]; /* of the map that the command named, or "" */
@@ -49,22 +47,18 @@ struct lun_detach_op {
 	bool removing;    /* the map's removal is pending in the data plane */
 	uint64_t busy_ms; /* wait for users of the map or disks until then; 0: not started */
 	struct lun_flush flush;
-	uint64_t begun_ms;
-	uint64_t deadline_ms;
-	sd_event_source *timer;
 	uint64_t key; /* this node's key, if it stays registered on the LUN; or 0 */
 };
 
 static struct map *map_of(const struct lun_detach_op *detach)
 {
-	return detach->map_id != 0 ? map_by_id(detach->manager, detach->map_id) : NULL;
+	return detach->map_id != 0 ? map_by_id(detach->wait.manager, detach->map_id) : NULL;
 }
 
 static void free_detach(struct lun_detach_op *detach)
 {
 	lun_flush_stop(&detach->flush);
-	list_remove(&detach->node);
-	sd_event_source_disable_unref(detach->timer);
+	command_wait_end(&detach->wait, NULL);
 	lun_locations_clear(&detach->locations);
 	lun_removal_clear(&detach->removal);
 	free(detach);
@@ -73,7 +67,7 @@ static void free_detach(struct lun_detach_op *detach)
 void lun_detaches_free(struct manager *manager)
 {
 	while (!list_empty(&manager->lun_detaches))
-		free_detach(list_first(&manager->lun_detaches, struct lun_detach_op, node));
+		free_detach(list_first(&manager->lun_detaches, struct lun_detach_op, wait.node));
 }
 
 /*
@@ -91,7 +85,7 @@ static void report_remaining_key(const struct lun_detach_op *detach, struct comm
 		 "`pathctl pr leave %s`",
 		 (unsigned long long)detach->key, detach->name);
 	command_part(command, "", text, NULL);
-	named_event(detach->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "reservation",
+	named_event(detach->wait.manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "reservation",
 		    detach->name, "%s", text);
 }
 
@@ -100,7 +94,7 @@ static void propagate_unflushed(const struct lun_detach_op *detach)
 {
 	struct lun_detach_op *other;
 
-	list_for_each(other, &detach->manager->lun_detaches, node)
+	list_for_each(other, &detach->wait.manager->lun_detaches, wait.node)
 		if (other->stage == DETACH_WAITING &&
 		    lun_locations_overlap(&other->locations, &detach->locations))
 			other->flush.has_cache = true;
@@ -114,8 +108,8 @@ static void remember_unflushed(const struct lun_detach_op *detach, bool unreport
 {
 	for (size_t i = 0; i < detach->locations.count; i++) {
 		const struct store_lun *location = &detach->locations.locations[i];
-		struct lun_record *record = lun_record_find(detach->manager, location->target_name,
-							    location->lun);
+		struct lun_record *record = lun_record_find(detach->wait.manager,
+							    location->target_name, location->lun);
 
 		if (record)
 			record->unflushed = unreported;
@@ -138,7 +132,7 @@ static bool was_left_unflushed(struct manager *manager, const struct lun_locatio
 /* Completes and frees @detach. @fault: NULL on success */
 static void finish(struct lun_detach_op *detach, const struct fault *fault)
 {
-	struct manager *manager = detach->manager;
+	struct manager *manager = detach->wait.manager;
 	struct map *map = detach->stage != DETACH_WAITING ? map_of(detach) : NULL;
 	const char *unflushed = detach->flush.error;
 	const bool ended = detach->stage == DETACH_DELETING;
@@ -147,32 +141,19 @@ static void finish(struct lun_detach_op *detach, const struct fault *fault)
 		map_set_hold(map, MAP_HOLD_DETACH, false);
 	if (map && !ended)
 		map_unhide(map);
-	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
+	command_part(detach->wait.command, detach->name, unflushed[0] ? unflushed : NULL, fault);
 	if (ended && unflushed[0]) { /* the client may have disconnected */
 		named_event(manager, EVENT_CACHE_NOT_FLUSHED, MANAGER_EVENT_WARNING, "map",
 			    detach->name, "detached; %s", unflushed);
 		propagate_unflushed(detach);
 	}
 	if (ended)
-		remember_unflushed(detach, unflushed[0] && (fault || !detach->command));
+		remember_unflushed(detach, unflushed[0] && (fault || !detach->wait.command));
 	if (ended) /* a later detach will not know the key */
-		report_remaining_key(detach, fault ? NULL : detach->command);
-	command_release(detach->command);
+		report_remaining_key(detach, fault ? NULL : detach->wait.command);
 	free_detach(detach);
 	if (!ended)
 		map_place_again(manager);
-}
-
-static void poll_later(struct lun_detach_op *detach)
-{
-	const uint64_t now_ms = manager_now_ms(detach->manager);
-
-	timer_set(detach->timer, lun_next_poll_ms(detach->begun_ms, now_ms, detach->deadline_ms));
-}
-
-static bool is_late(const struct lun_detach_op *detach)
-{
-	return manager_now_ms(detach->manager) >= detach->deadline_ms;
 }
 
 /* ---- deleting the disks ---- */
@@ -180,12 +161,12 @@ static bool is_late(const struct lun_detach_op *detach)
 static void await_disks(struct lun_detach_op *detach)
 {
 	const struct pending_disk *disk = lun_removal_pending_disk(&detach->removal,
-								   detach->manager);
+								   detach->wait.manager);
 	const char *unflushed = detach->flush.error;
 	struct fault fault = { 0 };
 
-	if (disk && !is_late(detach)) {
-		poll_later(detach);
+	if (disk && !command_wait_expired(&detach->wait)) {
+		command_wait_again(&detach->wait);
 		return;
 	}
 	if (disk)
@@ -203,7 +184,7 @@ static void remove_paths(struct lun_detach_op *detach)
 	if (map && map->record->reservation.intent == DSM_RESERVATION_REGISTERED)
 		detach->key = map->record->reservation.key;
 	detach->stage = DETACH_DELETING;
-	lun_removal_start(&detach->removal, detach->manager, &detach->locations, map);
+	lun_removal_start(&detach->removal, detach->wait.manager, &detach->locations, map);
 }
 
 /* ---- storing the records ---- */
@@ -264,7 +245,7 @@ static void record_detached(struct manager *manager, const struct store_lun *loc
 static void on_stored(void *owner, int code, const struct fault *fault)
 {
 	struct lun_detach_op *detach = owner;
-	struct manager *manager = detach->manager;
+	struct manager *manager = detach->wait.manager;
 
 	if (code < 0) {
 		finish(detach, fault);
@@ -281,7 +262,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 			lun_record_delete(manager, record);
 	}
 	remove_paths(detach);
-	poll_later(detach);
+	command_wait_again(&detach->wait);
 }
 
 /*
@@ -316,15 +297,16 @@ static void store(struct lun_detach_op *detach)
 	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
 
 	for (size_t i = 0; changes && i < count; i++) {
-		fill_wwid(detach->manager, &detach->locations.locations[i]);
+		fill_wwid(detach->wait.manager, &detach->locations.locations[i]);
 		detach->locations.locations[i].attached = false;
-		changes[i].kind = needs_record(detach->manager, &detach->locations.locations[i])
+		changes[i].kind = needs_record(detach->wait.manager,
+					       &detach->locations.locations[i])
 					  ? STORE_PUT_LUN
 					  : STORE_REMOVE_LUN;
 		changes[i].lun = detach->locations.locations[i];
 	}
 	if (!changes ||
-	    manager_store(detach->manager, changes, count, on_stored, detach, &fault) < 0)
+	    manager_store(detach->wait.manager, changes, count, on_stored, detach, &fault) < 0)
 		finish(detach, &fault);
 }
 
@@ -335,24 +317,25 @@ static void on_flush_tried(struct lun_flush *flush, bool again)
 	struct lun_detach_op *detach = container_of(flush, struct lun_detach_op, flush);
 
 	if (again) {
-		poll_later(detach);
+		command_wait_again(&detach->wait);
 		return;
 	}
-	timer_stop(detach->timer);
+	timer_stop(detach->wait.timer);
 	store(detach);
 }
 
 static void enter_flushing(struct lun_detach_op *detach)
 {
 	detach->stage = DETACH_FLUSHING;
-	lun_removal_announce(&detach->removal, detach->manager, &detach->locations, detach->map_id);
+	lun_removal_announce(&detach->removal, detach->wait.manager, &detach->locations,
+			     detach->map_id);
 }
 
 static void flush(struct lun_detach_op *detach)
 {
-	detach->flush.manager = detach->manager;
+	detach->flush.manager = detach->wait.manager;
 	detach->flush.map_id = detach->map_id;
-	detach->flush.deadline_ms = detach->deadline_ms;
+	detach->flush.deadline_ms = detach->wait.deadline_ms;
 	detach->flush.attempt_done = on_flush_tried;
 	lun_flush_try(&detach->flush);
 }
@@ -368,16 +351,16 @@ static void continue_in_background(struct lun_detach_op *detach)
 		  "the kernel has not yet removed map %s; the detach continues in the "
 		  "background, repeat the command to wait for it",
 		  detach->name);
-	command_part(detach->command, detach->name, NULL, &fault);
-	command_release(take(detach->command));
+	command_part(detach->wait.command, detach->name, NULL, &fault);
+	command_release(take(detach->wait.command));
 }
 
 static void retry_removal(struct lun_detach_op *detach);
 static int try_start(struct lun_detach_op *detach, struct fault *fault);
 
-static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void on_poll(struct command_wait *wait)
 {
-	struct lun_detach_op *detach = owner;
+	struct lun_detach_op *detach = container_of(wait, struct lun_detach_op, wait);
 	struct fault fault = { 0 };
 
 	switch (detach->stage) {
@@ -398,7 +381,6 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		await_disks(detach);
 		break;
 	}
-	return 0;
 }
 
 /* ---- removing the map ---- */
@@ -419,8 +401,8 @@ static void on_removed(void *owner, const struct fault *fault)
 		flush(detach);
 		return;
 	}
-	if (fault->code == -EBUSY && manager_now_ms(detach->manager) < detach->busy_ms) {
-		poll_later(detach);
+	if (fault->code == -EBUSY && manager_now_ms(detach->wait.manager) < detach->busy_ms) {
+		command_wait_again(&detach->wait);
 		return;
 	}
 	reported_error = *fault;
@@ -438,10 +420,11 @@ static int remove_map(struct lun_detach_op *detach, const struct map *map, struc
 	detach->removing = true;
 	detach->flush.has_cache =
 		lun_has_write_cache(map); /* the map is freed with its last path */
-	timer_set(detach->timer,
-		  MAX_OF(detach->deadline_ms, manager_now_ms(detach->manager)) + REMOVAL_MS);
-	return manager_map_remove(detach->manager, map->record->stored.wwid, detach->force, &reply,
-				  fault);
+	timer_set(detach->wait.timer,
+		  MAX_OF(detach->wait.deadline_ms, manager_now_ms(detach->wait.manager)) +
+			  REMOVAL_MS);
+	return manager_map_remove(detach->wait.manager, map->record->stored.wwid, detach->force,
+				  &reply, fault);
 }
 
 /* Returns the map of any path at these locations, ignoring LUN numbers that were reused. */
@@ -469,7 +452,7 @@ static void retry_removal(struct lun_detach_op *detach)
 	struct fault fault = { 0 };
 
 	if (!map) { /* it was freed, and may have been recreated */
-		map = find_map(detach->manager, &detach->locations);
+		map = find_map(detach->wait.manager, &detach->locations);
 		detach->map_id = map ? map->id : 0;
 	}
 	if (map)
@@ -484,7 +467,7 @@ bool lun_is_detaching(const struct manager *manager, const struct lun_locations 
 {
 	const struct lun_detach_op *detach;
 
-	list_for_each(detach, &manager->lun_detaches, node)
+	list_for_each(detach, &manager->lun_detaches, wait.node)
 		if (lun_locations_overlap(&detach->locations, locations))
 			return true;
 	return false;
@@ -511,7 +494,7 @@ static int add_map(struct lun_detach_op *detach, struct map *map, struct fault *
 
 	detach->map_id = map->id;
 	snprintf(detach->name, sizeof(detach->name), "%s", map->record->stored.name);
-	return lun_locations_find(detach->manager, &whole, &detach->locations, fault);
+	return lun_locations_find(detach->wait.manager, &whole, &detach->locations, fault);
 }
 
 /* ---- starting ---- */
@@ -619,16 +602,12 @@ static struct lun_detach_op *new_detach(struct manager *manager, struct lun_loca
 {
 	struct lun_detach_op *detach = calloc(1, sizeof(*detach));
 
-	if (!detach ||
-	    timer_new(manager->setup.event, on_timer, detach, &detach->timer, NULL) < 0) {
+	if (!detach || command_wait_begin(&detach->wait, manager, &manager->lun_detaches, within_ms,
+					  on_poll, NULL) < 0) {
 		free(detach);
 		fault_set(fault, -ENOMEM, "out of memory");
 		return NULL;
 	}
-	list_append(&manager->lun_detaches, &detach->node);
-	detach->manager = manager;
-	detach->begun_ms = manager_now_ms(manager);
-	detach->deadline_ms = detach->begun_ms + within_ms;
 	detach->locations = *locations;
 	*locations = (struct lun_locations){ 0 };
 	if (detach->locations.count > 0)
@@ -642,36 +621,37 @@ static bool is_first_in_queue(const struct lun_detach_op *detach)
 {
 	const struct lun_detach_op *other;
 
-	list_for_each(other, &detach->manager->lun_detaches, node) {
+	list_for_each(other, &detach->wait.manager->lun_detaches, wait.node) {
 		if (other == detach)
 			break;
 		if (lun_locations_overlap(&other->locations, &detach->locations))
 			return false;
 	}
-	return !lun_attach_is_storing(detach->manager, &detach->locations);
+	return !lun_attach_is_storing(detach->wait.manager, &detach->locations);
 }
 
 /* A pre-existing map cannot be removed before it is adopted, and it may be in use. */
 static bool awaits_map(const struct lun_detach_op *detach)
 {
-	return (!detach->force || detach->manager->adoption.running) &&
-	       (map_awaits_adoption(detach->manager, detach->wwid) ||
-		lun_locations_await_adoption(detach->manager, &detach->locations));
+	return (!detach->force || detach->wait.manager->adoption.running) &&
+	       (map_awaits_adoption(detach->wait.manager, detach->wwid) ||
+		lun_locations_await_adoption(detach->wait.manager, &detach->locations));
 }
 
 static int wait_or_fail(struct lun_detach_op *detach, int code, const char *why,
 			struct fault *fault)
 {
-	poll_later(detach);
-	return is_late(detach) ? fault_set(fault, code, "%s", why) : 0;
+	command_wait_again(&detach->wait);
+	return command_wait_expired(&detach->wait) ? fault_set(fault, code, "%s", why) : 0;
 }
 
 static uint64_t busy_until_ms(const struct lun_detach_op *detach)
 {
-	const uint64_t wait_ms = MAX_OF((detach->deadline_ms - detach->begun_ms) / BUSY_DIVISOR,
-					(uint64_t)BUSY_MS);
+	const uint64_t wait_ms =
+		MAX_OF((detach->wait.deadline_ms - detach->wait.begun_ms) / BUSY_DIVISOR,
+		       (uint64_t)BUSY_MS);
 
-	return MIN_OF(detach->deadline_ms, manager_now_ms(detach->manager) + wait_ms);
+	return MIN_OF(detach->wait.deadline_ms, manager_now_ms(detach->wait.manager) + wait_ms);
 }
 
 /*
@@ -681,20 +661,20 @@ static uint64_t busy_until_ms(const struct lun_detach_op *detach)
 static int wait_for_disks(struct lun_detach_op *detach, const struct map *map,
 			  const struct fault *why, struct fault *fault)
 {
-	const uint64_t until_ms = why->code == -EAGAIN ? detach->deadline_ms + REMOVAL_MS
+	const uint64_t until_ms = why->code == -EAGAIN ? detach->wait.deadline_ms + REMOVAL_MS
 						       : detach->busy_ms;
 
-	if (manager_now_ms(detach->manager) >= until_ms)
+	if (manager_now_ms(detach->wait.manager) >= until_ms)
 		return fault_set_cause(fault, CAUSE_DISK_IN_USE, -EBUSY, "cannot detach %s: %s",
 				       map ? map->record->stored.name : detach->name, why->text);
-	poll_later(detach);
+	command_wait_again(&detach->wait);
 	return 0;
 }
 
 /* If this returns 0, on_removed() or the timer continues the detach. */
 static int try_start(struct lun_detach_op *detach, struct fault *fault)
 {
-	struct manager *manager = detach->manager;
+	struct manager *manager = detach->wait.manager;
 	struct map *map = map_of(detach);
 	struct fault why = { 0 };
 	int code;
@@ -716,12 +696,12 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	if (detach->busy_ms == 0)
 		detach->busy_ms = busy_until_ms(detach);
 	if (!detach->force &&
-	    lun_removal_check(manager, &detach->locations, map, detach->begun_ms, &why) < 0)
+	    lun_removal_check(manager, &detach->locations, map, detach->wait.begun_ms, &why) < 0)
 		return wait_for_disks(detach, map, &why, fault);
 	lun_attach_cancel(manager, &detach->locations, true);
-	if (!map && detach->command &&
+	if (!map && detach->wait.command &&
 	    is_presence_unknown(manager, &detach->locations, detach->wwid)) {
-		if (!is_late(detach) || detach->locations.count == 0)
+		if (!command_wait_expired(&detach->wait) || detach->locations.count == 0)
 			return wait_or_fail(
 				detach, -ETIMEDOUT,
 				"cannot determine the LUN because no session to its target "
@@ -732,7 +712,7 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	if (!map) {
 		enter_flushing(detach);
 		detach->flush.has_cache |= was_left_unflushed(manager, &detach->locations);
-		poll_later(detach);
+		command_wait_again(&detach->wait);
 		return 0;
 	}
 	detach->stage = DETACH_REMOVING;
@@ -746,7 +726,7 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 void lun_detach_in_background(struct manager *manager, struct lun_locations *locations)
 {
 	struct fault fault = { 0 };
-	struct lun_detach_op *detach = new_detach(manager, locations, LUN_POLL_MIN_MS, &fault);
+	struct lun_detach_op *detach = new_detach(manager, locations, COMMAND_POLL_MIN_MS, &fault);
 
 	if (detach && try_start(detach, &fault) < 0)
 		free_detach(detach);
@@ -797,11 +777,11 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, b
 	detach->force = force;
 	snprintf(detach->wwid, sizeof(detach->wwid), "%s", wwid);
 	detach->map_id = map ? map->id : 0;
-	code = command_new(manager, reply, &detach->command, fault);
+	code = command_new(manager, reply, &detach->wait.command, fault);
 	if (code == 0)
 		code = try_start(detach, fault);
 	if (code < 0) {
-		command_discard(detach->command);
+		command_discard(take(detach->wait.command));
 		free_detach(detach);
 	}
 	return code;
