@@ -19,6 +19,7 @@
 #include "pathd/cause.h"
 #include "internal.h"
 #include "core/removed.h"
+#include "maps/in-use.h"
 
 #define FIRST_POLL_MS 20
 #define POLL_INTERVAL_MS 100
@@ -115,21 +116,6 @@ static bool affects_users(const struct map *map, const struct manager_session_se
 	return which->keep_used_paths ? loses_any_path(map, which) : loses_last_path(map, which);
 }
 
-static int fail_path_in_use(const struct map *map, struct fault *fault)
-{
-	const char *name = map->record->stored.name;
-
-	if (map->refreshing_clients || map->clients == 0)
-		return fault_set_cause(
-			fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-			"the session provides a path to map %s, and pathd has not yet "
-			"determined whether the map is in use",
-			name);
-	return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-			       "map %s has %u user%s and a path through this session", name,
-			       map->clients, map->clients == 1 ? "" : "s");
-}
-
 /*
  * A session whose LUNs have not been scanned since the daemon started may provide a path to a map
  * from before the start, which may have users waiting for it.
@@ -154,17 +140,12 @@ static int check_unscanned_sessions(const struct manager *manager,
 	return 0;
 }
 
-static int fail_last_path(const struct map *map, struct fault *fault)
+static int fail_in_use(const struct map *map, bool any_path, struct fault *fault)
 {
-	if (map->refreshing_clients || map->clients == 0)
-		return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
-				       "map %s would lose its last path, and pathd has not yet "
-				       "determined whether the map is in use",
-				       map->record->stored.name);
-	return fault_set_cause(fault, CAUSE_LAST_SESSION, -EBUSY,
-			       "map %s has %u user%s and would lose its last path",
-			       map->record->stored.name, map->clients,
-			       map->clients == 1 ? "" : "s");
+	if (any_path)
+		return map_error_in_use(map, CAUSE_LOGIN_IN_USE, "has a path through this session",
+					fault);
+	return map_error_in_use(map, CAUSE_LAST_SESSION, "would lose its last path", fault);
 }
 
 /* Returns -EBUSY if a map in use would lose its last path, or with ->keep_used_paths any path. */
@@ -174,9 +155,8 @@ static int check_users(struct manager *manager, const struct manager_session_sel
 	struct map *map;
 
 	list_for_each(map, &manager->maps, node)
-		if ((map->clients > 0 || map->refreshing_clients) && affects_users(map, which))
-			return which->keep_used_paths ? fail_path_in_use(map, fault)
-						      : fail_last_path(map, fault);
+		if (map_may_be_in_use(map) && affects_users(map, which))
+			return fail_in_use(map, which->keep_used_paths, fault);
 	return 0;
 }
 
@@ -204,11 +184,10 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 	if (!which->all)
 		return;
 	list_for_each(map, &manager->maps, node) {
-		if (!(ended ? map->published != NULL
-			    : map->clients > 0 || map->refreshing_clients) ||
+		if (!(ended ? map->published != NULL : map_may_be_in_use(map)) ||
 		    !loses_last_path(map, which))
 			continue;
-		fail_last_path(map, &fault);
+		fail_in_use(map, false, &fault);
 		list_for_each(path, &map->paths, in_map) {
 			struct nexus *nexus = path->nexus;
 
@@ -283,8 +262,8 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 
 	/* A map that has no kernel device cannot be open. */
 	list_for_each(map, &manager->maps, node)
-		if ((!again || map->clients > 0 || map->refreshing_clients) &&
-		    *map_device(map, device) && affects_users(map, which)) {
+		if ((!again || map_may_be_in_use(map)) && *map_device(map, device) &&
+		    affects_users(map, which)) {
 			map->refreshing_clients = true;
 			manager->setup.plane_ops->host->map_refresh_clients(manager->plane,
 									    map->id);
@@ -293,42 +272,34 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 	return any;
 }
 
-/* Returns the result of plane_host_ops.check_disks() for @nexus if it would be logged out. */
-static int check_session(const struct nexus *nexus, const struct manager_session_selector *which,
-			 uint64_t since_ms, struct fault *fault)
+static void check_session(const struct nexus *nexus, const struct manager_session_selector *which,
+			  struct disk_users *users)
 {
-	const struct manager *manager = nexus->manager;
-	struct fault why = { 0 };
-	int code = 0;
-
 	if (nexus->wanted && will_log_out(nexus, which))
-		code = manager->setup.plane_ops->host->check_disks(manager->plane, nexus->id, NULL,
-								   since_ms, &why);
-	if (code < 0)
-		fault_set_cause(fault,
-				which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE,
-				-EBUSY, "cannot log out session %u: %s", nexus->id, why.text);
-	return code;
+		disk_users_check(users, nexus, NULL);
 }
 
-/*
- * Checks the disks of all selected sessions. Returns -EAGAIN while any result is pending, otherwise
- * -EBUSY or 0. @fault describes a user if one is known.
- */
+/* Returns -EAGAIN while any result is pending, otherwise -EBUSY or 0. @fault names a known user. */
+static int report_disks(const struct disk_users *users,
+			const struct manager_session_selector *which, struct fault *fault)
+{
+	if (users->why.code == 0)
+		return 0;
+	fault_set_cause(fault, which->keep_used_paths ? CAUSE_LOGIN_IN_USE : CAUSE_DISK_IN_USE,
+			-EBUSY, "cannot log out session %u: %s", users->session_id,
+			users->why.text);
+	return users->unknown ? -EAGAIN : -EBUSY;
+}
+
 static int check_disks(struct manager *manager, const struct manager_session_selector *which,
 		       uint64_t since_ms, struct fault *fault)
 {
+	struct disk_users users = { .since_ms = since_ms };
 	const struct nexus *nexus;
-	bool unknown = false;
-	bool used = false;
 
-	list_for_each(nexus, &manager->nexuses, node) {
-		const int code = check_session(nexus, which, since_ms, used ? NULL : fault);
-
-		unknown |= code == -EAGAIN;
-		used |= code == -EBUSY;
-	}
-	return unknown ? -EAGAIN : used ? -EBUSY : 0;
+	list_for_each(nexus, &manager->nexuses, node)
+		check_session(nexus, which, &users);
+	return report_disks(&users, which, fault);
 }
 
 /*
@@ -340,10 +311,12 @@ static int skip_busy_sessions(struct logout_op *logout, struct fault *fault)
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &logout->wait.manager->nexuses, node) {
+		struct disk_users users = { .since_ms = logout->wait.begun_ms };
 		struct skipped skipped = { .session_id = nexus->id };
 		struct skipped *grown;
 
-		if (check_session(nexus, &logout->which, logout->wait.begun_ms, &skipped.why) == 0)
+		check_session(nexus, &logout->which, &users);
+		if (report_disks(&users, &logout->which, &skipped.why) == 0)
 			continue;
 		grown = reallocarray(logout->skipped, logout->skipped_count + 1, sizeof(*grown));
 		if (!grown)

@@ -8,7 +8,7 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
-#include "maps/port-switch.h"
+#include "maps/in-use.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 
@@ -305,9 +305,7 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 				 found->record->stored.name);
 	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->clients > 0 && !force && !manager->setup.plane_ops->host)
-		return fault_set_cause(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
-				       found->record->stored.name, found->clients,
-				       found->clients == 1 ? "" : "s");
+		return map_error_in_use(found, CAUSE_MAP_IN_USE, NULL, fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
 	map_remove(found, force ? MAP_REMOVAL_FORCED : MAP_REMOVAL_COMMAND, on_removed, command);

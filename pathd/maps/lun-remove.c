@@ -4,60 +4,42 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "in-use.h"
 #include "lun-form.h"
 #include "pathd/scsi-cdb.h"
 
-/** The state of one lun_removal_check() call. */
-struct check {
-	uint64_t since_ms;
-	struct fault *fault;
-	int code;
-};
-
-/* Continues after a result that is not known yet, so that all disks are checked concurrently. */
-static void check_disk(struct check *check, const struct nexus *nexus, uint64_t lun)
-{
-	const struct manager *manager = nexus->manager;
-
-	if (check->code != -EBUSY)
-		check->code = manager->setup.plane_ops->host->check_disks(manager->plane, nexus->id,
-									  &lun, check->since_ms,
-									  check->fault)
-				      ?: check->code;
-}
-
-static void check_locations(struct check *check, struct nexus *nexus,
+static void check_locations(struct disk_users *users, struct nexus *nexus,
 			    const struct lun_locations *locations, const struct map *map)
 {
 	for (size_t i = 0; i < locations->count; i++) {
 		const struct store_lun *location = &locations->locations[i];
+		const uint64_t lun = nexus_lun(nexus, location->lun);
 		const struct path *path;
 
 		if (!lun_location_is_on(location, nexus))
 			continue;
 		path = lun_location_path(location, nexus);
 		if (!path)
-			check_disk(check, nexus, nexus_lun(nexus, location->lun));
+			disk_users_check(users, nexus, &lun);
 		else if (!(map && path->map == map) && !lun_location_is_reused(location, path))
-			check_disk(check, nexus, path->lun);
+			disk_users_check(users, nexus, &path->lun);
 	}
 }
 
 int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
 		      const struct map *map, uint64_t since_ms, struct fault *fault)
 {
-	struct check check = { .since_ms = since_ms, .fault = fault };
+	struct disk_users users = { .since_ms = since_ms };
 	const struct path *path;
 	struct nexus *nexus;
 
-	if (!manager->setup.plane_ops->host)
-		return 0;
 	if (map)
 		list_for_each(path, &map->paths, in_map)
-			check_disk(&check, path->nexus, path->lun);
+			disk_users_check(&users, path->nexus, &path->lun);
 	list_for_each(nexus, &manager->nexuses, node)
-		check_locations(&check, nexus, locations, map);
-	return check.code;
+		check_locations(&users, nexus, locations, map);
+	*fault = users.why;
+	return fault->code;
 }
 
 static int add_disk(struct lun_removal *removal, const struct nexus *nexus, uint64_t lun)

@@ -5,6 +5,7 @@ maps_lib = static_library(
   files(
     'adaptive-timeout.c',
     'boot-maps.c',
+    'in-use.c',
     'lun-addresses.c',
     'lun-alerts.c',
     'lun-disks.c',
