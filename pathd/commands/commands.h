@@ -147,7 +147,8 @@ int manager_login(struct manager *manager, const char *target, const char *const
 /**
  * manager_logout - log out of sessions. Their persistent records are kept, but are not used again
  * until the next start.
- * @force: proceed even if a map that is in use loses its last usable path
+ * @force: proceed even if a map that is in use loses its last usable path or, if none is
+ *   usable, its last path
  *
  * Without @force, that case fails with -EBUSY and no session is logged out. If the data plane must
  * first check for users, the error is delivered through @reply. When all sessions are selected,

@@ -84,20 +84,30 @@ static bool is_missing_from_table(const struct path *path)
 							   &path->lun, 1, NULL) == -EBUSY;
 }
 
+/*
+ * Returns true if the logout removes the map's last usable path. If no path is usable, queued I/O
+ * waits for any of them to recover, so the last remaining path counts.
+ */
 static bool loses_last_path(const struct map *map, const struct manager_session_selector *which)
 {
 	const struct path *path;
-	size_t left = 0;
-	size_t lost = 0;
+	bool loses_usable = false;
+	bool keeps_any = false;
+	bool loses_any = false;
 
-	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_SERVICE)) {
-			if (will_log_out(path->nexus, which))
-				lost++;
-			else if (!is_missing_from_table(path))
-				left++;
+	list_for_each(path, &map->paths, in_map) {
+		const bool usable = path_allows(path, PATH_HOLDS_SERVICE);
+
+		if (will_log_out(path->nexus, which)) {
+			loses_usable |= usable;
+			loses_any |= path->nexus->wanted;
+		} else if (usable && !is_missing_from_table(path)) {
+			return false;
+		} else {
+			keeps_any |= path->nexus->wanted;
 		}
-	return lost > 0 && left == 0;
+	}
+	return loses_usable || (loses_any && !keeps_any);
 }
 
 static bool loses_any_path(const struct map *map, const struct manager_session_selector *which)

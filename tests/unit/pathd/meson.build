@@ -161,6 +161,7 @@ foreach name : [
   'manager-kernel',
   'manager-boot-maps',
   'manager-logins',
+  'manager-logout',
   'manager-session-loss',
   'manager-maps',
   'manager-name',
