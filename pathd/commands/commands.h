@@ -13,7 +13,7 @@
  * ID is never reused.
  *
  * Repeating a command is not an error: it replies that nothing had to be changed. A logout from a
- * target that was never logged in to is an error, however.
+ * target that was never logged in to, or of a session that never existed, is an error, however.
  *
  * Errors common to all commands:
  * - -ENOENT: no such object

@@ -531,6 +531,9 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 	code = check_logout(manager, which, fault);
 	if (code == -ENOENT && which->target && check_name(manager, which->target, fault) < 0)
 		return fault->code;
+	if (code == -ENOENT && which->has_session && !nexus_id_is_known(manager, which->session_id))
+		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
+				       "this host has never had a session %u", which->session_id);
 	if (code == -ENOENT && which->portal)
 		return reply_no_portal_session(manager, which, reply, fault);
 	if (code == -ENOENT)

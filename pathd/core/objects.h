@@ -159,7 +159,7 @@ struct manager {
 	bool closing;
 	uint32_t last_session_id;
 	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* bitmap of session IDs used since startup */
-	/* bitmap of IDs that sessions had in an earlier run */
+	/* bitmap of IDs that sessions had in an earlier run, or had without ever logging in */
 	uint8_t ids_reserved[PLANE_SESSIONS_MAX / 8];
 	uint32_t last_nexus;
 	uint32_t last_target;

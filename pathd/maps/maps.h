@@ -171,6 +171,8 @@ void nexus_clear(struct nexus *nexus);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
 /** Reserves @id for a later request. Other sessions get it only if no other ID is free. */
 void nexus_reserve_id(struct manager *manager, uint32_t id);
+/** Returns whether a session has or had @id, in this run of the daemon or an earlier one. */
+bool nexus_id_is_known(const struct manager *manager, uint32_t id);
 /**
  * Marks a pre-existing nexus as being adopted. Pre-existing maps are left unchanged until its LUNs
  * are probed, or pathd stops waiting for it.

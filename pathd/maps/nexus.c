@@ -34,6 +34,12 @@ void nexus_reserve_id(struct manager *manager, uint32_t id)
 		set_id_bit(manager->ids_reserved, id, true);
 }
 
+bool nexus_id_is_known(const struct manager *manager, uint32_t id)
+{
+	return id > 0 && id < PLANE_SESSIONS_MAX &&
+	       (id_is_set(manager->ids_used, id) || id_is_set(manager->ids_reserved, id));
+}
+
 /*
  * Chooses a session ID. Administrators note these IDs, so a session keeps the one that it had
  * before a restart. An ID that another session has used since is not granted, because events for
@@ -146,8 +152,10 @@ void nexus_clear(struct nexus *nexus)
 	 * The data plane never had this session, so no events are in flight and its ID can be
 	 * reused.
 	 */
-	if (nexus->kind == NEXUS_ISCSI && !nexus->ever_connected)
+	if (nexus->kind == NEXUS_ISCSI && !nexus->ever_connected) {
 		set_id_bit(nexus->manager->ids_used, nexus->id, false);
+		nexus_reserve_id(nexus->manager, nexus->id);
+	}
 	conditions_free(&nexus->origin);
 	list_remove(&nexus->node);
 }

@@ -83,12 +83,59 @@ static void logout_of_an_unused_map_during_an_outage_succeeds(void **state)
 	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
+static void logout_of_a_session_that_never_existed_fails(void **state)
+{
+	enum cause cause;
+
+	assert_int_equal(log_out(*state, session(9), false, &cause), -ENOENT);
+	assert_int_equal(cause, CAUSE_SESSION_NOT_FOUND);
+}
+
+static void repeated_logout_succeeds_even_after_a_restart(void **state)
+{
+	struct fixture *fixture = *state;
+	enum cause cause;
+
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(log_out(fixture, session(2), false, &cause), 0);
+	assert_int_equal(log_out(fixture, session(2), false, &cause), 0);
+	fixture_restart(fixture);
+	assert_int_equal(log_out(fixture, session(2), false, &cause), 0);
+}
+
+static void repeated_logout_of_a_session_that_never_logged_in_succeeds(void **state)
+{
+	const struct manager_login_options options = { .persistent = true };
+	char portal[32];
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
+	enum cause cause;
+
+	fixture->portals[1].behavior = FIXTURE_REFUSES;
+	assert_int_equal(manager_portal_add(fixture->manager,
+					    fixture_portal_name(fixture, 0, portal), NULL, &reply,
+					    NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options, &reply,
+				       NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(log_out(fixture, session(2), false, &cause), 0);
+	assert_int_equal(log_out(fixture, session(2), false, &cause), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(logout_of_a_used_map_during_an_outage_needs_force),
 		BOTH_PLANES(only_the_last_session_needs_force_during_an_outage),
 		BOTH_PLANES(logout_of_an_unused_map_during_an_outage_succeeds),
+		ENGINE_ROW(logout_of_a_session_that_never_existed_fails),
+		ENGINE_ROW(repeated_logout_succeeds_even_after_a_restart),
+		ENGINE_ROW(repeated_logout_of_a_session_that_never_logged_in_succeeds),
 	};
 
 	return cmocka_run_group_tests_name("manager logout", tests, NULL, NULL);
