@@ -14,7 +14,7 @@ struct isns_server *isns_server_new(void);
 /** NULL is allowed. */
 void isns_server_free(struct isns_server *server);
 /**
- * Starts a query. It ends with portal_result_begin() or portal_fail(), unless the portal's state is
+ * Starts a query. It calls portal_result_begin() or portal_fail(), unless the portal's state is
  * OK and the list of targets is unchanged.
  */
 void isns_server_query(struct portal *portal);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Determines whether a map or a disk is in use, before a logout, detach or removal takes it away. */
+/* Determines whether a map or a disk is in use, before a command removes it. */
 #pragma once
 
 #include "maps.h"
