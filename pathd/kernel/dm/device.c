@@ -4,65 +4,19 @@
 #include <errno.h>
 #include <libdevmapper.h>
 #include <linux/dm-ioctl.h>
-#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
-
-#include "base/cleanup.h"
 
 /* This flag tells the multipath udev rules that the table changed but the content did not. */
 #define UDEV_RELOAD DM_SUBSYSTEM_UDEV_FLAG0
-
-/* ---- device nodes without udev ---- */
-
-/* Discard libdevmapper's messages, which it would print. The callers report errors themselves. */
-__attribute__((format(printf, 5, 6))) static void discard_log(int level, const char *file, int line,
-							      int number, const char *format, ...)
-{
-}
-
-void device_start(void)
-{
-	dm_log_with_errno_init(discard_log);
-	dm_udev_set_sync_support(0);
-	/* Pass names to the kernel unmodified. */
-	dm_set_name_mangling_mode(DM_STRING_MANGLING_NONE);
-}
-
-static bool udev_runs(void)
-{
-	return access("/run/udev/control", F_OK) == 0;
-}
-
-/*
- * Create or remove the node in /dev/mapper, depending on whether the kernel has a map of this name.
- */
-static void update_node(const char *name)
-{
-	/* libdevmapper is not thread safe. */
-	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	struct dm_task *task;
-
-	if (udev_runs())
-		return;
-	pthread_mutex_lock(&lock);
-	task = dm_task_create(DM_DEVICE_MKNODES);
-	if (task && dm_task_set_name(task, name) && dm_task_run(task))
-		dm_task_update_nodes();
-	if (task)
-		dm_task_destroy(task);
-	pthread_mutex_unlock(&lock);
-}
 
 /* ---- ioctls ---- */
 
 /* Run an ioctl that generates a uevent. @flags tells the udev rules what to skip. */
 static int run_for_udev(int fd, unsigned long command, struct dm_ioctl *request, uint32_t flags)
 {
-	flags |= DM_UDEV_PRIMARY_SOURCE_FLAG;
-	if (udev_runs())
-		flags |= DM_UDEV_DISABLE_LIBRARY_FALLBACK;
-	request->event_nr = flags << DM_UDEV_FLAGS_SHIFT;
+	request->event_nr = (flags | device_udev_flags()) << DM_UDEV_FLAGS_SHIFT;
 	return dm_control_run(fd, command, request);
 }
 
@@ -114,12 +68,8 @@ static int remove_device(int fd, const char *uuid, bool deferred)
 int device_create(int control_fd, const char *uuid, const char *name, const struct dm_table *table,
 		  const struct device_check *check, struct fault *fault)
 {
-	struct dm_ioctl request;
-	int result;
+	int result = device_add(uuid, name);
 
-	dm_control_prepare(&request, sizeof(request), uuid);
-	snprintf(request.name, sizeof(request.name), "%s", name);
-	result = dm_control_run(control_fd, DM_DEV_CREATE, &request);
 	if (result == 0) {
 		result = load(control_fd, uuid, table, check);
 		if (result == 0)
@@ -130,7 +80,7 @@ int device_create(int control_fd, const char *uuid, const char *name, const stru
 	if (result < 0)
 		return fault_set(fault, result, "cannot create map %s: %s", name,
 				 strerror(-result));
-	update_node(name);
+	device_update_node(name);
 	return 0;
 }
 
@@ -152,7 +102,7 @@ static void clear_inactive_table(int control_fd, const char *uuid)
 
 	dm_control_prepare(&request, sizeof(request), uuid);
 	dm_control_run(control_fd, DM_TABLE_CLEAR, &request);
-	if (dm_control_status(control_fd, uuid, NULL, &device, NULL) == 0 && device.suspended)
+	if (device_status(uuid, NULL, &device, NULL) == 0 && device.suspended)
 		resume(control_fd, uuid, false, UDEV_RELOAD);
 }
 
@@ -174,39 +124,19 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 			 strerror(-result));
 }
 
-int device_rename(int control_fd, const char *name, const char *new_name, struct fault *fault)
-{
-	struct {
-		struct dm_ioctl header;
-		char new_name[DM_NAME_MAX];
-	} request = { 0 };
-	int result;
-
-	dm_control_prepare(&request.header, sizeof(request), NULL);
-	snprintf(request.header.name, sizeof(request.header.name), "%s", name);
-	snprintf(request.new_name, sizeof(request.new_name), "%s", new_name);
-	result = run_for_udev(control_fd, DM_DEV_RENAME, &request.header, 0);
-	if (result < 0)
-		return fault_set(fault, result, "cannot rename map %s to %s: %s", name, new_name,
-				 strerror(-result));
-	update_node(name);
-	update_node(new_name);
-	return 0;
-}
-
 int device_remove(int control_fd, const char *uuid, bool deferred, struct fault *fault)
 {
 	struct device device;
 	int result;
 
 	/* Get the name first; it is needed to remove the node. */
-	if (dm_control_status(control_fd, uuid, NULL, &device, fault) < 0)
+	if (device_status(uuid, NULL, &device, fault) < 0)
 		return fault->code;
 	if (!device.exists)
 		return 0;
 	result = remove_device(control_fd, uuid, deferred);
 	if (result < 0 && result != -ENXIO)
 		return fault_set(fault, result, "cannot remove the map: %s", strerror(-result));
-	update_node(device.name);
+	device_update_node(device.name);
 	return 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Create, load, rename and remove a multipath device. These calls may block for as long as a disk
+ * Create, load and remove a multipath device, with direct ioctls. These calls may block for as long as a disk
  * delays I/O. Several threads therefore call them, each for a different device, so that one hung
  * disk does not delay the other maps.
  *
@@ -12,9 +12,6 @@
 
 #include "control.h"
 #include "table.h"
-
-/** device_start - initialize libdevmapper. Call it from one thread, before all other functions. */
-void device_start(void);
 
 /**
  * Callback that checks whether the disks of a new table are still the intended ones. It runs after
@@ -44,7 +41,6 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 		const struct device_check *check, struct fault *fault);
 /** Resume a device that was left suspended. */
 int device_resume(int control_fd, const char *uuid, struct fault *fault);
-int device_rename(int control_fd, const char *name, const char *new_name, struct fault *fault);
 /**
  * Remove a device. Returns -EBUSY if it is open.
  * @deferred: if the device is open, let the kernel remove it on the last close

@@ -33,7 +33,7 @@ void dm_job_free(struct job *job)
 	free(job->request.table);
 	free(job->request.others);
 	free(job->result.table);
-	free(job->result.list.buffer);
+	free(job->result.list);
 	free(job->result.path_stats);
 	free(job);
 }
@@ -63,10 +63,9 @@ static int read_map(struct job *job)
 {
 	struct job_result *result = &job->result;
 
-	if (dm_read(job->control_fd, job->request.uuid, &result->device, &result->table,
-		    &result->fault) < 0)
+	if (dm_read(job->request.uuid, &result->device, &result->table, &result->fault) < 0)
 		return result->fault.code;
-	result->users = partitions_count_users(job->control_fd, job->request.uuid, &result->device);
+	result->users = partitions_count_users(job->request.uuid, &result->device);
 	return 0;
 }
 
@@ -162,7 +161,7 @@ static int name_is_free(struct job *job)
 	struct job_result *result = &job->result;
 	struct device other;
 
-	if (dm_control_status(job->control_fd, NULL, job->request.name, &other, &result->fault) < 0)
+	if (device_status(NULL, job->request.name, &other, &result->fault) < 0)
 		return result->fault.code;
 	if (!other.exists || strcmp(other.uuid, job->request.uuid) == 0)
 		return 0;
@@ -383,8 +382,7 @@ static int prepare(struct job *job, struct dm_table **present)
 {
 	struct job_result *result = &job->result;
 
-	if (dm_read(job->control_fd, job->request.uuid, &result->device, present, &result->fault) <
-	    0)
+	if (dm_read(job->request.uuid, &result->device, present, &result->fault) < 0)
 		return result->fault.code;
 	if (*present)
 		job->request.table->bio_mode = (*present)->bio_mode;
@@ -406,8 +404,7 @@ static void run_apply(struct job *job)
 	if (result->device.suspended)
 		device_resume(job->control_fd, job->request.uuid, NULL);
 	if (result->device.exists && strcmp(result->device.name, job->request.name) != 0 &&
-	    device_rename(job->control_fd, result->device.name, job->request.name, &result->fault) <
-		    0)
+	    device_rename(result->device.name, job->request.name, &result->fault) < 0)
 		goto read;
 	dm_change_find(job->request.table, present, &change);
 	if (change.load != DM_LOAD_NONE && load(job, present) < 0)
@@ -482,8 +479,7 @@ static int remove_map(struct job *job)
 
 	partitions_find(&partitions, job->request.uuid, &result->device);
 	if (!job->request.force &&
-	    (partitions_in_use(&partitions, job->control_fd, &result->fault) ||
-	     map_in_use(job, &partitions)))
+	    (partitions_in_use(&partitions, &result->fault) || map_in_use(job, &partitions)))
 		return result->fault.code;
 	/* I/O that is queued for lack of a path would block the removal indefinitely. */
 	dm_control_message(job->control_fd, job->request.uuid, "fail_if_no_path");
@@ -506,8 +502,7 @@ static void run_remove(struct job *job)
 	struct job_result *result = &job->result;
 	struct fault fault;
 
-	if (dm_read(job->control_fd, job->request.uuid, &result->device, &result->table,
-		    &result->fault) < 0 ||
+	if (dm_read(job->request.uuid, &result->device, &result->table, &result->fault) < 0 ||
 	    !result->device.exists)
 		return;
 	remove_map(job);
@@ -529,7 +524,7 @@ void dm_job_run(struct pool_job *pool_job)
 
 	switch (job->kind) {
 	case JOB_LIST:
-		dm_control_list(job->control_fd, &job->result.list, &job->result.fault);
+		device_list(&job->result.list, &job->result.list_count, &job->result.fault);
 		break;
 	case JOB_STATUS:
 		run_status(job);

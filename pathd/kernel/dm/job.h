@@ -38,17 +38,18 @@ struct job_request {
 
 /** Output of a job. */
 struct job_result {
-	struct fault fault;          /* ->code 0: success, possibly with skipped paths */
-	struct device device;        /* state after the job */
-	struct dm_table *table;      /* including its status; NULL if none is readable */
-	uint32_t users;              /* open count, with each partition replaced by its users */
-	bool loaded;                 /* APPLY: a table was created or loaded */
-	bool created;                /* APPLY: the device was newly created */
-	size_t skipped_count;        /* APPLY: number of paths skipped as in use or gone */
-	struct fault skip_reason;    /* APPLY: the reason for one of the skipped paths */
-	struct fault shared;         /* user of the LUN that bypasses the map; ->code 0: none */
-	bool shared_valid;           /* ->shared is valid */
-	struct dm_control_list list; /* LIST */
+	struct fault fault;       /* ->code 0: success, possibly with skipped paths */
+	struct device device;     /* state after the job */
+	struct dm_table *table;   /* including its status; NULL if none is readable */
+	uint32_t users;           /* open count, with each partition replaced by its users */
+	bool loaded;              /* APPLY: a table was created or loaded */
+	bool created;             /* APPLY: the device was newly created */
+	size_t skipped_count;     /* APPLY: number of paths skipped as in use or gone */
+	struct fault skip_reason; /* APPLY: the reason for one of the skipped paths */
+	struct fault shared;      /* user of the LUN that bypasses the map; ->code 0: none */
+	bool shared_valid;        /* ->shared is valid */
+	struct device *list;      /* LIST */
+	size_t list_count;
 	/* Set with with_stats: the counters of the map, and of each path of ->table. */
 	struct block_stats stats;
 	struct block_stats *path_stats;

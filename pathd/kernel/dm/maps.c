@@ -22,7 +22,7 @@
 
 /* ---- pre-existing maps ---- */
 
-static int add_preexisting_map(struct dm_maps *maps, const struct dm_control_device *device,
+static int add_preexisting_map(struct dm_maps *maps, const struct device *device,
 			       struct fault *fault)
 {
 	struct dm_map *map = dm_map_new(maps, device->uuid);
@@ -33,7 +33,7 @@ static int add_preexisting_map(struct dm_maps *maps, const struct dm_control_dev
 		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
 	map->kernel.locked = true;
 	snprintf(map->kernel.found_name, sizeof(map->kernel.found_name), "%s", device->name);
-	result = dm_read(maps->control_fd, map->uuid, &found, &map->kernel.table, fault);
+	result = dm_read(map->uuid, &found, &map->kernel.table, fault);
 	if (result == 0)
 		dm_map_set_device(map, &found);
 	return result;
@@ -41,20 +41,14 @@ static int add_preexisting_map(struct dm_maps *maps, const struct dm_control_dev
 
 static int add_preexisting_maps(struct dm_maps *maps, struct fault *fault)
 {
-	struct dm_control_list list = { 0 };
-	cleanup(freep) char *buffer = NULL;
-	struct dm_control_device device;
-	struct device existing;
-	int result = dm_control_list(maps->control_fd, &list, fault);
+	cleanup(freep) struct device *list = NULL;
+	struct device device;
+	size_t count = 0;
+	int result = device_list(&list, &count, fault);
 
-	if (result < 0)
-		return result;
-	buffer = list.buffer;
-	while (result == 0 && dm_control_list_next(&list, &device)) {
-		if (!device.uuid_reported &&
-		    dm_control_status(maps->control_fd, NULL, device.name, &existing, NULL) == 0)
-			device.uuid = existing.uuid;
-		if (dm_uuid_wwid(device.uuid))
+	for (size_t i = 0; result == 0 && i < count; i++) {
+		result = device_status(NULL, list[i].name, &device, fault);
+		if (result == 0 && dm_uuid_wwid(device.uuid))
 			result = add_preexisting_map(maps, &device, fault);
 	}
 	return result;

@@ -22,6 +22,7 @@ dm_maps_lib = static_library(
     'holder.c',
     'job.c',
     'message.c',
+    'library.c',
     'lookup.c',
     'map-job.c',
     'map.c',

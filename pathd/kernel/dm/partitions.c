@@ -35,7 +35,7 @@ void partitions_find(struct partitions *partitions, const char *map_uuid,
 		holder_visit_maps(device->device, note_partition, partitions);
 }
 
-uint32_t partitions_count_users(int control_fd, const char *map_uuid, const struct device *device)
+uint32_t partitions_count_users(const char *map_uuid, const struct device *device)
 {
 	uint32_t users = device->open_count;
 	struct partitions partitions;
@@ -43,8 +43,7 @@ uint32_t partitions_count_users(int control_fd, const char *map_uuid, const stru
 
 	partitions_find(&partitions, map_uuid, device);
 	for (size_t i = 0; i < partitions.count; i++) {
-		if (dm_control_status(control_fd, partitions.uuids[i], NULL, &partition, NULL) <
-			    0 ||
+		if (device_status(partitions.uuids[i], NULL, &partition, NULL) < 0 ||
 		    !partition.exists)
 			continue;
 		users -= users > 0;
@@ -53,14 +52,13 @@ uint32_t partitions_count_users(int control_fd, const char *map_uuid, const stru
 	return users;
 }
 
-bool partitions_in_use(const struct partitions *partitions, int control_fd, struct fault *fault)
+bool partitions_in_use(const struct partitions *partitions, struct fault *fault)
 {
 	struct device partition;
 	char why[256];
 
 	for (size_t i = 0; i < partitions->count; i++) {
-		if (dm_control_status(control_fd, partitions->uuids[i], NULL, &partition, NULL) <
-			    0 ||
+		if (device_status(partitions->uuids[i], NULL, &partition, NULL) < 0 ||
 		    partition.open_count == 0)
 			continue;
 		if (holder_find(partition.device, why, sizeof(why)))

@@ -25,10 +25,10 @@ void partitions_find(struct partitions *partitions, const char *map_uuid,
  * partitions_count_users - return the open count of a map, counting the users of each partition
  * instead of the partition itself.
  */
-uint32_t partitions_count_users(int control_fd, const char *map_uuid, const struct device *device);
+uint32_t partitions_count_users(const char *map_uuid, const struct device *device);
 
 /** partitions_in_use - return true if a partition is open, and describe its user in @fault. */
-bool partitions_in_use(const struct partitions *partitions, int control_fd, struct fault *fault);
+bool partitions_in_use(const struct partitions *partitions, struct fault *fault);
 
 /** Remove the partition maps. With @deferred, an open one is removed on its last close. */
 int partitions_remove(const struct partitions *partitions, int control_fd, bool deferred,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "read.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/cleanup.h"
@@ -9,75 +8,46 @@
 /* Another program may load a new table between the read of the table and the read of the status. */
 #define TRIES 3
 
-struct reader {
-	int control_fd;
-	const char *uuid;
-	struct device *device;
-	struct dm_control_target *target;
-	struct fault *fault;
-};
-
-static int read_status(struct reader *reader, struct dm_table *table, bool *matches)
+static int read_status(const char *uuid, struct device *out, struct dm_table *table, bool *matches,
+		       struct fault *fault)
 {
-	struct dm_control_target *target = reader->target;
-	const int result = dm_control_target(reader->control_fd, reader->uuid, false,
-					     reader->device, target, reader->fault);
+	cleanup(freep) char *text = NULL;
+	uint64_t size_sectors;
+	const int result = device_target(uuid, false, out, &size_sectors, &text, fault);
 
-	*matches = result == 0 && target->is_multipath &&
-		   target->size_sectors == table->size_sectors &&
-		   dm_status_apply(table, target->text, NULL) == 0;
+	*matches = text && size_sectors == table->size_sectors &&
+		   dm_status_apply(table, text, NULL) == 0;
 	return result;
 }
 
-static int read_table(struct reader *reader, struct dm_table **table)
+static int read_table(const char *uuid, struct device *out, struct dm_table **table,
+		      struct fault *fault)
 {
-	struct dm_control_target *target = reader->target;
-	const int result = dm_control_target(reader->control_fd, reader->uuid, true, reader->device,
-					     target, reader->fault);
+	cleanup(freep) char *text = NULL;
+	uint64_t size_sectors;
+	const int result = device_target(uuid, true, out, &size_sectors, &text, fault);
 
 	free(take(*table));
 	/* Ignore parse errors: an unreadable table will be replaced by the desired one. */
-	if (result == 0 && target->is_multipath)
-		dm_table_parse(target->size_sectors, target->text, table, NULL);
+	if (text)
+		dm_table_parse(size_sectors, text, table, NULL);
 	return result;
 }
 
-static int read_both(struct reader *reader, struct dm_table **table)
+int dm_read(const char *uuid, struct device *out, struct dm_table **table, struct fault *fault)
 {
 	bool matches = false;
-	int result = 0;
+	int result = *table ? read_status(uuid, out, *table, &matches, fault) : 0;
 
-	if (*table)
-		result = read_status(reader, *table, &matches);
 	for (unsigned int tries = 0; tries < TRIES && result == 0 && !matches; tries++) {
-		result = read_table(reader, table);
+		result = read_table(uuid, out, table, fault);
 		if (result < 0 || !*table)
 			return result;
-		result = read_status(reader, *table, &matches);
+		result = read_status(uuid, out, *table, &matches, fault);
 	}
-	if (*table)
-		(*table)->read_only = reader->device->read_only;
-	return result;
-}
-
-int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_table **table,
-	    struct fault *fault)
-{
-	cleanup(freep) struct dm_control_target *target = malloc(sizeof(*target));
-	struct reader reader = {
-		.control_fd = control_fd,
-		.uuid = uuid,
-		.device = out,
-		.target = target,
-		.fault = fault,
-	};
-	int result;
-
-	if (!target)
-		return fault_set(fault, -ENOMEM,
-				 "cannot read a device-mapper table: out of memory");
-	result = read_both(&reader, table);
 	if (result == 0 && !out->exists)
 		free(take(*table));
+	if (*table)
+		(*table)->read_only = out->read_only;
 	return result;
 }

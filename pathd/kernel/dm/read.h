@@ -2,7 +2,7 @@
 /* Read the device state, the table and the status of a map. Never waits for I/O. */
 #pragma once
 
-#include "control.h"
+#include "library.h"
 #include "table.h"
 
 /**
@@ -14,5 +14,4 @@
  * Returns 0, or the negative errno recorded in @fault. If there is no such map, the function
  * returns 0 with ->exists false.
  */
-int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_table **table,
-	    struct fault *fault);
+int dm_read(const char *uuid, struct device *out, struct dm_table **table, struct fault *fault);

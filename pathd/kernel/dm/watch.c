@@ -37,11 +37,11 @@ struct dm_watch {
 
 /* ---- the list ---- */
 
-static void note_listed_device(struct dm_maps *maps, const struct dm_control_device *device)
+static void note_listed_device(struct dm_maps *maps, const struct device *device)
 {
-	struct dm_map *map = dm_map_by_uuid(maps, device->uuid);
+	struct dm_map *map = dm_map_by_device(maps, device->device);
 
-	if (!map)
+	if (!map || strcmp(map->kernel.device.name, device->name) != 0)
 		return;
 	map->work.stale = map->work.stale || map->kernel.device.event_nr != device->event_nr;
 	map->kernel.device.event_nr = device->event_nr;
@@ -50,18 +50,17 @@ static void note_listed_device(struct dm_maps *maps, const struct dm_control_dev
 
 /*
  * Mark the maps whose status must be read again, and return the total number of maps. If a map is
- * not in the list, another program has removed it or the kernel does not report UUIDs.
+ * not in the list, another program has removed or renamed it.
  */
-static size_t mark_changed(struct dm_maps *maps, struct dm_control_list list)
+static size_t mark_changed(struct dm_maps *maps, const struct job_result *result)
 {
-	struct dm_control_device device;
 	struct dm_map *map;
 	size_t count = 0;
 
 	list_for_each(map, &maps->all, node)
 		map->kernel.listed = false;
-	while (dm_control_list_next(&list, &device))
-		note_listed_device(maps, &device);
+	for (size_t i = 0; i < result->list_count; i++)
+		note_listed_device(maps, &result->list[i]);
 	list_for_each(map, &maps->all, node) {
 		if (map->kernel.device.exists && !map->kernel.listed)
 			map->work.stale = true;
@@ -100,7 +99,7 @@ static void on_listed(struct pool_job *pool_job)
 
 	watch->job = NULL;
 	if (!job->pool.cancelled && !watch->maps->closing && job->result.fault.code == 0) {
-		watch->maps_left = mark_changed(watch->maps, job->result.list);
+		watch->maps_left = mark_changed(watch->maps, &job->result);
 		sd_event_source_set_enabled(watch->check_source, SD_EVENT_ONESHOT);
 	}
 	dm_job_free(job);

@@ -2,7 +2,7 @@
 /*
  * Tests dm maps and their worker threads against a fake device-mapper that holds one map. The tests
  * check which tables are loaded and the resulting path states. This file replaces control.c,
- * device.c, holder.c, read.c and watch.c.
+ * device.c, holder.c, library.c, read.c and watch.c.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -130,7 +130,7 @@ int device_resume(int control_fd, const char *uuid, struct fault *fault)
 	return 0;
 }
 
-int device_rename(int control_fd, const char *name, const char *new_name, struct fault *fault)
+int device_rename(const char *name, const char *new_name, struct fault *fault)
 {
 	return 0;
 }
@@ -168,26 +168,20 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 	return 0;
 }
 
-int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
-		      struct fault *fault)
+int device_status(const char *uuid, const char *name, struct device *out, struct fault *fault)
 {
 	*out = (struct device){ 0 };
 	return 0;
 }
 
-int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault)
+int device_list(struct device **out, size_t *count, struct fault *fault)
 {
-	*out = (struct dm_control_list){ 0 };
+	*out = NULL;
+	*count = 0;
 	return 0;
 }
 
-bool dm_control_list_next(struct dm_control_list *list, struct dm_control_device *out)
-{
-	return false;
-}
-
-int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_table **table,
-	    struct fault *fault)
+int dm_read(const char *uuid, struct device *out, struct dm_table **table, struct fault *fault)
 {
 	cleanup(freep) struct dm_table *cached = take(*table);
 
