@@ -274,9 +274,7 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 	list_for_each(map, &manager->maps, node)
 		if ((!again || map_may_be_in_use(map)) && *map_device(map, device) &&
 		    affects_users(map, which)) {
-			map->refreshing_clients = true;
-			manager->setup.plane_ops->host->map_refresh_clients(manager->plane,
-									    map->id);
+			map_refresh_users(map);
 			any = true;
 		}
 	return any;

@@ -98,8 +98,9 @@ static void apply(const struct command_change *stored)
 	no_path_set_preexisting(change->manager, record);
 	if (!map)
 		return;
-	map->renamed |= renamed;
-	if (map->renamed)
+	if (renamed)
+		map_plan_rename(map);
+	if (map->plan.renamed)
 		command_await_map(stored->command, map->id);
 	if (change->with_paths)
 		apply_settings(map);
@@ -304,7 +305,7 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 				 "been adopted yet; retry the command",
 				 found->record->stored.name);
 	/* A data plane that can refuse a removal has more recent information about users. */
-	if (found->clients > 0 && !force && !manager->setup.plane_ops->host)
+	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host)
 		return map_error_in_use(found, CAUSE_MAP_IN_USE, NULL, fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
@@ -371,7 +372,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		return -ENOENT;
 	if (policy && map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
 		return -EPERM;
-	ops = policy ? policy_find(policy) : found->policy;
+	ops = policy ? policy_find(policy) : found->plan.policy;
 	if (!ops)
 		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
 				       "unknown policy %s; valid policies: %s",
@@ -425,7 +426,7 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	const bool awaited = map_awaits_adoption(manager, record->stored.wwid);
 	struct command *command;
 
-	if (!awaited && record->map->no_queueing == !on)
+	if (!awaited && record->map->outage.no_queueing == !on)
 		return command_reply_unchanged(manager, reply, name,
 					       "the map already has these settings", fault);
 	if (command_new(manager, reply, &command, fault) < 0)
@@ -433,8 +434,7 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map", name,
 		    "queueing %s by the administrator", on ? "restored" : "disabled");
 	if (!awaited) {
-		record->map->no_queueing = !on;
-		map_touch(record->map);
+		no_path_set_queueing(record->map, on);
 	} else if (on) {
 		no_path_set_preexisting(manager, record);
 	} else {
@@ -485,11 +485,8 @@ int manager_map_set(struct manager *manager, const char *map,
 	code = change_begin(manager, record, "settings changed", &change, fault);
 	if (code < 0)
 		return code;
-	if (record->map && record->map->no_queueing &&
-	    (options->no_path || options->no_path_auto)) {
-		record->map->no_queueing = false;
-		map_touch(record->map);
-	}
+	if (record->map && (options->no_path || options->no_path_auto))
+		no_path_set_queueing(record->map, true);
 	if (options->failback) {
 		change.stored.specified |= STORE_MAP_FAILBACK;
 		change.stored.failback = *options->failback;
@@ -506,7 +503,7 @@ int manager_map_set(struct manager *manager, const char *map,
 
 static void on_table_loaded(struct map *map)
 {
-	map->rejected = false;
+	map_set_hold(map, MAP_HOLD_REJECTED, false);
 	condition_clear(&map->origin, CONDITION_LOAD_FAILED);
 	map_touch(map);
 }
@@ -519,7 +516,8 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 		on_table_loaded(map);
 		return;
 	}
-	map->rejected = map->manager->setup.plane_ops->host && !*map_device(map, device);
+	map_set_hold(map, MAP_HOLD_REJECTED,
+		     map->manager->setup.plane_ops->host && !*map_device(map, device));
 	map_touch(map);
 	map_note(map, fault->text);
 	condition_raise(&map->origin, CONDITION_LOAD_FAILED, "%s", fault->text);

@@ -14,7 +14,7 @@ bool map_can_be_opened(const struct map *map)
 {
 	const struct plane_host_ops *host = map->manager->setup.plane_ops->host;
 
-	return map->published && !(map->holds & MAP_HOLD_REMOVED) && !map->rejected &&
+	return map->published && !(map->holds & (MAP_HOLD_REMOVED | MAP_HOLD_REJECTED)) &&
 	       map_count_usable(map, NULL) > 0 &&
 	       (!host || host->map_ready(map->manager->plane, map->id));
 }
@@ -22,7 +22,8 @@ bool map_can_be_opened(const struct map *map)
 /* A map that has no path, is blocked or failed to load will not get a device soon. */
 static bool expects_device(const struct map *map)
 {
-	return !map->rejected && !map->published->spec.blocked && map_count_usable(map, NULL) > 0;
+	return !(map->holds & MAP_HOLD_REJECTED) && !map->published->spec.blocked &&
+	       map_count_usable(map, NULL) > 0;
 }
 
 const struct map *map_without_device(struct manager *manager,

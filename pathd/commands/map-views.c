@@ -12,7 +12,7 @@
 /* A map that was removed by a command cannot be used, so it is reported as new. */
 static enum manager_map_state state_of(const struct map *map)
 {
-	return map_is_removed(map) ? MANAGER_MAP_NEW : map->state;
+	return map_is_removed(map) ? MANAGER_MAP_NEW : map->status.state;
 }
 
 /* ---- parts of a description ---- */
@@ -64,8 +64,8 @@ static void put_settings(struct json_object *out, const struct map *map)
 	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
 	const uint64_t held_until_us = no_path_until_us(map);
 
-	put_text(out, "policy", map->policy ? map->policy->name : "");
-	put_enum(out, "policy_source", manager_policy_source_name(map->policy_source));
+	put_text(out, "policy", map->plan.policy ? map->plan.policy->name : "");
+	put_enum(out, "policy_source", manager_policy_source_name(map->plan.policy_source));
 	put_text(out, "failback",
 		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
 	put_text(out, "no_path", no_path_name(no_path.action));
@@ -94,7 +94,7 @@ static void put_paths(struct json_object *out, const struct map *map)
 	struct manager_session_loss loss;
 
 	map_fill_loss(map, &loss);
-	put_number(out, "paths", map->path_count + map->absent_count);
+	put_number(out, "paths", map->members.count + map->status.absent_count);
 	put_number(out, "paths_usable", map_count_usable(map, NULL));
 	if (loss.sessions > 0) {
 		put_text(out, "lost_portal", loss.portal);
@@ -119,7 +119,7 @@ static struct json_object *describe_stats(const struct map *map)
 	put_number(out, "ios", stats.ios);
 	put_number(out, "errors", stats.errors);
 	put_number(out, "retries", stats.retries);
-	put_number(out, "failovers", map->failovers);
+	put_number(out, "failovers", map->plan.failovers);
 	put_number(out, "longest_ms", stats.longest_ms);
 	return out;
 }
@@ -144,7 +144,7 @@ static struct json_object *describe_map(const struct map *map)
 	put_settings(out, map);
 	put_timers(out, map);
 	put_paths(out, map);
-	put_number(out, "since_us", map->since_us);
+	put_number(out, "since_us", map->status.since_us);
 	put_text(out, "last_event", map->origin.last_event);
 	if (map->origin.last_event_us > 0)
 		put_number(out, "last_event_us", map->origin.last_event_us);
@@ -198,10 +198,10 @@ static void visit_map(const struct map *map,
 		.name = map->record->stored.name,
 		.state = state_of(map),
 		.queue_until_us = no_path_until_us(map),
-		.path_count = map->path_count + map->absent_count,
+		.path_count = map->members.count + map->status.absent_count,
 		.usable_count = map_count_usable(map, NULL),
 		.non_owner_count = map_count_non_owners(map),
-		.load_error = map->rejected ? map_load_failure(map) : "",
+		.load_error = (map->holds & MAP_HOLD_REJECTED) ? map_load_failure(map) : "",
 		.removed = map_is_removed(map),
 	};
 
@@ -212,17 +212,19 @@ static void visit_map(const struct map *map,
 
 bool map_has_no_path(const struct map *map)
 {
-	return (map->state == MANAGER_MAP_NEW && !map->rejected) ||
-	       map->state == MANAGER_MAP_QUEUEING || map->state == MANAGER_MAP_FAILING;
+	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED)) ||
+	       map->status.state == MANAGER_MAP_QUEUEING ||
+	       map->status.state == MANAGER_MAP_FAILING;
 }
 
 static bool has_problem(const struct map *map)
 {
 	enum dsm_reservation_state state;
 
-	return map->rejected || map_is_removed(map) || reservation_why_denied(map, &state) ||
-	       (map->state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0
-					      : map->state != MANAGER_MAP_OK);
+	return (map->holds & MAP_HOLD_REJECTED) || map_is_removed(map) ||
+	       reservation_why_denied(map, &state) ||
+	       (map->status.state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0
+						     : map->status.state != MANAGER_MAP_OK);
 }
 
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,

@@ -39,7 +39,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 
 	if (map_record_excluded(record))
 		return "excluded by the configuration";
-	if (map && map->rejected)
+	if (map && (map->holds & MAP_HOLD_REJECTED))
 		return map_load_failure(map);
 	if (map && (map->holds & MAP_HOLD_REMOVED))
 		return "removed by the administrator";

@@ -31,9 +31,9 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 	list_for_each(map, &manager->maps, node) {
 		out->paths_usable += map_in_service(map);
 		out->maps++;
-		out->maps_ok += map->state == MANAGER_MAP_OK && !map_is_removed(map);
+		out->maps_ok += map->status.state == MANAGER_MAP_OK && !map_is_removed(map);
 		out->maps_no_path += map_has_no_path(map);
-		out->clients += map->clients;
+		out->clients += map->users.count;
 		if (reservation_is_fenced(map->reservation)) {
 			const struct store_fence *fence =
 				reservation_fence_by_peer(map->reservation);

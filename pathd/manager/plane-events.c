@@ -2,6 +2,7 @@
 /* Dispatches events from the data plane to the affected session, path or map. */
 #include "sessions/sessions.h"
 
+#include "maps/in-use.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
@@ -127,10 +128,8 @@ static void on_map_expired(void *owner, uint32_t map_id)
 {
 	struct map *map = map_by_id(owner, map_id);
 
-	if (map) {
-		map->no_path_expired = true;
-		map_touch(map);
-	}
+	if (map)
+		map_on_no_path_expired(map);
 }
 
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
@@ -138,8 +137,7 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 	struct map *map = map_by_id(owner, map_id);
 
 	if (map) {
-		map->clients = clients;
-		map->refreshing_clients = false;
+		map_set_users(map, clients);
 		map_life_handle(map, MAP_ON_USE_CHANGED);
 		map_touch(map);
 	}
@@ -190,7 +188,7 @@ static void on_map_vanished(void *owner, uint32_t map_id)
 	struct map *map = map_by_id(owner, map_id);
 
 	if (map) {
-		map->no_queueing = false;
+		no_path_set_queueing(map, true);
 		map_touch(map);
 	}
 }

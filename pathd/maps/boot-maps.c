@@ -231,7 +231,7 @@ void boot_maps_update(const struct map *map)
 	if (!is_list_enabled(manager) || !is_needed_early(map))
 		return;
 	/* The disk may be used directly, without a map. That must also work after the next boot. */
-	if (map->rejected || map_is_removed(map)) {
+	if ((map->holds & MAP_HOLD_REJECTED) || map_is_removed(map)) {
 		boot_maps_remove(manager, stored->wwid);
 		return;
 	}

@@ -3,9 +3,20 @@
 
 #include <errno.h>
 
+void map_refresh_users(struct map *map)
+{
+	map->users.refreshing = true;
+	map->manager->setup.plane_ops->host->map_refresh_clients(map->manager->plane, map->id);
+}
+
+void map_set_users(struct map *map, uint32_t count)
+{
+	map->users = (struct map_users){ .count = count };
+}
+
 bool map_may_be_in_use(const struct map *map)
 {
-	return map->clients > 0 || map->refreshing_clients;
+	return map->users.count > 0 || map->users.refreshing;
 }
 
 int map_error_in_use(const struct map *map, enum cause cause, const char *effect,
@@ -13,14 +24,14 @@ int map_error_in_use(const struct map *map, enum cause cause, const char *effect
 {
 	const char *name = map->record->stored.name;
 
-	if (effect && (map->refreshing_clients || map->clients == 0))
+	if (effect && (map->users.refreshing || map->users.count == 0))
 		return fault_set_cause(fault, cause, -EBUSY,
 				       "map %s %s, and pathd has not yet determined whether the map "
 				       "is in use",
 				       name, effect);
-	return fault_set_cause(fault, cause, -EBUSY, "map %s has %u user%s%s%s", name, map->clients,
-			       map->clients == 1 ? "" : "s", effect ? " and " : "",
-			       effect ? effect : "");
+	return fault_set_cause(fault, cause, -EBUSY, "map %s has %u user%s%s%s", name,
+			       map->users.count, map->users.count == 1 ? "" : "s",
+			       effect ? " and " : "", effect ? effect : "");
 }
 
 void disk_users_check(struct disk_users *users, const struct nexus *nexus, const uint64_t *lun)

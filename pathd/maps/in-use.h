@@ -4,6 +4,10 @@
 
 #include "maps.h"
 
+/** Has the kernel data plane count the map's users again. */
+void map_refresh_users(struct map *map);
+/** Records the number of users, and completes a refresh. */
+void map_set_users(struct map *map, uint32_t count);
 /** Returns whether the map has users, or their number is being determined. */
 bool map_may_be_in_use(const struct map *map);
 /**

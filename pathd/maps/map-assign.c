@@ -58,11 +58,9 @@ static void join(struct map *map, struct path *path)
 	set_membership(path, PATH_MEMBER);
 	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
 	map_verify_lun_end(path);
-	path->dsm.config = &map->path_config;
+	path->dsm.config = &map->options.path;
 	path_update_timer(path);
-	list_append(&map->paths, &path->in_map);
-	map->path_count++;
-	map->in_service += dsm_path_in_service(&path->dsm);
+	map_add_path(map, path);
 	map->manager->paths_placed++;
 	map_set_hold(map, MAP_HOLD_REMOVED, map->holds & MAP_HOLD_DETACH);
 	map_remember_target(map, path->nexus);
@@ -225,7 +223,7 @@ static void find_map(struct path *path, struct map_match *out)
 		struct fault fault = { 0 };
 
 		switch (compare(&map->lun, path, map_is_on_array(map, path->nexus),
-				map->allow_weak_id, &fault)) {
+				map->config->allow_weak_id, &fault)) {
 		case DSM_JOIN_OTHER:
 			break;
 		case DSM_JOIN_DUPLICATE_WWID:
@@ -412,7 +410,7 @@ void map_place_path(struct path *path)
 		map_refuse_path(path, found.fault.text, refusal_hint(found.fault.code));
 		if (found.fault.code == -EFBIG && first)
 			map_reprobe_paths(found.map);
-	} else if (found.map && found.map->path_count == POLICY_PATHS_MAX) {
+	} else if (found.map && found.map->members.count == POLICY_PATHS_MAX) {
 		map_refuse_path(path, "the map already has the maximum number of paths",
 				"log out of redundant sessions to this LUN");
 	} else if (found.map &&

@@ -37,6 +37,8 @@ enum map_hold {
 	MAP_HOLD_UNACKED_WRITES = 1 << 4,
 	/* write drain: the kernel has requeued such writes in the map, so no path is enabled */
 	MAP_HOLD_REQUEUED_WRITES = 1 << 5,
+	/* map_on_load_error(): the kernel has rejected its first table, so it has no device */
+	MAP_HOLD_REJECTED = 1 << 6,
 };
 
 /** Returns the state that follows @life, or MAP_LIFE_INVALID if @event cannot occur in it. */

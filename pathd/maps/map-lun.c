@@ -101,7 +101,7 @@ bool map_knows_lun(const struct map *map, const struct path *path)
 		return true;
 	/* A locally assigned WWID may have been reused for another volume. */
 	return stored && stored->lun == path->lun && map->lun.identity.worldwide &&
-	       map->path_count > 0;
+	       map->members.count > 0;
 }
 
 /* ---- choosing ---- */
@@ -175,7 +175,7 @@ static bool find_preferred(const struct map *map, const struct store_map_lun *st
 {
 	if (stored)
 		*lun = stored->lun;
-	else if (map && map->path_count > 0)
+	else if (map && map->members.count > 0)
 		*lun = list_first(&map->paths, struct path, in_map)->lun;
 	else
 		return false;
@@ -229,7 +229,7 @@ static enum lun_choice refuse(struct map *map, const struct map_record *record, 
 	char why[FAULT_TEXT_MAX];
 	uint32_t number = 0;
 
-	if (map && map->path_count > 0 && map->config->join == CONFIG_JOIN_VERIFIED)
+	if (map && map->members.count > 0 && map->config->join == CONFIG_JOIN_VERIFIED)
 		return LUN_VERIFY;
 	scsi_lun_number(map_lun, &number);
 	snprintf(why, sizeof(why),

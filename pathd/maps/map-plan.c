@@ -40,7 +40,7 @@ static void restrict_to_failover(struct map *map)
 		condition_clear(&map->origin, CONDITION_UNPROTECTED);
 		return;
 	}
-	map->policy = policy_single_path();
+	map->plan.policy = policy_single_path();
 	condition_raise(
 		&map->origin, CONDITION_UNPROTECTED,
 		"policy restricted to failover: persistent reservations are configured, but %s",
@@ -57,17 +57,17 @@ void map_choose_policy(struct map *map)
 	map_record_settings(map->record, &settings);
 	set = settings.specified & STORE_MAP_POLICY ? policy_find(settings.policy) : NULL;
 	if (set) {
-		map->policy_source = MANAGER_POLICY_MAP;
-		map->policy = adapt_to_alua(set, asymmetric);
+		map->plan.policy_source = MANAGER_POLICY_MAP;
+		map->plan.policy = adapt_to_alua(set, asymmetric);
 	} else if (map->config->policy) {
-		map->policy_source = map->config != general &&
-						     map->config->policy != general->policy
-					     ? MANAGER_POLICY_HARDWARE
-					     : MANAGER_POLICY_DEFAULT;
-		map->policy = adapt_to_alua(map->config->policy, asymmetric);
+		map->plan.policy_source = map->config != general &&
+							  map->config->policy != general->policy
+						  ? MANAGER_POLICY_HARDWARE
+						  : MANAGER_POLICY_DEFAULT;
+		map->plan.policy = adapt_to_alua(map->config->policy, asymmetric);
 	} else {
-		map->policy_source = MANAGER_POLICY_BUILT_IN;
-		map->policy = policy_default();
+		map->plan.policy_source = MANAGER_POLICY_BUILT_IN;
+		map->plan.policy = policy_default();
 	}
 	restrict_to_failover(map);
 }
@@ -95,7 +95,7 @@ static void mark_in_use(struct map *map)
 			active = path->group;
 	}
 	if (lost && active != POLICY_GROUP_NONE)
-		map->failovers++;
+		map->plan.failovers++;
 	list_for_each(path, &map->paths, in_map)
 		path->in_use = active != POLICY_GROUP_NONE && path->group == active &&
 			       path_allows(path, PATH_HOLDS_IO);
@@ -121,7 +121,7 @@ void map_plan(struct map *map)
 		};
 	if (count == 0)
 		return;
-	map->policy->plan(paths, count, map_failback(map), groups);
+	map->plan.policy->plan(paths, count, map_failback(map), groups);
 	count = 0;
 	list_for_each(path, &map->paths, in_map)
 		path->group = groups[count++];
@@ -225,7 +225,7 @@ static bool is_logged_out(const struct map *map)
 	list_for_each(path, &map->paths, in_map)
 		if (path->nexus->wanted)
 			return false;
-	return map->path_count > 0 || map->last_path_logged_out;
+	return map->members.count > 0 || map->members.last_logged_out;
 }
 
 static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
@@ -235,11 +235,11 @@ static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 
 	input.logged_out = is_logged_out(map);
 	input.draining = (map->holds & MAP_HOLD_REQUEUED_WRITES) && map_count_usable(map, NULL) > 0;
-	input.unmapped = map->path_count == 0 && map->unmapped_by_target;
+	input.unmapped = map->members.count == 0 && map->members.last_unmapped;
 	input.may_switch = port_switch_may_provide_path(map);
 	input.has_reservation = map->reservation != NULL;
 	input.revalidating = awaits_revalidation(map);
-	input.extra_ms = map->no_path_extra_ms;
+	input.extra_ms = map->outage.extra_ms;
 	no_path = no_path_policy(&input);
 	spec->no_path = no_path.action;
 	spec->no_path_timeout_ms = no_path.timeout_ms;
@@ -253,12 +253,12 @@ static size_t table_bytes(size_t paths)
 static struct map_table *build_table(const struct map *map)
 {
 	/* Zeroed, so that tables can be compared with memcmp(). */
-	struct map_table *table = calloc(1, table_bytes(map->path_count));
+	struct map_table *table = calloc(1, table_bytes(map->members.count));
 
 	if (!table)
 		return NULL;
 	map_fill_lun(map, &table->spec.lun);
-	table->spec.policy = map->policy;
+	table->spec.policy = map->plan.policy;
 	table->spec.options = map->config->plane;
 	fill_no_path(map, &table->spec);
 	reservation_fill_spec(map, &table->spec);
@@ -298,13 +298,18 @@ static void await_device(struct map *map)
 	list_append(&manager->awaited_maps, &map->awaited);
 }
 
+void map_plan_rename(struct map *map)
+{
+	map->plan.renamed = true;
+}
+
 bool map_publish(struct map *map)
 {
 	cleanup(freep) struct map_table *table = NULL;
 	struct fault fault = { 0 };
 
 	table = build_table(map);
-	if (!table || (same_table(map->published, table) && !map->renamed))
+	if (!table || (same_table(map->published, table) && !map->plan.renamed))
 		return false;
 	/*
 	 * Publish a blocked table even without a path, so that I/O to a fenced node's pre-existing
@@ -318,15 +323,15 @@ bool map_publish(struct map *map)
 			  "cannot create the map's device or export: %s", fault.text);
 		return false;
 	}
-	if (!map->published || !map->published_usable || map->renamed ||
+	if (!map->published || !map->plan.published_usable || map->plan.renamed ||
 	    table->path_count > map->published->path_count)
 		await_device(map);
 	free(map->published);
 	map->published = take(table);
 	map_life_handle(map, MAP_ON_PUBLISH);
-	map->published_usable |= map_count_usable(map, NULL) > 0;
-	map->renamed = false;
-	if (!map->rejected)
+	map->plan.published_usable |= map_count_usable(map, NULL) > 0;
+	map->plan.renamed = false;
+	if (!(map->holds & MAP_HOLD_REJECTED))
 		condition_clear(&map->origin, CONDITION_LOAD_FAILED);
 	return true;
 }

@@ -4,14 +4,13 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "maps.h"
+#include "in-use.h"
 
 static void on_removed(struct map *map)
 {
 	map_life_handle(map, MAP_ON_REMOVED);
-	map->clients = 0;
-	map->refreshing_clients = false;
-	map->no_queueing = false;
+	map_set_users(map, 0);
+	no_path_set_queueing(map, true);
 	condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
 	free(take(map->published));
 	if (map_is_removed(map))

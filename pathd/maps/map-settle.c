@@ -22,12 +22,21 @@ static bool is_probing(const struct manager *manager)
 	return false;
 }
 
-static void release(struct map_settle *gathering)
+void map_settle_end(struct map *map)
+{
+	if (map->settling.state != SETTLING_WAITING)
+		return;
+	map->settling.state = SETTLING_NONE;
+	list_remove(&map->settling.node);
+}
+
+static void release(struct map_settle *gathering, bool timed_out)
 {
 	while (!list_empty(&gathering->maps)) {
-		struct map *map = list_first(&gathering->maps, struct map, settling);
+		struct map *map = list_first(&gathering->maps, struct map, settling.node);
 
-		list_remove(&map->settling);
+		list_remove(&map->settling.node);
+		map->settling.state = timed_out ? SETTLING_TIMED_OUT : SETTLING_NONE;
 		map_touch(map);
 	}
 }
@@ -36,13 +45,10 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
 	struct map_settle *gathering = &manager->map_settle;
-	struct map *map;
 
 	if (gathering->paths_placed == manager->paths_placed) {
 		gathering->timed_out = gathering->probe_burst;
-		list_for_each(map, &gathering->maps, settling)
-			map->settle_timed_out = true;
-		release(gathering);
+		release(gathering, true);
 		return 0;
 	}
 	gathering->paths_placed = manager->paths_placed;
@@ -52,7 +58,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static bool is_new(const struct map *map)
 {
-	return !map->published_usable &&
+	return !map->plan.published_usable &&
 	       !map_is_preexisting(map->manager, map->record->stored.wwid);
 }
 
@@ -68,8 +74,8 @@ static bool should_wait(const struct map *map)
 	const bool probe_burst = gathering->probe_burst && !gathering->timed_out &&
 				 is_probing(manager);
 
-	return !map->settle_timed_out && (probe_burst || reservation_is_joining(map)) &&
-	       is_new(map);
+	return map->settling.state != SETTLING_TIMED_OUT &&
+	       (probe_burst || reservation_is_joining(map)) && is_new(map);
 }
 
 bool map_settle_delays(struct map *map)
@@ -78,10 +84,10 @@ bool map_settle_delays(struct map *map)
 	struct map_settle *gathering = &manager->map_settle;
 
 	if (!should_wait(map)) {
-		list_remove(&map->settling);
+		map_settle_end(map);
 		return false;
 	}
-	if (!list_empty(&map->settling))
+	if (map->settling.state == SETTLING_WAITING)
 		return true;
 	if (!gathering->timer &&
 	    timer_new(manager->setup.event, on_timer, manager, &gathering->timer, NULL) < 0)
@@ -90,7 +96,8 @@ bool map_settle_delays(struct map *map)
 		gathering->paths_placed = manager->paths_placed;
 		timer_set(gathering->timer, manager_now_ms(manager) + QUIET_MS);
 	}
-	list_append(&gathering->maps, &map->settling);
+	map->settling.state = SETTLING_WAITING;
+	list_append(&gathering->maps, &map->settling.node);
 	return true;
 }
 
@@ -102,5 +109,5 @@ void map_settle_check(struct manager *manager)
 		return;
 	gathering->probe_burst = false;
 	gathering->timed_out = false;
-	release(gathering);
+	release(gathering, false);
 }

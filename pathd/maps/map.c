@@ -25,20 +25,20 @@ static void identify(const struct event_origin *origin, struct origin_name *name
 
 void map_touch(struct map *map)
 {
-	if (!map || !list_empty(&map->dirty))
+	if (!map || !list_empty(&map->links.dirty))
 		return;
-	list_append(&map->manager->dirty_maps, &map->dirty);
+	list_append(&map->manager->dirty_maps, &map->links.dirty);
 	manager_settle_soon(map->manager);
 }
 
 struct map *map_by_id(struct manager *manager, uint32_t map_id)
 {
 	struct hash_node *node = hash_first(&manager->maps_by_id, hash_number(map_id));
-	struct map *map = hash_entry(node, struct map, by_id);
+	struct map *map = hash_entry(node, struct map, links.by_id);
 
 	while (map && map->id != map_id) {
 		node = hash_next(node);
-		map = hash_entry(node, struct map, by_id);
+		map = hash_entry(node, struct map, links.by_id);
 	}
 	return map;
 }
@@ -133,12 +133,11 @@ void map_read_config(struct map *map)
 	map->config = config_map_for(map->manager->setup.config, map->lun.product.vendor,
 				     map->lun.product.product);
 	if (declared && declared->map.timers) {
-		map->own_config = *map->config;
-		config_object_apply_timers(&declared->map, &map->own_config);
-		map->config = &map->own_config;
+		map->options.own = *map->config;
+		config_object_apply_timers(&declared->map, &map->options.own);
+		map->config = &map->options.own;
 	}
-	map->allow_weak_id = map->config->allow_weak_id;
-	path_config_from(map->config, &map->path_config);
+	path_config_from(map->config, &map->options.path);
 	list_for_each(path, &map->paths, in_map)
 		path_update_timer(path);
 }
@@ -202,10 +201,9 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->id = ++manager->last_map_id;
 	map->lun = *lun;
 	map->life = MAP_UNPUBLISHED;
-	map->state = MANAGER_MAP_NEW;
-	map->since_us = wall_clock_us();
-	list_init(&map->dirty);
-	list_init(&map->settling);
+	map->status.state = MANAGER_MAP_NEW;
+	map->status.since_us = wall_clock_us();
+	list_init(&map->links.dirty);
 	list_init(&map->awaited);
 	list_init(&map->paths);
 	map_read_config(map);
@@ -214,7 +212,8 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		is_new = true;
 		map->record = map_record_new(path, map->config, fault);
 	}
-	if (map->record && !lun_index_put(&manager->maps_by_lun, &map->keys, &lun->identity, map)) {
+	if (map->record &&
+	    !lun_index_put(&manager->maps_by_lun, &map->links.keys, &lun->identity, map)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		map->record = NULL;
 	}
@@ -225,7 +224,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->record->map = map;
 	map_read_config(map); /* again, now with the map's own configuration section */
 	list_append(&manager->maps, &map->node);
-	hash_put(&manager->maps_by_id, &map->by_id, hash_number(map->id));
+	hash_put(&manager->maps_by_id, &map->links.by_id, hash_number(map->id));
 	if (is_new)
 		record_map(map);
 	return map;
@@ -247,17 +246,24 @@ void map_free(struct map *map)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
 	if (!manager->closing)
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
-	list_remove(&map->dirty);
-	list_remove(&map->settling);
+	list_remove(&map->links.dirty);
+	map_settle_end(map);
 	list_remove(&map->awaited);
 	list_remove(&map->node);
-	hash_remove(&manager->maps_by_id, &map->by_id);
-	lun_index_remove(&manager->maps_by_lun, &map->keys);
+	hash_remove(&manager->maps_by_id, &map->links.by_id);
+	lun_index_remove(&manager->maps_by_lun, &map->links.keys);
 	free(map->published);
 	free(map);
 }
 
-/* ---- removing paths ---- */
+/* ---- adding and removing paths ---- */
+
+void map_add_path(struct map *map, struct path *path)
+{
+	list_append(&map->paths, &path->in_map);
+	map->members.count++;
+	map->in_service += dsm_path_in_service(&path->dsm);
+}
 
 void map_remove_path(struct path *path)
 {
@@ -270,11 +276,11 @@ void map_remove_path(struct path *path)
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;
 	condition_clear(&path->origin, CONDITION_PATH_MISMATCH);
-	map->path_count--;
+	map->members.count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);
 	map_life_handle(map, MAP_ON_USE_CHANGED);
-	map->last_path_logged_out = !path->nexus->wanted;
-	map->unmapped_by_target = path->unmapped_by_target;
+	map->members.last_logged_out = !path->nexus->wanted;
+	map->members.last_unmapped = path->unmapped_by_target;
 	map_touch(map);
 }
 
@@ -321,26 +327,27 @@ size_t map_count_non_owners(const struct map *map)
 static enum manager_map_state compute_state(const struct map *map, size_t usable)
 {
 	/* A map that is not published yet has no I/O to fail. */
-	if (map->rejected || (usable == 0 && (!map->ever_usable || !map->published)))
+	if ((map->holds & MAP_HOLD_REJECTED) ||
+	    (usable == 0 && (!map->status.ever_usable || !map->published)))
 		return MANAGER_MAP_NEW;
 	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
 	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) &&
 	    map->published->spec.no_path == PLANE_NO_PATH_QUEUE && !map->published->spec.blocked)
 		return MANAGER_MAP_QUEUEING;
 	if (usable == 0)
-		return map->no_path_expired || map->published->spec.blocked ||
+		return map->status.no_path_expired || map->published->spec.blocked ||
 				       map->published->spec.no_path == PLANE_NO_PATH_FAIL
 			       ? MANAGER_MAP_FAILING
 			       : MANAGER_MAP_QUEUEING;
-	return all_paths_healthy(map) && map->absent_count == 0 ? MANAGER_MAP_OK
-								: MANAGER_MAP_DEGRADED;
+	return all_paths_healthy(map) && map->status.absent_count == 0 ? MANAGER_MAP_OK
+								       : MANAGER_MAP_DEGRADED;
 }
 
 static const char *count_paths(struct map *map, size_t usable, char text[64])
 {
-	map->reported_usable = usable;
-	map->reported_paths = map->path_count + map->absent_count;
-	snprintf(text, 64, "%zu of %zu paths usable", usable, map->reported_paths);
+	map->status.reported_usable = usable;
+	map->status.reported_paths = map->members.count + map->status.absent_count;
+	snprintf(text, 64, "%zu of %zu paths usable", usable, map->status.reported_paths);
 	return text;
 }
 
@@ -349,48 +356,55 @@ static void update_path_counts(struct map *map, size_t usable)
 {
 	char text[64];
 
-	if (usable > 0 && (usable != map->reported_usable ||
-			   map->path_count + map->absent_count != map->reported_paths))
+	if (usable > 0 &&
+	    (usable != map->status.reported_usable ||
+	     map->members.count + map->status.absent_count != map->status.reported_paths))
 		map_note(map, count_paths(map, usable, text));
 }
 
 static void update_state(struct map *map)
 {
-	const enum manager_map_state before = map->state;
+	const enum manager_map_state before = map->status.state;
 	const size_t usable = map->holds & MAP_HOLD_REQUEUED_WRITES ? 0
 								    : map_count_usable(map, NULL);
 	char text[FAULT_TEXT_MAX];
 	char count[64];
 
 	if (usable > 0) {
-		map->ever_usable = true;
-		map->no_path_expired = false;
+		map->status.ever_usable = true;
+		map->status.no_path_expired = false;
 	}
-	map->absent_count = map_count_missing_paths(map);
-	map->state = compute_state(map, usable);
-	if (map->state == before) {
+	map->status.absent_count = map_count_missing_paths(map);
+	map->status.state = compute_state(map, usable);
+	if (map->status.state == before) {
 		update_path_counts(map, usable);
 		return;
 	}
-	map->since_us = wall_clock_us();
+	map->status.since_us = wall_clock_us();
 	count_paths(map, usable, count);
-	if (map->rejected)
+	if (map->holds & MAP_HOLD_REJECTED)
 		snprintf(text, sizeof(text), "%s", map_load_failure(map));
 	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
 			 "0 of %zu paths usable; %zu go to controllers that do not own the "
 			 "LUN; if this persists, move the LUN to one of them on the array",
-			 map->path_count, map_count_non_owners(map));
+			 map->members.count, map_count_non_owners(map));
 	else
 		snprintf(text, sizeof(text), "%s", count);
 	map_note(map, text);
 	origin_state_event(&map->origin, EVENT_STATE_CHANGE,
-			   map->state == MANAGER_MAP_OK ? MANAGER_EVENT_INFO
-			   : map->state == MANAGER_MAP_DEGRADED || map->clients == 0
+			   map->status.state == MANAGER_MAP_OK ? MANAGER_EVENT_INFO
+			   : map->status.state == MANAGER_MAP_DEGRADED || map->users.count == 0
 				   ? MANAGER_EVENT_WARNING
 				   : MANAGER_EVENT_ERROR,
-			   manager_map_state_name(before), manager_map_state_name(map->state), "%s",
-			   text);
+			   manager_map_state_name(before),
+			   manager_map_state_name(map->status.state), "%s", text);
+}
+
+void map_on_no_path_expired(struct map *map)
+{
+	map->status.no_path_expired = true;
+	map_touch(map);
 }
 
 /*
@@ -415,7 +429,7 @@ static void notify_dependent_paths(struct map *map)
 
 void map_reconcile(struct map *map)
 {
-	if (map->path_count == 0 && map->clients == 0 && map->life != MAP_REMOVAL_REFUSED) {
+	if (map->members.count == 0 && map->users.count == 0 && map->life != MAP_REMOVAL_REFUSED) {
 		if (map->life != MAP_REMOVING)
 			map_remove(map, MAP_REMOVAL_UNUSED, NULL, NULL);
 		return;
@@ -428,7 +442,7 @@ void map_reconcile(struct map *map)
 	map_plan(map);
 	port_switch_reconcile(map);
 	if (map_count_usable(map, NULL) > 0)
-		map->no_path_extra_ms = 0;
+		no_path_end_outage(map);
 	if (map_may_publish(map) && !map_settle_delays(map))
 		map_publish(map);
 	update_state(map);
@@ -441,8 +455,8 @@ struct map *maps_next_touched(struct manager *manager)
 
 	if (list_empty(&manager->dirty_maps))
 		return NULL;
-	map = list_first(&manager->dirty_maps, struct map, dirty);
-	list_remove(&map->dirty);
+	map = list_first(&manager->dirty_maps, struct map, links.dirty);
+	list_remove(&map->links.dirty);
 	return map;
 }
 

@@ -41,6 +41,8 @@ void map_settle_begin(struct manager *manager);
  * Returns whether publishing @map must be delayed. If so, the map is touched when the delay ends.
  */
 bool map_settle_delays(struct map *map);
+/** Stops delaying @map, if it is delayed. */
+void map_settle_end(struct map *map);
 void map_settle_check(struct manager *manager);
 
 /* no-path.c */
@@ -64,6 +66,10 @@ uint64_t no_path_until_us(const struct map *map);
  * longer timeout may be missing by mistake, so the I/O must not fail immediately.
  */
 void no_path_restart_timeout(struct map *map);
+/** Reverts no_path_restart_timeout(). Call when the map has a usable path. */
+void no_path_end_outage(struct map *map);
+/** Disables queueing regardless of the map's settings, or lets the settings apply again. */
+void no_path_set_queueing(struct map *map, bool on);
 /**
  * Passes the no-path policy to the data plane, for a pre-existing map that is not published yet.
  */
@@ -480,7 +486,11 @@ void map_alerts_free(struct map *map);
 struct map *map_new(const struct path *path, struct fault *fault);
 /** Probes all paths of the map again, for example because one path has seen a new size first. */
 void map_reprobe_paths(struct map *map);
+/** Appends @path, whose ->map is already set, to the paths of @map. */
+void map_add_path(struct map *map, struct path *path);
 void map_remove_path(struct path *path);
+/** Call when the data plane has started to fail the queued I/O. */
+void map_on_no_path_expired(struct map *map);
 /** Lets a map that was removed by a command be published again. */
 void map_unhide(struct map *map);
 void map_touch(struct map *map); /* schedules map_reconcile() */
@@ -598,6 +608,8 @@ enum policy_failback map_failback(const struct map *map);
 void map_fill_lun(const struct map *map, struct plane_lun *lun);
 void map_plan(struct map *map);
 bool map_publish(struct map *map);
+/** Makes the next map_publish() pass on a new name or alias, even if the table is unchanged. */
+void map_plan_rename(struct map *map);
 bool map_asymmetric(const struct map *map);
 void map_choose_policy(struct map *map);
 

@@ -12,7 +12,7 @@ struct no_path_input no_path_settings(const struct manager *manager,
 {
 	struct no_path_input input = {
 		.configured = { config->no_path, config->no_path_timeout_ms },
-		.no_queueing = record->map && record->map->no_queueing,
+		.no_queueing = record->map && record->map->outage.no_queueing,
 		.system = map_record_is_system(manager, record),
 		.reservation_wanted = reservation_wanted(manager, config, record),
 		.alua_delay_ms = config->alua_delay_ms,
@@ -44,28 +44,42 @@ void no_path_set_preexisting(struct manager *manager, const struct map_record *r
 				 no_path.timeout_ms);
 }
 
+void no_path_set_queueing(struct map *map, bool on)
+{
+	if (map->outage.no_queueing == on)
+		map_touch(map);
+	map->outage.no_queueing = !on;
+}
+
+void no_path_end_outage(struct map *map)
+{
+	map->outage.extra_ms = 0;
+}
+
 void no_path_restart_timeout(struct map *map)
 {
 	const struct map_no_path now = no_path_of(map->manager, map->config, map->record);
 	const struct map_table *table = map->published;
 	const uint64_t now_us = wall_clock_us();
 
-	if (map->state != MANAGER_MAP_QUEUEING || !table || now.action != PLANE_NO_PATH_TIMEOUT)
+	if (map->status.state != MANAGER_MAP_QUEUEING || !table ||
+	    now.action != PLANE_NO_PATH_TIMEOUT)
 		return;
 	if (table->spec.no_path == PLANE_NO_PATH_QUEUE ||
-	    table->spec.no_path_timeout_ms > now.timeout_ms + map->no_path_extra_ms)
-		map->no_path_extra_ms = now_us > map->since_us
-						? (uint32_t)MIN_OF((now_us - map->since_us) / 1000,
-								   EXTRA_MAX_MS)
-						: 0;
+	    table->spec.no_path_timeout_ms > now.timeout_ms + map->outage.extra_ms)
+		map->outage.extra_ms =
+			now_us > map->status.since_us
+				? (uint32_t)MIN_OF((now_us - map->status.since_us) / 1000,
+						   EXTRA_MAX_MS)
+				: 0;
 }
 
 uint64_t no_path_until_us(const struct map *map)
 {
 	const struct map_table *table = map->published;
 
-	if (map->state != MANAGER_MAP_QUEUEING || !table ||
+	if (map->status.state != MANAGER_MAP_QUEUEING || !table ||
 	    table->spec.no_path != PLANE_NO_PATH_TIMEOUT)
 		return 0;
-	return map->since_us + table->spec.no_path_timeout_ms * 1000ULL;
+	return map->status.since_us + table->spec.no_path_timeout_ms * 1000ULL;
 }

@@ -82,7 +82,6 @@ enum lun_scan_state {
 struct lun_scan {
 	enum lun_scan_state state;
 	struct task *task;  /* the running scan, or NULL */
-	bool again;         /* scan again when ->task has finished */
 	uint16_t capacity;  /* of the REPORT LUNS buffer, in LUNs; grows as needed */
 	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
 	sd_event_source *timer; /* created on first use */
@@ -123,13 +122,13 @@ struct nexus {
 	struct event_origin origin;
 	struct manager *manager;
 	enum nexus_kind kind;
-	uint32_t id;           /* session ID, for users and the data plane */
-	uint32_t number;       /* attachment number, see plane.h; 0: not connected */
-	const char *transport; /* "iscsi", … */
-	const char *target;    /* target or port name; its nexuses share the pointer */
-	const char *portal;    /* as requested; "" if there is none */
-	const char *interface; /* outgoing network interface; "": none or unknown */
-	const char *from;      /* iSCSI: the interface that it is bound to; "": any */
+	uint32_t id;                       /* session ID, for users and the data plane */
+	uint32_t number;                   /* attachment number, see plane.h; 0: not connected */
+	const char *transport;             /* "iscsi", … */
+	const char *target;                /* target or port name; its nexuses share the pointer */
+	const char *portal;                /* as requested; "" if there is none */
+	const char *interface;             /* outgoing network interface; "": none or unknown */
+	const char *from;                  /* iSCSI: the interface that it is bound to; "": any */
 	const union resolve_address *peer; /* iSCSI: remote address while connected; otherwise NULL */
 	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
 	const char *initiator;               /* NULL, like ->isid, if the transport has none */
@@ -305,56 +304,93 @@ struct map_table {
 	struct plane_path paths[];
 };
 
-struct map {
-	struct list node; /* in manager->maps */
-	struct event_origin origin;
+/** How a map is found. Only map.c uses this. */
+struct map_links {
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
 	struct list dirty;           /* in manager->dirty_maps, or unlinked */
-	struct list settling;        /* in manager->map_settle.maps, or unlinked */
-	struct list awaited;   /* in manager->awaited_maps until it can be opened, or unlinked */
-	bool settle_timed_out; /* the wait for more paths has timed out; see map-settle.c */
+};
+
+/** Storage for options that are derived from the configuration. Only map.c changes this. */
+struct map_options {
+	struct config_map own; /* the options of its product, with the map's own timers */
+	struct dsm_path_config path;
+};
+
+/** The paths that have joined and left a map. Only map.c changes this. */
+struct map_members {
+	size_t count;
+	bool last_logged_out; /* the most recently removed path was logged out */
+	bool last_unmapped;   /* the most recently removed path was unmapped by the target */
+};
+
+/** The state of a map as users see it. Only map.c changes this. */
+struct map_status {
+	enum manager_map_state state;
+	uint64_t since_us;
+	bool ever_usable;
+	bool no_path_expired;
+	size_t absent_count;    /* expected paths that it lacks; see missing-sessions.c */
+	size_t reported_usable; /* number of usable paths, as last reported */
+	size_t reported_paths;  /* number of all paths, as last reported */
+};
+
+/** Path selection and the history of a map's table. Only map-plan.c changes this. */
+struct map_plan {
+	const struct policy_ops *policy;
+	enum manager_policy_source policy_source;
+	uint32_t failovers;    /* how often an active path failed and another one took over */
 	bool published_usable; /* a table with a usable path has been published */
+	bool renamed;          /* its name or alias differs from the published one */
+};
+
+/** A new map's wait for more paths. Only map-settle.c uses this. */
+struct map_settling {
+	enum { SETTLING_NONE, SETTLING_WAITING, SETTLING_TIMED_OUT } state;
+	struct list node; /* in manager->map_settle.maps while it is SETTLING_WAITING */
+};
+
+/** Temporary changes of a map's no-path policy. Only no-path.c changes this. */
+struct map_outage {
+	bool no_queueing;  /* set by a command: acts as no-path = fail until the map is removed */
+	uint32_t extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
+};
+
+/** The processes or NBD clients that have a map open. Only in-use.c changes this. */
+struct map_users {
+	uint32_t count;
+	bool refreshing; /* the data plane is counting them again */
+};
+
+struct map {
+	struct list node; /* in manager->maps */
+	struct map_links links;
+	struct event_origin origin;
 	struct manager *manager;
 	uint32_t id;
 	struct map_record *record;
-	enum map_life life;         /* changed only by map_life_handle() */
-	unsigned int holds;         /* mask of map_hold; changed only by map_set_hold() */
+	enum map_life life; /* changed only by map_life_handle() */
+	unsigned int holds; /* mask of map_hold; changed only by map_set_hold() */
 	struct map_removal removal;
-	bool last_path_logged_out;  /* the most recently removed path was logged out */
-	bool unmapped_by_target;    /* the most recently removed path was unmapped by the target */
-	bool renamed;               /* its name or alias differs from the published one */
-	bool inherited; /* its first size and write protection came from an existing kernel table */
-	bool allow_weak_id;
-	const struct config_map *config; /* options for its product, or &->own_config */
-	struct config_map own_config;    /* those options with the map's own configured timers */
-	struct dsm_path_config path_config;
+	const struct config_map *config; /* options for its product, or &->options.own */
+	struct map_options options;
 	struct dsm_lun lun;
+	bool inherited; /* its first size and write protection came from an existing kernel table */
+	uint32_t duplicate_map_id; /* the other map of CONDITION_DUPLICATE_WWID */
 	struct list paths;
-	size_t path_count;
+	struct map_members members;
 	size_t in_service;           /* paths for which dsm_path_in_service() is true */
-	size_t absent_count;         /* expected paths that it lacks; see missing-sessions.c */
-	struct map_table *published; /* NULL: the map does not exist in the data plane */
-	const struct policy_ops *policy;
-	enum manager_policy_source policy_source;
-	struct reservation *reservation; /* NULL: it does not use persistent reservations */
-	uint32_t duplicate_map_id;       /* the other map of CONDITION_DUPLICATE_WWID */
-	struct map_alerts *alerts;       /* alerts of its LUN; NULL: none so far */
-	enum manager_map_state state;
-	uint64_t since_us;
-	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
-	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */
-	bool no_path_expired;
-	bool ever_usable;
-	uint32_t clients;
-	uint32_t failovers; /* how often an active path failed and another one took over */
-	struct map_timeout adaptive_timeout;
-	bool refreshing_clients;     /* a refresh of ->clients is pending in the data plane */
 	struct path *verifying_path; /* the path that is being verified against it, or NULL */
-	struct task *port_groups;    /* the running REPORT TARGET PORT GROUPS, or NULL */
-	bool port_groups_again;
+	struct map_plan plan;
+	struct map_settling settling;
+	struct map_table *published; /* NULL: the map does not exist in the data plane */
+	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
+	struct map_status status;
+	struct map_outage outage;
+	struct map_users users;
+	struct map_timeout adaptive_timeout;
+	struct reservation *reservation; /* NULL: it does not use persistent reservations */
+	struct map_alerts *alerts;       /* alerts of its LUN; NULL: none so far */
+	struct task *port_groups;        /* the running REPORT TARGET PORT GROUPS, or NULL */
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
-	bool rejected;          /* because of CONDITION_LOAD_FAILED, the map has no device at all */
-	size_t reported_usable; /* number of usable paths, as last reported */
-	size_t reported_paths;  /* number of all paths, as last reported */
 };

@@ -166,10 +166,9 @@ static void finish_scan(struct task *task, const struct fault *fault)
 	const struct dsm_scan *scan = &task->buffer->scan;
 	struct nexus *nexus = task->nexus;
 	const bool grows = !fault && grow_lun_list(nexus, scan);
-	const bool again = nexus->scan.again || grows;
+	const bool again = task->again || grows;
 
 	nexus->scan.task = NULL;
-	nexus->scan.again = false;
 	if (fault) {
 		named_event(nexus->manager, EVENT_LUN_SCAN_FAILED, MANAGER_EVENT_WARNING, "session",
 			    nexus->portal, "cannot list the LUNs of %s: %s", nexus->target,
@@ -246,7 +245,7 @@ void task_scan(struct nexus *nexus)
 		return;
 	}
 	if (nexus->scan.task) {
-		nexus->scan.again = true;
+		nexus->scan.task->again = true;
 		return;
 	}
 	if (!luns_can_be_listed(nexus)) {
@@ -284,6 +283,5 @@ void lun_scan_stop(struct nexus *nexus)
 {
 	if (nexus->scan.task)
 		task_orphan(take(nexus->scan.task));
-	nexus->scan.again = false;
 	sd_event_source_disable_unref(take(nexus->scan.timer));
 }

@@ -474,11 +474,11 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_count_usable(map, path) == 0 &&
-	    (map->clients > 0 || (map->published && manager->setup.plane_ops->host)))
+	    (map->users.count > 0 || (map->published && manager->setup.plane_ops->host)))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				       "this is the last usable path of map %s, which %s in use",
 				       map->record->stored.name,
-				       map->clients > 0 ? "is" : "may be");
+				       map->users.count > 0 ? "is" : "may be");
 	path_event(path, &event);
 	return 0;
 }

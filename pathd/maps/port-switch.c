@@ -107,8 +107,8 @@ static bool must_wait(const struct map *map)
 /* pathd does not switch automatically for a map that it does not use. */
 static bool is_in_use(const struct map *map)
 {
-	return !(map->holds & (MAP_HOLD_REMOVED | MAP_HOLD_DETACH)) && map->life != MAP_REMOVING &&
-	       !map->rejected;
+	return !(map->holds & (MAP_HOLD_REMOVED | MAP_HOLD_DETACH | MAP_HOLD_REJECTED)) &&
+	       map->life != MAP_REMOVING;
 }
 
 bool port_switch_is_automatic(const struct map *map)
@@ -260,7 +260,7 @@ static uint32_t step(struct map *map)
 		.automatic = map->config->alua_switch && is_in_use(map),
 		.failback = map_failback(map) == POLICY_FAILBACK_IMMEDIATE,
 		.implicit = map->lun.product.tpgs & TPGS_IMPLICIT,
-		.scan_pending = !map->ever_usable && map_count_usable(map, NULL) == 0 &&
+		.scan_pending = !map->status.ever_usable && map_count_usable(map, NULL) == 0 &&
 				(map->manager->adoption.running ||
 				 map_record_is_awaited(map->manager, map->record)),
 		.held = must_wait(map),

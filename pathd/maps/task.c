@@ -196,9 +196,8 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
 		count = scsi_rtpg_decode(task->buffer->data, result->transferred, groups,
 					 GROUPS_MAX, &transition_ms);
-	again = map->port_groups_again;
+	again = task->again;
 	map->port_groups = NULL;
-	map->port_groups_again = false;
 	task_free(task);
 	if (count > 0) {
 		apply_port_groups(map, groups, (size_t)count, transition_ms);
@@ -220,7 +219,7 @@ void task_port_groups(struct map *map)
 	struct task *task;
 
 	if (map->port_groups) {
-		map->port_groups_again = true;
+		map->port_groups->again = true;
 		return;
 	}
 	list_for_each(path, &map->paths, in_map)

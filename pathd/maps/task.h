@@ -63,7 +63,8 @@ struct task {
 	struct manager *manager;
 	const struct task_ops *ops;
 	bool orphan;
-	bool busy;           /* commands are outstanding, and the data plane owns them */
+	bool again; /* for a scan or a port group report: it was requested again while it ran */
+	bool busy;  /* commands are outstanding, and the data plane owns them */
 	struct nexus *nexus; /* valid while not an orphan */
 	struct path *path;   /* for a probe or a check */
 	void *owner;         /* for all other tasks: the object that uses the result */

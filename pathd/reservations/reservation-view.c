@@ -69,7 +69,7 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 		 * LUN.
 		 */
 		return map->config->reservation == CONFIG_RESERVATION_SCSI2 ||
-				       map->state == MANAGER_MAP_OK
+				       map->status.state == MANAGER_MAP_OK
 			       ? NULL
 			       : view.reason;
 	case DSM_RESERVATION_STATE_FENCED:

@@ -229,7 +229,7 @@ void write_drains_reconcile_map(struct map *map)
 	map_set_hold(map, MAP_HOLD_REQUEUED_WRITES, has_requeued_writes(map));
 	map_reconcile(map);
 	map = record->map;
-	if (map && map->state == MANAGER_MAP_FAILING)
+	if (map && map->status.state == MANAGER_MAP_FAILING)
 		release_map(map);
 	if (map && map->published)
 		unlisted_luns_on_map_open(map->manager, record);

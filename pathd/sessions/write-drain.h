@@ -139,7 +139,7 @@ void drain_reconnect(struct session *session);
 void drain_release(struct write_drain *drain);
 
 /* crash-recovery.c */
-/** Sets or clears MAP_HOLD_CRASH_RECOVERY. The map is touched when the hold may have ended. */
+/** Sets or clears MAP_HOLD_CRASH_RECOVERY. The map is touched when it may be cleared. */
 void crash_recovery_set_hold(struct map *map);
 /**
  * Schedules a new check of the unpublished maps that may be waiting for this crash recovery drain.
