@@ -20,7 +20,7 @@ class Table:
     """The contents of tests/layers, which describes the format."""
 
     def __init__(self, path):
-        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "unreachable", "largest-cycle", "include", "call")}
+        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "unreachable", "largest-cycle", "fields", "include", "call")}
         for line in path.read_text().splitlines():
             words = line.partition("#")[0].split()
             if words and words[0] not in self.rows:
@@ -102,6 +102,17 @@ def largest_cycle(callees, files):
     return max(([other for other in files if other in reached[file] and file in reached[other]] for file in files), key=len)
 
 
+def count_fields(headers, name):
+    """Returns the number of members of a struct, or 0 if no header defines it. A nested struct counts once."""
+    for text in headers:
+        found = re.search(rf"^struct {name} {{(.*?)^}};", text, re.MULTILINE | re.DOTALL)
+        if found:
+            body = re.sub(r"/\*.*?\*/", "", found[1], flags=re.DOTALL)
+            body = re.sub(r"{[^{}]*}|\([^()]*\)", "", body)
+            return body.count(";") + body.count(",")
+    return 0
+
+
 def checks(source, build):
     """Yields the name and the findings of each check."""
     table = Table(source / "tests/layers")
@@ -134,6 +145,11 @@ def checks(source, build):
     cycle = largest_cycle(callees, sorted(file for file in files if file.startswith("pathd/")))
     yield "the largest call cycle of the daemon has not grown", [
         f"{len(cycle)} files, limit {limit}: {' '.join(cycle)}"] if len(cycle) > limit else []
+
+    headers = [(source / file).read_text() for file in sorted(files) if file.endswith("/objects.h")]
+    for name, limit in table.rows["fields"]:
+        count = count_fields(headers, name)
+        yield f"struct {name} has not grown", [] if 0 < count <= int(limit) else [f"{count} fields, limit {limit}"]
 
 
 def main():
