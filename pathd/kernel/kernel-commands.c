@@ -33,7 +33,8 @@ static void note_switch(struct plane *plane, const struct plane_command *command
 {
 	struct kernel_path *path = NULL;
 
-	while ((path = kernel_path_of_lun(plane, command->session_id, command->lun, path))) {
+	while ((path = dm_path_of_lun(plane->kernel_maps, command->session_id, command->lun,
+				      path))) {
 		path->switching = true;
 		path->switch_admission = path->path.reinstate_seq;
 	}

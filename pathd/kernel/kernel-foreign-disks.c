@@ -9,7 +9,7 @@
 
 static bool is_foreign(void *owner, dev_t device)
 {
-	const struct kernel_map *map = owner;
+	const struct dm_map *map = owner;
 
 	for (size_t i = 0; i < map->path_count; i++)
 		if (map->paths[i].device == device)
@@ -17,7 +17,7 @@ static bool is_foreign(void *owner, dev_t device)
 	return true;
 }
 
-static dev_t any_device(const struct kernel_map *map)
+static dev_t any_device(const struct dm_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++)
 		if (map->paths[i].device != 0)
@@ -25,40 +25,40 @@ static dev_t any_device(const struct kernel_map *map)
 	return 0;
 }
 
-static size_t find_foreign(struct plane *plane, struct kernel_map *map,
-			   dev_t others[KERNEL_FOREIGN_DISKS_MAX])
+static size_t find_foreign(struct plane *plane, struct dm_map *map,
+			   dev_t others[DM_OTHER_DISKS_MAX])
 {
 	const dev_t device = any_device(map);
 	size_t count;
 
 	if (device == 0)
 		return 0;
-	count = disks_of_lun(plane->disks, device, is_foreign, map, others,
-			     KERNEL_FOREIGN_DISKS_MAX);
-	map->foreign_disk = count > 0 ? others[0] : 0;
+	count = disks_of_lun(plane->disks, device, is_foreign, map, others, DM_OTHER_DISKS_MAX);
+	map->claim.foreign_disk = count > 0 ? others[0] : 0;
 	return count;
 }
 
-size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
-				 dev_t others[KERNEL_FOREIGN_DISKS_MAX])
+void kernel_foreign_disks_find(struct plane *plane, struct dm_map *map)
 {
-	return map->spec.options.allow_direct_use ? 0 : find_foreign(plane, map, others);
+	map->other_count = map->spec.options.allow_direct_use
+				   ? 0
+				   : find_foreign(plane, map, map->others);
 }
 
 /* Finds the foreign disks even if the map no longer has any paths. */
-static size_t find_claimable(struct plane *plane, struct kernel_map *map,
-			     dev_t others[KERNEL_FOREIGN_DISKS_MAX])
+static size_t find_claimable(struct plane *plane, struct dm_map *map,
+			     dev_t others[DM_OTHER_DISKS_MAX])
 {
-	if (map->marker[0])
-		return disks_of_marker(plane->disks, map->marker, is_foreign, map, others,
-				       KERNEL_FOREIGN_DISKS_MAX);
+	if (map->claim.marker[0])
+		return disks_of_marker(plane->disks, map->claim.marker, is_foreign, map, others,
+				       DM_OTHER_DISKS_MAX);
 	if (any_device(map) != 0)
 		return find_foreign(plane, map, others);
-	others[0] = map->foreign_disk;
-	return map->foreign_disk == 0
+	others[0] = map->claim.foreign_disk;
+	return map->claim.foreign_disk == 0
 		       ? 0
-		       : 1 + disks_of_lun(plane->disks, map->foreign_disk, is_foreign, map,
-					  others + 1, KERNEL_FOREIGN_DISKS_MAX - 1);
+		       : 1 + disks_of_lun(plane->disks, map->claim.foreign_disk, is_foreign, map,
+					  others + 1, DM_OTHER_DISKS_MAX - 1);
 }
 
 static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)
@@ -73,9 +73,9 @@ static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)
  * marker. Otherwise udev only has to apply its rules again. A disk of a pathd session that is not a
  * path yet, as after every restart, is already covered by its port's claim.
  */
-static void claim_foreign(struct plane *plane, struct kernel_map *map, bool claimed)
+static void claim_foreign(struct plane *plane, struct dm_map *map, bool claimed)
 {
-	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
+	dev_t others[DM_OTHER_DISKS_MAX];
 	const size_t count = find_claimable(plane, map, others);
 	struct disk disk;
 
@@ -85,42 +85,42 @@ static void claim_foreign(struct plane *plane, struct kernel_map *map, bool clai
 		if (known && is_claimed_whole(plane, &disk.port))
 			continue;
 		/* A disk that was added while the map existed also has a separate marker. */
-		if (known && (!claimed || !map->marker[0]))
+		if (known && (!claimed || !map->claim.marker[0]))
 			disks_claim_lun(plane->disks, &disk.port, disk.lun, claimed);
-		if (map->marker[0])
+		if (map->claim.marker[0])
 			disks_retrigger_udev(plane->disks, others[i]);
 	}
 }
 
-void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map)
+void kernel_foreign_disks_claim(struct plane *plane, struct dm_map *map)
 {
 	const dev_t device = any_device(map);
 
 	if (map->spec.options.allow_direct_use)
 		kernel_foreign_disks_release(plane, map);
-	if (map->spec.options.allow_direct_use || map->claimed_by_udev || device == 0 ||
-	    !dm_maps_has_device(plane->kernel_maps, map->map_id, device))
+	if (map->spec.options.allow_direct_use || map->claim.by_udev || device == 0 ||
+	    !dm_map_has_device(map, device))
 		return;
-	map->claimed_by_udev = true;
-	disks_claim_identity(plane->disks, device, map->marker);
+	map->claim.by_udev = true;
+	disks_claim_identity(plane->disks, device, map->claim.marker);
 	claim_foreign(plane, map, true);
 }
 
-void kernel_foreign_disks_release(struct plane *plane, struct kernel_map *map)
+void kernel_foreign_disks_release(struct plane *plane, struct dm_map *map)
 {
-	if (!map->claimed_by_udev)
+	if (!map->claim.by_udev)
 		return;
-	map->claimed_by_udev = false;
-	if (map->marker[0])
-		disks_release_identity(plane->disks, map->marker);
+	map->claim.by_udev = false;
+	if (map->claim.marker[0])
+		disks_release_identity(plane->disks, map->claim.marker);
 	claim_foreign(plane, map, false);
 }
 
 static bool is_shared(const struct plane *plane, dev_t device)
 {
-	struct kernel_map *map;
+	struct dm_map *map;
 
-	list_for_each(map, &plane->maps, node)
+	list_for_each(map, &plane->kernel_maps->all, node)
 		if (map->spec.options.allow_direct_use && !is_foreign(map, device))
 			return true;
 	return false;
@@ -160,7 +160,7 @@ static bool is_used(void *owner, dev_t device)
  */
 void kernel_lun_expect(struct plane *plane, const char *identity, bool expected)
 {
-	dev_t disks[KERNEL_FOREIGN_DISKS_MAX];
+	dev_t disks[DM_OTHER_DISKS_MAX];
 	char mark[DISK_MARKER_SIZE];
 	size_t count;
 
@@ -172,7 +172,7 @@ void kernel_lun_expect(struct plane *plane, const char *identity, bool expected)
 		return;
 	}
 	disks_release_identity(plane->disks, mark);
-	count = disks_of_marker(plane->disks, mark, is_any, NULL, disks, KERNEL_FOREIGN_DISKS_MAX);
+	count = disks_of_marker(plane->disks, mark, is_any, NULL, disks, DM_OTHER_DISKS_MAX);
 	for (size_t i = 0; i < count; i++)
 		disks_retrigger_udev(plane->disks, disks[i]);
 }

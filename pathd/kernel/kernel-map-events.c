@@ -1,54 +1,86 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Fails the paths of failed sessions and disks, and forwards device-mapper events to the manager.
+ * Applies the events of sessions and disks to the maps, and forwards device-mapper events to the manager.
  */
 #include "kernel.h"
 
 #include <errno.h>
-#include <stdlib.h>
+#include <string.h>
 
-#include "base/cleanup.h"
 #include "pathd/dsm-verdict.h"
+
+void kernel_map_touch(struct plane *plane, struct dm_map *map)
+{
+	list_remove(&map->dirty);
+	list_append(&plane->dirty_maps, &map->dirty);
+	kernel_schedule_work(plane);
+}
+
+void kernel_maps_touch_session(struct plane *plane, uint32_t session_id)
+{
+	struct dm_map *map;
+
+	list_for_each(map, &plane->kernel_maps->all, node) {
+		for (size_t i = 0; i < map->path_count; i++) {
+			if (map->paths[i].path.session_id != session_id)
+				continue;
+			kernel_map_touch(plane, map);
+			break;
+		}
+	}
+}
+
+void kernel_maps_touch_lun(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	const struct kernel_path *path = NULL;
+
+	while ((path = dm_path_of_lun(plane->kernel_maps, session_id, lun, path)))
+		kernel_map_touch(plane, path->map);
+}
+
+/** Callback context for kernel_maps_use_port(). */
+struct port_search {
+	const struct disks *disks;
+	const struct disk_port *port;
+};
+
+static bool is_on_port(void *owner, dev_t device)
+{
+	const struct port_search *search = owner;
+	struct disk disk;
+
+	return disks_by_device(search->disks, device, &disk) &&
+	       memcmp(&disk.port, search->port, sizeof(disk.port)) == 0;
+}
+
+/*
+ * Considers only loaded tables. A disk in a map that is only published may still be used directly.
+ */
+bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port)
+{
+	struct port_search search = { plane->disks, port };
+
+	return dm_maps_any_device(plane->kernel_maps, is_on_port, &search);
+}
 
 /* ---- failures ---- */
 
-/*
- * Marks the map's usable paths on this session as unusable and stores their devices in @devices.
- * Returns their number.
- */
-static size_t collect_usable_devices(struct kernel_map *map, uint32_t session_id, dev_t *devices)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < map->path_count; i++) {
-		struct kernel_path *path = &map->paths[i];
-
-		if (path->path.session_id != session_id || !path->usable)
-			continue;
-		path->usable = false;
-		devices[count++] = path->device;
-	}
-	return count;
-}
-
 void kernel_maps_fail_session(struct plane *plane, uint32_t session_id)
 {
-	cleanup(freep) dev_t *devices = NULL;
-	struct kernel_map *map;
-	size_t count = 0, capacity = 0;
+	struct dm_map *map, *after;
 
-	list_for_each(map, &plane->maps, node)
-		capacity += map->path_count;
-	devices = calloc(capacity + 1, sizeof(*devices));
-	if (!devices) {
-		/* Fall back to failing the paths with a table update. */
-		kernel_maps_touch_session(plane, session_id);
-		return;
+	list_for_each_safe(map, after, &plane->kernel_maps->all, node) {
+		bool any = false;
+
+		for (size_t i = 0; i < map->path_count; i++) {
+			if (map->paths[i].path.session_id != session_id || !map->paths[i].usable)
+				continue;
+			kernel_path_withdraw(&map->paths[i]);
+			any = true;
+		}
+		if (any)
+			dm_map_update(map);
 	}
-	list_for_each(map, &plane->maps, node)
-		count += collect_usable_devices(map, session_id, devices + count);
-	if (count > 0)
-		dm_maps_fail_devices(plane->kernel_maps, devices, count);
 }
 
 static const struct dsm_rule *path_failed_rule(void)
@@ -69,14 +101,14 @@ static void report_path_failed(struct plane *plane, uint32_t map_id, const struc
 
 void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	struct kernel_path *path = kernel_path_of_lun(plane, session_id, lun, NULL);
+	struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session_id, lun, NULL);
 
 	while (path && !path->usable)
-		path = kernel_path_of_lun(plane, session_id, lun, path);
+		path = dm_path_of_lun(plane->kernel_maps, session_id, lun, path);
 	if (!path)
 		return;
-	path->usable = false;
-	dm_maps_fail_path(plane->kernel_maps, path->map->map_id, path->device);
+	kernel_path_withdraw(path);
+	dm_map_update(path->map);
 	report_path_failed(plane, path->map->map_id, path);
 }
 
@@ -86,8 +118,8 @@ void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
 	struct plane *plane = owner;
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
-	struct kernel_path *path = map ? kernel_map_path(map, path_id) : NULL;
+	struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
+	struct kernel_path *path = map ? dm_map_path(map, path_id) : NULL;
 
 	if (!path || !path->usable)
 		return;
@@ -119,7 +151,7 @@ static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_co
 static void on_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
+	struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
 	char device[32];
 
 	if (map && fault->code == -EBUSY)
@@ -140,7 +172,7 @@ static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault
 static void on_loaded(void *owner, uint32_t map_id)
 {
 	struct plane *plane = owner;
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
+	struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
 
 	if (!map)
 		return;
@@ -153,23 +185,19 @@ static void on_loaded(void *owner, uint32_t map_id)
 static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
+	struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
 
-	if (map && map->removing) {
-		map->removing = false;
+	if (map)
 		kernel_map_touch(plane, map);
-	}
 	plane->events->map_remove_failed(plane->owner, map_id, fault);
 }
 
-static void on_removed(void *owner, uint32_t map_id)
+static void on_removed(void *owner, struct dm_map *map)
 {
 	struct plane *plane = owner;
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
 
-	if (map && map->removing)
-		kernel_map_removed(plane, map);
-	plane->events->map_removed(plane->owner, map_id);
+	kernel_map_removed(plane, map);
+	plane->events->map_removed(plane->owner, map->map_id);
 }
 
 static void on_vanished(void *owner, uint32_t map_id)

@@ -1,76 +1,16 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Keeps a copy of each published map, and updates its device-mapper table as devices are added and
- * removed.
+ * Matches the paths of each map with sessions and disks, and claims the disks that the map uses.
  */
 #include "kernel.h"
 
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "util/time-slice.h"
 
 #define SECTOR_BYTES 512
 
-/* ---- the copy of the published map ---- */
-
-void kernel_map_free(struct plane *plane, struct kernel_map *map)
-{
-	kernel_map_unindex_paths(plane, map);
-	hash_remove(&plane->maps_by_id, &map->by_id);
-	list_remove(&map->node);
-	list_remove(&map->dirty);
-	free(map->name);
-	free(map->identity);
-	free(map->paths);
-	free(map);
-}
-
-static struct kernel_path *find_path(struct kernel_path *paths, size_t count, uint32_t path_id)
-{
-	for (size_t i = 0; i < count; i++) {
-		if (paths[i].path.path_id == path_id)
-			return &paths[i];
-	}
-	return NULL;
-}
-
-struct kernel_path *kernel_map_path(const struct kernel_map *map, uint32_t path_id)
-{
-	return find_path(map->paths, map->path_count, path_id);
-}
-
-static struct kernel_map *new_map(struct plane *plane, uint32_t map_id)
-{
-	struct kernel_map *map = calloc(1, sizeof(*map));
-
-	if (!map)
-		return NULL;
-	map->map_id = map_id;
-	list_init(&map->dirty);
-	list_append(&plane->maps, &map->node);
-	hash_put(&plane->maps_by_id, &map->by_id, hash_number(map_id));
-	return map;
-}
-
-/* Returns a new path array for @config, keeping the state of the paths that already existed. */
-static struct kernel_path *merge_paths(const struct kernel_map *map,
-				       const struct plane_map_config *config)
-{
-	struct kernel_path *paths = calloc(config->path_count + 1, sizeof(*paths));
-
-	for (size_t i = 0; paths && i < config->path_count; i++) {
-		const struct kernel_path *before = find_path(map->paths, map->path_count,
-							     config->paths[i].path_id);
-
-		if (before)
-			paths[i] = *before;
-		paths[i].path = config->paths[i];
-	}
-	return paths;
-}
+/* ---- claims ---- */
 
 /*
  * Returns the path's session if its port is not claimed as a whole, for example because it may have
@@ -95,7 +35,7 @@ static void release_claim(struct plane *plane, struct kernel_path *path)
  * On an unclaimed port, a LUN is claimed only once a loaded table uses it. The kernel rejects disks
  * that are used directly, and only the kernel knows all such users.
  */
-static void claim(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
+static void claim(struct plane *plane, const struct dm_map *map, struct kernel_path *path)
 {
 	const struct kernel_session *session = path->listed ? session_if_unclaimed(plane, path)
 							    : NULL;
@@ -103,63 +43,26 @@ static void claim(struct plane *plane, const struct kernel_map *map, struct kern
 	if (session && path->claimed == path->device)
 		return;
 	release_claim(plane, path);
-	if (!session || !dm_maps_has_device(plane->kernel_maps, map->map_id, path->device))
+	if (!session || !dm_map_has_device(map, path->device))
 		return;
 	path->claimed = path->device;
 	path->claimed_port = session->port;
 	disks_claim_lun(plane->disks, &session->port, path->path.lun, true);
 }
 
-static void unclaim(struct plane *plane, struct kernel_path *path)
+static void on_path_dropped(void *owner, struct kernel_path *path)
 {
-	path->listed = false;
-	release_claim(plane, path);
-}
-
-/* Frees a map that was never created in the kernel. */
-static void discard(struct plane *plane, struct kernel_map *map)
-{
-	for (size_t i = 0; i < map->path_count; i++)
-		unclaim(plane, &map->paths[i]);
-	kernel_map_free(plane, map);
-}
-
-static int copy_config(struct plane *plane, struct kernel_map *map,
-		       const struct plane_map_config *config, struct fault *fault)
-{
-	cleanup(freep) char *name = strdup(config->name);
-	cleanup(freep) char *identity = strdup(config->identity);
-	cleanup(freep) struct kernel_path *paths = merge_paths(map, config);
-
-	if (!name || !identity || !paths)
-		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
-				 config->name);
-	for (size_t i = 0; i < map->path_count; i++) {
-		if (!find_path(paths, config->path_count, map->paths[i].path.path_id))
-			unclaim(plane, &map->paths[i]);
-	}
-	kernel_map_unindex_paths(plane, map);
-	free(map->name);
-	free(map->identity);
-	free(map->paths);
-	map->name = take(name);
-	map->identity = take(identity);
-	map->paths = take(paths);
-	map->path_count = config->path_count;
-	kernel_map_index_paths(plane, map);
-	map->spec = config->spec;
-	map->removing = false;
-	return 0;
+	release_claim(owner, path);
 }
 
 /* ---- updating device-mapper ---- */
 
-static uint64_t wanted_sectors(const struct kernel_map *map)
+static uint64_t wanted_sectors(const struct dm_map *map)
 {
 	return map->spec.lun.capacity_blocks * (map->spec.lun.block_size / SECTOR_BYTES);
 }
 
-static void update_path_state(struct plane *plane, const struct kernel_map *map,
+static void update_path_state(struct plane *plane, const struct dm_map *map,
 			      struct kernel_path *path)
 {
 	struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
@@ -191,9 +94,9 @@ static void update_path_state(struct plane *plane, const struct kernel_map *map,
 
 static bool is_listed(const struct plane *plane, uint32_t session_id)
 {
-	const struct kernel_map *map;
+	const struct dm_map *map;
 
-	list_for_each(map, &plane->maps, node) {
+	list_for_each(map, &plane->kernel_maps->all, node) {
 		for (size_t i = 0; i < map->path_count; i++) {
 			if (map->paths[i].listed && map->paths[i].path.session_id == session_id)
 				return true;
@@ -202,7 +105,7 @@ static bool is_listed(const struct plane *plane, uint32_t session_id)
 	return false;
 }
 
-static void update_hold_times(struct plane *plane, const struct kernel_map *map)
+static void update_hold_times(struct plane *plane, const struct dm_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		const uint32_t session_id = map->paths[i].path.session_id;
@@ -236,19 +139,18 @@ void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
  * Removes the exemption only once the loaded table uses the disk. Claiming a mounted disk would get
  * it unmounted.
  */
-static void remove_exemption(struct plane *plane, const struct kernel_map *map,
+static void remove_exemption(struct plane *plane, const struct dm_map *map,
 			     const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
-	if (session && session->has_port &&
-	    dm_maps_has_device(plane->kernel_maps, map->map_id, path->device)) {
+	if (session && session->has_port && dm_map_has_device(map, path->device)) {
 		disks_exempt_lun(plane->disks, &session->port, path->path.lun, false);
 		disks_ignore_writes(plane->disks, path->device);
 	}
 }
 
-void kernel_map_loaded(struct plane *plane, struct kernel_map *map)
+void kernel_map_loaded(struct plane *plane, struct dm_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		claim(plane, map, &map->paths[i]);
@@ -262,7 +164,7 @@ void kernel_map_loaded(struct plane *plane, struct kernel_map *map)
  * A disk that the kernel rejected may have a stale claim marker from an earlier disk at the same
  * address.
  */
-void kernel_map_refused(struct plane *plane, const struct kernel_map *map)
+void kernel_map_refused(struct plane *plane, const struct dm_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		const struct kernel_path *path = &map->paths[i];
@@ -273,17 +175,19 @@ void kernel_map_refused(struct plane *plane, const struct kernel_map *map)
 	}
 }
 
-void kernel_map_removed(struct plane *plane, struct kernel_map *map)
+void kernel_map_removed(struct plane *plane, struct dm_map *map)
 {
-	list_remove(&map->node);
+	if (!dm_map_is_published(map))
+		return;
 	kernel_foreign_disks_release(plane, map);
-	for (size_t i = 0; i < map->path_count; i++)
-		unclaim(plane, &map->paths[i]);
+	for (size_t i = 0; i < map->path_count; i++) {
+		map->paths[i].listed = false;
+		release_claim(plane, &map->paths[i]);
+	}
 	update_hold_times(plane, map);
-	kernel_map_free(plane, map);
 }
 
-static bool holds_io(struct plane *plane, const struct kernel_map *map)
+static bool holds_io(struct plane *plane, const struct dm_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		const struct kernel_session *session =
@@ -295,47 +199,36 @@ static bool holds_io(struct plane *plane, const struct kernel_map *map)
 	return false;
 }
 
-static int publish_table(struct plane *plane, struct kernel_map *map, struct fault *fault)
+static bool has_listed_path(const struct dm_map *map)
 {
-	struct kernel_table table;
-	struct dm_maps_config config = {
-		.map_id = map->map_id,
-		.name = map->name,
-		.identity = map->identity,
-		.spec = map->spec,
-		.paths = table.paths,
-	};
-	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].listed)
+			return true;
+	return false;
+}
+
+static int publish_table(struct plane *plane, struct dm_map *map, struct fault *fault)
+{
+	uint64_t size_sectors;
 	int result;
 
 	list_remove(&map->dirty);
 	for (size_t i = 0; i < map->path_count; i++)
 		update_path_state(plane, map, &map->paths[i]);
-	kernel_table_make(map->paths, map->path_count, wanted_sectors(map), map->size_sectors,
-			  &table);
-	/*
-	 * Do not create the map before it has a device, but keep it when the last device is
-	 * removed.
-	 */
-	if (table.size_sectors == 0 || (map->size_sectors == 0 && table.path_count == 0))
+	size_sectors = kernel_table_make(map->paths, map->path_count, wanted_sectors(map),
+					 map->size_sectors);
+	/* Do not create the map before it has a disk, but keep it when the last one is removed. */
+	if (!dm_map_is_published(map) && !has_listed_path(map))
 		return 0;
-	/* dm-multipath can reject I/O only by having no active path and not queueing. */
-	if (map->spec.blocked)
-		config.spec.no_path = PLANE_NO_PATH_FAIL;
-	config.size_sectors = table.size_sectors;
-	config.path_count = table.path_count;
-	config.others = others;
-	config.other_count = kernel_foreign_disks_find(plane, map, others);
-	config.holds_io = holds_io(plane, map);
-	result = dm_maps_publish(plane->kernel_maps, &config, fault);
-	if (result < 0)
-		return result;
-	map->size_sectors = table.size_sectors;
-	update_hold_times(plane, map);
-	return 0;
+	kernel_foreign_disks_find(plane, map);
+	map->holds_io = holds_io(plane, map);
+	result = dm_map_publish(map, size_sectors, fault);
+	if (result == 0)
+		update_hold_times(plane, map);
+	return result;
 }
 
-static int publish_and_claim(struct plane *plane, struct kernel_map *map, struct fault *fault)
+static int publish_and_claim(struct plane *plane, struct dm_map *map, struct fault *fault)
 {
 	const int result = publish_table(plane, map, fault);
 
@@ -346,38 +239,14 @@ static int publish_and_claim(struct plane *plane, struct kernel_map *map, struct
 	return result;
 }
 
-static struct kernel_map *first_never_created(struct plane *plane)
-{
-	struct kernel_map *map;
-
-	list_for_each(map, &plane->maps, node) {
-		if (map->removing && map->never_created)
-			return map;
-	}
-	return NULL;
-}
-
-/* Completes the removal of maps that were never created in the kernel. */
-static void remove_never_created(struct plane *plane)
-{
-	struct kernel_map *map;
-
-	while ((map = first_never_created(plane))) {
-		const uint32_t map_id = map->map_id;
-
-		discard(plane, map);
-		plane->events->map_removed(plane->owner, map_id);
-	}
-}
-
 void kernel_maps_publish_dirty(struct plane *plane)
 {
 	while (!list_empty(&plane->dirty_maps)) {
-		struct kernel_map *map = list_first(&plane->dirty_maps, struct kernel_map, dirty);
+		struct dm_map *map = list_first(&plane->dirty_maps, struct dm_map, dirty);
 		struct fault fault = { 0 };
 
 		list_remove(&map->dirty);
-		if (!map->removing && publish_and_claim(plane, map, &fault) < 0)
+		if (!map->removal.requested && publish_and_claim(plane, map, &fault) < 0)
 			plane->events->map_load_error(plane->owner, map->map_id, &fault);
 		if (!list_empty(&plane->dirty_maps) &&
 		    time_slice_expired(sd_event_source_get_event(plane->deferred_work))) {
@@ -385,7 +254,6 @@ void kernel_maps_publish_dirty(struct plane *plane)
 			break;
 		}
 	}
-	remove_never_created(plane);
 }
 
 /* ---- plane_ops ---- */
@@ -393,8 +261,8 @@ void kernel_maps_publish_dirty(struct plane *plane)
 int kernel_map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault)
 {
-	struct kernel_map *map = kernel_map_by_id(plane, config->map_id);
 	struct fault ignored = { 0 };
+	struct dm_map *map;
 	int result;
 
 	if (!fault)
@@ -402,32 +270,23 @@ int kernel_map_publish(struct plane *plane, const struct plane_map_config *confi
 	result = plane_map_check(config, fault);
 	if (result < 0)
 		return result;
+	map = dm_map_configure(plane->kernel_maps, config, on_path_dropped, fault);
 	if (!map)
-		map = new_map(plane, config->map_id);
-	if (!map)
-		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
-				 config->name);
-	result = copy_config(plane, map, config, fault);
-	if (result == 0)
-		result = publish_and_claim(plane, map, fault);
-	if (result < 0 && map->size_sectors == 0)
-		discard(plane, map);
+		return fault->code;
+	result = publish_and_claim(plane, map, fault);
+	if (result < 0 && !dm_map_is_published(map))
+		dm_map_free(map); /* it has no table, and therefore no claims */
 	return result;
 }
 
 void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force)
 {
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
+	struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
 
-	if (!map)
-		return;
-	map->removing = true;
-	map->never_created = map->size_sectors == 0;
-	if (map->never_created) {
-		kernel_schedule_work(plane);
-		return;
-	}
-	dm_maps_remove(plane->kernel_maps, map_id, force);
+	if (map && dm_map_is_published(map))
+		dm_map_remove(map, force);
+	else if (map)
+		dm_map_retire(map);
 }
 
 void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
@@ -523,11 +382,12 @@ bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 
 void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id)
 {
-	struct kernel_map *map = kernel_map_by_id(plane, map_id);
-	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
+	struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
 
-	dm_maps_refresh_users(plane->kernel_maps, map_id, others,
-			      map ? kernel_foreign_disks_find(plane, map, others) : 0);
+	if (!map || !dm_map_is_published(map))
+		return;
+	kernel_foreign_disks_find(plane, map);
+	dm_map_refresh_users(map);
 }
 
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
@@ -555,7 +415,7 @@ static bool awaits_disk(const struct kernel_path *path)
 
 bool kernel_map_ready(struct plane *plane, uint32_t map_id)
 {
-	const struct kernel_map *map = kernel_map_by_id(plane, map_id);
+	const struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
 
 	for (size_t i = 0; map && i < map->path_count; i++)
 		if (awaits_disk(&map->paths[i]))

@@ -17,11 +17,11 @@
 static bool is_in_use(struct plane *plane, const struct kernel_session *session,
 		      const struct disk *disk, bool probe)
 {
-	const struct kernel_path *path = kernel_path_of_lun(plane, session->session_id, disk->lun,
-							    NULL);
+	const struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session->session_id,
+							disk->lun, NULL);
 
 	/* The common case needs no system call. */
-	if (path && dm_maps_has_device(plane->kernel_maps, path->map->map_id, disk->device))
+	if (path && dm_map_has_device(path->map, disk->device))
 		return false;
 	if (!disks_is_plain(plane->disks, disk->device)) {
 		disks_ignore_writes(plane->disks, disk->device);

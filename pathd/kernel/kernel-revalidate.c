@@ -53,7 +53,7 @@ static bool is_relevant(struct plane *plane, const struct kernel_session *sessio
 {
 	const struct kernel_path *path = NULL;
 
-	while ((path = kernel_path_of_lun(plane, session->session_id, lun, path)))
+	while ((path = dm_path_of_lun(plane->kernel_maps, session->session_id, lun, path)))
 		if (path->usable)
 			return true;
 	return lun == 0;

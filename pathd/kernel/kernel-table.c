@@ -57,34 +57,21 @@ static bool is_excluded(const struct kernel_path *path, bool loads)
 	return path->protected && !can_handle_io(path) && (loads || !path->listed);
 }
 
-void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
-		       uint64_t present_sectors, struct kernel_table *out)
+uint64_t kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
+			   uint64_t present_sectors)
 {
 	const uint64_t size = choose_size(paths, count, wanted_sectors, present_sectors);
 	const bool changing = size != wanted_sectors;
 	const bool loads = adds_path(paths, count, size);
 
-	out->size_sectors = size;
-	out->path_count = 0;
 	for (size_t i = 0; i < count; i++) {
 		struct kernel_path *path = &paths[i];
 
 		path->listed = size != 0 && fits_table(path, size, changing) &&
 			       !is_excluded(path, loads);
 		path->usable = path->listed && can_handle_io(path);
-		if (!path->listed)
-			continue;
-		out->paths[out->path_count++] = (struct dm_maps_path){
-			.path_id = path->path.path_id,
-			.device = path->device,
-			.sequence = path->sequence,
-			.usable = path->usable,
-			.disconnected = path->disconnected,
-			.admission = path->path.reinstate_seq,
-			.group = path->path.group,
-			.weight = path->path.weight,
-		};
 	}
+	return size;
 }
 
 bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus)

@@ -13,16 +13,31 @@
 
 #include "pathd/plane.h"
 
-#include "disks.h"
-#include "maps.h"
 #include "util/hash.h"
 
-struct kernel_map;
+#include "disks.h"
+#include "dm/block-stats.h"
+#include "maps.h"
 
-/** A published path, the current state of its device, and its state in the last table. */
+/** What has happened to a listed path. It is reset if the path gets another disk or is unlisted. */
+struct path_history {
+	/* at the last dm_map_publish() */
+	dev_t device; /* 0: it was not listed */
+	uint64_t sequence;
+	uint32_t reinstate_seq;
+	bool usable;
+	/* since then */
+	bool failed;         /* by the kernel; cleared when ->path.reinstate_seq changes */
+	bool withdrawn;      /* by pathd; cleared when it is published as usable */
+	bool report_failure; /* the path_failed() callback is pending */
+	uint64_t fail_count;
+	struct block_stats stats;
+};
+
+/** A published path, the current state of its device, and its state in the desired table. */
 struct kernel_path {
-	struct hash_node lun_node; /* in plane->paths_by_session_lun */
-	struct kernel_map *map;
+	struct hash_node lun_node; /* in maps->paths_by_lun */
+	struct dm_map *map;
 	struct plane_path path;
 	/* current state */
 	bool enabled;          /* the session is up on ->path.nexus, and the map is not blocked */
@@ -32,9 +47,10 @@ struct kernel_path {
 	dev_t device;          /* 0: none */
 	uint64_t sequence;     /* diskseq of the device */
 	uint64_t size_sectors; /* of the device */
-	/* state in the last table */
+	/* state in the desired table */
 	bool listed;
-	bool usable;
+	bool usable; /* implies ->listed */
+	struct path_history history;
 	/* the disk that was claimed individually, if its port is not claimed as a whole */
 	dev_t claimed; /* 0: none */
 	struct disk_port claimed_port;
@@ -47,22 +63,35 @@ struct kernel_path {
 	uint32_t switch_admission; /* ->path.reinstate_seq at that time */
 };
 
-struct kernel_table {
-	uint64_t size_sectors; /* 0: no table can be created yet */
-	size_t path_count;
-	struct dm_maps_path paths[POLICY_PATHS_MAX];
-};
+/** Returns the table entry of a listed path. */
+static inline struct dm_maps_path kernel_path_entry(const struct kernel_path *path)
+{
+	return (struct dm_maps_path){
+		.device = path->device,
+		.sequence = path->sequence,
+		.usable = path->usable && !path->history.failed,
+		.disconnected = path->disconnected,
+		.group = path->path.group,
+	};
+}
+
+/** Takes a usable path out of service until the next table. Call dm_map_update() afterwards. */
+static inline void kernel_path_withdraw(struct kernel_path *path)
+{
+	path->usable = false;
+	path->history.withdrawn = true;
+}
 
 /**
- * kernel_table_make - compute the current table, and set ->listed and ->usable in @paths to match.
+ * kernel_table_make - set ->listed and ->usable in @paths, and return the size of the table.
  * @wanted_sectors: the published size
  * @present_sectors: the size of the previous table; 0: there is none
  *
  * A new size takes effect once all usable paths report it. Until then the table keeps the old size
- * and the paths that it already lists.
+ * and the paths that it already lists. The size is 0 if no table can be created yet.
  */
-void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
-		       uint64_t present_sectors, struct kernel_table *out);
+uint64_t kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
+			   uint64_t present_sectors);
 
 /**
  * Returns true if the kernel must read the device's size again, but only once for each combination

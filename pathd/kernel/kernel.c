@@ -46,10 +46,6 @@ static void free_plane(struct plane *plane)
 	sd_event_source_disable_unref(plane->login_burst.timer);
 	sd_event_source_disable_unref(plane->delay_timer);
 	kernel_teardown_free(plane);
-	while (!list_empty(&plane->maps))
-		kernel_map_free(plane, list_first(&plane->maps, struct kernel_map, node));
-	hash_clear(&plane->maps_by_id);
-	hash_clear(&plane->paths_by_session_lun);
 	while (!list_empty(&plane->session_list))
 		kernel_session_free(plane,
 				    list_first(&plane->session_list, struct kernel_session, node));
@@ -120,10 +116,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	plane->all_transports = config->all_transports;
 	plane->last_rejected = &plane->first_rejected;
 	list_init(&plane->session_list);
-	list_init(&plane->maps);
 	list_init(&plane->dirty_maps);
-	hash_init(&plane->maps_by_id);
-	hash_init(&plane->paths_by_session_lun);
 	list_init(&plane->teardowns);
 	list_init(&plane->login_burst.sessions);
 	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct kernel_session *));

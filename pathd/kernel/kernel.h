@@ -15,9 +15,8 @@
 #include "base/list.h"
 #include "pathd/plane.h"
 
-#include "kernel-table.h"
 #include "disks.h"
-#include "maps.h"
+#include "dm/map.h"
 #include "sessions.h"
 
 struct dsm_rule;
@@ -25,7 +24,6 @@ struct dsm_rule;
 #define KERNEL_BARRIERS_MAX 32 /* maximum of concurrent barriers; see connect/barrier.c */
 /* by then, held I/O has used up the kernel's retries; see kernel-hold.c */
 #define KERNEL_HOLD_MAX_MS 230000
-#define KERNEL_FOREIGN_DISKS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */
 
 /** An outstanding barrier (ORDERED read) on a LUN that has unacknowledged writes. */
 struct kernel_barrier {
@@ -84,26 +82,6 @@ struct kernel_session {
 	struct plane_command **last_waiting;
 };
 
-/** A map as last published, and the state of its device-mapper table. */
-struct kernel_map {
-	struct list node;  /* in plane->maps */
-	struct list dirty; /* in plane->dirty_maps; unlinked when clean */
-	struct hash_node by_id;
-	uint32_t map_id;
-	bool removing;        /* until dm/ reports the result of the removal */
-	bool never_created;   /* removing, and never created: freed in the next iteration */
-	bool create_failed;   /* a failure to create it has been reported to the manager */
-	bool claimed_by_udev; /* all disks of the LUN are claimed through udev rules */
-	char marker[DISK_MARKER_SIZE]; /* claim marker for its WWID; "": one marker per disk */
-	dev_t foreign_disk; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
-	char *name;
-	char *identity;
-	struct plane_map_spec spec;
-	uint64_t size_sectors; /* of the last table; 0: none yet */
-	struct kernel_path *paths;
-	size_t path_count;
-};
-
 /** A pre-existing session or port that can be adopted. Its key is its index + 1. */
 struct kernel_found {
 	enum plane_found_kind kind;
@@ -136,10 +114,7 @@ struct plane {
 	sd_event_source *delay_timer;     /* timer for the next delayed revalidation */
 	struct kernel_session **sessions; /* PLANE_SESSIONS_MAX entries */
 	struct list session_list;
-	struct list maps;
 	struct list dirty_maps;
-	struct hash maps_by_id;
-	struct hash paths_by_session_lun;
 	struct list teardowns;
 	struct plane_command *first_rejected;
 	struct plane_command **last_rejected;
@@ -285,24 +260,8 @@ extern const struct dm_maps_events kernel_maps_events;
 void kernel_maps_fail_session(struct plane *plane, uint32_t session_id);
 /** Fails the path of a device that the kernel took offline, and notifies the manager. */
 void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun);
-
-/* kernel-lookup.c */
-/** Returns NULL if there is no such map. */
-struct kernel_map *kernel_map_by_id(struct plane *plane, uint32_t map_id);
-/**
- * Returns the next path to this LUN in any map. @before is the previous result, or NULL to start.
- * There may be two paths while a LUN moves from one map to another.
- */
-struct kernel_path *kernel_path_of_lun(struct plane *plane, uint32_t session_id, uint64_t lun,
-				       const struct kernel_path *before);
-/**
- * These add the map's paths to plane->paths_by_session_lun and remove them. Remove them before
- * changing ->paths.
- */
-void kernel_map_index_paths(struct plane *plane, struct kernel_map *map);
-void kernel_map_unindex_paths(struct plane *plane, struct kernel_map *map);
 /** Marks the map dirty, so that its table is recomputed in the next event loop iteration. */
-void kernel_map_touch(struct plane *plane, struct kernel_map *map);
+void kernel_map_touch(struct plane *plane, struct dm_map *map);
 /** Marks all maps with a path on this session dirty. */
 void kernel_maps_touch_session(struct plane *plane, uint32_t session_id);
 /** Marks all maps with a path to this LUN dirty. */
@@ -311,11 +270,11 @@ void kernel_maps_touch_lun(struct plane *plane, uint32_t session_id, uint64_t lu
 bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port);
 
 /* kernel-foreign-disks.c: foreign disks, which belong to a map's LUN but are not its paths */
-size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
-				 dev_t others[KERNEL_FOREIGN_DISKS_MAX]);
+/** Updates map->others, the disks that are checked for users. */
+void kernel_foreign_disks_find(struct plane *plane, struct dm_map *map);
 /** Claims all current and future disks of a mapped LUN, so that it is not used directly. */
-void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map);
-void kernel_foreign_disks_release(struct plane *plane, struct kernel_map *map);
+void kernel_foreign_disks_claim(struct plane *plane, struct dm_map *map);
+void kernel_foreign_disks_release(struct plane *plane, struct dm_map *map);
 /** Handles a disk of a session that pathd does not manage. Claims it if its LUN has a map. */
 void kernel_on_foreign_disk(struct plane *plane, const struct disk *disk);
 void kernel_lun_expect(struct plane *plane, const char *identity, bool expected);
@@ -332,13 +291,12 @@ int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 		       uint64_t since_ms, struct fault *fault);
 
 /* kernel-maps.c */
-struct kernel_path *kernel_map_path(const struct kernel_map *map, uint32_t path_id);
 /** Called when a table has been loaded. Updates the disk claims and the sessions' hold times. */
-void kernel_map_loaded(struct plane *plane, struct kernel_map *map);
+void kernel_map_loaded(struct plane *plane, struct dm_map *map);
 /** Called when the kernel has rejected a table because one of its disks is in use. */
-void kernel_map_refused(struct plane *plane, const struct kernel_map *map);
-/** Frees a removed map, releases its claims and updates its sessions' hold times. */
-void kernel_map_removed(struct plane *plane, struct kernel_map *map);
+void kernel_map_refused(struct plane *plane, const struct dm_map *map);
+/** Releases the claims of a removed map and updates its sessions' hold times. */
+void kernel_map_removed(struct plane *plane, struct dm_map *map);
 int kernel_map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault);
 void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force);
@@ -361,4 +319,3 @@ void kernel_map_device(struct plane *plane, uint32_t map_id, char name[32]);
 bool kernel_map_ready(struct plane *plane, uint32_t map_id);
 /** Publishes dirty maps to device-mapper until the time slice expires. */
 void kernel_maps_publish_dirty(struct plane *plane);
-void kernel_map_free(struct plane *plane, struct kernel_map *map);

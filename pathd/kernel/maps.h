@@ -19,11 +19,12 @@
 
 #include "pathd/plane.h"
 
+struct dm_map;
 struct dm_maps;
+struct kernel_path;
 
 /** A path in a dm-multipath table. */
 struct dm_maps_path {
-	uint32_t path_id;
 	dev_t device;      /* never 0 */
 	uint64_t sequence; /* diskseq, to detect a reused device number; 0: unknown */
 	bool usable;       /* false: it is failed, if it is in the table */
@@ -33,31 +34,15 @@ struct dm_maps_path {
 	 * active after a load, and on a connected session a different LUN might respond.
 	 */
 	bool disconnected;
-	uint32_t admission; /* incremented when the path is verified again: reinstate it */
-	uint32_t group;     /* from the policy's plan; lower is preferred */
-	uint32_t weight;
+	uint32_t group; /* from the policy's plan; lower is preferred */
 };
 
+/** The input of dm_table_build(). */
 struct dm_maps_config {
-	uint32_t map_id;
-	const char *name;
-	const char *identity;  /* WWID; the dm UUID is "mpath-" followed by it */
 	uint64_t size_sectors; /* 512-byte sectors */
 	struct plane_map_spec spec;
 	const struct dm_maps_path *paths;
 	size_t path_count; /* 0: an empty table, which keeps the map and queues I/O */
-	/*
-	 * Other disks of the same LUN that are not paths. The map is not created while one is in
-	 * use, unless ->spec allows direct use.
-	 */
-	const dev_t *others;
-	size_t other_count;
-	/*
-	 * The kernel is holding I/O of a failed session that has paths in this map. A table load
-	 * would wait for that I/O and block all other I/O, so a table is loaded only if the current
-	 * one has no active path and the new one has.
-	 */
-	bool holds_io;
 };
 
 struct dm_maps_events {
@@ -80,8 +65,8 @@ struct dm_maps_events {
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** A new table has been loaded; see dm_maps_any_device(). */
 	void (*loaded)(void *owner, uint32_t map_id);
-	/** dm_maps_remove() has completed, and the map no longer exists. */
-	void (*removed)(void *owner, uint32_t map_id);
+	/** The map no longer exists in the kernel. @map is freed after the call. */
+	void (*removed)(void *owner, struct dm_map *map);
 	/** Another program has removed the map. It is being recreated, or already has been. */
 	void (*vanished)(void *owner, uint32_t map_id);
 };
@@ -96,18 +81,26 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 void dm_maps_close(struct dm_maps *maps);
 
 /**
- * Implements plane_ops.map_publish. An existing map with the same UUID is adopted, not recreated.
+ * dm_map_configure - store the name, settings and paths of a map, and allocate it if it is new.
+ * @dropped: optional; called with the owner for each path that the map no longer has
+ *
+ * Paths that the map already had keep their state. Before returning to the event loop, the caller
+ * must bring ->listed and ->usable of the paths up to date, and call dm_map_publish() unless the map
+ * has never been published. Returns NULL with an error in @fault if nothing was changed.
  */
-int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, struct fault *fault);
-void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force);
+struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_config *config,
+				void (*dropped)(void *owner, struct kernel_path *path),
+				struct fault *fault);
 
 /**
- * Fails these devices immediately in every map that uses them, through the message thread. A later
- * dm_maps_publish() that lists them as usable reinstates them.
+ * dm_map_publish - apply the map's desired state to the kernel, with a size that is not 0.
+ *
+ * The first call adopts a pre-existing map with the same WWID, instead of recreating it. Only that
+ * call can fail, and the map then stays unpublished.
  */
-void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t count);
-/** Like dm_maps_fail_devices(), for one device in one map. */
-void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device);
+int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *fault);
+/** Removes a published map from the kernel; see plane_ops.map_remove. */
+void dm_map_remove(struct dm_map *map, bool force);
 
 /**
  * Forcibly removes the pre-existing, unpublished map with this WWID once none of its devices is
@@ -129,7 +122,7 @@ bool dm_maps_any_device(const struct dm_maps *maps, bool (*matches)(void *owner,
 			void *owner);
 
 /** Returns whether the map's loaded table uses the device. */
-bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device);
+bool dm_map_has_device(const struct dm_map *map, dev_t device);
 
 /**
  * dm_maps_stalled - is @device in a loaded table without an active path?
@@ -187,11 +180,10 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 		    uint32_t timeout_ms);
 
 /**
- * Reads the map's open count and checks the disks in @others for users. ->open_count_changed() is
+ * Reads the map's open count and checks the disks in ->others for users. ->open_count_changed() is
  * always called afterwards, and ->used_outside_map() only if the result has changed.
  */
-void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
-			   size_t other_count);
+void dm_map_refresh_users(struct dm_map *map);
 
 /** Calls @visit with the name and WWID of each map that existed before this daemon started. */
 void dm_maps_visit_found(const struct dm_maps *maps,

@@ -25,7 +25,6 @@ kernel_glue_lib = static_library(
     'kernel-revalidate.c',
     'kernel-hold.c',
     'kernel-leave.c',
-    'kernel-lookup.c',
     'kernel-map-events.c',
     'kernel-maps.c',
     'kernel-missing.c',

@@ -26,7 +26,8 @@
 #include <unistd.h>
 
 #include "base/array.h"
-#include "kernel/maps.h"
+
+#include "publish-map.h"
 
 struct drive {
 	struct sd_event *event;
@@ -90,9 +91,9 @@ static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *f
 	print_line("remove_failed %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
-static void on_removed(void *owner, uint32_t map_id)
+static void on_removed(void *owner, struct dm_map *map)
 {
-	print_line("removed %" PRIu32, map_id);
+	print_line("removed %" PRIu32, map->map_id);
 }
 
 static void on_vanished(void *owner, uint32_t map_id)
@@ -129,20 +130,20 @@ static dev_t device_of(const char *text)
 	return makedev(high, low);
 }
 
-static void read_path(const char *text, uint32_t path_id, struct dm_maps_path *path)
+static void read_path(const char *text, uint32_t path_id, struct plane_path *path,
+		      struct dm_maps_path *entry)
 {
 	const char *group = strchr(text, '/'), *admission = strchr(text, '@');
 
-	*path = (struct dm_maps_path){
+	*entry = (struct dm_maps_path){ .device = device_of(text), .usable = !strchr(text, 'x') };
+	*path = (struct plane_path){
 		.path_id = path_id,
-		.device = device_of(text),
-		.usable = !strchr(text, 'x'),
-		.admission = admission ? (uint32_t)strtoul(admission + 1, NULL, 10) : 0,
+		.reinstate_seq = admission ? (uint32_t)strtoul(admission + 1, NULL, 10) : 0,
 		.group = group ? (uint32_t)strtoul(group + 1, NULL, 10) : 0,
 	};
 }
 
-static void read_no_path(const char *text, struct dm_maps_config *config)
+static void read_no_path(const char *text, struct plane_map_config *config)
 {
 	config->spec.no_path = PLANE_NO_PATH_TIMEOUT;
 	if (strcmp(text, "fail") == 0)
@@ -155,8 +156,9 @@ static void read_no_path(const char *text, struct dm_maps_config *config)
 
 static void do_publish(struct drive *drive, char **words, size_t count)
 {
-	struct dm_maps_path paths[POLICY_PATHS_MAX + 1];
-	struct dm_maps_config config = { .paths = paths };
+	struct dm_maps_path entries[POLICY_PATHS_MAX];
+	struct plane_path paths[POLICY_PATHS_MAX];
+	struct plane_map_config config = { .paths = paths };
 	struct fault fault = { 0 };
 
 	if (count < 7)
@@ -164,21 +166,22 @@ static void do_publish(struct drive *drive, char **words, size_t count)
 	config.map_id = (uint32_t)strtoul(words[1], NULL, 10);
 	config.name = words[2];
 	config.identity = words[3];
-	config.size_sectors = strtoull(words[4], NULL, 10);
 	config.spec.lun.read_only = strncmp(words[5], "ro:", 3) == 0;
 	config.spec.policy = policy_find(words[5] + (config.spec.lun.read_only ? 3 : 0));
 	read_no_path(words[6], &config);
-	for (size_t i = 7; i < count && config.path_count <= POLICY_PATHS_MAX; i++) {
-		read_path(words[i], (uint32_t)i - 6, &paths[config.path_count]);
+	for (size_t i = 7; i < count && config.path_count < POLICY_PATHS_MAX; i++) {
+		read_path(words[i], (uint32_t)i - 6, &paths[config.path_count],
+			  &entries[config.path_count]);
 		config.path_count++;
 	}
-	if (dm_maps_publish(drive->maps, &config, &fault) < 0)
+	if (publish_map(drive->maps, &config, entries, strtoull(words[4], NULL, 10), NULL, 0, false,
+			&fault) < 0)
 		print_line("refused %d %s", fault.code, fault.text);
 }
 
 static void do_expect(struct drive *drive, char **words)
 {
-	struct dm_maps_config config = { 0 };
+	struct plane_map_config config = { 0 };
 
 	read_no_path(words[2], &config);
 	dm_maps_expect(drive->maps, words[1], config.spec.no_path, config.spec.no_path_timeout_ms);
@@ -191,7 +194,7 @@ static void do_fail(struct drive *drive, char **words, size_t count)
 	for (size_t i = 1; devices && i < count; i++)
 		devices[i - 1] = device_of(words[i]);
 	if (devices)
-		dm_maps_fail_devices(drive->maps, devices, count - 1);
+		fail_devices(drive->maps, devices, count - 1);
 	free(devices);
 }
 
@@ -231,12 +234,12 @@ static void dispatch_command(struct drive *drive, char **words, size_t count)
 {
 	struct dm_maps *maps = drive->maps;
 	const char *word = words[0], *first = count > 1 ? words[1] : "";
-	const uint32_t map_id = (uint32_t)strtoul(first, NULL, 10);
+	struct dm_map *map = dm_map_by_id(maps, (uint32_t)strtoul(first, NULL, 10));
 
 	if (strcmp(word, "publish") == 0)
 		do_publish(drive, words, count);
-	else if (strcmp(word, "remove") == 0 || strcmp(word, "force") == 0)
-		dm_maps_remove(maps, map_id, word[0] == 'f');
+	else if (map && (strcmp(word, "remove") == 0 || strcmp(word, "force") == 0))
+		dm_map_remove(map, word[0] == 'f');
 	else if (strcmp(word, "fail") == 0)
 		do_fail(drive, words, count);
 	else if (strcmp(word, "forget") == 0)
@@ -249,8 +252,8 @@ static void dispatch_command(struct drive *drive, char **words, size_t count)
 		dm_maps_visit_found(maps, print_found, NULL);
 	else if (strcmp(word, "expect") == 0 && count > 2)
 		do_expect(drive, words);
-	else if (strcmp(word, "refresh-users") == 0)
-		dm_maps_refresh_users(maps, map_id, NULL, 0);
+	else if (map && strcmp(word, "refresh-users") == 0)
+		dm_map_refresh_users(map);
 	else if (strcmp(word, "device") == 0)
 		do_device(drive, words, count);
 	else if (strcmp(word, "stats") == 0)

@@ -10,12 +10,19 @@
 
 void callbacks_schedule(struct dm_map *map)
 {
-	/* The owner does not know a map until it has published it. */
-	if (!map->desired.name && !map->callbacks.removed)
+	/* The owner expects no events before it has published a map. */
+	if (!dm_map_is_published(map) && !map->callbacks.removed)
 		return;
 	list_remove(&map->callbacks.node);
 	list_append(&map->maps->callbacks, &map->callbacks.node);
 	sd_event_source_set_enabled(map->maps->callback_source, SD_EVENT_ONESHOT);
+}
+
+void dm_map_retire(struct dm_map *map)
+{
+	dm_map_unlist(map);
+	map->callbacks.removed = true;
+	callbacks_schedule(map);
 }
 
 /*
@@ -26,15 +33,15 @@ static void report_failed_paths(struct dm_map *map, const struct dm_maps_events 
 {
 	size_t i = 0;
 
-	while (i < map->desired.path_count) {
-		struct dm_map_path *path = &map->desired.paths[i];
+	while (i < map->path_count) {
+		struct kernel_path *path = &map->paths[i];
 
-		if (!path->report_failure) {
+		if (!path->history.report_failure) {
 			i++;
 			continue;
 		}
-		path->report_failure = false;
-		events->path_failed(owner, map->map_id, path->published.path_id);
+		path->history.report_failure = false;
+		events->path_failed(owner, map->map_id, path->path.path_id);
 		i = 0;
 	}
 }
@@ -86,14 +93,12 @@ static int on_callbacks_pending(sd_event_source *source, int fd, uint32_t events
 
 	while (!list_empty(&maps->callbacks)) {
 		struct dm_map *map = list_first(&maps->callbacks, struct dm_map, callbacks.node);
-		const uint32_t map_id = map->map_id;
-		const bool published = map->desired.name != NULL;
 
 		list_remove(&map->callbacks.node);
 		if (map->callbacks.removed) {
+			if (map->name[0]) /* otherwise it is pre-existing */
+				maps->events->removed(maps->owner, map);
 			dm_map_free(map);
-			if (published)
-				maps->events->removed(maps->owner, map_id);
 		} else {
 			run_callbacks(map);
 		}

@@ -7,98 +7,133 @@
 
 #include "base/cleanup.h"
 
-void dm_map_desired_clear(struct dm_map_desired *desired)
+struct kernel_path *dm_map_path(const struct dm_map *map, uint32_t path_id)
 {
-	free(desired->name);
-	free(desired->paths);
-	free(desired->others);
-	*desired = (struct dm_map_desired){ 0 };
-}
-
-static const struct dm_map_path *path_by_id(const struct dm_map_desired *desired, uint32_t path_id)
-{
-	for (size_t i = 0; i < desired->path_count; i++)
-		if (desired->paths[i].published.path_id == path_id)
-			return &desired->paths[i];
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].path.path_id == path_id)
+			return &map->paths[i];
 	return NULL;
 }
 
-struct dm_map_path *dm_map_desired_path(struct dm_map *map, dev_t device)
+struct kernel_path *dm_map_listed_path(const struct dm_map *map, dev_t device)
 {
-	for (size_t i = 0; i < map->desired.path_count; i++)
-		if (map->desired.paths[i].published.device == device)
-			return &map->desired.paths[i];
+	for (size_t i = 0; dm_map_is_published(map) && i < map->path_count; i++)
+		if (map->paths[i].listed && map->paths[i].device == device)
+			return &map->paths[i];
 	return NULL;
 }
 
-/*
- * Merge a published path with its previous state. A failure persists until the path is reverified.
- */
-static struct dm_map_path merge_path(const struct dm_map_desired *before,
-				     const struct dm_maps_path *published, bool *changed)
+static int check_config(const struct plane_map_config *config, struct fault *fault)
 {
-	const struct dm_map_path *old = path_by_id(before, published->path_id);
-	struct dm_map_path path = { .published = *published };
-
-	if (!old || old->published.device != published->device ||
-	    old->published.sequence != published->sequence) {
-		*changed = true;
-		return path;
-	}
-	/* A path that became usable may not be in the table yet. */
-	*changed = *changed || (published->usable && !old->published.usable);
-	path = *old;
-	path.published = *published;
-	if (published->admission != old->published.admission)
-		path.failed = false;
-	if (published->usable)
-		path.withdrawn = false;
-	path.report_failure = path.report_failure && path.failed;
-	return path;
-}
-
-int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, bool *changed)
-{
-	cleanup(freep) struct dm_map_path *paths = calloc(config->path_count + 1, sizeof(*paths));
-	cleanup(freep) dev_t *others = dm_copy_devices(config->others, config->other_count);
-	cleanup(freep) char *name = strdup(config->name);
-	struct dm_map_desired *desired = &map->desired;
-
-	if (!paths || !name || (config->other_count > 0 && !others))
-		return -ENOMEM;
-	*changed = config->path_count != desired->path_count ||
-		   config->spec.policy != desired->spec.policy ||
-		   config->size_sectors != desired->size_sectors ||
-		   config->spec.lun.read_only != desired->spec.lun.read_only ||
-		   config->spec.options.allow_direct_use !=
-			   desired->spec.options.allow_direct_use ||
-		   !desired->name || strcmp(name, desired->name) != 0;
-	for (size_t i = 0; i < config->path_count; i++)
-		paths[i] = merge_path(desired, &config->paths[i], changed);
-	free(desired->name);
-	free(desired->paths);
-	free(desired->others);
-	*desired = (struct dm_map_desired){
-		.name = take(name),
-		.size_sectors = config->size_sectors,
-		.spec = config->spec,
-		.paths = take(paths),
-		.path_count = config->path_count,
-		.others = take(others),
-		.other_count = config->other_count,
-		.holds_io = config->holds_io,
-	};
+	if (config->name[0] == '\0' || strlen(config->name) >= DM_NAME_MAX ||
+	    strchr(config->name, '/'))
+		return fault_set(fault, -EINVAL, "invalid map name '%s'", config->name);
+	if (config->identity[0] == '\0' || strlen(config->identity) > DM_WWID_MAX)
+		return fault_set(fault, -EINVAL, "map %s: WWID %s must be 1 to %d bytes long",
+				 config->name, config->identity, DM_WWID_MAX);
 	return 0;
 }
 
-bool dm_map_path_is_active(const struct dm_map_path *path)
+static bool has_path_id(const struct plane_map_config *config, uint32_t path_id)
 {
-	return path->published.usable && !path->failed && !path->withdrawn;
+	for (size_t i = 0; i < config->path_count; i++)
+		if (config->paths[i].path_id == path_id)
+			return true;
+	return false;
+}
+
+static void store_settings(struct dm_map *map, const struct plane_map_config *config)
+{
+	const struct plane_map_spec *spec = &config->spec;
+
+	map->work.changed |= spec->policy != map->spec.policy ||
+			     spec->lun.read_only != map->spec.lun.read_only ||
+			     spec->options.allow_direct_use != map->spec.options.allow_direct_use ||
+			     strcmp(config->name, map->name) != 0;
+	snprintf(map->name, sizeof(map->name), "%s", config->name);
+	snprintf(map->identity, sizeof(map->identity), "%s", config->identity);
+	map->spec = *spec;
+	/* dm-multipath can reject I/O only by having no active path and not queueing. */
+	if (spec->blocked)
+		map->spec.no_path = PLANE_NO_PATH_FAIL;
+}
+
+struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_config *config,
+				void (*dropped)(void *owner, struct kernel_path *path),
+				struct fault *fault)
+{
+	cleanup(freep) struct kernel_path *paths = calloc(config->path_count + 1, sizeof(*paths));
+	struct dm_map *map = dm_map_by_id(maps, config->map_id);
+
+	if (check_config(config, fault) < 0)
+		return NULL;
+	if (paths && !map && (map = dm_map_new(maps))) {
+		map->map_id = config->map_id;
+		hash_put(&maps->by_id, &map->by_id, hash_number(map->map_id));
+	}
+	if (!paths || !map) {
+		fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory", config->name);
+		return NULL;
+	}
+	for (size_t i = 0; i < config->path_count; i++) {
+		const struct kernel_path *before = dm_map_path(map, config->paths[i].path_id);
+
+		if (before)
+			paths[i] = *before;
+		paths[i].path = config->paths[i];
+	}
+	for (size_t i = 0; i < map->path_count; i++) {
+		if (has_path_id(config, map->paths[i].path.path_id))
+			continue;
+		map->work.changed |= map->paths[i].listed;
+		if (dropped)
+			dropped(maps->owner, &map->paths[i]);
+	}
+	dm_map_set_paths(map, take(paths), config->path_count);
+	store_settings(map, config);
+	return map;
+}
+
+/* A failure that the kernel reported persists until the path is verified again. */
+static void note_path(struct dm_map *map, struct kernel_path *path)
+{
+	struct path_history *history = &path->history;
+	const dev_t device = path->listed ? path->device : 0;
+	const uint64_t sequence = path->listed ? path->sequence : 0;
+
+	if (history->device != device || history->sequence != sequence) {
+		*history = (struct path_history){ .device = device, .sequence = sequence };
+		map->work.changed = true;
+	}
+	/* A path that became usable may not be in the table yet. */
+	map->work.changed |= path->usable && !history->usable;
+	history->usable = path->usable;
+	history->withdrawn &= !path->usable;
+	history->failed &= history->reinstate_seq == path->path.reinstate_seq;
+	history->report_failure &= history->failed;
+	history->reinstate_seq = path->path.reinstate_seq;
+}
+
+void dm_map_note_paths(struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++) {
+		struct kernel_path *path = &map->paths[i];
+
+		/* Messages identify a path by its device, so a table must list each device once. */
+		if (path->listed && dm_map_listed_path(map, path->device) != path)
+			path->listed = path->usable = false;
+		note_path(map, path);
+	}
+}
+
+bool dm_map_path_is_active(const struct kernel_path *path)
+{
+	return kernel_path_entry(path).usable;
 }
 
 bool dm_map_queues(const struct dm_map *map)
 {
-	switch (map->desired.spec.no_path) {
+	switch (map->spec.no_path) {
 	case PLANE_NO_PATH_FAIL:
 		return false;
 	case PLANE_NO_PATH_TIMEOUT:
@@ -114,28 +149,23 @@ bool dm_map_queues(const struct dm_map *map)
  * path whose session is down stays in the table but is never added: the kernel cannot open a disk
  * without a session and would reject the whole table.
  */
-bool dm_map_includes_path(const struct dm_map *map, const struct dm_maps_path *path)
+bool dm_map_includes_path(const struct dm_map *map, const struct kernel_path *path)
 {
-	return path->usable ||
+	return dm_map_path_is_active(path) ||
 	       (map->kernel.table && dm_table_find(map->kernel.table, path->device));
 }
 
 struct dm_table *dm_map_desired_table(const struct dm_map *map)
 {
-	const struct dm_map_desired *desired = &map->desired;
 	struct dm_maps_path paths[POLICY_PATHS_MAX];
 	struct dm_maps_config config = {
-		.size_sectors = desired->size_sectors,
-		.spec = desired->spec,
+		.size_sectors = map->size_sectors,
+		.spec = map->spec,
 		.paths = paths,
 	};
 
-	for (size_t i = 0; i < desired->path_count; i++) {
-		struct dm_maps_path *path = &paths[config.path_count];
-
-		*path = desired->paths[i].published;
-		path->usable = dm_map_path_is_active(&desired->paths[i]);
-		config.path_count += dm_map_includes_path(map, path);
-	}
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].listed && dm_map_includes_path(map, &map->paths[i]))
+			paths[config.path_count++] = kernel_path_entry(&map->paths[i]);
 	return dm_table_build(&config, dm_map_queues(map));
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Allocate and free map objects, and find them by their IDs, devices and LUNs. */
 #include "map.h"
 
 #include <stdlib.h>
-
-#include "base/cleanup.h"
 
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle)
 {
@@ -81,49 +80,72 @@ struct dm_map *dm_map_find_preexisting(const struct dm_maps *maps, const char *i
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
 		snprintf(uuid, sizeof(uuid), "%s%s", prefixes[i], identity);
 		map = dm_map_by_uuid(maps, uuid);
-		if (map && !map->desired.name && !map->removal.requested)
+		if (map && !dm_map_is_published(map) && !map->removal.requested)
 			return map;
 	}
 	return NULL;
 }
 
-static int on_timer(sd_event_source *source, uint64_t usec, void *userdata)
+static uint64_t lun_hash(uint32_t session_id, uint64_t lun)
 {
-	dm_map_on_timer(userdata);
-	return 0;
+	return hash_number(lun ^ hash_number(session_id));
 }
 
-static void map_freep(struct dm_map **map)
+struct kernel_path *dm_path_of_lun(const struct dm_maps *maps, uint32_t session_id, uint64_t lun,
+				   const struct kernel_path *before)
 {
-	dm_map_free(*map);
+	struct hash_node *node = before ? hash_next(&before->lun_node)
+					: hash_first(&maps->paths_by_lun,
+						     lun_hash(session_id, lun));
+
+	for (; node; node = hash_next(node)) {
+		struct kernel_path *path = container_of(node, struct kernel_path, lun_node);
+
+		if (path->path.session_id == session_id && path->path.lun == lun)
+			return path;
+	}
+	return NULL;
 }
 
-struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid)
+static void unindex_paths(struct dm_map *map)
 {
-	cleanup(map_freep) struct dm_map *map = calloc(1, sizeof(*map));
+	for (size_t i = 0; i < map->path_count; i++)
+		hash_remove(&map->maps->paths_by_lun, &map->paths[i].lun_node);
+}
+
+void dm_map_set_paths(struct dm_map *map, struct kernel_path *paths, size_t count)
+{
+	unindex_paths(map);
+	free(map->paths);
+	map->paths = paths;
+	map->path_count = count;
+	for (size_t i = 0; i < count; i++) {
+		paths[i].map = map;
+		hash_put(&map->maps->paths_by_lun, &paths[i].lun_node,
+			 lun_hash(paths[i].path.session_id, paths[i].path.lun));
+	}
+}
+
+struct dm_map *dm_map_new(struct dm_maps *maps)
+{
+	struct dm_map *map = calloc(1, sizeof(*map));
 
 	if (!map)
 		return NULL;
 	map->maps = maps;
-	map->handle = ++maps->last_handle;
-	map->desired.spec.no_path = PLANE_NO_PATH_QUEUE;
-	snprintf(map->uuid, sizeof(map->uuid), "%s", uuid);
-	list_init(&map->node);
+	map->spec.no_path = PLANE_NO_PATH_QUEUE;
+	list_init(&map->dirty);
 	list_init(&map->callbacks.node);
-	if (sd_event_add_time(maps->event, &map->work.timer, CLOCK_MONOTONIC, 0, 500, on_timer,
-			      map) < 0 ||
-	    sd_event_source_set_enabled(map->work.timer, SD_EVENT_OFF) < 0)
-		return NULL;
 	list_append(&maps->all, &map->node);
-	hash_put(&maps->by_handle, &map->by_handle, hash_number(map->handle));
-	hash_put(&maps->by_uuid, &map->by_uuid, hash_text(uuid));
-	return take(map);
+	return map;
 }
 
-void dm_map_set_id(struct dm_map *map, uint32_t map_id)
+void dm_map_set_uuid(struct dm_map *map, const char *uuid, uint32_t handle)
 {
-	map->map_id = map_id;
-	hash_put(&map->maps->by_id, &map->by_id, hash_number(map_id));
+	snprintf(map->uuid, sizeof(map->uuid), "%s", uuid);
+	map->handle = handle;
+	hash_put(&map->maps->by_uuid, &map->by_uuid, hash_text(uuid));
+	hash_put(&map->maps->by_handle, &map->by_handle, hash_number(handle));
 }
 
 void dm_map_set_device(struct dm_map *map, const struct device *device)
@@ -137,6 +159,8 @@ void dm_map_set_device(struct dm_map *map, const struct device *device)
 void dm_map_unlist(struct dm_map *map)
 {
 	list_remove(&map->node);
+	list_remove(&map->dirty);
+	unindex_paths(map);
 	hash_remove(&map->maps->by_handle, &map->by_handle);
 	hash_remove(&map->maps->by_id, &map->by_id);
 	hash_remove(&map->maps->by_uuid, &map->by_uuid);
@@ -154,8 +178,46 @@ void dm_map_free(struct dm_map *map)
 	dm_map_unlist(map);
 	list_remove(&map->callbacks.node);
 	sd_event_source_disable_unref(map->work.timer);
-	dm_map_desired_clear(&map->desired);
+	free(map->paths);
 	free(map->kernel.table);
 	free(map->work.loading);
 	free(map);
+}
+
+struct dm_maps *dm_maps_new(struct sd_event *event, const struct dm_maps_events *events,
+			    void *owner)
+{
+	struct dm_maps *maps = calloc(1, sizeof(*maps));
+
+	if (!maps)
+		return NULL;
+	maps->event = event;
+	maps->events = events;
+	maps->owner = owner;
+	maps->held = true;
+	maps->control_fd = -1;
+	list_init(&maps->all);
+	list_init(&maps->callbacks);
+	hash_init(&maps->by_handle);
+	hash_init(&maps->by_id);
+	hash_init(&maps->by_uuid);
+	hash_init(&maps->by_device);
+	hash_init(&maps->paths_by_lun);
+	return maps;
+}
+
+void dm_maps_free(struct dm_maps *maps)
+{
+	while (!list_empty(&maps->all))
+		dm_map_free(list_first(&maps->all, struct dm_map, node));
+	/* These are removed maps whose removed() callback is still pending. */
+	while (!list_empty(&maps->callbacks))
+		dm_map_free(list_first(&maps->callbacks, struct dm_map, callbacks.node));
+	hash_clear(&maps->by_handle);
+	hash_clear(&maps->by_id);
+	hash_clear(&maps->by_uuid);
+	hash_clear(&maps->by_device);
+	hash_clear(&maps->paths_by_lun);
+	sd_event_source_disable_unref(maps->callback_source);
+	free(maps);
 }

@@ -23,13 +23,13 @@ static void note_failures(struct dm_map *map, const struct dm_table *before,
 	for (size_t i = 0; i < now->path_count; i++) {
 		const struct dm_table_path *path = &now->paths[i];
 		const struct dm_table_path *old = dm_table_find(before, path->device);
-		struct dm_map_path *map_path = dm_map_desired_path(map, path->device);
+		struct kernel_path *map_path = dm_map_listed_path(map, path->device);
 
 		if (path->active || !old || !old->active || !map_path ||
 		    !dm_map_path_is_active(map_path))
 			continue;
-		map_path->failed = true;
-		map_path->report_failure = true;
+		map_path->history.failed = true;
+		map_path->history.report_failure = true;
 		map->work.switched_to = 0;
 		map->callbacks.paths = true;
 		callbacks_schedule(map);
@@ -41,13 +41,13 @@ static void store_stats(struct dm_map *map, const struct job_result *result)
 	const struct dm_table *table = result->table;
 
 	for (size_t i = 0; table && i < table->path_count; i++) {
-		struct dm_map_path *path = dm_map_desired_path(map, table->paths[i].device);
+		struct kernel_path *path = dm_map_listed_path(map, table->paths[i].device);
 
 		if (!path)
 			continue;
-		path->fail_count = table->paths[i].fail_count;
+		path->history.fail_count = table->paths[i].fail_count;
 		if (result->path_stats)
-			path->stats = result->path_stats[i];
+			path->history.stats = result->path_stats[i];
 	}
 	if (!result->path_stats)
 		return;
@@ -112,8 +112,7 @@ static struct job *new_job(struct dm_map *map, enum job_kind kind,
 	job->messages_done = map->work.messages == map->work.completions;
 	job->pool.done = done;
 	snprintf(job->request.uuid, sizeof(job->request.uuid), "%s", map->uuid);
-	snprintf(job->request.name, sizeof(job->request.name), "%s",
-		 map->desired.name ? map->desired.name : "");
+	snprintf(job->request.name, sizeof(job->request.name), "%s", map->name);
 	return job;
 }
 
@@ -176,14 +175,14 @@ static struct dm_table *copy_table(const struct dm_table *table)
  */
 static void request_user_check(struct dm_map *map, struct job_request *request)
 {
-	request->shared = map->desired.spec.options.allow_direct_use;
+	request->shared = map->spec.options.allow_direct_use;
 	request->had_other_user = map->kernel.shared.code < 0;
 	if (!map->work.want_user_check || map->work.failures > 0)
 		return;
 	map->work.want_user_check = false;
-	request->others = dm_copy_devices(map->desired.others, map->desired.other_count);
-	request->other_count = request->others ? map->desired.other_count : 0;
-	request->check_other_users = request->others || map->desired.other_count == 0;
+	request->others = dm_copy_devices(map->others, map->other_count);
+	request->other_count = request->others ? map->other_count : 0;
+	request->check_other_users = request->others || map->other_count == 0;
 }
 
 void dm_map_start_status(struct dm_map *map)
@@ -263,9 +262,9 @@ void dm_map_start_apply(struct dm_map *map)
 	if (!job)
 		return;
 	job->request.table = dm_map_desired_table(map);
-	job->request.others = dm_copy_devices(map->desired.others, map->desired.other_count);
-	job->request.other_count = map->desired.other_count;
-	job->request.shared = map->desired.spec.options.allow_direct_use;
+	job->request.others = dm_copy_devices(map->others, map->other_count);
+	job->request.other_count = map->other_count;
+	job->request.shared = map->spec.options.allow_direct_use;
 	if (!job->request.table || (job->request.other_count > 0 && !job->request.others)) {
 		dm_job_free(job);
 		return;
@@ -284,11 +283,9 @@ static void report_removed(struct dm_map *map)
 {
 	struct dm_map *next;
 
-	dm_map_unlist(map);
 	sd_event_source_set_enabled(map->work.timer, SD_EVENT_OFF);
 	dm_map_stop_alarm(map);
-	map->callbacks.removed = true;
-	callbacks_schedule(map);
+	dm_map_retire(map);
 	next = dm_map_by_uuid(map->maps, map->uuid);
 	if (next)
 		dm_map_update(next);

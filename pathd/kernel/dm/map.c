@@ -24,7 +24,7 @@ uint64_t dm_maps_now_ms(const struct dm_maps *maps)
 /* A pre-existing map gets only urgent changes until it is published and the hold is released. */
 static bool is_locked(const struct dm_map *map)
 {
-	return map->kernel.locked && (map->maps->held || !map->desired.name);
+	return map->kernel.locked && (map->maps->held || !dm_map_is_published(map));
 }
 
 /* ---- no usable path ---- */
@@ -42,23 +42,22 @@ static bool has_path(const struct dm_map *map)
 {
 	if (is_locked(map))
 		return !map->kernel.table || has_active(map->kernel.table);
-	for (size_t i = 0; i < map->desired.path_count; i++)
-		if (dm_map_path_is_active(&map->desired.paths[i]))
+	for (size_t i = 0; i < map->path_count; i++)
+		if (dm_map_path_is_active(&map->paths[i]))
 			return true;
 	return false;
 }
 
 static void set_alarm(struct dm_map *map)
 {
-	const struct dm_map_desired *desired = &map->desired;
 	struct dm_map_outage *outage = &map->outage;
 	uint64_t at_ms = outage->since_ms;
 	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
-	bool timed = desired->spec.no_path == PLANE_NO_PATH_FAIL && is_locked(map);
+	bool timed = map->spec.no_path == PLANE_NO_PATH_FAIL && is_locked(map);
 
-	if (desired->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
+	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
 		timed = true;
-		at_ms += desired->spec.no_path_timeout_ms;
+		at_ms += map->spec.no_path_timeout_ms;
 	}
 	if (!timed || !outage->no_path || outage->expired)
 		dm_map_stop_alarm(map);
@@ -87,7 +86,7 @@ static void update_outage(struct dm_map *map)
 	}
 	/* The map no longer queues, so the timeout expired before this daemon started. */
 	if (starved && !outage->expired && is_locked(map) && map->kernel.table &&
-	    !map->kernel.table->queue && map->desired.spec.no_path == PLANE_NO_PATH_TIMEOUT)
+	    !map->kernel.table->queue && map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
 		note_expired(map);
 	set_alarm(map);
 }
@@ -116,14 +115,14 @@ void dm_map_queue_again(struct dm_map *map)
  */
 static bool may_send(const struct dm_map *map, const struct dm_message *message)
 {
-	const struct dm_map_path *path;
+	const struct kernel_path *path;
 
 	if (!is_locked(map))
 		return true;
 	if (message->kind != DM_MESSAGE_FAIL && message->kind != DM_MESSAGE_REINSTATE)
 		return false;
-	path = dm_map_desired_path((struct dm_map *)map, message->device);
-	return message->kind == DM_MESSAGE_REINSTATE || (path && path->withdrawn);
+	path = dm_map_listed_path(map, message->device);
+	return message->kind == DM_MESSAGE_REINSTATE || (path && path->history.withdrawn);
 }
 
 /* Send switch_group only once per change, to avoid fighting another program that switches back. */
@@ -171,17 +170,17 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 	 * A load waits for the held I/O, and meanwhile blocks even a path that is reinstated. That
 	 * is worthwhile only to add the map's only usable path.
 	 */
-	if (map->desired.holds_io && (has_active(kernel->table) || !has_path(map)))
+	if (map->holds_io && (has_active(kernel->table) || !has_path(map)))
 		return false;
-	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->desired.name) != 0;
+	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->name) != 0;
 }
 
 /* Return true if paths are still being verified that will need another table load. */
 static bool expects_paths(const struct dm_map *map)
 {
-	for (size_t i = 0; i < map->desired.path_count; i++)
-		if (!map->desired.paths[i].published.disconnected &&
-		    !dm_map_includes_path(map, &map->desired.paths[i].published))
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].listed && !map->paths[i].disconnected &&
+		    !dm_map_includes_path(map, &map->paths[i]))
 			return true;
 	return false;
 }
@@ -221,7 +220,10 @@ static void start_load(struct dm_map *map)
 /* The map is kept only for its users. It must be polled, because the last close has no event. */
 static bool waits_for_users(const struct dm_map *map)
 {
-	return map->desired.name && map->desired.path_count == 0 && map->kernel.device.exists;
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].listed)
+			return false;
+	return dm_map_is_published(map) && map->kernel.device.exists;
 }
 
 /* Another disk of the LUN is in use. This must be polled too, because its release has no event. */
@@ -266,6 +268,8 @@ void dm_map_update(struct dm_map *map)
 	cleanup(freep) struct dm_table *want = NULL;
 	struct dm_change change;
 
+	if (!map->uuid[0])
+		return; /* only configured */
 	if (!map->removal.requested)
 		update_outage(map);
 	want = dm_map_desired_table(map);

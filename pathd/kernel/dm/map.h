@@ -1,44 +1,24 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Internals of the dm-multipath reconciler. Each map object compares the desired state, as
- * published with dm_maps_publish(), with the last known state in the kernel. It sends messages for
- * the changes that messages can make, and has the executor pool load a table for the rest. A
- * "pre-existing" map is one that the kernel already had at dm_maps_open(). Only the loop thread may
- * access these structures.
+ * The maps of the kernel data plane. One object holds a map's desired state and its last known
+ * state in the kernel. The reconciler compares the two, sends messages for the changes that messages
+ * can make, and has the executor pool load a table for the rest. Only the loop thread may access
+ * these structures. An object is in one of three states:
+ * - configured: it has an ID and paths, but no disk yet, and nothing in the kernel;
+ * - pre-existing: the kernel already had it at dm_maps_open(), and it has no ID or paths;
+ * - published: it has both, since the first dm_map_publish().
  */
 #pragma once
 
 #include <systemd/sd-event.h>
 
 #include "base/list.h"
-#include "kernel/maps.h"
+#include "kernel/kernel-table.h"
 
 #include "job.h"
 
-/** A path as it was published, and what has happened to it since. */
-struct dm_map_path {
-	struct dm_maps_path published;
-	bool failed;    /* failed by the kernel; cleared when published.admission changes */
-	bool withdrawn; /* failed by dm_maps_fail_devices(); cleared when published as usable */
-	bool report_failure; /* path_failed() callback is pending */
-	uint64_t fail_count;
-	struct block_stats stats;
-};
-
-/**
- * The desired state of a map. For a pre-existing map that is not published yet, only the no-path
- * policy from dm_maps_expect() is set.
- */
-struct dm_map_desired {
-	char *name; /* NULL if not published yet */
-	uint64_t size_sectors;
-	struct plane_map_spec spec;
-	struct dm_map_path *paths;
-	size_t path_count;
-	dev_t *others; /* disks of the same LUN that are not paths of the map */
-	size_t other_count;
-	bool holds_io;
-};
+#define DM_OTHER_DISKS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */
+#define DM_WWID_MAX 100
 
 /** The state in the kernel as last read, updated for the messages that were sent since. */
 struct dm_map_kernel {
@@ -67,6 +47,7 @@ struct dm_map_work {
 	uint64_t last_ms;     /* when the last change was published */
 	uint64_t retry_ms;    /* earliest time for the next load */
 	unsigned int failures;
+	bool changed;      /* the desired state has changed in a way that may need a table load */
 	bool urgent;       /* load without waiting for further changes */
 	bool stale;        /* the status must be read again */
 	bool reread;       /* the table must be read again as well */
@@ -84,7 +65,7 @@ struct dm_map_outage {
 	uint64_t alarm_ms;            /* when it is due */
 };
 
-/** State of a removal that dm_maps_remove() requested. */
+/** State of a removal that dm_map_remove() requested. */
 struct dm_map_removal {
 	bool requested;
 	bool force;
@@ -110,23 +91,55 @@ struct dm_map_callbacks {
 	char reported_error[FAULT_TEXT_MAX]; /* last reported load error; "" once resolved */
 };
 
+/** The claim on the other disks of a map's LUN; see kernel-foreign-disks.c. */
+struct dm_map_claim {
+	bool by_udev;                  /* all disks of the LUN are claimed through udev rules */
+	char marker[DISK_MARKER_SIZE]; /* claim marker for its WWID; "": one marker per disk */
+	dev_t foreign_disk; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
+};
+
 struct dm_map {
 	struct list node;           /* in maps->all */
-	struct hash_node by_handle; /* in maps->by_handle */
-	struct hash_node by_id;     /* in maps->by_id; unlinked until published */
-	struct hash_node by_uuid;   /* in maps->by_uuid */
-	struct hash_node by_device; /* in maps->by_device; unlinked without a kernel device */
+	struct list dirty;          /* in plane->dirty_maps; unlinked when clean */
+	struct hash_node by_id;     /* unless pre-existing */
+	struct hash_node by_handle; /* with a UUID */
+	struct hash_node by_uuid;
+	struct hash_node by_device; /* with a kernel device */
 	struct dm_maps *maps;
-	uint32_t handle; /* internal ID, never reused; threads refer to the map by it */
-	uint32_t map_id; /* the owner's ID; valid once published */
-	char uuid[DM_UUID_MAX];
-	struct dm_map_desired desired;
+	uint32_t map_id;        /* the manager's ID */
+	uint32_t handle;        /* internal ID, never reused; jobs refer to the map by it */
+	char uuid[DM_UUID_MAX]; /* "" while it is only configured */
+
+	/* The desired state. A pre-existing map has only the no-path policy from dm_maps_expect(). */
+	char name[DM_NAME_MAX];
+	char identity[DM_WWID_MAX + 1];
+	struct plane_map_spec spec;
+	uint64_t size_sectors; /* 0 until it is published */
+	struct kernel_path *paths;
+	size_t path_count;
+	/* Unless ->spec allows direct use, the map is not created while one of these is in use. */
+	dev_t others[DM_OTHER_DISKS_MAX]; /* disks of the same LUN that are not paths */
+	size_t other_count;
+	/*
+	 * The kernel is holding I/O of a failed session that has paths in this map. A table load
+	 * would wait for that I/O and block all other I/O, so a table is loaded only if the current
+	 * one has no active path and the new one has.
+	 */
+	bool holds_io;
+
+	bool create_failed; /* a failure to create it has been reported to the manager */
+	struct dm_map_claim claim;
 	struct dm_map_kernel kernel;
 	struct dm_map_work work;
 	struct dm_map_outage outage;
 	struct dm_map_removal removal;
 	struct dm_map_callbacks callbacks;
 };
+
+static inline bool dm_map_is_published(const struct dm_map *map)
+{
+	return map->size_sectors != 0;
+}
 
 struct dm_watch;
 
@@ -143,6 +156,7 @@ struct dm_maps {
 	struct hash by_id;
 	struct hash by_uuid;
 	struct hash by_device;
+	struct hash paths_by_lun; /* by session and LUN */
 	struct list callbacks;
 	sd_event_source *callback_source;
 	struct pool *executor; /* runs changes, which may block on a disk */
@@ -154,6 +168,17 @@ struct dm_maps {
 };
 
 /* lookup.c */
+/** Allocate the lists and indexes, but no threads or descriptors. Returns NULL if out of memory. */
+struct dm_maps *dm_maps_new(struct sd_event *event, const struct dm_maps_events *events,
+			    void *owner);
+/** Free @maps and all map objects. No job may complete afterwards. */
+void dm_maps_free(struct dm_maps *maps);
+/**
+ * Return the next path to this LUN in any map. @before is the previous result, or NULL to start.
+ * There may be two paths while a LUN moves from one map to another.
+ */
+struct kernel_path *dm_path_of_lun(const struct dm_maps *maps, uint32_t session_id, uint64_t lun,
+				   const struct kernel_path *before);
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle);
 struct dm_map *dm_map_by_id(const struct dm_maps *maps, uint32_t map_id);
 /** Find a map by the number of its own dm device. */
@@ -168,9 +193,11 @@ bool dm_map_predecessor_busy(const struct dm_map *map);
 /** Find a pre-existing map that is not published yet, by WWID. Returns NULL if there is none. */
 struct dm_map *dm_map_find_preexisting(const struct dm_maps *maps, const char *identity);
 /** Allocate a map object and add it to @maps. Returns NULL if out of memory. */
-struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid);
-/** Assign the owner's ID to the map, so that dm_map_by_id() finds it. */
-void dm_map_set_id(struct dm_map *map, uint32_t map_id);
+struct dm_map *dm_map_new(struct dm_maps *maps);
+/** Give the map its UUID and handle, so that lookups find it by them. */
+void dm_map_set_uuid(struct dm_map *map, const char *uuid, uint32_t handle);
+/** Replace and free the map's array of paths. The map takes ownership of @paths. */
+void dm_map_set_paths(struct dm_map *map, struct kernel_path *paths, size_t count);
 /** Record the current state of the map's dm device. */
 void dm_map_set_device(struct dm_map *map, const struct device *device);
 /** Remove the map from all lookup lists. */
@@ -181,21 +208,17 @@ void dm_map_free(struct dm_map *map);
 const char *dm_uuid_wwid(const char *uuid);
 
 /* desired-table.c */
-/**
- * Copy @config into the desired state of the map.
- * @changed: set if the devices or other settings changed in a way that may need a table load
- *
- * Returns 0 or -ENOMEM. Nothing is modified on failure.
- */
-int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, bool *changed);
-void dm_map_desired_clear(struct dm_map_desired *desired);
-struct dm_map_path *dm_map_desired_path(struct dm_map *map, dev_t device);
+/** Bring the history of the paths up to date, and set ->work.changed if necessary. */
+void dm_map_note_paths(struct dm_map *map);
+/** Find a path by its ID, or a listed path by its device. Return NULL if there is none. */
+struct kernel_path *dm_map_path(const struct dm_map *map, uint32_t path_id);
+struct kernel_path *dm_map_listed_path(const struct dm_map *map, dev_t device);
 /** Return true if the path may handle I/O: it is published as usable and has not been failed. */
-bool dm_map_path_is_active(const struct dm_map_path *path);
+bool dm_map_path_is_active(const struct kernel_path *path);
 /** Return true if the map should currently queue I/O when it has no path. */
 bool dm_map_queues(const struct dm_map *map);
-/** Return true if the path belongs in the table now. Otherwise it is added once it is usable. */
-bool dm_map_includes_path(const struct dm_map *map, const struct dm_maps_path *path);
+/** Return true if a listed path belongs in the table now. Otherwise it is added once it is usable. */
+bool dm_map_includes_path(const struct dm_map *map, const struct kernel_path *path);
 /** Build the desired table. Returns NULL if out of memory. */
 struct dm_table *dm_map_desired_table(const struct dm_map *map);
 
@@ -235,6 +258,8 @@ void dm_map_start_removal(struct dm_map *map);
 int callbacks_open(struct dm_maps *maps, struct fault *fault);
 /** Schedule the map's pending callbacks for the next event loop iteration. */
 void callbacks_schedule(struct dm_map *map);
+/** Unlist the map. In the next event loop iteration, call removed() and free it. */
+void dm_map_retire(struct dm_map *map);
 
 /* watch.c */
 int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault);

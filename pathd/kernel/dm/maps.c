@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "util/text-file.h"
+#include "util/timer.h"
 
 #include "device.h"
 #include "holder.h"
@@ -20,16 +21,39 @@
 #define OLD_NODE_MS 10000
 #define STATS_AGE_MS 500 /* a query rereads counters that are this old */
 
+static int on_timer(sd_event_source *source, uint64_t usec, void *userdata)
+{
+	dm_map_on_timer(userdata);
+	return 0;
+}
+
+/* Make the map responsible for the kernel's device with this UUID, which need not exist yet. */
+static int attach(struct dm_map *map, const char *uuid, struct fault *fault)
+{
+	const int result = timer_new(map->maps->event, on_timer, map, &map->work.timer, fault);
+
+	if (result == 0)
+		dm_map_set_uuid(map, uuid, ++map->maps->last_handle);
+	return result;
+}
+
+static struct dm_map *published_map(const struct dm_maps *maps, uint32_t map_id)
+{
+	struct dm_map *map = dm_map_by_id(maps, map_id);
+
+	return map && dm_map_is_published(map) ? map : NULL;
+}
+
 /* ---- pre-existing maps ---- */
 
 static int add_preexisting_map(struct dm_maps *maps, const struct device *device,
 			       struct fault *fault)
 {
-	struct dm_map *map = dm_map_new(maps, device->uuid);
+	struct dm_map *map = dm_map_new(maps);
 	struct device found;
 	int result;
 
-	if (!map)
+	if (!map || attach(map, device->uuid, NULL) < 0)
 		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
 	map->kernel.locked = true;
 	snprintf(map->kernel.found_name, sizeof(map->kernel.found_name), "%s", device->name);
@@ -62,7 +86,8 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 
 	list_for_each(map, &maps->all, node)
 		if (map->kernel.found_name[0] &&
-		    (map->desired.name || (map->kernel.device.exists && !map->removal.requested)))
+		    (dm_map_is_published(map) ||
+		     (map->kernel.device.exists && !map->removal.requested)))
 			visit(owner, map->kernel.found_name, dm_uuid_wwid(map->uuid));
 }
 
@@ -80,41 +105,6 @@ bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint6
 
 /* ---- open and close ---- */
 
-static struct dm_maps *new_maps(struct sd_event *event, const char *prefix,
-				const struct dm_maps_events *events, void *owner)
-{
-	struct dm_maps *maps = calloc(1, sizeof(*maps));
-
-	if (!maps)
-		return NULL;
-	maps->event = event;
-	maps->events = events;
-	maps->owner = owner;
-	maps->held = true;
-	maps->control_fd = -1;
-	snprintf(maps->prefix, sizeof(maps->prefix), "%s", prefix);
-	list_init(&maps->all);
-	list_init(&maps->callbacks);
-	hash_init(&maps->by_handle);
-	hash_init(&maps->by_id);
-	hash_init(&maps->by_uuid);
-	hash_init(&maps->by_device);
-	return maps;
-}
-
-static void free_maps(struct list *nodes)
-{
-	while (!list_empty(nodes))
-		dm_map_free(list_first(nodes, struct dm_map, node));
-}
-
-/* Free the removed maps whose removed() callback is still pending. */
-static void free_removed(struct dm_maps *maps)
-{
-	while (!list_empty(&maps->callbacks))
-		dm_map_free(list_first(&maps->callbacks, struct dm_map, callbacks.node));
-}
-
 void dm_maps_close(struct dm_maps *maps)
 {
 	if (!maps)
@@ -125,15 +115,8 @@ void dm_maps_close(struct dm_maps *maps)
 	pool_free(maps->alarms, CLOSE_WAIT_MS); /* its completions may send messages */
 	pool_free(maps->messages, CLOSE_WAIT_MS);
 	watch_close(maps->watch);
-	free_maps(&maps->all);
-	free_removed(maps);
-	hash_clear(&maps->by_handle);
-	hash_clear(&maps->by_id);
-	hash_clear(&maps->by_uuid);
-	hash_clear(&maps->by_device);
-	sd_event_source_disable_unref(maps->callback_source);
 	closep(&maps->control_fd);
-	free(maps);
+	dm_maps_free(maps);
 }
 
 static void maps_freep(struct dm_maps **maps)
@@ -144,12 +127,13 @@ static void maps_freep(struct dm_maps **maps)
 int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_maps_events *events,
 		 void *owner, struct dm_maps **out, struct fault *fault)
 {
-	cleanup(maps_freep) struct dm_maps *maps = new_maps(event, prefix, events, owner);
+	cleanup(maps_freep) struct dm_maps *maps = dm_maps_new(event, events, owner);
 
 	assert(dm_uuid_wwid(prefix));
 	if (!maps)
 		return fault_set(fault, -ENOMEM,
 				 "cannot set up device-mapper support: out of memory");
+	snprintf(maps->prefix, sizeof(maps->prefix), "%s", prefix);
 	device_start();
 	maps->control_fd = dm_control_open(fault);
 	if (maps->control_fd < 0)
@@ -168,95 +152,65 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 
 /* ---- publishing ---- */
 
-static int check_config(const struct dm_maps_config *config, struct fault *fault)
+/* Move the state of a pre-existing map into @map. Its jobs in flight find @map by the handle. */
+static void adopt(struct dm_map *map, struct dm_map *found)
 {
-	if (config->path_count > POLICY_PATHS_MAX)
-		return fault_set(fault, -EINVAL, "map %s: %zu paths exceed the limit of %d",
-				 config->name, config->path_count, POLICY_PATHS_MAX);
-	if (config->name[0] == '\0' || strlen(config->name) >= DM_NAME_MAX ||
-	    strchr(config->name, '/'))
-		return fault_set(fault, -EINVAL, "invalid map name '%s'", config->name);
-	if (config->identity[0] == '\0' || strlen(config->identity) > 100)
-		return fault_set(fault, -EINVAL, "map %s: WWID %s must be 1 to 100 bytes long",
-				 config->name, config->identity);
-	if (config->size_sectors == 0)
-		return fault_set(fault, -EINVAL, "map %s has a size of 0", config->name);
-	for (size_t i = 0; i < config->path_count; i++)
-		for (size_t j = 0; j < i; j++)
-			if (config->paths[i].device == config->paths[j].device)
-				return fault_set(fault, -EINVAL,
-						 "map %s: paths %u and %u are the same device",
-						 config->name, config->paths[j].path_id,
-						 config->paths[i].path_id);
-	return 0;
+	dm_map_unlist(found);
+	map->kernel = found->kernel;
+	map->work = found->work;
+	map->outage = found->outage;
+	map->callbacks = found->callbacks;
+	list_init(&map->callbacks.node); /* an unpublished map has no scheduled callbacks */
+	sd_event_source_set_userdata(map->work.timer, map);
+	dm_map_set_uuid(map, found->uuid, found->handle);
+	dm_map_set_device(map, &found->kernel.device);
+	free(found);
 }
 
-static int create_map(struct dm_maps *maps, const struct dm_maps_config *config,
-		      struct dm_map **out, struct fault *fault)
+static int adopt_or_attach(struct dm_map *map, struct fault *fault)
 {
-	struct dm_map *map = dm_map_find_preexisting(maps, config->identity), *other;
+	struct dm_map *other = dm_map_find_preexisting(map->maps, map->identity);
 	char uuid[DM_UUID_MAX];
 
-	if (map) {
-		dm_map_set_id(map, config->map_id);
-		*out = map;
+	if (other) {
+		adopt(map, other);
 		return 0;
 	}
-	snprintf(uuid, sizeof(uuid), "%s%s", maps->prefix, config->identity);
-	other = dm_map_by_uuid(maps, uuid);
+	snprintf(uuid, sizeof(uuid), "%s%s", map->maps->prefix, map->identity);
+	other = dm_map_by_uuid(map->maps, uuid);
 	if (other && !other->removal.requested)
 		return fault_set(fault, -EEXIST, "map %s: WWID %s is already used by map %s",
-				 config->name, config->identity, other->desired.name);
+				 map->name, map->identity, other->name);
 	if (other)
 		other->removal.superseded = true;
-	map = dm_map_new(maps, uuid);
-	if (!map)
-		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
-				 config->name);
-	dm_map_set_id(map, config->map_id);
-	*out = map;
-	return 0;
+	return attach(map, uuid, fault);
 }
 
-/* On the first publication, report the no-path state that the map already has. */
-static void report_initial_state(struct dm_map *map)
+int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *fault)
 {
-	map->callbacks.no_path = map->outage.no_path;
-	map->callbacks.expired = map->outage.expired;
-	callbacks_schedule(map);
-}
+	const bool first = !dm_map_is_published(map);
+	const int result = first ? adopt_or_attach(map, fault) : 0;
 
-int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, struct fault *fault)
-{
-	struct dm_map *map = dm_map_by_id(maps, config->map_id);
-	bool was_published, changed = false;
-	int result = check_config(config, fault);
-
-	if (result == 0 && !map)
-		result = create_map(maps, config, &map, fault);
+	assert(size_sectors != 0);
 	if (result < 0)
 		return result;
-	was_published = map->desired.name != NULL;
-	if (dm_map_desired_set(map, config, &changed) < 0) {
-		/* Keep a pre-existing map, but remove its ID. */
-		if (!was_published && map->kernel.locked)
-			hash_remove(&maps->by_id, &map->by_id);
-		else if (!was_published)
-			dm_map_free(map);
-		return fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory",
-				 config->name);
-	}
-	if (changed) {
+	map->work.changed |= size_sectors != map->size_sectors;
+	map->size_sectors = size_sectors;
+	dm_map_note_paths(map);
+	if (map->work.changed) {
+		map->work.changed = false;
 		map->work.failures = 0;
 		map->work.retry_ms = 0;
-		map->work.last_ms = dm_maps_now_ms(maps);
+		map->work.last_ms = dm_maps_now_ms(map->maps);
 	}
-	if (!was_published)
-		report_initial_state(map);
+	/* Report the no-path state that the map already has. */
+	if (first) {
+		map->callbacks.no_path = map->outage.no_path;
+		map->callbacks.expired = map->outage.expired;
+		callbacks_schedule(map);
+	}
 	map->work.switched_to = 0;
-	/*
-	 * The kernel sends no event when a map is opened, so reread the status on each publication.
-	 */
+	/* The kernel sends no event when a map is opened, so reread the status each time. */
 	map->work.stale = map->kernel.device.exists;
 	dm_map_update(map);
 	return 0;
@@ -269,32 +223,15 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 
 	if (!map)
 		return;
-	if (no_path != map->desired.spec.no_path && no_path != PLANE_NO_PATH_FAIL)
+	if (no_path != map->spec.no_path && no_path != PLANE_NO_PATH_FAIL)
 		dm_map_queue_again(map);
-	map->desired.spec.no_path = no_path;
-	map->desired.spec.no_path_timeout_ms = timeout_ms;
+	map->spec.no_path = no_path;
+	map->spec.no_path_timeout_ms = timeout_ms;
 	dm_map_update(map);
 }
 
-static void set_other_disks(struct dm_map *map, const dev_t *others, size_t count)
+void dm_map_refresh_users(struct dm_map *map)
 {
-	dev_t *copy = dm_copy_devices(others, count);
-
-	if (count > 0 && !copy)
-		return;
-	free(map->desired.others);
-	map->desired.others = copy;
-	map->desired.other_count = count;
-	map->work.want_user_check = true;
-}
-
-void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
-			   size_t other_count)
-{
-	struct dm_map *map = dm_map_by_id(maps, map_id);
-
-	if (!map)
-		return;
 	if (!map->kernel.device.exists) {
 		map->callbacks.users = true;
 		callbacks_schedule(map);
@@ -305,16 +242,12 @@ void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *o
 	 * Only the table shows whether the map queues, and another program may have changed that.
 	 */
 	map->work.reread = true;
-	set_other_disks(map, others, other_count);
+	map->work.want_user_check = true;
 	dm_map_refresh_status(map);
 }
 
-void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force)
+void dm_map_remove(struct dm_map *map, bool force)
 {
-	struct dm_map *map = dm_map_by_id(maps, map_id);
-
-	if (!map)
-		return;
 	map->removal = (struct dm_map_removal){ .requested = true, .force = force };
 	dm_map_update(map);
 }
@@ -334,65 +267,11 @@ void dm_maps_hold(struct dm_maps *maps, bool held)
 
 /* ---- devices ---- */
 
-static int compare_devices(const void *a, const void *b)
+static void unlist_path(struct dm_map *map, struct kernel_path *path)
 {
-	const dev_t first = *(const dev_t *)a, second = *(const dev_t *)b;
-
-	return first < second ? -1 : first > second;
-}
-
-static bool withdraw(struct dm_map *map, const dev_t *sorted, size_t count)
-{
-	bool any = false;
-
-	for (size_t i = 0; i < map->desired.path_count; i++) {
-		struct dm_map_path *path = &map->desired.paths[i];
-
-		if (!bsearch(&path->published.device, sorted, count, sizeof(dev_t),
-			     compare_devices))
-			continue;
-		path->withdrawn = true;
-		any = true;
-	}
-	return any;
-}
-
-void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t count)
-{
-	cleanup(freep) dev_t *sorted = malloc((count + 1) * sizeof(dev_t));
-	struct dm_map *map, *after;
-
-	/* If out of memory, handle the devices one at a time. */
-	if (!sorted) {
-		for (size_t i = 0; i < count; i++)
-			list_for_each_safe(map, after, &maps->all, node)
-				if (withdraw(map, &devices[i], 1))
-					dm_map_update(map);
-		return;
-	}
-	memcpy(sorted, devices, count * sizeof(dev_t));
-	qsort(sorted, count, sizeof(dev_t), compare_devices);
-	list_for_each_safe(map, after, &maps->all, node)
-		if (withdraw(map, sorted, count))
-			dm_map_update(map);
-}
-
-void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device)
-{
-	struct dm_map *map = dm_map_by_id(maps, map_id);
-
-	if (map && withdraw(map, &device, 1))
-		dm_map_update(map);
-}
-
-static void remove_path(struct dm_map *map, const struct dm_map_path *path)
-{
-	struct dm_map_desired *desired = &map->desired;
-	const size_t at = (size_t)(path - desired->paths);
-
-	desired->path_count--;
-	memmove(&desired->paths[at], &desired->paths[at + 1],
-		(desired->path_count - at) * sizeof(desired->paths[0]));
+	path->listed = false;
+	path->usable = false;
+	path->history = (struct path_history){ 0 };
 	map->work.urgent = true;
 	map->work.failures = 0; /* this may have been the skipped path */
 	map->work.retry_ms = 0;
@@ -412,7 +291,7 @@ static void remove_if_orphaned(struct dm_map *map, dev_t gone)
 {
 	const struct dm_table *table = map->kernel.table;
 
-	if (map->desired.name || !map->kernel.abandoned || map->removal.requested || !table)
+	if (dm_map_is_published(map) || !map->kernel.abandoned || map->removal.requested || !table)
 		return;
 	for (size_t i = 0; i < table->path_count; i++)
 		if (table->paths[i].device != gone && !holder_is_gone(table->paths[i].device))
@@ -436,10 +315,10 @@ void dm_maps_device_removed(struct dm_maps *maps, dev_t device)
 	struct dm_map *map, *after;
 
 	list_for_each_safe(map, after, &maps->all, node) {
-		const struct dm_map_path *path = dm_map_desired_path(map, device);
+		struct kernel_path *path = dm_map_listed_path(map, device);
 
 		if (path) {
-			remove_path(map, path);
+			unlist_path(map, path);
 		} else if (table_has_device(map->kernel.table, device)) {
 			remove_if_orphaned(map, device);
 			map->work.urgent = true;
@@ -453,9 +332,8 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if ((map->desired.name && table_has_device(map->kernel.table, device)) ||
-		    dm_map_desired_path((struct dm_map *)map, device) ||
-		    table_has_device(map->work.loading, device))
+		if ((dm_map_is_published(map) && table_has_device(map->kernel.table, device)) ||
+		    dm_map_listed_path(map, device) || table_has_device(map->work.loading, device))
 			return true;
 	return false;
 }
@@ -472,11 +350,9 @@ bool dm_maps_any_device(const struct dm_maps *maps, bool (*matches)(void *owner,
 	return false;
 }
 
-bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device)
+bool dm_map_has_device(const struct dm_map *map, dev_t device)
 {
-	const struct dm_map *map = dm_map_by_id(maps, map_id);
-
-	return map && table_has_device(map->kernel.table, device);
+	return table_has_device(map->kernel.table, device);
 }
 
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
@@ -543,7 +419,7 @@ static bool is_user(void *owner, const char *uuid)
 	if (!map)
 		return true;
 	search->mapped = true;
-	if (map->desired.name)
+	if (dm_map_is_published(map))
 		return false;
 	known = map->kernel.stats_at_ms >= search->since_ms;
 	if (known && map->kernel.users == 0)
@@ -588,7 +464,7 @@ static void refresh(struct dm_map *map)
 
 bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
 {
-	struct dm_map *map = dm_map_by_id(maps, map_id);
+	struct dm_map *map = published_map(maps, map_id);
 	const struct block_stats *stats;
 
 	if (!map)
@@ -601,44 +477,42 @@ bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map
 		.queued = map->outage.no_path ? stats->inflight : 0,
 		.ios = stats->reads + stats->writes + stats->others,
 	};
-	for (size_t i = 0; i < map->desired.path_count; i++)
-		out->retries += map->desired.paths[i].fail_count;
+	for (size_t i = 0; i < map->path_count; i++)
+		out->retries += map->paths[i].history.fail_count;
 	return true;
 }
 
 bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t path_id,
 			struct plane_path_stats *out)
 {
-	struct dm_map *map = dm_map_by_id(maps, map_id);
+	struct dm_map *map = published_map(maps, map_id);
+	const struct kernel_path *path;
+	const struct block_stats *stats;
 
 	if (!map)
 		return false;
 	refresh(map);
-	for (size_t i = 0; i < map->desired.path_count; i++) {
-		const struct dm_map_path *path = &map->desired.paths[i];
-		const struct block_stats *stats = &path->stats;
-
-		if (path->published.path_id != path_id)
-			continue;
-		*out = (struct plane_path_stats){
-			.inflight = stats->inflight,
-			.reads = stats->reads,
-			.writes = stats->writes,
-			.other_commands = stats->others,
-			.bytes_read = stats->sectors_read * 512,
-			.bytes_written = stats->sectors_written * 512,
-			.waited_us = (stats->read_ms + stats->write_ms) * 1000,
-			.errors = path->fail_count,
-			.retries = path->fail_count,
-		};
-		return true;
-	}
-	return false;
+	path = dm_map_path(map, path_id);
+	if (!path || !path->listed)
+		return false;
+	stats = &path->history.stats;
+	*out = (struct plane_path_stats){
+		.inflight = stats->inflight,
+		.reads = stats->reads,
+		.writes = stats->writes,
+		.other_commands = stats->others,
+		.bytes_read = stats->sectors_read * 512,
+		.bytes_written = stats->sectors_written * 512,
+		.waited_us = (stats->read_ms + stats->write_ms) * 1000,
+		.errors = path->history.fail_count,
+		.retries = path->history.fail_count,
+	};
+	return true;
 }
 
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
 {
-	const struct dm_map *map = dm_map_by_id(maps, map_id);
+	const struct dm_map *map = published_map(maps, map_id);
 
 	name[0] = '\0';
 	if (map && map->kernel.device.exists)
@@ -695,22 +569,22 @@ static bool awaits_path(const struct dm_map *map)
 {
 	if (map->work.failures > 0 || !map->kernel.table)
 		return false;
-	for (size_t i = 0; i < map->desired.path_count; i++)
-		if (dm_map_path_is_active(&map->desired.paths[i]) &&
-		    !dm_table_find(map->kernel.table, map->desired.paths[i].published.device))
+	for (size_t i = 0; i < map->path_count; i++)
+		if (dm_map_path_is_active(&map->paths[i]) &&
+		    !dm_table_find(map->kernel.table, map->paths[i].device))
 			return true;
 	return false;
 }
 
 bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 {
-	const struct dm_map *map = dm_map_by_id(maps, map_id);
+	const struct dm_map *map = published_map(maps, map_id);
 	char path[DM_NAME_MAX + 16];
 	struct stat node;
 
-	if (!map || !map->kernel.device.exists || !map->desired.name || awaits_path(map))
+	if (!map || !map->kernel.device.exists || awaits_path(map))
 		return false;
-	snprintf(path, sizeof(path), "/dev/mapper/%s", map->desired.name);
+	snprintf(path, sizeof(path), "/dev/mapper/%s", map->name);
 	/*
 	 * Keep this order: a link that exists after udev has processed the device belongs to the
 	 * device.

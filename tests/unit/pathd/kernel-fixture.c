@@ -386,42 +386,70 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 		 void *owner, struct dm_maps **out, struct fault *fault)
 {
 	the_fixture->maps_events = events;
-	*out = (struct dm_maps *)the_fixture;
-	return 0;
+	*out = the_fixture->maps = dm_maps_new(event, events, owner);
+	return callbacks_open(*out, fault);
 }
 
 void dm_maps_close(struct dm_maps *maps)
 {
+	dm_maps_free(maps);
 }
 
-int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, struct fault *fault)
+int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *fault)
 {
+	struct dm_map *given = &the_fixture->given[map->map_id];
+
 	if (the_fixture->refusal < 0)
 		return fault_set(fault, the_fixture->refusal, "refused");
-	the_fixture->given[config->map_id] = *config;
-	memcpy(the_fixture->given_paths[config->map_id], config->paths,
-	       config->path_count * sizeof(*config->paths));
-	note("table %u: %s; ", config->map_id, fixture_table(the_fixture, config->map_id));
+	map->size_sectors = size_sectors;
+	dm_map_note_paths(map);
+	*given = *map;
+	given->path_count = 0;
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].listed)
+			the_fixture->given_paths[map->map_id][given->path_count++] =
+				kernel_path_entry(&map->paths[i]);
+	note("table %u: %s; ", map->map_id, fixture_table(the_fixture, map->map_id));
 	return 0;
 }
 
-void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force)
+void dm_map_remove(struct dm_map *map, bool force)
 {
-	note("%s %u; ", force ? "force out" : "remove", map_id);
-	the_fixture->given[map_id].path_count = 0;
+	note("%s %u; ", force ? "force out" : "remove", map->map_id);
+	map->removal.requested = true;
+	the_fixture->given[map->map_id].path_count = 0;
 }
 
-void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t count)
+void fixture_removed(struct fixture *fixture, uint32_t map_id)
 {
-	note("fail");
-	for (size_t i = 0; i < count; i++)
-		note(" %u", (unsigned int)devices[i]);
-	note("; ");
+	dm_map_retire(dm_map_by_id(fixture->maps, map_id));
+	fixture_turn(fixture);
 }
 
-void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device)
+void fixture_remove_failed(struct fixture *fixture, uint32_t map_id, const struct fault *fault)
 {
-	dm_maps_fail_devices(maps, &device, 1);
+	dm_map_by_id(fixture->maps, map_id)->removal.requested = false;
+	fixture->maps_events->remove_failed(fixture->owner, map_id, fault);
+}
+
+/* Logs the newly withdrawn paths. Failures with nothing between them share one log entry. */
+void dm_map_update(struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++) {
+		char *last = strrchr(the_fixture->log, 'f');
+		int length = 0;
+
+		if (!map->paths[i].history.withdrawn)
+			continue;
+		map->paths[i].history.withdrawn = false;
+		if (last)
+			sscanf(last, "fail %*[0-9 ]; %n", &length);
+		if (length > 0 && last[length] == '\0')
+			last[length - 2] = '\0';
+		else
+			note("fail");
+		note(" %u; ", (unsigned int)map->paths[i].device);
+	}
 }
 
 void dm_maps_abandon(struct dm_maps *maps, const char *identity)
@@ -464,11 +492,11 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 	return dm_maps_use_device(maps, device) ? 0 : -ENOENT;
 }
 
-bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device)
+bool dm_map_has_device(const struct dm_map *map, dev_t device)
 {
-	for (size_t i = 0; i < the_fixture->given[map_id].path_count; i++)
-		if (the_fixture->given_paths[map_id][i].device == device)
-			return !dm_maps_device_held(maps, device);
+	for (size_t i = 0; i < the_fixture->given[map->map_id].path_count; i++)
+		if (the_fixture->given_paths[map->map_id][i].device == device)
+			return !dm_maps_device_held(map->maps, device);
 	return false;
 }
 
@@ -496,10 +524,9 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 	note("expect %s %u ms; ", identity, no_path_timeout_ms);
 }
 
-void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others,
-			   size_t other_count)
+void dm_map_refresh_users(struct dm_map *map)
 {
-	note("look at %u and %zu others; ", map_id, other_count);
+	note("look at %u and %zu others; ", map->map_id, map->other_count);
 }
 
 bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
@@ -800,7 +827,7 @@ struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, s
 const char *fixture_table(const struct fixture *fixture, uint32_t map_id)
 {
 	static char text[2 * POLICY_PATHS_MAX + 1];
-	const struct dm_maps_config *given = &fixture->given[map_id];
+	const struct dm_map *given = &fixture->given[map_id];
 
 	snprintf(text, sizeof(text), "none");
 	for (size_t i = 0; i < given->path_count; i++)

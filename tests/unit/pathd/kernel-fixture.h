@@ -14,7 +14,7 @@
 #include "pathd/plane.h"
 
 #include "kernel/disks.h"
-#include "kernel/maps.h"
+#include "kernel/dm/map.h"
 #include "kernel/sessions.h"
 
 #define FIXTURE_DISKS 80
@@ -39,7 +39,8 @@ struct fixture {
 	struct fixture_disk disks[FIXTURE_DISKS];
 	dev_t other; /* a foreign disk of the same LUN; 0: none, and no LUN gets a claim marker */
 	bool other_is_used;
-	struct dm_maps_config given[FIXTURE_MAPS]; /* indexed by map_id; paths are copies */
+	struct dm_maps *maps; /* real map objects and indexes, without the reconciler */
+	struct dm_map given[FIXTURE_MAPS]; /* copies by map_id; ->path_count is that of given_paths */
 	struct dm_maps_path given_paths[FIXTURE_MAPS][POLICY_PATHS_MAX];
 	bool has_host[FIXTURE_HOSTS]; /* indexed by session_id; the host is 100 + session_id */
 	uint32_t recovery_timeout_s;  /* of every session before the data plane sets one */
@@ -50,8 +51,8 @@ struct fixture {
 	bool iscsid;        /* iscsid is running */
 	bool no_found_maps; /* dm_maps_found_with() returns NULL */
 	bool refuses;       /* maps are not created */
-	int refusal;      /* error from dm_maps_publish() and netlink_sessions_attach(); 0: none */
-	uint32_t keys[4]; /* keys of the nexuses that the data plane found */
+	int refusal;        /* error from dm_map_publish() and netlink_sessions_attach(); 0: none */
+	uint32_t keys[4];   /* keys of the nexuses that the data plane found */
 	size_t key_count;
 	const struct dsm_rule *rule; /* from the last path_io_result() event */
 	/* Callbacks that the data plane registered with the fake layers. */
@@ -101,3 +102,7 @@ struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, s
  * and unavailable (->away). Returns "none" if the table has no paths.
  */
 const char *fixture_table(const struct fixture *fixture, uint32_t map_id);
+
+/** Completes the removal of a map, or lets it fail with @fault. */
+void fixture_removed(struct fixture *fixture, uint32_t map_id);
+void fixture_remove_failed(struct fixture *fixture, uint32_t map_id, const struct fault *fault);

@@ -347,7 +347,7 @@ test(
   executable(
     'test-kernel',
     files('kernel-fixture.c', 'test-kernel.c'),
-    dependencies : [kernel_glue_dep, virtual_time_dep, cmocka_dep],
+    dependencies : [kernel_glue_dep, dm_maps_dep, virtual_time_dep, cmocka_dep],
   ),
   suite : ['unit', 'kernel'],
 )

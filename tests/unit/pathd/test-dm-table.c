@@ -60,7 +60,6 @@ static size_t read_paths(const char *text, struct dm_maps_path *paths)
 
 	while (*text) {
 		paths[count] = (struct dm_maps_path){
-			.path_id = (uint32_t)count + 1,
 			.device = makedev(8, 16 * (count + 1)),
 			.group = (uint32_t)strtoul(text, &end, 10),
 		};

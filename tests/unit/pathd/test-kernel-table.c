@@ -167,14 +167,13 @@ static void fill(struct kernel_path *path, size_t index, const struct path_input
 	path->listed = path_input->listed;
 }
 
-static void check_path(const struct kernel_path *path, const struct dm_maps_path *given)
+static void check_path(const struct kernel_path *path)
 {
-	assert_int_equal(given->path_id, path->path.path_id);
+	const struct dm_maps_path entry = kernel_path_entry(path), *given = &entry;
+
 	assert_int_equal(given->device, path->device);
 	assert_int_equal(given->sequence, path->sequence);
-	assert_int_equal(given->admission, path->path.reinstate_seq);
 	assert_int_equal(given->group, path->path.group);
-	assert_int_equal(given->weight, path->path.weight);
 	assert_int_equal(given->usable, path->usable);
 	assert_int_equal(given->disconnected, path->disconnected);
 }
@@ -182,22 +181,19 @@ static void check_path(const struct kernel_path *path, const struct dm_maps_path
 static void check(const struct table_case *table_case, bool guarded)
 {
 	struct kernel_path paths[PATHS];
-	struct kernel_table table;
-	size_t count = 0;
 
 	for (size_t i = 0; i < PATHS; i++) {
 		fill(&paths[i], i, &table_case->paths[i]);
 		paths[i].protected = guarded;
 	}
-	kernel_table_make(paths, PATHS, table_case->wanted, table_case->present, &table);
-	assert_int_equal(table.size_sectors, table_case->size);
+	assert_int_equal(kernel_table_make(paths, PATHS, table_case->wanted, table_case->present),
+			 table_case->size);
 	for (size_t i = 0; i < PATHS; i++) {
 		assert_int_equal(paths[i].listed, table_case->expected[i] != '-');
 		assert_int_equal(paths[i].usable, table_case->expected[i] == 'A');
 		if (paths[i].listed)
-			check_path(&paths[i], &table.paths[count++]);
+			check_path(&paths[i]);
 	}
-	assert_int_equal(table.path_count, count);
 }
 
 static void check_row(void **state)
@@ -231,12 +227,11 @@ static void size_is_requested_once_per_value_and_login(void **state)
 static void a_mismatched_path_is_left_out_and_rescanned_on_return(void **state)
 {
 	struct kernel_path path;
-	struct kernel_table table;
 
 	fill(&path, 0, &(struct path_input){ false, true, 1, 100, true });
 	path.path.mismatched = true;
-	kernel_table_make(&path, 1, 100, 100, &table);
-	assert_int_equal(table.path_count, 0);
+	kernel_table_make(&path, 1, 100, 100);
+	assert_false(path.listed);
 	assert_false(kernel_path_became_writable(&path, false));
 	path.path.mismatched = false;
 	path.path.usable = true;

@@ -579,7 +579,7 @@ static void path_failed_by_kernel_is_reported_once(void **state)
 	fixture_assert_log(&fixture, "");
 	paths[0].reinstate_seq++;
 	publish(1, 2);
-	assert_int_equal(fixture.given_paths[1][0].admission, 2);
+	assert_int_equal(fixture.given[1].paths[0].history.reinstate_seq, 2);
 	fixture_assert_log(&fixture, "table 1: AA; ");
 	fixture.maps_events->path_failed(fixture.owner, 1, 11);
 	fixture_assert_log(&fixture, "verdict 1/11 on 1; ");
@@ -827,7 +827,7 @@ static void map_is_reported_gone_when_removal_completes(void **state)
 	fixture_assert_log(&fixture, "remove 1; ");
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture_assert_log(&fixture, "");
-	fixture.maps_events->removed(fixture.owner, 1);
+	fixture_removed(&fixture, 1);
 	fixture_assert_log(
 		&fixture,
 		"end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
@@ -838,7 +838,7 @@ static void failed_map_removal_republishes_the_table(void **state)
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 
 	plane_kernel.map_remove(fixture.plane, 1, false);
-	fixture.maps_events->remove_failed(fixture.owner, 1, &fault);
+	fixture_remove_failed(&fixture, 1, &fault);
 	fixture_turn(&fixture);
 	fixture_assert_log(&fixture, "remove 1; kept 1; table 1: AA; ");
 }
@@ -1086,7 +1086,7 @@ static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 	fixture.maps_events->loaded(fixture.owner, 1);
 	fixture_assert_log(&fixture, "mark naa.6001; show 77; hold 1 for 6 s; ");
 	plane_kernel.map_remove(fixture.plane, 1, false);
-	fixture.maps_events->removed(fixture.owner, 1);
+	fixture_removed(&fixture, 1);
 	fixture_assert_log(
 		&fixture,
 		"remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
@@ -1109,7 +1109,7 @@ static void forced_logout_releases_foreign_disks(void **state)
 	publish(1, 0);
 	plane_kernel.map_remove(fixture.plane, 1, true);
 	fixture.log[0] = '\0';
-	fixture.maps_events->removed(fixture.owner, 1);
+	fixture_removed(&fixture, 1);
 	fixture_assert_log(&fixture, "unmark naa.6001; unclaim 104:5; show 4; gone 1; ");
 }
 

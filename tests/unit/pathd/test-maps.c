@@ -29,6 +29,8 @@
 #include "kernel/dm/map.h"
 #include "kernel/dm/read.h"
 
+#include "../../kernel/publish-map.h"
+
 #define QUIET_MS 300 /* all activity has finished after this time */
 
 /* ---- fake kernel: the devices 8:1, 8:2, ... are written as a, b, ... ---- */
@@ -267,12 +269,12 @@ void watch_close(struct dm_watch *watch)
 
 static struct sd_event *event;
 static struct dm_maps *maps;
-static enum plane_no_path no_path; /* passed to dm_maps_publish() */
-static bool holds_io;              /* passed to dm_maps_publish() */
-static bool shared;                /* passed to dm_maps_publish() */
+static enum plane_no_path no_path; /* passed to publish_map() */
+static bool holds_io;              /* passed to publish_map() */
+static bool shared;                /* passed to publish_map() */
 static uint32_t last_failed_path;  /* last path reported by path_failed() */
 
-static uint32_t no_path_timeout_ms; /* passed to dm_maps_publish() */
+static uint32_t no_path_timeout_ms; /* passed to publish_map() */
 
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
@@ -284,6 +286,10 @@ static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_co
 }
 
 static void on_ignored_event(void *owner, uint32_t map_id)
+{
+}
+
+static void on_removed(void *owner, struct dm_map *map)
 {
 }
 
@@ -321,7 +327,7 @@ static const struct dm_maps_events events = {
 	.load_failed = on_fault,
 	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_fault,
-	.removed = on_ignored_event,
+	.removed = on_removed,
 	.vanished = on_vanished,
 };
 
@@ -371,34 +377,47 @@ static void run(uint32_t ms)
  */
 static void publish_as(uint32_t map_id, const char *identity, const char *text)
 {
-	struct dm_maps_path paths[8];
+	struct dm_maps_path entries[8];
+	struct plane_path paths[8];
 	dev_t others[8];
-	struct dm_maps_config config = {
+	size_t other_count = 0;
+	struct plane_map_config config = {
 		.map_id = map_id,
 		.name = "disk",
 		.identity = identity,
-		.size_sectors = 2048,
 		.spec.policy = policy_find("round-robin"),
 		.spec.no_path = no_path,
 		.spec.no_path_timeout_ms = no_path_timeout_ms,
 		.paths = paths,
-		.others = others,
 		.spec.options.allow_direct_use = shared,
-		.holds_io = holds_io,
 	};
 	struct fault fault = { 0 };
 
-	for (uint32_t i = 0; text[i]; i++)
+	for (uint32_t i = 0; text[i]; i++) {
 		if (text[i] == 'o')
-			others[config.other_count++] = makedev(8, i + 1);
-		else if (text[i] != '-')
-			paths[config.path_count++] = (struct dm_maps_path){
-				.path_id = i + 1,
-				.device = makedev(8, i + 1),
-				.usable = text[i] == 'A',
-				.disconnected = text[i] == 'f',
-			};
-	assert_int_equal(dm_maps_publish(maps, &config, &fault), 0);
+			others[other_count++] = makedev(8, i + 1);
+		if (text[i] == 'o' || text[i] == '-')
+			continue;
+		paths[config.path_count] = (struct plane_path){ .path_id = i + 1 };
+		entries[config.path_count++] = (struct dm_maps_path){
+			.device = makedev(8, i + 1),
+			.usable = text[i] == 'A',
+			.disconnected = text[i] == 'f',
+		};
+	}
+	assert_int_equal(publish_map(maps, &config, entries, 2048, others, other_count, holds_io,
+				     &fault),
+			 0);
+}
+
+/* Checks map 1 for users. @other is another disk of its LUN, or 0. */
+static void refresh_users(dev_t other)
+{
+	struct dm_map *map = dm_map_by_id(maps, 1);
+
+	map->others[0] = other;
+	map->other_count = other != 0;
+	dm_map_refresh_users(map);
 }
 
 static void publish(const char *text)
@@ -608,7 +627,7 @@ static void externally_removed_map_is_reported_and_recreated(void **state)
 	expect("create a; ", "A");
 	assert_int_equal(vanished, 0);
 	device_remove(-1, kernel.uuid, false, NULL);
-	dm_maps_refresh_users(maps, 1, NULL, 0);
+	refresh_users(0);
 	expect("create a; ", "A");
 	assert_int_equal(vanished, 1);
 	device_remove(-1, kernel.uuid, false, NULL);
@@ -682,7 +701,7 @@ static void later_second_user_is_detected(void **state)
 	publish("A");
 	expect("create a; ", "A");
 	set_used_disk(3);
-	dm_maps_refresh_users(maps, 1, &other, 1);
+	refresh_users(other);
 	expect("", "A");
 	assert_string_equal(shared_by, "used");
 	set_used_disk(0);
@@ -693,7 +712,7 @@ static void lvm_volume_on_path_is_a_second_user(void **state)
 	publish("AA");
 	expect("create ab; ", "AB");
 	lvm_minor = 2;
-	dm_maps_refresh_users(maps, 1, NULL, 0);
+	refresh_users(0);
 	expect("", "AB");
 	assert_string_equal(shared_by, "a volume");
 	lvm_minor = 0;
@@ -744,7 +763,7 @@ static void path_that_fails_during_load_stays_failed(void **state)
 	kernel.busy = true;
 	publish("AAA");
 	run(100);
-	dm_maps_fail_devices(maps, &first, 1); /* sends a message during the load */
+	fail_devices(maps, &first, 1); /* sends a message during the load */
 	run(20);
 	kernel.fails_after_load = 3;
 	kernel.busy = false;
@@ -769,7 +788,7 @@ static void returning_lun_waits_for_removal_of_old_map(void **state)
 	publish("A");
 	expect("create a; ", "A");
 	kernel.busy = true;
-	dm_maps_remove(maps, 1, false);
+	dm_map_remove(dm_map_by_id(maps, 1), false);
 	run(20);
 	publish_as(2, "wwid", "-A");
 	expect("", "A");
