@@ -31,7 +31,7 @@ struct lun_attach_op {
 	bool was_detached;     /* it was not attached before, so detach it on failure */
 	uint64_t number;       /* manager->wwid_check_seq: only later WWID checks count */
 	uint32_t paths_wanted; /* 0: one for each logged-in session */
-	uint64_t reprobe_ms; /* when to probe missing LUNs again */
+	uint64_t reprobe_ms;   /* when to probe missing LUNs again */
 };
 
 struct progress {

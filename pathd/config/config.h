@@ -151,7 +151,7 @@ struct config_map {
 	bool allow_weak_id; /* group paths by a weak identifier, such as a serial number */
 	enum config_join join;
 	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
-	char name_prefix[32];  /* maps are named prefix + number; "": named by WWID */
+	char name_prefix[32];      /* maps are named prefix + number; "": named by WWID */
 	bool read_only;
 	enum config_reservation_mode reservation;
 };
