@@ -34,6 +34,8 @@ static const struct dsm_quirks families[] = {
 		.preempt_keeps_sender = true,
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
+	/* istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". */
+	{ .vendor = "FreeBSD", .preempt_removes_all_keys = true },
 	{ .management_product = "Universal Xport" }, /* LSI; resold by Dell, IBM, NetApp, Sun, … */
 	{ .management_product = "LUNZ" },            /* EMC */
 	{ .management_product = "VTrak V-LUN" },     /* Promise */

@@ -3,48 +3,17 @@
  * Duplicate node ID detection. A node that returns and finds its key on the LUN must check that the
  * key is still its own: it may have been fenced, and replaced by another host with the same ID.
  */
-#include <string.h>
-
 #include "reservation-internal.h"
-
-static bool is_this_boot(const struct dsm_reservation *pr)
-{
-	return strcmp(pr->record.boot_id, pr->config->boot_id) == 0;
-}
 
 /*
  * Whether our key now belongs to another host. If both hosts are registered, this host's
- * registration may predate the replacement. Without READ FULL STATUS, the only evidence is that
- * some keys were removed since, possibly this node's. Neither applies after a mere daemon restart,
- * because other nodes may join and leave at any time.
+ * registration may predate the replacement, unless only the daemon was restarted. Without READ FULL
+ * STATUS there is no evidence, because other nodes may be fenced or leave at any time.
  */
 static bool key_is_another_hosts(const struct dsm_reservation *pr)
 {
-	if (pr->observed.status_fresh)
-		return pr->observed.duplicate_id &&
-		       (pr->observed.local_entries == 0 || !is_this_boot(pr));
-	return !is_this_boot(pr) && reservation_count_registered(pr) == 0 &&
-	       reservation_gen_offset(pr) != pr->record.confirmed_offset;
-}
-
-/*
- * Test whether one of this node's ports still has our key; a PREEMPT would have removed it from
- * all. This does not work if the last registration may have been executed after a fence.
- */
-static bool test_own_port(struct dsm_reservation *pr)
-{
-	if (pr->observed.status_fresh || pr->inherited > 0 || !key_is_another_hosts(pr))
-		return false;
-	for (size_t i = 0; i < pr->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
-
-		if (nexus->registration != DSM_REGISTRATION_UNKNOWN ||
-		    !reservation_ready(pr, nexus))
-			continue;
-		reservation_send(pr, STEP_CHECK_FENCED, nexus);
-		return true;
-	}
-	return false;
+	return pr->observed.status_fresh && pr->observed.duplicate_id &&
+	       (pr->observed.local_entries == 0 || !reservation_is_this_boot(pr));
 }
 
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
@@ -61,7 +30,8 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 
 	*again = false;
 	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_lun ||
-	    !pr->record.confirmed || pr->observed.own + pr->observed.old == 0)
+	    reservation_has_arbiter(pr) || !pr->record.confirmed ||
+	    pr->observed.own + pr->observed.old == 0)
 		return false;
 	if (pr->support.status != SUPPORT_NO && !pr->observed.status_fresh) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
@@ -76,28 +46,14 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 		return true;
 	}
 	pr->keys_reread = false;
-	if (test_own_port(pr))
-		return true;
 	pr->own_key_verified = !key_is_another_hosts(pr);
 	if (pr->own_key_verified)
 		return false;
 	*again = true;
-	if (is_this_boot(pr)) /* writes from before the fence may still be queued */
+	if (reservation_is_this_boot(pr)) /* writes from before the fence may still be queued */
 		reservation_fenced(pr);
 	else
 		pr->record.intent = DSM_RESERVATION_DUPLICATE_ID;
-	pr->record_dirty = true;
-	return true;
-}
-
-bool reservation_store_offset(struct dsm_reservation *pr)
-{
-	struct dsm_reservation_record *record = &pr->record;
-
-	if (!record->confirmed || record->unconfirmed > 0 ||
-	    record->confirmed_offset == pr->confirmed_offset || pr->support.status == SUPPORT_YES)
-		return false;
-	record->confirmed_offset = pr->confirmed_offset;
 	pr->record_dirty = true;
 	return true;
 }

@@ -43,14 +43,27 @@ static enum reservation_step preempt_step(struct dsm_reservation *pr)
 	return pr->config->abort == DSM_RESERVATION_ABORT_REQUIRE ? STEP_NONE : STEP_PREEMPT;
 }
 
+static void refuse_without_abort(struct dsm_reservation *pr)
+{
+	reservation_request_finish(
+		pr, -EOPNOTSUPP,
+		"the LUN does not support PREEMPT AND ABORT, which abort=require demands");
+}
+
+static void refuse_unverified_gateway(struct dsm_reservation *pr)
+{
+	reservation_request_finish(
+		pr, -ENODATA,
+		"a portal of the LUN is unreachable, and was never seen to share "
+		"its keys with the others; restore that portal or log out of it");
+}
+
 static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
 {
 	const enum reservation_step step = preempt_step(pr);
 
 	if (step == STEP_NONE)
-		reservation_request_finish(pr, -EOPNOTSUPP,
-					   "the LUN does not support PREEMPT AND ABORT, which "
-					   "abort=require demands");
+		refuse_without_abort(pr);
 	else
 		reservation_send_change(pr, step, through);
 }
@@ -98,21 +111,34 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 		reservation_request_finish(
 			pr, -ENODATA,
 			"%s has no key, but a key with its node ID and a different "
-			"cluster ID is registered; run `pathctl pr rekey` on every "
-			"node",
+			"cluster ID is registered; run `pathctl pr rekey --all` on "
+			"every node",
 			peer);
 	else if (!certain && reservation_may_hide(pr, request->params.key))
 		reservation_request_finish(pr, -ENODATA,
 					   "%s has no visible key, but its key may reappear when it "
 					   "reconnects; use --force if the node is powered off",
 					   peer);
+	else if (!certain && !reservation_gateways_verified(pr))
+		refuse_unverified_gateway(pr);
 	else
 		reservation_request_finish(pr, 0, "%s has no key%s", peer,
 					   request->peer_key_found ? " any more" : "");
 }
 
+static void finish_check(struct dsm_reservation *pr)
+{
+	if (preempt_step(pr) == STEP_NONE)
+		refuse_without_abort(pr);
+	else if (!reservation_gateways_verified(pr))
+		refuse_unverified_gateway(pr);
+	else
+		reservation_request_finish(pr, 0, "ready for fencing");
+}
+
 bool reservation_preempt(struct dsm_reservation *pr)
 {
+	const struct dsm_reservation_request *params = &pr->cur_request.params;
 	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 	char peer[32];
 
@@ -123,25 +149,22 @@ bool reservation_preempt(struct dsm_reservation *pr)
 		reservation_request_finish(
 			pr, -EBADE,
 			"this node still uses that key on this LUN; run `pathctl pr "
-			"rekey` first");
+			"rekey --all` first");
 		return false;
 	}
-	if (pr->cur_request.params.op == DSM_RESERVATION_FENCE &&
+	if (params->only_if_listed && pr->cur_request.tries + pr->observed.peer_key_count == 0) {
+		reservation_request_finish(pr, 0, "%s has no key", peer);
+		return false;
+	}
+	if (params->op != DSM_RESERVATION_PREEMPT &&
 	    pr->observed.reservation.type == SCSI_PR_TYPE_NONE) {
-		reservation_request_finish(
-			pr, -EBADE,
-			"cannot fence %s: the LUN has no reservation; run `pathctl "
-			"pr reserve` first",
-			peer);
+		reservation_request_finish(pr, -EBADE,
+					   "cannot fence: the LUN has no reservation; run `pathctl "
+					   "pr reserve` first");
 		return false;
 	}
-	if (!pr->record.fenced_peer) {
-		pr->record.fenced_peer = true;
-		pr->record_dirty = true;
-		return true;
-	}
-	if (pr->cur_request.params.await_proceed) {
-		pr->cur_request.awaiting_proceed = true;
+	if (params->op == DSM_RESERVATION_CHECK_FENCE) {
+		finish_check(pr);
 		return false;
 	}
 	pr->cur_request.peer_key_found |= pr->observed.peer_key_count > 0;
@@ -152,14 +175,23 @@ bool reservation_preempt(struct dsm_reservation *pr)
 	return false;
 }
 
+bool reservation_preempt_unregistered(struct dsm_reservation *pr)
+{
+	if (pr->cur_request.params.op == DSM_RESERVATION_CHECK_FENCE ||
+	    pr->observed.peer_key_count == 0) {
+		reservation_request_finish(pr, 0, "not used by this node; no key to remove");
+		return false;
+	}
+	pr->cur_request.as_new = true;
+	return true;
+}
+
 bool reservation_preempt_split(struct dsm_reservation *pr)
 {
 	const enum dsm_reservation_op verb = pr->cur_request.params.op;
 	struct dsm_reservation_nexus *through = reservation_group_with_peer(pr);
 
-	if (through && pr->cur_request.params.await_proceed)
-		pr->cur_request.awaiting_proceed = true;
-	else if (through && (verb == DSM_RESERVATION_FENCE || verb == DSM_RESERVATION_PREEMPT))
+	if (through && (verb == DSM_RESERVATION_FENCE || verb == DSM_RESERVATION_PREEMPT))
 		send_preempt(pr, through);
 	else
 		reservation_request_finish(pr, -EOPNOTSUPP, "%s", pr->reason);

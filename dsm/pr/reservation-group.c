@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Compare keys and reservation across target port groups. Each controller of an array may have its
- * own list of keys, and then a node that was preempted on one controller can still write through
- * another. The lists also differ briefly while another node is registering.
+ * Compare keys and reservation across paths. Each controller or gateway may have its own list of
+ * keys, and then a node that was preempted on one can still write through another. The lists also
+ * differ briefly while another node is registering.
+ *
+ * A group is a set of paths of which only one needs to be read: those with the same target port
+ * group ID whose gateways were seen to share their keys. A fence is verified through every path.
  */
+#include <string.h>
+
 #include "base/array.h"
 
 #include "reservation-internal.h"
@@ -26,11 +31,32 @@ uint64_t reservation_key_hash(uint64_t key)
 	return mixed ^ mixed >> 29;
 }
 
-static bool is_same_group(const struct dsm_reservation_nexus *a,
-			  const struct dsm_reservation_nexus *b)
+static bool is_shared(const struct dsm_reservation *pr, uint32_t gateway)
 {
-	return a->path.has_port_group == b->path.has_port_group &&
-	       (!a->path.has_port_group || a->path.port_group == b->path.port_group);
+	for (size_t i = 0; i < ARRAY_SIZE(pr->record.gateways); i++)
+		if (pr->record.gateways[i] == gateway)
+			return true;
+	return false;
+}
+
+static bool reads_every_path(const struct dsm_reservation *pr)
+{
+	const struct reservation_request_state *request = &pr->cur_request;
+
+	return request->running &&
+	       (request->params.op == DSM_RESERVATION_CHECK_FENCE ||
+		(request->params.op == DSM_RESERVATION_FENCE && request->tries > 0));
+}
+
+static bool is_same_group(const struct dsm_reservation *pr, const struct dsm_reservation_path *a,
+			  const struct dsm_reservation_path *b)
+{
+	if (a == b || reads_every_path(pr))
+		return a == b;
+	return a->has_port_group == b->has_port_group &&
+	       (!a->has_port_group || a->port_group == b->port_group) &&
+	       (a->gateway == b->gateway ||
+		(is_shared(pr, a->gateway) && is_shared(pr, b->gateway)));
 }
 
 static void set_group(struct dsm_reservation *pr, const struct dsm_reservation_nexus *seen,
@@ -39,7 +65,9 @@ static void set_group(struct dsm_reservation *pr, const struct dsm_reservation_n
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		if (!is_same_group(nexus, seen))
+		if (nexus != seen && nexus->path.nexus == 0)
+			continue;
+		if (!is_same_group(pr, &nexus->path, &seen->path))
 			continue;
 		nexus->group = group;
 		nexus->group_has_own_key = own;
@@ -56,6 +84,80 @@ void reservation_group_begin(struct dsm_reservation *pr, const struct dsm_reserv
 		pr->nexuses[i].group = GROUP_UNSEEN;
 	set_group(pr, reader, GROUP_SEEN, facts->own + facts->old > 0 || facts->truncated,
 		  facts->peer_key_count > 0);
+}
+
+/* Return whether @gateway has a path; with @seen, one that has returned the current keys. */
+static bool has_gateway(const struct dsm_reservation *pr, uint32_t gateway, bool seen)
+{
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.gateway == gateway &&
+		    (!seen || pr->nexuses[i].group == GROUP_SEEN))
+			return true;
+	return false;
+}
+
+/* Use a free entry, or else that of a gateway without a path. */
+static void add_shared(struct dsm_reservation *pr, uint32_t gateway)
+{
+	uint32_t *gateways = pr->record.gateways;
+	uint32_t *entry = NULL;
+
+	for (size_t i = 0; i < DSM_RESERVATION_GATEWAYS_MAX && (!entry || *entry != 0); i++)
+		if (gateways[i] == 0 || !has_gateway(pr, gateways[i], false))
+			entry = &gateways[i];
+	if (!entry)
+		return;
+	*entry = gateway;
+	pr->record_dirty = true;
+}
+
+/* Count the paths that have returned the current keys: all, or those of shared gateways. */
+static size_t count_seen(const struct dsm_reservation *pr, bool shared)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		count += pr->nexuses[i].group == GROUP_SEEN &&
+			 (!shared || is_shared(pr, pr->nexuses[i].path.gateway));
+	return count;
+}
+
+/*
+ * All paths that responded have returned the same keys. Separate lists can be equal too, so this is
+ * evidence only if they show this node's first registration, or one for each of those paths. It
+ * extends the known gateways only if one of those was compared too.
+ */
+static void note_shared_gateways(struct dsm_reservation *pr)
+{
+	const size_t seen = count_seen(pr, false);
+	const bool is_first = !pr->record.confirmed && pr->joined_without_key;
+
+	if (pr->record.intent != DSM_RESERVATION_REGISTERED || seen < 2 ||
+	    pr->observed.own < (is_first ? 1 : seen) || seen == count_seen(pr, true))
+		return;
+	if (count_seen(pr, true) == 0)
+		memset(pr->record.gateways, 0, sizeof(pr->record.gateways));
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].group == GROUP_SEEN &&
+		    !is_shared(pr, pr->nexuses[i].path.gateway))
+			add_shared(pr, pr->nexuses[i].path.gateway);
+}
+
+static bool is_verified(const struct dsm_reservation *pr, uint32_t gateway)
+{
+	return has_gateway(pr, gateway, true) ||
+	       (is_shared(pr, gateway) && count_seen(pr, true) > 0);
+}
+
+bool reservation_gateways_verified(const struct dsm_reservation *pr)
+{
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (!is_verified(pr, pr->nexuses[i].path.gateway))
+			return false;
+	for (size_t i = 0; i < pr->cur_request.absent_gateway_count; i++)
+		if (!is_verified(pr, pr->cur_request.absent_gateways[i]))
+			return false;
+	return true;
 }
 
 bool reservation_group_next(struct dsm_reservation *pr)
@@ -75,6 +177,7 @@ bool reservation_group_next(struct dsm_reservation *pr)
 	if (!pr->differs) {
 		pr->differences = 0;
 		pr->split = false;
+		note_shared_gateways(pr);
 	}
 	return false;
 }
@@ -91,6 +194,8 @@ static void on_difference(struct dsm_reservation *pr, const struct dsm_reservati
 		reservation_invalidate(pr);
 	} else {
 		pr->split = true;
+		pr->record_dirty |= pr->record.gateways[0] != 0;
+		memset(pr->record.gateways, 0, sizeof(pr->record.gateways));
 	}
 }
 

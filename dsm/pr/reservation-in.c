@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Intents REGISTERED and LOST: keep and verify our key on every path, and the LUN's reservation. */
-#include <string.h>
-
+/* Intent REGISTERED: keep and verify our key on every path, and the LUN's reservation. */
 #include "base/array.h"
 
 #include "reservation-internal.h"
@@ -10,10 +8,11 @@
 static bool on_no_key(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_record *record = &pr->record;
-	const bool this_boot = strcmp(record->boot_id, pr->config->boot_id) == 0;
 	const bool lost = reservation_lun_lost_keys(pr);
 
-	if (!lost && !this_boot) { /* fenced while the node was down: no I/O from then remains */
+	reservation_close(pr);
+	/* fenced while the node was down: no I/O from then remains */
+	if (!lost && !reservation_is_this_boot(pr)) {
 		record->intent = DSM_RESERVATION_FENCED;
 		pr->record_dirty = true;
 		return true;
@@ -29,36 +28,6 @@ static bool on_no_key(struct dsm_reservation *pr)
 	return true;
 }
 
-/* LOST is stored, so that a later registration of the same key is not taken for this node's. */
-bool reservation_on_lost(struct dsm_reservation *pr)
-{
-	struct dsm_reservation_record *record = &pr->record;
-	const bool this_boot = strcmp(record->boot_id, pr->config->boot_id) == 0;
-	const bool none = pr->observed.own + pr->observed.old == 0 && !pr->observed.truncated;
-
-	/*
-	 * Do not rejoin automatically if this node has fenced a peer, which could write until the
-	 * reservation is restored; if another cluster has claimed the LUN; or if APTPL is in use,
-	 * because this node may have been fenced by a node that has since left.
-	 */
-	if (pr->config->rejoin && !(record->fenced_peer && this_boot) && none &&
-	    pr->observed.foreign_key == 0 && !reservation_uses_aptpl(pr)) {
-		record->intent = DSM_RESERVATION_REGISTERED;
-		record->confirmed = false;
-		record->earlier_port = 0;
-		pr->restarted = false;
-		pr->new_registrations = 0;
-		pr->confirmed_offset = reservation_gen_offset(pr);
-		pr->joined_without_key = true;
-		reservation_confirm_all(pr);
-		reservation_change_record(pr);
-		return true;
-	}
-	reservation_enter(pr, DSM_RESERVATION_STATE_LOST, "the LUN has lost all registrations%s",
-			  none ? "" : ", and another node has registered this node's key");
-	return reservation_on_stable(pr);
-}
-
 /* Enable I/O on nexuses whose key was read back after registering. True if the record changed. */
 static bool confirm(struct dsm_reservation *pr)
 {
@@ -71,9 +40,8 @@ static bool confirm(struct dsm_reservation *pr)
 	if (!has_new)
 		return false;
 	/* Store this first. Otherwise, after a crash, a fence would look like a first join. */
-	if (!record->confirmed || strcmp(record->boot_id, pr->config->boot_id) != 0) {
+	if (!record->confirmed || !reservation_is_this_boot(pr)) {
 		record->confirmed = true;
-		record->fenced_peer = false;
 		record->generation = pr->observed.generation;
 		reservation_confirm_all(pr);
 		reservation_change_record(pr);
@@ -91,6 +59,8 @@ static bool confirm(struct dsm_reservation *pr)
 /* Our key has more registrations than this node made. Whether they belong to another node. */
 static bool has_duplicate_node(const struct dsm_reservation *pr)
 {
+	if (reservation_has_arbiter(pr)) /* duplicate IDs are detected there */
+		return false;
 	if (pr->support.status != SUPPORT_NO)
 		return pr->observed.duplicate_id &&
 		       (!pr->record.confirmed || pr->observed.local_entries == 0);
@@ -180,6 +150,17 @@ static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 	return true;
 }
 
+/* APTPL takes effect with the next REGISTER, which a joined node would otherwise not send. */
+static bool activate_aptpl(struct dsm_reservation *pr)
+{
+	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
+
+	if (!through || !reservation_uses_aptpl(pr) || pr->support.aptpl_active)
+		return false;
+	reservation_send(pr, STEP_CHECK_OWN_KEY, through);
+	return true;
+}
+
 static bool on_joined(struct dsm_reservation *pr)
 {
 	const struct scsi_pr_reservation *reservation = &pr->observed.reservation;
@@ -191,8 +172,7 @@ static bool on_joined(struct dsm_reservation *pr)
 	if (pr->split) {
 		reservation_enter(
 			pr, DSM_RESERVATION_STATE_SPLIT,
-			"the LUN's target port groups report different keys, so fencing is "
-			"not reliable");
+			"the paths to the LUN report different keys, so fencing is not reliable");
 		return reservation_on_stable(pr);
 	}
 	if (confirmed == 0) {
@@ -201,8 +181,10 @@ static bool on_joined(struct dsm_reservation *pr)
 	}
 	if (remove_old_key(pr, &again) || maintain_reservation(pr, &again))
 		return again;
-	if (reservation_sweep_stale(pr))
+	if (reservation_sweep_stale(pr) || activate_aptpl(pr))
 		return false;
+	if (reservation_is_closed(pr))
+		return reservation_on_closed(pr);
 	if (reservation->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_shared(reservation->type))
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
 				  "reserved as %s by key %016llx: only one path can write",
@@ -214,7 +196,7 @@ static bool on_joined(struct dsm_reservation *pr)
 				  scsi_pr_type_name(pr->record.type));
 	else if (pr->record.key != pr->config->key)
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
-				  "this node's key has changed; run `pathctl pr rekey`");
+				  "this node's key has changed; run `pathctl pr rekey --all`");
 	else
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", "");
 	return reservation_on_stable(pr);
@@ -290,8 +272,6 @@ bool reservation_on_intent_registered(struct dsm_reservation *pr)
 	reservation_set_baseline(pr);
 	if (pr->record.confirmed)
 		reservation_confirm_completed(pr);
-	if (reservation_store_offset(pr))
-		return true;
 	/*
 	 * The target restarted and preserved the keys. Store the new generation, so that a later
 	 * fence is not mistaken for a loss of all keys.

@@ -88,6 +88,7 @@ enum reservation_support {
 /** Keys and reservation as last read. "fresh" means that nothing has invalidated them since. */
 struct reservation_observed {
 	bool keys_fresh, keys_known;
+	uint32_t read; /* number of the READ KEYS that returned the keys */
 	uint32_t generation;
 	uint32_t total;
 	uint32_t own;               /* registrations with the record's key */
@@ -95,9 +96,11 @@ struct reservation_observed {
 	uint32_t peer_key_count;    /* with the peer key */
 	bool peer_in_other_cluster; /* a key has the peer's node ID but another cluster ID */
 	uint32_t peers;             /* with other keys of this cluster */
-	uint32_t vacant;            /* with the vacant key */
-	uint64_t digest;            /* order-independent hash of all keys */
-	uint64_t foreign_key;       /* a key from outside this cluster; 0: none */
+	uint16_t peer_nodes[DSM_RESERVATION_NODES_MAX]; /* their node IDs, each once */
+	size_t peer_node_count;                         /* may exceed the size of the array */
+	uint32_t vacant;                                /* with the vacant key */
+	uint64_t digest;                                /* order-independent hash of all keys */
+	uint64_t foreign_key;                  /* a key from outside this cluster; 0: none */
 	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
 	uint32_t spares;
 	bool truncated; /* the key list was truncated */
@@ -115,6 +118,7 @@ struct reservation_lun_support {
 	bool queried; /* REPORT CAPABILITIES has completed or was rejected */
 	uint16_t types;
 	bool aptpl;
+	bool aptpl_active;               /* or the LUN has refused to activate it */
 	enum reservation_support status; /* READ FULL STATUS */
 	enum reservation_support abort;  /* PREEMPT AND ABORT */
 };
@@ -124,19 +128,20 @@ struct reservation_request_state {
 	bool running;
 	struct dsm_reservation_request params;
 	uint64_t since_ms;
-	unsigned int tries;    /* commands sent that change the LUN */
-	bool recorded;         /* the record was updated for it */
-	bool as_new;           /* join as if the LUN were new */
-	bool keys_read;        /* the keys were read since it started */
-	bool awaiting_proceed; /* ->params.await_proceed: now waiting for PROCEED */
-	bool peer_key_found;   /* the peer key was registered */
-	bool peer_key_absent;  /* the LUN has confirmed that the peer key is not registered */
+	unsigned int tries;   /* commands sent that change the LUN */
+	bool recorded;        /* the record was updated for it */
+	bool as_new;          /* join as if the LUN were new */
+	bool keys_read;       /* the keys were read since it started */
+	bool peer_key_found;  /* the peer key was registered */
+	bool peer_key_absent; /* the LUN has confirmed that the peer key is not registered */
 	/* Nexus on which PREEMPT got a conflict. If it has our key, the peer key is absent. */
 	uint32_t conflict_nexus;
 	bool commands_finished; /* the peer's outstanding commands have finished */
 	enum dsm_reservation_abort_method abort_method; /* how that was ensured */
 	unsigned int failed_aborts;
 	uint32_t released; /* number of paths on which RELEASE succeeded */
+	uint32_t absent_gateways[DSM_RESERVATION_GATEWAYS_MAX];
+	size_t absent_gateway_count;
 	int result;
 	char text[200];
 };
@@ -150,6 +155,11 @@ struct dsm_reservation {
 	bool storing;
 	enum dsm_reservation_state state;
 	char reason[128];
+	enum dsm_membership membership;    /* from the configuration, as last applied */
+	enum dsm_reservation_need need;    /* found by the current evaluation */
+	enum dsm_reservation_need granted; /* by an ADMIT or OPEN event that was not used yet */
+	struct dsm_reservation_snapshot snapshot;
+	uint32_t reads; /* READ KEYS commands sent */
 	struct reservation_observed observed;
 	struct reservation_lun_support support;
 	bool unsupported;         /* READ KEYS was rejected */
@@ -251,6 +261,8 @@ void reservation_on_group(struct dsm_reservation *pr, struct dsm_reservation_nex
 void reservation_drop_unlisted(struct dsm_reservation *pr);
 /** Whether the port group of @nexus lists our key. */
 bool reservation_group_has_key(const struct dsm_reservation_nexus *nexus);
+/** Whether every gateway has returned the current keys, or was seen earlier to share them. */
+bool reservation_gateways_verified(const struct dsm_reservation *pr);
 /** Return a registered nexus whose port group still lists the peer key, or NULL. */
 struct dsm_reservation_nexus *reservation_group_with_peer(struct dsm_reservation *pr);
 
@@ -260,8 +272,10 @@ void reservation_next(struct dsm_reservation *pr);
 __attribute__((format(printf, 3, 4))) void reservation_enter(struct dsm_reservation *pr,
 							     enum dsm_reservation_state state,
 							     const char *format, ...);
-/** Record that this node was fenced and must not write any more. */
+/** Record that this node's key was preempted, so that it must not write any more. */
 void reservation_fenced(struct dsm_reservation *pr);
+/** Whether the record was written during the current boot. */
+bool reservation_is_this_boot(const struct dsm_reservation *pr);
 /** Stamp the record with the current boot ID and schedule it to be stored. */
 void reservation_change_record(struct dsm_reservation *pr);
 /**
@@ -293,7 +307,29 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr);
 /* reservation-in.c */
 /** Take the next step for the intent DSM_RESERVATION_REGISTERED. */
 bool reservation_on_intent_registered(struct dsm_reservation *pr);
-bool reservation_on_lost(struct dsm_reservation *pr);
+
+/* reservation-member.c: LUNs that depend on an arbiter */
+bool reservation_has_arbiter(const struct dsm_reservation *pr);
+/** Whether this node's registration does not allow I/O, because of the arbiter or a fence. */
+bool reservation_is_closed(const struct dsm_reservation *pr);
+/** Whether this node maintains a reservation, and the LUN has none. */
+bool reservation_is_missing(const struct dsm_reservation *pr);
+/** Whether the LUN depends on an arbiter and has lost this node's key. */
+bool reservation_must_rejoin(const struct dsm_reservation *pr);
+/** Apply the membership in the configuration. */
+void reservation_apply_membership(struct dsm_reservation *pr);
+/** Stop I/O until the arbiter has been checked again. */
+void reservation_close(struct dsm_reservation *pr);
+/** Enter the state that the membership implies for a LUN that this node cannot use now. */
+void reservation_enter_waiting(struct dsm_reservation *pr);
+/** Whether the membership forbids registering further paths. */
+bool reservation_is_barred(const struct dsm_reservation *pr);
+/** Take the next step if reservation_is_barred() or reservation_must_rejoin(). */
+bool reservation_on_nonmember(struct dsm_reservation *pr);
+/** Take the next step on a closed LUN on which this node is registered. */
+bool reservation_on_closed(struct dsm_reservation *pr);
+/** Unregister again if this node registered only for a fence. */
+void reservation_end_temporary(struct dsm_reservation *pr);
 
 /* reservation-nexus.c: registrations of individual nexuses */
 struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint32_t path_id);
@@ -420,8 +456,6 @@ void reservation_confirm_completed(struct dsm_reservation *pr);
  * command was sent (*@again is false) or the state must be evaluated again (*@again is true).
  */
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again);
-/** Store the generation offset for use after a reboot. Returns true if the record changed. */
-bool reservation_store_offset(struct dsm_reservation *pr);
 
 /* reservation-handover.c */
 /** Return the vacant key of the cluster that @key belongs to. */
@@ -456,18 +490,18 @@ bool reservation_poll_holder(struct dsm_reservation *pr);
 
 /* reservation-request.c */
 void reservation_request_begin(struct dsm_reservation *pr,
-			       const struct dsm_reservation_request *params);
+			       const struct dsm_reservation_event *event);
 /** Take the request's next step in a stable state. Returns true if the record changed. */
 bool reservation_request_next(struct dsm_reservation *pr);
-/** Whether a JOIN or UNFENCE request is running. */
+/** Whether this node has a confirmed registration, so that it can send any command. */
+bool reservation_is_registered(const struct dsm_reservation *pr);
+/** Whether a request is running that registers this node. */
 bool reservation_request_joins(const struct dsm_reservation *pr);
 /** Whether a LEAVE request is running. */
 bool reservation_request_leaves(const struct dsm_reservation *pr);
 /** If the running CLEAR request has removed all keys, complete it and return true. */
 bool reservation_request_cleared(struct dsm_reservation *pr);
 void reservation_request_tick(struct dsm_reservation *pr);
-/** Let a waiting request proceed, or cancel it with @error. */
-void reservation_request_proceed(struct dsm_reservation *pr, int error);
 /** Send a command that changes the LUN for the request. Too many of them fail the request. */
 void reservation_send_change(struct dsm_reservation *pr, enum reservation_step step,
 			     struct dsm_reservation_nexus *through);
@@ -478,7 +512,9 @@ __attribute__((format(printf, 3, 4))) void reservation_request_finish(struct dsm
 								      const char *format, ...);
 
 /* reservation-fence.c */
-/** Take the next step of a FENCE or PREEMPT. Returns like reservation_request_next(). */
+/** Take the next step of a FENCE, CHECK_FENCE or PREEMPT. Returns like reservation_request_next(). */
 bool reservation_preempt(struct dsm_reservation *pr);
+/** Handle a request with ->may_register on a LUN that this node has left. */
+bool reservation_preempt_unregistered(struct dsm_reservation *pr);
 /** If the port groups report different keys, preempt what is possible and fail the request. */
 bool reservation_preempt_split(struct dsm_reservation *pr);

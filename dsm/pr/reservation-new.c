@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Intents NEW, FOREIGN and DUPLICATE_ID: determine whether this node may join a LUN. */
+#include <string.h>
+
 #include "pathd/reservation-key.h"
 
 #include "reservation-internal.h"
@@ -10,7 +12,7 @@
  */
 static bool exclude_lun(struct dsm_reservation *pr, enum dsm_reservation_intent intent)
 {
-	if (pr->record.intent != DSM_RESERVATION_NEW)
+	if (pr->record.intent != DSM_RESERVATION_NEW && !reservation_must_rejoin(pr))
 		return reservation_on_stable(pr);
 	pr->record.intent = intent;
 	pr->record.key = pr->config->key;
@@ -29,10 +31,20 @@ static bool on_foreign(struct dsm_reservation *pr)
 	return exclude_lun(pr, DSM_RESERVATION_FOREIGN);
 }
 
-/* Our key is registered unexpectedly. Whether it must be treated as another node's. */
+/*
+ * Our key is registered unexpectedly. Whether it must be treated as another node's. Without READ
+ * FULL STATUS, a member assumes that an earlier login has left it; so does a node that has
+ * registered a path just after it was fenced.
+ */
 static bool is_duplicate_id(struct dsm_reservation *pr)
 {
-	return pr->observed.duplicate_id || pr->support.status == SUPPORT_NO;
+	const bool left_over = reservation_has_arbiter(pr) ||
+			       (pr->config->role == DSM_ROLE_ARBITER &&
+				pr->record.intent == DSM_RESERVATION_FENCED &&
+				pr->record.unconfirmed > 0);
+
+	return pr->observed.duplicate_id ||
+	       (pr->support.status == SUPPORT_NO && (!left_over || pr->any_lun));
 }
 
 /* A joining node must see all keys, to rule out other clusters. */
@@ -44,6 +56,38 @@ bool reservation_too_many_keys(struct dsm_reservation *pr)
 			  "the LUN has too many keys to read; if none is foreign, run "
 			  "`pathctl pr join --force`");
 	return true;
+}
+
+static void start_joining(struct dsm_reservation *pr, uint64_t old_key)
+{
+	const struct dsm_reservation_config *config = pr->config;
+	const bool for_fence = pr->record.use == DSM_USE_FENCE_ONLY ||
+			       (pr->cur_request.as_new && pr->cur_request.params.may_register);
+	struct dsm_reservation_record record = {
+		.intent = DSM_RESERVATION_REGISTERED,
+		.key = config->key,
+		.old_key = old_key,
+		.type = config->reserve ? reservation_type(pr) : SCSI_PR_TYPE_NONE,
+		.use = for_fence ? DSM_USE_FENCE_ONLY : DSM_USE_CLOSED,
+	};
+
+	memcpy(record.gateways, pr->record.gateways, sizeof(record.gateways));
+	pr->record = record;
+	pr->granted = DSM_NEED_NOTHING;
+	pr->cur_request.as_new = false;
+	pr->restarted = false;
+	pr->vacant_on = 0;
+	pr->new_registrations = 0;
+	pr->inherited = 0;
+	pr->confirmed_offset = reservation_gen_offset(pr);
+	pr->joined_without_key = pr->observed.own == 0;
+	if (pr->joined_without_key)
+		reservation_confirm_all(pr);
+	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
+	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", "");
+	if (!pr->joined_without_key) /* the key may belong to a node that has since left */
+		reservation_invalidate(pr);
+	reservation_change_record(pr);
 }
 
 bool reservation_on_new(struct dsm_reservation *pr)
@@ -62,11 +106,15 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return false;
 	}
-	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_lun) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-				  "key %016llx is already registered%s",
-				  (unsigned long long)config->key,
-				  pr->observed.duplicate_id ? " by another node" : "");
+	/* The arbiter decides which of two hosts owns a key; the member replaces the other host. */
+	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_lun &&
+	    !reservation_has_arbiter(pr)) {
+		reservation_enter(
+			pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
+			"key %016llx is already registered%s", (unsigned long long)config->key,
+			pr->observed.duplicate_id
+				? " by another node"
+				: "; if it is this node's own, join or unfence with --force");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
 	if (reservation_request_leaves(pr)) {
@@ -74,31 +122,17 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
-	if (!config->join && !reservation_request_joins(pr)) {
+	if (!config->join && !reservation_request_joins(pr) && !reservation_must_rejoin(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT, "not joined yet");
 		return reservation_on_stable(pr);
 	}
-	pr->record = (struct dsm_reservation_record){
-		.intent = DSM_RESERVATION_REGISTERED,
-		.key = config->key,
-		.old_key = left == config->key ? 0 : left,
-		.type = config->reserve ? reservation_type(pr) : SCSI_PR_TYPE_NONE,
-	};
+	if (reservation_has_arbiter(pr) && pr->granted != DSM_NEED_ADMIT) {
+		pr->need = DSM_NEED_ADMIT;
+		reservation_enter_waiting(pr);
+		return reservation_on_stable(pr);
+	}
 	pr->replaces_node = !key_is_expected && is_duplicate_id(pr);
-	pr->cur_request.as_new = false;
-	pr->restarted = false;
-	pr->vacant_on = 0;
-	pr->new_registrations = 0;
-	pr->inherited = 0;
-	pr->confirmed_offset = reservation_gen_offset(pr);
-	pr->joined_without_key = pr->observed.own == 0;
-	if (pr->joined_without_key)
-		reservation_confirm_all(pr);
-	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
-	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", "");
-	if (!pr->joined_without_key) /* the key may belong to a node that has since left */
-		reservation_invalidate(pr);
-	reservation_change_record(pr);
+	start_joining(pr, left == config->key ? 0 : left);
 	return true;
 }
 

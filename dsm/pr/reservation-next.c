@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
+
 #include "reservation-internal.h"
 
 #define ITERATIONS_MAX 8 /* an iteration without a command changes the record; a few suffice */
@@ -48,15 +50,42 @@ void reservation_enter(struct dsm_reservation *pr, enum dsm_reservation_state st
 	memcpy(pr->reason, reason, sizeof(reason));
 }
 
+bool reservation_is_this_boot(const struct dsm_reservation *pr)
+{
+	return strcmp(pr->record.boot_id, pr->config->boot_id) == 0;
+}
+
 void reservation_change_record(struct dsm_reservation *pr)
 {
 	memcpy(pr->record.boot_id, pr->config->boot_id, strlen(pr->config->boot_id) + 1);
 	pr->record_dirty = true;
 }
 
+static void take_snapshot(struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	struct dsm_reservation_snapshot *snapshot = &pr->snapshot;
+
+	snapshot->epoch += snapshot->digest != facts->digest || snapshot->need != pr->need;
+	snapshot->read = facts->read;
+	snapshot->state = pr->state;
+	snapshot->need = pr->need;
+	snapshot->registered = reservation_is_registered(pr);
+	snapshot->complete = facts->keys_known && !facts->truncated && !pr->split &&
+			     facts->peer_node_count <= ARRAY_SIZE(facts->peer_nodes);
+	snapshot->generation = facts->generation;
+	snapshot->registrations = facts->total;
+	snapshot->digest = facts->digest;
+	snapshot->peer_count = MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes));
+	memcpy(snapshot->peers, facts->peer_nodes, snapshot->peer_count * sizeof(uint16_t));
+}
+
 bool reservation_on_stable(struct dsm_reservation *pr)
 {
-	pr->unstable_commands = 0;
+	take_snapshot(pr);
+	pr->granted = DSM_NEED_NOTHING; /* it applied to the previous snapshot */
+	if (pr->need != DSM_NEED_ADMIT) /* a join that keeps failing must not spin */
+		pr->unstable_commands = 0;
 	pr->preempt_reported = false;
 	if (pr->suspect) {
 		pr->suspect = false;
@@ -68,9 +97,20 @@ bool reservation_on_stable(struct dsm_reservation *pr)
 
 void reservation_fenced(struct dsm_reservation *pr)
 {
-	pr->record.intent = DSM_RESERVATION_FENCED;
+	reservation_close(pr);
 	reservation_change_record(pr);
-	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");
+	/* With an arbiter, the intent FENCED would make a node register that wants to leave. */
+	if (reservation_has_arbiter(pr) && pr->record.intent == DSM_RESERVATION_UNREGISTERED) {
+		pr->record.confirmed = false;
+		reservation_confirm_all(pr);
+		return;
+	}
+	pr->record.intent = DSM_RESERVATION_FENCED;
+	if (reservation_has_arbiter(pr))
+		reservation_enter_waiting(pr);
+	else
+		reservation_enter(pr, DSM_RESERVATION_STATE_FENCED,
+				  "this node's key was preempted");
 }
 
 /*
@@ -92,7 +132,7 @@ bool reservation_uses_aptpl(const struct dsm_reservation *pr)
 	return pr->config->aptpl && pr->support.aptpl;
 }
 
-/* ---- fenced ---- */
+/* ---- this node has lost its key ---- */
 
 /*
  * Like all state functions (on_*() and reservation_on_*() that evaluate() calls), this returns true
@@ -101,16 +141,26 @@ bool reservation_uses_aptpl(const struct dsm_reservation *pr)
  */
 static bool on_fenced(struct dsm_reservation *pr)
 {
-	if (strcmp(pr->record.boot_id, pr->config->boot_id) != 0) {
+	if (!reservation_is_this_boot(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
 				  "this node was fenced before this boot; run `pathctl pr "
-				  "join` to register again");
+				  "unfence` to register again");
 		return reservation_on_stable(pr);
 	}
 	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");
 	/* Remove the registrations made before the fence was detected. */
 	if (pr->observed.own > 0 && reservation_unregister_next(pr, true))
 		return false;
+	return reservation_on_stable(pr);
+}
+
+/* LOST is stored, so that a later registration of the same key is not taken for this node's. */
+static bool on_lost(struct dsm_reservation *pr)
+{
+	const bool none = pr->observed.own + pr->observed.old == 0 && !pr->observed.truncated;
+
+	reservation_enter(pr, DSM_RESERVATION_STATE_LOST, "the LUN has lost all registrations%s",
+			  none ? "" : ", and another node has registered this node's key");
 	return reservation_on_stable(pr);
 }
 
@@ -142,6 +192,7 @@ static bool read_next(struct dsm_reservation *pr)
 static bool evaluate(struct dsm_reservation *pr)
 {
 	pr->cur_request.keys_read = true;
+	pr->need = DSM_NEED_NOTHING;
 	if (pr->unsupported) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNSUPPORTED,
 				  "the LUN does not support persistent reservations");
@@ -149,6 +200,9 @@ static bool evaluate(struct dsm_reservation *pr)
 	}
 	if (pr->cur_request.as_new)
 		return reservation_on_new(pr);
+	if (reservation_must_rejoin(pr) ||
+	    (pr->record.intent == DSM_RESERVATION_REGISTERED && reservation_is_barred(pr)))
+		return reservation_on_nonmember(pr);
 	switch (pr->record.intent) {
 	case DSM_RESERVATION_NEW:
 		return reservation_on_new(pr);
@@ -157,7 +211,7 @@ static bool evaluate(struct dsm_reservation *pr)
 	case DSM_RESERVATION_REGISTERED:
 		return reservation_on_intent_registered(pr);
 	case DSM_RESERVATION_LOST:
-		return reservation_on_lost(pr);
+		return on_lost(pr);
 	case DSM_RESERVATION_FOREIGN:
 	case DSM_RESERVATION_DUPLICATE_ID:
 		return reservation_on_excluded(pr);
@@ -180,7 +234,7 @@ static bool iterate(struct dsm_reservation *pr)
 		pr->pause_until_ms = pr->now_ms + BURST_DELAY_MS;
 		return false;
 	}
-	return read_next(pr) && evaluate(pr);
+	return read_next(pr) && (pr->record_dirty || evaluate(pr));
 }
 
 void reservation_next(struct dsm_reservation *pr)

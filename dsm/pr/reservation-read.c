@@ -30,7 +30,8 @@ static void record_seen_key(struct dsm_reservation *pr, uint64_t key)
 
 bool reservation_may_hide(const struct dsm_reservation *pr, uint64_t key)
 {
-	if (!pr->config->hides_aptpl_keys || !reservation_uses_aptpl(pr))
+	if (!pr->config->hides_aptpl_keys || !reservation_uses_aptpl(pr) ||
+	    pr->cur_request.params.never_hidden)
 		return false;
 	for (size_t i = 0; i < pr->seen_count; i++)
 		if (pr->seen[i] == key)
@@ -53,6 +54,19 @@ static void add_spare_key(struct reservation_observed *facts, uint64_t key)
 		facts->spare[facts->spares++] = key;
 }
 
+static void add_peer(struct reservation_observed *facts, uint16_t node)
+{
+	const size_t listed = MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes));
+
+	facts->peers++;
+	for (size_t i = 0; i < listed; i++)
+		if (facts->peer_nodes[i] == node)
+			return;
+	if (listed < ARRAY_SIZE(facts->peer_nodes))
+		facts->peer_nodes[listed] = node;
+	facts->peer_node_count++;
+}
+
 static void count_key(struct dsm_reservation *pr, uint64_t key)
 {
 	struct reservation_observed *facts = &pr->observed;
@@ -66,7 +80,7 @@ static void count_key(struct dsm_reservation *pr, uint64_t key)
 	else if (key == reservation_vacant_key(own))
 		facts->vacant++;
 	else if (reservation_key_owner(key, own) == RESERVATION_KEY_PEER)
-		facts->peers++;
+		add_peer(facts, reservation_key_node(key));
 	else if (!reservation_key_is_probe(key))
 		facts->foreign_key = key;
 	if (key == reservation_vacant_key(own) || reservation_key_is_probe(key))
@@ -94,13 +108,17 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		if (!reservation_uses_aptpl(pr))
 			pr->new_registrations = 0;
 	}
+	if (keys.generation != facts->generation || keys.total != facts->total)
+		pr->differences = 0; /* a concurrent change explains a difference between paths */
 	pr->reregistrations = 0;
+	facts->read = pr->reads;
 	facts->generation = keys.generation;
 	facts->total = keys.total;
 	facts->truncated = keys.count < keys.total;
 	facts->own = facts->old = facts->peer_key_count = facts->peers = facts->vacant = 0;
 	facts->foreign_key = facts->digest = 0;
 	facts->spares = 0;
+	facts->peer_node_count = 0;
 	facts->peer_in_other_cluster = false;
 	/* no session spans both reads, so the target may have restarted */
 	if (reader->since_ms >= pr->read_ms)
@@ -145,6 +163,7 @@ static void on_capabilities(struct dsm_reservation *pr, const uint8_t *data, siz
 	if (capabilities.type_mask_valid)
 		pr->support.types = capabilities.types;
 	pr->support.aptpl = capabilities.aptpl_capable;
+	pr->support.aptpl_active = capabilities.aptpl_active;
 }
 
 static bool is_port(const struct dsm_reservation_path *path,

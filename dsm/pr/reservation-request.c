@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/array.h"
 
@@ -28,6 +27,7 @@ void reservation_request_finish(struct dsm_reservation *pr, int result, const ch
 	va_end(arguments);
 	if (request->as_new)
 		reservation_invalidate(pr); /* the join was refused: return to the previous state */
+	reservation_end_temporary(pr);
 	request->result = result;
 	request->running = false;
 	pr->moving = false;
@@ -40,8 +40,19 @@ bool reservation_request_joins(const struct dsm_reservation *pr)
 {
 	const struct reservation_request_state *request = &pr->cur_request;
 
-	return request->running && (request->params.op == DSM_RESERVATION_JOIN ||
-				    request->params.op == DSM_RESERVATION_UNFENCE);
+	return request->running &&
+	       (request->params.op == DSM_RESERVATION_JOIN ||
+		request->params.op == DSM_RESERVATION_UNFENCE || request->as_new);
+}
+
+bool reservation_is_registered(const struct dsm_reservation *pr)
+{
+	if (pr->state != DSM_RESERVATION_STATE_JOINING)
+		return pr->state == DSM_RESERVATION_STATE_JOINED;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->record.intent == DSM_RESERVATION_REGISTERED && pr->nexuses[i].confirmed)
+			return true;
+	return false;
 }
 
 bool reservation_request_leaves(const struct dsm_reservation *pr)
@@ -69,8 +80,8 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 
 static bool is_fenced_this_boot(const struct dsm_reservation *pr)
 {
-	return pr->record.intent == DSM_RESERVATION_FENCED &&
-	       strcmp(pr->record.boot_id, pr->config->boot_id) == 0;
+	return pr->record.intent == DSM_RESERVATION_FENCED && reservation_is_this_boot(pr) &&
+	       !reservation_has_arbiter(pr);
 }
 
 /* Unless already joined, treat the LUN as new and check its ownership first. */
@@ -106,20 +117,28 @@ static void begin_leave(struct dsm_reservation *pr)
 	/* With intent NEW, the LUN's ownership is checked first. */
 	if (pr->record.intent != DSM_RESERVATION_REGISTERED &&
 	    pr->record.intent != DSM_RESERVATION_UNREGISTERED &&
-	    pr->record.intent != DSM_RESERVATION_LOST)
+	    pr->record.intent != DSM_RESERVATION_LOST && !reservation_must_rejoin(pr))
 		return;
+	reservation_close(pr);
 	pr->record.intent = DSM_RESERVATION_UNREGISTERED;
 	pr->record_dirty = true;
 }
 
 void reservation_request_begin(struct dsm_reservation *pr,
-			       const struct dsm_reservation_request *params)
+			       const struct dsm_reservation_event *event)
 {
-	pr->cur_request = (struct reservation_request_state){
+	const struct dsm_reservation_request *params = event->request;
+	struct reservation_request_state *request = &pr->cur_request;
+
+	*request = (struct reservation_request_state){
 		.running = true,
 		.params = *params,
 		.since_ms = pr->now_ms,
+		.absent_gateway_count = MIN_OF(event->absent_gateway_count,
+					       ARRAY_SIZE(request->absent_gateways)),
 	};
+	for (size_t i = 0; i < request->absent_gateway_count; i++)
+		request->absent_gateways[i] = event->absent_gateways[i];
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].unresponsive = false;
 	pr->swept = false;
@@ -143,6 +162,7 @@ void reservation_request_begin(struct dsm_reservation *pr,
 	case DSM_RESERVATION_FENCE:
 	case DSM_RESERVATION_CLEAR:
 	case DSM_RESERVATION_VERIFY:
+	case DSM_RESERVATION_CHECK_FENCE:
 		break;
 	}
 }
@@ -172,6 +192,11 @@ static bool finish_if_impossible(struct dsm_reservation *pr)
 	    (verb == DSM_RESERVATION_LEAVE || verb == DSM_RESERVATION_VERIFY)) {
 		reservation_request_finish(pr, 0, "not registered%s%s", pr->reason[0] ? ": " : "",
 					   pr->reason);
+		return true;
+	}
+	if (pr->state == DSM_RESERVATION_STATE_LEFT && pr->record.intent != DSM_RESERVATION_NEW &&
+	    pr->record.intent != DSM_RESERVATION_UNREGISTERED) { /* a join would not help */
+		reservation_request_finish(pr, -ENOKEY, "%s", pr->reason);
 		return true;
 	}
 	/* A node that is fenced during its own fence has lost the race. */
@@ -389,11 +414,17 @@ static bool rekey(struct dsm_reservation *pr)
 
 bool reservation_request_next(struct dsm_reservation *pr)
 {
-	if (!pr->cur_request.running || finish_if_impossible(pr))
+	if (!pr->cur_request.running)
+		return false;
+	if (pr->cur_request.params.may_register && !pr->cur_request.as_new &&
+	    !reservation_is_barred(pr) &&
+	    (pr->state == DSM_RESERVATION_STATE_LEFT || pr->state == DSM_RESERVATION_STATE_LEAVING))
+		return reservation_preempt_unregistered(pr);
+	if (finish_if_impossible(pr))
 		return false;
 	if (pr->state == DSM_RESERVATION_STATE_SPLIT)
 		return reservation_preempt_split(pr);
-	if (pr->state != DSM_RESERVATION_STATE_JOINED)
+	if (!reservation_is_registered(pr))
 		return false;
 	switch (pr->cur_request.params.op) {
 	case DSM_RESERVATION_JOIN:
@@ -407,6 +438,7 @@ bool reservation_request_next(struct dsm_reservation *pr)
 		return release(pr);
 	case DSM_RESERVATION_PREEMPT:
 	case DSM_RESERVATION_FENCE:
+	case DSM_RESERVATION_CHECK_FENCE:
 		return reservation_preempt(pr);
 	case DSM_RESERVATION_CLEAR:
 		return clear(pr);
@@ -416,18 +448,6 @@ bool reservation_request_next(struct dsm_reservation *pr)
 		break;
 	}
 	return false;
-}
-
-void reservation_request_proceed(struct dsm_reservation *pr, int error)
-{
-	if (pr->cur_request.running && error == -ENODATA)
-		reservation_request_finish(
-			pr, -ENODATA, "no path is responding; the request may be partly applied");
-	if (!pr->cur_request.running || !pr->cur_request.params.await_proceed)
-		return;
-	pr->cur_request.params.await_proceed = false;
-	if (error < 0)
-		reservation_request_finish(pr, error, "nothing was changed");
 }
 
 /* False while a command that changes the LUN is outstanding: its result is worth waiting for. */

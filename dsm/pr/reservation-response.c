@@ -94,6 +94,7 @@ static void on_registered(struct dsm_reservation *pr, struct dsm_reservation_nex
 	nexus->registration = DSM_REGISTRATION_YES;
 	nexus->has_old_key = false;
 	nexus->guess = GUESS_NONE;
+	pr->support.aptpl_active = reservation_uses_aptpl(pr);
 	nexus->nexus_backoff_ms = 0;
 	nexus->reason[0] = '\0';
 	pr->observed.keys_fresh = false;
@@ -235,6 +236,9 @@ static void on_check_own_key(struct dsm_reservation *pr, struct dsm_reservation_
 {
 	struct reservation_request_state *request = &pr->cur_request;
 
+	if (pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_UNSUPPORTED ||
+	    pr_status == PR_STATUS_FULL)
+		pr->support.aptpl_active = reservation_uses_aptpl(pr);
 	if (pr_status == PR_STATUS_GOOD) {
 		request->peer_key_absent = request->conflict_nexus == nexus->path.nexus;
 		reservation_note_reregister(pr);

@@ -159,6 +159,7 @@ void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 	}
 	if (pr->cur_request.running && reservation_is_group_read(step))
 		command->timeout_ms = COMPARE_TIMEOUT_MS;
+	pr->reads += step == STEP_KEYS;
 	pr->step = step;
 	pr->invalidated = false;
 	pr->step_nexus = through->path.nexus;

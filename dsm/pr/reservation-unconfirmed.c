@@ -160,8 +160,10 @@ bool reservation_seen_key_missing(const struct dsm_reservation *pr)
 {
 	const bool complete = pr->observed.status_fresh && pr->observed.status_complete;
 
+	/* A path whose port is unknown is never found in the list. */
 	for (size_t i = 0; i < pr->nexus_count && complete; i++)
-		if (pr->nexuses[i].key_seen && !pr->nexuses[i].listed)
+		if (pr->nexuses[i].key_seen && !pr->nexuses[i].listed &&
+		    port_of(&pr->nexuses[i].path) != 0)
 			return true;
 	return false;
 }

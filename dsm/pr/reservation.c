@@ -23,15 +23,36 @@ void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservati
 {
 	pr->config = config;
 	pr->now_ms = now_ms;
-	if (!record)
-		return;
-	pr->record = *record;
-	pr->inherited = record->unconfirmed;
-	pr->confirmed_offset = record->confirmed_offset;
-	pr->joined_without_key = !record->confirmed;
+	pr->membership = config->membership;
+	if (record) {
+		pr->record = *record;
+		pr->inherited = record->unconfirmed;
+		pr->confirmed_offset = record->confirmed_offset;
+		pr->joined_without_key = !record->confirmed;
+	}
+	reservation_end_temporary(pr);
+	reservation_apply_membership(pr);
 }
 
 /* ---- paths ---- */
+
+static bool has_other_path(const struct dsm_reservation *pr, uint32_t path_id)
+{
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.nexus != 0 && pr->nexuses[i].path.id != path_id)
+			return true;
+	return false;
+}
+
+/*
+ * A LUN stays open across a restart of the daemon if a session does. That excludes an optional LUN,
+ * because the previous daemon may not have stored that a fence has skipped it.
+ */
+static bool inherits_open(const struct dsm_reservation *pr, const struct dsm_reservation_path *path)
+{
+	return path->adopted && reservation_is_this_boot(pr) &&
+	       pr->config->role != DSM_ROLE_OPTIONAL;
+}
 
 static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_path *path)
 {
@@ -45,6 +66,8 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 	}
 	if (!nexus && pr->nexus_count == ARRAY_SIZE(pr->nexuses))
 		return;
+	if (!has_other_path(pr, path->id) && !inherits_open(pr, path))
+		reservation_close(pr);
 	if (nexus) {
 		carried = (uint8_t)(nexus->unconfirmed_regs + nexus->earlier_unconfirmed_regs);
 		late = nexus->register_pending;
@@ -79,10 +102,9 @@ static void on_path_down(struct dsm_reservation *pr, uint32_t path_id)
 	nexus->guess = GUESS_NONE;
 	nexus->conflicts = 0;
 	nexus->reason[0] = '\0';
-	for (size_t i = 0; i < pr->nexus_count; i++)
-		if (pr->nexuses[i].path.nexus != 0)
-			return;
-	pr->own_key_verified = false; /* with no path left, changes on the LUN go unnoticed */
+	if (!has_other_path(pr, path_id))
+		pr->own_key_verified =
+			false; /* with no path left, changes on the LUN go unnoticed */
 }
 
 static void on_path_gone(struct dsm_reservation *pr, uint32_t path_id)
@@ -130,6 +152,16 @@ static void on_stored(struct dsm_reservation *pr, int error)
 		reservation_request_finish(pr, -EIO, "cannot write to the state database");
 }
 
+static void on_granted(struct dsm_reservation *pr, enum dsm_reservation_need need)
+{
+	if (pr->snapshot.need != need)
+		return;
+	pr->snapshot.need = DSM_NEED_NOTHING;
+	pr->granted = need;
+	if (need == DSM_NEED_OPEN) /* a node may have registered before the arbiter was read */
+		reservation_invalidate(pr);
+}
+
 static uint64_t check_at(const struct dsm_reservation *pr)
 {
 	const uint64_t interval = pr->config->check_interval_ms;
@@ -155,22 +187,27 @@ static void on_tick(struct dsm_reservation *pr)
  */
 static bool allows_unregistered_io(const struct dsm_reservation *pr)
 {
-	return !pr->config->reserve && pr->observed.reservation_known &&
-	       pr->observed.reservation.type == SCSI_PR_TYPE_NONE;
+	return !pr->config->reserve && !reservation_is_barred(pr) &&
+	       pr->observed.reservation_known && pr->observed.reservation.type == SCSI_PR_TYPE_NONE;
 }
 
 static bool may_handle_io(const struct dsm_reservation *pr,
 			  const struct dsm_reservation_nexus *nexus)
 {
-	if (nexus->path.nexus == 0)
+	if (nexus->path.nexus == 0 || dsm_reservation_blocked(pr))
 		return false;
 	if (pr->state == DSM_RESERVATION_STATE_UNSUPPORTED)
 		return true;
 	if (pr->state == DSM_RESERVATION_STATE_LEFT)
-		return allows_unregistered_io(pr);
-	if (pr->record.intent != DSM_RESERVATION_REGISTERED || pr->preempt_reported)
+		return true;
+	if (pr->record.intent != DSM_RESERVATION_REGISTERED || pr->preempt_reported ||
+	    reservation_is_closed(pr))
 		return false;
 	if (pr->moving && pr->move_path_id != nexus->path.id)
+		return false;
+	/* Like other LUNs, the arbiter is not used until it has a reservation. */
+	if (pr->config->role == DSM_ROLE_ARBITER && !nexus->io_allowed &&
+	    reservation_is_missing(pr))
 		return false;
 	return nexus->confirmed;
 }
@@ -185,7 +222,12 @@ bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_i
 
 bool dsm_reservation_blocked(const struct dsm_reservation *pr)
 {
+	/* A restarted daemon knows this before it has read the keys. */
+	if (pr->record.intent == DSM_RESERVATION_FENCED && !reservation_has_arbiter(pr) &&
+	    reservation_is_this_boot(pr))
+		return true;
 	return pr->state == DSM_RESERVATION_STATE_FENCED ||
+	       pr->membership == DSM_MEMBERSHIP_FENCED || pr->record.use == DSM_USE_FENCE_ONLY ||
 	       (pr->state == DSM_RESERVATION_STATE_LEFT && !allows_unregistered_io(pr));
 }
 
@@ -212,8 +254,9 @@ static void update_io_permission(struct dsm_reservation *pr)
 uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 				const struct dsm_reservation_event *event)
 {
+	uint32_t todo;
+
 	pr->now_ms = event->now_ms;
-	pr->todo = 0;
 	switch (event->kind) {
 	case DSM_RESERVATION_PATH_UP:
 		on_path_up(pr, &event->path);
@@ -236,12 +279,28 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 		break;
 	case DSM_RESERVATION_REQUEST:
 		if (!pr->cur_request.running)
-			reservation_request_begin(pr, event->request);
+			reservation_request_begin(pr, event);
 		break;
-	case DSM_RESERVATION_PROCEED:
-		reservation_request_proceed(pr, event->error);
+	case DSM_RESERVATION_ABORT:
+		if (pr->cur_request.running)
+			reservation_request_finish(
+				pr, -ENODATA,
+				"no path is responding; the request may be partly applied");
+		break;
+	case DSM_RESERVATION_REREAD:
+		reservation_invalidate(pr);
+		break;
+	case DSM_RESERVATION_ADMIT:
+		on_granted(pr, DSM_NEED_ADMIT);
+		break;
+	case DSM_RESERVATION_OPEN:
+		on_granted(pr, DSM_NEED_OPEN);
+		break;
+	case DSM_RESERVATION_CLOSE:
+		reservation_close(pr);
 		break;
 	case DSM_RESERVATION_CONFIG:
+		reservation_apply_membership(pr);
 		reservation_invalidate(pr);
 		break;
 	case DSM_RESERVATION_TICK:
@@ -250,7 +309,9 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 	}
 	reservation_next(pr);
 	update_io_permission(pr);
-	return pr->todo;
+	todo = pr->todo; /* includes what dsm_reservation_init() has left */
+	pr->todo = 0;
+	return todo;
 }
 
 /* ---- status queries ---- */
@@ -272,6 +333,11 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.last_response_ms = pr->last_response_ms,
 		.checks = pr->checks,
 		.checking = pr->suspect,
+		.foreign_key = pr->observed.foreign_key,
+		.reads = pr->reads,
+		.awaits_open = reservation_is_closed(pr) && reservation_is_registered(pr),
+		.may_open = pr->record.use == DSM_USE_OPEN || pr->granted == DSM_NEED_OPEN,
+		.snapshot = &pr->snapshot,
 	};
 }
 
@@ -314,20 +380,6 @@ bool dsm_reservation_has_request(const struct dsm_reservation *pr)
 	return pr->cur_request.running;
 }
 
-enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_reservation *pr)
-{
-	const struct reservation_request_state *request = &pr->cur_request;
-
-	if (!request->running)
-		return DSM_FENCE_PHASE_DONE;
-	if (request->params.await_proceed)
-		return request->awaiting_proceed ? DSM_FENCE_PHASE_WAITING
-						 : DSM_FENCE_PHASE_READING;
-	return request->peer_key_absent && pr->observed.peer_key_count == 0
-		       ? DSM_FENCE_PHASE_DONE
-		       : DSM_FENCE_PHASE_PREEMPTING;
-}
-
 int dsm_reservation_result(const struct dsm_reservation *pr, const char **text)
 {
 	*text = pr->cur_request.text;
@@ -340,7 +392,7 @@ enum dsm_reservation_abort_method dsm_reservation_abort_method(const struct dsm_
 						 : DSM_ABORT_METHOD_NONE;
 }
 
-bool dsm_reservation_won(const struct dsm_reservation *pr)
+bool dsm_reservation_removed_key(const struct dsm_reservation *pr)
 {
 	return !pr->cur_request.running && pr->cur_request.result == 0 &&
 	       pr->cur_request.peer_key_found;

@@ -80,6 +80,7 @@ enum cause {
 	CAUSE_ENGINE_ONLY,
 	CAUSE_NON_ISCSI_TRANSPORT,
 	CAUSE_RESERVATIONS_UNAVAILABLE,
+	CAUSE_ARBITER_REQUIRED,
 
 	/* Daemon access, client permissions and limits, and state database errors. */
 	CAUSE_NO_DAEMON,

@@ -17,10 +17,11 @@ struct dsm_quirks {
 
 	/* An ORDERED command can hang indefinitely, and block all later commands to the LUN. */
 	bool no_ordered;
-	bool checks_at_execution;  /* see struct dsm_reservation_config */
-	bool hides_aptpl_keys;     /* see struct dsm_reservation_config */
-	bool preempt_keeps_sender; /* see struct dsm_reservation_config */
-	enum scsi_pr_type type;    /* reservation type that works best; NONE: any */
+	bool checks_at_execution;      /* see struct dsm_reservation_config */
+	bool hides_aptpl_keys;         /* see struct dsm_reservation_config */
+	bool preempt_keeps_sender;     /* see struct dsm_reservation_config */
+	bool preempt_removes_all_keys; /* a PREEMPT also removes the keys of all other nodes */
+	enum scsi_pr_type type;        /* reservation type that works best; NONE: any */
 };
 
 /**

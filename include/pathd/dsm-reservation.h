@@ -16,6 +16,8 @@
  *         the record wait for that event
  *     DSM_RESERVATION_DO_UPDATE_IO:  call dsm_reservation_allows_io() and _blocked() again
  *
+ * In a cluster with an arbiter, dsm-cluster.h coordinates the state machines of all LUNs.
+ *
  * Source: SPC-4, "Persistent reservations model". Observed target behaviour is noted where it
  * matters.
  */
@@ -32,7 +34,26 @@
 #include "pathd/scsi-reserve.h"
 
 #define DSM_RESERVATION_PATHS_MAX POLICY_PATHS_MAX
-#define DSM_RESERVATION_BOOT_SIZE 40 /* boot ID as text, with NUL */
+#define DSM_RESERVATION_BOOT_SIZE 40    /* boot ID as text, with NUL */
+#define DSM_RESERVATION_NODES_MAX 128   /* pathd's limit on the other nodes of a cluster */
+#define DSM_RESERVATION_GATEWAYS_MAX 32 /* pathd's limit on the gateways remembered per LUN */
+
+/** This node's membership in the cluster, as last read from the arbiter; see dsm-cluster.h. */
+enum dsm_membership {
+	DSM_MEMBERSHIP_NONE,    /* the LUN does not depend on an arbiter */
+	DSM_MEMBERSHIP_UNKNOWN, /* this node has not completed its registration on the arbiter */
+	DSM_MEMBERSHIP_MEMBER,
+	DSM_MEMBERSHIP_LOST,   /* the arbiter lost all keys */
+	DSM_MEMBERSHIP_OUT,    /* it has left, cannot join, or was fenced before this boot */
+	DSM_MEMBERSHIP_FENCED, /* it was fenced during this boot */
+};
+
+/** What a LUN means for a fence. */
+enum dsm_reservation_role {
+	DSM_ROLE_REQUIRED,
+	DSM_ROLE_OPTIONAL, /* a fence may skip it while it is unreachable */
+	DSM_ROLE_ARBITER,
+};
 
 /** How a fence handles commands of the fenced node that the LUN has already accepted. */
 enum dsm_reservation_abort {
@@ -57,10 +78,11 @@ struct dsm_reservation_config {
 	 * software; while the LUN is not reserved, it may then be used without a key.
 	 */
 	bool reserve;
-	bool join;   /* register on a new LUN; false: wait for a JOIN request */
-	bool rejoin; /* register again if the LUN lost all keys (target restart) */
-	bool aptpl;  /* set APTPL if supported, so that keys survive a power loss */
+	bool join;  /* register on a new LUN; false: wait for a JOIN request */
+	bool aptpl; /* set APTPL if supported, so that keys survive a power loss */
 	enum dsm_reservation_abort abort;
+	enum dsm_membership membership;
+	enum dsm_reservation_role role;
 	/*
 	 * The LUN checks reservations when it starts to execute a command, not when it receives it.
 	 * A fence then sends a plain PREEMPT and waits for SYNCHRONIZE CACHE; ->abort is ignored.
@@ -82,7 +104,7 @@ enum dsm_reservation_intent {
 	DSM_RESERVATION_NEW,          /* not decided yet */
 	DSM_RESERVATION_UNREGISTERED, /* unregistered */
 	DSM_RESERVATION_REGISTERED,   /* registered on every path */
-	DSM_RESERVATION_FENCED, /* preempted: do not register again in this boot without UNFENCE */
+	DSM_RESERVATION_FENCED,       /* its key was preempted */
 	/*
 	 * When first seen, the LUN had keys of another cluster (FOREIGN), or another node had
 	 * registered this node's key (DUPLICATE_ID). JOIN, UNFENCE or a change of this node's key
@@ -90,7 +112,14 @@ enum dsm_reservation_intent {
 	 */
 	DSM_RESERVATION_FOREIGN,
 	DSM_RESERVATION_DUPLICATE_ID,
-	DSM_RESERVATION_LOST, /* the LUN lost our registrations; needs JOIN or ->rejoin */
+	DSM_RESERVATION_LOST, /* the LUN lost our registrations */
+};
+
+/** What this node's registration is for. Only FENCE_ONLY matters without an arbiter. */
+enum dsm_reservation_use {
+	DSM_USE_CLOSED,     /* no I/O until the arbiter has been checked */
+	DSM_USE_OPEN,       /* the arbiter was checked, and a path has been up ever since */
+	DSM_USE_FENCE_ONLY, /* no I/O; unregister when the running fence ends */
 };
 
 /** Persistent state, stored by WWID and written before the step that it describes. Plain data. */
@@ -100,13 +129,15 @@ struct dsm_reservation_record {
 	uint64_t old_key;       /* previous key that may still be registered; 0: none */
 	enum scsi_pr_type type; /* reservation type to maintain; NONE: none */
 	bool confirmed;         /* ->key was seen on the LUN since the intent became REGISTERED */
-	bool fenced_peer;       /* this node preempted a peer in this boot */
-	uint32_t generation;    /* PRGENERATION at the last confirmation */
+	enum dsm_reservation_use use;
+	uint32_t generation;                     /* PRGENERATION at the last confirmation */
 	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
 	/* Upper bound on unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
 	uint32_t unconfirmed;
 	uint32_t confirmed_offset; /* private: see reservation_gen_offset() */
 	uint64_t earlier_port; /* private: a port registered before the unconfirmed ones, or 0 */
+	/* gateways that were seen to share their keys; unused entries are 0 */
+	uint32_t gateways[DSM_RESERVATION_GATEWAYS_MAX];
 };
 
 /** The current state, as reported to users and programs. */
@@ -122,7 +153,7 @@ enum dsm_reservation_state {
 	DSM_RESERVATION_STATE_LOST,         /* the LUN lost all keys; waiting for JOIN */
 	DSM_RESERVATION_STATE_BLOCKED,      /* a SCSI-2 reservation exists, or too many keys */
 	DSM_RESERVATION_STATE_UNSUPPORTED,  /* the LUN has no persistent reservations */
-	DSM_RESERVATION_STATE_SPLIT,        /* target port groups report different keys */
+	DSM_RESERVATION_STATE_SPLIT,        /* the paths report different keys */
 };
 
 /** Whether this node's key is registered on a nexus. */
@@ -142,8 +173,11 @@ struct dsm_reservation_path {
 	bool has_relative_port;
 	uint16_t relative_port;
 	/*
-	 * Paths in one target port group see the same keys. Without port groups, all paths should.
+	 * Identifies the target and portal, also across reboots; never 0. Two gateways may export
+	 * the same volume with the same port group ID, and still keep separate keys.
 	 */
+	uint32_t gateway;
+	bool adopted; /* its session was established before this daemon started */
 	bool has_port_group;
 	uint16_t port_group;
 };
@@ -181,11 +215,12 @@ enum dsm_reservation_op {
 	DSM_RESERVATION_LEAVE,   /* unregister on all paths */
 	DSM_RESERVATION_RESERVE, /* reserve with ->type; NONE: the configured type */
 	DSM_RESERVATION_RELEASE,
-	DSM_RESERVATION_PREEMPT, /* preempt ->key */
-	DSM_RESERVATION_FENCE,   /* preempt ->key, abort its commands and verify the result */
-	DSM_RESERVATION_CLEAR,   /* remove all keys and the reservation */
-	DSM_RESERVATION_REKEY,   /* change from the registered key to the configured key */
-	DSM_RESERVATION_VERIFY,  /* reread everything; changes nothing */
+	DSM_RESERVATION_PREEMPT,     /* preempt ->key */
+	DSM_RESERVATION_FENCE,       /* preempt ->key, abort its commands and verify the result */
+	DSM_RESERVATION_CLEAR,       /* remove all keys and the reservation */
+	DSM_RESERVATION_REKEY,       /* change from the registered key to the configured key */
+	DSM_RESERVATION_VERIFY,      /* reread everything; changes nothing */
+	DSM_RESERVATION_CHECK_FENCE, /* fail if a fence would fail now; changes nothing */
 };
 
 struct dsm_reservation_request {
@@ -193,7 +228,10 @@ struct dsm_reservation_request {
 	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
-	bool await_proceed;     /* PREEMPT, FENCE: only read until the PROCEED event */
+	/* The remaining members apply to FENCE, and are set by dsm-cluster.h. */
+	bool may_register;   /* register temporarily if this node has left the LUN */
+	bool only_if_listed; /* do nothing unless READ KEYS lists ->key */
+	bool never_hidden;   /* the LUN cannot be hiding ->key; see ->hides_aptpl_keys */
 };
 
 enum dsm_reservation_event_kind {
@@ -208,13 +246,13 @@ enum dsm_reservation_event_kind {
 	 */
 	DSM_RESERVATION_SUSPECT,
 	DSM_RESERVATION_REQUEST, /* ->request; only while no request is running */
-	/*
-	 * Continue a request that has ->await_proceed set, or cancel it with ->error before it
-	 * changes anything. -ENODATA aborts any request, at any stage.
-	 */
-	DSM_RESERVATION_PROCEED,
-	DSM_RESERVATION_CONFIG, /* the configuration was changed in place */
-	DSM_RESERVATION_TICK,   /* the time from dsm_reservation_wake() was reached */
+	DSM_RESERVATION_ABORT,   /* fail the running request with -ENODATA */
+	DSM_RESERVATION_REREAD,  /* read the keys again */
+	DSM_RESERVATION_ADMIT,   /* the reply to DSM_NEED_ADMIT */
+	DSM_RESERVATION_OPEN,    /* the reply to DSM_NEED_OPEN */
+	DSM_RESERVATION_CLOSE,   /* stop I/O until the arbiter has been checked again */
+	DSM_RESERVATION_CONFIG,  /* the configuration was changed in place */
+	DSM_RESERVATION_TICK,    /* the time from dsm_reservation_wake() was reached */
 };
 
 struct dsm_reservation_event {
@@ -228,6 +266,9 @@ struct dsm_reservation_event {
 	bool conflict;  /* SUSPECT: I/O on ->path got RESERVATION CONFLICT */
 	bool preempted; /* SUSPECT: unit attention 2Ah/03h or 2Ah/05h */
 	const struct dsm_reservation_request *request;
+	/* REQUEST: the gateways that should provide a path but are unreachable; copied */
+	const uint32_t *absent_gateways;
+	size_t absent_gateway_count;
 };
 
 /** Actions for the caller, as bits. */
@@ -253,7 +294,7 @@ struct dsm_reservation_command {
 };
 
 /*
- * The result of a request is 0, the ->error of a PROCEED event that cancelled it, or one of these:
+ * The result of a request is 0 or one of these:
  *   -EKEYREVOKED   this node is fenced
  *   -EKEYREJECTED  the LUN belongs to another cluster, or another node uses this node ID
  *   -ENOKEY        not registered, fenced by a faster peer, or the LUN lost its keys
@@ -295,7 +336,32 @@ bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_i
  */
 bool dsm_reservation_blocked(const struct dsm_reservation *pr);
 
-/** Snapshot of the current state; valid until the next event. */
+/** What a LUN waits for. Both need a read of the arbiter that begins after the snapshot. */
+enum dsm_reservation_need {
+	DSM_NEED_NOTHING,
+	DSM_NEED_ADMIT, /* permission to register: this node is a member */
+	DSM_NEED_OPEN,  /* permission for I/O: this node and all ->peers are members */
+};
+
+/**
+ * The keys at the last time when the state machine had nothing left to do. Only then is it certain
+ * that this node's key was not merely restored by a path that registered just after a fence.
+ */
+struct dsm_reservation_snapshot {
+	uint32_t read;  /* number of the READ KEYS that it is based on; 0: none yet */
+	uint32_t epoch; /* incremented when the keys or ->need change */
+	enum dsm_reservation_state state;
+	enum dsm_reservation_need need;
+	bool registered; /* this node can preempt keys */
+	bool complete;   /* ->peers lists all nodes, and applies to all paths */
+	uint32_t generation;
+	uint32_t registrations;
+	uint64_t digest;                           /* private */
+	uint16_t peers[DSM_RESERVATION_NODES_MAX]; /* other nodes of this cluster that have a key */
+	size_t peer_count;
+};
+
+/** The current state; valid until the next event. */
 struct dsm_reservation_view {
 	enum dsm_reservation_state state;
 	const char *reason; /* one phrase, or "" */
@@ -311,6 +377,11 @@ struct dsm_reservation_view {
 	uint64_t last_response_ms; /* time of the LUN's last response; 0: never */
 	uint32_t checks;           /* incremented when the recheck after a SUSPECT event finishes */
 	bool checking;             /* that recheck is in progress */
+	uint64_t foreign_key;      /* a key from outside this cluster; 0: none */
+	uint32_t reads;            /* number of READ KEYS commands sent */
+	bool awaits_open;          /* registered, but the arbiter has not allowed I/O yet */
+	bool may_open;             /* open, or about to open without another OPEN event */
+	const struct dsm_reservation_snapshot *snapshot;
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);
 
@@ -321,15 +392,6 @@ bool dsm_reservation_wake(const struct dsm_reservation *pr, uint64_t *wake_ms);
 /** Whether a request is running. */
 bool dsm_reservation_has_request(const struct dsm_reservation *pr);
 
-/** Progress of a fence that was requested with ->await_proceed. */
-enum dsm_reservation_fence_phase {
-	DSM_FENCE_PHASE_READING,    /* reading the keys, or unable to */
-	DSM_FENCE_PHASE_WAITING,    /* waiting for PROCEED */
-	DSM_FENCE_PHASE_PREEMPTING, /* proceeding; the peer's key may still exist */
-	DSM_FENCE_PHASE_DONE,       /* the key is gone, or no request is running */
-};
-enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_reservation *pr);
-
 /**
  * After DO_DONE, return the result of the last request (see above). @text describes it and is never
  * NULL.
@@ -337,11 +399,8 @@ enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_re
 int dsm_reservation_result(const struct dsm_reservation *pr, const char **text);
 /** Return how the last request terminated the fenced node's commands. */
 enum dsm_reservation_abort_method dsm_reservation_abort_method(const struct dsm_reservation *pr);
-/**
- * Whether the last request was a successful FENCE or PREEMPT of a key that was registered. If two
- * nodes fenced each other, this node was then the faster one, and the other node can detect that.
- */
-bool dsm_reservation_won(const struct dsm_reservation *pr);
+/** Whether the last request was a successful FENCE or PREEMPT of a key that was registered. */
+bool dsm_reservation_removed_key(const struct dsm_reservation *pr);
 
 /** Return "joined", "fenced", …; never NULL. */
 const char *dsm_reservation_state_name(enum dsm_reservation_state state);

@@ -29,13 +29,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is fenced on {{ $labels.map }}"
           description: Another node has preempted this node's reservation key, so all I/O to the map fails. See pathd-cluster(7).
-      - alert: PathdFencePending
-        expr: pathd_fence_state{state="open"} == 1
+      - alert: PathdArbiterUnavailable
+        expr: pathd_conditions{event="arbiter-unavailable"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The fence of node {{ $labels.node }} on {{ $labels.map }} is still pending
-          description: The node may still be able to write. Run `pathctl pr status {{ $labels.map }}` for details.
+          summary: The arbiter LUN is unavailable on {{ $labels.instance }}
+          description: The node cannot fence other nodes or start to use LUNs. See pathd-cluster(7).
+      - alert: PathdFencingImpaired
+        expr: pathd_conditions{event=~"former-member|foreign-key-registered|preempt-removes-all-keys"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.event }}"
+          description: A fence may not have the intended effect. Run `pathctl status` for the cause and a suggested fix.
       - alert: PathdIoErrors
         expr: increase(pathd_map_errors_total[5m]) > 0
         labels: {severity: critical}

@@ -210,7 +210,7 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
  * permanently.
  *
  * Fails with -EBUSY while the LUN is present. Without @force, it also does so if this node has a
- * reservation key on the LUN, is fenced from it, or has a fence pending there.
+ * reservation key on the LUN or is fenced from it.
  */
 int manager_map_purge(struct manager *manager, const char *map, bool force,
 		      const struct manager_reply *reply, struct fault *fault);

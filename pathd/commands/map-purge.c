@@ -12,7 +12,7 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
-#include "reservations/reservation.h"
+#include "maps/maps.h"
 
 static struct json_object *describe(const struct map_record *record)
 {
@@ -61,8 +61,7 @@ static void undo(const struct command_change *change)
 }
 
 /* Returns the reservation state that would be lost if the LUN returned after a purge, or NULL. */
-static const char *find_purge_blocker(const struct manager *manager,
-				      const struct map_record *record)
+static const char *find_purge_blocker(const struct map_record *record)
 {
 	switch (record->reservation.intent) {
 	case DSM_RESERVATION_REGISTERED:
@@ -78,11 +77,10 @@ static const char *find_purge_blocker(const struct manager *manager,
 	case DSM_RESERVATION_UNREGISTERED:
 		break;
 	}
-	return reservation_pending_fence(manager, record) ? "a fence is pending" : NULL;
+	return NULL;
 }
 
-static int check(const struct manager *manager, const struct map_record *record, bool force,
-		 struct fault *fault)
+static int check(const struct map_record *record, bool force, struct fault *fault)
 {
 	const char *blocker;
 
@@ -92,7 +90,7 @@ static int check(const struct manager *manager, const struct map_record *record,
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "another change to map %s is in progress",
 				 record->stored.name);
-	blocker = force ? NULL : find_purge_blocker(manager, record);
+	blocker = force ? NULL : find_purge_blocker(record);
 	if (blocker)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				       "%s on the LUN of map %s; use --force only if the LUN is "
@@ -129,7 +127,7 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 
 	if (!record)
 		return reply_to_unknown_map(manager, map, reply, fault);
-	code = check(manager, record, force, fault);
+	code = check(record, force, fault);
 	if (code < 0)
 		return code;
 	removals[0].map = record->stored;

@@ -214,10 +214,10 @@ struct config_reservation {
 	enum scsi_pr_type type; /* NONE: the best type that the LUN supports */
 	bool reserve;           /* hold a reservation; false: only register keys */
 	bool join;              /* register when a LUN appears; false: wait for `pathctl pr join` */
-	bool rejoin;            /* register again after the LUN has lost all keys */
+	bool rejoin;            /* only causes a warning */
 	bool aptpl;             /* request that keys persist through a power loss */
 	enum dsm_reservation_abort abort;
-	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that is fenced first; "": none */
+	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that defines the members; "": none */
 	/* targets or WWIDs that a fence may skip while they are unavailable */
 	struct config_array fence_optional[CONFIG_ARRAYS_MAX];
 	size_t fence_optional_count;

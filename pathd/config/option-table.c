@@ -356,20 +356,22 @@ const struct option option_table[] = {
 	  "register this node's key when a LUN is first detected; no: wait for `pathctl pr join`",
 	  LIVE },
 	{ "reservation", "rejoin", BOOL(reservation.rejoin), "no",
-	  "register again automatically if a LUN has lost all keys", LIVE },
+	  "no longer has any effect; with an arbiter, members register again automatically", LIVE },
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
-	  "request that LUNs preserve registrations and the reservation across a power loss",
+	  "request that LUNs preserve registrations and the reservation across a power loss; "
+	  "always requested for the arbiter",
 	  LIVE },
 	{ "reservation", "abort", WORD(reservation.abort, aborts), "reset",
 	  "how to fence on a LUN without PREEMPT AND ABORT: reset the LUN, refuse (require), "
 	  "or abort nothing",
 	  LIVE },
 	{ "reservation", "arbiter", OPTION_TEXT, FIELD(reservation.arbiter), 0, 0, NULL, NULL, "",
-	  "WWID of the map that decides which node wins if two nodes fence each other", LIVE },
+	  "WWID of the LUN whose keys define the members of the cluster; required for fencing",
+	  LIVE },
 	{ "reservation", "optional-for-fencing", OPTION_TARGET_LIST,
 	  FIELD(reservation.fence_optional), 0, 0, NULL, NULL, "",
-	  "targets that may be unreachable during fencing; the fence is executed there when "
-	  "they recover",
+	  "targets that may be unreachable during fencing; the fenced node's key is removed there "
+	  "when they recover",
 	  LIVE },
 	{ "reservation", "check-interval",
 	  NUMBER(reservation.check_interval_ms, 1000, 60000, "milliseconds"), "4000",

@@ -40,6 +40,17 @@ static void on_list_fences(struct call *call)
 	call_reply_with(call, "fences", fences);
 }
 
+static void on_list_members(struct call *call)
+{
+	struct json_object *reply;
+	struct fault fault = { 0 };
+
+	if (manager_describe_members(call_manager(call), &reply, &fault) < 0)
+		call_fault(call, "reservation", NULL, &fault);
+	else
+		call_reply(call, reply);
+}
+
 /* ---- changes ---- */
 
 static enum dsm_reservation_op verb_of(const char *action)
@@ -49,13 +60,13 @@ static enum dsm_reservation_op verb_of(const char *action)
 		[DSM_RESERVATION_LEAVE] = "leave",     [DSM_RESERVATION_RESERVE] = "reserve",
 		[DSM_RESERVATION_RELEASE] = "release", [DSM_RESERVATION_PREEMPT] = "preempt",
 		[DSM_RESERVATION_FENCE] = "fence",     [DSM_RESERVATION_CLEAR] = "clear",
-		[DSM_RESERVATION_REKEY] = "rekey",
+		[DSM_RESERVATION_REKEY] = "rekey",     [DSM_RESERVATION_VERIFY] = "verify",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcmp(names[i], action) == 0)
 			return (enum dsm_reservation_op)i;
-	return DSM_RESERVATION_VERIFY; /* the only other value that the interface allows */
+	return DSM_RESERVATION_CHECK_FENCE; /* the only other value that the interface allows */
 }
 
 /* Convert the parameter `node`, if present, to the reservation key of that cluster node. */
@@ -189,6 +200,7 @@ static void on_change(struct call *call)
 const struct method methods_reservation[] = {
 	{ .name = "ListReservations", .handle = on_list, .read = true },
 	{ .name = "ListFences", .handle = on_list_fences, .read = true },
+	{ .name = "ListMembers", .handle = on_list_members, .read = true },
 	{ .name = "ChangeReservation", .handle = on_change },
 	{ 0 },
 };

@@ -10,6 +10,7 @@
 
 #include "core/describe.h"
 #include "commands/ipsec-commands.h"
+#include "reservations/reservations.h"
 #include "util/timer.h"
 #include "core/views.h"
 
@@ -159,16 +160,19 @@ static void add_reservation_problem(struct json_object *problems,
 				    const struct manager_map_view *view)
 {
 	static const char *const hints[] = {
-		[DSM_RESERVATION_STATE_LEFT] = "run `pathctl pr join` to register this node",
+		[DSM_RESERVATION_STATE_LEFT] =
+			"run `pathctl pr join` to register this node, or `pathctl pr unfence --all` if it was fenced",
+		[DSM_RESERVATION_STATE_JOINING] =
+			"run `pathctl pr keys` to compare the nodes on this LUN with those on the arbiter",
 		[DSM_RESERVATION_STATE_FOREIGN] =
 			"if the LUN belongs to this cluster, unregister the foreign keys, then run "
 			"`pathctl pr join`",
 		[DSM_RESERVATION_STATE_DUPLICATE_ID] =
 			"change the ID of one of the two nodes with `pathctl node id`, then "
-			"run `pathctl pr join`",
+			"run `pathctl pr join`; if the key is this node's own, for example from a previous initiator name, run `pathctl pr unfence --all --force`",
 		[DSM_RESERVATION_STATE_LOST] =
 			"make sure that no fenced node is running, then run `pathctl pr "
-			"join --all` on each remaining node",
+			"unfence --all` on each remaining node",
 		[DSM_RESERVATION_STATE_BLOCKED] =
 			"run `pathctl pr status` to see the reservation; see pathd-cluster(7)",
 		[DSM_RESERVATION_STATE_SPLIT] =
@@ -251,6 +255,20 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 	put_since(add_problem(owner, ENETDOWN, hint, what, "%smissing%s",
 			      view->required ? "required but " : "", loss),
 		  &view->loss);
+}
+
+static void deleted_lun_problem(void *owner, const char *map)
+{
+	char what[PLANE_NAME_MAX + 8];
+	char hint[PLANE_NAME_MAX + 80];
+
+	if (!has_room(owner))
+		return;
+	snprintf(what, sizeof(what), "map %s", map);
+	snprintf(hint, sizeof(hint), "if the LUN was deleted, run `pathctl map purge %s --force`",
+		 map);
+	add_problem(owner, ENODEV, hint, what,
+		    "the target no longer presents this LUN, so fences fail");
 }
 
 /*
@@ -410,6 +428,7 @@ static void on_status(struct call *call)
 	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem,
 						problems);
 	manager_visit_unhealthy_maps(manager, PROBLEMS_MAX, map_problem, problems);
+	manager_visit_deleted_luns(manager, deleted_lun_problem, problems);
 	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);
 	manager_visit_sessions(manager, session_problem, problems);
 	manager_visit_portals(manager, portal_problem, problems);

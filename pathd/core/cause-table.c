@@ -229,6 +229,8 @@ static const struct cause_row rows[] = {
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "run `pathctl pr status` to see what the LUN supports; see [reservation] in "
 	  "pathd.conf(5)" },
+	{ CAUSE_ARBITER_REQUIRED, 0, "arbiter-required", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
+	  "then run `pathctl reload` on every node; see pathd-cluster(7)" },
 
 	/*
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.

@@ -45,6 +45,11 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_UNPROTECTED] = ROW(MAP_UNPROTECTED, WARNING,
 		.hint = "if the map needs no reservations, set reservation = no in [map] of "
 			"pathd.conf"),
+	[CONDITION_FOREIGN_KEY] = ROW(FOREIGN_KEY, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
+		.hint = "present the LUN only to this cluster, then remove the key with `pathctl pr "
+			"preempt --force`"),
+	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
+		.hint = "use another target for clusters with more than two nodes"),
 	/* port-switch-report.c emits the event, because a failed failback has the same one. */
 	[CONDITION_FAILOVER_FAILED] = ROW(PORT_GROUP_SWITCH_FAILED, WARNING,
 		.emit = CONDITION_EMIT_NEVER,
@@ -74,5 +79,10 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_PREVIOUS_NAME] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,
 		.emit = CONDITION_EMIT_NEVER, .unlisted = true,
 		.variant_of = CONDITION_PREVIOUS_SETTINGS),
+
+	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
+		.hint = "restore a path to that LUN, or correct arbiter in [reservation] of "
+			"pathd.conf"),
+	[CONDITION_FORMER_MEMBER] = ROW(FORMER_MEMBER, WARNING, .emit = CONDITION_EMIT_ON_CHANGE),
 };
 /* clang-format on */

@@ -68,14 +68,14 @@ static const struct event_row rows[] = {
 	  "Another node has preempted this node's reservation key, so all I/O on the map "
 	  "fails. A cluster does this to a node that it considers failed. Make sure that no "
 	  "application or file system from before the fence can still write, then run "
-	  "`pathctl pr unfence @PATHD_OBJECT@`. See pathd-cluster(7)." },
+	  "`pathctl pr unfence --all`. See pathd-cluster(7)." },
 	{ EVENT_STATE_CHANGE, "reservation", "lost", "keys-lost",
 	  "97774d9ab38f4960a684d2bfd41d49eb",
-	  "The LUN of map @PATHD_OBJECT@ has lost all reservation keys",
+	  "The LUN of map @PATHD_OBJECT@, or the arbiter, has lost all reservation keys",
 	  "Usually the target has restarted without preserving its registrations (see aptpl "
 	  "in pathd.conf(5)). Until a node joins again, the LUN is not reserved, and even "
 	  "fenced nodes can write to it. Make sure that no fenced node is running, then run "
-	  "`pathctl pr join @PATHD_OBJECT@` on each of the other nodes." },
+	  "`pathctl pr unfence --all` on each of the other nodes." },
 	{ EVENT_STATE_CHANGE, "reservation", "foreign", "keys-foreign",
 	  "41513cf56d2d4c66b96f632f593c1f77",
 	  "The LUN of map @PATHD_OBJECT@ has foreign reservation keys",
@@ -87,7 +87,8 @@ static const struct event_row rows[] = {
 	  "24070fbf77c64a52931bdd4859037b60",
 	  "Another node uses this node's ID on map @PATHD_OBJECT@",
 	  "Two nodes with the same ID cannot fence each other. Change the ID of one of them "
-	  "with `pathctl node id`, then run `pathctl pr join @PATHD_OBJECT@`." },
+	  "with `pathctl node id`, then run `pathctl pr join @PATHD_OBJECT@`. If only this "
+	  "node's initiator name has changed, run `pathctl pr unfence --all --force`." },
 	{ EVENT_STATE_CHANGE, "reservation", "blocked", "lun-reservation-incompatible",
 	  "4bd74a05495e4653bced023946444be9",
 	  "The LUN of map @PATHD_OBJECT@ has an incompatible reservation",
@@ -259,18 +260,36 @@ static const struct event_row rows[] = {
 	{ EVENT_RESERVATION_KEY_CHANGED, NULL, NULL, "reservation-key-changed",
 	  "66d976f76fcd4f98b3887b3d6250d41d", "The reservation key of this node has changed",
 	  "The cluster ID or node ID has changed. Maps that are already registered keep the "
-	  "previous key until you run `pathctl pr rekey`." },
+	  "previous key until you run `pathctl pr rekey --all`." },
 	{ EVENT_FENCED_NODE_REGISTERED, NULL, NULL, "fenced-node-registered",
 	  "6b217e5b4bd342a2b496aab426f18569",
-	  "A node that may be fenced is still registered on map @PATHD_OBJECT@",
-	  "The LUN is available again, but has the key of a node that is not registered on the "
-	  "LUNs that decide fencing. pathd does not use the map until that node is fenced on it "
-	  "or joins again. See optional-for-fencing in pathd.conf(5)." },
+	  "A node that is not a cluster member was still registered on map @PATHD_OBJECT@",
+	  "The node has no key on the arbiter, so it was fenced or has left. pathd removes its "
+	  "key from this LUN, and retries if that fails. See pathd-cluster(7)." },
 	{ EVENT_MISSING_LUN_SKIPPED, NULL, NULL, "missing-lun-skipped",
 	  "94e0edec51974d6884a2408419557ed5",
-	  "An unfence or a forced reservation request skipped the missing map @PATHD_OBJECT@",
+	  "A fence, an unfence or a forced request skipped the missing map @PATHD_OBJECT@",
 	  "The LUN is unavailable and is listed in optional-for-fencing, so the request completed without "
 	  "it. Check `pathctl pr status @PATHD_OBJECT@` when the LUN is available again." },
+	{ EVENT_ARBITER_UNAVAILABLE, NULL, NULL, "arbiter-unavailable",
+	  "555582accd794fc89ba784c0ee1e8152", "The arbiter LUN is unavailable",
+	  "LUNs that are in use keep working. Until the arbiter returns, this node cannot fence "
+	  "other nodes, and cannot use a LUN that is new or has lost all its paths." },
+	{ EVENT_FORMER_MEMBER, NULL, NULL, "former-member", "b22d841a83f04e2fa441224ef1c9d448",
+	  "A node has lost its key on the arbiter without being fenced",
+	  "Usually the arbiter has lost all keys. The node may still be writing, so pathd "
+	  "neither removes its keys nor starts to use a LUN that has one. Run `pathctl pr "
+	  "unfence --all` on that node, or fence it from this node." },
+	{ EVENT_FOREIGN_KEY, NULL, NULL, "foreign-key-registered",
+	  "0f7f3bb26ac84fc9bf7c7d8e2297f838",
+	  "A host outside this cluster is registered on map @PATHD_OBJECT@",
+	  "That host can write to the LUN and can preempt this node's key, and fences do not "
+	  "affect it. `pathctl pr keys @PATHD_OBJECT@` lists the keys." },
+	{ EVENT_PREEMPT_REMOVES_ALL_KEYS, NULL, NULL, "preempt-removes-all-keys",
+	  "48e96b9cc06f43d1ae6120ea18578ef2",
+	  "A fence on map @PATHD_OBJECT@ also removes the keys of other nodes",
+	  "The target is istgt, which removes all keys except the sender's on a PREEMPT. If the "
+	  "LUN is the arbiter, fencing one node fences all other nodes too." },
 	{ EVENT_CONFLICTING_SERVICE, NULL, NULL, "conflicting-service",
 	  "29022e08ad5e42b7bcfc80710bbddf24", "Another service manages the same disks as pathd",
 	  "Two services that manage the same disks undo each other's changes. `pathctl "

@@ -72,6 +72,7 @@ struct manager {
 	struct isids *isids;
 	struct known_hosts hosts;
 	struct events *events;
+	struct cluster *cluster; /* see reservations/cluster.c */
 	struct admission *admission;
 	struct adoption adoption;
 	unsigned int adopting; /* adopted nexuses that have not settled yet */

@@ -52,7 +52,7 @@ static void warn_key_changed(struct manager *manager, uint64_t before)
 		&manager->node.origin, EVENT_RESERVATION_KEY_CHANGED, MANAGER_EVENT_WARNING,
 		old_key, new_key,
 		"the reservation key changed; %zu maps use the previous key until you run "
-		"`pathctl pr rekey`",
+		"`pathctl pr rekey --all`",
 		registered);
 }
 

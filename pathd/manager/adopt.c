@@ -137,6 +137,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 		return;
 	}
 	session->nexus.number = number;
+	session->nexus.adoption.number = number;
 	link->up_ms = now_ms;
 	resolve_numeric(found->peer_address, found->peer_port, &link->peer);
 	link->ipsec = is_tied_to_ipsec(session, found);

@@ -218,6 +218,8 @@ static int load(struct manager *manager, struct fault *fault)
 		code = lun_records_load(manager, &image, fault);
 	map_records_link_config(manager);
 	if (code == 0)
+		code = reservations_open(manager, &image, fault);
+	if (code == 0)
 		code = boot_maps_load(manager, fault);
 	if (code == 0)
 		code = logins_load(manager, &image, fault);
@@ -345,6 +347,7 @@ void manager_close(struct manager *manager)
 		manager->setup.plane_ops->close(manager->plane);
 	if (manager->events)
 		free_objects(manager);
+	reservations_close(manager);
 	ipsec_free(manager);
 	adoption_free(manager);
 	boot_maps_free(manager);
@@ -385,6 +388,7 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	map_records_link_config(manager);
 	node_reload_secrets(manager);
 	node_ids_read(manager);
+	reservations_configure(manager);
 	list_for_each(session, &manager->sessions, node) {
 		session_apply_timers(session);
 		if (session->nexus.number != 0)

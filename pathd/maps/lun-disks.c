@@ -122,7 +122,7 @@ bool luns_can_be_listed(const struct nexus *nexus)
 static bool is_left_over(struct nexus *nexus, uint64_t lun)
 {
 	uint32_t number;
-	struct lun_record *record = nexus->adoption != NEXUS_ADOPTION_NONE
+	struct lun_record *record = nexus->adoption.state != NEXUS_ADOPTION_NONE
 					    ? record_at(nexus, lun, &number)
 					    : NULL;
 
@@ -238,7 +238,7 @@ void luns_delete_leftover(struct nexus *nexus)
 	const struct plane_host_ops *host = nexus->manager->setup.plane_ops->host;
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
-	if (nexus->adoption != NEXUS_ADOPTION_NONE && nexus->manual_scan &&
+	if (nexus->adoption.state != NEXUS_ADOPTION_NONE && nexus->manual_scan &&
 	    list_disks(nexus, &disks))
 		for (size_t i = 0; i < disks.count; i++)
 			if (is_left_over(nexus, disks.luns[i]))

@@ -67,17 +67,30 @@ void lun_record_delete(struct manager *manager, struct lun_record *record)
 	free_record(manager, record);
 }
 
-void lun_records_purge(struct manager *manager, const struct map_record *map)
+static struct lun_record *find_detached(const struct manager *manager, const struct map_record *map)
 {
 	struct lun_record *record;
-	struct lun_record *after;
 	char wwid[STORE_WWID_SIZE];
 
 	map_record_reported_wwid(map, wwid);
-	list_for_each_safe(record, after, &manager->lun_records, node)
+	list_for_each(record, &manager->lun_records, node)
 		if (!record->stored.attached && strcmp(record->stored.wwid, wwid) == 0 &&
 		    map_record_has_target(map, record->stored.target_name))
-			lun_record_delete(manager, record);
+			return record;
+	return NULL;
+}
+
+bool map_record_is_detached(const struct manager *manager, const struct map_record *map)
+{
+	return find_detached(manager, map) != NULL;
+}
+
+void lun_records_purge(struct manager *manager, const struct map_record *map)
+{
+	struct lun_record *record;
+
+	while ((record = find_detached(manager, map)))
+		lun_record_delete(manager, record);
 }
 
 int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)

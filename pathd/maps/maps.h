@@ -20,6 +20,8 @@ void nexus_clear_missing(struct nexus *nexus);
  * started.
  */
 size_t map_count_missing_paths(const struct map *map);
+/** Returns whether @nexus is wanted, and its target has presented the LUN before. */
+bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record);
 /** Returns whether the LUN may still appear on a session that has not been scanned yet. */
 bool map_record_is_awaited(const struct manager *manager, const struct map_record *record);
 /**
@@ -85,6 +87,8 @@ struct lun_record *lun_record_find(struct manager *manager, const char *target, 
  * @is_stored: the record is in the state database, or is being written to it
  */
 int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
+/** Returns whether the LUN of @map was detached. */
+bool map_record_is_detached(const struct manager *manager, const struct map_record *map);
 /** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */
 void lun_records_purge(struct manager *manager, const struct map_record *map);
 /** Deletes a record from memory and from the state database. */

@@ -9,8 +9,7 @@
 
 #include "maps.h"
 
-/* A session is expected to provide a path for each LUN that its target has presented before. */
-static bool should_provide_path(const struct nexus *nexus, const struct map_record *record)
+bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record)
 {
 	return nexus->wanted && map_record_has_target(record, nexus_array_name(nexus));
 }
@@ -20,7 +19,8 @@ bool map_record_is_awaited(const struct manager *manager, const struct map_recor
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		if (nexus->presence.state != NEXUS_KNOWN && should_provide_path(nexus, record))
+		if (nexus->presence.state != NEXUS_KNOWN &&
+		    nexus_should_provide_path(nexus, record))
 			return true;
 	return false;
 }
@@ -106,7 +106,7 @@ static bool has_path_of(const struct map *map, const struct nexus *nexus)
 
 static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
-	return nexus->expected && should_provide_path(nexus, map->record) &&
+	return nexus->expected && nexus_should_provide_path(nexus, map->record) &&
 	       !has_path_of(map, nexus);
 }
 
@@ -153,7 +153,7 @@ static bool was_unmapped(const struct manager *manager, const struct map_record 
 
 	list_for_each(nexus, &manager->nexuses, node)
 		if (nexus->number != 0 && nexus->presence.state == NEXUS_KNOWN &&
-		    should_provide_path(nexus, record))
+		    nexus_should_provide_path(nexus, record))
 			return true;
 	return false;
 }
@@ -165,7 +165,7 @@ void map_record_fill_loss(const struct manager *manager, const struct map_record
 
 	*loss = (struct manager_session_loss){ .portal = "" };
 	list_for_each(nexus, &manager->absent_nexuses, presence.node)
-		if (should_provide_path(nexus, record))
+		if (nexus_should_provide_path(nexus, record))
 			add_loss(loss, nexus);
 	if (loss->sessions > 0 && was_unmapped(manager, record))
 		*loss = (struct manager_session_loss){ .portal = "" };

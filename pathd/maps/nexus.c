@@ -120,16 +120,17 @@ static void free_paths(struct nexus *nexus)
 
 void nexus_adoption_begin(struct nexus *nexus)
 {
-	assert(nexus->adoption == NEXUS_ADOPTION_NONE);
-	nexus->adoption = NEXUS_ADOPTION_AWAITED;
+	assert(nexus->adoption.state == NEXUS_ADOPTION_NONE);
+	nexus->adoption.state = NEXUS_ADOPTION_AWAITED;
+	nexus->adoption.number = nexus->number; /* a session is connected only afterwards */
 	nexus->manager->adopting++;
 }
 
 void nexus_adoption_end(struct nexus *nexus)
 {
-	if (nexus->adoption != NEXUS_ADOPTION_AWAITED)
+	if (nexus->adoption.state != NEXUS_ADOPTION_AWAITED)
 		return;
-	nexus->adoption = NEXUS_ADOPTION_LATE;
+	nexus->adoption.state = NEXUS_ADOPTION_LATE;
 	nexus->manager->adopting--;
 	manager_settle_soon(nexus->manager);
 }
@@ -273,7 +274,7 @@ void nexus_settle(struct nexus *nexus)
 		lun_revalidate_arm_poll(nexus);
 	}
 	nexus_adoption_end(nexus);
-	nexus->adoption = NEXUS_ADOPTION_NONE;
+	nexus->adoption.state = NEXUS_ADOPTION_NONE;
 	list_remove(&nexus->settled);
 	list_append(&nexus->manager->settled_nexuses, &nexus->settled);
 	manager_settle_soon(nexus->manager);

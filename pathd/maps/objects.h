@@ -110,10 +110,15 @@ struct nexus_presence {
 };
 
 /** For a nexus that existed before pathd started, until its LUNs are probed. Set by nexus.c. */
-enum nexus_adoption {
+enum nexus_adoption_state {
 	NEXUS_ADOPTION_NONE,
 	NEXUS_ADOPTION_AWAITED, /* pre-existing maps wait for it */
 	NEXUS_ADOPTION_LATE,    /* they no longer wait */
+};
+
+struct nexus_adoption {
+	enum nexus_adoption_state state;
+	uint32_t number; /* nexus->number of the connection that was adopted; 0: none */
 };
 
 /** An I_T nexus: the transport-independent state that its paths and commands need. */
@@ -137,7 +142,7 @@ struct nexus {
 	enum manager_session_state state;
 	uint64_t since_us;
 	struct nexus_presence presence;
-	enum nexus_adoption adoption;
+	struct nexus_adoption adoption;
 	bool rejected; /* while it is down: the target responds, but rejects the login */
 	bool wanted;   /* false: it is to be logged out */
 	bool expected; /* it has worked before or was named explicitly: report it if it is down */

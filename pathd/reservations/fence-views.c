@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* JSON descriptions of reservation keys and stored fences. */
+/* JSON descriptions of reservation keys, members and stored fences. */
 #include <json-c/json.h>
 
 #include "util/json-members.h"
@@ -52,6 +52,44 @@ struct json_object *reservation_describe_key(uint64_t key, uint32_t registration
 	put_text(out, "whose", owner_text); /* name in 0.1.0 */
 	put_node(out, key, own);
 	return out;
+}
+
+/* ---- members ---- */
+
+int manager_describe_members(struct manager *manager, struct json_object **out, struct fault *fault)
+{
+	static const char *const memberships[] = {
+		[DSM_MEMBERSHIP_NONE] = "unknown",     [DSM_MEMBERSHIP_UNKNOWN] = "unknown",
+		[DSM_MEMBERSHIP_MEMBER] = "member",    [DSM_MEMBERSHIP_LOST] = "lost",
+		[DSM_MEMBERSHIP_OUT] = "unregistered", [DSM_MEMBERSHIP_FENCED] = "fenced",
+	};
+	static const char *const states[] = {
+		[DSM_NODE_MEMBER] = "member",
+		[DSM_NODE_REMOVED] = "removed",
+		[DSM_NODE_FORMER] = "former",
+	};
+	const struct dsm_cluster *cluster = &manager->cluster->dsm;
+	struct json_object *nodes;
+
+	if (cluster_require_arbiter(manager->cluster, fault) < 0)
+		return fault->code;
+	nodes = json_object_new_array();
+	for (size_t i = 0; i < ARRAY_SIZE(cluster->roster.nodes); i++) {
+		const uint8_t state = cluster->roster.states[i];
+		struct json_object *node;
+
+		if (state == DSM_NODE_UNKNOWN || state >= ARRAY_SIZE(states))
+			continue;
+		node = json_object_new_object();
+		put_number(node, "node", cluster->roster.nodes[i]);
+		put_text(node, "state", states[state]);
+		json_object_array_add(nodes, node);
+	}
+	*out = json_object_new_object();
+	put_text(*out, "arbiter", manager->cluster->arbiter);
+	put_text(*out, "membership", memberships[cluster->membership]);
+	put(*out, "nodes", nodes);
+	return 0;
 }
 
 /* ---- fences ---- */

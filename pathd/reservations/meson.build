@@ -3,10 +3,10 @@
 reservations_lib = static_library(
   'reservations',
   files(
+    'cluster-conditions.c',
+    'cluster.c',
     'fence-views.c',
-    'reservation-choose.c',
     'reservation-command.c',
-    'reservation-fenced-peers.c',
     'reservation-fences.c',
     'reservation-run.c',
     'reservation-scsi2.c',

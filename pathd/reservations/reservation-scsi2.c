@@ -18,20 +18,15 @@ bool reservation_is_scsi2(const struct reservation *reservation)
 
 /*
  * A registered node that does not hold the SCSI-2 reservation is about to unregister, and must not
- * write. Writes are also blocked while a node that was reported as fenced may still have access.
+ * write.
  */
 bool reservation_allows_writes(const struct reservation *reservation)
 {
-	const struct map *map = reservation->map;
 	struct dsm_reservation_view view;
 
 	dsm_reservation_view(reservation->pr, &view);
-	if (view.record->intent != DSM_RESERVATION_REGISTERED)
-		return true;
-	return !reservation_pending_fence(map->manager, map->record) &&
-	       reservation_find_fenced_peer(reservation) == 0 &&
-	       !reservation_awaits_required(reservation) &&
-	       (!reservation_is_scsi2(reservation) || dsm_scsi2_owns(&view));
+	return !reservation_is_scsi2(reservation) ||
+	       view.record->intent != DSM_RESERVATION_REGISTERED || dsm_scsi2_owns(&view);
 }
 
 static void send_response(struct reservation_scsi2_state *above)
@@ -49,7 +44,8 @@ static void execute_action(struct reservation *reservation, enum dsm_scsi2_actio
 	};
 	struct dsm_reservation_view view;
 
-	if (action == DSM_SCSI2_REQUEST && dsm_reservation_has_request(reservation->pr)) {
+	if (action == DSM_SCSI2_REQUEST &&
+	    (reservation->lun->dsm.busy || dsm_reservation_has_request(reservation->pr))) {
 		dsm_reservation_view(reservation->pr, &view);
 		action = dsm_scsi2_request_done(&reservation->translation.scsi2, -EALREADY, &view);
 	}

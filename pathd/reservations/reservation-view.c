@@ -79,8 +79,10 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 	case DSM_RESERVATION_STATE_BLOCKED:
 	case DSM_RESERVATION_STATE_SPLIT:
 		return view.reason;
-	case DSM_RESERVATION_STATE_UNKNOWN:
 	case DSM_RESERVATION_STATE_JOINING:
+		return view.awaits_open || view.snapshot->need != DSM_NEED_NOTHING ? view.reason
+										   : NULL;
+	case DSM_RESERVATION_STATE_UNKNOWN:
 	case DSM_RESERVATION_STATE_JOINED:
 	case DSM_RESERVATION_STATE_LEAVING:
 	case DSM_RESERVATION_STATE_UNSUPPORTED:
@@ -180,7 +182,7 @@ static struct json_object *describe_path(const struct path *path,
 	put_text(out, "registration",
 		 registration_name(nexus ? nexus->registration : DSM_REGISTRATION_UNKNOWN));
 	put_flag(out, "admitted", path->registered);
-	/* "down" is part of the API: fence_pathd compares with it. */
+	/* "down" is part of the API. */
 	put_text(out, "reason", !nexus || nexus->path.nexus == 0 ? "down" : nexus->reason);
 	return out;
 }
@@ -201,27 +203,6 @@ static const char *why_not_protected(const struct map *map)
 	return missing ? missing : "out of memory";
 }
 
-static void describe_pending_fence(const struct map *map, char text[160])
-{
-	const struct store_fence *pending = reservation_pending_fence(map->manager, map->record);
-	const uint64_t fenced_peer = reservation_find_fenced_peer(map->reservation);
-	char owner_text[32];
-
-	text[0] = '\0';
-	if ((!pending && fenced_peer == 0) || map->reservation->leaving)
-		return;
-	reservation_key_describe(pending ? pending->victim : fenced_peer, map->manager->node.key,
-				 owner_text, sizeof(owner_text));
-	if (pending)
-		snprintf(text, 160, "not used until %s is fenced on this LUN, as requested by %s",
-			 owner_text, pending->requester);
-	else
-		snprintf(text, 160,
-			 "not used until %s registers on a deciding LUN or its key is "
-			 "removed from this LUN",
-			 owner_text);
-}
-
 static bool all_are_down(const struct map *map, const struct dsm_reservation_view *view)
 {
 	const struct path *path;
@@ -239,11 +220,7 @@ static void put_reason(struct json_object *out, const struct map *map,
 		       const struct dsm_reservation_view *view)
 {
 	const char *reason = view->reason;
-	char pending[160];
 
-	describe_pending_fence(map, pending);
-	if (!*reason)
-		reason = pending;
 	if (!*reason && all_are_down(map, view))
 		reason = "last known state: all paths are down";
 	put_text(out, "reason", reason);
@@ -297,7 +274,7 @@ static void put_protected(struct json_object *out, const struct map *map)
 	reservation_put_key(out, "holder", view.reservation_known ? view.reservation.key : 0);
 	if (view.keys_known)
 		put_number(out, "generation", view.generation);
-	put_flag(out, "missing", reservation_is_missing(map));
+	put_flag(out, "missing", map->reservation->lun->dsm.optional && map->in_service == 0);
 	put_lists(out, map, &view);
 }
 

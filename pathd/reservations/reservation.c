@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "core/conditions.h"
 #include "pathd/dsm-quirks.h"
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
@@ -41,16 +42,12 @@ static enum manager_event_level level_of(enum dsm_reservation_state state)
 }
 
 /* Returns a suggested fix to append to the event text, or "". */
-static const char *hint_for(const struct map *map, enum dsm_reservation_state state)
+static const char *hint_for(enum dsm_reservation_state state)
 {
-	if (state == DSM_RESERVATION_STATE_LOST && map->manager->setup.config->reservation.rejoin)
-		return "; pathd will register again, unless this node was fenced or has fenced "
-		       "another node";
 	if (state == DSM_RESERVATION_STATE_FOREIGN)
 		return "; to use the LUN anyway, set reservation = no in [map]";
 	if (state == DSM_RESERVATION_STATE_LOST)
-		return "; run `pathctl pr join` to register again, or set rejoin = yes in "
-		       "[reservation] to do so automatically";
+		return "; run `pathctl pr unfence --all` to register again";
 	if (state == DSM_RESERVATION_STATE_SPLIT)
 		return "; stop all users of the map, run `pathctl pr leave` on all nodes, then "
 		       "`pathctl pr join`";
@@ -69,6 +66,8 @@ static void format_peers(const struct reservation *reservation, uint64_t own, ch
 
 	text[0] = '\0';
 	for (size_t i = 0; i < reservation->key_count && length < 60; i++) {
+		if (reservation->keys[i].key == own)
+			continue;
 		reservation_key_describe(reservation->keys[i].key, own, owner_text,
 					 sizeof(owner_text));
 		length += (size_t)snprintf(text + length, 100 - length, "%s%s", before, owner_text);
@@ -76,7 +75,15 @@ static void format_peers(const struct reservation *reservation, uint64_t own, ch
 	}
 }
 
-/* Logs a state change. JOINING and LEAVING are skipped, because the resulting state is logged. */
+/* Returns whether a LUN that was in use must wait for the arbiter. */
+static bool is_interrupted(const struct reservation *reservation,
+			   const struct dsm_reservation_view *view)
+{
+	return reservation->logged_state == DSM_RESERVATION_STATE_JOINED &&
+	       reservation->config.membership != DSM_MEMBERSHIP_NONE && !view->may_open;
+}
+
+/* Logs a state change. Ordinary joins and leaves are logged only by their resulting state. */
 static void log_state(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
@@ -84,8 +91,8 @@ static void log_state(struct reservation *reservation)
 	char peers[100] = "";
 
 	dsm_reservation_view(reservation->pr, &view);
-	if (view.state == DSM_RESERVATION_STATE_JOINING ||
-	    view.state == DSM_RESERVATION_STATE_LEAVING)
+	if (view.state == DSM_RESERVATION_STATE_LEAVING ||
+	    (view.state == DSM_RESERVATION_STATE_JOINING && !is_interrupted(reservation, &view)))
 		return;
 	if (view.state == DSM_RESERVATION_STATE_FENCED) {
 		format_peers(reservation, view.record->key, peers);
@@ -101,14 +108,8 @@ static void log_state(struct reservation *reservation)
 			    .from = dsm_reservation_state_name(reservation->logged_state),
 			    .to = dsm_reservation_state_name(view.state),
 		    },
-		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers,
-		    hint_for(map, view.state));
+		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers, hint_for(view.state));
 	reservation->logged_state = view.state;
-	if (view.state != DSM_RESERVATION_STATE_LOST)
-		reservation->keys_lost_ms = 0;
-	else if (reservation->keys_lost_ms == 0)
-		reservation->keys_lost_ms = manager_now_ms(map->manager);
-	reservation_recheck_returned(reservation);
 	map_touch(map); /* a new map may have been waiting for the join */
 	if (view.state != DSM_RESERVATION_STATE_UNKNOWN && !reservation->settled) {
 		reservation->settled = true;
@@ -123,7 +124,7 @@ static void log_state(struct reservation *reservation)
 static void update_path_access(struct reservation *reservation)
 {
 	struct path *path;
-	bool size_unknown = false, used = false;
+	bool size_unknown = false;
 
 	reservation->writes_allowed = reservation_allows_writes(reservation);
 	list_for_each(path, &reservation->map->paths, in_map) {
@@ -138,18 +139,10 @@ static void update_path_access(struct reservation *reservation)
 			size_unknown |= !path_knows_size(path);
 		}
 		path->registered = allowed;
-		used |= allowed;
 	}
-	reservation->unused_since_missing &= !used || reservation->reappeared_ms == 0;
 	map_touch(reservation->map);
 	if (size_unknown)
 		map_reprobe_paths(reservation->map);
-}
-
-void reservation_update_paths(struct reservation *reservation)
-{
-	if (reservation->writes_allowed != reservation_allows_writes(reservation))
-		update_path_access(reservation);
 }
 
 struct stored {
@@ -225,9 +218,8 @@ static void cache_keys(struct reservation *reservation, const uint8_t *data, siz
 	free(reservation->keys);
 	reservation->keys = keys;
 	reservation->key_count = count;
-	reservation->keys_ms = manager_now_ms(reservation->map->manager);
 	reservation_note_keys(reservation);
-	reservation_recheck_returned(reservation);
+	reservation_update_conditions(reservation);
 }
 
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event)
@@ -241,9 +233,9 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 		cache_keys(reservation, event->data, event->data_length);
 	if (actions & DSM_RESERVATION_DO_LOG)
 		log_state(reservation);
-	if (actions & DSM_RESERVATION_DO_UPDATE_IO)
+	if (actions & DSM_RESERVATION_DO_UPDATE_IO ||
+	    reservation->writes_allowed != reservation_allows_writes(reservation))
 		update_path_access(reservation);
-	reservation_update_paths(reservation);
 	if (dsm_reservation_wake(reservation->pr, &wake_ms))
 		timer_set(reservation->timer, wake_ms);
 	else
@@ -252,12 +244,9 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 		reservation_execute(reservation);
 	if (actions & DSM_RESERVATION_DO_STORE)
 		store_record(reservation);
-	if (actions & DSM_RESERVATION_DO_DONE)
-		reservation_on_done(reservation);
-	else
-		reservation_advance_fence(reservation);
-	reservation_retry_fence(reservation);
-	reservation_update_paths(reservation);
+	if (actions & DSM_RESERVATION_DO_DONE && !reservation->lun->dsm.busy)
+		reservation_on_translated(reservation);
+	cluster_wake(reservation->map->manager->cluster, reservation->lun);
 }
 
 /* ---- configuration, creation and destruction ---- */
@@ -279,28 +268,10 @@ static bool is_wanted(const struct map *map)
 	return reservation_wanted(map->manager, map->config, map->record);
 }
 
-/*
- * A LUN that has lost all keys no longer shows which nodes were fenced. If this node was, its other
- * LUNs show that, so wait one check interval until all of them have been reread.
- */
-static bool may_rejoin(const struct map *map)
-{
-	const struct config_reservation *config = &map->manager->setup.config->reservation;
-	const struct reservation *reservation = map->reservation;
-	const struct map_record *record;
-
-	if (!config->rejoin || !reservation || reservation->keys_lost_ms == 0 ||
-	    manager_now_ms(map->manager) < reservation->keys_lost_ms + config->check_interval_ms)
-		return false;
-	list_for_each(record, &map->manager->map_records, node)
-		if (record->reservation.intent == DSM_RESERVATION_FENCED)
-			return false;
-	return true;
-}
-
 /* Zeroes @out first, so that configurations can be compared with memcmp(). */
-static void read_config(const struct map *map, struct dsm_reservation_config *out)
+static void read_config(const struct reservation *reservation, struct dsm_reservation_config *out)
 {
+	const struct map *map = reservation->map;
 	const struct config_reservation *config = &map->manager->setup.config->reservation;
 	const struct dsm_quirks *quirks = dsm_quirks(&map->lun.identity, map->lun.product.vendor);
 
@@ -311,7 +282,6 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 	out->type = config->type;
 	out->reserve = config->reserve;
 	out->join = config->join;
-	out->rejoin = may_rejoin(map);
 	out->aptpl = config->aptpl;
 	out->abort = config->abort;
 	out->check_interval_ms = config->check_interval_ms;
@@ -322,20 +292,23 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 	out->boot_id = map->manager->node.boot_id;
 	if (out->type == SCSI_PR_TYPE_NONE)
 		out->type = quirks->type;
+	dsm_cluster_fill_config(&map->manager->cluster->dsm, &reservation->lun->dsm, out);
 	if (map->config->reservation != CONFIG_RESERVATION_SCSI2)
 		return;
 	/* Keys are registered only while a client holds the SCSI-2 reservation. */
 	out->type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
 	out->reserve = false;
 	out->join = false;
-	out->rejoin = false;
+	/* A reset by another node removes the key, and a member must then not register again. */
+	if (out->membership == DSM_MEMBERSHIP_MEMBER || out->membership == DSM_MEMBERSHIP_UNKNOWN)
+		out->membership = DSM_MEMBERSHIP_NONE;
 }
 
-static void update_config(struct reservation *reservation)
+void reservation_update_config(struct reservation *reservation)
 {
 	struct dsm_reservation_config config;
 
-	read_config(reservation->map, &config);
+	read_config(reservation, &config);
 	if (memcmp(&config, &reservation->config, sizeof(config)) == 0)
 		return;
 	memcpy(&reservation->config, &config, sizeof(config));
@@ -347,8 +320,6 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct reservation *reservation = owner;
 
-	if (!reservation->leaving)
-		update_config(reservation);
 	reservation_feed(reservation,
 			 &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_TICK });
 	return 0;
@@ -360,7 +331,7 @@ void reservation_free(struct reservation *reservation)
 		return;
 	if (reservation->task)
 		task_orphan(take(reservation->task));
-	reservation_abort_requests(reservation);
+	cluster_detach(reservation);
 	reservation_abort_scsi2(reservation);
 	sd_event_source_disable_unref(reservation->timer);
 	free(reservation->keys);
@@ -368,7 +339,7 @@ void reservation_free(struct reservation *reservation)
 	free(reservation);
 }
 
-static struct reservation *reservation_new(struct map *map)
+static struct reservation *reservation_new(struct map *map, bool leaving)
 {
 	const struct dsm_reservation_record *record = &map->record->reservation;
 	struct reservation *reservation = calloc(1, sizeof(*reservation));
@@ -376,22 +347,16 @@ static struct reservation *reservation_new(struct map *map)
 	if (!reservation)
 		return NULL;
 	reservation->map = map;
+	reservation->leaving = leaving;
 	reservation->pr = calloc(1, dsm_reservation_size());
-	if (!reservation->pr || timer_new(map->manager->setup.event, on_timer, reservation,
-					  &reservation->timer, NULL) < 0) {
+	if (!reservation->pr ||
+	    timer_new(map->manager->setup.event, on_timer, reservation, &reservation->timer, NULL) <
+		    0 ||
+	    cluster_attach(reservation) < 0) {
 		reservation_free(reservation);
 		return NULL;
 	}
-	read_config(map, &reservation->config);
-	/*
-	 * A LUN that the previous daemon was using in this boot has not been missing, but is being
-	 * adopted.
-	 */
-	reservation->is_optional = map_record_is_optional(map->manager, map->record);
-	reservation->unused_since_missing = reservation->is_optional &&
-					    (!map->manager->adoption.running ||
-					     strcmp(record->boot_id, map->manager->node.boot_id) !=
-						     0);
+	read_config(reservation, &reservation->config);
 	dsm_reservation_init(reservation->pr, &reservation->config,
 			     record->intent == DSM_RESERVATION_NEW ? NULL : record,
 			     manager_now_ms(map->manager));
@@ -399,6 +364,19 @@ static struct reservation *reservation_new(struct map *map)
 }
 
 /* ---- events for the state machine ---- */
+
+uint32_t reservation_gateway(const struct nexus *nexus)
+{
+	uint32_t hash =
+		2166136261; /* FNV-1a; the result is stored, so the function must not change */
+
+	for (const char *at = nexus->target; *at; at++)
+		hash = (hash ^ (uint8_t)*at) * 16777619;
+	hash *= 16777619;
+	for (const char *at = nexus->portal; *at; at++)
+		hash = (hash ^ (uint8_t)*at) * 16777619;
+	return hash != 0 ? hash : 1;
+}
 
 static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 {
@@ -410,6 +388,10 @@ static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 		.nexus = nexus->number,
 		.has_relative_port = port->has_relative,
 		.relative_port = port->relative_id,
+		.gateway = reservation_gateway(nexus),
+		/* Later, a path of such a session may be returning after an outage. */
+		.adopted = nexus->number == nexus->adoption.number &&
+			   !path->map->reservation->settled,
 		.has_port_group = port->has_group,
 		.port_group = port->group_id,
 	};
@@ -458,6 +440,8 @@ static void unprotect(struct map *map)
 	struct path *path;
 
 	reservation_free(take(map->reservation));
+	condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
+	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
 	list_for_each(path, &map->paths, in_map) {
 		path->registered = false;
 		path->reserved_nexus = 0;
@@ -490,10 +474,9 @@ void reservation_create_for_leave(struct map *map)
 {
 	struct path *path;
 
-	map->reservation = reservation_new(map);
+	map->reservation = reservation_new(map, true);
 	if (!map->reservation)
 		return;
-	map->reservation->leaving = true;
 	map->reservation->settled = true;
 	list_for_each(path, &map->paths, in_map)
 		path->registered = true;
@@ -507,7 +490,7 @@ static bool is_still_leaving(const struct map *map)
 	const struct dsm_reservation_record *record = &map->record->reservation;
 
 	return !is_to_be_protected(map) &&
-	       (map->reservation->run ||
+	       (map->manager->cluster->dsm.slots != 0 ||
 		(record->intent == DSM_RESERVATION_UNREGISTERED && record->key != 0));
 }
 
@@ -526,14 +509,13 @@ void reservation_reconcile(struct map *map)
 		return;
 	}
 	if (!map->reservation)
-		map->reservation = reservation_new(map);
+		map->reservation = reservation_new(map, false);
 	if (!map->reservation)
 		return;
-	update_config(map->reservation);
-	reservation_track_missing(map->reservation);
+	cluster_update(map->reservation);
+	reservation_update_config(map->reservation);
 	sync_paths(map->reservation);
-	if (map->in_service == 0) /* a fence need not wait for this LUN any longer */
-		reservation_advance_fence(map->reservation);
+	reservation_update_conditions(map->reservation);
 }
 
 void reservation_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule)

@@ -4,17 +4,17 @@
  * dsm-reservation.h, and executes its actions.
  * - reservation.c: handles events, and enables or disables paths
  * - reservation-command.c: sends the SCSI commands
- * - reservation-choose.c: selects the maps that a request applies to
- * - reservation-run.c: runs a request on several maps
- * - reservation-fences.c: stores fences
- * - reservation-fenced-peers.c: detects fences that other nodes have left pending
+ * - cluster.c: coordinates all maps through dsm-cluster.h
+ * - cluster-conditions.c: reports what prevents fencing
+ * - reservation-run.c: accepts requests and reports their results
+ * - reservation-fences.c: stores the history of fences
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
  * - reservation-view.c: reports the state
  * - fence-views.c: describes keys and stored fences as JSON
  */
 #pragma once
 
-#include "pathd/dsm-reservation.h"
+#include "pathd/dsm-cluster.h"
 #include "pathd/dsm-scsi2.h"
 
 #include "maps/maps.h"
@@ -22,8 +22,28 @@
 #include "scsi.h"
 
 struct json_object;
-struct reservation_run;
 struct task;
+
+/** The coordinator of all LUNs that use reservations. */
+struct cluster {
+	struct manager *manager;
+	struct dsm_cluster dsm;
+	char arbiter[CONFIG_TEXT_MAX]; /* the option that ->dsm was configured with */
+	uint64_t arbiter_down_ms;      /* since when it has been unreachable; 0: it is reachable */
+	sd_event_source *timer;        /* runs the actions of ->dsm */
+};
+
+/** A LUN of the coordinator. One without a map exists only while requests are running. */
+struct cluster_lun {
+	struct dsm_cluster_lun dsm;
+	struct reservation *reservation; /* NULL: the state database lists it, but it has no map */
+	char wwid[STORE_WWID_SIZE];      /* of its map record */
+};
+
+static inline struct cluster_lun *cluster_lun_of(struct dsm_cluster_lun *lun)
+{
+	return container_of(lun, struct cluster_lun, dsm);
+}
 
 /**
  * With reservation = scsi2: the state of the translation, and the caller that waits for its result.
@@ -40,21 +60,12 @@ struct reservation {
 	struct dsm_reservation *pr; /* the state machine; owned */
 	sd_event_source *timer;
 	struct task *task;                    /* the outstanding command, or NULL */
-	struct reservation_run *run;          /* the running request, or NULL */
-	struct reservation_run *next_run;     /* the request queued after it, or NULL */
+	struct cluster_lun *lun;              /* owned */
 	struct manager_reservation_key *keys; /* as last read; owned */
 	size_t key_count;
-	uint64_t keys_ms;                       /* when ->keys was read */
-	struct store_keys keys_before;          /* the keys when the last request began */
-	bool keys_before_valid;                 /* ->keys_before is valid for that request */
-	uint64_t fence_retry_ms;                /* earliest time to retry a pending fence */
-	char fence_retry_error[FAULT_TEXT_MAX]; /* error of the last retry, or "" */
-	bool is_optional;                       /* cached result of map_record_is_optional() */
-	bool unused_since_missing; /* the LUN is optional, and has not been used since it was missing */
-	uint64_t reappeared_ms; /* when the missing LUN reappeared; 0: it is still missing */
-	uint64_t fenced_peer;   /* last logged result of reservation_find_fenced_peer() */
+	struct store_keys keys_before; /* the keys when the last request began */
+	bool keys_before_valid;        /* ->keys_before is valid for that request */
 	enum dsm_reservation_state logged_state;
-	uint64_t keys_lost_ms; /* when the LUN was found to have lost all keys; 0: it has not */
 	struct reservation_scsi2_state translation;
 	bool writes_allowed; /* reservation_allows_writes(), as last applied to the paths */
 	bool settled;        /* it is known whether the paths may be used */
@@ -65,8 +76,10 @@ struct reservation {
 /** Passes @event to the state machine and executes the resulting actions. */
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event);
 
-/** Enables or disables the paths if the result of reservation_allows_writes() has changed. */
-void reservation_update_paths(struct reservation *reservation);
+/** Passes changes of the configuration and of the membership to the state machine. */
+void reservation_update_config(struct reservation *reservation);
+/** Returns the ID of the gateway that @nexus connects to; see struct dsm_reservation_path. */
+uint32_t reservation_gateway(const struct nexus *nexus);
 
 /**
  * Returns whether this node may still have a key on the LUN of a map that no longer uses
@@ -93,80 +106,45 @@ struct json_object *reservation_describe_key(uint64_t key, uint32_t registration
 /** Sends the state machine's command, and passes the result back to it as an event. */
 void reservation_execute(struct reservation *reservation);
 
+/* cluster.c */
+/** Sets @reservation->lun. Returns 0 or -ENOMEM. */
+int cluster_attach(struct reservation *reservation);
+void cluster_detach(struct reservation *reservation);
+/** Updates the coordinator's inputs from the map, including whether it is the arbiter. */
+void cluster_update(struct reservation *reservation);
+/** Runs the coordinator in the next event loop iteration. @lun has changed, or is NULL. */
+void cluster_wake(struct cluster *cluster, struct cluster_lun *lun);
+/** Adds the LUNs for which cluster_expects() is true, for a fence. Returns 0 or -ENOMEM. */
+int cluster_add_absent_luns(struct cluster *cluster);
+/** Returns whether a fence must cover the LUN of @record, which has no map. */
+bool cluster_expects(const struct manager *manager, const struct map_record *record);
+/** Returns whether the LUN, or all its targets, are configured as optional for fencing. */
+bool map_record_is_optional(const struct manager *manager, const struct map_record *record);
+
+/* cluster-conditions.c */
+/** Raises or clears the conditions of this node. Returns when to call it again, or UINT64_MAX. */
+uint64_t cluster_update_conditions(struct cluster *cluster);
+/** Raises or clears the conditions of a map. */
+void reservation_update_conditions(const struct reservation *reservation);
+/** Returns 0 if an arbiter is configured, or else -EOPNOTSUPP with the line to add in @fault. */
+int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
+
 /* reservation-fences.c */
-/** A fence request. */
-struct reservation_fence {
-	uint64_t victim;       /* key of the node to fence */
-	const char *requester; /* the requester */
-	uint64_t requested_us;
-};
 /**
  * Updates the stored fences after the keys were read. A fence is lifted when its node has a key
  * again. Also saves the first result after a request began, for the record of a fence.
  */
 void reservation_note_keys(struct reservation *reservation);
-/** Stores that the last request, the fence @done, has completed with the result @text. */
-void reservation_store_fence(struct reservation *reservation, const struct reservation_fence *done,
-			     const char *text);
-/**
- * Returns whether this node preempted @victim on the LUN, and the key has not been registered
- * since. If so, the fenced node also used the LUN.
- */
-bool reservation_has_fenced(const struct map_record *record, uint64_t victim);
-/**
- * Returns whether the LUN, or all targets that have presented it, are configured as optional for
- * fencing.
- */
-bool map_record_is_optional(const struct manager *manager, const struct map_record *record);
-/** Returns whether the map is optional for fencing, and has no path in service. */
-bool reservation_is_missing(const struct map *map);
-/**
- * Stores a fence as pending. The LUN is not used until it completes. @done: as for manager_store()
- */
-int reservation_defer_fence(struct manager *manager, struct map_record *record,
-			    const struct reservation_fence *request, store_done_fn done,
-			    void *owner, struct fault *fault);
-/**
- * Cancels the pending fences of a request that failed as a whole, and so was not reported as
- * complete.
- */
-void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *request);
-/** Returns a pending fence, or NULL. The pointer is valid until a fence is added to @record. */
-const struct store_fence *reservation_pending_fence(const struct manager *manager,
-						    const struct map_record *record);
-/** Executes a pending fence, if that is possible now. */
-void reservation_retry_fence(struct reservation *reservation);
-/** Cancels the LUN's pending fences, because the administrator @requester has forced a join. */
-void reservation_cancel_fences(struct reservation *reservation, const char *requester);
+/** Stores that the last request, a fence, has completed with the result @text. */
+void reservation_store_fence(struct reservation *reservation, const char *requester,
+			     uint64_t requested_us, const char *text);
 /** Record that this node was fenced, or has joined again. @by: for example "node 2 or node 3" */
 void reservation_note_fenced(struct reservation *reservation, const char *by);
 void reservation_note_joined(struct reservation *reservation);
 
-/* reservation-fenced-peers.c */
-/**
- * Returns the key of a node that may have been fenced while this LUN was missing. Returns 0 if
- * there is none, or if the LUN has been used since it reappeared.
- */
-uint64_t reservation_find_fenced_peer(const struct reservation *reservation);
-/**
- * Returns whether a LUN that has reappeared must wait for a required LUN that can show which nodes
- * are fenced, and that is expected shortly. This is typical after a start.
- */
-bool reservation_awaits_required(const struct reservation *reservation);
-/** Tracks whether an optional LUN is missing or has reappeared. */
-void reservation_track_missing(struct reservation *reservation);
-/**
- * Rechecks all LUNs that have reappeared, because the keys or the state of @read were updated. They
- * may show that a suspected node is not fenced.
- */
-void reservation_recheck_returned(const struct reservation *read);
-
 /* reservation-scsi2.c */
 bool reservation_is_scsi2(const struct reservation *reservation);
-/**
- * Returns false if writes must wait even on registered paths: a fence is or may be pending, or this
- * node does not hold the SCSI-2 reservation yet.
- */
+/** Returns false while this node is registered, but does not hold the SCSI-2 reservation. */
 bool reservation_allows_writes(const struct reservation *reservation);
 /** Continues a translated SCSI-2 command after its request has completed. */
 void reservation_on_translated(struct reservation *reservation);
@@ -186,38 +164,8 @@ void reservation_abort_scsi2(struct reservation *reservation);
  */
 void scsi_reply(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, void *owner);
 
-/* reservation-choose.c */
-/** Returns whether the request preempts another node's key. */
-bool reservation_is_fence(const struct dsm_reservation_request *request);
-bool reservation_is_arbiter(const struct map *map);
-/** Returns whether @key was registered when the keys were last read. */
-bool reservation_has_key(const struct reservation *reservation, uint64_t key);
-/**
- * Returns whether a request for all maps skips this one. It skips LUNs that belong to other hosts,
- * and a fence also skips LUNs on which this node is not registered.
- */
-bool reservation_is_exempt(const struct reservation *reservation,
-			   const struct dsm_reservation_request *request);
-/**
- * Returns whether a forced request must name this map explicitly, because hosts outside the cluster
- * use the LUN or may use it.
- */
-bool reservation_must_be_named(const struct reservation *reservation,
-			       const struct dsm_reservation_request *request);
-/** Selects the maps of a request, sorted identically on all nodes. Free *@out, even on failure. */
-int reservation_choose(struct manager *manager, const struct manager_reservation_request *request,
-		       struct map ***out, size_t *count, struct fault *fault);
-
 /* reservation-run.c */
-/**
- * Returns 0 if a request can start or be queued now, or else -EALREADY with the running one in
- * @fault.
- */
-int reservation_may_begin(const struct reservation *reservation, struct fault *fault);
-void reservation_on_done(struct reservation *reservation);
-/**
- * Advances a running fence after a state change: this LUN or the next may now be ready to preempt.
- */
-void reservation_advance_fence(struct reservation *reservation);
-/** Fails the running and the queued request of this map. Call when the reservation is freed. */
-void reservation_abort_requests(struct reservation *reservation);
+/** Reports what @action has done on one LUN to the requester, and to the log. */
+void reservation_report(struct manager *manager, const struct dsm_cluster_action *action);
+/** Completes and frees a request. */
+void reservation_complete(struct manager *manager, struct dsm_cluster_command *command);

@@ -33,35 +33,46 @@ struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_request request;
 	const char *requester; /* the requester, for the log; NULL: unknown */
-	/*
-	 * resumes the pending fence that was requested at this time (since 1970); 0: a new request
-	 */
-	uint64_t requested_us;
 };
 
 /**
  * manager_reservation_change - execute @request on one map, or on all protected maps.
  *
- * All maps start concurrently, but a fence preempts the key on one LUN after another.
- *
- * If this node loses a fence race on one map (-ENOKEY, -EKEYREVOKED), the remaining maps are not
- * tried. A request for all maps skips those with foreign keys or a duplicate node ID, and a fence
- * also skips those on which this node is not registered. Their parts report this and are not
- * failures. A fence completes without absent LUNs that are configured as optional-for-fencing, and
- * is executed on them when they return.
+ * The request is queued behind running ones; dsm-cluster.h describes the order. A request for all
+ * maps skips those with foreign keys or a duplicate node ID, and absent LUNs that are configured as
+ * optional-for-fencing. Their parts report this and are not failures.
  *
  * Reports one part per map, with the errors of dsm-reservation.h. Immediate errors:
  * - -ENOENT: no such map, or no protected map at all
- * - -EINVAL: the request would fence or preempt this node's own key
- * - -EOPNOTSUPP: reservations are not in use
- * - -EALREADY: a request is already running on the map
+ * - -EINVAL: the request would fence or preempt this node's own key, or rekey a single map although
+ *   an arbiter is configured
+ * - -EOPNOTSUPP: reservations are not in use, or the request requires an arbiter
+ * - -EALREADY: too many requests are queued
  * - -ENOMEM
  */
 int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *request,
 			       const struct manager_reply *reply, struct fault *fault);
 
+struct json_object;
 struct store_fence;
+struct store_image;
+
+/** Creates the coordinator of reservations. Call after loading the map records. */
+int reservations_open(struct manager *manager, const struct store_image *image,
+		      struct fault *fault);
+/** Applies a new configuration. */
+void reservations_configure(struct manager *manager);
+/** Drops all requests without a reply. Call after freeing the maps. */
+void reservations_close(struct manager *manager);
+
+/** Sets *@out to the reply of ListMembers. Returns 0, or -EOPNOTSUPP if there is no arbiter. */
+int manager_describe_members(struct manager *manager, struct json_object **out,
+			     struct fault *fault);
+
+/** Visits the name of each map whose LUN seems to be deleted, and which makes fences fail. */
+void manager_visit_deleted_luns(struct manager *manager,
+				void (*visit)(void *owner, const char *map), void *owner);
 
 /**
  * manager_visit_fences - call @visit for each stored fence, in the order in which the LUNs were

@@ -136,17 +136,30 @@ void previous_credentials_apply(const struct session *session, struct store_opti
 
 /* ---- initiator name ---- */
 
-/*
- * Returns true if a map uses the session's target. With @with_keys, only maps with a registration
- * count.
- */
-static bool target_has_maps(const struct session *session, bool with_keys)
+static bool target_has_maps(const struct session *session)
 {
 	const struct map_record *record;
 
 	list_for_each(record, &session->nexus.manager->map_records, node)
-		if ((!with_keys || record->reservation.intent == DSM_RESERVATION_REGISTERED) &&
-		    map_record_has_target(record, session->target->name))
+		if (map_record_has_target(record, session->target->name))
+			return true;
+	return false;
+}
+
+/*
+ * The target associates registered keys with the initiator name. After a reboot, they are given up
+ * if the target rejects that name, because the node would otherwise never log in again.
+ */
+static bool keys_need_name(const struct session *session)
+{
+	const struct manager *manager = session->nexus.manager;
+	const struct map_record *record;
+
+	list_for_each(record, &manager->map_records, node)
+		if (record->reservation.intent == DSM_RESERVATION_REGISTERED &&
+		    map_record_has_target(record, session->target->name) &&
+		    (!session->nexus.rejected ||
+		     strcmp(record->reservation.boot_id, manager->node.boot_id) == 0))
 			return true;
 	return false;
 }
@@ -164,12 +177,9 @@ int previous_name_select(struct session *session, struct fault *fault)
 				   ? previous->name
 				   : options_initiator(session->nexus.manager, session->options);
 
-	/*
-	 * Do not rename during a drain or with registered keys: the target associates both with the
-	 * name.
-	 */
+	/* Do not rename during a drain: the target associates the old writes with the name. */
 	if (strcmp(name, now) == 0 || session->drain || session->identity.isid_pending ||
-	    target_has_maps(session, true))
+	    keys_need_name(session))
 		return 0;
 	if (!previous->name)
 		previous->name = now;
@@ -204,7 +214,7 @@ bool previous_name_on_settled(struct session *session)
 	if (!previous->name || session->nexus.state != MANAGER_SESSION_UP ||
 	    strcmp(previous->name, session->identity.initiator_name) == 0)
 		return true;
-	if (has_verified_path(session) || !target_has_maps(session, false)) {
+	if (has_verified_path(session) || !target_has_maps(session)) {
 		previous->name = NULL;
 		clear_warning(session);
 		login_store(session);

@@ -268,6 +268,8 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_REMOVE_RESERVATION:
 		return remove_by_text(database, "DELETE FROM reservations WHERE wwid = ?",
 				      change->reservation.wwid, fault);
+	case STORE_PUT_ROSTER:
+		return store_table_put(database, &store_rosters, &change->roster, fault);
 	case STORE_PUT_FENCE:
 		return store_table_put(database, &store_fences, &change->fence, fault);
 	case STORE_PUT_NODE:

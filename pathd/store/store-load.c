@@ -137,6 +137,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_spellings, (void **)&out->spellings, &out->spelling_count },
 		{ &store_reservations, (void **)&out->reservations, &out->reservation_count },
 		{ &store_fences, (void **)&out->fences, &out->fence_count },
+		{ &store_rosters, (void **)&out->rosters, &out->roster_count },
 	};
 	int result = read_node(database, &out->node, fault);
 
@@ -167,5 +168,6 @@ void store_image_free(struct store_image *image)
 	free(image->spellings);
 	free(image->reservations);
 	free(image->fences);
+	free(image->rosters);
 	*image = (struct store_image){ 0 };
 }

@@ -218,6 +218,17 @@ static const char ipsec_portals[] =
 	"CREATE TABLE IF NOT EXISTS ipsec_portals (host TEXT NOT NULL, port INTEGER NOT NULL, "
 	"	secret BLOB, PRIMARY KEY (host, port));";
 
+static const char rosters[] =
+	"CREATE TABLE IF NOT EXISTS rosters (id INTEGER NOT NULL PRIMARY KEY, arbiter TEXT NOT NULL, "
+	"	known INTEGER NOT NULL, generation INTEGER NOT NULL, nodes BLOB NOT NULL, "
+	"	states BLOB NOT NULL);";
+
+/* SQLite accepts only a literal as the default of a column that is added to a table with rows. */
+#define ZEROS_32 "0000000000000000000000000000000000000000000000000000000000000000"
+static const char gateways_column[] = "BLOB NOT NULL DEFAULT x'" ZEROS_32 ZEROS_32 ZEROS_32 ZEROS_32
+				      "'";
+static_assert(DSM_RESERVATION_GATEWAYS_MAX == 32, "the default of reservations.gateways");
+
 static const char group_column[] = "INTEGER NOT NULL DEFAULT 65536";
 static_assert(STORE_GROUP_UNKNOWN == 65536, "the default of open_nexuses.portal_group");
 
@@ -225,7 +236,7 @@ static int add_column(sqlite3 *database, const char *table, const char *column, 
 		      struct fault *fault)
 {
 	int64_t count;
-	char sql[160];
+	char sql[400];
 
 	snprintf(sql, sizeof(sql), "SELECT count(*) FROM pragma_table_info('%s') WHERE name = '%s'",
 		 table, column);
@@ -254,6 +265,9 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	if (add_column(database, "portals", "file", "TEXT NOT NULL DEFAULT ''", fault) < 0 ||
 	    add_column(database, "node", "file_secret", "BLOB", fault) < 0 ||
 	    add_column(database, "open_nexuses", "portal_group", group_column, fault) < 0 ||
+	    add_column(database, "reservations", "use", "INTEGER NOT NULL DEFAULT 0", fault) < 0 ||
+	    add_column(database, "reservations", "gateways", gateways_column, fault) < 0 ||
+	    sql_execute(database, rosters, fault) < 0 ||
 	    sql_execute(database, target_portals, fault) < 0 ||
 	    sql_execute(database, map_luns, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||

@@ -330,12 +330,14 @@ const struct store_table store_reservations = {
 		NUMBER("type", store_reservation, record.type,
 		       SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS),
 		FLAG("confirmed", store_reservation, record.confirmed),
-		FLAG("fenced_peer", store_reservation, record.fenced_peer),
+		UNUSED("fenced_peer"),
 		NUMBER("generation", store_reservation, record.generation, UINT32_MAX),
 		TEXT("boot", store_reservation, record.boot_id),
 		NUMBER("doubts", store_reservation, record.unconfirmed, UINT32_MAX),
 		NUMBER("calm", store_reservation, record.confirmed_offset, UINT32_MAX),
 		OF(STORE_KEY, "elder", store_reservation, record.earlier_port),
+		NUMBER("use", store_reservation, record.use, DSM_USE_FENCE_ONLY),
+		OF(STORE_BYTES, "gateways", store_reservation, record.gateways),
 		END,
 	},
 };
@@ -357,6 +359,22 @@ const struct store_table store_fences = {
 		TEXT("result", store_fence, result),
 		OF(STORE_KEYS, "keys_before", store_fence, before),
 		OF(STORE_KEYS, "keys_after", store_fence, after),
+		END,
+	},
+};
+
+const struct store_table store_rosters = {
+	"rosters",
+	sizeof(struct store_roster),
+	STORE_UPDATE,
+	false,
+	{
+		KEY_NUMBER("id", store_roster, id, 0),
+		TEXT("arbiter", store_roster, arbiter),
+		FLAG("known", store_roster, roster.known),
+		NUMBER("generation", store_roster, roster.generation, UINT32_MAX),
+		OF(STORE_BYTES, "nodes", store_roster, roster.nodes),
+		OF(STORE_BYTES, "states", store_roster, roster.states),
 		END,
 	},
 };

@@ -64,6 +64,7 @@ extern const struct store_table store_session_numbers;
 extern const struct store_table store_spellings;
 extern const struct store_table store_reservations;
 extern const struct store_table store_fences;
+extern const struct store_table store_rosters;
 
 /** store_table_put - insert a record. */
 int store_table_put(sqlite3 *database, const struct store_table *table, const void *record,

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "pathd/dsm-reservation.h"
+#include "pathd/dsm-cluster.h"
 #include "pathd/iscsi-login.h"
 #include "pathd/login-options.h"
 #include "pathd/plane.h"
@@ -235,6 +235,13 @@ struct store_reservation {
 	struct dsm_reservation_record record;
 };
 
+/** The nodes that were seen on the arbiter. There is at most one record. */
+struct store_roster {
+	uint8_t id;                    /* always 0 */
+	char arbiter[STORE_WWID_SIZE]; /* as configured */
+	struct dsm_roster roster;
+};
+
 /** A snapshot of a LUN's reservation keys, each with the number of nexuses that registered it. */
 struct store_keys {
 	uint32_t generation;
@@ -244,11 +251,11 @@ struct store_keys {
 };
 
 enum store_fence_state {
-	STORE_FENCE_PENDING, /* must be executed before the LUN is used again */
+	STORE_FENCE_PENDING, /* only written by earlier versions */
 	STORE_FENCE_DONE,
 	STORE_FENCE_BY_PEER,   /* this node was fenced by another node */
 	STORE_FENCE_LIFTED,    /* the fenced node has been readmitted */
-	STORE_FENCE_CANCELLED, /* an administrator withdrew a pending fence */
+	STORE_FENCE_CANCELLED, /* only written by earlier versions */
 };
 
 /** The most recent fence of one node on one LUN. Key: wwid and ->victim. */
@@ -386,6 +393,8 @@ struct store_image {
 	size_t reservation_count;
 	struct store_fence *fences;
 	size_t fence_count;
+	struct store_roster *rosters;
+	size_t roster_count;
 };
 
 /** store_load - read the whole database into the zeroed @out. Free it with store_image_free(). */
@@ -433,8 +442,9 @@ enum store_change_kind {
 	STORE_PUT_RESERVATION,
 	STORE_REMOVE_RESERVATION, /* .reservation.wwid */
 	STORE_PUT_FENCE,          /* -ENOENT if there is no such map */
-	STORE_PUT_NODE,           /* does not change host_random and file_secret */
-	STORE_PUT_FILE_SECRET,    /* .node.file_secret */
+	STORE_PUT_ROSTER,
+	STORE_PUT_NODE,        /* does not change host_random and file_secret */
+	STORE_PUT_FILE_SECRET, /* .node.file_secret */
 };
 
 struct store_change {
@@ -459,6 +469,7 @@ struct store_change {
 		struct store_spelling spelling;
 		struct store_reservation reservation;
 		struct store_fence fence;
+		struct store_roster roster;
 		struct store_node node;
 	};
 };

@@ -48,7 +48,7 @@ exits "pr status exits with 6 for a foreign reservation" 6 c pr status
 fatal_on_success exits "writes from the other cluster's node fail" 1 c stamps write one 3 40
 on c end_pathd
 check "node c logs in with the node ID of node a" on c start_node c 1
-check "node c reports a duplicate node ID and enables no path" all_are c twin 0
+check "node c reports a duplicate node ID on the arbiter and enables no path" all_are c left 0 twin
 held_by "neither attempt by node c leaves a registration" a:2 b:2
 on c end_pathd
 check "node c logs in with node ID 3" on c start_node c 3
@@ -69,7 +69,9 @@ check "node a logs in after the reboot" on a start_node a 1
 check "node a does not join automatically after the reboot" all_are a left 0
 fatal_on_success exits "writes from the unregistered node fail" 1 a stamps write one 1 40
 held_by "nodes b and c stay registered" b:2 c:2
-exits "pr join succeeds on the rebooted node" 0 a pr join --all
+exits "pr join fails on the rebooted node" 3 a pr join --all
+held_by "pr join registers no key" b:2 c:2
+exits "pr unfence succeeds on the rebooted node" 0 a pr unfence --all
 check "the rebooted node is joined on all paths" all_are a joined 2
 held_by "all three nodes are registered again" a:2 b:2 c:2
 check "the rebooted node can write" on a stamps write one 1 40

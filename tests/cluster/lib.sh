@@ -130,12 +130,13 @@ exits() { # NAME STATUS GUEST COMMAND…
 		not_ok "$name" "exit status $status instead of $wanted: ${output:0:300}"
 	fi
 }
-all_are() { # GUEST STATE PATHS
+# The arbiter has the highest WWID.
+all_are() { # GUEST STATE PATHS [STATE-OF-THE-ARBITER]
 	local found end=$((SECONDS + 60))
 	# Run jq on the host, where it is much faster than in the guest.
-	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations[] |
+	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations | sort_by(.identity)[] |
 			"\(.state) \([.paths[] | select(.admitted)] | length)"] | join(", ")') &&
-		[ "$found" = "$2 $3, $2 $3, $2 $3" ]; do
+		[ "$found" = "$2 $3, $2 $3, ${4:-$2} $3" ]; do
 		[ $SECONDS -lt $end ] || { echo "$found"; return 1; }
 		sleep 0.2
 	done

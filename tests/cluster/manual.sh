@@ -9,7 +9,8 @@ page=$cluster_lib/../../docs/man/pathd-cluster.7
 examples_of() { # SECTION
 	sed -n "/^\.SH $1\$/,/^\.SH /p" "$page" | sed -n '/^\.nf$/,/^\.fi$/p' |
 		sed -E -e '/^\.nf$/d; s/^\.fi$//; s/\\-/-/g; s/\\e/\\/g' \
-			-e 's/192\.0\.2\.10/10.0.1.2/; s/198\.51\.100\.10/10.0.2.2/; s/org\.example:vol0/org.example:test/'
+			-e 's/192\.0\.2\.10/10.0.1.2/; s/198\.51\.100\.10/10.0.2.2/; s/org\.example:vol0/org.example:test/' \
+			-e "s/36001405f3a1c9e07b2d4856a90c1d7e4/$wwid/"
 }
 run_examples() { # SECTION
 	local line file='' prompt='' command shown=() count=0
@@ -91,6 +92,7 @@ done
 for name in "${nodes[@]}"; do
 	on "$name" set_host_name "$name"
 done
+wwid=$(on target lio_wwid one)
 run_examples "SETTING UP A CLUSTER"
 
 # The node's last action has reached the target's disk. It rejoins when the man page next uses it.
@@ -110,6 +112,10 @@ guest_of[delta]=beta
 nodes=(alpha gamma delta)
 run_examples "REPLACING A NODE"
 
+check "the target presents a second LUN" on target add_second_lun
+for name in alpha delta; do
+	check "$name joins the second LUN" on "${guest_of[$name]}" join_archive
+done
 check "gamma moves to another cluster" on gamma become_foreign_node omega
 guest_of[omega]=gamma
 nodes=(alpha delta)

@@ -6,8 +6,10 @@
 #   start_node NAME ID [LINE…]  starts another node; end_node NAME [SIGNAL] stops it
 #   attach [LOGIN-OPTION…]      logs in persistently to all portals of the target
 #   on NAME COMMAND…            runs COMMAND against that node's daemon; node a is the default
+#   find_map_of DISK PATHS      sets $map to the map of DISK, and checks its number of active paths
 #   generation [DISK]           prints PRGENERATION, as reported by the target
 #   registrations NAME [DISK]   prints the number of a node's registrations, as reported by the target
+# If $arbiter is set, it is the name of the disk that the nodes use as their arbiter.
 
 . "$PATHD_SOURCE/tests/lib/reservations.sh"
 load_modules sg
@@ -27,6 +29,7 @@ node_conf() { # NAME ID [LINE…]
 	cluster-id = ${cluster:-aabbccccbbaa}
 	node-id = $id
 	check-interval = 1000
+	${arbiter:+arbiter = $(lio_wwid "$arbiter")}
 	$(printf '%s\n' "$@")
 	CONF
 }
@@ -52,6 +55,10 @@ end_node() { # NAME [SIGNAL]
 	wait "${!pid}" 2>/dev/null
 }
 
+find_map_of() { # DISK PATHS: sets $map, and succeeds if it has that many active paths
+	map=$(ctl map list --json | jq -r ".maps[] | select(.serial == \"serial-$1\") | .name")
+	has_active "$map" "$2" && [ -b "/dev/mapper/$map" ]
+}
 generation() { # [DISK]
 	local value
 	read -r value <"$lio/core/fileio_0/${1:-one}/pr/res_pr_generation"

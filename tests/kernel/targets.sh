@@ -5,6 +5,7 @@
 #
 #   network N                        creates N veth pairs with fault switches
 #   lio_disk NAME MIB [file|loop]    creates a backstore; only a loop backstore can be resized
+#   lio_wwid NAME                    prints the WWID of a backstore
 #   lio_resize NAME MIB
 #   lio_target IQN TPGS DISK…        portal group K listens on 10.0.K.2:3260, LUN i is the i-th disk
 #   lio_lun TPG LUN DISK             adds a LUN to $lio_iqn, the target that was created last
@@ -67,6 +68,11 @@ lio_disk() { # NAME MIB [file|loop]
 	echo "fd_dev_name=$file,fd_dev_size=$(($2 << 20))" >"$directory/control"
 	echo 1 >"$directory/enable"
 	echo "serial-$1" >"$directory/wwn/vpd_unit_serial"
+}
+lio_wwid() { # NAME: LIO uses the hexadecimal digits of the serial number
+	local digits=serial-${1}0000000000000000000000000
+	digits=${digits//[^0-9a-f]/}
+	echo "36001405${digits:0:25}"
 }
 # LIO raises no unit attention. Initiators see the new size when they next read the capacity.
 lio_resize() { # NAME MIB

@@ -2,7 +2,8 @@
 # Runs several cluster nodes on this host, each a pathd with its own directory in $work.
 # Needs daemon.sh, targets.sh and reservations.sh.
 
-start_node() { # NAME ID [LINE…]: LINEs go into [reservation]; $cluster overrides the cluster ID
+# LINEs go into [reservation]. $cluster overrides the cluster ID, and $arbiter is the WWID of the arbiter.
+start_node() { # NAME ID [LINE…]
 	local node=$1 id=$2
 	shift 2
 	mkdir -p "$work/$node"
@@ -14,6 +15,7 @@ start_node() { # NAME ID [LINE…]: LINEs go into [reservation]; $cluster overri
 	cluster-id = ${cluster:-aabbccccbbaa}
 	node-id = $id
 	check-interval = 1000
+	${arbiter:+arbiter = $arbiter}
 	$(printf '%s\n' "$@")
 	CONF
 	on "$node" start_pathd
@@ -24,7 +26,8 @@ end_node() { # NAME [SIGNAL]
 	end_spawned "${!pid}" "${2:-TERM}"
 }
 
-# Start a tgt target with one portal. The identifiers of all its LUNs start with DIGIT.
+tgt_wwid() { printf '36%031x\n' "0x$1"; } # SERIAL
+# Start a tgt target with one portal. The serial number of a LUN is DIGIT, followed by its number.
 start_array() { # NAME LUNS DIGIT: sets $portal_NAME, $pid_NAME and $control_NAME
 	start_tgtd 1 || exit 1
 	eval "portal_$1=127.0.0.1:${tgt_ports[0]} pid_$1=$tgtd_pid control_$1=$tgt_control"

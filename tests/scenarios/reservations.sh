@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests two cluster nodes on one tgt LUN: registration on every path, the reservation, fencing, being fenced
-# and leaving. tgt drops a registration with its session and does not support PREEMPT AND ABORT.
+# Tests two cluster nodes on one tgt LUN, which is also the arbiter: registration on every path, the
+# reservation, fencing, being fenced and leaving. tgt drops a registration with its session and does not
+# support PREEMPT AND ABORT.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/reservations.sh"
 . "$(dirname "$0")/../lib/nodes.sh"
@@ -13,7 +14,9 @@ write() { timeout 30 qemu-io -f raw -c "write -P ${1:-17} 1M 4k" "$(uri "$map")"
 start_tgtd 2 || exit 1
 truncate -s 64M "$work/disk"
 tgt_target 1 "$iqn"
-tgt_lun 1 1 "$work/disk"
+tgt_lun 1 1 "$work/disk" 512 11
+
+arbiter=$(tgt_wwid 11)
 
 # ---- joining ----
 
@@ -85,14 +88,15 @@ end_spawned "$tgtd_pid" KILL
 start_tgtd 2 RESTART || exit 1
 # Deny logins until the LUN exists; otherwise pathd would treat it as unmapped.
 tgt_closed 1 "$iqn"
-tgt_lun 1 1 "$work/disk"
+tgt_lun 1 1 "$work/disk" 512 11
 tgt_open 1
 check "target restart: node a detects the lost registrations" on a wait_until 20 is_state lost
 check "target restart: node b detects the lost registrations" on b wait_until 20 is_state lost
 exits "target restart: pr verify exits with status 4" 4 on a pr verify --all
-exits "target restart: pr join succeeds on node a" 0 on a pr join --all
+exits "target restart: pr join fails" 4 on a pr join --all
+exits "target restart: pr unfence succeeds on node a" 0 on a pr unfence --all
 check "target restart: node a can write" on a write 102
-exits "target restart: pr join succeeds on node b" 0 on b pr join --all
+exits "target restart: pr unfence succeeds on node b" 0 on b pr unfence --all
 check "target restart: both keys are registered" on b wait_until 10 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
 # ---- another key ----

@@ -97,11 +97,12 @@ static const struct verb node_verbs[] = {
 	  "Existing sessions stay connected and use the new name at their next login. If a "
 	  "target rejects it, pathd falls back to the old name, so you can update the "
 	  "target's ACLs later. Sessions to a target on which this node has a reservation key "
-	  "keep the old name until you run `pathctl pr leave`.",
+	  "keep the old name until you run `pathctl pr leave`, or the target rejects it after a "
+	  "reboot.",
 	  set_name_options, run_set_name },
 	{ "cluster-id", "HEX", 1, 1, "Set the cluster ID for reservation keys",
 	  "HEX is 12 hexadecimal digits, the same on all nodes of a cluster. Existing "
-	  "registrations keep the old key until you run `pathctl pr rekey`.",
+	  "registrations keep the old key until you run `pathctl pr rekey --all`.",
 	  NULL, run_cluster_id },
 	{ "id", "N", 1, 1, "Set the node ID for reservation keys",
 	  "N is 1 to 65535, and must be unique in the cluster.", NULL, run_id },

@@ -294,7 +294,7 @@ static const struct verb verbs[] = {
 	  "missing.",
 	  NULL, run_fences },
 	{ "join", "MAP|--all", 0, 1, "Register this node's key",
-	  "Also use this after a LUN has lost all its keys. Fails while this node is fenced.",
+	  "With an arbiter, this node registers there first. Fails if this node was fenced, or if the arbiter has lost its keys; use `pr unfence` then.",
 	  change_options, run_change },
 	{ "leave", "MAP|--all", 0, 1, "Unregister this node's key, giving up write access", NULL,
 	  change_options, run_change },
@@ -310,16 +310,17 @@ static const struct verb verbs[] = {
 	{ "fence", "NODE MAP|--all", 1, 2,
 	  "Fence another node: remove its key and abort its commands",
 	  "NODE is a node ID. The command succeeds only after rereading the keys confirms the "
-	  "removal. If "
-	  "this node is fenced first, it exits with status 3 or 4 and changes no further "
-	  "maps. --all covers "
-	  "the LUNs on which this node is registered; other LUNs are listed and left unchanged.",
+	  "removal. With an arbiter, the key is removed there first, and the node loses access to "
+	  "all LUNs. If this node is fenced first, the command exits with status 3 or 4 and "
+	  "changes no other map. --all requires an arbiter.",
 	  change_options, run_fence },
-	{ "unfence", "MAP|--all", 0, 1, "Restore this node's access after it was fenced", NULL,
-	  change_options, run_change },
-	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
-	  "Requires --force, because every node loses access until it joins again.", change_options,
+	{ "unfence", "MAP|--all", 0, 1,
+	  "Restore this node's access after a fence or a loss of keys", NULL, change_options,
 	  run_change },
+	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
+	  "Requires --force, because the other nodes lose access. With an arbiter, members register "
+	  "again automatically, unless the LUN is the arbiter.",
+	  change_options, run_change },
 	{ "rekey", "MAP|--all", 0, 1,
 	  "Replace the registered key after a change of cluster ID or node ID", NULL,
 	  change_options, run_change },

@@ -91,6 +91,7 @@ for k in $(seq -f %03g "$lun_count"); do # LIO derives the WWID from these digit
 	lio_disk "disk$k" 4
 	disks+=("disk$k")
 done
+arbiter=${disks[0]}
 lio_target "$iqn" 4 "${disks[@]}"
 start_node b 2 'type = write-exclusive-registrants' 'check-interval = 60000'
 PEER=pathd on b log_in 1 --portal 10.0.1.2 >/dev/null

@@ -11,6 +11,7 @@ network 2
 load_modules scsi_dh_alua
 start_udev
 lio_disk one 64
+arbiter=one
 lio_target "$iqn" 2 one
 groups=("" "$lio/core/fileio_0/one/alua/first" "$lio/core/fileio_0/one/alua/second")
 for k in 1 2; do

@@ -8,6 +8,7 @@
 network 2
 start_udev
 lio_disk one 64
+arbiter=one
 lio_target "$iqn" 2 one
 start_a
 attach

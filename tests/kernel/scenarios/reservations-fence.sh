@@ -8,6 +8,7 @@
 network 3
 start_udev
 lio_disk one 64
+arbiter=one
 lio_target "$iqn" 3 one
 start_a
 attach --portal 10.0.1.2 --portal 10.0.2.2

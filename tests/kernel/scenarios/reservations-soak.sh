@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Soak test with two nodes and one LUN. Node a writes while its paths fail, its pathd is killed and its key
-# changes. Then b fences a, and no write of a may reach the medium until a is unfenced.
+# Soak test with two nodes, a data LUN and an arbiter. Node a writes while its paths fail, its pathd is killed
+# and its key changes. Then b fences a, and no write of a may reach the medium until a is unfenced.
 # Usage: reservations-soak.sh [SECONDS [SEED]]. To run it for half an hour:
 #   tests/kernel/boot --limit 2400 tests/kernel/scenarios/reservations-soak.sh 1800
 . "$(dirname "$0")/../lib.sh" "$@"
@@ -15,14 +15,16 @@ read_medium() { "$PATHD_SOURCE/tests/cluster/stamps.py" read "$medium" 0 2>&1; }
 network 2
 start_udev
 lio_disk one 64 loop
-lio_target "$iqn" 2 one
+lio_disk quorum 4
+arbiter=quorum
+lio_target "$iqn" 2 one quorum
 medium=$(cat "$work/one.loop")
 start_a
 attach
-check "a map with two paths is created" wait_map 2 60 || exit
+check "the data LUN has a map with two paths" wait_until 60 find_map_of one 2 || exit
 start_node b 2
 on b attach
-check "both nodes are registered" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
+check "both nodes are registered" wait_until 60 has_registrations b 2
 
 # ---- disruptions ----
 
@@ -71,7 +73,7 @@ round() {
 	random_event
 	random_event
 	# A fence with an unknown outcome has not completed, so b retries.
-	wait_until 60 on b pr fence $id "$map" || fail "node b fences node a" "$(on b pr fence $id "$map" 2>&1)"
+	wait_until 60 on b pr fence $id --all || fail "node b fences node a" "$(on b pr fence $id --all 2>&1)"
 	fenced=$(read_medium) || fail "the stamps on the medium are valid" "$fenced"
 	wait $writer
 	written=$(tail -1 "$work/written")
@@ -80,7 +82,7 @@ round() {
 	after=$(read_medium)
 	[ "$after" = "$fenced" ] || fail "no write reaches the medium after the fence" "found $after, expected $fenced" "$after" "$fenced"
 	wait_until 60 is_state fenced || fail "node a reports that it is fenced" "$(state)"
-	wait_until 60 pr unfence "$map" || fail "pr unfence succeeds on node a" "$(pr unfence "$map" 2>&1)"
+	wait_until 60 pr unfence --all || fail "pr unfence succeeds on node a" "$(pr unfence --all 2>&1)"
 	wait_until 60 has_active "$map" 2 || fail "both paths are active after pr unfence" "$(path_states "$map")"
 }
 end=$((SECONDS + seconds))

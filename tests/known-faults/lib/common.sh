@@ -13,10 +13,10 @@ exec {results}>&1
 fails_today() { printf 'case: fails-today %s\n' "$@"; }
 fails_sometimes() { printf 'case: fails-sometimes %s\n' "$@"; }
 # A crash of pathd must not look like the recorded failure. The fixtures check $pathd_pid on exit;
-# pid_NODE are the daemons of cluster.sh.
+# pid_NODE are the daemons of tests/lib/nodes.sh.
 finish() {
 	local pid
-	for pid in ${pid_a:-} ${pid_b:-} ${pid_c:-}; do
+	for pid in ${pid_a:-} ${pid_b:-}; do
 		! has_exited "$pid" || abort "pathd (PID $pid) has exited"
 	done
 	echo "case: finished"

@@ -53,11 +53,11 @@ reservation_fixture_lib = static_library(
   reservation_fixture_sources,
   include_directories : include_dir,
 )
-exhaustive_searches = ['fence-order', 'reservation-every-order']
+exhaustive_searches = ['reservation-every-order']
 foreach name : [
-  'fence-order',
   'reservation-every-order',
   'reservation-fences',
+  'reservation-gateways',
   'reservation-holders',
   'reservation-registers',
   'reservation-duplicate-id',
@@ -78,17 +78,22 @@ foreach name : [
 endforeach
 # Built without sanitizers, to fit as many runs as possible into a minute. The other test programs cover what
 # the sanitizers would find.
-test(
-  'dsm-reservation-model',
-  executable(
-    'test-dsm-reservation-model',
-    files('model-events.c', 'test-reservation-model.c'),
-    dsm_sources,
-    reservation_fixture_sources,
-    sim_lun_sources,
-    include_directories : dsm_includes,
-    override_options : ['b_sanitize=none', 'optimization=2'],
-  ),
-  suite : ['unit', 'model'],
-  timeout : 900,
-)
+foreach name, sources : {
+  'reservation-model' : files('model-events.c') + reservation_fixture_sources,
+  'cluster-model' : files('cluster-fixture.c', 'cluster-oracle.c'),
+}
+  test(
+    'dsm-' + name,
+    executable(
+      'test-dsm-' + name,
+      files('test-' + name + '.c'),
+      sources,
+      dsm_sources,
+      sim_lun_sources,
+      include_directories : dsm_includes,
+      override_options : ['b_sanitize=none', 'optimization=2'],
+    ),
+    suite : ['unit', 'model'],
+    timeout : 900,
+  )
+endforeach

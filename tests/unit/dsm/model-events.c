@@ -40,17 +40,16 @@ static bool choose_request(struct fixture *fixture, size_t node,
 			   struct dsm_reservation_request *out)
 {
 	static const enum dsm_reservation_op verbs[] = {
-		DSM_RESERVATION_FENCE,   DSM_RESERVATION_FENCE,   DSM_RESERVATION_FENCE,
-		DSM_RESERVATION_JOIN,    DSM_RESERVATION_UNFENCE, DSM_RESERVATION_UNFENCE,
-		DSM_RESERVATION_LEAVE,   DSM_RESERVATION_VERIFY,  DSM_RESERVATION_REKEY,
-		DSM_RESERVATION_RESERVE,
+		DSM_RESERVATION_FENCE,   DSM_RESERVATION_FENCE,       DSM_RESERVATION_FENCE,
+		DSM_RESERVATION_JOIN,    DSM_RESERVATION_UNFENCE,     DSM_RESERVATION_UNFENCE,
+		DSM_RESERVATION_LEAVE,   DSM_RESERVATION_VERIFY,      DSM_RESERVATION_REKEY,
+		DSM_RESERVATION_RESERVE, DSM_RESERVATION_CHECK_FENCE,
 	};
 	struct dsm_reservation_request order = {
 		.op = verbs[choose(fixture, ARRAY_SIZE(verbs))],
 	};
 
 	if (order.op == DSM_RESERVATION_FENCE) {
-		order.await_proceed = choose(fixture, 2);
 		const size_t peer = choose_peer(fixture, node);
 		const uint64_t key = fixture_registered_key(fixture, peer);
 
@@ -72,16 +71,6 @@ static void issue_request(struct fixture *fixture, size_t node)
 
 	if (choose_request(fixture, node, &order))
 		fixture_request(fixture, node, &order);
-}
-
-/* Simulate multi-LUN fences: let most waiting requests proceed, and cancel some. */
-static void resume_waiting_fences(struct fixture *fixture)
-{
-	for (size_t i = 0; i < fixture->node_count; i++)
-		if (fixture->nodes[i].running &&
-		    dsm_reservation_fence_phase(fixture->nodes[i].machine) ==
-			    DSM_FENCE_PHASE_WAITING)
-			fixture_proceed(fixture, i, choose(fixture, 8) == 1 ? -ECANCELED : 0);
 }
 
 static void change_key(struct fixture *fixture, size_t node)
@@ -153,6 +142,7 @@ static void common_event(struct fixture *fixture, size_t node)
 		fixture->nodes[node].disk_error = choose(fixture, 2) ? -EIO : 0;
 		break;
 	default:
+		fixture_abort(fixture, node);
 		break;
 	}
 }
@@ -397,7 +387,6 @@ void model_next_event(struct fixture *fixture)
 	const size_t node = choose(fixture, (uint32_t)fixture->node_count);
 	const struct kind *kind = chosen[choose(fixture, KINDS_MAX)];
 
-	resume_waiting_fences(fixture);
 	if (kind && kind->happen && choose(fixture, 5) == 1)
 		kind->happen(fixture, node);
 	else

@@ -53,6 +53,8 @@ static void init_machine(struct fixture *fixture, struct fixture_node *node)
 	dsm_reservation_init(node->machine, &node->config, node->has_disk ? &node->disk : NULL,
 			     fixture->now_ms);
 	note_wake(node);
+	for (size_t i = 0; i < node->path_count; i++)
+		node->paths[i].reported = false;
 	node->running = true;
 	node->done = false;
 }
@@ -93,7 +95,8 @@ void fixture_start(struct fixture *fixture, uint32_t quirks, size_t nodes, size_
 	fixture->now_ms = 1000;
 	fixture->node_count = nodes;
 	fixture->broken = NULL;
-	fixture->group_per_port = fixture->crowded = false;
+	fixture->group_per_port = fixture->one_group = fixture->gateway_per_port = false;
+	fixture->crowded = false;
 	fixture->has_error = fixture->keys_ambiguous = fixture->late = fixture->slow =
 		fixture->deaf = false;
 	fixture->trace = false;
@@ -208,8 +211,13 @@ static void report_preempted(struct fixture *fixture, struct fixture_node *node,
 	fixture_feed(fixture, node, &event);
 }
 
+static uint32_t gateway_of(const struct fixture *fixture, const struct fixture_path *path)
+{
+	return fixture->gateway_per_port ? path->port.relative_port : 1;
+}
+
 static void report_path_up(struct fixture *fixture, struct fixture_node *node,
-			   const struct fixture_path *path)
+			   struct fixture_path *path, bool adopted)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_PATH_UP,
@@ -219,13 +227,16 @@ static void report_path_up(struct fixture *fixture, struct fixture_node *node,
 			.initiator = path->port.initiator,
 			.has_relative_port = true,
 			.relative_port = path->port.relative_port,
-			.has_port_group = fixture->group_per_port,
-			.port_group = path->port.relative_port,
+			.gateway = gateway_of(fixture, path),
+			.adopted = adopted,
+			.has_port_group = fixture->group_per_port || fixture->one_group,
+			.port_group = fixture->one_group ? 1 : path->port.relative_port,
 		},
 	};
 
 	for (size_t i = 0; i < sizeof(event.path.isid); i++)
 		event.path.isid[i] = (uint8_t)(path->port.isid >> (40 - 8 * i));
+	path->reported = true;
 	fixture_feed(fixture, node, &event);
 }
 
@@ -248,7 +259,7 @@ void fixture_up(struct fixture *fixture, size_t index, size_t path_index)
 		preempted |= response.code == 0x2a03 || response.code == 0x2a05;
 	if (preempted)
 		report_preempted(fixture, node, path);
-	report_path_up(fixture, node, path);
+	report_path_up(fixture, node, path, false);
 }
 
 void fixture_down(struct fixture *fixture, size_t index, size_t path_index)
@@ -326,7 +337,7 @@ void fixture_restart(struct fixture *fixture, size_t index, const char *boot)
 	fixture_check_io_permission(fixture, node, true);
 	for (size_t i = 0; i < node->path_count; i++) {
 		if (node->paths[i].nexus != 0)
-			report_path_up(fixture, node, &node->paths[i]);
+			report_path_up(fixture, node, &node->paths[i], true);
 	}
 }
 
@@ -334,15 +345,20 @@ bool fixture_request(struct fixture *fixture, size_t index,
 		     const struct dsm_reservation_request *order)
 {
 	struct fixture_node *node = &fixture->nodes[index];
+	uint32_t absent[FIXTURE_PATHS_MAX];
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_REQUEST,
 		.request = order,
+		.absent_gateways = absent,
 	};
 
 	if (!node->running || dsm_reservation_has_request(node->machine))
 		return false;
 	fixture_trace(fixture, index, "receives request %d, key %016" PRIx64, order->op,
 		      order->key);
+	for (size_t i = 0; i < node->path_count; i++)
+		if (!node->paths[i].reported)
+			absent[event.absent_gateway_count++] = gateway_of(fixture, &node->paths[i]);
 	node->order = *order;
 	node->done = false;
 	fixture_note_request(fixture, node);
@@ -350,9 +366,9 @@ bool fixture_request(struct fixture *fixture, size_t index,
 	return true;
 }
 
-void fixture_proceed(struct fixture *fixture, size_t index, int error)
+void fixture_abort(struct fixture *fixture, size_t index)
 {
-	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_PROCEED, .error = error };
+	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_ABORT };
 
 	if (fixture->nodes[index].running)
 		fixture_feed(fixture, &fixture->nodes[index], &event);

@@ -52,6 +52,7 @@ struct fixture_path {
 	uint32_t id;
 	struct sim_port port;
 	uint32_t nexus; /* login number; 0: the path is down */
+	bool reported;  /* the running daemon has seen this path up */
 	bool admitted;  /* enabled for I/O, as the state machine last reported */
 	enum fixture_pr_out_mode pr_out_mode;
 };
@@ -133,7 +134,9 @@ struct fixture {
 	struct fixture_node nodes[FIXTURE_NODES_MAX];
 	size_t node_count;
 	struct fixture_plan plans[FIXTURE_PLANS_MAX];
-	bool group_per_port; /* each target port is a separate port group */
+	bool group_per_port;   /* each target port is a separate port group */
+	bool one_group;        /* all target ports report the same port group ID */
+	bool gateway_per_port; /* each target port is a separate gateway */
 	struct fixture_late_command late_commands[FIXTURE_LATE_COMMANDS_MAX];
 	bool has_error;      /* ->choose() may also lose commands or fail them */
 	bool keys_ambiguous; /* keys are ambiguous: duplicate IDs, truncated lists, old records, APTPL */
@@ -166,11 +169,14 @@ void fixture_down(struct fixture *fixture, size_t node, size_t path);
 void fixture_crash(struct fixture *fixture, size_t node, bool sessions_stay);
 /** Restart the daemon from its stored record. @boot is the new boot ID, or "" without a reboot. */
 void fixture_restart(struct fixture *fixture, size_t node, const char *boot);
-/** Start a request. Returns false if another one is running or the daemon is down. */
+/**
+ * Start a request. Returns false if another one is running or the daemon is down. Gateways that the
+ * running daemon has never reached are passed as absent.
+ */
 bool fixture_request(struct fixture *fixture, size_t node,
 		     const struct dsm_reservation_request *order);
-/** Let a request with ->await_proceed continue, or cancel it with @error. */
-void fixture_proceed(struct fixture *fixture, size_t node, int error);
+/** Abort the running request, if there is one. */
+void fixture_abort(struct fixture *fixture, size_t node);
 void fixture_configure(struct fixture *fixture, size_t node);
 /** Write a block through one of the enabled paths. Returns false if that is not possible. */
 bool fixture_write(struct fixture *fixture, size_t node);

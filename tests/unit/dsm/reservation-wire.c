@@ -61,21 +61,6 @@ void fixture_plan(struct fixture *fixture, const struct fixture_plan *plan)
 	fixture->broken = "too many planned faults";
 }
 
-static void set_outcome(struct fixture_flight *flight, const struct sim_response *response)
-{
-	flight->outcome = (struct dsm_outcome){
-		.command = DSM_COMMAND_STATE,
-		.transport = DSM_TRANSPORT_DELIVERED,
-		.status = response->status,
-		.sense = {
-			.valid = response->status == SCSI_CHECK_CONDITION,
-			.key = response->key,
-			.asc = (uint8_t)(response->code >> 8),
-			.ascq = (uint8_t)response->code,
-		},
-	};
-}
-
 /* Choose one of the transient errors that LUNs return. */
 static void choose_transient_error(struct fixture *fixture, struct fixture_flight *flight)
 {
@@ -87,16 +72,16 @@ static void choose_transient_error(struct fixture *fixture, struct fixture_fligh
 		{ .status = SCSI_CHECK_CONDITION, .key = 0xb, .code = 0x4700 },
 	};
 
-	set_outcome(flight, &responses[fixture->choose(fixture->owner, ARRAY_SIZE(responses))]);
+	flight->outcome =
+		sim_outcome(&responses[fixture->choose(fixture->owner, ARRAY_SIZE(responses))]);
 }
 
 /* The path works, but does not accept PERSISTENT RESERVE OUT. */
 static void refuse(struct fixture_flight *flight, enum fixture_pr_out_mode pr_out_mode)
 {
 	flight->fate = pr_out_mode == FIXTURE_SILENT ? FIXTURE_LOST : FIXTURE_INJECTED;
-	set_outcome(flight, &(struct sim_response){ .status = pr_out_mode == FIXTURE_BUSY
-								      ? SCSI_BUSY
-								      : SCSI_TASK_SET_FULL });
+	flight->outcome = sim_outcome(&(struct sim_response){
+		.status = pr_out_mode == FIXTURE_BUSY ? SCSI_BUSY : SCSI_TASK_SET_FULL });
 }
 
 static void choose_fate(struct fixture *fixture, struct fixture_flight *flight,
@@ -108,7 +93,7 @@ static void choose_fate(struct fixture *fixture, struct fixture_flight *flight,
 	if (plan) {
 		plan->times--;
 		flight->fate = plan->fate;
-		set_outcome(flight, &plan->response);
+		flight->outcome = sim_outcome(&plan->response);
 	} else if (pr_out_mode != FIXTURE_NORMAL && flight->command.data_out_length > 0) {
 		refuse(flight, pr_out_mode);
 	} else if (fixture->has_error && fixture->choose(fixture->owner, 16) == 1) {
@@ -173,7 +158,7 @@ static bool execute(struct fixture *fixture, struct fixture_node *node)
 	else if (command.cdb[0] == SCSI_PERSISTENT_RESERVE_IN &&
 		 command.cdb[1] == SCSI_PR_READ_KEYS)
 		node->read_keys_ms = fixture->now_ms;
-	set_outcome(flight, &response);
+	flight->outcome = sim_outcome(&response);
 	flight->data_length = response.data_length;
 	trace_command(fixture, node, "executed");
 	return true;

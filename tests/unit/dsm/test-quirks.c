@@ -23,22 +23,33 @@ static const struct row {
 	const char *vendor; /* of the INQUIRY data */
 	bool lio;
 	bool tgt;
+	bool istgt;
 } rows[] = {
-	{ "LIO is detected by its designator", T10("\x0cLIO-ORG disk"), 16, "", true, false },
+	{ "LIO is detected by its designator", T10("\x0cLIO-ORG disk"), 16, "", true, false,
+	  false },
 	{ "LIO before Linux 5.0 is detected despite the NUL in its designator",
-	  T10("\x0cLIO-ORG\0disk"), 16, "", true, false },
+	  T10("\x0cLIO-ORG\0disk"), 16, "", true, false, false },
 	{ "rebranded LIO is detected by its OUI",
 	  NAA("\x60\x01\x40\x5c\xaf\xe0\x01\x12\x23\x34\x45\x56\x67\x78\x89\x90"), 20, "SYNOLOGY",
-	  true, false },
+	  true, false, false },
 	{ "OUI similar to LIO's is not detected as LIO",
 	  NAA("\x60\x01\x40\x6c\xaf\xe0\x01\x12\x23\x34\x45\x56\x67\x78\x89\x90"), 20, "OTHER",
-	  false, false },
+	  false, false, false },
 	{ "tgt is detected by its vendor",
 	  NAA("\x60\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x01\x00\x01"), 20, "IET", false,
-	  true },
-	{ "tgt is detected by its designator", T10("\x10IET     00010001"), 20, "", false, true },
+	  true, false },
+	{ "tgt is detected by its designator", T10("\x10IET     00010001"), 20, "", false, true,
+	  false },
 	{ "vendor that starts with IET is not detected as tgt", T10("\x10IETF    00010001"), 20,
-	  "IETF", false, false },
+	  "IETF", false, false, false },
+	{ "istgt is detected by its vendor",
+	  T10("\x10"
+	      "OTHER   00010001"),
+	  20, "FreeBSD", false, false, true },
+	{ "kernel target of FreeBSD is not detected as istgt",
+	  T10("\x10"
+	      "FREEBSD MYDEVID0"),
+	  20, "FREEBSD", false, false, false },
 };
 
 static void check_row(void **state)
@@ -55,6 +66,7 @@ static void check_row(void **state)
 	assert_int_equal(quirks->no_ordered, row->lio);
 	assert_int_equal(quirks->checks_at_execution, row->lio);
 	assert_int_equal(quirks->preempt_keeps_sender, row->tgt);
+	assert_int_equal(quirks->preempt_removes_all_keys, row->istgt);
 	assert_int_equal(quirks->type,
 			 row->tgt ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS : SCSI_PR_TYPE_NONE);
 }

@@ -156,6 +156,28 @@ static void idle_node_detects_fence_despite_replacement(void **state)
 	assert_int_equal(write_blocks(fixture, B, 10), 10);
 }
 
+/* Node A is down while all other nodes leave, as in a rolling reboot. */
+static void rebooted_node_is_no_duplicate_after_others_left(void **state)
+{
+	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_FULL_STATUS };
+	struct fixture *fixture = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
+		fixture_start(fixture, quirks[i], 3, 2);
+		for (size_t node = 0; node < 3; node++)
+			bring_up(fixture, (enum node)node);
+		pass(fixture, 2 * SETTLE_MS);
+		fixture_crash(fixture, A, false);
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_LEAVE, 0), 0);
+		assert_int_equal(submit_request(fixture, 2, DSM_RESERVATION_LEAVE, 0), 0);
+		fixture_restart(fixture, A, "boot 2");
+		bring_up(fixture, A);
+		pass(fixture, 2 * SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
+	}
+}
+
 /* Without READ FULL STATUS, a fence of another node must not make A distrust its own key. */
 static void rebooted_node_recognizes_own_key(void **state)
 {
@@ -175,10 +197,13 @@ static void rebooted_node_recognizes_own_key(void **state)
 	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
-/* The old host was never fenced: its keys still existed when the new host was forced to join. */
+/*
+ * The old host was never fenced: its keys still existed when the new host was forced to join. Only
+ * READ FULL STATUS shows who owns them now.
+ */
 static void replaced_host_reports_duplicate_id(void **state)
 {
-	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_FULL_STATUS };
+	static const uint32_t quirks[] = { 0, SIM_LIO };
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
@@ -310,7 +335,6 @@ static void generation_wrap_is_not_a_lun_restart(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
 		fixture_start(fixture, targets[i], 2, 2);
-		fixture->nodes[A].config.rejoin = true;
 		fixture->lun.generation = UINT32_MAX - 2;
 		bring_up(fixture, A);
 		pass(fixture, SETTLE_MS);
@@ -368,6 +392,7 @@ int main(void)
 		scenario(late_register_does_not_hide_duplicate_id),
 		scenario(duplicate_key_does_not_mask_key_loss),
 		scenario(idle_node_detects_fence_despite_replacement),
+		scenario(rebooted_node_is_no_duplicate_after_others_left),
 		scenario(rebooted_node_recognizes_own_key),
 		scenario(replaced_host_reports_duplicate_id),
 		scenario(fence_is_detected_when_generation_masks_it),

@@ -70,8 +70,7 @@ static void scenario_38_no_preempt_and_abort_follows_abort_option(void **state)
 /* A write that the LUN has accepted must not reach the medium after the fence completes. */
 static void scenario_39_accepted_write_never_commits_after_fence(void **state)
 {
-	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false,
-						       false };
+	const struct dsm_reservation_request fence = { .op = DSM_RESERVATION_FENCE, .key = KEY_A };
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
@@ -199,7 +198,7 @@ static void no_reset_if_preempt_and_abort_is_supported(void **state)
 static void request_times_out_on_unresponsive_lun(void **state)
 {
 	const struct dsm_reservation_request orders[] = {
-		{ DSM_RESERVATION_FENCE, KEY_A, 0, false, false },
+		{ .op = DSM_RESERVATION_FENCE, .key = KEY_A },
 		{ .op = DSM_RESERVATION_LEAVE },
 		{ .op = DSM_RESERVATION_JOIN },
 	};
@@ -283,8 +282,8 @@ static void fence_ignores_keys_of_other_cluster(void **state)
 static void scenario_44_mutual_fence_has_one_winner(void **state)
 {
 	const struct dsm_reservation_request orders[] = {
-		{ DSM_RESERVATION_FENCE, KEY_B, 0, false, false },
-		{ DSM_RESERVATION_FENCE, KEY_A, 0, false, false },
+		{ .op = DSM_RESERVATION_FENCE, .key = KEY_B },
+		{ .op = DSM_RESERVATION_FENCE, .key = KEY_A },
 	};
 	struct fixture *fixture = *state;
 
@@ -409,8 +408,9 @@ static void unlisted_key_is_preempted(void **state)
 /* After a restart LIO hides an APTPL key until its node logs in, so it cannot be preempted. */
 static void fence_of_hidden_aptpl_key_needs_force(void **state)
 {
-	const struct dsm_reservation_request force = { DSM_RESERVATION_FENCE, KEY_A, 0, true,
-						       false };
+	const struct dsm_reservation_request force = { .op = DSM_RESERVATION_FENCE,
+						       .key = KEY_A,
+						       .force = true };
 	struct fixture *fixture = *state;
 
 	fixture_start(fixture, SIM_LIO, 2, 2);
@@ -460,8 +460,7 @@ static void preempt_key(struct fixture *fixture, uint32_t login, uint64_t own, u
 /* The fenced node registers again and writes. A third node preempts that key without aborting. */
 static void fence_aborts_writes_of_reregistered_key(void **state)
 {
-	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false,
-						       false };
+	const struct dsm_reservation_request fence = { .op = DSM_RESERVATION_FENCE, .key = KEY_B };
 	const uint64_t key_c = fixture_key(2, false);
 	struct fixture *fixture = *state;
 	uint8_t write[SCSI_CDB_SIZE];

@@ -25,27 +25,22 @@ static void scenario_32_daemon_restart_changes_no_keys(void **state)
 	assert_int_equal(fixture->lun.generation, generation);
 }
 
-static void scenario_34_key_loss_rejoins_only_if_configured(void **state)
+static void scenario_34_key_loss_needs_join(void **state)
 {
 	struct fixture *fixture = *state;
 
-	for (int rejoin = 0; rejoin < 2; rejoin++) {
-		join_both(fixture, SIM_TGT);
-		fixture->nodes[A].config.rejoin = rejoin;
-		fixture_power_cycle(fixture);
-		bring_up(fixture, A);
-		assert_int_equal(write_blocks(fixture, A, 1), 0);
-		pass(fixture, SETTLE_MS);
-		if (!rejoin) {
-			assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LOST);
-			assert_int_equal(write_blocks(fixture, A, 10), 0);
-			assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), 0);
-		}
-		pass(fixture, SETTLE_MS);
-		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(fixture->lun.type, SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS);
-		assert_int_equal(write_blocks(fixture, A, 10), 10);
-	}
+	join_both(fixture, SIM_TGT);
+	fixture_power_cycle(fixture);
+	bring_up(fixture, A);
+	assert_int_equal(write_blocks(fixture, A, 1), 0);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LOST);
+	assert_int_equal(write_blocks(fixture, A, 10), 0);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), 0);
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+	assert_int_equal(fixture->lun.type, SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
 }
 
 /* A is fenced and reboots. Then the LUN loses its keys and reservation. */
@@ -218,31 +213,102 @@ static void scenario_51_53_refused_node_does_not_join_after_key_loss(void **stat
 	}
 }
 
+/* An arbiter is configured while the nodes are running, or while their daemons are down. */
+static void aptpl_is_activated_on_joined_lun(void **state)
+{
+	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS, SIM_TGT };
+	struct fixture *fixture = *state;
+
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(quirks); i++) {
+		const bool supported = !(quirks[i / 2] & SIM_NO_OPTIONS);
+
+		join_both(fixture, quirks[i / 2]);
+		assert_false(fixture->lun.aptpl);
+		fixture->nodes[A].config.aptpl = true;
+		if (i % 2) {
+			fixture_crash(fixture, A, true);
+			fixture_restart(fixture, A, "");
+			pass(fixture, SETTLE_MS);
+		} else {
+			fixture_configure(fixture, A);
+		}
+		assert_int_equal(write_blocks(fixture, A, 10), 10);
+		assert_int_equal(fixture->lun.aptpl, supported);
+		fixture->nodes[A].changes = 0;
+		pass(fixture, 60000);
+		assert_int_equal(fixture->nodes[A].changes, 0);
+		fixture_power_cycle(fixture);
+		bring_up(fixture, A);
+		pass(fixture, SETTLE_MS);
+		assert_int_equal(fixture_state(fixture, A), supported ? DSM_RESERVATION_STATE_JOINED
+								      : DSM_RESERVATION_STATE_LOST);
+	}
+}
+
+/* The only REGISTER that would activate APTPL is not executed. */
+static void aptpl_activation_is_retried(void **state)
+{
+	static const struct fixture_plan failures[] = {
+		{ .fate = FIXTURE_LOST },
+		{ .fate = FIXTURE_INJECTED, .response = { .status = SCSI_BUSY } },
+		{ .fate = FIXTURE_INJECTED,
+		  .response = { .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2900 } },
+	};
+	struct fixture *fixture = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(failures); i++) {
+		struct fixture_plan plan = failures[i];
+
+		plan.times = 1;
+		plan.opcode = SCSI_PERSISTENT_RESERVE_OUT;
+		plan.action = SCSI_PR_REGISTER;
+		join_both(fixture, 0);
+		fixture_plan(fixture, &plan);
+		fixture->nodes[A].config.aptpl = true;
+		fixture_configure(fixture, A);
+		pass(fixture, 60000);
+		assert_int_equal(fixture->plans[0].times, 0);
+		assert_true(fixture->lun.aptpl);
+	}
+}
+
+static void refused_aptpl_activation_is_not_repeated(void **state)
+{
+	const struct fixture_plan plan = refuse_register(0, 5, 0x2600);
+	struct fixture *fixture = *state;
+
+	join_both(fixture, 0);
+	fixture_plan(fixture, &plan);
+	fixture->nodes[A].config.aptpl = true;
+	fixture_configure(fixture, A);
+	pass(fixture, 60000);
+	assert_in_range(plan.times - fixture->plans[0].times, 1, 2); /* also with ALL_TG_PT */
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
+}
+
 /* The power cycle resets PRGENERATION. */
 static void scenario_35_fence_after_aptpl_restart_is_detected(void **state)
 {
 	struct fixture *fixture = *state;
 
-	for (int rejoin = 0; rejoin < 2; rejoin++) {
-		fixture_start(fixture, 0, 2, 2);
-		for (enum node node = A; node <= B; node++)
-			fixture->nodes[node].config.aptpl = true;
-		fixture->nodes[A].config.rejoin = rejoin;
-		bring_up(fixture, B);
-		pass(fixture, SETTLE_MS);
-		bring_up(fixture, A);
-		pass(fixture, SETTLE_MS);
-		fixture_power_cycle(fixture);
-		bring_up(fixture, A);
-		bring_up(fixture, B);
-		pass(fixture, 2 * SETTLE_MS);
-		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		pass(fixture, 2 * SETTLE_MS);
-		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
-		assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), -EKEYREVOKED);
-		assert_int_equal(write_blocks(fixture, A, 10), 0);
-	}
+	fixture_start(fixture, 0, 2, 2);
+	for (enum node node = A; node <= B; node++)
+		fixture->nodes[node].config.aptpl = true;
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	bring_up(fixture, A);
+	pass(fixture, SETTLE_MS);
+	fixture_power_cycle(fixture);
+	bring_up(fixture, A);
+	bring_up(fixture, B);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
+	pass(fixture, 2 * SETTLE_MS);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_FENCED);
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_JOIN, 0), -EKEYREVOKED);
+	assert_int_equal(write_blocks(fixture, A, 10), 0);
 }
 
 /*
@@ -252,13 +318,10 @@ static void scenario_35_fence_before_first_read_blocks_writes(void **state)
 {
 	struct fixture *fixture = *state;
 
-	for (int i = 0; i < 4; i++) {
-		const size_t paths = 1 + i / 2;
-
+	for (size_t paths = 1; paths <= 2; paths++) {
 		fixture_start(fixture, 0, 2, paths);
 		for (enum node node = A; node <= B; node++)
 			fixture->nodes[node].config.aptpl = true;
-		fixture->nodes[A].config.rejoin = i % 2;
 		bring_up(fixture, A);
 		bring_up(fixture, B);
 		pass(fixture, SETTLE_MS);
@@ -273,21 +336,6 @@ static void scenario_35_fence_before_first_read_blocks_writes(void **state)
 		assert_int_equal(fixture_registrations(fixture, A), 0);
 		assert_int_equal(write_blocks(fixture, A, 10), 0);
 	}
-}
-
-static void scenario_34_no_rejoin_if_other_cluster_registered_first(void **state)
-{
-	struct fixture *fixture = *state;
-
-	join_both(fixture, SIM_TGT);
-	fixture->nodes[A].config.rejoin = true;
-	fixture_power_cycle(fixture);
-	register_foreign(fixture);
-	bring_up(fixture, A);
-	pass(fixture, 20000);
-	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LOST);
-	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
-	assert_int_equal(write_blocks(fixture, A, 10), 0);
 }
 
 /* Both read the keys before either registers. One joins, or both back off and leave no key. */
@@ -363,15 +411,14 @@ static void scenario_53_second_node_with_same_id_is_refused(void **state)
 /* A crashes and is fenced, and another host replaces it with the same ID. Then A starts again. */
 static void scenario_53_replaced_node_does_not_rejoin(void **state)
 {
-	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
+	static const uint32_t quirks[] = { 0,
+					   SIM_LIO }; /* tgt does not report the owner of a key */
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(quirks); i++) {
 		const size_t other = 2;
 		const bool booted = i % 2;
 
-		if (!booted && quirks[i / 2] == SIM_TGT)
-			continue; /* tgt does not report the owner of a key */
 		fixture_start(fixture, quirks[i / 2], 3, 2);
 		fixture->nodes[other].config.key = KEY_A;
 		bring_up(fixture, A);
@@ -688,9 +735,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		scenario(scenario_32_daemon_restart_changes_no_keys),
-		scenario(scenario_34_key_loss_rejoins_only_if_configured),
-		scenario(scenario_34_no_rejoin_if_other_cluster_registered_first),
+		scenario(scenario_34_key_loss_needs_join),
 		scenario(scenario_34_fenced_node_stays_blocked_after_key_loss),
+		scenario(aptpl_is_activated_on_joined_lun),
+		scenario(aptpl_activation_is_retried),
+		scenario(refused_aptpl_activation_is_not_repeated),
 		scenario(scenario_35_fence_after_aptpl_restart_is_detected),
 		scenario(scenario_35_fence_before_first_read_blocks_writes),
 		scenario(scenario_51_foreign_key_blocks_join_without_force),

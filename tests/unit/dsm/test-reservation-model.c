@@ -21,17 +21,6 @@
 #define QUIET_CHECK_MS 30000
 #define QUIET_COMMANDS 40 /* limit per node in that time; each port group is polled */
 
-/* SplitMix64 by Sebastiano Vigna, public domain. It has no weak seeds. */
-static uint32_t choose_random(void *owner, uint32_t count)
-{
-	uint64_t *state = owner;
-	uint64_t mixed = *state += 0x9e3779b97f4a7c15;
-
-	mixed = (mixed ^ mixed >> 30) * 0xbf58476d1ce4e5b9;
-	mixed = (mixed ^ mixed >> 27) * 0x94d049bb133111eb;
-	return (uint32_t)((mixed ^ mixed >> 31) >> 32) % count;
-}
-
 static uint32_t choose(struct fixture *fixture, uint32_t count)
 {
 	return fixture->choose(fixture->owner, count);
@@ -126,14 +115,12 @@ static void run(struct fixture *fixture, uint64_t seed, bool trace)
 {
 	uint64_t state = seed;
 
-	fixture_start(fixture, targets[choose_random(&state, ARRAY_SIZE(targets))],
-		      2 + choose_random(&state, FIXTURE_NODES_MAX - 1),
-		      2 + choose_random(&state, 2));
-	fixture->choose = choose_random;
+	fixture_start(fixture, targets[sim_choose(&state, ARRAY_SIZE(targets))],
+		      2 + sim_choose(&state, FIXTURE_NODES_MAX - 1), 2 + sim_choose(&state, 2));
+	fixture->choose = sim_choose;
 	fixture->owner = &state;
 	fixture->has_error = true;
-	for (size_t i = 0; i < fixture->node_count; i++)
-		fixture->nodes[i].config.rejoin = choose(fixture, 2);
+	fixture->gateway_per_port = choose(fixture, 2);
 	choose_types(fixture);
 	model_prepare(fixture);
 	fixture->trace = trace;

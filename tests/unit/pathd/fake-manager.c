@@ -454,6 +454,22 @@ struct json_object *manager_describe_fences(struct manager *manager, const char 
 	return example_list(manager->idl, "ListFences", "[{\"map\":\"data\"}]");
 }
 
+int manager_describe_members(struct manager *manager, struct json_object **out, struct fault *fault)
+{
+	if (immediate_result(manager, fault) < 0)
+		return fault->code;
+	*out = json_tokener_parse("{\"arbiter\":\"naa.1\",\"membership\":\"member\","
+				  "\"nodes\":[{\"node\":2,\"state\":\"former\"}]}");
+	return 0;
+}
+
+void manager_visit_deleted_luns(struct manager *manager,
+				void (*visit)(void *owner, const char *map), void *owner)
+{
+	if (manager->deleted_map)
+		visit(owner, manager->deleted_map);
+}
+
 struct json_object *manager_describe_ipsec(struct manager *manager)
 {
 	return example_list(manager->idl, "ListIpsec", "[{\"name\":\"10.0.0.1:3260\"}]");

@@ -21,7 +21,8 @@ struct manager {
 	size_t sessions;
 	size_t fenced; /* number of fenced maps */
 	size_t maps_absent;
-	const char *obstacle; /* why the first map's LUN denies this node access, or NULL */
+	const char *deleted_map; /* the map whose LUN was deleted, or NULL */
+	const char *obstacle;    /* why the first map's LUN denies this node access, or NULL */
 	enum dsm_reservation_state reservation; /* valid if ->obstacle is set */
 	char requester[64];                     /* requester of the last reservation request */
 	bool kernel_plane;                      /* false: the engine data plane */

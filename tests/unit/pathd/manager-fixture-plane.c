@@ -139,6 +139,8 @@ static size_t inquiry(const struct fixture *fixture, const struct fixture_lun *l
 		data[4] = 31;
 		data[5] = fixture->alua_explicit ? 0x20 : fixture->alua ? 0x10 : 0;
 		memcpy(data + 8, "EXAMPLE RIG DISK        1.00", 28);
+		if (lun->vendor)
+			memcpy(data + 8, lun->vendor, 8);
 		if (lun->product)
 			memcpy(data + 16, lun->product, 16);
 		return 36;

@@ -69,6 +69,7 @@ struct fixture_lun {
 	bool nameless;     /* has no VPD pages: no NAA and no serial number */
 	uint64_t blocks;
 	uint8_t device_type;
+	const char *vendor;  /* 8 characters; NULL: EXAMPLE */
 	const char *product; /* 16 characters; NULL: RIG DISK */
 	/* unit attention for the next command of each session with attention_due; 0: none */
 	uint8_t attention_asc, attention_ascq;

@@ -4,11 +4,13 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <systemd/sd-event.h>
 
 #include <cmocka.h>
 
+#include "base/array.h"
 #include "manager-events.h"
 #include "manager-fixture-reserve.h"
 #include "reservations/reservations.h"
@@ -117,6 +119,102 @@ static inline void share_three_luns(uint32_t peers[3])
 		peers[lun] = fixture_peer(reserve, lun, fixture_node_key(2));
 }
 
+/* Return the WWID that @lun has after share_three_luns(). The text is valid until the next call. */
+static inline const char *wwid_of(unsigned int lun)
+{
+	static char wwid[40];
+
+	snprintf(wwid, sizeof(wwid), "360253850%024x", 3 - lun);
+	return wwid;
+}
+
+/* Configure LUN 0 as the arbiter. */
+static inline void configure_arbiter(void)
+{
+	strcpy(reserve->fixture->config->reservation.arbiter, wwid_of(0));
+	manager_reconfigure(reserve->fixture->manager, reserve->fixture->config);
+}
+
+/* Start a cluster of this node and node 2 on three LUNs. LUN 0 is the arbiter. */
+static inline void start_cluster(uint32_t peers[3])
+{
+	configure_arbiter();
+	share_three_luns(peers);
+	run_event_loop_ms(200); /* this node reads the keys of node 2 */
+}
+
+/* Let the peer preempt the key of @node on @lun. */
+static inline void peer_preempts(unsigned int lun, uint32_t peer, uint16_t node)
+{
+	assert_int_equal(sim_lun_pr_out(&reserve->luns[lun], peer, SCSI_PR_PREEMPT_AND_ABORT,
+					reserve->luns[lun].type, fixture_node_key(2),
+					fixture_node_key(node)),
+			 0);
+}
+
+/* Drop all registrations as a target restart would, but keep the sessions. */
+static inline void drop_registrations(unsigned int lun)
+{
+	reserve->luns[lun].registration_count = 0;
+	reserve->luns[lun].generation = 0;
+	reserve->luns[lun].type = SCSI_PR_TYPE_NONE;
+}
+
+/* Return the map of @lun, which need not have a path; or NULL. */
+static inline const struct fixture_map *map_of(unsigned int lun)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(reserve->fixture->maps); i++)
+		if (reserve->fixture->maps[i].present &&
+		    strcmp(reserve->fixture->maps[i].identity, wwid_of(lun)) == 0)
+			return &reserve->fixture->maps[i];
+	return NULL;
+}
+
+static inline size_t paths_of(unsigned int lun)
+{
+	return map_of(lun) ? map_of(lun)->path_count : 0;
+}
+
+static inline const char *state_of(unsigned int lun)
+{
+	return reservation_field(wwid_of(lun), "/0/state");
+}
+
+/* Submit @op without waiting for it. @map: NULL for all maps. A fence applies to node 2. */
+static inline void submit(enum dsm_reservation_op op, const char *map,
+			  struct fixture_command_result *result)
+{
+	const struct manager_reservation_request change = {
+		.map = map,
+		.request = { .op = op,
+			     .key = op == DSM_RESERVATION_FENCE ? fixture_node_key(2) : 0 },
+		.requester = "the test",
+	};
+	const struct manager_reply reply = fixture_reply(result);
+
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &change, &reply,
+						    NULL),
+			 0);
+}
+
+/* Like submit(), but wait for the request and return its result. */
+static inline int run_op(enum dsm_reservation_op op, const char *map)
+{
+	struct fixture_command_result result;
+
+	submit(op, map, &result);
+	fixture_wait(reserve->fixture, &result);
+	return result.code;
+}
+
+/* Does not wait for the login, because an unresponsive LUN keeps it from completing. */
+static inline void begin_login(void)
+{
+	assert_int_equal(manager_login(reserve->fixture->manager, FIXTURE_TARGET, NULL, 0, NULL,
+				       NULL, NULL),
+			 0);
+}
+
 static inline const char *name_of(unsigned int lun)
 {
 	const struct fixture_map *map = reserve->fixture->maps;
@@ -126,19 +224,25 @@ static inline const char *name_of(unsigned int lun)
 	return map->name;
 }
 
-/* LUN 2, which is not checked here, has the lowest WWID. */
 static inline bool luns_0_and_1_are_fenced(struct fixture *fixture)
 {
 	return registrations(0, 2) == 0 && registrations(1, 2) == 0;
 }
 
-static inline void make_lun_2_unreachable(void)
+/* All sessions reconnect, so the other LUNs lose their paths briefly. */
+static inline void set_reachable(unsigned int lun, bool reachable)
 {
 	struct fixture *fixture = reserve->fixture;
 
-	fixture->luns[2].silent = true;
-	for (uint32_t session = 1; session <= FIXTURE_PORTALS; session++)
-		fixture_lose(fixture, session, PLANE_DOWN_RESET);
+	fixture->luns[lun].silent = !reachable;
+	for (uint32_t session = 1; session < FIXTURE_SESSIONS; session++)
+		if (fixture->sessions[session].nexus != 0)
+			fixture_lose(fixture, session, PLANE_DOWN_RESET);
+}
+
+static inline void make_lun_2_unreachable(void)
+{
+	set_reachable(2, false);
 }
 
 static inline bool two_maps_have_all_paths(struct fixture *fixture)
@@ -152,12 +256,7 @@ static inline bool two_maps_have_all_paths(struct fixture *fixture)
 
 static inline void make_lun_2_reachable(void)
 {
-	struct fixture *fixture = reserve->fixture;
-
-	fixture->luns[2].silent = false;
-	for (uint32_t session = 1; session <= FIXTURE_PORTALS; session++)
-		if (fixture->sessions[session].nexus != 0)
-			fixture_lose(fixture, session, PLANE_DOWN_RESET);
+	set_reachable(2, true);
 }
 
 static inline void fence_node_two(struct fixture_command_result *result)

@@ -207,7 +207,8 @@ test(
   suite : ['unit', 'manager'],
   timeout : 120,
 )
-foreach name : ['manager-fences', 'manager-probe-key', 'manager-optional-arrays', 'manager-reservations']
+foreach name : ['manager-arbiter', 'manager-fences', 'manager-probe-key', 'manager-optional-arrays',
+                'manager-reservations']
   test(
     name,
     executable(

@@ -106,6 +106,7 @@ static const struct query queries[] = {
 	{ "GetNode", NULL, "/parameters/key", "aabbccccbbaa0001" },
 	{ "GetNode", NULL, "/parameters/ids_source", "stored" },
 	{ "ListReservations", "{\"map\":\"data\"}", "/parameters/reservations/0/map", "data" },
+	{ "ListMembers", NULL, "/parameters/nodes/0/state", "former" },
 	{ "ListFences", "{\"map\":\"data\"}", "/parameters/fences/0/map", "data" },
 	{ "ListFences", "{\"map\":\"nobody\"}", "/error", "org.pathd.NotFound" },
 	{ "ListReservations", "{\"map\":\"nobody\"}", "/error", "org.pathd.NotFound" },
@@ -307,6 +308,8 @@ static const struct command commands[] = {
 	  "reservation - verb=0 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"verify\",\"map\":\"data\"}",
 	  "reservation data verb=9 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
+	{ "ChangeReservation", "{\"action\":\"check_fence\"}",
+	  "reservation - verb=10 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":2}",
 	  "reservation - verb=6 key=aabbccccbbaa0002 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"key\":\"0xAB\",\"force\":true}",
@@ -482,7 +485,9 @@ static void status_hints_how_to_rejoin_reservation(void **state)
 		enum dsm_reservation_state state;
 		const char *hint;
 	} cases[] = {
-		{ DSM_RESERVATION_STATE_LOST, "`pathctl pr join --all`" },
+		{ DSM_RESERVATION_STATE_LOST, "`pathctl pr unfence --all`" },
+		{ DSM_RESERVATION_STATE_LEFT, "`pathctl pr unfence --all`" },
+		{ DSM_RESERVATION_STATE_DUPLICATE_ID, "`pathctl pr unfence --all --force`" },
 		{ DSM_RESERVATION_STATE_SPLIT, "`pathctl pr leave` on all nodes" },
 	};
 	struct fixture *fixture = *state;
@@ -500,6 +505,36 @@ static void status_hints_how_to_rejoin_reservation(void **state)
 			strstr(reply_text(reply, "/parameters/problems/0/hint"), cases[i].hint));
 		json_object_put(reply);
 	}
+	close(fd);
+}
+
+static void status_names_the_purge_of_a_deleted_lun(void **state)
+{
+	struct fixture *fixture = *state;
+	const int fd = fixture_connect(fixture);
+	struct json_object *reply;
+
+	fixture->manager.deleted_map = "old";
+	reply = fixture_request(fixture, fd, "GetStatus", NULL);
+	assert_string_equal(reply_text(reply, "/parameters/problems/1/what"), "map old");
+	assert_non_null(strstr(reply_text(reply, "/parameters/problems/1/hint"),
+			       "`pathctl map purge old --force`"));
+	json_object_put(reply);
+	close(fd);
+}
+
+static void list_members_fails_without_an_arbiter(void **state)
+{
+	struct fixture *fixture = *state;
+	const int fd = fixture_connect(fixture);
+	struct json_object *reply;
+
+	fault_set_cause(&fixture->manager.refuse, CAUSE_ARBITER_REQUIRED, -EOPNOTSUPP, "the line");
+	reply = fixture_request(fixture, fd, "ListMembers", NULL);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.NotSupported");
+	assert_string_equal(reply_text(reply, "/parameters/cause"), "arbiter-required");
+	assert_string_equal(reply_text(reply, "/parameters/reason"), "the line");
+	json_object_put(reply);
 	close(fd);
 }
 
@@ -715,6 +750,8 @@ int main(void)
 		WITH_SERVER(status_lists_fenced_node_first),
 		WITH_SERVER(missing_map_sets_status_to_failed),
 		WITH_SERVER(status_hints_how_to_rejoin_reservation),
+		WITH_SERVER(status_names_the_purge_of_a_deleted_lun),
+		WITH_SERVER(list_members_fails_without_an_arbiter),
 		WITH_SERVER(reservation_change_records_caller),
 		WITH_SERVER(kernel_plane_rejects_map_alias),
 		WITH_SERVER(errno_maps_to_varlink_error_with_hint),

@@ -280,6 +280,53 @@ static void healthy_daemon_passes_all_checks(void **state)
 	daemon_stop(&daemon);
 }
 
+#define NO_ARBITER_ERROR                                                                        \
+	"{\"error\":\"org.pathd.NotSupported\",\"parameters\":{\"cause\":\"arbiter-required\"," \
+	"\"reason\":\"add `arbiter = 36001405`\"}}"
+
+static void missing_arbiter_is_reported_with_the_line_from_the_daemon(void **state)
+{
+	static const char *const replies[] = {
+		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
+		"\"plane_reason\":\"auto\",\"pid\":42,\"problems\":[]}}",
+		"{\"parameters\":{\"maps\":[]}}",
+		"{\"parameters\":{\"sessions\":[]}}",
+		"{\"parameters\":{\"paths\":[]}}",
+		NO_ARBITER_ERROR,
+		NULL,
+	};
+	struct daemon daemon;
+
+	put_healthy_host(*state);
+	put_good_daemon(*state);
+	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\n");
+	daemon_start(&daemon, *state, replies);
+	check(*state, daemon.path, STATUS_DONE,
+	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
+	      "warning: arbiter: add `arbiter = 36001405`: see pathd-cluster(7)\n"
+	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
+		      GOOD_UDEV GOOD_QUEUES
+	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
+	daemon_stop(&daemon);
+}
+
+static void missing_arbiter_and_rejoin_are_reported_without_the_daemon(void **state)
+{
+	put_healthy_host(*state);
+	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\nrejoin = yes\n");
+	check(*state, "/nowhere", STATUS_FAILED,
+	      NO_DAEMON(
+		      "/nowhere") "warning: arbiter: fencing requires an arbiter, a LUN that all nodes share; add "
+				  "`arbiter = WWID` to [reservation] in pathd.conf on every node: see pathd-cluster(7)\n"
+				  "warning: rejoin: rejoin = yes is ignored, because it could readmit a fenced node: "
+				  "remove it from [reservation] in pathd.conf\n" WOULD_RUN_KERNEL
+					  GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
+	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\narbiter = 36001405\n");
+	check(*state, "/nowhere", STATUS_FAILED,
+	      NO_DAEMON("/nowhere")
+		      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
+}
+
 static void single_portal_is_reported(void **state)
 {
 	static const char *const replies[] = {
@@ -777,6 +824,8 @@ int main(void)
 		ROOT_TEST(healthy_host_reports_only_missing_daemon),
 		ROOT_TEST(healthy_daemon_passes_all_checks),
 		ROOT_TEST(long_recovery_timeout_for_a_plain_disk_causes_no_warning),
+		ROOT_TEST(missing_arbiter_is_reported_with_the_line_from_the_daemon),
+		ROOT_TEST(missing_arbiter_and_rejoin_are_reported_without_the_daemon),
 		ROOT_TEST(single_portal_is_reported),
 		ROOT_TEST(maps_that_depend_on_one_interface_are_reported),
 		ROOT_TEST(shared_subnet_reports_arp_ignore_and_rp_filter),

@@ -39,6 +39,22 @@
 	"\"generation\":7,\"keys\":[" keys "]}"
 #define UNREADABLE "{\"map\":\"log\",\"state\":\"unknown\",\"type\":\"none\",\"keys\":[]}"
 #define KEY(node) "{\"key\":\"aabbccccbbaa000" node "\",\"owner\":\"peer\",\"node\":" node "}"
+#define MEMBERS(list) "{\"parameters\":{\"membership\":\"member\",\"nodes\":[" list "]}}"
+#define MEMBER(node) "{\"node\":" node ",\"state\":\"removed\"}"
+#define NO_ARBITER                                                                                      \
+	{                                                                                               \
+		"ListMembers",                                                                          \
+			"{\"error\":\"org.pathd.NotSupported\",\"parameters\":{\"reason\":\"add it\"}}" \
+	}
+#define JOINED_WITH(keys)                                                             \
+	{                                                                             \
+		"ListReservations", RESERVATIONS(RESERVATION("joined", "none", keys)) \
+	}
+#define UNLISTED_WARNING \
+	"fence_pathd: warning: node 7 is registered but not in the node list, so it cannot be fenced\n"
+#define WRONG_ID(node) \
+	"node " node   \
+	" has never been seen on the arbiter, whereas node 7 is registered but not in the node list; correct the list\n"
 
 struct row {
 	const char *name;
@@ -75,25 +91,11 @@ static const struct row rows[] = {
 	  "{\"action\":\"fence\",\"node\":3}" },
 	{ "off fences LUNs in the given order and stops after a lost race",
 	  "action=off\nplug=0x2\nluns=data,log\n",
-	  { NODE_1,
-	    { "List", RESERVATIONS("{\"state\":\"fenced\",\"paths\":[{\"reason\":\"\"}]}") },
-	    { "\"map\":\"data\"", FAILS("126", "node 2 was faster") } },
+	  { NODE_1, { "\"map\":\"data\"", FAILS("126", "node 2 was faster") } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: data: node 2 was faster\n",
 	  "{\"action\":\"fence\",\"map\":\"data\",\"node\":2}" },
-	{ "off fences an unreachable LUN last and continues after a failure",
-	  "action=off\nplug=2\nluns=dead,data,log\n",
-	  { NODE_1,
-	    { "{\"map\":\"dead\"}", RESERVATIONS("{\"paths\":[{\"reason\":\"down\"}]}") },
-	    { "List", RESERVATIONS("{\"state\":\"joined\",\"paths\":[{\"reason\":\"\"}]}") },
-	    { "\"map\":\"data\"", FAILS("61", "not readable") },
-	    { "Change", DONE } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: fencing is incomplete, 2 may still be able to write: data: not readable\n",
-	  "{\"action\":\"fence\",\"map\":\"log\",\"node\":2}}\n{\"method\":\"org.pathd.ChangeReservation\","
-	  "\"parameters\":{\"action\":\"fence\",\"map\":\"dead\"" },
 	{ "an incomplete fence reports the affected maps",
 	  "action=off\nplug=2\n",
 	  { NODE_1,
@@ -160,14 +162,6 @@ static const struct row rows[] = {
 	  "",
 	  "",
 	  "{\"action\":\"verify\"}" },
-	{ "on retries once if the unfence reveals that the node is fenced",
-	  "action=on\n",
-	  { NODE_1, { "unfence", FAILS("128", "this node is fenced") } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: data: this node is fenced\n",
-	  "unfence\"}}\n{\"method\":\"org.pathd.ChangeReservation\",\"parameters\":"
-	  "{\"action\":\"unfence\"}}\n" },
 	{ "on ignores a LUN of another cluster",
 	  "action=on\n",
 	  { NODE_1,
@@ -195,7 +189,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List",
+	    { "ListReservations",
 	      RESERVATIONS(UNREADABLE "," RESERVATION("joined", "none", KEY("1") "," KEY("2"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
@@ -205,7 +199,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("128", "this node is fenced") },
-	    { "List",
+	    { "ListReservations",
 	      RESERVATIONS(RESERVATION("fenced", "write-exclusive-registrants", KEY("3"))) } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
@@ -215,7 +209,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
+	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: not reserved, so a node without a key can write\n",
@@ -224,8 +218,8 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants",
-					       KEY("1")) "," UNREADABLE) } },
+	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants",
+							   KEY("1")) "," UNREADABLE) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map log: cannot read the reservation state\n",
@@ -234,7 +228,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List",
+	    { "ListReservations",
 	      RESERVATIONS(RESERVATION(
 		      "joined", "write-exclusive-registrants",
 		      KEY("1")) ",{\"map\":\"log\",\"state\":\"unknown\",\"missing\":true}") } },
@@ -246,7 +240,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", RESERVATIONS(RESERVATION("joined", "", KEY("1"))) } },
+	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: cannot read the reservation state\n",
@@ -262,10 +256,10 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("129", "of another cluster") },
-	    { "List",
+	    { "ListReservations",
 	      RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION(
 		      "left", "none",
-		      KEY("2")) "," RESERVATION("lost", "none",
+		      KEY("3")) "," RESERVATION("lost", "none",
 						"") "," RESERVATION("joined",
 								    "write-exclusive-registrants",
 								    KEY("1"))) } },
@@ -277,52 +271,113 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("126", "keys were lost") },
-	    { "List", RESERVATIONS(RESERVATION("lost", "none", KEY("2")) "," RESERVATION(
-			      "joined", "write-exclusive-registrants", KEY("1"))) } },
+	    { "ListReservations", RESERVATIONS(RESERVATION("lost", "none", KEY("2")) "," RESERVATION(
+					  "joined", "write-exclusive-registrants", KEY("1"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
 	  "verify" },
-	{ "monitor ignores a LUN of another cluster",
+	{ "a node with a key on a LUN that this node has left is on",
+	  "action=status\nplug=2\n",
+	  { NODE_1,
+	    { "verify", DONE },
+	    { "ListReservations", RESERVATIONS(RESERVATION("left", "none", KEY("2")) "," RESERVATION(
+					  "joined", "write-exclusive-registrants", KEY("1"))) } },
+	  FENCE_DONE,
+	  "Status: ON\n",
+	  "",
+	  "verify" },
+	{ "monitor checks the fence and changes nothing",
 	  "action=monitor\n",
 	  { NODE_1,
-	    { "List", RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION(
-			      "lost", "none", "") "," RESERVATION("joined", "none", "")) } },
+	    { "check_fence", DONE },
+	    { "ListReservations",
+	      RESERVATIONS("{\"map\":\"x\",\"state\":\"off\"}," RESERVATION(
+		      "foreign", "none", KEY("7")) "," RESERVATION("joined", "none", KEY("2"))) } },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "ListReservations" },
+	  "{\"action\":\"check_fence\"}" },
+	{ "monitor fails if a fence would fail",
+	  "action=monitor\n",
+	  { NODE_1, { "check_fence", FAILS("128", "this node is fenced") } },
+	  FENCE_FAILED,
+	  "",
+	  "fence_pathd: data: this node is fenced\n",
+	  "check_fence" },
+	{ "monitor fails if a listed node was never seen and an unlisted one is registered",
+	  "action=monitor\n",
+	  { NODE_1,
+	    { "check_fence", DONE },
+	    { "ListMembers", MEMBERS(MEMBER("2")) },
+	    JOINED_WITH(KEY("7")) },
+	  FENCE_FAILED,
+	  "",
+	  "fence_pathd: " WRONG_ID("3"),
+	  "check_fence" },
+	{ "monitor only warns about an unlisted node if all listed ones were seen",
+	  "action=monitor\n",
+	  { NODE_1,
+	    { "check_fence", DONE },
+	    { "ListMembers", MEMBERS(MEMBER("2") "," MEMBER("3")) },
+	    JOINED_WITH(KEY("7")) },
+	  FENCE_DONE,
+	  "",
+	  UNLISTED_WARNING,
+	  "check_fence" },
+	{ "monitor fails without an arbiter",
+	  "action=monitor\n",
+	  { NODE_1, NO_ARBITER, { "ChangeReservation", DONE } },
+	  FENCE_FAILED,
+	  "",
+	  "fence_pathd: add it\n",
+	  "ListMembers" },
+	{ "off fails without an arbiter, even for named LUNs",
+	  "action=off\nplug=2\nluns=data\n",
+	  { NODE_1, NO_ARBITER, { "ChangeReservation", DONE } },
+	  FENCE_FAILED,
+	  "",
+	  "fence_pathd: add it\n",
+	  "ListMembers" },
+	{ "off fails if the node was never seen and an unlisted one is registered",
+	  "action=off\nplug=2\n",
+	  { NODE_1, { "ChangeReservation", DONE }, JOINED_WITH(KEY("7")) },
+	  FENCE_FAILED,
+	  "",
+	  "fence_pathd: fencing is incomplete, 2 may still be able to write: " WRONG_ID("2"),
+	  "\"fence\"" },
+	{ "off only warns about an unlisted node if the fenced one was seen",
+	  "action=off\nplug=2\n",
+	  { NODE_1,
+	    { "ChangeReservation", DONE },
+	    { "ListMembers", MEMBERS(MEMBER("2")) },
+	    JOINED_WITH(KEY("7")) },
+	  FENCE_DONE,
+	  "",
+	  UNLISTED_WARNING,
+	  "\"fence\"" },
+	{ "off ignores the keys of node 0",
+	  "action=off\nplug=2\n",
+	  { NODE_1, { "ChangeReservation", DONE }, JOINED_WITH(KEY("0")) },
+	  FENCE_DONE,
+	  "",
+	  "",
+	  "\"fence\"" },
 	{ "monitor fails if the only LUN belongs to another cluster",
 	  "action=monitor\n",
-	  { NODE_1, { "List", RESERVATIONS(RESERVATION("foreign", "none", "")) } },
+	  { NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("foreign", "none", "")) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: this node is not registered on any map that uses persistent reservations\n",
 	  "ListReservations" },
-	{ "monitor changes nothing",
-	  "action=monitor\n",
-	  { NODE_1,
-	    { "List", RESERVATIONS("{\"map\":\"x\",\"state\":\"off\"}," RESERVATION(
-			      "joined", "none", "")) } },
-	  FENCE_DONE,
-	  "",
-	  "",
-	  "ListReservations" },
-	{ "monitor reports that this node is fenced",
-	  "action=monitor\n",
-	  { NODE_1, { "List", RESERVATIONS(RESERVATION("fenced", "none", "")) } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: map data: fenced\n",
-	  "ListReservations" },
 	{ "monitor reports a key that does not match the node's IDs",
 	  "action=monitor\n",
 	  { NODE_1,
-	    { "List",
+	    { "ListReservations",
 	      RESERVATIONS("{\"map\":\"x\",\"state\":\"joined\",\"key\":\"1122334455660001\"}") } },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: map x: the registered key does not match this node's cluster ID and node ID; run `pathctl pr rekey`\n",
+	  "fence_pathd: map x: the registered key does not match this node's cluster ID and node ID; run `pathctl pr rekey --all`\n",
 	  "ListReservations" },
 	{ "status reports an unreadable LUN even after an ignorable error",
 	  "action=status\nplug=2\n",
@@ -330,7 +385,7 @@ static const struct row rows[] = {
 	    { "verify", "{\"parameters\":{\"results\":[{\"ok\":false,\"fault\":{\"what\":\"data\","
 			"\"reason\":\"not registered\",\"code\":126}},{\"ok\":false,\"fault\":{"
 			"\"what\":\"log\",\"reason\":\"not readable\",\"code\":61}}]}}" },
-	    { "List", RESERVATIONS(RESERVATION("joined", "WEAR", "")) } },
+	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "WEAR", "")) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: log: not readable\n",
@@ -344,7 +399,7 @@ static const struct row rows[] = {
 	  NULL },
 	{ "validate-all accepts a valid configuration",
 	  "action=validate-all\nplug=node1\n",
-	  { NODE_1, { "List", RESERVATIONS(RESERVATION("left", "none", "")) } },
+	  { NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("left", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",
@@ -372,10 +427,29 @@ struct run {
 	char *calls;
 };
 
+/* The defaults apply to calls that @replies do not match. */
+static struct fake_pathd *start_daemon(const struct fake_reply *replies)
+{
+	static const struct fake_reply defaults[] = {
+		{ "ListMembers", MEMBERS("") },
+		JOINED_WITH(""),
+		{ 0 },
+	};
+	static struct fake_reply all[FAKE_REPLIES_MAX];
+	size_t count = 0;
+
+	while (replies[count].call)
+		count++;
+	assert_true(count + ARRAY_SIZE(defaults) <= ARRAY_SIZE(all));
+	memcpy(all, replies, count * sizeof(*all));
+	memcpy(all + count, defaults, sizeof(defaults));
+	return fake_pathd_start(all);
+}
+
 static struct run run_agent(int argc, char **argv, const char *given, const char *names,
 			    const struct fake_reply *replies)
 {
-	struct fake_pathd *daemon = fake_pathd_start(replies);
+	struct fake_pathd *daemon = start_daemon(replies);
 	struct run run = { 0 };
 	size_t length;
 	FILE *out = open_memstream(&run.out, &length);
@@ -517,7 +591,7 @@ static void node_names_are_resolved_through_corosync(void **state)
 static void validate_all_fails_without_node_list(void **state)
 {
 	static const struct fake_reply replies[FAKE_REPLIES_MAX] = {
-		NODE_1, { "List", RESERVATIONS(RESERVATION("joined", "none", "")) }
+		NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("joined", "none", "")) }
 	};
 	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=validate-all\n",
 				   "", replies);

@@ -2,7 +2,8 @@
 /* Tests of reservation requests that apply to all maps, mostly fences. */
 #include <errno.h>
 
-#include "base/array.h"
+#include "pathd/cause.h"
+
 #include "manager-reserve-steps.h"
 #include "maps/maps.h"
 #include "manager-fixture-interface.h"
@@ -11,26 +12,69 @@
 
 /* ---- requests for all maps ---- */
 
-static void fence_preempts_in_wwid_order(void **state)
+static void fence_of_all_maps_requires_an_arbiter(void **state)
 {
-	const struct dsm_reservation_request fence = {
-		.op = DSM_RESERVATION_FENCE,
-		.key = fixture_node_key(2),
-	};
-	struct fixture_command_result result;
+	static const enum dsm_reservation_op ops[] = { DSM_RESERVATION_FENCE,
+						       DSM_RESERVATION_CHECK_FENCE };
+	char line[80];
 	uint32_t peers[3];
 
 	share_three_luns(peers);
-	run_reservation_request(&fence, &result);
+	snprintf(line, sizeof(line), "arbiter = %s", wwid_of(2)); /* the lowest WWID */
+	for (size_t i = 0; i < ARRAY_SIZE(ops); i++) {
+		const struct manager_reservation_request request = {
+			.request = { .op = ops[i], .key = fixture_node_key(2) },
+		};
+		struct fault fault = { 0 };
+
+		assert_int_equal(manager_reservation_change(reserve->fixture->manager, &request,
+							    NULL, &fault),
+				 -EOPNOTSUPP);
+		assert_int_equal(fault.cause, CAUSE_ARBITER_REQUIRED);
+		assert_non_null(strstr(fault.text, line));
+	}
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, name_of(1)), 0);
+	for (unsigned int lun = 0; lun < 3; lun++)
+		assert_int_equal(registrations(lun, 2), lun != 1);
+}
+
+static void fence_preempts_on_the_arbiter_first(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	fence_node_two(&result);
 	assert_int_equal(result.code, 0);
 	assert_int_equal(result.parts, 3);
 	assert_int_equal(reserve->preempt_count, 3);
-	assert_int_equal(reserve->preempted[0], 2);
-	assert_int_equal(reserve->preempted[1], 1);
-	assert_int_equal(reserve->preempted[2], 0);
+	assert_int_equal(reserve->preempted[0], 0);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		assert_int_equal(registrations(lun, 2), 0);
 	assert_true(has_event_text("fence of node 2 by the test: node 2 has no key any more"));
+}
+
+static void fence_of_one_map_preempts_on_the_arbiter_first(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, name_of(2)), 0);
+	assert_int_equal(reserve->preempted[0], 0);
+	assert_int_equal(reserve->preempted[1], 2);
+}
+
+static void fence_check_changes_nothing_and_needs_every_lun(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->changes = 0;
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	assert_int_equal(reserve->changes, 0);
+	make_lun_2_unreachable();
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
 }
 
 static bool one_key_was_preempted(struct fixture *fixture)
@@ -62,31 +106,12 @@ static void preempt_first_key(struct fixture_command_result *result)
 	fixture_run(reserve->fixture, one_key_was_preempted);
 }
 
-/* The first key may be stale, and another node may be fencing this node on the remaining LUNs. */
-static void fence_preempts_one_lun_at_a_time(void **state)
-{
-	struct fixture_command_result result;
-	uint32_t peers[3];
-
-	share_three_luns(peers);
-	preempt_first_key(&result);
-	fixture_run(reserve->fixture, is_held);
-	run_event_loop_ms(100);
-	assert_int_equal(reserve->held, 1);
-	fixture_reserve_resume(reserve);
-	fixture_wait(reserve->fixture, &result);
-	assert_int_equal(result.code, 0);
-	assert_int_equal(result.parts, 3);
-}
-
 static void fence_runs_concurrently_after_winning_arbiter(void **state)
 {
 	struct fixture_command_result result;
 	uint32_t peers[3];
 
-	share_three_luns(peers);
-	strcpy(reserve->fixture->config->reservation.arbiter,
-	       reservation_field(name_of(0), "/0/identity"));
+	start_cluster(peers);
 	preempt_first_key(&result);
 	assert_int_equal(reserve->preempted[0], 0);
 	fixture_run(reserve->fixture, two_are_held);
@@ -105,7 +130,7 @@ static void dead_lun_does_not_block_fence_on_other_luns(void **state)
 	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
 
-	share_three_luns(peers);
+	start_cluster(peers);
 	make_lun_2_unreachable();
 	fixture_run(reserve->fixture, two_maps_have_all_paths);
 	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &fence, &reply,
@@ -132,7 +157,7 @@ static void lun_failing_during_fence_does_not_block_other_luns(void **state)
 	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
 
-	share_three_luns(peers);
+	start_cluster(peers);
 	reserve->hold = true;
 	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &fence, &reply,
 						    NULL),
@@ -202,6 +227,7 @@ static void many_dead_luns_do_not_block_fence_on_other_luns(void **state)
 			.blocks = 2048,
 		};
 	fixture_peer(reserve, MANY, FOREIGN_KEY);
+	configure_arbiter();
 	fixture_log_in(fixture, NULL);
 	fixture_run(fixture, all_maps_have_all_paths);
 	for (unsigned int lun = 0; lun < MANY; lun++) {
@@ -236,7 +262,7 @@ static void fence_record_survives_a_restart(void **state)
 	struct fixture_command_result result;
 	uint32_t peers[3];
 
-	share_three_luns(peers);
+	start_cluster(peers);
 	fence_node_two(&result);
 	fixture_restart(reserve->fixture);
 	log_in_again();
@@ -268,37 +294,50 @@ static void fence_record_survives_a_restart(void **state)
 
 /* ---- LUNs that a fence does not apply to ---- */
 
-static bool is_blocked_somewhere(struct fixture *fixture)
+static bool has_left_lun_2(struct fixture *fixture)
 {
-	return fixture->maps[0].blocked || fixture->maps[1].blocked || fixture->maps[2].blocked;
+	assert_int_equal(paths_of(2), 0);
+	return registrations(2, 1) == 0 && strcmp(state_of(2), "left") == 0;
 }
 
-/* Drop all registrations as a target restart would, but keep the sessions. */
-static void drop_registrations(unsigned int lun)
+static void fence_registers_temporarily_on_lun_that_this_node_left(void **state)
 {
-	reserve->luns[lun].registration_count = 0;
-	reserve->luns[lun].generation = 0;
-	reserve->luns[lun].type = SCSI_PR_TYPE_NONE;
-}
-
-static void fence_skips_lun_that_this_node_left(void **state)
-{
-	struct manager_reservation_request leave = { .request.op = DSM_RESERVATION_LEAVE };
 	struct fixture_command_result result;
-	const struct manager_reply reply = fixture_reply(&result);
 	uint32_t peers[3];
 
-	share_three_luns(peers);
-	leave.map = name_of(2);
-	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &leave, &reply,
-						    NULL),
-			 0);
-	fixture_wait(reserve->fixture, &result);
-	fence_node_two(&result);
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	run_event_loop_ms(100);
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	while (!result.done) {
+		assert_true(sd_event_run(reserve->fixture->event, 10000) >= 0);
+		assert_int_equal(paths_of(2), 0);
+	}
 	assert_int_equal(result.code, 0);
 	assert_int_equal(result.parts, 3);
-	assert_true(luns_0_and_1_are_fenced(reserve->fixture));
-	assert_int_equal(registrations(2, 2), 1);
+	assert_int_equal(registrations(2, 2), 0);
+	fixture_run(reserve->fixture, has_left_lun_2);
+	run_event_loop_ms(500);
+	assert_true(has_left_lun_2(reserve->fixture));
+}
+
+static bool is_registered_on_lun_2(struct fixture *fixture)
+{
+	return registrations(2, 1) > 0;
+}
+
+static void temporary_registration_is_removed_after_a_restart(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	fixture_run(reserve->fixture, is_registered_on_lun_2);
+	fixture_restart(reserve->fixture);
+	log_in_again();
+	fixture_run(reserve->fixture, has_left_lun_2);
 }
 
 static void fence_skips_lun_of_another_cluster(void **state)
@@ -308,8 +347,8 @@ static void fence_skips_lun_of_another_cluster(void **state)
 
 	fixture_peer(reserve, 3, FOREIGN_KEY);
 	reserve->fixture->luns[3] =
-		(struct fixture_lun){ .present = true, .naa = 0, .blocks = 2048 };
-	share_three_luns(peers);
+		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
+	start_cluster(peers);
 	fence_node_two(&result);
 	assert_int_equal(result.code, 0);
 	assert_int_equal(result.parts, 4);
@@ -318,89 +357,26 @@ static void fence_skips_lun_of_another_cluster(void **state)
 	assert_int_equal(sim_lun_count(&reserve->luns[3], FOREIGN_KEY), 1);
 }
 
-static void fence_succeeds_if_a_lun_lost_all_keys(void **state)
+static void fence_reserves_a_lun_that_lost_all_keys(void **state)
 {
-	struct fixture_command_result result;
 	uint32_t peers[3];
 
-	share_three_luns(peers);
+	start_cluster(peers);
 	drop_registrations(2);
-	fence_node_two(&result);
-	assert_int_equal(result.code, 0);
-	assert_int_equal(result.parts, 3);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
 	assert_true(luns_0_and_1_are_fenced(reserve->fixture));
+	assert_int_not_equal(reserve->luns[2].type, SCSI_PR_TYPE_NONE);
 }
 
-/* The peer may still write to that LUN without this node knowing. */
-static void fence_fails_if_only_the_peer_reregistered(void **state)
+static void fence_covers_a_lun_on_which_only_the_peer_is_registered(void **state)
 {
-	struct fixture_command_result result;
 	uint32_t peers[3];
 
-	share_three_luns(peers);
-	drop_registrations(2);
-	fixture_peer(reserve, 2, fixture_node_key(2));
-	fence_node_two(&result);
-	assert_int_equal(result.code, -ENOKEY);
-	assert_int_equal(result.failed_parts, 1);
-	assert_true(luns_0_and_1_are_fenced(reserve->fixture));
-}
-
-static bool two_are_joined(struct fixture *fixture)
-{
-	return registrations(0, 1) == 4 && registrations(1, 1) == 4 &&
-	       two_maps_have_all_paths(fixture);
-}
-
-/* The peer is the only registered node on that LUN, and this node has not rejoined yet. */
-static void fence_fails_on_lun_preempted_before_reboot(void **state)
-{
-	struct fixture_command_result result;
-	uint32_t peers[3];
-
-	share_three_luns(peers);
-	sim_lun_pr_out(&reserve->luns[2], peers[2], SCSI_PR_PREEMPT_AND_ABORT,
-		       reserve->luns[2].type, fixture_node_key(2), fixture_node_key(1));
-	fixture_run(reserve->fixture, is_blocked_somewhere);
-	fixture_restart_changed(reserve->fixture,
-				"UPDATE reservations SET boot = 'the one before'");
-	log_in_again();
-	fixture_run(reserve->fixture, two_are_joined);
-	fence_node_two(&result);
-	assert_int_equal(result.code, -ENOKEY);
-	assert_int_equal(result.failed_parts, 1);
-	assert_true(luns_0_and_1_are_fenced(reserve->fixture));
-}
-
-static bool lun_2_is_joined(struct fixture *fixture)
-{
-	return registrations(2, 1) == 4;
-}
-
-/*
- * A LUN that lost its keys has no trace of which node was fenced on it. The other LUNs may show it.
- */
-static void fenced_node_does_not_rejoin_lun_that_lost_keys(void **state)
-{
-	struct config_reservation *config = &reserve->fixture->config->reservation;
-	struct fixture_command_result result;
-	uint32_t peers[3];
-
-	config->rejoin = true;
-	config->check_interval_ms = 100;
-	share_three_luns(peers);
-	sim_lun_pr_out(&reserve->luns[0], peers[0], SCSI_PR_PREEMPT_AND_ABORT,
-		       reserve->luns[0].type, fixture_node_key(2), fixture_node_key(1));
-	drop_registrations(2);
-	fixture_run(reserve->fixture, is_blocked_somewhere);
-	run_event_loop_ms(1000);
-	assert_int_equal(registrations(2, 1), 0);
-	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_UNFENCE },
-				&result);
-	assert_int_equal(result.code, 0);
-	assert_int_equal(registrations(2, 1), 4);
-	drop_registrations(2);
-	fixture_run(reserve->fixture, lun_2_is_joined);
+	start_cluster(peers);
+	peer_preempts(2, peers[2], 1);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_int_equal(registrations(2, 2), 0);
+	fixture_run(reserve->fixture, all_are_joined);
 }
 
 static void unregistered_node_cannot_fence(void **state)
@@ -408,13 +384,13 @@ static void unregistered_node_cannot_fence(void **state)
 	struct fixture_command_result result;
 	uint32_t peers[3];
 
-	share_three_luns(peers);
+	start_cluster(peers);
 	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_LEAVE },
 				&result);
 	assert_int_equal(result.code, 0);
 	fence_node_two(&result);
 	assert_int_equal(result.code, -ENOKEY);
-	assert_int_equal(result.failed_parts, 0);
+	assert_int_equal(result.parts, 1);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		assert_int_equal(registrations(lun, 2), 1);
 }
@@ -430,8 +406,8 @@ static void forced_request_for_all_maps_skips_other_clusters(void **state)
 	fixture_peer(reserve, 3, FOREIGN_KEY);
 	reserve->fixture->luns[3] =
 		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
-	share_three_luns(peers);
-	fixture_peer(reserve, 0, FOREIGN_KEY); /* on a LUN where this node is registered */
+	start_cluster(peers);
+	fixture_peer(reserve, 1, FOREIGN_KEY); /* on a LUN where this node is registered */
 	run_event_loop_ms(200);
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
 		run_reservation_request(&(struct dsm_reservation_request){ .op = verbs[i],
@@ -441,12 +417,13 @@ static void forced_request_for_all_maps_skips_other_clusters(void **state)
 		assert_true(has_event_text(
 			"by the test: failed: the LUN has or may have foreign keys"));
 		assert_int_equal(result.failed_parts, 1);
-		assert_int_equal(result.parts, 4);
+		/* A clear would end on the arbiter. */
+		assert_int_equal(result.parts, verbs[i] == DSM_RESERVATION_CLEAR ? 3 : 4);
 		assert_int_equal(registrations(3, 1), 0);
 		assert_int_equal(sim_lun_count(&reserve->luns[3], FOREIGN_KEY), 1);
-		assert_int_equal(sim_lun_count(&reserve->luns[0], FOREIGN_KEY), 1);
+		assert_int_equal(sim_lun_count(&reserve->luns[1], FOREIGN_KEY), 1);
 	}
-	assert_int_equal(registrations(1, 2), 0);
+	assert_int_equal(registrations(2, 2), 0);
 }
 
 static void foreign_lun_fails_verify_but_not_unfence(void **state)
@@ -457,7 +434,7 @@ static void foreign_lun_fails_verify_but_not_unfence(void **state)
 	fixture_peer(reserve, 3, FOREIGN_KEY);
 	reserve->fixture->luns[3] =
 		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
-	share_three_luns(peers);
+	start_cluster(peers);
 	run_reservation_request(&(struct dsm_reservation_request){ .op = DSM_RESERVATION_UNFENCE },
 				&result);
 	assert_int_equal(result.code, 0);
@@ -466,8 +443,8 @@ static void foreign_lun_fails_verify_but_not_unfence(void **state)
 	assert_int_equal(result.code, -EKEYREJECTED);
 }
 
-/* A target that has not been reached yet may have LUNs that the fenced node writes to. */
-static void fence_fails_while_a_target_was_never_reached(void **state)
+/* This node opens the LUNs of that target only after it has removed the keys of non-members. */
+static void target_that_was_never_reached_does_not_block_a_fence(void **state)
 {
 	const struct dsm_reservation_request fence = {
 		.op = DSM_RESERVATION_FENCE,
@@ -481,7 +458,7 @@ static void fence_fails_while_a_target_was_never_reached(void **state)
 	const char *portal = fixture_portal_name(fixture, 3, name);
 	uint32_t peers[3];
 
-	share_three_luns(peers);
+	start_cluster(peers);
 	fixture->portals[3].behavior = FIXTURE_REFUSES;
 	assert_int_equal(manager_target_add(fixture->manager, "iqn.2026-01.org.example:away",
 					    &portal, 1, NULL, &reply, NULL),
@@ -493,13 +470,13 @@ static void fence_fails_while_a_target_was_never_reached(void **state)
 			 0);
 	fixture_wait(fixture, &result);
 	run_reservation_request(&fence, &result);
-	assert_int_equal(result.code, -ENODATA);
-	assert_int_equal(result.parts, 4);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 3);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		assert_int_equal(registrations(lun, 2), 0);
 }
 
-static void fence_stops_after_losing_the_race_on_first_lun(void **state)
+static void fence_stops_after_losing_the_race_on_the_arbiter(void **state)
 {
 	const struct dsm_reservation_request fence = {
 		.op = DSM_RESERVATION_FENCE,
@@ -508,9 +485,8 @@ static void fence_stops_after_losing_the_race_on_first_lun(void **state)
 	struct fixture_command_result result;
 	uint32_t peers[3];
 
-	share_three_luns(peers);
-	sim_lun_pr_out(&reserve->luns[2], peers[2], SCSI_PR_PREEMPT_AND_ABORT,
-		       reserve->luns[2].type, fixture_node_key(2), fixture_node_key(1));
+	start_cluster(peers);
+	peer_preempts(0, peers[0], 1);
 	run_reservation_request(&fence, &result);
 	assert_true(result.code == -EKEYREVOKED || result.code == -ENOKEY);
 	assert_int_equal(result.parts, 1);
@@ -518,27 +494,260 @@ static void fence_stops_after_losing_the_race_on_first_lun(void **state)
 		assert_int_equal(registrations(lun, 2), 1);
 }
 
+/* ---- LUNs that only the state database lists ---- */
+
+struct deleted_luns {
+	size_t count;
+	char map[128];
+};
+
+static void note_deleted_lun(void *owner, const char *map)
+{
+	struct deleted_luns *deleted = owner;
+
+	deleted->count++;
+	snprintf(deleted->map, sizeof(deleted->map), "%s", map);
+}
+
+static struct deleted_luns deleted_luns(void)
+{
+	struct deleted_luns deleted = { 0 };
+
+	manager_visit_deleted_luns(reserve->fixture->manager, note_deleted_lun, &deleted);
+	return deleted;
+}
+
+static void fence_right_after_start_waits_for_all_luns(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->luns[2].silent = true;
+	fixture_restart(reserve->fixture);
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	fixture_run(reserve->fixture, luns_0_and_1_are_fenced);
+	run_event_loop_ms(2000);
+	assert_false(result.done);
+	assert_int_equal(deleted_luns().count, 0);
+	make_lun_2_reachable();
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 3);
+	assert_int_equal(registrations(2, 2), 0);
+}
+
+static void deleted_lun_fails_fences_until_it_is_purged(void **state)
+{
+	struct fixture_command_result result;
+	struct manager_reply reply;
+	struct deleted_luns deleted;
+	char name[128];
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	strcpy(name, name_of(2));
+	reserve->fixture->luns[2].present = false;
+	fixture_restart(reserve->fixture);
+	log_in_again();
+	fence_node_two(&result);
+	assert_int_equal(result.code, -ENODATA);
+	assert_int_equal(result.failed_parts, 1);
+	assert_true(luns_0_and_1_are_fenced(reserve->fixture));
+	deleted = deleted_luns();
+	assert_int_equal(deleted.count, 1);
+	assert_string_equal(deleted.map, name);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_map_purge(reserve->fixture->manager, name, true, &reply, NULL), 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(deleted_luns().count, 0);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+}
+
+static void detach(unsigned int lun)
+{
+	const struct manager_lun which = { .target = FIXTURE_TARGET, .lun = lun };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_lun_detach(reserve->fixture->manager, &which, true, 1000, &reply,
+					    NULL),
+			 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+}
+
+static void fence_skips_a_detached_lun(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	detach(2);
+	fence_node_two(&result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 2);
+	assert_int_equal(deleted_luns().count, 0);
+}
+
+static void fence_skips_lun_of_a_target_without_a_login(void **state)
+{
+	const struct store_change changes[] = {
+		{ .kind = STORE_PUT_MAP, .map = { "naa.7", "far", .policy = "" } },
+		{ .kind = STORE_PUT_MAP_TARGET,
+		  .map_target = { .wwid = "naa.7",
+				  .target_name = "iqn.2026-01.org.example:away" } },
+		{ .kind = STORE_PUT_RESERVATION,
+		  .reservation = { "naa.7",
+				   { .intent = DSM_RESERVATION_REGISTERED,
+				     .key = fixture_node_key(1) } } },
+	};
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	for (size_t i = 0; i < ARRAY_SIZE(changes); i++)
+		fixture_store(reserve->fixture, &changes[i]);
+	fixture_restart(reserve->fixture);
+	log_in_again();
+	fence_node_two(&result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(result.parts, 3);
+	assert_int_equal(deleted_luns().count, 0);
+}
+
+/* ---- the queue ---- */
+
+/* Start a request that occupies LUN 2 until fixture_reserve_resume(). */
+static void occupy_lun_2(struct fixture_command_result *result)
+{
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	reserve->hold = true;
+	submit(DSM_RESERVATION_JOIN, wwid_of(2), result);
+	fixture_run(reserve->fixture, is_held);
+}
+
+/* Without an arbiter, a fence fails on a LUN that this node has left. */
+static void fence_overtakes_queued_requests(void **state)
+{
+	struct fixture_command_result join, leave, fence;
+	uint32_t peers[3];
+
+	share_three_luns(peers);
+	occupy_lun_2(&join);
+	submit(DSM_RESERVATION_LEAVE, wwid_of(2), &leave);
+	run_event_loop_ms(100);
+	submit(DSM_RESERVATION_FENCE, wwid_of(2), &fence);
+	run_event_loop_ms(100);
+	fixture_reserve_resume(reserve);
+	fixture_wait(reserve->fixture, &leave);
+	assert_true(join.done && fence.done);
+	assert_int_equal(join.code, 0);
+	assert_int_equal(fence.code, 0);
+	assert_int_equal(leave.code, 0);
+	assert_int_equal(reserve->luns[2].registration_count, 0);
+}
+
+static void full_queue_rejects_a_request(void **state)
+{
+	static struct fixture_command_result results[DSM_CLUSTER_COMMANDS_MAX];
+	const struct manager_reservation_request verify = { .request.op = DSM_RESERVATION_VERIFY };
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++)
+		submit(DSM_RESERVATION_VERIFY, NULL, &results[i]);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &verify, NULL, NULL),
+			 -EALREADY);
+	fixture_wait(reserve->fixture, &results[ARRAY_SIZE(results) - 1]);
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++)
+		assert_true(results[i].done && results[i].code == 0);
+}
+
+static void removing_a_map_fails_its_running_and_queued_requests(void **state)
+{
+	struct fixture_command_result results[3];
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	occupy_lun_2(&results[0]);
+	submit(DSM_RESERVATION_VERIFY, wwid_of(2), &results[1]);
+	submit(DSM_RESERVATION_VERIFY, NULL, &results[2]);
+	run_event_loop_ms(100);
+	detach(2);
+	fixture_reserve_resume(reserve);
+	run_event_loop_ms(100);
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
+		assert_true(results[i].done);
+		assert_int_equal(results[i].code, -ENOENT);
+	}
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+}
+
+static void removing_the_arbiter_fails_a_running_fence(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->hold = true;
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	fixture_run(reserve->fixture, is_held);
+	detach(0);
+	run_event_loop_ms(100);
+	assert_int_equal(result.code, -ENOENT);
+	assert_int_equal(registrations(1, 2), 1);
+}
+
+static void closing_the_manager_drops_queued_requests(void **state)
+{
+	struct fixture_command_result results[3];
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	occupy_lun_2(&results[0]);
+	submit(DSM_RESERVATION_VERIFY, NULL, &results[1]);
+	submit(DSM_RESERVATION_FENCE, NULL, &results[2]);
+	run_event_loop_ms(100);
+	fixture_restart(reserve->fixture);
+	fixture_reserve_resume(reserve);
+	log_in_again();
+	fixture_run(reserve->fixture, all_are_joined);
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++)
+		assert_false(results[i].done);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(fence_preempts_in_wwid_order),
-		ROW(fence_preempts_one_lun_at_a_time),
+		ROW(fence_of_all_maps_requires_an_arbiter),
+		ROW(fence_preempts_on_the_arbiter_first),
+		ROW(fence_of_one_map_preempts_on_the_arbiter_first),
+		ROW(fence_check_changes_nothing_and_needs_every_lun),
 		ROW(fence_runs_concurrently_after_winning_arbiter),
 		ROW(dead_lun_does_not_block_fence_on_other_luns),
 		ROW(lun_failing_during_fence_does_not_block_other_luns),
 		ROW(many_dead_luns_do_not_block_fence_on_other_luns),
 		ROW(fence_record_survives_a_restart),
-		ROW(fence_skips_lun_that_this_node_left),
+		ROW(fence_registers_temporarily_on_lun_that_this_node_left),
+		ROW(temporary_registration_is_removed_after_a_restart),
 		ROW(fence_skips_lun_of_another_cluster),
-		ROW(fence_succeeds_if_a_lun_lost_all_keys),
-		ROW(fence_fails_if_only_the_peer_reregistered),
-		ROW(fence_fails_on_lun_preempted_before_reboot),
-		ROW(fenced_node_does_not_rejoin_lun_that_lost_keys),
+		ROW(fence_reserves_a_lun_that_lost_all_keys),
+		ROW(fence_covers_a_lun_on_which_only_the_peer_is_registered),
 		ROW(unregistered_node_cannot_fence),
 		ROW(forced_request_for_all_maps_skips_other_clusters),
 		ROW(foreign_lun_fails_verify_but_not_unfence),
-		ROW(fence_fails_while_a_target_was_never_reached),
-		ROW(fence_stops_after_losing_the_race_on_first_lun),
+		ROW(target_that_was_never_reached_does_not_block_a_fence),
+		ROW(fence_stops_after_losing_the_race_on_the_arbiter),
+		ROW(fence_right_after_start_waits_for_all_luns),
+		ROW(deleted_lun_fails_fences_until_it_is_purged),
+		ROW(fence_skips_a_detached_lun),
+		ROW(fence_skips_lun_of_a_target_without_a_login),
+		ROW(fence_overtakes_queued_requests),
+		ROW(full_queue_rejects_a_request),
+		ROW(removing_a_map_fails_its_running_and_queued_requests),
+		ROW(removing_the_arbiter_fails_a_running_fence),
+		ROW(closing_the_manager_drops_queued_requests),
 	};
 
 	return cmocka_run_group_tests_name("manager: fences", tests, NULL, NULL);

@@ -93,8 +93,7 @@ static void map_can_be_purged_only_when_its_lun_is_absent(void **state)
 	assert_int_equal(absent_maps(fixture), 0);
 }
 
-static void store_absent_map(struct fixture *fixture, enum dsm_reservation_intent intent,
-			     enum store_fence_state state)
+static void store_absent_map(struct fixture *fixture, enum dsm_reservation_intent intent)
 {
 	const struct store_change map = { .kind = STORE_PUT_MAP,
 					  .map = { "naa.7", "far", .policy = "" } };
@@ -104,7 +103,7 @@ static void store_absent_map(struct fixture *fixture, enum dsm_reservation_inten
 	};
 	const struct store_change fence = {
 		.kind = STORE_PUT_FENCE,
-		.fence = { .wwid = "naa.7", .victim = 8, .state = state, .requester = "the test" },
+		.fence = { .wwid = "naa.7", .victim = 8, .state = STORE_FENCE_DONE },
 	};
 
 	fixture_store(fixture, &map);
@@ -114,7 +113,7 @@ static void store_absent_map(struct fixture *fixture, enum dsm_reservation_inten
 }
 
 /* If the LUN reappeared, pathd would no longer know about its keys and fences. */
-static void purging_map_with_keys_or_fences_needs_force(void **state)
+static void purging_map_with_keys_needs_force(void **state)
 {
 	static const enum dsm_reservation_intent blocking_intents[] = {
 		DSM_RESERVATION_REGISTERED,   DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
@@ -126,12 +125,10 @@ static void purging_map_with_keys_or_fences_needs_force(void **state)
 	struct fault fault = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(blocking_intents); i++) {
-		store_absent_map(fixture, blocking_intents[i], STORE_FENCE_DONE);
+		store_absent_map(fixture, blocking_intents[i]);
 		assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault),
 				 -EBUSY);
 	}
-	store_absent_map(fixture, DSM_RESERVATION_UNREGISTERED, STORE_FENCE_PENDING);
-	assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault), -EBUSY);
 	assert_int_equal(manager_map_purge(fixture->manager, "far", true, &reply, &fault), 0);
 	assert_int_equal(absent_maps(fixture), 0); /* a LUN that reappears now is treated as new */
 	fixture_wait(fixture, &result);
@@ -147,7 +144,7 @@ static void map_record_remains_if_database_delete_fails(void **state)
 	struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	store_absent_map(fixture, DSM_RESERVATION_UNREGISTERED, STORE_FENCE_DONE);
+	store_absent_map(fixture, DSM_RESERVATION_UNREGISTERED);
 	fixture_restart_changed(fixture, "CREATE TRIGGER broken BEFORE DELETE ON maps "
 					 "BEGIN SELECT RAISE(ABORT, 'broken'); END");
 	assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault), 0);
@@ -867,7 +864,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(policy_change_applies_immediately_and_persists),
 		ROW(map_can_be_purged_only_when_its_lun_is_absent),
-		ROW(purging_map_with_keys_or_fences_needs_force),
+		ROW(purging_map_with_keys_needs_force),
 		ROW(map_record_remains_if_database_delete_fails),
 		ROW(most_specific_policy_takes_precedence),
 		ROW(path_settings_do_not_override_the_policy),

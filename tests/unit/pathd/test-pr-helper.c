@@ -285,6 +285,11 @@ static void check_protocol(void **state)
 		"Change", "{\"parameters\":{\"results\":[{\"ok\":true}]}}" \
 	}
 
+#define NO_ARBITER                                                                        \
+	{                                                                                 \
+		"ListMembers", "{\"error\":\"org.pathd.NotSupported\",\"parameters\":{}}" \
+	}
+
 struct end_to_end_row {
 	const char *name;
 	struct fake_reply replies[FAKE_REPLIES_MAX];
@@ -293,6 +298,7 @@ struct end_to_end_row {
 	uint8_t status;
 	uint32_t length;   /* expected data length */
 	const char *calls; /* substring of the daemon calls */
+	uint64_t key;      /* the RESERVATION KEY field */
 };
 
 static const struct end_to_end_row end_to_end_rows[] = {
@@ -302,21 +308,40 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  OWN,
 	  SCSI_GOOD,
 	  0,
-	  "{\"action\":\"join\",\"map\":\"data\"}" },
+	  "{\"action\":\"join\",\"map\":\"data\"}",
+	  0 },
 	{ "a guest's own key is rejected",
 	  { MAPS("loop0"), NODE },
 	  { 0x5f, 0, [8] = 24 },
 	  0x123abc,
 	  SCSI_CHECK_CONDITION,
 	  0,
-	  "GetNode" },
+	  "GetNode",
+	  0 },
 	{ "PREEMPT without the host's key is a conflict",
 	  { MAPS("loop0"), NODE },
 	  { 0x5f, 4, 5, [8] = 24 },
 	  OWN + 1,
 	  SCSI_RESERVATION_CONFLICT,
 	  0,
-	  "GetNode" },
+	  "GetNode",
+	  0 },
+	{ "with an arbiter, a guest cannot fence another host",
+	  { MAPS("loop0"), NODE, { "ListMembers", "{\"parameters\":{}}" }, DONE },
+	  { 0x5f, 5, 5, [8] = 24 },
+	  OWN + 1,
+	  SCSI_CHECK_CONDITION,
+	  0,
+	  "ListMembers",
+	  OWN },
+	{ "without an arbiter, a guest fences another host on its LUN",
+	  { MAPS("loop0"), NODE, NO_ARBITER, DONE },
+	  { 0x5f, 5, 5, [8] = 24 },
+	  OWN + 1,
+	  SCSI_GOOD,
+	  0,
+	  "\"action\":\"fence\"",
+	  OWN },
 	{ "a guest reads the keys",
 	  { MAPS("loop0"),
 	    DONE,
@@ -326,14 +351,16 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  0,
 	  SCSI_GOOD,
 	  24,
-	  "{\"action\":\"verify\",\"map\":\"data\"}" },
+	  "{\"action\":\"verify\",\"map\":\"data\"}",
+	  0 },
 	{ "a disk that pathd does not manage is rejected",
 	  { MAPS("dm-3") },
 	  { 0x5e, 0, [7] = 0x20 },
 	  0,
 	  SCSI_CHECK_CONDITION,
 	  0,
-	  "ListMaps" },
+	  "ListMaps",
+	  0 },
 };
 
 static void check_end_to_end(void **state)
@@ -351,6 +378,7 @@ static void check_end_to_end(void **state)
 	if (access(DEVICE, R_OK | W_OK) < 0)
 		skip();
 	daemon = fake_pathd_start(row->replies);
+	put_be64(parameters, row->key);
 	put_be64(parameters + 8, row->service_key);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
 	server.connection = ends[1];

@@ -162,7 +162,8 @@ static const struct store_change changes[] = {
 			     .old_key = 2,
 			     .type = SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS,
 			     .confirmed = true,
-			     .fenced_peer = true,
+			     .use = DSM_USE_FENCE_ONLY,
+			     .gateways = { 1, [DSM_RESERVATION_GATEWAYS_MAX - 1] = UINT32_MAX },
 			     .generation = UINT32_MAX,
 			     .boot_id = "01234567-89ab-cdef-0123-456789abcdef" } } },
 	{ .kind = STORE_PUT_MAP_TARGET,
@@ -186,6 +187,13 @@ static const struct store_change changes[] = {
 	  .target_portal = { .target_name = DISK, .address = { "10.0.0.3", 3260, true, 3 } } },
 	{ .kind = STORE_PUT_LUN,
 	  .lun = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .attached = true } },
+	{ .kind = STORE_PUT_ROSTER,
+	  .roster = { .arbiter = WWID,
+		      .roster = { .known = true,
+				  .generation = UINT32_MAX,
+				  .nodes = { 2, [DSM_RESERVATION_NODES_MAX - 1] = UINT16_MAX },
+				  .states = { DSM_NODE_MEMBER, [DSM_RESERVATION_NODES_MAX - 1] =
+								       DSM_NODE_FORMER } } } },
 };
 
 static void put_everything(struct fixture *fixture, struct store_change all[ARRAY_SIZE(changes)])
@@ -254,6 +262,8 @@ static void all_record_types_survive_reopen(void **state)
 			    sizeof(all[11].target_portal));
 	assert_int_equal(image.lun_count, 1);
 	assert_memory_equal(&image.luns[0], &all[12].lun, sizeof(all[12].lun));
+	assert_int_equal(image.roster_count, 1);
+	assert_memory_equal(&image.rosters[0], &all[13].roster, sizeof(all[13].roster));
 	assert_string_equal(image.node.name, NODE);
 	assert_int_equal(image.node.host_random, host_random);
 	assert_int_equal(image.node.target_secret.length, 6);
@@ -491,6 +501,35 @@ static void version_1_is_upgraded(void **state)
 	apply(fixture, &all[8]);
 	image = load(fixture);
 	assert_int_equal(image.reservation_count, 1);
+	store_image_free(&image);
+}
+
+static void database_from_before_the_arbiter_is_upgraded(void **state)
+{
+	struct fixture *fixture = *state;
+	struct store_change all[ARRAY_SIZE(changes)];
+	struct dsm_reservation_record *record = &all[8].reservation.record;
+	struct store_image image;
+
+	put_everything(fixture, all);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "DROP TABLE rosters; UPDATE reservations SET fenced_peer = 1; "
+			 "ALTER TABLE reservations DROP COLUMN use; "
+			 "ALTER TABLE reservations DROP COLUMN gateways");
+	reopen(fixture);
+	image = load(fixture);
+	record->use = DSM_USE_CLOSED;
+	memset(record->gateways, 0, sizeof(record->gateways));
+	assert_memory_equal(&image.reservations[0].record, record, sizeof(*record));
+	assert_int_equal(image.roster_count, 0);
+	store_image_free(&image);
+	apply(fixture, &all[13]);
+	strcpy(all[13].roster.arbiter, "another"); /* replaces the roster */
+	apply(fixture, &all[13]);
+	image = load(fixture);
+	assert_int_equal(image.roster_count, 1);
+	assert_string_equal(image.rosters[0].arbiter, "another");
 	store_image_free(&image);
 }
 
@@ -1092,6 +1131,7 @@ int main(void)
 		WITH_STORE(two_maps_cannot_have_one_name),
 		WITH_STORE(database_is_private_and_locked),
 		WITH_STORE(version_1_is_upgraded),
+		WITH_STORE(database_from_before_the_arbiter_is_upgraded),
 		WITH_STORE(a_new_login_option_gets_its_column),
 		WITH_STORE(a_newer_schema_is_refused),
 		WITH_STORE(a_foreign_database_is_refused),

@@ -10,7 +10,6 @@
 #include "base/cleanup.h"
 
 #include "pathd/reservation-key.h"
-#include "pathd/state-names.h"
 
 #include "agent.h"
 #include "lib/client.h"
@@ -23,6 +22,8 @@ struct agent {
 	struct nodes nodes;
 	int64_t deadline_ms;
 	FILE *out;
+	FILE *errors;
+	enum fence_status status;
 };
 
 static int64_t now_ms(void)
@@ -69,17 +70,8 @@ static int for_maps(struct agent *agent,
 static int change_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
 {
 	struct reservation_change change = *(const struct reservation_change *)owner;
-	int code;
 
 	change.map = map;
-	code = reservation_change(agent->options.socket, &change, left_ms(agent), fault);
-	if (code != -EKEYREVOKED || strcmp(change.action, "unfence") != 0)
-		return code;
-	/*
-	 * Only this request made the daemon notice that the node is fenced. Let its in-flight I/O
-	 * fail, then retry.
-	 */
-	sleep(1);
 	return reservation_change(agent->options.socket, &change, left_ms(agent), fault);
 }
 
@@ -94,6 +86,7 @@ static int change(struct agent *agent, const char *action, uint16_t node, struct
 struct survey {
 	int (*inspect)(struct survey *survey, struct json_object *reservation, struct fault *fault);
 	size_t lun_count; /* counted by ->inspect */
+	const struct nodes *nodes;
 	uint16_t node;
 	uint64_t key;             /* this node's key, from its current IDs */
 	bool seen;                /* at least one LUN has the key of ->node */
@@ -169,6 +162,86 @@ static int resolve(struct agent *agent, uint16_t *node, uint16_t *own, struct fa
 	return nodes_find(&agent->nodes, agent->options.plug, node, fault);
 }
 
+/* ---- checking the node list ---- */
+
+/* Fails with the configuration line to add if there is no arbiter. */
+static int list_members(struct agent *agent, struct json_object **members, struct fault *fault)
+{
+	return pathd_call(agent->options.socket, "ListMembers", json_object_new_object(),
+			  left_ms(agent), members, fault);
+}
+
+static int require_arbiter(struct agent *agent, struct fault *fault)
+{
+	cleanup(json_putp) struct json_object *members = NULL;
+
+	return list_members(agent, &members, fault);
+}
+
+static bool was_member(struct json_object *members, uint16_t node)
+{
+	for (size_t i = 0; i < length_of(members, "nodes"); i++)
+		if (number_of(element_of(members, "nodes", i), "node") == node)
+			return true;
+	return false;
+}
+
+/* Returns 0 for an invalid ID. */
+static uint16_t id_of(const struct node *node)
+{
+	uint16_t id = 0;
+
+	reservation_node_parse(node->id, &id, NULL);
+	return id;
+}
+
+/* Sets ->node to a node of this cluster that has a key, but is not in the node list. */
+static int find_unlisted(struct survey *survey, struct json_object *reservation,
+			 struct fault *fault)
+{
+	for (size_t i = 0; i < length_of(reservation, "keys"); i++) {
+		struct json_object *key = element_of(reservation, "keys", i);
+		const uint16_t node = (uint16_t)number_of(key, "node");
+		bool listed = node == 0 || strcmp(text_of(key, "owner"), "peer") != 0;
+
+		for (size_t k = 0; k < survey->nodes->count; k++)
+			listed |= id_of(&survey->nodes->list[k]) == node;
+		if (!listed)
+			survey->node = node;
+	}
+	return 0;
+}
+
+/*
+ * If the node list gives a node the wrong ID, a fence finds no key and succeeds, while that node
+ * keeps writing with an ID that is not listed. @victim: the node that was fenced; 0: any but @own
+ */
+static int check_node_list(struct agent *agent, uint16_t victim, uint16_t own, struct fault *fault)
+{
+	cleanup(json_putp) struct json_object *members = NULL;
+	struct survey survey = { .inspect = find_unlisted, .nodes = &agent->nodes };
+
+	if (list_members(agent, &members, fault) < 0 || survey_one(agent, NULL, &survey, fault) < 0)
+		return fault->code;
+	if (survey.node == 0)
+		return 0;
+	for (size_t i = 0; i < agent->nodes.count; i++) {
+		const uint16_t id = id_of(&agent->nodes.list[i]);
+
+		if (id != own && (victim == 0 || id == victim) && !was_member(members, id))
+			return fault_set(
+				fault, -ENODATA,
+				"node %u has never been seen on the arbiter, whereas node %u is "
+				"registered but not in the node list; correct the list",
+				id, survey.node);
+	}
+	fprintf(agent->errors,
+		"fence_pathd: warning: node %u is registered but not in the node list, so it "
+		"cannot be fenced\n",
+		survey.node);
+	return 0;
+}
+
 /* ---- actions ---- */
 
 static int switch_on(struct agent *agent, struct fault *fault)
@@ -194,85 +267,6 @@ static int switch_on(struct agent *agent, struct fault *fault)
 	return result == -EKEYREJECTED ? 0 : result;
 }
 
-struct fencing {
-	uint16_t node;
-	/* fencing the maps without a path, which go last so that they do not delay the others */
-	bool second_pass;
-	char deferred[sizeof(((struct fence_options *)0)->luns)];
-	struct fault failure; /* the first failure */
-};
-
-/* Returns NULL if the call fails. The fence request that follows will report the reason. */
-static struct json_object *query_reservation(struct agent *agent, const char *map)
-{
-	struct json_object *parameters = json_object_new_object();
-	struct json_object *reply = NULL;
-	struct fault fault = { 0 };
-
-	json_add_text(parameters, "map", map);
-	pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent), &reply,
-		   &fault);
-	return reply;
-}
-
-static bool is_reachable(struct agent *agent, const char *map)
-{
-	cleanup(json_putp) struct json_object *reply = query_reservation(agent, map);
-	struct json_object *reservation = element_of(reply, "reservations", 0);
-
-	for (size_t i = 0; i < length_of(reservation, "paths"); i++)
-		if (strcmp(text_of(element_of(reservation, "paths", i), "reason"), "down") != 0)
-			return true;
-	return false;
-}
-
-static bool is_fenced(struct agent *agent, const char *map)
-{
-	cleanup(json_putp) struct json_object *reply = query_reservation(agent, map);
-
-	return is_state(element_of(reply, "reservations", 0), "fenced");
-}
-
-static int fence_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
-{
-	struct fencing *fencing = owner;
-	const struct reservation_change request = {
-		.action = "fence",
-		.map = map,
-		.node = fencing->node,
-	};
-
-	if (!fencing->second_pass && !is_reachable(agent, map)) {
-		strcat(strcat(fencing->deferred, *fencing->deferred ? "," : ""), map);
-		return 0;
-	}
-	if (reservation_change(agent->options.socket, &request, left_ms(agent), fault) == 0)
-		return 0;
-	/* another node fenced this one first; leave the other maps alone */
-	if (is_fenced(agent, map))
-		return fault->code;
-	if (fencing->failure.code == 0)
-		fencing->failure = *fault;
-	return 0;
-}
-
-static int fence(struct agent *agent, uint16_t node, struct fault *fault)
-{
-	struct fencing fencing = { .node = node };
-
-	if (!agent->options.luns[strspn(agent->options.luns, ", ")])
-		return change(agent, "fence", node, fault);
-	if (for_maps(agent, fence_one, &fencing, fault) < 0)
-		return fault->code;
-	fencing.second_pass = true;
-	strcpy(agent->options.luns, fencing.deferred);
-	if (*fencing.deferred && for_maps(agent, fence_one, &fencing, fault) < 0)
-		return fault->code;
-	if (fencing.failure.code < 0)
-		*fault = fencing.failure;
-	return fencing.failure.code;
-}
-
 static int switch_off(struct agent *agent, struct fault *fault)
 {
 	uint16_t node;
@@ -288,7 +282,9 @@ static int switch_off(struct agent *agent, struct fault *fault)
 				 agent->options.plug);
 	sleep(agent->options.delay_s);
 	agent->deadline_ms += agent->options.delay_s * 1000LL;
-	result = fence(agent, node, fault);
+	result = change(agent, "fence", node, fault);
+	if (result == 0)
+		result = check_node_list(agent, node, own, fault);
 	if (result == -ENODATA)
 		fault_prefix(fault, "fencing is incomplete, %s may still be able to write",
 			     agent->options.plug);
@@ -304,12 +300,8 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 
 	for (size_t i = 0; i < length_of(reservation, "keys"); i++)
 		seen |= number_of(element_of(reservation, "keys", i), "node") == survey->node;
-	/*
-	 * Ignore LUNs on which this node is not registered, because the "off" action skips them.
-	 * However, if a LUN lost all keys and the other node has registered there again, that node
-	 * is on.
-	 */
-	if (is_state(reservation, "left") || (is_state(reservation, "lost") && !seen))
+	/* A LUN on which this node is not registered matters only if the other node is. */
+	if ((is_state(reservation, "left") || is_state(reservation, "lost")) && !seen)
 		return 0;
 	survey->lun_count++;
 	survey->seen |= seen;
@@ -323,7 +315,7 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	return 0;
 }
 
-static int report_status(struct agent *agent, enum fence_status *status, struct fault *fault)
+static int report_status(struct agent *agent, struct fault *fault)
 {
 	struct survey survey = { .inspect = find_key };
 	uint16_t own = 0;
@@ -343,44 +335,44 @@ static int report_status(struct agent *agent, enum fence_status *status, struct 
 		*fault = survey.uncertainty;
 		return fault->code;
 	}
-	*status = survey.seen ? FENCE_DONE : FENCE_OFF;
+	agent->status = survey.seen ? FENCE_DONE : FENCE_OFF;
 	fprintf(agent->out, "Status: %s\n", survey.seen ? "ON" : "OFF");
 	return 0;
 }
 
-/* Checks that this node could fence another node, either now or after the "on" action. */
-static int check_health(struct survey *survey, struct json_object *reservation, struct fault *fault)
+/* Nodes fence each other by ID, so no node would preempt a key that was made from previous IDs. */
+static int check_key(struct survey *survey, struct json_object *reservation, struct fault *fault)
 {
-	static const char *const healthy_states[] = { "left", "joining", "joined", "leaving",
-						      "lost" };
-	const char *state = text_of(reservation, "state");
-	const char *reason = text_of(reservation, "reason");
 	uint64_t key;
 
 	survey->lun_count++;
-	/*
-	 * Nodes fence each other by ID, so no node would preempt a key that was made from previous
-	 * IDs.
-	 */
-	if (reservation_key_parse(text_of(reservation, "key"), &key, fault) == 0 &&
+	if (reservation_key_parse(text_of(reservation, "key"), &key, NULL) == 0 &&
 	    key != survey->key)
 		return fault_set(fault, -EIO,
 				 "the registered key does not match this node's cluster ID "
-				 "and node ID; run `pathctl pr rekey`");
-	for (size_t i = 0; i < ARRAY_SIZE(healthy_states); i++)
-		if (strcmp(state, healthy_states[i]) == 0)
-			return 0;
-	return fault_set(fault, -EIO, "%s%s%s", state_display_name(state), *reason ? ": " : "",
-			 reason);
+				 "and node ID; run `pathctl pr rekey --all`");
+	return 0;
 }
 
-static int monitor(struct agent *agent, struct fault *fault)
+static int check_keys(struct agent *agent, uint16_t *own, struct fault *fault)
 {
-	struct survey survey = { .inspect = check_health };
+	struct survey survey = { .inspect = check_key };
 
 	if (own_key(agent->options.socket, left_ms(agent), &survey.key, fault) < 0)
 		return fault->code;
+	*own = reservation_key_node(survey.key);
 	return survey_maps(agent, &survey, fault);
+}
+
+/* Fails if a fence could not succeed now. */
+static int monitor(struct agent *agent, struct fault *fault)
+{
+	uint16_t own = 0;
+
+	if (check_keys(agent, &own, fault) < 0 || change(agent, "check_fence", 0, fault) < 0 ||
+	    nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+		return fault->code;
+	return check_node_list(agent, 0, own, fault);
 }
 
 static int list(struct agent *agent, struct fault *fault)
@@ -401,7 +393,7 @@ static int validate(struct agent *agent, struct fault *fault)
 	uint16_t node;
 	uint16_t own;
 
-	if (own_node(agent, &own, fault) < 0 ||
+	if (check_keys(agent, &own, fault) < 0 ||
 	    nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
 		return fault->code;
 	if (agent->nodes.count == 0)
@@ -415,33 +407,33 @@ static int validate(struct agent *agent, struct fault *fault)
 			       fault) < 0)
 			return fault->code;
 	}
-	return monitor(agent, fault);
+	return 0;
 }
 
-static int run(struct agent *agent, enum fence_status *status, struct fault *fault)
+static int run(struct agent *agent, struct fault *fault)
 {
+	static const struct {
+		const char *name;
+		int (*run)(struct agent *agent, struct fault *fault);
+	} actions[] = {
+		{ "status", report_status }, { "on", switch_on },          { "off", switch_off },
+		{ "reboot", switch_off }, /* the agent cannot restart a node */
+		{ "monitor", monitor },      { "validate-all", validate },
+	};
 	const char *action = agent->options.action;
 
-	if (strcmp(action, "status") == 0)
-		return report_status(agent, status, fault);
-	if (strcmp(action, "on") == 0)
-		return switch_on(agent, fault);
-	/* The agent cannot restart a node. A node without keys is treated as powered off. */
-	if (strcmp(action, "off") == 0 || strcmp(action, "reboot") == 0)
-		return switch_off(agent, fault);
-	if (strcmp(action, "monitor") == 0)
-		return monitor(agent, fault);
 	if (strcmp(action, "list") == 0)
 		return list(agent, fault);
-	if (strcmp(action, "validate-all") == 0)
-		return validate(agent, fault);
+	for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
+		if (strcmp(action, actions[i].name) == 0)
+			return require_arbiter(agent, fault) < 0 ? fault->code
+								 : actions[i].run(agent, fault);
 	return fault_set(fault, -EINVAL, "unknown action '%s'", action);
 }
 
 int fence_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors)
 {
-	struct agent agent = { .out = out };
-	enum fence_status status = FENCE_DONE;
+	struct agent agent = { .out = out, .errors = errors, .status = FENCE_DONE };
 	struct fault fault = { 0 };
 	const int given = argc > 1 ? fence_options_parse(argc, argv, &agent.options, &fault)
 				   : fence_options_read(in, &agent.options, &fault);
@@ -455,11 +447,11 @@ int fence_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors)
 		fprintf(out, "fence_pathd %s\n", PATHD_VERSION);
 	} else {
 		agent.deadline_ms = now_ms() + agent.options.timeout_s * 1000LL;
-		if (given < 0 || run(&agent, &status, &fault) < 0) {
+		if (given < 0 || run(&agent, &fault) < 0) {
 			fprintf(errors, "fence_pathd: %s\n", fault.text);
-			status = FENCE_FAILED;
+			agent.status = FENCE_FAILED;
 		}
 	}
 	nodes_free(&agent.nodes);
-	return status;
+	return agent.status;
 }

@@ -36,7 +36,7 @@ static const struct parameter parameters[] = {
 	  FIELD(plug) },
 	{ "port", 0, NULL, "string", NULL, "Deprecated name for plug", FIELD(plug) },
 	{ "luns", 'd', "MAP,...", "string", NULL,
-	  "Maps (name, alias or WWID), tie-breaker first; default: all that use reservations",
+	  "Maps (name, alias or WWID) besides the arbiter; default: all that use reservations",
 	  FIELD(luns) },
 	{ "nodes", 'f', "FILE", "string", "/etc/pathd/nodes",
 	  "File with ID NAME lines; if it does not exist, corosync's node list is used",
@@ -251,6 +251,7 @@ void fence_metadata(FILE *out)
 	      "shortdesc=\"Fence agent for pathd's persistent reservations\">\n"
 	      "<longdesc>Removes the target node's reservation keys from every shared LUN, "
 	      "aborts its commands and verifies the result. The node keeps running but cannot write. "
+	      "All nodes need the same arbiter in pathd.conf. "
 	      "Set meta provides=unfencing, and arrange for a fenced node to reboot, for example with "
 	      "watchdog or sbd.</longdesc>\n"
 	      "<vendor-url></vendor-url>\n<parameters>\n",

@@ -127,6 +127,26 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
 	return 0;
 }
 
+/*
+ * With an arbiter, a key that is removed from one LUN comes back, and a fence affects the whole
+ * host, including its other guests.
+ */
+static int check_no_arbiter(const struct pr_out *out, struct fault *fault)
+{
+	struct json_object *members = NULL;
+
+	if (out->action != SCSI_PR_PREEMPT && out->action != SCSI_PR_PREEMPT_AND_ABORT &&
+	    out->action != SCSI_PR_CLEAR)
+		return 0;
+	if (pathd_call(pathd_socket(), "ListMembers", json_object_new_object(), TIMEOUT_MS,
+		       &members, fault) < 0)
+		return fault->code == -EOPNOTSUPP ? 0 : fault->code;
+	json_object_put(members);
+	return fault_set(fault, -EINVAL,
+			 "a guest cannot remove the keys of other hosts while an arbiter is set in "
+			 "pathd.conf");
+}
+
 static int execute_pr_out(const struct request *request, const char *map, struct pr_reply *reply,
 			  struct fault *fault)
 {
@@ -139,7 +159,7 @@ static int execute_pr_out(const struct request *request, const char *map, struct
 	if ((fcntl(request->device, F_GETFL) & O_ACCMODE) == O_RDONLY)
 		return fault_set(fault, -EINVAL, "the device was opened read-only");
 	if (own_key(pathd_socket(), TIMEOUT_MS, &own, fault) < 0 ||
-	    reservation_plan(&out, own, &change, fault) < 0 ||
+	    reservation_plan(&out, own, &change, fault) < 0 || check_no_arbiter(&out, fault) < 0 ||
 	    reservation_change(pathd_socket(), &change, TIMEOUT_MS, fault) < 0)
 		return fault->code;
 	pr_reply_result(reply, 0);

@@ -10,6 +10,7 @@
 #include "pathctl/context.h"
 #include "doctor.h"
 #include "lib/json.h"
+#include "lib/varlink-client.h"
 
 #define SINGLE_PORTALS_MAX 32 /* more portals do not fit into one finding */
 
@@ -62,6 +63,34 @@ static void check_ignored_options(struct doctor *doctor)
 		add_finding(doctor, LEVEL_NOTE, "configuration", NULL,
 			    "the %s data plane ignores these options: %s",
 			    text_of(doctor->status, "plane"), options);
+}
+
+/* Only the daemon knows the LUNs, so its error has the complete line to add. */
+static void check_arbiter(struct doctor *doctor)
+{
+	const struct context *context = doctor->context;
+	const char *reason = "fencing requires an arbiter, a LUN that all nodes share; add "
+			     "`arbiter = WWID` to [reservation] in pathd.conf on every node";
+	struct json_object *reply = NULL;
+	struct fault fault = { 0 };
+
+	if (!doctor->settings.reservations || *doctor->settings.arbiter)
+		return;
+	if (doctor->paths &&
+	    client_send(context->client, "org.pathd.ListMembers", NULL, false, &fault) == 0)
+		client_receive(context->client, (int)context->timeout_s * 1000, &reply, &fault);
+	if (strcmp(text_of(member_of(reply, "parameters"), "cause"), "arbiter-required") == 0)
+		reason = text_of(member_of(reply, "parameters"), "reason");
+	add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)", "%s", reason);
+	json_object_put(reply);
+}
+
+static void check_rejoin(struct doctor *doctor)
+{
+	if (doctor->settings.rejoin)
+		add_finding(doctor, LEVEL_WARNING, "rejoin",
+			    "remove it from [reservation] in pathd.conf",
+			    "rejoin = yes is ignored, because it could readmit a fenced node");
 }
 
 static bool same(struct json_object *a, struct json_object *b, const char *member)
@@ -158,6 +187,8 @@ const struct check daemon_checks[] = {
 	{ check_daemon },
 	{ check_reported_problems },
 	{ check_ignored_options },
+	{ check_arbiter },
+	{ check_rejoin },
 	{ check_portal_groups },
 	{ check_portal_redundancy },
 	{ 0 },

@@ -34,6 +34,8 @@ struct settings {
 	char no_path[16];
 	bool coexist_with_multipathd;
 	bool reservations;
+	bool rejoin;
+	char arbiter[128];
 	bool has_nbd_options; /* the [nbd] section sets at least one option */
 	int64_t path_timeout_ms;
 	int64_t command_timeout_ms;

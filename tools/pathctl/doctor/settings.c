@@ -39,6 +39,8 @@ static const struct option options[] = {
 	{ "map", "no-path", KIND_TEXT, MEMBER(no_path) },
 	{ "map", "no-path-timeout", KIND_NUMBER, MEMBER(no_path_timeout_ms) },
 	{ "reservation", "use", KIND_FLAG, MEMBER(reservations) },
+	{ "reservation", "rejoin", KIND_FLAG, MEMBER(rejoin) },
+	{ "reservation", "arbiter", KIND_TEXT, MEMBER(arbiter) },
 };
 
 void settings_default(struct settings *settings)

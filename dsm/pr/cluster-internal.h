@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Internals of dsm-cluster.h. Functions with an @action return true if they have filled it in. */
+#pragma once
+
+#include "pathd/dsm-cluster.h"
+
+/* ---- helpers ---- */
+
+static inline void cluster_touch(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
+{
+	if (list_empty(&lun->dirty))
+		list_append(&cluster->dirty, &lun->dirty);
+}
+
+static inline void cluster_touch_all(struct dsm_cluster *cluster)
+{
+	struct dsm_cluster_lun *lun;
+
+	list_for_each(lun, &cluster->luns, node)
+		cluster_touch(cluster, lun);
+}
+
+/** Return whether @at_ms has been reached. If not, evaluate everything again at that time. */
+static inline bool cluster_has_reached(struct dsm_cluster *cluster, uint64_t at_ms)
+{
+	if (cluster->now_ms < at_ms)
+		cluster->wake_ms = MIN_OF(cluster->wake_ms, at_ms);
+	return cluster->now_ms >= at_ms;
+}
+
+static inline bool cluster_feed(struct dsm_cluster_action *action, struct dsm_cluster_lun *lun,
+				enum dsm_reservation_event_kind kind)
+{
+	*action = (struct dsm_cluster_action){
+		.kind = DSM_CLUSTER_FEED,
+		.lun = lun,
+		.event = { .kind = kind, .request = &lun->request },
+	};
+	return true;
+}
+
+/** Whether a request can start. The SCSI-2 translation also sends requests. */
+static inline bool cluster_is_idle(const struct dsm_cluster_lun *lun)
+{
+	return lun->pr && !lun->busy && !dsm_reservation_has_request(lun->pr);
+}
+
+/* ---- cluster-roster.c ---- */
+
+bool snapshot_has_peer(const struct dsm_reservation_snapshot *snapshot, uint16_t node);
+/** Update the roster from the arbiter's @keys. @lost: this node has just found its own key lost. */
+void roster_update(struct dsm_cluster *cluster, const struct dsm_reservation_snapshot *keys,
+		   bool lost);
+bool roster_is_member(const struct dsm_cluster *cluster, uint64_t key);
+/** Whether the arbiter may have restarted since @key was last seen there, or was removed. */
+bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key);
+/** Note that this node has fenced @key on the arbiter. */
+void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key);
+
+/* ---- cluster-commands.c ---- */
+
+/** Whether a command that fences @key has not finished yet. */
+bool commands_are_fencing(const struct dsm_cluster *cluster, uint64_t key);
+/** Process the result of the command that was running on @lun. */
+bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
+			struct dsm_cluster_action *action);
+/** Start, skip or fail one of the commands queued on @lun: one of the @fences, or of the others. */
+bool commands_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun, bool fences,
+			  struct dsm_cluster_action *action);
+/** Move the commands to their next phases. This may touch LUNs. */
+bool commands_advance(struct dsm_cluster *cluster, struct dsm_cluster_action *action);
+/** Fail the commands that still need @lun. */
+void commands_remove_lun(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);

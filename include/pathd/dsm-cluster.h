@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Coordinates the reservation state machines (dsm-reservation.h) of all LUNs of one node: queues the
+ * administrator's commands, and derives cluster membership from the arbiter.
+ *
+ * The arbiter is a LUN that all nodes share. A node is a member exactly while its key is registered
+ * there. docs/explanation/reservations.md explains the rules:
+ * - A fence preempts the key on the arbiter first, which decides any race, then on the other LUNs.
+ * - Before a node registers on another LUN, and again before it sends I/O there, it reads the
+ *   arbiter. It removes the keys of nodes that are not members, also from LUNs that are open.
+ * - If the arbiter loses its keys, the former members are not treated as fenced.
+ *
+ * After each event of a LUN's state machine, and after changing a LUN's inputs, call
+ * dsm_cluster_touch(). Then, and at ->wake_ms, execute the actions of dsm_cluster_next() until it
+ * returns false. No function blocks or allocates. The caller owns all structs; members that are not
+ * described as inputs are read-only.
+ */
+#pragma once
+
+#include "base/list.h"
+
+#include "pathd/dsm-reservation.h"
+
+#define DSM_CLUSTER_COMMANDS_MAX 64 /* one bit each in dsm_cluster_lun.queued */
+#define DSM_CLUSTER_WAIT_MS 10000   /* how long a command waits for a LUN to appear or open */
+#define DSM_CLUSTER_MISSING_MS 500  /* how long a fence waits for an optional LUN that fails */
+#define DSM_CLUSTER_FENCED_MS 1000  /* how long a fenced node fails I/O before it is unfenced */
+
+/** What this node knows about another node. The values are stored. */
+enum dsm_node_state {
+	DSM_NODE_UNKNOWN, /* never seen on the arbiter */
+	DSM_NODE_MEMBER,
+	DSM_NODE_REMOVED, /* it was fenced or has left */
+	DSM_NODE_FORMER,  /* it lacks a key on the arbiter through no fence, and may be running */
+};
+
+/** The other nodes that were seen on the arbiter. Stored; plain data. */
+struct dsm_roster {
+	bool known;                                /* the arbiter has been read */
+	uint32_t generation;                       /* its PRGENERATION at that time */
+	uint16_t nodes[DSM_RESERVATION_NODES_MAX]; /* node IDs; 0: unused entry */
+	uint8_t states[DSM_RESERVATION_NODES_MAX]; /* enum dsm_node_state */
+};
+
+struct dsm_cluster_command;
+
+struct dsm_cluster_lun {
+	/* Inputs. */
+	struct dsm_reservation *pr; /* NULL: a LUN that is expected, but has not appeared yet */
+	bool reachable;             /* a path is in service */
+	bool optional;              /* commands for all LUNs may skip it while it is unreachable */
+	bool leaving;               /* it no longer uses reservations, and accepts only LEAVE */
+
+	struct list node;  /* in dsm_cluster.luns */
+	struct list dirty; /* in dsm_cluster.dirty, or unlinked */
+	uint64_t queued;   /* bit i: dsm_cluster.commands[i] has not finished on this LUN */
+	bool busy;         /* ->request is running, or its result has not been processed */
+	struct dsm_cluster_command *command; /* of ->request; NULL: it removes a non-member's key */
+	struct dsm_reservation_request request;
+	uint32_t config_version; /* dsm_cluster.config_version at its last CONFIGURE action */
+	uint32_t epoch;          /* of its snapshot when ->needed_read was set */
+	uint32_t needed_read;    /* the first read of the arbiter that began after that snapshot */
+	uint64_t retry_ms;       /* remove no non-member's key before this time */
+};
+
+enum dsm_cluster_phase {
+	DSM_CLUSTER_ARBITER_FIRST,
+	DSM_CLUSTER_LUNS,
+	DSM_CLUSTER_ARBITER_LAST,
+	DSM_CLUSTER_FINISHED,
+};
+
+struct dsm_cluster_command {
+	/* Inputs. */
+	struct dsm_reservation_request request;
+	struct dsm_cluster_lun *lun; /* NULL: all LUNs */
+
+	size_t slot;       /* index in dsm_cluster.commands */
+	uint64_t sequence; /* order of submission */
+	enum dsm_cluster_phase phase;
+	bool started;      /* the phase has been queued on its LUNs */
+	uint64_t phase_ms; /* when the phase began */
+	size_t pending;    /* LUNs on which the phase has not finished */
+	unsigned int repeats;
+	bool failed;  /* on at least one LUN */
+	bool applied; /* to at least one LUN that was not skipped */
+	int result;   /* an error of the command as a whole, which ->text describes; or 0 */
+	const char *text;
+};
+
+struct dsm_cluster {
+	const char *boot_id;
+	bool has_arbiter;                /* one is configured */
+	struct dsm_cluster_lun *arbiter; /* NULL: it has not appeared */
+	enum dsm_membership membership;
+	uint64_t key;            /* this node's key on the arbiter; 0: none */
+	uint32_t config_version; /* incremented when the members above change */
+	uint64_t fenced_ms;      /* when the membership became FENCED */
+	struct dsm_roster roster;
+	bool roster_dirty;
+	uint32_t processed_read; /* the arbiter's snapshot that the roster reflects */
+	enum dsm_reservation_state processed_state;
+	uint32_t wanted_read;    /* the highest ->needed_read that a LUN waits for */
+	uint32_t requested_read; /* the read that the last REREAD event was to cause */
+	struct list luns;
+	struct list dirty;
+	struct dsm_cluster_command *commands[DSM_CLUSTER_COMMANDS_MAX];
+	uint64_t slots; /* bit i: ->commands[i] is in use */
+	uint64_t sequence;
+	uint64_t now_ms;
+	uint64_t wake_ms; /* call dsm_cluster_next() at this time; UINT64_MAX: never */
+};
+
+enum dsm_cluster_action_kind {
+	DSM_CLUSTER_FEED,      /* pass ->event to the state machine of ->lun */
+	DSM_CLUSTER_CONFIGURE, /* apply dsm_cluster_fill_config() to ->lun, and send it CONFIG */
+	DSM_CLUSTER_STORE,     /* write the roster to disk; nothing waits for that */
+	DSM_CLUSTER_RESULT,    /* ->lun->request has finished with ->result */
+	DSM_CLUSTER_REFUSED,   /* ->command fails on ->lun with ->result */
+	DSM_CLUSTER_SKIPPED,   /* ->command does not apply to ->lun */
+	DSM_CLUSTER_MISSING,   /* ->command skips ->lun, which is optional and unreachable */
+	DSM_CLUSTER_DONE,      /* ->command has finished, and the caller may free it */
+};
+
+struct dsm_cluster_action {
+	enum dsm_cluster_action_kind kind;
+	struct dsm_cluster_lun *lun;
+	struct dsm_cluster_command *command; /* RESULT: NULL if a non-member's key was removed */
+	struct dsm_reservation_event event;
+	int result;       /* 0, or an error of dsm-reservation.h */
+	const char *text; /* describes ->result; valid until the LUN's next event */
+};
+
+/** Initialize @cluster without an arbiter. @boot_id must outlive it. */
+void dsm_cluster_init(struct dsm_cluster *cluster, const char *boot_id);
+
+/**
+ * dsm_cluster_configure - start to use another arbiter, or none.
+ * @roster: as stored for that arbiter; NULL: none is stored
+ * @record: the arbiter's stored record, which applies until the LUN appears; may be NULL
+ */
+void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
+			   const struct dsm_roster *roster,
+			   const struct dsm_reservation_record *record, uint64_t now_ms);
+
+/** Add @lun, which must be zeroed except for its inputs. */
+void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
+/** Remove @lun. Commands that have not finished on it fail with -ENOENT. */
+void dsm_cluster_remove(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
+/** Declare @lun to be the arbiter. With NULL, no LUN is. */
+void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
+/** Schedule @lun for the next dsm_cluster_next(). */
+void dsm_cluster_touch(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
+
+/** Set the members of a LUN's @config that the coordinator decides: role, membership, key, APTPL. */
+void dsm_cluster_fill_config(const struct dsm_cluster *cluster, const struct dsm_cluster_lun *lun,
+			     struct dsm_reservation_config *config);
+
+/**
+ * dsm_cluster_submit - queue @command, which must be zeroed except for its inputs.
+ *
+ * Each LUN runs one request at a time: fences first, otherwise in the order of submission. Returns
+ * 0, -EALREADY if too many commands are queued, or -EOPNOTSUPP if the command requires an arbiter
+ * and none is configured.
+ */
+int dsm_cluster_submit(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+		       uint64_t now_ms);
+
+/** Get the next action. Returns false if there is none. */
+bool dsm_cluster_next(struct dsm_cluster *cluster, uint64_t now_ms,
+		      struct dsm_cluster_action *action);
+
+enum dsm_node_state dsm_roster_state(const struct dsm_roster *roster, uint16_t node);

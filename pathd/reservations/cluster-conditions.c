@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Reports problems that would make a fence fail or be ineffective, before a fence is needed. */
+#include <errno.h>
+
+#include "pathd/cause.h"
+#include "pathd/dsm-quirks.h"
+
+#include "core/conditions.h"
+#include "reservation.h"
+
+/* ---- this node ---- */
+
+int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault)
+{
+	const char *wwid = NULL;
+	const struct cluster_lun *lun;
+
+	if (cluster->dsm.has_arbiter)
+		return 0;
+	if (!cluster->manager->setup.config->reservation.use)
+		return fault_set(fault, -EOPNOTSUPP,
+				 "persistent reservations are disabled; see [reservation] in "
+				 "pathd.conf");
+	/* Suggest the lowest WWID, which is most likely the same on all nodes. */
+	list_for_each(lun, &cluster->dsm.luns, dsm.node)
+		if (!lun->dsm.optional && (!wwid || strcmp(lun->wwid, wwid) < 0))
+			wwid = lun->wwid;
+	return fault_set_cause(fault, CAUSE_ARBITER_REQUIRED, -EOPNOTSUPP,
+			       "fencing requires an arbiter, a LUN that all nodes share; add "
+			       "`arbiter = %.128s` to [reservation] in pathd.conf on every node",
+			       wwid ? wwid : "WWID");
+}
+
+/* Being fenced and a loss of keys are reported separately. */
+static bool is_usable(const struct dsm_cluster_lun *arbiter)
+{
+	struct dsm_reservation_view view;
+
+	if (!arbiter || !arbiter->reachable)
+		return false;
+	dsm_reservation_view(arbiter->pr, &view);
+	return view.snapshot->complete && view.state != DSM_RESERVATION_STATE_FOREIGN &&
+	       view.state != DSM_RESERVATION_STATE_BLOCKED;
+}
+
+/* The delay keeps the start of the daemon and short outages out of the log. */
+static uint64_t check_arbiter(struct cluster *cluster)
+{
+	struct event_origin *node = &cluster->manager->node.origin;
+	const uint64_t now_ms = manager_now_ms(cluster->manager);
+
+	if (!cluster->dsm.has_arbiter || is_usable(cluster->dsm.arbiter)) {
+		cluster->arbiter_down_ms = 0;
+		condition_clear(node, CONDITION_ARBITER_UNAVAILABLE);
+		return UINT64_MAX;
+	}
+	if (cluster->arbiter_down_ms == 0)
+		cluster->arbiter_down_ms = now_ms;
+	if (now_ms < cluster->arbiter_down_ms + DSM_CLUSTER_WAIT_MS)
+		return cluster->arbiter_down_ms + DSM_CLUSTER_WAIT_MS;
+	condition_raise(node, CONDITION_ARBITER_UNAVAILABLE,
+			"the arbiter %.128s is unreachable or cannot be joined, so this "
+			"node cannot fence other nodes or start to use LUNs",
+			cluster->arbiter);
+	return UINT64_MAX;
+}
+
+static void check_former_members(struct cluster *cluster)
+{
+	struct event_origin *node = &cluster->manager->node.origin;
+	const struct dsm_roster *roster = &cluster->dsm.roster;
+	unsigned int first = 0, count = 0;
+	char hint[160];
+	char more[40] = "";
+
+	for (size_t i = 0; i < ARRAY_SIZE(roster->nodes); i++)
+		if (roster->states[i] == DSM_NODE_FORMER && count++ == 0)
+			first = roster->nodes[i];
+	if (count == 0) {
+		condition_clear(node, CONDITION_FORMER_MEMBER);
+		return;
+	}
+	if (count > 1)
+		snprintf(more, sizeof(more), " (and %u more)", count - 1);
+	snprintf(hint, sizeof(hint),
+		 "run `pathctl pr unfence --all` on node %u, or `pathctl pr fence %u --all` on "
+		 "this node",
+		 first, first);
+	condition_raise_with_hint(
+		node, CONDITION_FORMER_MEMBER, hint,
+		"node %u%s has no key on the arbiter but is not known to be "
+		"fenced, so this node does not start to use LUNs that have its key",
+		first, more);
+}
+
+uint64_t cluster_update_conditions(struct cluster *cluster)
+{
+	check_former_members(cluster);
+	return check_arbiter(cluster);
+}
+
+/* ---- maps ---- */
+
+void reservation_update_conditions(const struct reservation *reservation)
+{
+	struct map *map = reservation->map;
+	struct dsm_reservation_view view;
+	char owner_text[32];
+
+	dsm_reservation_view(reservation->pr, &view);
+	if (view.record->intent == DSM_RESERVATION_REGISTERED && view.record->confirmed &&
+	    view.foreign_key != 0) {
+		reservation_key_describe(view.foreign_key, view.record->key, owner_text,
+					 sizeof(owner_text));
+		condition_raise(
+			&map->origin, CONDITION_FOREIGN_KEY,
+			"the foreign key %016llx (%s) is registered, and its owner can write",
+			(unsigned long long)view.foreign_key, owner_text);
+	} else {
+		condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
+	}
+	if (view.snapshot->peer_count > 1 &&
+	    dsm_quirks(&map->lun.identity, map->lun.product.vendor)->preempt_removes_all_keys)
+		condition_raise(&map->origin, CONDITION_PREEMPT_REMOVES_ALL,
+				"fencing one node on this target also removes the keys of the "
+				"other nodes");
+	else
+		condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
+}
+
+void manager_visit_deleted_luns(struct manager *manager,
+				void (*visit)(void *owner, const char *map), void *owner)
+{
+	const struct map_record *record;
+
+	list_for_each(record, &manager->map_records, node)
+		if (manager->cluster->dsm.has_arbiter && cluster_expects(manager, record) &&
+		    !map_record_is_awaited(manager, record) &&
+		    !map_record_is_optional(manager, record))
+			visit(owner, record->stored.name);
+}

@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Connects the reservations of all maps to the coordinator in dsm-cluster.h. Its actions run from a
+ * timer, never from within another event of a state machine.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+
+#include "reservation.h"
+#include "util/log.h"
+#include "util/timer.h"
+
+/* ---- LUNs ---- */
+
+bool map_record_is_optional(const struct manager *manager, const struct map_record *record)
+{
+	const char *wwid = record->stored.wwid;
+
+	if (config_optional_for_fence(manager->setup.config, wwid) &&
+	    map_record_has_cluster_wwid(manager, record, wwid))
+		return true;
+	for (size_t i = 0; i < record->target_count; i++)
+		if (!config_optional_for_fence(manager->setup.config,
+					       record->targets[i].target_name))
+			return false;
+	return record->target_count > 0;
+}
+
+static bool is_arbiter(const struct cluster *cluster, const struct map_record *record)
+{
+	return *cluster->arbiter &&
+	       map_record_has_cluster_wwid(cluster->manager, record, cluster->arbiter);
+}
+
+static bool has_session(const struct manager *manager, const struct map_record *record)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		if (nexus_should_provide_path(nexus, record))
+			return true;
+	return false;
+}
+
+bool cluster_expects(const struct manager *manager, const struct map_record *record)
+{
+	const enum dsm_reservation_intent intent = record->reservation.intent;
+
+	return !record->map &&
+	       (intent == DSM_RESERVATION_REGISTERED || intent == DSM_RESERVATION_FENCED ||
+		intent == DSM_RESERVATION_LOST) &&
+	       !map_record_excluded(record) && !map_record_is_detached(manager, record) &&
+	       has_session(manager, record);
+}
+
+/* Returns the entry for a LUN that has no reservation, or NULL if memory allocation fails. */
+static struct cluster_lun *get_lun(struct cluster *cluster, const struct map_record *record)
+{
+	struct cluster_lun *lun;
+
+	if (cluster->dsm.slots != 0) /* otherwise all entries have a reservation */
+		list_for_each(lun, &cluster->dsm.luns, dsm.node)
+			if (!lun->reservation && strcmp(lun->wwid, record->stored.wwid) == 0)
+				return lun;
+	lun = calloc(1, sizeof(*lun));
+	if (!lun)
+		return NULL;
+	memcpy(lun->wwid, record->stored.wwid, sizeof(lun->wwid));
+	lun->dsm.optional = map_record_is_optional(cluster->manager, record);
+	dsm_cluster_add(&cluster->dsm, &lun->dsm);
+	return lun;
+}
+
+static void free_lun(struct cluster *cluster, struct cluster_lun *lun)
+{
+	dsm_cluster_remove(&cluster->dsm, &lun->dsm);
+	free(lun);
+}
+
+int cluster_add_absent_luns(struct cluster *cluster)
+{
+	const struct map_record *record;
+
+	list_for_each(record, &cluster->manager->map_records, node)
+		if (cluster_expects(cluster->manager, record) && !is_arbiter(cluster, record) &&
+		    !get_lun(cluster, record))
+			return -ENOMEM;
+	return 0;
+}
+
+/* Frees the entries without a map that no fence needs any more. */
+static void prune_absent_luns(struct cluster *cluster)
+{
+	struct cluster_lun *lun, *after;
+
+	list_for_each_safe(lun, after, &cluster->dsm.luns, dsm.node) {
+		const struct map_record *record;
+
+		if (lun->reservation || lun->dsm.queued != 0)
+			continue;
+		record = map_record_find(cluster->manager, lun->wwid);
+		if (cluster->dsm.slots == 0 || !record ||
+		    !cluster_expects(cluster->manager, record))
+			free_lun(cluster, lun);
+	}
+}
+
+int cluster_attach(struct reservation *reservation)
+{
+	reservation->lun = get_lun(reservation->map->manager->cluster, reservation->map->record);
+	if (!reservation->lun)
+		return -ENOMEM;
+	reservation->lun->reservation = reservation;
+	reservation->lun->dsm.pr = reservation->pr;
+	reservation->lun->dsm.leaving = reservation->leaving;
+	cluster_update(reservation);
+	return 0;
+}
+
+void cluster_detach(struct reservation *reservation)
+{
+	struct cluster *cluster = reservation->map->manager->cluster;
+
+	if (!reservation->lun)
+		return;
+	free_lun(cluster, take(reservation->lun));
+	cluster_wake(cluster, NULL);
+}
+
+void cluster_update(struct reservation *reservation)
+{
+	const struct map *map = reservation->map;
+	struct cluster *cluster = map->manager->cluster;
+	struct dsm_cluster_lun *lun = &reservation->lun->dsm;
+
+	lun->reachable = map->in_service > 0;
+	lun->optional = map_record_is_optional(map->manager, map->record);
+	if (is_arbiter(cluster, map->record) && !reservation->leaving &&
+	    !reservation_is_scsi2(reservation))
+		dsm_cluster_set_arbiter(&cluster->dsm, lun);
+	else if (cluster->dsm.arbiter == lun)
+		dsm_cluster_set_arbiter(&cluster->dsm, NULL);
+	cluster_wake(cluster, reservation->lun);
+}
+
+/* ---- actions ---- */
+
+/* A session that has been scanned and does not present the LUN is no gateway of it. */
+static size_t find_absent_gateways(const struct map *map,
+				   uint32_t gateways[DSM_RESERVATION_GATEWAYS_MAX])
+{
+	const struct nexus *nexus;
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(nexus, &map->manager->nexuses, node)
+		if (nexus->presence.state != NEXUS_KNOWN && nexus->expected &&
+		    count < DSM_RESERVATION_GATEWAYS_MAX &&
+		    nexus_should_provide_path(nexus, map->record))
+			gateways[count++] = reservation_gateway(nexus);
+	list_for_each(path, &map->paths, in_map)
+		if (path->reserved_nexus == 0 && count < DSM_RESERVATION_GATEWAYS_MAX)
+			gateways[count++] = reservation_gateway(path->nexus);
+	return count;
+}
+
+static void feed(struct reservation *reservation, const struct dsm_reservation_event *from)
+{
+	uint32_t gateways[DSM_RESERVATION_GATEWAYS_MAX];
+	struct dsm_reservation_event event = *from;
+
+	if (event.kind == DSM_RESERVATION_REQUEST) {
+		reservation->keys_before_valid = false;
+		event.absent_gateways = gateways;
+		event.absent_gateway_count = find_absent_gateways(reservation->map, gateways);
+	}
+	reservation_feed(reservation, &event);
+}
+
+static void store_roster(struct cluster *cluster)
+{
+	struct store_change put = { .kind = STORE_PUT_ROSTER,
+				    .roster.roster = cluster->dsm.roster };
+
+	snprintf(put.roster.arbiter, sizeof(put.roster.arbiter), "%.*s",
+		 (int)sizeof(put.roster.arbiter) - 1, cluster->arbiter);
+	manager_store(cluster->manager, &put, 1, NULL, NULL, NULL);
+}
+
+static void execute(struct cluster *cluster, const struct dsm_cluster_action *action)
+{
+	switch (action->kind) {
+	case DSM_CLUSTER_FEED:
+		feed(cluster_lun_of(action->lun)->reservation, &action->event);
+		break;
+	case DSM_CLUSTER_CONFIGURE:
+		reservation_update_config(cluster_lun_of(action->lun)->reservation);
+		break;
+	case DSM_CLUSTER_STORE:
+		store_roster(cluster);
+		break;
+	case DSM_CLUSTER_RESULT:
+	case DSM_CLUSTER_REFUSED:
+	case DSM_CLUSTER_SKIPPED:
+	case DSM_CLUSTER_MISSING:
+		reservation_report(cluster->manager, action);
+		break;
+	case DSM_CLUSTER_DONE:
+		reservation_complete(cluster->manager, action->command);
+		prune_absent_luns(cluster);
+		break;
+	}
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct cluster *cluster = owner;
+	struct dsm_cluster_action action;
+	uint64_t wake_ms;
+
+	while (dsm_cluster_next(&cluster->dsm, manager_now_ms(cluster->manager), &action))
+		execute(cluster, &action);
+	wake_ms = cluster_update_conditions(cluster);
+	wake_ms = MIN_OF(wake_ms, cluster->dsm.wake_ms);
+	if (wake_ms == UINT64_MAX)
+		timer_stop(cluster->timer);
+	else
+		timer_set(cluster->timer, wake_ms);
+	return 0;
+}
+
+void cluster_wake(struct cluster *cluster, struct cluster_lun *lun)
+{
+	if (lun)
+		dsm_cluster_touch(&cluster->dsm, &lun->dsm);
+	timer_set(cluster->timer, 0);
+}
+
+/* ---- creation and configuration ---- */
+
+static const char *configured_arbiter(const struct manager *manager)
+{
+	const struct config_reservation *config = &manager->setup.config->reservation;
+
+	return config->use ? config->arbiter : "";
+}
+
+static void set_arbiter(struct cluster *cluster, const struct dsm_roster *roster)
+{
+	struct manager *manager = cluster->manager;
+	const struct dsm_reservation_record *stored = NULL;
+	const struct map_record *record;
+	struct cluster_lun *lun;
+
+	strcpy(cluster->arbiter, configured_arbiter(manager));
+	list_for_each(record, &manager->map_records, node)
+		if (is_arbiter(cluster, record))
+			stored = &record->reservation;
+	dsm_cluster_configure(&cluster->dsm, *cluster->arbiter, roster, stored,
+			      manager_now_ms(manager));
+	list_for_each(lun, &cluster->dsm.luns, dsm.node)
+		if (lun->reservation)
+			cluster_update(lun->reservation);
+	cluster_wake(cluster, NULL);
+}
+
+void reservations_configure(struct manager *manager)
+{
+	if (manager->setup.config->reservation.rejoin)
+		log_line(LOG_LEVEL_WARNING,
+			 "ignoring rejoin = yes, because it could readmit a fenced node; remove "
+			 "it from pathd.conf, and configure an arbiter");
+	if (strcmp(manager->cluster->arbiter, configured_arbiter(manager)) != 0)
+		set_arbiter(manager->cluster, NULL);
+}
+
+int reservations_open(struct manager *manager, const struct store_image *image, struct fault *fault)
+{
+	struct cluster *cluster = calloc(1, sizeof(*cluster));
+
+	if (!cluster)
+		return fault_set(fault, -ENOMEM, "cannot set up reservations: out of memory");
+	manager->cluster = cluster;
+	cluster->manager = manager;
+	dsm_cluster_init(&cluster->dsm, manager->node.boot_id);
+	if (timer_new(manager->setup.event, on_timer, cluster, &cluster->timer, fault) < 0)
+		return fault->code;
+	if (image->roster_count > 0 &&
+	    strcmp(image->rosters[0].arbiter, configured_arbiter(manager)) == 0)
+		set_arbiter(cluster, &image->rosters[0].roster);
+	reservations_configure(manager);
+	return 0;
+}
+
+void reservations_close(struct manager *manager)
+{
+	struct cluster *cluster = take(manager->cluster);
+
+	if (!cluster)
+		return;
+	while (!list_empty(&cluster->dsm.luns))
+		free_lun(cluster, list_first(&cluster->dsm.luns, struct cluster_lun, dsm.node));
+	for (size_t i = 0; i < DSM_CLUSTER_COMMANDS_MAX; i++)
+		if (cluster->dsm.slots >> i & 1)
+			reservation_complete(manager, cluster->dsm.commands[i]);
+	sd_event_source_disable_unref(cluster->timer);
+	free(cluster);
+}

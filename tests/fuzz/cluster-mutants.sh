@@ -1,0 +1,84 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Removes each step of the arbiter design from a copy of dsm/pr, and checks that the cluster model checker notices.
+# Usage: cluster-mutants.sh [PATTERN]
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+pattern=${1:-} schedules=40000 failed=0
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+compile() { # SOURCE OBJECT
+	cc -O2 -w -D_GNU_SOURCE -Iinclude -Idsm -Idsm/pr -c "$1" -o "$2"
+}
+for source in dsm/pr/{cluster,reservation,scsi-reserve}*.c dsm/cdb.c tests/unit/dsm/{cluster-*,test-cluster-model,sim-*}.c; do
+	compile "$source" "$work/$(basename "$source" .c).o" || exit 1
+done
+
+mutant() { # NAME FILE TEXT REPLACEMENT
+	local name="the model detects: $1" source objects=() object
+	[[ $1 == *$pattern* ]] || return
+	source=$(<"dsm/pr/$2.c")
+	for object in "$work"/*.o; do
+		[ "$object" = "$work/$2.o" ] || objects+=("$object")
+	done
+	printf '%s\n' "${source/"$3"/"$4"}" >"$work/mutant.c"
+	if [[ $source != *"$3"* ]] || ! compile "$work/mutant.c" "$work/mutant.obj" ||
+		! cc -o "$work/model" "$work/mutant.obj" "${objects[@]}"; then
+		echo "not ok $name: the change no longer applies to dsm/pr/$2.c"
+		failed=1
+	elif "$work/model" $schedules 0 | sed -n 's/^seed/# seed/p' | grep .; then
+		echo "ok $name"
+	else
+		echo "not ok $name: $schedules schedules passed"
+		failed=1
+	fi
+}
+
+mutant "a fence does not start on the arbiter" cluster-commands \
+	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] ='
+mutant "the loser of a race continues" cluster-commands \
+	'(command->failed && !leaves_anyway)' 'false'
+mutant "a fence does not read the arbiter again" cluster-commands \
+	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] = ARBITER_FIRST |'
+mutant "a fence skips LUNs that have not appeared yet" cluster-commands \
+	'lun->pr || has(command, FENCES)' 'lun->pr'
+mutant "a fence skips LUNs that the node has left" reservation-fence \
+	'pr->cur_request.as_new = true;' 'reservation_request_finish(pr, 0, "skipped");'
+mutant "a fence leaves a skipped optional LUN open" cluster-commands \
+	'view.may_open && is_op' 'false && is_op'
+mutant "a fence ignores unreachable gateways" reservation-fence \
+	'!certain && !reservation_gateways_verified(pr)' 'false'
+mutant "gateways are assumed to share their keys" reservation-group \
+	'if (a == b || reads_every_path(pr))' 'return true; if (false)'
+mutant "a fence trusts an arbiter that may hide keys" reservation-read \
+	'pr->cur_request.params.never_hidden' 'true'
+mutant "a join readmits a fenced node" cluster-commands \
+	'is_op(command, DSM_RESERVATION_JOIN) && has_lost_key(view)' 'false'
+mutant "an unfence does not wait for held I/O to fail" cluster-commands \
+	'cluster->fenced_ms + DSM_CLUSTER_FENCED_MS' '0'
+mutant "a node does not leave the arbiter last" cluster-commands \
+	'!force && uses_other_luns(cluster)' 'false'
+mutant "a non-member registers" reservation-member \
+	'return is_nonmember(pr) &&' 'return false &&'
+mutant "a node registers again without reading the arbiter" reservation-new \
+	'pr->granted != DSM_NEED_ADMIT' 'false'
+mutant "a fenced node keeps its other LUNs" cluster \
+	'config->membership = cluster->membership;' 'config->membership = DSM_MEMBERSHIP_MEMBER;'
+mutant "a LUN is opened without a new read of the arbiter" cluster \
+	'lun->needed_read = arbiter.reads + 1;' 'lun->needed_read = 1;'
+mutant "a LUN is opened although a non-member has a key" cluster \
+	'if (keys->registered)' 'if (keys->registered && keys->need == DSM_NEED_NOTHING)'
+mutant "a LUN stays open after losing all paths" reservation \
+	'!has_other_path(pr, path->id) && !inherits_open(pr, path)' 'false'
+mutant "a member does not register again after its key has vanished" reservation-member \
+	'if (!is_nonmember(pr))' 'if (false)'
+mutant "keys of non-members stay on open LUNs" cluster \
+	'keys->need == DSM_NEED_NOTHING && nonmembers.to_remove == 0' 'keys->need == DSM_NEED_NOTHING'
+mutant "former members are treated as fenced" cluster \
+	'!= DSM_NODE_FORMER' '!= 255'
+mutant "a LUN with a former member's key is opened" cluster \
+	'nonmembers.count == 0 &&' ''
+mutant "a loss of the arbiter's keys fences the node" cluster \
+	'return DSM_MEMBERSHIP_LOST;' 'return DSM_MEMBERSHIP_FENCED;'
+exit $failed

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Functions for fencing scenarios with several nodes and LUNs on this host. Needs scenarios/lib.sh.
+# A LUN is identified by the last two digits of its WWID, which for start_array are its serial number.
+. "$(dirname "${BASH_SOURCE[0]}")/reservations.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/nodes.sh"
+needs jq qemu-io tgtd
+printf '1 a\n2 b\n3 c\n' >"$work/nodes"
+
+# ---- nodes ----
+
+agent() { # NODE ACTION [OTHER-NODE]
+	"$scenario_build/tools/fence_pathd" --socket="$work/$1/run/pathd.sock" --nodes="$work/nodes" \
+		--action="$2" ${3:+--plug="$3"}
+}
+node_log_in() { # NODE ARRAY [PORT]: logs in persistently, by default to the array's own portal
+	local portal="portal_$2"
+	on "$1" ctl login "iqn.2026-01.org.example:$2" --no-discovery --persistent \
+		--portal "127.0.0.1:${3:-${!portal##*:}}" >>"$work/login.log" 2>&1
+}
+set_arbiter() { echo "arbiter = $2" >>"$work/$1/pathd.conf" && on "$1" ctl reload; } # NODE WWID
+# Starts the daemon of a stopped node as after a reboot: with a new boot ID and an empty run directory.
+boot_node() { # NODE
+	local directory=$work/$1
+	rm -rf "$directory/run"
+	cat /proc/sys/kernel/random/uuid >"$directory/boot_id"
+	spawn "$1/pathd.log" unshare --mount sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' \
+		"$directory/boot_id" "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
+		--config "$directory/pathd.conf" --run-dir "$directory/run" --state-dir "$directory/state"
+	printf -v "pid_$1" %s "$spawned"
+	on "$1" wait_until 6 ctl status || { not_ok "node $1 boots" "$(tail -1 "$directory/pathd.log")"; exit 1; }
+}
+needs_reboots() {
+	unshare --mount true 2>/dev/null && return
+	echo "skip $(basename "$0" .sh): a mount namespace"
+	exit 77
+}
+end_nodes() { # NODE…: checks that each daemon shuts down cleanly
+	local node pid
+	for node in "$@"; do
+		pid="pid_$node"
+		pathd_pid=${!pid}
+		on "$node" end_pathd
+	done
+}
+
+# ---- state ----
+
+lun_query() { # NODE LUN FILTER
+	on "$1" ctl pr status --json | jq -r --arg lun "$2" ".reservations[] | select(.identity | endswith(\$lun)) | $3"
+}
+map_of() { lun_query "$1" "$2" .map; } # NODE LUN
+has_state() { # NODE STATE LUN…
+	on "$1" ctl pr status --json | jq -e --arg state "$2" \
+		'$ARGS.positional - [.reservations[] | select(.state == $state) | .identity[-2:]] == []' --args "${@:3}"
+}
+reaches() { # NODE STATE LUN…: waits for that state
+	wait_until 3 has_state "$@" && return
+	on "$1" ctl pr status --json | jq -r '.reservations[] | "\(.identity[-2:]): \(.state) (\(.reason))"'
+	return 1
+}
+# Prints the IDs of the nodes that are registered on a reserved LUN, as NODE has last read them.
+nodes_on() { lun_query "$1" "$2" 'select(.type | test("exclusive")) | [.keys[].node] | sort | join(" ")'; } # NODE LUN
+has_nodes() { [ "$(nodes_on "$1" "$2")" = "$3" ]; } # NODE LUN IDS
+reread_nodes_on() { # NODE LUN
+	on "$1" pr verify "$(map_of "$1" "$2")" >/dev/null 2>&1
+	nodes_on "$1" "$2"
+}
+has_sessions() { [ "$(on "$1" sessions_up)" = "$2" ]; } # NODE COUNT
+
+# ---- I/O ----
+
+lun_io() { timeout 60 qemu-io -f raw -c "$3" "$(on "$1" uri "$(map_of "$1" "$2")")"; } # NODE LUN QEMU-IO-COMMAND
+writes() { lun_io "$1" "$2" "write -P ${3:-17} 0 4k"; }                                # NODE LUN [PATTERN]
+cannot_write() { fatal_on_success refused "$1" "not permitted|ermission|failed" 1 writes "$2" "$3" 255; } # NAME NODE LUN

@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The guarantees of fencing with an arbiter, numbered as in docs/explanation/reservations.md, and
+ * the exceptions for what a node cannot know. The checks use the actual state of the LUNs. Writes
+ * that are in flight during a fence are covered by reservation-oracle.c.
+ */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "pathd/scsi-cdb.h"
+
+#include "cluster-fixture.h"
+
+void oracle_fail(struct world *world, size_t node, const char *what)
+{
+	if (world->broken)
+		return;
+	world_trace(world, node, "VIOLATION: %s", what);
+	world->broken = what;
+}
+
+bool oracle_has_key(struct world *world, size_t node, size_t lun)
+{
+	for (size_t gateway = 0; gateway < GATEWAYS; gateway++) {
+		const struct sim_lun *table = &world->tables[lun][gateway];
+
+		for (size_t i = 0; i < table->registration_count; i++)
+			if (table->registrations[i].key == key_of(node) &&
+			    !table->registrations[i].hidden)
+				return true;
+	}
+	return false;
+}
+
+bool oracle_uses_lun(struct world *world, size_t node, size_t lun)
+{
+	return host_can_write(world, node, lun, 0) || host_can_write(world, node, lun, 1);
+}
+
+/* Whether @node uses @lun with a registration. Without one, the LUN has no reservation. */
+static bool relies_on_lun(struct world *world, size_t node, size_t lun)
+{
+	return oracle_uses_lun(world, node, lun) && oracle_has_key(world, node, lun);
+}
+
+static bool has_separate_keys(const struct world *world, size_t lun)
+{
+	return world->separate_keys && array_of(lun) == 1;
+}
+
+static bool runs(const struct host *host, enum dsm_reservation_op op)
+{
+	for (size_t i = 0; i < COMMANDS; i++)
+		if (host->commands[i].running && host->commands[i].dsm.request.op == op)
+			return true;
+	return false;
+}
+
+/* ---- membership ---- */
+
+/* A node that has not completed its registration cannot notice a fence, and continues to join. */
+static bool is_joining(const struct dsm_reservation_record *record)
+{
+	return record->intent == DSM_RESERVATION_NEW ||
+	       (record->intent == DSM_RESERVATION_REGISTERED && !record->confirmed);
+}
+
+static void on_readmitted(struct world *world, size_t node)
+{
+	struct host *host = &world->hosts[node];
+
+	if (!runs(host, DSM_RESERVATION_UNFENCE) &&
+	    (host->intent == DSM_RESERVATION_FENCED || host->intent == DSM_RESERVATION_LOST))
+		oracle_fail(world, node, "1: a node rejoined the arbiter without an unfence");
+	if (host->knows_fenced_ms != NEVER &&
+	    world->now_ms < host->knows_fenced_ms + DSM_CLUSTER_FENCED_MS)
+		oracle_fail(world, node, "1: a node was unfenced before it had failed its I/O");
+	host->joining_ms = world->now_ms;
+	host->key_survived = false;
+}
+
+static void track_membership(struct world *world, size_t node)
+{
+	struct host *host = &world->hosts[node];
+	const struct dsm_reservation_record *record = host_record(host, ARBITER);
+	const bool fenced = record->intent == DSM_RESERVATION_FENCED &&
+			    strcmp(record->boot_id, host->boot_id) == 0;
+
+	if (host->running && record->intent == DSM_RESERVATION_REGISTERED &&
+	    host->intent != record->intent)
+		on_readmitted(world, node);
+	if (is_joining(record) || is_joining(&host->luns[ARBITER].disk))
+		host->joining_ms = world->now_ms;
+	if (host->joining_ms == world->now_ms) {
+		host->fenced_ms = 0;
+		memset(host->fenced_by, 0, sizeof(host->fenced_by));
+	}
+	host->intent = record->intent;
+	host->knows_fenced_ms = fenced ? MIN_OF(host->knows_fenced_ms, world->now_ms) : NEVER;
+	if (!host->may_suspect_fence && (record->intent == DSM_RESERVATION_FENCED ||
+					 record->intent == DSM_RESERVATION_DUPLICATE_ID))
+		oracle_fail(world, node, "4: a node is wrongly marked as fenced or duplicate");
+	if (!oracle_has_key(world, node, ARBITER)) {
+		host->absent_ms = world->now_ms;
+		return;
+	}
+	host->present_ms = world->now_ms;
+	/* A path that was registered just after the fence makes the node look like a member. */
+	if (host->fenced_ms != 0)
+		host->fenced_ms = world->now_ms;
+}
+
+/* ---- guarantee 1 ---- */
+
+static void check_victim(struct world *world, size_t victim, size_t lun)
+{
+	const struct host *fenced = &world->hosts[victim];
+
+	for (size_t node = 0; node < NODES; node++) {
+		const uint64_t closed_ms = world->hosts[node].luns[lun].closed_ms;
+
+		if (node == victim || !relies_on_lun(world, node, lun))
+			continue;
+		if (closed_ms < fenced->fenced_by[node])
+			oracle_fail(world, victim,
+				    "1: a fenced node can write to a LUN of the fencing node");
+		/* A node that opens a LUN cannot check the gateways that it does not reach. */
+		if (closed_ms > fenced->fenced_ms && !has_separate_keys(world, lun))
+			oracle_fail(world, victim,
+				    "1: a fenced node can write to a LUN that was opened later");
+	}
+}
+
+void oracle_check(struct world *world)
+{
+	for (size_t node = 0; node < NODES; node++) {
+		const struct host *host = &world->hosts[node];
+
+		track_membership(world, node);
+		for (size_t lun = 0; lun < LUNS && host->fenced_ms != 0; lun++)
+			if (oracle_uses_lun(world, node, lun))
+				check_victim(world, node, lun);
+		for (size_t lun = 0; lun < LUNS && host->knows_fenced_ms < world->now_ms; lun++)
+			if (host->luns[lun].dsm.pr &&
+			    !dsm_reservation_blocked(host->luns[lun].dsm.pr))
+				oracle_fail(world, node, "1: a fenced node does not fail its I/O");
+	}
+}
+
+static bool is_member(const struct host *host)
+{
+	return host->running && host->intent == DSM_RESERVATION_REGISTERED;
+}
+
+/* After a restart of the arbiter, other members cannot tell a fence from the loss of a key. */
+void oracle_check_open_luns(struct world *world)
+{
+	for (size_t victim = 0; victim < NODES; victim++) {
+		if (world->hosts[victim].fenced_ms == 0 || world->arbiter_restarted ||
+		    oracle_has_key(world, victim, ARBITER))
+			continue;
+		for (size_t node = 0; node < NODES; node++)
+			for (size_t lun = 0; lun < LUNS; lun++)
+				if (is_member(&world->hosts[node]) &&
+				    !has_separate_keys(world, lun) &&
+				    relies_on_lun(world, node, lun) &&
+				    oracle_uses_lun(world, victim, lun))
+					oracle_fail(
+						world, victim,
+						"1: a fenced node can still write to an open LUN");
+	}
+}
+
+/* ---- SCSI commands ---- */
+
+static bool is_pr_out(const struct dsm_reservation_command *command, enum scsi_pr_out action)
+{
+	return command->data_out_length > 0 && command->cdb[1] == action;
+}
+
+static bool registers(const struct dsm_reservation_command *command, size_t node)
+{
+	return (is_pr_out(command, SCSI_PR_REGISTER) ||
+		is_pr_out(command, SCSI_PR_REGISTER_AND_IGNORE)) &&
+	       get_be64(command->data_out) == 0 && get_be64(command->data_out + 8) == key_of(node);
+}
+
+void oracle_on_send(struct world *world, size_t node, size_t lun)
+{
+	const struct host *host = &world->hosts[node];
+	const struct dsm_reservation_command *command = &host->luns[lun].flight.command;
+
+	/* An open LUN keeps recovering its paths unless the node is fenced. */
+	if (lun != ARBITER && registers(command, node) &&
+	    host->intent != DSM_RESERVATION_REGISTERED &&
+	    host_record(host, ARBITER)->intent != DSM_RESERVATION_REGISTERED &&
+	    (host->intent == DSM_RESERVATION_FENCED || host_record(host, lun)->use != DSM_USE_OPEN))
+		oracle_fail(world, node,
+			    "1: a node registers although it knows that it is no member");
+}
+
+static bool has_hidden_key(const struct world *world, size_t node)
+{
+	const struct sim_lun *table = &world->tables[ARBITER][0];
+
+	for (size_t i = 0; i < table->registration_count; i++)
+		if (table->registrations[i].hidden && table->registrations[i].key == key_of(node))
+			return true;
+	return false;
+}
+
+static void on_key_removed(struct world *world, size_t node, size_t lun, size_t victim)
+{
+	struct host *host = &world->hosts[node];
+	const uint64_t basis_ms = host->luns[lun].basis_ms;
+
+	if (lun == ARBITER) {
+		world->hosts[victim].may_suspect_fence = true;
+		world->hosts[victim].key_survived |= has_hidden_key(world, victim);
+		return;
+	}
+	if (world->hosts[victim].absent_ms < basis_ms)
+		oracle_fail(world, node, "2: a node removed the key of a member");
+	if (host->present_ms < basis_ms)
+		oracle_fail(world, node, "2: a node that is no member removed a key");
+	if (host->spares[victim])
+		oracle_fail(world, node, "4: a node removed the key of a former member");
+}
+
+static void on_arbiter_read(struct world *world, size_t node)
+{
+	struct host *host = &world->hosts[node];
+	struct dsm_reservation_view view;
+
+	dsm_reservation_view(host->luns[ARBITER].machine, &view);
+	host->read_ms[view.reads % ARRAY_SIZE(host->read_ms)] = world->now_ms;
+	/* Once PRGENERATION has caught up, the restart leaves no trace. */
+	if (world->tables[ARBITER][0].generation >= host->roster.generation)
+		memset(host->spares, 0, sizeof(host->spares));
+}
+
+void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool had_key[NODES])
+{
+	struct host *host = &world->hosts[node];
+	struct host_lun *own = &host->luns[lun];
+	const struct dsm_reservation_command *command = &own->flight.command;
+
+	if (lun == ARBITER && command->cdb[0] == SCSI_PERSISTENT_RESERVE_IN &&
+	    command->cdb[1] == SCSI_PR_READ_KEYS)
+		on_arbiter_read(world, node);
+	if (command->data_out_length == 0)
+		return;
+	if (registers(command, node))
+		own->registered_ms = world->now_ms;
+	for (size_t other = 0; other < NODES; other++) {
+		if (other != node && had_key[other] && !oracle_has_key(world, other, lun))
+			on_key_removed(world, node, lun, other);
+		if (lun == ARBITER && oracle_has_key(world, node, lun))
+			world->hosts[other].spares[node] = false;
+	}
+	if (lun == ARBITER)
+		for (size_t each = 0; each < NODES; each++)
+			*(had_key[each] ? &world->hosts[each].present_ms
+					: &world->hosts[each].absent_ms) = world->now_ms;
+}
+
+void oracle_on_arbiter_restart(struct world *world)
+{
+	world->arbiter_restarted = true;
+	for (size_t node = 0; node < NODES; node++) {
+		struct host *host = &world->hosts[node];
+
+		host->may_suspect_fence = true;
+		for (size_t other = 0; other < NODES; other++)
+			host->spares[other] |= oracle_has_key(world, other, ARBITER) &&
+					       !runs(host, DSM_RESERVATION_FENCE) &&
+					       host->luns[ARBITER].flight.at_ms == NEVER &&
+					       dsm_roster_state(&host->roster,
+								(uint16_t)(other + 1)) ==
+						       DSM_NODE_MEMBER;
+	}
+}
+
+/* ---- commands ---- */
+
+static size_t victim_of(const struct dsm_reservation_request *request)
+{
+	return reservation_key_node(request->key) - 1U;
+}
+
+void oracle_on_submit(struct world *world, size_t node, struct host_command *command)
+{
+	struct host *host = &world->hosts[node];
+
+	if (command->dsm.request.op != DSM_RESERVATION_FENCE)
+		return;
+	host->spares[victim_of(&command->dsm.request)] = false;
+	for (size_t lun = 0; lun < LUNS; lun++)
+		command->must_cover[lun] = host->luns[lun].added && !host->luns[lun].dsm.optional &&
+					   host_record(host, lun)->intent != DSM_RESERVATION_NEW;
+}
+
+/*
+ * Whether the arbiter hides a key of @node that no node can know of: the node had logged in on only
+ * one path since the restart, or PRGENERATION no longer reveals the restart.
+ */
+static bool hides_key_unnoticed(const struct world *world, size_t node)
+{
+	const struct sim_lun *table = &world->tables[ARBITER][0];
+	size_t visible = 0;
+
+	for (size_t i = 0; i < table->registration_count; i++)
+		visible += !table->registrations[i].hidden;
+	return world->hosts[node].key_survived ||
+	       (has_hidden_key(world, node) && table->generation >= visible);
+}
+
+static void on_fenced(struct world *world, size_t node, const struct host_command *command)
+{
+	const size_t victim = victim_of(&command->dsm.request);
+	struct host *fenced = &world->hosts[victim];
+
+	for (size_t lun = 0; lun < LUNS; lun++)
+		if (command->must_cover[lun] && oracle_has_key(world, victim, lun) &&
+		    fenced->luns[lun].registered_ms <
+			    (lun == ARBITER ? command->luns_done_ms : command->started_ms) &&
+		    !(world->arbiter_restarted &&
+		      lun == ARBITER) /* the key may have been hidden */)
+			oracle_fail(world, node, "3: a fence succeeded, but left a key on a LUN");
+	if (fenced->joining_ms >= command->started_ms)
+		return; /* the victim joined during the fence, and so after it */
+	if (hides_key_unnoticed(world, victim))
+		return;
+	if (world->hosts[node].fenced_by[victim] != 0)
+		oracle_fail(world, node, "2: two nodes have fenced each other");
+	fenced->fenced_by[node] = world->now_ms;
+	if (fenced->fenced_ms == 0)
+		fenced->fenced_ms = world->now_ms;
+}
+
+static uint64_t arbiter_read_ms(const struct host *host)
+{
+	struct dsm_reservation_view view;
+
+	if (!host->luns[ARBITER].dsm.pr)
+		return 0;
+	dsm_reservation_view(host->luns[ARBITER].dsm.pr, &view);
+	return view.reads - view.snapshot->read < ARRAY_SIZE(host->read_ms)
+		       ? host->read_ms[view.snapshot->read % ARRAY_SIZE(host->read_ms)]
+		       : 0;
+}
+
+/* Otherwise a fenced node would restore its key while its old writes may still be in flight. */
+void oracle_on_store(struct world *world, size_t node, size_t lun)
+{
+	struct host_lun *own = &world->hosts[node].luns[lun];
+
+	if (lun == ARBITER || own->storing.intent == own->disk.intent)
+		return;
+	if (own->storing.intent == DSM_RESERVATION_FENCED)
+		own->lost_ms = world->now_ms;
+	if (own->disk.intent == DSM_RESERVATION_FENCED &&
+	    own->storing.intent == DSM_RESERVATION_REGISTERED &&
+	    arbiter_read_ms(&world->hosts[node]) < own->lost_ms)
+		oracle_fail(world, node, "1: a node restores its key without reading the arbiter");
+}
+
+static void on_request(struct world *world, size_t node, size_t lun)
+{
+	struct host *host = &world->hosts[node];
+	struct host_lun *own = &host->luns[lun];
+
+	own->basis_ms =
+		own->dsm.command
+			? container_of(own->dsm.command, struct host_command, dsm)->started_ms
+			: arbiter_read_ms(host);
+	if (lun != ARBITER || own->dsm.request.op != DSM_RESERVATION_LEAVE)
+		return;
+	for (size_t other = 0; other < LUNS; other++)
+		if (other != ARBITER && oracle_uses_lun(world, node, other))
+			oracle_fail(world, node,
+				    "4: a node leaves the arbiter before its other LUNs");
+}
+
+void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster_action *action)
+{
+	struct host *host = &world->hosts[node];
+	struct host_lun *own = action->lun ? container_of(action->lun, struct host_lun, dsm) : NULL;
+	struct host_command *command =
+		action->command ? container_of(action->command, struct host_command, dsm) : NULL;
+	const size_t lun = own ? (size_t)(own - host->luns) : 0;
+
+	if (action->kind == DSM_CLUSTER_FEED && action->event.kind == DSM_RESERVATION_REQUEST)
+		on_request(world, node, lun);
+	if (action->kind == DSM_CLUSTER_FEED && action->event.kind == DSM_RESERVATION_OPEN)
+		own->closed_ms = MAX_OF(own->closed_ms, arbiter_read_ms(host));
+	if (action->kind == DSM_CLUSTER_SKIPPED) /* it has left the LUN, and cannot reach it */
+		command->must_cover[lun] &= own->dsm.reachable;
+	if (action->kind == DSM_CLUSTER_RESULT && command && lun != ARBITER) {
+		command->luns_done_ms = world->now_ms;
+		/* A node does not compare the gateways of a LUN that it has left. */
+		command->must_cover[lun] &= !has_separate_keys(world, lun) ||
+					    host_record(host, lun)->intent ==
+						    DSM_RESERVATION_REGISTERED;
+	}
+	if (action->kind != DSM_CLUSTER_DONE)
+		return;
+	if (command->dsm.result < 0)
+		command->result = command->dsm.result;
+	if (command->result == 0 && command->dsm.request.op == DSM_RESERVATION_FENCE &&
+	    !command->dsm.lun)
+		on_fenced(world, node, command);
+}

@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Model checker for fencing with an arbiter. Each schedule is a random sequence of faults and
+ * commands, during which cluster-oracle.c checks the guarantees. Then the faults end, the cluster
+ * must work again, and it must pass a drill.
+ *
+ * Usage: test-dsm-cluster-model [SCHEDULES [FIRST-SEED]], or "seed SEED" to trace one schedule.
+ * FIRST-SEED defaults to $PATHD_TEST_SEED, or to 0. It stops at the first schedule that fails.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster-fixture.h"
+
+#define SCHEDULES 10000
+#define EVENTS 20
+#define SETTLE_MS 70000 /* a path backs off for up to 60 s */
+#define MIRROR 2        /* a LUN of the second array */
+
+static size_t other_node(struct world *world, size_t node)
+{
+	return (node + 1 + world_choose(world, NODES - 1)) % NODES;
+}
+
+static struct host_command *submit(struct world *world, size_t node, enum dsm_reservation_op op,
+				   size_t lun)
+{
+	return host_submit(world, node, &(struct dsm_reservation_request){ .op = op }, lun);
+}
+
+static struct host_command *fence(struct world *world, size_t node, size_t victim, size_t lun)
+{
+	const struct dsm_reservation_request request = { .op = DSM_RESERVATION_FENCE,
+							 .key = key_of(victim) };
+
+	return host_submit(world, node, &request, lun);
+}
+
+static void set_links(struct world *world, size_t node, size_t array, bool up)
+{
+	for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
+		host_set_link(world, node, array, gateway, up);
+}
+
+static void repair_host(struct world *world, size_t node)
+{
+	for (size_t array = 0; array < ARRAYS; array++) {
+		host_set_stalled(world, node, array, false);
+		set_links(world, node, array, true);
+	}
+}
+
+/* ---- random events ---- */
+
+enum event {
+	FENCE,
+	FENCE_STOPPED_NODE,
+	FENCE_ONE_LUN,
+	RACE,
+	UNFENCE,
+	JOIN,
+	LEAVE,
+	VERIFY,
+	ATTACH,
+	DETACH,
+	FLAP_LINK,
+	CUT_LINK,
+	CUT_ARRAY,
+	STALL_ARRAY,
+	RESTART_ARRAY,
+	REPAIR,
+	CRASH,
+	REBOOT,
+	START,
+	WRITE,
+	EVENT_COUNT,
+};
+
+static void run_command_event(struct world *world, enum event event, size_t node, size_t lun)
+{
+	const size_t other = other_node(world, node);
+	const size_t scope = world_choose(world, 2) ? ALL_LUNS : lun;
+
+	if (event == FENCE_STOPPED_NODE)
+		host_crash(world, other);
+	if (event == RACE)
+		fence(world, other, node, ALL_LUNS);
+	if (event <= RACE)
+		fence(world, node, other, event == FENCE_ONE_LUN ? lun : ALL_LUNS);
+	else
+		submit(world, node,
+		       event == UNFENCE ? DSM_RESERVATION_UNFENCE
+		       : event == JOIN  ? DSM_RESERVATION_JOIN
+		       : event == LEAVE ? DSM_RESERVATION_LEAVE
+					: DSM_RESERVATION_VERIFY,
+		       scope);
+}
+
+static void run_event(struct world *world, enum event event)
+{
+	const size_t node = world_choose(world, NODES), lun = world_choose(world, LUNS);
+	const size_t array = array_of(lun), gateway = world_choose(world, GATEWAYS);
+
+	switch (event) {
+	case ATTACH:
+	case DETACH:
+		host_set_attached(world, node, lun, event == ATTACH || lun == ARBITER);
+		break;
+	case FLAP_LINK:
+	case CUT_LINK:
+		host_set_link(world, node, array, gateway, false);
+		host_set_link(world, node, array, gateway, event == FLAP_LINK);
+		break;
+	case CUT_ARRAY:
+		set_links(world, node, array, false);
+		break;
+	case STALL_ARRAY:
+		host_set_stalled(world, node, array, true);
+		break;
+	case RESTART_ARRAY:
+		array_restart(world, array);
+		break;
+	case REPAIR:
+		repair_host(world, node);
+		break;
+	case CRASH:
+		host_crash(world, node);
+		break;
+	case REBOOT:
+		host_power_off(world, node);
+		host_start(world, node);
+		break;
+	case START:
+		host_start(world, node);
+		break;
+	case WRITE:
+		host_write(world, node);
+		break;
+	default:
+		run_command_event(world, event, node, lun);
+	}
+	oracle_check(world);
+}
+
+/* Each schedule uses only some kinds of events, so that those occur often enough to interact. */
+static void run_faults(struct world *world)
+{
+	uint32_t kinds = 1U << FENCE | 1U << REPAIR;
+
+	for (int kind = 0; kind < EVENT_COUNT; kind++)
+		kinds |= (uint32_t)(world_choose(world, 5) < 2) << kind;
+	world->slow = true;
+	world->faulty = world_choose(world, 4) == 0;
+	for (int count = 0; count < EVENTS && !world->broken;) {
+		const enum event event = world_choose(world, EVENT_COUNT);
+
+		if (!(kinds >> event & 1))
+			continue;
+		run_event(world, event);
+		world_run(world, 1U << world_choose(world, 14));
+		count++;
+	}
+	world->slow = world->faulty = false;
+}
+
+/* ---- after the faults ---- */
+
+static bool finishes(struct world *world, const struct host_command *command)
+{
+	for (int i = 0; command && command->running && i < 1000 && !world->broken; i++)
+		world_run(world, 100);
+	return command && !command->running && command->result == 0;
+}
+
+static void expect(struct world *world, size_t node, bool condition, const char *what)
+{
+	if (!condition)
+		oracle_fail(world, node, what);
+}
+
+static bool uses_all_paths(struct world *world, size_t node, size_t lun)
+{
+	return !world->hosts[node].luns[lun].attached ||
+	       (host_can_write(world, node, lun, 0) && host_can_write(world, node, lun, 1));
+}
+
+/* A node that was interrupted while it registered may not recognize its own key. */
+static bool is_taken_for_duplicate(const struct host *host)
+{
+	return host->intent == DSM_RESERVATION_DUPLICATE_ID ||
+	       (host->may_suspect_fence && host->commands[0].result == -EKEYREJECTED);
+}
+
+/* Run the commands that `pathctl status` names. A node may have to wait for a former member. */
+static void recover(struct world *world)
+{
+	for (size_t node = 0; node < NODES; node++) {
+		host_start(world, node);
+		for (size_t lun = MIRROR; lun < LUNS && world->separate_keys; lun++)
+			host_set_attached(world, node, lun, false);
+	}
+	world_run(world, 100);
+	for (size_t turn = 0; turn < 2 * NODES; turn++) {
+		const size_t node = turn % NODES;
+		const struct dsm_reservation_request unfence = {
+			.op = DSM_RESERVATION_UNFENCE,
+			.force = is_taken_for_duplicate(&world->hosts[node]),
+		};
+		const bool done = finishes(world, host_submit(world, node, &unfence, ALL_LUNS));
+
+		expect(world, node, done || turn < NODES, "4: an unfence fails after the faults");
+	}
+	world_run(world, 2000);
+	for (size_t node = 0; node < NODES; node++)
+		host_write(world, node);
+	world_run(world, 2000);
+	for (size_t node = 0; node < NODES; node++) {
+		for (size_t lun = 0; lun < LUNS; lun++)
+			expect(world, node, uses_all_paths(world, node, lun),
+			       "4: a node cannot use a LUN after the faults");
+		world->hosts[node].may_suspect_fence = world->hosts[node].key_survived = false;
+	}
+	world->arbiter_restarted = false;
+}
+
+/* The fencing node has just rebooted, and is busy with other commands. */
+static void drill_fence(struct world *world, size_t node, size_t victim)
+{
+	const struct host_command *first, *second;
+
+	host_crash(world, victim);
+	host_power_off(world, node);
+	host_start(world, node);
+	submit(world, node, DSM_RESERVATION_VERIFY, ALL_LUNS);
+	first = fence(world, node, victim, ALL_LUNS);
+	second = fence(world, node, victim, ALL_LUNS);
+	expect(world, node, finishes(world, first) && finishes(world, second),
+	       "4: routine operation blocks a fence");
+	world_run(world, CHECK_MS + 1500);
+	oracle_check_open_luns(world);
+}
+
+static void drill_race(struct world *world, size_t node, size_t victim)
+{
+	const struct host_command *first = fence(world, node, victim, ALL_LUNS);
+	const struct host_command *second;
+
+	world_run(world, world_choose(world, 8));
+	second = fence(world, victim, node, ALL_LUNS);
+	expect(world, node, finishes(world, first) + finishes(world, second) == 1,
+	       "2: a race does not have exactly one winner");
+}
+
+static void drill_arbiter_down(struct world *world, size_t node, size_t victim)
+{
+	set_links(world, node, 0, false);
+	host_set_link(world, node, 1, 0, false);
+	host_set_link(world, node, 1, 0, true);
+	expect(world, node, !finishes(world, fence(world, node, victim, ALL_LUNS)),
+	       "3: a fence succeeds without the arbiter");
+	expect(world, node, uses_all_paths(world, node, MIRROR),
+	       "4: an open LUN stops working without the arbiter");
+}
+
+static void drill_arbiter_restart(struct world *world, size_t node, size_t other)
+{
+	host_crash(world, other);
+	array_restart(world, 0);
+	world_run(world, CHECK_MS);
+	finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER));
+	world_run(world, CHECK_MS);
+	expect(world, node,
+	       uses_all_paths(world, node, MIRROR) && uses_all_paths(world, other, MIRROR),
+	       "4: a restart of the arbiter stops an open LUN");
+}
+
+static void drill_array_restart(struct world *world, size_t node, size_t other)
+{
+	array_restart(world, 1);
+	world_run(world, CHECK_MS);
+	expect(world, node,
+	       uses_all_paths(world, node, MIRROR) && uses_all_paths(world, other, MIRROR),
+	       "4: a member does not register again after a restart of another array");
+}
+
+static void run_schedule(struct world *world, uint64_t seed, bool trace)
+{
+	static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_ABORT, SIM_NO_FULL_STATUS };
+	static void (*const drills[])(struct world * world, size_t node, size_t other) = {
+		drill_fence,           drill_race,          drill_arbiter_down,
+		drill_arbiter_restart, drill_array_restart,
+	};
+	size_t node;
+
+	world_reset(world, seed);
+	world->trace = trace;
+	for (size_t array = 0; array < ARRAYS; array++)
+		world->quirks[array] = targets[world_choose(world, ARRAY_SIZE(targets))];
+	world->separate_keys = world_choose(world, 6) == 0;
+	world->optional = world_choose(world, 2);
+	world_create_luns(world);
+	world_trace(world, 0, "quirks %#x and %#x, separate keys %d, optional %d", world->quirks[0],
+		    world->quirks[1], world->separate_keys, world->optional);
+	for (node = 0; node < NODES; node++) {
+		for (size_t lun = ARBITER + 1; lun < LUNS; lun++)
+			host_set_attached(world, node, lun, world_choose(world, 4) != 0);
+		host_start(world, node);
+	}
+	world_run(world, world_choose(world, 8) == 0 ? 5 : 3000);
+	run_faults(world);
+	for (node = 0; node < NODES; node++) {
+		repair_host(world, node);
+		if (world->hosts[node].fenced_ms == 0)
+			host_start(world, node);
+	}
+	world_run(world, SETTLE_MS);
+	oracle_check_open_luns(world);
+	if (!world->broken)
+		recover(world);
+	node = world_choose(world, NODES);
+	if (!world->broken)
+		drills[world_choose(world, ARRAY_SIZE(drills))](world, node,
+								other_node(world, node));
+}
+
+int main(int argc, char **argv)
+{
+	const bool one = argc == 3 && strcmp(argv[1], "seed") == 0;
+	const char *seed = argc > 2 ? argv[2] : getenv("PATHD_TEST_SEED");
+	const uint64_t first = seed ? strtoull(seed, NULL, 0) : 0;
+	const uint64_t schedules = one ? 1 : argc > 1 ? strtoull(argv[1], NULL, 0) : SCHEDULES;
+	struct world *world = world_new();
+	const char *broken = NULL;
+	uint64_t count = 0;
+
+	for (; count < schedules && !broken; count++) {
+		run_schedule(world, first + count, one);
+		broken = world->broken;
+	}
+	if (broken)
+		printf("seed %" PRIu64 ", %" PRIu64 " ms: guarantee %s\n", first + count - 1,
+		       world->now_ms, broken);
+	world_free(world);
+	printf("%s 1 - cluster with an arbiter: %" PRIu64 " schedules from seed %" PRIu64 "\n",
+	       broken ? "not ok" : "ok", count, first);
+	return broken ? 1 : 0;
+}

@@ -1,0 +1,627 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests of cluster membership in the manager: published tables, conditions and stored state. */
+#include <errno.h>
+#include <json-c/json.h>
+
+#include "pathd/cause.h"
+#include "pathd/scsi-cdb.h"
+
+#include "manager-fixture-interface.h"
+#include "manager-reserve-steps.h"
+#include "reservations/scsi.h"
+
+#define FOREIGN_KEY 0x1122334455660001
+#define REBOOT "UPDATE reservations SET boot = 'the one before'"
+
+/* Return the value at JSON pointer @path in the reply of ListMembers. */
+static const char *members_field(const char *path)
+{
+	struct json_object *members;
+
+	assert_int_equal(manager_describe_members(reserve->fixture->manager, &members, NULL), 0);
+	return fixture_json_field(members, path);
+}
+
+struct problem {
+	enum event event;
+	bool active;
+	char hint[FAULT_TEXT_MAX];
+};
+
+static void note_problem(void *owner, const struct manager_problem_view *view)
+{
+	struct problem *problem = owner;
+
+	if (view->event != problem->event)
+		return;
+	problem->active = true;
+	snprintf(problem->hint, sizeof(problem->hint), "%s", view->hint);
+}
+
+static struct problem problem_of(enum event event)
+{
+	struct problem problem = { .event = event };
+
+	manager_visit_problems(reserve->fixture->manager, 32, note_problem, &problem);
+	return problem;
+}
+
+static void use_kernel_plane(void)
+{
+	fixture_reserve_free(reserve);
+	reserve = fixture_reserve_new_kernel();
+}
+
+/* ---- joining and leaving ---- */
+
+static void members_are_listed_only_with_an_arbiter(void **state)
+{
+	struct json_object *members, *nodes;
+	struct fault fault = { 0 };
+	uint32_t peers[3];
+
+	assert_int_equal(manager_describe_members(reserve->fixture->manager, &members, &fault),
+			 -EOPNOTSUPP);
+	assert_int_equal(fault.cause, CAUSE_ARBITER_REQUIRED);
+	configure_arbiter();
+	assert_string_equal(members_field("/membership"), "unknown");
+	start_cluster(peers);
+	assert_string_equal(members_field("/arbiter"), wwid_of(0));
+	assert_string_equal(members_field("/membership"), "member");
+	assert_string_equal(members_field("/nodes/0/node"), "2");
+	assert_string_equal(members_field("/nodes/0/state"), "member");
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_string_equal(members_field("/nodes/0/state"), "removed");
+	assert_int_equal(manager_describe_members(reserve->fixture->manager, &members, NULL), 0);
+	nodes = json_object_get(json_object_object_get(members, "nodes"));
+	json_object_put(members);
+	assert_int_equal(fixture_check_interface("ListMembers", 2, nodes), 1);
+}
+
+static void only_the_arbiter_uses_aptpl_by_default(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, NULL), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, NULL), 0);
+	assert_true(reserve->luns[0].aptpl);
+	assert_false(reserve->luns[1].aptpl);
+	assert_false(reserve->unconfirmed);
+}
+
+static void preempt_of_a_member_on_one_lun_needs_force(void **state)
+{
+	struct manager_reservation_request preempt = {
+		.request = { .op = DSM_RESERVATION_PREEMPT, .key = fixture_node_key(2) },
+	};
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	preempt.map = name_of(1);
+	for (int force = 0; force < 2; force++) {
+		struct fixture_command_result result;
+		const struct manager_reply reply = fixture_reply(&result);
+
+		preempt.request.force = force;
+		assert_int_equal(manager_reservation_change(reserve->fixture->manager, &preempt,
+							    &reply, NULL),
+				 0);
+		fixture_wait(reserve->fixture, &result);
+		assert_int_equal(result.code, force ? 0 : -EBUSY);
+		assert_int_equal(registrations(1, 2), !force);
+	}
+}
+
+static bool has_left_all_luns(struct fixture *fixture)
+{
+	if (registrations(0, 1) == 4)
+		return false;
+	assert_int_equal(registrations(1, 1) + registrations(2, 1), 0);
+	return registrations(0, 1) == 0;
+}
+
+static void node_leaves_the_arbiter_last(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(0)), -EBUSY);
+	submit(DSM_RESERVATION_LEAVE, NULL, &result);
+	fixture_run(reserve->fixture, has_left_all_luns);
+	run_event_loop_ms(100);
+	assert_true(result.done);
+	assert_int_equal(result.code, 0);
+	assert_string_equal(members_field("/membership"), "unregistered");
+}
+
+static void rekey_applies_to_all_luns(void **state)
+{
+	struct manager_reservation_request rekey = { .request.op = DSM_RESERVATION_REKEY };
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->config->reservation.node_id = 7;
+	manager_reconfigure(reserve->fixture->manager, reserve->fixture->config);
+	run_event_loop_ms(200);
+	rekey.map = wwid_of(1);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &rekey, NULL, NULL),
+			 -EINVAL);
+	assert_int_equal(run_op(DSM_RESERVATION_REKEY, NULL), 0);
+	run_event_loop_ms(200);
+	for (unsigned int lun = 0; lun < 3; lun++) {
+		assert_int_equal(registrations(lun, 1), 0);
+		assert_int_equal(registrations(lun, 7), 4);
+		assert_int_equal(registrations(lun, 2), 1);
+		assert_int_equal(paths_of(lun), 4);
+	}
+}
+
+static void configuring_an_arbiter_does_not_interrupt_io(void **state)
+{
+	uint32_t peers[3];
+
+	share_three_luns(peers);
+	run_event_loop_ms(200);
+	reserve->tables = 0;
+	configure_arbiter();
+	run_event_loop_ms(1000);
+	assert_string_equal(members_field("/membership"), "member");
+	assert_int_equal(reserve->tables, 0);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	reserve->fixture->config->reservation.arbiter[0] = '\0';
+	manager_reconfigure(reserve->fixture->manager, reserve->fixture->config);
+	run_event_loop_ms(1000);
+	assert_int_equal(reserve->tables, 0);
+	assert_true(all_are_joined(reserve->fixture));
+}
+
+static void configuring_an_arbiter_keeps_a_node_that_is_not_on_it(void **state)
+{
+	uint32_t peers[3];
+
+	share_three_luns(peers);
+	fixture_peer(reserve, 0, 0);
+	run_event_loop_ms(200);
+	configure_arbiter();
+	run_event_loop_ms(1000);
+	assert_string_equal(members_field("/nodes/0/state"), "former");
+	assert_int_equal(reserve->preempt_count, 0);
+}
+
+static void member_removes_the_keys_of_a_node_that_left_the_arbiter(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->tables = 0;
+	fixture_peer(reserve, 0, 0);
+	run_event_loop_ms(200);
+	assert_int_equal(registrations(1, 2) + registrations(2, 2), 0);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_FENCED_NODE_REGISTERED), 2);
+	assert_int_equal(reserve->tables, 0);
+}
+
+/* ---- this node is fenced ---- */
+
+static bool all_are_blocked(struct fixture *fixture)
+{
+	return map_of(0)->blocked && map_of(1)->blocked && map_of(2)->blocked;
+}
+
+static void fenced_node_blocks_all_maps_until_it_is_unfenced(void **state)
+{
+	struct fixture_command_result result;
+	struct manager_status status;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	make_lun_2_unreachable();
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	peer_preempts(0, peers[0], 1);
+	fixture_run(reserve->fixture, all_are_blocked);
+	submit(DSM_RESERVATION_UNFENCE, NULL, &result);
+	run_event_loop_ms(DSM_CLUSTER_FENCED_MS - 50);
+	assert_true(all_are_blocked(reserve->fixture));
+	assert_int_equal(registrations(0, 1) + registrations(1, 1), 0);
+	assert_string_equal(members_field("/membership"), "fenced");
+	manager_status(reserve->fixture->manager, &status);
+	assert_int_equal(status.maps_fenced, 3);
+	make_lun_2_reachable();
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	run_event_loop_ms(100);
+	assert_true(all_are_joined(reserve->fixture));
+	for (unsigned int lun = 0; lun < 3; lun++)
+		assert_false(map_of(lun)->blocked);
+}
+
+/* The unfence is what makes this node notice the fence. */
+static void unfence_right_after_a_fence_blocks_all_maps_first(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	for (unsigned int lun = 0; lun < 3; lun++)
+		peer_preempts(lun, peers[lun], 1);
+	submit(DSM_RESERVATION_UNFENCE, NULL, &result);
+	fixture_run(reserve->fixture, all_are_blocked);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	fixture_run(reserve->fixture, all_are_joined);
+}
+
+static void fenced_node_needs_an_unfence_after_a_reboot(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	peer_preempts(0, peers[0], 1);
+	fixture_run(reserve->fixture, all_are_blocked);
+	reserve->fixture->luns[3] =
+		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
+	fixture_restart_changed(reserve->fixture, REBOOT);
+	log_in_again();
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, NULL), -EKEYREVOKED);
+	run_event_loop_ms(1000);
+	for (unsigned int lun = 0; lun < 4; lun++)
+		assert_int_equal(registrations(lun, 1), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	for (unsigned int lun = 0; lun < 4; lun++)
+		assert_int_equal(registrations(lun, 1), 4);
+}
+
+/* ---- conditions ---- */
+
+static void unreachable_arbiter_is_reported_after_a_delay(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	set_reachable(0, false);
+	run_event_loop_ms(DSM_CLUSTER_WAIT_MS - 100);
+	assert_false(problem_of(EVENT_ARBITER_UNAVAILABLE).active);
+	run_event_loop_ms(200);
+	assert_true(problem_of(EVENT_ARBITER_UNAVAILABLE).active);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_ARBITER_UNAVAILABLE), 1);
+	/* These LUNs have lost all paths, so they need the arbiter again. */
+	assert_int_equal(paths_of(1) + paths_of(2), 0);
+	assert_string_equal(state_of(1), "joining");
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, NULL), -ENODATA);
+	set_reachable(0, true);
+	fixture_run(reserve->fixture, all_are_joined);
+	assert_false(problem_of(EVENT_ARBITER_UNAVAILABLE).active);
+}
+
+static void mistyped_arbiter_is_reported_and_no_lun_is_joined(void **state)
+{
+	strcpy(reserve->fixture->config->reservation.arbiter, "3600mistyped");
+	fixture_restart(reserve->fixture);
+	fixture_log_in(reserve->fixture, NULL);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	assert_true(problem_of(EVENT_ARBITER_UNAVAILABLE).active);
+	assert_int_equal(reserve->changes, 0);
+}
+
+static bool session_is_back_on_luns_1_and_2(struct fixture *fixture)
+{
+	return paths_of(1) == 4 && paths_of(2) == 4;
+}
+
+static void open_luns_recover_paths_without_the_arbiter(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->no_unacked_writes = true;
+	reserve->fixture->luns[0].silent = true;
+	for (uint32_t session = 1; session <= FIXTURE_PORTALS; session++) {
+		fixture_lose(reserve->fixture, session, PLANE_DOWN_RESET);
+		run_event_loop_ms(1);
+		fixture_run(reserve->fixture, session_is_back_on_luns_1_and_2);
+	}
+	assert_int_equal(paths_of(0), 0);
+}
+
+static void lose_keys_of_the_arbiter(void)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->tables = 0;
+	drop_registrations(0);
+	run_event_loop_ms(1000);
+	assert_string_equal(members_field("/membership"), "lost");
+	assert_int_equal(paths_of(1) + paths_of(2), 8);
+}
+
+static void former_member_is_reported_until_it_is_fenced(void **state)
+{
+	struct problem problem;
+
+	lose_keys_of_the_arbiter();
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, NULL), -ENOKEY);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	run_event_loop_ms(1000);
+	problem = problem_of(EVENT_FORMER_MEMBER);
+	assert_non_null(strstr(problem.hint, "pathctl pr unfence --all"));
+	assert_non_null(strstr(problem.hint, "pathctl pr fence 2 --all"));
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_FORMER_MEMBER), 1);
+	assert_int_equal(reserve->preempt_count, 0);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_false(problem_of(EVENT_FORMER_MEMBER).active);
+	assert_int_equal(registrations(1, 2) + registrations(2, 2), 0);
+}
+
+static void former_member_survives_a_restart_and_keeps_luns_closed(void **state)
+{
+	lose_keys_of_the_arbiter();
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	fixture_restart_changed(reserve->fixture, REBOOT);
+	log_in_again();
+	run_event_loop_ms(1000);
+	assert_string_equal(members_field("/nodes/0/state"), "former");
+	assert_true(problem_of(EVENT_FORMER_MEMBER).active);
+	assert_int_equal(reserve->preempt_count, 0);
+	assert_int_equal(paths_of(1) + paths_of(2), 0);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	fixture_run(reserve->fixture, all_are_joined);
+	assert_false(problem_of(EVENT_FORMER_MEMBER).active);
+}
+
+static void roster_of_another_arbiter_is_not_used(void **state)
+{
+	lose_keys_of_the_arbiter();
+	strcpy(reserve->fixture->config->reservation.arbiter, wwid_of(1));
+	fixture_restart(reserve->fixture);
+	assert_string_equal(members_field("/nodes/0/state"), "");
+}
+
+static void register_third_host(unsigned int lun, uint64_t key)
+{
+	const struct sim_port port = { "iqn.2026-01.org.example:third", 1, 1 };
+	const uint32_t login = sim_lun_login(&reserve->luns[lun], &port);
+
+	while (sim_lun_key(&reserve->luns[lun], login) != key) /* unit attentions come first */
+		sim_lun_pr_out(&reserve->luns[lun], login, SCSI_PR_REGISTER_AND_IGNORE,
+			       SCSI_PR_TYPE_NONE, 0, key);
+	run_event_loop_ms(200);
+}
+
+static void foreign_key_on_a_joined_lun_is_reported(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	register_third_host(1, FOREIGN_KEY);
+	assert_true(problem_of(EVENT_FOREIGN_KEY).active);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_FOREIGN_KEY), 1);
+	assert_true(all_are_joined(reserve->fixture));
+	register_third_host(1, 0);
+	assert_false(problem_of(EVENT_FOREIGN_KEY).active);
+}
+
+static void istgt_is_reported_with_three_nodes(void **state)
+{
+	reserve->fixture->luns[0].vendor = "FreeBSD ";
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	run_event_loop_ms(200);
+	assert_false(problem_of(EVENT_PREEMPT_REMOVES_ALL_KEYS).active);
+	register_third_host(0, fixture_node_key(3));
+	assert_true(problem_of(EVENT_PREEMPT_REMOVES_ALL_KEYS).active);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_PREEMPT_REMOVES_ALL_KEYS), 1);
+	register_third_host(0, 0);
+	assert_false(problem_of(EVENT_PREEMPT_REMOVES_ALL_KEYS).active);
+}
+
+/* ---- restarts ---- */
+
+static void restart_without_the_arbiter(void)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->luns[0].present = false;
+	fixture_restart(reserve->fixture);
+	run_event_loop_ms(5000);
+}
+
+static void adopted_luns_stay_open_without_the_arbiter(void **state)
+{
+	use_kernel_plane();
+	restart_without_the_arbiter();
+	assert_string_equal(state_of(1), "joined");
+	assert_int_equal(paths_of(1), 4);
+}
+
+static void adopted_luns_wait_for_the_arbiter_after_losing_all_paths(void **state)
+{
+	use_kernel_plane();
+	restart_without_the_arbiter();
+	set_reachable(1, true);
+	run_event_loop_ms(5000);
+	assert_string_equal(state_of(1), "joining");
+	assert_int_equal(paths_of(1), 0);
+}
+
+static void luns_of_new_sessions_wait_for_the_arbiter(void **state)
+{
+	restart_without_the_arbiter();
+	assert_string_equal(state_of(1), "joining");
+	assert_int_equal(paths_of(1), 0);
+}
+
+/* The previous version stored no roster, no use and no gateways. */
+static void node_is_a_member_after_an_upgrade(void **state)
+{
+	uint32_t peers[3];
+
+	share_three_luns(peers);
+	strcpy(reserve->fixture->config->reservation.arbiter, wwid_of(0));
+	fixture_restart_changed(reserve->fixture, "DROP TABLE rosters;"
+						  "ALTER TABLE reservations DROP COLUMN use;"
+						  "ALTER TABLE reservations DROP COLUMN gateways");
+	log_in_again();
+	fixture_run(reserve->fixture, all_are_joined);
+	assert_string_equal(members_field("/nodes/0/state"), "member");
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+}
+
+static int fence_without_portal_3(const char *sql)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->portals[3].behavior = FIXTURE_REFUSES;
+	fixture_restart_changed(reserve->fixture, sql);
+	run_event_loop_ms(1000);
+	return run_op(DSM_RESERVATION_FENCE, NULL);
+}
+
+static void unreachable_gateway_that_shared_its_keys_does_not_fail_a_fence(void **state)
+{
+	assert_int_equal(fence_without_portal_3(REBOOT), 0);
+}
+
+static void unreachable_gateway_that_was_never_compared_fails_a_fence(void **state)
+{
+	assert_int_equal(fence_without_portal_3(
+				 "UPDATE reservations SET gateways = zeroblob(length(gateways))"),
+			 -ENODATA);
+}
+
+/* ---- a new initiator name ---- */
+
+#define NEW_NAME "iqn.2026-01.org.example:new"
+
+static unsigned int sessions_up(void)
+{
+	struct manager_status status;
+
+	manager_status(reserve->fixture->manager, &status);
+	return (unsigned int)status.sessions_up;
+}
+
+static void renamed_node_gives_up_its_keys_only_after_a_reboot(void **state)
+{
+	const struct dsm_reservation_request unfence = { .op = DSM_RESERVATION_UNFENCE,
+							 .force = true };
+	struct fixture *fixture = reserve->fixture;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+	char old_name[ISCSI_NAME_SIZE];
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(manager_node_set_name(fixture->manager, NEW_NAME, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].initiator = NEW_NAME;
+	fixture_restart(fixture);
+	run_event_loop_ms(30000);
+	assert_int_equal(sessions_up(), 0);
+
+	/* The simulated LUNs refer to the text of the name that a nexus has logged in with. */
+	strcpy(old_name, reserve->initiator);
+	for (unsigned int lun = 0; lun < 3; lun++)
+		for (size_t i = 0; i < reserve->luns[lun].registration_count; i++)
+			if (reserve->luns[lun].registrations[i].port.initiator ==
+			    reserve->initiator)
+				reserve->luns[lun].registrations[i].port.initiator = old_name;
+	strcpy(reserve->initiator, NEW_NAME);
+	fixture_restart_changed(fixture, REBOOT);
+	run_event_loop_ms(30000);
+	assert_int_equal(sessions_up(), 4);
+	assert_string_equal(state_of(0), "twin");
+	run_reservation_request(&unfence, &result);
+	assert_int_equal(result.code, 0);
+	fixture_run(fixture, all_are_joined);
+	for (unsigned int lun = 0; lun < 3; lun++)
+		assert_int_equal(registrations(lun, 2), 1);
+}
+
+/* ---- reservation = scsi2 ---- */
+
+#define RESERVE_6 0x16
+#define RELEASE_6 0x17
+
+static void on_scsi_done(void *owner, const struct manager_scsi_response *response,
+			 const struct fault *fault)
+{
+	assert_null(fault);
+	*(int *)owner = response->status;
+}
+
+/* Return the SCSI status of a 6-byte command to the only map. */
+static int run_cdb(uint8_t opcode)
+{
+	const struct manager_scsi_command command = {
+		.map = fixture_map(reserve->fixture, NULL)->name,
+		.cdb = { opcode },
+		.cdb_length = 6,
+	};
+	int status = -1;
+
+	assert_int_equal(manager_scsi(reserve->fixture->manager, &command, on_scsi_done, &status,
+				      NULL),
+			 0);
+	while (status < 0)
+		assert_true(sd_event_run(reserve->fixture->event, 10000) >= 0);
+	run_event_loop_ms(200);
+	return status;
+}
+
+/* The option applies to all maps, so no LUN can be the arbiter. */
+static void scsi2_reservations_work_but_provide_no_arbiter(void **state)
+{
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_SCSI2;
+	reserve->fixture->luns[0].naa = 3;
+	configure_arbiter();
+	fixture_log_in(reserve->fixture, NULL);
+	assert_int_equal(run_cdb(RESERVE_6), SCSI_GOOD);
+	assert_int_equal(registrations(0, 1), 4);
+	assert_int_equal(paths_of(0), 4);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+	assert_true(problem_of(EVENT_ARBITER_UNAVAILABLE).active);
+	assert_int_equal(run_cdb(RELEASE_6), SCSI_GOOD);
+	assert_int_equal(registrations(0, 1), 0);
+	assert_int_equal(paths_of(0), 4);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		ROW(members_are_listed_only_with_an_arbiter),
+		ROW(only_the_arbiter_uses_aptpl_by_default),
+		ROW(preempt_of_a_member_on_one_lun_needs_force),
+		ROW(node_leaves_the_arbiter_last),
+		ROW(rekey_applies_to_all_luns),
+		ROW(configuring_an_arbiter_does_not_interrupt_io),
+		ROW(configuring_an_arbiter_keeps_a_node_that_is_not_on_it),
+		ROW(member_removes_the_keys_of_a_node_that_left_the_arbiter),
+		ROW(fenced_node_blocks_all_maps_until_it_is_unfenced),
+		ROW(unfence_right_after_a_fence_blocks_all_maps_first),
+		ROW(fenced_node_needs_an_unfence_after_a_reboot),
+		ROW(unreachable_arbiter_is_reported_after_a_delay),
+		ROW(mistyped_arbiter_is_reported_and_no_lun_is_joined),
+		ROW(open_luns_recover_paths_without_the_arbiter),
+		ROW(former_member_is_reported_until_it_is_fenced),
+		ROW(former_member_survives_a_restart_and_keeps_luns_closed),
+		ROW(roster_of_another_arbiter_is_not_used),
+		ROW(foreign_key_on_a_joined_lun_is_reported),
+		ROW(istgt_is_reported_with_three_nodes),
+		ROW(adopted_luns_stay_open_without_the_arbiter),
+		ROW(adopted_luns_wait_for_the_arbiter_after_losing_all_paths),
+		ROW(luns_of_new_sessions_wait_for_the_arbiter),
+		ROW(node_is_a_member_after_an_upgrade),
+		ROW(unreachable_gateway_that_shared_its_keys_does_not_fail_a_fence),
+		ROW(unreachable_gateway_that_was_never_compared_fails_a_fence),
+		ROW(renamed_node_gives_up_its_keys_only_after_a_reboot),
+		ROW(scsi2_reservations_work_but_provide_no_arbiter),
+	};
+
+	return cmocka_run_group_tests_name("manager: arbiter", tests, NULL, NULL);
+}
