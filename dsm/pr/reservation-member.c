@@ -56,6 +56,8 @@ void reservation_close(struct dsm_reservation *pr)
 
 void reservation_end_temporary(struct dsm_reservation *pr)
 {
+	const bool preempted = pr->record.intent == DSM_RESERVATION_FENCED;
+
 	if (pr->record.use != DSM_USE_FENCE_ONLY)
 		return;
 	pr->record.use = DSM_USE_CLOSED;
@@ -64,6 +66,8 @@ void reservation_end_temporary(struct dsm_reservation *pr)
 		return;
 	pr->record.intent = DSM_RESERVATION_UNREGISTERED;
 	reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", "");
+	if (preempted) /* otherwise a join would resume the registration that was removed */
+		reservation_fenced(pr);
 }
 
 void reservation_enter_waiting(struct dsm_reservation *pr)

@@ -96,6 +96,7 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 		pr->record.intent = DSM_RESERVATION_REGISTERED;
 		pr->record_dirty = true;
 		in = true;
+		pr->joined_without_key = false; /* keys that it could not remove are its own */
 		/* The outstanding command may remove one registration, or all. */
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	}

@@ -498,6 +498,7 @@ void host_crash(struct world *world, size_t node)
 	const struct dsm_reservation_record *stored = &host->luns[ARBITER].disk;
 
 	world_trace(world, node, "stops");
+	oracle_on_crash(world, node);
 	host->running = false;
 	host->run_ms = NEVER;
 	for (size_t lun = 0; lun < LUNS; lun++)

@@ -160,6 +160,7 @@ void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool
 void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster_action *action);
 void oracle_on_submit(struct world *world, size_t node, struct host_command *command);
 /** Called before the array of the arbiter restarts. */
+void oracle_on_crash(struct world *world, size_t node);
 void oracle_on_arbiter_restart(struct world *world);
 /** Whether any gateway of @lun lists a key of @node. */
 bool oracle_has_key(struct world *world, size_t node, size_t lun);

@@ -147,6 +147,17 @@ void oracle_check(struct world *world)
 	}
 }
 
+/* If the daemon stops before it has stored that a LUN is closed, the next one finds it open. */
+void oracle_on_crash(struct world *world, size_t node)
+{
+	struct host *host = &world->hosts[node];
+
+	for (size_t lun = 0; lun < LUNS; lun++)
+		if (host->luns[lun].disk.use == DSM_USE_OPEN &&
+		    host_record(host, lun)->use != DSM_USE_OPEN)
+			host->luns[lun].closed_ms = 0;
+}
+
 static bool is_member(const struct host *host)
 {
 	return host->running && host->intent == DSM_RESERVATION_REGISTERED;
@@ -396,6 +407,13 @@ void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster
 		own->closed_ms = MAX_OF(own->closed_ms, arbiter_read_ms(host));
 	if (action->kind == DSM_CLUSTER_SKIPPED) /* it has left the LUN, and cannot reach it */
 		command->must_cover[lun] &= own->dsm.reachable;
+	/* The first phase of a fence decides, although a later restart may reveal a hidden key. */
+	if (action->kind == DSM_CLUSTER_RESULT && command && lun == ARBITER &&
+	    action->result == 0 && command->dsm.request.op == DSM_RESERVATION_FENCE) {
+		const size_t victim = victim_of(&command->dsm.request);
+
+		world->hosts[victim].key_survived = hides_key_unnoticed(world, victim);
+	}
 	if (action->kind == DSM_CLUSTER_RESULT && command && lun != ARBITER) {
 		command->luns_done_ms = world->now_ms;
 		/* A node does not compare the gateways of a LUN that it has left. */
