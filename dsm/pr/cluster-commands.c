@@ -117,7 +117,7 @@ static bool is_exempt(const struct dsm_cluster_command *command, const struct ds
 		return false;
 	if (intent == DSM_RESERVATION_DUPLICATE_ID) /* a forced join replaces the other host */
 		return !(has(command, JOINS) && command->request.force);
-	if (intent == DSM_RESERVATION_FOREIGN)
+	if (intent == DSM_RESERVATION_FOREIGN || (left && view->foreign_key != 0))
 		return true;
 	if (has(command, FENCES))
 		return view->state == DSM_RESERVATION_STATE_FOREIGN || (left && !lun->reachable);

@@ -51,6 +51,12 @@ bool snapshot_has_peer(const struct dsm_reservation_snapshot *snapshot, uint16_t
 /** Update the roster from the arbiter's @keys. @lost: this node has just found its own key lost. */
 void roster_update(struct dsm_cluster *cluster, const struct dsm_reservation_snapshot *keys,
 		   bool lost);
+/**
+ * Make @node a former member if it was never seen on the @arbiter, and no key was ever removed
+ * there. Then the arbiter has lost its keys, or that node uses another one. Returns true if so.
+ */
+bool roster_note_unfenced(struct dsm_cluster *cluster, uint16_t node,
+			  const struct dsm_reservation_snapshot *arbiter);
 bool roster_is_member(const struct dsm_cluster *cluster, uint64_t key);
 /** Whether the arbiter may have restarted since @key was last seen there, or was removed. */
 bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key);

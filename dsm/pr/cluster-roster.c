@@ -102,6 +102,17 @@ void roster_update(struct dsm_cluster *cluster, const struct dsm_reservation_sna
 	roster->generation = keys->generation;
 }
 
+bool roster_note_unfenced(struct dsm_cluster *cluster, uint16_t node,
+			  const struct dsm_reservation_snapshot *arbiter)
+{
+	/* A preempt increments PRGENERATION, and lowers the number of registrations. */
+	if (arbiter->generation > arbiter->registrations ||
+	    dsm_roster_state(&cluster->roster, node) != DSM_NODE_UNKNOWN)
+		return false;
+	set_state(cluster, node, DSM_NODE_FORMER);
+	return true;
+}
+
 static enum dsm_node_state state_of_key(const struct dsm_cluster *cluster, uint64_t key)
 {
 	return reservation_key_owner(key, cluster->key) == RESERVATION_KEY_PEER

@@ -179,6 +179,9 @@ static bool check_members(struct dsm_cluster *cluster, struct dsm_cluster_lun *l
 		return false;
 	if (keys->need == DSM_NEED_ADMIT)
 		return cluster_feed(action, lun, DSM_RESERVATION_ADMIT);
+	for (size_t i = 0; i < keys->peer_count && nonmembers.to_remove != 0; i++)
+		if (roster_note_unfenced(cluster, keys->peers[i], arbiter.snapshot))
+			nonmembers = find_nonmembers(cluster, keys, arbiter.snapshot);
 	if (nonmembers.to_remove != 0)
 		return remove_nonmember(cluster, lun, nonmembers.to_remove, action);
 	return nonmembers.count == 0 && cluster_feed(action, lun, DSM_RESERVATION_OPEN);

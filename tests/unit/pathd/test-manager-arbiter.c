@@ -390,6 +390,29 @@ static void register_third_host(unsigned int lun, uint64_t key)
 	run_event_loop_ms(200);
 }
 
+/* The arbiter has lost its keys before this node's first start, or node 3 uses another arbiter. */
+static void unknown_node_is_kept_if_nobody_was_ever_fenced(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	register_third_host(1, fixture_node_key(3));
+	assert_true(problem_of(EVENT_FORMER_MEMBER).active);
+	assert_int_equal(reserve->preempt_count, 0);
+}
+
+static void unfence_skips_a_lun_that_was_handed_to_another_cluster(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	fixture_peer(reserve, 2, 0);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	register_third_host(2, FOREIGN_KEY);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_int_equal(registrations(2, 1), 0);
+}
+
 static void foreign_key_on_a_joined_lun_is_reported(void **state)
 {
 	uint32_t peers[3];
@@ -611,6 +634,8 @@ int main(void)
 		ROW(former_member_is_reported_until_it_is_fenced),
 		ROW(former_member_survives_a_restart_and_keeps_luns_closed),
 		ROW(roster_of_another_arbiter_is_not_used),
+		ROW(unknown_node_is_kept_if_nobody_was_ever_fenced),
+		ROW(unfence_skips_a_lun_that_was_handed_to_another_cluster),
 		ROW(foreign_key_on_a_joined_lun_is_reported),
 		ROW(istgt_is_reported_with_three_nodes),
 		ROW(adopted_luns_stay_open_without_the_arbiter),
