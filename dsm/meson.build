@@ -5,6 +5,7 @@ dsm_sources = files(
   'barrier.c',
   'cdb.c',
   'decide.c',
+  'drain.c',
   'group.c',
   'identity-compare.c',
   'identity.c',

@@ -72,15 +72,17 @@ struct config_initiator {
 /** [session]: defaults for all sessions. Options of a portal, target or login take precedence. */
 struct config_session {
 	struct plane_session_timers timers;
-	uint32_t reinstate_timeout_ms; /* limit for a write drain while no portal responds */
-	struct iscsi_offer offer;      /* ->data_digest overrides its data digest */
-	unsigned int data_digest;      /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
-	uint32_t login_timeout_ms;     /* for connect() plus the whole login */
-	uint32_t response_timeout_ms;  /* for each login response */
-	uint32_t reconnect_min_ms;     /* first delay after a failed login; then doubles */
-	uint32_t reconnect_max_ms;     /* longest delay between login attempts */
-	uint32_t logout_drain_ms;      /* time for in-flight commands to finish at logout */
-	uint32_t scan_interval_ms;     /* REPORT LUNS period; 0: only on a reported change */
+	uint32_t reinstate_timeout_ms; /* the three limits of a write drain; see dsm-drain.h */
+	uint32_t drain_login_timeout_ms;
+	uint32_t drain_timeout_ms;
+	struct iscsi_offer offer;     /* ->data_digest overrides its data digest */
+	unsigned int data_digest;     /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
+	uint32_t login_timeout_ms;    /* for connect() plus the whole login */
+	uint32_t response_timeout_ms; /* for each login response */
+	uint32_t reconnect_min_ms;    /* first delay after a failed login; then doubles */
+	uint32_t reconnect_max_ms;    /* longest delay between login attempts */
+	uint32_t logout_drain_ms;     /* time for in-flight commands to finish at logout */
+	uint32_t scan_interval_ms;    /* REPORT LUNS period; 0: only on a reported change */
 	enum login_scan_mode scan;
 	uint32_t queue_depth;           /* commands outstanding on one session; 1 .. 4096 */
 	uint32_t login_concurrency;     /* concurrent logins, all targets together */

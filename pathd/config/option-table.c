@@ -192,7 +192,17 @@ const struct option option_table[] = {
 	  "when a target reports a LUN change, reread the WWIDs on all of its sessions", FIXED },
 	{ "session", "reinstate-timeout",
 	  NUMBER(session.reinstate_timeout_ms, 0, 600000, "milliseconds"), "5000",
-	  "how long unacknowledged writes are delayed if the target does not respond", LIVE },
+	  "how long unacknowledged writes are delayed if the portal is unreachable or refuses the "
+	  "login",
+	  LIVE },
+	{ "session", "drain-login-timeout",
+	  NUMBER(session.drain_login_timeout_ms, 0, 600000, "milliseconds"), "25000",
+	  "how long unacknowledged writes are delayed if the portal accepts connections but does "
+	  "not respond",
+	  LIVE },
+	{ "session", "drain-timeout", NUMBER(session.drain_timeout_ms, 0, 600000, "milliseconds"),
+	  "240000",
+	  "how long unacknowledged writes are delayed at most, even if the target responds", LIVE },
 	{ "session", "login-timeout", NUMBER(session.login_timeout_ms, 100, 600000, "milliseconds"),
 	  "15000", "time limit for connecting and completing the login", LIVE },
 	{ "session", "response-timeout",

@@ -143,7 +143,8 @@ static void report(struct login_driver *driver)
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
 		result.no_response = !driver->tcp_connected && is_no_response(driver->fault.code);
-		result.slow = driver->slow || iscsi_login_status(driver->login) >> 8 == 3;
+		result.connected = driver->tcp_connected;
+		result.unanswered = driver->slow && driver->fault.code == -ETIMEDOUT;
 	} else {
 		cache_host_address(driver);
 		result.peer = *current_address(driver);

@@ -76,7 +76,8 @@ struct login_result {
 	const struct fault *fault;                 /* NULL on success */
 	enum iscsi_login_retry retry;              /* valid on failure */
 	bool no_response; /* failed because no host responded, not even with a TCP reset */
-	bool slow;        /* connected, but then timed out or got a target error (status class 3) */
+	bool connected;   /* failed after a TCP connection was established */
+	bool unanswered;  /* failed because the login timed out on that connection */
 	struct iscsi_address address; /* final address, after redirects */
 	union resolve_address peer;   /* final address, numeric; zeroed on failure */
 	bool redirected;

@@ -163,8 +163,8 @@ static const struct event_row rows[] = {
 	  "confirmation. If the target still executes one of the original writes, it overwrites "
 	  "newer data. Check the target's log for stalled commands, and verify the data if there "
 	  "were any. To make this less likely, give each portal group more than one portal "
-	  "(`pathctl doctor` lists those with only one), or raise reinstate-timeout in "
-	  "pathd.conf(5)." },
+	  "(`pathctl doctor` lists those with only one), or raise the option that the event "
+	  "names; see pathd.conf(5)." },
 	{ EVENT_MAP_LOAD_FAILED, NULL, NULL, "map-load-failed", "fe35f12bec80430996560b216af56630",
 	  "The table of map @PATHD_OBJECT@ cannot be loaded into the kernel",
 	  "The map has no device-mapper device, or its device has an outdated set of paths. "

@@ -131,7 +131,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	if (link->negotiated)
 		*link->negotiated = found->negotiated;
 	if (!found->running) {
-		write_drain_begin(session, number);
+		write_drain_begin(session, number, (struct write_drain_loss){ 0 });
 		drain_on_adoption(session);
 		session_connect(session, true);
 		return;

@@ -34,7 +34,7 @@ struct map_no_path no_path_policy(const struct no_path_input *input)
 	/* No path will return, and a process that waits for one could never close the map. */
 	if (input->logged_out)
 		return (struct map_no_path){ .action = PLANE_NO_PATH_FAIL };
-	/* This is not an outage, and reinstate-timeout limits the wait. */
+	/* This is not an outage, and the write drain has its own time limits. */
 	if (input->draining && !input->no_queueing)
 		return (struct map_no_path){ .action = PLANE_NO_PATH_QUEUE };
 	no_path.timeout_ms += input->extra_ms;

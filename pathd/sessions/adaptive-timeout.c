@@ -86,7 +86,7 @@ void adaptive_timeout_on_expiry(struct session *session)
 			continue;
 		if (!first)
 			first = map;
-		if (entry && !entry->finished) {
+		if (entry && !write_drain_lun_is_finished(entry)) {
 			warn_timeout_extended(map, timeout_ms);
 			reported = true;
 		}

@@ -74,9 +74,9 @@ static uint32_t group_with_writes(const struct session *session)
 
 	list_for_each(drain, &manager->write_drains, node)
 		if (drain->session == session || holds_record_of(drain, session))
-			group = write_drain_merge_groups(group, drain->portal_group);
+			group = dsm_drain_merge_groups(group, drain->machine.portal_group);
 	if (unlisted_luns_block_target(manager, session->target->name))
-		group = write_drain_merge_groups(group, session->identity.open_group);
+		group = dsm_drain_merge_groups(group, session->identity.open_group);
 	return group;
 }
 
@@ -203,7 +203,7 @@ void crash_recovery_attach_session(struct session *session)
 		drain->session_id = session->nexus.id;
 		session->drain = drain;
 		session->identity.open = true;
-		session->identity.open_group = drain->portal_group;
+		session->identity.open_group = drain->machine.portal_group;
 		return;
 	}
 }
@@ -226,7 +226,7 @@ void crash_recovery_on_settled(struct session *session)
 {
 	struct write_drain *drain = session->drain;
 
-	if (!drain || !drain->crash_recovery || !drain->reinstated ||
+	if (!drain || !drain->crash_recovery || !write_drain_is_reinstated(drain) ||
 	    (!drain->luns_listed && add_unprobed_paths(drain) < 0))
 		return;
 	drain->luns_listed = true;
@@ -247,7 +247,7 @@ static bool may_have_written(const struct write_drain *drain, const struct map *
 	list_for_each(path, &map->paths, in_map) {
 		const struct write_drain_lun *entry = crash_recovery_lun_of_path(drain, path);
 
-		if (entry && !entry->finished)
+		if (entry && !write_drain_lun_is_finished(entry))
 			return true;
 	}
 	unlisted_luns_check_map(drain, map->record);

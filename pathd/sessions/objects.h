@@ -51,11 +51,10 @@ struct session_retry {
 	uint32_t pause_ms;      /* the last delay before jitter */
 	uint32_t attempts;      /* failed logins since the last success */
 	struct backoff_flap_state flap_state;
-	unsigned int auth_attempt;  /* for iscsi_chap_offer() */
-	bool no_response;           /* no host responded to the last attempt */
-	bool other_portal_done;     /* do not drain through another portal again in this outage */
-	bool drain_deadline_passed; /* the drain interrupts a slow login only once per outage */
-	struct fault fault;         /* why the last attempt failed; code 0: none */
+	unsigned int auth_attempt; /* for iscsi_chap_offer() */
+	bool no_response;          /* no host responded to the last attempt */
+	bool other_portal_done;    /* do not drain through another portal again in this outage */
+	struct fault fault;        /* why the last attempt failed; code 0: none */
 };
 
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */

@@ -17,9 +17,6 @@
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
 #define UNKNOWN_CONNECT_MS 3500
-/* If a login takes 3 times as long as the last, within these bounds, drain via another portal. */
-#define DRAIN_DELAY_MIN_MS 5
-#define DRAIN_DELAY_MAX_MS 15
 
 /* ---- the login ---- */
 
@@ -342,7 +339,7 @@ static void reject_unencrypted(struct session *session, const struct login_resul
 	};
 
 	close(result->fd);
-	write_drain_on_login_failure(session, false);
+	write_drain_on_login_failure(session, result);
 	session_on_failure(session, &fault, ISCSI_LOGIN_RETRY_SOON);
 }
 
@@ -356,7 +353,7 @@ static void on_login(void *owner, const struct login_result *result)
 	if (!result->no_response)
 		login_mark_reachable(session);
 	if (result->fault)
-		write_drain_on_login_failure(session, result->slow);
+		write_drain_on_login_failure(session, result);
 	if (result->fault)
 		session_on_failure(session, result->fault, result->retry);
 	else if (lacks_required_ipsec(session, result))
@@ -396,9 +393,6 @@ void session_on_admitted(struct admission_request *request)
 {
 	struct session *session = container_of(request, struct session, admission);
 	struct manager *manager = session->nexus.manager;
-	const uint64_t now_ms = manager_now_ms(manager);
-	const uint32_t usual_ms = 3 * session->link.login_ms;
-	const uint32_t drain_delay_ms = MIN_OF(usual_ms, (uint32_t)DRAIN_DELAY_MAX_MS);
 	struct fault fault = { 0 };
 
 	if (manager->closing)
@@ -408,9 +402,7 @@ void session_on_admitted(struct admission_request *request)
 		fail_later(session, &fault);
 		return;
 	}
-	if (session->drain && !session->retry.drain_deadline_passed)
-		timer_set(session->retry.timer,
-			  now_ms + MAX_OF(drain_delay_ms, (uint32_t)DRAIN_DELAY_MIN_MS));
+	write_drain_watch_login(session);
 }
 
 void session_connect(struct session *session, bool urgent)

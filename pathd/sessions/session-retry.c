@@ -4,6 +4,7 @@
  * which also makes the target abort the tasks of the failed nexus. Further attempts use a growing,
  * jittered delay.
  */
+#include <errno.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -116,13 +117,7 @@ int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		session_on_failure(session, &fault, ISCSI_LOGIN_RETRY_NEVER);
 		break;
 	case MANAGER_SESSION_CONNECTING:
-		session->retry.drain_deadline_passed = true;
-		/*
-		 * Cancel the running login, because two logins with the same ISID would terminate
-		 * each other.
-		 */
-		if (write_drain_other_portal(session))
-			session_cancel_login(session);
+		write_drain_watch_login(session);
 		break;
 	case MANAGER_SESSION_PROBING:
 	case MANAGER_SESSION_UP:
@@ -247,6 +242,15 @@ static void reconnect(struct session *session, enum plane_down reason, uint64_t 
 		timer_set(retry->timer, retry->at_ms);
 }
 
+static struct write_drain_loss describe_loss(const struct session *session, enum plane_down reason,
+					     const struct fault *fault)
+{
+	if (reason == PLANE_DOWN_TIMEOUT)
+		return (struct write_drain_loss){ .unresponsive_ms =
+							  session_timers(session).path_timeout_ms };
+	return (struct write_drain_loss){ .portal_reachable = !fault || fault->code != -ENETDOWN };
+}
+
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault)
 {
@@ -260,7 +264,8 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->link.address[0] = '\0';
 	session->link.local[0] = '\0';
 	session->link.interface[0] = '\0';
-	write_drain_begin(session, nexus); /* even a logout may have interrupted slow writes */
+	/* Even a logout may have interrupted slow writes. */
+	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
 	nexus_take_down(&session->nexus);
 	if (reason == PLANE_DOWN_TIMEOUT)
 		adaptive_timeout_on_expiry(session);
@@ -279,7 +284,6 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->retry.down_since_ms = now_ms;
 	session->retry.other_portal_done =
 		logged_out; /* after a logout, the next login follows immediately */
-	session->retry.drain_deadline_passed = logged_out;
 	session->retry.fault.code = 0;
 	session->nexus.rejected = false;
 	nexus_set_state(&session->nexus, MANAGER_SESSION_WAITING,

@@ -8,6 +8,7 @@
 
 #include "discovery/discovery.h"
 #include "objects.h"
+#include "pathd/dsm-drain.h"
 
 struct ipsec_portal;
 
@@ -148,15 +149,28 @@ uint32_t adaptive_timeout_ms(const struct session *session,
 			     const struct plane_session_timers *timers);
 
 /* write-drain.c */
+/** What the write drains of a map wait for. If there are several: the one that may last longest. */
+struct write_drain_status {
+	bool active;         /* false: the map has no write drain, and the rest is zero */
+	uint32_t session_id; /* the failed session; 0: it no longer exists */
+	enum dsm_drain_wait wait;
+	uint64_t since_ms;
+	uint32_t remaining_ms; /* until the timeout, if nothing changes; UINT32_MAX: no limit */
+};
+struct write_drain_status write_drain_status(const struct map *map);
+/** How a connection has failed. All zero if that is not known. */
+struct write_drain_loss {
+	uint32_t unresponsive_ms; /* how long it had awaited a response before it timed out */
+	bool portal_reachable;    /* it did not time out or lose its carrier */
+};
 /** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
-void write_drain_begin(struct session *session, uint32_t nexus);
+void write_drain_begin(struct session *session, uint32_t nexus, struct write_drain_loss loss);
 /**
  * Called when the session has logged in again. In the same portal group, each path sends a barrier
  * after its probe. In another group, the drain can only time out.
  */
 void write_drain_on_login(struct session *session);
-/** Records a failed login. @slow is as in struct login_result. */
-void write_drain_on_login_failure(struct session *session, bool slow);
+void write_drain_on_login_failure(struct session *session, const struct login_result *result);
 /**
  * Called when @path has been probed on the current nexus. Starts a barrier if its LUN needs one.
  */
@@ -227,6 +241,11 @@ void crash_recovery_on_settled(struct session *session);
  * in, because it is the same I_T nexus, unless a barrier takes longer than reinstate-timeout.
  */
 bool write_drain_other_portal(struct session *session);
+/**
+ * Cancels the session's running login in favour of another portal if it takes too long, or sets the
+ * session's timer to check again.
+ */
+void write_drain_watch_login(struct session *session);
 /**
  * Runs the drain on a connection to the session's own portal that was logged in for this purpose.
  * Consumes @fd.

@@ -41,14 +41,12 @@ static void finish_barrier(struct task *task, const struct fault *fault)
 	struct write_drain_lun *entry = lun_of_task(task);
 
 	entry->task = NULL;
-	if (fault)
-		write_drain_set_barrier(drain, entry, false);
+	write_drain_barrier_event(drain, entry,
+				  fault ? DSM_DRAIN_BARRIER_STOPPED : DSM_DRAIN_BARRIER_DONE);
 	if (fault)
 		log_line(LOG_LEVEL_INFO,
 			 "session %u: cannot confirm that unacknowledged writes have finished: %s",
 			 drain->session_id, fault->text);
-	else
-		write_drain_finish_lun(drain, entry, true);
 	task_free(task);
 	write_drain_check_done(drain);
 }
@@ -61,8 +59,10 @@ static void step(struct task *task, const struct dsm_probe_event *event)
 	const int action = dsm_barrier_handle(&task->buffer->barrier, event, &fault);
 	struct write_drain_lun *entry = lun_of_task(task);
 
-	if (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP)
-		write_drain_set_barrier(task->owner, entry, action == DSM_PROBE_SEND);
+	if (action == DSM_PROBE_SEND)
+		write_drain_barrier_event(task->owner, entry, DSM_DRAIN_BARRIER_STARTED);
+	else if (action == DSM_PROBE_SLEEP)
+		write_drain_barrier_event(task->owner, entry, DSM_DRAIN_BARRIER_STOPPED);
 	task->command.ordered = barrier->ordered;
 	if (action == DSM_PROBE_SEND)
 		task_execute(task, entry->lun, command->cdb, command->cdb_length,

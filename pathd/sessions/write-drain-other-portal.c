@@ -20,31 +20,24 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "util/log.h"
+#include "util/timer.h"
 
-#define ATTEMPT_MS 1000 /* our limit for each login */
-
-/*
- * If the open-nexus record has no portal group, the group of the session's portal is the best
- * guess.
- */
-static bool is_failed_group(const struct write_drain *drain, uint32_t portal_group)
-{
-	const uint32_t failed = drain->portal_group != STORE_GROUP_UNKNOWN
-					? drain->portal_group
-					: session_portal_group(drain->session);
-
-	return portal_group == failed && failed != STORE_GROUP_UNKNOWN;
-}
+/* Our limits for how long a login may take before the drain tries another route. */
+#define CONNECT_PATIENCE_MIN_MS 5U /* the first of an outage, if the portal may be down */
+#define CONNECT_PATIENCE_MAX_MS 15U
+#define FIRST_PATIENCE_MS 100U /* the first of an outage, if the portal is probably working */
+#define PATIENCE_MS 1000U      /* any other */
 
 static bool same_group(const struct write_drain *drain, const struct session *other)
 {
-	return other->target == drain->session->target &&
-	       is_failed_group(drain, session_portal_group(other));
+	return dsm_drain_is_failed_group(&drain->machine, session_portal_group(other),
+					 session_portal_group(drain->session));
 }
 
 static struct write_drain_route route_of(const struct session *session)
 {
-	struct write_drain_route route = { .address = session->identity.address };
+	struct write_drain_route route = { .address = session->identity.address,
+					   .login_ms = session->link.login_ms };
 
 	strcpy(route.from, session->identity.from);
 	return route;
@@ -100,7 +93,7 @@ static void collect_routes(struct write_drain *drain)
 
 	other_portal->count = 0;
 	other_portal->next = 0;
-	list_for_each(other, &drain->manager->sessions, node) {
+	list_for_each(other, &failed->target->sessions, of_target) {
 		const struct write_drain_route route = route_of(other);
 
 		if (other_portal->count == WRITE_DRAIN_ROUTES_MAX)
@@ -127,11 +120,6 @@ bool write_drain_login_running(const struct write_drain *drain)
 	return drain->other_portal.driver || drain->other_portal.barrier;
 }
 
-bool write_drain_login_connected(const struct write_drain *drain)
-{
-	return drain->other_portal.barrier || login_driver_is_connected(drain->other_portal.driver);
-}
-
 /* ---- the barrier ---- */
 
 static void try_next(struct write_drain *drain);
@@ -143,7 +131,8 @@ static const char *portal_name(const struct write_drain *drain)
 
 static void on_outstanding(void *owner, uint64_t lun, bool out)
 {
-	write_drain_set_barrier(owner, write_drain_find_lun(owner, lun), out);
+	write_drain_barrier_event(owner, write_drain_find_lun(owner, lun),
+				  out ? DSM_DRAIN_BARRIER_STARTED : DSM_DRAIN_BARRIER_STOPPED);
 }
 
 static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
@@ -151,10 +140,8 @@ static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
 	struct write_drain *drain = owner;
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 
-	if (fault)
-		write_drain_set_barrier(drain, entry, false);
-	else
-		write_drain_finish_lun(drain, entry, true);
+	write_drain_barrier_event(drain, entry,
+				  fault ? DSM_DRAIN_BARRIER_STOPPED : DSM_DRAIN_BARRIER_DONE);
 	if (fault)
 		log_line(LOG_LEVEL_INFO,
 			 "session %u: cannot confirm through %s that unacknowledged writes "
@@ -166,11 +153,13 @@ static void on_barrier(void *owner, const struct fault *fault)
 {
 	struct write_drain *drain = owner;
 	struct session *session = drain->session;
+	const bool reinstated = drain->machine.reinstated;
 
 	drain->other_portal.barrier = NULL;
+	write_drain_event(drain, &(struct dsm_drain_event){ .kind = DSM_DRAIN_DISCONNECTED });
 	for (size_t i = 0; i < drain->count; i++)
-		write_drain_set_barrier(drain, &drain->luns[i], false);
-	if (fault || !drain->other_portal.same_nexus) {
+		write_drain_barrier_event(drain, &drain->luns[i], DSM_DRAIN_BARRIER_STOPPED);
+	if (fault || !reinstated) {
 		try_next(drain);
 		return;
 	}
@@ -207,7 +196,7 @@ static int start_barriers(struct write_drain *drain, int fd,
 	for (size_t i = 0; i < drain->count; i++) {
 		const struct write_drain_lun *entry = &drain->luns[i];
 
-		if (drain->other_portal.same_nexus && !entry->finished)
+		if (drain->machine.reinstated && !write_drain_lun_is_finished(entry))
 			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
 	}
 	return barrier_start(drain->manager->setup.event, fd, negotiated, luns, count,
@@ -220,12 +209,23 @@ static int start_barriers(struct write_drain *drain, int fd,
 static void drain_on_connection(struct write_drain *drain, int fd,
 				const struct iscsi_negotiated *negotiated)
 {
-	drain->other_portal.barrier_ticks = 0;
+	struct manager *manager = drain->manager;
 	/* The portal may have changed its group, or redirected the login to another group. */
-	drain->other_portal.same_nexus = negotiated->has_portal_group &&
-					 is_failed_group(drain, negotiated->portal_group);
-	if (start_barriers(drain, fd, negotiated) < 0)
-		try_next(drain);
+	const struct dsm_drain_event event = {
+		.kind = DSM_DRAIN_TEMPORARY_LOGIN,
+		.portal_group = negotiated->has_portal_group ? negotiated->portal_group
+							     : DSM_DRAIN_GROUP_UNKNOWN,
+		.expected_group = session_portal_group(drain->session),
+		.shares_sessions = true,
+	};
+
+	write_drain_event(drain, &event);
+	drain->other_portal.reconnect_ms = manager_now_ms(manager) +
+					   manager->setup.config->session.reinstate_timeout_ms;
+	if (start_barriers(drain, fd, negotiated) == 0)
+		return;
+	write_drain_event(drain, &(struct dsm_drain_event){ .kind = DSM_DRAIN_DISCONNECTED });
+	try_next(drain);
 }
 
 static void on_login(void *owner, const struct login_result *result)
@@ -234,7 +234,7 @@ static void on_login(void *owner, const struct login_result *result)
 
 	drain->other_portal.driver = NULL;
 	if (result->fault) {
-		drain->slow = result->slow;
+		write_drain_login_failed(drain, result, drain->other_portal.began_ms);
 		if (previous_credentials_try_next(drain->session, result->retry, result->fault))
 			drain->other_portal.next--;
 		try_next(drain);
@@ -259,6 +259,21 @@ void write_drain_own_portal(struct session *session, int fd,
 	drain_on_connection(session->drain, fd, negotiated);
 }
 
+/*
+ * Returns how long a login that starts at @began_ms may take before the next route gets its turn.
+ * The time grows with the outage, so that a target that has become slow can complete a login.
+ * @usual_ms: duration of an earlier login
+ */
+static uint32_t patience_ms(const struct session *session, uint64_t began_ms, uint32_t usual_ms)
+{
+	const uint32_t most_ms = session->nexus.manager->setup.config->session.login_timeout_ms;
+	const uint64_t age_ms = began_ms - session->retry.down_since_ms;
+	const uint64_t least_ms = MAX_OF(3 * usual_ms, PATIENCE_MS);
+	const uint64_t grown_ms = MAX_OF(age_ms / 2, least_ms);
+
+	return (uint32_t)MIN_OF(grown_ms, (uint64_t)most_ms);
+}
+
 /* Starts a login on the next route. Returns false if no route is left. */
 static bool log_in_next(struct write_drain *drain)
 {
@@ -273,8 +288,10 @@ static bool log_in_next(struct write_drain *drain)
 
 		plan.address = route->address;
 		strcpy(plan.from, route->from);
-		plan.login_timeout_ms = MIN_OF(plan.login_timeout_ms, (uint32_t)ATTEMPT_MS);
-		plan.response_timeout_ms = MIN_OF(plan.response_timeout_ms, plan.login_timeout_ms);
+		other_portal->began_ms = manager_now_ms(manager);
+		plan.login_timeout_ms = patience_ms(drain->session, other_portal->began_ms,
+						    route->login_ms);
+		plan.response_timeout_ms = plan.login_timeout_ms;
 		plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		if (code == 0)
@@ -302,4 +319,55 @@ bool write_drain_other_portal(struct session *session)
 		return false;
 	collect_routes(drain);
 	return log_in_next(drain);
+}
+
+/* ---- interrupting the session's own login ---- */
+
+static uint32_t usual_login_ms(const struct session *session)
+{
+	const struct session *other;
+	uint32_t longest_ms = 0;
+
+	if (session->link.login_ms != 0)
+		return session->link.login_ms;
+	list_for_each(other, &session->target->sessions, of_target)
+		longest_ms = MAX_OF(longest_ms, other->link.login_ms);
+	return longest_ms;
+}
+
+/*
+ * A portal that has closed or reset the connection is reachable, and will probably accept or refuse
+ * the login soon. Cancelling that login would only make the target do the same work again.
+ */
+static uint32_t own_patience_ms(const struct session *session)
+{
+	const struct write_drain *drain = session->drain;
+	const uint32_t usual_ms = usual_login_ms(session);
+	const uint32_t connect_ms = MAX_OF(3 * usual_ms, CONNECT_PATIENCE_MIN_MS);
+
+	if (drain->other_portal.count > 0 || session->retry.attempts > 0 ||
+	    !session->nexus.ever_connected)
+		return patience_ms(session, session->link.began_ms, usual_ms);
+	if (drain->portal_reachable)
+		return MAX_OF(3 * usual_ms, FIRST_PATIENCE_MS);
+	return MIN_OF(connect_ms, CONNECT_PATIENCE_MAX_MS);
+}
+
+void write_drain_watch_login(struct session *session)
+{
+	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
+	uint64_t due_ms;
+
+	if (!session->drain || !session->link.driver)
+		return;
+	due_ms = session->link.began_ms + own_patience_ms(session);
+	if (now_ms < due_ms || !write_drain_other_portal(session)) {
+		timer_set(session->retry.timer, now_ms < due_ms ? due_ms : now_ms + PATIENCE_MS);
+		return;
+	}
+	if (login_driver_is_connected(session->link.driver))
+		write_drain_event(session->drain,
+				  &(struct dsm_drain_event){ .kind = DSM_DRAIN_LOGIN_UNANSWERED });
+	/* Two logins with the same ISID would terminate each other. */
+	session_cancel_login(session);
 }

@@ -2,8 +2,8 @@
 /*
  * The write drain (write-drain.c) while a map has no usable path.
  *
- * reinstate-timeout trades safety for availability. Without a path there is nothing to gain, so the
- * timeout is paused, and the drain continues when a path returns.
+ * The time limits trade safety for availability. Without a path there is nothing to gain, so they
+ * are paused, and the drain continues when a path returns.
  *
  * The no-path policy must still apply to the held writes. The engine fails them itself and then
  * holds new writes (engine/order.c). The kernel holds them in the blocked SCSI device, beyond the
@@ -123,7 +123,7 @@ void drain_reconnect(struct session *session)
 	    manager_now_ms(session->nexus.manager) < session->retry.not_before_ms)
 		return;
 	session_cancel_login(session);
-	session->retry.drain_deadline_passed = false;
+	session->drain->other_portal.count = 0;
 	session_connect(session, true);
 }
 
@@ -138,7 +138,7 @@ static bool block_stalled_maps(struct write_drain *drain)
 		struct write_drain_lun *entry = &drain->luns[i];
 		struct map *map = drain_map(drain, entry);
 
-		if (entry->finished)
+		if (write_drain_lun_is_finished(entry))
 			continue;
 		if (!entry->wwid[0] ||
 		    (map && !entry->blocks_map && map_count_usable(map, NULL) > 0) ||
@@ -174,7 +174,7 @@ static const struct write_drain_lun *undrained_lun(const struct write_drain *dra
 						   const struct map *map)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->luns[i].finished &&
+		if (!write_drain_lun_is_finished(&drain->luns[i]) &&
 		    strcmp(drain->luns[i].wwid, map->record->stored.wwid) == 0)
 			return &drain->luns[i];
 	return NULL;
@@ -215,7 +215,8 @@ static bool has_undrained_writes(const struct map *map)
 
 	list_for_each(drain, &map->manager->write_drains, node)
 		for (size_t i = 0; i < drain->count; i++)
-			if (!drain->luns[i].finished && map_path(map, drain->luns[i].path_id))
+			if (!write_drain_lun_is_finished(&drain->luns[i]) &&
+			    map_path(map, drain->luns[i].path_id))
 				return true;
 	return false;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Write drain: lifecycle and timeouts. See write-drain.h for the concept.
+ * Write drain: lifecycle, and the events and actions of its state machine. See write-drain.h for the concept.
  *
  * The data plane holds the unacknowledged writes of a failed nexus until their LUN has completed a
  * barrier, either on the reinstated session or through another portal of the group.
- * reinstate-timeout runs only while the portal group does not respond and another path is usable.
  */
 #include "write-drain.h"
 
@@ -17,34 +16,22 @@
 #include "util/log.h"
 #include "util/timer.h"
 
-/*
- * reinstate-timeout is counted in timer ticks. If the host stalls for a long time, only one tick is
- * counted, and responses that arrived in the meantime are processed before the drain times out.
- */
-#define TIMEOUT_TICKS 5
 #define WARN_AFTER_MS 10000 /* our limit: a longer drain causes a warning */
-#define DRAIN_MAX_MS 600000 /* upper limit of a drain, and of a data plane command */
-/* our limit: how long a barrier pauses all I/O to its LUN, not only the unacknowledged writes */
-#define BARRIER_PAUSE_MAX_MS 30000
 
-static uint32_t timeout_ms(const struct manager *manager)
+_Static_assert(STORE_GROUP_UNKNOWN == DSM_DRAIN_GROUP_UNKNOWN &&
+		       STORE_GROUP_SEVERAL == DSM_DRAIN_GROUP_SEVERAL,
+	       "open-nexus records store dsm_drain.portal_group");
+
+static struct dsm_drain_limits limits_of(const struct write_drain *drain)
 {
-	return manager->setup.config->session.reinstate_timeout_ms;
-}
+	const struct config_session *config = &drain->manager->setup.config->session;
 
-/* The time limit that applies even if the target keeps responding. */
-static uint32_t limit_ms(const struct manager *manager)
-{
-	const uint32_t held_ms = manager->setup.plane_ops->holds_unacked_ms;
-
-	return held_ms > 0 ? MIN_OF(held_ms, (uint32_t)DRAIN_MAX_MS) : DRAIN_MAX_MS;
-}
-
-uint32_t write_drain_merge_groups(uint32_t a, uint32_t b)
-{
-	if (a == STORE_GROUP_UNKNOWN)
-		return b;
-	return b == a || b == STORE_GROUP_UNKNOWN ? a : STORE_GROUP_SEVERAL;
+	return (struct dsm_drain_limits){
+		.reinstate_ms = config->reinstate_timeout_ms,
+		.login_ms = config->drain_login_timeout_ms,
+		.total_ms = config->drain_timeout_ms,
+		.hold_ms = drain->released ? 0 : drain->manager->setup.plane_ops->holds_unacked_ms,
+	};
 }
 
 uint32_t session_portal_group(const struct session *session)
@@ -64,40 +51,65 @@ static void release_writes(const struct write_drain *drain, const uint64_t *lun)
 						  lun);
 }
 
-void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *entry, bool out)
+/* Passes @event to the state machine and performs the actions that concern only this LUN. */
+static unsigned int lun_event(struct write_drain *drain, struct write_drain_lun *entry,
+			      const struct dsm_drain_lun_event *event)
 {
-	const struct plane_ops *ops = drain->manager->setup.plane_ops;
+	const struct manager *manager = drain->manager;
+	const struct dsm_drain_limits limits = limits_of(drain);
+	const unsigned int actions = dsm_drain_lun_handle(&entry->machine, &drain->machine, &limits,
+							  event);
 
-	if (drain->nexus == 0 || entry->finished || out == (entry->barrier_ms != 0))
-		return;
-	entry->barrier_ms = out ? manager_now_ms(drain->manager) : 0;
-	ops->session_barrier(drain->manager->plane, drain->session_id, entry->lun, out);
-}
-
-void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry,
-			    bool confirmed)
-{
-	const struct path *path = drain->session ? path_at(&drain->session->nexus, entry->lun)
-						 : NULL;
-
-	entry->finished = true;
-	entry->barrier_ms = 0;
+	if (drain->nexus != 0 && (actions & (DSM_DRAIN_DO_PAUSE_IO | DSM_DRAIN_DO_RESUME_IO)))
+		manager->setup.plane_ops->session_barrier(manager->plane, drain->session_id,
+							  entry->lun,
+							  actions & DSM_DRAIN_DO_PAUSE_IO);
+	if (!(actions & DSM_DRAIN_DO_RELEASE))
+		return actions;
 	if (drain->nexus != 0)
 		release_writes(drain, &entry->lun);
-	if (confirmed && path)
-		adaptive_timeout_on_drained(drain->session, path->map);
 	if (drain->crash_recovery || entry->blocks_map)
 		map_touch(drain_map(drain, entry));
+	return actions;
+}
+
+void write_drain_barrier_event(struct write_drain *drain, struct write_drain_lun *entry,
+			       enum dsm_drain_lun_event_kind kind)
+{
+	const struct dsm_drain_lun_event event = { .kind = kind,
+						   .now_ms = manager_now_ms(drain->manager) };
+
+	lun_event(drain, entry, &event);
+}
+
+void write_drain_event(struct write_drain *drain, const struct dsm_drain_event *event)
+{
+	const struct dsm_drain_limits limits = limits_of(drain);
+
+	dsm_drain_handle(&drain->machine, &limits, event);
+}
+
+void write_drain_login_failed(struct write_drain *drain, const struct login_result *result,
+			      uint64_t began_ms)
+{
+	const struct dsm_drain_event event = {
+		.kind = result->unanswered ? DSM_DRAIN_LOGIN_UNANSWERED : DSM_DRAIN_LOGIN_REFUSED,
+		.duration_ms = result->connected
+				       ? (uint32_t)(manager_now_ms(drain->manager) - began_ms)
+				       : 0,
+	};
+
+	write_drain_event(drain, &event);
 }
 
 static void cancel_barriers(struct write_drain *drain)
 {
 	if (!drain->manager->closing)
 		for (size_t i = 0; i < drain->count; i++)
-			write_drain_set_barrier(drain, &drain->luns[i], false);
+			write_drain_barrier_event(drain, &drain->luns[i],
+						  DSM_DRAIN_BARRIER_STOPPED);
 	write_drain_login_stop(drain);
-	drain->reinstated = false;
-	drain->slow = false;
+	write_drain_event(drain, &(struct dsm_drain_event){ .kind = DSM_DRAIN_DISCONNECTED });
 	drain->logged_in = false;
 	for (size_t i = 0; i < drain->count; i++)
 		if (drain->luns[i].task)
@@ -129,7 +141,7 @@ void write_drains_free(struct manager *manager)
 bool write_drain_check_done(struct write_drain *drain)
 {
 	for (size_t i = 0; i < drain->count; i++)
-		if (!drain->luns[i].finished)
+		if (!write_drain_lun_is_finished(&drain->luns[i]))
 			return true;
 	if (!drain->luns_listed)
 		return true;
@@ -139,7 +151,7 @@ bool write_drain_check_done(struct write_drain *drain)
 	return false;
 }
 
-/* ---- timeouts ---- */
+/* ---- ticks ---- */
 
 /*
  * Returns true if a barrier for @entry is running, or will start when its path has been probed. A
@@ -152,7 +164,7 @@ static bool barrier_is_pending(const struct write_drain *drain, const struct wri
 	struct nexus *nexus = &drain->session->nexus;
 	const struct path *path = path_at(nexus, entry->lun);
 
-	if (entry->task || !drain->reinstated)
+	if (entry->task || !write_drain_is_reinstated(drain))
 		return entry->task;
 	if (!path)
 		return drain->nexus == 0 && nexus->scan.state != SCAN_LISTED;
@@ -160,26 +172,27 @@ static bool barrier_is_pending(const struct write_drain *drain, const struct wri
 	       (path->probe || !list_empty(&path->in_probe_queue) || !list_empty(&path->probed));
 }
 
-/*
- * Returns true if the drain can make progress, which restarts reinstate-timeout.
- * @entry: NULL while waiting for the list of LUNs
- */
-static bool is_making_progress(const struct write_drain *drain, const struct write_drain_lun *entry)
+/* @entry: NULL while waiting for the list of LUNs */
+static enum dsm_drain_activity activity_of(const struct write_drain *drain,
+					   const struct write_drain_lun *entry)
 {
-	if (!drain->session || write_drain_group_changed(drain))
-		return false;
-	if (drain->session->nexus.number != 0)
-		return entry ? barrier_is_pending(drain, entry) : drain->reinstated;
-	/*
-	 * The backoff before the first login of an outage and the wait for login throttling are
-	 * pathd's own delays. The target has not been contacted yet, so they do not count as a
-	 * missing response.
-	 */
-	return drain->slow || write_drain_login_connected(drain) ||
-	       login_driver_is_connected(drain->session->link.driver) ||
-	       (drain->session->retry.fault.code == 0 &&
-		(drain->session->nexus.state == MANAGER_SESSION_WAITING ||
-		 drain->session->admission.state == ADMISSION_WAITING));
+	const struct session *session = drain->session;
+
+	if (!session)
+		return DSM_DRAIN_IDLE;
+	if (session->nexus.number != 0)
+		return !entry || barrier_is_pending(drain, entry) ? DSM_DRAIN_CONFIRMING
+								  : DSM_DRAIN_IDLE;
+	if (drain->other_portal.barrier)
+		return DSM_DRAIN_CONFIRMING;
+	if (login_driver_is_connected(drain->other_portal.driver) ||
+	    login_driver_is_connected(session->link.driver))
+		return DSM_DRAIN_LOGGING_IN;
+	if (session->retry.fault.code == 0 && !drain->logged_in &&
+	    (session->nexus.state == MANAGER_SESSION_WAITING ||
+	     session->admission.state == ADMISSION_WAITING))
+		return DSM_DRAIN_DELAYED;
+	return DSM_DRAIN_IDLE;
 }
 
 static void emit(const struct write_drain *drain, enum event event, const char *text)
@@ -193,81 +206,97 @@ static void emit(const struct write_drain *drain, enum event event, const char *
 		    has_session ? name : drain->nexus_key.target_name, "%s", text);
 }
 
-static void warn_timed_out(const struct write_drain *drain, bool late)
+static void warn_timed_out(const struct write_drain *drain, const struct dsm_drain_lun *lun)
 {
-	const struct manager *manager = drain->manager;
-	char why[100];
+	const char *why = "the portal group is unreachable or refuses to confirm it "
+			  "(reinstate-timeout)";
 	char text[320];
 
-	if (late)
-		snprintf(why, sizeof(why),
-			 "the target responds, but did not confirm it within %u s",
-			 limit_ms(manager) / 1000);
-	else
-		snprintf(why, sizeof(why),
-			 "no confirmation from the portal group for %u ms (reinstate-timeout)",
-			 timeout_ms(manager));
-	snprintf(text, sizeof(text), "%s may not have finished: %s",
+	if (lun->wait == DSM_DRAIN_FOR_LOGIN)
+		why = "the target does not respond to the login (drain-login-timeout)";
+	else if (lun->wait == DSM_DRAIN_FOR_BARRIER)
+		why = "the target has not confirmed it in time (drain-timeout)";
+	snprintf(text, sizeof(text), "%s may not have finished after %llu ms: %s",
 		 drain->crash_recovery ? "opening maps although writes of the previous daemon"
 				       : "resuming writes although unacknowledged writes",
-		 why);
+		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why);
 	emit(drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
 
-static void warn_if_slow(struct write_drain *drain)
+static void warn_slow(struct write_drain *drain)
 {
 	char text[256];
 
-	if (drain->reported || manager_now_ms(drain->manager) - drain->since_ms < WARN_AFTER_MS)
-		return;
 	drain->reported = true;
 	snprintf(text, sizeof(text),
-		 "delaying %s: the target responds but has not yet confirmed that %s have "
-		 "finished; a forced logout of this session cancels the wait",
+		 "delaying %s: the target has not yet confirmed that %s have finished; a forced "
+		 "logout of this session cancels the wait",
 		 drain->crash_recovery ? "maps" : "writes",
 		 drain->crash_recovery ? "writes of the previous daemon" : "unacknowledged writes");
 	emit(drain, EVENT_STATE_CHANGE, text);
 }
 
-static void set_timer(const struct write_drain *drain)
-{
-	const uint32_t tick_ms = MAX_OF(timeout_ms(drain->manager) / TIMEOUT_TICKS, 1U);
-
-	timer_set(drain->timer, manager_now_ms(drain->manager) + tick_ms);
-}
-
-/* The result of one timer tick, over all LUNs. */
+/* The result of one tick, over all LUNs. */
 struct tick {
-	bool running; /* the timeout is not paused for at least one LUN */
-	bool resumed; /* a path has become usable since the previous tick */
-	bool late;    /* the portal group responds, but limit_ms() has expired */
+	unsigned int actions;
+	uint64_t wake_ms;
+	uint32_t longest_ms;                    /* counted time of the LUNs that still wait */
+	const struct dsm_drain_lun *expired;    /* one that has timed out, or NULL */
+	const struct write_drain_lun *to_check; /* one whose paths are to be checked, or NULL */
 };
 
-/*
- * Counts one tick of the timeout. Returns true if the drain has timed out.
- * @entry: NULL for the list of LUNs, as in is_making_progress()
- */
-static bool count(struct write_drain *drain, struct write_drain_lun *entry, struct tick *tick)
+/* @entry: NULL for the list of LUNs */
+static void tick_lun(struct write_drain *drain, struct write_drain_lun *entry, struct tick *tick)
 {
-	struct manager *manager = drain->manager;
-	unsigned int *idle_ticks = entry ? &entry->idle_ticks : &drain->idle_ticks;
-	uint64_t *since_ms = entry ? &entry->since_ms : &drain->since_ms;
-	bool *paused = entry ? &entry->paused : &drain->paused;
-	const bool was_paused = *paused;
+	const struct dsm_drain_limits limits = limits_of(drain);
+	struct dsm_drain_lun *lun = entry ? &entry->machine : &drain->lun_list;
+	const struct dsm_drain_lun_event event = {
+		.kind = DSM_DRAIN_TICK,
+		.now_ms = manager_now_ms(drain->manager),
+		.activity = activity_of(drain, entry),
+		.has_path = !drain_is_paused(drain, entry),
+	};
+	const unsigned int actions = entry ? lun_event(drain, entry, &event)
+					   : dsm_drain_lun_handle(lun, &drain->machine, &limits,
+								  &event);
 
-	*paused = drain_is_paused(drain, entry);
-	tick->running |= !*paused;
-	tick->resumed |= was_paused && !*paused;
-	*idle_ticks = *paused || was_paused || is_making_progress(drain, entry) ? 0
-										: *idle_ticks + 1;
-	if (*idle_ticks >= TIMEOUT_TICKS)
-		return true;
-	/* The kernel's limit for holding I/O cannot be paused. */
-	if (*paused && (manager->setup.plane_ops->holds_unacked_ms == 0 || drain->released))
-		*since_ms = manager_now_ms(manager);
-	if (manager_now_ms(manager) - *since_ms < limit_ms(manager))
+	tick->actions |= actions;
+	if (actions & DSM_DRAIN_DO_WARN) {
+		tick->expired = lun;
+		return;
+	}
+	if (entry && (actions & DSM_DRAIN_DO_CHECK_PATHS))
+		tick->to_check = entry;
+	tick->wake_ms = MIN_OF(tick->wake_ms, dsm_drain_lun_wake_ms(lun, &limits));
+	tick->longest_ms = MAX_OF(tick->longest_ms, lun->total_ms);
+}
+
+static void tick_luns(struct write_drain *drain, struct tick *tick)
+{
+	for (size_t i = 0; i < drain->count; i++)
+		if (!write_drain_lun_is_finished(&drain->luns[i]))
+			tick_lun(drain, &drain->luns[i], tick);
+	if (drain->luns_listed)
+		return;
+	tick_lun(drain, NULL, tick);
+	if (dsm_drain_lun_is_finished(&drain->lun_list))
+		drain->luns_listed = drain->lun_list_timed_out = true;
+}
+
+/*
+ * After reinstate-timeout, the session reconnects for the sake of its other LUNs, although the
+ * login aborts the barrier on the temporary connection, which is the same nexus.
+ */
+static bool reconnect_despite_barrier(struct write_drain *drain)
+{
+	struct write_drain_other_portal *other_portal = &drain->other_portal;
+
+	if (!other_portal->barrier || other_portal->reconnect_ms == 0 ||
+	    manager_now_ms(drain->manager) < other_portal->reconnect_ms ||
+	    !drain->session->nexus.wanted || session_kept_by_plane(drain->session))
 		return false;
-	tick->late = true;
+	other_portal->reconnect_ms = 0;
+	session_connect(drain->session, false);
 	return true;
 }
 
@@ -277,54 +306,72 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct session *session = drain->session;
 	/* The session is waiting for the drain before it logs in or is removed. */
 	const bool waits = session && (write_drain_login_running(drain) || !session->nexus.wanted);
-	const struct write_drain_lun *unanswered = NULL;
-	struct tick tick = { 0 };
-	bool timed_out = false;
+	struct tick tick = { .wake_ms = UINT64_MAX };
 
 	drain_release(drain);
-	for (size_t i = 0; i < drain->count; i++) {
-		struct write_drain_lun *entry = &drain->luns[i];
-
-		if (entry->barrier_ms != 0 &&
-		    manager_now_ms(drain->manager) - entry->barrier_ms >= BARRIER_PAUSE_MAX_MS)
-			write_drain_set_barrier(drain, entry, false);
-		if (entry->finished)
-			continue;
-		if (count(drain, entry, &tick)) {
-			timed_out = true;
-			write_drain_finish_lun(drain, entry, false);
-		} else if (entry->idle_ticks > 0) {
-			unanswered = entry;
-		}
+	tick_luns(drain, &tick);
+	if (tick.expired)
+		warn_timed_out(drain, tick.expired);
+	if (!write_drain_check_done(drain)) {
+		if (waits)
+			session_on_drain_attempt(session);
+		return 0;
 	}
-	if (!drain->luns_listed && count(drain, NULL, &tick))
-		timed_out = drain->luns_listed = drain->lun_list_timed_out = true;
-	if (timed_out)
-		warn_timed_out(drain, tick.late);
-	if (write_drain_check_done(drain)) {
-		if (!tick.running)
-			drain->since_ms = manager_now_ms(drain->manager);
-		if (unanswered)
-			drain_check_paths(drain, unanswered);
-		warn_if_slow(drain);
-		set_timer(drain);
-		if (drain->crash_recovery && drain->luns_listed)
-			crash_recovery_recheck_maps(drain);
-		/*
-		 * After reinstate-timeout, reconnect for the sake of the session's other LUNs,
-		 * although the login aborts the barrier on the temporary connection, which is the
-		 * same nexus.
-		 */
-		if (++drain->other_portal.barrier_ticks == TIMEOUT_TICKS &&
-		    drain->other_portal.barrier && session->nexus.wanted &&
-		    !session_kept_by_plane(session))
-			session_connect(session, false);
-		else if (tick.resumed && session)
-			drain_reconnect(session);
-	} else if (waits) {
-		session_on_drain_attempt(session);
-	}
+	timer_set(source, tick.wake_ms);
+	if (tick.to_check)
+		drain_check_paths(drain, tick.to_check);
+	if (!drain->reported && tick.longest_ms >= WARN_AFTER_MS)
+		warn_slow(drain);
+	if (drain->crash_recovery && drain->luns_listed)
+		crash_recovery_recheck_maps(drain);
+	if (!reconnect_despite_barrier(drain) && session && (tick.actions & DSM_DRAIN_DO_LOG_IN))
+		drain_reconnect(session);
 	return 0;
+}
+
+static void start_wait(struct write_drain *drain, struct dsm_drain_lun *lun)
+{
+	const struct dsm_drain_limits limits = limits_of(drain);
+
+	dsm_drain_lun_start(lun, &drain->machine, manager_now_ms(drain->manager));
+	timer_set_earlier(drain->timer, dsm_drain_lun_wake_ms(lun, &limits));
+}
+
+/* ---- status ---- */
+
+static void add_to_status(const struct write_drain *drain, const struct dsm_drain_lun *lun,
+			  struct write_drain_status *out)
+{
+	const struct dsm_drain_limits limits = limits_of(drain);
+	const uint32_t remaining_ms = dsm_drain_lun_remaining_ms(lun, &limits,
+								 manager_now_ms(drain->manager));
+
+	if (out->active && out->remaining_ms >= remaining_ms)
+		return;
+	*out = (struct write_drain_status){
+		.active = true,
+		.session_id = drain->session ? drain->session_id : 0,
+		.wait = lun->wait,
+		.since_ms = lun->since_ms,
+		.remaining_ms = remaining_ms,
+	};
+}
+
+struct write_drain_status write_drain_status(const struct map *map)
+{
+	struct write_drain_status status = { 0 };
+	const struct write_drain *drain;
+
+	list_for_each(drain, &map->manager->write_drains, node) {
+		if (!drain->luns_listed &&
+		    map_record_has_target(map->record, drain->nexus_key.target_name))
+			add_to_status(drain, &drain->lun_list, &status);
+		for (size_t i = 0; i < drain->count; i++)
+			if (!write_drain_lun_is_finished(&drain->luns[i]) &&
+			    drain_map(drain, &drain->luns[i]) == map)
+				add_to_status(drain, &drain->luns[i].machine, &status);
+	}
+	return status;
 }
 
 /* ---- creation ---- */
@@ -341,8 +388,8 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 			uint32_t path_id)
 {
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
-	const bool waits = entry && !entry->finished;
-	const uint64_t since_ms = waits ? entry->since_ms : manager_now_ms(drain->manager);
+	const bool waits = entry && !write_drain_lun_is_finished(entry);
+	const struct dsm_drain_lun machine = waits ? entry->machine : (struct dsm_drain_lun){ 0 };
 
 	if (!entry) {
 		struct write_drain_lun *luns = reallocarray(drain->luns, drain->count + 1,
@@ -357,8 +404,10 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 		.lun = lun,
 		.block_bytes = block_bytes,
 		.path_id = path_id,
-		.since_ms = since_ms,
+		.machine = machine,
 	};
+	if (!waits)
+		start_wait(drain, &entry->machine);
 	return 0;
 }
 
@@ -421,10 +470,9 @@ static struct write_drain *drain_new(struct manager *manager, uint32_t portal_gr
 		return NULL;
 	}
 	drain->manager = manager;
-	drain->portal_group = portal_group;
-	drain->since_ms = manager_now_ms(manager);
+	drain->machine.portal_group = portal_group;
 	list_append(&manager->write_drains, &drain->node);
-	set_timer(drain);
+	start_wait(drain, &drain->lun_list);
 	return drain;
 }
 
@@ -455,7 +503,21 @@ static struct write_drain *get_or_create_drain(struct session *session)
 	return drain;
 }
 
-void write_drain_begin(struct session *session, uint32_t nexus)
+static void on_connection_lost(struct write_drain *drain, struct write_drain_loss loss)
+{
+	const struct dsm_drain_lun_event event = {
+		.kind = DSM_DRAIN_CONNECTION_LOST,
+		.now_ms = manager_now_ms(drain->manager),
+		.unresponsive_ms = loss.unresponsive_ms,
+	};
+
+	drain->portal_reachable = loss.portal_reachable;
+	drain->other_portal.count = 0;
+	for (size_t i = 0; i < drain->count; i++)
+		lun_event(drain, &drain->luns[i], &event);
+}
+
+void write_drain_begin(struct session *session, uint32_t nexus, struct write_drain_loss loss)
 {
 	struct manager *manager = session->nexus.manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
@@ -465,9 +527,13 @@ void write_drain_begin(struct session *session, uint32_t nexus)
 
 	if (session->drain)
 		cancel_barriers(session->drain);
-	if (count == 0)
+	if (count == 0) {
+		if (session->drain)
+			on_connection_lost(session->drain, loss);
 		return;
-	if (timeout_ms(manager) == 0 || !get_or_create_drain(session)) {
+	}
+	if (manager->setup.config->session.reinstate_timeout_ms == 0 ||
+	    !get_or_create_drain(session)) {
 		ops->session_drained(manager->plane, session->nexus.id, nexus, NULL);
 		return;
 	}
@@ -477,6 +543,7 @@ void write_drain_begin(struct session *session, uint32_t nexus)
 			 "session %u: cannot drain unacknowledged writes on all LUNs: out of "
 			 "memory",
 			 session->nexus.id);
+	on_connection_lost(session->drain, loss);
 }
 
 /* ---- session events ---- */
@@ -513,27 +580,22 @@ void write_drain_detach_session(struct session *session)
 	session->drain = NULL;
 }
 
-/*
- * Only a login to the same portal group reinstates the nexus. After a login to another group, no
- * later login can confirm the writes of both.
- */
 void write_drain_on_login(struct session *session)
 {
-	struct write_drain *drain = session->drain;
+	const struct dsm_drain_event event = { .kind = DSM_DRAIN_SESSION_LOGIN,
+					       .portal_group = session_portal_group(session) };
 
-	if (!drain)
+	if (!session->drain)
 		return;
-	cancel_barriers(drain);
-	drain->portal_group = write_drain_merge_groups(drain->portal_group,
-						       session_portal_group(session));
-	drain->reinstated = !write_drain_group_changed(drain);
+	cancel_barriers(session->drain);
+	write_drain_event(session->drain, &event);
 }
 
-void write_drain_on_login_failure(struct session *session, bool slow)
+void write_drain_on_login_failure(struct session *session, const struct login_result *result)
 {
 	if (!session->drain)
 		return;
-	session->drain->slow = slow;
+	write_drain_login_failed(session->drain, result, session->link.began_ms);
 	session->drain->logged_in = false;
 }
 
@@ -543,7 +605,7 @@ void write_drain_on_path_probed(struct path *path)
 	struct write_drain *drain = session ? session->drain : NULL;
 	struct write_drain_lun *entry;
 
-	if (!drain || !drain->reinstated)
+	if (!drain || !write_drain_is_reinstated(drain))
 		return;
 	/* In crash recovery, any LUN of the session may have been written to. */
 	if (!drain->luns_listed && !write_drain_find_lun(drain, path->lun))
@@ -551,6 +613,7 @@ void write_drain_on_path_probed(struct path *path)
 	entry = write_drain_find_lun(drain, path->lun);
 	if (entry && drain->nexus == 0)
 		entry->path_id = path->id;
-	if (entry && !entry->finished && !entry->task && entry->path_id == path->id)
+	if (entry && !write_drain_lun_is_finished(entry) && !entry->task &&
+	    entry->path_id == path->id)
 		task_barrier(path, drain, entry);
 }

@@ -8,10 +8,12 @@
  * after the session was reinstated. On LIO the reinstating login is sufficient. A crash recovery
  * drain does the same for the writes of a previous daemon that was killed.
  *
- * This header is for write-drain*.c, crash-recovery*.c and task-barrier.c.
+ * The state machine in dsm-drain.h makes the decisions; this directory performs the logins and
+ * barriers. This header is for write-drain*.c, crash-recovery*.c and task-barrier.c.
  */
 #pragma once
 
+#include "pathd/dsm-drain.h"
 #include "sessions.h"
 
 #define WRITE_DRAIN_ROUTES_MAX 4 /* our limit: alternative routes tried per round */
@@ -23,14 +25,8 @@ struct write_drain_lun {
 	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
 	uint32_t path_id;
 	struct task *task; /* barrier on the session itself, or NULL */
-	bool finished;     /* drained or timed out; the data plane was notified */
-	uint64_t since_ms; /* start of the wait */
-	/* since when the data plane pauses the LUN for a barrier; 0: not paused */
-	uint64_t barrier_ms;
-	unsigned int
-		idle_ticks; /* consecutive timer ticks without a response from the portal group */
-	bool paused;        /* at the last tick, no path could have taken a write */
-	bool blocks_map;    /* kernel data plane: the map's paths stay disabled until ->finished */
+	struct dsm_drain_lun machine;
+	bool blocks_map; /* kernel data plane: the map's paths stay disabled until it is finished */
 	char wwid[STORE_WWID_SIZE]; /* of the LUN's map; "": none, or not known */
 };
 
@@ -38,16 +34,17 @@ struct write_drain_lun {
 struct write_drain_route {
 	struct iscsi_address address;
 	char from[PLANE_INTERFACE_SIZE];
+	uint32_t login_ms; /* duration of the last login on this route */
 };
 
 /** State of a drain on a temporary connection, usually through another portal or interface. */
 struct write_drain_other_portal {
 	struct login_driver *driver;
 	struct barrier *barrier;
-	bool same_nexus;            /* the login reached the portal group of the failed nexus */
-	unsigned int barrier_ticks; /* timer ticks since the barriers were started */
+	uint64_t began_ms;     /* start of the running login */
+	uint64_t reconnect_ms; /* when the session stops waiting for ->barrier; 0: it has */
 	struct write_drain_route routes[WRITE_DRAIN_ROUTES_MAX];
-	size_t count;
+	size_t count; /* 0 until a route has been tried in this outage */
 	size_t next;
 };
 
@@ -57,20 +54,17 @@ struct write_drain {
 	struct session *session; /* NULL: no session, so the drain can only time out */
 	uint32_t session_id;
 	uint32_t nexus; /* failed nexus, including all earlier ones; 0: only a previous daemon's */
-	uint32_t portal_group; /* where the writes were sent: a tag or STORE_GROUP_* */
-	bool reinstated;       /* the session has logged in again as the same I_T nexus */
-	bool slow;             /* the last failed login did reach the target (login_result.slow) */
+	struct dsm_drain machine;
+	bool portal_reachable; /* see struct write_drain_loss */
 	bool logged_in; /* the last login at its own portal succeeded, to send the barriers only */
 	bool released;  /* kernel data plane: the held I/O was returned to the blocked maps */
-	uint64_t since_ms;
-	bool reported;       /* the warning about a long drain was emitted */
+	bool reported;  /* the warning about a long drain was emitted */
 	bool crash_recovery; /* crash recovery: the writes are from a previous daemon */
 	struct store_isid
-		nexus_key;       /* key of the open-nexus record that it holds without a session */
-	bool luns_listed;        /* ->luns is complete; crash recovery must first list the LUNs */
-	unsigned int idle_ticks; /* as in struct write_drain_lun, until ->luns_listed */
-	bool paused;             /* as in struct write_drain_lun, until ->luns_listed */
-	bool lun_list_timed_out; /* listing the LUNs timed out, and an event reported it */
+		nexus_key; /* key of the open-nexus record that it holds without a session */
+	bool luns_listed;  /* ->luns is complete; crash recovery must first list the LUNs */
+	struct dsm_drain_lun lun_list; /* the wait for ->luns_listed, which has the same limits */
+	bool lun_list_timed_out;       /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
 	struct write_drain_other_portal other_portal;
 	struct write_drain_lun *luns;
@@ -83,14 +77,21 @@ struct write_drain {
  */
 static inline bool write_drain_group_changed(const struct write_drain *drain)
 {
-	return drain->portal_group == STORE_GROUP_SEVERAL;
+	return drain->machine.portal_group == DSM_DRAIN_GROUP_SEVERAL;
 }
 
-/**
- * Merges two portal group values, each a tag or STORE_GROUP_*. Different tags give
- * STORE_GROUP_SEVERAL.
- */
-uint32_t write_drain_merge_groups(uint32_t a, uint32_t b);
+/** Returns true if the session itself, not a temporary connection, has reinstated the nexus. */
+static inline bool write_drain_is_reinstated(const struct write_drain *drain)
+{
+	return drain->machine.reinstated && !drain->other_portal.barrier;
+}
+
+/** Returns true if the LUN's writes were released, with or without confirmation. */
+static inline bool write_drain_lun_is_finished(const struct write_drain_lun *entry)
+{
+	return dsm_drain_lun_is_finished(&entry->machine);
+}
+
 /**
  * Returns the portal group tag from the last login or else from discovery, or STORE_GROUP_UNKNOWN.
  */
@@ -98,16 +99,14 @@ uint32_t session_portal_group(const struct session *session);
 
 /** Returns the drain's entry for @lun, or NULL. */
 struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, uint64_t lun);
-/**
- * Notifies the data plane whether a barrier for @entry is outstanding (@out), through any portal.
- */
-void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *entry, bool out);
-/**
- * Marks @entry as finished and lets the data plane release its writes.
- * @confirmed: true if the old writes are known to have finished, false after a timeout
- */
-void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry,
-			    bool confirmed);
+/** Passes an event of the nexus to the state machine. */
+void write_drain_event(struct write_drain *drain, const struct dsm_drain_event *event);
+/** Passes a failed login, which began at @began_ms, to the state machine. */
+void write_drain_login_failed(struct write_drain *drain, const struct login_result *result,
+			      uint64_t began_ms);
+/** Passes a DSM_DRAIN_BARRIER_* event to the state machine, and performs its actions. */
+void write_drain_barrier_event(struct write_drain *drain, struct write_drain_lun *entry,
+			       enum dsm_drain_lun_event_kind kind);
 /** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
 bool write_drain_check_done(struct write_drain *drain);
 
@@ -127,7 +126,7 @@ int crash_recovery_add_drain(struct manager *manager, const struct store_open_ne
 /** The map of @entry's LUN, or NULL. */
 struct map *drain_map(const struct write_drain *drain, const struct write_drain_lun *entry);
 /**
- * Is reinstate-timeout paused, because no path could take a write to the LUN?
+ * Are the time limits paused, because no path could take a write to the LUN?
  * @entry: NULL after a crash, while the session's LUNs are not known
  */
 bool drain_is_paused(const struct write_drain *drain, const struct write_drain_lun *entry);
@@ -184,8 +183,6 @@ void unlisted_luns_on_map_open(struct manager *manager, struct map_record *recor
 void write_drain_login_stop(struct write_drain *drain);
 /** Returns true while a login or barrier is running on the temporary connection. */
 bool write_drain_login_running(const struct write_drain *drain);
-/** Returns true if the temporary connection has reached the target. */
-bool write_drain_login_connected(const struct write_drain *drain);
 
 /* task-barrier.c */
 /** Starts a barrier for @entry through @path, on the reinstated session itself. */

@@ -3,6 +3,7 @@ foreach name : [
   'barrier',
   'cdb',
   'decide',
+  'drain',
   'group',
   'identity',
   'path',

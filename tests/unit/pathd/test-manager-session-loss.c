@@ -300,25 +300,35 @@ static void write_drain_waits_for_slow_login_response(void **state)
 	fixture_run(fixture, session_one_is_drained);
 }
 
-/*
- * A controller reports "service unavailable" both during a takeover and when it is permanently
- * broken.
- */
-static void target_error_extends_write_drain_up_to_the_hold_limit(void **state)
+/* LIO reports "service unavailable" for as long as a portal group is disabled. */
+static void target_error_delays_writes_only_for_reinstate_timeout(void **state)
 {
 	struct fixture *fixture = *state;
+	uint64_t lost_us;
 
-	fixture->config->session.reinstate_timeout_ms = 200;
-	fixture->ops.holds_unacked_ms = 2000;
 	fixture_log_in(fixture, NULL);
 	set_all_portals(fixture, FIXTURE_FAILS);
-	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
-		fixture_lose(fixture, id, PLANE_DOWN_RESET);
-	until_us = now_us(fixture) + 1000000;
-	fixture_run(fixture, deadline_passed);
-	assert_int_equal(fixture->sessions[1].drained, 0);
+	lost_us = now_us(fixture);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, session_one_is_drained);
-	assert_true(drain_timeouts(fixture, "session") > 0);
+	assert_elapsed_ms(fixture, lost_us, 5000);
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
+}
+
+/* The target process hangs, but its kernel accepts connections. */
+static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t lost_us;
+
+	fixture->portals[0].tag = 9;
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	lost_us = now_us(fixture);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_drained);
+	assert_elapsed_ms(fixture, lost_us, 25000);
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
 }
 
 static void write_drain_of_stuck_lun_ends_at_the_hold_limit(void **state)
@@ -972,7 +982,8 @@ int main(void)
 		ROW(probe_finishing_at_timeout_confirms_write_drain),
 		ROW(write_drain_does_not_time_out_waiting_for_login_slot),
 		ROW(write_drain_waits_for_slow_login_response),
-		ROW(target_error_extends_write_drain_up_to_the_hold_limit),
+		ROW(target_error_delays_writes_only_for_reinstate_timeout),
+		ROW(hung_controller_delays_writes_for_drain_login_timeout),
 		ROW(write_drain_of_stuck_lun_ends_at_the_hold_limit),
 		ROW(write_drain_waits_for_alua_transition),
 		ROW(manually_failed_path_still_gets_a_write_drain),

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * State machine of the write drain. It decides when the unacknowledged writes of a failed I_T nexus
+ * may be resent: after a barrier (dsm-barrier.h) on a connection that has reinstated the nexus, or
+ * with a warning after a time limit. The limit depends on what the drain waits for:
+ *
+ *   the portal refuses the login or is unreachable, or the LUN rejects the barrier   reinstate_ms
+ *   the portal accepts the TCP connection, but does not respond to the login         login_ms
+ *   a barrier is outstanding on a live session, and in any case                      total_ms
+ *
+ * Only time during which the LUN has a usable path is counted, because giving up gains nothing
+ * without one. struct dsm_drain tracks the logins of the nexus, struct dsm_drain_lun the wait of
+ * each LUN.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Portal group values other than a tag. */
+#define DSM_DRAIN_GROUP_UNKNOWN 0x10000U
+#define DSM_DRAIN_GROUP_SEVERAL 0x10001U /* no login can confirm the writes */
+
+#define DSM_DRAIN_PAUSE_MAX_MS 30000 /* our limit: how long a barrier pauses all I/O to its LUN */
+
+/** Time limits. Each of the first three is raised to the one before it. */
+struct dsm_drain_limits {
+	uint32_t reinstate_ms;
+	uint32_t login_ms; /* from the last response on the failed connection */
+	uint32_t total_ms;
+	uint32_t hold_ms; /* the data plane cannot hold writes longer, even if paused; 0: it can */
+};
+
+/* ---- the nexus ---- */
+
+struct dsm_drain {
+	uint32_t portal_group; /* where the writes were sent: a tag or DSM_DRAIN_GROUP_* */
+	bool reinstated;       /* the current connection is the failed I_T nexus */
+	bool unanswered;       /* private: the last login connected, but got no response */
+	/* private: event counters, which each LUN compares with its copies */
+	uint32_t connections, refusals, timeouts;
+};
+
+enum dsm_drain_event_kind {
+	/* The session has logged in to ->portal_group, and will send new writes there. */
+	DSM_DRAIN_SESSION_LOGIN,
+	/* A login that serves only the drain has reached ->portal_group. Also ->expected_group. */
+	DSM_DRAIN_TEMPORARY_LOGIN,
+	DSM_DRAIN_LOGIN_REFUSED,    /* or the portal is unreachable; ->duration_ms */
+	DSM_DRAIN_LOGIN_UNANSWERED, /* it connected, and then timed out or was cancelled */
+	DSM_DRAIN_DISCONNECTED,     /* the connection is closed; its barriers confirm nothing */
+};
+
+struct dsm_drain_event {
+	enum dsm_drain_event_kind kind;
+	uint32_t portal_group;   /* a tag or DSM_DRAIN_GROUP_UNKNOWN */
+	uint32_t expected_group; /* as for dsm_drain_is_failed_group() */
+	bool shares_sessions;    /* the portal is the failed one, or shares its sessions */
+	uint32_t duration_ms;
+};
+
+/** Merges two portal group values. Different tags give DSM_DRAIN_GROUP_SEVERAL. */
+uint32_t dsm_drain_merge_groups(uint32_t a, uint32_t b);
+
+/**
+ * dsm_drain_is_failed_group - return whether the writes were sent to @portal_group.
+ * @expected_group: the group of the failed session's portal; used if the drain has none
+ */
+bool dsm_drain_is_failed_group(const struct dsm_drain *drain, uint32_t portal_group,
+			       uint32_t expected_group);
+
+/** Processes one event. Initialize @drain with zeroes and ->portal_group. */
+void dsm_drain_handle(struct dsm_drain *drain, const struct dsm_drain_limits *limits,
+		      const struct dsm_drain_event *event);
+
+/* ---- one LUN ---- */
+
+enum dsm_drain_state {
+	DSM_DRAIN_WAITING,
+	DSM_DRAIN_BARRIER_SENT,
+	DSM_DRAIN_CONFIRMED, /* final */
+	DSM_DRAIN_TIMED_OUT, /* final */
+};
+
+/** What a LUN waits for. After a timeout: the limit that has expired. */
+enum dsm_drain_wait {
+	DSM_DRAIN_FOR_PORTAL,  /* a portal that accepts the login and the barrier; reinstate_ms */
+	DSM_DRAIN_FOR_LOGIN,   /* the response to a login; login_ms */
+	DSM_DRAIN_FOR_BARRIER, /* total_ms or hold_ms */
+	DSM_DRAIN_FOR_PATH,    /* any of these, without a limit, because no path is usable */
+};
+
+/** Initialize it with dsm_drain_lun_start(). */
+struct dsm_drain_lun {
+	enum dsm_drain_state state;
+	enum dsm_drain_wait wait; /* as of the last tick */
+	uint64_t since_ms;        /* start of the wait */
+	uint32_t total_ms;        /* counted time since then */
+	/* The rest is private. */
+	uint64_t tick_ms;       /* time of the last tick */
+	uint64_t pause_ends_ms; /* 0: the LUN's I/O is not paused */
+	uint32_t refused_ms;    /* counted time since the last sign that the target is working */
+	uint32_t no_session_ms; /* counted time since a session was last live */
+	uint32_t credit_ms;     /* how long that session was unresponsive before it failed */
+	uint32_t usable_ms;     /* time since the loss of that session or the return of a path */
+	uint32_t connection;    /* the one that has the barrier */
+	uint32_t refusals, timeouts;
+};
+
+/** What the caller is doing for a LUN at the time of a tick. */
+enum dsm_drain_activity {
+	DSM_DRAIN_IDLE,       /* nothing, or it is connecting or waits to retry */
+	DSM_DRAIN_DELAYED,    /* pathd itself delays the first login of the outage */
+	DSM_DRAIN_LOGGING_IN, /* a login is connected and waits for a response */
+	DSM_DRAIN_CONFIRMING, /* a barrier, or a command that must precede it, is in progress */
+};
+
+enum dsm_drain_lun_event_kind {
+	DSM_DRAIN_TICK,            /* ->activity, ->has_path */
+	DSM_DRAIN_BARRIER_STARTED, /* a command of the barrier is outstanding */
+	DSM_DRAIN_BARRIER_STOPPED, /* none is: it waits to retry, has failed or was cancelled */
+	DSM_DRAIN_BARRIER_DONE,
+	DSM_DRAIN_CONNECTION_LOST, /* the session has failed again; ->unresponsive_ms */
+};
+
+struct dsm_drain_lun_event {
+	enum dsm_drain_lun_event_kind kind;
+	uint64_t now_ms;
+	enum dsm_drain_activity activity;
+	bool has_path;            /* a path could take the writes */
+	uint32_t unresponsive_ms; /* time for which the connection had awaited a response */
+};
+
+enum dsm_drain_action {
+	DSM_DRAIN_DO_PAUSE_IO = 1 << 0, /* so that newer commands do not starve the barrier */
+	DSM_DRAIN_DO_RESUME_IO = 1 << 1,
+	DSM_DRAIN_DO_RELEASE = 1 << 2,     /* resend the writes; also ends a pause */
+	DSM_DRAIN_DO_WARN = 1 << 3,        /* with RELEASE: there is no confirmation */
+	DSM_DRAIN_DO_CHECK_PATHS = 1 << 4, /* time is counted, so verify that a path is usable */
+	DSM_DRAIN_DO_LOG_IN = 1 << 5,      /* a path has returned, so skip the reconnect delay */
+};
+
+/** Starts the wait of a LUN. */
+void dsm_drain_lun_start(struct dsm_drain_lun *lun, const struct dsm_drain *drain, uint64_t now_ms);
+
+/** Processes one event. Returns a mask of dsm_drain_action. A finished LUN ignores all events. */
+unsigned int dsm_drain_lun_handle(struct dsm_drain_lun *lun, const struct dsm_drain *drain,
+				  const struct dsm_drain_limits *limits,
+				  const struct dsm_drain_lun_event *event);
+
+static inline bool dsm_drain_lun_is_finished(const struct dsm_drain_lun *lun)
+{
+	return lun->state == DSM_DRAIN_CONFIRMED || lun->state == DSM_DRAIN_TIMED_OUT;
+}
+
+/**
+ * Returns the time from @now_ms until the wait times out if nothing changes, or UINT32_MAX if no
+ * limit applies.
+ */
+uint32_t dsm_drain_lun_remaining_ms(const struct dsm_drain_lun *lun,
+				    const struct dsm_drain_limits *limits, uint64_t now_ms);
+
+/** Returns when the next DSM_DRAIN_TICK is due. An earlier one does no harm. */
+uint64_t dsm_drain_lun_wake_ms(const struct dsm_drain_lun *lun,
+			       const struct dsm_drain_limits *limits);
