@@ -207,7 +207,7 @@ const struct option option_table[] = {
 	  "15000", "time limit for connecting and completing the login", LIVE },
 	{ "session", "response-timeout",
 	  NUMBER(session.response_timeout_ms, 100, 600000, "milliseconds"), "10000",
-	  "time limit for each response during login and discovery", LIVE },
+	  "time limit for each response during a discovery or ping", LIVE },
 	{ "session", "reconnect-min", NUMBER(session.reconnect_min_ms, 10, 60000, "milliseconds"),
 	  "50", "initial delay between login attempts; doubles after each failure", LIVE },
 	{ "session", "reconnect-max", NUMBER(session.reconnect_max_ms, 10, 600000, "milliseconds"),

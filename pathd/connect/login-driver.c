@@ -138,8 +138,8 @@ static void report(struct login_driver *driver)
 	void *owner = driver->owner;
 
 	TRACE_6(login_end, &driver->plan.target_name[0], &driver->address.host[0],
-		driver->address.port, driver->deadline_ms - driver->plan.login_timeout_ms,
-		-driver->fault.code, &driver->fault.text[0]);
+		driver->address.port, driver->began_ms, -driver->fault.code,
+		&driver->fault.text[0]);
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
 		result.no_response = !driver->tcp_connected && is_no_response(driver->fault.code);
@@ -254,6 +254,8 @@ static void begin_login(struct login_driver *driver)
 	}
 	driver->phase = LOGIN_PHASE_LOGGING_IN;
 	driver->tcp_connected = true;
+	/* Abandoning a slow login would only add another one to the target's queue. */
+	driver->deadline_ms = driver->began_ms + plan->login_timeout_ms;
 	login_pdus_start(driver);
 }
 
@@ -579,6 +581,7 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 		       login_done_fn done, void *owner, struct login_driver **out,
 		       struct fault *fault)
 {
+	const uint32_t reach_ms = plan->reach_timeout_ms ?: UINT32_MAX;
 	/* the plan contains secrets */
 	struct login_driver *driver = secret_memory_new(sizeof(*driver));
 
@@ -591,7 +594,8 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 	driver->owner = owner;
 	driver->link.fd = -1;
 	driver->address = plan->address;
-	driver->deadline_ms = loop_now_ms(event) + plan->login_timeout_ms;
+	driver->began_ms = loop_now_ms(event);
+	driver->deadline_ms = driver->began_ms + MIN_OF(reach_ms, plan->login_timeout_ms);
 	driver->login = iscsi_login_new();
 	if (!driver->login || timer_new(event, on_timer, driver, &driver->timer, NULL) < 0) {
 		free_driver(driver);

@@ -54,7 +54,8 @@ struct login_plan {
 	struct iscsi_isid isid;
 	struct iscsi_offer offer;
 	uint32_t response_timeout_ms;
-	uint32_t connect_timeout_ms; /* for each address; 0: its share of login_timeout_ms */
+	uint32_t connect_timeout_ms; /* for each address; 0: its share of the remaining time */
+	uint32_t reach_timeout_ms;   /* until TCP is first connected; 0: login_timeout_ms */
 	uint32_t login_timeout_ms;   /* connecting included */
 	unsigned int auth_methods;   /* mask of iscsi_auth_method */
 	unsigned int auth_exceptions;

@@ -40,7 +40,8 @@ struct login_driver {
 	enum login_phase phase;
 	struct login_link link;
 	sd_event_source *timer;
-	uint64_t deadline_ms; /* for the whole login */
+	uint64_t began_ms;
+	uint64_t deadline_ms; /* for reaching the portal; once connected, for the whole login */
 	struct iscsi_login *login;
 	struct iscsi_redirects redirects;
 	struct iscsi_address address; /* of the current hop */

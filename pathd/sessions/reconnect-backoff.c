@@ -4,7 +4,7 @@
 #include "base/array.h"
 
 #define EARLY_DELAY_MS 80            /* maximum delay until the outage has lasted 60 times this */
-#define EARLY_LOGIN_TIMEOUT_MS 400   /* login timeout early in an outage */
+#define EARLY_REACH_TIMEOUT_MS 400   /* time to reach the portal early in an outage */
 #define EARLY_CONNECT_TIMEOUT_MS 150 /* connect timeout early in an outage */
 #define FIRST_ATTEMPT_MS 2000        /* both timeouts while the target's login time is unknown */
 #define REFUSED_PAUSE_MS 1000        /* minimum delay after a permanent rejection */
@@ -45,9 +45,9 @@ static uint32_t min_timeout_ms(const struct backoff_state *backoff, uint32_t ear
 	return MAX_OF(early_ms, 3 * backoff->login_ms);
 }
 
-uint32_t backoff_login_timeout_ms(const struct backoff_state *backoff, uint32_t max_ms)
+uint32_t backoff_reach_timeout_ms(const struct backoff_state *backoff, uint32_t max_ms)
 {
-	const uint32_t least = min_timeout_ms(backoff, EARLY_LOGIN_TIMEOUT_MS);
+	const uint32_t least = min_timeout_ms(backoff, EARLY_REACH_TIMEOUT_MS);
 
 	return clamp(backoff->age_ms / 10, MIN_OF(least, max_ms), max_ms);
 }

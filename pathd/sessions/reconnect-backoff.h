@@ -23,8 +23,8 @@ struct backoff_state {
 /** Returns the delay before the next attempt, without jitter, after a failure of class @retry. */
 uint32_t backoff_delay_ms(const struct backoff_state *backoff_state, enum iscsi_login_retry retry);
 
-/** Returns the timeout for one attempt (connect and login), at most @max_ms. */
-uint32_t backoff_login_timeout_ms(const struct backoff_state *backoff_state, uint32_t max_ms);
+/** Returns the time that one attempt has to resolve the name and connect, at most @max_ms. */
+uint32_t backoff_reach_timeout_ms(const struct backoff_state *backoff_state, uint32_t max_ms);
 
 /**
  * Returns the connect timeout, at most @max_ms. It is short because a live portal answers a SYN

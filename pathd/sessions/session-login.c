@@ -59,6 +59,7 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	plan->address = choose_address(session);
 	strcpy(plan->from, session->identity.from);
 	plan->isid = choose_isid(session);
+	plan->response_timeout_ms = plan->login_timeout_ms;
 	/*
 	 * Every second attempt resolves the name again, because the host's address may have
 	 * changed.
@@ -77,11 +78,9 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 		struct backoff_state backoff;
 
 		session_backoff_state(session, &backoff);
-		plan->login_timeout_ms = backoff_login_timeout_ms(&backoff, plan->login_timeout_ms);
+		plan->reach_timeout_ms = backoff_reach_timeout_ms(&backoff, plan->login_timeout_ms);
 		plan->connect_timeout_ms = backoff_connect_timeout_ms(&backoff,
-								      plan->login_timeout_ms);
-		plan->response_timeout_ms = MIN_OF(plan->response_timeout_ms,
-						   plan->login_timeout_ms);
+								      plan->reach_timeout_ms);
 	}
 	return 0;
 }

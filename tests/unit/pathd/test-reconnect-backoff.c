@@ -105,7 +105,7 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	const uint32_t attempt_ms = backoff_login_timeout_ms(&row->pace, 15000);
+	const uint32_t attempt_ms = backoff_reach_timeout_ms(&row->pace, 15000);
 
 	assert_int_equal(backoff_delay_ms(&row->pace, row->retry), row->pause_ms);
 	assert_int_equal(attempt_ms, row->attempt_ms);
