@@ -107,7 +107,7 @@ static void poll_lun_zero(struct nexus *nexus, bool again)
 	if (!task)
 		return;
 	task->command.is_probe = again;
-	task_execute(task, 0, cdb, (uint8_t)length, 0, CHECK_TIMEOUT_MS);
+	task_execute(task, 0, cdb, (uint8_t)length, 0, task_timeout_ms(task));
 }
 
 /*

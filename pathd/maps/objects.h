@@ -70,6 +70,7 @@ struct check_queue {
 	 * would take minutes.
 	 */
 	unsigned int timeouts;
+	uint64_t responses; /* checks whose commands all got a response */
 };
 
 enum lun_scan_state {

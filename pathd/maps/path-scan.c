@@ -195,7 +195,7 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 
 	if (action == DSM_PROBE_SEND)
 		task_execute(task, 0, command->cdb, command->cdb_length, command->data_in_length,
-			     command->timeout_ms);
+			     task_timeout_ms(task));
 	else if (action < 0)
 		finish_scan(task, &fault);
 	else if (action == DSM_PROBE_DONE)

@@ -151,7 +151,7 @@ bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
 	entry->inquiry_task = task;
 	nexus->skipped_luns.inquiries_pending++;
 	task_execute(task, lun, cdb, (uint8_t)scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES),
-		     SCSI_INQUIRY_BYTES, CHECK_TIMEOUT_MS);
+		     SCSI_INQUIRY_BYTES, task_timeout_ms(task));
 	return true;
 }
 

@@ -15,8 +15,8 @@
 #include "task.h"
 
 #define SERIAL_BYTES 252
-#define LATE_US (CHECK_TIMEOUT_MS * 1000 / 5)
-#define ROUNDS_MAX 8 /* our limit: repetitions of a check due to further LUN changes */
+#define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */
+#define ROUNDS_MAX 8    /* our limit: repetitions of a check due to further LUN changes */
 
 struct check_command {
 	struct plane_command command;
@@ -31,6 +31,7 @@ struct check_commands {
 	size_t outstanding;                    /* outstanding commands */
 	bool is_recheck;                       /* queued in nexus->rechecks, not ->checks */
 	uint64_t sent_us;
+	uint64_t completions; /* count_completions() when the commands were sent */
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
 	uint8_t data_80[SERIAL_BYTES];
 };
@@ -75,7 +76,7 @@ static void prepare(struct task *task, struct check_command *check_command, void
 			.lun = task->path->lun,
 			.data = data,
 			.data_length = data_length,
-			.timeout_ms = CHECK_TIMEOUT_MS,
+			.timeout_ms = task_timeout_ms(task),
 			.done = on_completed,
 			.owner = task,
 		},
@@ -104,6 +105,19 @@ static bool needs_revalidation(const struct task *task)
 	return task->path->revalidation_seq < task->revalidation_seq;
 }
 
+/* Returns a number that changes when the nexus completes a check, or the path completes I/O. */
+static uint64_t count_completions(const struct task *task)
+{
+	const struct manager *manager = task->manager;
+	const struct path *path = task->path;
+	struct plane_path_stats stats = { 0 };
+
+	if (path->map && path->map->published)
+		manager->setup.plane_ops->path_stats(manager->plane, path->map->id, path->id,
+						     &stats);
+	return task->nexus->checks.responses + stats.reads + stats.writes;
+}
+
 static void send_commands(struct task *task)
 {
 	const struct dsm_identity *known = &task->path->dsm.lun.identity;
@@ -128,6 +142,7 @@ static void send_commands(struct task *task)
 		prepare_page(task, &check_commands->page_80, 0x80, check_commands->data_80,
 			     sizeof(check_commands->data_80));
 	task->busy = true;
+	check_commands->completions = count_completions(task);
 	check_commands->sent_us = loop_now_us(task->manager->setup.event);
 	submit(task, &check_commands->ready,
 	       check_commands->page_83.requested || check_commands->page_80.requested);
@@ -184,6 +199,18 @@ static void adapt_limit(struct check_queue *queue, bool late)
 		queue->limit_reduction--;
 }
 
+static bool was_lost(const struct check_command *check_command)
+{
+	return check_command->requested &&
+	       check_command->outcome.transport != DSM_TRANSPORT_DELIVERED;
+}
+
+static bool any_lost(const struct check_commands *check_commands)
+{
+	return was_lost(&check_commands->ready) || was_lost(&check_commands->page_83) ||
+	       was_lost(&check_commands->page_80);
+}
+
 /* Also called for an orphaned task, because its commands have occupied the slot until now. */
 static void release_slot(const struct task *task)
 {
@@ -194,6 +221,7 @@ static void release_slot(const struct task *task)
 		return;
 	queue = queue_of(nexus, task);
 	queue->outstanding--;
+	queue->responses += !any_lost(task->check_commands);
 	if (task->check_commands->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
 		queue->timeouts++;
 	else
@@ -203,20 +231,29 @@ static void release_slot(const struct task *task)
 
 /* ---- evaluating the responses ---- */
 
+/*
+ * An overloaded target lets newer commands overtake a check. That is no reason to fail a path: if its
+ * LUN really hangs, its I/O times out as well.
+ */
+static bool was_overtaken(const struct task *task, const struct dsm_rule *rule)
+{
+	return rule && rule->transport == DSM_TRANSPORT_TIMEOUT && any_lost(task->check_commands) &&
+	       dsm_path_in_service(&task->path->dsm) && !needs_revalidation(task) &&
+	       count_completions(task) != task->check_commands->completions;
+}
+
 static void finish_check(struct task *task, const struct dsm_rule *rule, bool different_lun)
 {
 	struct path *path = task->path;
 	const uint32_t nexus_number = task->number;
 
+	if (was_overtaken(task, rule)) {
+		enqueue_check(task);
+		return;
+	}
 	path->check = NULL;
 	task_free(task);
 	path_on_check(path, nexus_number, rule, different_lun);
-}
-
-static bool was_lost(const struct check_command *check_command)
-{
-	return check_command->requested &&
-	       check_command->outcome.transport != DSM_TRANSPORT_DELIVERED;
 }
 
 /* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
@@ -303,7 +340,7 @@ static void send_read(struct task *task)
 		return;
 	}
 	task_execute(task, task->path->lun, cdb, (uint8_t)length, geometry->block_bytes,
-		     CHECK_TIMEOUT_MS);
+		     task_timeout_ms(task));
 }
 
 /*

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "pathd/dsm-probe.h"
 #include "pathd/scsi-reserve.h"
@@ -15,6 +16,7 @@
 #include "task.h"
 #include "util/timer.h"
 
+#define TIMEOUT_MIN_MS 5000
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
@@ -94,6 +96,19 @@ void tasks_free(struct manager *manager)
 	}
 }
 
+/*
+ * A command that times out is aborted, and an abort without a response closes the connection. So once
+ * the nexus handles I/O, these commands must wait as long as the I/O does.
+ */
+uint32_t task_timeout_ms(const struct task *task)
+{
+	const uint32_t command_ms = task->manager->setup.config->session.timers.command_timeout_ms;
+
+	return task->nexus->state == MANAGER_SESSION_UP
+		       ? MAX_OF(command_ms, (uint32_t)TIMEOUT_MIN_MS)
+		       : TIMEOUT_MIN_MS;
+}
+
 void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t cdb_length,
 		  uint32_t data_length, uint32_t timeout_ms)
 {
@@ -158,7 +173,7 @@ static void send_port_groups(struct task *task, uint64_t lun)
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_report_target_port_groups(cdb, GROUPS_BYTES, false);
 
-	task_execute(task, lun, cdb, (uint8_t)length, GROUPS_BYTES, CHECK_TIMEOUT_MS);
+	task_execute(task, lun, cdb, (uint8_t)length, GROUPS_BYTES, task_timeout_ms(task));
 }
 
 static void apply_port_groups(struct map *map, const struct scsi_port_group *groups, size_t count,

@@ -10,8 +10,6 @@
 #include "pathd/dsm-probe.h"
 #include "util/timer.h"
 
-#define CHECK_TIMEOUT_MS 5000
-
 struct task;
 
 /** The callbacks of one kind of task. */
@@ -93,6 +91,8 @@ void task_free(struct task *task);
 /** Sends a command. task_ops.step receives the result. */
 void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t cdb_length,
 		  uint32_t data_length, uint32_t timeout_ms);
+/** Returns the timeout for the commands of checks, scans and other periodic tasks. */
+uint32_t task_timeout_ms(const struct task *task);
 /** Like task_execute(), for the command that is already in task->command. */
 void task_execute_command(struct task *task);
 /** Copies @from to task->command. The task's buffer must have SCSI_PR_IN_MAX bytes of data. */
