@@ -16,6 +16,7 @@ initiator_lib = static_library(
     'isns-list.c',
     'isns-query.c',
     'isns-wire.c',
+    'liveness.c',
     'login-status.c',
     'login-steps.c',
     'login.c',

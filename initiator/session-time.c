@@ -6,24 +6,24 @@
 
 static void update_awaiting(struct iscsi_session *session, uint64_t now_ms)
 {
-	struct activity *silence = &session->activity;
+	struct activity *activity = &session->activity;
 	const bool awaiting = session->outstanding > 0 || session->ping.outstanding ||
 			      session->ping_wanted || session->managements.request.outstanding ||
 			      session->logout.outstanding;
 
-	if (awaiting && !silence->awaiting)
-		silence->awaiting_ms = now_ms;
-	silence->awaiting = awaiting;
+	if (awaiting && !activity->awaiting)
+		activity->awaiting_ms = now_ms;
+	activity->awaiting = awaiting;
 }
 
 static void update_activity(struct iscsi_session *session, uint64_t now_ms)
 {
-	struct activity *silence = &session->activity;
+	struct activity *activity = &session->activity;
 
-	if (silence->has_received || !silence->known)
-		silence->last_response_ms = now_ms;
-	silence->known = true;
-	silence->has_received = false;
+	if (activity->has_received || !activity->known)
+		activity->last_response_ms = now_ms;
+	activity->known = true;
+	activity->has_received = false;
 	update_awaiting(session, now_ms);
 }
 
@@ -61,11 +61,11 @@ static bool next_timeout(struct iscsi_session *session, uint64_t now_ms, struct 
  * Inactivity is measured from the last received byte, or from when the session began to wait for a
  * response if that is later.
  */
-static uint64_t inactive_since_ms(const struct activity *silence)
+static uint64_t inactive_since_ms(const struct activity *activity)
 {
-	if (silence->awaiting && silence->awaiting_ms > silence->last_response_ms)
-		return silence->awaiting_ms;
-	return silence->last_response_ms;
+	if (activity->awaiting && activity->awaiting_ms > activity->last_response_ms)
+		return activity->awaiting_ms;
+	return activity->last_response_ms;
 }
 
 static uint64_t ping_due_ms(const struct iscsi_session *session)
@@ -81,14 +81,18 @@ static uint64_t ping_due_ms(const struct iscsi_session *session)
 	return inactive_since_ms(&session->activity) + interval_ms;
 }
 
+static uint64_t inactivity_deadline_ms(const struct iscsi_session *session)
+{
+	if (!session->activity.awaiting || session->timers.inactivity_timeout_ms == 0)
+		return UINT64_MAX;
+	return inactive_since_ms(&session->activity) + session->timers.inactivity_timeout_ms;
+}
+
 static int check_inactivity(struct iscsi_session *session, uint64_t now_ms, struct fault *fault)
 {
-	const struct activity *silence = &session->activity;
-
-	if (silence->awaiting &&
-	    now_ms >= inactive_since_ms(silence) + session->timers.path_timeout_ms)
+	if (now_ms >= inactivity_deadline_ms(session))
 		return fault_set(fault, -ETIMEDOUT, "nothing received for %u ms",
-				 session->timers.path_timeout_ms);
+				 session->timers.inactivity_timeout_ms);
 	if (now_ms >= ping_due_ms(session) && session->state == SESSION_ACTIVE)
 		iscsi_session_ping(session);
 	return 0;
@@ -96,8 +100,7 @@ static int check_inactivity(struct iscsi_session *session, uint64_t now_ms, stru
 
 static uint64_t next_deadline(const struct iscsi_session *session)
 {
-	const struct activity *silence = &session->activity;
-	uint64_t next_ms = UINT64_MAX;
+	uint64_t next_ms = inactivity_deadline_ms(session);
 
 	for (size_t i = 0; i < ISCSI_TIMEOUT_CLASSES; i++)
 		if (session->deadlines[i].head != NO_SLOT)
@@ -107,9 +110,6 @@ static uint64_t next_deadline(const struct iscsi_session *session)
 		next_ms = MIN_OF(next_ms, session->managements.request.deadline_ms);
 	if (session->logout.outstanding)
 		next_ms = MIN_OF(next_ms, session->logout.deadline_ms);
-	if (silence->awaiting)
-		next_ms = MIN_OF(next_ms,
-				 inactive_since_ms(silence) + session->timers.path_timeout_ms);
 	if (!session->ping.outstanding && !session->ping_wanted && session->state == SESSION_ACTIVE)
 		next_ms = MIN_OF(next_ms, ping_due_ms(session));
 	return next_ms;
@@ -163,4 +163,9 @@ int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct is
 uint64_t iscsi_session_next_deadline_ms(const struct iscsi_session *session)
 {
 	return session->state == SESSION_FAILED ? UINT64_MAX : session->activity.next_ms;
+}
+
+uint64_t iscsi_session_waiting_since_ms(const struct iscsi_session *session)
+{
+	return session->activity.awaiting ? inactive_since_ms(&session->activity) : UINT64_MAX;
 }

@@ -85,7 +85,9 @@ end_fio() {
 }
 
 reset_path() { proxy_command "p$1" reset; }
-silence_path() { proxy_command "p$1" blackhole; }
+drop_packets() { proxy_command "p$1" drop; }
+hang_path() { proxy_command "p$1" blackhole; }
+resume_path() { proxy_command "p$1" pass; }
 heal_path() {
 	local line
 	line=$(proxy_command "p$1" pass)

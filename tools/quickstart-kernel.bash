@@ -59,7 +59,7 @@ end_fio() {
 }
 
 reset_path() { fault reset on "$1"; }
-silence_path() { fault black on "$1"; }
+drop_packets() { fault black on "$1"; }
 # Restore a path and wait until its disk does I/O again. Poll without forking, which would cost more than the check.
 heal_path() {
 	local disks disk stat before healed now

@@ -41,10 +41,7 @@ struct iscsi_session;
 
 /** Timeouts of a session, in milliseconds. */
 struct iscsi_session_timers {
-	/**
-	 * The session fails if it expects a response and receives nothing for this long. 100 ..
-	 * 600000.
-	 */
+	/** Determines when a ping is sent while a response is expected. 100 .. 600000. */
 	uint32_t path_timeout_ms;
 	/**
 	 * Send a ping after receiving nothing for this long, or after half of path_timeout_ms if
@@ -53,6 +50,11 @@ struct iscsi_session_timers {
 	uint32_t nop_interval_ms;
 	/** Timeout for the response to an abort or a logout. 1 .. 600000. */
 	uint32_t management_timeout_ms;
+	/**
+	 * The session fails if it expects a response and receives nothing for this long. 0: never;
+	 * the caller decides, using iscsi_session_waiting_since_ms().
+	 */
+	uint32_t inactivity_timeout_ms;
 };
 
 struct iscsi_session_config {
@@ -313,7 +315,7 @@ bool iscsi_session_wants_send(const struct iscsi_session *session);
  * until the event is ISCSI_EVENT_NONE. It may queue a ping, so gather afterwards.
  *
  * Returns 0, or -ETIMEDOUT in @fault if a logout timed out, or if nothing was received for
- * path_timeout_ms while a response was expected. The caller must then close the connection.
+ * inactivity_timeout_ms while a response was expected. The caller must then close the connection.
  */
 int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_event *event,
 		       struct fault *fault);
@@ -324,6 +326,12 @@ int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct is
  * The value reflects the last tick and the deadlines of the commands submitted since then.
  */
 uint64_t iscsi_session_next_deadline_ms(const struct iscsi_session *session);
+
+/**
+ * iscsi_session_waiting_since_ms - return since when a response has been expected and nothing has
+ * been received, as of the last tick. Returns UINT64_MAX if no response is expected.
+ */
+uint64_t iscsi_session_waiting_since_ms(const struct iscsi_session *session);
 
 /** Send a ping unless one is outstanding. The reply produces ISCSI_EVENT_PONG. */
 void iscsi_session_ping(struct iscsi_session *session);

@@ -29,6 +29,7 @@
 
 #include "base/fault.h"
 #include "pathd/dsm-verdict.h"
+#include "pathd/iscsi-liveness.h"
 #include "pathd/iscsi-login.h"
 #include "pathd/iscsi-name.h"
 #include "pathd/latency.h"
@@ -76,11 +77,22 @@ struct plane_session_names {
 
 /** Timeouts of a session, in milliseconds. */
 struct plane_session_timers {
-	uint32_t path_timeout_ms;    /* no response this long: connection failed; 100 .. 600000 */
+	uint32_t path_timeout_ms;    /* see iscsi-liveness.h; 100 .. 600000 */
+	uint32_t nop_timeout_ms;     /* see iscsi-liveness.h; at most 600000 */
 	uint32_t nop_interval_ms;    /* idle this long: send a NOP-Out; 100 .. 600000 */
 	uint32_t command_timeout_ms; /* abort a read or write after this; 1000 .. 600000 */
 	uint32_t abort_timeout_ms;   /* drop the connection if an abort or reset takes longer */
 };
+
+static inline struct iscsi_liveness_timers plane_liveness_timers(
+	const struct plane_session_timers *timers)
+{
+	return (struct iscsi_liveness_timers){
+		.path_timeout_ms = timers->path_timeout_ms,
+		.nop_timeout_ms = timers->nop_timeout_ms,
+		.command_timeout_ms = timers->command_timeout_ms,
+	};
+}
 
 struct plane_session_config {
 	/* set by the manager, stable across reconnects; < PLANE_SESSIONS_MAX */
@@ -103,7 +115,7 @@ struct plane_session_config {
 /** Why a session's connection was closed. */
 enum plane_down {
 	PLANE_DOWN_RESET,    /* the peer or the network closed it */
-	PLANE_DOWN_TIMEOUT,  /* no response for path_timeout_ms */
+	PLANE_DOWN_TIMEOUT,  /* no progress; see iscsi-liveness.h */
 	PLANE_DOWN_PROTOCOL, /* the target violated RFC 7143; see session_down()'s @fault */
 	PLANE_DOWN_LOGOUT,   /* requested by session_logout() */
 	PLANE_DOWN_DROPPED,  /* session_drop(), or session_logout() with commands outstanding */
@@ -239,6 +251,7 @@ struct plane_path {
 	uint32_t session_id;
 	bool usable;     /* may handle I/O; if false, it is kept ready when that costs nothing */
 	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
+	bool standby;    /* it works, but its port is not active for the LUN */
 	uint32_t nexus;  /* see "Nexus numbers" above; 0 while not usable */
 	uint32_t reinstate_seq;    /* increases after a good probe or check; clears a failure */
 	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
@@ -283,6 +296,7 @@ struct plane_map_spec {
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
 	struct plane_map_options options;
+	bool has_standby; /* a standby path, usable or not, could replace the active paths */
 	/*
 	 * Persistent reservations. If ->protected is set, I/O that gets a reservation conflict
 	 * waits until ->checks increases, which means that the keys were reread, and is then

@@ -345,10 +345,6 @@ static int check_relations(const struct config *config, struct fault *fault)
 		return fault_set(fault, -EINVAL,
 				 "reconnect-min=%u: must be at most reconnect-max, which is %u",
 				 session->reconnect_min_ms, session->reconnect_max_ms);
-	if (session->response_timeout_ms > session->login_timeout_ms)
-		return fault_set(fault, -EINVAL,
-				 "response-timeout=%u: must be at most login-timeout, which is %u",
-				 session->response_timeout_ms, session->login_timeout_ms);
 	return 0;
 }
 

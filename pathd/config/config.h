@@ -78,7 +78,7 @@ struct config_session {
 	struct iscsi_offer offer;     /* ->data_digest overrides its data digest */
 	unsigned int data_digest;     /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
 	uint32_t login_timeout_ms;    /* for connect() plus the whole login */
-	uint32_t response_timeout_ms; /* for each login response */
+	uint32_t response_timeout_ms; /* for each response of a discovery or ping */
 	uint32_t reconnect_min_ms;    /* first delay after a failed login; then doubles */
 	uint32_t reconnect_max_ms;    /* longest delay between login attempts */
 	uint32_t logout_drain_ms;     /* time for in-flight commands to finish at logout */

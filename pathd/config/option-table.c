@@ -173,8 +173,12 @@ const struct option option_table[] = {
 
 	{ "session", "path-timeout",
 	  NUMBER(session.timers.path_timeout_ms, 100, 600000, "milliseconds"), "1000",
-	  "fail the connection if nothing is received for this long while a response is "
-	  "outstanding",
+	  "fail over if TCP data is unacknowledged for this long; avoid a path on which the target "
+	  "does not respond",
+	  LIVE },
+	{ "session", "nop-timeout",
+	  NUMBER(session.timers.nop_timeout_ms, 100, 600000, "milliseconds"), "10000",
+	  "fail over if TCP works, but the target does not respond for this long, even to a NOP-Out",
 	  LIVE },
 	{ "session", "nop-interval",
 	  NUMBER(session.timers.nop_interval_ms, 100, 600000, "milliseconds"), "5000",

@@ -331,6 +331,7 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 			.path_timeout_ms = timeout_ms,
 			.nop_interval_ms = timeout_ms,
 			.management_timeout_ms = MANAGEMENT_MS,
+			.inactivity_timeout_ms = timeout_ms,
 		},
 	};
 	struct barrier *barrier = calloc(1, sizeof(*barrier) + count * sizeof(struct lun_job));

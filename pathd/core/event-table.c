@@ -196,11 +196,6 @@ static const struct event_row rows[] = {
 	  "Another host repeatedly activates a port group to which this host has no path, so "
 	  "pathd has stopped switching the LUN back. Give all hosts paths to the same port "
 	  "groups. `pathctl map switch @PATHD_OBJECT@` switches the LUN anyway." },
-	{ EVENT_PATH_TIMEOUT_EXTENDED, NULL, NULL, "path-timeout-extended",
-	  "b0d798a4fe154726845291be0970a6dd", "The path timeout of map @PATHD_OBJECT@ was extended",
-	  "Writes timed out again after they were resent, which suggests a slow disk rather than "
-	  "a failed path. Check the load on the array. If such delays are normal, increase "
-	  "path-timeout in pathd.conf(5)." },
 	{ EVENT_CACHE_NOT_FLUSHED, NULL, NULL, "cache-not-flushed",
 	  "89904f2949a745bf9edde7f49f37af23",
 	  "Map @PATHD_OBJECT@ was detached without a cache flush",

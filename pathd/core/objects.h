@@ -119,11 +119,6 @@ struct manager {
 	struct hash waiting_by_lun;
 	struct list dirty_maps;
 	struct list awaited_maps; /* maps whose devices may not exist yet */
-	/*
-	 * shortens extended timeouts after a quiet period (sessions/adaptive-timeout.c); created on first
-	 * use
-	 */
-	sd_event_source *quiet_timer;
 	/* polls ->awaited_maps while a command waits; created on first use */
 	sd_event_source *devices_timer;
 	struct list conditions; /* the active ones, oldest first */

@@ -126,6 +126,50 @@ static bool usable(const struct worker *worker, const struct engine_path *path)
 	       link_path_is_verified(link, &path->config);
 }
 
+static bool is_responsive(const struct worker *worker, const struct engine_path *path)
+{
+	return usable(worker, path) && !worker->links[path->config.session_id]->unresponsive;
+}
+
+static bool has_responsive_path(const struct worker *worker, const struct engine_map *map)
+{
+	const struct engine_path *path;
+
+	list_for_each(path, &map->paths, node) {
+		if (!path->config.standby && is_responsive(worker, path))
+			return true;
+	}
+	return false;
+}
+
+/* An unresponsive path gets new I/O only if no active path responds. */
+static bool is_candidate(const struct worker *worker, const struct engine_map *map,
+			 const struct engine_path *path)
+{
+	return is_responsive(worker, path) ||
+	       (usable(worker, path) && !has_responsive_path(worker, map));
+}
+
+bool maps_have_other_path(const struct worker *worker, uint32_t session_id)
+{
+	const struct engine_map *map;
+
+	list_for_each(map, &worker->maps, node) {
+		bool uses = false, has_other = map->spec.has_standby;
+		const struct engine_path *path;
+
+		list_for_each(path, &map->paths, node) {
+			if (path->config.session_id == session_id)
+				uses = true;
+			else
+				has_other |= is_responsive(worker, path);
+		}
+		if (uses && has_other)
+			return true;
+	}
+	return false;
+}
+
 static void save_positions(struct map_choice *choice)
 {
 	for (size_t i = 0; i < choice->count; i++)
@@ -138,7 +182,7 @@ static uint32_t lowest_group(struct worker *worker, const struct engine_map *map
 	struct engine_path *path;
 
 	list_for_each(path, &map->paths, node) {
-		if (path->config.group < lowest && usable(worker, path))
+		if (path->config.group < lowest && is_candidate(worker, map, path))
 			lowest = path->config.group;
 	}
 	return lowest;
@@ -154,7 +198,7 @@ static void derive_candidates(struct worker *worker, struct engine_map *map)
 	choice->run = (struct map_path_run){ 0 };
 	memset(choice->memory, 0, sizeof(choice->memory));
 	list_for_each(path, &map->paths, node) {
-		if (path->config.group != group || !usable(worker, path))
+		if (path->config.group != group || !is_candidate(worker, map, path))
 			continue;
 		worker->links[path->config.session_id]->in_use = true;
 		choice->paths[choice->count] = path;

@@ -17,6 +17,7 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->started_ms = worker->clock.now_ms;
 	io->attempts = (struct dsm_attempts){ 0 };
 	io->retried = false;
+	io->task.interrupted = false;
 	io->same_path = false;
 	io->other_path = false;
 	io->pending_error = 0;

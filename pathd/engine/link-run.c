@@ -28,6 +28,7 @@ void link_submit(struct worker *worker, struct link *link, struct link_task *tas
 	task->lun = command->lun;
 	link->load.inflight++;
 	link->load.inflight_bytes += task->bytes;
+	link->interrupted_tasks += task->interrupted;
 	result = iscsi_session_submit(link->session, command, NULL);
 	assert(result == 0); /* the caller checked for a free slot */
 	(void)result;
@@ -41,6 +42,7 @@ static void on_task_done(struct worker *worker, struct link *link,
 
 	link->load.inflight--;
 	link->load.inflight_bytes -= task->bytes;
+	link->interrupted_tasks -= task->interrupted;
 	link->latency.recent_responses++;
 	task->done(worker, task, result);
 }
@@ -316,10 +318,7 @@ static void tick(struct worker *worker, struct link *link)
 
 	do {
 		if (iscsi_session_tick(link->session, worker->clock.now_ms, &event, &fault) < 0) {
-			link_down(worker, link,
-				  link->state == LINK_LOGGING_OUT ? PLANE_DOWN_LOGOUT
-								  : PLANE_DOWN_TIMEOUT,
-				  &fault);
+			link_time_out(worker, link, &fault);
 			return;
 		}
 		on_event(worker, link, &event);
@@ -365,9 +364,28 @@ static void publish_counters(const struct link *link)
 	counter_set(to->digest_errors, from->data_digest_errors);
 }
 
-static void arm_timer(struct worker *worker, struct link *link)
+/** Returns the time of the next check, or UINT64_MAX. The link may be down afterwards. */
+static uint64_t watch_liveness(struct worker *worker, struct link *link)
 {
-	const uint64_t deadline_ms = iscsi_session_next_deadline_ms(link->session);
+	const uint64_t since_ms = iscsi_session_waiting_since_ms(link->session);
+	const uint64_t first_ms = since_ms == UINT64_MAX
+					  ? UINT64_MAX
+					  : since_ms + link->timers.path_timeout_ms / 2;
+
+	if (worker->clock.now_ms < first_ms) {
+		if (link->unresponsive)
+			link_set_unresponsive(worker, link, false);
+		return first_ms;
+	}
+	if (worker->clock.now_ms >= link->liveness.planned_ms)
+		link_check_liveness(worker, link, since_ms);
+	return link->liveness.planned_ms;
+}
+
+static void arm_timer(struct worker *worker, struct link *link, uint64_t check_ms)
+{
+	const uint64_t session_ms = iscsi_session_next_deadline_ms(link->session);
+	const uint64_t deadline_ms = MIN_OF(session_ms, check_ms);
 
 	if (deadline_ms != UINT64_MAX)
 		timer_arm_sooner(&worker->timers, &link->timer,
@@ -376,6 +394,8 @@ static void arm_timer(struct worker *worker, struct link *link)
 
 static void flush(struct worker *worker, struct link *link)
 {
+	uint64_t check_ms;
+
 	if (!list_empty(&link->calls))
 		link_submit_calls(worker, link);
 	tick(worker, link);
@@ -383,11 +403,14 @@ static void flush(struct worker *worker, struct link *link)
 		link_check_window(worker, link);
 	if (link->state == LINK_DOWN)
 		return;
+	check_ms = watch_liveness(worker, link);
+	if (link->state == LINK_DOWN)
+		return;
 	finish_drain(worker, link);
 	send_all(worker, link);
 	if (link->state == LINK_DOWN)
 		return;
-	arm_timer(worker, link);
+	arm_timer(worker, link, check_ms);
 	link_coalesce(worker, link);
 	update_latency(link, worker->clock.now_ns);
 	publish_counters(link);

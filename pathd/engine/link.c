@@ -32,11 +32,10 @@ static void set_linger(int fd, bool drop)
 	setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger));
 }
 
-static void prepare_socket(int fd, const struct plane_session_timers *timers)
+static void prepare_socket(int fd)
 {
 	fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
 	set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-	set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)timers->path_timeout_ms);
 	/*
 	 * Drop unsent data also if the process is killed: it could arrive after the next daemon's
 	 * writes.
@@ -62,9 +61,10 @@ static int check_ranges(const struct plane_session_config *config, struct fault 
 		return fault_set(fault, -EINVAL, "session %u: queue depth %u must be 1 to %u",
 				 config->session_id, config->slots, ISCSI_SESSION_SLOTS_MAX);
 	if (timers->path_timeout_ms < 100 || timers->path_timeout_ms > 600000 ||
-	    timers->nop_interval_ms < 100 || timers->nop_interval_ms > 600000 ||
-	    timers->command_timeout_ms < 1000 || timers->command_timeout_ms > 600000 ||
-	    timers->abort_timeout_ms < 1 || timers->abort_timeout_ms > 600000)
+	    timers->nop_timeout_ms > 600000 || timers->nop_interval_ms < 100 ||
+	    timers->nop_interval_ms > 600000 || timers->command_timeout_ms < 1000 ||
+	    timers->command_timeout_ms > 600000 || timers->abort_timeout_ms < 1 ||
+	    timers->abort_timeout_ms > 600000)
 		return fault_set(fault, -EINVAL,
 				 "session %u: a timeout or interval is out of range",
 				 config->session_id);
@@ -113,7 +113,7 @@ int link_new(const struct plane_session_config *config, const struct iscsi_negot
 		result = iscsi_session_new(&session_config, negotiated, &link->session, fault);
 	if (result < 0)
 		return result;
-	prepare_socket(fd, &link->timers);
+	prepare_socket(fd);
 	*out = take(link);
 	return 0;
 }
@@ -191,7 +191,6 @@ void link_retime(struct worker *worker, struct link *link,
 
 	link->timers = *timers;
 	iscsi_session_set_timers(link->session, &iscsi_timers);
-	set_option(link->watch.fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)timers->path_timeout_ms);
 	link_mark_dirty(worker, link);
 }
 
@@ -300,6 +299,7 @@ static void recover_tasks(struct worker *worker, struct link *link)
 	while (iscsi_session_lost(link->session, &lost)) {
 		struct link_task *task = lost.cookie;
 
+		task->interrupted |= lost.sent && link->down_info.reason == PLANE_DOWN_TIMEOUT;
 		task->lost(worker, task, link, lost.sent);
 	}
 }
@@ -336,6 +336,12 @@ void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	link_fail_calls(worker, link);
 	link->deferred_free.free = return_to_loop;
 	worker_defer_free(worker, &link->deferred_free);
+}
+
+void link_time_out(struct worker *worker, struct link *link, const struct fault *fault)
+{
+	link_down(worker, link,
+		  link->state == LINK_LOGGING_OUT ? PLANE_DOWN_LOGOUT : PLANE_DOWN_TIMEOUT, fault);
 }
 
 void links_stop(struct worker *worker)

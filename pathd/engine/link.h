@@ -27,8 +27,9 @@ struct link_task {
 		     const struct iscsi_task_result *result);
 	/** Called instead of done() if the connection closes first. @link is no longer usable. */
 	void (*lost)(struct worker *worker, struct link_task *task, struct link *link, bool sent);
-	uint32_t bytes; /* data length, for load accounting */
-	uint64_t lun;   /* set by link_submit() */
+	uint32_t bytes;   /* data length, for load accounting */
+	bool interrupted; /* an earlier attempt was outstanding when its connection timed out */
+	uint64_t lun;     /* set by link_submit() */
 };
 
 enum link_state {
@@ -106,10 +107,13 @@ struct link {
 	struct plane_session_timers timers;
 	struct policy_nexus_load load;
 	struct link_latency latency;
-	struct list dirty_node; /* in worker->dirty_links: to be ticked and flushed */
-	struct list calls;      /* single commands waiting for a slot */
-	struct list resets;     /* outstanding LUN resets */
-	struct timer timer;     /* fires no later than the session's next deadline */
+	struct iscsi_liveness liveness;
+	bool unresponsive;          /* new I/O prefers other links */
+	uint32_t interrupted_tasks; /* outstanding tasks with ->interrupted set */
+	struct list dirty_node;     /* in worker->dirty_links: to be ticked and flushed */
+	struct list calls;          /* single commands waiting for a slot */
+	struct list resets;         /* outstanding LUN resets */
+	struct timer timer;         /* fires no later than the session's next deadline */
 	struct timer drain_timer;
 	/* since when commands have waited for a closed command window; 0: none wait */
 	uint64_t window_closed_ms;
@@ -131,6 +135,8 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms);
 /** Close the connection, recover its commands and notify the main loop. @fault is copied. */
 void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	       const struct fault *fault);
+/** Like link_down(), for a connection on which a response is overdue. */
+void link_time_out(struct worker *worker, struct link *link, const struct fault *fault);
 /** Record that @lun has an unacknowledged write, which the target may still execute. */
 void link_note_unacked(struct link *link, uint64_t lun);
 /**
@@ -199,6 +205,11 @@ static inline struct link *link_of_load(const struct policy_nexus_load *load)
 {
 	return container_of(load, struct link, load);
 }
+
+/* link-liveness.c */
+/** Read TCP_INFO, and drop or avoid the link if it has made no progress since @since_ms. */
+void link_check_liveness(struct worker *worker, struct link *link, uint64_t since_ms);
+void link_set_unresponsive(struct worker *worker, struct link *link, bool unresponsive);
 
 /* lun-revalidate.c */
 /** Start LUN revalidation: pause I/O to the whole target, whose LUN mapping may have changed. */

@@ -190,9 +190,12 @@ void maps_stop(struct worker *worker);
 void map_rebuild(struct worker *worker, struct engine_map *map);
 
 /**
- * Rebuild the candidates of the maps that use a session that attached, closed or began to drain.
+ * Rebuild the candidates of the maps that use a session whose state has changed.
  */
 void maps_on_session(struct worker *worker, uint32_t session_id);
+
+/** Return whether a map that uses the session has a working path on another session. */
+bool maps_have_other_path(const struct worker *worker, uint32_t session_id);
 
 /** Remove the paths that are waiting for LUN revalidation from the candidates of all maps. */
 void maps_on_revalidate(struct worker *worker);

@@ -12,7 +12,7 @@ nbd_protocol_dep = declare_dependency(
 )
 
 # The user-space data plane.
-engine_needs = [util_dep, nbd_protocol_dep, urcu_dep, initiator_dep, dsm_dep, policies_dep]
+engine_needs = [util_dep, host_dep, nbd_protocol_dep, urcu_dep, initiator_dep, dsm_dep, policies_dep]
 engine_lib = static_library(
   'engine',
   files(
@@ -23,6 +23,7 @@ engine_lib = static_library(
     'engine.c',
     'io-scsi.c',
     'io.c',
+    'link-liveness.c',
     'link-run.c',
     'link.c',
     'lun-revalidate.c',

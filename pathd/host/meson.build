@@ -23,6 +23,7 @@ host_lib = static_library(
     'resolve.c',
     'route.c',
     'system-maps.c',
+    'tcp.c',
     'xfrm.c',
   ),
   include_directories : daemon_includes,

@@ -383,6 +383,7 @@ void kernel_hold_end(struct plane *plane, struct kernel_session *session)
 		kernel_maps_touch_session(plane, session->session_id);
 	session->holds_io = false;
 	session->unacked_count = 0;
+	kernel_liveness_on_release(plane, session);
 	kernel_teardown_schedule(plane);
 }
 

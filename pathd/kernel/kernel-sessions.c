@@ -148,6 +148,7 @@ void kernel_session_down(struct plane *plane, struct kernel_session *session,
 	session->state = KERNEL_SESSION_DOWN;
 	list_remove(&session->burst_node);
 	kernel_maps_fail_session(plane, session_id);
+	kernel_liveness_on_down(plane, session, reason);
 	kernel_hold_begin(plane, session, session->hold_s);
 	kernel_commands_release(plane, session);
 	kernel_teardown_on_down(plane, session_id);
@@ -224,6 +225,8 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.async = on_async,
 	.gone = on_gone,
 	.hold_failed = on_hold_failed,
+	.unresponsive = kernel_session_on_unresponsive,
+	.usage = kernel_session_usage,
 };
 
 /* ---- plane_ops ---- */

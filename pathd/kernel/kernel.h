@@ -69,6 +69,9 @@ struct kernel_session {
 	uint32_t hold_s;        /* last value set; valid with hold_set */
 	bool hold_set;
 	struct kernel_plain_disks plain;
+	bool unresponsive; /* see kernel-liveness.c */
+	/* after a timeout: until when its I/O may be resent; UINT64_MAX while the I/O is held */
+	uint64_t resends_until_ms;
 	bool holds_io;          /* the kernel is holding its I/O until the write drain completes */
 	uint64_t held_until_ms; /* when the hold expires unless it is extended */
 	uint32_t hold_extend_s; /* length of the next extension */
@@ -319,3 +322,16 @@ void kernel_map_device(struct plane *plane, uint32_t map_id, char name[32]);
 bool kernel_map_ready(struct plane *plane, uint32_t map_id);
 /** Publishes dirty maps to device-mapper until the time slice expires. */
 void kernel_maps_publish_dirty(struct plane *plane);
+
+/* ---- kernel-liveness.c ---- */
+
+/* The callbacks usage() and unresponsive() of struct netlink_sessions_events. */
+struct iscsi_liveness_usage kernel_session_usage(void *owner, uint32_t session_id,
+						 uint64_t since_ms);
+void kernel_session_on_unresponsive(void *owner, uint32_t session_id, bool unresponsive);
+void kernel_liveness_on_down(struct plane *plane, struct kernel_session *session,
+			     enum plane_down reason);
+/** Record that the kernel no longer holds the session's I/O, and resends it. */
+void kernel_liveness_on_release(struct plane *plane, struct kernel_session *session);
+/** Mark the map's unresponsive paths as unusable if it has an active path that responds. */
+void kernel_map_avoid_unresponsive(struct plane *plane, struct dm_map *map);

@@ -20,6 +20,7 @@ kernel_glue_lib = static_library(
   files(
     'kernel-adopt.c',
     'kernel-commands.c',
+    'kernel-liveness.c',
     'kernel-login-burst.c',
     'kernel-disks.c',
     'kernel-revalidate.c',

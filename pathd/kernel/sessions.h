@@ -53,6 +53,10 @@ struct netlink_sessions_events {
 	void (*gone)(void *owner, uint32_t session_id);
 	/** netlink_sessions_hold_now() has failed, so the previous timeout still applies. */
 	void (*hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
+	/** The connection has become unresponsive, or responds again. down() also ends that state. */
+	void (*unresponsive)(void *owner, uint32_t session_id, bool unresponsive);
+	/** Describe the I/O of a session that has made no progress since @since_ms. */
+	struct iscsi_liveness_usage (*usage)(void *owner, uint32_t session_id, uint64_t since_ms);
 };
 
 /**

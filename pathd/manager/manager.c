@@ -27,8 +27,6 @@ static void notify_sessions(struct manager *manager)
 		struct path *path = list_first(&manager->probed_paths, struct path, probed);
 
 		list_remove(&path->probed);
-		if (path->map)
-			map_timeout_on_probe(&path->map->adaptive_timeout, manager_now_ms(manager));
 		write_drain_on_path_probed(path);
 	}
 	while (!list_empty(&manager->settled_nexuses)) {
@@ -367,7 +365,6 @@ void manager_close(struct manager *manager)
 	sd_event_source_disable_unref(manager->backup_timer);
 	sd_event_source_disable_unref(manager->map_settle.timer);
 	sd_event_source_disable_unref(manager->devices_timer);
-	sd_event_source_disable_unref(manager->quiet_timer);
 	isids_free(manager->isids);
 	known_hosts_clear(&manager->hosts);
 	events_free(manager->events);

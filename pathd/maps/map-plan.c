@@ -167,6 +167,12 @@ static bool is_usable(const struct path *path)
 					  : !(holds & PATH_HOLD_NO_SIZE);
 }
 
+static bool is_standby(const struct path *path)
+{
+	return path_allows(path, PATH_HOLDS_SERVICE | PATH_HOLD_NO_SESSION | PATH_HOLD_LOGOUT) &&
+	       !path_allows(path, PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER);
+}
+
 /*
  * Paths that are down stay in the table, so that only their flags change. Logged-out paths do not.
  */
@@ -177,6 +183,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	list_for_each(path, &map->paths, in_map) {
 		const bool usable = is_usable(path);
 
+		table->spec.has_standby |= is_standby(path);
 		if (path->group == POLICY_GROUP_NONE || !path->nexus->wanted)
 			continue;
 		table->paths[table->path_count++] = (struct plane_path){
@@ -184,6 +191,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.session_id = path->nexus->id,
 			.usable = usable,
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
+			.standby = is_standby(path),
 			.nexus = usable ? path->dsm.nexus : 0,
 			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,

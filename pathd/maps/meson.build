@@ -3,7 +3,6 @@
 maps_lib = static_library(
   'maps',
   files(
-    'adaptive-timeout.c',
     'boot-maps.c',
     'in-use.c',
     'lun-addresses.c',

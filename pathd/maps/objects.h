@@ -11,7 +11,6 @@
 #include "core/conditions.h"
 #include "reservations/reservations.h"
 #include "core/views.h"
-#include "adaptive-timeout.h"
 #include "pathd/dsm-path.h"
 #include "config/config.h"
 #include "util/hash.h"
@@ -394,7 +393,6 @@ struct map {
 	struct map_status status;
 	struct map_outage outage;
 	struct map_users users;
-	struct map_timeout adaptive_timeout;
 	struct reservation *reservation; /* NULL: it does not use persistent reservations */
 	struct map_alerts *alerts;       /* alerts of its LUN; NULL: none so far */
 	struct task *port_groups;        /* the running REPORT TARGET PORT GROUPS, or NULL */

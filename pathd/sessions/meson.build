@@ -3,7 +3,6 @@
 sessions_lib = static_library(
   'sessions',
   files(
-    'adaptive-timeout.c',
     'crash-recovery-unlisted-luns.c',
     'crash-recovery.c',
     'login-failures.c',

@@ -77,9 +77,8 @@ struct session {
 	uint64_t boot_login_id; /* ID of the record that lasts until the host reboots */
 	bool kept_for_boot;     /* that record exists */
 	struct session_previous previous;
-	uint32_t path_timeout_ms; /* value last passed to the data plane */
-	bool reported;            /* the error of this outage was logged */
-	bool discarded;           /* plane_host_ops.session_discard() was already called */
+	bool reported;  /* the error of this outage was logged */
+	bool discarded; /* plane_host_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;

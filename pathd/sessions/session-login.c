@@ -96,7 +96,6 @@ struct plane_session_timers session_timers(const struct session *session)
 	struct plane_session_timers timers = manager->setup.config->session.timers;
 
 	timers.path_timeout_ms = options_value(manager, session->options, LOGIN_PATH_TIMEOUT);
-	timers.path_timeout_ms = adaptive_timeout_ms(session, &timers);
 	return timers;
 }
 
@@ -115,7 +114,6 @@ void session_apply_timers(struct session *session)
 	apply_scan_mode(session);
 	if (session->nexus.number == 0)
 		return;
-	session->path_timeout_ms = timers.path_timeout_ms;
 	manager->setup.plane_ops->session_retime(manager->plane, session->nexus.id, &timers);
 }
 
@@ -154,7 +152,6 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 		.timers = session_timers(session),
 		.names = names,
 	};
-	session->path_timeout_ms = out->timers.path_timeout_ms;
 }
 
 static int attach(struct session *session, const struct login_result *result, struct fault *fault)

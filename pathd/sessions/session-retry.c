@@ -267,8 +267,6 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	/* Even a logout may have interrupted slow writes. */
 	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
 	nexus_take_down(&session->nexus);
-	if (reason == PLANE_DOWN_TIMEOUT)
-		adaptive_timeout_on_expiry(session);
 	/*
 	 * If a drain is possible, the session logs in once more to drain its writes before it is
 	 * removed.

@@ -136,18 +136,6 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 bool session_kept_by_plane(const struct session *session);
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
-/* adaptive-timeout.c: longer path-timeout for targets that do not respond while a disk is slow */
-/** Called when the session has failed because path-timeout expired. */
-void adaptive_timeout_on_expiry(struct session *session);
-/**
- * Called when the session's unacknowledged writes to @map have drained and are resent. @map may be
- * NULL.
- */
-void adaptive_timeout_on_drained(const struct session *session, struct map *map);
-/** Returns the effective path-timeout of the session. @timers holds the configured values. */
-uint32_t adaptive_timeout_ms(const struct session *session,
-			     const struct plane_session_timers *timers);
-
 /* write-drain.c */
 /** What the write drains of a map wait for. If there are several: the one that may last longest. */
 struct write_drain_status {

@@ -200,8 +200,8 @@ static int start_barriers(struct write_drain *drain, int fd,
 			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
 	}
 	return barrier_start(drain->manager->setup.event, fd, negotiated, luns, count,
-			     timers.path_timeout_ms, &barrier_events, drain,
-			     &drain->other_portal.barrier, &fault);
+			     MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms),
+			     &barrier_events, drain, &drain->other_portal.barrier, &fault);
 }
 
 /* ---- the logins ---- */

@@ -69,7 +69,7 @@ kernel_pathd() {
 	local times=${kernel_times:-10}
 	kernel_faults pathd "$times" "" none reset=40,100,-,200 refuse=40,100,500,200 \
 		carrier=-,100,500,200
-	kernel_faults pathd "$times" "" black=-,1100,500,200
+	kernel_faults pathd "$times" "" black=-,1150,500,200
 	suffix=-250 kernel_faults pathd "$times" "--path-timeout 250" black=-,350,500,200
 	kernel_faults pathd 3 "" all-black=-,500,-,-
 	kernel_faults pathd "$times" "--scripted" logout=-,0,-,-

@@ -26,7 +26,7 @@ proxy p0 reset >/dev/null
 sleep 1
 reset_ms=$(longest_since_mark)
 mark
-proxy p1 blackhole >/dev/null
+proxy p1 drop >/dev/null
 sleep 4
 black_ms=$(longest_since_mark)
 proxy p1 pass >/dev/null
@@ -39,7 +39,7 @@ kill -TERM "$fio_pid"
 end_fio
 status=$? # 128: stopped by this script, with no other error
 check "fio reports no I/O error or data corruption" "$(grep -m1 -E 'error|verify' "$work/fio.log")" test $status -eq 128
-echo "# longest I/O: reset $reset_ms ms, black hole $black_ms ms with path-timeout $path_timeout_ms"
+echo "# longest I/O: reset $reset_ms ms, packets dropped $black_ms ms with path-timeout $path_timeout_ms"
 check "failover from a reset path is immediate" "$reset_ms ms" test "$reset_ms" -le "$slack_ms"
 check "failover from a path that drops all packets takes path-timeout" "$black_ms ms" \
 	test "$black_ms" -le $((path_timeout_ms + slack_ms)) -a "$black_ms" -ge $((path_timeout_ms / 3))

@@ -40,7 +40,7 @@ proxy p0 pass >/dev/null
 # shellcheck disable=SC2034
 engine_ports=("${proxy_ports[0]}")
 start_engine --no-path-timeout fail --path-timeout 300 --reinstate-timeout 600000 --stay-down || exit 1
-proxy p0 blackhole >/dev/null
+proxy p0 drop >/dev/null
 read -r result error ms < <(PATHD_NBD_SOCKET=$engine_socket timeout 30 "$build/tests/engine/nbd-one" write)
 check "without a path, a held write fails before reinstate-timeout" "$result $error $ms" \
 	test "$result $error" = "errno 5"

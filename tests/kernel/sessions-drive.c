@@ -366,12 +366,24 @@ static void on_not_held(void *owner, uint32_t id, const struct fault *fault)
 	print_line("not held %u: %s", id, fault->text);
 }
 
+static void on_unresponsive(void *owner, uint32_t id, bool unresponsive)
+{
+}
+
+/* Report another path, so that a connection fails after path-timeout. */
+static struct iscsi_liveness_usage on_usage(void *owner, uint32_t id, uint64_t since_ms)
+{
+	return (struct iscsi_liveness_usage){ .has_other_path = true };
+}
+
 static const struct netlink_sessions_events events = {
 	.attached = on_attached,
 	.down = on_down,
 	.async = on_async,
 	.gone = on_gone,
 	.hold_failed = on_not_held,
+	.unresponsive = on_unresponsive,
+	.usage = on_usage,
 };
 
 /* ---- commands ---- */

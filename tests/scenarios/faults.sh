@@ -42,7 +42,7 @@ fail_over() { # NAME PROXY-COMMAND...
 	check "$name: the path recovers" wait_until 8 has_usable "$map" 4
 }
 declare -A began=() lasted=()
-time_out() { # NAME PROXY-COMMAND...: a fault that only path-timeout detects
+time_out() { # NAME PROXY-COMMAND...: a fault that only a timeout detects
 	began[$1]=$(epoch_ms)
 	fail_over "$@"
 	lasted[$1]=$(($(epoch_ms) - ${began[$1]}))
@@ -65,13 +65,15 @@ stop_traffic "closed connections: no I/O error"
 cat >"$work/pathd.conf" <<CONF
 [session]
 path-timeout = 500
+nop-timeout = 500
 reinstate-timeout = 600000
 [map]
 marginal-failures = 0
 CONF
-check "reload with a short path-timeout" ctl reload
+check "reload with short timeouts" ctl reload
 start_traffic 3000 || exit 1
 time_out "unresponsive portal" silent "stop c2s"
+time_out "dropped packets" drop
 time_out "black hole" blackhole
 time_out "data loss towards the target" "lose c2s"
 time_out "data loss towards the initiator" "lose s2c"
@@ -79,7 +81,7 @@ time_out "stalled responses" "stop s2c"
 slow_down "delay" "delay 30"
 slow_down "low bandwidth" "drip s2c 64"
 stop_traffic "unresponsive and slow connections: no I/O error"
-# test-session-time.c checks the exact timeout. This limit, eight times path-timeout, shows that the
+# test-netlink-watch.c checks the exact timeout. This limit, eight times path-timeout, shows that the
 # configured value reaches the session and that failover adds no long wait.
 for name in "${!began[@]}"; do
 	at_most "$name: maximum I/O latency (ms)" "$(stall "${began[$name]}" "${lasted[$name]}")" 4000

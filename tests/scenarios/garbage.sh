@@ -13,6 +13,7 @@ start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
 path-timeout = 500
+nop-timeout = 500
 reinstate-timeout = 20000
 [map]
 marginal-failures = 0

@@ -14,9 +14,12 @@ write_all() { # BYTE: write 64 blocks concurrently, so that every path gets some
 all_is() { qemu-io -f raw -c "read -P $1 0 256k" "$(uri "$map")" | tee -a "$work/io.log" | grep -q '^read' &&
 	! qemu-io -f raw -c "read -P $1 0 256k" "$(uri "$map")" | tee -a "$work/io.log" | grep -q 'verification failed'; }
 
+drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
+
 rounds() { # NAME PROXY-COMMAND…
-	local name=$1 round late=0
+	local name=$1 round late=0 before
 	shift
+	before=$(drops)
 	for round in 1 2 3 4 5; do
 		wait_until 8 has_usable "$map" 4 || { not_ok "$name" "round $round: fewer than four usable paths"; return; }
 		proxy p1 "$@" >/dev/null
@@ -26,6 +29,7 @@ rounds() { # NAME PROXY-COMMAND…
 		all_is $((round * 2 + 1)) || late=$((late + 1))
 	done
 	equals "$name: no delayed write overwrites newer data" "$late" 0
+	at_least "$name: each round dropped the connection" $(($(drops) - before)) 5
 }
 
 try() { # NAME PORT…: run the test through proxies in front of these ports
@@ -33,13 +37,14 @@ try() { # NAME PORT…: run the test through proxies in front of these ports
 	shift
 	rm -rf "$work/state"
 	start_proxy "$@" || exit 1
-	# Repeated faults lengthen the reconnect pause and the path timeout; these two options cap them.
+	# The proxy acknowledges the writes and keeps them, so nop-timeout detects these faults. Repeated
+	# faults lengthen the reconnect pause, which reconnect-max limits.
 	start_pathd - <<-CONF
 	[session]
 	path-timeout = 300
+	nop-timeout = 300
 	reinstate-timeout = 20000
 	reconnect-max = 80
-	command-timeout = 1000
 	[map]
 	marginal-failures = 0
 	CONF

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Discovery, CHAP, digests and data against istgt.
+# Discovery, CHAP, digests, data and slow logins against istgt.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs istgt jq
@@ -40,3 +40,11 @@ equals "digests are negotiated" "$(ctl session list --json | jq -r '[.sessions[]
 map=$(maps | head -1)
 check "verified data with digests" fio --name=d --ioengine=nbd --uri="$(uri "$map")" --rw=randwrite --bs=64k \
 	--size=16M --iodepth=8 --verify=crc32c --do_verify=1 --verify_fatal=1 --output="$work/fio.out" --aux-path="$work"
+
+# istgt handles one login at a time and needs about a second for each. A login that pathd abandoned would only
+# lengthen that queue.
+check "the login is made persistent" ctl login "$istgt_iqn" --persistent
+kill_pathd
+start_pathd
+check "after a crash, both paths are usable" wait_until 30 has_usable "$map" 2
+equals "after a crash, no login has timed out" "$(ctl status --json | jq '[.login_failures[].count] | add // 0')" 0

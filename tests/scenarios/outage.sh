@@ -12,6 +12,7 @@ start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
 path-timeout = 500
+nop-timeout = 500
 reinstate-timeout = 20000
 [map]
 marginal-failures = 0
@@ -27,7 +28,7 @@ check "all paths down: I/O completes afterwards" io_completes
 stop_traffic "all paths down: no I/O error"
 check "all paths down: the paths recover" wait_until 8 has_usable "$map" 4
 start_traffic 3000 || exit 1
-proxy all blackhole >/dev/null
+proxy all drop >/dev/null
 check "all paths unresponsive: the map queues" wait_until 5 map_state_is queueing
 proxy all pass >/dev/null
 check "all paths unresponsive: I/O completes afterwards" io_completes

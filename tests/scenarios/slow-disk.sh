@@ -73,20 +73,3 @@ for ((kill = 0; kill < kills; kill++)); do
 done
 end_stamps "$kills daemon crashes: no block reverts to old data"
 end_pathd
-
-# ---- a target that does not respond during the write, like LIO ----
-
-. "$(dirname "$0")/scripted.bash"
-rm -rf "$work/state"
-scripted_portals=2 start_scripted --lun 0=unit-a,16777216 || exit 1
-start_pathd - <<CONF
-[session]
-path-timeout = 500
-CONF
-check "target unresponsive during writes: login creates a map" attach "${scripted_ports[0]}"
-check "target unresponsive during writes: two paths are usable" wait_until 10 has_usable "$map" 2
-scripted set slow_writes 1500 >/dev/null
-check "a write that exceeds path-timeout eventually succeeds" \
-	timeout 100 qemu-io -f raw -c "write -P 5 1M 4k" "$(uri "$map")"
-scripted set slow_writes 0 >/dev/null
-check "a path-timeout-extended event is raised" has_event path-timeout-extended

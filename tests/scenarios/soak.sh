@@ -77,6 +77,7 @@ mkdir "$work/state"
 mount -t tmpfs -o size=16M tmpfs "$work/state" 2>/dev/null || echo "# not testing a full state disk: cannot mount a tmpfs"
 start_pathd - <<CONF
 [session]
+nop-timeout = 1000
 reinstate-timeout = 600000
 reconnect-max = 1000
 [nbd]
@@ -147,7 +148,7 @@ administrator() { # SEED: run random commands, including invalid ones
 
 # ---- random events ----
 
-faults=("reset" "reset one" "fin" "down" "refuse" "silent" "blackhole" "lose c2s" "lose s2c" "stop c2s" "stop s2c"
+faults=("reset" "reset one" "fin" "down" "refuse" "silent" "blackhole" "drop" "lose c2s" "lose s2c" "stop c2s" "stop s2c"
 	"drip c2s 64" "drip s2c 64" "cut 5001" "cut 70003" "delay 30")
 targets=("once reject 1" "once wrong-statsn 1" "async 1 0 0 1" "async 3 0 0 0" "reset" "attention 0 3f 0e" "attention 0 2a 01"
 	"fault 0 any 3 08" "fault 0 8a 1 hang" "set slow_writes 300" "portal N hold true" "portal N window 0")

@@ -87,7 +87,7 @@ check "status is ok after the portals recover" wait_until 20 ctl status --check
 equals "both paths are usable after the portals recover" "$(usable_paths "$map")" 2
 
 is_retried() { ctl session list --json | jq -e 'any(.sessions[]; .state == "connecting" and .last_error != "")'; }
-proxy p1 blackhole >/dev/null
+proxy p1 drop >/dev/null
 check "login to a portal that drops all packets is retried" wait_until 30 is_retried
 refused "status reports the session while it reconnects" "session [0-9]+: .*$iqn.* 127.0.0.1:${proxy_ports[1]}" 0 ctl status
 proxy p1 pass >/dev/null

@@ -32,7 +32,7 @@ PATHD_TEST_BUILD=$(dirname "$1") "$targets_source/../kernel/boot" --limit 200 --
 machine=$!
 check "the guest boots and mounts its disk" wait_until 60 grep -x "ok mounted" "$work/machine"
 sleep 2
-proxy p0 blackhole >/dev/null
+proxy p0 drop >/dev/null
 sleep 3
 check "set round-robin during a path failure" ctl policy set "$map" round-robin
 proxy p0 pass >/dev/null

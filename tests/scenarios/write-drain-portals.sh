@@ -15,7 +15,7 @@ reinstate_ms=600000 # so long that a test that finishes cannot have waited for i
 configure() { # LINE…
 	start_pathd - <<-CONF
 	[session]
-	path-timeout = 1000
+	nop-timeout = 1000
 	reinstate-timeout = $reinstate_ms
 	$(printf '%s\n' "$@")
 	[map]

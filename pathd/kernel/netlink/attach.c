@@ -24,7 +24,7 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 	const int on = 1, probes = KEEPALIVE_PROBES;
 	const int path_s = (int)MAX_OF(timers->path_timeout_ms / 1000, 1U);
 	const int idle_s = (int)MAX_OF(timers->nop_interval_ms / 1000, 1U);
-	const unsigned int user_timeout_ms = timers->path_timeout_ms;
+	const unsigned int user_timeout_ms = parameters_kernel_timeout_ms(timers);
 
 	/*
 	 * The options stay in effect when the kernel takes the socket. None is essential: ignore
@@ -36,6 +36,22 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &path_s, sizeof(path_s));
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
+}
+
+/* While the connection is unresponsive, the kernel must not drop it before pathd decides to. */
+void netlink_session_set_kernel_timers(struct netlink_session *session)
+{
+	struct netlink_session_job *job = job_new(session->all, session, NULL);
+	struct plane_session_timers timers = session->timers;
+
+	if (session->fd >= 0 && session->watch.unresponsive)
+		timers.path_timeout_ms = MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms);
+	if (session->fd >= 0)
+		connection_prepare(session->fd, &timers);
+	if (!job)
+		return;
+	parameters_add_timers(&job->batch, session->sid, &timers);
+	job_submit(job);
 }
 
 /* ---- executor thread ---- */

@@ -17,9 +17,6 @@
 #include "base/cleanup.h"
 #include "pathd/iscsi-pdu.h"
 
-/* The kernel's headers do not export the TCP states. This one is from include/net/tcp_states.h. */
-#define TCP_STATE_ESTABLISHED 1
-
 /* ---- closing a connection ---- */
 
 static void run_unstore(struct netlink_session_job *job)
@@ -104,8 +101,7 @@ static void refine_reason(const struct netlink_session *session, enum plane_down
 		return;
 	if (error == ETIMEDOUT) {
 		*reason = PLANE_DOWN_TIMEOUT;
-		fault_set(fault, -error, "no response from the target for %u ms",
-			  session->timers.path_timeout_ms);
+		fault_set(fault, -error, "no TCP acknowledgement from the target");
 	} else {
 		fault_set(fault, -error, "the connection failed: %s", strerror(error));
 	}
@@ -188,43 +184,16 @@ void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_i
 
 /* ---- detecting an unresponsive target ---- */
 
-/*
- * Read TCP_INFO. Returns false if there is no socket to read. Sets @closed unless it is
- * established.
- */
-static bool take_sample(const struct netlink_session *session, struct watch_sample *sample,
-			bool *closed)
-{
-	struct tcp_info info = { 0 };
-	socklen_t length = sizeof(info);
-
-	*closed = false;
-	if (session->fd < 0 || getsockopt(session->fd, IPPROTO_TCP, TCP_INFO, &info, &length) < 0)
-		return false;
-	*closed = info.tcpi_state != TCP_STATE_ESTABLISHED;
-	*sample = (struct watch_sample){
-		.now_ms = netlink_session_now_ms(session->all),
-		.received_bytes = info.tcpi_bytes_received,
-		.acknowledged_bytes = info.tcpi_bytes_acked,
-		.busy_us = info.tcpi_busy_time,
-		.received_ms_ago = MIN_OF(info.tcpi_last_data_recv, info.tcpi_last_ack_recv),
-		.sent_ms_ago = info.tcpi_last_data_sent,
-		.sending = info.tcpi_unacked > 0 || info.tcpi_notsent_bytes > 0,
-	};
-	return true;
-}
-
 void netlink_session_watch(struct netlink_session *session)
 {
-	struct watch_sample sample;
-	bool closed;
+	const uint64_t now_ms = netlink_session_now_ms(session->all);
+	struct tcp_status tcp;
 
 	/* A session that was adopted without its socket relies on the kernel's timers alone. */
-	if (!take_sample(session, &sample, &closed))
+	if (!tcp_status_read(session->fd, &tcp))
 		return;
-	watch_start(&session->watch, session->timers.path_timeout_ms,
-		    session->timers.nop_interval_ms, &sample);
-	netlink_session_set_timer(session, sample.now_ms);
+	watch_start(&session->watch, &session->timers, &tcp, now_ms);
+	netlink_session_set_timer(session, now_ms);
 }
 
 static void on_pinged(struct netlink_session *session, struct netlink_session_job *job)
@@ -288,34 +257,49 @@ static bool fail_if_window_closed(struct netlink_session *session)
 	return true;
 }
 
+static bool has_commands(void *owner)
+{
+	const struct netlink_session *session = owner;
+
+	return sysfs_read_busy(session->busy_fd) > 0;
+}
+
+static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
+{
+	const struct netlink_session *session = owner;
+
+	return session->all->events->usage(session->all->owner, session->session_id, since_ms);
+}
+
+static const struct watch_queries queries = { .has_commands = has_commands, .usage = get_usage };
+
 void netlink_session_check(struct netlink_session *session)
 {
-	struct watch_sample sample;
-	bool closed, needs_busy;
+	const bool was_unresponsive = session->watch.unresponsive;
+	enum watch_action action;
+	struct tcp_status tcp;
 	struct fault fault;
 	uint64_t next_ms;
 
-	if (fail_if_window_closed(session) || !take_sample(session, &sample, &closed))
+	if (fail_if_window_closed(session) || !tcp_status_read(session->fd, &tcp))
 		return;
-	if (closed) {
+	if (!tcp.established) {
 		fault_set(&fault, -ECONNRESET, "the connection was closed");
 		netlink_session_lost(session, PLANE_DOWN_RESET, &fault);
 		return;
 	}
-	needs_busy = watch_add_sample(&session->watch, &sample);
-	switch (watch_next_action(&session->watch, sample.now_ms,
-				  needs_busy && sysfs_read_busy(session->busy_fd) > 0, &next_ms)) {
-	case WATCH_ALIVE:
-		netlink_session_set_timer(session, next_ms);
-		break;
-	case WATCH_PING:
-		netlink_session_set_timer(session, next_ms);
-		send_ping(session);
-		break;
-	case WATCH_DEAD:
-		fault_set(&fault, -ETIMEDOUT, "no response from the target for %u ms",
-			  (unsigned int)watch_silence_ms(&session->watch, sample.now_ms));
+	watch_add_sample(&session->watch, &tcp, netlink_session_now_ms(session->all));
+	action = watch_next_action(&session->watch, &queries, session, &next_ms, &fault);
+	if (action == WATCH_DEAD) {
 		netlink_session_lost(session, PLANE_DOWN_TIMEOUT, &fault);
-		break;
+		return;
 	}
+	netlink_session_set_timer(session, next_ms);
+	if (action == WATCH_PING)
+		send_ping(session);
+	if (session->watch.unresponsive == was_unresponsive)
+		return;
+	netlink_session_set_kernel_timers(session);
+	session->all->events->unresponsive(session->all->owner, session->session_id,
+					   session->watch.unresponsive);
 }

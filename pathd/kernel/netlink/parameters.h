@@ -65,3 +65,12 @@ void parameters_add_negotiated(struct netlink_batch *batch, uint32_t sid,
 
 /** Return true if the failure of message @index is harmless: older kernels lack some parameters. */
 bool parameters_optional(const struct netlink_batch *batch, size_t index, int result);
+
+/**
+ * Return the timeout for the kernel's own pings and for TCP. They detect a failure while the daemon
+ * is not running, so they expire later than path-timeout: by default after 5 s, as under iscsid.
+ */
+static inline uint32_t parameters_kernel_timeout_ms(const struct plane_session_timers *timers)
+{
+	return timers->path_timeout_ms + 4000;
+}

@@ -64,7 +64,7 @@ struct netlink_session {
 	int fd;                 /* our duplicate of the kernel's socket; -1 if adopted without it */
 	int busy_fd;            /* sysfs host_busy (commands outstanding), or -1 */
 	unsigned int interface; /* index of the local interface; 0 if unknown */
-	struct silence_watch watch;
+	struct connection_watch watch;
 	uint64_t up_ms;         /* when ->state became UP */
 	uint32_t overdue_ms;    /* wait time of an overdue command to check; 0 if none */
 	sd_event_source *timer; /* its purpose depends on ->state */
@@ -183,6 +183,8 @@ void hold_apply(struct netlink_session *session, bool shorter);
  * Set the TCP options of a connection. They stay in effect when the kernel takes over the socket.
  */
 void connection_prepare(int fd, const struct plane_session_timers *timers);
+/** Set the timeouts of the socket and of the kernel initiator for a session that is up. */
+void netlink_session_set_kernel_timers(struct netlink_session *session);
 /** Enter the UP state: start monitoring the connection and call attached(). */
 void netlink_session_up(struct netlink_session *session);
 

@@ -111,7 +111,6 @@ void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session
 			     const struct plane_session_timers *timers)
 {
 	struct netlink_session *session = netlink_session_find(sessions, session_id);
-	struct netlink_session_job *job;
 
 	if (!session)
 		return;
@@ -119,16 +118,10 @@ void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session
 	if (session->state != NETLINK_SESSION_UP)
 		return;
 	if (session->fd >= 0) {
-		connection_prepare(session->fd, timers);
-		watch_set_timeouts(&session->watch, timers->path_timeout_ms,
-				   timers->nop_interval_ms);
+		watch_set_timeouts(&session->watch, timers);
 		netlink_session_set_timer(session, netlink_session_now_ms(sessions));
 	}
-	job = job_new(sessions, session, NULL);
-	if (!job)
-		return;
-	parameters_add_timers(&job->batch, session->sid, timers);
-	job_submit(job);
+	netlink_session_set_kernel_timers(session);
 }
 
 bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t session_id,

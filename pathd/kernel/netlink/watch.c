@@ -3,43 +3,22 @@
 
 #include "base/array.h"
 
-#define SAMPLE_MIN_MS 10U
-/* Our own limit: time for the host to process queued packets, plus one round trip. */
-#define GRACE_MS 20
-/* Below TCP's minimum retransmission timeout: a retransmission hides when sending began. */
-#define SAMPLE_MAX_MS 100U
-
-static void note_counters(struct silence_watch *watch, const struct watch_sample *sample)
+void watch_start(struct connection_watch *watch, const struct plane_session_timers *timers,
+		 const struct tcp_status *tcp, uint64_t now_ms)
 {
-	watch->received_bytes = sample->received_bytes;
-	watch->acknowledged_bytes = sample->acknowledged_bytes;
-	watch->busy_us = sample->busy_us;
-}
-
-void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms,
-		 const struct watch_sample *sample)
-{
-	*watch = (struct silence_watch){
-		.path_timeout_ms = path_timeout_ms,
-		.nop_interval_ms = nop_interval_ms,
-		.last_alive_ms = sample->now_ms,
-		.planned_ms = sample->now_ms,
+	*watch = (struct connection_watch){
+		.liveness = { .tcp = tcp->send, .sampled_ms = now_ms, .planned_ms = now_ms },
+		.received_bytes = tcp->received_bytes,
+		.received_ms = now_ms,
 		.active = true,
 	};
-	note_counters(watch, sample);
+	watch_set_timeouts(watch, timers);
 }
 
-void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms,
-			uint32_t nop_interval_ms)
+void watch_set_timeouts(struct connection_watch *watch, const struct plane_session_timers *timers)
 {
-	watch->path_timeout_ms = path_timeout_ms;
-	watch->nop_interval_ms = nop_interval_ms;
-}
-
-static bool has_progress(const struct silence_watch *watch, const struct watch_sample *sample)
-{
-	return sample->received_bytes != watch->received_bytes ||
-	       sample->acknowledged_bytes != watch->acknowledged_bytes;
+	watch->timers = plane_liveness_timers(timers);
+	watch->nop_interval_ms = timers->nop_interval_ms;
 }
 
 static uint64_t ago(uint64_t now_ms, uint64_t ms)
@@ -47,167 +26,127 @@ static uint64_t ago(uint64_t now_ms, uint64_t ms)
 	return ms < now_ms ? now_ms - ms : 0;
 }
 
-static uint32_t sample_interval_ms(const struct silence_watch *watch)
+static uint64_t quarter_ms(const struct connection_watch *watch)
 {
-	const uint32_t tenth_ms = MAX_OF(watch->path_timeout_ms / 10, SAMPLE_MIN_MS);
+	return watch->timers.path_timeout_ms / 4;
+}
 
-	return MIN_OF(tenth_ms, SAMPLE_MAX_MS);
+static uint64_t since_ms(const struct connection_watch *watch)
+{
+	return MAX_OF(watch->received_ms, watch->wait_start_ms);
 }
 
 /*
- * Estimate when the data that is now in flight was first sent.
- *
- * If nothing was acknowledged or received since the last sample, the increase of the busy time
- * covers exactly this data. Otherwise this data accounts for only part of the increase, and sending
- * began before the last transmission, which is not a retransmission if we sample often enough. Of
- * these two times, use the earlier one, but at most one sample interval before the last
- * transmission.
+ * Data that was sent after the last received byte probably awaits a response. Retransmissions hide
+ * when pending data was first sent, but the busy time includes them.
  */
-static uint64_t sending_since(const struct silence_watch *watch, const struct watch_sample *sample,
-			      bool progressed)
+static uint64_t find_wait_start(const struct connection_watch *watch, const struct tcp_status *tcp,
+				uint64_t now_ms)
 {
-	const uint64_t busy_ms = ago(sample->now_ms, (sample->busy_us - watch->busy_us) / 1000);
-	const uint64_t latest_ms = ago(sample->now_ms, sample->sent_ms_ago);
-	const uint64_t earliest_ms = ago(latest_ms, sample_interval_ms(watch));
+	const uint64_t busy_ms = (tcp->send.busy_us - watch->liveness.tcp.busy_us) / 1000;
 
-	return progressed ? MAX_OF(busy_ms, earliest_ms) : busy_ms;
+	if (tcp->send.sending)
+		return ago(now_ms, busy_ms);
+	return tcp->sent_ms_ago < tcp->received_ms_ago ? ago(now_ms, tcp->sent_ms_ago) : 0;
 }
 
-static uint64_t silent_since(const struct silence_watch *watch)
+void watch_add_sample(struct connection_watch *watch, const struct tcp_status *tcp, uint64_t now_ms)
 {
-	return watch->awaits_response ? MAX_OF(watch->last_alive_ms, watch->wait_start_ms)
-				      : watch->last_alive_ms;
-}
+	const bool received = tcp->received_bytes != watch->received_bytes;
+	const bool sent = tcp->send.sending ||
+			  tcp->send.acknowledged_bytes != watch->liveness.tcp.acknowledged_bytes;
 
-static uint64_t quarter_ms(const struct silence_watch *watch)
-{
-	return watch->path_timeout_ms / 4;
-}
-
-bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sample)
-{
-	const bool progressed = has_progress(watch, sample);
-
-	if (progressed) {
-		watch->last_alive_ms = MAX_OF(watch->last_alive_ms,
-					      ago(sample->now_ms, sample->received_ms_ago));
-		watch->awaits_response = false;
+	if (received) {
+		watch->received_bytes = tcp->received_bytes;
+		watch->received_ms = ago(now_ms, tcp->received_ms_ago);
+		watch->wait_start_ms = 0;
+		if (watch->ping == WATCH_PING_SENT)
+			watch->ping = WATCH_PING_NONE;
 	}
-	/*
-	 * Only received data completes a ping. An ACK comes from the target's TCP, not from the
-	 * target.
-	 */
-	if (sample->received_bytes != watch->received_bytes && watch->ping == WATCH_PING_SENT)
-		watch->ping = WATCH_PING_NONE;
-	if (sample->sending && !watch->awaits_response) {
-		watch->awaits_response = true;
-		watch->wait_start_ms = sending_since(watch, sample, progressed);
+	if (sent && watch->wait_start_ms == 0)
+		watch->wait_start_ms = find_wait_start(watch, tcp, now_ms);
+	watch->active = received || sent;
+	iscsi_liveness_sample(&watch->liveness, &tcp->send, since_ms(watch), now_ms);
+}
+
+/* Return whether a ping is due, and update ->wait_start_ms. No ping may be outstanding. */
+static bool needs_ping(struct connection_watch *watch, const struct watch_queries *queries,
+		       void *owner)
+{
+	const uint64_t now_ms = watch->liveness.sampled_ms;
+
+	if (now_ms >= since_ms(watch) + quarter_ms(watch)) {
+		if (watch->liveness.tcp.sending || queries->has_commands(owner)) {
+			watch->wait_start_ms = watch->wait_start_ms ?: now_ms - quarter_ms(watch);
+			return true;
+		}
+		watch->wait_start_ms = 0;
 	}
-	watch->sending = sample->sending;
-	watch->active = progressed || sample->sending;
-	note_counters(watch, sample);
-	return !watch->sending && watch->ping == WATCH_PING_NONE &&
-	       sample->now_ms >= watch->last_alive_ms + quarter_ms(watch);
+	if (now_ms < watch->received_ms + watch->nop_interval_ms)
+		return false;
+	watch->wait_start_ms = watch->wait_start_ms ?: now_ms;
+	return true;
 }
 
-static uint64_t next_sample_ms(const struct silence_watch *watch, uint64_t now_ms)
+/* Return the time of the next sample for a connection that awaits no response. */
+static uint64_t next_idle_sample_ms(const struct connection_watch *watch)
 {
-	return now_ms + sample_interval_ms(watch);
-}
+	const uint64_t now_ms = watch->liveness.sampled_ms;
+	const uint64_t quarter_at_ms = since_ms(watch) + quarter_ms(watch);
 
-/* Decide the action while data or a ping is in flight. */
-static enum watch_action action_while_waiting(const struct silence_watch *watch, uint64_t now_ms,
-					      uint64_t *next_ms)
-{
-	uint64_t dead_ms = silent_since(watch) + watch->path_timeout_ms;
-
-	/*
-	 * Give the ping at least a quarter of path_timeout for its response, however late it was
-	 * sent.
-	 */
-	if (watch->ping == WATCH_PING_SENT)
-		dead_ms = MAX_OF(dead_ms, watch->ping_ms + quarter_ms(watch));
-	/* The ping is not sent yet. Our own delay must not count against the target. */
-	else if (!watch->sending)
-		dead_ms = UINT64_MAX;
-	if (now_ms >= dead_ms)
-		return WATCH_DEAD;
-	*next_ms = MIN_OF(dead_ms, next_sample_ms(watch, now_ms));
-	return WATCH_ALIVE;
-}
-
-/*
- * Request a ping. Silence is measured from @since_ms: the last sign of life, or the time of the
- * ping.
- */
-static enum watch_action request_ping(struct silence_watch *watch, uint64_t since_ms,
-				      uint64_t now_ms, uint64_t *next_ms)
-{
-	watch->awaits_response = true;
-	watch->wait_start_ms = since_ms;
-	watch->ping = WATCH_PING_REQUESTED;
-	*next_ms = next_sample_ms(watch, now_ms);
-	return WATCH_PING;
-}
-
-/*
- * A late sample means that this host stalled, so packets that arrived meanwhile may not have been
- * processed yet. Grant one grace period before declaring the connection dead.
- */
-static bool grant_grace(struct silence_watch *watch, uint64_t now_ms)
-{
-	const bool late = now_ms > watch->planned_ms + sample_interval_ms(watch) / 2;
-	const bool grant_grace = late && !watch->grace_given;
-
-	watch->grace_given = grant_grace;
-	return grant_grace;
-}
-
-static enum watch_action choose_action(struct silence_watch *watch, uint64_t now_ms,
-				       bool outstanding, uint64_t *next_ms)
-{
-	const uint64_t quarter_at_ms = watch->last_alive_ms + quarter_ms(watch);
-	const uint64_t nop_at_ms = watch->last_alive_ms + watch->nop_interval_ms;
-
-	if (watch->sending || watch->ping != WATCH_PING_NONE)
-		return action_while_waiting(watch, now_ms, next_ms);
-	if (now_ms >= quarter_at_ms && outstanding)
-		return request_ping(watch, watch->last_alive_ms, now_ms, next_ms);
-	if (now_ms >= nop_at_ms)
-		return request_ping(watch, now_ms, now_ms, next_ms);
-	watch->awaits_response = false;
 	if (watch->active)
-		*next_ms = next_sample_ms(watch, now_ms);
-	else if (now_ms < quarter_at_ms)
-		*next_ms = quarter_at_ms;
-	else
-		*next_ms = MIN_OF(now_ms + 3 * quarter_ms(watch), nop_at_ms);
-	return WATCH_ALIVE;
+		return now_ms + iscsi_liveness_interval_ms(&watch->timers);
+	if (now_ms < quarter_at_ms)
+		return quarter_at_ms;
+	return MIN_OF(now_ms + 3 * quarter_ms(watch), watch->received_ms + watch->nop_interval_ms);
 }
 
-enum watch_action watch_next_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
-				    uint64_t *next_ms)
+/*
+ * Our own delay in sending the ping must not count against the target: the ping gets at least a
+ * quarter of path_timeout for its response.
+ */
+static uint64_t judged_since_ms(const struct connection_watch *watch)
 {
-	enum watch_action action = choose_action(watch, now_ms, outstanding, next_ms);
+	const uint64_t ping_ms = watch->ping == WATCH_PING_SENT ? watch->ping_ms
+								: watch->liveness.sampled_ms;
+	const uint64_t earliest_ms = ago(ping_ms, 3 * quarter_ms(watch));
 
-	if (action == WATCH_DEAD && grant_grace(watch, now_ms)) {
-		*next_ms = now_ms + GRACE_MS;
-		action = WATCH_ALIVE;
-	}
-	if (action != WATCH_DEAD)
-		watch->planned_ms = *next_ms;
-	return action;
+	if (watch->liveness.unacked_since_ms != 0 && watch->ping != WATCH_PING_SENT)
+		return since_ms(watch);
+	return MAX_OF(since_ms(watch), earliest_ms);
 }
 
-void watch_pinged(struct silence_watch *watch, uint64_t now_ms, bool sent)
+enum watch_action watch_next_action(struct connection_watch *watch,
+				    const struct watch_queries *queries, void *owner,
+				    uint64_t *next_ms, struct fault *fault)
+{
+	const bool ping = watch->ping == WATCH_PING_NONE && needs_ping(watch, queries, owner);
+	enum iscsi_liveness_verdict verdict = ISCSI_LIVENESS_RESPONSIVE;
+	struct iscsi_liveness_usage usage = { 0 };
+
+	if (ping)
+		watch->ping = WATCH_PING_REQUESTED;
+	if (watch->ping == WATCH_PING_NONE) {
+		watch->liveness.planned_ms = next_idle_sample_ms(watch);
+	} else {
+		const uint64_t from_ms = judged_since_ms(watch);
+
+		if (iscsi_liveness_is_overdue(&watch->liveness, &watch->timers, from_ms))
+			usage = queries->usage(owner, from_ms);
+		verdict = iscsi_liveness_judge(&watch->liveness, &watch->timers, from_ms, &usage,
+					       fault);
+	}
+	watch->unresponsive = verdict == ISCSI_LIVENESS_UNRESPONSIVE;
+	*next_ms = watch->liveness.planned_ms;
+	if (verdict == ISCSI_LIVENESS_DEAD)
+		return WATCH_DEAD;
+	return ping ? WATCH_PING : WATCH_ALIVE;
+}
+
+void watch_pinged(struct connection_watch *watch, uint64_t now_ms, bool sent)
 {
 	if (watch->ping != WATCH_PING_REQUESTED)
 		return;
 	watch->ping = sent ? WATCH_PING_SENT : WATCH_PING_NONE;
 	watch->ping_ms = now_ms;
-}
-
-uint64_t watch_silence_ms(const struct silence_watch *watch, uint64_t now_ms)
-{
-	return ago(now_ms, silent_since(watch));
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A flush completes although it blocks LIO's connection for longer than path-timeout.
+# A flush completes although it blocks LIO's connection for longer than nop-timeout.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -26,6 +26,7 @@ check "LIO starts" serve
 start_pathd - <<CONF
 [session]
 path-timeout = 500
+nop-timeout = 500
 CONF
 check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit
@@ -35,6 +36,6 @@ settle
 check "the flush delay is set" delay_flushes 1500
 { sync "/dev/mapper/$map" && : >"$work/flushed"; } &
 check "the flush completes" wait_until 60 test -e "$work/flushed"
-check "the flush exceeded path-timeout and caused a connection drop" has_dropped
+check "the flush exceeded nop-timeout and caused a connection drop" has_dropped
 check "the flush delay is removed" delay_flushes 0
 check "both paths recover" wait_until 20 has_active "$map" 2

@@ -81,6 +81,21 @@ static void reset_silent_pairs(struct proxy *proxy, const struct path *path)
 	}
 }
 
+/*
+ * With IP_MINTTL at its maximum, the kernel discards every segment for the socket before TCP sees it.
+ * Unlike a packet filter, this needs no privileges.
+ */
+static void drop_packets(struct proxy *proxy, struct path *path, bool drop)
+{
+	const int ttl = drop ? 255 : 0;
+
+	setsockopt(path->listen_fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof(ttl));
+	for (struct pair *pair = proxy->pairs; pair; pair = pair->next)
+		if (pair->path == path)
+			setsockopt(pair->side[TO_INITIATOR].fd, IPPROTO_IP, IP_MINTTL, &ttl,
+				   sizeof(ttl));
+}
+
 static int read_direction(const char *word, enum direction *out)
 {
 	if (!word || (strcmp(word, "c2s") && strcmp(word, "s2c")))
@@ -122,6 +137,7 @@ static int run_command(struct proxy *proxy, struct path *path, char **words, uns
 	if (!strcmp(command, "pass")) {
 		memset(path->plan, 0, sizeof(path->plan));
 		path->silent = path->cutting = false;
+		drop_packets(proxy, path, false);
 		reset_silent_pairs(proxy, path);
 		return path_listen(proxy, path);
 	}
@@ -138,7 +154,10 @@ static int run_command(struct proxy *proxy, struct path *path, char **words, uns
 		path->silent = true;
 	else if (!strcmp(command, "blackhole"))
 		path->plan[0].stopped = path->plan[1].stopped = true;
-	else if (!strcmp(command, "delay") && words[1])
+	else if (!strcmp(command, "drop")) {
+		path->plan[0].stopped = path->plan[1].stopped = true;
+		drop_packets(proxy, path, true);
+	} else if (!strcmp(command, "delay") && words[1])
 		path->plan[0].delay_ms = path->plan[1].delay_ms = (uint32_t)strtoul(words[1], NULL,
 										    0);
 	else if (!strcmp(command, "cut") && words[1]) {

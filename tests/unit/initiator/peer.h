@@ -76,6 +76,7 @@ static inline struct iscsi_session_config peer_config(void)
 		.cdb_bytes_max = 32,
 		.timers = { .path_timeout_ms = 1000,
 			    .nop_interval_ms = 5000,
+			    .inactivity_timeout_ms = 1000,
 			    .management_timeout_ms = 2000 },
 	};
 }

@@ -183,7 +183,8 @@ static void timer_change_applies_immediately(void **state)
 
 	peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 512, NULL);
 	assert_int_equal(peer_tick(peer, 10000), 0);
-	iscsi_session_set_timers(peer->session, &(struct iscsi_session_timers){ 100, 1000, 1000 });
+	iscsi_session_set_timers(peer->session,
+				 &(struct iscsi_session_timers){ 100, 1000, 1000, 100 });
 	assert_int_equal(deadline(peer), 0);
 	assert_int_equal(peer_tick(peer, 10099), 0);
 	assert_int_equal(peer_tick(peer, 10100), -ETIMEDOUT);
@@ -555,7 +556,7 @@ static void logout_response_raises_event(void **state)
 static void logout_without_response_times_out(void **state)
 {
 	struct peer *peer = new_peer();
-	const struct iscsi_session_timers timers = { 60000, 5000, 2000 };
+	const struct iscsi_session_timers timers = { 60000, 5000, 2000, 60000 };
 
 	iscsi_session_set_timers(peer->session, &timers);
 	iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_SESSION);

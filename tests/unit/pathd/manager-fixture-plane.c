@@ -410,7 +410,6 @@ static void session_retime(struct plane *plane, uint32_t session_id,
 			   const struct plane_session_timers *timers)
 {
 	plane->fixture->sessions[session_id].path_timeout_ms = timers->path_timeout_ms;
-	plane->fixture->sessions[session_id].retimes++;
 }
 
 static void report_down(struct plane *plane, uint32_t session_id, enum plane_down reason)
@@ -578,7 +577,10 @@ static int set_socket_group(struct plane *plane, uint32_t gid, struct fault *fau
 static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out)
 {
-	return false;
+	if (plane->fixture->path_reads == 0)
+		return false;
+	*out = (struct plane_path_stats){ .reads = plane->fixture->path_reads++ };
+	return true;
 }
 
 static bool map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,

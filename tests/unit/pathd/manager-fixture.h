@@ -98,7 +98,6 @@ struct fixture_session {
 	uint8_t isid[6];
 	bool crowded;             /* the last attach was part of a login burst */
 	uint32_t path_timeout_ms; /* most recent value */
-	unsigned int retimes;     /* number of session_retime() calls */
 	bool attention_due;
 	bool deaf; /* all commands except REPORT LUNS time out */
 
@@ -239,6 +238,7 @@ struct fixture {
 	bool alua_explicit;
 	unsigned int switches; /* SET TARGET PORT GROUPS commands, to any LUN */
 	unsigned int reads;    /* test reads of the first block */
+	uint64_t path_reads;   /* if not 0, path_stats() reports it and increments it */
 	bool reads_hang;       /* reads time out, as if large packets were dropped */
 	bool reads_wait;       /* reads never complete, as on a slow disk */
 	unsigned int foreign;  /* bitmask of sessions whose controller does not own the LUNs */

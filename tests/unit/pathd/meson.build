@@ -233,7 +233,7 @@ test(
   ),
   suite : ['unit', 'manager'],
 )
-foreach name : ['admission', 'events', 'hash', 'adaptive-timeout', 'reconnect-backoff', 'lun-alerts', 'map-life',
+foreach name : ['admission', 'events', 'hash', 'reconnect-backoff', 'lun-alerts', 'map-life',
                 'no-path-policy']
   test(
     name,

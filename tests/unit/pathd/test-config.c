@@ -210,8 +210,6 @@ static const struct row rows[] = {
 	{ "reconnect-min above reconnect-max",
 	  "[session]\nreconnect-min = 51\nreconnect-max = 50\n",
 	  "reconnect-min=51: must be at most reconnect-max, which is 50" },
-	{ "response-timeout above login-timeout", "[session]\nlogin-timeout = 9999\n",
-	  "response-timeout=10000: must be at most login-timeout, which is 9999" },
 };
 
 static void check_row(void **state)

@@ -253,6 +253,50 @@ static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
 	fixture_assert_log(&fixture, "");
 }
 
+static void set_unresponsive(uint32_t session_id, bool unresponsive)
+{
+	fixture.sessions_events->unresponsive(fixture.owner, session_id, unresponsive);
+	fixture_turn(&fixture);
+}
+
+static struct iscsi_liveness_usage usage_of(uint32_t session_id, uint64_t since_ms)
+{
+	return fixture.sessions_events->usage(fixture.owner, session_id, since_ms);
+}
+
+static void unresponsive_path_is_avoided_while_another_responds(void **state)
+{
+	struct plane_path both[2];
+	struct plane_map_config map = fixture_map(1, both, 2, 5);
+
+	map.spec.no_path = PLANE_NO_PATH_QUEUE;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
+	set_unresponsive(1, true);
+	assert_string_equal(fixture_table(&fixture, 1), "FA");
+	assert_true(usage_of(1, 1).has_other_path);
+	set_unresponsive(2, true);
+	assert_string_equal(fixture_table(&fixture, 1), "AA");
+	assert_false(usage_of(1, 1).has_other_path);
+	set_unresponsive(2, false);
+	fixture_down(&fixture, 2, 2);
+	fixture_turn(&fixture);
+	assert_string_equal(fixture_table(&fixture, 1), "Af");
+	assert_false(usage_of(1, 1).has_other_path);
+	map.spec.has_standby = true;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
+	assert_true(usage_of(1, 1).has_other_path);
+}
+
+static void commands_count_as_slow_for_a_while_after_a_timeout(void **state)
+{
+	const struct fault fault = { .code = -ETIMEDOUT };
+
+	assert_false(usage_of(2, 1).has_slow_command);
+	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_TIMEOUT, &fault);
+	assert_true(usage_of(2, 1).has_slow_command);
+	assert_false(usage_of(2, UINT64_MAX - 1).has_slow_command);
+}
+
 static void unacked_io_is_held_until_writes_are_drained(void **state)
 {
 	uint64_t luns[2] = { 0 }, lun = 5;
@@ -1406,6 +1450,8 @@ int main(void)
 		TEST_EMPTY(map_is_created_when_first_disk_appears),
 		TEST_EMPTY(logins_go_through_the_kernel),
 		TEST_WITH_MAP(a_lost_session_fails_its_devices_in_all_maps_first),
+		TEST_WITH_MAP(unresponsive_path_is_avoided_while_another_responds),
+		TEST_WITH_MAP(commands_count_as_slow_for_a_while_after_a_timeout),
 		TEST_WITH_MAP(unacked_io_is_held_until_writes_are_drained),
 		TEST_WITH_MAP(only_luns_with_writes_are_reported_as_unacked),
 		TEST_WITH_MAP(unacked_lun_list_is_truncated_at_the_limit),

@@ -429,40 +429,6 @@ static void wwid_with_date_suffix_is_a_different_lun(void **state)
 	assert_string_not_equal(search(fixture, ALPHA).map, "snapshot");
 }
 
-static uint64_t later_us;
-
-static bool alpha_was_up_for_a_while(struct fixture *fixture)
-{
-	if (status_of(fixture).sessions_up < 2 || fixture->sessions[1].drained == 0)
-		later_us = now_us(fixture) + 2500000;
-	return now_us(fixture) >= later_us;
-}
-
-static bool alpha_has_longer_timeout(struct fixture *fixture)
-{
-	return fixture->sessions[1].path_timeout_ms == 6000;
-}
-
-/*
- * One array's disk is slow and gets a longer path timeout. The other array's sessions are
- * unchanged.
- */
-static void adaptive_timeout_is_per_array(void **state)
-{
-	struct fixture *fixture = *state;
-
-	fixture->config->session.timers.path_timeout_ms = 3000;
-	fixture->luns[0].unregistered = true;
-	log_in(fixture, ALPHA, 0, NULL);
-	log_in(fixture, BETA, 1, NULL);
-	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
-	fixture_run(fixture, has_one_up);
-	fixture_run(fixture, alpha_was_up_for_a_while);
-	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
-	fixture_run(fixture, alpha_has_longer_timeout);
-	assert_int_equal(fixture->sessions[2].retimes, 0);
-}
-
 /* Log in to two arrays, mark the map of one as in use, and log out of all sessions. */
 static void log_out_of_all(struct fixture *fixture, struct fixture_command_result *result)
 {
@@ -574,7 +540,6 @@ int main(void)
 						set_up_kernel, tear_down),
 		ROW(duplicate_wwid_selects_a_map_only_with_suffix),
 		ROW(wwid_with_date_suffix_is_a_different_lun),
-		ROW(adaptive_timeout_is_per_array),
 		ROW(logout_all_keeps_session_of_map_in_use),
 		cmocka_unit_test_setup_teardown(logout_all_keeps_session_of_map_in_use,
 						set_up_kernel, tear_down),

@@ -252,6 +252,27 @@ static void a_path_is_tested_with_a_read(void **state)
 	fixture_run(fixture, has_four_live_paths);
 }
 
+static bool has_repeated_checks(struct fixture *fixture)
+{
+	assert_true(has_four_live_paths(fixture));
+	return fixture->inquiries > 100;
+}
+
+static void check_timeout_fails_no_path_that_completes_io(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	fixture->path_reads = 1;
+	fixture->inquiries = 0;
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		fixture->sessions[id].deaf = true;
+	reconfigure(fixture, "[map]\nverify-interval = 20\n");
+	fixture_run(fixture, has_repeated_checks);
+	fixture->path_reads = 0;
+	fixture_run(fixture, uses_no_path);
+}
+
 static void weights_follow_the_portal_over_a_restart(void **state)
 {
 	struct fixture *fixture = *state;
@@ -869,6 +890,7 @@ int main(void)
 		ROW(most_specific_policy_takes_precedence),
 		ROW(path_settings_do_not_override_the_policy),
 		ROW(a_path_is_tested_with_a_read),
+		ROW(check_timeout_fails_no_path_that_completes_io),
 		ROW(weights_follow_the_portal_over_a_restart),
 		ROW(fail_and_reinstate_a_path),
 		ROW(the_last_path_of_a_used_map_is_not_failed),

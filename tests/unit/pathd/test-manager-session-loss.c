@@ -300,6 +300,23 @@ static void write_drain_waits_for_slow_login_response(void **state)
 	fixture_run(fixture, session_one_is_drained);
 }
 
+/* Early in an outage, an attempt has 400 ms to reach the portal. */
+static void connected_login_is_not_abandoned_before_login_timeout(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->session.response_timeout_ms = 100;
+	fixture_log_in(fixture, NULL);
+	set_all_portals(fixture, FIXTURE_PORTAL_UNRESPONSIVE);
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	until_us = now_us(fixture) + 1000000;
+	fixture_run(fixture, deadline_passed);
+	assert_string_equal(fixture_json_field(manager_describe_login_failures(fixture->manager),
+					       "/0/count"),
+			    "");
+}
+
 /* LIO reports "service unavailable" for as long as a portal group is disabled. */
 static void target_error_delays_writes_only_for_reinstate_timeout(void **state)
 {
@@ -921,52 +938,6 @@ static void a_known_isid_is_not_written_again(void **state)
 	assert_int_equal(result.code, 0);
 }
 
-static bool has_four_sessions_up(struct fixture *fixture)
-{
-	return status_of(fixture).sessions_up == 4;
-}
-
-static bool session_one_is_back(struct fixture *fixture)
-{
-	return session_one_is_drained(fixture) && has_four_sessions_up(fixture);
-}
-
-/* A slow disk takes equally long for the resent write on any path. */
-static void timeout_after_resent_writes_doubles_path_timeout(void **state)
-{
-	struct fixture *fixture = *state;
-
-	fixture->config->session.timers.path_timeout_ms = 2000;
-	fixture_log_in(fixture, NULL);
-	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
-	fixture_run(fixture, session_one_is_back);
-	until_us = now_us(fixture) + 1500000;
-	fixture_run(fixture, deadline_passed);
-	assert_int_equal(fixture->sessions[3].path_timeout_ms, 2000);
-	fixture_lose(fixture, 2, PLANE_DOWN_TIMEOUT);
-	fixture_run(fixture, map_has_three_paths);
-	assert_int_equal(fixture->sessions[3].path_timeout_ms, 4000);
-	fixture_run(fixture, has_four_sessions_up);
-	assert_int_equal(fixture->sessions[2].path_timeout_ms, 4000);
-	assert_int_equal(count_events_of(fixture, EVENT_PATH_TIMEOUT_EXTENDED),
-			 fixture->all_luns_unacked ? 4 : 1);
-}
-
-/* The session's timeouts are updated once, not once for each of possibly thousands of maps. */
-static void path_timeout_is_updated_once_per_session(void **state)
-{
-	struct fixture *fixture = *state;
-	unsigned int before;
-
-	for (uint64_t lun = 1; lun < 4; lun++)
-		fixture->luns[lun] =
-			(struct fixture_lun){ .present = true, .naa = lun + 1, .blocks = 2048 };
-	fixture->all_luns_unacked = true;
-	before = fixture->sessions[3].retimes;
-	timeout_after_resent_writes_doubles_path_timeout(state);
-	assert_int_equal(fixture->sessions[3].retimes, before + 1);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -984,6 +955,7 @@ int main(void)
 		ROW(write_drain_waits_for_slow_login_response),
 		ROW(target_error_delays_writes_only_for_reinstate_timeout),
 		ROW(hung_controller_delays_writes_for_drain_login_timeout),
+		ROW(connected_login_is_not_abandoned_before_login_timeout),
 		ROW(write_drain_of_stuck_lun_ends_at_the_hold_limit),
 		ROW(write_drain_waits_for_alua_transition),
 		ROW(manually_failed_path_still_gets_a_write_drain),
@@ -995,8 +967,6 @@ int main(void)
 		ROW(portal_that_changed_group_confirms_no_write_drain),
 		ROW(repeated_login_in_other_group_confirms_no_write_drain),
 		ROW(write_drain_of_unresponsive_portal_uses_another_portal),
-		ROW(timeout_after_resent_writes_doubles_path_timeout),
-		ROW(path_timeout_is_updated_once_per_session),
 		ROW(replaced_lun_never_joins_the_old_map),
 		ROW(async_logout_request_causes_logout_and_relogin),
 		ROW(time2wait_in_logout_response_delays_relogin),

@@ -28,8 +28,12 @@ struct scenario {
 	uint64_t target_hang_ms; /* from this time, only TCP ACKs arrive, no responses */
 	uint32_t ping_delay_ms;  /* delay until the kernel sends a ping; 0 means 1 */
 	uint64_t stall_from_ms, stall_until_ms; /* the local host and its network are frozen */
-	uint64_t end_ms;                        /* end of the simulation */
-	uint64_t dead_from_ms, dead_until_ms;   /* expected detection; both NEVER: stays up */
+	bool last_path;
+	bool slow_command;                    /* a command was interrupted before */
+	uint64_t window_closed_ms;            /* from this time, the window is zero; 0: never */
+	uint64_t upload_until_ms;             /* a large write is acknowledged slowly until then */
+	uint64_t end_ms;                      /* end of the simulation */
+	uint64_t dead_from_ms, dead_until_ms; /* expected detection; both NEVER: stays up */
 	uint64_t checks_max, pings_max;
 };
 
@@ -37,13 +41,14 @@ struct scenario {
 struct conn {
 	const struct scenario *scenario;
 	uint64_t now_ms; /* since the start */
-	struct watch_sample sample;
-	uint64_t last_rx_ms, sent_ms;
+	struct tcp_status sample;
+	uint64_t last_ack_ms, last_rx_ms, sent_ms;
 	uint64_t unacked_ms;      /* when the oldest unacknowledged byte was sent, or NEVER */
 	uint64_t responses[4096]; /* due times of the responses */
 	size_t response_first, response_count;
 	uint64_t ping_due_ms, ping_response_ms;
 	uint64_t checks, pings;
+	uint64_t unresponsive_ms; /* when it first became unresponsive; 0: never */
 };
 
 static bool stalled(const struct conn *conn)
@@ -57,16 +62,22 @@ static bool drops_packets(const struct conn *conn)
 	return conn->now_ms >= conn->scenario->blackhole_ms || stalled(conn);
 }
 
+static bool window_closed(const struct conn *conn)
+{
+	return conn->scenario->window_closed_ms != 0 &&
+	       conn->now_ms >= conn->scenario->window_closed_ms;
+}
+
 static void send_bytes(struct conn *conn)
 {
 	conn->sent_ms = conn->now_ms;
-	if (drops_packets(conn)) {
+	if (drops_packets(conn) || window_closed(conn)) {
 		if (conn->unacked_ms == NEVER)
 			conn->unacked_ms = conn->now_ms;
 		return;
 	}
-	conn->sample.acknowledged_bytes += 48;
-	conn->last_rx_ms = conn->now_ms;
+	conn->sample.send.acknowledged_bytes += 48;
+	conn->last_ack_ms = conn->now_ms;
 }
 
 static void pass_millisecond(struct conn *conn)
@@ -75,13 +86,18 @@ static void pass_millisecond(struct conn *conn)
 	const uint64_t at = conn->now_ms;
 
 	/* After a local stall, the network delivers the pending data. */
-	if (conn->unacked_ms != NEVER && !drops_packets(conn)) {
+	if (conn->unacked_ms != NEVER && !drops_packets(conn) && !window_closed(conn)) {
 		conn->unacked_ms = NEVER;
-		conn->sample.acknowledged_bytes += 48;
-		conn->last_rx_ms = at;
+		conn->sample.send.acknowledged_bytes += 48;
+		conn->last_ack_ms = at;
 	}
 	if (conn->unacked_ms != NEVER)
-		conn->sample.busy_us += 1000;
+		conn->sample.send.busy_us += 1000;
+	if (at < scenario->upload_until_ms) {
+		conn->sample.send.acknowledged_bytes += 100;
+		conn->sample.send.busy_us += 1000;
+		conn->last_ack_ms = conn->sent_ms = at;
+	}
 	/* Retransmissions overwrite the time of the first transmission. */
 	if (conn->unacked_ms != NEVER && (at - conn->unacked_ms) % 200 == 199)
 		conn->sent_ms = at;
@@ -100,33 +116,61 @@ static void pass_millisecond(struct conn *conn)
 	       conn->responses[conn->response_first % ARRAY_SIZE(conn->responses)] <= at) {
 		conn->response_first++;
 		conn->sample.received_bytes += 4096;
-		conn->last_rx_ms = at;
+		conn->last_rx_ms = conn->last_ack_ms = at;
 	}
 	if (at >= conn->ping_response_ms && !drops_packets(conn) && at < scenario->target_hang_ms) {
 		conn->ping_response_ms = NEVER;
 		conn->sample.received_bytes += 48;
-		conn->last_rx_ms = at;
+		conn->last_rx_ms = conn->last_ack_ms = at;
 	}
 	conn->now_ms++;
 }
 
-static const struct watch_sample *sample(struct conn *conn)
+static const struct tcp_status *sample(struct conn *conn)
 {
-	conn->sample.now_ms = BEGIN_MS + conn->now_ms;
 	conn->sample.received_ms_ago = (uint32_t)(conn->now_ms - conn->last_rx_ms);
 	conn->sample.sent_ms_ago = (uint32_t)(conn->now_ms - conn->sent_ms);
-	conn->sample.sending = conn->unacked_ms != NEVER;
+	conn->sample.send.ack_ms_ago = (uint32_t)(conn->now_ms - conn->last_ack_ms);
+	conn->sample.send.sending = conn->unacked_ms != NEVER ||
+				    conn->now_ms < conn->scenario->upload_until_ms;
+	conn->sample.send.window_closed = window_closed(conn) && !drops_packets(conn);
 	return &conn->sample;
 }
+
+static bool has_commands(void *owner)
+{
+	const struct conn *conn = owner;
+
+	return conn->response_first < conn->response_count;
+}
+
+static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
+{
+	const struct conn *conn = owner;
+
+	return (struct iscsi_liveness_usage){
+		.has_other_path = !conn->scenario->last_path,
+		.has_slow_command = conn->scenario->slow_command,
+	};
+}
+
+static const struct watch_queries queries = { .has_commands = has_commands, .usage = get_usage };
 
 /* Runs the scenario. Returns when the connection was declared dead, or NEVER. */
 static uint64_t run_scenario(struct conn *conn)
 {
 	const struct scenario *scenario = conn->scenario;
-	struct silence_watch watch;
+	const struct plane_session_timers timers = {
+		.path_timeout_ms = scenario->path_timeout_ms,
+		.nop_timeout_ms = 10000,
+		.nop_interval_ms = scenario->nop_interval_ms,
+		.command_timeout_ms = 30000,
+	};
+	struct connection_watch watch;
+	struct fault fault;
 	uint64_t next_ms = BEGIN_MS;
 
-	watch_start(&watch, scenario->path_timeout_ms, scenario->nop_interval_ms, sample(conn));
+	watch_start(&watch, &timers, sample(conn), BEGIN_MS);
 	while (conn->now_ms < scenario->end_ms) {
 		pass_millisecond(conn);
 		if (conn->now_ms == conn->ping_due_ms + 1)
@@ -134,9 +178,8 @@ static uint64_t run_scenario(struct conn *conn)
 		if (BEGIN_MS + conn->now_ms < next_ms || stalled(conn))
 			continue;
 		conn->checks++;
-		watch_add_sample(&watch, sample(conn));
-		switch (watch_next_action(&watch, BEGIN_MS + conn->now_ms,
-					  conn->response_first < conn->response_count, &next_ms)) {
+		watch_add_sample(&watch, sample(conn), BEGIN_MS + conn->now_ms);
+		switch (watch_next_action(&watch, &queries, conn, &next_ms, &fault)) {
 		case WATCH_ALIVE:
 			break;
 		case WATCH_PING:
@@ -146,6 +189,8 @@ static uint64_t run_scenario(struct conn *conn)
 		case WATCH_DEAD:
 			return conn->now_ms;
 		}
+		if (watch.unresponsive && conn->unresponsive_ms == 0)
+			conn->unresponsive_ms = conn->now_ms;
 		assert_true(next_ms > BEGIN_MS + conn->now_ms);
 	}
 	return NEVER;
@@ -157,10 +202,11 @@ static uint64_t run_scenario(struct conn *conn)
 	.io_from_ms = (from_ms), .io_until_ms = (until_ms), .io_every_ms = (every_ms), \
 	.response_ms = (response_ms_)
 #define BLACKHOLE(at_ms) .blackhole_ms = (at_ms), .target_hang_ms = NEVER
+#define HANG(at_ms) .blackhole_ms = NEVER, .target_hang_ms = (at_ms)
 #define NO_BLACKHOLE BLACKHOLE(NEVER)
 #define LIVES(until_ms) .end_ms = (until_ms), .dead_from_ms = NEVER, .dead_until_ms = NEVER
 #define DIES(from_ms, until_ms) \
-	.end_ms = 20000, .dead_from_ms = (from_ms), .dead_until_ms = (until_ms)
+	.end_ms = 60000, .dead_from_ms = (from_ms), .dead_until_ms = (until_ms)
 #define COST(checks, pings) .checks_max = (checks), .pings_max = (pings)
 
 static const struct scenario scenarios[] = {
@@ -179,17 +225,38 @@ static const struct scenario scenarios[] = {
 	{ "a black hole between commands is timed from the next command", TIMES(1000, 9000),
 	  COMMANDS(0, 9000, 700, 2), BLACKHOLE(3600), DIES(5200, 5220), COST(100, 9) },
 	{ "a black hole after an acknowledged command is detected", TIMES(1000, 5000),
-	  COMMANDS(2000, 2001, 1, 500), BLACKHOLE(2100), DIES(3000, 3110), COST(60, 3) },
+	  COMMANDS(2000, 2001, 1, 500), BLACKHOLE(2100), DIES(3250, 3800), COST(60, 3) },
 	{ "a black hole after an acknowledged command is detected after a long idle period",
-	  TIMES(1000, 9000), COMMANDS(7003, 7004, 1, 500), BLACKHOLE(7100), DIES(8000, 8110),
+	  TIMES(1000, 9000), COMMANDS(7003, 7004, 1, 500), BLACKHOLE(7100), DIES(8250, 8800),
 	  COST(60, 3) },
 	{ "a black hole on an idle connection is detected by the ping", TIMES(1000, 5000),
 	  COMMANDS(0, 10, 3, 1), BLACKHOLE(2000), DIES(6000, 6120), COST(60, 2) },
 	{ "a slow disk is not a dead target", TIMES(1000, 5000), COMMANDS(0, 1, 1, 8000),
 	  NO_BLACKHOLE, LIVES(10000), COST(200, 45) },
-	{ "a hung target with a working TCP stack is detected", TIMES(1000, 5000),
-	  COMMANDS(0, 9000, 3, 1), .blackhole_ms = NEVER, .target_hang_ms = 4000, DIES(9000, 10300),
-	  COST(200, 4) },
+	{ "a black hole on the last path is detected after nop-timeout", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321), .last_path = true, DIES(14300, 14330),
+	  COST(200, 2) },
+	{ "a black hole is detected after path-timeout despite a slow command", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321), .slow_command = true, DIES(5300, 5330),
+	  COST(100, 2) },
+	{ "a hung target that acknowledges commands is dropped after nop-timeout",
+	  TIMES(1000, 5000), COMMANDS(0, 60000, 30, 1), HANG(4000), DIES(13990, 14130),
+	  COST(200, 2) },
+	{ "a hung target on the last path gets command-timeout", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .last_path = true, DIES(33990, 34130),
+	  COST(400, 2) },
+	{ "a command that was interrupted before gets command-timeout", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .slow_command = true, DIES(33990, 34130),
+	  COST(400, 2) },
+	{ "a zero window with acknowledged probes is working TCP", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .window_closed_ms = 4000, DIES(13990, 14130),
+	  COST(200, 2) },
+	{ "a black hole during a zero window is detected after path-timeout", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 30, 1), .blackhole_ms = 7000, .target_hang_ms = 4000,
+	  .window_closed_ms = 4000, DIES(7900, 8100), COST(200, 2) },
+	{ "acknowledged bytes of a pending write are progress", TIMES(1000, 5000),
+	  COMMANDS(0, 1, 1, 1), HANG(0), .upload_until_ms = 20000, DIES(29900, 30000),
+	  COST(400, 2) },
 	{ "a ping that is sent late does not fail the connection", TIMES(1000, 2000),
 	  COMMANDS(0, 10, 3, 1), NO_BLACKHOLE, .ping_delay_ms = 3000, LIVES(20000), COST(300, 6) },
 	{ "a daemon stall does not fail a healthy connection", TIMES(250, 5000),
@@ -214,12 +281,14 @@ static void check_scenario(void **state)
 	dead_ms = run_scenario(&conn);
 	if (conn.scenario->dead_from_ms == NEVER) {
 		assert_true(dead_ms == NEVER);
+		assert_int_equal(conn.unresponsive_ms, conn.scenario->stall_until_ms);
 	} else {
-		assert_true(dead_ms >= conn.scenario->dead_from_ms);
-		assert_true(dead_ms <= conn.scenario->dead_until_ms);
+		assert_in_range(dead_ms, conn.scenario->dead_from_ms, conn.scenario->dead_until_ms);
 	}
-	assert_true(conn.checks <= conn.scenario->checks_max);
-	assert_true(conn.pings <= conn.scenario->pings_max);
+	if (conn.scenario->target_hang_ms == 4000)
+		assert_in_range(conn.unresponsive_ms, 4990, 5130);
+	assert_in_range(conn.checks, 0, conn.scenario->checks_max);
+	assert_in_range(conn.pings, 0, conn.scenario->pings_max);
 }
 
 int main(void)

@@ -229,7 +229,7 @@ static void complete_handover_fits_in_one_batch(void **state)
 		    parameter == NETLINK_RECEIVE_TIMEOUT)
 			assert_string_equal(value, "6");
 		if (batch.commands[i] == NETLINK_SET_PARAMETER && parameter == NETLINK_PING_TIMEOUT)
-			assert_string_equal(value, "1");
+			assert_string_equal(value, "5");
 		at += netlink_message_step(batch.bytes + at, batch.length - at);
 	}
 	assert_int_equal(batch.count, 29);

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Relates unresponsive sessions (see iscsi-liveness.h) to the maps that use them. */
+#include "kernel.h"
+
+#include "util/timer.h"
+
+static bool is_responsive(struct plane *plane, const struct kernel_path *path)
+{
+	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
+
+	return session && !session->unresponsive;
+}
+
+static bool uses_session(const struct dm_map *map, uint32_t session_id)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].path.session_id == session_id)
+			return true;
+	return false;
+}
+
+/*
+ * The kernel does not show which commands are resent. So assume that one is outstanding if the wait
+ * began soon after a session of the same map timed out and released its I/O.
+ */
+static bool may_have_resent(struct plane *plane, const struct kernel_path *path, uint64_t since_ms)
+{
+	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
+
+	return session && since_ms < session->resends_until_ms;
+}
+
+struct iscsi_liveness_usage kernel_session_usage(void *owner, uint32_t session_id,
+						 uint64_t since_ms)
+{
+	struct iscsi_liveness_usage usage = { 0 };
+	struct plane *plane = owner;
+	const struct dm_map *map;
+
+	list_for_each(map, &plane->kernel_maps->all, node) {
+		if (!uses_session(map, session_id))
+			continue;
+		usage.has_other_path |= map->spec.has_standby;
+		for (size_t i = 0; i < map->path_count; i++) {
+			const struct kernel_path *path = &map->paths[i];
+
+			usage.has_other_path |= path->path.session_id != session_id &&
+						path->usable && is_responsive(plane, path);
+			usage.has_slow_command |= may_have_resent(plane, path, since_ms);
+		}
+	}
+	return usage;
+}
+
+void kernel_session_on_unresponsive(void *owner, uint32_t session_id, bool unresponsive)
+{
+	struct kernel_session *session = kernel_session_find(owner, session_id);
+
+	if (!session)
+		return;
+	session->unresponsive = unresponsive;
+	kernel_maps_touch_session(owner, session_id);
+}
+
+void kernel_liveness_on_down(struct plane *plane, struct kernel_session *session,
+			     enum plane_down reason)
+{
+	const struct kernel_session *other;
+
+	session->unresponsive = false;
+	if (reason == PLANE_DOWN_TIMEOUT && session->has_port)
+		session->resends_until_ms = UINT64_MAX;
+	/* An unresponsive path may now be the last one of its map. */
+	list_for_each(other, &plane->session_list, node)
+		if (other->unresponsive)
+			kernel_maps_touch_session(plane, other->session_id);
+}
+
+void kernel_liveness_on_release(struct plane *plane, struct kernel_session *session)
+{
+	if (session->resends_until_ms == UINT64_MAX)
+		session->resends_until_ms =
+			loop_now_ms(sd_event_source_get_event(plane->hold_timer)) +
+			session->command_s * 1000ULL;
+}
+
+/*
+ * fail_path keeps new I/O off a path and leaves its outstanding I/O alone. A map that does not queue
+ * keeps its paths: if the others failed, its I/O would fail before pathd could reinstate them.
+ */
+void kernel_map_avoid_unresponsive(struct plane *plane, struct dm_map *map)
+{
+	bool has_responsive = false;
+
+	if (map->spec.no_path == PLANE_NO_PATH_FAIL)
+		return;
+	for (size_t i = 0; i < map->path_count; i++) {
+		const struct kernel_path *path = &map->paths[i];
+
+		has_responsive |= path->listed && path->enabled && path->path.usable &&
+				  !path->path.standby && is_responsive(plane, path);
+	}
+	for (size_t i = 0; has_responsive && i < map->path_count; i++)
+		map->paths[i].usable &= is_responsive(plane, &map->paths[i]);
+}
