@@ -364,6 +364,30 @@ struct plane_map_stats {
 	uint32_t longest_ms; /* longest I/O since the last call with reset_longest */
 };
 
+#define PLANE_STALL_MS 1000 /* a request that has been open for longer is stalled */
+
+/** Where a stalled request is. */
+enum plane_wait {
+	PLANE_WAIT_RESPONSE, /* sent to the target */
+	PLANE_WAIT_RETRY,    /* the target has rejected it with a temporary error */
+	PLANE_WAIT_SLOT,     /* the queues of all usable paths are full */
+	PLANE_WAIT_PATH,     /* no path is usable */
+	PLANE_WAIT_DRAIN,    /* held for a write drain */
+	PLANE_WAIT_KEYS,     /* it got a reservation conflict, and the keys are being reread */
+};
+
+/**
+ * The requests of a map that do not complete. A stall lasts as long as at least one request is
+ * stalled. The kernel data plane estimates these values from the counters of block devices.
+ */
+struct plane_io_report {
+	uint32_t stalled;     /* number of stalled requests */
+	uint32_t longest_ms;  /* longest request of this stall, or of the one that has just ended */
+	enum plane_wait wait; /* of the oldest stalled request */
+	uint32_t path_id;     /* on which that request was last sent; 0: none or unknown */
+	int error; /* engine: errno of a recent request that failed on a usable path; or 0 */
+};
+
 /* ---- callbacks and operations ---- */
 
 /** Callbacks from the data plane. All are required, and all run in the main event loop. */
@@ -388,6 +412,11 @@ struct plane_events {
 	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool no_path);
 	/** no_path_timeout_ms expired: the map fails I/O until a path recovers. */
 	void (*map_expired)(void *owner, uint32_t map_id);
+	/**
+	 * Called repeatedly during a stall, once after it, and when ->error changes. The call after
+	 * a stall has ->stalled == 0 and ->longest_ms > 0, and may be the only one for that stall.
+	 */
+	void (*map_io_report)(void *owner, uint32_t map_id, const struct plane_io_report *report);
 	/** The number of users of the map changed. */
 	void (*map_clients)(void *owner, uint32_t map_id, uint32_t clients);
 	/** New clients are now rejected for the reason @why (static), or accepted again (NULL). */

@@ -16,6 +16,12 @@ groups:
         annotations:
           summary: No usable path to {{ $labels.map }} on {{ $labels.instance }}
           description: I/O {{ if eq $labels.state "failing" }}is failing{{ else }}is queued until a path recovers or no-path-timeout expires{{ end }}. Run `pathctl map show {{ $labels.map }}` to see the paths.
+      - alert: PathdIoStalled
+        expr: pathd_map_stall_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: I/O on map {{ $labels.map }} is stalled on {{ $labels.instance }}
+          description: A request has been open for more than 30 seconds. Run `pathctl status` to see what it waits for.
       - alert: PathdMapMissing
         expr: pathd_maps_missing > 0
         for: 2m

@@ -107,6 +107,7 @@ static void put_paths(struct json_object *out, const struct map *map)
 static struct json_object *describe_stats(const struct map *map)
 {
 	const struct manager *manager = map->manager;
+	const struct map_stall *stall = &map->status.stall;
 	struct json_object *out = json_object_new_object();
 	struct plane_map_stats stats = { 0 };
 
@@ -114,13 +115,21 @@ static struct json_object *describe_stats(const struct map *map)
 		manager->setup.plane_ops->map_stats(manager->plane, map->id, false, &stats);
 	put_text(out, "map", map->record->stored.name);
 	put_number(out, "clients", stats.clients);
-	put_number(out, "inflight", stats.inflight);
-	put_number(out, "queued", stats.queued);
+	put_number(out, "inflight", MAX_OF(stats.inflight, stall->now.requests));
+	put_number(out, "queued",
+		   MAX_OF(stats.queued,
+			  stall->now.cause == STALL_RESPONSE ? 0 : stall->now.requests));
 	put_number(out, "ios", stats.ios);
 	put_number(out, "errors", stats.errors);
 	put_number(out, "retries", stats.retries);
 	put_number(out, "failovers", map->plan.failovers);
-	put_number(out, "longest_ms", stats.longest_ms);
+	put_number(out, "longest_ms", MAX_OF(stats.longest_ms, stall->longest_ms));
+	put_number(out, "stalled", stall->now.requests);
+	put_number(out, "stalled_ms", stall->now.longest_ms);
+	if (stall->now.requests > 0)
+		put_enum(out, "waiting_for", stall_cause_name(stall->now.cause));
+	put_number(out, "stalls", stall->count);
+	put_number(out, "stalls_total_ms", stall->total_ms);
 	return out;
 }
 
@@ -178,14 +187,16 @@ struct json_object *manager_describe_map_stats(struct manager *manager, const ch
 int manager_reset_stats(struct manager *manager, const char *map, struct fault *fault)
 {
 	struct plane_map_stats stats;
-	const struct map *each;
+	struct map *each;
 	uint32_t only = 0;
 
 	if (map && manager_find_map(manager, map, &only, fault) < 0)
 		return -ENOENT;
 	list_for_each(each, &manager->maps, node)
-		if (each->published && (!map || each->id == only))
+		if (each->published && (!map || each->id == only)) {
 			manager->setup.plane_ops->map_stats(manager->plane, each->id, true, &stats);
+			stall_reset_longest(each);
+		}
 	return 0;
 }
 

@@ -58,6 +58,10 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_PORT_GROUP_CONTENDED] = ROW(PORT_GROUP_CONTENDED, ERROR, .brief = true,
 		.hint = "give all hosts paths to the same port groups; `pathctl map switch` "
 			"switches the LUN anyway"),
+	/* stall.c emits the event when the stall has ended. */
+	[CONDITION_IO_STALLED] = ROW(IO_STALLED, WARNING, .emit = CONDITION_EMIT_NEVER),
+	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000,
+		.hint = "check the state and the write protection of the LUN on the array"),
 
 	[CONDITION_PATH_SKIPPED] = ROW(LUN_SKIPPED, WARNING, .emit = CONDITION_EMIT_UNLESS_LAST,
 		.prefix = "not added to a map: ", .noted = true),

@@ -118,6 +118,7 @@ const char *condition_reason(const struct event_origin *origin, enum condition_k
 
 void conditions_free(struct event_origin *origin)
 {
+	origin_flush_events(origin);
 	for (struct condition *condition; (condition = origin->conditions); free(condition)) {
 		origin->conditions = condition->next;
 		list_remove(&condition->node);

@@ -155,6 +155,16 @@ static const struct event_row rows[] = {
 	  "The path reports a smaller LUN than another path of the map, or it is write-protected "
 	  "and another path is not. pathd sends no I/O on it. Correct the LUN's settings on that "
 	  "portal. pathd uses the path again after the next path check or `pathctl rescan`." },
+	{ EVENT_IO_STALLED, NULL, NULL, "io-stalled", "0817ae4ec9c648b79e17f73f0df83fd0",
+	  "I/O on map @PATHD_OBJECT@ was stalled",
+	  "At least one request took longer than 1 second. pathd logs this event once, when the "
+	  "stall has ended. The message gives the longest wait and its main cause. While a stall "
+	  "lasts, `pathctl status` shows it and suggests a fix." },
+	{ EVENT_IO_FAILED, NULL, NULL, "io-failed", "cb5186ece9184e689c767ad987578795",
+	  "I/O on map @PATHD_OBJECT@ fails although a path is usable",
+	  "The target has rejected a read, a write or a flush with an error that a retry does not "
+	  "fix. Check the state and the write protection of the LUN on the array. Only the engine "
+	  "data plane reports this event; the kernel logs its own I/O errors." },
 	{ EVENT_WRITE_DRAIN_TIMEOUT, NULL, NULL, "write-drain-timeout",
 	  "214259e86a9e4a9bb6a1f041db8ae4c4",
 	  "Unacknowledged writes of @PATHD_OBJECT@ may overwrite newer data",

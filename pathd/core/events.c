@@ -195,9 +195,8 @@ void events_report(struct events *events, enum event event, const struct event_s
 	va_end(arguments);
 }
 
-void origin_state_event(const struct event_origin *origin, enum event event,
-			enum manager_event_level level, const char *from, const char *to,
-			const char *format, ...)
+void origin_event(const struct event_origin *origin, enum event event,
+		  enum manager_event_level level, const char *format, ...)
 {
 	struct origin_name name = { 0 };
 	va_list arguments;
@@ -205,10 +204,139 @@ void origin_state_event(const struct event_origin *origin, enum event event,
 	origin->identify(origin, &name);
 	va_start(arguments, format);
 	report(origin->manager->events, event,
-	       &(struct event_subject){ level, name.noun, name.object, from, to }, name.map, format,
-	       arguments);
+	       &(struct event_subject){ level, name.noun, name.object, NULL, NULL }, name.map,
+	       format, arguments);
 	va_end(arguments);
 }
+
+/* ---- the rate limit ---- */
+
+/* The newest event that has exceeded a limit. */
+struct delayed_event {
+	struct manager *manager;
+	sd_event_source *timer;
+	enum event event;
+	struct stored_event *stored;
+	unsigned int omitted; /* number of earlier events that it has replaced */
+};
+
+__attribute__((format(printf, 5, 6))) static void report_text(struct events *events,
+							      enum event event,
+							      const struct event_subject *subject,
+							      const char *map, const char *format,
+							      ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	report(events, event, subject, map, format, arguments);
+	va_end(arguments);
+}
+
+static struct event_limit *limit_of(struct event_origin *origin, enum event event, const char *to)
+{
+	if (event == EVENT_STATE_CHANGE && to)
+		return &origin->limits[0];
+	return event == EVENT_IO_STALLED ? &origin->limits[1] : NULL;
+}
+
+static uint64_t next_allowed_ms(const struct event_limit *limit)
+{
+	const uint64_t burst_ms = (EVENT_BURST - 1) * EVENT_INTERVAL_MS;
+
+	return limit->full_ms > burst_ms ? limit->full_ms - burst_ms : 0;
+}
+
+static void count_event(struct event_limit *limit, uint64_t now_ms)
+{
+	limit->full_ms = MAX_OF(limit->full_ms, now_ms) + EVENT_INTERVAL_MS;
+}
+
+static void report_delayed(struct event_limit *limit)
+{
+	cleanup(freep) struct delayed_event *delayed = take(limit->delayed);
+	const struct manager_event *event = &delayed->stored->event;
+
+	count_event(limit, manager_now_ms(delayed->manager));
+	report_text(delayed->manager->events, delayed->event,
+		    &(struct event_subject){ event->level, event->noun, event->object, event->from,
+					     event->to },
+		    event->map, "%s (delayed by the rate limit; earlier events omitted: %u)",
+		    event->text, delayed->omitted);
+	sd_event_source_disable_unref(delayed->timer);
+	free(delayed->stored);
+}
+
+static int on_limit_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	report_delayed(owner);
+	return 0;
+}
+
+/* Takes ownership of @stored, which may be NULL. Returns false if out of memory. */
+static bool delay(struct manager *manager, struct event_limit *limit, enum event event,
+		  struct stored_event *stored)
+{
+	struct delayed_event *delayed = limit->delayed;
+
+	if (!stored)
+		return false;
+	if (delayed) {
+		free(delayed->stored);
+		delayed->stored = stored;
+		delayed->omitted++;
+		return true;
+	}
+	delayed = calloc(1, sizeof(*delayed));
+	if (!delayed ||
+	    timer_new(manager->setup.event, on_limit_timer, limit, &delayed->timer, NULL) < 0) {
+		free(delayed);
+		free(stored);
+		return false;
+	}
+	delayed->manager = manager;
+	delayed->event = event;
+	delayed->stored = stored;
+	timer_set(delayed->timer, next_allowed_ms(limit));
+	limit->delayed = delayed;
+	return true;
+}
+
+void origin_flush_events(struct event_origin *origin)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(origin->limits); i++)
+		if (origin->limits[i].delayed)
+			report_delayed(&origin->limits[i]);
+}
+
+void origin_state_event(struct event_origin *origin, enum event event,
+			enum manager_event_level level, const char *from, const char *to,
+			const char *format, ...)
+{
+	struct event_limit *limit = limit_of(origin, event, to);
+	struct manager *manager = origin->manager;
+	struct origin_name name = { 0 };
+	struct event_subject subject;
+	char text[EVENT_TEXT_MAX];
+	va_list arguments;
+
+	origin->identify(origin, &name);
+	subject = (struct event_subject){ level, name.noun, name.object, from, to };
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	if (limit) {
+		const uint64_t now_ms = manager_now_ms(manager);
+
+		if ((limit->delayed || now_ms < next_allowed_ms(limit)) &&
+		    delay(manager, limit, event, make_event(&subject, name.map, 0, text)))
+			return;
+		count_event(limit, now_ms);
+	}
+	report_text(manager->events, event, &subject, name.map, "%s", text);
+}
+
+/* ---- last events and subscribers ---- */
 
 void origin_note(struct event_origin *origin, const char *text)
 {

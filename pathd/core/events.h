@@ -50,6 +50,19 @@ struct origin_name {
 	char buffer[32];
 };
 
+/*
+ * Our limit for the state changes of one object, and separately for its stalls: EVENT_BURST at once,
+ * then one per EVENT_INTERVAL_MS. Of the events in excess, only the newest is reported, with a delay.
+ */
+#define EVENT_BURST 60
+#define EVENT_INTERVAL_MS 10000
+
+/** Only events.c uses this. */
+struct event_limit {
+	uint64_t full_ms; /* when the whole burst is available again */
+	struct delayed_event *delayed;
+};
+
 /** The part of a map, path, nexus or this node that its events and conditions refer to. */
 struct event_origin {
 	struct manager *manager;
@@ -58,16 +71,23 @@ struct event_origin {
 	struct condition *conditions; /* see conditions.h */
 	char last_event[160];         /* for `pathctl map show` and `pathctl path show` */
 	uint64_t last_event_us;
+	struct event_limit limits[2]; /* for its state changes, and for its stalls */
 };
+
+/** Reports the object's delayed events now. conditions_free() calls this. */
+void origin_flush_events(struct event_origin *origin);
 
 /** Sets the object's last event. Nothing is logged. */
 void origin_note(struct event_origin *origin, const char *text);
 
-/** Like events_report(). @from and @to are the old and the new state, or NULL. */
-__attribute__((format(printf, 6, 7))) void origin_state_event(const struct event_origin *origin,
+/** Like events_report(), but rate limited. @from and @to are the old and the new state, or NULL. */
+__attribute__((format(printf, 6, 7))) void origin_state_event(struct event_origin *origin,
 							      enum event event,
 							      enum manager_event_level level,
 							      const char *from, const char *to,
 							      const char *format, ...);
-#define origin_event(origin, event, level, ...) \
-	origin_state_event(origin, event, level, NULL, NULL, __VA_ARGS__)
+/** Reports an event without a state change and without a rate limit. */
+__attribute__((format(printf, 4, 5))) void origin_event(const struct event_origin *origin,
+							enum event event,
+							enum manager_event_level level,
+							const char *format, ...);

@@ -64,6 +64,9 @@ void *engine_alloc_message(struct plane *plane, size_t bytes);
  */
 void engine_notify_no_path(struct worker *worker, uint32_t map_id, bool no_path);
 void engine_notify_map_expired(struct worker *worker, uint32_t map_id);
+/** Returns false if out of memory. */
+bool engine_notify_io_report(struct worker *worker, uint32_t map_id,
+			     const struct plane_io_report *report);
 void engine_notify_map_clients(struct worker *worker, struct engine_map *map);
 void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
 			     const struct dsm_rule *rule);

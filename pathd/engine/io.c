@@ -32,7 +32,7 @@ void io_requeue(struct worker *worker, struct io *io)
 	list_append(&worker->fresh, &io->node);
 }
 
-static void count_finish(const struct worker *worker, struct engine_map *map, const struct io *io,
+static void count_finish(struct worker *worker, struct engine_map *map, const struct io *io,
 			 int error)
 {
 	const uint64_t took_ms = worker->clock.now_ms - io->started_ms;
@@ -42,6 +42,8 @@ static void count_finish(const struct worker *worker, struct engine_map *map, co
 		counter_add(map->counters.errors, 1);
 	if (took_ms > counter_get(map->counters.longest_ms))
 		counter_set(map->counters.longest_ms, (uint32_t)took_ms);
+	if (error || took_ms > PLANE_STALL_MS)
+		stall_on_finish(worker, io, error);
 }
 
 /* Not inlined, so that the common case in io_finish() is a tail call that needs no stack frame. */

@@ -132,6 +132,11 @@ void io_account_error(struct io *io);
 /** Handle status GOOD with all data transferred. */
 void io_on_good(struct worker *worker, struct io *io);
 
+/* stall.c: reports of stalled and failed requests. */
+void stall_on_timer(void *context, struct timer *timer);
+/** Record the completion of an I/O that has failed or has taken longer than PLANE_STALL_MS. */
+void stall_on_finish(struct worker *worker, const struct io *io, int error);
+
 /* io-scsi.c */
 /** Encode @io as a SCSI command and submit it to the session of io->path. */
 void io_submit_command(struct worker *worker, struct io *io);

@@ -121,6 +121,14 @@ struct engine_no_path {
 	struct timer timer;
 };
 
+/** Only stall.c uses this. */
+struct engine_stall {
+	uint32_t longest_ms; /* longest request of the current stall; 0: there is no stall */
+	int error;           /* errno of the last failed request, reported until ->error_until_ms */
+	int reported_error;
+	uint64_t error_until_ms;
+};
+
 struct engine_map {
 	/* Owned by the main loop. The I/O thread reads ->map_id and ->table. */
 	uint32_t map_id;
@@ -146,6 +154,7 @@ struct engine_map {
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;
+	struct engine_stall stall;
 	struct list waiting;      /* struct io, in FIFO order */
 	struct list waiting_node; /* in worker->waiting_maps */
 	struct list ordered;      /* struct io, sorted by sequence; see order.c */

@@ -36,6 +36,7 @@ engine_lib = static_library(
     'queue.c',
     'retry.c',
     'sessions.c',
+    'stall.c',
     'timers.c',
     'worker.c',
     'nbd/client.c',

@@ -20,6 +20,7 @@ struct notice {
 	const struct dsm_rule *rule;
 	struct link *link;
 	struct plane_async async;
+	struct plane_io_report report;
 };
 
 static void discard(struct message *message)
@@ -62,6 +63,15 @@ static void on_expired(void *context, struct message *message)
 	struct plane *plane = context;
 
 	plane->events->map_expired(plane->owner, notice->object_id);
+	free(notice);
+}
+
+static void on_io_report(void *context, struct message *message)
+{
+	struct notice *notice = container_of(message, struct notice, message);
+	struct plane *plane = context;
+
+	plane->events->map_io_report(plane->owner, notice->object_id, &notice->report);
 	free(notice);
 }
 
@@ -119,6 +129,18 @@ void engine_notify_no_path(struct worker *worker, uint32_t map_id, bool no_path)
 void engine_notify_map_expired(struct worker *worker, uint32_t map_id)
 {
 	post(worker, new_notice(map_id, 0, on_expired));
+}
+
+bool engine_notify_io_report(struct worker *worker, uint32_t map_id,
+			     const struct plane_io_report *report)
+{
+	struct notice *notice = new_notice(map_id, 0, on_io_report);
+
+	if (!notice)
+		return false;
+	notice->report = *report;
+	post(worker, notice);
+	return true;
 }
 
 void engine_notify_map_clients(struct worker *worker, struct engine_map *map)

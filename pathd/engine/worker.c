@@ -138,12 +138,17 @@ static void run_ready(struct worker *worker)
 
 static void pass(struct worker *worker)
 {
+	const uint64_t sequence = worker->sequence;
+
 	run_ready(worker);
 	timers_run(&worker->timers, worker->clock.now_ns, worker);
 	maps_run_waiting(worker);
 	io_run_fresh(worker);
 	links_flush(worker);
 	clients_flush(worker);
+	if (worker->sequence != sequence)
+		timer_arm_sooner(&worker->timers, &worker->stall_timer,
+				 (worker->clock.now_ms + PLANE_STALL_MS + 1) * NS_PER_MS);
 	run_deferred_frees(worker);
 }
 
@@ -205,7 +210,7 @@ static int allocate(struct worker *worker, size_t memory_bytes)
 		return -ENOMEM;
 	worker->memory.buffers.cache_bytes_max = KEEP_BYTES_MAX;
 	worker->memory.buffers.bytes_max = memory_bytes;
-	return timers_reserve(&worker->timers, 1);
+	return timers_reserve(&worker->timers, 2);
 }
 
 static void free_memory(struct worker *worker)
@@ -271,6 +276,7 @@ int worker_start(struct worker *worker, struct mailbox *outbox, uint32_t busy_po
 	worker->mailbox.fd = -1;
 	worker->alarm_watch = (struct watch){ .fd = -1, .ready = on_alarm };
 	worker->delay_timer.fire = io_on_delay_timer;
+	worker->stall_timer.fire = stall_on_timer;
 	list_init(&worker->maps);
 	list_init(&worker->fresh);
 	list_init(&worker->delayed);

@@ -87,6 +87,7 @@ struct worker {
 	struct list fresh;         /* struct io: ready for path selection */
 	struct list delayed;       /* struct io: sorted by retry time */
 	struct timer delay_timer;
+	struct timer stall_timer; /* armed while any I/O is open; see stall.c */
 	struct list waiting_maps; /* struct engine_map: with I/O that found all paths full */
 	struct list dirty_links;  /* links with output to flush */
 	struct list dirty_clients;

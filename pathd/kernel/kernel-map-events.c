@@ -141,6 +141,13 @@ static void on_expired(void *owner, uint32_t map_id)
 	plane->events->map_expired(plane->owner, map_id);
 }
 
+static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
+{
+	struct plane *plane = owner;
+
+	plane->events->map_io_report(plane->owner, map_id, report);
+}
+
 static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
 {
 	struct plane *plane = owner;
@@ -211,6 +218,7 @@ const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
 	.no_path = on_no_path_changed,
 	.expired = on_expired,
+	.io_report = on_io_report,
 	.open_count_changed = on_open_count_changed,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,

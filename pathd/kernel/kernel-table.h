@@ -17,6 +17,7 @@
 
 #include "disks.h"
 #include "dm/block-stats.h"
+#include "dm/progress.h"
 #include "maps.h"
 
 /** What has happened to a listed path. It is reset if the path gets another disk or is unlisted. */
@@ -32,6 +33,7 @@ struct path_history {
 	bool report_failure; /* the path_failed() callback is pending */
 	uint64_t fail_count;
 	struct block_stats stats;
+	struct progress progress; /* see dm/stall.c */
 };
 
 /** A published path, the current state of its device, and its state in the desired table. */

@@ -63,6 +63,8 @@ struct dm_maps_events {
 	 */
 	void (*used_outside_map)(void *owner, uint32_t map_id, const struct fault *fault);
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
+	/** Like plane_events.map_io_report. */
+	void (*io_report)(void *owner, uint32_t map_id, const struct plane_io_report *report);
 	/** A new table has been loaded; see dm_maps_any_device(). */
 	void (*loaded)(void *owner, uint32_t map_id);
 	/** The map no longer exists in the kernel. @map is freed after the call. */
@@ -197,3 +199,6 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
 /** Reads the size and mode of an unpublished pre-existing map. Returns false if it has no table. */
 bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
 			 bool *read_only);
+
+/** Check all maps for stalled requests, because a session has commands outstanding. */
+void dm_maps_sample_soon(struct dm_maps *maps);

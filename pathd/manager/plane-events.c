@@ -132,6 +132,14 @@ static void on_map_expired(void *owner, uint32_t map_id)
 		map_on_no_path_expired(map);
 }
 
+static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
+{
+	struct map *map = map_by_id(owner, map_id);
+
+	if (map)
+		stall_on_report(map, report);
+}
+
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
 	struct map *map = map_by_id(owner, map_id);
@@ -200,6 +208,7 @@ const struct plane_events manager_plane_events = {
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
+	.map_io_report = on_map_io_report,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
 	.map_load_error = on_map_load_error,

@@ -40,6 +40,7 @@ maps_lib = static_library(
     'removed-luns.c',
     'scsi-port.c',
     'skipped-luns.c',
+    'stall.c',
     'task-check.c',
     'task-probe.c',
     'task.c',

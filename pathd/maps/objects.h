@@ -19,6 +19,7 @@
 #include "map-life.h"
 #include "map-remove.h"
 #include "path-holds.h"
+#include "stall.h"
 
 struct map;
 struct map_alerts;
@@ -338,6 +339,7 @@ struct map_status {
 	size_t absent_count;    /* expected paths that it lacks; see missing-sessions.c */
 	size_t reported_usable; /* number of usable paths, as last reported */
 	size_t reported_paths;  /* number of all paths, as last reported */
+	struct map_stall stall;
 };
 
 /** Path selection and the history of a map's table. Only map-plan.c changes this. */

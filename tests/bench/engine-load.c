@@ -331,6 +331,10 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 {
 }
 
+static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
+{
+}
+
 static const struct plane_events events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
@@ -338,6 +342,7 @@ static const struct plane_events events = {
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_no_path_changed,
 	.map_expired = on_map_expired,
+	.map_io_report = on_io_report,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
 };

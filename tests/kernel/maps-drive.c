@@ -101,10 +101,15 @@ static void on_vanished(void *owner, uint32_t map_id)
 	print_line("vanished %" PRIu32, map_id);
 }
 
+static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
+{
+}
+
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.no_path = on_no_path_changed,
 	.expired = on_expired,
+	.io_report = on_io_report,
 	.open_count_changed = on_open_count_changed,
 	.loaded = on_loaded,
 	.load_failed = on_map_error,

@@ -5,6 +5,7 @@
 #
 #   network N                        creates N veth pairs with fault switches
 #   lio_disk NAME MIB [file|loop]    creates a backstore; only a loop backstore can be resized
+#   lio_block_disk NAME DEVICE       creates a backstore that submits its I/O to a block device asynchronously
 #   lio_wwid NAME                    prints the WWID of a backstore
 #   lio_resize NAME MIB
 #   lio_target IQN TPGS DISK…        portal group K listens on 10.0.K.2:3260, LUN i is the i-th disk
@@ -69,6 +70,15 @@ lio_disk() { # NAME MIB [file|loop]
 	echo 1 >"$directory/enable"
 	echo "serial-$1" >"$directory/wwn/vpd_unit_serial"
 }
+lio_block_disk() { # NAME DEVICE
+	local directory=$lio/core/iblock_0/$1
+	start_lio
+	load_modules target_core_iblock
+	mkdir -p "$directory"
+	echo "udev_path=$2" >"$directory/control"
+	echo 1 >"$directory/enable"
+	echo "serial-$1" >"$directory/wwn/vpd_unit_serial"
+}
 lio_wwid() { # NAME: LIO uses the hexadecimal digits of the serial number
 	local digits=serial-${1}0000000000000000000000000
 	digits=${digits//[^0-9a-f]/}
@@ -88,7 +98,7 @@ lio_target() { # IQN TPGS DISK…
 		lun=0
 		for disk in "$@"; do
 			directories+=("$(lio_tpg "$k")/lun/lun_$lun")
-			links+=("$lio/core/fileio_0/$disk" "$(lio_tpg "$k")/lun/lun_$lun/disk")
+			links+=("$lio"/core/*_0/"$disk" "$(lio_tpg "$k")/lun/lun_$lun/disk")
 			lun=$((lun + 1))
 		done
 		[ $# -gt 0 ] || directories+=("$(lio_tpg "$k")")
@@ -111,7 +121,7 @@ lio_target() { # IQN TPGS DISK…
 lio_lun() { # TPG LUN DISK
 	local directory
 	directory=$(lio_tpg "$1")/lun/lun_$2
-	mkdir "$directory" && ln -s "$lio/core/fileio_0/$3" "$directory/disk"
+	mkdir "$directory" && ln -s "$lio"/core/*_0/"$3" "$directory/disk"
 }
 lio_no_lun() { # TPG LUN
 	local directory

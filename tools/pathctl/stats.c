@@ -15,6 +15,7 @@ static const struct table map_stats = {
 		{ "CLIENTS", "clients", cell_number, COLUMN_REQUIRED },
 		{ "IN FLIGHT", "inflight", cell_number, COLUMN_REQUIRED },
 		{ "WAITING", "queued", cell_number, COLUMN_REQUIRED },
+		{ "STALLED", "stalled", cell_number, COLUMN_OPTIONAL },
 		{ "I/OS", "ios", cell_number, COLUMN_REQUIRED },
 		{ "ERRORS", "errors", cell_number, COLUMN_REQUIRED },
 		{ "RETRIES", "retries", cell_number, COLUMN_REQUIRED },

@@ -22,3 +22,6 @@ struct block_stats {
 
 /** Read the counters of @device. Sets all of them to zero if the device no longer exists. */
 void block_stats_read(dev_t device, struct block_stats *out);
+
+/** Return the number of writes and discards in flight on @device; 0 if it no longer exists. */
+uint32_t block_stats_writes_inflight(dev_t device);

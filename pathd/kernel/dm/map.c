@@ -270,6 +270,7 @@ void dm_map_update(struct dm_map *map)
 
 	if (!map->uuid[0])
 		return; /* only configured */
+	dm_map_sample_soon(map);
 	if (!map->removal.requested)
 		update_outage(map);
 	want = dm_map_desired_table(map);

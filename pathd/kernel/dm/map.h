@@ -98,6 +98,15 @@ struct dm_map_claim {
 	dev_t foreign_disk; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 };
 
+/** Only stall.c uses this. */
+struct dm_map_stall {
+	struct list node; /* in maps->sampler.round, or unlinked */
+	bool due;         /* sample it in the next round */
+	struct progress all, writes;
+	uint64_t requeues_until_ms;
+	uint32_t stalled, longest_ms; /* as last reported; 0: there is no stall */
+};
+
 struct dm_map {
 	struct list node;           /* in maps->all */
 	struct list dirty;          /* in plane->dirty_maps; unlinked when clean */
@@ -132,6 +141,7 @@ struct dm_map {
 	struct dm_map_kernel kernel;
 	struct dm_map_work work;
 	struct dm_map_outage outage;
+	struct dm_map_stall stall;
 	struct dm_map_removal removal;
 	struct dm_map_callbacks callbacks;
 };
@@ -142,6 +152,15 @@ static inline bool dm_map_is_published(const struct dm_map *map)
 }
 
 struct dm_watch;
+
+/** Only stall.c uses this. */
+struct dm_sampler {
+	sd_event_source *timer;
+	struct list round; /* the maps that the current round has yet to sample */
+	uint32_t devices;  /* number of devices that it has read */
+	uint64_t next_ms;  /* earliest time for the next round */
+	bool all_due;
+};
 
 struct dm_maps {
 	const struct dm_maps_events *events;
@@ -165,6 +184,7 @@ struct dm_maps {
 	struct pool *alarms;   /* sends fail_if_no_path at the no-path timeout */
 	int control_fd;        /* shared by all pools */
 	struct dm_watch *watch;
+	struct dm_sampler sampler;
 };
 
 /* lookup.c */
@@ -260,6 +280,11 @@ int callbacks_open(struct dm_maps *maps, struct fault *fault);
 void callbacks_schedule(struct dm_map *map);
 /** Unlist the map. In the next event loop iteration, call removed() and free it. */
 void dm_map_retire(struct dm_map *map);
+
+/* stall.c */
+int sampler_open(struct dm_maps *maps, struct fault *fault);
+/** Check the map for stalled requests, and keep doing so for as long as it has open ones. */
+void dm_map_sample_soon(struct dm_map *map);
 
 /* watch.c */
 int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault);

@@ -140,6 +140,7 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 		return maps->control_fd;
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
+	    sampler_open(maps, fault) < 0 ||
 	    pool_new(event, CHANGES_MAX, 0, &maps->executor, fault) < 0 ||
 	    pool_new(event, 1, 0, &maps->reader, fault) < 0 ||
 	    pool_new(event, 1, POOL_URGENT, &maps->messages, fault) < 0 ||

@@ -2,7 +2,7 @@
 # dm-multipath tables and status lines. This code does no I/O and is a separate library for tests and fuzzers.
 dm_table_lib = static_library(
   'dm-table',
-  files('change.c', 'parse.c', 'table.c'),
+  files('change.c', 'parse.c', 'progress.c', 'table.c'),
   include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )
@@ -31,6 +31,7 @@ dm_maps_lib = static_library(
     'callbacks.c',
     'partitions.c',
     'read.c',
+    'stall.c',
     'watch.c',
     'desired-table.c',
     'writes.c',

@@ -297,6 +297,11 @@ void netlink_session_check(struct netlink_session *session)
 	netlink_session_set_timer(session, next_ms);
 	if (action == WATCH_PING)
 		send_ping(session);
+	/* A command that waits causes pings, so an idle connection needs no query. */
+	if (session->all->events->busy &&
+	    (session->watch.active || session->watch.ping != WATCH_PING_NONE) &&
+	    has_commands(session))
+		session->all->events->busy(session->all->owner);
 	if (session->watch.unresponsive == was_unresponsive)
 		return;
 	netlink_session_set_kernel_timers(session);

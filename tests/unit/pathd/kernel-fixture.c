@@ -432,6 +432,10 @@ void fixture_remove_failed(struct fixture *fixture, uint32_t map_id, const struc
 	fixture->maps_events->remove_failed(fixture->owner, map_id, fault);
 }
 
+void dm_maps_sample_soon(struct dm_maps *maps)
+{
+}
+
 /* Logs the newly withdrawn paths. Failures with nothing between them share one log entry. */
 void dm_map_update(struct dm_map *map)
 {
@@ -674,6 +678,10 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 	note("attention %u:%llu %02x/%02x; ", session_id, (unsigned long long)lun, asc, ascq);
 }
 
+static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
+{
+}
+
 static const struct plane_events manager_events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
@@ -681,6 +689,7 @@ static const struct plane_events manager_events = {
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
+	.map_io_report = on_io_report,
 	.map_clients = on_map_clients,
 	.map_load_error = on_map_load_error,
 	.map_shared = on_map_shared,

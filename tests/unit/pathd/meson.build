@@ -51,6 +51,7 @@ pathd_tests = {
   },
   'kernel' : {
     'dm-change' : [dm_table_dep, policies_dep],
+    'dm-progress' : [dm_table_dep],
     'dm-table' : [dm_table_dep, policies_dep],
     'disks-address' : [disks_dep],
     'disks-realloc-requests' : [disks_dep],
@@ -163,6 +164,7 @@ foreach name : [
   'manager-logins',
   'manager-logout',
   'manager-session-loss',
+  'manager-stall',
   'manager-maps',
   'manager-name',
   'manager-ports',

@@ -318,10 +318,15 @@ static void on_vanished(void *owner, uint32_t map_id)
 	vanished++;
 }
 
+static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
+{
+}
+
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.no_path = on_no_path,
 	.expired = on_ignored_event,
+	.io_report = on_io_report,
 	.open_count_changed = on_open_count_changed,
 	.loaded = on_ignored_event,
 	.load_failed = on_fault,

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Finds stalled requests, whatever they wait for. One timer serves all maps. It runs only while
+ * requests are open, and about once per second unless one of them is stalled.
+ */
+#include <errno.h>
+
+#include "engine.h"
+#include "io.h"
+#include "map.h"
+#include "engine/nbd/server.h"
+
+#define REPORT_INTERVAL_MS 250
+#define ERROR_LIFETIME_MS 5000 /* our limit: a failed request is reported for this long */
+
+static enum plane_wait wait_of(const struct io *io)
+{
+	switch (io->state) {
+	case IO_WAITING:
+		return io->map->choice.count == 0 ? PLANE_WAIT_PATH
+		       : io->map->quiesced        ? PLANE_WAIT_DRAIN
+						  : PLANE_WAIT_SLOT;
+	case IO_FRESH:
+	case IO_DELAYED:
+		return PLANE_WAIT_RETRY;
+	case IO_CONFLICT_WAIT:
+		return PLANE_WAIT_KEYS;
+	case IO_HELD:
+		return PLANE_WAIT_DRAIN;
+	case IO_IDLE:
+	case IO_SENT:
+		break;
+	}
+	return io->retried && io->sent_ns / NS_PER_MS > io->started_ms + PLANE_STALL_MS / 2
+		       ? PLANE_WAIT_RETRY
+		       : PLANE_WAIT_RESPONSE;
+}
+
+/* Returns the oldest open I/O of @map, or NULL. Adds the number of stalled ones to *@stalled. */
+static const struct io *find_oldest(const struct engine_map *map, uint64_t now_ms,
+				    uint32_t *stalled)
+{
+	const struct nbd_client *client;
+	const struct request *request;
+	const struct io *oldest = NULL;
+
+	list_for_each(client, &map->service.clients, node) {
+		list_for_each(request, &client->running, node) {
+			const struct io *io = &request->io;
+
+			if (io->state == IO_IDLE)
+				continue;
+			*stalled += now_ms - io->started_ms > PLANE_STALL_MS;
+			if (!oldest || io->started_ms < oldest->started_ms)
+				oldest = io;
+		}
+	}
+	return oldest;
+}
+
+/* Reports the state of @map if necessary. Returns the time of its next check, or UINT64_MAX. */
+static uint64_t check_map(struct worker *worker, struct engine_map *map)
+{
+	const uint64_t now_ms = worker->clock.now_ms;
+	struct engine_stall *stall = &map->stall;
+	struct plane_io_report report = { 0 };
+	const struct io *oldest = find_oldest(map, now_ms, &report.stalled);
+
+	if (report.stalled > 0) {
+		stall->longest_ms = MAX_OF(stall->longest_ms,
+					   (uint32_t)(now_ms - oldest->started_ms));
+		report.wait = wait_of(oldest);
+		report.path_id = oldest->path ? oldest->path->config.path_id : 0;
+	}
+	report.longest_ms = stall->longest_ms;
+	if (now_ms < stall->error_until_ms)
+		report.error = stall->error;
+	if (report.longest_ms > 0 || report.error != stall->reported_error) {
+		if (!engine_notify_io_report(worker, map->map_id, &report))
+			return now_ms + REPORT_INTERVAL_MS;
+		stall->reported_error = report.error;
+	}
+	if (report.stalled > 0)
+		return now_ms + REPORT_INTERVAL_MS;
+	stall->longest_ms = 0;
+	return MIN_OF(oldest ? oldest->started_ms + PLANE_STALL_MS + 1 : UINT64_MAX,
+		      report.error ? stall->error_until_ms : UINT64_MAX);
+}
+
+void stall_on_timer(void *context, struct timer *timer)
+{
+	struct worker *worker = context;
+	uint64_t next_ms = UINT64_MAX;
+	struct engine_map *map;
+
+	list_for_each(map, &worker->maps, node) {
+		if (map->counters.inflight > 0 || map->stall.longest_ms > 0 || map->stall.error) {
+			const uint64_t at_ms = check_map(worker, map);
+
+			next_ms = MIN_OF(next_ms, at_ms);
+		}
+	}
+	if (next_ms != UINT64_MAX)
+		timer_arm(&worker->timers, timer, next_ms * NS_PER_MS);
+}
+
+/* The other errors are expected, or a condition or the state of the map already reports them. */
+static bool is_unreported_error(const struct io *io, int error)
+{
+	const enum io_kind kind = io->spec.kind;
+
+	return error && error != ECANCELED && error != ENOSPC && error != EBADE &&
+	       error != ENODATA && !io->map->reject_errno && !io->map->no_path.expired &&
+	       (kind == IO_READ || kind == IO_WRITE || kind == IO_FLUSH);
+}
+
+void stall_on_finish(struct worker *worker, const struct io *io, int error)
+{
+	const uint64_t took_ms = worker->clock.now_ms - io->started_ms;
+	struct engine_stall *stall = &io->map->stall;
+	bool changed = took_ms > PLANE_STALL_MS;
+
+	if (changed)
+		stall->longest_ms = MAX_OF(stall->longest_ms, (uint32_t)took_ms);
+	if (is_unreported_error(io, error)) {
+		changed |= !stall->reported_error;
+		stall->error = error;
+		stall->error_until_ms = worker->clock.now_ms + ERROR_LIFETIME_MS;
+	}
+	if (changed)
+		timer_arm_sooner(&worker->timers, &worker->stall_timer, worker->clock.now_ns);
+}

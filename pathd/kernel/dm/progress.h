@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Estimates how long the requests of a block device wait, from samples of its counters. The kernel
+ * does not show the age of a request. This module does no I/O.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+struct progress_sample {
+	dev_t device;
+	uint64_t completed; /* requests since the device was created, including failed ones */
+	uint64_t total_ms;  /* sum of their latencies */
+	uint32_t inflight;
+	/* Requests may be requeued. Before Linux 6.10, ->inflight does not include those. */
+	bool may_requeue;
+};
+
+/** Zeroed: no sample yet. */
+struct progress {
+	struct progress_sample last;
+	uint64_t since_ms; /* requests may have been waiting since then; 0: none are */
+	bool stuck;        /* a later sample has shown no completion */
+	uint32_t waiting;  /* number of requests that are known to be among them */
+	uint64_t seen_ms;  /* first sample with a request in flight since ->since_ms; 0: none */
+};
+
+/**
+ * progress_add_sample - record a sample, and return the longest wait in ms that it shows.
+ *
+ * That is the time without a completion if ->waiting is not 0 afterwards, and otherwise an estimate
+ * for the requests that have completed since the previous sample.
+ */
+uint32_t progress_add_sample(struct progress *progress, const struct progress_sample *sample,
+			     uint64_t now_ms);

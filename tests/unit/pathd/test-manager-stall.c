@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests of how the manager reports stalled and failed requests, and of the event rate limit. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+#include <systemd/sd-event.h>
+
+#include <cmocka.h>
+
+#include "manager-events.h"
+#include "manager-fixture-checks.h"
+#include "maps/maps.h"
+
+static void report(struct fixture *fixture, struct plane_io_report report)
+{
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id, &report);
+}
+
+static void report_stall(struct fixture *fixture, enum plane_wait wait)
+{
+	report(fixture, (struct plane_io_report){ .stalled = 3, .longest_ms = 1500, .wait = wait });
+}
+
+static struct fixture *logged_in(void **state)
+{
+	fixture_log_in(*state, NULL);
+	fixture_run(*state, has_four_up);
+	return *state;
+}
+
+static void stall_is_a_condition_and_ends_with_one_event(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	report_stall(fixture, PLANE_WAIT_DRAIN);
+	report_stall(fixture, PLANE_WAIT_DRAIN);
+	assert_int_equal(status_of(fixture).conditions[EVENT_IO_STALLED], 1);
+	assert_string_equal(fixture_map_field(fixture, "stats/stalled"), "3");
+	assert_string_equal(fixture_map_field(fixture, "stats/queued"), "3");
+	assert_string_equal(fixture_map_field(fixture, "stats/longest_ms"), "1500");
+	assert_string_equal(fixture_map_field(fixture, "stats/waiting_for"), "write_drain");
+	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), 0);
+	report(fixture, (struct plane_io_report){ .longest_ms = 1700 });
+	assert_int_equal(status_of(fixture).conditions[EVENT_IO_STALLED], 0);
+	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), 1);
+	assert_string_equal(fixture_map_field(fixture, "stats/stalled"), "0");
+	assert_string_equal(fixture_map_field(fixture, "stats/stalls"), "1");
+	assert_string_equal(fixture_map_field(fixture, "stats/stalls_total_ms"), "1700");
+	assert_int_equal(manager_reset_stats(fixture->manager, NULL, NULL), 0);
+	assert_string_equal(fixture_map_field(fixture, "stats/longest_ms"), "0");
+}
+
+static void hold_reasons_explain_a_wait_for_a_path(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		fixture_report_lun_change(fixture, id);
+	report_stall(fixture, PLANE_WAIT_PATH);
+	assert_string_equal(fixture_map_field(fixture, "stats/waiting_for"), "revalidation");
+}
+
+static bool has_no_session(struct fixture *fixture)
+{
+	return status_of(fixture).sessions_up == 0;
+}
+
+static void held_write_without_any_path_waits_for_a_path(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	for (uint32_t i = 0; i < FIXTURE_PORTALS; i++) {
+		fixture->portals[i].behavior = FIXTURE_REFUSES;
+		fixture_lose(fixture, i + 1, PLANE_DOWN_RESET);
+	}
+	fixture_run(fixture, has_no_session);
+	report_stall(fixture, PLANE_WAIT_DRAIN);
+	assert_string_equal(fixture_map_field(fixture, "stats/waiting_for"), "path");
+}
+
+static void failed_requests_are_a_condition(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	for (int i = 0; i < 3; i++) {
+		report(fixture, (struct plane_io_report){ .error = EIO });
+		assert_int_equal(status_of(fixture).conditions[EVENT_IO_FAILED], 1);
+		report(fixture, (struct plane_io_report){ 0 });
+		assert_int_equal(status_of(fixture).conditions[EVENT_IO_FAILED], 0);
+	}
+	assert_int_equal(count_events_of(fixture, EVENT_IO_FAILED), 1);
+	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), 0);
+}
+
+static bool has_delayed_stall_event(struct fixture *fixture)
+{
+	return count_events_of(fixture, EVENT_IO_STALLED) > EVENT_BURST;
+}
+
+static void events_beyond_the_burst_are_merged_and_delayed(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	const uint64_t begin_us = now_us(fixture);
+
+	for (int i = 0; i < 500; i++)
+		report(fixture, (struct plane_io_report){ .longest_ms = 1100 });
+	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), EVENT_BURST);
+	assert_string_equal(fixture_map_field(fixture, "stats/stalls"), "500");
+	fixture_run(fixture, has_delayed_stall_event);
+	assert_elapsed_ms(fixture, begin_us, EVENT_INTERVAL_MS);
+	/* This one is still delayed when the map is freed. */
+	report(fixture, (struct plane_io_report){ .longest_ms = 1100 });
+	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), EVENT_BURST + 1);
+}
+
+static void flapping_path_has_a_bounded_event_rate(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct path *path = list_first(&map_find(fixture->manager, "mpath0")->paths, struct path,
+				       in_map);
+	const uint64_t before = status_of(fixture).last_event;
+
+	for (int i = 0; i < 500; i++)
+		origin_state_event(&path->origin, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "up",
+				   "failed", "test");
+	assert_in_range(status_of(fixture).last_event - before, EVENT_BURST / 2, EVENT_BURST);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		ROW(stall_is_a_condition_and_ends_with_one_event),
+		ROW(hold_reasons_explain_a_wait_for_a_path),
+		ROW(held_write_without_any_path_waits_for_a_path),
+		ROW(failed_requests_are_a_condition),
+		ROW(events_beyond_the_burst_are_merged_and_delayed),
+		ROW(flapping_path_has_a_bounded_event_rate),
+	};
+
+	return cmocka_run_group_tests_name("manager stalls", tests, NULL, NULL);
+}
