@@ -200,6 +200,8 @@ static bool on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 	if (lun->command)
 		return commands_on_result(cluster, lun, action);
 	lun->needed_read = 0;
+	if (action->result < 0 && roster_is_member(cluster, lun->request.key))
+		return false;
 	lun->retry_ms = action->result < 0 ? cluster->now_ms + RETRY_MS : 0;
 	return action->result < 0 || dsm_reservation_removed_key(lun->pr);
 }
@@ -209,6 +211,9 @@ static bool lun_next(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 {
 	if (lun->busy && !dsm_reservation_has_request(lun->pr) && on_result(cluster, lun, action))
 		return true;
+	/* The node whose key is being removed has become a member again. */
+	if (lun->busy && !lun->command && roster_is_member(cluster, lun->request.key))
+		return cluster_feed(action, lun, DSM_RESERVATION_ABORT);
 	if (lun->pr && lun->config_version != cluster->config_version) {
 		lun->config_version = cluster->config_version;
 		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_CONFIGURE, .lun = lun };

@@ -87,6 +87,8 @@ static void on_registered(struct dsm_reservation *pr, struct dsm_reservation_nex
 	nexus->key_seen |= step == STEP_REGISTER; /* otherwise it may be another port's key */
 	if (step == STEP_REGISTER_OLD || step == STEP_REGISTER_SPARE)
 		pr->observed.reservation_fresh = false; /* the holder's key may have changed */
+	if (!pr->record.confirmed) /* a release is reported only to nodes that are registered */
+		pr->observed.reservation_fresh = false;
 	if (step == STEP_REGISTER_SAME) /* an earlier REGISTER worked, but its response was lost */
 		pr->new_registrations = MAX_OF(pr->new_registrations, 1U);
 	/* While its key is replaced, the nexus remains registered throughout. */

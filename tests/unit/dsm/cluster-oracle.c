@@ -266,6 +266,11 @@ void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool
 	for (size_t other = 0; other < NODES; other++) {
 		if (other != node && had_key[other] && !oracle_has_key(world, other, lun))
 			on_key_removed(world, node, lun, other);
+		/* On tgt, replacing a holder that has left looks like a fence to a joining node. */
+		if (lun == ARBITER && is_pr_out(command, SCSI_PR_PREEMPT) &&
+		    reservation_key_node(get_be64(command->data_out + 8)) == 0 && other != node &&
+		    is_joining(host_record(&world->hosts[other], lun)))
+			world->hosts[other].may_suspect_fence = true;
 		if (lun == ARBITER && oracle_has_key(world, node, lun))
 			world->hosts[other].spares[node] = false;
 	}
