@@ -226,6 +226,7 @@ static void put_names(struct json_object *out, const struct session *session)
 	put_flag(out, "ipsec", session->link.ipsec && session->nexus.number != 0);
 	put_number(out, "cid", negotiated_of(session)->cid);
 	put_number(out, "tag", identity->address.has_tag ? identity->address.tag : 0);
+	put_number(out, "portal_set", session->target ? portal_set_number(session) : 0);
 	put_text(out, "isid", text);
 	put_number(out, "tsih", negotiated_of(session)->tsih);
 }

@@ -69,12 +69,20 @@ struct config_initiator {
 
 #define CONFIG_DATA_DIGEST_AUTO 4 /* extends enum iscsi_digest_offer: the data plane decides */
 
+/** Whether portals with the same portal group tag are taken to share their sessions. */
+enum config_shared_portals {
+	CONFIG_SHARED_PORTALS_VERIFY,
+	CONFIG_SHARED_PORTALS_YES,
+	CONFIG_SHARED_PORTALS_NO,
+};
+
 /** [session]: defaults for all sessions. Options of a portal, target or login take precedence. */
 struct config_session {
 	struct plane_session_timers timers;
 	uint32_t reinstate_timeout_ms; /* the three limits of a write drain; see dsm-drain.h */
 	uint32_t drain_login_timeout_ms;
 	uint32_t drain_timeout_ms;
+	enum config_shared_portals shared_portals;
 	struct iscsi_offer offer;     /* ->data_digest overrides its data digest */
 	unsigned int data_digest;     /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
 	uint32_t login_timeout_ms;    /* for connect() plus the whole login */

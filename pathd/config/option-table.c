@@ -51,6 +51,13 @@ static const struct option_word scans[] = {
 	{ NULL, 0 },
 };
 
+static const struct option_word shared_portals[] = {
+	{ "verify", CONFIG_SHARED_PORTALS_VERIFY },
+	{ "yes", CONFIG_SHARED_PORTALS_YES },
+	{ "no", CONFIG_SHARED_PORTALS_NO },
+	{ NULL, 0 },
+};
+
 static const struct option_word digests[] = {
 	{ "none", ISCSI_DIGEST_OFFER_NONE },
 	{ "crc32c", ISCSI_DIGEST_OFFER_CRC32C },
@@ -207,6 +214,8 @@ const struct option option_table[] = {
 	{ "session", "drain-timeout", NUMBER(session.drain_timeout_ms, 0, 600000, "milliseconds"),
 	  "240000",
 	  "how long unacknowledged writes are delayed at most, even if the target responds", LIVE },
+	{ "session", "shared-portals", WORD(session.shared_portals, shared_portals), "verify",
+	  "whether another portal with the same portal group tag can confirm a write drain", LIVE },
 	{ "session", "login-timeout", NUMBER(session.login_timeout_ms, 100, 600000, "milliseconds"),
 	  "15000", "time limit for connecting and completing the login", LIVE },
 	{ "session", "response-timeout",

@@ -358,3 +358,25 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 	*out = barrier;
 	return 0;
 }
+
+void barrier_log_out(int fd, const struct iscsi_negotiated *negotiated)
+{
+	const struct iscsi_session_config config = {
+		.slots = 1,
+		.cdb_bytes_max = SCSI_CDB_SIZE,
+		.timers = { .path_timeout_ms = MANAGEMENT_MS,
+			    .nop_interval_ms = MANAGEMENT_MS,
+			    .management_timeout_ms = MANAGEMENT_MS },
+	};
+	struct iovec iov[ISCSI_SESSION_IOV_MIN];
+	struct msghdr message = { .msg_iov = iov };
+	struct iscsi_session *session;
+	size_t bytes;
+
+	if (iscsi_session_new(&config, negotiated, &session, NULL) < 0)
+		return;
+	iscsi_session_logout(session, ISCSI_LOGOUT_CLOSE_SESSION);
+	message.msg_iovlen = iscsi_session_gather(session, iov, ARRAY_SIZE(iov), &bytes);
+	sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+	iscsi_session_free(session);
+}

@@ -62,3 +62,9 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
  * allowed.
  */
 void barrier_cancel(struct barrier *barrier);
+
+/**
+ * barrier_log_out - send a Logout Request on a connection that has sent nothing since its login.
+ * Does not wait for the response, and does not close @fd.
+ */
+void barrier_log_out(int fd, const struct iscsi_negotiated *negotiated);

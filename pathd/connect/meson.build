@@ -13,6 +13,7 @@ connect_lib = static_library(
     'isns-scn-listener.c',
     'login-driver.c',
     'login-pdus.c',
+    'sharing-check.c',
     'vici.c',
   ),
   include_directories : daemon_includes,

@@ -210,12 +210,18 @@ bool target_is_reported(const struct target *target);
 bool target_is_hidden(const struct target *target);
 /** Frees @target if it has no instance, no session and no stored login. */
 void target_free_if_unused(struct target *target);
+/** Returns the entry of @portal, or NULL. */
+struct target_portal_set *target_find_portal_set(const struct target *target, const char *portal);
+/** Like target_find_portal_set(), but adds a missing entry, which moves the others in memory. */
+struct target_portal_set *target_get_portal_set(struct target *target, const char *portal);
 void target_free(struct target *target);
 struct target_instance *target_instance_get(struct target *target, struct portal *portal);
 int target_instance_add_address(struct target_instance *instance,
 				const struct iscsi_address *reported);
 void target_instance_free(struct target_instance *instance);
 int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+/** Loads the portal sets of the known targets. An entry that is not loaded is checked again. */
+void targets_load_portal_sets(struct manager *manager, const struct store_image *image);
 /**
  * Fills the unset @options of a login to @address from the discovery portal, then from the static
  * entry.

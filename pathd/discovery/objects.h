@@ -6,6 +6,7 @@
 #include "core/objects.h"
 
 struct isns_server;
+struct portal_checks;
 struct portal_result;
 
 /** A source of targets: a SendTargets discovery portal or an iSNS server. */
@@ -57,6 +58,14 @@ struct target_instance {
 	size_t address_count;
 };
 
+/** Which other portals of a target share their sessions with a portal; see portal-sets.c. */
+struct target_portal_set {
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	uint64_t set;      /* equal for portals that do; 0: not known */
+	uint64_t due_ms;   /* time of the next check; 0: none */
+	uint32_t retry_ms; /* delay after the last check, if that failed; otherwise 0 */
+};
+
 struct target {
 	struct list node; /* in manager->targets */
 	struct hash_node by_name;
@@ -69,6 +78,9 @@ struct target {
 	struct list login_records;   /* struct login_record */
 	unsigned int logins_running; /* for login throttling (admission.h) */
 	size_t session_count;
-	uint8_t best_chap_algorithm; /* strongest CHAP algorithm it accepted; 0: none */
-	uint32_t number;             /* ID for the data plane; never reused */
+	struct target_portal_set *portal_sets; /* only grows */
+	size_t portal_set_count;
+	struct portal_checks *portal_checks; /* NULL: none is due; only while it has sessions */
+	uint8_t best_chap_algorithm;         /* strongest CHAP algorithm it accepted; 0: none */
+	uint32_t number;                     /* ID for the data plane; never reused */
 };

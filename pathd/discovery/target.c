@@ -108,6 +108,7 @@ void target_free(struct target *target)
 		target_instance_free(instance);
 	list_remove(&target->node);
 	hash_remove(&target->manager->targets_by_name, &target->by_name);
+	free(target->portal_sets);
 	free(target->spelling);
 	free(target);
 }
@@ -241,6 +242,44 @@ void target_options(const struct target *target, const struct iscsi_address *add
 	list_for_each(instance, &target->instances, node)
 		if (instance->options)
 			options_merge(options, instance->options, &options->from_target);
+}
+
+struct target_portal_set *target_find_portal_set(const struct target *target, const char *portal)
+{
+	for (size_t i = 0; i < target->portal_set_count; i++)
+		if (strcmp(target->portal_sets[i].portal, portal) == 0)
+			return &target->portal_sets[i];
+	return NULL;
+}
+
+struct target_portal_set *target_get_portal_set(struct target *target, const char *portal)
+{
+	struct target_portal_set *entry = target_find_portal_set(target, portal);
+	struct target_portal_set *entries;
+
+	if (entry)
+		return entry;
+	entries = reallocarray(target->portal_sets, target->portal_set_count + 1, sizeof(*entries));
+	if (!entries)
+		return NULL;
+	target->portal_sets = entries;
+	entry = &entries[target->portal_set_count++];
+	*entry = (struct target_portal_set){ 0 };
+	snprintf(entry->portal, sizeof(entry->portal), "%s", portal);
+	return entry;
+}
+
+void targets_load_portal_sets(struct manager *manager, const struct store_image *image)
+{
+	for (size_t i = 0; i < image->portal_set_count; i++) {
+		const struct store_portal_set *stored = &image->portal_sets[i];
+		struct target *target = target_find(manager, stored->target_name);
+		struct target_portal_set *entry =
+			target ? target_get_portal_set(target, stored->portal) : NULL;
+
+		if (entry)
+			entry->set = stored->set;
+	}
 }
 
 static int load_static(struct manager *manager, const struct store_target *stored)

@@ -143,6 +143,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	link->ipsec = is_tied_to_ipsec(session, found);
 	iscsi_address_format(&session->identity.address, false, link->address);
 	find_interface(session, found);
+	portal_checks_on_login(session);
 	nexus_bring_up(&session->nexus);
 }
 

@@ -223,6 +223,7 @@ static int load(struct manager *manager, struct fault *fault)
 		code = logins_load(manager, &image, fault);
 	if (code == 0) {
 		targets_load_spellings(manager, &image);
+		targets_load_portal_sets(manager, &image);
 		crash_recovery_start(manager, &image);
 		adoption_begin(manager);
 		code = logins_start(manager, &image, fault);
@@ -328,8 +329,10 @@ static void cancel_logins(struct manager *manager)
 	write_drains_free(manager);
 	discovery_oneshots_free(manager);
 	pings_free(manager);
-	list_for_each(session, &manager->sessions, node)
+	list_for_each(session, &manager->sessions, node) {
+		portal_checks_stop(session->target);
 		session_cancel_login(session);
+	}
 }
 
 void manager_close(struct manager *manager)

@@ -7,6 +7,7 @@ sessions_lib = static_library(
     'crash-recovery.c',
     'login-failures.c',
     'persistent.c',
+    'portal-sets.c',
     'previous-credentials.c',
     'reconnect-backoff.c',
     'session-ipsec.c',

@@ -270,6 +270,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	session->retry.not_before_ms = 0;
 	session->retry.fault.code = 0;
 	session->retry.fault.text[0] = '\0';
+	portal_checks_on_login(session);
 	nexus_bring_up(&session->nexus);
 }
 

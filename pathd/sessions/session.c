@@ -335,7 +335,8 @@ void session_free(struct session *session)
 	list_remove(&session->node);
 	list_remove(&session->of_target);
 	free(session);
-	target->session_count--;
+	if (--target->session_count == 0)
+		portal_checks_stop(target);
 	if (!manager->closing)
 		target_free_if_unused(target);
 }

@@ -241,6 +241,16 @@ void write_drain_watch_login(struct session *session);
 void write_drain_own_portal(struct session *session, int fd,
 			    const struct iscsi_negotiated *negotiated);
 
+/* portal-sets.c */
+/** Returns true if a login through the portal of @b reinstates a session on the portal of @a. */
+bool portals_share_sessions(const struct session *a, const struct session *b);
+/** Returns the ID of the first session whose portal shares its sessions with that of @session. */
+uint32_t portal_set_number(const struct session *session);
+/** Schedules the check of the session's portal after a login or an adoption. */
+void portal_checks_on_login(struct session *session);
+/** Cancels the checks of @target. Call it when its last session is freed. */
+void portal_checks_stop(struct target *target);
+
 /* persistent.c */
 /** Returns the stored login with this @slot, or NULL. */
 struct login_record *login_record_at(const struct target *target, uint16_t slot);

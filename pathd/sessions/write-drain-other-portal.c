@@ -8,6 +8,10 @@
  * (RFC 7143, 6.3.5), so the target accepts no more commands from the old connection. Commands that
  * it has already accepted may still be running, so each LUN also gets a barrier. The temporary
  * session is then logged out.
+ *
+ * Another portal confirms the drain only if it is known to share its sessions with the failed one
+ * (portal-sets.c). If none is, one login is attempted anyway, because it may close the old
+ * connection.
  */
 #include "write-drain.h"
 
@@ -34,10 +38,14 @@ static bool same_group(const struct write_drain *drain, const struct session *ot
 					 session_portal_group(drain->session));
 }
 
-static struct write_drain_route route_of(const struct session *session)
+static struct write_drain_route route_of(const struct session *failed,
+					 const struct session *session)
 {
-	struct write_drain_route route = { .address = session->identity.address,
-					   .login_ms = session->link.login_ms };
+	struct write_drain_route route = {
+		.address = session->identity.address,
+		.shares_sessions = portals_share_sessions(failed, session),
+		.login_ms = session->link.login_ms,
+	};
 
 	strcpy(route.from, session->identity.from);
 	return route;
@@ -82,26 +90,28 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 /*
  * Collects the routes of other logged-in sessions in the same portal group, except the failed
  * route.
+ * @verified: collect those that can confirm the drain; false: one of the others
  */
-static void collect_routes(struct write_drain *drain)
+static void collect_routes(struct write_drain *drain, bool verified)
 {
 	const struct session *failed = drain->session;
 	const bool needs_lun_list = !drain->luns_listed;
-	const struct write_drain_route failed_route = route_of(failed);
+	const struct write_drain_route failed_route = route_of(failed, failed);
 	struct write_drain_other_portal *other_portal = &drain->other_portal;
 	const struct session *other;
 
 	other_portal->count = 0;
 	other_portal->next = 0;
 	list_for_each(other, &failed->target->sessions, of_target) {
-		const struct write_drain_route route = route_of(other);
+		const struct write_drain_route route = route_of(failed, other);
 
-		if (other_portal->count == WRITE_DRAIN_ROUTES_MAX)
+		if (other_portal->count == (verified ? WRITE_DRAIN_ROUTES_MAX : 1))
 			return;
 		if (other->nexus.number == 0 || !same_group(drain, other) ||
-		    same_route(&failed_route, &route) || listed(other_portal, &route))
+		    route.shares_sessions != verified || same_route(&failed_route, &route) ||
+		    listed(other_portal, &route))
 			continue;
-		if (needs_lun_list && !has_lun_list(other))
+		if (needs_lun_list && (!verified || !has_lun_list(other)))
 			continue;
 		if (!drain->luns_listed)
 			copy_lun_list(drain, other);
@@ -124,9 +134,14 @@ bool write_drain_login_running(const struct write_drain *drain)
 
 static void try_next(struct write_drain *drain);
 
+static const struct write_drain_route *current_route(const struct write_drain *drain)
+{
+	return &drain->other_portal.routes[drain->other_portal.next - 1];
+}
+
 static const char *portal_name(const struct write_drain *drain)
 {
-	return drain->other_portal.routes[drain->other_portal.next - 1].address.host;
+	return current_route(drain)->address.host;
 }
 
 static void on_outstanding(void *owner, uint64_t lun, bool out)
@@ -216,7 +231,7 @@ static void drain_on_connection(struct write_drain *drain, int fd,
 		.portal_group = negotiated->has_portal_group ? negotiated->portal_group
 							     : DSM_DRAIN_GROUP_UNKNOWN,
 		.expected_group = session_portal_group(drain->session),
-		.shares_sessions = true,
+		.shares_sessions = current_route(drain)->shares_sessions,
 	};
 
 	write_drain_event(drain, &event);
@@ -234,7 +249,8 @@ static void on_login(void *owner, const struct login_result *result)
 
 	drain->other_portal.driver = NULL;
 	if (result->fault) {
-		write_drain_login_failed(drain, result, drain->other_portal.began_ms);
+		if (current_route(drain)->shares_sessions)
+			write_drain_login_failed(drain, result, drain->other_portal.began_ms);
 		if (previous_credentials_try_next(drain->session, result->retry, result->fault))
 			drain->other_portal.next--;
 		try_next(drain);
@@ -254,7 +270,7 @@ void write_drain_own_portal(struct session *session, int fd,
 	 */
 	write_drain_login_stop(session->drain);
 	session->drain->logged_in = true;
-	other_portal->routes[0] = route_of(session);
+	other_portal->routes[0] = route_of(session, session);
 	other_portal->count = other_portal->next = 1;
 	drain_on_connection(session->drain, fd, negotiated);
 }
@@ -317,7 +333,15 @@ bool write_drain_other_portal(struct session *session)
 	if (!drain || write_drain_group_changed(drain) || write_drain_login_running(drain) ||
 	    session->retry.other_portal_done)
 		return false;
-	collect_routes(drain);
+	collect_routes(drain, true);
+	/* An unverified portal is no reason to interrupt the session's own login. */
+	if (drain->other_portal.count == 0 && !drain->other_portal.tried_unverified &&
+	    !session->link.driver &&
+	    session->nexus.manager->setup.config->session.shared_portals !=
+		    CONFIG_SHARED_PORTALS_NO) {
+		collect_routes(drain, false);
+		drain->other_portal.tried_unverified = drain->other_portal.count > 0;
+	}
 	return log_in_next(drain);
 }
 

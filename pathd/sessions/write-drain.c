@@ -513,6 +513,7 @@ static void on_connection_lost(struct write_drain *drain, struct write_drain_los
 
 	drain->portal_reachable = loss.portal_reachable;
 	drain->other_portal.count = 0;
+	drain->other_portal.tried_unverified = false;
 	for (size_t i = 0; i < drain->count; i++)
 		lun_event(drain, &drain->luns[i], &event);
 }

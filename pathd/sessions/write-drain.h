@@ -34,7 +34,8 @@ struct write_drain_lun {
 struct write_drain_route {
 	struct iscsi_address address;
 	char from[PLANE_INTERFACE_SIZE];
-	uint32_t login_ms; /* duration of the last login on this route */
+	bool shares_sessions; /* with the failed portal; otherwise it confirms nothing */
+	uint32_t login_ms;    /* duration of the last login on this route */
 };
 
 /** State of a drain on a temporary connection, usually through another portal or interface. */
@@ -43,6 +44,7 @@ struct write_drain_other_portal {
 	struct barrier *barrier;
 	uint64_t began_ms;     /* start of the running login */
 	uint64_t reconnect_ms; /* when the session stops waiting for ->barrier; 0: it has */
+	bool tried_unverified; /* in this outage */
 	struct write_drain_route routes[WRITE_DRAIN_ROUTES_MAX];
 	size_t count; /* 0 until a route has been tried in this outage */
 	size_t next;

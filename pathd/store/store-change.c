@@ -258,6 +258,8 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 		return remove_lun(database, &change->lun, fault);
 	case STORE_PUT_CHAP_MEMORY:
 		return store_table_put(database, &store_chap_memory, &change->chap_memory, fault);
+	case STORE_PUT_PORTAL_SET:
+		return store_table_put(database, &store_portal_sets, &change->portal_set, fault);
 	case STORE_PUT_SESSION_NUMBER:
 		return store_table_put(database, &store_session_numbers, &change->session_number,
 				       fault);

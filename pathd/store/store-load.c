@@ -132,6 +132,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
 		{ &store_luns, (void **)&out->luns, &out->lun_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
+		{ &store_portal_sets, (void **)&out->portal_sets, &out->portal_set_count },
 		{ &store_session_numbers, (void **)&out->session_numbers,
 		  &out->session_number_count },
 		{ &store_spellings, (void **)&out->spellings, &out->spelling_count },
@@ -164,6 +165,7 @@ void store_image_free(struct store_image *image)
 	free(image->bindings);
 	free(image->luns);
 	free(image->chap_memory);
+	free(image->portal_sets);
 	free(image->session_numbers);
 	free(image->spellings);
 	free(image->reservations);

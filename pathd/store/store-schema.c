@@ -197,6 +197,10 @@ static const char session_numbers[] =
 	"CREATE TABLE IF NOT EXISTS session_numbers (target_name TEXT NOT NULL, slot INTEGER NOT NULL, "
 	"	number INTEGER NOT NULL, PRIMARY KEY (target_name, slot));";
 
+static const char portal_sets[] =
+	"CREATE TABLE IF NOT EXISTS portal_sets (target_name TEXT NOT NULL, portal TEXT NOT NULL, "
+	"	number INTEGER NOT NULL, PRIMARY KEY (target_name, portal));";
+
 static const char map_luns[] =
 	"CREATE TABLE IF NOT EXISTS map_luns (wwid TEXT NOT NULL REFERENCES maps ON DELETE CASCADE, "
 	"	target_name TEXT NOT NULL, lun BLOB NOT NULL, duplicated INTEGER NOT NULL, "
@@ -272,6 +276,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    sql_execute(database, map_luns, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||
 	    sql_execute(database, session_numbers, fault) < 0 ||
+	    sql_execute(database, portal_sets, fault) < 0 ||
 	    sql_execute(database, isns_servers, fault) < 0 ||
 	    sql_execute(database, ipsec_portals, fault) < 0 ||
 	    sql_execute(database, luns_table, fault) < 0)

@@ -292,6 +292,19 @@ const struct store_table store_chap_memory = {
 	},
 };
 
+const struct store_table store_portal_sets = {
+	"portal_sets",
+	sizeof(struct store_portal_set),
+	STORE_UPDATE,
+	true,
+	{
+		KEY_TEXT("target_name", store_portal_set, target_name),
+		KEY_TEXT("portal", store_portal_set, portal),
+		NUMBER("number", store_portal_set, set, INT64_MAX),
+		END,
+	},
+};
+
 const struct store_table store_session_numbers = {
 	"session_numbers",
 	sizeof(struct store_session_number),

@@ -60,6 +60,7 @@ extern const struct store_table store_map_luns;
 extern const struct store_table store_bindings;
 extern const struct store_table store_luns;
 extern const struct store_table store_chap_memory;
+extern const struct store_table store_portal_sets;
 extern const struct store_table store_session_numbers;
 extern const struct store_table store_spellings;
 extern const struct store_table store_reservations;

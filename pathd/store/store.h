@@ -216,6 +216,13 @@ struct store_chap_memory {
 	uint8_t algorithm; /* enum iscsi_chap_algorithm */
 };
 
+/** The portals of a target with equal ->set share their sessions. Key: target name, portal. */
+struct store_portal_set {
+	char target_name[ISCSI_NAME_SIZE];
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	uint64_t set; /* 0: not known */
+};
+
 /** A session number that overrides the default of isids_number(). Key: target name, slot. */
 struct store_session_number {
 	char target_name[ISCSI_NAME_SIZE];
@@ -385,6 +392,8 @@ struct store_image {
 	size_t lun_count;
 	struct store_chap_memory *chap_memory;
 	size_t chap_memory_count;
+	struct store_portal_set *portal_sets;
+	size_t portal_set_count;
 	struct store_session_number *session_numbers;
 	size_t session_number_count;
 	struct store_spelling *spellings;
@@ -437,6 +446,7 @@ enum store_change_kind {
 	STORE_PUT_LUN,
 	STORE_REMOVE_LUN, /* key fields of .lun */
 	STORE_PUT_CHAP_MEMORY,
+	STORE_PUT_PORTAL_SET,
 	STORE_PUT_SESSION_NUMBER,
 	STORE_PUT_SPELLING,
 	STORE_PUT_RESERVATION,
@@ -465,6 +475,7 @@ struct store_change {
 		struct store_binding binding;
 		struct store_lun lun;
 		struct store_chap_memory chap_memory;
+		struct store_portal_set portal_set;
 		struct store_session_number session_number;
 		struct store_spelling spelling;
 		struct store_reservation reservation;

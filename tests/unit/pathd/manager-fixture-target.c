@@ -38,6 +38,7 @@ struct fixture_connection {
 	size_t length;
 	uint32_t stat_sn;
 	bool full_feature;
+	uint8_t isid[6];
 };
 
 static void close_connection(struct fixture_connection *connection)
@@ -98,6 +99,24 @@ static bool is_unauthorized(const struct fixture_connection *connection)
 		!has_key(connection, "CHAP_A=5")) ||
 	       has_other_value(connection, "CHAP_N=", connection->portal->user) ||
 	       has_other_value(connection, "InitiatorName=", connection->portal->initiator);
+}
+
+static void reinstate(struct fixture_connection *connection)
+{
+	const struct fixture_portal *own = connection->portal;
+	struct fixture_connection *old, *next;
+
+	memcpy(connection->isid, connection->bytes + 8, 6);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++) {
+		struct fixture_portal *portal = &own->fixture->portals[i];
+
+		if (portal->gateway != own->gateway || portal->tag != own->tag)
+			continue;
+		list_for_each_safe(old, next, &portal->connections, node)
+			if (old != connection && old->full_feature &&
+			    memcmp(old->isid, connection->isid, 6) == 0)
+				close_connection(old);
+	}
 }
 
 static void on_login(struct fixture_connection *connection)
@@ -172,7 +191,11 @@ static void on_login(struct fixture_connection *connection)
 		memcpy(portal->discovery_isid, request + 8, 6);
 	portal->digest_requested |= has_key(connection, "DataDigest=CRC32C,None");
 	connection->full_feature = (bhs[1] & 0x83) == 0x83;
+	if (connection->full_feature && portal->fixture->reinstates)
+		reinstate(connection);
 	send_response(connection, bhs, text, length);
+	if (connection->full_feature && portal->closes_sessions)
+		close_connection(connection);
 }
 
 static void on_text(struct fixture_connection *connection)

@@ -80,6 +80,8 @@ static struct fixture *alloc_fixture(void)
 	fixture->config->session.reconnect_min_ms = 5;
 	fixture->config->session.reconnect_max_ms = 50;
 	fixture->config->session.login_timeout_ms = 1000;
+	/* The verification would add to the logins that many tests count. */
+	fixture->config->session.shared_portals = CONFIG_SHARED_PORTALS_YES;
 	return fixture;
 }
 

@@ -42,8 +42,10 @@ struct fixture_portal {
 	struct fixture *fixture;
 	int fd;
 	uint16_t port;
-	uint16_t tag; /* portal group tag, reported at login */
+	uint16_t tag;         /* portal group tag, reported at login */
+	unsigned int gateway; /* portals with the same number and tag share their sessions */
 	enum fixture_portal_behavior behavior;
+	bool closes_sessions; /* directly after the login */
 	unsigned int refusals;
 	unsigned int logins;        /* accepted logins of normal sessions */
 	unsigned int ordered;       /* ORDERED reads on the manager's own connections */
@@ -202,6 +204,7 @@ struct fixture {
 	struct fixture_kernel kernel;
 	char state_dir[64];
 	struct fixture_portal portals[FIXTURE_PORTALS];
+	bool reinstates;             /* a login closes older connections with its ISID */
 	unsigned int portals_listed; /* in the SendTargets response */
 	const char *shown_to;        /* the only initiator that sees the LUNs; NULL: all */
 	const char *spelling; /* target name, which logins must match exactly; NULL: FIXTURE_TARGET */

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The write drain during an outage of all paths, in both data planes and after a crash. */
+/*
+ * The write drain in both data planes: during an outage of all paths, after a crash, and with
+ * portals that may not share their sessions.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -365,6 +369,106 @@ static void the_timeout_runs_if_the_only_session_logs_in_but_cannot_drain(void *
 	assert_true(has_timed_out(fixture));
 }
 
+/* ---- portals that share their sessions ---- */
+
+#define CHECKS_MS 9000 /* enough for all first checks, and less than the delay of a repeated one */
+
+/* @gateways: a digit for each portal */
+static void log_in_to_gateways(struct fixture *fixture, const char *gateways)
+{
+	fixture->config->session.shared_portals = CONFIG_SHARED_PORTALS_VERIFY;
+	fixture->reinstates = true;
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].gateway = (unsigned int)gateways[i];
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+}
+
+static void assert_portal_sets(struct fixture *fixture, const char *expected)
+{
+	char sets[FIXTURE_PORTALS + 1] = "";
+
+	for (uint32_t i = 0; i < FIXTURE_PORTALS; i++)
+		sets[i] = *fixture_session_field(fixture, i + 1, "portal_set");
+	assert_string_equal(sets, expected);
+}
+
+static void fail_first_portal(struct fixture *fixture)
+{
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, is_released);
+}
+
+static void only_a_verified_portal_confirms_the_drain(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_gateways(fixture, "abba");
+	run_for(fixture, CHECKS_MS);
+	assert_portal_sets(fixture, "1221");
+	fail_first_portal(fixture);
+	assert_false(has_timed_out(fixture));
+	assert_int_equal(fixture->portals[3].ordered, 1);
+	assert_int_equal(barriers(fixture), 1);
+}
+
+static void another_gateway_gets_one_login_and_confirms_nothing(void **state)
+{
+	struct fixture *fixture = *state;
+	unsigned int logins;
+	uint64_t lost_us;
+
+	log_in_to_gateways(fixture, "abbb");
+	run_for(fixture, CHECKS_MS);
+	logins = fixture->portals[1].logins;
+	lost_us = now_us(fixture);
+	fail_first_portal(fixture);
+	assert_elapsed_ms(fixture, lost_us, 5000);
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
+	assert_int_equal(fixture->portals[1].logins, logins + 1);
+	assert_int_equal(barriers(fixture), 0);
+}
+
+static void verification_survives_a_crash(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_gateways(fixture, "aaaa");
+	run_for(fixture, CHECKS_MS);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	crash(fixture);
+	fixture_run(fixture, has_path);
+	assert_false(has_timed_out(fixture));
+}
+
+static void a_portal_that_moves_to_another_gateway_is_checked_again(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_gateways(fixture, "aabb");
+	run_for(fixture, CHECKS_MS);
+	assert_portal_sets(fixture, "1133");
+	fixture->portals[1].gateway = 'b';
+	fixture_lose(fixture, 2, PLANE_DOWN_RESET);
+	run_for(fixture, 20000);
+	assert_portal_sets(fixture, "1222");
+}
+
+static void a_target_that_closes_every_spare_session_is_not_verified(void **state)
+{
+	struct fixture *fixture = *state;
+
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].closes_sessions = true;
+	/* The fake data plane does not notice that its own connections are closed too. */
+	fixture->portals[0].closes_sessions = false;
+	log_in_to_gateways(fixture, "abcd");
+	run_for(fixture, 60000);
+	assert_portal_sets(fixture, "1234");
+	assert_in_range(fixture->portals[1].logins, 2, 5);
+}
+
 static int set_up_kernel(void **state)
 {
 	*state = fixture_new_kernel(NULL);
@@ -389,6 +493,11 @@ int main(void)
 		BOTH_ROWS(the_barrier_is_sent_after_a_crash_during_an_outage),
 		BOTH_ROWS(after_a_crash_the_timeout_starts_when_another_path_returns),
 		BOTH_ROWS(the_timeout_runs_if_the_only_session_logs_in_but_cannot_drain),
+		BOTH_ROWS(only_a_verified_portal_confirms_the_drain),
+		BOTH_ROWS(another_gateway_gets_one_login_and_confirms_nothing),
+		ROW(verification_survives_a_crash),
+		ROW(a_portal_that_moves_to_another_gateway_is_checked_again),
+		ROW(a_target_that_closes_every_spare_session_is_not_verified),
 		ROW(idle_paths_are_checked_before_the_timeout),
 		ROW(a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits),
 		KERNEL_ROW(no_path_fail_releases_held_io_without_waiting_for_the_timer),

@@ -98,13 +98,14 @@ static bool same(struct json_object *a, struct json_object *b, const char *membe
 	return strcmp(text_of(a, member), text_of(b, member)) == 0;
 }
 
-/* Whether session @index uses another portal in the same target portal group as @session. */
+/* Whether session @index uses another portal that shares its sessions with that of @session. */
 static bool is_group_peer(const struct doctor *doctor, struct json_object *session, size_t index)
 {
 	struct json_object *other = element_of(doctor->sessions, "sessions", index);
 
 	return other && same(other, session, "target") && !same(other, session, "portal") &&
-	       number_of(other, "tag") == number_of(session, "tag");
+	       number_of(other, "tag") == number_of(session, "tag") &&
+	       number_of(other, "portal_set") == number_of(session, "portal_set");
 }
 
 /*
