@@ -25,9 +25,12 @@ static const char *const step_names[STEPS] = {
 	[SYNCHRONIZE] = "SYNCHRONIZE CACHE",
 };
 
-void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes)
+void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes,
+		      const struct dsm_quirks *quirks)
 {
 	memset(barrier, 0, sizeof(*barrier));
+	barrier->quirks = quirks;
+	barrier->step = quirks && quirks->no_ordered ? READ_16 : DRAIN;
 	barrier->block_bytes = block_bytes > 0 && block_bytes <= DSM_BARRIER_DATA_MAX
 				       ? block_bytes
 				       : BLOCK_BYTES_DEFAULT;
@@ -81,7 +84,7 @@ static void identify(struct dsm_barrier *barrier, const struct dsm_probe_event *
 	struct dsm_identity identity;
 
 	dsm_identity_decode(event->data, event->data_length, NULL, 0, "", "", &identity);
-	barrier->ordered = !dsm_quirks(&identity, "")->no_ordered;
+	barrier->quirks = dsm_quirks(&identity, "");
 }
 
 /*
@@ -93,7 +96,10 @@ static int prepare(struct dsm_barrier *barrier, const struct dsm_probe_event *ev
 {
 	if (barrier->step == IDENTIFY)
 		identify(barrier, event);
-	return go_to(barrier, barrier->step + 1, fault);
+	if (!barrier->quirks)
+		return go_to(barrier, IDENTIFY, fault);
+	barrier->ordered = !barrier->quirks->no_ordered;
+	return go_to(barrier, READ_16, fault);
 }
 
 /* MEDIUM ERROR means that the read was executed, so all older commands have finished. */

@@ -11,7 +11,8 @@
  *
  * Two SIMPLE commands precede the read. TEST UNIT READY clears unit attentions, because tgt can
  * crash if an ORDERED command encounters one. INQUIRY detects LIO, which drains old commands during
- * the login and must never receive an ORDERED command.
+ * the login and must never receive an ORDERED command. Writes are waiting, so each is omitted if
+ * the LUN is already known not to need it.
  *
  * Events and actions are those of dsm-probe.h. The data that the read returns is ignored.
  */
@@ -25,7 +26,10 @@
 #define DSM_BARRIER_DATA_MAX 65536 /* largest block size that pathd supports */
 #define DSM_BARRIER_PAGE_BYTES 252 /* of VPD page 83h; the relevant designators come first */
 
+struct dsm_quirks;
+
 struct dsm_barrier {
+	const struct dsm_quirks *quirks; /* NULL: not known yet */
 	uint32_t block_bytes;
 	uint8_t step; /* private: the current command */
 	struct dsm_series series;
@@ -35,8 +39,13 @@ struct dsm_barrier {
 	struct dsm_probe_command command;
 };
 
-/** Initialize @barrier. @block_bytes is the LUN's block size, 0 if unknown. Nothing to free. */
-void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes);
+/**
+ * dsm_barrier_init - initialize @barrier. There is nothing to free.
+ * @block_bytes: the LUN's block size; 0: unknown
+ * @quirks: those of the LUN; NULL: unknown
+ */
+void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes,
+		      const struct dsm_quirks *quirks);
 
 /**
  * dsm_barrier_handle - process one event and return the next action.

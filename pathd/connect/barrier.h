@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 struct barrier;
+struct dsm_quirks;
 struct fault;
 struct iscsi_negotiated;
 struct sd_event;
@@ -21,7 +22,8 @@ struct sd_event;
 /** A LUN that may have unfinished writes from the failed session. */
 struct barrier_lun {
 	uint64_t lun;
-	uint32_t block_bytes; /* 0: unknown */
+	uint32_t block_bytes;            /* 0: unknown */
+	const struct dsm_quirks *quirks; /* NULL: unknown */
 };
 
 struct barrier_events {

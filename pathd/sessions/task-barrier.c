@@ -122,6 +122,6 @@ void task_barrier(struct path *path, struct write_drain *drain, struct write_dra
 		return;
 	entry->task = task;
 	task->owner = drain;
-	dsm_barrier_init(&task->buffer->barrier, path->dsm.lun.geometry.block_bytes);
+	dsm_barrier_init(&task->buffer->barrier, path->dsm.lun.geometry.block_bytes, entry->quirks);
 	step(task, &start);
 }

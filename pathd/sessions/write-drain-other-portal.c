@@ -212,7 +212,8 @@ static int start_barriers(struct write_drain *drain, int fd,
 		const struct write_drain_lun *entry = &drain->luns[i];
 
 		if (drain->machine.reinstated && !write_drain_lun_is_finished(entry))
-			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
+			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes,
+							      entry->quirks };
 	}
 	return barrier_start(drain->manager->setup.event, fd, negotiated, luns, count,
 			     MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms),

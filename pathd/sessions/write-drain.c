@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/dsm-quirks.h"
 #include "util/log.h"
 #include "util/timer.h"
 
@@ -424,6 +425,8 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 
 	if (code < 0)
 		return code;
+	if (path && path->dsm.has_lun)
+		entry->quirks = dsm_quirks(&path->dsm.lun.identity, "");
 	if (path && path->map)
 		strcpy(entry->wwid, path->map->record->stored.wwid);
 	else if (host)

@@ -65,10 +65,12 @@ kernel_faults() {
 		figures_of "$peer" "$fault" "$times" "${goals[@]}"
 	done
 }
+# A write in flight cannot fail over before the write drain, which takes a login and a read. The goals allow
+# for that on the emulated CPU, which also runs the target.
 kernel_pathd() {
 	local times=${kernel_times:-10}
-	kernel_faults pathd "$times" "" none reset=40,100,-,200 refuse=40,100,500,200 \
-		carrier=-,100,500,200
+	kernel_faults pathd "$times" "" none reset=150,300,-,200 refuse=150,300,500,200 \
+		carrier=-,300,500,200
 	kernel_faults pathd "$times" "" black=-,1150,500,200
 	suffix=-250 kernel_faults pathd "$times" "--path-timeout 250" black=-,350,500,200
 	kernel_faults pathd 3 "" all-black=-,500,-,-

@@ -11,6 +11,7 @@
 #include "base/array.h"
 
 #include "pathd/dsm-barrier.h"
+#include "pathd/dsm-quirks.h"
 
 #define RESPONSES_MAX 8
 #define CONFIRMED DSM_PROBE_DONE
@@ -207,7 +208,7 @@ static void check_row(void **state)
 	unsigned int commands = 0;
 	int action;
 
-	dsm_barrier_init(&barrier, 4096);
+	dsm_barrier_init(&barrier, 4096, NULL);
 	action = dsm_barrier_handle(&barrier, &event, &fault);
 	while (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP) {
 		const size_t next = commands < row->response_count ? commands
@@ -241,9 +242,31 @@ static void check_row(void **state)
 	assert_int_equal(dsm_barrier_handle(&barrier, &event, &fault), DSM_PROBE_IDLE);
 }
 
+static void known_lun_needs_fewer_commands(void **state)
+{
+	const struct dsm_probe_event start = { .kind = DSM_PROBE_START };
+	struct dsm_probe_event good = { 0 };
+	struct dsm_barrier barrier;
+
+	fill_event(&(struct response)GOOD, &good);
+	dsm_barrier_init(&barrier, 4096, &(struct dsm_quirks){ .no_ordered = true });
+	assert_int_equal(dsm_barrier_handle(&barrier, &start, NULL), DSM_PROBE_SEND);
+	assert_int_equal(barrier.command.cdb[0], SCSI_READ_16);
+	assert_false(barrier.ordered);
+
+	dsm_barrier_init(&barrier, 4096, &(struct dsm_quirks){ 0 });
+	assert_int_equal(dsm_barrier_handle(&barrier, &start, NULL), DSM_PROBE_SEND);
+	assert_int_equal(barrier.command.cdb[0], SCSI_TEST_UNIT_READY);
+	assert_false(barrier.ordered);
+	assert_int_equal(dsm_barrier_handle(&barrier, &good, NULL), DSM_PROBE_SEND);
+	assert_int_equal(barrier.command.cdb[0], SCSI_READ_16);
+	assert_true(barrier.ordered);
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = { [ARRAY_SIZE(rows)] = cmocka_unit_test(
+								  known_lun_needs_fewer_commands) };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		tests[i].name = rows[i].name;
