@@ -11,4 +11,5 @@ usable_paths() { ctl map show "$1" --json | jq '[.paths[] | select(.usable)] | l
 has_usable() { [ "$(usable_paths "$1")" = "$2" ]; }                # MAP N
 sessions_up() { ctl session list --json | jq '[.sessions[] | select(.state == "up")] | length'; }
 # The number of write-drain-timeout events since the daemon started.
+portals_are_verified() { ctl session list --json | jq -e '[.sessions[].portal_set] | unique | length == 1'; }
 drain_timeouts() { ctl status --json | jq .write_drain_timeouts; }

@@ -9,11 +9,9 @@ needs fio jq python3
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 steady=${scripted_ports[0]} flapping=${scripted_ports[1]}
-# The write drain is off. A write in flight would otherwise wait for the stalled login below, and block the traffic.
 start_pathd - <<CONF
 [session]
 path-timeout = 10000
-reinstate-timeout = 0
 [map]
 marginal-failures = 3
 marginal-window = 20000
@@ -21,6 +19,7 @@ marginal-hold = 15000
 CONF
 check "login creates a map" attach "$steady"
 check "two paths are usable" wait_until 5 has_usable "$map" 2
+check "each portal can confirm a write drain for the other" wait_until 5 portals_are_verified
 in_use() { # PORT: succeeds if that path handles I/O of the map
 	local before
 	before=$(done_by "$1")
@@ -50,10 +49,10 @@ check "path list mentions marginal-failures" eval 'ctl path list --json | grep -
 check "a marginal path handles no I/O" wait_until 2 is_unused "$flapping"
 equals "only the other path counts as usable" "$(usable_paths "$map")" 1
 
-scripted set login stall >/dev/null
+scripted portal "$steady" login stall >/dev/null
 scripted reset "$steady" >/dev/null
 check "a marginal path is used if it is the last path" wait_until 2 in_use "$flapping"
-scripted set login normal >/dev/null
+scripted portal "$steady" login normal >/dev/null
 check "the healthy path recovers" wait_until 6 path_state_is "$steady" up
 check "the marginal path is idle again after the healthy path recovers" wait_until 2 is_unused "$flapping"
 check "the path is up after marginal-hold" wait_until 18 path_state_is "$flapping" up

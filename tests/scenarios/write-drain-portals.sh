@@ -60,6 +60,7 @@ scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 configure
 check "login creates a map" attach "${scripted_ports[0]}"
 check "two paths are usable" wait_until 5 has_usable "$map" 2
+check "the portals share their sessions" wait_until 5 portals_are_verified
 begin
 isid=$(isid_of "$lost")
 check "same portal group: the writes succeed without waiting for reinstate-timeout" write_twice

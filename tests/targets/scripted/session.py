@@ -37,6 +37,10 @@ class Session:
         """Return a script setting. The portal's value takes precedence over the target's."""
         return self.portal["script"].get(key, self.target.script.get(key, default))
 
+    def prefix(self):
+        """Mark the log lines of the sessions with which pathd compares portals, so that tests do not count them."""
+        return "spare " if self.isid[4:] == b"\xbf\xff" else ""
+
     async def reinstate(self):
         for other in list(self.target.sessions):
             if other is not self and other.isid == self.isid and other.tag == self.tag and \
@@ -94,7 +98,7 @@ class Session:
                         self.attentions[lun] = [(0x29, 0x00)]
             self.target.sessions.add(self)
             self.full = True
-            self.target.log(f"{'discovery' if self.discovery else 'login'} {self.portal['port']} "
+            self.target.log(f"{self.prefix()}{'discovery' if self.discovery else 'login'} {self.portal['port']} "
                             f"isid {self.isid.hex()}")
             digests = [self.parameters[key] != "None" for key in ("HeaderDigest", "DataDigest")]
             while self.full:
@@ -190,7 +194,7 @@ class Session:
         self.send(wire.make_header(0x22, 0x80, pdu.itt, self.numbers() + [(2, 1, code)]))
 
     def on_logout(self, pdu):
-        self.target.log(f"logout {self.portal['port']}")
+        self.target.log(f"{self.prefix()}logout {self.portal['port']}")
         self.send(wire.make_header(0x26, 0x80, pdu.itt, self.numbers()))
         self.full = False
 
