@@ -131,5 +131,6 @@ enum iscsi_liveness_verdict iscsi_liveness_judge(struct iscsi_liveness *liveness
 		return ISCSI_LIVENESS_UNRESPONSIVE;
 	}
 	explain(liveness, now_ms >= network_ms, quiet_ms, fault);
+	liveness->dead_after_ms = (uint32_t)(now_ms - quiet_ms);
 	return ISCSI_LIVENESS_DEAD;
 }

@@ -52,7 +52,8 @@ struct iscsi_liveness {
 	uint64_t write_progress_ms; /* when bytes of a pending write were last acknowledged */
 	uint64_t unacked_since_ms;  /* 0: TCP works */
 	uint64_t planned_ms;        /* time of the next sample */
-	bool grace_given;           /* the last sample was late, and a drop was postponed */
+	uint32_t dead_after_ms; /* time without progress at ISCSI_LIVENESS_DEAD; before that, 0 */
+	bool grace_given;       /* the last sample was late, and a drop was postponed */
 };
 
 enum iscsi_liveness_verdict {

@@ -142,7 +142,9 @@ struct plane_session_stats {
 	uint64_t aborts;
 	uint64_t digest_errors;
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
-	uint16_t time2wait_s;       /* reconnect delay from the last Logout Response; 0: none */
+	/* After PLANE_DOWN_TIMEOUT: how long the connection had made no progress; 0: unknown. */
+	uint32_t unresponsive_ms;
+	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
 	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */

@@ -171,6 +171,7 @@ void link_start(struct worker *worker, struct link *link)
 	list_append(&worker->open_links, &link->node);
 	counter_set(link->counters->nexus, link->nexus);
 	counter_set(link->counters->unacked_lun_count, 0);
+	counter_set(link->counters->unresponsive_ms, 0);
 	counter_set(link->counters->time2wait_s, 0);
 	link->timers_reserved = result == 0;
 	if (result == 0)
@@ -340,6 +341,7 @@ void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 
 void link_time_out(struct worker *worker, struct link *link, const struct fault *fault)
 {
+	counter_set(link->counters->unresponsive_ms, link->liveness.dead_after_ms);
 	link_down(worker, link,
 		  link->state == LINK_LOGGING_OUT ? PLANE_DOWN_LOGOUT : PLANE_DOWN_TIMEOUT, fault);
 }

@@ -246,6 +246,7 @@ bool engine_session_stats(struct plane *plane, uint32_t session_id, struct plane
 		.aborts = counter_get(counters->aborts),
 		.digest_errors = counter_get(counters->digest_errors),
 		.unacked_lun_count = counter_get(counters->unacked_lun_count),
+		.unresponsive_ms = counter_get(counters->unresponsive_ms),
 		.time2wait_s = counter_get(counters->time2wait_s),
 	};
 	return true;

@@ -126,9 +126,7 @@ static int plan_login(void *owner, unsigned int portal, struct login_plan *plan,
 		return fault_set(fault, -ENOTCONN, "a session has failed");
 	code = session_plan(session, plan, fault);
 	plan->carrier = (struct login_carrier){ 0 };
-	plan->connect_timeout_ms = 0;
-	plan->login_timeout_ms = session->nexus.manager->setup.config->session.login_timeout_ms;
-	plan->response_timeout_ms = plan->login_timeout_ms;
+	plan->connect_timeout_ms = plan->reach_timeout_ms = 0;
 	return code;
 }
 

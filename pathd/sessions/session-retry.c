@@ -245,10 +245,14 @@ static void reconnect(struct session *session, enum plane_down reason, uint64_t 
 static struct write_drain_loss describe_loss(const struct session *session, enum plane_down reason,
 					     const struct fault *fault)
 {
-	if (reason == PLANE_DOWN_TIMEOUT)
-		return (struct write_drain_loss){ .unresponsive_ms =
-							  session_timers(session).path_timeout_ms };
-	return (struct write_drain_loss){ .portal_reachable = !fault || fault->code != -ENETDOWN };
+	const struct manager *manager = session->nexus.manager;
+	struct plane_session_stats stats = { 0 };
+
+	if (reason != PLANE_DOWN_TIMEOUT)
+		return (struct write_drain_loss){ .portal_reachable = !fault ||
+								      fault->code != -ENETDOWN };
+	manager->setup.plane_ops->session_stats(manager->plane, session->nexus.id, &stats);
+	return (struct write_drain_loss){ .unresponsive_ms = stats.unresponsive_ms };
 }
 
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,

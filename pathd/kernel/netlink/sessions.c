@@ -163,6 +163,7 @@ bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_
 		.pings = session->counters.pings,
 		.aborts = session->counters.aborts,
 		.digest_errors = session->counters.digest_errors,
+		.unresponsive_ms = session->watch.liveness.dead_after_ms,
 		.time2wait_s = session->counters.time2wait_s,
 	};
 	if (session->fd >= 0 &&

@@ -342,9 +342,10 @@ static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
 	lost_us = now_us(fixture);
-	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture->sessions[1].unresponsive_ms = 10000;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
 	fixture_run(fixture, session_one_is_drained);
-	assert_elapsed_ms(fixture, lost_us, 25000);
+	assert_elapsed_ms(fixture, lost_us, 25000 - 10000);
 	assert_int_equal(drain_timeouts(fixture, "session"), 1);
 }
 
