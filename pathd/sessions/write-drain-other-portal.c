@@ -27,10 +27,10 @@
 #include "util/timer.h"
 
 /* Our limits for how long a login may take before the drain tries another route. */
-#define CONNECT_PATIENCE_MIN_MS 5U /* the first of an outage, if the portal may be down */
-#define CONNECT_PATIENCE_MAX_MS 15U
-#define FIRST_PATIENCE_MS 100U /* the first of an outage, if the portal is probably working */
-#define PATIENCE_MS 1000U      /* any other */
+#define CONNECT_LIMIT_MIN_MS 5U /* the first of an outage, if the portal may be down */
+#define CONNECT_LIMIT_MAX_MS 15U
+#define FIRST_LIMIT_MS 100U  /* the first of an outage, if the portal is probably working */
+#define LOGIN_LIMIT_MS 1000U /* any other */
 
 static bool same_group(const struct write_drain *drain, const struct session *other)
 {
@@ -281,11 +281,11 @@ void write_drain_own_portal(struct session *session, int fd,
  * The time grows with the outage, so that a target that has become slow can complete a login.
  * @usual_ms: duration of an earlier login
  */
-static uint32_t patience_ms(const struct session *session, uint64_t began_ms, uint32_t usual_ms)
+static uint32_t login_limit_ms(const struct session *session, uint64_t began_ms, uint32_t usual_ms)
 {
 	const uint32_t most_ms = session->nexus.manager->setup.config->session.login_timeout_ms;
 	const uint64_t age_ms = began_ms - session->retry.down_since_ms;
-	const uint64_t least_ms = MAX_OF(3 * usual_ms, PATIENCE_MS);
+	const uint64_t least_ms = MAX_OF(3 * usual_ms, LOGIN_LIMIT_MS);
 	const uint64_t grown_ms = MAX_OF(age_ms / 2, least_ms);
 
 	return (uint32_t)MIN_OF(grown_ms, (uint64_t)most_ms);
@@ -306,8 +306,8 @@ static bool log_in_next(struct write_drain *drain)
 		plan.address = route->address;
 		strcpy(plan.from, route->from);
 		other_portal->began_ms = manager_now_ms(manager);
-		plan.login_timeout_ms = patience_ms(drain->session, other_portal->began_ms,
-						    route->login_ms);
+		plan.login_timeout_ms = login_limit_ms(drain->session, other_portal->began_ms,
+						       route->login_ms);
 		plan.response_timeout_ms = plan.login_timeout_ms;
 		plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
@@ -364,18 +364,18 @@ static uint32_t usual_login_ms(const struct session *session)
  * A portal that has closed or reset the connection is reachable, and will probably accept or refuse
  * the login soon. Cancelling that login would only make the target do the same work again.
  */
-static uint32_t own_patience_ms(const struct session *session)
+static uint32_t own_login_limit_ms(const struct session *session)
 {
 	const struct write_drain *drain = session->drain;
 	const uint32_t usual_ms = usual_login_ms(session);
-	const uint32_t connect_ms = MAX_OF(3 * usual_ms, CONNECT_PATIENCE_MIN_MS);
+	const uint32_t connect_ms = MAX_OF(3 * usual_ms, CONNECT_LIMIT_MIN_MS);
 
 	if (drain->other_portal.count > 0 || session->retry.attempts > 0 ||
 	    !session->nexus.ever_connected)
-		return patience_ms(session, session->link.began_ms, usual_ms);
+		return login_limit_ms(session, session->link.began_ms, usual_ms);
 	if (drain->portal_reachable)
-		return MAX_OF(3 * usual_ms, FIRST_PATIENCE_MS);
-	return MIN_OF(connect_ms, CONNECT_PATIENCE_MAX_MS);
+		return MAX_OF(3 * usual_ms, FIRST_LIMIT_MS);
+	return MIN_OF(connect_ms, CONNECT_LIMIT_MAX_MS);
 }
 
 void write_drain_watch_login(struct session *session)
@@ -385,9 +385,9 @@ void write_drain_watch_login(struct session *session)
 
 	if (!session->drain || !session->link.driver)
 		return;
-	due_ms = session->link.began_ms + own_patience_ms(session);
+	due_ms = session->link.began_ms + own_login_limit_ms(session);
 	if (now_ms < due_ms || !write_drain_other_portal(session)) {
-		timer_set(session->retry.timer, now_ms < due_ms ? due_ms : now_ms + PATIENCE_MS);
+		timer_set(session->retry.timer, now_ms < due_ms ? due_ms : now_ms + LOGIN_LIMIT_MS);
 		return;
 	}
 	if (login_driver_is_connected(session->link.driver))

@@ -12,6 +12,7 @@ steady=${scripted_ports[0]} flapping=${scripted_ports[1]}
 start_pathd - <<CONF
 [session]
 path-timeout = 10000
+login-timeout = 1000
 [map]
 marginal-failures = 3
 marginal-window = 20000

@@ -34,7 +34,7 @@ start_write() {
 	writer=$!
 	wait_until 10 find_write
 }
-write_has_ended() { ! kill -0 "$writer" 2>/dev/null; }
+write_has_completed() { ! kill -0 "$writer" 2>/dev/null; }
 
 network 2
 start_udev
@@ -57,6 +57,6 @@ check "slow disk: the path recovers" wait_until 20 has_active "$map" 2
 
 check "disabled group: a write is in flight" start_write
 fault disabled on "$busy"
-check "disabled group: the write completes on the other path" wait_until 60 write_has_ended &&
+check "disabled group: the write completes on the other path" wait_until 60 write_has_completed &&
 	check "disabled group: the write succeeds" wait "$writer"
 equals "disabled group: the write drain times out" "$(drain_timeouts)" 1

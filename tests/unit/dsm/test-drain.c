@@ -241,9 +241,9 @@ static void check_timeout(const struct model *model)
 {
 	const struct fixture *fixture = &model->fixture;
 	const struct dsm_drain_limits *limits = &fixture->limits;
-	const bool answers_late = model->login == LOGIN_TIMED_OUT ||
-				  (model->login == LOGIN_RUNNING &&
-				   fixture->now_ms - model->login_ms > 1000);
+	const bool login_overdue = model->login == LOGIN_TIMED_OUT ||
+				   (model->login == LOGIN_RUNNING &&
+				    fixture->now_ms - model->login_ms > 1000);
 
 	if (limits->hold_ms > 0 && fixture->now_ms - START_MS >= limits->hold_ms)
 		return;
@@ -252,7 +252,7 @@ static void check_timeout(const struct model *model)
 		return;
 	assert_false(is_confirming(model));
 	assert_true(model->path_run_ms >= limits->reinstate_ms);
-	if (answers_late && !model->moved)
+	if (login_overdue && !model->moved)
 		assert_true(model->dead_ms >= limits->login_ms);
 }
 
@@ -409,17 +409,17 @@ static void tick(struct model *model)
 static const struct dsm_drain_lun *run_model(struct model *model, unsigned int seed)
 {
 	struct fixture *fixture = &model->fixture;
-	uint32_t calm;
+	uint32_t rarity;
 
 	*model = (struct model){ .seed = seed };
 	start(fixture, 0);
 	fixture->limits.reinstate_ms = 2000 + draw(model, 4) * 3000;
 	fixture->limits.total_ms = draw(model, 2) ? 240000 : 40000;
 	fixture->limits.hold_ms = draw(model, 3) ? 0 : 60000;
-	calm = 1 + draw(model, 3) * 6;
+	rarity = 1 + draw(model, 3) * 6;
 	while (!dsm_drain_lun_is_finished(&fixture->lun)) {
 		assert_true(fixture->now_ms < START_MS + 100000000);
-		if (draw(model, calm) == 0)
+		if (draw(model, rarity) == 0)
 			change_world(model);
 		else
 			tick(model);
