@@ -16,6 +16,8 @@ configure() { # LINE…
 	start_pathd - <<-CONF
 	[session]
 	nop-timeout = 1000
+	command-timeout = 2000
+	login-timeout = 2000
 	reinstate-timeout = $reinstate_ms
 	$(printf '%s\n' "$@")
 	[map]
