@@ -103,8 +103,10 @@ static void on_stalled(struct map *map, const struct plane_io_report *report)
 	const enum stall_cause cause = cause_of(map, report->wait);
 	char path[160];
 
+	/* Before the first report, the requests may have waited for something else. */
 	if (report->longest_ms > stall->now.longest_ms)
-		stall->now.cause_ms[cause] += report->longest_ms - stall->now.longest_ms;
+		stall->now.cause_ms[stall->now.requests > 0 ? cause : STALL_UNKNOWN] +=
+			report->longest_ms - stall->now.longest_ms;
 	stall->now.requests = report->stalled;
 	stall->now.longest_ms = report->longest_ms;
 	stall->now.cause = cause;

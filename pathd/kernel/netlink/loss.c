@@ -273,6 +273,21 @@ static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 
 static const struct watch_queries queries = { .has_commands = has_commands, .usage = get_usage };
 
+/*
+ * A command that waits causes pings, so an idle connection needs no query. A single busy sample is
+ * ignored, because path checks cause those on idle sessions too.
+ */
+static void report_if_busy(struct netlink_session *session)
+{
+	const struct netlink_sessions *all = session->all;
+	const bool was_busy = session->was_busy;
+
+	session->was_busy = (session->watch.active || session->watch.ping != WATCH_PING_NONE) &&
+			    has_commands(session);
+	if (was_busy && session->was_busy && all->events->busy)
+		all->events->busy(all->owner);
+}
+
 void netlink_session_check(struct netlink_session *session)
 {
 	const bool was_unresponsive = session->watch.unresponsive;
@@ -297,11 +312,7 @@ void netlink_session_check(struct netlink_session *session)
 	netlink_session_set_timer(session, next_ms);
 	if (action == WATCH_PING)
 		send_ping(session);
-	/* A command that waits causes pings, so an idle connection needs no query. */
-	if (session->all->events->busy &&
-	    (session->watch.active || session->watch.ping != WATCH_PING_NONE) &&
-	    has_commands(session))
-		session->all->events->busy(session->all->owner);
+	report_if_busy(session);
 	if (session->watch.unresponsive == was_unresponsive)
 		return;
 	netlink_session_set_kernel_timers(session);

@@ -65,6 +65,7 @@ struct netlink_session {
 	int busy_fd;            /* sysfs host_busy (commands outstanding), or -1 */
 	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct connection_watch watch;
+	bool was_busy;          /* commands were outstanding at the last sample */
 	uint64_t up_ms;         /* when ->state became UP */
 	uint32_t overdue_ms;    /* wait time of an overdue command to check; 0 if none */
 	sd_event_source *timer; /* its purpose depends on ->state */
