@@ -144,6 +144,7 @@ struct plane_session_stats {
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
 	/* After PLANE_DOWN_TIMEOUT: how long the connection had made no progress; 0: unknown. */
 	uint32_t unresponsive_ms;
+	bool unresponsive;    /* still connected, but see iscsi-liveness.h */
 	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];

@@ -48,7 +48,8 @@ struct session_counters {
 	uint64_t digest_errors;
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
 	uint32_t unresponsive_ms;   /* as in struct plane_session_stats */
-	uint16_t time2wait_s;       /* from the last Logout Response */
+	bool unresponsive;
+	uint16_t time2wait_s; /* from the last Logout Response */
 };
 
 #define counter_get(counter) __atomic_load_n(&(counter), __ATOMIC_RELAXED)

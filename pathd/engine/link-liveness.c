@@ -13,6 +13,7 @@ void link_set_unresponsive(struct worker *worker, struct link *link, bool unresp
 	if (link->unresponsive == unresponsive)
 		return;
 	link->unresponsive = unresponsive;
+	counter_set(link->counters->unresponsive, unresponsive);
 	maps_on_session(worker, link->session_id);
 }
 

@@ -172,6 +172,7 @@ void link_start(struct worker *worker, struct link *link)
 	counter_set(link->counters->nexus, link->nexus);
 	counter_set(link->counters->unacked_lun_count, 0);
 	counter_set(link->counters->unresponsive_ms, 0);
+	counter_set(link->counters->unresponsive, false);
 	counter_set(link->counters->time2wait_s, 0);
 	link->timers_reserved = result == 0;
 	if (result == 0)

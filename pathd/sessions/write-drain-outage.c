@@ -46,6 +46,24 @@ struct map *drain_map(const struct write_drain *drain, const struct write_drain_
 	return record ? record->map : NULL;
 }
 
+/* The last path of a map stays connected for a while although the target does not respond on it. */
+static bool has_responsive_path(const struct map *map, unsigned int holds)
+{
+	const struct manager *manager = map->manager;
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		struct plane_session_stats stats = { 0 };
+
+		if (!path_allows(path, holds))
+			continue;
+		manager->setup.plane_ops->session_stats(manager->plane, path->nexus->id, &stats);
+		if (!stats.unresponsive)
+			return true;
+	}
+	return false;
+}
+
 /*
  * A standby path counts if pathd will activate it, automatically or for `pathctl map switch`,
  * because SET TARGET PORT GROUPS waits for the drain.
@@ -54,8 +72,8 @@ static bool has_usable_path(const struct map *map)
 {
 	if (map->port_switch && map->port_switch->command)
 		return true;
-	return map_count_usable(map, NULL) > 0 ||
-	       (map->in_service > 0 && port_switch_is_automatic(map));
+	return has_responsive_path(map, PATH_HOLDS_IO) ||
+	       (port_switch_is_automatic(map) && has_responsive_path(map, PATH_HOLDS_SERVICE));
 }
 
 static bool target_has_usable_map(const struct write_drain *drain)

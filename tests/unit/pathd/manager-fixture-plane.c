@@ -560,6 +560,7 @@ static bool session_stats(struct plane *plane, uint32_t session_id, struct plane
 	out->nexus = plane->fixture->sessions[session_id].nexus;
 	out->unacked_lun_count = plane->fixture->has_writes_in_flight;
 	out->time2wait_s = plane->fixture->sessions[session_id].time2wait_s;
+	out->unresponsive = plane->fixture->sessions[session_id].unresponsive;
 	out->unresponsive_ms = plane->fixture->sessions[session_id].unresponsive_ms;
 	return true;
 }

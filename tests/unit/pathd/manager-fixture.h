@@ -97,7 +97,8 @@ struct fixture_session {
 	bool left;        /* closed by a Logout, so it has no unacknowledged writes */
 	uint32_t logouts;
 	uint32_t unresponsive_ms; /* before its connection timed out */
-	uint16_t time2wait_s;     /* Time2Wait in the Logout Response */
+	bool unresponsive;
+	uint16_t time2wait_s; /* Time2Wait in the Logout Response */
 	uint8_t isid[6];
 	bool crowded;             /* the last attach was part of a login burst */
 	uint32_t path_timeout_ms; /* most recent value */

@@ -233,6 +233,21 @@ static void idle_paths_are_checked_before_the_timeout(void **state)
 	assert_true(fixture->luns[0].ignored >= FIXTURE_PORTALS - 1);
 }
 
+static void an_unresponsive_path_does_not_start_the_timeout(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in(fixture);
+	set_portals(fixture, FIXTURE_REFUSES);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		fixture->sessions[id].unresponsive = true;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	outlast_timeout(fixture);
+	fixture->sessions[2].unresponsive = false;
+	fixture_run(fixture, has_timed_out);
+}
+
 static void the_barrier_is_sent_after_a_crash_during_an_outage(void **state)
 {
 	struct fixture *fixture = *state;
@@ -498,6 +513,7 @@ int main(void)
 		ROW(verification_survives_a_crash),
 		ROW(a_portal_that_moves_to_another_gateway_is_checked_again),
 		ROW(a_target_that_closes_every_spare_session_is_not_verified),
+		BOTH_ROWS(an_unresponsive_path_does_not_start_the_timeout),
 		ROW(idle_paths_are_checked_before_the_timeout),
 		ROW(a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits),
 		KERNEL_ROW(no_path_fail_releases_held_io_without_waiting_for_the_timer),
