@@ -80,7 +80,7 @@ enum dsm_event_flag {
 	DSM_EVENT_PG_REFRESH = 1 << 5,   /* REPORT TARGET PORT GROUPS, once per LUN */
 	DSM_EVENT_NEXUS_LOSS = 1 << 6,   /* the target reported an I_T nexus loss */
 	DSM_EVENT_RESET = 1 << 7,        /* the LUN or target was reset or powered on */
-	DSM_EVENT_QUEUE_FULL = 1 << 8,   /* shrink the queue depth of this nexus */
+	DSM_EVENT_QUEUE_FULL = 1 << 8,   /* TASK SET FULL; the engine lowers the queue depth */
 	DSM_EVENT_READ_ONLY = 1 << 9,    /* the LUN is now write protected */
 	DSM_EVENT_MEDIUM = 1 << 10,      /* medium error, or no medium */
 	DSM_EVENT_SPACE = 1 << 11,       /* thin provisioning threshold or exhaustion */

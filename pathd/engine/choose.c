@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "depth.h"
 #include "io.h"
 #include "link.h"
 #include "map.h"
@@ -198,6 +199,8 @@ static void derive_candidates(struct worker *worker, struct engine_map *map)
 	choice->run = (struct map_path_run){ 0 };
 	memset(choice->memory, 0, sizeof(choice->memory));
 	list_for_each(path, &map->paths, node) {
+		if (path->listed && worker->links[path->config.session_id])
+			link_note_lun(worker->links[path->config.session_id], path->config.lun);
 		if (path->config.group != group || !is_candidate(worker, map, path))
 			continue;
 		worker->links[path->config.session_id]->in_use = true;
@@ -371,9 +374,10 @@ static size_t choose_index(struct engine_map *map, const struct io *io, uint64_t
 	return index;
 }
 
-static bool has_free_slot(const struct map_choice *choice, size_t index)
+static bool has_free_slot(const struct map_choice *choice, size_t index, uint64_t now_ns)
 {
-	return link_has_free_slot(link_of_load(choice->candidates[index].nexus));
+	return path_has_free_slot(choice->paths[index],
+				  link_of_load(choice->candidates[index].nexus), now_ns);
 }
 
 void map_watch_windows(struct worker *worker, const struct engine_map *map)
@@ -387,7 +391,7 @@ bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns)
 	struct map_choice *choice = &map->choice;
 	size_t index = choice->count > 1 ? choose_index(map, io, now_ns) : 0;
 
-	for (size_t tried = 1; !has_free_slot(choice, index); tried++) {
+	for (size_t tried = 1; !has_free_slot(choice, index, now_ns); tried++) {
 		if (tried == choice->count)
 			return false;
 		index = (index + 1) % choice->count;

@@ -2,6 +2,7 @@
 /* Translates an I/O into a SCSI command, and the command's result back into the I/O's result. */
 #include "pathd/scsi-cdb.h"
 
+#include "depth.h"
 #include "io.h"
 #include "link.h"
 #include "map.h"
@@ -104,7 +105,13 @@ __attribute__((noinline)) static void on_error(struct worker *worker, struct io 
 		.sense_length = result->sense_bytes,
 	};
 
-	io_on_response(worker, io, &response);
+	/* The command waits for a free slot like a new one, so this is not a failed attempt. */
+	if (response.transport == DSM_TRANSPORT_DELIVERED &&
+	    response.status == SCSI_TASK_SET_FULL &&
+	    path_depth_on_full(io->path, worker->clock.now_ns))
+		io_resend(worker, io);
+	else
+		io_on_response(worker, io, &response);
 }
 
 static void on_done(struct worker *worker, struct link_task *task,
@@ -116,7 +123,7 @@ static void on_done(struct worker *worker, struct link_task *task,
 
 	/* The response may have come from a different LUN. */
 	if (!link_path_is_verified(link, &io->path->config)) {
-		io_on_suspect_lun(worker, io);
+		io_resend(worker, io);
 		return;
 	}
 	/* An overflow residual means that the LUN's block size differs from the one we know. */

@@ -23,13 +23,14 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->pending_error = 0;
 	counter_add(map->counters.inflight, 1);
 	counter_add(map->counters.ios, 1);
-	io_requeue(worker, io);
+	io->state = IO_FRESH;
+	list_append(&worker->fresh, &io->node);
 }
 
 void io_requeue(struct worker *worker, struct io *io)
 {
 	io->state = IO_FRESH;
-	list_append(&worker->fresh, &io->node);
+	list_append(&worker->retries, &io->node);
 }
 
 static void count_finish(struct worker *worker, struct engine_map *map, const struct io *io,
@@ -148,6 +149,12 @@ void io_account_error(struct io *io)
 	counter_add(io->path->counters->errors, 1);
 }
 
+static bool has_older_waiting(const struct engine_map *map, const struct io *io)
+{
+	return !list_empty(&map->waiting) &&
+	       list_first(&map->waiting, struct io, node)->sequence < io->sequence;
+}
+
 static void start(struct worker *worker, struct io *io)
 {
 	struct engine_map *map = io->map;
@@ -168,24 +175,33 @@ static void start(struct worker *worker, struct io *io)
 			return;
 		}
 	}
-	/*
-	 * Keep FIFO order. A retried I/O may pass the waiting ones, because it was submitted before
-	 * them.
-	 */
-	if (map->quiesced || map->choice.count == 0 ||
-	    (!list_empty(&map->waiting) && !io->retried) ||
+	if (map->quiesced || map->choice.count == 0 || has_older_waiting(map, io) ||
 	    !map_choose(map, io, worker->clock.now_ns))
 		map_wait(worker, io);
 	else
 		io_send(worker, io);
 }
 
-void io_run_fresh(struct worker *worker)
+static void start_all(struct worker *worker, struct list *ios)
 {
-	while (!list_empty(&worker->fresh)) {
-		struct io *io = list_first(&worker->fresh, struct io, node);
+	while (!list_empty(ios)) {
+		struct io *io = list_first(ios, struct io, node);
 
 		list_remove(&io->node);
 		start(worker, io);
+	}
+}
+
+void io_run_retries(struct worker *worker)
+{
+	start_all(worker, &worker->retries);
+}
+
+void io_run_fresh(struct worker *worker)
+{
+	/* An I/O that fails in start() can release held ones. */
+	while (!list_empty(&worker->retries) || !list_empty(&worker->fresh)) {
+		start_all(worker, &worker->retries);
+		start_all(worker, &worker->fresh);
 	}
 }

@@ -33,7 +33,7 @@ enum io_kind {
 
 enum io_state {
 	IO_IDLE,          /* not started, or finished */
-	IO_FRESH,         /* in worker->fresh: gets a path at the end of this pass */
+	IO_FRESH,         /* in worker->fresh or ->retries: gets a path at the end of this pass */
 	IO_WAITING,       /* in map->waiting: no usable path or free slot, or map->quiesced */
 	IO_DELAYED,       /* in worker->delayed: waiting for its retry */
 	IO_CONFLICT_WAIT, /* in worker->delayed: got RESERVATION CONFLICT; awaits the key check */
@@ -108,13 +108,16 @@ static inline bool io_changes_data(const struct io *io)
 /** Submit @io to @map. Never calls done() synchronously. */
 void io_start(struct worker *worker, struct engine_map *map, struct io *io);
 
-/** Process worker->fresh: check for overlaps, choose paths and submit to the sessions. */
+/** Process worker->retries: check for overlaps, choose paths and submit to the sessions. */
+void io_run_retries(struct worker *worker);
+
+/** Like io_run_retries(), and then the same for worker->fresh. */
 void io_run_fresh(struct worker *worker);
 
 /** Send @io on the session of io->path, which must have a free slot. */
 void io_send(struct worker *worker, struct io *io);
 
-/** Queue @io for path selection at the end of this pass. */
+/** Queue @io for path selection at the end of this pass, ahead of newer I/O. */
 void io_requeue(struct worker *worker, struct io *io);
 
 /** Complete @io with @error (0 or a positive errno). */
@@ -142,8 +145,8 @@ void stall_on_finish(struct worker *worker, const struct io *io, int error);
 void io_submit_command(struct worker *worker, struct io *io);
 
 /* retry.c: handling of every result other than GOOD with all data transferred. */
-/** Resend @io and ignore its response, which may have come from a different LUN. */
-void io_on_suspect_lun(struct worker *worker, struct io *io);
+/** Ignore the response to @io and resend it on any path. The retry limits do not apply. */
+void io_resend(struct worker *worker, struct io *io);
 void io_on_response(struct worker *worker, struct io *io, const struct io_response *response);
 /**
  * Handle the loss of @io's connection. @sent: the target may have received the command. Returns

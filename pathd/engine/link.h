@@ -62,7 +62,7 @@ struct link_unacked_luns {
 struct link_latency {
 	uint64_t since_ns; /* time of the last sample, which recorded ->inflight */
 	uint32_t inflight;
-	uint32_t recent_responses; /* responses since the average was last updated */
+	uint32_t recent_responses; /* responses since the estimate was last updated */
 	uint64_t waited_ns;        /* total waiting time of all commands since then */
 };
 
@@ -87,6 +87,12 @@ struct link_change_limit {
 	bool due; /* a report exceeded the limit and is still to be handled */
 };
 
+/** The LUNs that maps have reached through a link; see depth.h. */
+struct link_luns {
+	uint32_t count; /* 2: at least two */
+	uint64_t first;
+};
+
 struct link {
 	struct watch watch;
 	struct deferred_free deferred_free;
@@ -95,6 +101,7 @@ struct link {
 	uint32_t session_id;
 	uint32_t nexus;
 	uint32_t slots;
+	struct link_luns luns;
 	uint32_t target; /* links with the same number are revalidated together; 0: none */
 	uint64_t revalidation_seq; /* latest LUN revalidation number; see plane.h */
 	struct link_change_limit change_limit;
@@ -188,12 +195,6 @@ static inline bool link_accepts_io(const struct link *link, uint32_t nexus)
 static inline bool link_path_is_verified(const struct link *link, const struct plane_path *path)
 {
 	return path->revalidation_seq >= link->revalidation_seq;
-}
-
-static inline bool link_has_free_slot(const struct link *link)
-{
-	return link->load.inflight < link->slots &&
-	       iscsi_session_available_slots(link->session) > 0;
 }
 
 static inline struct policy_nexus_load *link_load(struct link *link)

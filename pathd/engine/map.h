@@ -64,6 +64,12 @@ struct engine_table {
 	struct table_path paths[];
 };
 
+/** The queue depth of a path after TASK SET FULL; see depth.h. */
+struct path_depth {
+	uint32_t limit; /* 0: none */
+	uint64_t changed_ns;
+};
+
 /** The I/O thread's state of a path. */
 struct engine_path {
 	struct plane_path config;
@@ -73,6 +79,7 @@ struct engine_path {
 	bool had_conflict;              /* got RESERVATION CONFLICT; cleared with ->failed */
 	uint32_t holders;               /* number of I/Os whose ->path points here */
 	uint64_t next_lba;              /* saved while the path is not a candidate */
+	struct path_depth depth;
 	const struct dsm_rule *reported_rule; /* the last I/O result reported, at ->reported_ms */
 	uint64_t reported_ms;
 	struct list node; /* in map->paths */
@@ -155,7 +162,7 @@ struct engine_map {
 	struct map_choice choice;
 	struct engine_no_path no_path;
 	struct engine_stall stall;
-	struct list waiting;      /* struct io, in FIFO order */
+	struct list waiting;      /* struct io, sorted by sequence */
 	struct list waiting_node; /* in worker->waiting_maps */
 	struct list ordered;      /* struct io, sorted by sequence; see order.c */
 	struct list undrained;    /* struct undrained_write; see order.c */

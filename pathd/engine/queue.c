@@ -101,6 +101,20 @@ void map_wake(struct worker *worker, struct engine_map *map)
 		list_append(&worker->waiting_maps, &map->waiting_node);
 }
 
+/* New I/O belongs at the tail, and a retry near the head. */
+static void insert_by_sequence(struct list *waiting, struct io *io)
+{
+	struct list *next = waiting;
+
+	if (!list_empty(waiting) &&
+	    list_entry(waiting->prev, struct io, node)->sequence > io->sequence) {
+		next = waiting->next;
+		while (list_entry(next, struct io, node)->sequence < io->sequence)
+			next = next->next;
+	}
+	list_append(next, &io->node);
+}
+
 void map_wait(struct worker *worker, struct io *io)
 {
 	struct engine_map *map = io->map;
@@ -113,7 +127,7 @@ void map_wait(struct worker *worker, struct io *io)
 	io->at_ms = worker->clock.now_ms;
 	if (list_empty(&map->waiting))
 		map_watch_windows(worker, map);
-	list_append(&map->waiting, &io->node);
+	insert_by_sequence(&map->waiting, io);
 	set_queued(map, map->counters.queued + 1);
 	if (map->choice.count > 0 && list_empty(&map->waiting_node))
 		list_append(&worker->waiting_maps, &map->waiting_node);
@@ -155,14 +169,24 @@ static bool run_waiting(struct worker *worker, struct engine_map *map)
 	return false;
 }
 
+/* A map that has got a slot moves to the tail, so that the maps of a full session alternate. */
 void maps_run_waiting(struct worker *worker)
 {
 	struct engine_map *map, *after;
+	struct list served;
 
+	list_init(&served);
 	list_for_each_safe(map, after, &worker->waiting_maps, waiting_node) {
-		if (!run_waiting(worker, map))
+		const uint32_t queued = map->counters.queued;
+
+		if (!run_waiting(worker, map)) {
 			list_remove(&map->waiting_node);
+		} else if (map->counters.queued < queued) {
+			list_remove(&map->waiting_node);
+			list_append(&served, &map->waiting_node);
+		}
 	}
+	list_splice(&worker->waiting_maps, &served);
 }
 
 void map_fail_waiting(struct worker *worker, struct engine_map *map, int error)

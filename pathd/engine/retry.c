@@ -237,7 +237,7 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 	execute_step(worker, io, &step);
 }
 
-void io_on_suspect_lun(struct worker *worker, struct io *io)
+void io_resend(struct worker *worker, struct io *io)
 {
 	io_account_error(io);
 	io->same_path = false;

@@ -34,7 +34,7 @@ static void read_clock(struct worker *worker)
 /** Return the latest time at which the next pass must begin. */
 static uint64_t next_wake_ns(const struct worker *worker)
 {
-	if (!list_empty(&worker->fresh))
+	if (!list_empty(&worker->fresh) || !list_empty(&worker->retries))
 		return 0;
 	return timers_next(&worker->timers);
 }
@@ -142,6 +142,7 @@ static void pass(struct worker *worker)
 
 	run_ready(worker);
 	timers_run(&worker->timers, worker->clock.now_ns, worker);
+	io_run_retries(worker);
 	maps_run_waiting(worker);
 	io_run_fresh(worker);
 	links_flush(worker);
@@ -279,6 +280,7 @@ int worker_start(struct worker *worker, struct mailbox *outbox, uint32_t busy_po
 	worker->stall_timer.fire = stall_on_timer;
 	list_init(&worker->maps);
 	list_init(&worker->fresh);
+	list_init(&worker->retries);
 	list_init(&worker->delayed);
 	list_init(&worker->waiting_maps);
 	list_init(&worker->open_links);

@@ -6,7 +6,7 @@
  * One iteration of the thread is called a pass:
  *   1. wait for events;
  *   2. for each ready socket, read, parse and complete everything available;
- *   3. run the expired timers, then choose paths for waiting, new and retried I/O;
+ *   3. run the expired timers, then choose paths for retried, waiting and new I/O, in that order;
  *   4. send once on each socket that has output.
  */
 #pragma once
@@ -84,8 +84,9 @@ struct worker {
 	struct list open_links;    /* the same links as a list */
 	uint64_t revalidation_seq; /* number of LUN revalidations started so far */
 	struct list maps;          /* struct engine_map */
-	struct list fresh;         /* struct io: ready for path selection */
-	struct list delayed;       /* struct io: sorted by retry time */
+	struct list fresh;         /* struct io: new, and ready for path selection */
+	struct list retries; /* struct io: resent or no longer held, and ready for path selection */
+	struct list delayed; /* struct io: sorted by retry time */
 	struct timer delay_timer;
 	struct timer stall_timer; /* armed while any I/O is open; see stall.c */
 	struct list waiting_maps; /* struct engine_map: with I/O that found all paths full */

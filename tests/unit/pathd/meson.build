@@ -143,6 +143,19 @@ test(
   timeout : 120,
 )
 
+test(
+  'queues',
+  executable(
+    'test-queues',
+    files('test-queues.c'),
+    dependencies : [engine_dep, cmocka_dep],
+    # Link-time optimization would bypass the wrappers.
+    c_args : '-fno-lto',
+    link_args : ['-fno-lto', '-Wl,--wrap=link_submit,--wrap=link_watch_window,--wrap=iscsi_session_available_slots'],
+  ),
+  suite : ['unit', 'engine'],
+)
+
 # The manager with a fake target and a fake data plane, in one event loop.
 manager_fixture = static_library(
   'manager-fixture',

@@ -21,6 +21,7 @@ static int set_up(void **state)
 {
 	worker = (struct worker){ .clock.now_ms = 1000 };
 	list_init(&worker.fresh);
+	list_init(&worker.retries);
 	list_init(&worker.waiting_maps);
 	map = (struct engine_map){ 0 };
 	list_init(&map.ordered);

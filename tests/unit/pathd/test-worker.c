@@ -192,6 +192,7 @@ static void setup_worker(void)
 	worker = (struct worker){ .epoll_fd = -1, .memory.buffers.bytes_max = 128 << 20 };
 	worker.memory.staging = malloc(WORKER_STAGING_BYTES);
 	list_init(&worker.fresh);
+	list_init(&worker.retries);
 	list_init(&worker.delayed);
 	list_init(&worker.dirty_clients);
 	list_init(&worker.memory_waiters);
