@@ -28,6 +28,12 @@ static int set_up(void **state)
 	list_init(&map.undrained);
 	list_init(&map.waiting);
 	list_init(&map.waiting_node);
+	return timers_reserve(&worker.timers, 1); /* for the report of a stalled or failed I/O */
+}
+
+static int tear_down(void **state)
+{
+	timers_close(&worker.timers);
 	return 0;
 }
 
@@ -165,10 +171,14 @@ static void writes_fail_immediately_after_the_no_path_timeout(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(retry_deadline_restarts_after_drain, set_up),
-		cmocka_unit_test_setup(write_error_is_reported_only_after_drain, set_up),
-		cmocka_unit_test_setup(new_writes_wait_for_the_drain_of_a_failed_write, set_up),
-		cmocka_unit_test_setup(writes_fail_immediately_after_the_no_path_timeout, set_up),
+		cmocka_unit_test_setup_teardown(retry_deadline_restarts_after_drain, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(write_error_is_reported_only_after_drain, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(new_writes_wait_for_the_drain_of_a_failed_write,
+						set_up, tear_down),
+		cmocka_unit_test_setup_teardown(writes_fail_immediately_after_the_no_path_timeout,
+						set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("order", tests, NULL, NULL);
