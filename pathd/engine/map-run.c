@@ -64,7 +64,7 @@ void map_reap(struct worker *worker, struct engine_map *map)
 	worker_defer_free(worker, &map->deferred_free);
 }
 
-void map_refresh(struct worker *worker, struct engine_map *map)
+void map_apply_table(struct worker *worker, struct engine_map *map)
 {
 	if (list_empty(&map->node)) {
 		map_add(worker, map);

@@ -242,7 +242,7 @@ static void run_rebuild(void *context, struct message *message)
 {
 	struct map_message *request = container_of(message, struct map_message, message);
 
-	map_refresh(context, request->map);
+	map_apply_table(context, request->map);
 	free(request);
 }
 

@@ -188,7 +188,7 @@ void engine_map_free(struct engine_map *map);
 /* map-run.c: the I/O thread's side */
 void map_add(struct worker *worker, struct engine_map *map);
 /** Apply a newly published table. */
-void map_refresh(struct worker *worker, struct engine_map *map);
+void map_apply_table(struct worker *worker, struct engine_map *map);
 /** Begin removing the map: fail waiting I/O, wait for sent I/O, then let the main loop free it. */
 void map_shut_down(struct worker *worker, struct engine_map *map);
 /** Fail all queued, delayed, held and future I/O with @error. */
