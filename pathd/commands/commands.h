@@ -287,6 +287,17 @@ int manager_map_set(struct manager *manager, const char *map,
 		    const struct manager_map_options *options, const struct manager_reply *reply,
 		    struct fault *fault);
 
+/**
+ * manager_map_switch - ask the map's LUN to make a target port group active/optimized, and reply
+ * once the LUN reports that state.
+ * @path_id: a path in that group; NULL: the preferred group
+ *
+ * Returns 0, -ENOENT, -EOPNOTSUPP (no explicit ALUA), -EACCES (a reservation excludes this node),
+ * -EALREADY, -EINVAL (no such group), -ENOTCONN (no working path to the group) or -ENOMEM.
+ */
+int manager_map_switch(struct manager *manager, const char *map, const uint32_t *path_id,
+		       const struct manager_reply *reply, struct fault *fault);
+
 /* ---- the node ---- */
 
 /** manager_node_name - return the initiator name. The string is valid until the name is changed. */

@@ -9,6 +9,7 @@
 #include "core/removed.h"
 #include "internal.h"
 #include "maps/in-use.h"
+#include "maps/port-switch.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 
@@ -538,4 +539,82 @@ void map_on_outside_user(struct map *map, const struct fault *fault)
 			"the LUN is also in use outside the map, which can corrupt data: %.200s",
 			fault->text);
 	}
+}
+
+/* ---- switching port groups ---- */
+
+/*
+ * Without @path_id, chooses the preferred group, or any standby group if the map has no usable
+ * path.
+ */
+static const struct dsm_switch_path *choose_switch_path(const struct map *map,
+							const struct dsm_switch_path *paths,
+							size_t count, const uint32_t *path_id)
+{
+	const struct dsm_switch_path *preferred_path = path_id ? NULL
+							       : dsm_switch_preferred(paths, count);
+	const bool no_active_path = map_count_usable(map, NULL) == 0;
+
+	if (preferred_path && (preferred_path->readiness == DSM_SWITCH_READY || !no_active_path))
+		return preferred_path;
+	for (size_t i = 0; i < count; i++)
+		if (path_id ? paths[i].id == *path_id
+			    : no_active_path && paths[i].readiness == DSM_SWITCH_READY &&
+				      paths[i].state == DSM_ALUA_STANDBY)
+			return &paths[i];
+	return preferred_path;
+}
+
+static int check_switch(const struct map *map, struct fault *fault)
+{
+	const char *name = map->record->stored.name;
+	enum dsm_reservation_state state;
+	const char *obstacle = reservation_why_denied(map, &state);
+
+	if (!map->port_switch)
+		return fault_set(
+			fault, -EOPNOTSUPP,
+			"the LUN of map %s does not support switching port groups (explicit "
+			"ALUA)",
+			name);
+	if (map->port_switch->command)
+		return fault_set(fault, -EALREADY,
+				 "a port group switch of map %s is already in progress", name);
+	if (obstacle)
+		return fault_set(fault, -EACCES, "this node is not allowed to switch map %s: %s",
+				 name, obstacle);
+	return 0;
+}
+
+int manager_map_switch(struct manager *manager, const char *name, const uint32_t *path_id,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	struct dsm_switch_path paths[POLICY_PATHS_MAX];
+	struct map *map = map_find(manager, name);
+	const struct dsm_switch_path *path;
+	int code;
+
+	if (!map)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       name);
+	code = check_switch(map, fault);
+	if (code < 0)
+		return code;
+	path = choose_switch_path(map, paths, port_switch_paths(map, paths), path_id);
+	if (!path)
+		return fault_set(fault, -EINVAL,
+				 path_id ? "map %s has no such path in a port group"
+					 : "map %s has no preferred port group; specify a path",
+				 name);
+	if (path->readiness != DSM_SWITCH_READY)
+		return fault_set(fault, -ENOTCONN,
+				 "the path to port group %u of map %s is down, has failed or has no "
+				 "registered key",
+				 path->group_id, name);
+	code = command_new(manager, reply, &map->port_switch->command, fault);
+	if (code < 0)
+		return code;
+	dsm_switch_request(&map->port_switch->machine, path->group_id, manager_now_ms(manager));
+	map_touch(map);
+	return 0;
 }

@@ -13,7 +13,7 @@
 #include "pathd/scsi-cdb.h"
 #include "host/interface.h"
 #include "option.h"
-#include "store/store.h"
+#include "map-settings.h"
 
 static const struct {
 	const char *prefix;

@@ -145,3 +145,23 @@ int map_record_may_set(const struct map_record *record, unsigned int fields, con
 		return 0;
 	return set_in_file(record, what, fault);
 }
+
+enum policy_failback map_failback(const struct map *map)
+{
+	struct store_map settings;
+
+	map_record_settings(map->record, &settings);
+	return settings.specified & STORE_MAP_FAILBACK ? settings.failback : map->config->failback;
+}
+
+/*
+ * System maps are excluded: a key is stored before use, which would deadlock if the map held the
+ * database.
+ */
+bool reservation_wanted(const struct manager *manager, const struct config_map *config,
+			const struct map_record *record)
+{
+	return manager->setup.config->reservation.use &&
+	       config->reservation != CONFIG_RESERVATION_NO &&
+	       !map_record_is_system(manager, record);
+}

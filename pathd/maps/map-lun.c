@@ -33,18 +33,6 @@ static struct store_map_lun *find_stored(const struct map_record *record, const 
 	return NULL;
 }
 
-struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun)
-{
-	struct store_map_lun *grown = reallocarray(record->luns, record->lun_count + 1,
-						   sizeof(*grown));
-
-	if (!grown)
-		return NULL;
-	record->luns = grown;
-	grown[record->lun_count] = *lun;
-	return &grown[record->lun_count++];
-}
-
 static void save(struct manager *manager, const struct store_map_lun *stored)
 {
 	const struct store_change put = { .kind = STORE_PUT_MAP_LUN, .map_lun = *stored };

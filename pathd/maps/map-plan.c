@@ -12,16 +12,6 @@
 #include "maps.h"
 #include "port-switch.h"
 
-bool map_asymmetric(const struct map *map)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (path->dsm.lun.port.alua)
-			return true;
-	return false;
-}
-
 /* The replacement is silent, as in Microsoft MPIO. */
 static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, bool asymmetric)
 {
@@ -70,14 +60,6 @@ void map_choose_policy(struct map *map)
 		map->plan.policy = policy_default();
 	}
 	restrict_to_failover(map);
-}
-
-enum policy_failback map_failback(const struct map *map)
-{
-	struct store_map settings;
-
-	map_record_settings(map->record, &settings);
-	return settings.specified & STORE_MAP_FAILBACK ? settings.failback : map->config->failback;
 }
 
 /* The first group with a usable path handles the I/O. */

@@ -188,6 +188,31 @@ static void choose_name(struct manager *manager, struct map_record *record,
 	       (config_objects && config_objects_has_map_name(config_objects, name)));
 }
 
+struct store_map_target *map_record_target(const struct map_record *record, const char *name)
+{
+	for (size_t i = 0; i < record->target_count; i++)
+		if (strcmp(record->targets[i].target_name, name) == 0)
+			return &record->targets[i];
+	return NULL;
+}
+
+bool map_record_has_target(const struct map_record *record, const char *target_name)
+{
+	return map_record_target(record, target_name) != NULL;
+}
+
+struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun)
+{
+	struct store_map_lun *grown = reallocarray(record->luns, record->lun_count + 1,
+						   sizeof(*grown));
+
+	if (!grown)
+		return NULL;
+	record->luns = grown;
+	grown[record->lun_count] = *lun;
+	return &grown[record->lun_count++];
+}
+
 static struct store_map_target *add_target(struct map_record *record,
 					   const struct store_map_target *stored)
 {

@@ -5,6 +5,41 @@
 
 #include "base/cleanup.h"
 #include "in-use.h"
+#include "port-switch.h"
+
+void map_free(struct map *map)
+{
+	struct manager *manager = map->manager;
+
+	if (map->port_groups)
+		task_orphan(take(map->port_groups));
+	port_switch_free(map);
+	reservation_free(take(map->reservation));
+	conditions_free(&map->origin);
+	map_alerts_free(map);
+	map_clear_duplicate_warnings(map);
+	map->record->map = NULL;
+	if (map->published && map->life != MAP_REMOVING && !manager->closing)
+		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
+	if (!manager->closing)
+		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
+	list_remove(&map->links.dirty);
+	map_settle_end(map);
+	list_remove(&map->awaited);
+	list_remove(&map->node);
+	hash_remove(&manager->maps_by_id, &map->links.by_id);
+	lun_index_remove(&manager->maps_by_lun, &map->links.keys);
+	free(map->published);
+	free(map);
+}
+
+void map_unhide(struct map *map)
+{
+	if (!(map->holds & MAP_HOLD_REMOVED) || (map->holds & MAP_HOLD_DETACH))
+		return;
+	map_set_hold(map, MAP_HOLD_REMOVED, false);
+	map_touch(map);
+}
 
 static void on_removed(struct map *map)
 {

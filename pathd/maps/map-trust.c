@@ -15,19 +15,6 @@
 #include "maps.h"
 #include "pathd/iscsi-name.h"
 
-static struct store_map_target *find_target(const struct map_record *record, const char *name)
-{
-	for (size_t i = 0; i < record->target_count; i++)
-		if (strcmp(record->targets[i].target_name, name) == 0)
-			return &record->targets[i];
-	return NULL;
-}
-
-bool map_record_has_target(const struct map_record *record, const char *target_name)
-{
-	return find_target(record, target_name) != NULL;
-}
-
 /*
  * Finds the strongest authentication among the record's targets. Returns false if none is an iSCSI
  * target.
@@ -81,7 +68,7 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 			  const struct config_map *config, const struct path *path,
 			  struct fault *fault)
 {
-	const struct store_map_target *known = find_target(record, path->nexus->target);
+	const struct store_map_target *known = map_record_target(record, path->nexus->target);
 	const enum store_auth auth = path->nexus->auth.current;
 	enum store_auth strongest;
 
@@ -116,7 +103,7 @@ bool map_record_must_verify(const struct map_record *record, const struct config
 	const struct nexus *nexus = path->nexus;
 
 	if (config->join != CONFIG_JOIN_VERIFIED || nexus->kind != NEXUS_ISCSI ||
-	    record->target_count == 0 || find_target(record, nexus->target))
+	    record->target_count == 0 || map_record_target(record, nexus->target))
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
 		if (config_same_array(nexus->manager->setup.config, record->targets[i].target_name,
@@ -162,7 +149,7 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 {
 	struct store_change put = { .kind = STORE_PUT_MAP_TARGET };
 	struct map_record *record = map->record;
-	struct store_map_target *target = find_target(record, nexus_array_name(nexus));
+	struct store_map_target *target = map_record_target(record, nexus_array_name(nexus));
 	const enum store_auth auth = weakest(map, nexus);
 	bool changed;
 

@@ -10,6 +10,33 @@
 #include "objects.h"
 #include "path-control.h"
 
+/* lookup.c */
+struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
+struct path *path_find(struct manager *manager, uint32_t path_id);
+/** Returns the path to @lun, or NULL. */
+struct path *path_at(struct nexus *nexus, uint64_t lun);
+struct map *map_by_id(struct manager *manager, uint32_t map_id);
+struct map *map_find(struct manager *manager, const char *name);
+/** Returns the map's path with this ID, or NULL. */
+struct path *map_path(const struct map *map, uint32_t path_id);
+/** Returns whether the map has a path to this target. */
+bool map_has_target(const struct map *map, const char *target_name);
+size_t map_count_usable(const struct map *map, const struct path *except);
+/** Counts the paths that have none of the reasons in PATH_HOLDS_SERVICE. */
+size_t map_in_service(const struct map *map);
+/** Counts the paths to controllers that are connected, but do not own the LUN. */
+size_t map_count_non_owners(const struct map *map);
+/**
+ * Returns whether a command has removed the map. Its paths remain; a rescan or login restores it.
+ */
+bool map_is_removed(const struct map *map);
+/** Writes the map's kernel device name to @name and returns it; "" if the map has no device. */
+const char *map_device(const struct map *map, char name[32]);
+bool map_asymmetric(const struct map *map);
+void map_touch(struct map *map); /* schedules map_reconcile() */
+/** Removes the next map from the dirty list and returns it, or NULL if the list is empty. */
+struct map *maps_next_touched(struct manager *manager);
+
 /* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
 void nexus_update_missing(struct nexus *nexus);
@@ -178,7 +205,6 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	       uint32_t wanted_id, struct fault *fault);
 /** Frees the paths and tasks of @nexus, and removes it from the manager. */
 void nexus_clear(struct nexus *nexus);
-struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
 /** Reserves @id for a later request. Other sessions get it only if no other ID is free. */
 void nexus_reserve_id(struct manager *manager, uint32_t id);
 /** Returns whether a session has or had @id, in this run of the daemon or an earlier one. */
@@ -269,9 +295,6 @@ void tasks_free(struct manager *manager);
 /* path.c, path-scan.c */
 struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault);
 void path_free(struct path *path);
-struct path *path_find(struct manager *manager, uint32_t path_id);
-/** Returns the path to @lun, or NULL. */
-struct path *path_at(struct nexus *nexus, uint64_t lun);
 /** Creates and probes a path for a LUN that has none. */
 void path_found(struct nexus *nexus, uint64_t lun);
 /**
@@ -323,9 +346,6 @@ static inline bool path_knows_size(const struct path *path)
 }
 
 /* reservation.c, reservation-view.c: no effect on maps that do not use persistent reservations */
-/** Returns whether a map with these options should use persistent reservations. */
-bool reservation_wanted(const struct manager *manager, const struct config_map *config,
-			const struct map_record *record);
 /**
  * Enables or disables reservations as configured, and updates the state machine's list of paths.
  */
@@ -356,7 +376,11 @@ void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec);
 /** Returns whether any map has yet to determine if its reservation allows I/O. */
 bool reservations_pending(const struct manager *manager);
 
-/* scsi.c */
+/* passthrough.c */
+/**
+ * Sends REPORT LUNS to learn the format. Once it is known, paths to the attached LUNs are created.
+ */
+void lun_form_query(struct nexus *nexus);
 /** Frees the outstanding pass-through commands. Call after the data plane is closed. */
 void scsi_passthroughs_free(struct manager *manager);
 /**
@@ -406,9 +430,6 @@ void map_store_luns(struct map *map);
 bool map_knows_lun(const struct map *map, const struct path *path);
 /** Returns whether a skipped path waits for @member, a path in a map, to report its WWID again. */
 bool map_has_unconfirmed_duplicate(const struct path *member);
-/** Adds an entry in memory only. Returns NULL if out of memory. */
-struct store_map_lun *map_record_add_lun(struct map_record *record,
-					 const struct store_map_lun *lun);
 /** Places the skipped paths again. Call when a probe or scan has finished. */
 void nexus_place_skipped(struct nexus *nexus);
 /** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
@@ -475,8 +496,6 @@ bool map_record_must_verify(const struct map_record *record, const struct config
  * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
  */
 void map_remember_target(struct map *map, struct nexus *nexus);
-/** Returns whether this target has ever presented the map's LUN. */
-bool map_record_has_target(const struct map_record *record, const char *target_name);
 
 /* map-alerts.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
@@ -493,13 +512,18 @@ void map_reprobe_paths(struct map *map);
 /** Appends @path, whose ->map is already set, to the paths of @map. */
 void map_add_path(struct map *map, struct path *path);
 void map_remove_path(struct path *path);
+#define map_note(map, text) origin_note(&(map)->origin, text)
+/** Arguments after the map: the event, its level, and a format. */
+#define map_event(map, ...) origin_event(&(map)->origin, __VA_ARGS__)
+/** Returns the last reported error in loading the table of the map, or "". */
+#define map_load_failure(map) condition_reason(&(map)->origin, CONDITION_LOAD_FAILED)
+void map_read_config(struct map *map);
+/** Converts the path options of @config to a configuration for the path state machine. */
+void path_config_from(const struct config_map *config, struct dsm_path_config *out);
+
+/* map-reconcile.c */
 /** Call when the data plane has started to fail the queued I/O. */
 void map_on_no_path_expired(struct map *map);
-/** Lets a map that was removed by a command be published again. */
-void map_unhide(struct map *map);
-void map_touch(struct map *map); /* schedules map_reconcile() */
-/** Removes the next map from the dirty list and returns it, or NULL if the list is empty. */
-struct map *maps_next_touched(struct manager *manager);
 /**
  * Recomputes the map's table and state, and publishes the table. May free @map.
  *
@@ -507,32 +531,11 @@ struct map *maps_next_touched(struct manager *manager);
  * changes bounds the repetitions.
  */
 void map_reconcile(struct map *map);
-struct map *map_by_id(struct manager *manager, uint32_t map_id);
-/** Returns the map's path with this ID, or NULL. */
-struct path *map_path(const struct map *map, uint32_t path_id);
-/** Returns whether the map has a path to this target. */
-bool map_has_target(const struct map *map, const char *target_name);
-/** Writes the map's kernel device name to @name and returns it; "" if the map has no device. */
-const char *map_device(const struct map *map, char name[32]);
-struct map *map_find(struct manager *manager, const char *name);
+
+/* map-remove.c */
+/** Lets a map that was removed by a command be published again. */
+void map_unhide(struct map *map);
 void map_free(struct map *map);
-#define map_note(map, text) origin_note(&(map)->origin, text)
-/** Arguments after the map: the event, its level, and a format. */
-#define map_event(map, ...) origin_event(&(map)->origin, __VA_ARGS__)
-/** Returns the last reported error in loading the table of the map, or "". */
-#define map_load_failure(map) condition_reason(&(map)->origin, CONDITION_LOAD_FAILED)
-size_t map_count_usable(const struct map *map, const struct path *except);
-/** Counts the paths to controllers that are connected, but do not own the LUN. */
-size_t map_count_non_owners(const struct map *map);
-void map_read_config(struct map *map);
-/** Converts the path options of @config to a configuration for the path state machine. */
-void path_config_from(const struct config_map *config, struct dsm_path_config *out);
-/** Counts the paths that have none of the reasons in PATH_HOLDS_SERVICE. */
-size_t map_in_service(const struct map *map);
-/**
- * Returns whether a command has removed the map. Its paths remain; a rescan or login restores it.
- */
-bool map_is_removed(const struct map *map);
 
 /* map-attributes.c */
 /** Recomputes the map's size, write protection and limits, and which of its paths are mismatched. */
@@ -573,6 +576,11 @@ bool boot_maps_should_defer(const struct path *path);
 bool map_has_no_path(const struct map *map);
 
 /* map-config.c */
+/** Returns the map's own failback setting, or else that of pathd.conf. */
+enum policy_failback map_failback(const struct map *map);
+/** Returns whether a map with these options should use persistent reservations. */
+bool reservation_wanted(const struct manager *manager, const struct config_map *config,
+			const struct map_record *record);
 /** Links all records to their sections in a newly loaded configuration. */
 void map_records_link_config(struct manager *manager);
 /** Links a record to its section in the current configuration. */
@@ -607,14 +615,11 @@ int map_record_may_set(const struct map_record *record, unsigned int fields, con
 		       struct fault *fault);
 
 /* map-plan.c */
-/** Returns the map's own failback setting, or else that of pathd.conf. */
-enum policy_failback map_failback(const struct map *map);
 void map_fill_lun(const struct map *map, struct plane_lun *lun);
 void map_plan(struct map *map);
 bool map_publish(struct map *map);
 /** Makes the next map_publish() pass on a new name or alias, even if the table is unchanged. */
 void map_plan_rename(struct map *map);
-bool map_asymmetric(const struct map *map);
 void map_choose_policy(struct map *map);
 
 /* reservation-fences.c */
@@ -622,6 +627,13 @@ void map_choose_policy(struct map *map);
 const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation);
 
 /* map-record.c */
+/** Returns the entry for the target @name, or NULL. */
+struct store_map_target *map_record_target(const struct map_record *record, const char *name);
+/** Returns whether this target has ever presented the map's LUN. */
+bool map_record_has_target(const struct map_record *record, const char *target_name);
+/** Adds an entry in memory only. Returns NULL if out of memory. */
+struct store_map_lun *map_record_add_lun(struct map_record *record,
+					 const struct store_map_lun *lun);
 /** Returns the latest fence of the key @victim, or NULL. */
 struct store_fence *map_record_fence(const struct map_record *record, uint64_t victim);
 /** Adds a fence in memory only, replacing any fence of the same key. Returns 0 or -ENOMEM. */

@@ -5,6 +5,7 @@ maps_lib = static_library(
   files(
     'boot-maps.c',
     'in-use.c',
+    'lookup.c',
     'lun-addresses.c',
     'lun-alerts.c',
     'lun-disks.c',
@@ -22,6 +23,7 @@ maps_lib = static_library(
     'map-life.c',
     'map-lun.c',
     'map-plan.c',
+    'map-reconcile.c',
     'map-record.c',
     'map-remove.c',
     'map-settle.c',
@@ -32,6 +34,7 @@ maps_lib = static_library(
     'nexus.c',
     'no-path-policy.c',
     'no-path.c',
+    'passthrough.c',
     'path-holds.c',
     'path-scan.c',
     'path.c',

@@ -12,11 +12,6 @@
 #include "base/cleanup.h"
 #include "util/timer.h"
 
-struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
-{
-	return id < PLANE_SESSIONS_MAX ? manager->by_id[id] : NULL;
-}
-
 static bool id_is_set(const uint8_t *ids, uint32_t id)
 {
 	return ids[id / 8] >> id % 8 & 1;

@@ -310,7 +310,7 @@ struct map_table {
 	struct plane_path paths[];
 };
 
-/** How a map is found. Only map.c uses this. */
+/** How a map is found. Only map.c, lookup.c and map-remove.c use this. */
 struct map_links {
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
@@ -330,7 +330,7 @@ struct map_members {
 	bool last_unmapped;   /* the most recently removed path was unmapped by the target */
 };
 
-/** The state of a map as users see it. Only map.c changes this. */
+/** The state of a map as users see it. Only map-reconcile.c changes this. */
 struct map_status {
 	enum manager_map_state state;
 	uint64_t since_us;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Manual control of paths and port groups. The conventions are those of commands/commands.h. */
+/* Manual control of paths. The conventions are those of commands/commands.h. */
 #pragma once
 
 #include "core/manager-types.h"
@@ -16,14 +16,3 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
  * before it is used.
  */
 int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fault *fault);
-
-/**
- * manager_map_switch - ask the map's LUN to make a target port group active/optimized, and reply
- * once the LUN reports that state.
- * @path_id: a path in that group; NULL: the preferred group
- *
- * Returns 0, -ENOENT, -EOPNOTSUPP (no explicit ALUA), -EACCES (a reservation excludes this node),
- * -EALREADY, -EINVAL (no such group), -ENOTCONN (no working path to the group) or -ENOMEM.
- */
-int manager_map_switch(struct manager *manager, const char *map, const uint32_t *path_id,
-		       const struct manager_reply *reply, struct fault *fault);

@@ -33,18 +33,6 @@ static void identify(const struct event_origin *origin, struct origin_name *name
 	name->map = path->map ? path->map->record->stored.name : NULL;
 }
 
-struct path *path_find(struct manager *manager, uint32_t path_id)
-{
-	struct nexus *nexus;
-	struct path *path;
-
-	list_for_each(nexus, &manager->nexuses, node)
-		list_for_each(path, &nexus->paths, node)
-			if (path->id == path_id)
-				return path;
-	return NULL;
-}
-
 enum policy_access path_access(const struct path *path)
 {
 	if (path->dsm.not_owner)
@@ -445,19 +433,6 @@ bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rul
 	if (path->map)
 		map_alerts_on_rule(path->map, rule);
 	return path_event(path, &event);
-}
-
-struct path *path_at(struct nexus *nexus, uint64_t lun)
-{
-	struct hash_node *node = hash_first(&nexus->paths_by_lun, hash_number(lun));
-
-	for (; node; node = hash_next(node)) {
-		struct path *path = container_of(node, struct path, by_lun);
-
-		if (path->lun == lun)
-			return path;
-	}
-	return NULL;
 }
 
 /* ---- commands ---- */

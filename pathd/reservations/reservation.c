@@ -251,18 +251,6 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 
 /* ---- configuration, creation and destruction ---- */
 
-/*
- * System maps are excluded: a key is stored before use, which would deadlock if the map held the
- * database.
- */
-bool reservation_wanted(const struct manager *manager, const struct config_map *config,
-			const struct map_record *record)
-{
-	return manager->setup.config->reservation.use &&
-	       config->reservation != CONFIG_RESERVATION_NO &&
-	       !map_record_is_system(manager, record);
-}
-
 static bool is_wanted(const struct map *map)
 {
 	return reservation_wanted(map->manager, map->config, map->record);

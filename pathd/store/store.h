@@ -19,6 +19,7 @@
 #include "pathd/login-options.h"
 #include "pathd/plane.h"
 #include "pathd/policy.h"
+#include "config/map-settings.h"
 #include "config/secrets.h"
 
 struct fault;
@@ -26,7 +27,6 @@ struct machine;
 struct pool;
 struct store;
 
-#define STORE_WWID_SIZE 224 /* WWID string including the NUL */
 #define STORE_POLICY_SIZE 32
 #define STORE_FILE_SIZE 64
 #define STORE_PATHS_MAX POLICY_PATHS_MAX
@@ -145,13 +145,6 @@ enum {
 struct store_open_nexus {
 	struct store_isid key; /* ->isid is unused */
 	uint32_t portal_group; /* where the writes were sent: a tag, or STORE_GROUP_… */
-};
-
-/** Mask of the map settings that the administrator has set explicitly. */
-enum store_map_field {
-	STORE_MAP_POLICY = 0x1, /* overrides the [device] section and the default */
-	STORE_MAP_FAILBACK = 0x2,
-	STORE_MAP_NO_PATH = 0x4,
 };
 
 /** A map's settings. Key: wwid. The record also reserves the map's name until it is purged. */

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Finds and counts nexuses, paths and maps, and keeps the list of dirty maps. Nothing here runs a
+ * state machine, so every file of this directory may call it.
+ */
+#include <string.h>
+
+#include "maps.h"
+
+struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
+{
+	return id < PLANE_SESSIONS_MAX ? manager->by_id[id] : NULL;
+}
+
+struct path *path_find(struct manager *manager, uint32_t path_id)
+{
+	struct nexus *nexus;
+	struct path *path;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		list_for_each(path, &nexus->paths, node)
+			if (path->id == path_id)
+				return path;
+	return NULL;
+}
+
+struct path *path_at(struct nexus *nexus, uint64_t lun)
+{
+	struct hash_node *node = hash_first(&nexus->paths_by_lun, hash_number(lun));
+
+	for (; node; node = hash_next(node)) {
+		struct path *path = container_of(node, struct path, by_lun);
+
+		if (path->lun == lun)
+			return path;
+	}
+	return NULL;
+}
+
+struct map *map_by_id(struct manager *manager, uint32_t map_id)
+{
+	struct hash_node *node = hash_first(&manager->maps_by_id, hash_number(map_id));
+	struct map *map = hash_entry(node, struct map, links.by_id);
+
+	while (map && map->id != map_id) {
+		node = hash_next(node);
+		map = hash_entry(node, struct map, links.by_id);
+	}
+	return map;
+}
+
+struct map *map_find(struct manager *manager, const char *name)
+{
+	struct map *map;
+
+	list_for_each(map, &manager->maps, node)
+		if (map_record_matches_name(map->record, name))
+			return map;
+	return NULL;
+}
+
+struct path *map_path(const struct map *map, uint32_t path_id)
+{
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->id == path_id)
+			return path;
+	return NULL;
+}
+
+bool map_has_target(const struct map *map, const char *target_name)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (strcmp(path->nexus->target, target_name) == 0)
+			return true;
+	return false;
+}
+
+size_t map_count_usable(const struct map *map, const struct path *except)
+{
+	const struct path *path;
+	size_t usable = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		usable += path != except && path_allows(path, PATH_HOLDS_IO);
+	return usable;
+}
+
+size_t map_in_service(const struct map *map)
+{
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		count += path_allows(path, PATH_HOLDS_SERVICE);
+	return count;
+}
+
+size_t map_count_non_owners(const struct map *map)
+{
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		count += path->nexus->number != 0 && path->dsm.not_owner;
+	return count;
+}
+
+bool map_is_removed(const struct map *map)
+{
+	return (map->holds & MAP_HOLD_REMOVED) && map->life != MAP_REMOVING &&
+	       map->removal.why != MAP_REMOVAL_LOGOUT;
+}
+
+/* With a data plane that has no block devices, the name stays "". */
+const char *map_device(const struct map *map, char name[32])
+{
+	const struct manager *manager = map->manager;
+
+	name[0] = '\0';
+	if (map->published && manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->map_device(manager->plane, map->id, name);
+	return name;
+}
+
+bool map_asymmetric(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->dsm.lun.port.alua)
+			return true;
+	return false;
+}
+
+void map_touch(struct map *map)
+{
+	if (!map || !list_empty(&map->links.dirty))
+		return;
+	list_append(&map->manager->dirty_maps, &map->links.dirty);
+	manager_settle_soon(map->manager);
+}
+
+struct map *maps_next_touched(struct manager *manager)
+{
+	struct map *map;
+
+	if (list_empty(&manager->dirty_maps))
+		return NULL;
+	map = list_first(&manager->dirty_maps, struct map, links.dirty);
+	list_remove(&map->links.dirty);
+	return map;
+}

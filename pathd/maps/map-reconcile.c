@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Recomputes the table and the state of a map. A change only marks its map as dirty, and each dirty
+ * map is reconciled once, at the end of the event loop iteration. If a thousand paths fail
+ * together, this costs one table for each map instead of one for each path.
+ */
+#include "port-switch.h"
+#include "util/timer.h"
+
+/* A standby path counts as healthy, because the target has chosen that state. */
+static bool all_paths_healthy(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (!path_allows(path, PATH_HOLDS_IO) && path->dsm.state != DSM_PATH_STANDBY)
+			return false;
+	return true;
+}
+
+static enum manager_map_state compute_state(const struct map *map, size_t usable)
+{
+	/* A map that is not published yet has no I/O to fail. */
+	if ((map->holds & MAP_HOLD_REJECTED) ||
+	    (usable == 0 && (!map->status.ever_usable || !map->published)))
+		return MANAGER_MAP_NEW;
+	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
+	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) &&
+	    map->published->spec.no_path == PLANE_NO_PATH_QUEUE && !map->published->spec.blocked)
+		return MANAGER_MAP_QUEUEING;
+	if (usable == 0)
+		return map->status.no_path_expired || map->published->spec.blocked ||
+				       map->published->spec.no_path == PLANE_NO_PATH_FAIL
+			       ? MANAGER_MAP_FAILING
+			       : MANAGER_MAP_QUEUEING;
+	return all_paths_healthy(map) && map->status.absent_count == 0 ? MANAGER_MAP_OK
+								       : MANAGER_MAP_DEGRADED;
+}
+
+static const char *count_paths(struct map *map, size_t usable, char text[64])
+{
+	map->status.reported_usable = usable;
+	map->status.reported_paths = map->members.count + map->status.absent_count;
+	snprintf(text, 64, "%zu of %zu paths usable", usable, map->status.reported_paths);
+	return text;
+}
+
+/* Updates the last event if the number of paths has changed, but the map's state has not. */
+static void update_path_counts(struct map *map, size_t usable)
+{
+	char text[64];
+
+	if (usable > 0 &&
+	    (usable != map->status.reported_usable ||
+	     map->members.count + map->status.absent_count != map->status.reported_paths))
+		map_note(map, count_paths(map, usable, text));
+}
+
+static void update_state(struct map *map)
+{
+	const enum manager_map_state before = map->status.state;
+	const size_t usable = map->holds & MAP_HOLD_REQUEUED_WRITES ? 0
+								    : map_count_usable(map, NULL);
+	char text[FAULT_TEXT_MAX];
+	char count[64];
+
+	if (usable > 0) {
+		map->status.ever_usable = true;
+		map->status.no_path_expired = false;
+	}
+	map->status.absent_count = map_count_missing_paths(map);
+	map->status.state = compute_state(map, usable);
+	if (map->status.state == before) {
+		update_path_counts(map, usable);
+		return;
+	}
+	map->status.since_us = wall_clock_us();
+	count_paths(map, usable, count);
+	if (map->holds & MAP_HOLD_REJECTED)
+		snprintf(text, sizeof(text), "%s", map_load_failure(map));
+	else if (usable == 0 && map_count_non_owners(map) > 0)
+		snprintf(text, sizeof(text),
+			 "0 of %zu paths usable; %zu go to controllers that do not own the "
+			 "LUN; if this persists, move the LUN to one of them on the array",
+			 map->members.count, map_count_non_owners(map));
+	else
+		snprintf(text, sizeof(text), "%s", count);
+	map_note(map, text);
+	origin_state_event(&map->origin, EVENT_STATE_CHANGE,
+			   map->status.state == MANAGER_MAP_OK ? MANAGER_EVENT_INFO
+			   : map->status.state == MANAGER_MAP_DEGRADED || map->users.count == 0
+				   ? MANAGER_EVENT_WARNING
+				   : MANAGER_EVENT_ERROR,
+			   manager_map_state_name(before),
+			   manager_map_state_name(map->status.state), "%s", text);
+}
+
+void map_on_no_path_expired(struct map *map)
+{
+	map->status.no_path_expired = true;
+	map_touch(map);
+}
+
+/*
+ * Notifies the paths whose state depends on the others. A marginal path is used only while no other
+ * path is usable. A path to a non-owning controller checks whether the LUN has moved to it.
+ */
+static void notify_dependent_paths(struct map *map)
+{
+	struct path *path;
+	struct path *after;
+
+	list_for_each_safe(path, after, &map->paths, in_map) {
+		struct dsm_path_event event = {
+			.kind = DSM_PATH_OTHER_PATHS_CHANGED,
+			.nexus = path->nexus->number,
+		};
+
+		if (path->dsm.state == DSM_PATH_MARGINAL || path->dsm.not_owner)
+			path_event(path, &event);
+	}
+}
+
+void map_reconcile(struct map *map)
+{
+	if (map->members.count == 0 && map->users.count == 0 && map->life != MAP_REMOVAL_REFUSED) {
+		if (map->life != MAP_REMOVING)
+			map_remove(map, MAP_REMOVAL_UNUSED, NULL, NULL);
+		return;
+	}
+	map_store_luns(map);
+	map_update_attributes(map);
+	notify_dependent_paths(map);
+	reservation_reconcile(map);
+	map_choose_policy(map);
+	map_plan(map);
+	port_switch_reconcile(map);
+	if (map_count_usable(map, NULL) > 0)
+		no_path_end_outage(map);
+	if (map_may_publish(map) && !map_settle_delays(map))
+		map_publish(map);
+	update_state(map);
+	boot_maps_update(map);
+}
