@@ -22,6 +22,15 @@ static inline bool list_empty(const struct list *list)
 	return list->next == list;
 }
 
+static inline size_t list_count(const struct list *head)
+{
+	size_t count = 0;
+
+	for (const struct list *at = head->next; at != head; at = at->next)
+		count++;
+	return count;
+}
+
 static inline void list_insert_between(struct list *node, struct list *prev, struct list *next)
 {
 	node->prev = prev;

@@ -2,16 +2,6 @@
 /* The overall status of the manager: its data plane and the number of objects of each kind. */
 #include "internal.h"
 
-static size_t count_list(const struct list *head)
-{
-	const struct list *at;
-	size_t count = 0;
-
-	for (at = head->next; at != head; at = at->next)
-		count++;
-	return count;
-}
-
 static void count_sessions(const struct manager *manager, struct manager_status *out)
 {
 	const struct nexus *nexus;
@@ -75,7 +65,7 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.started_us = manager->started_us,
 		.portals = count_portals(manager),
 		.targets = count_targets(manager),
-		.persistents = count_list(&manager->login_records),
+		.persistents = list_count(&manager->login_records),
 		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),
 		.last_event = events_last(manager->events),
 		.config_error_text = manager->config_error_text,

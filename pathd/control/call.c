@@ -58,7 +58,7 @@ struct call *call_new(struct control *control, struct client *client, struct var
 		client_describe_peer(client, call->oneway_caller);
 	call->request = *request;
 	*request = (struct varlink_call){ 0 };
-	list_append(control_calls(control), &call->node);
+	list_append(&control->calls, &call->node);
 	if (call->client)
 		client_call_begun(client, call);
 	return call;
@@ -80,7 +80,7 @@ void call_orphan(struct call *call)
 
 void call_abandon(struct call *call)
 {
-	manager_cancel_replies(control_manager(call->control), call);
+	manager_cancel_replies(call->control->manager, call);
 	call->client = NULL;
 	call_free(call);
 }
@@ -92,7 +92,7 @@ struct call *call_of_node(struct list *node)
 
 struct manager *call_manager(const struct call *call)
 {
-	return control_manager(call->control);
+	return call->control->manager;
 }
 
 struct control *call_control(const struct call *call)
@@ -206,7 +206,7 @@ void call_reply_with(struct call *call, const char *name, struct json_object *va
 bool call_continue(struct call *call, struct json_object *parameters)
 {
 	send_reply(call, parameters, NULL, true);
-	return call->client && client_unsent(call->client) <= CONTROL_UNSENT_MAX;
+	return call->client && call->client->unsent <= CONTROL_UNSENT_MAX;
 }
 
 bool call_continue_text(struct call *call, const char *message, size_t length)
@@ -218,7 +218,7 @@ bool call_continue_text(struct call *call, const char *message, size_t length)
 	if (copy)
 		memcpy(copy, message, length);
 	client_send(call->client, copy, length, true);
-	return client_unsent(call->client) <= CONTROL_UNSENT_MAX;
+	return call->client->unsent <= CONTROL_UNSENT_MAX;
 }
 
 void call_service_error(struct call *call, const char *error, struct json_object *parameters)

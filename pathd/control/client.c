@@ -14,77 +14,6 @@
 
 #include "server.h"
 
-struct chunk {
-	struct list node;
-	size_t length;
-	size_t sent;
-	bool droppable;
-	char *bytes;
-};
-
-struct client {
-	struct list node;
-	struct control *control;
-	struct call *call; /* the call in progress, or NULL */
-	enum access_level access;
-	int fd;
-	sd_event_source *io;
-	struct varlink_input input;
-	struct list chunks;
-	size_t unsent;
-	bool resume;       /* process buffered input in the next round */
-	bool input_closed; /* no more input will arrive */
-	bool finishing;    /* close once all output is sent */
-	bool broken;       /* close now */
-};
-
-static void chunk_free(struct client *client, struct chunk *chunk)
-{
-	client->unsent -= chunk->length - chunk->sent;
-	list_remove(&chunk->node);
-	free(chunk->bytes);
-	free(chunk);
-}
-
-static void resume_next_round(struct client *client)
-{
-	client->resume = true;
-	control_schedule_round(client->control);
-}
-
-static void set_interest(struct client *client)
-{
-	uint32_t events = 0;
-
-	if (!client->call && !client->input_closed && !client->finishing &&
-	    client->unsent < CONTROL_UNSENT_MAX)
-		events |= EPOLLIN;
-	if (client->unsent > 0)
-		events |= EPOLLOUT;
-	sd_event_source_set_io_events(client->io, events);
-}
-
-static void flush(struct client *client)
-{
-	while (!list_empty(&client->chunks)) {
-		struct chunk *chunk = list_first(&client->chunks, struct chunk, node);
-		const ssize_t count = send(client->fd, chunk->bytes + chunk->sent,
-					   chunk->length - chunk->sent,
-					   MSG_NOSIGNAL | MSG_DONTWAIT);
-
-		if (count < 0 && errno == EINTR)
-			continue;
-		if (count < 0) {
-			client->broken = errno != EAGAIN;
-			return;
-		}
-		chunk->sent += (size_t)count;
-		client->unsent -= (size_t)count;
-		if (chunk->sent == chunk->length)
-			chunk_free(client, chunk);
-	}
-}
-
 static void receive_input(struct client *client)
 {
 	struct fault fault = { 0 };
@@ -131,10 +60,10 @@ static void process_client(struct client *client, bool hung_up)
 	bool more;
 	bool blocked;
 
-	flush(client);
+	client_flush(client);
 	more = dispatch_buffered(client);
 	blocked = client->unsent >= CONTROL_UNSENT_MAX;
-	flush(client);
+	client_flush(client);
 	more = more || (blocked && client->unsent < CONTROL_UNSENT_MAX);
 	if (!more && !client->call && client->unsent == 0 &&
 	    (client->input_closed || client->finishing))
@@ -146,12 +75,12 @@ static void process_client(struct client *client, bool hung_up)
 	if (hung_up && client->input_closed && !more)
 		client->broken = true;
 	if (client->broken) {
-		control_remove_client(client->control, client);
+		client_free(client);
 		return;
 	}
 	if (more)
-		resume_next_round(client);
-	set_interest(client);
+		client_resume_next_round(client);
+	client_set_interest(client);
 }
 
 static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
@@ -160,7 +89,7 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 	const bool hung_up = revents & (EPOLLHUP | EPOLLERR);
 
 	sd_event_source_set_priority(source, SD_EVENT_PRIORITY_NORMAL);
-	control_schedule_round(client->control);
+	sd_event_source_set_enabled(client->control->round, SD_EVENT_ONESHOT);
 	if ((revents & EPOLLIN) || (hung_up && !client->call))
 		receive_input(client);
 	else if (hung_up)
@@ -194,7 +123,7 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 	client->fd = fd;
 	list_init(&client->chunks);
 	list_append(client_list, &client->node);
-	result = sd_event_add_io(control_event(control), &client->io, fd, EPOLLIN, on_io, client);
+	result = sd_event_add_io(control->event, &client->io, fd, EPOLLIN, on_io, client);
 	if (result < 0) {
 		client_free(client);
 		return fault_set(fault, result, "cannot add a client to the event loop: %s",
@@ -212,77 +141,10 @@ void client_free(struct client *client)
 	client->call = NULL;
 	if (call)
 		call_orphan(call);
-	while (!list_empty(&client->chunks))
-		chunk_free(client, list_first(&client->chunks, struct chunk, node));
+	client_free_output(client);
 	list_remove(&client->node);
 	sd_event_source_disable_unref(client->io);
 	close(client->fd);
 	varlink_input_free(&client->input);
 	free(client);
-}
-
-struct client *client_of_node(struct list *node)
-{
-	return list_entry(node, struct client, node);
-}
-
-enum access_level client_access(const struct client *client)
-{
-	return client->access;
-}
-
-void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEXT_SIZE])
-{
-	access_describe_peer(client->fd, text);
-}
-
-void client_send(struct client *client, char *bytes, size_t length, bool droppable)
-{
-	struct chunk *chunk = malloc(sizeof(*chunk));
-
-	if (!bytes || !chunk) {
-		free(bytes);
-		free(chunk);
-		client->finishing = true; /* a reply was lost, so do not leave the client waiting */
-		resume_next_round(client);
-		return;
-	}
-	*chunk = (struct chunk){ .length = length, .droppable = droppable, .bytes = bytes };
-	list_append(&client->chunks, &chunk->node);
-	client->unsent += length;
-	set_interest(client);
-}
-
-size_t client_unsent(const struct client *client)
-{
-	return client->unsent;
-}
-
-void client_drop_unsent(struct client *client)
-{
-	struct chunk *chunk;
-	struct chunk *after;
-
-	list_for_each_safe(chunk, after, &client->chunks, node)
-		if (chunk->droppable && chunk->sent == 0)
-			chunk_free(client, chunk);
-}
-
-void client_call_begun(struct client *client, struct call *call)
-{
-	client->call = call;
-	set_interest(client);
-}
-
-void client_call_ended(struct client *client)
-{
-	client->call = NULL;
-	resume_next_round(client);
-	set_interest(client);
-}
-
-void client_finish(struct client *client)
-{
-	client->finishing = true;
-	resume_next_round(client);
 }

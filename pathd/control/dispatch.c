@@ -37,7 +37,7 @@ static void deny(struct call *call, const char *method)
 
 static bool allowed(const struct client *client, const struct method *method)
 {
-	switch (client_access(client)) {
+	switch (client->access) {
 	case ACCESS_ALL:
 		return true;
 	case ACCESS_READ:
@@ -52,7 +52,7 @@ static void dispatch_pathd_method(struct control *control, struct client *client
 				  const struct varlink_call *request)
 {
 	const char *name = varlink_call_name(request);
-	const struct idl_method *description = idl_method_find(control_idl(control), name);
+	const struct idl_method *description = idl_method_find(control->idl, name);
 	const struct method *method = method_find(name);
 	struct idl_violation violation;
 

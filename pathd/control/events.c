@@ -86,7 +86,7 @@ static struct json_object *event_json(const struct manager_event *event)
 static const struct event_message *format_event(struct control *control,
 						const struct manager_event *event)
 {
-	struct event_message *message = control_event_message(control);
+	struct event_message *message = &control->event_message;
 	struct json_object *reply;
 
 	if (message->text && message->sequence == event->sequence)
@@ -136,7 +136,7 @@ static int start_subscription(struct subscriber *subscriber, uint64_t after, str
 {
 	struct call *call = subscriber->call;
 	struct control *control = call_control(call);
-	int result = sd_event_add_defer(control_event(control), &subscriber->unsubscribe_source,
+	int result = sd_event_add_defer(control->event, &subscriber->unsubscribe_source,
 					on_slow_subscriber, subscriber);
 
 	if (result >= 0)
@@ -164,7 +164,7 @@ static void on_subscribe(struct call *call)
 
 	if (!call_number(call, "after", 0, INT64_MAX, &after))
 		return;
-	if (subscribers_count(control) >= CONTROL_SUBSCRIBERS_MAX) {
+	if (list_count(&control->subscribers) >= CONTROL_SUBSCRIBERS_MAX) {
 		fault_set_cause(&fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
 				"limit of %d event subscribers reached", CONTROL_SUBSCRIBERS_MAX);
 		call_fault(call, "events", "subscription", &fault);
@@ -182,7 +182,7 @@ static void on_subscribe(struct call *call)
 		free(subscriber);
 		return;
 	}
-	list_append(control_subscribers(control), &subscriber->node);
+	list_append(&control->subscribers, &subscriber->node);
 	if (start_subscription(subscriber, after < 0 ? UINT64_MAX : (uint64_t)after, &fault) < 0) {
 		subscriber_free(subscriber);
 		call_fault(call, "events", "subscription", &fault);
@@ -191,7 +191,7 @@ static void on_subscribe(struct call *call)
 
 void subscribers_cancel_all(struct control *control)
 {
-	struct list *all = control_subscribers(control);
+	struct list *all = &control->subscribers;
 
 	while (!list_empty(all)) {
 		struct subscriber *subscriber = list_first(all, struct subscriber, node);
@@ -199,16 +199,6 @@ void subscribers_cancel_all(struct control *control)
 		call_set_orphaned(subscriber->call, NULL, NULL);
 		subscriber_free(subscriber);
 	}
-}
-
-size_t subscribers_count(struct control *control)
-{
-	const struct list *all = control_subscribers(control);
-	size_t count = 0;
-
-	for (const struct list *node = all->next; node != all; node = node->next)
-		count++;
-	return count;
 }
 
 const struct method methods_events[] = {

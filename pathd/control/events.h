@@ -16,6 +16,3 @@ struct event_message {
 
 /** subscribers_cancel_all - cancel all subscriptions without sending a reply. */
 void subscribers_cancel_all(struct control *control);
-
-/** subscribers_count - return the number of subscribers. */
-size_t subscribers_count(struct control *control);

@@ -38,8 +38,7 @@ bool secret_read(struct call *call, struct json_object *object, const char *name
 		return true;
 	bytes = (char *)json_object_get_string(value);
 	length = (size_t)json_object_get_string_len(value);
-	result = secret_parse(bytes, length, control_secret_exceptions(call_control(call)), out,
-			      &fault);
+	result = secret_parse(bytes, length, call_control(call)->secret_exceptions, out, &fault);
 	explicit_bzero(bytes, length);
 	if (result < 0)
 		call_invalid_parameter(call, parameter, fault.text, "");

@@ -29,6 +29,7 @@ control_lib = static_library(
     'reply.c',
     'required-maps.c',
     'call.c',
+    'client-output.c',
     'client.c',
     'dispatch.c',
     'events.c',

@@ -26,76 +26,6 @@
 #define BACKLOG 64
 #define CONNECTIONS_PER_SECOND 2000
 
-struct control {
-	sd_event *event;
-	struct manager *manager;
-	struct access_rule rule;
-	struct idl *idl;
-	struct idl *service_idl;
-	char path[CONFIG_PATH_MAX + 16];
-	int fd;
-	int spare_fd; /* closed on EMFILE, so that a connection can be accepted and rejected */
-	sd_event_source *listener;
-	sd_event_source *round;
-	unsigned int secret_exceptions;
-	struct list clients;
-	struct list calls;
-	struct list subscribers;
-	struct event_message event_message;
-	void (*reload)(void *owner, control_reloaded_fn done, void *waiter);
-	void *reload_owner;
-};
-
-struct manager *control_manager(struct control *control)
-{
-	return control->manager;
-}
-
-struct sd_event *control_event(struct control *control)
-{
-	return control->event;
-}
-
-struct list *control_calls(struct control *control)
-{
-	return &control->calls;
-}
-
-struct list *control_subscribers(struct control *control)
-{
-	return &control->subscribers;
-}
-
-struct event_message *control_event_message(struct control *control)
-{
-	return &control->event_message;
-}
-
-const struct idl *control_idl(const struct control *control)
-{
-	return control->idl;
-}
-
-const struct idl *control_service_idl(const struct control *control)
-{
-	return control->service_idl;
-}
-
-size_t control_client_count(const struct control *control)
-{
-	size_t count = 0;
-
-	for (const struct list *node = control->clients.next; node != &control->clients;
-	     node = node->next)
-		count++;
-	return count;
-}
-
-unsigned int control_secret_exceptions(const struct control *control)
-{
-	return control->secret_exceptions;
-}
-
 void control_reconfigure(struct control *control, const struct config *config)
 {
 	control->secret_exceptions = config->chap.exceptions;
@@ -107,7 +37,7 @@ static size_t count_unprivileged(const struct control *control)
 
 	for (struct list *node = control->clients.next; node != &control->clients;
 	     node = node->next)
-		if (client_access(client_of_node(node)) != ACCESS_ALL)
+		if (list_entry(node, struct client, node)->access != ACCESS_ALL)
 			count++;
 	return count;
 }
@@ -120,26 +50,11 @@ void control_on_reload(struct control *control,
 	control->reload_owner = owner;
 }
 
-void control_reload(struct control *control, control_reloaded_fn done, void *waiter)
-{
-	if (control->reload)
-		control->reload(control->reload_owner, done, waiter);
-	else
-		done(waiter, NULL,
-		     &(struct fault){ .code = -EOPNOTSUPP,
-				      .text = "the daemon cannot reload its configuration" });
-}
-
-void control_schedule_round(struct control *control)
-{
-	sd_event_source_set_enabled(control->round, SD_EVENT_ONESHOT);
-}
-
 static int on_round(sd_event_source *source, int fd, uint32_t events, void *owner)
 {
 	struct control *control = owner;
 
-	for (size_t left = control_client_count(control); left > 0; left--) {
+	for (size_t left = list_count(&control->clients); left > 0; left--) {
 		struct list *node = control->clients.next;
 
 		/*
@@ -148,18 +63,13 @@ static int on_round(sd_event_source *source, int fd, uint32_t events, void *owne
 		 */
 		list_remove(node);
 		list_append(&control->clients, node);
-		client_round(client_of_node(node));
+		client_round(list_entry(node, struct client, node));
 		if (left > 1 && time_slice_expired(control->event)) {
-			control_schedule_round(control);
+			sd_event_source_set_enabled(control->round, SD_EVENT_ONESHOT);
 			break;
 		}
 	}
 	return 0;
-}
-
-void control_remove_client(struct control *control, struct client *client)
-{
-	client_free(client);
 }
 
 /* Send a LimitReached error without waiting for a call, then close the connection in any case. */
@@ -214,7 +124,7 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 	if (access_of_socket(&control->rule, fd, &access, &uid, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);
 		close(fd);
-	} else if (control_client_count(control) >= CONTROL_CLIENTS_MAX ||
+	} else if (list_count(&control->clients) >= CONTROL_CLIENTS_MAX ||
 		   (access != ACCESS_ALL &&
 		    count_unprivileged(control) >= CONTROL_UNPRIVILEGED_MAX)) {
 		reject_connection(fd);
@@ -343,7 +253,7 @@ void control_close(struct control *control)
 		return;
 	subscribers_cancel_all(control);
 	while (!list_empty(&control->clients))
-		client_free(client_of_node(control->clients.next));
+		client_free(list_entry(control->clients.next, struct client, node));
 	while (!list_empty(&control->calls))
 		call_abandon(call_of_node(control->calls.next));
 	sd_event_source_disable_unref(control->round);

@@ -5,23 +5,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
+#include <systemd/sd-event.h>
 
 #include "base/fault.h"
 #include "base/list.h"
 
+#include "config/config.h"
+
 #include "access.h"
 #include "control.h"
+#include "events.h"
 #include "varlink-codec.h"
 
 struct call;
-struct client;
-struct control;
-struct event_message;
 struct idl;
 struct json_object;
 struct manager;
 struct method;
-struct sd_event;
 struct subscriber;
 
 #define CONTROL_CLIENTS_MAX 128     /* our limit: connections */
@@ -30,35 +30,41 @@ struct subscriber;
 #define CONTROL_UNSENT_MAX (1U << 20) /* unsent bytes at which a client is too slow */
 #define CONTROL_CALLS_PER_WAKEUP 16   /* per client, so that other work is not starved */
 
-/* ---- server.c ---- */
+struct control {
+	sd_event *event;
+	struct manager *manager;
+	struct access_rule rule;
+	struct idl *idl;
+	struct idl *service_idl;
+	char path[CONFIG_PATH_MAX + 16];
+	int fd;
+	int spare_fd; /* closed on EMFILE, so that a connection can be accepted and rejected */
+	sd_event_source *listener;
+	sd_event_source *round; /* runs client_round() for each client, after pending sources */
+	unsigned int secret_exceptions; /* see secret_parse() */
+	struct list clients;
+	struct list calls;
+	struct list subscribers;
+	struct event_message event_message;
+	void (*reload)(void *owner, control_reloaded_fn done, void *waiter);
+	void *reload_owner;
+};
 
-struct manager *control_manager(struct control *control);
-struct sd_event *control_event(struct control *control);
-size_t control_client_count(const struct control *control);
-struct list *control_calls(struct control *control);
-struct list *control_subscribers(struct control *control);
-struct event_message *control_event_message(struct control *control);
-
-/**
- * control_reload - run the function set by control_on_reload(). If there is none, call @done with
- * -EOPNOTSUPP.
- */
-void control_reload(struct control *control, control_reloaded_fn done, void *waiter);
-
-/**
- * control_secret_exceptions - return the configured exceptions to the secret length rules. See
- * secret_parse().
- */
-unsigned int control_secret_exceptions(const struct control *control);
-
-/**
- * control_schedule_round - schedule client_round() for every client, after all event sources that
- * are currently pending.
- */
-void control_schedule_round(struct control *control);
-
-/** control_remove_client - remove @client from the list and free it. */
-void control_remove_client(struct control *control, struct client *client);
+struct client {
+	struct list node;
+	struct control *control;
+	struct call *call; /* the call in progress, or NULL */
+	enum access_level access;
+	int fd;
+	sd_event_source *io;
+	struct varlink_input input;
+	struct list chunks;
+	size_t unsent;
+	bool resume;       /* process buffered input in the next round */
+	bool input_closed; /* no more input will arrive */
+	bool finishing;    /* close once all output is sent */
+	bool broken;       /* close now */
+};
 
 /* ---- client.c: one connection ---- */
 
@@ -84,9 +90,15 @@ void client_free(struct client *client);
  */
 void client_round(struct client *client);
 
-struct client *client_of_node(struct list *node);
+/* ---- client-output.c ---- */
 
-enum access_level client_access(const struct client *client);
+/** client_flush - send as many of the queued bytes as the socket accepts. */
+void client_flush(struct client *client);
+void client_free_output(struct client *client);
+/** client_set_interest - poll the socket for the events that the client's state requires. */
+void client_set_interest(struct client *client);
+/** client_resume_next_round - process the client's buffered input in the next round. */
+void client_resume_next_round(struct client *client);
 void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEXT_SIZE]);
 
 /**
@@ -96,9 +108,6 @@ void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEX
  * @droppable: client_drop_unsent() may discard the message
  */
 void client_send(struct client *client, char *bytes, size_t length, bool droppable);
-
-/** client_unsent - return the number of queued bytes. */
-size_t client_unsent(const struct client *client);
 
 /** client_drop_unsent - discard the droppable messages that have not been partly sent. */
 void client_drop_unsent(struct client *client);

@@ -69,8 +69,8 @@ static void get_description(struct call *call)
 void service_handle(struct call *call, const struct varlink_call *request)
 {
 	const char *name = varlink_call_name(request);
-	const struct idl_method *description =
-		idl_method_find(control_service_idl(call_control(call)), name);
+	const struct idl_method *description = idl_method_find(call_control(call)->service_idl,
+							       name);
 	struct json_object *parameters;
 	struct idl_violation violation;
 

@@ -40,8 +40,8 @@ static struct json_object *counts_json(struct call *call, const struct manager_s
 	put_number(counts, "maps_no_path", status->maps_no_path);
 	put_number(counts, "maps_absent", absent_maps);
 	put_number(counts, "clients", status->clients);
-	put_number(counts, "control_clients", control_client_count(call_control(call)));
-	put_number(counts, "subscribers", subscribers_count(call_control(call)));
+	put_number(counts, "control_clients", list_count(&call_control(call)->clients));
+	put_number(counts, "subscribers", list_count(&call_control(call)->subscribers));
 	return counts;
 }
 
@@ -500,7 +500,15 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 
 static void on_reload(struct call *call)
 {
-	control_reload(call_control(call), on_reloaded, call);
+	const struct control *control = call_control(call);
+
+	if (control->reload)
+		control->reload(control->reload_owner, on_reloaded, call);
+	else
+		on_reloaded(call, NULL,
+			    &(struct fault){
+				    .code = -EOPNOTSUPP,
+				    .text = "the daemon cannot reload its configuration" });
 }
 
 const struct method methods_status[] = {
