@@ -381,7 +381,7 @@ static int start_login(struct session *session, struct fault *fault)
 static void fail_later(struct session *session, const struct fault *fault)
 {
 	session->retry.fault = *fault;
-	session->nexus.state = MANAGER_SESSION_FAILED;
+	nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, NULL);
 	session->retry.at_ms = 0;
 	timer_set(session->retry.timer, 0);
 }
