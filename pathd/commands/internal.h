@@ -101,13 +101,6 @@ int map_rename(struct map *map, const char *name, const struct manager_reply *re
 /** Returns whether the map can be opened by its name and has a usable path. */
 bool map_can_be_opened(const struct map *map);
 /**
- * Returns a map that has a usable path, cannot be opened yet and matches @matches; NULL if there is
- * none.
- */
-const struct map *map_without_device(struct manager *manager,
-				     bool (*matches)(const void *owner, const struct map *map),
-				     const void *owner);
-/**
  * Schedules another check of the commands that wait for devices. Returns false if out of memory.
  */
 bool map_devices_poll_later(struct manager *manager);

@@ -167,6 +167,11 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
 	return manager->node.source;
 }
 
+void manager_node_ids(const struct manager *manager, struct manager_node_ids *out)
+{
+	*out = manager->node.ids;
+}
+
 static void undo_change(const struct command_change *change)
 {
 	struct manager_node *node = &change->manager->node;

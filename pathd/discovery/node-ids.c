@@ -8,13 +8,9 @@
 
 #include "discovery.h"
 #include "pathd/cause.h"
+#include "pathd/reservation-key.h"
 #include "util/log.h"
 #include "host/machine.h"
-
-void manager_node_ids(const struct manager *manager, struct manager_node_ids *out)
-{
-	*out = manager->node.ids;
-}
 
 static void find_ids(const struct manager *manager, struct manager_node_ids *out)
 {

@@ -305,7 +305,7 @@ static void free_objects(struct manager *manager)
 	while (!list_empty(&manager->nexuses))
 		free_nexus(list_first(&manager->nexuses, struct nexus, node));
 	while (!list_empty(&manager->maps))
-		map_free(list_first(&manager->maps, struct map, node));
+		map_destroy(list_first(&manager->maps, struct map, node));
 	while (!list_empty(&manager->portals))
 		portal_free(list_first(&manager->portals, struct portal, node));
 	isns_runs_cancel(&manager->isns_runs);

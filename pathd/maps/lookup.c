@@ -154,3 +154,27 @@ struct map *maps_next_touched(struct manager *manager)
 	list_remove(&map->links.dirty);
 	return map;
 }
+
+/* A map that has no path, is blocked or failed to load will not get a device soon. */
+static bool expects_device(const struct map *map)
+{
+	return !(map->holds & MAP_HOLD_REJECTED) && !map->published->spec.blocked &&
+	       map_count_usable(map, NULL) > 0;
+}
+
+const struct map *map_without_device(struct manager *manager,
+				     bool (*counts)(const void *owner, const struct map *map),
+				     const void *owner)
+{
+	struct map *map;
+	struct map *after;
+
+	list_for_each_safe(map, after, &manager->awaited_maps, links.awaited) {
+		if (!map->published ||
+		    manager->setup.plane_ops->host->map_ready(manager->plane, map->id))
+			list_remove(&map->links.awaited);
+		else if (expects_device(map) && counts(owner, map))
+			return map;
+	}
+	return NULL;
+}

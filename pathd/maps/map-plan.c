@@ -284,8 +284,8 @@ static void await_device(struct map *map)
 
 	if (!manager->setup.plane_ops->host)
 		return;
-	list_remove(&map->awaited);
-	list_append(&manager->awaited_maps, &map->awaited);
+	list_remove(&map->links.awaited);
+	list_append(&manager->awaited_maps, &map->links.awaited);
 }
 
 void map_plan_rename(struct map *map)

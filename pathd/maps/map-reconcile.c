@@ -121,17 +121,15 @@ static void notify_dependent_paths(struct map *map)
 	}
 }
 
-void map_reconcile(struct map *map)
+void map_refresh(struct map *map)
 {
-	if (map->members.count == 0 && map->users.count == 0 && map->life != MAP_REMOVAL_REFUSED) {
-		if (map->life != MAP_REMOVING)
-			map_remove(map, MAP_REMOVAL_UNUSED, NULL, NULL);
-		return;
-	}
 	map_store_luns(map);
 	map_update_attributes(map);
 	notify_dependent_paths(map);
-	reservation_reconcile(map);
+}
+
+void map_apply(struct map *map)
+{
 	map_choose_policy(map);
 	map_plan(map);
 	port_switch_reconcile(map);

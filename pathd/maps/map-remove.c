@@ -11,10 +11,10 @@ void map_free(struct map *map)
 {
 	struct manager *manager = map->manager;
 
+	assert(!map->reservation);
 	if (map->port_groups)
 		task_orphan(take(map->port_groups));
 	port_switch_free(map);
-	reservation_free(take(map->reservation));
 	conditions_free(&map->origin);
 	map_alerts_free(map);
 	map_clear_duplicate_warnings(map);
@@ -25,7 +25,7 @@ void map_free(struct map *map)
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
 	list_remove(&map->links.dirty);
 	map_settle_end(map);
-	list_remove(&map->awaited);
+	list_remove(&map->links.awaited);
 	list_remove(&map->node);
 	hash_remove(&manager->maps_by_id, &map->links.by_id);
 	lun_index_remove(&manager->maps_by_lun, &map->links.keys);
@@ -80,10 +80,6 @@ void map_remove(struct map *map, enum map_removal_reason why, map_removed_fn don
 	const struct plane_ops *ops = map->manager->setup.plane_ops;
 	const bool is_immediate = !map->published || !ops->host;
 
-	if (why == MAP_REMOVAL_UNUSED && is_immediate) {
-		map_free(map);
-		return;
-	}
 	/* A process may have just opened the map. The empty table releases the disks anyway. */
 	if (why == MAP_REMOVAL_UNUSED)
 		map_publish(map);

@@ -8,7 +8,7 @@ struct map;
 
 enum map_removal_reason {
 	MAP_REMOVAL_NONE,
-	MAP_REMOVAL_UNUSED,  /* it has no paths and no known users; the map is freed in the end */
+	MAP_REMOVAL_UNUSED,  /* it has no paths and no known users; map_reconcile() then frees it */
 	MAP_REMOVAL_COMMAND, /* it stays removed until map_unhide(), or until a path joins */
 	MAP_REMOVAL_FORCED,  /* like COMMAND, but even if the map is in use */
 	MAP_REMOVAL_LOGOUT,  /* its sessions are about to be logged out; see map_removal_end() */
@@ -26,7 +26,7 @@ struct map_removal {
 
 /**
  * map_remove - remove @map, which is not MAP_REMOVING, from the data plane.
- * @done: called once with the result; NULL for MAP_REMOVAL_UNUSED, which may free @map
+ * @done: called once with the result; NULL for MAP_REMOVAL_UNUSED
  *
  * The kernel data plane reports the result later, and refuses to remove an open map. If the map is
  * not published, or with the engine, @done is called before this function returns.

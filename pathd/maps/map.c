@@ -113,7 +113,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->status.state = MANAGER_MAP_NEW;
 	map->status.since_us = wall_clock_us();
 	list_init(&map->links.dirty);
-	list_init(&map->awaited);
+	list_init(&map->links.awaited);
 	list_init(&map->paths);
 	map_read_config(map);
 	map->record = map_record_for(manager, path);
@@ -154,7 +154,9 @@ void map_remove_path(struct path *path)
 
 	if (!map)
 		return;
-	reservation_remove_path(path);
+	map->protection.path_left |= path->key.known;
+	path->key = (struct path_key){ 0 };
+	path->registered = false;
 	list_remove(&path->in_map);
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;

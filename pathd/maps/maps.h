@@ -33,6 +33,13 @@ bool map_is_removed(const struct map *map);
 /** Writes the map's kernel device name to @name and returns it; "" if the map has no device. */
 const char *map_device(const struct map *map, char name[32]);
 bool map_asymmetric(const struct map *map);
+/**
+ * Returns a map that has a usable path, cannot be opened yet and matches @matches; NULL if there is
+ * none.
+ */
+const struct map *map_without_device(struct manager *manager,
+				     bool (*matches)(const void *owner, const struct map *map),
+				     const void *owner);
 void map_touch(struct map *map); /* schedules map_reconcile() */
 /** Removes the next map from the dirty list and returns it, or NULL if the list is empty. */
 struct map *maps_next_touched(struct manager *manager);
@@ -345,20 +352,13 @@ static inline bool path_knows_size(const struct path *path)
 	return path->dsm.lun.geometry.capacity_blocks != 0;
 }
 
-/* reservation.c, reservation-view.c: no effect on maps that do not use persistent reservations */
-/**
- * Enables or disables reservations as configured, and updates the state machine's list of paths.
- */
-void reservation_reconcile(struct map *map);
-void reservation_free(struct reservation *reservation);
-/** Removes @path from its map's reservation. Call before the path leaves the map. */
-void reservation_remove_path(struct path *path);
-/** Handles a command result that may indicate a change of the registered keys. */
-void reservation_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule);
-/**
- * Rereads the keys. Like reservation_on_rule(), for a result that a probe or port switch received.
- */
-void reservation_suspect(struct map *map);
+/* map-protection.c: no effect on maps that do not use persistent reservations */
+/** Records that the keys must be reread, after a result that a probe or port switch received. */
+void map_suspect_keys(struct map *map);
+/** Like map_suspect_keys(), for a command on @path whose result has matched @rule. */
+void path_suspect_key(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule);
+/** Allows or forbids I/O on @path. Returns whether that has enabled the path. */
+bool path_set_registered(struct path *path, bool registered);
 /**
  * Returns why a map that should use reservations cannot (no key, or no support by the LUN), or
  * NULL.
@@ -368,13 +368,7 @@ const char *reservation_why_unavailable(const struct map *map);
 bool reservation_is_checking(const struct map *map);
 /** Returns whether keys are being registered on the map's paths. */
 bool reservation_is_joining(const struct map *map);
-/** Returns whether another node has preempted this node's keys. @reservation may be NULL. */
-bool reservation_is_fenced(const struct reservation *reservation);
-/** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
-const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
 void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec);
-/** Returns whether any map has yet to determine if its reservation allows I/O. */
-bool reservations_pending(const struct manager *manager);
 
 /* passthrough.c */
 /**
@@ -524,17 +518,20 @@ void path_config_from(const struct config_map *config, struct dsm_path_config *o
 /* map-reconcile.c */
 /** Call when the data plane has started to fail the queued I/O. */
 void map_on_no_path_expired(struct map *map);
+/** Updates the map's attributes, and the paths that depend on other paths. */
+void map_refresh(struct map *map);
 /**
- * Recomputes the map's table and state, and publishes the table. May free @map.
+ * Recomputes the map's table and state, and publishes the table. Call after map_refresh().
  *
  * This can touch maps again, for example when a marginal path is enabled. The number of their state
  * changes bounds the repetitions.
  */
-void map_reconcile(struct map *map);
+void map_apply(struct map *map);
 
 /* map-remove.c */
 /** Lets a map that was removed by a command be published again. */
 void map_unhide(struct map *map);
+/** Frees a map that has no reservation. */
 void map_free(struct map *map);
 
 /* map-attributes.c */
@@ -621,10 +618,6 @@ bool map_publish(struct map *map);
 /** Makes the next map_publish() pass on a new name or alias, even if the table is unchanged. */
 void map_plan_rename(struct map *map);
 void map_choose_policy(struct map *map);
-
-/* reservation-fences.c */
-/** Returns the record of the fence that a peer has applied to this node, or NULL. */
-const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation);
 
 /* map-record.c */
 /** Returns the entry for the target @name, or NULL. */

@@ -23,6 +23,7 @@ maps_lib = static_library(
     'map-life.c',
     'map-lun.c',
     'map-plan.c',
+    'map-protection.c',
     'map-reconcile.c',
     'map-record.c',
     'map-remove.c',

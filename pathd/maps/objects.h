@@ -9,7 +9,6 @@
 #include "base/list.h"
 #include "core/command.h"
 #include "core/conditions.h"
-#include "reservations/reservations.h"
 #include "core/views.h"
 #include "pathd/dsm-path.h"
 #include "config/config.h"
@@ -213,6 +212,13 @@ enum path_membership {
 	PATH_RELEASED,  /* not claimed, on iSCSI: its disk was released to the host */
 };
 
+/** What the map's reservation knows about a path. Zeroed when the path leaves the map. */
+struct path_key {
+	uint32_t nexus; /* nexus->number as last passed to the reservation; 0: down */
+	bool known;     /* the path has been passed to the reservation */
+	bool conflict;  /* I/O on ->nexus got RESERVATION CONFLICT, which is not passed on yet */
+};
+
 struct path {
 	struct list node; /* in nexus->paths */
 	struct event_origin origin;
@@ -231,7 +237,7 @@ struct path {
 	uint64_t duplicate_check_seq; /* manager->wwid_check_seq when it first looked like a duplicate LUN, or 0 */
 	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
 	bool registered; /* the map's reservation allows I/O on it; false without a reservation */
-	uint32_t reserved_nexus; /* nexus->number as last passed to the reservation; 0: down */
+	struct path_key key;
 	uint64_t lun;
 	struct dsm_path dsm;
 	struct path_setting setting;
@@ -310,11 +316,12 @@ struct map_table {
 	struct plane_path paths[];
 };
 
-/** How a map is found. Only map.c, lookup.c and map-remove.c use this. */
+/** The lists and indexes that contain a map. Only maps/ uses this. */
 struct map_links {
 	struct hash_node by_id;
 	struct lun_index_keys *keys; /* in manager->maps_by_lun */
 	struct list dirty;           /* in manager->dirty_maps, or unlinked */
+	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
 };
 
 /** Storage for options that are derived from the configuration. Only map.c changes this. */
@@ -369,6 +376,17 @@ struct map_users {
 	bool refreshing; /* the data plane is counting them again */
 };
 
+/** What a map and its reservation exchange; see map-protection.c. Zeroed without a reservation. */
+struct map_protection {
+	/* Set by reservations/. */
+	const struct dsm_reservation *pr;
+	bool leaving; /* no longer configured: it only unregisters keys, and blocks no I/O */
+	/* Set by maps/, and cleared when reservations/ has read them. */
+	bool path_left;
+	bool suspect;   /* the keys may have changed */
+	bool preempted; /* a unit attention has reported a preemption */
+};
+
 struct map {
 	struct list node; /* in manager->maps */
 	struct map_links links;
@@ -391,11 +409,11 @@ struct map {
 	struct map_plan plan;
 	struct map_settling settling;
 	struct map_table *published; /* NULL: the map does not exist in the data plane */
-	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
 	struct map_status status;
 	struct map_outage outage;
 	struct map_users users;
 	struct reservation *reservation; /* NULL: it does not use persistent reservations */
+	struct map_protection protection;
 	struct map_alerts *alerts;       /* alerts of its LUN; NULL: none so far */
 	struct task *port_groups;        /* the running REPORT TARGET PORT GROUPS, or NULL */
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */

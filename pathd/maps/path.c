@@ -362,7 +362,7 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 	manager_settle_soon(path->nexus->manager);
 	compare_identity(path);
 	if ((events & DSM_EVENT_RESV_CHECK) && path->map)
-		reservation_suspect(path->map);
+		map_suspect_keys(path->map);
 	map_recheck_path_auth(path);
 	if (!path->map && !lun_may_keep_path(path)) {
 		path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
@@ -429,7 +429,7 @@ bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rul
 	};
 
 	if (rule->events & DSM_EVENT_RESV_CHECK)
-		reservation_on_rule(path, nexus_number, rule);
+		path_suspect_key(path, nexus_number, rule);
 	if (path->map)
 		map_alerts_on_rule(path->map, rule);
 	return path_event(path, &event);

@@ -194,7 +194,7 @@ static void on_response(struct task *task, const struct plane_result *result)
 	map_touch(map);
 	if (result->outcome == PLANE_OUTCOME_RESPONSE &&
 	    result->status == SCSI_RESERVATION_CONFLICT)
-		reservation_suspect(map);
+		map_suspect_keys(map);
 	else if (switch_result == DSM_SWITCH_RESULT_ATTENTION &&
 		 path) /* it is reported only once */
 		path_on_rule(path, nexus_number, dsm_classify(&outcome), false);

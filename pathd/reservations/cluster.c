@@ -162,7 +162,7 @@ static size_t find_absent_gateways(const struct map *map,
 		    nexus_should_provide_path(nexus, map->record))
 			gateways[count++] = reservation_gateway(nexus);
 	list_for_each(path, &map->paths, in_map)
-		if (path->reserved_nexus == 0 && count < DSM_RESERVATION_GATEWAYS_MAX)
+		if (path->key.nexus == 0 && count < DSM_RESERVATION_GATEWAYS_MAX)
 			gateways[count++] = reservation_gateway(path->nexus);
 	return count;
 }

@@ -9,41 +9,6 @@
 
 /* ---- queries for the manager ---- */
 
-const char *reservation_why_unavailable(const struct map *map)
-{
-	struct dsm_reservation_view view;
-
-	if (!reservation_wanted(map->manager, map->config, map->record))
-		return NULL;
-	if (!map->reservation)
-		return map->manager->node.corosync
-			       ? "corosync has not provided the cluster and node IDs"
-			       : "this node has no key: set cluster-id and node-id";
-	dsm_reservation_view(map->reservation->pr, &view);
-	return view.state == DSM_RESERVATION_STATE_UNSUPPORTED
-		       ? "the LUN does not support persistent reservations"
-		       : NULL;
-}
-
-bool reservation_is_checking(const struct map *map)
-{
-	struct dsm_reservation_view view = { 0 };
-
-	if (map->reservation)
-		dsm_reservation_view(map->reservation->pr, &view);
-	return view.checking;
-}
-
-bool reservation_is_joining(const struct map *map)
-{
-	struct dsm_reservation_view view;
-
-	if (!map->reservation)
-		return false;
-	dsm_reservation_view(map->reservation->pr, &view);
-	return view.state == DSM_RESERVATION_STATE_JOINING;
-}
-
 bool reservation_is_fenced(const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
@@ -89,18 +54,6 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 		break;
 	}
 	return NULL;
-}
-
-void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec)
-{
-	struct dsm_reservation_view view;
-
-	if (!map->reservation || map->reservation->leaving)
-		return;
-	dsm_reservation_view(map->reservation->pr, &view);
-	spec->protected = true;
-	spec->blocked = dsm_reservation_blocked(map->reservation->pr);
-	spec->checks = view.checks;
 }
 
 bool reservations_pending(const struct manager *manager)

@@ -117,10 +117,6 @@ static void log_state(struct reservation *reservation)
 	}
 }
 
-/*
- * Enables or disables each path. Incrementing ->enable_seq makes the data plane clear earlier
- * failures.
- */
 static void update_path_access(struct reservation *reservation)
 {
 	struct path *path;
@@ -133,12 +129,8 @@ static void update_path_access(struct reservation *reservation)
 			(reservation->writes_allowed &&
 			 dsm_reservation_allows_io(reservation->pr, path->id, path->nexus->number));
 
-		if (allowed && !path->registered) {
-			path->enable_seq++;
-			path->nexus->manager->paths_placed++;
+		if (path_set_registered(path, allowed))
 			size_unknown |= !path_knows_size(path);
-		}
-		path->registered = allowed;
 	}
 	map_touch(reservation->map);
 	if (size_unknown)
@@ -222,7 +214,7 @@ static void cache_keys(struct reservation *reservation, const uint8_t *data, siz
 	reservation_update_conditions(reservation);
 }
 
-void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event)
+static void handle(struct reservation *reservation, struct dsm_reservation_event *event)
 {
 	uint64_t wake_ms;
 	uint32_t actions;
@@ -247,6 +239,56 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 	if (actions & DSM_RESERVATION_DO_DONE && !reservation->lun->dsm.busy)
 		reservation_on_translated(reservation);
 	cluster_wake(reservation->map->manager->cluster, reservation->lun);
+}
+
+/* A path that has left the map and joined it again is a new path for the state machine. */
+static void remove_left_path(struct map *map)
+{
+	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_PATH_GONE };
+	struct dsm_reservation_view view;
+
+	dsm_reservation_view(map->reservation->pr, &view);
+	for (size_t i = 0; i < view.nexus_count; i++) {
+		const struct path *path = map_path(map, view.nexuses[i].path.id);
+
+		if (path && path->key.known)
+			continue;
+		event.path.id = view.nexuses[i].path.id;
+		handle(map->reservation, &event);
+		return;
+	}
+	map->protection.path_left = false;
+}
+
+/* Passes the results that the map has recorded to the state machine; see struct map_protection. */
+static void catch_up(struct map *map)
+{
+	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_SUSPECT };
+	struct path *path;
+
+	while (map->protection.path_left)
+		remove_left_path(map);
+	if (!map->protection.suspect)
+		return;
+	event.preempted = map->protection.preempted;
+	map->protection.suspect = map->protection.preempted = false;
+	list_for_each(path, &map->paths, in_map) {
+		if (!path->key.conflict)
+			continue;
+		path->key.conflict = false;
+		event.path = (struct dsm_reservation_path){ .id = path->id,
+							    .nexus = path->key.nexus };
+		event.conflict = true;
+		handle(map->reservation, &event);
+	}
+	if (!event.conflict)
+		handle(map->reservation, &event);
+}
+
+void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event)
+{
+	catch_up(reservation->map); /* keeps the events in order */
+	handle(reservation, event);
 }
 
 /* ---- configuration, creation and destruction ---- */
@@ -313,10 +355,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-void reservation_free(struct reservation *reservation)
+static void reservation_free(struct reservation *reservation)
 {
-	if (!reservation)
-		return;
 	if (reservation->task)
 		task_orphan(take(reservation->task));
 	cluster_detach(reservation);
@@ -348,6 +388,7 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 	dsm_reservation_init(reservation->pr, &reservation->config,
 			     record->intent == DSM_RESERVATION_NEW ? NULL : record,
 			     manager_now_ms(map->manager));
+	map->protection = (struct map_protection){ .pr = reservation->pr, .leaving = leaving };
 	return reservation;
 }
 
@@ -400,9 +441,9 @@ static void sync_path(struct reservation *reservation, struct path *path)
 		.path.id = path->id,
 	};
 
-	if (nexus == path->reserved_nexus)
+	if (nexus == path->key.nexus)
 		return;
-	path->reserved_nexus = nexus;
+	path->key = (struct path_key){ .nexus = nexus, .known = true };
 	path->registered =
 		reservation->leaving; /* otherwise update_path_access() enables it again */
 	if (up)
@@ -410,29 +451,19 @@ static void sync_path(struct reservation *reservation, struct path *path)
 	reservation_feed(reservation, &event);
 }
 
-void reservation_remove_path(struct path *path)
-{
-	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_PATH_GONE,
-		.path.id = path->id,
-	};
-
-	path->registered = false;
-	if (path->map->reservation && !path->nexus->manager->closing)
-		reservation_feed(path->map->reservation, &event);
-	path->reserved_nexus = 0;
-}
-
 static void unprotect(struct map *map)
 {
 	struct path *path;
 
+	if (!map->reservation)
+		return;
+	map->protection = (struct map_protection){ 0 };
 	reservation_free(take(map->reservation));
 	condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
 	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
 	list_for_each(path, &map->paths, in_map) {
 		path->registered = false;
-		path->reserved_nexus = 0;
+		path->key = (struct path_key){ 0 };
 	}
 }
 
@@ -482,8 +513,10 @@ static bool is_still_leaving(const struct map *map)
 		(record->intent == DSM_RESERVATION_UNREGISTERED && record->key != 0));
 }
 
-void reservation_reconcile(struct map *map)
+/* Enables or disables the reservation as configured, and updates its list of paths. */
+static void reservation_reconcile(struct map *map)
 {
+	catch_up(map);
 	if (map->reservation && map->reservation->leaving) {
 		if (is_still_leaving(map)) {
 			sync_paths(map->reservation);
@@ -492,8 +525,7 @@ void reservation_reconcile(struct map *map)
 		unprotect(map);
 	}
 	if (!is_to_be_protected(map)) {
-		if (map->reservation)
-			unprotect(map);
+		unprotect(map);
 		return;
 	}
 	if (!map->reservation)
@@ -506,24 +538,23 @@ void reservation_reconcile(struct map *map)
 	reservation_update_conditions(map->reservation);
 }
 
-void reservation_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule)
+void map_destroy(struct map *map)
 {
-	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_SUSPECT,
-		.path = { .id = path->id, .nexus = nexus_number },
-		/* A conflict on a path check does not show that reads and writes would conflict. */
-		.conflict = rule->status == SCSI_RESERVATION_CONFLICT &&
-			    rule->commands != DSM_COMMAND_PROBE,
-		.preempted = rule->action == DSM_ACTION_PREEMPT_UA,
-	};
-
-	if (path->map && path->map->reservation)
-		reservation_feed(path->map->reservation, &event);
+	unprotect(map);
+	map_free(map);
 }
 
-void reservation_suspect(struct map *map)
+void map_reconcile(struct map *map)
 {
-	if (map->reservation)
-		reservation_feed(map->reservation, &(struct dsm_reservation_event){
-							   .kind = DSM_RESERVATION_SUSPECT });
+	catch_up(map);
+	if (map->members.count > 0 || map->users.count > 0 || map->life == MAP_REMOVAL_REFUSED) {
+		map_refresh(map);
+		reservation_reconcile(map);
+		map_apply(map);
+	} else if (map->life != MAP_REMOVING) {
+		if (map->published && map->manager->setup.plane_ops->host)
+			map_remove(map, MAP_REMOVAL_UNUSED, NULL, NULL);
+		else
+			map_destroy(map);
+	}
 }

@@ -9,7 +9,7 @@
 #include "pathd/dsm-reservation.h"
 #include "pathd/reservation-key.h"
 
-#include "manager/manager.h"
+#include "core/manager-types.h"
 
 void manager_node_ids(const struct manager *manager, struct manager_node_ids *out);
 
@@ -55,6 +55,8 @@ int manager_reservation_change(struct manager *manager,
 			       const struct manager_reply *reply, struct fault *fault);
 
 struct json_object;
+struct map;
+struct reservation;
 struct store_fence;
 struct store_image;
 
@@ -65,6 +67,19 @@ int reservations_open(struct manager *manager, const struct store_image *image,
 void reservations_configure(struct manager *manager);
 /** Drops all requests without a reply. Call after freeing the maps. */
 void reservations_close(struct manager *manager);
+
+/** Updates a touched map and its reservation, and publishes its table. May free @map. */
+void map_reconcile(struct map *map);
+/** Frees the map and its reservation. The keys stay registered. */
+void map_destroy(struct map *map);
+/** Returns whether another node has preempted this node's keys. @reservation may be NULL. */
+bool reservation_is_fenced(const struct reservation *reservation);
+/** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
+const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
+/** Returns whether any map has yet to determine if its reservation allows I/O. */
+bool reservations_pending(const struct manager *manager);
+/** Returns the record of the fence that a peer has applied to this node, or NULL. */
+const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation);
 
 /** Sets *@out to the reply of ListMembers. Returns 0, or -EOPNOTSUPP if there is no arbiter. */
 int manager_describe_members(struct manager *manager, struct json_object **out,

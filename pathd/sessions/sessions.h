@@ -9,6 +9,7 @@
 #include "discovery/discovery.h"
 #include "objects.h"
 #include "pathd/dsm-drain.h"
+#include "reservations/reservations.h"
 
 struct ipsec_portal;
 

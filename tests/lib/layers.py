@@ -20,7 +20,7 @@ class Table:
     """The contents of tests/layers, which describes the format."""
 
     def __init__(self, path):
-        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "unreachable", "largest-cycle", "fields", "include", "call")}
+        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "largest-cycle", "fields")}
         for line in path.read_text().splitlines():
             words = line.partition("#")[0].split()
             if words and words[0] not in self.rows:
@@ -121,25 +121,19 @@ def checks(source, build):
     calls, unread = read_calls(source, build, files)
 
     yield "every source file is in a layer", sorted(file for file in files if not table.directory_of(file))
-    named = [*table.level, *table.for_tools, *(directory for row in table.rows["unreachable"] for directory in row)]
+    named = [*table.level, *table.for_tools]
     yield "every path in the table exists", [path for path in named if not (source / path).exists()]
     yield "every quoted include names a source file", unknown
     yield "every C file has an object with symbols", unread
 
     for kind, edges in ("include", includes), ("call", calls):
         upward = {edge for edge in edges if not table.allows(*edge)}
-        listed = set(table.rows[kind])
-        yield f"every {kind} follows the layers or is a listed exception", [
-            f"{kind} {' '.join(edge)} ({', '.join(sorted(edges[edge]))})" for edge in sorted(upward - listed)]
-        yield f"every listed {kind} exception still exists", [f"{kind} {' '.join(edge)}" for edge in sorted(listed - upward)]
+        yield f"every {kind} follows the layers", [
+            f"{kind} {' '.join(edge)} ({', '.join(sorted(edges[edge]))})" for edge in sorted(upward)]
 
     callees = collections.defaultdict(list)
     for caller, callee in sorted(calls):
         callees[caller].append(callee)
-    for start, end in table.rows["unreachable"]:
-        chains = call_chains(callees, sorted(file for file in files if file.startswith(start)))
-        yield f"no chain of calls leads from {start} to {end}", [
-            " -> ".join(chain) for file, chain in chains.items() if file.startswith(end)]
 
     limit = int(table.rows["largest-cycle"][0][0])
     cycle = largest_cycle(callees, sorted(file for file in files if file.startswith("pathd/")))
