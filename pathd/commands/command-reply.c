@@ -78,7 +78,7 @@ void commands_flush(struct manager *manager, bool may_finish)
 	struct command *command;
 	struct command *after;
 
-	list_for_each_safe(command, after, &manager->commands, node) {
+	list_for_each_safe(command, after, &manager->core.commands, node) {
 		deliver_parts(command);
 		if (command->refs > 0 || !may_finish || waits_for_device(command))
 			continue;

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "internal.h"
 #include "util/timer.h"
 
 #define POLL_MAX_MS 500
@@ -117,4 +118,15 @@ void command_wait_end(struct command_wait *wait, const struct fault *fault)
 	command_release(wait->command);
 	sd_event_source_disable_unref(wait->timer);
 	list_remove(&wait->node);
+}
+
+void operations_init(struct manager_operations *operations)
+{
+	list_init(&operations->discoveries);
+	list_init(&operations->pings);
+	list_init(&operations->login_changes);
+	list_init(&operations->lun_attaches);
+	list_init(&operations->lun_detaches);
+	list_init(&operations->logouts);
+	list_init(&operations->config_steps);
 }

@@ -19,7 +19,7 @@ void reconcile_report_unknown(struct manager *manager, struct command *reload_co
 	const struct reconcile_step *step;
 	struct fault fault;
 
-	list_for_each(step, &manager->config_steps, node)
+	list_for_each(step, &manager->operations->config_steps, node)
 		if (step->reload_command == reload_command)
 			return;
 	for (size_t i = 0; reload_command && config_objects && i < config_objects->count; i++) {
@@ -109,7 +109,7 @@ static bool has_pending_step(const struct manager *manager, const char *target_n
 {
 	const struct reconcile_step *step;
 
-	list_for_each(step, &manager->config_steps, node)
+	list_for_each(step, &manager->operations->config_steps, node)
 		if (strcmp(step->target_name, target_name) == 0 &&
 		    strcmp(step->portal, portal) == 0 &&
 		    (login_id == 0 || step->login_id == 0 || step->login_id == login_id))
@@ -334,7 +334,7 @@ static void delete_login(struct reconcile_step *step)
 {
 	struct login_record *record;
 
-	list_for_each(record, &step->manager->login_records, node)
+	list_for_each(record, &step->manager->sessions->login_records, node)
 		if (record->id == step->login_id) {
 			if (!is_declared(step->manager, record)) {
 				remove_declared_portals(record->target);
@@ -390,7 +390,7 @@ void reconcile_remove_logins(struct manager *manager, struct command *reload_com
 	const struct login_record *record;
 	const struct login_record *after;
 
-	list_for_each_safe(record, after, &manager->login_records, node) {
+	list_for_each_safe(record, after, &manager->sessions->login_records, node) {
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
 		iscsi_address_format(&record->address, false, portal);

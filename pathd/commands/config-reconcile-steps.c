@@ -24,7 +24,7 @@ struct reconcile_step *reconcile_step_new(struct manager *manager, struct comman
 	step->manager = manager;
 	step->reload_command = command_hold(reload_command);
 	step->detail = detail;
-	list_append(&manager->config_steps, &step->node);
+	list_append(&manager->operations->config_steps, &step->node);
 	return step;
 }
 
@@ -36,18 +36,18 @@ void reconcile_step_free(struct reconcile_step *step)
 
 void reconcile_free_steps(struct manager *manager)
 {
-	while (!list_empty(&manager->config_steps))
-		reconcile_step_free(
-			list_first(&manager->config_steps, struct reconcile_step, node));
+	while (!list_empty(&manager->operations->config_steps))
+		reconcile_step_free(list_first(&manager->operations->config_steps,
+					       struct reconcile_step, node));
 }
 
 void reconcile_continue(struct manager *manager, struct command *reload_command, bool is_map_step)
 {
 	const struct reconcile_step *step;
 	struct reconcile_step *maps; /* placeholder, pending until all map steps have started */
-	bool last = reload_command && !is_map_step && !manager->closing;
+	bool last = reload_command && !is_map_step && !manager->life.closing;
 
-	list_for_each(step, &manager->config_steps, node)
+	list_for_each(step, &manager->operations->config_steps, node)
 		last &= step->reload_command != reload_command || step->is_map_step;
 	maps = last ? reconcile_step_new(manager, reload_command, NULL) : NULL;
 	if (last)

@@ -10,7 +10,7 @@
 
 /** An internal command, issued for a reload or in the background. */
 struct reconcile_step {
-	struct list node; /* in manager->config_steps */
+	struct list node; /* in manager->operations->config_steps */
 	struct manager *manager;
 	struct command *reload_command;    /* receives the result; NULL: none */
 	char target_name[ISCSI_NAME_SIZE]; /* target of a login or logout; otherwise "" */

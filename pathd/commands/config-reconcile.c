@@ -35,7 +35,7 @@ static bool is_being_added(const struct manager *manager, const struct command *
 {
 	const struct reconcile_step *step;
 
-	list_for_each(step, &manager->config_steps, node)
+	list_for_each(step, &manager->operations->config_steps, node)
 		if (step->reload_command == reload_command &&
 		    step->on_success == log_in_after_discovery &&
 		    strcmp(strchr(step->object, ' ') + 1, portal) == 0)
@@ -109,7 +109,7 @@ static void remove_undeclared_portals(struct manager *manager, struct command *r
 	const struct portal *portal;
 	const struct portal *after;
 
-	list_for_each_safe(portal, after, &manager->portals, node) {
+	list_for_each_safe(portal, after, &manager->discovery->portals, node) {
 		struct reconcile_step *step;
 		struct manager_reply reply;
 		struct fault fault = { 0 };
@@ -159,7 +159,7 @@ static bool waits_for_name(const struct manager *manager, const struct map_recor
 {
 	const struct map_record *other;
 
-	list_for_each(other, &manager->map_records, node)
+	list_for_each(other, &manager->maps->records, node)
 		if (other != record && is_misnamed(other) &&
 		    strcmp(other->stored.name, record->declared->map.name) == 0)
 			return true;
@@ -199,7 +199,7 @@ static void rename_maps(struct manager *manager, struct command *reload_command)
 	bool any = false;
 	char name[PLANE_NAME_MAX];
 
-	list_for_each(record, &manager->map_records, node) {
+	list_for_each(record, &manager->maps->records, node) {
 		if (!is_misnamed(record) || record->changing) {
 			any |= record->changing;
 		} else if (waits_for_name(manager, record)) {
@@ -239,7 +239,7 @@ void reconcile_map_settings(struct manager *manager, struct command *reload_comm
 {
 	struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node) {
+	list_for_each(record, &manager->maps->records, node) {
 		char object[PLANE_NAME_MAX + 8];
 
 		snprintf(object, sizeof(object), "map %s", record->stored.name);
@@ -260,7 +260,7 @@ void reconcile_at_startup(struct manager *manager)
 {
 	struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		record->config_changed = false; /* the settings at startup are not a change */
 	add_portals(manager, NULL);
 	reconcile_add_logins(manager, NULL);

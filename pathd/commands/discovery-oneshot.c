@@ -11,7 +11,7 @@
 #include "internal.h"
 
 struct oneshot {
-	struct list node; /* in manager->discoveries */
+	struct list node; /* in manager->operations->discoveries */
 	struct manager *manager;
 	struct iscsi_address portal;
 	struct store_options options;
@@ -30,8 +30,8 @@ static void free_oneshot(struct oneshot *oneshot)
 
 void discovery_oneshots_free(struct manager *manager)
 {
-	while (!list_empty(&manager->discoveries))
-		free_oneshot(list_first(&manager->discoveries, struct oneshot, node));
+	while (!list_empty(&manager->operations->discoveries))
+		free_oneshot(list_first(&manager->operations->discoveries, struct oneshot, node));
 }
 
 static void report_targets(const struct oneshot *oneshot, const struct iscsi_discovery *found)
@@ -102,10 +102,10 @@ int manager_discover(struct manager *manager, const char *portal,
 
 	if (!oneshot)
 		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
-	list_append(&manager->discoveries, &oneshot->node);
+	list_append(&manager->operations->discoveries, &oneshot->node);
 	oneshot->manager = manager;
 	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */
-	oneshot->number = manager->last_portal++;
+	oneshot->number = portal_new_number(manager);
 	code = iscsi_address_parse(portal, &oneshot->portal, fault);
 	if (code == 0)
 		code = iscsi_address_check(&oneshot->portal, fault);

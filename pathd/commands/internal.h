@@ -7,6 +7,23 @@
 #include "maps/luns.h"
 #include "sessions/sessions.h"
 
+/** The part of struct manager that commands/ writes: the commands in progress. */
+struct manager_operations {
+	struct list discoveries; /* struct oneshot: one-shot discoveries */
+	struct list pings;
+	bool ipsec_changing;       /* a command is adding or removing an IPsec portal */
+	struct list login_changes; /* being written to the state database */
+	/* polls manager->maps->awaited while a command waits; created on first use */
+	sd_event_source *devices_timer;
+	struct list lun_attaches; /* attach commands in progress */
+	struct list lun_detaches; /* detach commands in progress */
+	struct list logouts;      /* logouts that wait for maps to be closed */
+	struct list config_steps; /* commands that apply the configuration files */
+};
+
+/* command-steps.c */
+void operations_init(struct manager_operations *operations);
+
 /* logout.c */
 void logouts_free(struct manager *manager);
 
@@ -52,12 +69,14 @@ void corosync_watch_free(struct corosync_watch *watch);
 /** Reads the secret files and starts polling corosync. Call it after node_load(). Blocks. */
 int node_settings_load(struct manager *manager, const struct store_image *image,
 		       struct fault *fault);
+/** Discards the target secret of the previous run. Call after the stored logins have started. */
+void node_settings_end_startup(struct manager *manager);
 void node_settings_free(struct manager *manager);
 /** Rereads the secret files listed in pathd.conf, in a worker thread. */
 void node_reload_secrets(struct manager *manager);
 /**
  * Stores new node settings and then applies them. @node is a modified copy of
- * manager->node.planned.
+ * manager->node_settings.planned.
  */
 int node_store(struct manager *manager, const struct store_node *node,
 	       const struct manager_reply *reply, struct fault *fault);
@@ -104,3 +123,4 @@ bool map_can_be_opened(const struct map *map);
  * Schedules another check of the commands that wait for devices. Returns false if out of memory.
  */
 bool map_devices_poll_later(struct manager *manager);
+void map_devices_stop(struct manager *manager);

@@ -49,7 +49,7 @@ static int check_can_change(const struct manager *manager, struct fault *fault)
 		return fault_set_cause(fault, CAUSE_EARLY_BOOT_INSTANCE, -EAGAIN,
 				       "only the early-boot instance of pathd is running, and it "
 				       "does not support IPsec");
-	if (manager->ipsec_changing)
+	if (manager->operations->ipsec_changing)
 		return fault_set(fault, -EALREADY, "another IPsec change is in progress");
 	return 0;
 }
@@ -62,7 +62,7 @@ static int check_sessions(const struct ipsec_portal *portal, const char *then, s
 {
 	const struct session *session;
 
-	list_for_each(session, &portal->manager->sessions, node)
+	list_for_each(session, &portal->manager->sessions->all, node)
 		if (session->nexus.number != 0 && ipsec_applies_to(portal, session))
 			return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 					       "session %u is logged in to this portal; it would be "
@@ -106,7 +106,7 @@ static void on_added(void *owner, int code, const struct fault *fault)
 	struct ipsec_portal *portal = code < 0 ? NULL
 					       : ipsec_find_named(manager, &change->stored.address);
 
-	manager->ipsec_changing = false;
+	manager->operations->ipsec_changing = false;
 	if (code == 0 && !portal)
 		portal = ipsec_portal_new(manager, &change->stored);
 	if (portal) {
@@ -133,7 +133,7 @@ static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
 	const struct session *session;
 	const struct path *path;
 
-	list_for_each(session, &wanted->manager->sessions, node)
+	list_for_each(session, &wanted->manager->sessions->all, node)
 		list_for_each(path, &session->nexus.paths, node)
 			if (path->map && map_record_is_system(wanted->manager, path->map->record) &&
 			    ipsec_applies_to(wanted, session))
@@ -150,7 +150,7 @@ static int check_new(const struct ipsec_portal *wanted, bool force, struct fault
 {
 	const struct ipsec_portal *portal;
 
-	list_for_each(portal, &wanted->manager->ipsec_portals, node) {
+	list_for_each(portal, &wanted->manager->ipsec->portals, node) {
 		struct iscsi_address other = wanted->stored.address;
 
 		other.port = portal->stored.address.port;
@@ -192,7 +192,7 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 		command_discard(change->command);
 		return fault->code;
 	}
-	manager->ipsec_changing = true;
+	manager->operations->ipsec_changing = true;
 	take(change);
 	return 0;
 }
@@ -204,7 +204,7 @@ static void drop_sessions(const struct ipsec_portal *portal)
 {
 	struct session *session, *after;
 
-	list_for_each_safe(session, after, &portal->manager->sessions, node)
+	list_for_each_safe(session, after, &portal->manager->sessions->all, node)
 		if (ipsec_applies_to(portal, session))
 			manager_session_drop(portal->manager, session->nexus.id, NULL);
 }
@@ -214,7 +214,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	cleanup(freep) struct ipsec_change *change = owner;
 	struct ipsec_portal *portal = change->portal;
 
-	change->manager->ipsec_changing = false;
+	change->manager->operations->ipsec_changing = false;
 	if (code < 0) {
 		portal->on_teardown = NULL;
 		portal->teardown_owner = NULL;
@@ -252,7 +252,7 @@ static int reply_not_found(struct manager *manager, const struct iscsi_address *
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	const struct ipsec_portal *portal;
 
-	list_for_each(portal, &manager->ipsec_portals, node)
+	list_for_each(portal, &manager->ipsec->portals, node)
 		removed_suggest(&others, portal->name);
 	return removed_reply(manager, reply, NOUN, iscsi_address_format(address, false, name),
 			     &others, CAUSE_FROM_ERRNO, fault);
@@ -281,7 +281,7 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 		command_discard(change->command);
 		return fault_set(fault, -ENOMEM, "cannot change the IPsec settings: out of memory");
 	}
-	manager->ipsec_changing = true;
+	manager->operations->ipsec_changing = true;
 	take(change);
 	return 0;
 }
@@ -293,7 +293,7 @@ static size_t count_sessions(const struct ipsec_portal *portal)
 	const struct session *session;
 	size_t count = 0;
 
-	list_for_each(session, &portal->manager->sessions, node)
+	list_for_each(session, &portal->manager->sessions->all, node)
 		count += session->nexus.number != 0 && ipsec_applies_to(portal, session);
 	return count;
 }
@@ -303,7 +303,7 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 	struct json_object *portals = json_object_new_array();
 	const struct ipsec_portal *portal;
 
-	list_for_each(portal, &manager->ipsec_portals, node) {
+	list_for_each(portal, &manager->ipsec->portals, node) {
 		const bool failed = portal->state == IPSEC_FAILED;
 		const bool has_key = portal->stored.key.length > 0;
 		const bool own = portal->state == IPSEC_OWN ||
@@ -332,7 +332,7 @@ size_t manager_visit_ipsec(struct manager *manager,
 	const struct ipsec_portal *portal;
 	size_t count = 0;
 
-	list_for_each(portal, &manager->ipsec_portals, node) {
+	list_for_each(portal, &manager->ipsec->portals, node) {
 		visit(owner, portal->name, portal->state == IPSEC_FAILED ? &portal->fault : NULL);
 		count++;
 	}

@@ -23,7 +23,7 @@ struct planned_session {
  * A login command that waits for the state database, or for an earlier command for the same target.
  */
 struct login_change {
-	struct list node; /* in manager->login_changes, oldest first */
+	struct list node; /* in manager->operations->login_changes, oldest first */
 	struct manager *manager;
 	char target_name[ISCSI_NAME_SIZE];
 	char spelling[ISCSI_NAME_SIZE]; /* target name as the caller wrote it */

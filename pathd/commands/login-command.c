@@ -139,7 +139,7 @@ static uint64_t choose_login_id(struct manager *manager, const struct target *ta
 {
 	const struct login_record *record = login_record_at(target, slot);
 
-	return record ? record->id : manager->next_login_id++;
+	return record ? record->id : store_next_login_id(manager->setup.store);
 }
 
 static bool stores_any(const struct login_change *change)
@@ -318,7 +318,7 @@ static struct login_change *first_change(struct manager *manager, const char *ta
 {
 	struct login_change *change;
 
-	list_for_each(change, &manager->login_changes, node)
+	list_for_each(change, &manager->operations->login_changes, node)
 		if (strcmp(change->target_name, target_name) == 0)
 			return change;
 	return NULL;
@@ -390,7 +390,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 
 	if (!change)
 		return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
-	list_append(&manager->login_changes, &change->node);
+	list_append(&manager->operations->login_changes, &change->node);
 	change->manager = manager;
 	change->sessions = options && options->sessions > 0 ? options->sessions : 1;
 	change->explicit_portals = portal_count > 0 && !(options && options->discovered);

@@ -43,7 +43,7 @@ static const struct planned_session *find_pending_slot(struct manager *manager,
 {
 	const struct login_change *change;
 
-	list_for_each(change, &manager->login_changes, node)
+	list_for_each(change, &manager->operations->login_changes, node)
 		for (size_t i = 0; i < change->count; i++)
 			if (change->planned[i].slot == slot &&
 			    strcmp(change->target_name, target->name) == 0)

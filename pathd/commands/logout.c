@@ -34,7 +34,8 @@ struct skipped {
 
 /* A logout that waits for maps and disks to be closed. */
 struct logout_op {
-	struct command_wait wait; /* in manager->logouts; the deadline is that of the disk check */
+	struct command_wait
+		wait; /* in manager->operations->logouts; the deadline is that of the disk check */
 	struct manager_session_selector
 		which; /* its strings are ->target and ->portal, which are owned */
 	char *target;
@@ -55,7 +56,7 @@ static int check_logout(struct manager *manager, const struct manager_session_se
 	const struct nexus *port = NULL;
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (!nexus_selected(nexus, which))
 			continue;
 		if (nexus->kind == NEXUS_ISCSI)
@@ -137,10 +138,10 @@ static int check_unscanned_sessions(const struct manager *manager,
 	const struct map_record *record;
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (nexus->presence.state == NEXUS_KNOWN || !will_log_out(nexus, which))
 			continue;
-		list_for_each(record, &manager->map_records, node)
+		list_for_each(record, &manager->maps->records, node)
 			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
 				return fault_set_cause(
 					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
@@ -164,7 +165,7 @@ static int check_users(struct manager *manager, const struct manager_session_sel
 {
 	struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if (map_may_be_in_use(map) && affects_users(map, which))
 			return fail_in_use(map, which->keep_used_paths, fault);
 	return 0;
@@ -174,7 +175,7 @@ static void clear_needed(struct manager *manager)
 {
 	struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		nexus->logout_exempt = false;
 }
 
@@ -193,7 +194,7 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 
 	if (!which->all)
 		return;
-	list_for_each(map, &manager->maps, node) {
+	list_for_each(map, &manager->maps->all, node) {
 		if (!(ended ? map->published != NULL : map_may_be_in_use(map)) ||
 		    !loses_last_path(map, which))
 			continue;
@@ -216,7 +217,7 @@ static void log_out(struct manager *manager, const struct manager_session_select
 	struct session *session;
 	struct session *after;
 
-	list_for_each_safe(session, after, &manager->sessions, node) {
+	list_for_each_safe(session, after, &manager->sessions->all, node) {
 		if (!will_log_out(&session->nexus, which))
 			continue;
 		if (session->logout_command)
@@ -242,7 +243,7 @@ static void finish(struct logout_op *logout, const struct fault *fault)
 	struct map *map;
 
 	/* Maps that were already removed are created again if they still have a path. */
-	list_for_each(map, &logout->wait.manager->maps, node)
+	list_for_each(map, &logout->wait.manager->maps->all, node)
 		if (map->removal.owner == logout)
 			map_removal_end(map);
 	command_wait_end(&logout->wait, fault);
@@ -254,8 +255,9 @@ static void finish(struct logout_op *logout, const struct fault *fault)
 
 void logouts_free(struct manager *manager)
 {
-	while (!list_empty(&manager->logouts))
-		finish(list_first(&manager->logouts, struct logout_op, wait.node), NULL);
+	while (!list_empty(&manager->operations->logouts))
+		finish(list_first(&manager->operations->logouts, struct logout_op, wait.node),
+		       NULL);
 }
 
 /*
@@ -271,7 +273,7 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 	bool any = false;
 
 	/* A map that has no kernel device cannot be open. */
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if ((!again || map_may_be_in_use(map)) && *map_device(map, device) &&
 		    affects_users(map, which)) {
 			map_refresh_users(map);
@@ -305,7 +307,7 @@ static int check_disks(struct manager *manager, const struct manager_session_sel
 	struct disk_users users = { .since_ms = since_ms };
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		check_session(nexus, which, &users);
 	return report_disks(&users, which, fault);
 }
@@ -318,7 +320,7 @@ static int skip_busy_sessions(struct logout_op *logout, struct fault *fault)
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &logout->wait.manager->nexuses, node) {
+	list_for_each(nexus, &logout->wait.manager->maps->nexuses, node) {
 		struct disk_users users = { .since_ms = logout->wait.begun_ms };
 		struct skipped skipped = { .session_id = nexus->id };
 		struct skipped *grown;
@@ -357,7 +359,7 @@ static void continue_logout(struct logout_op *logout)
 {
 	const struct map *map;
 
-	list_for_each(map, &logout->wait.manager->maps, node)
+	list_for_each(map, &logout->wait.manager->maps->all, node)
 		if (map->removal.owner == logout && map->life == MAP_REMOVING)
 			return;
 	if (logout->refusal.code < 0 && !logout->which.all) {
@@ -390,7 +392,7 @@ static bool remove_maps(struct logout_op *logout)
 
 	mark_skipped_needed(logout, NULL);
 	find_needed(logout->wait.manager, &logout->which, false, NULL);
-	list_for_each(map, &logout->wait.manager->maps, node)
+	list_for_each(map, &logout->wait.manager->maps->all, node)
 		if (map->published && map->life != MAP_REMOVING &&
 		    loses_last_path(map, &logout->which)) {
 			map_remove(map, MAP_REMOVAL_LOGOUT, on_map_removed, logout);
@@ -425,7 +427,7 @@ static int wait_for_users(struct manager *manager, const struct manager_session_
 {
 	struct logout_op *logout = calloc(1, sizeof(*logout));
 
-	if (!logout || command_wait_begin(&logout->wait, manager, &manager->logouts,
+	if (!logout || command_wait_begin(&logout->wait, manager, &manager->operations->logouts,
 					  DISK_CHECK_TIMEOUT_MS, on_poll, NULL) < 0) {
 		free(logout);
 		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
@@ -455,7 +457,7 @@ static const char *closest_target_name(const struct manager *manager, const char
 	const struct target *target;
 	const char *best = NULL;
 
-	list_for_each(target, &manager->targets, node) {
+	list_for_each(target, &manager->discovery->targets, node) {
 		const unsigned int distance = near_edit_distance(name, target->name);
 
 		if (distance < least) {
@@ -489,7 +491,7 @@ static bool knows_portal(const struct manager *manager, const struct iscsi_addre
 {
 	const struct target *target;
 
-	list_for_each(target, &manager->targets, node)
+	list_for_each(target, &manager->discovery->targets, node)
 		if (target_address(target, address))
 			return true;
 	return false;
@@ -510,7 +512,7 @@ static int reply_no_portal_session(struct manager *manager,
 	iscsi_address_format(&address, false, name);
 	if (knows_portal(manager, &address))
 		return command_reply_unchanged(manager, reply, name, "not logged in", fault);
-	list_for_each(session, &manager->sessions, node)
+	list_for_each(session, &manager->sessions->all, node)
 		removed_suggest(&others, session->identity.portal);
 	return removed_reply(manager, reply, "session at", name, &others, CAUSE_SESSION_NOT_FOUND,
 			     fault);

@@ -25,11 +25,11 @@ enum attach_stage {
 };
 
 struct lun_attach_op {
-	struct command_wait wait; /* in manager->lun_attaches */
+	struct command_wait wait; /* in manager->operations->lun_attaches */
 	struct lun_locations locations;
 	enum attach_stage stage;
 	bool was_detached;     /* it was not attached before, so detach it on failure */
-	uint64_t number;       /* manager->wwid_check_seq: only later WWID checks count */
+	uint64_t number;       /* manager->maps->wwid_check_seq: only later WWID checks count */
 	uint32_t paths_wanted; /* 0: one for each logged-in session */
 	uint64_t reprobe_ms;   /* when to probe missing LUNs again */
 };
@@ -52,15 +52,17 @@ static void finish(struct lun_attach_op *attach, const struct fault *fault)
 
 void lun_attaches_free(struct manager *manager)
 {
-	while (!list_empty(&manager->lun_attaches))
-		finish(list_first(&manager->lun_attaches, struct lun_attach_op, wait.node), NULL);
+	while (!list_empty(&manager->operations->lun_attaches))
+		finish(list_first(&manager->operations->lun_attaches, struct lun_attach_op,
+				  wait.node),
+		       NULL);
 }
 
 bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *locations)
 {
 	const struct lun_attach_op *attach;
 
-	list_for_each(attach, &manager->lun_attaches, wait.node)
+	list_for_each(attach, &manager->operations->lun_attaches, wait.node)
 		if (attach->stage == ATTACH_STORING &&
 		    lun_locations_overlap(&attach->locations, locations))
 			return true;
@@ -74,7 +76,7 @@ void lun_attach_cancel(struct manager *manager, const struct lun_locations *loca
 	struct lun_attach_op *attach;
 	struct lun_attach_op *after;
 
-	list_for_each_safe(attach, after, &manager->lun_attaches, wait.node)
+	list_for_each_safe(attach, after, &manager->operations->lun_attaches, wait.node)
 		if (attach->stage == stage && lun_locations_overlap(&attach->locations, locations))
 			finish(attach, &fault);
 }
@@ -118,7 +120,7 @@ static struct progress get_progress(const struct lun_attach_op *attach)
 	struct progress progress = { 0 };
 	struct nexus *nexus;
 
-	list_for_each(nexus, &attach->wait.manager->nexuses, node)
+	list_for_each(nexus, &attach->wait.manager->maps->nexuses, node)
 		for (size_t i = 0; i < attach->locations.count; i++)
 			count_location(attach, &attach->locations.locations[i], nexus, &progress);
 	return progress;
@@ -130,7 +132,7 @@ static void probe_missing_paths(struct lun_attach_op *attach)
 	struct nexus *nexus;
 
 	attach->reprobe_ms = manager_now_ms(attach->wait.manager) + REPROBE_MS;
-	list_for_each(nexus, &attach->wait.manager->nexuses, node)
+	list_for_each(nexus, &attach->wait.manager->maps->nexuses, node)
 		for (size_t i = 0; i < attach->locations.count; i++) {
 			const struct store_lun *location = &attach->locations.locations[i];
 			struct path *path;
@@ -162,7 +164,7 @@ static bool hand_over(const struct lun_attach_op *attach, bool was_detached)
 	struct lun_attach_op *other;
 	bool any = false;
 
-	list_for_each(other, &attach->wait.manager->lun_attaches, wait.node) {
+	list_for_each(other, &attach->wait.manager->operations->lun_attaches, wait.node) {
 		if (other == attach || other->stage == ATTACH_WAITING ||
 		    !lun_locations_overlap(&other->locations, &attach->locations))
 			continue;
@@ -307,7 +309,7 @@ static bool is_detached(struct manager *manager, const struct store_lun *locatio
 
 	if (record)
 		return !record->stored.attached;
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (lun_location_is_on(location, nexus) && nexus->manual_scan)
 			return true;
 	return false;
@@ -364,7 +366,7 @@ static int check_sessions(const struct manager *manager, const struct lun_locati
 			fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
 			"no known iSCSI target presents this logical unit; specify the "
 			"target and LUN");
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		for (size_t i = 0; i < locations->count; i++)
 			if (lun_location_is_on(&locations->locations[i], nexus))
 				return 0;
@@ -384,12 +386,13 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 	if (code < 0)
 		return code;
 	attach = calloc(1, sizeof(*attach));
-	if (!attach || command_wait_begin(&attach->wait, manager, &manager->lun_attaches, within_ms,
-					  on_poll, NULL) < 0) {
+	if (!attach ||
+	    command_wait_begin(&attach->wait, manager, &manager->operations->lun_attaches,
+			       within_ms, on_poll, NULL) < 0) {
 		free(attach);
 		return fault_set(fault, -ENOMEM, "out of memory");
 	}
-	attach->number = ++manager->wwid_check_seq;
+	attach->number = wwid_check_new_seq(manager);
 	attach->paths_wanted = paths;
 	attach->locations = locations;
 	locations = (struct lun_locations){ 0 };

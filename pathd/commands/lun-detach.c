@@ -36,7 +36,7 @@ enum detach_stage {
 };
 
 struct lun_detach_op {
-	struct command_wait wait;   /* in manager->lun_detaches */
+	struct command_wait wait;   /* in manager->operations->lun_detaches */
 	char name[PLANE_NAME_MAX];  /* the map's name, or "LUN n of TARGET" */
 	uint32_t map_id;            /* 0: the LUN has no map */
 	char wwid[STORE_WWID_SIZE]; /* of the map that the command named, or "" */
@@ -66,8 +66,9 @@ static void free_detach(struct lun_detach_op *detach)
 
 void lun_detaches_free(struct manager *manager)
 {
-	while (!list_empty(&manager->lun_detaches))
-		free_detach(list_first(&manager->lun_detaches, struct lun_detach_op, wait.node));
+	while (!list_empty(&manager->operations->lun_detaches))
+		free_detach(list_first(&manager->operations->lun_detaches, struct lun_detach_op,
+				       wait.node));
 }
 
 /*
@@ -94,7 +95,7 @@ static void propagate_unflushed(const struct lun_detach_op *detach)
 {
 	struct lun_detach_op *other;
 
-	list_for_each(other, &detach->wait.manager->lun_detaches, wait.node)
+	list_for_each(other, &detach->wait.manager->operations->lun_detaches, wait.node)
 		if (other->stage == DETACH_WAITING &&
 		    lun_locations_overlap(&other->locations, &detach->locations))
 			other->flush.has_cache = true;
@@ -194,7 +195,7 @@ static bool all_scan_manually(const struct manager *manager, const struct store_
 	const struct nexus *nexus;
 	bool any = false;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (!lun_location_is_on(location, nexus))
 			continue;
 		if (!nexus->manual_scan)
@@ -222,7 +223,7 @@ static bool is_vacant(struct manager *manager, const struct store_lun *location)
 	struct nexus *nexus;
 	bool reported = false;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (!lun_location_is_on(location, nexus))
 			continue;
 		if (lun_location_path(location, nexus))
@@ -279,7 +280,7 @@ static void fill_wwid(struct manager *manager, struct store_lun *location)
 		return;
 	if (record)
 		memcpy(location->wwid, record->stored.wwid, sizeof(location->wwid));
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		const struct path *path = lun_location_is_on(location, nexus)
 						  ? lun_location_path(location, nexus)
 						  : NULL;
@@ -432,7 +433,7 @@ static struct map *find_map(struct manager *manager, const struct lun_locations 
 {
 	struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		for (size_t i = 0; i < locations->count; i++) {
 			const struct path *path =
 				lun_location_is_on(&locations->locations[i], nexus)
@@ -467,7 +468,7 @@ bool lun_is_detaching(const struct manager *manager, const struct lun_locations 
 {
 	const struct lun_detach_op *detach;
 
-	list_for_each(detach, &manager->lun_detaches, wait.node)
+	list_for_each(detach, &manager->operations->lun_detaches, wait.node)
 		if (lun_locations_overlap(&detach->locations, locations))
 			return true;
 	return false;
@@ -550,7 +551,7 @@ static bool is_presence_unknown(struct manager *manager, const struct lun_locati
 	struct nexus *nexus;
 	bool any = false;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (!nexus->wanted || !may_reach_lun(nexus, locations, named))
 			continue;
 		if (has_reported_lun(nexus, locations))
@@ -566,7 +567,7 @@ static bool is_logged_out(const struct manager *manager, const struct map_record
 	const struct nexus *nexus;
 	char name[ISCSI_NAME_SIZE];
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->wanted && map_record_has_target(named, nexus->target))
 			return false;
 	for (size_t i = 0; i < named->target_count; i++)
@@ -586,7 +587,7 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *lo
 
 		if (is_attached(manager, location))
 			return true;
-		list_for_each(nexus, &manager->nexuses, node)
+		list_for_each(nexus, &manager->maps->nexuses, node)
 			if (lun_location_is_on(location, nexus) &&
 			    (lun_location_path(location, nexus) ||
 			     (host && !host->lun_is_gone(manager->plane, nexus->id,
@@ -602,8 +603,9 @@ static struct lun_detach_op *new_detach(struct manager *manager, struct lun_loca
 {
 	struct lun_detach_op *detach = calloc(1, sizeof(*detach));
 
-	if (!detach || command_wait_begin(&detach->wait, manager, &manager->lun_detaches, within_ms,
-					  on_poll, NULL) < 0) {
+	if (!detach ||
+	    command_wait_begin(&detach->wait, manager, &manager->operations->lun_detaches,
+			       within_ms, on_poll, NULL) < 0) {
 		free(detach);
 		fault_set(fault, -ENOMEM, "out of memory");
 		return NULL;
@@ -621,7 +623,7 @@ static bool is_first_in_queue(const struct lun_detach_op *detach)
 {
 	const struct lun_detach_op *other;
 
-	list_for_each(other, &detach->wait.manager->lun_detaches, wait.node) {
+	list_for_each(other, &detach->wait.manager->operations->lun_detaches, wait.node) {
 		if (other == detach)
 			break;
 		if (lun_locations_overlap(&other->locations, &detach->locations))

@@ -282,7 +282,7 @@ static int reply_to_missing_map(struct manager *manager, const char *name,
 	if (record)
 		return command_reply_unchanged(manager, reply, name, "the map is not present",
 					       fault);
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		removed_suggest(&others, map->record->stored.name);
 	return removed_reply(manager, reply, "map", name, &others, CAUSE_MAP_NOT_FOUND, fault);
 }

@@ -27,9 +27,15 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 bool map_devices_poll_later(struct manager *manager)
 {
-	if (!manager->devices_timer &&
-	    timer_new(manager->setup.event, on_timer, manager, &manager->devices_timer, NULL) < 0)
+	if (!manager->operations->devices_timer &&
+	    timer_new(manager->setup.event, on_timer, manager, &manager->operations->devices_timer,
+		      NULL) < 0)
 		return false;
-	timer_set(manager->devices_timer, manager_now_ms(manager) + POLL_INTERVAL_MS);
+	timer_set(manager->operations->devices_timer, manager_now_ms(manager) + POLL_INTERVAL_MS);
 	return true;
+}
+
+void map_devices_stop(struct manager *manager)
+{
+	sd_event_source_disable_unref(manager->operations->devices_timer);
 }

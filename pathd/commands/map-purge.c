@@ -30,7 +30,7 @@ struct json_object *manager_describe_gone_maps(struct manager *manager)
 	struct json_object *maps = json_object_new_array();
 	const struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (!record->map)
 			json_object_array_add(maps, describe(record));
 	return maps;
@@ -105,7 +105,7 @@ static int reply_to_unknown_map(struct manager *manager, const char *name,
 	struct removed_suggestions others = { 0 };
 	const struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (!record->map)
 			removed_suggest(&others, record->stored.name);
 	return removed_reply(manager, reply, "map", name, &others, CAUSE_MAP_NOT_FOUND, fault);

@@ -168,7 +168,7 @@ static struct json_object *list(struct manager *manager, const char *name,
 	const struct map *only = name ? map_find(manager, name) : NULL;
 	const struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if (!name || map == only)
 			json_object_array_add(maps, describe(map));
 	return maps;
@@ -192,7 +192,7 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
 
 	if (map && manager_find_map(manager, map, &only, fault) < 0)
 		return -ENOENT;
-	list_for_each(each, &manager->maps, node)
+	list_for_each(each, &manager->maps->all, node)
 		if (each->published && (!map || each->id == only)) {
 			manager->setup.plane_ops->map_stats(manager->plane, each->id, true, &stats);
 			stall_reset_longest(each);
@@ -248,7 +248,7 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 		const bool without_path = pass == 0;
 		const struct map *map;
 
-		list_for_each(map, &manager->maps, node)
+		list_for_each(map, &manager->maps->all, node)
 			if (map_has_no_path(map) == without_path && has_problem(map) &&
 			    count++ < max)
 				visit_map(map, visit, owner);

@@ -38,7 +38,7 @@ static void store_file_secret(struct manager *manager, const struct secret_seale
 {
 	struct store_change put = { .kind = STORE_PUT_FILE_SECRET, .node.file_secret = *target };
 
-	if (!secret_same(manager->setup.secret_key, &manager->node.target_secret, target))
+	if (!secret_same(manager->setup.secret_key, &manager->node_settings.target_secret, target))
 		manager_store(manager, &put, 1, NULL, NULL, NULL);
 }
 
@@ -46,7 +46,8 @@ static int apply_secrets(struct manager *manager, const struct file_secrets *sec
 			 struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
-	struct manager_node *node = &manager->node;
+	struct node_settings *node = &manager->node_settings;
+	const struct secret_sealed *stored = &manager->node.stored.target_secret;
 	struct secret_sealed target = { 0 };
 	int code = secret_seal(key, &secrets->discovery, &node->discovery_secret, fault);
 
@@ -54,9 +55,7 @@ static int apply_secrets(struct manager *manager, const struct file_secrets *sec
 		code = secret_seal(key, &secrets->target, &target, fault);
 	if (code < 0)
 		return code;
-	previous_secret_on_change(manager, node->stored.target_secret.length > 0
-						   ? &node->stored.target_secret
-						   : &target);
+	previous_secret_on_change(manager, stored->length > 0 ? stored : &target);
 	store_file_secret(manager, &target);
 	node->target_secret = target;
 	return 0;
@@ -68,8 +67,9 @@ int node_settings_load(struct manager *manager, const struct store_image *image,
 	cleanup(file_secrets_wipe) struct file_secrets secrets = { 0 };
 	int code;
 
+	manager->node_settings.planned = manager->node.stored;
 	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC &&
-	    corosync_watch_new(manager, &manager->node.corosync, fault) < 0)
+	    corosync_watch_new(manager, &manager->node_settings.corosync, fault) < 0)
 		return fault->code;
 	code = read_secrets(&manager->setup.config->chap, &secrets, fault);
 	/*
@@ -79,14 +79,19 @@ int node_settings_load(struct manager *manager, const struct store_image *image,
 	if (code < 0 && manager->setup.config->chap.target_secret_file[0] &&
 	    image->node.file_secret.length == 0)
 		return code;
-	manager->node.target_secret = image->node.file_secret;
+	manager->node_settings.target_secret = image->node.file_secret;
 	if (code < 0) {
 		manager_on_config(manager, fault, "using the previous target secret");
 		return 0;
 	}
 	if (manager->node.stored.target_secret.length == 0)
-		manager->node.previous_target_secret = image->node.file_secret;
+		manager->node_settings.previous_target_secret = image->node.file_secret;
 	return apply_secrets(manager, &secrets, fault);
+}
+
+void node_settings_end_startup(struct manager *manager)
+{
+	manager->node_settings.previous_target_secret.length = 0;
 }
 
 /* ---- reload ---- */
@@ -109,7 +114,7 @@ static void run_secrets(struct pool_job *job)
 
 static void finish_secrets_job(struct manager *manager, struct secrets_job *reading)
 {
-	manager->node.reading = NULL;
+	manager->node_settings.reading = NULL;
 	if (reading->fault.code < 0 ||
 	    apply_secrets(manager, &reading->secrets, &reading->fault) < 0)
 		manager_on_config(manager, &reading->fault, "using the previous CHAP secrets");
@@ -124,7 +129,7 @@ static void on_secrets(struct pool_job *job)
 	secret_memory_free(reading, sizeof(*reading));
 }
 
-static void abandon_secrets_job(struct manager_node *node)
+static void abandon_secrets_job(struct node_settings *node)
 {
 	if (node->reading)
 		node->reading->manager = NULL;
@@ -137,8 +142,8 @@ void node_reload_secrets(struct manager *manager)
 
 	if (!reading)
 		return;
-	abandon_secrets_job(&manager->node);
-	manager->node.reading = reading;
+	abandon_secrets_job(&manager->node_settings);
+	manager->node_settings.reading = reading;
 	reading->manager = manager;
 	reading->chap = manager->setup.config->chap;
 	reading->job = (struct pool_job){
@@ -151,8 +156,8 @@ void node_reload_secrets(struct manager *manager)
 
 void node_settings_free(struct manager *manager)
 {
-	abandon_secrets_job(&manager->node);
-	corosync_watch_free(manager->node.corosync);
+	abandon_secrets_job(&manager->node_settings);
+	corosync_watch_free(manager->node_settings.corosync);
 }
 
 /* ---- commands ---- */
@@ -174,10 +179,10 @@ void manager_node_ids(const struct manager *manager, struct manager_node_ids *ou
 
 static void undo_change(const struct command_change *change)
 {
-	struct manager_node *node = &change->manager->node;
+	struct node_settings *node = &change->manager->node_settings;
 
 	if (--node->pending_changes == 0)
-		node->planned = node->stored;
+		node->planned = change->manager->node.stored;
 }
 
 static void apply_change(const struct command_change *change)
@@ -185,13 +190,11 @@ static void apply_change(const struct command_change *change)
 	const struct store_node *stored = &change->records->node;
 	struct manager *manager = change->manager;
 
-	manager->node.pending_changes--;
+	manager->node_settings.pending_changes--;
 	previous_secret_on_change(manager, stored->target_secret.length > 0
 						   ? &stored->target_secret
-						   : &manager->node.target_secret);
-	manager->node.stored = *stored;
-	node_select_name(manager);
-	node_ids_read(manager);
+						   : &manager->node_settings.target_secret);
+	node_apply(manager, stored);
 	isns_servers_on_name(manager);
 	origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
 		     "node settings changed");
@@ -207,8 +210,8 @@ int node_store(struct manager *manager, const struct store_node *node,
 
 	if (command_store(manager, reply, &change, fault) < 0)
 		return -ENOMEM;
-	manager->node.planned = *node;
-	manager->node.pending_changes++;
+	manager->node_settings.planned = *node;
+	manager->node_settings.pending_changes++;
 	return 0;
 }
 
@@ -216,8 +219,9 @@ static bool is_stored(const struct manager *manager, const struct store_node *no
 {
 	const struct store_node *stored = &manager->node.stored;
 
-	return manager->node.pending_changes == 0 && strcmp(node->name, stored->name) == 0 &&
-	       node->cluster_id == stored->cluster_id && node->node_id == stored->node_id &&
+	return manager->node_settings.pending_changes == 0 &&
+	       strcmp(node->name, stored->name) == 0 && node->cluster_id == stored->cluster_id &&
+	       node->node_id == stored->node_id &&
 	       secret_same(manager->setup.secret_key, &node->target_secret, &stored->target_secret);
 }
 
@@ -234,7 +238,7 @@ static int node_set(struct manager *manager, const struct store_node *node,
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault)
 {
-	struct store_node node = manager->node.planned;
+	struct store_node node = manager->node_settings.planned;
 	int code;
 
 	if (manager->node.source == MANAGER_NAME_CONFIGURED)
@@ -249,7 +253,7 @@ int manager_node_set_name(struct manager *manager, const char *name,
 static int set_target_secret(struct manager *manager, const struct manager_chap_default *chap,
 			     const struct manager_reply *reply, struct fault *fault)
 {
-	struct store_node node = manager->node.planned;
+	struct store_node node = manager->node_settings.planned;
 	int code = 0;
 
 	memset(&node.target_secret, 0, sizeof(node.target_secret));
@@ -280,12 +284,12 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 			 const struct manager_reply *reply, struct fault *fault)
 {
 	const struct config_reservation *config = &manager->setup.config->reservation;
-	struct store_node node = manager->node.planned;
+	struct store_node node = manager->node_settings.planned;
 
 	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				       "the ID is set in pathd.conf; change it there");
-	if (manager->node.corosync)
+	if (manager->node_settings.corosync)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				       "the ID comes from corosync; see ids-from in pathd.conf");
 	if (cluster_id)

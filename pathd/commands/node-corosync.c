@@ -43,7 +43,7 @@ static void run(struct pool_job *job)
 
 static void store_ids(struct manager *manager, const struct query *query)
 {
-	struct store_node node = manager->node.planned;
+	struct store_node node = manager->node_settings.planned;
 	struct fault fault = { 0 };
 
 	if (node.cluster_id == query->cluster_id && node.node_id == query->node_id)

@@ -247,9 +247,9 @@ static void visit_paths(struct manager *manager, const char *map,
 			visit_map_paths(only, visit, owner);
 		return;
 	}
-	list_for_each(each, &manager->maps, node)
+	list_for_each(each, &manager->maps->all, node)
 		visit_map_paths(each, visit, owner);
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		list_for_each(path, &nexus->paths, node)
 			if (!path->map)
 				visit(owner, path);

@@ -43,7 +43,7 @@ static void apply(const struct command_change *change)
 	struct session *session;
 	struct target *target;
 
-	list_for_each_safe(record, after, &manager->login_records, node) {
+	list_for_each_safe(record, after, &manager->sessions->login_records, node) {
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
 		if (!matches(removal, record))
@@ -73,7 +73,7 @@ static int submit(struct manager *manager, const struct removal *removal, size_t
 
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
-	list_for_each(record, &manager->login_records, node)
+	list_for_each(record, &manager->sessions->login_records, node)
 		if (matches(removal, record)) {
 			changes[next].kind = STORE_REMOVE_LOGIN;
 			changes[next++].login.id = record->id;
@@ -103,7 +103,7 @@ static int reply_not_found(struct manager *manager, const struct removal *remova
 	if (removal->has_address ? target && target_address(target, &removal->address)
 				 : target || isids_has_target(manager->isids, removal->target_name))
 		return command_reply_unchanged(manager, reply, name, "no stored login", fault);
-	list_for_each(record, &manager->login_records, node) {
+	list_for_each(record, &manager->sessions->login_records, node) {
 		iscsi_address_format(&record->address, false, portal);
 		removed_suggest(&others, removal->has_address ? portal : record->target->name);
 	}
@@ -125,7 +125,7 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 		code = iscsi_address_parse(portal, &removal.address, fault);
 	if (code < 0)
 		return code;
-	list_for_each(record, &manager->login_records, node) {
+	list_for_each(record, &manager->sessions->login_records, node) {
 		if (!matches(&removal, record))
 			continue;
 		if (reconcile_check_not_declared(record->file, "the login", fault) < 0)

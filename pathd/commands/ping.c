@@ -15,7 +15,7 @@
 #include "internal.h"
 
 struct ping {
-	struct list node; /* in manager->pings */
+	struct list node; /* in manager->operations->pings */
 	struct login_driver *driver;
 	uint64_t begun_us;
 	manager_ping_fn done;
@@ -36,7 +36,7 @@ void pings_free(struct manager *manager)
 	struct ping *ping;
 	struct ping *after;
 
-	list_for_each_safe(ping, after, &manager->pings, node) {
+	list_for_each_safe(ping, after, &manager->operations->pings, node) {
 		login_driver_cancel(ping->driver);
 		list_remove(&ping->node);
 		free(ping);
@@ -79,7 +79,7 @@ static int make_plan(struct manager *manager, const char *portal, const char *fr
 
 	*plan = (struct login_plan){
 		.manager = manager,
-		.isid = portal_isid(manager, manager->last_portal++),
+		.isid = portal_isid(manager, portal_new_number(manager)),
 		.offer = config->offer,
 		.response_timeout_ms = config->response_timeout_ms,
 		.login_timeout_ms = config->login_timeout_ms,
@@ -109,6 +109,6 @@ int manager_ping(struct manager *manager, const char *portal, const char *from,
 	    login_driver_start(manager->setup.event, manager->setup.pool, &plan, on_login, ping,
 			       &ping->driver, fault) < 0)
 		return fault->code;
-	list_append(&manager->pings, &take(ping)->node);
+	list_append(&manager->operations->pings, &take(ping)->node);
 	return 0;
 }

@@ -189,7 +189,7 @@ static int remove_by_name(struct manager *manager, const char *text, bool isns,
 		return reconcile_check_not_declared(portal->file,
 						    isns ? "the iSNS server" : "the portal", fault)
 			       ?: portal_remove(portal, reply, fault);
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		if (is_kind(portal, isns))
 			removed_suggest(&others, portal->name);
 	return removed_reply(manager, reply, noun(isns),
@@ -225,7 +225,7 @@ static int refresh(struct manager *manager, const char *text, bool isns,
 				       noun(isns), text);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		if (is_kind(portal, isns) &&
 		    (!text || iscsi_address_equal(&portal->address, &address)))
 			portal_rediscover(portal, command);

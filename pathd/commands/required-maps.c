@@ -93,7 +93,7 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 							map_record_find_by_name(manager, map)));
 		return volumes;
 	}
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (record->required)
 			json_object_array_add(volumes, describe(manager, NULL, record));
 	return volumes;
@@ -115,7 +115,7 @@ static bool lacks_login(const struct manager *manager, const struct map_record *
 	list_for_each(path, &record->map->paths, in_map)
 		if (path->nexus->kind != NEXUS_ISCSI)
 			return false;
-	list_for_each(login, &manager->login_records, node)
+	list_for_each(login, &manager->sessions->login_records, node)
 		if (!login->boot_scoped && !login->previous &&
 		    map_record_has_target(record, login->target->name))
 			return false;
@@ -183,7 +183,7 @@ static int handle_unknown_map(struct manager *manager, const char *name, bool bo
 	struct removed_suggestions others = { 0 };
 	const struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (bound || record->required)
 			removed_suggest(&others, record->stored.name);
 	if (!bound && was_removed_earlier(manager, "map", name))
@@ -210,7 +210,7 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 		return early_boot_error(fault);
 	if (map && !named)
 		return handle_unknown_map(manager, map, bound, reply, fault);
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (changes(record, named, bound))
 			count += 1 + (bound ? put_record(record, NULL) : 0);
 	if (count == 0 && named)
@@ -221,7 +221,7 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 	records = calloc(count + 1, sizeof(*records));
 	if (!records)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	list_for_each(record, &manager->map_records, node) {
+	list_for_each(record, &manager->maps->records, node) {
 		if (!changes(record, named, bound))
 			continue;
 		if (bound)

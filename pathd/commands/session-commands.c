@@ -77,7 +77,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 
 	if (!fault)
 		fault = &own;
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		count += nexus_selected(nexus, which);
 	if (count == 0)
 		return nexus_error_not_found(fault);
@@ -85,7 +85,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	if (code < 0)
 		return code;
 	command_await_maps(command);
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus_selected(nexus, which))
 			rescan(nexus, command);
 	command_release(command);

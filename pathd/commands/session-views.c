@@ -286,7 +286,7 @@ static struct json_object *list(struct manager *manager, const char *target, int
 	struct json_object *sessions = json_object_new_array();
 	struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if ((!target || strcasecmp(target, nexus->target) == 0) &&
 		    (session < 0 || session == nexus->id))
 			json_object_array_add(sessions, describe(nexus));
@@ -309,7 +309,7 @@ struct json_object *manager_describe_slow_failover(struct manager *manager)
 	struct json_object *list = json_object_new_array();
 	struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		struct plane_session_stats stats = { 0 };
 		struct json_object *entry;
 
@@ -349,7 +349,7 @@ void manager_visit_sessions(struct manager *manager,
 {
 	struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		const struct session *session = session_of(nexus);
 		const struct manager_session_view view = {
 			.id = nexus->id,

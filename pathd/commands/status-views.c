@@ -6,7 +6,7 @@ static void count_sessions(const struct manager *manager, struct manager_status 
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		out->sessions++;
 		out->sessions_up += nexus->number != 0;
 		out->paths += nexus->paths_by_lun.count;
@@ -18,7 +18,7 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 {
 	const struct map *map;
 
-	list_for_each(map, &manager->maps, node) {
+	list_for_each(map, &manager->maps->all, node) {
 		out->paths_usable += map_in_service(map);
 		out->maps++;
 		out->maps_ok += map->status.state == MANAGER_MAP_OK && !map_is_removed(map);
@@ -41,7 +41,7 @@ static size_t count_portals(const struct manager *manager)
 	const struct portal *portal;
 	size_t count = 0;
 
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		count += !portal->isns;
 	return count;
 }
@@ -51,7 +51,7 @@ static size_t count_targets(const struct manager *manager)
 	const struct target *target;
 	size_t count = 0;
 
-	list_for_each(target, &manager->targets, node)
+	list_for_each(target, &manager->discovery->targets, node)
 		count += !target_is_hidden(target);
 	return count;
 }
@@ -62,13 +62,13 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.plane = manager->setup.plane_ops->name,
 		.plane_reason = manager->setup.plane_reason ? manager->setup.plane_reason : "",
 		.node_name = manager->node.name,
-		.started_us = manager->started_us,
+		.started_us = manager->life.started_us,
 		.portals = count_portals(manager),
 		.targets = count_targets(manager),
-		.persistents = list_count(&manager->login_records),
+		.persistents = list_count(&manager->sessions->login_records),
 		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),
 		.last_event = events_last(manager->events),
-		.config_error_text = manager->config_error_text,
+		.config_error_text = manager->core.config_error_text,
 	};
 	config_ignored_options(manager->setup.config, out->plane, out->ignored_options,
 			       sizeof(out->ignored_options));

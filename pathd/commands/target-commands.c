@@ -209,7 +209,7 @@ static int reply_not_found(struct manager *manager, const char *name,
 				       "%s was discovered, not added manually; remove its portal "
 				       "or iSNS server instead",
 				       name);
-	list_for_each(target, &manager->targets, node)
+	list_for_each(target, &manager->discovery->targets, node)
 		if (static_instance(target))
 			removed_suggest(&others, target->name);
 	return removed_reply(manager, reply, "target", name, &others, CAUSE_TARGET_NOT_FOUND,

@@ -39,7 +39,7 @@ struct json_object *manager_describe_portals(struct manager *manager)
 	struct json_object *portals = json_object_new_array();
 	const struct portal *portal;
 
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		if (!portal->isns)
 			json_object_array_add(portals, describe_portal(portal));
 	return portals;
@@ -51,7 +51,7 @@ void manager_visit_portals(struct manager *manager,
 {
 	const struct portal *portal;
 
-	list_for_each(portal, &manager->portals, node) {
+	list_for_each(portal, &manager->discovery->portals, node) {
 		const struct manager_portal_view view = {
 			.name = portal->name,
 			.state = portal->state,
@@ -169,7 +169,7 @@ struct json_object *manager_describe_targets(struct manager *manager, const char
 	const struct target *target;
 
 	/* Target names are normalized to lower case, but the user may type upper case. */
-	list_for_each(target, &manager->targets, node)
+	list_for_each(target, &manager->discovery->targets, node)
 		if ((!name || strcasecmp(name, target->name) == 0) && !is_only_remembered(target))
 			json_object_array_add(targets, describe_target(target));
 	return targets;
@@ -229,7 +229,7 @@ struct json_object *manager_describe_persistents(struct manager *manager)
 	struct json_object *records = json_object_new_array();
 	const struct login_record *record;
 
-	list_for_each(record, &manager->login_records, node)
+	list_for_each(record, &manager->sessions->login_records, node)
 		json_object_array_add(records, describe_login(record));
 	return records;
 }

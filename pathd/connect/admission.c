@@ -3,7 +3,7 @@
 
 #include <assert.h>
 #include <stddef.h>
-#include <stdlib.h>
+#include <stddef.h>
 
 void admission_init(struct admission *admission, unsigned int limit, unsigned int target_limit)
 {
@@ -12,13 +12,11 @@ void admission_init(struct admission *admission, unsigned int limit, unsigned in
 	list_init(&admission->waiting);
 }
 
-struct admission *admission_new(void)
+void admission_set_limits(struct admission *admission, unsigned int limit,
+			  unsigned int target_limit)
 {
-	struct admission *admission = malloc(sizeof(*admission));
-
-	if (admission)
-		admission_init(admission, 1, 1);
-	return admission;
+	admission->limit = limit;
+	admission->target_limit = target_limit;
 }
 
 void admission_request_init(struct admission_request *request, unsigned int *target_running,

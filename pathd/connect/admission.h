@@ -27,9 +27,9 @@ struct admission_request {
 	void (*granted)(struct admission_request *request);
 };
 
-/** Allocates a throttle with both limits set to 1. Release it with free(). NULL: out of memory. */
-struct admission *admission_new(void);
 void admission_init(struct admission *admission, unsigned int limit, unsigned int target_limit);
+void admission_set_limits(struct admission *admission, unsigned int limit,
+			  unsigned int target_limit);
 
 /**
  * Initializes @request before its first use. @target_running and @granted must not change later.

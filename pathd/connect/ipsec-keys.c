@@ -93,7 +93,7 @@ static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
 	check->address = portal->address;
 	strcpy(check->from, portal->run.from);
 	portal->run.check = check;
-	pool_submit(portal->manager->ipsec_pool, &check->job);
+	pool_submit(portal->manager->ipsec->pool, &check->job);
 	return 0;
 }
 
@@ -300,7 +300,7 @@ static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *che
 
 	if (!portal->keys_suspect || portal->run.negotiated || portal->stored.key.length == 0)
 		return false;
-	list_for_each(nexus, &portal->manager->nexuses, node)
+	list_for_each(nexus, &portal->manager->maps->nexuses, node)
 		if (shares_keys(nexus, check))
 			return false;
 	portal->keys_suspect = false;

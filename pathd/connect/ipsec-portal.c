@@ -44,7 +44,7 @@ struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_add
 {
 	struct ipsec_portal *portal;
 
-	list_for_each(portal, &manager->ipsec_portals, node)
+	list_for_each(portal, &manager->ipsec->portals, node)
 		if (has_address(portal, address))
 			return portal;
 	return NULL;
@@ -74,7 +74,7 @@ struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscs
 {
 	struct ipsec_portal *portal;
 
-	list_for_each(portal, &manager->ipsec_portals, node)
+	list_for_each(portal, &manager->ipsec->portals, node)
 		if (ipsec_is_at(portal, address))
 			return portal;
 	return NULL;
@@ -94,8 +94,8 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 
 	if (resolve_numeric(stored->address.host, stored->address.port, &address) < 0)
 		return NULL;
-	if (!manager->ipsec_pool &&
-	    pool_new(manager->setup.event, 1, 0, &manager->ipsec_pool, NULL) < 0)
+	if (!manager->ipsec->pool &&
+	    pool_new(manager->setup.event, 1, 0, &manager->ipsec->pool, NULL) < 0)
 		return NULL;
 	portal = calloc(1, sizeof(*portal));
 	if (!portal)
@@ -105,7 +105,7 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 	portal->address = address;
 	iscsi_address_format(&stored->address, false, portal->name);
 	list_init(&portal->waits);
-	list_append(&manager->ipsec_portals, &portal->node);
+	list_append(&manager->ipsec->portals, &portal->node);
 	return portal;
 }
 
@@ -145,14 +145,19 @@ int ipsec_load(struct manager *manager, const struct store_image *image, struct 
 	return 0;
 }
 
+void ipsec_init(struct manager_ipsec *ipsec)
+{
+	list_init(&ipsec->portals);
+}
+
 void ipsec_free(struct manager *manager)
 {
-	while (!list_empty(&manager->ipsec_portals)) {
-		struct ipsec_portal *portal = list_first(&manager->ipsec_portals,
+	while (!list_empty(&manager->ipsec->portals)) {
+		struct ipsec_portal *portal = list_first(&manager->ipsec->portals,
 							 struct ipsec_portal, node);
 
 		free(portal->teardown_owner);
 		ipsec_portal_free(portal);
 	}
-	pool_free(manager->ipsec_pool, END_WAIT_MS);
+	pool_free(manager->ipsec->pool, END_WAIT_MS);
 }

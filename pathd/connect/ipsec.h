@@ -50,8 +50,18 @@ struct ipsec_run {
 	bool negotiated;                 /* new keys were negotiated in this run */
 };
 
+/** The part of struct manager that ipsec-portal.c writes. */
+struct manager_ipsec {
+	struct list portals;
+	/*
+	 * queries the kernel's IPsec policies, independently of hung name lookups; created on first
+	 * use
+	 */
+	struct pool *pool;
+};
+
 struct ipsec_portal {
-	struct list node; /* in manager->ipsec_portals */
+	struct list node; /* in manager->ipsec->portals */
 	struct manager *manager;
 	struct store_ipsec stored;
 	union resolve_address address;
@@ -75,6 +85,7 @@ struct ipsec_portal {
  * startup, before any connection is made or adopted. Blocks.
  */
 int ipsec_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void ipsec_init(struct manager_ipsec *ipsec);
 void ipsec_free(struct manager *manager);
 
 /**

@@ -21,7 +21,7 @@ struct pending_part {
 };
 
 struct command {
-	struct list node; /* in manager->commands */
+	struct list node; /* in manager->core.commands */
 	struct manager *manager;
 	struct manager_reply reply;
 	unsigned int refs;

@@ -20,7 +20,7 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 		command->reply = *reply;
 	command->refs = 1;
 	list_init(&command->parts);
-	list_append(&manager->commands, &command->node);
+	list_append(&manager->core.commands, &command->node);
 	*out = command;
 	return 0;
 }
@@ -261,7 +261,7 @@ void commands_free(struct manager *manager)
 	struct command *command;
 	struct command *after;
 
-	list_for_each_safe(command, after, &manager->commands, node)
+	list_for_each_safe(command, after, &manager->core.commands, node)
 		command_free(command);
 }
 
@@ -269,7 +269,7 @@ void manager_cancel_replies(struct manager *manager, const void *owner)
 {
 	struct command *command;
 
-	list_for_each(command, &manager->commands, node)
+	list_for_each(command, &manager->core.commands, node)
 		if (command->reply.owner == owner)
 			memset(&command->reply, 0, sizeof(command->reply));
 }

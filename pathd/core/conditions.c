@@ -9,7 +9,7 @@
 
 /* It stays allocated while it is inactive, so that clearing it does not reset the rate limit. */
 struct condition {
-	struct list node;       /* in manager->conditions while it is active; otherwise unlinked */
+	struct list node; /* in manager->core.conditions while it is active; otherwise unlinked */
 	struct condition *next; /* of the same object */
 	const struct event_origin *origin;
 	enum condition_kind kind;
@@ -84,7 +84,7 @@ bool condition_raise_with_hint(struct event_origin *origin, enum condition_kind 
 						   row->interval_ms;
 		if (is_new) {
 			condition->since_us = wall_clock_us();
-			list_append(&origin->manager->conditions, &condition->node);
+			list_append(&origin->manager->core.conditions, &condition->node);
 		}
 		condition->kind = kind;
 		strcpy(condition->reason, reason);
@@ -129,7 +129,7 @@ void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT])
 {
 	const struct condition *condition;
 
-	list_for_each(condition, &manager->conditions, node)
+	list_for_each(condition, &manager->core.conditions, node)
 		counts[condition_rows[condition->kind].event]++;
 }
 
@@ -139,7 +139,7 @@ void manager_visit_problems(struct manager *manager, size_t max,
 {
 	const struct condition *condition;
 
-	list_for_each(condition, &manager->conditions, node) {
+	list_for_each(condition, &manager->core.conditions, node) {
 		const struct condition_row *row = &condition_rows[condition->kind];
 		struct origin_name name = { 0 };
 		char object[ISCSI_NAME_SIZE + 16];

@@ -13,7 +13,7 @@
 #define REMOVED_MAX 256 /* our limit: beyond it, the oldest name is dropped */
 
 struct removed {
-	struct list node; /* in manager->removed */
+	struct list node; /* in manager->core.removed */
 	const char *noun;
 	char name[];
 };
@@ -22,7 +22,7 @@ static struct removed *find(const struct manager *manager, const char *noun, con
 {
 	struct removed *removed;
 
-	list_for_each(removed, &manager->removed, node)
+	list_for_each(removed, &manager->core.removed, node)
 		if (strcmp(removed->noun, noun) == 0 && strcmp(removed->name, name) == 0)
 			return removed;
 	return NULL;
@@ -30,7 +30,7 @@ static struct removed *find(const struct manager *manager, const char *noun, con
 
 static void free_entry(struct manager *manager, struct removed *removed)
 {
-	manager->removed_count--;
+	manager->core.removed_count--;
 	list_remove(&removed->node);
 	free(removed);
 }
@@ -46,9 +46,9 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 		return; /* removing the name again will then be an error */
 	removed->noun = noun;
 	strcpy(removed->name, name);
-	list_append(&manager->removed, &removed->node);
-	if (++manager->removed_count > REMOVED_MAX)
-		free_entry(manager, list_first(&manager->removed, struct removed, node));
+	list_append(&manager->core.removed, &removed->node);
+	if (++manager->core.removed_count > REMOVED_MAX)
+		free_entry(manager, list_first(&manager->core.removed, struct removed, node));
 }
 
 bool was_removed_earlier(const struct manager *manager, const char *noun, const char *name)
@@ -58,8 +58,8 @@ bool was_removed_earlier(const struct manager *manager, const char *noun, const 
 
 void removed_free(struct manager *manager)
 {
-	while (!list_empty(&manager->removed))
-		free_entry(manager, list_first(&manager->removed, struct removed, node));
+	while (!list_empty(&manager->core.removed))
+		free_entry(manager, list_first(&manager->core.removed, struct removed, node));
 }
 
 void removed_suggest(struct removed_suggestions *others, const char *name)

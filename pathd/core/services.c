@@ -5,9 +5,13 @@
  */
 #include "internal.h"
 
+#include <malloc.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "removed.h"
 #include "util/log.h"
+#include "util/time-slice.h"
 #include "util/timer.h"
 
 #define TRIM_AFTER_INITS 32 /* session initializations that make a trim worthwhile */
@@ -22,8 +26,8 @@ uint64_t manager_now_ms(struct manager *manager)
 
 void manager_settle_soon(struct manager *manager)
 {
-	if (!manager->closing)
-		sd_event_source_set_enabled(manager->settle, SD_EVENT_ONESHOT);
+	if (!manager->life.closing)
+		sd_event_source_set_enabled(manager->core.settle, SD_EVENT_ONESHOT);
 }
 
 /*
@@ -32,13 +36,13 @@ void manager_settle_soon(struct manager *manager)
  */
 void manager_schedule_trim(struct manager *manager)
 {
-	if (++manager->inits_since_trim >= TRIM_AFTER_INITS)
-		timer_set(manager->trim_timer, manager_now_ms(manager) + TRIM_QUIET_MS);
+	if (++manager->core.inits_since_trim >= TRIM_AFTER_INITS)
+		timer_set(manager->core.trim_timer, manager_now_ms(manager) + TRIM_QUIET_MS);
 }
 
 void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback)
 {
-	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s",
+	snprintf(manager->core.config_error_text, sizeof(manager->core.config_error_text), "%s",
 		 error ? error->text : "");
 	if (error)
 		named_event(manager, EVENT_CONFIGURATION_INVALID, MANAGER_EVENT_ERROR, "daemon",
@@ -49,7 +53,7 @@ void manager_on_config(struct manager *manager, const struct fault *error, const
 
 void manager_schedule_backup(struct manager *manager)
 {
-	timer_set_earlier(manager->backup_timer, manager_now_ms(manager) + BACKUP_DELAY_MS);
+	timer_set_earlier(manager->core.backup_timer, manager_now_ms(manager) + BACKUP_DELAY_MS);
 }
 
 static void log_store_error(void *owner, int code, const struct fault *fault)
@@ -68,4 +72,47 @@ int manager_store(struct manager *manager, const struct store_change *changes, s
 		return fault_set(fault, code, "cannot update the state database: out of memory");
 	manager_schedule_backup(manager);
 	return 0;
+}
+
+/* ---- setup and teardown ---- */
+
+static int on_trim(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct manager *manager = owner;
+
+	manager->core.inits_since_trim = 0;
+	malloc_trim(0);
+	return 0;
+}
+
+static int on_backup_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct manager *manager = owner;
+
+	store_backup(manager->setup.store);
+	return 0;
+}
+
+int core_open(struct manager *manager, sd_event_io_handler_t on_settle, struct fault *fault)
+{
+	struct manager_core *core = &manager->core;
+	sd_event *event = manager->setup.event;
+	int code = loop_add_work(event, &core->settle, on_settle, manager);
+
+	list_init(&core->commands);
+	list_init(&core->removed);
+	list_init(&core->conditions);
+	if (code < 0)
+		return fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
+	code = timer_new(event, on_trim, manager, &core->trim_timer, fault);
+	return code < 0 ? code
+			: timer_new(event, on_backup_timer, manager, &core->backup_timer, fault);
+}
+
+void core_close(struct manager *manager)
+{
+	removed_free(manager);
+	sd_event_source_disable_unref(manager->core.settle);
+	sd_event_source_disable_unref(manager->core.trim_timer);
+	sd_event_source_disable_unref(manager->core.backup_timer);
 }

@@ -29,9 +29,12 @@ void isns_servers_on_name(struct manager *manager);
 
 /* node.c */
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-void node_free(struct manager *manager);
-/** Sets the initiator name from pathd.conf, or else from the stored settings. */
-void node_select_name(struct manager *manager);
+/** Applies settings that were stored. The name in pathd.conf takes precedence. */
+void node_apply(struct manager *manager, const struct store_node *stored);
+/** Initializes manager->discovery and manager->node. */
+void discovery_init(struct manager *manager);
+/** Call after all portals and targets are freed. */
+void discovery_clear(struct manager *manager);
 /**
  * Returns the default target secret for mutual CHAP, for logins without their own. Length 0: none.
  */
@@ -128,6 +131,7 @@ const struct store_options *options_share(struct manager *manager,
 void options_unshare(const struct store_options *options);
 
 /* portal.c */
+uint32_t portal_new_number(struct manager *manager);
 /** Returns the ISID for a discovery session of the portal with this @number. */
 struct iscsi_isid portal_isid(const struct manager *manager, uint32_t number);
 int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault);

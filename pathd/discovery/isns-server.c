@@ -88,7 +88,7 @@ void isns_servers_on_name(struct manager *manager)
 {
 	struct portal *portal;
 
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		if (portal->isns && strcmp(portal->isns->name, manager->node.name) != 0)
 			on_change(portal);
 }
@@ -108,8 +108,8 @@ static int start_run(struct portal *portal, const struct isns_run_ops *ops, bool
 	};
 
 	memcpy(plan.config.name, portal->isns->name, sizeof(plan.config.name));
-	return isns_run_start(manager->setup.event, manager->setup.pool, &plan, &manager->isns_runs,
-			      out, fault);
+	return isns_run_start(manager->setup.event, manager->setup.pool, &plan,
+			      &manager->discovery->isns_runs, out, fault);
 }
 
 /*
@@ -262,7 +262,7 @@ struct json_object *manager_describe_isns_servers(struct manager *manager)
 	struct json_object *servers = json_object_new_array();
 	const struct portal *portal;
 
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		if (portal->isns)
 			json_object_array_add(servers, describe_server(portal));
 	return servers;

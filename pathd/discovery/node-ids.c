@@ -26,7 +26,8 @@ static void find_ids(const struct manager *manager, struct manager_node_ids *out
 	else if (config->cluster_id && config->node_id)
 		out->source = MANAGER_IDS_CONFIGURED;
 	else
-		out->source = manager->node.corosync ? MANAGER_IDS_COROSYNC : MANAGER_IDS_STORED;
+		out->source = manager->node_settings.corosync ? MANAGER_IDS_COROSYNC
+							      : MANAGER_IDS_STORED;
 }
 
 /*
@@ -38,7 +39,7 @@ static void warn_key_changed(struct manager *manager, uint64_t before)
 	const struct map_record *record;
 	size_t registered = 0;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		registered += record->reservation.intent == DSM_RESERVATION_REGISTERED;
 	if (registered == 0)
 		return;
@@ -66,7 +67,7 @@ void node_ids_read(struct manager *manager)
 		return;
 	if (before != 0)
 		warn_key_changed(manager, before);
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		map_touch(map);
 }
 

@@ -8,7 +8,27 @@
 #include "util/log.h"
 #include "host/host-name.h"
 
-void node_select_name(struct manager *manager)
+static void identify_node(const struct event_origin *origin, struct origin_name *name)
+{
+	name->noun = "node";
+	name->object = origin->manager->node.name;
+}
+
+void discovery_init(struct manager *manager)
+{
+	struct manager_discovery *discovery = manager->discovery;
+
+	manager->node.origin = (struct event_origin){ .manager = manager,
+						      .identify = identify_node };
+	list_init(&discovery->portals);
+	list_init(&discovery->portal_results);
+	list_init(&discovery->isns_runs);
+	list_init(&discovery->targets);
+	hash_init(&discovery->targets_by_name);
+	hash_init(&discovery->shared_options);
+}
+
+static void node_select_name(struct manager *manager)
 {
 	struct manager_node *node = &manager->node;
 	const struct config *config = manager->setup.config;
@@ -73,10 +93,9 @@ static int store_first_name(struct manager *manager, const struct store_image *i
 
 const struct secret_sealed *node_target_secret(const struct manager *manager)
 {
-	const struct manager_node *node = &manager->node;
+	const struct secret_sealed *stored = &manager->node.stored.target_secret;
 
-	return node->stored.target_secret.length > 0 ? &node->stored.target_secret
-						     : &node->target_secret;
+	return stored->length > 0 ? stored : &manager->node_settings.target_secret;
 }
 
 /*
@@ -97,12 +116,18 @@ int node_load(struct manager *manager, const struct store_image *image, struct f
 	if (!image->node.name[0] && !manager->setup.config->initiator.name[0] &&
 	    store_first_name(manager, image, fault) < 0)
 		return fault->code;
-	manager->node.planned = manager->node.stored;
 	node_select_name(manager);
 	if (store_was_copied(manager->setup.store))
 		warn_state_copied(manager);
 	node_ids_load(manager);
 	return 0;
+}
+
+void node_apply(struct manager *manager, const struct store_node *stored)
+{
+	manager->node.stored = *stored;
+	node_select_name(manager);
+	node_ids_read(manager);
 }
 
 struct interned_name {
@@ -126,8 +151,11 @@ const char *node_intern_name(struct manager *manager, const char *name)
 	return kept->text;
 }
 
-void node_free(struct manager *manager)
+void discovery_clear(struct manager *manager)
 {
+	hash_clear(&manager->discovery->targets_by_name);
+	hash_clear(&manager->discovery->shared_options);
+	conditions_free(&manager->node.origin);
 	while (manager->node.names) {
 		struct interned_name *next = manager->node.names->next;
 

@@ -11,7 +11,7 @@ struct portal_result;
 
 /** A source of targets: a SendTargets discovery portal or an iSNS server. */
 struct portal {
-	struct list node; /* in manager->portals */
+	struct list node; /* in manager->discovery->portals */
 	struct manager *manager;
 	uint32_t number; /* unique; determines the ISID of its discovery sessions */
 	struct iscsi_address address;
@@ -67,7 +67,7 @@ struct target_portal_set {
 };
 
 struct target {
-	struct list node; /* in manager->targets */
+	struct list node; /* in manager->discovery->targets */
 	struct hash_node by_name;
 	struct manager *manager;
 	char name[ISCSI_NAME_SIZE]; /* normalized (lower-case) name */
@@ -83,4 +83,16 @@ struct target {
 	struct portal_checks *portal_checks; /* NULL: none is due; only while it has sessions */
 	uint8_t best_chap_algorithm;         /* strongest CHAP algorithm it accepted; 0: none */
 	uint32_t number;                     /* ID for the data plane; never reused */
+};
+
+/** The part of struct manager that discovery/ writes. */
+struct manager_discovery {
+	struct list portals;
+	struct list portal_results; /* struct portal_result: discovery results being applied */
+	struct list isns_runs;      /* connections to iSNS servers; some outlive their portal */
+	struct list targets;
+	struct hash targets_by_name;
+	struct hash shared_options;
+	uint32_t last_target;
+	uint32_t last_portal;
 };

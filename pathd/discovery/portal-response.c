@@ -18,7 +18,7 @@
 #define BATCH_RECORDS 512 /* records per database write */
 
 struct portal_result {
-	struct list node; /* in manager->portal_results */
+	struct list node; /* in manager->discovery->portal_results */
 	struct portal *portal;
 	struct iscsi_discovery *found;
 	size_t cursor;
@@ -240,9 +240,9 @@ enum portal_batch portal_results_apply_batch(struct manager *manager)
 	struct iscsi_discovery *found;
 	struct portal *portal;
 
-	if (list_empty(&manager->portal_results))
+	if (list_empty(&manager->discovery->portal_results))
 		return PORTAL_BATCH_NONE;
-	result = list_first(&manager->portal_results, struct portal_result, node);
+	result = list_first(&manager->discovery->portal_results, struct portal_result, node);
 	if (apply_records(result) || drop_stale(result) || report_targets(result))
 		return PORTAL_BATCH_APPLIED;
 	portal = result->portal;
@@ -266,7 +266,7 @@ int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 	result->found = found;
 	list_init(&result->applied);
 	list_init(&result->reported);
-	list_append(&portal->manager->portal_results, &result->node);
+	list_append(&portal->manager->discovery->portal_results, &result->node);
 	portal->result = result;
 	portal->result_count++;
 	manager_settle_soon(portal->manager);

@@ -37,7 +37,7 @@ struct portal *portal_find(struct manager *manager, const struct iscsi_address *
 {
 	struct portal *portal;
 
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		if (iscsi_address_equal(&portal->address, address))
 			return portal;
 	return NULL;
@@ -53,14 +53,14 @@ struct portal *portal_new(struct manager *manager, const struct store_portal *st
 	if (isns && !portal->isns)
 		return NULL;
 	portal->manager = manager;
-	portal->number = manager->last_portal++;
+	portal->number = portal_new_number(manager);
 	portal->address = stored->address;
 	portal->options = stored->options;
 	memcpy(portal->file, stored->file, sizeof(portal->file));
 	iscsi_address_format(&portal->address, false, portal->name);
 	list_init(&portal->instances);
 	list_init(&portal->commands);
-	list_append(&manager->portals, &portal->node);
+	list_append(&manager->discovery->portals, &portal->node);
 	return take(portal);
 }
 
@@ -207,6 +207,11 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 				    .text = "cannot store the discovered targets: out of memory" });
 }
 
+uint32_t portal_new_number(struct manager *manager)
+{
+	return manager->discovery->last_portal++;
+}
+
 /*
  * Uses a slot that no session and no other portal uses. If two logins had the same ISID, the target
  * would terminate the older session.
@@ -226,11 +231,11 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 	int code;
 
 	if ((credentials->auth == STORE_AUTH_NONE || credentials->secret.length == 0) &&
-	    chap->discovery_user[0] && manager->node.discovery_secret.length > 0) {
+	    chap->discovery_user[0] && manager->node_settings.discovery_secret.length > 0) {
 		if (credentials->auth == STORE_AUTH_NONE)
 			credentials->auth = STORE_AUTH_CHAP;
 		memcpy(credentials->user, chap->discovery_user, sizeof(credentials->user));
-		credentials->secret = manager->node.discovery_secret;
+		credentials->secret = manager->node_settings.discovery_secret;
 	}
 	code = options_plan(manager, &options, NULL, params->auth_attempt, plan, fault);
 	if (code < 0)

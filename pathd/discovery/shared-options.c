@@ -10,7 +10,7 @@
 #include "discovery.h"
 
 struct shared_options {
-	struct hash_node node; /* in manager->shared_options */
+	struct hash_node node; /* in manager->discovery->shared_options */
 	struct manager *manager;
 	unsigned int refcount;
 	struct store_options options;
@@ -20,7 +20,7 @@ const struct store_options *options_share(struct manager *manager,
 					  const struct store_options *options)
 {
 	const uint64_t key = hash_bytes(options, sizeof(*options));
-	struct hash_node *node = hash_first(&manager->shared_options, key);
+	struct hash_node *node = hash_first(&manager->discovery->shared_options, key);
 	struct shared_options *shared;
 
 	for (; node; node = hash_next(node)) {
@@ -37,7 +37,7 @@ const struct store_options *options_share(struct manager *manager,
 	shared->refcount = 1;
 	/* Copy the padding too, because the hash and memcmp() include it. */
 	memcpy(&shared->options, options, sizeof(*options));
-	hash_put(&manager->shared_options, &shared->node, key);
+	hash_put(&manager->discovery->shared_options, &shared->node, key);
 	return &shared->options;
 }
 
@@ -50,6 +50,6 @@ void options_unshare(const struct store_options *options)
 	shared = container_of(options, struct shared_options, options);
 	if (--shared->refcount > 0)
 		return;
-	hash_remove(&shared->manager->shared_options, &shared->node);
+	hash_remove(&shared->manager->discovery->shared_options, &shared->node);
 	free(shared);
 }

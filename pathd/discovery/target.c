@@ -12,7 +12,7 @@
 
 struct target *target_find(struct manager *manager, const char *name)
 {
-	struct hash_node *node = hash_first(&manager->targets_by_name, hash_text(name));
+	struct hash_node *node = hash_first(&manager->discovery->targets_by_name, hash_text(name));
 
 	for (; node; node = hash_next(node)) {
 		struct target *target = container_of(node, struct target, by_name);
@@ -33,13 +33,13 @@ struct target *target_get(struct manager *manager, const char *name)
 	if (!target)
 		return NULL;
 	target->manager = manager;
-	target->number = ++manager->last_target;
+	target->number = ++manager->discovery->last_target;
 	snprintf(target->name, sizeof(target->name), "%s", name);
 	list_init(&target->instances);
 	list_init(&target->sessions);
 	list_init(&target->login_records);
-	list_append(&manager->targets, &target->node);
-	hash_put(&manager->targets_by_name, &target->by_name, hash_text(target->name));
+	list_append(&manager->discovery->targets, &target->node);
+	hash_put(&manager->discovery->targets_by_name, &target->by_name, hash_text(target->name));
 	return target;
 }
 
@@ -107,7 +107,7 @@ void target_free(struct target *target)
 	list_for_each_safe(instance, after, &target->instances, node)
 		target_instance_free(instance);
 	list_remove(&target->node);
-	hash_remove(&target->manager->targets_by_name, &target->by_name);
+	hash_remove(&target->manager->discovery->targets_by_name, &target->by_name);
 	free(target->portal_sets);
 	free(target->spelling);
 	free(target);

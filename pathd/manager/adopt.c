@@ -239,16 +239,16 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct manager *manager = owner;
 	struct adoption *adoption = &manager->adoption;
 
-	if (manager->adopting > 0 && adoption->paths_placed != manager->paths_placed) {
-		adoption->paths_placed = manager->paths_placed;
+	if (manager->maps->adopting > 0 && adoption->paths_placed != manager->maps->paths_placed) {
+		adoption->paths_placed = manager->maps->paths_placed;
 		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MORE_MS);
 		return 0;
 	}
-	if (manager->adopting > 0)
+	if (manager->maps->adopting > 0)
 		log_line(LOG_LEVEL_WARNING,
 			 "timed out waiting for %u adopted sessions; setting up maps without "
 			 "them",
-			 manager->adopting);
+			 manager->maps->adopting);
 	adoption->timed_out = true;
 	manager_settle_soon(manager);
 	return 0;
@@ -267,7 +267,7 @@ void adoption_begin(struct manager *manager)
 	if (timer_new(manager->setup.event, on_timer, manager, &adoption->timer, NULL) == 0)
 		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MS);
 	host->found(manager->plane, collect_found, &found_list);
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		no_path_set_preexisting(manager, record);
 	for (size_t i = 0; i < found_list.count; i++)
 		adopt(manager, &found_list.all[i]);
@@ -283,8 +283,9 @@ void adoption_check(struct manager *manager)
 {
 	struct adoption *adoption = &manager->adoption;
 
-	if (!adoption->running || manager->records_pending > 0 ||
-	    (!adoption->timed_out && (manager->adopting > 0 || reservations_pending(manager))))
+	if (!adoption->running || manager->maps->records_pending > 0 ||
+	    (!adoption->timed_out &&
+	     (manager->maps->adopting > 0 || reservations_pending(manager))))
 		return;
 	adoption->running = false;
 	adoption->timer = sd_event_source_disable_unref(adoption->timer);

@@ -97,11 +97,11 @@ static void refresh_next_maps(struct conflict_monitor *conflict_monitor)
 	size_t left = 1;
 	struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		left++;
 	left = (left + BATCHES - 1) / BATCHES;
 	conflict_monitor->last_map_id = 0; /* start over next time, unless maps remain */
-	list_for_each(map, &manager->maps, node) {
+	list_for_each(map, &manager->maps->all, node) {
 		if (map->id <= after || !map->published)
 			continue;
 		if (left-- == 0) {
@@ -164,7 +164,7 @@ void conflict_monitor_free(struct conflict_monitor *conflict_monitor)
 void manager_visit_conflicts(const struct manager *manager,
 			     void (*visit)(void *owner, const char *text), void *owner)
 {
-	for (size_t i = 0; manager->conflict_monitor && i < MANAGER_CONFLICTS_MAX; i++)
-		if (manager->conflict_monitor->found[i].code < 0)
-			visit(owner, manager->conflict_monitor->found[i].text);
+	for (size_t i = 0; manager->life.conflict_monitor && i < MANAGER_CONFLICTS_MAX; i++)
+		if (manager->life.conflict_monitor->found[i].code < 0)
+			visit(owner, manager->life.conflict_monitor->found[i].text);
 }

@@ -6,15 +6,12 @@
 #include "manager.h"
 
 #include <errno.h>
-#include <malloc.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
 #include "commands/internal.h"
-#include "core/removed.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 
@@ -23,19 +20,12 @@
 /* Passes completed path probes and settled nexuses from maps/ to sessions/. */
 static void notify_sessions(struct manager *manager)
 {
-	while (!list_empty(&manager->probed_paths)) {
-		struct path *path = list_first(&manager->probed_paths, struct path, probed);
-
-		list_remove(&path->probed);
+	for (struct path *path; (path = paths_next_probed(manager));) {
 		write_drain_on_path_probed(path);
 	}
-	while (!list_empty(&manager->settled_nexuses)) {
-		struct nexus *nexus = list_first(&manager->settled_nexuses, struct nexus, settled);
-
-		list_remove(&nexus->settled);
+	for (struct nexus *nexus; (nexus = nexuses_next_settled(manager));)
 		if (nexus_session(nexus))
 			session_on_settled(nexus_session(nexus));
-	}
 }
 
 static int on_settle(sd_event_source *source, int fd, uint32_t events, void *owner)
@@ -56,8 +46,8 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	 * A client expects the maps to exist when its login completes, so delay replies while new
 	 * maps wait for their records or for more paths.
 	 */
-	commands_flush(manager,
-		       manager->records_pending == 0 && list_empty(&manager->map_settle.maps));
+	commands_flush(manager, manager->maps->records_pending == 0 &&
+					list_empty(&manager->maps->settle.maps));
 	for (enum portal_batch batch;
 	     (batch = portal_results_apply_batch(manager)) != PORTAL_BATCH_NONE;) {
 		/* After a command's discovery, the issuer of the command starts the logins. */
@@ -69,81 +59,15 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	return 0;
 }
 
-static int on_trim(sd_event_source *source, uint64_t usec, void *owner)
-{
-	struct manager *manager = owner;
-
-	manager->inits_since_trim = 0;
-	malloc_trim(0);
-	return 0;
-}
-
-static int on_backup_timer(sd_event_source *source, uint64_t usec, void *owner)
-{
-	struct manager *manager = owner;
-
-	store_backup(manager->setup.store);
-	return 0;
-}
-
 /* ---- setup and teardown ---- */
-
-static void init_lists(struct manager *manager)
-{
-	list_init(&manager->commands);
-	list_init(&manager->portals);
-	list_init(&manager->portal_results);
-	list_init(&manager->removed);
-	list_init(&manager->discoveries);
-	list_init(&manager->pings);
-	list_init(&manager->ipsec_portals);
-	list_init(&manager->isns_runs);
-	list_init(&manager->targets);
-	list_init(&manager->login_records);
-	list_init(&manager->login_changes);
-	list_init(&manager->nexuses);
-	list_init(&manager->absent_nexuses);
-	list_init(&manager->sessions);
-	list_init(&manager->probed_paths);
-	list_init(&manager->settled_nexuses);
-	list_init(&manager->maps);
-	list_init(&manager->dirty_maps);
-	list_init(&manager->awaited_maps);
-	list_init(&manager->map_settle.maps);
-	list_init(&manager->conditions);
-	list_init(&manager->map_records);
-	list_init(&manager->boot_maps);
-	list_init(&manager->lun_records);
-	list_init(&manager->lun_attaches);
-	list_init(&manager->lun_detaches);
-	list_init(&manager->lun_removals);
-	list_init(&manager->lun_deletions);
-	list_init(&manager->logouts);
-	list_init(&manager->config_steps);
-	list_init(&manager->write_drains);
-	list_init(&manager->tasks);
-	list_init(&manager->scsi_passthroughs);
-	known_hosts_init(&manager->hosts);
-	hash_init(&manager->targets_by_name);
-	hash_init(&manager->shared_options);
-	hash_init(&manager->maps_by_id);
-	hash_init(&manager->maps_by_lun);
-	hash_init(&manager->waiting_by_lun);
-	hash_init(&manager->records_by_wwid);
-	hash_init(&manager->records_by_name);
-	hash_init(&manager->records_by_alias);
-	hash_init(&manager->records_by_reported_wwid);
-	hash_init(&manager->boot_maps_by_wwid);
-	hash_init(&manager->lun_records_by_lun);
-}
 
 static void read_config(struct manager *manager)
 {
 	const struct config *config = manager->setup.config;
 
-	manager->admission->limit = config->session.login_concurrency;
-	manager->admission->target_limit = config->session.max_logins_per_target;
-	path_config_from(&config->map, &manager->path_config);
+	admission_set_limits(manager->admission, config->session.login_concurrency,
+			     config->session.max_logins_per_target);
+	maps_read_config(manager);
 }
 
 static int open_plane(struct manager *manager, struct fault *fault)
@@ -194,7 +118,6 @@ static int load(struct manager *manager, struct fault *fault)
 
 	if (code < 0)
 		return code;
-	manager->next_login_id = store_next_login_id(manager->setup.store);
 	manager->isids = isids_new(image.node.host_random, image.isids, image.isid_count);
 	if (!manager->isids)
 		code = fault_set(fault, -ENOMEM, "cannot load the stored ISIDs: out of memory");
@@ -228,58 +151,66 @@ static int load(struct manager *manager, struct fault *fault)
 		adoption_begin(manager);
 		code = logins_start(manager, &image, fault);
 	}
-	manager->node.previous_target_secret.length = 0;
+	node_settings_end_startup(manager);
 	store_image_free(&image);
 	if (code < 0)
 		return code;
 	manager_schedule_backup(manager);
 	ipsec_drop_plain(manager);
-	list_for_each(portal, &manager->portals, node)
+	list_for_each(portal, &manager->discovery->portals, node)
 		portal_discover(portal, NULL);
 	reconcile_at_startup(manager);
 	return 0;
 }
 
-static void identify_node(const struct event_origin *origin, struct origin_name *name)
-{
-	name->noun = "node";
-	name->object = origin->manager->node.name;
-}
+/** One allocation for the manager and the parts that it points to. */
+struct manager_memory {
+	struct manager manager;
+	struct manager_maps maps;
+	struct admission admission;
+	struct manager_ipsec ipsec;
+	struct manager_discovery discovery;
+	struct manager_sessions sessions;
+	struct manager_operations operations;
+};
 
 int manager_open(const struct manager_setup *setup, struct manager **out, struct fault *fault)
 {
-	struct manager *manager = calloc(1, sizeof(*manager));
+	struct manager_memory *memory = calloc(1, sizeof(*memory));
+	struct manager *manager;
 	int code;
 
-	if (!manager)
+	if (!memory)
 		return fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
-	manager->setup = *setup;
-	manager->node.origin = (struct event_origin){ .manager = manager,
-						      .identify = identify_node };
-	manager->started_us = wall_clock_us();
-	init_lists(manager);
-	manager->admission = admission_new();
-	manager->events = events_new();
-	manager->by_id = calloc(PLANE_SESSIONS_MAX, sizeof(struct nexus *));
-	if (!manager->admission || !manager->events || !manager->by_id) {
-		manager_close(manager);
-		return fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
-	}
+	manager = &memory->manager;
+	*manager = (struct manager){
+		.setup = *setup,
+		.life.started_us = wall_clock_us(),
+		.events = events_new(),
+		.maps = &memory->maps,
+		.admission = &memory->admission,
+		.ipsec = &memory->ipsec,
+		.discovery = &memory->discovery,
+		.sessions = &memory->sessions,
+		.operations = &memory->operations,
+	};
+	known_hosts_init(&manager->hosts);
+	maps_init(manager->maps);
+	admission_init(manager->admission, 1, 1);
+	ipsec_init(manager->ipsec);
+	discovery_init(manager);
+	sessions_init(manager->sessions);
+	operations_init(manager->operations);
 	read_config(manager);
-	code = loop_add_work(setup->event, &manager->settle, on_settle, manager);
-	if (code < 0)
-		fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
-	if (code >= 0)
-		code = timer_new(setup->event, on_trim, manager, &manager->trim_timer, fault);
-	if (code == 0)
-		code = timer_new(setup->event, on_backup_timer, manager, &manager->backup_timer,
-				 fault);
+	code = core_open(manager, on_settle, fault);
+	if (code == 0 && !manager->events)
+		code = fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	if (code == 0)
 		code = open_plane(manager, fault);
 	if (code == 0)
 		code = load(manager, fault);
 	if (code == 0)
-		code = conflict_monitor_new(manager, &manager->conflict_monitor, fault);
+		code = conflict_monitor_new(manager, &manager->life.conflict_monitor, fault);
 	if (code < 0) {
 		manager_close(manager);
 		return code;
@@ -302,24 +233,20 @@ static void free_nexus(struct nexus *nexus)
 
 static void free_objects(struct manager *manager)
 {
-	while (!list_empty(&manager->nexuses))
-		free_nexus(list_first(&manager->nexuses, struct nexus, node));
-	while (!list_empty(&manager->maps))
-		map_destroy(list_first(&manager->maps, struct map, node));
-	while (!list_empty(&manager->portals))
-		portal_free(list_first(&manager->portals, struct portal, node));
-	isns_runs_cancel(&manager->isns_runs);
-	while (!list_empty(&manager->login_records))
-		login_record_free(list_first(&manager->login_records, struct login_record, node));
-	while (!list_empty(&manager->targets))
-		target_free(list_first(&manager->targets, struct target, node));
+	while (!list_empty(&manager->maps->nexuses))
+		free_nexus(list_first(&manager->maps->nexuses, struct nexus, node));
+	while (!list_empty(&manager->maps->all))
+		map_destroy(list_first(&manager->maps->all, struct map, node));
+	while (!list_empty(&manager->discovery->portals))
+		portal_free(list_first(&manager->discovery->portals, struct portal, node));
+	isns_runs_cancel(&manager->discovery->isns_runs);
+	while (!list_empty(&manager->sessions->login_records))
+		login_record_free(
+			list_first(&manager->sessions->login_records, struct login_record, node));
+	while (!list_empty(&manager->discovery->targets))
+		target_free(list_first(&manager->discovery->targets, struct target, node));
 	map_records_free(manager);
 	lun_records_free(manager);
-	hash_clear(&manager->targets_by_name);
-	hash_clear(&manager->shared_options);
-	hash_clear(&manager->maps_by_id);
-	hash_clear(&manager->maps_by_lun);
-	hash_clear(&manager->waiting_by_lun);
 }
 
 static void cancel_logins(struct manager *manager)
@@ -329,7 +256,7 @@ static void cancel_logins(struct manager *manager)
 	write_drains_free(manager);
 	discovery_oneshots_free(manager);
 	pings_free(manager);
-	list_for_each(session, &manager->sessions, node) {
+	list_for_each(session, &manager->sessions->all, node) {
 		portal_checks_stop(session->target);
 		session_cancel_login(session);
 	}
@@ -339,7 +266,7 @@ void manager_close(struct manager *manager)
 {
 	if (!manager)
 		return;
-	manager->closing = true;
+	manager->life.closing = true;
 	if (manager->events && manager->plane)
 		crash_recovery_shutdown(manager);
 	if (manager->events)
@@ -352,7 +279,7 @@ void manager_close(struct manager *manager)
 	ipsec_free(manager);
 	adoption_free(manager);
 	boot_maps_free(manager);
-	conflict_monitor_free(manager->conflict_monitor);
+	conflict_monitor_free(manager->life.conflict_monitor);
 	lun_deletions_free(manager);
 	lun_attaches_free(manager);
 	lun_detaches_free(manager);
@@ -361,21 +288,15 @@ void manager_close(struct manager *manager)
 	scsi_passthroughs_free(manager);
 	commands_free(manager);
 	reconcile_free_steps(manager);
-	removed_free(manager);
-	conditions_free(&manager->node.origin);
-	sd_event_source_disable_unref(manager->settle);
-	sd_event_source_disable_unref(manager->trim_timer);
-	sd_event_source_disable_unref(manager->backup_timer);
-	sd_event_source_disable_unref(manager->map_settle.timer);
-	sd_event_source_disable_unref(manager->devices_timer);
+	map_devices_stop(manager);
+	maps_clear(manager->maps);
 	isids_free(manager->isids);
 	known_hosts_clear(&manager->hosts);
-	events_free(manager->events);
 	node_settings_free(manager);
-	node_free(manager);
-	free(manager->admission);
-	free(manager->by_id);
-	free(manager);
+	discovery_clear(manager);
+	core_close(manager);
+	events_free(manager->events);
+	free(container_of(manager, struct manager_memory, manager));
 }
 
 void manager_reconfigure(struct manager *manager, const struct config *config)
@@ -389,12 +310,12 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	node_reload_secrets(manager);
 	node_ids_read(manager);
 	reservations_configure(manager);
-	list_for_each(session, &manager->sessions, node) {
+	list_for_each(session, &manager->sessions->all, node) {
 		session_apply_timers(session);
 		if (session->nexus.number != 0)
 			lun_revalidate_arm_poll(&session->nexus);
 	}
-	list_for_each(map, &manager->maps, node) {
+	list_for_each(map, &manager->maps->all, node) {
 		map_read_config(map);
 		no_path_restart_timeout(map);
 		map_touch(map);

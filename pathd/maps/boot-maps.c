@@ -22,7 +22,7 @@
 #define PROTECTED "protected"
 
 struct boot_map {
-	struct list node; /* in manager->boot_maps */
+	struct list node; /* in manager->maps->boot_maps */
 	struct hash_node by_wwid;
 	char wwid[PLANE_NAME_MAX];
 	char name[PLANE_NAME_MAX]; /* "": no name yet */
@@ -42,7 +42,7 @@ struct boot_maps_writer {
 
 static struct boot_map *find(const struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->boot_maps_by_wwid, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->maps->boot_maps_by_wwid, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
 		struct boot_map *boot_map = container_of(node, struct boot_map, by_wwid);
@@ -60,8 +60,8 @@ static struct boot_map *add(struct manager *manager, const char *wwid)
 
 	if (boot_map) {
 		strcpy(boot_map->wwid, wwid);
-		list_append(&manager->boot_maps, &boot_map->node);
-		hash_put(&manager->boot_maps_by_wwid, &boot_map->by_wwid, hash_text(wwid));
+		list_append(&manager->maps->boot_maps, &boot_map->node);
+		hash_put(&manager->maps->boot_maps_by_wwid, &boot_map->by_wwid, hash_text(wwid));
 	}
 	return boot_map;
 }
@@ -77,7 +77,7 @@ static char *format(const struct manager *manager)
 
 	if (!out)
 		return NULL;
-	list_for_each(boot_map, &manager->boot_maps, node)
+	list_for_each(boot_map, &manager->maps->boot_maps, node)
 		fprintf(out, "%s %s%s\n", boot_map->wwid, boot_map->name,
 			boot_map->protected ? " " PROTECTED : "");
 	if (fclose(out) != 0)
@@ -108,7 +108,7 @@ static void on_written(struct pool_job *job)
 	free(writer->text);
 	if (!writer->manager)
 		return;
-	writer->manager->boot_maps_writer = NULL;
+	writer->manager->maps->boot_maps_writer = NULL;
 	if (writer->code < 0)
 		log_line(LOG_LEVEL_WARNING,
 			 "cannot write %s: %s; at the next boot, disks may be opened "
@@ -125,8 +125,8 @@ static void write_file(struct manager *manager)
 
 	if (manager->setup.early)
 		return;
-	if (manager->boot_maps_writer) {
-		manager->boot_maps_writer->outdated = true;
+	if (manager->maps->boot_maps_writer) {
+		manager->maps->boot_maps_writer->outdated = true;
 		return;
 	}
 	writer = calloc(1, sizeof(*writer));
@@ -137,8 +137,8 @@ static void write_file(struct manager *manager)
 					 .queue = POOL_QUEUE_FILES };
 	writer->manager = manager;
 	snprintf(writer->path, sizeof(writer->path), "%s", manager->setup.boot_maps_file);
-	manager->boot_maps_writer = take(writer);
-	pool_submit(manager->setup.pool, &manager->boot_maps_writer->job);
+	manager->maps->boot_maps_writer = take(writer);
+	pool_submit(manager->setup.pool, &manager->maps->boot_maps_writer->job);
 }
 
 static bool is_list_enabled(const struct manager *manager)
@@ -189,11 +189,11 @@ void boot_maps_free(struct manager *manager)
 	struct boot_map *boot_map;
 	struct boot_map *after;
 
-	if (manager->boot_maps_writer)
-		manager->boot_maps_writer->manager = NULL;
-	list_for_each_safe(boot_map, after, &manager->boot_maps, node)
+	if (manager->maps->boot_maps_writer)
+		manager->maps->boot_maps_writer->manager = NULL;
+	list_for_each_safe(boot_map, after, &manager->maps->boot_maps, node)
 		free(boot_map);
-	hash_clear(&manager->boot_maps_by_wwid);
+	hash_clear(&manager->maps->boot_maps_by_wwid);
 }
 
 /* ---- updating and querying the list ---- */
@@ -206,7 +206,7 @@ void boot_maps_remove(struct manager *manager, const char *wwid)
 		return;
 	manager->setup.plane_ops->host->lun_expect(manager->plane, wwid, false);
 	list_remove(&boot_map->node);
-	hash_remove(&manager->boot_maps_by_wwid, &boot_map->by_wwid);
+	hash_remove(&manager->maps->boot_maps_by_wwid, &boot_map->by_wwid);
 	free(boot_map);
 	write_file(manager);
 }

@@ -9,7 +9,7 @@
 
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
 {
-	return id < PLANE_SESSIONS_MAX ? manager->by_id[id] : NULL;
+	return id < PLANE_SESSIONS_MAX ? manager->maps->nexuses_by_id[id] : NULL;
 }
 
 struct path *path_find(struct manager *manager, uint32_t path_id)
@@ -17,7 +17,7 @@ struct path *path_find(struct manager *manager, uint32_t path_id)
 	struct nexus *nexus;
 	struct path *path;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		list_for_each(path, &nexus->paths, node)
 			if (path->id == path_id)
 				return path;
@@ -39,7 +39,7 @@ struct path *path_at(struct nexus *nexus, uint64_t lun)
 
 struct map *map_by_id(struct manager *manager, uint32_t map_id)
 {
-	struct hash_node *node = hash_first(&manager->maps_by_id, hash_number(map_id));
+	struct hash_node *node = hash_first(&manager->maps->by_id, hash_number(map_id));
 	struct map *map = hash_entry(node, struct map, links.by_id);
 
 	while (map && map->id != map_id) {
@@ -53,7 +53,7 @@ struct map *map_find(struct manager *manager, const char *name)
 {
 	struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if (map_record_matches_name(map->record, name))
 			return map;
 	return NULL;
@@ -140,19 +140,8 @@ void map_touch(struct map *map)
 {
 	if (!map || !list_empty(&map->links.dirty))
 		return;
-	list_append(&map->manager->dirty_maps, &map->links.dirty);
+	list_append(&map->manager->maps->dirty, &map->links.dirty);
 	manager_settle_soon(map->manager);
-}
-
-struct map *maps_next_touched(struct manager *manager)
-{
-	struct map *map;
-
-	if (list_empty(&manager->dirty_maps))
-		return NULL;
-	map = list_first(&manager->dirty_maps, struct map, links.dirty);
-	list_remove(&map->links.dirty);
-	return map;
 }
 
 /* A map that has no path, is blocked or failed to load will not get a device soon. */
@@ -169,7 +158,7 @@ const struct map *map_without_device(struct manager *manager,
 	struct map *map;
 	struct map *after;
 
-	list_for_each_safe(map, after, &manager->awaited_maps, links.awaited) {
+	list_for_each_safe(map, after, &manager->maps->awaited, links.awaited) {
 		if (!map->published ||
 		    manager->setup.plane_ops->host->map_ready(manager->plane, map->id))
 			list_remove(&map->links.awaited);
@@ -177,4 +166,80 @@ const struct map *map_without_device(struct manager *manager,
 			return map;
 	}
 	return NULL;
+}
+
+void maps_init(struct manager_maps *maps)
+{
+	list_init(&maps->nexuses);
+	list_init(&maps->absent_nexuses);
+	list_init(&maps->probed_paths);
+	list_init(&maps->settled_nexuses);
+	list_init(&maps->all);
+	list_init(&maps->dirty);
+	list_init(&maps->awaited);
+	list_init(&maps->settle.maps);
+	list_init(&maps->records);
+	list_init(&maps->boot_maps);
+	list_init(&maps->lun_records);
+	list_init(&maps->lun_removals);
+	list_init(&maps->lun_deletions);
+	list_init(&maps->tasks);
+	list_init(&maps->scsi_passthroughs);
+	hash_init(&maps->by_id);
+	hash_init(&maps->by_lun);
+	hash_init(&maps->waiting_by_lun);
+	hash_init(&maps->records_by_wwid);
+	hash_init(&maps->records_by_name);
+	hash_init(&maps->records_by_alias);
+	hash_init(&maps->records_by_reported_wwid);
+	hash_init(&maps->boot_maps_by_wwid);
+	hash_init(&maps->lun_records_by_lun);
+}
+
+void maps_clear(struct manager_maps *maps)
+{
+	hash_clear(&maps->by_id);
+	hash_clear(&maps->by_lun);
+	hash_clear(&maps->waiting_by_lun);
+	sd_event_source_disable_unref(maps->settle.timer);
+}
+
+uint32_t nexus_new_number(struct manager *manager)
+{
+	return ++manager->maps->last_nexus;
+}
+
+uint64_t wwid_check_new_seq(struct manager *manager)
+{
+	return ++manager->maps->wwid_check_seq;
+}
+
+static struct list *take_first(struct list *head)
+{
+	struct list *node = list_empty(head) ? NULL : head->next;
+
+	if (node)
+		list_remove(node);
+	return node;
+}
+
+struct map *maps_next_touched(struct manager *manager)
+{
+	struct list *node = take_first(&manager->maps->dirty);
+
+	return node ? list_entry(node, struct map, links.dirty) : NULL;
+}
+
+struct path *paths_next_probed(struct manager *manager)
+{
+	struct list *node = take_first(&manager->maps->probed_paths);
+
+	return node ? list_entry(node, struct path, probed) : NULL;
+}
+
+struct nexus *nexuses_next_settled(struct manager *manager)
+{
+	struct list *node = take_first(&manager->maps->settled_nexuses);
+
+	return node ? list_entry(node, struct nexus, settled) : NULL;
 }

@@ -102,10 +102,10 @@ bool lun_location_is_known(struct manager *manager, const struct store_lun *loca
 	const struct map_record *record;
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (lun_location_is_on(location, nexus))
 			return true;
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (map_record_has_target(record, location->target_name))
 			return true;
 	return lun_record_find(manager, location->target_name, location->lun) != NULL;
@@ -124,7 +124,7 @@ bool lun_locations_await_adoption(struct manager *manager, const struct lun_loca
 	const struct nexus *nexus;
 	char wwid[PLANE_NAME_MAX];
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		for (size_t i = 0; host && i < locations->count; i++) {
 			if (!lun_location_is_on(&locations->locations[i], nexus))
 				continue;
@@ -162,7 +162,7 @@ static int add_records(struct manager *manager, const struct map_record *known,
 	snprintf(wwid, sizeof(wwid), "%s", identity);
 	if (known)
 		map_record_reported_wwid(known, wwid);
-	list_for_each(record, &manager->lun_records, node) {
+	list_for_each(record, &manager->maps->lun_records, node) {
 		const struct store_lun *location = &record->stored;
 
 		if (!wwid[0] || strcmp(location->wwid, wwid) != 0 ||
@@ -178,7 +178,7 @@ const struct map_record *lun_find_map_record(const struct manager *manager, cons
 {
 	const struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (map_record_matches_name(record, name))
 			return record;
 	return NULL;

@@ -97,7 +97,7 @@ static bool has_deleted(const struct nexus *nexus)
 {
 	const struct lun_record *record;
 
-	list_for_each(record, &nexus->manager->lun_records, node)
+	list_for_each(record, &nexus->manager->maps->lun_records, node)
 		if (is_deleted_at(record, nexus))
 			return true;
 	return false;
@@ -203,7 +203,7 @@ void luns_clear_deleted(const struct nexus *nexus)
 	struct lun_record *record;
 	struct lun_record *after;
 
-	list_for_each_safe(record, after, &nexus->manager->lun_records, node)
+	list_for_each_safe(record, after, &nexus->manager->maps->lun_records, node)
 		if (is_deleted_at(record, nexus))
 			lun_record_delete(nexus->manager, record);
 }

@@ -52,7 +52,7 @@ static bool is_unknown_command(const struct scsi_sense *sense)
 /* Checks the WWID after the flush: the target may have reused the LUN number without notice. */
 static void verify_wwid(struct lun_flush *flush)
 {
-	flush->wwid_check_seq = ++flush->manager->wwid_check_seq;
+	flush->wwid_check_seq = wwid_check_new_seq(flush->manager);
 	flush->attempt_deadline_ms = MAX_OF(flush->attempt_deadline_ms,
 					    manager_now_ms(flush->manager) + TRY_MS);
 	lun_flush_try(flush);

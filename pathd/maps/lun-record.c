@@ -20,7 +20,8 @@ static uint64_t hash_lun(const char *target, uint32_t lun)
 
 struct lun_record *lun_record_find(struct manager *manager, const char *target, uint32_t lun)
 {
-	struct hash_node *node = hash_first(&manager->lun_records_by_lun, hash_lun(target, lun));
+	struct hash_node *node = hash_first(&manager->maps->lun_records_by_lun,
+					    hash_lun(target, lun));
 
 	for (; node; node = hash_next(node)) {
 		struct lun_record *record = container_of(node, struct lun_record, by_lun);
@@ -39,8 +40,8 @@ int lun_record_set(struct manager *manager, const struct store_lun *stored, bool
 		record = calloc(1, sizeof(*record));
 		if (!record)
 			return -ENOMEM;
-		list_append(&manager->lun_records, &record->node);
-		hash_put(&manager->lun_records_by_lun, &record->by_lun,
+		list_append(&manager->maps->lun_records, &record->node);
+		hash_put(&manager->maps->lun_records_by_lun, &record->by_lun,
 			 hash_lun(stored->target_name, stored->lun));
 	}
 	record->stored = *stored;
@@ -53,7 +54,7 @@ int lun_record_set(struct manager *manager, const struct store_lun *stored, bool
 
 static void free_record(struct manager *manager, struct lun_record *record)
 {
-	hash_remove(&manager->lun_records_by_lun, &record->by_lun);
+	hash_remove(&manager->maps->lun_records_by_lun, &record->by_lun);
 	list_remove(&record->node);
 	free(record);
 }
@@ -73,7 +74,7 @@ static struct lun_record *find_detached(const struct manager *manager, const str
 	char wwid[STORE_WWID_SIZE];
 
 	map_record_reported_wwid(map, wwid);
-	list_for_each(record, &manager->lun_records, node)
+	list_for_each(record, &manager->maps->lun_records, node)
 		if (!record->stored.attached && strcmp(record->stored.wwid, wwid) == 0 &&
 		    map_record_has_target(map, record->stored.target_name))
 			return record;
@@ -104,9 +105,10 @@ int lun_records_load(struct manager *manager, const struct store_image *image, s
 
 void lun_records_free(struct manager *manager)
 {
-	while (!list_empty(&manager->lun_records))
-		free_record(manager, list_first(&manager->lun_records, struct lun_record, node));
-	hash_clear(&manager->lun_records_by_lun);
+	while (!list_empty(&manager->maps->lun_records))
+		free_record(manager,
+			    list_first(&manager->maps->lun_records, struct lun_record, node));
+	hash_clear(&manager->maps->lun_records_by_lun);
 }
 
 static struct lun_record *record_of(const struct nexus *nexus, uint64_t lun)
@@ -183,7 +185,7 @@ void lun_records_suspect(const struct nexus *nexus)
 {
 	struct lun_record *record;
 
-	list_for_each(record, &nexus->manager->lun_records, node)
+	list_for_each(record, &nexus->manager->maps->lun_records, node)
 		if (is_detached_at(record, nexus))
 			record->suspect = true;
 }
@@ -208,7 +210,7 @@ void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, si
 {
 	struct lun_record *record;
 
-	list_for_each(record, &nexus->manager->lun_records, node)
+	list_for_each(record, &nexus->manager->maps->lun_records, node)
 		if (is_detached_at(record, nexus) && !is_listed(record, luns, count))
 			lun_record_set_missing(record);
 }
@@ -218,7 +220,7 @@ void luns_probe_attached(struct nexus *nexus)
 	const struct lun_record *record;
 	bool needs_format = false;
 
-	list_for_each(record, &nexus->manager->lun_records, node) {
+	list_for_each(record, &nexus->manager->maps->lun_records, node) {
 		const uint64_t lun = nexus_lun(nexus, record->stored.lun);
 
 		if (!record->stored.attached || path_at(nexus, lun) ||
@@ -240,10 +242,10 @@ void lun_records_delete_transient(const struct nexus *nexus)
 	struct lun_record *record;
 	struct lun_record *after;
 
-	list_for_each(other, &manager->nexuses, node)
+	list_for_each(other, &manager->maps->nexuses, node)
 		if (other != nexus && other->target == nexus->target)
 			return;
-	list_for_each_safe(record, after, &manager->lun_records, node)
+	list_for_each_safe(record, after, &manager->maps->lun_records, node)
 		if (!record->is_stored && strcmp(record->stored.target_name, nexus->target) == 0)
 			lun_record_delete(manager, record);
 }

@@ -36,7 +36,7 @@ int lun_removal_check(struct manager *manager, const struct lun_locations *locat
 	if (map)
 		list_for_each(path, &map->paths, in_map)
 			disk_users_check(&users, path->nexus, &path->lun);
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		check_locations(&users, nexus, locations, map);
 	*fault = users.why;
 	return fault->code;
@@ -101,7 +101,7 @@ void lun_removal_announce(struct lun_removal *removal, struct manager *manager,
 {
 	removal->locations = locations;
 	removal->map_id = map_id;
-	list_append(&manager->lun_removals, &removal->node);
+	list_append(&manager->maps->lun_removals, &removal->node);
 }
 
 void lun_removal_start(struct lun_removal *removal, struct manager *manager,
@@ -111,9 +111,9 @@ void lun_removal_start(struct lun_removal *removal, struct manager *manager,
 	struct path *path;
 	struct path *after;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		delete_disks_without_path(removal, locations, nexus);
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		list_for_each_safe(path, after, &nexus->paths, node) {
 			const struct store_lun *location = lun_location_of(locations, path);
 

@@ -15,7 +15,7 @@ struct pending_disk {
 
 /** The owner must zero this before use. */
 struct lun_removal {
-	struct list node; /* in manager->lun_removals, after lun_removal_announce() */
+	struct list node; /* in manager->maps->lun_removals, after lun_removal_announce() */
 	const struct lun_locations *locations; /* not owned; NULL: not announced */
 	uint32_t map_id;                       /* 0: the LUN had no map */
 	struct pending_disk *disks;

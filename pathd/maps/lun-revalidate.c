@@ -55,7 +55,7 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 	struct nexus *nexus;
 
 	lun_records_suspect(reporter);
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (!revalidate_together(reporter, nexus))
 			continue;
 		nexus->revalidation_seq = MAX_OF(nexus->revalidation_seq, revalidation_seq);
@@ -64,7 +64,7 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 		if (nexus->kind == NEXUS_ISCSI && nexus->state == MANAGER_SESSION_UP)
 			nexus_scan_later(nexus, SCAN_PAUSE_MS);
 	}
-	manager->needs_revalidation = true;
+	manager->maps->needs_revalidation = true;
 	manager_settle_soon(manager);
 }
 
@@ -133,10 +133,10 @@ void lun_revalidate_run(struct manager *manager)
 {
 	struct nexus *nexus;
 
-	if (!manager->needs_revalidation)
+	if (!manager->maps->needs_revalidation)
 		return;
-	manager->needs_revalidation = false;
-	list_for_each(nexus, &manager->nexuses, node)
+	manager->maps->needs_revalidation = false;
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->watch.pending)
 			revalidate_paths(nexus);
 }

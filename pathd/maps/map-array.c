@@ -90,14 +90,14 @@ void map_record_index_reported(struct manager *manager, struct map_record *recor
 	const size_t length = unsuffixed_length(record);
 
 	if (length > 0)
-		hash_put(&manager->records_by_reported_wwid, &record->by_reported_wwid,
+		hash_put(&manager->maps->records_by_reported_wwid, &record->by_reported_wwid,
 			 hash_bytes(record->stored.wwid, length));
 }
 
 void map_record_unindex_reported(struct manager *manager, struct map_record *record)
 {
 	if (unsuffixed_length(record) > 0)
-		hash_remove(&manager->records_by_reported_wwid, &record->by_reported_wwid);
+		hash_remove(&manager->maps->records_by_reported_wwid, &record->by_reported_wwid);
 }
 
 static bool is_suffixed_form(const struct map_record *record, const char *wwid)
@@ -114,7 +114,8 @@ static bool is_suffixed_form(const struct map_record *record, const char *wwid)
 
 static bool has_suffixed_duplicate(const struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->records_by_reported_wwid, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
+					    hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
 		const struct map_record *record = container_of(node, struct map_record,
@@ -155,7 +156,8 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 {
 	const char *wwid = path->dsm.lun.identity.wwid;
 	struct map_record *record = map_record_find(manager, wwid);
-	struct hash_node *node = hash_first(&manager->records_by_reported_wwid, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
+					    hash_text(wwid));
 
 	if (record ? may_use(manager, record, path) : path->dsm.lun.identity.worldwide)
 		return record;
@@ -180,7 +182,7 @@ static bool find_preexisting_wwid(const struct manager *manager, const struct pa
 	const size_t length = strlen(reported);
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node) {
+	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (strcmp(nexus->target, path->nexus->target) != 0)
 			continue;
 		host->lun_map_wwid(manager->plane, nexus->id, path->lun, wwid);

@@ -61,7 +61,7 @@ static void join(struct map *map, struct path *path)
 	path->dsm.config = &map->options.path;
 	path_update_timer(path);
 	map_add_path(map, path);
-	map->manager->paths_placed++;
+	map->manager->maps->paths_placed++;
 	map_set_hold(map, MAP_HOLD_REMOVED, map->holds & MAP_HOLD_DETACH);
 	map_remember_target(map, path->nexus);
 	map_store_luns(map);
@@ -74,7 +74,7 @@ static void join(struct map *map, struct path *path)
 
 static void stop_waiting(struct path *path)
 {
-	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
+	lun_index_remove(&path->nexus->manager->maps->waiting_by_lun, &path->waiting);
 	list_remove(&path->skipped);
 }
 
@@ -107,7 +107,8 @@ static void wait_for_second_path(struct path *path, enum dsm_join another,
 			     ? "not claimed: another disk has the same WWID, which is not globally "
 			       "unique; see same-array in pathd.conf(5)"
 			     : "not claimed: the LUN has only one path");
-	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
+	lun_index_put(&manager->maps->waiting_by_lun, &path->waiting, &path->dsm.lun.identity,
+		      path);
 	if (duplicate)
 		report_duplicate(&path->origin, CONDITION_PATH_DUPLICATE_WWID, duplicate, path);
 }
@@ -133,7 +134,7 @@ static enum dsm_join compare(const struct dsm_lun *lun, const struct path *path,
 static enum dsm_join find_second_path(struct path *path)
 {
 	struct lun_index_iter walk = {
-		.index = &path->nexus->manager->waiting_by_lun,
+		.index = &path->nexus->manager->maps->waiting_by_lun,
 		.identity = &path->dsm.lun.identity,
 	};
 	const bool allow_weak_id = config_of(path)->allow_weak_id;
@@ -159,7 +160,7 @@ void map_place_waiting(const struct map *map)
 {
 	struct path *waiting[POLICY_PATHS_MAX];
 	struct lun_index_iter walk = {
-		.index = &map->manager->waiting_by_lun,
+		.index = &map->manager->maps->waiting_by_lun,
 		.identity = &map->lun.identity,
 	};
 	struct path *path;
@@ -213,7 +214,7 @@ struct map_match {
 static void find_map(struct path *path, struct map_match *out)
 {
 	struct lun_index_iter walk = {
-		.index = &path->nexus->manager->maps_by_lun,
+		.index = &path->nexus->manager->maps->by_lun,
 		.identity = &path->dsm.lun.identity,
 	};
 	struct map *map;
@@ -248,7 +249,7 @@ static void find_map(struct path *path, struct map_match *out)
 void map_clear_duplicate_warnings(const struct map *map)
 {
 	struct lun_index_iter walk = {
-		.index = &map->manager->maps_by_lun,
+		.index = &map->manager->maps->by_lun,
 		.identity = &map->lun.identity,
 	};
 	struct map *other;
@@ -271,7 +272,7 @@ static int check_new_map(struct path *path, struct fault *fault)
 		return fault->code;
 	if (!map_record_must_verify(record, config_of(path), path))
 		return 0;
-	lun_index_put(&path->nexus->manager->waiting_by_lun, &path->waiting,
+	lun_index_put(&path->nexus->manager->maps->waiting_by_lun, &path->waiting,
 		      &path->dsm.lun.identity, path);
 	return fault_set(fault, -EXDEV,
 			 "target %.100s is new to map %s, which has no path to verify it against",
@@ -363,7 +364,7 @@ static bool is_being_removed(const struct path *path)
 	struct manager *manager = path->nexus->manager;
 	const struct lun_removal *removal;
 
-	list_for_each(removal, &manager->lun_removals, node) {
+	list_for_each(removal, &manager->maps->lun_removals, node) {
 		const struct store_lun *location = lun_location_of(removal->locations, path);
 
 		if (location && !map_by_id(manager, removal->map_id) &&
@@ -430,7 +431,7 @@ static void leave_map(struct path *path)
 {
 	map_remove_path(path);
 	set_membership(path, PATH_UNDECIDED);
-	path->dsm.config = &path->nexus->manager->path_config;
+	path->dsm.config = &path->nexus->manager->maps->path_config;
 	path->in_use = false;
 	path->group = POLICY_GROUP_NONE;
 }
@@ -469,7 +470,7 @@ void map_place_again(struct manager *manager)
 	struct nexus *nexus;
 	struct path *path;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		list_for_each(path, &nexus->paths, node)
 			if (path->membership != PATH_UNDECIDED)
 				map_place_path(path);

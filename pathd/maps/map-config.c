@@ -24,7 +24,7 @@ void map_records_link_config(struct manager *manager)
 {
 	struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node) {
+	list_for_each(record, &manager->maps->records, node) {
 		const bool excluded = map_record_excluded(record);
 		const struct config_object_map *had = record->declared ? &record->declared->map
 								       : NULL;

@@ -191,7 +191,7 @@ static struct path *find_original(const struct map *map, const struct store_map_
 static bool confirm_original(struct path *original, struct path *path)
 {
 	if (path->duplicate_check_seq == 0)
-		path->duplicate_check_seq = ++path->nexus->manager->wwid_check_seq;
+		path->duplicate_check_seq = wwid_check_new_seq(path->nexus->manager);
 	if (original->dsm.verified && original->wwid_check_seq >= path->duplicate_check_seq)
 		return true;
 	if (original->membership != PATH_UNMANAGED)
@@ -332,7 +332,7 @@ static bool may_have_duplicate(const struct path *member)
 	const struct nexus *nexus;
 	const struct path *path;
 
-	list_for_each(nexus, &member->nexus->manager->nexuses, node) {
+	list_for_each(nexus, &member->nexus->manager->maps->nexuses, node) {
 		if (strcmp(nexus->target, member->nexus->target) != 0)
 			continue;
 		if (nexus->scan.state != SCAN_LISTED || lowest_unprobed(nexus) != UINT64_MAX)

@@ -285,7 +285,7 @@ static void await_device(struct map *map)
 	if (!manager->setup.plane_ops->host)
 		return;
 	list_remove(&map->links.awaited);
-	list_append(&manager->awaited_maps, &map->links.awaited);
+	list_append(&manager->maps->awaited, &map->links.awaited);
 }
 
 void map_plan_rename(struct map *map)

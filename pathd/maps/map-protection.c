@@ -32,7 +32,7 @@ bool path_set_registered(struct path *path, bool registered)
 	const bool enabled = registered && !path->registered;
 
 	path->enable_seq += enabled;
-	path->nexus->manager->paths_placed += enabled;
+	path->nexus->manager->maps->paths_placed += enabled;
 	path->registered = registered;
 	return enabled;
 }
@@ -44,7 +44,7 @@ const char *reservation_why_unavailable(const struct map *map)
 	if (!reservation_wanted(map->manager, map->config, map->record))
 		return NULL;
 	if (!map->reservation)
-		return map->manager->node.corosync
+		return map->manager->node_settings.corosync
 			       ? "corosync has not provided the cluster and node IDs"
 			       : "this node has no key: set cluster-id and node-id";
 	dsm_reservation_view(map->protection.pr, &view);

@@ -11,7 +11,7 @@
 
 struct map_record *map_record_find(struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->records_by_wwid, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->maps->records_by_wwid, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
 		struct map_record *record = container_of(node, struct map_record, by_wwid);
@@ -25,7 +25,7 @@ struct map_record *map_record_find(struct manager *manager, const char *wwid)
 static bool is_name(const struct manager *manager, const char *name,
 		    const struct map_record *except)
 {
-	const struct hash_node *node = hash_first(&manager->records_by_name, hash_text(name));
+	const struct hash_node *node = hash_first(&manager->maps->records_by_name, hash_text(name));
 
 	for (; node; node = hash_next(node)) {
 		const struct map_record *record = container_of(node, const struct map_record,
@@ -40,7 +40,8 @@ static bool is_name(const struct manager *manager, const char *name,
 static bool is_alias(const struct manager *manager, const char *name,
 		     const struct map_record *except)
 {
-	const struct hash_node *node = hash_first(&manager->records_by_alias, hash_text(name));
+	const struct hash_node *node = hash_first(&manager->maps->records_by_alias,
+						  hash_text(name));
 
 	for (; node; node = hash_next(node)) {
 		const struct map_record *record = container_of(node, const struct map_record,
@@ -64,25 +65,26 @@ static void index_names(struct manager *manager, struct map_record *record)
 {
 	const struct store_map *stored = &record->stored;
 
-	hash_put(&manager->records_by_name, &record->by_name, hash_text(stored->name));
+	hash_put(&manager->maps->records_by_name, &record->by_name, hash_text(stored->name));
 	if (stored->alias[0])
-		hash_put(&manager->records_by_alias, &record->by_alias, hash_text(stored->alias));
+		hash_put(&manager->maps->records_by_alias, &record->by_alias,
+			 hash_text(stored->alias));
 }
 
 void map_record_register(struct manager *manager, struct map_record *record)
 {
-	list_append(&manager->map_records, &record->node);
-	hash_put(&manager->records_by_wwid, &record->by_wwid, hash_text(record->stored.wwid));
+	list_append(&manager->maps->records, &record->node);
+	hash_put(&manager->maps->records_by_wwid, &record->by_wwid, hash_text(record->stored.wwid));
 	map_record_index_reported(manager, record);
 	index_names(manager, record);
 }
 
 static void unindex_names(struct manager *manager, struct map_record *record)
 {
-	hash_remove(&manager->records_by_name, &record->by_name);
+	hash_remove(&manager->maps->records_by_name, &record->by_name);
 	if (record->stored.alias[0])
-		hash_remove(&manager->records_by_alias, &record->by_alias);
-	manager->map_numbers.next = 0; /* a lower number may be free again */
+		hash_remove(&manager->maps->records_by_alias, &record->by_alias);
+	manager->maps->numbers.next = 0; /* a lower number may be free again */
 }
 
 void map_record_change(struct manager *manager, struct map_record *record,
@@ -119,7 +121,7 @@ struct map_record *map_record_find_by_name(struct manager *manager, const char *
 {
 	struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (map_record_matches_name(record, name))
 			return record;
 	return NULL;
@@ -166,7 +168,7 @@ static void choose_name(struct manager *manager, struct map_record *record,
 	const char *known = boot_maps_find_name(manager, record->stored.wwid);
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const char *prefix = config->name_prefix[0] ? config->name_prefix : "map";
-	struct map_numbers *numbers = &manager->map_numbers;
+	struct map_numbers *numbers = &manager->maps->numbers;
 	char *name = record->stored.name;
 
 	if (known && *known && !map_name_taken(manager, known, record)) {
@@ -353,7 +355,7 @@ void map_record_unregister(struct manager *manager, struct map_record *record)
 	list_remove(&record->node);
 	unindex_names(manager, record);
 	map_record_unindex_reported(manager, record);
-	hash_remove(&manager->records_by_wwid, &record->by_wwid);
+	hash_remove(&manager->maps->records_by_wwid, &record->by_wwid);
 }
 
 void map_records_free(struct manager *manager)
@@ -361,12 +363,12 @@ void map_records_free(struct manager *manager)
 	struct map_record *record;
 	struct map_record *after;
 
-	list_for_each_safe(record, after, &manager->map_records, node)
+	list_for_each_safe(record, after, &manager->maps->records, node)
 		map_record_free(record);
-	hash_clear(&manager->records_by_wwid);
-	hash_clear(&manager->records_by_name);
-	hash_clear(&manager->records_by_alias);
-	hash_clear(&manager->records_by_reported_wwid);
+	hash_clear(&manager->maps->records_by_wwid);
+	hash_clear(&manager->maps->records_by_name);
+	hash_clear(&manager->maps->records_by_alias);
+	hash_clear(&manager->maps->records_by_reported_wwid);
 }
 
 struct store_fence *map_record_fence(const struct map_record *record, uint64_t victim)

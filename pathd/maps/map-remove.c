@@ -19,16 +19,16 @@ void map_free(struct map *map)
 	map_alerts_free(map);
 	map_clear_duplicate_warnings(map);
 	map->record->map = NULL;
-	if (map->published && map->life != MAP_REMOVING && !manager->closing)
+	if (map->published && map->life != MAP_REMOVING && !manager->life.closing)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
-	if (!manager->closing)
+	if (!manager->life.closing)
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
 	list_remove(&map->links.dirty);
 	map_settle_end(map);
 	list_remove(&map->links.awaited);
 	list_remove(&map->node);
-	hash_remove(&manager->maps_by_id, &map->links.by_id);
-	lun_index_remove(&manager->maps_by_lun, &map->links.keys);
+	hash_remove(&manager->maps->by_id, &map->links.by_id);
+	lun_index_remove(&manager->maps->by_lun, &map->links.keys);
 	free(map->published);
 	free(map);
 }

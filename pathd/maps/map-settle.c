@@ -14,7 +14,7 @@ static bool is_probing(const struct manager *manager)
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->number != 0 &&
 		    (nexus->state == MANAGER_SESSION_PROBING || !list_empty(&nexus->waiting) ||
 		     nexus->probes_running > 0))
@@ -44,14 +44,14 @@ static void release(struct map_settle *gathering, bool timed_out)
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
-	struct map_settle *gathering = &manager->map_settle;
+	struct map_settle *gathering = &manager->maps->settle;
 
-	if (gathering->paths_placed == manager->paths_placed) {
+	if (gathering->paths_placed == manager->maps->paths_placed) {
 		gathering->timed_out = gathering->probe_burst;
 		release(gathering, true);
 		return 0;
 	}
-	gathering->paths_placed = manager->paths_placed;
+	gathering->paths_placed = manager->maps->paths_placed;
 	timer_set(source, manager_now_ms(manager) + QUIET_MS);
 	return 0;
 }
@@ -64,13 +64,13 @@ static bool is_new(const struct map *map)
 
 void map_settle_begin(struct manager *manager)
 {
-	manager->map_settle.probe_burst = true;
+	manager->maps->settle.probe_burst = true;
 }
 
 static bool should_wait(const struct map *map)
 {
 	const struct manager *manager = map->manager;
-	const struct map_settle *gathering = &manager->map_settle;
+	const struct map_settle *gathering = &manager->maps->settle;
 	const bool probe_burst = gathering->probe_burst && !gathering->timed_out &&
 				 is_probing(manager);
 
@@ -81,7 +81,7 @@ static bool should_wait(const struct map *map)
 bool map_settle_delays(struct map *map)
 {
 	struct manager *manager = map->manager;
-	struct map_settle *gathering = &manager->map_settle;
+	struct map_settle *gathering = &manager->maps->settle;
 
 	if (!should_wait(map)) {
 		map_settle_end(map);
@@ -93,7 +93,7 @@ bool map_settle_delays(struct map *map)
 	    timer_new(manager->setup.event, on_timer, manager, &gathering->timer, NULL) < 0)
 		return false;
 	if (list_empty(&gathering->maps)) {
-		gathering->paths_placed = manager->paths_placed;
+		gathering->paths_placed = manager->maps->paths_placed;
 		timer_set(gathering->timer, manager_now_ms(manager) + QUIET_MS);
 	}
 	map->settling.state = SETTLING_WAITING;
@@ -103,7 +103,7 @@ bool map_settle_delays(struct map *map)
 
 void map_settle_check(struct manager *manager)
 {
-	struct map_settle *gathering = &manager->map_settle;
+	struct map_settle *gathering = &manager->maps->settle;
 
 	if (!gathering->probe_burst || is_probing(manager))
 		return;

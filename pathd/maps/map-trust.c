@@ -120,7 +120,7 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 {
 	const struct nexus *other;
 
-	list_for_each(other, &map->manager->nexuses, node)
+	list_for_each(other, &map->manager->maps->nexuses, node)
 		if (other->shared_luns_logged && other->target == nexus->target)
 			return;
 	nexus->shared_luns_logged = true;

@@ -205,7 +205,8 @@ void map_verify_lun_begin(struct map *map, struct path *path)
 
 	if (path->lun_verification && path->lun_verification->map_id != map->id)
 		map_verify_lun_end(path);
-	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.lun.identity, path);
+	lun_index_put(&manager->maps->waiting_by_lun, &path->waiting, &path->dsm.lun.identity,
+		      path);
 	if (path->lun_verification || map->verifying_path || !path_allows(path, PATH_HOLDS_COMMAND))
 		return;
 	path->lun_verification = verification_new(map, path);
@@ -230,6 +231,6 @@ void map_verify_lun_end(struct path *path)
 	if (!map || map->verifying_path != path)
 		return;
 	map->verifying_path = NULL;
-	if (!map->manager->closing) /* verify the next waiting path */
+	if (!map->manager->life.closing) /* verify the next waiting path */
 		map_place_waiting(map);
 }

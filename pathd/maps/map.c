@@ -18,7 +18,7 @@ static void identify(const struct event_origin *origin, struct origin_name *name
 
 /* ---- configuration and creation ---- */
 
-void path_config_from(const struct config_map *config, struct dsm_path_config *out)
+static void path_config_from(const struct config_map *config, struct dsm_path_config *out)
 {
 	*out = dsm_path_defaults;
 	out->retry_max_ms = config->recovery_interval_ms;
@@ -32,6 +32,11 @@ void path_config_from(const struct config_map *config, struct dsm_path_config *o
 		out->marginal_window_ms = config->marginal.window_ms;
 		out->marginal_hold_ms = config->marginal.hold_ms;
 	}
+}
+
+void maps_read_config(struct manager *manager)
+{
+	path_config_from(&manager->setup.config->map, &manager->maps->path_config);
 }
 
 void map_read_config(struct map *map)
@@ -62,8 +67,8 @@ static void on_recorded(void *owner, int code, const struct fault *fault)
 	cleanup(freep) struct record_change *change = owner;
 	struct map *map = map_by_id(change->manager, change->map_id);
 
-	assert(change->manager->records_pending > 0);
-	change->manager->records_pending--;
+	assert(change->manager->maps->records_pending > 0);
+	change->manager->maps->records_pending--;
 	manager_settle_soon(change->manager);
 	if (!map)
 		return;
@@ -91,7 +96,7 @@ static void record_map(struct map *map)
 		return;
 	}
 	map_set_hold(map, MAP_HOLD_NOT_STORED, true);
-	map->manager->records_pending++;
+	map->manager->maps->records_pending++;
 }
 
 struct map *map_new(const struct path *path, struct fault *fault)
@@ -107,7 +112,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	}
 	map->manager = manager;
 	map->origin = (struct event_origin){ .manager = manager, .identify = identify };
-	map->id = ++manager->last_map_id;
+	map->id = ++manager->maps->last_map_id;
 	map->lun = *lun;
 	map->life = MAP_UNPUBLISHED;
 	map->status.state = MANAGER_MAP_NEW;
@@ -122,7 +127,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		map->record = map_record_new(path, map->config, fault);
 	}
 	if (map->record &&
-	    !lun_index_put(&manager->maps_by_lun, &map->links.keys, &lun->identity, map)) {
+	    !lun_index_put(&manager->maps->by_lun, &map->links.keys, &lun->identity, map)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		map->record = NULL;
 	}
@@ -132,8 +137,8 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	}
 	map->record->map = map;
 	map_read_config(map); /* again, now with the map's own configuration section */
-	list_append(&manager->maps, &map->node);
-	hash_put(&manager->maps_by_id, &map->links.by_id, hash_number(map->id));
+	list_append(&manager->maps->all, &map->node);
+	hash_put(&manager->maps->by_id, &map->links.by_id, hash_number(map->id));
 	if (is_new)
 		record_map(map);
 	return map;

@@ -11,6 +11,13 @@
 #include "path-control.h"
 
 /* lookup.c */
+void maps_init(struct manager_maps *maps);
+/** Frees the indexes and timers. Call after all nexuses and maps are freed. */
+void maps_clear(struct manager_maps *maps);
+/** Returns an unused attachment number; see plane.h. */
+uint32_t nexus_new_number(struct manager *manager);
+/** Returns a number that only WWID checks from now on will reach. */
+uint64_t wwid_check_new_seq(struct manager *manager);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
 struct path *path_find(struct manager *manager, uint32_t path_id);
 /** Returns the path to @lun, or NULL. */
@@ -43,6 +50,9 @@ const struct map *map_without_device(struct manager *manager,
 void map_touch(struct map *map); /* schedules map_reconcile() */
 /** Removes the next map from the dirty list and returns it, or NULL if the list is empty. */
 struct map *maps_next_touched(struct manager *manager);
+/** Likewise for the paths that were probed, and the nexuses whose probes have all finished. */
+struct path *paths_next_probed(struct manager *manager);
+struct nexus *nexuses_next_settled(struct manager *manager);
 
 /* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
@@ -250,7 +260,7 @@ void lun_revalidate_begin(struct nexus *nexus, uint64_t revalidation_seq);
 /**
  * Records that the path's WWID was confirmed.
  * @revalidation_seq: nexus->revalidation_seq when the commands were sent
- * @wwid_check_seq: manager->wwid_check_seq when the commands were sent
+ * @wwid_check_seq: manager->maps->wwid_check_seq when the commands were sent
  */
 void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t wwid_check_seq);
 /** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
@@ -512,8 +522,8 @@ void map_remove_path(struct path *path);
 /** Returns the last reported error in loading the table of the map, or "". */
 #define map_load_failure(map) condition_reason(&(map)->origin, CONDITION_LOAD_FAILED)
 void map_read_config(struct map *map);
-/** Converts the path options of @config to a configuration for the path state machine. */
-void path_config_from(const struct config_map *config, struct dsm_path_config *out);
+/** Reads the configuration of paths that have no map. */
+void maps_read_config(struct manager *manager);
 
 /* map-reconcile.c */
 /** Call when the data plane has started to fail the queued I/O. */

@@ -18,7 +18,7 @@ bool map_record_is_awaited(const struct manager *manager, const struct map_recor
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->presence.state != NEXUS_KNOWN &&
 		    nexus_should_provide_path(nexus, record))
 			return true;
@@ -29,9 +29,9 @@ static void touch_maps(const struct nexus *nexus)
 {
 	struct map *map;
 
-	if (nexus->manager->closing)
+	if (nexus->manager->life.closing)
 		return;
-	list_for_each(map, &nexus->manager->maps, node)
+	list_for_each(map, &nexus->manager->maps->all, node)
 		if (map_record_has_target(map->record, nexus_array_name(nexus)))
 			map_touch(map);
 }
@@ -41,7 +41,7 @@ static void touch_inherited_maps(struct manager *manager)
 {
 	struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if (map->inherited && !map->published)
 			map_touch(map);
 }
@@ -55,7 +55,7 @@ static void set_presence(struct nexus *nexus, enum nexus_presence_state state)
 	if (state == NEXUS_KNOWN)
 		touch_inherited_maps(nexus->manager);
 	if (state == NEXUS_ABSENT)
-		list_append(&nexus->manager->absent_nexuses, &nexus->presence.node);
+		list_append(&nexus->manager->maps->absent_nexuses, &nexus->presence.node);
 	if (before == NEXUS_ABSENT)
 		list_remove(&nexus->presence.node);
 	if (state == NEXUS_ABSENT || before == NEXUS_ABSENT)
@@ -115,7 +115,7 @@ size_t map_count_missing_paths(const struct map *map)
 	const struct nexus *nexus;
 	size_t count = 0;
 
-	list_for_each(nexus, &map->manager->absent_nexuses, presence.node)
+	list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 		count += lacks_path_of(map, nexus);
 	return count;
 }
@@ -139,7 +139,7 @@ void map_fill_loss(const struct map *map, struct manager_session_loss *loss)
 	*loss = (struct manager_session_loss){ .portal = "" };
 	list_for_each(path, &map->paths, in_map)
 		add_loss(loss, path->nexus);
-	list_for_each(nexus, &map->manager->absent_nexuses, presence.node)
+	list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 		if (lacks_path_of(map, nexus))
 			add_loss(loss, nexus);
 }
@@ -151,7 +151,7 @@ static bool was_unmapped(const struct manager *manager, const struct map_record 
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->number != 0 && nexus->presence.state == NEXUS_KNOWN &&
 		    nexus_should_provide_path(nexus, record))
 			return true;
@@ -164,7 +164,7 @@ void map_record_fill_loss(const struct manager *manager, const struct map_record
 	const struct nexus *nexus;
 
 	*loss = (struct manager_session_loss){ .portal = "" };
-	list_for_each(nexus, &manager->absent_nexuses, presence.node)
+	list_for_each(nexus, &manager->maps->absent_nexuses, presence.node)
 		if (nexus_should_provide_path(nexus, record))
 			add_loss(loss, nexus);
 	if (loss->sessions > 0 && was_unmapped(manager, record))
@@ -179,7 +179,7 @@ size_t manager_visit_absent_maps(struct manager *manager, size_t max,
 	const struct map_record *record;
 	size_t count = 0;
 
-	list_for_each(record, &manager->map_records, node) {
+	list_for_each(record, &manager->maps->records, node) {
 		struct manager_absent_map_view view = {
 			.name = record->stored.name,
 			.wwid = record->stored.wwid,

@@ -26,13 +26,14 @@ static void set_id_bit(uint8_t *ids, uint32_t id, bool value)
 void nexus_reserve_id(struct manager *manager, uint32_t id)
 {
 	if (id < PLANE_SESSIONS_MAX)
-		set_id_bit(manager->ids_reserved, id, true);
+		set_id_bit(manager->maps->ids_reserved, id, true);
 }
 
 bool nexus_id_is_known(const struct manager *manager, uint32_t id)
 {
 	return id > 0 && id < PLANE_SESSIONS_MAX &&
-	       (id_is_set(manager->ids_used, id) || id_is_set(manager->ids_reserved, id));
+	       (id_is_set(manager->maps->ids_used, id) ||
+		id_is_set(manager->maps->ids_reserved, id));
 }
 
 /*
@@ -43,19 +44,19 @@ bool nexus_id_is_known(const struct manager *manager, uint32_t id)
  */
 static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, struct fault *fault)
 {
-	if (wanted > 0 && wanted < PLANE_SESSIONS_MAX && !manager->by_id[wanted] &&
-	    !id_is_set(manager->ids_used, wanted)) {
+	if (wanted > 0 && wanted < PLANE_SESSIONS_MAX && !manager->maps->nexuses_by_id[wanted] &&
+	    !id_is_set(manager->maps->ids_used, wanted)) {
 		*id = wanted;
 		return 0;
 	}
 	for (uint32_t tried = 0; tried < 2 * PLANE_SESSIONS_MAX; tried++) {
-		const uint32_t next = (manager->last_session_id + 1) % PLANE_SESSIONS_MAX;
+		const uint32_t next = (manager->maps->last_session_id + 1) % PLANE_SESSIONS_MAX;
 		const bool avoid = tried < PLANE_SESSIONS_MAX &&
-				   (id_is_set(manager->ids_reserved, next) ||
-				    id_is_set(manager->ids_used, next));
+				   (id_is_set(manager->maps->ids_reserved, next) ||
+				    id_is_set(manager->maps->ids_used, next));
 
-		manager->last_session_id = next;
-		if (next != 0 && !manager->by_id[next] && !avoid) {
+		manager->maps->last_session_id = next;
+		if (next != 0 && !manager->maps->nexuses_by_id[next] && !avoid) {
 			*id = next;
 			return 0;
 		}
@@ -94,9 +95,9 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	hash_init(&nexus->paths_by_lun);
 	if (choose_id(manager, wanted_id, &nexus->id, fault) < 0)
 		return -ENOSPC;
-	set_id_bit(manager->ids_used, nexus->id, true);
-	list_append(&manager->nexuses, &nexus->node);
-	manager->by_id[nexus->id] = nexus;
+	set_id_bit(manager->maps->ids_used, nexus->id, true);
+	list_append(&manager->maps->nexuses, &nexus->node);
+	manager->maps->nexuses_by_id[nexus->id] = nexus;
 	return 0;
 }
 
@@ -108,7 +109,7 @@ static void free_paths(struct nexus *nexus)
 	list_for_each_safe(path, after, &nexus->paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_REMOVE };
 
-		if (nexus->manager->closing || path_event(path, &event))
+		if (nexus->manager->life.closing || path_event(path, &event))
 			path_free(path);
 	}
 }
@@ -118,7 +119,7 @@ void nexus_adoption_begin(struct nexus *nexus)
 	assert(nexus->adoption.state == NEXUS_ADOPTION_NONE);
 	nexus->adoption.state = NEXUS_ADOPTION_AWAITED;
 	nexus->adoption.number = nexus->number; /* a session is connected only afterwards */
-	nexus->manager->adopting++;
+	nexus->manager->maps->adopting++;
 }
 
 void nexus_adoption_end(struct nexus *nexus)
@@ -126,7 +127,7 @@ void nexus_adoption_end(struct nexus *nexus)
 	if (nexus->adoption.state != NEXUS_ADOPTION_AWAITED)
 		return;
 	nexus->adoption.state = NEXUS_ADOPTION_LATE;
-	nexus->manager->adopting--;
+	nexus->manager->maps->adopting--;
 	manager_settle_soon(nexus->manager);
 }
 
@@ -143,13 +144,13 @@ void nexus_clear(struct nexus *nexus)
 	lun_revalidate_stop(nexus);
 	list_remove(&nexus->settled);
 	if (nexus->id != 0)
-		nexus->manager->by_id[nexus->id] = NULL;
+		nexus->manager->maps->nexuses_by_id[nexus->id] = NULL;
 	/*
 	 * The data plane never had this session, so no events are in flight and its ID can be
 	 * reused.
 	 */
 	if (nexus->kind == NEXUS_ISCSI && !nexus->ever_connected) {
-		set_id_bit(nexus->manager->ids_used, nexus->id, false);
+		set_id_bit(nexus->manager->maps->ids_used, nexus->id, false);
 		nexus_reserve_id(nexus->manager, nexus->id);
 	}
 	conditions_free(&nexus->origin);
@@ -271,7 +272,7 @@ void nexus_settle(struct nexus *nexus)
 	nexus_adoption_end(nexus);
 	nexus->adoption.state = NEXUS_ADOPTION_NONE;
 	list_remove(&nexus->settled);
-	list_append(&nexus->manager->settled_nexuses, &nexus->settled);
+	list_append(&nexus->manager->maps->settled_nexuses, &nexus->settled);
 	manager_settle_soon(nexus->manager);
 	complete_rescan(nexus, text, NULL);
 }

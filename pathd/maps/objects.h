@@ -105,7 +105,7 @@ enum nexus_presence_state {
 /** Whether the LUNs of a nexus are known. Only missing-sessions.c changes this. */
 struct nexus_presence {
 	enum nexus_presence_state state;
-	struct list node; /* in manager->absent_nexuses while it is NEXUS_ABSENT */
+	struct list node; /* in manager->maps->absent_nexuses while it is NEXUS_ABSENT */
 	uint64_t lost_us; /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
 };
 
@@ -123,7 +123,7 @@ struct nexus_adoption {
 
 /** An I_T nexus: the transport-independent state that its paths and commands need. */
 struct nexus {
-	struct list node; /* in manager->nexuses */
+	struct list node; /* in manager->maps->nexuses */
 	struct event_origin origin;
 	struct manager *manager;
 	enum nexus_kind kind;
@@ -153,7 +153,8 @@ struct nexus {
 	struct hash paths_by_lun;
 	struct list waiting; /* paths that wait for a free probe slot */
 	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */
-	struct list settled; /* in manager->settled_nexuses: probing finished in this iteration */
+	struct list
+		settled; /* in manager->maps->settled_nexuses: probing finished in this iteration */
 	unsigned int probes_running;
 	struct check_queue checks;
 	struct check_queue rechecks; /* for paths that have failed with a timeout */
@@ -226,15 +227,15 @@ struct path {
 	struct list in_probe_queue; /* in nexus->waiting, or unlinked */
 	struct list in_map;         /* in map->paths; unlinked if ->map is NULL */
 	struct list skipped;        /* in nexus->skipped, or unlinked */
-	struct list probed;         /* in manager->probed_paths: probed in this loop iteration */
+	struct list probed; /* in manager->maps->probed_paths: probed in this loop iteration */
 	struct nexus *nexus;
 	enum path_membership membership;
 	struct map *map; /* NULL unless it is PATH_MEMBER */
 	uint32_t id;
 	uint32_t enable_seq; /* incremented when the path is enabled again; see struct plane_path */
 	uint64_t revalidation_seq; /* the revalidation generation for which its WWID was confirmed */
-	uint64_t wwid_check_seq; /* the value of manager->wwid_check_seq for which its WWID was confirmed */
-	uint64_t duplicate_check_seq; /* manager->wwid_check_seq when it first looked like a duplicate LUN, or 0 */
+	uint64_t wwid_check_seq; /* the value of manager->maps->wwid_check_seq for which its WWID was confirmed */
+	uint64_t duplicate_check_seq; /* manager->maps->wwid_check_seq when it first looked like a duplicate LUN, or 0 */
 	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
 	bool registered; /* the map's reservation allows I/O on it; false without a reservation */
 	struct path_key key;
@@ -251,7 +252,7 @@ struct path {
 	bool has_disk; /* the kernel has had a disk for it on this connection */
 	bool in_use;   /* in the active path group */
 	struct lun_index_keys
-		*waiting; /* in manager->waiting_by_lun: for a second path, or its map */
+		*waiting; /* in manager->maps->waiting_by_lun: for a second path, or its map */
 	struct lun_verification *
 		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
@@ -271,7 +272,7 @@ enum map_crash_recovery {
 
 /** The persistent state of a map. The record also exists while the map does not. */
 struct map_record {
-	struct list node; /* in manager->map_records */
+	struct list node; /* in manager->maps->records */
 	struct hash_node by_wwid;
 	struct hash_node by_name;
 	struct hash_node by_alias;         /* hashed only if it has an alias */
@@ -298,7 +299,7 @@ struct map_record {
  * A LUN that was attached or detached. It is keyed by target and LUN, and applies to all sessions.
  */
 struct lun_record {
-	struct list node; /* in manager->lun_records */
+	struct list node; /* in manager->maps->lun_records */
 	struct hash_node by_lun;
 	struct store_lun stored;
 	bool is_stored; /* false: in memory only, and lost when the daemon exits */
@@ -319,9 +320,9 @@ struct map_table {
 /** The lists and indexes that contain a map. Only maps/ uses this. */
 struct map_links {
 	struct hash_node by_id;
-	struct lun_index_keys *keys; /* in manager->maps_by_lun */
-	struct list dirty;           /* in manager->dirty_maps, or unlinked */
-	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
+	struct lun_index_keys *keys; /* in manager->maps->by_lun */
+	struct list dirty;           /* in manager->maps->dirty, or unlinked */
+	struct list awaited; /* in manager->maps->awaited until it can be opened, or unlinked */
 };
 
 /** Storage for options that are derived from the configuration. Only map.c changes this. */
@@ -361,7 +362,7 @@ struct map_plan {
 /** A new map's wait for more paths. Only map-settle.c uses this. */
 struct map_settling {
 	enum { SETTLING_NONE, SETTLING_WAITING, SETTLING_TIMED_OUT } state;
-	struct list node; /* in manager->map_settle.maps while it is SETTLING_WAITING */
+	struct list node; /* in manager->maps->settle.maps while it is SETTLING_WAITING */
 };
 
 /** Temporary changes of a map's no-path policy. Only no-path.c changes this. */
@@ -388,7 +389,7 @@ struct map_protection {
 };
 
 struct map {
-	struct list node; /* in manager->maps */
+	struct list node; /* in manager->maps->all */
 	struct map_links links;
 	struct event_origin origin;
 	struct manager *manager;
@@ -417,4 +418,68 @@ struct map {
 	struct map_alerts *alerts;       /* alerts of its LUN; NULL: none so far */
 	struct task *port_groups;        /* the running REPORT TARGET PORT GROUPS, or NULL */
 	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
+};
+
+/** New maps whose creation is delayed until their other paths arrive; see map-settle.c. */
+struct map_settle {
+	struct list maps;
+	unsigned int paths_placed; /* manager->maps->paths_placed at the last timer run */
+	bool probe_burst;          /* more LUNs need probing than are probed concurrently */
+	bool timed_out;            /* the wait for those LUNs has timed out */
+	sd_event_source *timer;
+};
+
+/** Map names are a prefix plus the lowest free number. All numbers below ->next are in use. */
+struct map_numbers {
+	char prefix[32];
+	unsigned int next;
+};
+
+/** The part of struct manager that maps/ writes. */
+struct manager_maps {
+	unsigned int adopting; /* adopted nexuses that have not settled yet */
+	struct map_settle settle;
+	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
+	struct list nexuses;
+	struct list absent_nexuses;
+	struct nexus *nexuses_by_id[PLANE_SESSIONS_MAX];
+	/*
+	 * maps/ does not call sessions/. These two lists queue its notifications until the end of
+	 * the event loop iteration.
+	 */
+	struct list probed_paths;
+	struct list settled_nexuses;
+	struct list all;
+	struct hash by_id;
+	struct hash by_lun;
+	/* paths that wait for a second path to their LUN, or for verification against its map */
+	struct hash waiting_by_lun;
+	struct list dirty;
+	struct list awaited; /* maps whose devices may not exist yet */
+	struct list records;
+	struct hash records_by_wwid;
+	struct hash records_by_name;
+	struct hash records_by_alias;
+	struct hash records_by_reported_wwid;
+	struct map_numbers numbers;
+	struct list boot_maps; /* maps that are created at boot; see maps/boot-maps.c */
+	struct hash boot_maps_by_wwid;
+	struct boot_maps_writer *boot_maps_writer; /* NULL: the boot maps file is not being written */
+	struct list lun_records;
+	struct hash lun_records_by_lun;
+	uint64_t wwid_check_seq;  /* last WWID check for an attach, flush or duplicate LUN */
+	struct list lun_removals; /* LUNs that must not get a new map; see maps/lun-remove.h */
+	struct list lun_deletions;
+	struct list tasks;
+	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */
+	struct dsm_path_config path_config; /* for paths that have no map */
+	bool needs_revalidation;            /* some nexus needs its LUNs revalidated */
+	unsigned int records_pending;       /* maps whose record is being stored */
+	uint32_t last_session_id;
+	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* bitmap of session IDs used since startup */
+	/* bitmap of IDs that sessions had in an earlier run, or had without ever logging in */
+	uint8_t ids_reserved[PLANE_SESSIONS_MAX / 8];
+	uint32_t last_nexus;
+	uint32_t last_path_id;
+	uint32_t last_map_id;
 };

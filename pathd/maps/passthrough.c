@@ -20,7 +20,7 @@
 
 /** An outstanding pass-through command. */
 struct scsi_passthrough {
-	struct list node; /* in manager->scsi_passthroughs */
+	struct list node; /* in manager->maps->scsi_passthroughs */
 	struct plane_command command;
 	struct manager *manager;
 	uint32_t number; /* nexus->number when it was sent */
@@ -35,7 +35,7 @@ bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun)
 {
 	const struct scsi_passthrough *pass;
 
-	list_for_each(pass, &nexus->manager->scsi_passthroughs, node)
+	list_for_each(pass, &nexus->manager->maps->scsi_passthroughs, node)
 		if (pass->is_query && pass->command.session_id == nexus->id &&
 		    (pass->all_luns || pass->command.lun == lun))
 			return true;
@@ -112,8 +112,8 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 
 void scsi_passthroughs_free(struct manager *manager)
 {
-	while (!list_empty(&manager->scsi_passthroughs)) {
-		struct scsi_passthrough *pass = list_first(&manager->scsi_passthroughs,
+	while (!list_empty(&manager->maps->scsi_passthroughs)) {
+		struct scsi_passthrough *pass = list_first(&manager->maps->scsi_passthroughs,
 							   struct scsi_passthrough, node);
 
 		list_remove(&pass->node);
@@ -161,7 +161,7 @@ int passthrough_send(const struct nexus *nexus, uint64_t lun,
 	memcpy(pass->command.cdb, from->cdb, from->cdb_length);
 	if (from->data_out_length > 0)
 		memcpy(pass->data, from->data_out, length);
-	list_append(&manager->scsi_passthroughs, &pass->node);
+	list_append(&manager->maps->scsi_passthroughs, &pass->node);
 	if (pass->is_query)
 		manager->setup.plane_ops->execute(manager->plane, &pass->command);
 	else

@@ -254,7 +254,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 	path->origin = (struct event_origin){ .manager = manager, .identify = identify };
 	path->nexus = nexus;
 	path->lun = lun;
-	path->id = ++manager->last_path_id;
+	path->id = ++manager->maps->last_path_id;
 	path->group = POLICY_GROUP_NONE;
 	path->since_us = wall_clock_us();
 	list_init(&path->in_map);
@@ -263,7 +263,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 	list_init(&path->probed);
 	list_append(&nexus->paths, &path->node);
 	hash_put(&nexus->paths_by_lun, &path->by_lun, hash_number(lun));
-	dsm_path_init(&path->dsm, &manager->path_config, manager_now_ms(manager));
+	dsm_path_init(&path->dsm, &manager->maps->path_config, manager_now_ms(manager));
 	return path;
 }
 
@@ -277,7 +277,7 @@ void path_free(struct path *path)
 		task_orphan(take(path->check));
 	map_remove_path(path);
 	conditions_free(&path->origin);
-	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
+	lun_index_remove(&path->nexus->manager->maps->waiting_by_lun, &path->waiting);
 	map_verify_lun_end(path);
 	sd_event_source_disable_unref(path->timer);
 	hash_remove(&path->nexus->paths_by_lun, &path->by_lun);
@@ -358,7 +358,7 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 						  : PATH_PROBED_INACTIVE;
 	skipped_luns_remove(nexus, path->lun);
 	list_remove(&path->probed);
-	list_append(&path->nexus->manager->probed_paths, &path->probed);
+	list_append(&path->nexus->manager->maps->probed_paths, &path->probed);
 	manager_settle_soon(path->nexus->manager);
 	compare_identity(path);
 	if ((events & DSM_EVENT_RESV_CHECK) && path->map)

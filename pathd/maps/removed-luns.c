@@ -10,7 +10,7 @@
 #include "util/log.h"
 
 struct lun_deletion {
-	struct list node; /* in manager->lun_deletions */
+	struct list node; /* in manager->maps->lun_deletions */
 	uint32_t nexus_id;
 	uint64_t lun;
 	bool replaced;
@@ -28,7 +28,7 @@ void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced)
 	deletion->nexus_id = nexus->id;
 	deletion->lun = lun;
 	deletion->replaced = replaced;
-	list_append(&nexus->manager->lun_deletions, &deletion->node);
+	list_append(&nexus->manager->maps->lun_deletions, &deletion->node);
 	manager_settle_soon(nexus->manager);
 }
 
@@ -36,7 +36,7 @@ bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun)
 {
 	const struct lun_deletion *deletion;
 
-	list_for_each(deletion, &nexus->manager->lun_deletions, node)
+	list_for_each(deletion, &nexus->manager->maps->lun_deletions, node)
 		if (deletion->nexus_id == nexus->id && deletion->lun == lun)
 			return true;
 	return false;
@@ -57,8 +57,8 @@ static void run_deletion(struct manager *manager, const struct lun_deletion *del
 
 void lun_deletions_run(struct manager *manager)
 {
-	while (!list_empty(&manager->lun_deletions)) {
-		struct lun_deletion *deletion = list_first(&manager->lun_deletions,
+	while (!list_empty(&manager->maps->lun_deletions)) {
+		struct lun_deletion *deletion = list_first(&manager->maps->lun_deletions,
 							   struct lun_deletion, node);
 
 		list_remove(&deletion->node);
@@ -69,8 +69,8 @@ void lun_deletions_run(struct manager *manager)
 
 void lun_deletions_free(struct manager *manager)
 {
-	while (!list_empty(&manager->lun_deletions)) {
-		struct lun_deletion *deletion = list_first(&manager->lun_deletions,
+	while (!list_empty(&manager->maps->lun_deletions)) {
+		struct lun_deletion *deletion = list_first(&manager->maps->lun_deletions,
 							   struct lun_deletion, node);
 
 		list_remove(&deletion->node);

@@ -44,7 +44,7 @@ struct scsi_port *scsi_port_find(struct manager *manager, const char *name)
 {
 	struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->kind == NEXUS_SCSI && strcasecmp(nexus->target, name) == 0)
 			return container_of(nexus, struct scsi_port, nexus);
 	return NULL;
@@ -57,7 +57,7 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 	struct manager *manager = port->nexus.manager;
 	const struct plane_session_config config = {
 		.session_id = port->nexus.id,
-		.nexus = ++manager->last_nexus,
+		.nexus = nexus_new_number(manager),
 		.slots = manager->setup.config->session.queue_depth,
 		.timers = manager->setup.config->session.timers,
 	};
@@ -101,7 +101,7 @@ void scsi_port_free(struct scsi_port *port)
 {
 	struct manager *manager = port->nexus.manager;
 
-	if (port->nexus.number != 0 && !manager->closing)
+	if (port->nexus.number != 0 && !manager->life.closing)
 		manager->setup.plane_ops->host->session_discard(manager->plane, port->nexus.id);
 	port->nexus.number = 0;
 	nexus_clear(&port->nexus);

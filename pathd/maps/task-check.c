@@ -124,7 +124,7 @@ static void send_commands(struct task *task)
 	struct check_commands *check_commands = task->check_commands;
 
 	task->revalidation_seq = task->nexus->revalidation_seq;
-	task->wwid_check_seq = task->manager->wwid_check_seq;
+	task->wwid_check_seq = task->manager->maps->wwid_check_seq;
 	check_commands->page_83.requested = false;
 	check_commands->page_80.requested = false;
 	prepare(task, &check_commands->ready, NULL, 0);
@@ -431,7 +431,7 @@ void task_check(struct path *path)
 		return;
 	if (path->membership == PATH_UNMANAGED) { /* a local disk of the host: do not wake it up */
 		path_confirm_wwid(path, path->nexus->revalidation_seq,
-				  path->nexus->manager->wwid_check_seq);
+				  path->nexus->manager->maps->wwid_check_seq);
 		path_on_check(path, path->nexus->number, NULL, false);
 		return;
 	}

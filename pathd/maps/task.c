@@ -54,12 +54,12 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	task->nexus = nexus;
 	task->number = nexus->number;
 	task->revalidation_seq = nexus->revalidation_seq;
-	task->wwid_check_seq = nexus->manager->wwid_check_seq;
+	task->wwid_check_seq = nexus->manager->maps->wwid_check_seq;
 	task->command.session_id = nexus->id;
 	task->command.done = on_done;
 	task->command.owner = task;
 	list_init(&task->in_check_queue);
-	list_append(&nexus->manager->tasks, &task->node);
+	list_append(&nexus->manager->maps->tasks, &task->node);
 	return task;
 }
 
@@ -90,7 +90,7 @@ void tasks_free(struct manager *manager)
 	struct task *task;
 	struct task *after;
 
-	list_for_each_safe(task, after, &manager->tasks, node) {
+	list_for_each_safe(task, after, &manager->maps->tasks, node) {
 		task->busy = false; /* the data plane is closed, so no callback follows */
 		task_free(task);
 	}

@@ -57,7 +57,7 @@ struct task_buffer {
 };
 
 struct task {
-	struct list node; /* in manager->tasks */
+	struct list node; /* in manager->maps->tasks */
 	struct manager *manager;
 	const struct task_ops *ops;
 	bool orphan;
@@ -68,7 +68,7 @@ struct task {
 	void *owner;         /* for all other tasks: the object that uses the result */
 	uint32_t number;     /* nexus->number when the task was created */
 	uint64_t revalidation_seq; /* for a probe or a check: nexus->revalidation_seq before the WWID was read */
-	uint64_t wwid_check_seq; /* likewise, manager->wwid_check_seq */
+	uint64_t wwid_check_seq; /* likewise, manager->maps->wwid_check_seq */
 	sd_event_source *timer;  /* created on first use */
 	struct dsm_attempts attempts;
 	unsigned int rounds; /* for a check: repetitions due to further LUN changes */
@@ -82,7 +82,7 @@ struct task {
 /** Allocates a zeroed buffer with @data_bytes of data. Returns NULL if out of memory. */
 struct task_buffer *task_buffer_new(size_t data_bytes);
 /**
- * Creates a task and appends it to manager->tasks. Returns NULL if out of memory. Release the task
+ * Creates a task and appends it to manager->maps->tasks. Returns NULL if out of memory. Release the task
  * with task_free() or task_orphan().
  */
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops);

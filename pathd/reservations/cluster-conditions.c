@@ -133,7 +133,7 @@ void manager_visit_deleted_luns(struct manager *manager,
 {
 	const struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (manager->cluster->dsm.has_arbiter && cluster_expects(manager, record) &&
 		    !map_record_is_awaited(manager, record) &&
 		    !map_record_is_optional(manager, record))

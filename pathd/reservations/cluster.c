@@ -39,7 +39,7 @@ static bool has_session(const struct manager *manager, const struct map_record *
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &manager->nexuses, node)
+	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus_should_provide_path(nexus, record))
 			return true;
 	return false;
@@ -84,7 +84,7 @@ int cluster_add_absent_luns(struct cluster *cluster)
 {
 	const struct map_record *record;
 
-	list_for_each(record, &cluster->manager->map_records, node)
+	list_for_each(record, &cluster->manager->maps->records, node)
 		if (cluster_expects(cluster->manager, record) && !is_arbiter(cluster, record) &&
 		    !get_lun(cluster, record))
 			return -ENOMEM;
@@ -156,7 +156,7 @@ static size_t find_absent_gateways(const struct map *map,
 	const struct path *path;
 	size_t count = 0;
 
-	list_for_each(nexus, &map->manager->nexuses, node)
+	list_for_each(nexus, &map->manager->maps->nexuses, node)
 		if (nexus->presence.state != NEXUS_KNOWN && nexus->expected &&
 		    count < DSM_RESERVATION_GATEWAYS_MAX &&
 		    nexus_should_provide_path(nexus, map->record))
@@ -256,7 +256,7 @@ static void set_arbiter(struct cluster *cluster, const struct dsm_roster *roster
 	struct cluster_lun *lun;
 
 	strcpy(cluster->arbiter, configured_arbiter(manager));
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (is_arbiter(cluster, record))
 			stored = &record->reservation;
 	dsm_cluster_configure(&cluster->dsm, *cluster->arbiter, roster, stored,

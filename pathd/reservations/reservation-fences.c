@@ -137,7 +137,7 @@ bool manager_visit_fences(struct manager *manager, const char *map,
 	const struct map_record *record;
 	bool found = !map;
 
-	list_for_each(record, &manager->map_records, node) {
+	list_for_each(record, &manager->maps->records, node) {
 		if (map && !map_record_matches_name(record, map))
 			continue;
 		found = true;

@@ -121,14 +121,14 @@ void reservation_complete(struct manager *manager, struct dsm_cluster_command *c
 	struct fault fault = { 0 };
 	struct map *map;
 
-	if (manager->closing)
+	if (manager->life.closing)
 		return;
 	if (command->result < 0) {
 		fault_set(&fault, command->result, "%s", command->text);
 		command_fail(run->command, &fault);
 	}
 	command_release(run->command);
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if (map->reservation && map->reservation->leaving)
 			map_touch(map); /* its reservation may be freed now */
 }
@@ -174,7 +174,7 @@ static int check_all(struct manager *manager, const struct dsm_reservation_reque
 	bool any = manager->cluster->dsm.has_arbiter && manager->node.key != 0;
 	struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		any |= accepts_request(map, request);
 	if (any)
 		return 0;

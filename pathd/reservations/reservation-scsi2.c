@@ -98,6 +98,6 @@ void reservation_abort_scsi2(struct reservation *reservation)
 	const struct fault fault = { .code = -ENOENT, .text = "the map was removed" };
 	const manager_scsi_fn done = take(reservation->translation.done);
 
-	if (done && !reservation->map->manager->closing)
+	if (done && !reservation->map->manager->life.closing)
 		done(reservation->translation.owner, NULL, &fault);
 }

@@ -60,7 +60,7 @@ bool reservations_pending(const struct manager *manager)
 {
 	const struct map *map;
 
-	list_for_each(map, &manager->maps, node)
+	list_for_each(map, &manager->maps->all, node)
 		if (map->reservation && !map->reservation->settled)
 			return true;
 	return false;
@@ -237,7 +237,7 @@ struct json_object *manager_describe_reservations(struct manager *manager, const
 	struct json_object *reservations = json_object_new_array();
 	const struct map *each;
 
-	list_for_each(each, &manager->maps, node) {
+	list_for_each(each, &manager->maps->all, node) {
 		struct json_object *out;
 
 		if (map && each != only)

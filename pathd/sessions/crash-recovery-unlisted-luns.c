@@ -22,8 +22,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct map_record *record;
 	struct session *session;
 
-	manager->unlisted_luns_timer = sd_event_source_disable_unref(source);
-	list_for_each(record, &manager->map_records, node) {
+	manager->sessions->unlisted_luns_timer = sd_event_source_disable_unref(source);
+	list_for_each(record, &manager->maps->records, node) {
 		if (record->crash_recovery != MAP_RECOVERY_UNLISTED)
 			continue;
 		if (record->map)
@@ -32,19 +32,20 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			record->crash_recovery =
 				MAP_RECOVERY_NONE; /* its LUN may be gone permanently */
 	}
-	list_for_each(session, &manager->sessions, node)
+	list_for_each(session, &manager->sessions->all, node)
 		session_update_nexus_record(session);
 	return 0;
 }
 
 static void restart_timer(struct manager *manager)
 {
-	if (!manager->unlisted_luns_timer && timer_new(manager->setup.event, on_timer, manager,
-						       &manager->unlisted_luns_timer, NULL) < 0) {
+	if (!manager->sessions->unlisted_luns_timer &&
+	    timer_new(manager->setup.event, on_timer, manager,
+		      &manager->sessions->unlisted_luns_timer, NULL) < 0) {
 		log_line(LOG_LEVEL_ERROR, "cannot start the crash recovery timer: out of memory");
 		return;
 	}
-	timer_set(manager->unlisted_luns_timer,
+	timer_set(manager->sessions->unlisted_luns_timer,
 		  manager_now_ms(manager) + manager->setup.config->session.reinstate_timeout_ms);
 }
 
@@ -52,13 +53,13 @@ void unlisted_luns_init(struct manager *manager)
 {
 	struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		record->crash_recovery = MAP_RECOVERY_PENDING;
 }
 
 void unlisted_luns_free(struct manager *manager)
 {
-	sd_event_source_disable_unref(take(manager->unlisted_luns_timer));
+	sd_event_source_disable_unref(take(manager->sessions->unlisted_luns_timer));
 }
 
 /* ---- LUNs that the drain covers ---- */
@@ -103,15 +104,16 @@ void unlisted_luns_check_map(const struct write_drain *drain, struct map_record 
 
 bool unlisted_luns_block_map(const struct manager *manager, const struct map_record *record)
 {
-	return manager->unlisted_luns_timer && record->crash_recovery == MAP_RECOVERY_UNLISTED;
+	return manager->sessions->unlisted_luns_timer &&
+	       record->crash_recovery == MAP_RECOVERY_UNLISTED;
 }
 
 bool unlisted_luns_block_target(const struct manager *manager, const char *target_name)
 {
 	const struct map_record *record;
 
-	if (manager->unlisted_luns_timer)
-		list_for_each(record, &manager->map_records, node)
+	if (manager->sessions->unlisted_luns_timer)
+		list_for_each(record, &manager->maps->records, node)
 			if (unlisted_luns_block_map(manager, record) &&
 			    (!target_name || map_record_has_target(record, target_name)))
 				return true;

@@ -72,7 +72,7 @@ static uint32_t group_with_writes(const struct session *session)
 						  : STORE_GROUP_UNKNOWN;
 	const struct write_drain *drain;
 
-	list_for_each(drain, &manager->write_drains, node)
+	list_for_each(drain, &manager->sessions->write_drains, node)
 		if (drain->session == session || holds_record_of(drain, session))
 			group = dsm_drain_merge_groups(group, drain->machine.portal_group);
 	if (unlisted_luns_block_target(manager, session->target->name))
@@ -105,7 +105,7 @@ static struct session *session_for_record(const struct write_drain *drain)
 
 	if (drain->session)
 		return drain->session;
-	list_for_each(session, &drain->manager->sessions, node)
+	list_for_each(session, &drain->manager->sessions->all, node)
 		if (holds_record_of(drain, session))
 			return session;
 	return NULL;
@@ -118,14 +118,14 @@ void write_drain_release_record(const struct write_drain *drain)
 	struct session *owner;
 	const struct write_drain *other;
 
-	if (manager->closing || (!drain->session && !*row->target_name))
+	if (manager->life.closing || (!drain->session && !*row->target_name))
 		return;
 	owner = session_for_record(drain);
 	if (owner) {
 		session_update_nexus_record(owner);
 		return;
 	}
-	list_for_each(other, &manager->write_drains, node)
+	list_for_each(other, &manager->sessions->write_drains, node)
 		if (!other->session &&
 		    same_nexus(row, other->nexus_key.initiator_name, other->nexus_key.target_name,
 			       other->nexus_key.slot))
@@ -148,7 +148,7 @@ void session_close_nexus(struct session *session)
 	    !session_needs_crash_recovery(session))
 		return;
 	session->identity.open = false;
-	list_for_each(drain, &manager->write_drains, node)
+	list_for_each(drain, &manager->sessions->write_drains, node)
 		if (holds_record_of(drain, session))
 			return; /* the drain still needs the record */
 	session_nexus_key(session, &nexus);
@@ -162,7 +162,7 @@ void crash_recovery_shutdown(struct manager *manager)
 
 	if (!ops->halt(manager->plane))
 		return;
-	list_for_each(session, &manager->sessions, node) {
+	list_for_each(session, &manager->sessions->all, node) {
 		struct plane_session_stats stats = { 0 };
 
 		/*
@@ -196,7 +196,7 @@ void crash_recovery_attach_session(struct session *session)
 {
 	struct write_drain *drain;
 
-	list_for_each(drain, &session->nexus.manager->write_drains, node) {
+	list_for_each(drain, &session->nexus.manager->sessions->write_drains, node) {
 		if (!drain->crash_recovery || !holds_record_of(drain, session))
 			continue;
 		drain->session = session;
@@ -259,8 +259,8 @@ static bool may_open(const struct map *map)
 	const struct manager *manager = map->manager;
 	const struct write_drain *drain;
 
-	if (manager->recovery_drains > 0)
-		list_for_each(drain, &manager->write_drains, node)
+	if (manager->sessions->recovery_drains > 0)
+		list_for_each(drain, &manager->sessions->write_drains, node)
 			if (drain->crash_recovery && may_have_written(drain, map))
 				return false;
 	return !unlisted_luns_block_map(manager, map->record);
@@ -273,14 +273,14 @@ void crash_recovery_set_hold(struct map *map)
 
 bool crash_recovery_blocks_maps(const struct manager *manager)
 {
-	return manager->recovery_drains > 0 || unlisted_luns_block_target(manager, NULL);
+	return manager->sessions->recovery_drains > 0 || unlisted_luns_block_target(manager, NULL);
 }
 
 void crash_recovery_recheck_maps(const struct write_drain *drain)
 {
 	struct map *map;
 
-	list_for_each(map, &drain->manager->maps, node)
+	list_for_each(map, &drain->manager->maps->all, node)
 		if (!map->published &&
 		    map_record_has_target(map->record, drain->nexus_key.target_name))
 			map_touch(map);
@@ -291,10 +291,10 @@ void crash_recovery_on_drain_freed(const struct write_drain *drain)
 	struct manager *manager = drain->manager;
 	struct map_record *record;
 
-	manager->recovery_drains--;
-	if (manager->closing)
+	manager->sessions->recovery_drains--;
+	if (manager->life.closing)
 		return;
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		unlisted_luns_check_map(drain, record);
 	crash_recovery_recheck_maps(drain);
 }

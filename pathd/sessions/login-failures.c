@@ -13,7 +13,7 @@ void login_failure_count(struct manager *manager, const struct fault *fault)
 
 	while (cause_row_at(index) != row)
 		index++;
-	manager->login_failures[index]++;
+	manager->sessions->login_failures[index]++;
 }
 
 struct json_object *manager_describe_login_failures(struct manager *manager)
@@ -24,11 +24,11 @@ struct json_object *manager_describe_login_failures(struct manager *manager)
 	for (size_t i = 0; (row = cause_row_at(i)); i++) {
 		struct json_object *out;
 
-		if (manager->login_failures[i] == 0)
+		if (manager->sessions->login_failures[i] == 0)
 			continue;
 		out = json_object_new_object();
 		put_text(out, "cause", row->name);
-		put_number(out, "count", manager->login_failures[i]);
+		put_number(out, "count", manager->sessions->login_failures[i]);
 		json_object_array_add(list, out);
 	}
 	return list;

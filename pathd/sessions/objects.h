@@ -68,7 +68,7 @@ struct session_previous {
 
 struct session {
 	struct nexus nexus;
-	struct list node;      /* in manager->sessions */
+	struct list node;      /* in manager->sessions->all */
 	struct list of_target; /* in target->sessions */
 	struct target *target;
 	struct session_identity identity;
@@ -92,7 +92,7 @@ struct session {
 
 /** The in-memory copy of a stored login. */
 struct login_record {
-	struct list node;      /* in manager->login_records */
+	struct list node;      /* in manager->sessions->login_records */
 	struct list of_target; /* in target->login_records */
 	uint64_t id;
 	struct target *target;
@@ -105,4 +105,15 @@ struct login_record {
 	bool previous; /* holds previous credentials; in memory only until its session exists */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */
+};
+
+/** The part of struct manager that sessions/ writes. */
+struct manager_sessions {
+	struct list login_records;
+	uint64_t login_failures[CAUSE_ROWS_MAX]; /* indexed by row of the cause table */
+	struct list all;                         /* struct session */
+	struct list write_drains;
+	unsigned int recovery_drains; /* drains for crash recovery, which maps wait for */
+	/* reinstate-timeout for LUNs that crash recovery cannot query; or NULL */
+	sd_event_source *unlisted_luns_timer;
 };

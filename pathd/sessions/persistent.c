@@ -37,7 +37,7 @@ int login_record_add(struct manager *manager, const struct login_record *from)
 	}
 	if (old && old->id == from->id)
 		login_record_free(old);
-	list_append(&manager->login_records, &record->node);
+	list_append(&manager->sessions->login_records, &record->node);
 	list_append(&record->target->login_records, &record->of_target);
 	return 0;
 }
@@ -277,7 +277,7 @@ static void drop_unclaimed(struct manager *manager)
 	struct login_record *record;
 	struct login_record *after;
 
-	list_for_each_safe(record, after, &manager->login_records, node)
+	list_for_each_safe(record, after, &manager->sessions->login_records, node)
 		if (record->boot_scoped || record->previous) {
 			login_remove_record(manager, record->id);
 			login_record_free(record);

@@ -49,7 +49,7 @@ void previous_credentials_store(struct session *session)
 	if (!previous->options)
 		return;
 	if (previous->login_id == 0)
-		previous->login_id = manager->next_login_id++;
+		previous->login_id = store_next_login_id(manager->setup.store);
 	login_put_record(session, previous->login_id, previous->options, true);
 }
 
@@ -58,7 +58,7 @@ void previous_credentials_discard(struct session *session)
 	struct session_previous *previous = &session->previous;
 	struct manager *manager = session->nexus.manager;
 
-	if (previous->login_id != 0 && !manager->closing)
+	if (previous->login_id != 0 && !manager->life.closing)
 		login_remove_record(manager, previous->login_id);
 	options_unshare(take(previous->options));
 	previous->login_id = 0;
@@ -83,7 +83,7 @@ void previous_secret_on_change(struct manager *manager, const struct secret_seal
 
 	if (now->length == 0 || secret_same(manager->setup.secret_key, now, next))
 		return;
-	list_for_each(session, &manager->sessions, node) {
+	list_for_each(session, &manager->sessions->all, node) {
 		struct store_options options;
 
 		memcpy(&options, session->options, sizeof(options));
@@ -102,7 +102,7 @@ void previous_secret_on_change(struct manager *manager, const struct secret_seal
 void previous_secret_restore(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
-	const struct secret_sealed *before = &manager->node.previous_target_secret;
+	const struct secret_sealed *before = &manager->node_settings.previous_target_secret;
 	struct store_options options;
 
 	memcpy(&options, session->options, sizeof(options));
@@ -140,7 +140,7 @@ static bool target_has_maps(const struct session *session)
 {
 	const struct map_record *record;
 
-	list_for_each(record, &session->nexus.manager->map_records, node)
+	list_for_each(record, &session->nexus.manager->maps->records, node)
 		if (map_record_has_target(record, session->target->name))
 			return true;
 	return false;
@@ -155,7 +155,7 @@ static bool keys_need_name(const struct session *session)
 	const struct manager *manager = session->nexus.manager;
 	const struct map_record *record;
 
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (record->reservation.intent == DSM_RESERVATION_REGISTERED &&
 		    map_record_has_target(record, session->target->name) &&
 		    (!session->nexus.rejected ||

@@ -19,8 +19,8 @@ void ipsec_drop_plain(struct manager *manager)
 	const struct ipsec_portal *portal;
 	struct session *session, *after;
 
-	list_for_each(portal, &manager->ipsec_portals, node)
-		list_for_each_safe(session, after, &manager->sessions, node)
+	list_for_each(portal, &manager->ipsec->portals, node)
+		list_for_each_safe(session, after, &manager->sessions->all, node)
 			if (session->nexus.number != 0 && !session->link.ipsec &&
 			    ipsec_applies_to(portal, session))
 				manager->setup.plane_ops->session_drop(manager->plane,

@@ -142,7 +142,7 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 	fill_names(session, names);
 	*out = (struct plane_session_config){
 		.session_id = session->nexus.id,
-		.nexus = ++manager->last_nexus,
+		.nexus = nexus_new_number(manager),
 		.target = config->revalidate_all_sessions ? session->target->number : 0,
 		.slots = options_value(manager, session->options, LOGIN_QUEUE_DEPTH),
 		.coalesce = config->coalesce,
@@ -392,7 +392,7 @@ void session_on_admitted(struct admission_request *request)
 	struct manager *manager = session->nexus.manager;
 	struct fault fault = { 0 };
 
-	if (manager->closing)
+	if (manager->life.closing)
 		return;
 	if (start_login(session, &fault) < 0) {
 		admission_release(manager->admission, request);

@@ -94,7 +94,7 @@ void sessions_inherit(struct manager *manager)
 {
 	struct session *session;
 
-	list_for_each(session, &manager->sessions, node) {
+	list_for_each(session, &manager->sessions->all, node) {
 		struct store_options requested;
 
 		inherit(session->target, &session->identity.address, session->options, &requested);

@@ -222,7 +222,8 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->options = options_share(manager, &options);
 	session->login_id = request->login_id;
 	session->nexus.expected = request->expected;
-	session->boot_login_id = manager->next_login_id++; /* preserves the order after a restart */
+	session->boot_login_id =
+		store_next_login_id(manager->setup.store); /* preserves the order after a restart */
 	session->identity.slot = request->slot;
 	session->identity.open_group = STORE_GROUP_UNKNOWN;
 	session->identity.address = *request->address;
@@ -241,7 +242,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 			       session_on_admitted);
 	request->target->session_count++;
 	list_append(&request->target->sessions, &session->of_target);
-	list_append(&manager->sessions, &session->node);
+	list_append(&manager->sessions->all, &session->node);
 	code = nexus_init(manager, &session->nexus, NEXUS_ISCSI,
 			  isids_number(manager->isids, request->target->name, request->slot),
 			  fault);
@@ -283,7 +284,7 @@ static bool has_other_nexus(const struct map_record *record, const struct nexus 
 {
 	const struct nexus *nexus;
 
-	list_for_each(nexus, &ending->manager->nexuses, node)
+	list_for_each(nexus, &ending->manager->maps->nexuses, node)
 		if (nexus != ending && map_record_has_target(record, nexus_array_name(nexus)))
 			return true;
 	return false;
@@ -301,7 +302,7 @@ static void abandon_maps(const struct nexus *ending)
 
 	if (!manager->setup.plane_ops->host || ending->wanted || !ending->ever_connected)
 		return;
-	list_for_each(record, &manager->map_records, node)
+	list_for_each(record, &manager->maps->records, node)
 		if (map_record_has_target(record, nexus_array_name(ending)) &&
 		    !has_other_nexus(record, ending))
 			manager->setup.plane_ops->host->map_abandon(manager->plane,
@@ -315,10 +316,10 @@ void session_free(struct session *session)
 
 	write_drain_detach_session(session);
 	session_cancel_login(session);
-	if (!manager->closing)
+	if (!manager->life.closing)
 		abandon_maps(&session->nexus);
 	nexus_clear(&session->nexus);
-	if (!manager->closing) {
+	if (!manager->life.closing) {
 		login_drop_for_boot(session);
 		discard_in_plane(session);
 		session_close_nexus(session);
@@ -337,7 +338,7 @@ void session_free(struct session *session)
 	free(session);
 	if (--target->session_count == 0)
 		portal_checks_stop(target);
-	if (!manager->closing)
+	if (!manager->life.closing)
 		target_free_if_unused(target);
 }
 
@@ -447,4 +448,11 @@ void session_on_settled(struct session *session)
 	nexus_summarize(&session->nexus, text);
 	crash_recovery_on_settled(session);
 	session_reply_to_logins(session, text, NULL);
+}
+
+void sessions_init(struct manager_sessions *sessions)
+{
+	list_init(&sessions->login_records);
+	list_init(&sessions->all);
+	list_init(&sessions->write_drains);
 }

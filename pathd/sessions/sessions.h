@@ -34,6 +34,7 @@ int session_change_options(struct session *session, const struct store_options *
 void sessions_inherit(struct manager *manager);
 
 /* session.c */
+void sessions_init(struct manager_sessions *sessions);
 struct session_request {
 	struct target *target;
 	const struct iscsi_address *address;

@@ -27,7 +27,7 @@ static struct map *map_at_lun(const struct write_drain *drain, const struct writ
 {
 	struct session *session;
 
-	list_for_each(session, &drain->manager->sessions, node) {
+	list_for_each(session, &drain->manager->sessions->all, node) {
 		const struct path *path = path_at(&session->nexus, entry->lun);
 
 		if (path && path->map && crash_recovery_lun_of_path(drain, path))
@@ -80,7 +80,7 @@ static bool target_has_usable_map(const struct write_drain *drain)
 {
 	const struct map *map;
 
-	list_for_each(map, &drain->manager->maps, node)
+	list_for_each(map, &drain->manager->maps->all, node)
 		if (map_record_has_target(map->record, drain->nexus_key.target_name) &&
 		    has_usable_path(map))
 			return true;
@@ -202,7 +202,7 @@ static void release_map(const struct map *map)
 {
 	struct write_drain *drain;
 
-	list_for_each(drain, &map->manager->write_drains, node) {
+	list_for_each(drain, &map->manager->sessions->write_drains, node) {
 		const struct write_drain_lun *entry = undrained_lun(drain, map);
 
 		if (entry && !entry->blocks_map)
@@ -216,7 +216,7 @@ static bool has_requeued_writes(const struct map *map)
 
 	if (!map->manager->setup.plane_ops->host)
 		return false;
-	list_for_each(drain, &map->manager->write_drains, node) {
+	list_for_each(drain, &map->manager->sessions->write_drains, node) {
 		const struct write_drain_lun *entry = undrained_lun(drain, map);
 
 		if (entry && entry->blocks_map)
@@ -231,7 +231,7 @@ static bool has_undrained_writes(const struct map *map)
 {
 	const struct write_drain *drain;
 
-	list_for_each(drain, &map->manager->write_drains, node)
+	list_for_each(drain, &map->manager->sessions->write_drains, node)
 		for (size_t i = 0; i < drain->count; i++)
 			if (!write_drain_lun_is_finished(&drain->luns[i]) &&
 			    map_path(map, drain->luns[i].path_id))

@@ -105,7 +105,7 @@ void write_drain_login_failed(struct write_drain *drain, const struct login_resu
 
 static void cancel_barriers(struct write_drain *drain)
 {
-	if (!drain->manager->closing)
+	if (!drain->manager->life.closing)
 		for (size_t i = 0; i < drain->count; i++)
 			write_drain_barrier_event(drain, &drain->luns[i],
 						  DSM_DRAIN_BARRIER_STOPPED);
@@ -134,8 +134,8 @@ static void free_drain(struct write_drain *drain)
 
 void write_drains_free(struct manager *manager)
 {
-	while (!list_empty(&manager->write_drains))
-		free_drain(list_first(&manager->write_drains, struct write_drain, node));
+	while (!list_empty(&manager->sessions->write_drains))
+		free_drain(list_first(&manager->sessions->write_drains, struct write_drain, node));
 	unlisted_luns_free(manager);
 }
 
@@ -363,7 +363,7 @@ struct write_drain_status write_drain_status(const struct map *map)
 	struct write_drain_status status = { 0 };
 	const struct write_drain *drain;
 
-	list_for_each(drain, &map->manager->write_drains, node) {
+	list_for_each(drain, &map->manager->sessions->write_drains, node) {
 		if (!drain->luns_listed &&
 		    map_record_has_target(map->record, drain->nexus_key.target_name))
 			add_to_status(drain, &drain->lun_list, &status);
@@ -474,7 +474,7 @@ static struct write_drain *drain_new(struct manager *manager, uint32_t portal_gr
 	}
 	drain->manager = manager;
 	drain->machine.portal_group = portal_group;
-	list_append(&manager->write_drains, &drain->node);
+	list_append(&manager->sessions->write_drains, &drain->node);
 	start_wait(drain, &drain->lun_list);
 	return drain;
 }
@@ -487,7 +487,7 @@ int crash_recovery_add_drain(struct manager *manager, const struct store_open_ne
 		return -ENOMEM;
 	drain->crash_recovery = true;
 	drain->nexus_key = nexus->key;
-	manager->recovery_drains++;
+	manager->sessions->recovery_drains++;
 	return 0;
 }
 

@@ -52,7 +52,7 @@ struct write_drain_other_portal {
 };
 
 struct write_drain {
-	struct list node; /* in manager->write_drains */
+	struct list node; /* in manager->sessions->write_drains */
 	struct manager *manager;
 	struct session *session; /* NULL: no session, so the drain can only time out */
 	uint32_t session_id;

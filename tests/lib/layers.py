@@ -20,7 +20,7 @@ class Table:
     """The contents of tests/layers, which describes the format."""
 
     def __init__(self, path):
-        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "largest-cycle", "fields")}
+        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "largest-cycle", "fields", "part")}
         for line in path.read_text().splitlines():
             words = line.partition("#")[0].split()
             if words and words[0] not in self.rows:
@@ -113,6 +113,17 @@ def count_fields(headers, name):
     return 0
 
 
+def written_parts(text):
+    """Returns the parts of struct manager in which the text assigns a member or changes a container.
+
+    A write through a local pointer to the part is not seen.
+    """
+    member = r"(?:\w+(?:->|\.))*manager->(\w+)(?:(?:->|\.)\w+|\[[^]]*\])+"
+    changes = r"(?:list_(?:init|append|prepend|splice)|hash_(?:init|put|remove|clear)|timer_(?:set\w*|stop)|take|memcpy|snprintf)\("
+    patterns = [member + r"\s*(?:[-+|&]?=(?!=)|\+\+|--)", r"(?:\+\+|--)" + member, changes + "&?" + member]
+    return {part for pattern in patterns for part in re.findall(pattern, text)}
+
+
 def checks(source, build):
     """Yields the name and the findings of each check."""
     table = Table(source / "tests/layers")
@@ -144,6 +155,13 @@ def checks(source, build):
     for name, limit in table.rows["fields"]:
         count = count_fields(headers, name)
         yield f"struct {name} has not grown", [] if 0 < count <= int(limit) else [f"{count} fields, limit {limit}"]
+
+    owners = dict(table.rows["part"])
+    count = count_fields(headers, "manager")
+    yield "struct manager consists of its parts", [] if count == len(owners) else [f"{count} fields, {len(owners)} parts"]
+    yield "only its owner writes a part of struct manager", [
+        f"{file} writes manager->{part}" for file in sorted(files) if file.startswith("pathd/")
+        for part in sorted(written_parts((source / file).read_text())) if not file.startswith(owners.get(part, "none"))]
 
 
 def main():

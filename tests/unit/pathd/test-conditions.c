@@ -68,7 +68,7 @@ static int set_up(void **state)
 	memset(&test, 0, sizeof(test));
 	test.name = "data";
 	test.manager.events = events_new();
-	list_init(&test.manager.conditions);
+	list_init(&test.manager.core.conditions);
 	test.origin = (struct event_origin){ .manager = &test.manager, .identify = identify };
 	return manager_subscribe(&test.manager, 0, on_event, NULL, &test.subscription, NULL);
 }
@@ -78,7 +78,7 @@ static int tear_down(void **state)
 	conditions_free(&test.origin);
 	manager_unsubscribe(test.subscription);
 	events_free(test.manager.events);
-	return list_empty(&test.manager.conditions) ? 0 : -1;
+	return list_empty(&test.manager.core.conditions) ? 0 : -1;
 }
 
 static void each_kind_has_a_named_event(void **state)
