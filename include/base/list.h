@@ -59,6 +59,14 @@ static inline void list_remove(struct list *node)
 	list_init(node);
 }
 
+static inline struct list *list_take_first(struct list *head)
+{
+	struct list *node = head->next;
+
+	list_remove(node);
+	return node;
+}
+
 /** Move all nodes of @from to the end of @head. */
 static inline void list_splice(struct list *head, struct list *from)
 {
@@ -73,6 +81,10 @@ static inline void list_splice(struct list *head, struct list *from)
 
 #define list_entry(node, type, member) container_of(node, type, member)
 #define list_first(head, type, member) list_entry((head)->next, type, member)
+
+/** Remove the first entry from the list and return it, or return NULL if the list is empty. */
+#define list_pop(head, type, member) \
+	(list_empty(head) ? NULL : list_entry(list_take_first(head), type, member))
 
 #define list_for_each(entry, head, member)                                 \
 	for (entry = list_entry((head)->next, __typeof__(*entry), member); \

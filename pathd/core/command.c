@@ -222,10 +222,8 @@ void commands_fail(struct list *waiting, const struct fault *fault)
 
 void commands_release(struct list *waiting)
 {
-	while (!list_empty(waiting)) {
-		struct waiting_command *joined = list_first(waiting, struct waiting_command, node);
-
-		list_remove(&joined->node);
+	for (struct waiting_command *joined;
+	     (joined = list_pop(waiting, struct waiting_command, node));) {
 		command_release(joined->command);
 		free(joined);
 	}

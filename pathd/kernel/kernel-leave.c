@@ -325,10 +325,7 @@ void kernel_teardown_on_down(struct plane *plane, uint32_t session_id)
 
 void kernel_teardown_free(struct plane *plane)
 {
-	while (!list_empty(&plane->teardowns)) {
-		struct teardown *teardown = list_first(&plane->teardowns, struct teardown, node);
-
-		list_remove(&teardown->node);
+	for (struct teardown *teardown;
+	     (teardown = list_pop(&plane->teardowns, struct teardown, node));)
 		free(teardown);
-	}
 }

@@ -26,12 +26,8 @@ int kernel_login_burst_on_timer(sd_event_source *source, uint64_t usec, void *ow
 {
 	struct plane *plane = owner;
 
-	while (!list_empty(&plane->login_burst.sessions)) {
-		struct kernel_session *session = list_first(&plane->login_burst.sessions,
-							    struct kernel_session, burst_node);
-
-		list_remove(&session->burst_node);
+	for (struct kernel_session *session;
+	     (session = list_pop(&plane->login_burst.sessions, struct kernel_session, burst_node));)
 		kernel_session_up(plane, session);
-	}
 	return 0;
 }

@@ -94,12 +94,9 @@ static void refresh_next_maps(struct conflict_monitor *conflict_monitor)
 	struct manager *manager = conflict_monitor->manager;
 	const uint32_t after = conflict_monitor->last_map_id;
 	uint32_t last = 0;
-	size_t left = 1;
+	size_t left = list_count(&manager->maps->all) / BATCHES + 1;
 	struct map *map;
 
-	list_for_each(map, &manager->maps->all, node)
-		left++;
-	left = (left + BATCHES - 1) / BATCHES;
 	conflict_monitor->last_map_id = 0; /* start over next time, unless maps remain */
 	list_for_each(map, &manager->maps->all, node) {
 		if (map->id <= after || !map->published)

@@ -214,32 +214,17 @@ uint64_t wwid_check_new_seq(struct manager *manager)
 	return ++manager->maps->wwid_check_seq;
 }
 
-static struct list *take_first(struct list *head)
-{
-	struct list *node = list_empty(head) ? NULL : head->next;
-
-	if (node)
-		list_remove(node);
-	return node;
-}
-
 struct map *maps_next_touched(struct manager *manager)
 {
-	struct list *node = take_first(&manager->maps->dirty);
-
-	return node ? list_entry(node, struct map, links.dirty) : NULL;
+	return list_pop(&manager->maps->dirty, struct map, links.dirty);
 }
 
 struct path *paths_next_probed(struct manager *manager)
 {
-	struct list *node = take_first(&manager->maps->probed_paths);
-
-	return node ? list_entry(node, struct path, probed) : NULL;
+	return list_pop(&manager->maps->probed_paths, struct path, probed);
 }
 
 struct nexus *nexuses_next_settled(struct manager *manager)
 {
-	struct list *node = take_first(&manager->maps->settled_nexuses);
-
-	return node ? list_entry(node, struct nexus, settled) : NULL;
+	return list_pop(&manager->maps->settled_nexuses, struct nexus, settled);
 }

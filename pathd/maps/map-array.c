@@ -220,15 +220,3 @@ int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[
 		return 0;
 	return fault_set(fault, -ENAMETOOLONG, "the LUN's WWID is too long");
 }
-
-static const char *first_target(const struct map *map)
-{
-	return map->record->target_count > 0 ? map->record->targets[0].target_name : "";
-}
-
-int map_compare_luns(const struct map *map, const struct map *other)
-{
-	const int order = strcmp(map->lun.identity.wwid, other->lun.identity.wwid);
-
-	return order != 0 ? order : strcmp(first_target(map), first_target(other));
-}

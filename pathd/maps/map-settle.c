@@ -32,10 +32,7 @@ void map_settle_end(struct map *map)
 
 static void release(struct map_settle *gathering, bool timed_out)
 {
-	while (!list_empty(&gathering->maps)) {
-		struct map *map = list_first(&gathering->maps, struct map, settling.node);
-
-		list_remove(&map->settling.node);
+	for (struct map *map; (map = list_pop(&gathering->maps, struct map, settling.node));) {
 		map->settling.state = timed_out ? SETTLING_TIMED_OUT : SETTLING_NONE;
 		map_touch(map);
 	}

@@ -481,8 +481,6 @@ int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[
  */
 bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
 				 const char *identity);
-/** Compares the LUNs of two maps like strcmp(), in an order that is the same on all hosts. */
-int map_compare_luns(const struct map *map, const struct map *other);
 
 /* map-trust.c */
 /**

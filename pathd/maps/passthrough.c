@@ -112,13 +112,9 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 
 void scsi_passthroughs_free(struct manager *manager)
 {
-	while (!list_empty(&manager->maps->scsi_passthroughs)) {
-		struct scsi_passthrough *pass = list_first(&manager->maps->scsi_passthroughs,
-							   struct scsi_passthrough, node);
-
-		list_remove(&pass->node);
+	for (struct scsi_passthrough *pass;
+	     (pass = list_pop(&manager->maps->scsi_passthroughs, struct scsi_passthrough, node));)
 		free(pass);
-	}
 }
 
 static bool is_without_disks(const struct nexus *nexus)

@@ -57,11 +57,8 @@ static void run_deletion(struct manager *manager, const struct lun_deletion *del
 
 void lun_deletions_run(struct manager *manager)
 {
-	while (!list_empty(&manager->maps->lun_deletions)) {
-		struct lun_deletion *deletion = list_first(&manager->maps->lun_deletions,
-							   struct lun_deletion, node);
-
-		list_remove(&deletion->node);
+	for (struct lun_deletion *deletion;
+	     (deletion = list_pop(&manager->maps->lun_deletions, struct lun_deletion, node));) {
 		run_deletion(manager, deletion);
 		free(deletion);
 	}
@@ -69,11 +66,7 @@ void lun_deletions_run(struct manager *manager)
 
 void lun_deletions_free(struct manager *manager)
 {
-	while (!list_empty(&manager->maps->lun_deletions)) {
-		struct lun_deletion *deletion = list_first(&manager->maps->lun_deletions,
-							   struct lun_deletion, node);
-
-		list_remove(&deletion->node);
+	for (struct lun_deletion *deletion;
+	     (deletion = list_pop(&manager->maps->lun_deletions, struct lun_deletion, node));)
 		free(deletion);
-	}
 }

@@ -409,10 +409,8 @@ static void on_batch_done(struct pool_job *job)
 
 	list_init(&batch);
 	list_splice(&batch, &store->batch);
-	while (!list_empty(&batch)) {
-		struct submission *submission = list_first(&batch, struct submission, node);
-
-		list_remove(&submission->node);
+	for (struct submission *submission;
+	     (submission = list_pop(&batch, struct submission, node));) {
 		if (submission->done)
 			submission->done(submission->owner, submission->code, &submission->fault);
 		free(submission);

@@ -29,7 +29,6 @@ struct store;
 
 #define STORE_POLICY_SIZE 32
 #define STORE_FILE_SIZE 64
-#define STORE_PATHS_MAX POLICY_PATHS_MAX
 #define STORE_KEYS_MAX 32 /* our limit: with more nodes, only the first ones by key are stored */
 
 /* ---- records: plain values, no pointers ---- */

@@ -91,10 +91,8 @@ static int on_callbacks_pending(sd_event_source *source, int fd, uint32_t events
 {
 	struct dm_maps *maps = userdata;
 
-	while (!list_empty(&maps->callbacks)) {
-		struct dm_map *map = list_first(&maps->callbacks, struct dm_map, callbacks.node);
-
-		list_remove(&map->callbacks.node);
+	for (struct dm_map *map;
+	     (map = list_pop(&maps->callbacks, struct dm_map, callbacks.node));) {
 		if (map->callbacks.removed) {
 			if (map->name[0]) /* otherwise it is pre-existing */
 				maps->events->removed(maps->owner, map);

@@ -12,8 +12,6 @@
 #include "change.h"
 #include "control.h"
 
-#define JOB_SKIPPED_MAX POLICY_PATHS_MAX
-
 enum job_kind {
 	JOB_LIST,   /* list all devices */
 	JOB_STATUS, /* read the map's table and status */

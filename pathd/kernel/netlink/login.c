@@ -21,13 +21,9 @@ void login_discard(struct netlink_session *session)
 	struct netlink_session_login *login = &session->login;
 
 	login->events = NULL;
-	while (!list_empty(&login->requests)) {
-		struct netlink_session_job *job = list_first(&login->requests,
-							     struct netlink_session_job, node);
-
-		list_remove(&job->node);
+	for (struct netlink_session_job *job;
+	     (job = list_pop(&login->requests, struct netlink_session_job, node));)
 		job_free(job);
-	}
 }
 
 void login_report_failure(struct netlink_session *session, const struct fault *fault)
@@ -58,13 +54,9 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 		return;
 	}
 	session->state = NETLINK_SESSION_LOGIN;
-	while (!list_empty(&login->requests)) {
-		struct netlink_session_job *request = list_first(&login->requests,
-								 struct netlink_session_job, node);
-
-		list_remove(&request->node);
+	for (struct netlink_session_job *request;
+	     (request = list_pop(&login->requests, struct netlink_session_job, node));)
 		job_submit(request);
-	}
 }
 
 int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t session_id, int fd,

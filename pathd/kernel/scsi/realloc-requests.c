@@ -197,11 +197,7 @@ void realloc_requests_close(struct disks *disks)
 	if (!disks->realloc_pool)
 		return;
 	pool_free(disks->realloc_pool, CLOSE_WAIT_MS);
-	while (!list_empty(&disks->reallocs)) {
-		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job,
-							     node);
-
-		list_remove(&realloc_job->node);
+	for (struct realloc_job *realloc_job;
+	     (realloc_job = list_pop(&disks->reallocs, struct realloc_job, node));)
 		free(realloc_job);
-	}
 }

@@ -190,10 +190,7 @@ static void on_scanned(struct pool_job *pool_job)
 	list_init(&waiting);
 	list_splice(&waiting, &scan->waiting);
 	free_scan(scan);
-	while (!list_empty(&waiting)) {
-		struct disk_call *call = list_first(&waiting, struct disk_call, node);
-
-		list_remove(&call->node);
+	for (struct disk_call *call; (call = list_pop(&waiting, struct disk_call, node));) {
 		call->copy.more = !list_empty(&waiting);
 		send_after_scan(job->disks, job->port, call, job->port_was_up);
 	}
