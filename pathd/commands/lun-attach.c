@@ -257,6 +257,18 @@ static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path
 	finish(attach, &fault);
 }
 
+/* Fails the command, but keeps the LUN attached: a join or an unfence needs its map. */
+static void fail_blocked(struct lun_attach_op *attach, const struct map *map)
+{
+	struct fault fault = { 0 };
+
+	hand_over(attach, false);
+	fault_set(&fault, -ENOKEY,
+		  "map %s is attached, but fails all I/O because this node is not registered on it",
+		  map->record->stored.name);
+	finish(attach, &fault);
+}
+
 static void poll_attach(struct lun_attach_op *attach)
 {
 	const struct progress progress = get_progress(attach);
@@ -272,6 +284,11 @@ static void poll_attach(struct lun_attach_op *attach)
 	}
 	if (progress.released) {
 		fail_unclaimed(attach, progress.released);
+		return;
+	}
+	if (progress.paths >= wanted && progress.map->published &&
+	    progress.map->published->spec.blocked) {
+		fail_blocked(attach, progress.map);
 		return;
 	}
 	if (is_late) {

@@ -161,23 +161,22 @@ static void add_reservation_problem(struct json_object *problems,
 {
 	static const char *const hints[] = {
 		[DSM_RESERVATION_STATE_LEFT] =
-			"run `pathctl pr join` to register this node, or `pathctl pr unfence --all` if it was fenced",
+			"run `pathctl pr unfence --all` if this node was fenced; otherwise register it with `pathctl pr join MAP`",
 		[DSM_RESERVATION_STATE_JOINING] =
 			"run `pathctl pr keys` to compare the nodes on this LUN with those on the arbiter",
 		[DSM_RESERVATION_STATE_FOREIGN] =
-			"if the LUN belongs to this cluster, unregister the foreign keys, then run "
-			"`pathctl pr join`",
+			"compare cluster-id in pathd.conf with the keys in `pathctl pr keys`; if their owner no longer uses the LUN, run `pathctl pr join MAP --force`",
 		[DSM_RESERVATION_STATE_DUPLICATE_ID] =
 			"change the ID of one of the two nodes with `pathctl node id`, then "
-			"run `pathctl pr join`; if the key is this node's own, for example from a previous initiator name, run `pathctl pr unfence --all --force`",
+			"run `pathctl pr join --all`; if the key is this node's own, for example from a previous initiator name, run `pathctl pr unfence --all --force`",
 		[DSM_RESERVATION_STATE_LOST] =
 			"make sure that no fenced node is running, then run `pathctl pr "
 			"unfence --all` on each remaining node",
 		[DSM_RESERVATION_STATE_BLOCKED] =
 			"run `pathctl pr status` to see the reservation; see pathd-cluster(7)",
 		[DSM_RESERVATION_STATE_SPLIT] =
-			"stop using the map, run `pathctl pr leave` on all nodes, then "
-			"`pathctl pr join`; see pathd-cluster(7)",
+			"stop using the map, run `pathctl pr leave MAP` on all nodes, then "
+			"`pathctl pr join MAP`; see pathd-cluster(7)",
 	};
 	char what[PLANE_NAME_MAX + 8];
 

@@ -53,10 +53,10 @@ static const struct cause_row rows[] = {
 	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
 	  "another node preempted this node's key; once it is safe for this node to write "
-	  "again, run `pathctl pr unfence`" },
+	  "again, run `pathctl pr unfence --all`" },
 	{ CAUSE_FROM_ERRNO, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
-	  "list the keys with `pathctl pr status`; register with `pathctl pr join`, or with "
-	  "`pathctl pr unfence` if this node was fenced" },
+	  "list the keys with `pathctl pr status`; register with `pathctl pr join MAP`, or with "
+	  "`pathctl pr unfence --all` if this node was fenced" },
 	{ CAUSE_FROM_ERRNO, ENODATA, "outcome-unknown", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "the outcome is unknown; run `pathctl pr verify` to read the current state" },
 	{ CAUSE_FROM_ERRNO, EKEYREJECTED, "foreign-keys", "Failed", CAUSE_STATUS_FOREIGN,

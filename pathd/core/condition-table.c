@@ -85,8 +85,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.variant_of = CONDITION_PREVIOUS_SETTINGS),
 
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
-		.hint = "restore a path to that LUN, or correct arbiter in [reservation] of "
-			"pathd.conf"),
+		.hint = "restore a path to that LUN, run `pathctl lun attach` if it is detached, "
+			"or set arbiter in pathd.conf to its WWID"),
 	[CONDITION_FORMER_MEMBER] = ROW(FORMER_MEMBER, WARNING, .emit = CONDITION_EMIT_ON_CHANGE),
 };
 /* clang-format on */

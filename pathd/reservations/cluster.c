@@ -80,17 +80,6 @@ static void free_lun(struct cluster *cluster, struct cluster_lun *lun)
 	free(lun);
 }
 
-int cluster_add_absent_luns(struct cluster *cluster)
-{
-	const struct map_record *record;
-
-	list_for_each(record, &cluster->manager->maps->records, node)
-		if (cluster_expects(cluster->manager, record) && !is_arbiter(cluster, record) &&
-		    !get_lun(cluster, record))
-			return -ENOMEM;
-	return 0;
-}
-
 /* Frees the entries without a map that no fence needs any more. */
 static void prune_absent_luns(struct cluster *cluster)
 {
@@ -99,13 +88,25 @@ static void prune_absent_luns(struct cluster *cluster)
 	list_for_each_safe(lun, after, &cluster->dsm.luns, dsm.node) {
 		const struct map_record *record;
 
-		if (lun->reservation || lun->dsm.queued != 0)
+		if (lun->reservation)
 			continue;
 		record = map_record_find(cluster->manager, lun->wwid);
-		if (cluster->dsm.slots == 0 || !record ||
-		    !cluster_expects(cluster->manager, record))
+		if (!record || cluster->dsm.slots == 0 ||
+		    (lun->dsm.queued == 0 && !cluster_expects(cluster->manager, record)))
 			free_lun(cluster, lun);
 	}
+}
+
+int cluster_add_absent_luns(struct cluster *cluster)
+{
+	const struct map_record *record;
+
+	prune_absent_luns(cluster);
+	list_for_each(record, &cluster->manager->maps->records, node)
+		if (cluster_expects(cluster->manager, record) && !is_arbiter(cluster, record) &&
+		    !get_lun(cluster, record))
+			return -ENOMEM;
+	return 0;
 }
 
 int cluster_attach(struct reservation *reservation)

@@ -488,7 +488,7 @@ static void status_hints_how_to_rejoin_reservation(void **state)
 		{ DSM_RESERVATION_STATE_LOST, "`pathctl pr unfence --all`" },
 		{ DSM_RESERVATION_STATE_LEFT, "`pathctl pr unfence --all`" },
 		{ DSM_RESERVATION_STATE_DUPLICATE_ID, "`pathctl pr unfence --all --force`" },
-		{ DSM_RESERVATION_STATE_SPLIT, "`pathctl pr leave` on all nodes" },
+		{ DSM_RESERVATION_STATE_SPLIT, "`pathctl pr leave MAP` on all nodes" },
 	};
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);

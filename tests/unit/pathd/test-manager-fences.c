@@ -590,6 +590,46 @@ static void fence_skips_a_detached_lun(void **state)
 	assert_int_equal(deleted_luns().count, 0);
 }
 
+static void lun_that_was_left_can_be_detached_attached_and_joined(void **state)
+{
+	const struct manager_lun which = { .target = FIXTURE_TARGET, .lun = 2 };
+	struct manager *manager = reserve->fixture->manager;
+	struct fixture_command_result result;
+	struct manager_reply reply;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	detach(2);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_lun_attach(manager, &which, 0, 1000, &reply, NULL), 0);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, -ENOKEY);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(2)), 0);
+}
+
+static void purge_takes_effect_while_another_command_waits_for_the_lun(void **state)
+{
+	struct fixture_command_result check, purge;
+	struct manager_reply reply;
+	char name[128];
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	strcpy(name, name_of(2));
+	reserve->fixture->luns[2].present = false;
+	fixture_restart(reserve->fixture);
+	log_in_again();
+	submit(DSM_RESERVATION_CHECK_FENCE, NULL, &check);
+	run_event_loop_ms(1000);
+	reply = fixture_reply(&purge);
+	assert_int_equal(manager_map_purge(reserve->fixture->manager, name, true, &reply, NULL), 0);
+	fixture_wait(reserve->fixture, &purge);
+	assert_false(check.done);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_true(check.done);
+}
+
 static void fence_skips_lun_of_a_target_without_a_login(void **state)
 {
 	const struct store_change changes[] = {
@@ -742,6 +782,8 @@ int main(void)
 		ROW(fence_right_after_start_waits_for_all_luns),
 		ROW(deleted_lun_fails_fences_until_it_is_purged),
 		ROW(fence_skips_a_detached_lun),
+		ROW(lun_that_was_left_can_be_detached_attached_and_joined),
+		ROW(purge_takes_effect_while_another_command_waits_for_the_lun),
 		ROW(fence_skips_lun_of_a_target_without_a_login),
 		ROW(fence_overtakes_queued_requests),
 		ROW(full_queue_rejects_a_request),
