@@ -18,6 +18,7 @@ host_lib = static_library(
     'host-name.c',
     'interface.c',
     'known-hosts.c',
+    'link-monitor.c',
     'machine.c',
     'neighbour.c',
     'resolve.c',

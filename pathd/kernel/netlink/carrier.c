@@ -7,20 +7,14 @@
 
 #include <errno.h>
 #include <ifaddrs.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
-
-#define LOWER_UP 0x10000 /* IFF_LOWER_UP; linux/if.h conflicts with net/if.h */
-#define LINK_BUFFER_BYTES (1 << 20)
 
 union address {
 	struct sockaddr any;
@@ -89,81 +83,26 @@ unsigned int carrier_interface_to(const char *peer)
 
 /* ---- link events ---- */
 
-static void fail_interface(struct netlink_sessions *all, unsigned int interface)
+static void fail_interface(struct link_monitor *monitor, unsigned int interface,
+			   const struct fault *fault)
 {
-	char name[IF_NAMESIZE] = "";
-	struct fault fault;
+	struct netlink_sessions *all = container_of(monitor, struct netlink_sessions, link_monitor);
 
-	if_indextoname(interface, name);
-	fault_set(&fault, -ENETDOWN, "interface %s lost its carrier", name[0] ? name : "(gone)");
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++) {
 		struct netlink_session *session = all->by_id[i];
 
 		if (session && session->interface == interface && session->nexus != 0)
-			netlink_session_lost(session, PLANE_DOWN_RESET, &fault);
+			netlink_session_lost(session, PLANE_DOWN_RESET, fault);
 	}
-}
-
-static void on_link(struct netlink_sessions *all, const struct nlmsghdr *message)
-{
-	const struct ifinfomsg *link = NLMSG_DATA(message);
-	const unsigned int needed = IFF_UP | IFF_RUNNING | LOWER_UP;
-
-	/* Ignore AF_BRIDGE messages: bridges report their ports with the same message types. */
-	if (message->nlmsg_len < NLMSG_LENGTH(sizeof(*link)) || link->ifi_index <= 0 ||
-	    link->ifi_family != AF_UNSPEC)
-		return;
-	if (message->nlmsg_type == RTM_DELLINK ||
-	    (message->nlmsg_type == RTM_NEWLINK && (link->ifi_flags & needed) != needed))
-		fail_interface(all, (unsigned int)link->ifi_index);
-}
-
-static int on_readable(sd_event_source *source, int fd, uint32_t revents, void *owner)
-{
-	union {
-		struct nlmsghdr header;
-		char bytes[16384];
-	} buffer;
-	struct sockaddr_nl sender = { 0 };
-	socklen_t length = sizeof(sender);
-	ssize_t got;
-
-	while ((got = recvfrom(fd, &buffer, sizeof(buffer), MSG_DONTWAIT,
-			       (struct sockaddr *)&sender, &length)) > 0) {
-		/* Other processes can send to this socket too. Only port ID 0 is the kernel. */
-		unsigned int left = sender.nl_pid == 0 ? (unsigned int)got : 0;
-
-		for (const struct nlmsghdr *message = &buffer.header; NLMSG_OK(message, left);
-		     message = NLMSG_NEXT(message, left))
-			on_link(owner, message);
-	}
-	return 0;
 }
 
 int carrier_open(struct netlink_sessions *all, struct fault *fault)
 {
-	const struct sockaddr_nl address = { .nl_family = AF_NETLINK, .nl_groups = RTMGRP_LINK };
-	const int size = LINK_BUFFER_BYTES;
-	int result;
-
-	all->route_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-	if (all->route_fd < 0 ||
-	    bind(all->route_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return fault_set(fault, -errno, "cannot listen to the kernel's link events: %s",
-				 strerror(errno));
-	setsockopt(all->route_fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
-	result = sd_event_add_io(all->event, &all->route_source, all->route_fd, EPOLLIN,
-				 on_readable, all);
-	if (result < 0)
-		return fault_set(fault, result,
-				 "cannot add the link event socket to the event loop: %s",
-				 strerror(-result));
-	return 0;
+	all->link_monitor.lost = fail_interface;
+	return link_monitor_open(&all->link_monitor, all->event, fault);
 }
 
 void carrier_close(struct netlink_sessions *all)
 {
-	all->route_source = sd_event_source_disable_unref(all->route_source);
-	closep(&all->route_fd);
-	all->route_fd = -1;
+	link_monitor_close(&all->link_monitor);
 }

@@ -10,6 +10,7 @@
 
 #include "base/list.h"
 #include "command.h"
+#include "host/link-monitor.h"
 #include "kernel/sessions.h"
 #include "parameters.h"
 #include "util/pool.h"
@@ -131,8 +132,7 @@ struct netlink_sessions {
 	bool closing;
 	int event_fd;
 	sd_event_source *event_source;
-	int route_fd;
-	sd_event_source *route_source;
+	struct link_monitor link_monitor;
 	sd_event_source *resync_timer;
 	bool resyncing;
 	bool resync_again; /* more events were lost during the resync */

@@ -69,7 +69,6 @@ int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_
 	sessions->events = events;
 	sessions->owner = owner;
 	sessions->event_fd = -1;
-	sessions->route_fd = -1;
 	hash_init(&sessions->by_sid);
 	result = open_all(sessions, fault);
 	if (result < 0) {
