@@ -42,6 +42,7 @@ static void free_plane(struct plane *plane)
 	if (!plane)
 		return;
 	sd_event_source_disable_unref(plane->source);
+	link_monitor_close(&plane->link_monitor);
 	engine_maps_unlink(plane);
 	mailbox_close(&plane->inbox);
 	for (size_t i = 0; plane->sessions && i < PLANE_SESSIONS_MAX; i++)
@@ -114,6 +115,9 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	if (result < 0)
 		return fault_set(fault, result, "cannot add the engine to the event loop: %s",
 				 strerror(-result));
+	/* Ignore an error: path-timeout also detects a loss of carrier. */
+	plane->link_monitor.lost = engine_on_carrier_loss;
+	link_monitor_open(&plane->link_monitor, config->event, NULL);
 	result = worker_start(&plane->worker, &plane->inbox, config->busy_poll_us,
 			      (size_t)plane->nbd.memory_mib << 20);
 	if (result < 0)

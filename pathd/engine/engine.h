@@ -13,6 +13,7 @@
 #include "base/list.h"
 #include "pathd/plane.h"
 
+#include "host/link-monitor.h"
 #include "util/hash.h"
 
 #include "counters.h"
@@ -27,6 +28,7 @@ struct engine_table;
 /** The main loop's state for one session ID. */
 struct session_entry {
 	bool attached;
+	unsigned int interface;           /* index of the outgoing interface; 0: unknown */
 	struct link_unacked_luns unacked; /* unacknowledged writes of the last connection */
 	struct session_counters counters; /* written by the I/O thread */
 };
@@ -37,6 +39,7 @@ struct plane {
 	void *owner;
 	struct mailbox inbox; /* messages from the I/O thread */
 	sd_event_source *source;
+	struct link_monitor link_monitor;
 	char *socket_dir; /* RUN_DIR/nbd */
 	struct plane_nbd nbd;
 	bool has_socket_group;
@@ -74,6 +77,9 @@ void engine_notify_luns_suspect(struct worker *worker, struct link *link);
 void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async);
 
 /* sessions.c */
+/** Drop the connections that use @interface. */
+void engine_on_carrier_loss(struct link_monitor *monitor, unsigned int interface,
+			    const struct fault *fault);
 /** Report to the manager that a session's connection has closed. */
 void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			 const struct link_down_info *down_info);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "host/interface.h"
 
 #include "engine.h"
 #include "io.h"
@@ -22,6 +23,7 @@ struct operation {
 	bool barrier_outstanding;
 	uint32_t drain_ms;
 	struct plane_session_timers timers;
+	struct fault fault; /* for run_carrier_loss() */
 };
 
 static void discard_operation(struct message *message)
@@ -74,6 +76,7 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 			     : fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
 	}
 	entry->attached = true;
+	entry->interface = interface_index_of(fd);
 	link->counters = &entry->counters;
 	link->message = (struct message){ .run = run_attach, .discard = discard_link };
 	mailbox_post(&plane->worker.mailbox, &link->message);
@@ -123,6 +126,33 @@ void engine_session_logout(struct plane *plane, uint32_t session_id, uint32_t dr
 	const struct operation operation = { .session_id = session_id, .drain_ms = drain_ms };
 
 	post_operation(plane, &operation, run_logout);
+}
+
+static void run_carrier_loss(void *context, struct message *message)
+{
+	struct operation *operation = container_of(message, struct operation, message);
+	struct worker *worker = context;
+	struct link *link = worker->links[operation->session_id];
+
+	if (link)
+		link_down(worker, link, PLANE_DOWN_RESET, &operation->fault);
+	free(operation);
+}
+
+void engine_on_carrier_loss(struct link_monitor *monitor, unsigned int interface,
+			    const struct fault *fault)
+{
+	struct plane *plane = container_of(monitor, struct plane, link_monitor);
+	struct operation operation = { .fault = *fault };
+
+	if (plane->halted)
+		return;
+	for (; operation.session_id < PLANE_SESSIONS_MAX; operation.session_id++) {
+		const struct session_entry *entry = plane->sessions[operation.session_id];
+
+		if (entry && entry->attached && entry->interface == interface)
+			post_operation(plane, &operation, run_carrier_loss);
+	}
 }
 
 static void run_drop(void *context, struct message *message)

@@ -158,27 +158,47 @@ bool interface_same_or_unset(const char *a, const char *b)
 	return strcmp(a, b) == 0 || (*a && *b && interface_same(a, b));
 }
 
-void interface_to(const union resolve_address *to, char name[IF_NAMESIZE])
+static unsigned int index_to(const union resolve_address *to)
 {
 	const struct route_host host = route_host_of(to);
 	cleanup(closep) int fd = route_open();
 	struct route route;
 
-	if (fd < 0 || !route_find(fd, &host, 0, &route) ||
-	    !if_indextoname((unsigned int)route.interface, name))
+	return fd >= 0 && route_find(fd, &host, 0, &route) ? (unsigned int)route.interface : 0;
+}
+
+void interface_to(const union resolve_address *to, char name[IF_NAMESIZE])
+{
+	if (!if_indextoname(index_to(to), name))
 		name[0] = '\0';
+}
+
+static bool read_peer(int fd, union resolve_address *peer)
+{
+	socklen_t length = sizeof(*peer);
+
+	return getpeername(fd, &peer->any, &length) == 0 &&
+	       (peer->any.sa_family == AF_INET || peer->any.sa_family == AF_INET6);
 }
 
 void interface_of(int fd, char name[IF_NAMESIZE])
 {
 	union resolve_address peer = { 0 };
-	socklen_t length = sizeof(peer);
 
 	if (read_bound(fd, name) == 0 && name[0])
 		return;
-	if (getpeername(fd, &peer.any, &length) == 0 &&
-	    (peer.any.sa_family == AF_INET || peer.any.sa_family == AF_INET6))
+	if (read_peer(fd, &peer))
 		interface_to(&peer, name);
+}
+
+unsigned int interface_index_of(int fd)
+{
+	const int bound = interface_bound(fd);
+	union resolve_address peer = { 0 };
+
+	if (bound > 0)
+		return (unsigned int)bound;
+	return read_peer(fd, &peer) ? index_to(&peer) : 0;
 }
 
 /* ---- on-link routes ---- */

@@ -58,6 +58,9 @@ void interface_to(const union resolve_address *to, char name[IF_NAMESIZE]);
 /** interface_of - get the outgoing interface of a connected socket; "" if unknown. */
 void interface_of(int fd, char name[IF_NAMESIZE]);
 
+/** interface_index_of - like interface_of(), but return the index of the interface, or 0. */
+unsigned int interface_index_of(int fd);
+
 /**
  * interface_next - find the next interface that reaches @to directly, without a gateway.
  * @routes: /proc/net/route, or /proc/net/ipv6_route for an IPv6 address; read from its current

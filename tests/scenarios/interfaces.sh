@@ -51,7 +51,11 @@ tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 
 # ---- four paths ----
 
+# A loss of carrier must be detected without a timer.
 start_pathd - <<CONF
+[session]
+path-timeout = 600000
+command-timeout = 600000
 [map]
 marginal-failures = 0
 CONF
@@ -64,6 +68,12 @@ for i in 0 1; do
 done
 check "login without --from succeeds" ctl login "$iqn" --persistent
 equals "login without --from creates one session per portal" "$(sessions_up)" 2
+has_sessions_up() { [ "$(sessions_up)" = "$1" ]; }
+routed=$(ctl session list --json | jq -r '.sessions[0].interface')
+pull "${routed#i}"
+check "sessions without --from fail when their route loses its carrier" wait_until 20 has_sessions_up 0
+plug "${routed#i}"
+check "sessions without --from recover" wait_until 30 has_sessions_up 2
 check "login --from all succeeds" ctl login "$iqn" --persistent --from all
 equals "login --from all creates four sessions" "$(sessions_up)" 4
 equals "two sessions use i0" "$(from i0 up)" 2
@@ -155,3 +165,5 @@ ip link property add dev i1 altname storage1
 ip addr add 10.9.0.3/24 dev i1
 check "login with a short alternative interface name succeeds" ctl login "$iqn" --portal 10.9.0.11 --from storage1
 check "the session shows the interface's primary name" uses_interface storage1 i1
+ip link del i1
+check "a session fails when its interface is removed" wait_until 20 has_from storage1 up 0
