@@ -116,3 +116,5 @@ for item in "$@"; do
 	cp "$work/watch.log" "$work/watch-$name.log"
 	cp "$work/faults.log" "$work/faults-$name.log"
 done
+# With boot --keep, the times of these events and those in faults-*.log show where a stall was spent.
+[ "$PEER" != pathd ] || ctl events --past --json >"$work/events.log"
