@@ -23,6 +23,7 @@ dsm_sources = files(
   'scan.c',
   'sense-text.c',
   'sense.c',
+  'slow-path.c',
   'switch-choose.c',
   'switch.c',
   'text.c',

@@ -129,6 +129,7 @@ fi
 %{_docdir}/pathd/explanation/data-loss.md
 %{_docdir}/pathd/explanation/data-planes.md
 %{_docdir}/pathd/explanation/failover.md
+%{_docdir}/pathd/explanation/slow-paths.md
 %{_docdir}/pathd/explanation/lun-identity.md
 %{_docdir}/pathd/explanation/reservations.md
 %{_docdir}/pathd/explanation/security.md

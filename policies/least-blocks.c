@@ -59,6 +59,7 @@ const struct policy_ops policy_least_blocks = {
 	.alias = "lb",
 	.number = 6,
 	.help = "use the path with the fewest outstanding bytes",
+	.flags = POLICY_SKIPS_OUTLIERS,
 	.memory_bytes = sizeof(struct last_path),
 	.selector = "service-time",
 	.selector_path_args = "1 1",

@@ -218,6 +218,7 @@ struct plane_command {
 	bool more;          /* another command for this LUN follows; they may be batched */
 	bool is_probe;      /* part of a probe: a LUN change report starts no revalidation */
 	bool no_new_disk;   /* kernel: do not send it if that requires creating the disk */
+	bool through_sg;    /* kernel: send even a READ through sg, not through the block device */
 	void *data;
 	uint32_t data_length; /* bytes; 0 .. 1 MiB */
 	uint32_t timeout_ms;  /* 100 .. 600000 */
@@ -418,6 +419,8 @@ struct plane_events {
 	/**
 	 * Called repeatedly during a stall, once after it, and when ->error changes. The call after
 	 * a stall has ->stalled == 0 and ->longest_ms > 0, and may be the only one for that stall.
+	 * Also called every few seconds, or more often, while the map has I/O. Never called
+	 * periodically for an idle map.
 	 */
 	void (*map_io_report)(void *owner, uint32_t map_id, const struct plane_io_report *report);
 	/** The number of users of the map changed. */

@@ -57,8 +57,21 @@ struct policy_path {
 struct policy_nexus_load {
 	uint32_t inflight;       /* commands queued or sent, and not yet completed */
 	uint64_t inflight_bytes; /* data length of these commands */
-	uint64_t latency_ns;     /* moving average of the command latency; 0: no sample yet */
+	uint64_t latency_ns;     /* see policy_latency_update(); 0: no sample yet */
 };
+
+/**
+ * policy_latency_update - return the estimate of a nexus's latency after @sample_ns.
+ *
+ * The estimate falls immediately, but rises by at most a quarter. It therefore follows the small
+ * requests. A mean would let one large request or flush keep I/O off an equal path for a long time.
+ */
+static inline uint64_t policy_latency_update(uint64_t estimate_ns, uint64_t sample_ns)
+{
+	const uint64_t most_ns = estimate_ns + estimate_ns / 4 + 1;
+
+	return estimate_ns == 0 || sample_ns < most_ns ? sample_ns : most_ns;
+}
 
 /** A path of the active group, as input to choose(). */
 struct policy_candidate {
@@ -86,6 +99,8 @@ enum policy_flag {
 	POLICY_BATCHES = 1 << 4,
 	/* With POLICY_BATCHES: each choice also applies to at least rr-min-io I/Os. */
 	POLICY_USES_MIN_IO = 1 << 5,
+	/* Avoids a path as soon as its latency is an outlier, before the path is marginal. */
+	POLICY_SKIPS_OUTLIERS = 1 << 6,
 };
 
 struct policy_ops {

@@ -150,9 +150,15 @@ static struct json_object *describe_holds(const struct path *path)
 	return out;
 }
 
+static const char *reason_of(const struct path *path)
+{
+	if (path->dsm.reason != DSM_PATH_REASON_NONE)
+		return dsm_path_reason_text(path->dsm.reason);
+	return path_is_slow(path) ? "slow" : "";
+}
+
 static struct json_object *describe_path(const struct path *path)
 {
-	const enum dsm_path_reason reason = path->dsm.reason;
 	struct json_object *out = json_object_new_object();
 	char name[32];
 
@@ -167,7 +173,7 @@ static struct json_object *describe_path(const struct path *path)
 	put_text(out, "map", map_of(path));
 	put_device(out, path);
 	put_enum(out, "state", manager_path_state_name(path_state(path)));
-	put_text(out, "reason", reason == DSM_PATH_REASON_NONE ? "" : dsm_path_reason_text(reason));
+	put_text(out, "reason", reason_of(path));
 	put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
 	put_flag(out, "in_use", path->in_use);
 	put(out, "holds", describe_holds(path));
@@ -201,7 +207,7 @@ static struct json_object *describe_timed_path(const struct path *path)
 
 	if (stats.has_latency)
 		put(out, "io_latency", describe_latency(&stats.latency));
-	put(out, "check_latency", describe_latency(&path->check_latency));
+	put(out, "check_latency", describe_latency(&path->latency.check));
 	return out;
 }
 

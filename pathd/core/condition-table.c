@@ -75,6 +75,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_PATH_MISMATCH] = ROW(PATH_MISMATCH, WARNING, .noted = true,
 		.hint = "correct the LUN's settings on that portal; if the whole LUN has changed "
 			"and its other portals are down, log out of those"),
+	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING,
+		.hint = "check the network of this path for packet loss and congestion, and the "
+			"load on its controller; pathd uses the path again when it recovers"),
 	[CONDITION_WWID_MISMATCH] = ROW(WWID_MISMATCH, WARNING, .unlisted = true),
 
 	[CONDITION_PREVIOUS_SETTINGS] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,

@@ -36,8 +36,8 @@ static const struct event_row rows[] = {
 	  "automatically. `pathctl path list` shows the other paths of the map." },
 	{ EVENT_STATE_CHANGE, "path", "marginal", "path-marginal",
 	  "ba97049593eb48e7a5e60d5270cbf5c0",
-	  "Path @PATHD_OBJECT@ is marginal: it has failed repeatedly",
-	  "A flapping path slows down the whole map, so pathd uses it only if no other path "
+	  "Path @PATHD_OBJECT@ is marginal: it has failed repeatedly or is slow",
+	  "A flapping or slow path slows down the whole map, so pathd uses it only if no other path "
 	  "is usable. Check for a bad cable, port or transceiver. `pathctl path reinstate "
 	  "@PATHD_OBJECT@` returns the path to service immediately. marginal-failures in "
 	  "pathd.conf(5) sets the threshold." },
@@ -165,6 +165,12 @@ static const struct event_row rows[] = {
 	  "The target has rejected a read, a write or a flush with an error that a retry does not "
 	  "fix. Check the state and the write protection of the LUN on the array. Only the engine "
 	  "data plane reports this event; the kernel logs its own I/O errors." },
+	{ EVENT_PATH_SLOW, NULL, NULL, "path-slow", "6dfdc4de847740ecbb07a5a0f75f6989",
+	  "Path @PATHD_OBJECT@ is much slower than the other paths of its map",
+	  "For several seconds, reads on this path took more than three times as long as on the "
+	  "other paths of its path group. The path is marginal until test reads show that it has "
+	  "recovered. Check its network for packet loss and congestion, and the load on its "
+	  "controller." },
 	{ EVENT_WRITE_DRAIN_TIMEOUT, NULL, NULL, "write-drain-timeout",
 	  "214259e86a9e4a9bb6a1f041db8ae4c4",
 	  "Unacknowledged writes of @PATHD_OBJECT@ may overwrite newer data",

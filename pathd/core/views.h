@@ -61,7 +61,7 @@ enum manager_path_state {
 	MANAGER_PATH_STANDBY,      /* the LUN does not accept I/O on this port now */
 	MANAGER_PATH_FAILED,       /* cannot handle I/O */
 	MANAGER_PATH_ADMIN_FAILED, /* manager_path_fail() */
-	MANAGER_PATH_MARGINAL,     /* avoided because it flaps */
+	MANAGER_PATH_MARGINAL,     /* avoided because it flaps or is slow */
 	MANAGER_PATH_AWAITING_KEY, /* reservation key not confirmed */
 	MANAGER_PATH_DOWN,         /* no session */
 };

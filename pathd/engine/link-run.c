@@ -12,8 +12,7 @@
 #include "engine.h"
 #include "link.h"
 
-#define LATENCY_SAMPLES 8 /* samples in the moving average of the response time */
-#define READ_ROUNDS 8     /* per link and pass, for fairness to other sockets */
+#define READ_ROUNDS 8 /* per link and pass, for fairness to other sockets */
 #define LARGE_IO_BYTES (64u << 10)
 #define LARGE_IO_STAGING_BYTES (4u << 10) /* a header plus a short response */
 #define DIRECT_IOVECS 16
@@ -343,8 +342,8 @@ static void update_latency(struct link *link, uint64_t now_ns)
 	latency->inflight = load->inflight;
 	if (latency->recent_responses == 0)
 		return;
-	load->latency_ns += latency->waited_ns / latency->recent_responses / LATENCY_SAMPLES -
-			    load->latency_ns / LATENCY_SAMPLES;
+	load->latency_ns = policy_latency_update(load->latency_ns,
+						 latency->waited_ns / latency->recent_responses);
 	latency->waited_ns = 0;
 	latency->recent_responses = 0;
 }

@@ -134,6 +134,8 @@ struct engine_stall {
 	int error;           /* errno of the last failed request, reported until ->error_until_ms */
 	int reported_error;
 	uint64_t error_until_ms;
+	uint64_t reported_ms;  /* time of the last report */
+	uint64_t reported_ios; /* counters.ios at that time */
 };
 
 struct engine_map {

@@ -58,6 +58,13 @@ static const struct io *find_oldest(const struct engine_map *map, uint64_t now_m
 	return oldest;
 }
 
+/* The manager looks for slow paths only in maps that report I/O. */
+static bool has_unreported_io(const struct engine_map *map, uint64_t now_ms)
+{
+	return map->counters.ios != map->stall.reported_ios &&
+	       now_ms - map->stall.reported_ms >= PLANE_STALL_MS;
+}
+
 /* Reports the state of @map if necessary. Returns the time of its next check, or UINT64_MAX. */
 static uint64_t check_map(struct worker *worker, struct engine_map *map)
 {
@@ -75,10 +82,13 @@ static uint64_t check_map(struct worker *worker, struct engine_map *map)
 	report.longest_ms = stall->longest_ms;
 	if (now_ms < stall->error_until_ms)
 		report.error = stall->error;
-	if (report.longest_ms > 0 || report.error != stall->reported_error) {
+	if (report.longest_ms > 0 || report.error != stall->reported_error ||
+	    has_unreported_io(map, now_ms)) {
 		if (!engine_notify_io_report(worker, map->map_id, &report))
 			return now_ms + REPORT_INTERVAL_MS;
 		stall->reported_error = report.error;
+		stall->reported_ms = now_ms;
+		stall->reported_ios = map->counters.ios;
 	}
 	if (report.stalled > 0)
 		return now_ms + REPORT_INTERVAL_MS;
@@ -94,7 +104,8 @@ void stall_on_timer(void *context, struct timer *timer)
 	struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node) {
-		if (map->counters.inflight > 0 || map->stall.longest_ms > 0 || map->stall.error) {
+		if (map->counters.inflight > 0 || map->stall.longest_ms > 0 || map->stall.error ||
+		    has_unreported_io(map, worker->clock.now_ms)) {
 			const uint64_t at_ms = check_map(worker, map);
 
 			next_ms = MIN_OF(next_ms, at_ms);

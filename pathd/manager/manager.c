@@ -285,6 +285,7 @@ void manager_close(struct manager *manager)
 	lun_detaches_free(manager);
 	logouts_free(manager);
 	tasks_free(manager);
+	slow_monitor_free(manager);
 	scsi_passthroughs_free(manager);
 	commands_free(manager);
 	reconcile_free_steps(manager);

@@ -136,8 +136,10 @@ static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io
 {
 	struct map *map = map_by_id(owner, map_id);
 
-	if (map)
-		stall_on_report(map, report);
+	if (!map)
+		return;
+	stall_on_report(map, report);
+	slow_monitor_on_io(map);
 }
 
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)

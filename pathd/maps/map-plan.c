@@ -107,6 +107,7 @@ void map_plan(struct map *map)
 	count = 0;
 	list_for_each(path, &map->paths, in_map)
 		path->group = groups[count++];
+	slow_paths_regroup(map);
 	mark_in_use(map);
 }
 

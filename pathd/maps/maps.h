@@ -9,6 +9,7 @@
 #include "no-path-policy.h"
 #include "objects.h"
 #include "path-control.h"
+#include "slow-paths.h"
 
 /* lookup.c */
 void maps_init(struct manager_maps *maps);

@@ -44,6 +44,8 @@ maps_lib = static_library(
     'removed-luns.c',
     'scsi-port.c',
     'skipped-luns.c',
+    'slow-monitor.c',
+    'slow-paths.c',
     'stall.c',
     'task-check.c',
     'task-probe.c',

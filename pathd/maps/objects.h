@@ -11,6 +11,7 @@
 #include "core/conditions.h"
 #include "core/views.h"
 #include "pathd/dsm-path.h"
+#include "pathd/dsm-slow.h"
 #include "config/config.h"
 #include "util/hash.h"
 #include "store/store.h"
@@ -204,6 +205,14 @@ struct path_attributes {
 	bool restores_size; /* the map took a smaller size without this path, which can overrule it */
 };
 
+/** Measurements of a path. Except for ->check, only the files of slow-paths.h change them. */
+struct path_latency {
+	struct latency check; /* of the TEST UNIT READY commands of its checks */
+	struct dsm_slow slow;
+	bool is_peer;           /* usable, and planned for the active group with other paths */
+	uint64_t busy_until_ms; /* until then, it counts as having I/O */
+};
+
 /** Whether a path is in a map. Only map-assign.c changes it. The last event has the reason. */
 enum path_membership {
 	PATH_UNDECIDED, /* not probed yet, or it has just left its map */
@@ -257,7 +266,7 @@ struct path {
 		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
-	struct latency check_latency; /* of the TEST UNIT READY commands of its checks */
+	struct path_latency latency;
 	uint64_t since_us;
 };
 
@@ -439,6 +448,7 @@ struct map_numbers {
 struct manager_maps {
 	unsigned int adopting; /* adopted nexuses that have not settled yet */
 	struct map_settle settle;
+	struct slow_monitor *slow_monitor; /* see slow-paths.h; created on first use */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
 	struct list nexuses;
 	struct list absent_nexuses;

@@ -82,6 +82,8 @@ enum manager_path_state path_state(const struct path *path)
 
 	if (holds && !(holds & PATH_HOLDS_ACCESS))
 		return holds & PATH_HOLD_MISMATCH ? MANAGER_PATH_FAILED : MANAGER_PATH_AWAITING_KEY;
+	if (path->dsm.state == DSM_PATH_USABLE && path_is_slow(path))
+		return MANAGER_PATH_MARGINAL;
 	return state_of(path->dsm.state, path->in_use);
 }
 
@@ -466,6 +468,8 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	if (!path)
 		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
 				       path_id);
+	slow_path_clear(path);
+	map_touch(path->map);
 	path_event(path, &event);
 	return 0;
 }

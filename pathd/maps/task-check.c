@@ -55,7 +55,7 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 	check_command->transferred = result->transferred;
 	if (!task->orphan && check_command == &task->check_commands->ready &&
 	    result->outcome == PLANE_OUTCOME_RESPONSE)
-		latency_add(&task->path->check_latency, took_us(task) * 1000);
+		latency_add(&task->path->latency.check, took_us(task) * 1000);
 	task->busy = --task->check_commands->outstanding > 0;
 	if (task->busy)
 		return;

@@ -78,6 +78,7 @@ time_out "black hole" blackhole
 time_out "data loss towards the target" "lose c2s"
 time_out "data loss towards the initiator" "lose s2c"
 time_out "stalled responses" "stop s2c"
+check "set round-robin, which does not skip a slow path" ctl policy set "$map" round-robin
 slow_down "delay" "delay 30"
 slow_down "low bandwidth" "drip s2c 64"
 stop_traffic "unresponsive and slow connections: no I/O error"

@@ -14,6 +14,9 @@ path-timeout = 500
 reconnect-max = 1000
 [map]
 verify-interval = 200
+# Keep the delayed path in use, so that its failure counts as a failover.
+policy = round-robin
+marginal-failures = 0
 CONF
 reserve_port || exit 1
 url=http://127.0.0.1:$port/metrics

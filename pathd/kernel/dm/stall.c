@@ -84,7 +84,7 @@ static uint32_t sample_writes(struct round *round, struct dm_map *map,
 	return add_sample(round, &map->stall.writes, &sample, 0);
 }
 
-static void report(struct dm_map *map, struct round *round)
+static void report(struct dm_map *map, struct round *round, bool is_idle)
 {
 	struct dm_map_stall *stall = &map->stall;
 	struct plane_io_report *report = &round->report;
@@ -96,7 +96,7 @@ static void report(struct dm_map *map, struct round *round)
 		report->stalled = stall->stalled;
 	stall->stalled = report->stalled;
 	stall->longest_ms = report->stalled > 0 ? report->longest_ms : 0;
-	if (report->longest_ms == 0)
+	if (report->longest_ms == 0 && is_idle)
 		return;
 	report->wait = map->outage.no_path ? PLANE_WAIT_PATH
 		       : map->holds_io     ? PLANE_WAIT_DRAIN
@@ -132,7 +132,7 @@ static void sample_map(struct dm_map *map, uint64_t now_ms)
 	for (size_t i = 0; i < ARRAY_SIZE(stalled); i++)
 		round.report.stalled = MAX_OF(round.report.stalled, stalled[i]);
 	stall->due = stats.inflight > 0 || sample.may_requeue || round.report.stalled > 0;
-	report(map, &round);
+	report(map, &round, is_idle);
 }
 
 /* Starts a round with the maps that are due. */

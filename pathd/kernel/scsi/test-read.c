@@ -95,7 +95,7 @@ bool test_read_applies(const struct sdev *sdev, const struct disk_call *call)
 	struct extent extent;
 
 	return call->disks->test_reads->context && sdev->disk.device != 0 &&
-	       decode_read(&call->copy, &extent);
+	       !call->copy.through_sg && decode_read(&call->copy, &extent);
 }
 
 /* ---- worker thread ---- */

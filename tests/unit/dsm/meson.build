@@ -12,6 +12,7 @@ foreach name : [
   'reservation-key',
   'scsi-reserve',
   'sense',
+  'slow-path',
   'switch',
   'verdict',
   'vpd',

@@ -182,6 +182,7 @@ foreach name : [
   'manager-name',
   'manager-ports',
   'manager-arrays',
+  'manager-slow-paths',
   'manager-switch',
   'manager-luns',
   'manager-routes',

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Tests dm maps and their worker threads against a fake device-mapper that holds one map. The tests
- * check which tables are loaded and the resulting path states. This file replaces control.c,
- * device.c, holder.c, library.c, read.c and watch.c.
+ * check which tables are loaded and the resulting path states. This file replaces block-stats.c,
+ * control.c, device.c, holder.c, library.c, read.c and watch.c.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,6 +47,7 @@ static struct {
 	unsigned int used;             /* minor that is used directly, bypassing the map, or 0 */
 	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;           /* minor that another program's map holds, or 0 */
+	atomic_uint reads;             /* completed by each device */
 	atomic_bool busy;              /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -201,6 +202,16 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 	return 0;
 }
 
+void block_stats_read(dev_t device, struct block_stats *out)
+{
+	*out = (struct block_stats){ .reads = kernel.reads };
+}
+
+uint32_t block_stats_writes_inflight(dev_t device)
+{
+	return 0;
+}
+
 /* minor of a disk that LVM holds; the kernel still lets a map use it */
 static atomic_uint lvm_minor;
 
@@ -318,8 +329,11 @@ static void on_vanished(void *owner, uint32_t map_id)
 	vanished++;
 }
 
+static unsigned int io_reports; /* number of io_report() callbacks */
+
 static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
 {
+	io_reports++;
 }
 
 static const struct dm_maps_events events = {
@@ -915,6 +929,23 @@ static void may_write_is_false_only_with_no_writes_in_flight(void **state)
 	assert_true(may_write("", "1"));
 }
 
+/* Each report makes the manager read the counters, which must not cause another report. */
+static void map_reports_io_only_if_it_has_completed_requests(void **state)
+{
+	struct plane_path_stats stats;
+
+	publish("AA");
+	expect("create ab; ", "AB");
+	io_reports = 0;
+	for (unsigned int i = 0; i < 6; i++) {
+		kernel.reads += i == 3;
+		dm_maps_sample_soon(maps);
+		assert_true(dm_maps_path_stats(maps, 1, 1, &stats));
+		run(1000);
+		assert_int_equal(io_reports, i >= 3);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -952,6 +983,7 @@ int main(void)
 		TEST(path_recovery_right_after_timeout_restores_queueing),
 		TEST(timeout_extended_right_after_expiry_restores_queueing),
 		TEST(fence_during_timeout_leaves_queueing_off),
+		TEST(map_reports_io_only_if_it_has_completed_requests),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 

@@ -94,7 +94,8 @@ static unsigned int count_ios(const char *policy, size_t depth, uint64_t path_se
 
 		now_ns = command->done_ns;
 		load->inflight--;
-		load->latency_ns = sim.service_ns[command->path];
+		load->latency_ns = policy_latency_update(load->latency_ns,
+							 sim.service_ns[command->path]);
 		send(&sim, command, now_ns);
 		count++;
 	}
@@ -111,9 +112,38 @@ static void check_row(void **state)
 	assert_in_range(percent, row->least_percent, row->most_percent);
 }
 
+/* One request in ten is large, and one in a thousand is a slow flush. */
+static void equal_paths_share_requests_of_mixed_sizes(void **state)
+{
+	struct sim sim = { .policy = policy_default() };
+	struct command *command = &sim.commands[0];
+	uint32_t random = 1;
+
+	for (unsigned int period = 0; period < 100; period++) {
+		unsigned int on_second = 0;
+
+		for (unsigned int i = 0; i < 1000; i++) {
+			struct policy_nexus_load *load;
+			uint64_t took_ns = GOOD_NS;
+
+			random = random * 1664525 + 1013904223;
+			if ((random >> 8) % 10 == 0)
+				took_ns = (random >> 8) % 1000 == 0 ? SLOW_NS : 2 * MS;
+			send(&sim, command, 0);
+			load = &sim.loads[command->path];
+			load->inflight--;
+			load->latency_ns = policy_latency_update(load->latency_ns, took_ns);
+			on_second += command->path == 1;
+		}
+		assert_in_range(on_second, 450, 550);
+	}
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
+		[ARRAY_SIZE(rows)] = cmocka_unit_test(equal_paths_share_requests_of_mixed_sizes),
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		tests[i].name = rows[i].name;

@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Measures the latency of paths for dsm-slow.h. One timer samples the counters of the maps that
+ * have I/O, and stops when all are idle. A map with a suspected or slow path gets rounds of test
+ * reads.
+ *
+ * Test reads go only to paths of the active path group, because a read on a passive controller can
+ * move the LUN. A test refers to its map and paths by ID, so they can be freed at any time.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "pathd/scsi-cdb.h"
+
+#include "slow-paths.h"
+#include "task.h"
+
+#define BUSY_MS 5000           /* a map counts as busy for this long after its last I/O */
+#define ROUND_GAP_MS 100       /* mean pause between rounds while a path is undecided */
+#define ROUND_GAP_SLOW_MS 1000 /* otherwise */
+#define ROUND_SHARE_MS 10      /* all tests together start one round in this time at most */
+
+_Static_assert(POLICY_PATHS_MAX <= DSM_SLOW_PEERS_MAX, "all paths of a map can be peers");
+
+/* How often the counters are sampled. Maps beyond this number take turns. */
+struct sampling {
+	uint32_t period_ms; /* while a map is busy */
+	size_t busy_maps;   /* sampled in one period */
+};
+
+/* The engine's counters are in memory. Those of the kernel cost a job with several system calls. */
+static const struct sampling engine_sampling = { 100, 256 };
+static const struct sampling kernel_sampling = { 1000, 32 };
+
+struct slow_monitor {
+	struct manager *manager;
+	sd_event_source *timer;
+	uint32_t ticks;
+	size_t busy_maps;          /* counted in the last tick */
+	struct dsm_io_rate *loads; /* of each nexus, indexed by session ID */
+	size_t load_count;
+	struct list tests;
+	size_t test_count;
+};
+
+struct test_read {
+	struct plane_command command;
+	uint32_t path_id;
+	uint32_t nexus_number;
+	uint64_t took_us; /* or DSM_SLOW_READ_FAILED */
+};
+
+/* The test reads of one map. */
+struct slow_test {
+	struct list node; /* in monitor->tests */
+	struct slow_monitor *monitor;
+	uint32_t map_id;
+	uint32_t rounds;
+	sd_event_source *timer; /* starts the next round */
+	uint64_t sent_us;
+	struct test_read *reads; /* of the current round, followed by their buffers; or NULL */
+	size_t count;
+	size_t outstanding;
+};
+
+static size_t list_peers(const struct map *map, struct path *peers[POLICY_PATHS_MAX])
+{
+	struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->latency.is_peer)
+			peers[count++] = path;
+	return count;
+}
+
+static bool needs_test(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->latency.slow.state != DSM_SLOW_NORMAL)
+			return true;
+	return false;
+}
+
+static bool is_undecided(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (dsm_slow_is_undecided(&path->latency.slow))
+			return true;
+	return false;
+}
+
+/* ---- test reads ---- */
+
+static void free_test(struct slow_test *test)
+{
+	test->monitor->test_count--;
+	list_remove(&test->node);
+	sd_event_source_disable_unref(test->timer);
+	free(test->reads);
+	free(test);
+}
+
+/* The pause varies, so that the reads do not fall into step with a regular workload. */
+static void schedule_round(struct slow_test *test, const struct map *map, uint64_t longest_us)
+{
+	const uint64_t gap_ms = is_undecided(map) ? ROUND_GAP_MS : ROUND_GAP_SLOW_MS;
+	const uint64_t range_ms = MAX_OF(gap_ms, longest_us / 1000);
+	/* Multiples of the golden ratio spread evenly over the range. */
+	const uint64_t varied_ms = gap_ms / 2 + range_ms * (test->rounds * 618 % 1000) / 1000;
+
+	timer_set(test->timer,
+		  manager_now_ms(map->manager) +
+			  MAX_OF(varied_ms, (uint64_t)test->monitor->test_count * ROUND_SHARE_MS));
+}
+
+static void apply_round(struct slow_test *test, struct map *map)
+{
+	struct dsm_slow_peer peers[POLICY_PATHS_MAX];
+	enum dsm_slow_state before[POLICY_PATHS_MAX];
+	struct path *paths[POLICY_PATHS_MAX];
+
+	for (size_t i = 0; i < test->count; i++) {
+		paths[i] = map_path(map, test->reads[i].path_id);
+		if (!paths[i] || !paths[i]->latency.is_peer)
+			return;
+		before[i] = paths[i]->latency.slow.state;
+		peers[i] = (struct dsm_slow_peer){ .path = &paths[i]->latency.slow,
+						   .read_us = test->reads[i].took_us };
+	}
+	dsm_slow_on_reads(peers, test->count, &map->options.path, manager_now_ms(map->manager));
+	for (size_t i = 0; i < test->count; i++) {
+		slow_path_report(paths[i]);
+		if (peers[i].path->state != before[i])
+			map_touch(map);
+	}
+}
+
+static void finish_round(struct slow_test *test)
+{
+	const struct manager *manager = test->monitor->manager;
+	struct map *map = map_by_id(test->monitor->manager, test->map_id);
+
+	if (map)
+		apply_round(test, map);
+	free(take(test->reads));
+	if (map && needs_test(map))
+		schedule_round(test, map, loop_now_us(manager->setup.event) - test->sent_us);
+	else
+		free_test(test);
+}
+
+/* The target reports a unit attention only once, so it must not get lost in a test read. */
+static void forward_attention(struct slow_test *test, const struct test_read *read,
+			      const struct dsm_outcome *outcome)
+{
+	const struct map *map = map_by_id(test->monitor->manager, test->map_id);
+	struct path *path = map ? map_path(map, read->path_id) : NULL;
+	const struct dsm_rule *rule = dsm_classify(outcome);
+
+	if (path && (rule->events & (DSM_EVENT_ATTENTION | DSM_EVENT_HEALTH)))
+		path_on_rule(path, read->nexus_number, rule, false);
+}
+
+static void on_read(struct plane_command *command, const struct plane_result *result)
+{
+	struct test_read *read = container_of(command, struct test_read, command);
+	struct slow_test *test = command->owner;
+	struct dsm_outcome outcome;
+
+	task_read_outcome(result, &outcome);
+	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
+		read->took_us = loop_now_us(test->monitor->manager->setup.event) - test->sent_us;
+	else
+		forward_attention(test, read, &outcome);
+	if (--test->outstanding == 0)
+		finish_round(test);
+}
+
+static void send_read(struct slow_test *test, struct test_read *read, const struct path *path,
+		      void *buffer)
+{
+	struct manager *manager = test->monitor->manager;
+
+	*read = (struct test_read){
+		.path_id = path->id,
+		.nexus_number = path->nexus->number,
+		.took_us = DSM_SLOW_READ_FAILED,
+		.command = {
+			.session_id = path->nexus->id,
+			.lun = path->lun,
+			.through_sg = true,
+			.data = buffer,
+			.data_length = path->map->lun.geometry.block_bytes,
+			.timeout_ms = manager->setup.config->session.timers.command_timeout_ms,
+			.done = on_read,
+			.owner = test,
+		},
+	};
+	read->command.cdb_length = (uint8_t)scsi_cdb_read_16(read->command.cdb, 0, 1, false);
+	lun_send_command(manager, &read->command);
+}
+
+/* The order rotates, because a LUN that executes one command at a time is slowest for the last. */
+static bool start_round(struct slow_test *test, const struct map *map)
+{
+	const size_t block_bytes = map->lun.geometry.block_bytes;
+	struct path *peers[POLICY_PATHS_MAX];
+	const size_t count = list_peers(map, peers);
+	uint8_t *buffers;
+
+	test->rounds++;
+	test->reads = count > 1 ? malloc(count * (sizeof(*test->reads) + block_bytes)) : NULL;
+	if (!test->reads)
+		return false;
+	buffers = (uint8_t *)(test->reads + count);
+	test->count = count;
+	test->outstanding = count;
+	test->sent_us = loop_now_us(map->manager->setup.event);
+	for (size_t i = 0; i < count; i++)
+		send_read(test, &test->reads[i], peers[(i + test->rounds) % count],
+			  buffers + i * block_bytes);
+	return true;
+}
+
+static int on_round_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct slow_test *test = owner;
+	const struct map *map = map_by_id(test->monitor->manager, test->map_id);
+
+	if (!map || !needs_test(map))
+		free_test(test);
+	else if (!start_round(test, map))
+		timer_set(source, manager_now_ms(map->manager) + ROUND_GAP_SLOW_MS);
+	return 0;
+}
+
+/* If memory is short, the next sample tries again. */
+static void ensure_test(struct slow_monitor *monitor, const struct map *map)
+{
+	struct slow_test *test;
+
+	list_for_each(test, &monitor->tests, node)
+		if (test->map_id == map->id)
+			return;
+	test = calloc(1, sizeof(*test));
+	if (!test ||
+	    timer_new(map->manager->setup.event, on_round_timer, test, &test->timer, NULL) < 0) {
+		free(test);
+		return;
+	}
+	test->monitor = monitor;
+	test->map_id = map->id;
+	timer_set(test->timer, manager_now_ms(map->manager) + monitor->test_count * ROUND_SHARE_MS);
+	list_append(&monitor->tests, &test->node);
+	monitor->test_count++;
+}
+
+/* ---- sampling the counters ---- */
+
+static const struct sampling *sampling_of(const struct manager *manager)
+{
+	return manager->setup.plane_ops->host ? &kernel_sampling : &engine_sampling;
+}
+
+static bool is_monitored(const struct map *map)
+{
+	struct path *peers[POLICY_PATHS_MAX];
+
+	return list_peers(map, peers) > 1 &&
+	       (map->options.path.marginal || map_skips_outliers(map));
+}
+
+static bool is_busy(const struct map *map, uint64_t now_ms)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (now_ms < path->latency.busy_until_ms)
+			return true;
+	return false;
+}
+
+static void sample_map(struct slow_monitor *monitor, struct map *map, uint64_t now_ms)
+{
+	struct manager *manager = monitor->manager;
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		struct plane_path_stats stats = { 0 };
+
+		manager->setup.plane_ops->path_stats(manager->plane, map->id, path->id, &stats);
+		dsm_slow_sample(&path->latency.slow,
+				&(struct dsm_io_totals){
+					.ios = stats.reads + stats.writes,
+					.bytes = stats.bytes_read + stats.bytes_written,
+					.waited_us = stats.waited_us,
+				},
+				now_ms);
+		if (path->latency.slow.rate.ios > 0)
+			path->latency.busy_until_ms = now_ms + BUSY_MS;
+	}
+}
+
+/* A suspicion depends on the load of the other maps, so then all counters must be current. */
+static bool needs_all_samples(const struct slow_monitor *monitor)
+{
+	const struct slow_test *test;
+	const struct path *path;
+
+	list_for_each(test, &monitor->tests, node) {
+		const struct map *map = map_by_id(monitor->manager, test->map_id);
+
+		if (!map || !map->options.path.marginal)
+			continue;
+		list_for_each(path, &map->paths, in_map)
+			if (path->latency.slow.state == DSM_SLOW_OUTLIER)
+				return true;
+	}
+	return false;
+}
+
+static void sample_maps(struct slow_monitor *monitor, uint64_t now_ms)
+{
+	const size_t turns = monitor->busy_maps / (sampling_of(monitor->manager)->busy_maps + 1) +
+			     1;
+	const bool all = needs_all_samples(monitor);
+	struct map *map;
+
+	monitor->ticks++;
+	monitor->busy_maps = 0;
+	list_for_each(map, &monitor->manager->maps->all, node) {
+		if (!is_busy(map, now_ms))
+			continue;
+		monitor->busy_maps++;
+		if (all || (monitor->ticks + map->id) % turns == 0)
+			sample_map(monitor, map, now_ms);
+	}
+}
+
+/* Returns false if out of memory. */
+static bool sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
+{
+	const struct nexus *nexus;
+	const struct path *path;
+
+	list_for_each(nexus, &monitor->manager->maps->nexuses, node) {
+		struct dsm_io_rate sum = { 0 };
+
+		if (nexus->id >= monitor->load_count) {
+			struct dsm_io_rate *loads = reallocarray(monitor->loads, nexus->id + 1,
+								 sizeof(*loads));
+
+			if (!loads)
+				return false;
+			monitor->loads = loads;
+			monitor->load_count = nexus->id + 1;
+		}
+		list_for_each(path, &nexus->paths, node) {
+			if (now_ms >= path->latency.busy_until_ms)
+				continue;
+			sum.ios += path->latency.slow.rate.ios;
+			sum.bytes += path->latency.slow.rate.bytes;
+			sum.depth += path->latency.slow.rate.depth;
+		}
+		monitor->loads[nexus->id] = sum;
+	}
+	return true;
+}
+
+static void compare_paths(struct slow_monitor *monitor, struct map *map, uint64_t now_ms)
+{
+	struct dsm_slow_peer peers[POLICY_PATHS_MAX];
+	enum dsm_slow_state before[POLICY_PATHS_MAX];
+	struct path *paths[POLICY_PATHS_MAX];
+	const size_t count = list_peers(map, paths);
+
+	if (count == 0 || paths[0]->latency.slow.sampled_ms != now_ms)
+		return;
+	for (size_t i = 0; i < count; i++) {
+		before[i] = paths[i]->latency.slow.state;
+		peers[i] = (struct dsm_slow_peer){ .path = &paths[i]->latency.slow,
+						   .nexus = monitor->loads[paths[i]->nexus->id] };
+	}
+	dsm_slow_compare(peers, count, now_ms);
+	for (size_t i = 0; i < count; i++) {
+		const enum dsm_slow_state state = peers[i].path->state;
+
+		if (state == DSM_SLOW_SUSPECT)
+			ensure_test(monitor, map);
+		else if (state != before[i])
+			map_touch(map);
+	}
+}
+
+static bool needs_samples(const struct manager *manager, uint64_t now_ms)
+{
+	const struct map *map;
+
+	list_for_each(map, &manager->maps->all, node)
+		if (is_busy(map, now_ms) && is_monitored(map))
+			return true;
+	return false;
+}
+
+static int on_sample_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct slow_monitor *monitor = owner;
+	struct manager *manager = monitor->manager;
+	const uint64_t now_ms = manager_now_ms(manager);
+	const uint32_t period_ms = sampling_of(manager)->period_ms;
+	struct map *map;
+
+	if (!needs_samples(manager, now_ms))
+		return 0;
+	sample_maps(monitor, now_ms);
+	if (sum_loads(monitor, now_ms))
+		list_for_each(map, &manager->maps->all, node)
+			if (is_monitored(map))
+				compare_paths(monitor, map, now_ms);
+	timer_set_with_slack(source, now_ms + period_ms, period_ms / 10);
+	return 0;
+}
+
+static struct slow_monitor *monitor_new(struct manager *manager)
+{
+	struct slow_monitor *monitor = calloc(1, sizeof(*monitor));
+
+	if (!monitor ||
+	    timer_new(manager->setup.event, on_sample_timer, monitor, &monitor->timer, NULL) < 0) {
+		free(monitor);
+		return NULL;
+	}
+	monitor->manager = manager;
+	list_init(&monitor->tests);
+	return monitor;
+}
+
+void slow_monitor_on_io(struct map *map)
+{
+	struct manager *manager = map->manager;
+	const uint64_t now_ms = manager_now_ms(manager);
+	struct path *path;
+
+	/* Even a map with one path adds to the load of its session. */
+	list_for_each(path, &map->paths, in_map)
+		path->latency.busy_until_ms = now_ms + BUSY_MS;
+	if (!is_monitored(map))
+		return;
+	if (!manager->maps->slow_monitor)
+		manager->maps->slow_monitor = monitor_new(manager);
+	if (manager->maps->slow_monitor)
+		timer_set_earlier(manager->maps->slow_monitor->timer,
+				  now_ms + sampling_of(manager)->period_ms);
+}
+
+void slow_monitor_free(struct manager *manager)
+{
+	struct slow_monitor *monitor = take(manager->maps->slow_monitor);
+	struct slow_test *test, *after;
+
+	if (!monitor)
+		return;
+	list_for_each_safe(test, after, &monitor->tests, node)
+		free_test(test);
+	sd_event_source_disable_unref(monitor->timer);
+	free(monitor->loads);
+	free(monitor);
+}

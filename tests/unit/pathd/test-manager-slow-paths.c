@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* A map with two paths and steady I/O, of which one becomes slow. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "manager-fixture-planes.h"
+#include "maps/maps.h"
+#include "pathd/scsi-cdb.h"
+
+#define DELAY_US 30000
+
+static struct {
+	struct fixture *fixture;
+	void (*execute)(struct plane *plane, struct plane_command *command);
+	bool slow_io;    /* the counters of session 2 show the delay */
+	bool slow_reads; /* its test reads are delayed */
+	bool is_idle;
+	unsigned int test_reads;
+	int samples; /* reads of the counters, except the one that each path check makes */
+	sd_event_source *delay;
+	struct plane *plane;
+	struct {
+		struct plane_path_stats stats;
+		uint64_t at_us;
+	} counters[3];
+} model;
+
+/* Each path completes one read per 10 ms. */
+static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
+		       struct plane_path_stats *out)
+{
+	const struct plane_path *second = fixture_map_path(fixture_map(model.fixture, NULL), 2);
+	const bool is_second = second && second->path_id == path_id;
+	typeof(model.counters[0]) *counters = &model.counters[is_second];
+	const uint64_t reads = (now_us(model.fixture) - counters->at_us) / 10000;
+
+	model.samples++;
+	*out = counters->stats;
+	if (model.is_idle)
+		return true;
+	counters->at_us += reads * 10000;
+	counters->stats.reads += reads;
+	counters->stats.bytes_read += reads * 4096;
+	counters->stats.waited_us += reads * (is_second && model.slow_io ? DELAY_US : 200);
+	*out = counters->stats;
+	return true;
+}
+
+static int on_delay(sd_event_source *source, uint64_t usec, void *command)
+{
+	model.delay = sd_event_source_unref(source);
+	model.execute(model.plane, command);
+	return 0;
+}
+
+static void execute(struct plane *plane, struct plane_command *command)
+{
+	model.plane = plane;
+	model.test_reads += command->through_sg;
+	model.samples -= command->cdb[0] == 0x00; /* TEST UNIT READY */
+	if (command->through_sg && command->session_id == 2 && model.slow_reads)
+		assert_true(sd_event_add_time_relative(model.fixture->event, &model.delay,
+						       CLOCK_MONOTONIC, DELAY_US, 1, on_delay,
+						       command) >= 0);
+	else
+		model.execute(plane, command);
+}
+
+static void run_ms(struct fixture *fixture, uint64_t ms)
+{
+	const uint64_t until_us = now_us(fixture) + ms * 1000;
+
+	RUN_UNTIL(fixture, now_us(fixture) >= until_us);
+}
+
+static void report_io(struct fixture *fixture)
+{
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ 0 });
+}
+
+static struct fixture *begin(void **state, const char *settings)
+{
+	struct fixture *fixture = *state;
+	struct config *config = NULL;
+
+	model = (typeof(model)){ .fixture = fixture, .execute = fixture->ops.execute };
+	assert_int_equal(config_load_text("test.conf", settings, &config, NULL), 0);
+	manager_reconfigure(fixture->manager, config);
+	config_free(fixture->config);
+	fixture->config = config;
+	fixture->portals_listed = 2;
+	fixture_log_in(fixture, &persistent);
+	RUN_UNTIL(fixture, published_paths(fixture) == 2);
+	fixture->ops.execute = execute;
+	fixture->ops.path_stats = path_stats;
+	report_io(fixture);
+	run_ms(fixture, 10000);
+	assert_int_equal(model.test_reads, 0);
+	model.slow_io = model.slow_reads = true;
+	return fixture;
+}
+
+static void end(struct fixture *fixture)
+{
+	RUN_UNTIL(fixture, !model.delay);
+}
+
+static uint32_t second_group(struct fixture *fixture)
+{
+	return fixture_map_path(fixture_map(fixture, NULL), 2)->group;
+}
+
+static bool second_has(struct fixture *fixture, const char *member, const char *value)
+{
+	return strcmp(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 2), member),
+		      value) == 0;
+}
+
+static void wait_until_marginal(struct fixture *fixture)
+{
+	const uint64_t start_us = now_us(fixture);
+
+	RUN_UNTIL(fixture, second_has(fixture, "/0/state", "marginal"));
+	assert_in_range(now_us(fixture) - start_us, 4000000, 8000000);
+	fixture_run(fixture, NULL);
+	assert_int_equal(second_group(fixture), 1);
+}
+
+static void slow_path_is_marginal_until_it_recovers(void **state)
+{
+	struct fixture *fixture = begin(state, "[map]\npolicy = round-robin\n");
+
+	run_ms(fixture, 3000);
+	assert_int_equal(second_group(fixture), 0);
+	RUN_UNTIL(fixture, second_group(fixture) == 1);
+	run_ms(fixture, 20000);
+	assert_true(second_has(fixture, "/0/state", "marginal"));
+	assert_true(second_has(fixture, "/0/reason", "slow"));
+	assert_int_equal(events_named(fixture, "path-slow"), 1);
+	assert_int_equal(events_named(fixture, "path-marginal"), 1);
+	assert_int_equal(refusals_of(fixture).count, 1);
+	model.slow_io = model.slow_reads = false;
+	run_ms(fixture, 3000);
+	assert_true(second_has(fixture, "/0/state", "up"));
+	assert_int_equal(second_group(fixture), 0);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	model.test_reads = 0;
+	run_ms(fixture, 10000);
+	assert_int_equal(model.test_reads, 0);
+}
+
+static void load_aware_policy_skips_an_outlier_in_the_engine(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+
+	run_ms(fixture, fixture->ops.host ? 3500 : 700);
+	assert_int_equal(second_group(fixture), fixture->ops.host ? 0 : 1);
+	model.slow_io = model.slow_reads = false;
+	run_ms(fixture, 10000);
+	assert_int_equal(second_group(fixture), 0);
+	assert_int_equal(events_named(fixture, "path-marginal"), 0);
+}
+
+static void slow_io_without_slow_test_reads_changes_nothing(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+	const unsigned int publications = fixture_map(fixture, NULL)->publications;
+
+	model.slow_reads = false;
+	run_ms(fixture, 20000);
+	assert_in_range(model.test_reads, 2, 20);
+	assert_int_equal(fixture_map(fixture, NULL)->publications, publications);
+}
+
+static void standby_path_gets_no_test_reads(void **state)
+{
+	run_ms(begin(state, "[map]\npolicy = failover\n"), 20000);
+	assert_int_equal(model.test_reads, 0);
+}
+
+static void non_optimized_path_is_not_compared(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->alua = true;
+	fixture->alua_states[2] = DSM_ALUA_NON_OPTIMIZED;
+	run_ms(begin(state, ""), 20000);
+	assert_int_equal(model.test_reads, 0);
+	assert_int_equal(events_named(fixture, "path-slow"), 0);
+}
+
+static void idle_map_is_not_sampled_until_it_reports_io(void **state)
+{
+	struct fixture *fixture = begin(state, "[map]\nverify-interval = 0\n");
+
+	model.is_idle = true;
+	run_ms(fixture, 10000);
+	model.samples = 0;
+	map_touch(map_by_id(fixture->manager, fixture_map(fixture, NULL)->id));
+	run_ms(fixture, 25000);
+	assert_int_equal(model.samples, 0);
+	model.is_idle = false;
+	report_io(fixture);
+	wait_until_marginal(fixture);
+	end(fixture);
+}
+
+static void slow_path_takes_over_without_a_change_of_groups(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+
+	wait_until_marginal(fixture);
+	take_down(fixture, 1);
+	run_ms(fixture, 10000);
+	assert_int_equal(published_paths(fixture), 1);
+	assert_int_equal(second_group(fixture), 1);
+	assert_true(second_has(fixture, "/0/in_use", "true"));
+}
+
+static void reinstate_returns_a_slow_path(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+	const uint32_t id = fixture_map_path(fixture_map(fixture, NULL), 2)->path_id;
+
+	wait_until_marginal(fixture);
+	assert_int_equal(manager_path_reinstate(fixture->manager, id, NULL), 0);
+	fixture_run(fixture, NULL);
+	assert_int_equal(second_group(fixture), 0);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	end(fixture);
+}
+
+static void slow_path_that_fails_during_a_test_read_is_no_longer_slow(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+
+	wait_until_marginal(fixture);
+	RUN_UNTIL(fixture, model.delay);
+	take_down(fixture, 2);
+	end(fixture);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	model.slow_io = model.slow_reads = false;
+	bring_up(fixture, 2);
+	RUN_UNTIL(fixture, second_has(fixture, "/0/state", "up"));
+}
+
+static void unit_attention_in_a_test_read_is_handled(void **state)
+{
+	struct fixture *fixture = begin(state, "[map]\nverify-interval = 0\n");
+
+	wait_until_marginal(fixture);
+	fixture->luns[0].blocks *= 2;
+	fixture->luns[0].attention_asc = 0x2a; /* CAPACITY DATA HAS CHANGED */
+	fixture->luns[0].attention_ascq = 0x09;
+	fixture->sessions[1].attention_due = true;
+	RUN_UNTIL(fixture, fixture_map(fixture, NULL)->blocks == fixture->luns[0].blocks);
+	end(fixture);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		BOTH_PLANES(slow_path_is_marginal_until_it_recovers),
+		BOTH_PLANES(load_aware_policy_skips_an_outlier_in_the_engine),
+		BOTH_PLANES(slow_io_without_slow_test_reads_changes_nothing),
+		BOTH_PLANES(standby_path_gets_no_test_reads),
+		BOTH_PLANES(non_optimized_path_is_not_compared),
+		BOTH_PLANES(idle_map_is_not_sampled_until_it_reports_io),
+		BOTH_PLANES(slow_path_takes_over_without_a_change_of_groups),
+		BOTH_PLANES(reinstate_returns_a_slow_path),
+		BOTH_PLANES(slow_path_that_fails_during_a_test_read_is_no_longer_slow),
+		BOTH_PLANES(unit_attention_in_a_test_read_is_handled),
+	};
+
+	return cmocka_run_group_tests_name("manager: slow paths", tests, NULL, NULL);
+}
