@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Retry limits for the rules: by count, by duration, and by the command's deadline. */
+/*
+ * Retry limits for the rules. For I/O, the limits decide when a path has failed, and fail the
+ * request only for an error about the request itself. Other commands are bound to their path.
+ */
 #include <assert.h>
 
 #include "base/array.h"
@@ -9,6 +12,22 @@
 static struct dsm_step fail(const struct dsm_rule *rule)
 {
 	return (struct dsm_step){ .kind = DSM_STEP_FAIL, .error = rule->error };
+}
+
+/* The command starts with new retry limits on its next path. */
+static struct dsm_step fail_path(struct dsm_attempts *attempts,
+				 const struct dsm_retry_context *context)
+{
+	dsm_attempts_restart(attempts);
+	if (attempts->path_failures < UINT16_MAX)
+		attempts->path_failures++;
+	return (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH, .at_ms = context->now_ms };
+}
+
+static struct dsm_step stop_retrying(const struct dsm_rule *rule, struct dsm_attempts *attempts,
+				     const struct dsm_retry_context *context)
+{
+	return rule->then == DSM_ACTION_CALLER ? fail(rule) : fail_path(attempts, context);
 }
 
 static bool is_adjustable(const struct dsm_rule *rule)
@@ -36,7 +55,7 @@ static struct dsm_step repeat(const struct dsm_rule *rule, enum dsm_step_kind ki
 	const uint64_t at_ms = context->now_ms + delay_ms;
 
 	if (attempts->total >= DSM_ATTEMPTS_MAX)
-		return fail(rule);
+		return stop_retrying(rule, attempts, context);
 	if (context->has_deadline && at_ms > context->deadline_ms)
 		return fail(rule);
 	attempts->total++;
@@ -59,7 +78,7 @@ static struct dsm_step retry_on_other_path(const struct dsm_rule *rule,
 					   unsigned int limit, uint32_t delay_ms)
 {
 	if (attempts->other >= limit)
-		return fail(rule);
+		return stop_retrying(rule, attempts, context);
 	if (attempts->other >= context->other_paths)
 		delay_ms = MAX_OF(delay_ms, (uint32_t)DSM_REVISIT_DELAY_MS);
 	attempts->other++;
@@ -77,28 +96,13 @@ static unsigned int other_path_limit(const struct dsm_rule *rule,
 							     : MIN_OF(most, paths);
 }
 
-static struct dsm_step fail_path(const struct dsm_rule *rule, struct dsm_attempts *attempts,
-				 const struct dsm_retry_context *context, unsigned int limit)
-{
-	/* If a command times out on every path, each attempt takes a full timeout. */
-	const bool late = rule->transport == DSM_TRANSPORT_TIMEOUT && context->has_deadline &&
-			  context->now_ms > context->deadline_ms;
-
-	if (late || attempts->path_failures >= limit)
-		return fail(rule);
-	attempts->path_failures++;
-	return (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH, .at_ms = context->now_ms };
-}
-
 /* Apply the fallback action once the retries of the rule are exhausted. */
 static struct dsm_step apply_fallback(const struct dsm_rule *rule, struct dsm_attempts *attempts,
 				      const struct dsm_retry_context *context)
 {
-	if (rule->then == DSM_ACTION_FAIL_PATH)
-		return fail_path(rule, attempts, context, DSM_LOSSES_MAX);
 	if (rule->then == DSM_ACTION_RETRY_OTHER)
 		return retry_on_other_path(rule, attempts, context, DSM_OTHER_MAX, rule->delay_ms);
-	return fail(rule);
+	return stop_retrying(rule, attempts, context);
 }
 
 static uint32_t rule_matched_for_ms(const struct dsm_attempts *attempts, uint64_t now_ms)
@@ -106,12 +110,20 @@ static uint32_t rule_matched_for_ms(const struct dsm_attempts *attempts, uint64_
 	return (uint32_t)now_ms - attempts->since_ms;
 }
 
+static uint32_t window_of(const struct dsm_rule *rule, const struct dsm_retry_context *context)
+{
+	if (context->may_fail_over && rule->then == DSM_ACTION_FAIL_PATH)
+		return MIN_OF(rule->window_ms, (uint32_t)DSM_FAILOVER_MS);
+	return rule->window_ms;
+}
+
 static bool retries_exhausted(const struct dsm_rule *rule, const struct dsm_attempts *attempts,
 			      const struct dsm_retry_context *context)
 {
 	if (rule->retries && attempts->same >= retries_of(rule, context))
 		return true;
-	return rule->window_ms && rule_matched_for_ms(attempts, context->now_ms) >= rule->window_ms;
+	return rule->window_ms &&
+	       rule_matched_for_ms(attempts, context->now_ms) >= window_of(rule, context);
 }
 
 static struct dsm_step retry_same(const struct dsm_rule *rule, struct dsm_attempts *attempts,
@@ -134,19 +146,16 @@ static struct dsm_step busy(const struct dsm_rule *rule, struct dsm_attempts *at
 }
 
 /*
- * The ALUA transition time bounds these retries, not the rule's count. Try the other paths first,
- * then wait for a state change. A path check does not wait, because its purpose is to get the
- * current state.
+ * Try the other paths first, then wait for a state change. A path check does not wait, because its
+ * purpose is to get the current state.
  */
 static struct dsm_step refresh(const struct dsm_rule *rule, enum dsm_command_class command,
 			       struct dsm_attempts *attempts,
 			       const struct dsm_retry_context *context)
 {
-	const uint32_t window_ms = context->transition_ms ? context->transition_ms
-							  : DSM_TRANSITION_MS;
-
-	if (command == DSM_COMMAND_PROBE ||
-	    rule_matched_for_ms(attempts, context->now_ms) >= window_ms)
+	if (command == DSM_COMMAND_PROBE)
+		return fail(rule);
+	if (retries_exhausted(rule, attempts, context))
 		return apply_fallback(rule, attempts, context);
 	if (attempts->other < context->other_paths) {
 		attempts->other++;
@@ -159,8 +168,7 @@ static struct dsm_step refresh(const struct dsm_rule *rule, enum dsm_command_cla
 /* A repeated conflict needs another check: a key may have been preempted or registered since. */
 static bool may_hold(const struct dsm_attempts *attempts, const struct dsm_retry_context *context)
 {
-	return context->can_check_resv && attempts->holds < DSM_HOLDS_MAX &&
-	       !(context->has_deadline && context->now_ms > context->deadline_ms);
+	return context->can_check_resv && attempts->holds < DSM_HOLDS_MAX;
 }
 
 static struct dsm_step hold(struct dsm_attempts *attempts)
@@ -197,11 +205,9 @@ struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class c
 		return retry_on_other_path(rule, attempts, context, other_path_limit(rule, context),
 					   delay_of(rule, context));
 	case DSM_ACTION_FAIL_PATH:
-		return fail_path(rule, attempts, context,
-				 rule->retries ? rule->retries : DSM_LOSSES_MAX);
 	case DSM_ACTION_LUN_GONE:
 	case DSM_ACTION_START_UNIT: /* only the probe starts a stopped LUN */
-		return fail_path(rule, attempts, context, DSM_LOSSES_MAX);
+		return fail_path(attempts, context);
 	case DSM_ACTION_PG_REFRESH:
 		return refresh(rule, command, attempts, context);
 	case DSM_ACTION_BUSY:

@@ -105,7 +105,6 @@ bool path_follows_group(const struct dsm_path *path)
 void path_set_not_owner(struct dsm_path *path, uint64_t now_ms)
 {
 	path->not_owner = true;
-	path->suspect = false;
 	if (dsm_path_in_service(path) || path->state == DSM_PATH_VERIFYING)
 		path_apply_alua_state(path, now_ms);
 }

@@ -82,7 +82,7 @@ void dsm_path_retime(struct dsm_path *path, uint64_t now_ms)
 		set_no_later(path, PATH_TIMER_RETRY, now_ms + config->retry_max_ms);
 	if (works && config->verify)
 		set_no_later(path, PATH_TIMER_VERIFY, now_ms + config->verify_period_ms);
-	else if (!path->suspect && !path->not_owner) /* such paths need a check to recover */
+	else if (!path->not_owner) /* such a path needs a check to recover */
 		path_timer_clear(path, PATH_TIMER_VERIFY);
 	path_timer_arm(path);
 }

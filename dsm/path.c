@@ -90,7 +90,6 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	path->verified = false;
 	path->probe_outstanding = false;
 	path->check_outstanding = false;
-	path->suspect = false;
 	path->retry_ms = path->config->retry_first_ms;
 	/*
 	 * Probe an admin-failed path too: it may have unacknowledged writes that only it can drain.
@@ -200,7 +199,6 @@ static uint32_t on_flags(struct dsm_path *path, uint32_t events, uint64_t now_ms
 static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const struct dsm_rule *rule = event->rule;
-	uint32_t todo = 0;
 
 	if (rule->events & DSM_EVENT_NOT_OWNER) {
 		path_set_not_owner(path, event->now_ms);
@@ -210,26 +208,20 @@ static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event 
 							      : DSM_PATH_REASON_IO_FAILED,
 			  event->now_ms);
 		path->rule = rule;
-	} else if (rule->then == DSM_ACTION_FAIL_PATH && dsm_path_in_service(path)) {
-		path->suspect = true;
-		todo |= request_check(path);
 	}
 	if ((rule->events & DSM_EVENT_PATH_ERROR) && path_flap_error(path, event->now_ms) &&
 	    path->state == DSM_PATH_USABLE)
 		path_set_marginal(path, DSM_PATH_REASON_ERROR_RATE, event->now_ms);
-	return todo | on_flags(path, rule->events, event->now_ms);
+	return on_flags(path, rule->events, event->now_ms);
 }
 
 static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 {
-	const bool suspect = path->suspect;
-
-	path->suspect = false;
 	path->not_owner = false;
 	if (!path->lun.port.alua)
 		path->lun.port.state = DSM_ALUA_OPTIMIZED;
 	path_apply_alua_state(path, now_ms);
-	return suspect ? DSM_PATH_DO_UPDATE : 0;
+	return 0;
 }
 
 /* The LUN responds, but the port group accepts no I/O. With ALUA, RTPG determines the state. */
@@ -242,13 +234,6 @@ static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rul
 								      : DSM_ALUA_TRANSITIONING;
 	path_apply_alua_state(path, now_ms);
 	return path->lun.port.alua ? DSM_PATH_DO_PG_REFRESH : 0;
-}
-
-/* The data plane may have disabled the path, and only a good check reinstates it: check again. */
-static void check_suspect_again(struct dsm_path *path, uint64_t now_ms)
-{
-	if (path->suspect && dsm_path_in_service(path))
-		path_timer_set(path, PATH_TIMER_VERIFY, now_ms + path->config->retry_first_ms);
 }
 
 static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_event *event)
@@ -270,14 +255,9 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 	if (rule->events & DSM_EVENT_ATTENTION) /* reported only once; the LUN is reachable */
 		return on_good_check(path, event->now_ms) |
 		       on_flags(path, rule->events, event->now_ms);
-	if (rule->action == DSM_ACTION_PG_REFRESH) {
-		const uint32_t todo = on_group_check(path, rule, event->now_ms);
-
-		check_suspect_again(path, event->now_ms);
-		return todo;
-	}
+	if (rule->action == DSM_ACTION_PG_REFRESH)
+		return on_group_check(path, rule, event->now_ms);
 	if (rule->action == DSM_ACTION_BUSY) { /* the LUN exists, but may not be ready */
-		check_suspect_again(path, event->now_ms);
 		if (path->state == DSM_PATH_VERIFYING) {
 			path_enter(path, DSM_PATH_FAILED, path->reason, event->now_ms);
 			path_timer_retry(path, event->now_ms);

@@ -3,6 +3,9 @@
  * The disposition table. The first match wins, so specific rules precede general ones.
  * tests/unit/dsm/test-verdict.c has a test case for every rule.
  *
+ * Only an error about the request itself ends with CALLER. If another path or a later attempt may
+ * succeed, the rule ends with FAIL_PATH, and the no-path policy decides when the request fails.
+ *
  * A non-repeatable command (DSM_COMMAND_STATE) is never retried if it may have been executed. Its
  * rules specify READ_BACK and come first.
  *
@@ -17,8 +20,7 @@
 #include "dsm-internal.h"
 
 #define SECOND 1000
-#define UA_RETRIES 5     /* as the kernel's SD_MAX_RETRIES */
-#define POISON_RETRIES 8 /* pathd's limit on paths that one command fails by invalid responses */
+#define UA_RETRIES 5               /* as the kernel's SD_MAX_RETRIES */
 #define BUSY_WINDOW (180 * SECOND) /* the kernel's (retries + 1) * 30 s */
 
 #define ANY DSM_COMMAND_ANY
@@ -50,43 +52,43 @@
 #define WAIT(window, delay, then_, error_)                                           \
 	.action = DSM_ACTION_RETRY_SAME, .window_ms = (window), .delay_ms = (delay), \
 	.then = DSM_ACTION_##then_, .error = (error_)
-#define OTHER(times, error_)                                                             \
-	.action = DSM_ACTION_RETRY_OTHER, .retries = (times), .then = DSM_ACTION_CALLER, \
+#define OTHER(times, then_, error_)                                                       \
+	.action = DSM_ACTION_RETRY_OTHER, .retries = (times), .then = DSM_ACTION_##then_, \
 	.error = (error_)
-#define FAIL_PATH(times, error_)                                                       \
-	.action = DSM_ACTION_FAIL_PATH, .retries = (times), .then = DSM_ACTION_CALLER, \
-	.error = (error_)
+#define FAIL_PATH(error_) \
+	.action = DSM_ACTION_FAIL_PATH, .then = DSM_ACTION_FAIL_PATH, .error = (error_)
 #define UNIT_ATTENTION SAME(UA_RETRIES, 0, RETRY_OTHER, EIO)
-#define REFRESH \
-	.action = DSM_ACTION_PG_REFRESH, .then = DSM_ACTION_CALLER, .delay_ms = SECOND, .error = EIO
+#define REFRESH                                                        \
+	.action = DSM_ACTION_PG_REFRESH, .then = DSM_ACTION_FAIL_PATH, \
+	.window_ms = DSM_TRANSITION_MS, .delay_ms = SECOND, .error = EIO
 #define BUSY                                                                  \
 	.action = DSM_ACTION_BUSY, .window_ms = BUSY_WINDOW, .delay_ms = 100, \
-	.then = DSM_ACTION_CALLER, .error = EIO
+	.then = DSM_ACTION_FAIL_PATH, .error = EIO
 
 #define LOGGED DSM_EVENT_ATTENTION
 #define PATH_ERROR DSM_EVENT_PATH_ERROR
 
 static const struct dsm_rule rules[] = {
 	/* Transport errors. */
-	{ "no connection", TRANSPORT(DSM_TRANSPORT_NO_CONNECTION, ANY), FAIL_PATH(0, EIO) },
-	{ "login rejected", TRANSPORT(DSM_TRANSPORT_LOGIN_REFUSED, ANY), FAIL_PATH(0, EACCES) },
-	{ "target moved", TRANSPORT(DSM_TRANSPORT_TARGET_MOVED, ANY), FAIL_PATH(0, EIO) },
+	{ "no connection", TRANSPORT(DSM_TRANSPORT_NO_CONNECTION, ANY), FAIL_PATH(EIO) },
+	{ "login rejected", TRANSPORT(DSM_TRANSPORT_LOGIN_REFUSED, ANY), FAIL_PATH(EACCES) },
+	{ "target moved", TRANSPORT(DSM_TRANSPORT_TARGET_MOVED, ANY), FAIL_PATH(EIO) },
 	{ "connection lost, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOST, STATE),
 	  READ_BACK(EIO) },
-	{ "connection lost", TRANSPORT(DSM_TRANSPORT_LOST, ANY), FAIL_PATH(0, EIO) },
+	{ "connection lost", TRANSPORT(DSM_TRANSPORT_LOST, ANY), FAIL_PATH(EIO) },
 	{ "target closed the session, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOGOUT, STATE),
 	  READ_BACK(EIO) },
-	{ "target closed the session", TRANSPORT(DSM_TRANSPORT_LOGOUT, ANY), FAIL_PATH(0, EIO) },
+	{ "target closed the session", TRANSPORT(DSM_TRANSPORT_LOGOUT, ANY), FAIL_PATH(EIO) },
 	{ "timed out, outcome unknown", TRANSPORT(DSM_TRANSPORT_TIMEOUT, STATE),
 	  READ_BACK(ETIMEDOUT) },
-	{ "timed out", TRANSPORT(DSM_TRANSPORT_TIMEOUT, ANY), FAIL_PATH(0, ETIMEDOUT) },
+	{ "timed out", TRANSPORT(DSM_TRANSPORT_TIMEOUT, ANY), FAIL_PATH(ETIMEDOUT) },
 	{ "rejected, outcome unknown", TRANSPORT(DSM_TRANSPORT_REJECTED, STATE), READ_BACK(EIO) },
-	{ "rejected by the target", TRANSPORT(DSM_TRANSPORT_REJECTED, ANY),
-	  FAIL_PATH(POISON_RETRIES, EIO) },
-	{ "path declared marginal", TRANSPORT(DSM_TRANSPORT_MARGINAL, ANY), OTHER(0, EIO) },
+	{ "rejected by the target", TRANSPORT(DSM_TRANSPORT_REJECTED, ANY), FAIL_PATH(EIO) },
+	{ "path declared marginal", TRANSPORT(DSM_TRANSPORT_MARGINAL, ANY),
+	  OTHER(0, FAIL_PATH, EIO) },
 	{ "failed by the kernel, outcome unknown", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, STATE),
 	  READ_BACK(EIO) },
-	{ "failed by the kernel", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(0, EIO) },
+	{ "failed by the kernel", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(EIO) },
 	{ "data corrupted, outcome unknown", TRANSPORT(DSM_TRANSPORT_CORRUPT, STATE),
 	  READ_BACK(EIO) },
 	{ "data corrupted in transit", TRANSPORT(DSM_TRANSPORT_CORRUPT, ANY),
@@ -101,7 +103,7 @@ static const struct dsm_rule rules[] = {
 	{ "task aborted, outcome unknown", STATUS(SCSI_TASK_ABORTED, STATE), READ_BACK(EIO) },
 	{ "task aborted", STATUS(SCSI_TASK_ABORTED, ANY), SAME(5, 0, RETRY_OTHER, EIO) },
 	{ "auto contingent allegiance active", STATUS(SCSI_ACA_ACTIVE, ANY),
-	  SAME(3, SECOND, CALLER, EIO) },
+	  SAME(3, SECOND, FAIL_PATH, EIO) },
 	{ "reservation conflict on a path check",
 	  STATUS(SCSI_RESERVATION_CONFLICT, DSM_COMMAND_PROBE), OK,
 	  .events = DSM_EVENT_RESV_CHECK },
@@ -113,13 +115,13 @@ static const struct dsm_rule rules[] = {
 	{ "check condition without sense, outcome unknown", STATUS(SCSI_CHECK_CONDITION, STATE),
 	  .sense = DSM_RULE_NO_SENSE, READ_BACK(EIO) },
 	{ "check condition without sense", STATUS(SCSI_CHECK_CONDITION, ANY),
-	  .sense = DSM_RULE_NO_SENSE, FAIL_PATH(POISON_RETRIES, EIO) },
+	  .sense = DSM_RULE_NO_SENSE, FAIL_PATH(EIO) },
 	{ "deferred error of an earlier command", STATUS(SCSI_CHECK_CONDITION, ANY),
 	  .sense = DSM_RULE_DEFERRED, SAME(1, 0, RETRY_OTHER, EIO), .events = DSM_EVENT_HEALTH },
 
 	/* 0 no sense, 1 recovered error, F completed: the data is good. */
 	{ "no sense, outcome unknown", SENSE(0x0, 0x00, 0x00, 0x00, 0x00, STATE), READ_BACK(EIO) },
-	{ "no sense", CODE(0x0, 0x00, 0x00), OTHER(3, EIO) },
+	{ "no sense", CODE(0x0, 0x00, 0x00), OTHER(3, FAIL_PATH, EIO) },
 	{ "no sense: failure predicted", ASC(0x0, 0x5d), OK, .events = DSM_EVENT_HEALTH },
 	{ "no sense: warning", ASC(0x0, 0x0b), OK, .events = DSM_EVENT_HEALTH },
 	{ "no sense, informational", KEY(0x0), OK },
@@ -128,32 +130,33 @@ static const struct dsm_rule rules[] = {
 	{ "recovered", KEY(0x1), OK },
 	{ "completed", KEY(0xf), OK },
 
-	/* 2 not ready. Rules that fall back to FAIL_PATH set no events. */
+	/* 2 not ready. */
 	{ "not ready, cause not reportable", CODE(0x2, 0x04, 0x00),
 	  SAME(3, SECOND, FAIL_PATH, EIO) },
 	{ "becoming ready", CODE(0x2, 0x04, 0x01), WAIT(30 * SECOND, SECOND, FAIL_PATH, EIO) },
 	{ "LUN is stopped", CODE(0x2, 0x04, 0x02), .action = DSM_ACTION_START_UNIT,
 	  .then = DSM_ACTION_FAIL_PATH, .error = EIO },
 	/* A CLARiiON reports this on the non-owning controller, and during an update. */
-	{ "manual intervention required", CODE(0x2, 0x04, 0x03), FAIL_PATH(0, EIO),
+	{ "manual intervention required", CODE(0x2, 0x04, 0x03), FAIL_PATH(EIO),
 	  .events = DSM_EVENT_NOT_OWNER },
 	{ "LUN operation in progress", CODES(0x2, 0x04, 0x04, 0x09),
-	  WAIT(BUSY_WINDOW, SECOND, CALLER, EIO) },
+	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
 	{ "asymmetric access state transition", CODE(0x2, 0x04, 0x0a), REFRESH,
 	  .events = DSM_EVENT_PG_REFRESH },
 	{ "target port group is standby", CODE(0x2, 0x04, 0x0b), REFRESH,
 	  .events = DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
 	{ "target port group is unavailable", CODE(0x2, 0x04, 0x0c), REFRESH,
 	  .events = DSM_EVENT_PG_REFRESH | DSM_EVENT_UNAVAILABLE },
-	{ "enable spinup required", CODE(0x2, 0x04, 0x11), WAIT(BUSY_WINDOW, SECOND, CALLER, EIO) },
-	{ "LUN is offline", CODE(0x2, 0x04, 0x12), FAIL_PATH(0, EIO),
+	{ "enable spinup required", CODE(0x2, 0x04, 0x11),
+	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
+	{ "LUN is offline", CODE(0x2, 0x04, 0x12), FAIL_PATH(EIO),
 	  .events = DSM_EVENT_PG_REFRESH | DSM_EVENT_UNAVAILABLE },
 	{ "space allocation in progress", CODE(0x2, 0x04, 0x14),
 	  WAIT(BUSY_WINDOW, SECOND, CALLER, ENOSPC), .events = DSM_EVENT_SPACE },
 	{ "start, stop or sanitize in progress", CODES(0x2, 0x04, 0x1a, 0x1b),
-	  WAIT(BUSY_WINDOW, SECOND, CALLER, EIO) },
+	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
 	{ "configuration in progress", CODE(0x2, 0x04, 0x1d),
-	  WAIT(BUSY_WINDOW, SECOND, CALLER, EIO) },
+	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
 	{ "depopulation", CODES(0x2, 0x04, 0x24, 0x25), CALLER(EIO) },
 	/* LIO can return this for a PERSISTENT RESERVE OUT that it has executed. */
 	{ "logical unit communication failure, outcome unknown",
@@ -175,17 +178,19 @@ static const struct dsm_rule rules[] = {
 	{ "failure predicted", ASC(0x4, 0x5d), CALLER(EREMOTEIO), .events = DSM_EVENT_HEALTH },
 	{ "hardware error, outcome unknown", SENSE(0x4, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
-	{ "timeout on logical unit", CODE(0x4, 0x3e, 0x02), OTHER(3, EREMOTEIO),
+	{ "timeout on logical unit", CODE(0x4, 0x3e, 0x02), OTHER(3, CALLER, EREMOTEIO),
 	  .events = PATH_ERROR },
-	{ "data transfer error", ASC(0x4, 0x4b), OTHER(3, EREMOTEIO), .events = PATH_ERROR },
-	{ "internal target failure", ASC(0x4, 0x44), OTHER(1, EREMOTEIO), .events = PATH_ERROR },
-	{ "hardware error", KEY(0x4), OTHER(1, EREMOTEIO), .events = PATH_ERROR },
+	{ "data transfer error", ASC(0x4, 0x4b), OTHER(3, CALLER, EREMOTEIO),
+	  .events = PATH_ERROR },
+	{ "internal target failure", ASC(0x4, 0x44), OTHER(1, CALLER, EREMOTEIO),
+	  .events = PATH_ERROR },
+	{ "hardware error", KEY(0x4), OTHER(1, CALLER, EREMOTEIO), .events = PATH_ERROR },
 
 	/* 5 illegal request: the LUN received the command and rejected it. */
 	{ "protection information", ASC(0x5, 0x10), CALLER(EILSEQ) },
 	{ "LBA out of range", ASC(0x5, 0x21), CALLER(EREMOTEIO), .events = DSM_EVENT_CAPACITY },
 	{ "logical unit not supported", ASC(0x5, 0x25), .action = DSM_ACTION_LUN_GONE,
-	  .then = DSM_ACTION_CALLER, .error = EIO,
+	  .then = DSM_ACTION_FAIL_PATH, .error = EIO,
 	  .events = DSM_EVENT_IDENT_FIRST | DSM_EVENT_LUNS },
 	{ "invalid release of a persistent reservation", CODE(0x5, 0x26, 0x04), CALLER(EINVAL) },
 	{ "write protected", ASC(0x5, 0x27), CALLER(EROFS), .events = DSM_EVENT_READ_ONLY },
@@ -193,7 +198,7 @@ static const struct dsm_rule rules[] = {
 	{ "insufficient registration resources", CODE(0x5, 0x55, 0x04), CALLER(ENOSPC) },
 	{ "security", ASC(0x5, 0x74), CALLER(EACCES) },
 	/* LSI arrays: the non-owning controller executes everything except reads and writes. */
-	{ "another controller owns the LUN", CODE(0x5, 0x94, 0x01), FAIL_PATH(0, EIO),
+	{ "another controller owns the LUN", CODE(0x5, 0x94, 0x01), FAIL_PATH(EIO),
 	  .events = DSM_EVENT_NOT_OWNER },
 	{ "illegal request", KEY(0x5), CALLER(EREMOTEIO) },
 
@@ -223,7 +228,7 @@ static const struct dsm_rule rules[] = {
 	  .error = EIO, .events = LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "attention: asymmetric access state changed", CODE(0x6, 0x2a, 0x06), UNIT_ATTENTION,
 	  .events = LOGGED | DSM_EVENT_PG_REFRESH },
-	{ "attention: implicit transition failed", CODE(0x6, 0x2a, 0x07), OTHER(0, EIO),
+	{ "attention: implicit transition failed", CODE(0x6, 0x2a, 0x07), OTHER(0, FAIL_PATH, EIO),
 	  .events = LOGGED | DSM_EVENT_PG_REFRESH },
 	{ "attention: capacity changed", CODE(0x6, 0x2a, 0x09), UNIT_ATTENTION,
 	  .events = LOGGED | DSM_EVENT_CAPACITY },
@@ -254,7 +259,7 @@ static const struct dsm_rule rules[] = {
 	{ "blank check", KEY(0x8), CALLER(EREMOTEIO) },
 	{ "vendor specific, outcome unknown", SENSE(0x9, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
-	{ "vendor specific", KEY(0x9), OTHER(1, EREMOTEIO), .events = PATH_ERROR },
+	{ "vendor specific", KEY(0x9), OTHER(1, CALLER, EREMOTEIO), .events = PATH_ERROR },
 	{ "copy aborted", KEY(0xa), CALLER(EREMOTEIO) },
 	{ "protection information", ASC(0xb, 0x10), CALLER(EILSEQ) },
 	{ "aborted command, outcome unknown", SENSE(0xb, 0x00, 0xff, 0x00, 0xff, STATE),
@@ -267,8 +272,7 @@ static const struct dsm_rule rules[] = {
 };
 
 /* The catch-all rule: a non-standard status, or an outcome that no rule covers. */
-static const struct dsm_rule unknown = { "unknown status", .commands = ANY,
-					 FAIL_PATH(POISON_RETRIES, EIO) };
+static const struct dsm_rule unknown = { "unknown status", .commands = ANY, FAIL_PATH(EIO) };
 
 _Static_assert(ARRAY_SIZE(rules) < 255, "dsm_attempts.rule is 8 bits wide");
 

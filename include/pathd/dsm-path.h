@@ -87,7 +87,6 @@ struct dsm_path {
 	bool not_owner;    /* another controller owns the LUN; cleared by a successful read */
 	bool last_resort;  /* MARGINAL, but in service as no other path is usable */
 	uint32_t retry_ms; /* backoff before the next check */
-	bool suspect;      /* a command failed; republish after a good check */
 	enum dsm_path_state logged_state;   /* private: as of the last DO_LOG */
 	enum dsm_path_reason logged_reason; /* private */
 	uint64_t probed_ms;                 /* private: when the last probe was requested */

@@ -62,7 +62,7 @@ enum dsm_action {
 	DSM_ACTION_FAIL_PATH,   /* fail the path until a check succeeds; retry on another */
 	DSM_ACTION_LUN_GONE,    /* like FAIL_PATH, and reread the WWID before reuse */
 	DSM_ACTION_PG_REFRESH,  /* ALUA state changed: retry on another path, bounded by time */
-	DSM_ACTION_BUSY,        /* retry on the same path with backoff; no path failure */
+	DSM_ACTION_BUSY,        /* retry on the same path with backoff */
 	DSM_ACTION_CALLER,      /* error from the LUN: return ->error, no failover */
 	DSM_ACTION_RESV_CHECK,  /* reservation conflict: check the keys, or return ->error */
 	DSM_ACTION_PREEMPT_UA,  /* registrations preempted: hold until the keys are checked */
@@ -138,13 +138,13 @@ const struct dsm_rule *dsm_rule_at(size_t index);
 const char *dsm_action_name(enum dsm_action action);
 
 /* pathd's limits, in addition to those of the rules. */
-#define DSM_LOSSES_MAX 256         /* a command that hit this many path failures is failed */
-#define DSM_ATTEMPTS_MAX 250       /* retries of all kinds, excluding path failures */
+#define DSM_FAILOVER_MS 3000       /* I/O waits this long for a busy or unready path */
+#define DSM_ATTEMPTS_MAX 250       /* retries of all kinds between two path failures */
 #define DSM_OTHER_MAX 8            /* retries on another path if the rule sets no limit */
 #define DSM_BUSY_DELAY_MAX_MS 2000 /* the BUSY backoff doubles up to this */
 #define DSM_HOLDS_MAX 4            /* reservation checks that one command waits for */
 #define DSM_REVISIT_DELAY_MS 100   /* delay before retrying on a path already tried */
-#define DSM_TRANSITION_MS 60000    /* ALUA transition time if the LUN reports none */
+#define DSM_TRANSITION_MS 60000    /* longest wait for an ALUA transition */
 
 /** Retry counters of one command; zeroed when it is first sent. 12 bytes. */
 struct dsm_attempts {
@@ -153,10 +153,17 @@ struct dsm_attempts {
 	uint8_t rule;           /* index of the last rule; valid if ->has_rule */
 	uint8_t same;           /* consecutive retries on the same path for ->rule */
 	uint8_t other;          /* consecutive retries on another path for ->rule */
-	uint8_t total;          /* all retries except those after path failures */
+	uint8_t total;          /* all retries since the last path failure */
 	uint8_t holds;          /* waits for a reservation check */
 	bool has_rule;          /* ->rule and ->since_ms are valid */
 };
+
+/** Restart the retry limits, because the command's path has failed. */
+static inline void dsm_attempts_restart(struct dsm_attempts *attempts)
+{
+	attempts->has_rule = false;
+	attempts->total = 0;
+}
 
 /**
  * The administrator's overrides for ->retries and ->delay_ms of rules that have a retry count. They
@@ -167,17 +174,17 @@ struct dsm_retries {
 	uint32_t count;       /* 1 .. DSM_RETRIES_MAX; 0: use the rule's value */
 	uint32_t interval_ms; /* 1 .. DSM_RETRY_INTERVAL_MAX_MS; 0: use the rule's value */
 };
-#define DSM_RETRIES_MAX 30 /* pathd's limits: all retries fit within a command's deadline */
+#define DSM_RETRIES_MAX 30 /* pathd's limits */
 #define DSM_RETRY_INTERVAL_MAX_MS 5000
 
 /** Context that the caller supplies to dsm_decide(). */
 struct dsm_retry_context {
 	uint64_t now_ms;
 	uint64_t deadline_ms;     /* of the command; valid if has_deadline */
-	bool has_deadline;        /* false: queue indefinitely */
+	bool has_deadline;        /* false for I/O, which the no-path policy limits */
 	bool can_check_resv;      /* the caller handles DSM_STEP_HOLD */
 	unsigned int other_paths; /* usable paths other than the one just used */
-	uint32_t transition_ms;   /* ALUA transition time of the LUN; 0: 60 s */
+	bool may_fail_over;       /* if this path fails, the command is resent or queued */
 	struct dsm_retries retries;
 };
 
@@ -201,10 +208,10 @@ struct dsm_step {
  * dsm_decide - choose the next step for a command, based on @rule and its previous retries.
  * @attempts: updated
  *
- * Returns DSM_STEP_FAIL with the rule's error if a retry would start after the deadline, or if the
- * command timed out and the deadline has passed. DSM_LOSSES_MAX bounds connection losses. Before
- * resending a DSM_COMMAND_WRITE whose outcome is unknown, the caller must drain the writes of the
- * old nexus (see plane.h).
+ * Returns DSM_STEP_FAIL with the rule's error if the error is about the command itself, or if a
+ * retry would start after the deadline. The caller must limit the number of DSM_STEP_FAIL_PATH.
+ * Before resending a DSM_COMMAND_WRITE whose outcome is unknown, the caller must drain the writes
+ * of the old nexus (see plane.h).
  */
 struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class command,
 			   struct dsm_attempts *attempts, const struct dsm_retry_context *context);

@@ -409,9 +409,12 @@ struct plane_events {
 	 * sessions of one target arrive in any order; the highest @revalidation_seq applies.
 	 */
 	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t revalidation_seq);
-	/** An I/O result needs the manager's attention: rule->events is set, or the path failed. */
+	/**
+	 * An I/O got a result other than GOOD. If @path_failed, the data plane has disabled the path
+	 * until its ->reinstate_seq or ->nexus changes.
+	 */
 	void (*path_io_result)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			       const struct dsm_rule *rule);
+			       const struct dsm_rule *rule, bool path_failed);
 	/** The map has no usable path left (true), or has one again (false). */
 	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool no_path);
 	/** no_path_timeout_ms expired: the map fails I/O until a path recovers. */

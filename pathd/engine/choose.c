@@ -151,6 +151,18 @@ static bool is_candidate(const struct worker *worker, const struct engine_map *m
 	       (usable(worker, path) && !has_responsive_path(worker, map));
 }
 
+bool map_has_other_path(const struct worker *worker, const struct engine_map *map,
+			const struct engine_path *path)
+{
+	const struct engine_path *other;
+
+	list_for_each(other, &map->paths, node) {
+		if (other != path && !other->config.standby && usable(worker, other))
+			return true;
+	}
+	return map->spec.has_standby;
+}
+
 bool maps_have_other_path(const struct worker *worker, uint32_t session_id)
 {
 	const struct engine_map *map;

@@ -72,7 +72,7 @@ bool engine_notify_io_report(struct worker *worker, uint32_t map_id,
 			     const struct plane_io_report *report);
 void engine_notify_map_clients(struct worker *worker, struct engine_map *map);
 void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
-			     const struct dsm_rule *rule);
+			     const struct dsm_rule *rule, bool path_failed);
 void engine_notify_luns_suspect(struct worker *worker, struct link *link);
 void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async);
 

@@ -21,6 +21,7 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->same_path = false;
 	io->other_path = false;
 	io->pending_error = 0;
+	io->deadline.spent_ms = 0;
 	counter_add(map->counters.inflight, 1);
 	counter_add(map->counters.ios, 1);
 	io->state = IO_FRESH;
@@ -170,10 +171,14 @@ static void start(struct worker *worker, struct io *io)
 			order_hold(worker, io);
 			return;
 		}
-		if (io->pending_error) {
-			io_finish(worker, io, io->pending_error);
-			return;
-		}
+	}
+	/*
+	 * The error of an unacknowledged write has waited for the write drain. Otherwise the
+	 * original write could overwrite what the client writes after the error.
+	 */
+	if (io->pending_error) {
+		io_finish(worker, io, io->pending_error);
+		return;
 	}
 	if (map->quiesced || map->choice.count == 0 || has_older_waiting(map, io) ||
 	    !map_choose(map, io, worker->clock.now_ns))

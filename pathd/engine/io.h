@@ -50,6 +50,12 @@ struct io_drain {
 	bool barrier; /* the drain's ORDERED read is outstanding; see map->quiesced */
 };
 
+/** The part of no-path-timeout that an I/O has used. Only deadline.c uses this. */
+struct io_deadline {
+	uint64_t spent_ms; /* until ->mark_ms */
+	uint64_t mark_ms;  /* waiting or held: map_no_path_total_ms(); otherwise the clock */
+};
+
 /** The operation to perform. The owner sets it before io_start(). */
 struct io_spec {
 	enum io_kind kind;
@@ -73,9 +79,9 @@ struct io {
 	struct engine_path *path; /* most recently chosen; NULL before the first choice */
 	uint64_t sequence;        /* increases with each io_start() */
 	uint64_t started_ms;
-	uint64_t sent_ns;     /* time of the most recent send */
-	uint64_t deadline_ms; /* end of retries; valid if ->retried */
-	uint64_t at_ms;       /* delayed: wake-up time; waiting or held: start time */
+	uint64_t sent_ns; /* time of the most recent send */
+	uint64_t at_ms;   /* delayed: wake-up time */
+	struct io_deadline deadline;
 	struct dsm_attempts attempts;
 	bool retried;
 	bool same_path;  /* prefer ->path */
@@ -159,6 +165,18 @@ void io_resume_conflicted(struct worker *worker, struct engine_map *map);
 /** Fail the map's I/O in IO_DELAYED and IO_CONFLICT_WAIT. */
 void io_fail_delayed(struct worker *worker, struct engine_map *map, int error);
 
+/* deadline.c: applies the no-path policy to each I/O. */
+/** Call when @io enters IO_WAITING or IO_HELD. */
+void deadline_on_wait(struct worker *worker, struct io *io);
+/** Call when @io leaves IO_WAITING or IO_HELD. */
+void deadline_on_resume(struct worker *worker, struct io *io);
+/** Account for an attempt that has failed its path. Returns true if @io must now fail. */
+bool deadline_on_path_failure(struct worker *worker, struct io *io);
+/** Return whether a waiting or held I/O has used up no-path-timeout. */
+bool deadline_has_passed(const struct worker *worker, const struct io *io);
+/** Move the no-path timer of @map forward to the first deadline of its waiting and held I/O. */
+void deadline_arm(struct worker *worker, struct engine_map *map);
+
 /* order.c: ordering of I/O that overlaps a resent write. */
 void order_add(struct io *io);
 void order_remove(struct worker *worker, struct io *io);
@@ -172,6 +190,8 @@ void order_run(struct worker *worker, struct engine_map *map);
 void order_hold(struct worker *worker, struct io *io);
 /** Fails all held I/O. If a failed write is unacknowledged, new writes wait for order_drained(). */
 void order_fail(struct worker *worker, struct engine_map *map, int error);
+/** Like order_fail(), for the held I/O whose deadline has passed. */
+void order_fail_overdue(struct worker *worker, struct engine_map *map);
 /** Frees the records that order_fail() has left in a map that is being removed. */
 void order_clear(struct engine_map *map);
 /** Release the unacknowledged writes of @nexus and earlier nexuses. @lun: NULL for all LUNs. */

@@ -124,7 +124,8 @@ struct map_service {
 struct engine_no_path {
 	bool all_paths_down;
 	bool expired;
-	uint64_t since_ns; /* when the last path was lost; valid if ->all_paths_down */
+	uint64_t since_ns;   /* when the last path was lost; valid if ->all_paths_down */
+	uint64_t earlier_ms; /* total length of the periods without a path that have ended */
 	struct timer timer;
 };
 
@@ -173,6 +174,16 @@ struct engine_map {
 	struct map_service service;
 };
 
+/** Return the total time for which @map has had no usable path. */
+static inline uint64_t map_no_path_total_ms(const struct worker *worker,
+					    const struct engine_map *map)
+{
+	const struct engine_no_path *no_path = &map->no_path;
+
+	return no_path->earlier_ms +
+	       (no_path->all_paths_down ? worker->clock.now_ms - no_path->since_ns / NS_PER_MS : 0);
+}
+
 /* path-counters.c and map.c: the main loop's side */
 struct path_counters *path_counters_find(const struct engine_map *map, uint32_t path_id);
 /** Find or create the path's counters and take a reference. NULL: out of memory. */
@@ -217,6 +228,10 @@ bool maps_have_other_path(const struct worker *worker, uint32_t session_id);
 
 /** Remove the paths that are waiting for LUN revalidation from the candidates of all maps. */
 void maps_on_revalidate(struct worker *worker);
+
+/** Return whether @map can continue without @path, in any path group. */
+bool map_has_other_path(const struct worker *worker, const struct engine_map *map,
+			const struct engine_path *path);
 
 /** Stop using @path after an I/O error. */
 void map_fail_path(struct worker *worker, struct engine_map *map, struct engine_path *path);

@@ -20,6 +20,7 @@ engine_lib = static_library(
     'choose.c',
     'coalesce.c',
     'command.c',
+    'deadline.c',
     'depth.c',
     'engine.c',
     'io-scsi.c',

@@ -18,6 +18,7 @@ struct notice {
 	uint32_t part_id;   /* path ID, or a boolean */
 	uint32_t nexus;
 	const struct dsm_rule *rule;
+	bool path_failed;
 	struct link *link;
 	struct plane_async async;
 	struct plane_io_report report;
@@ -96,7 +97,7 @@ static void on_io_result(void *context, struct message *message)
 	struct plane *plane = context;
 
 	plane->events->path_io_result(plane->owner, notice->object_id, notice->part_id,
-				      notice->nexus, notice->rule);
+				      notice->nexus, notice->rule, notice->path_failed);
 	free(notice);
 }
 
@@ -149,7 +150,7 @@ void engine_notify_map_clients(struct worker *worker, struct engine_map *map)
 }
 
 void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
-			     const struct dsm_rule *rule)
+			     const struct dsm_rule *rule, bool path_failed)
 {
 	struct notice *notice = new_notice(map_id, path->path_id, on_io_result);
 
@@ -157,6 +158,7 @@ void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struc
 		return;
 	notice->nexus = path->nexus;
 	notice->rule = rule;
+	notice->path_failed = path_failed;
 	post(worker, notice);
 }
 

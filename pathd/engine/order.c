@@ -113,7 +113,7 @@ bool order_allows(const struct io *io)
 void order_hold(struct worker *worker, struct io *io)
 {
 	io->state = IO_HELD;
-	io->at_ms = worker->clock.now_ms;
+	deadline_on_wait(worker, io);
 	io->map->held++;
 	if (io->map->no_path.expired)
 		order_fail(worker, io->map, EIO);
@@ -171,11 +171,7 @@ void order_run(struct worker *worker, struct engine_map *map)
 		if (io->state != IO_HELD || !order_allows(io))
 			continue;
 		map->held--;
-		/*
-		 * A write drain can take long, so time spent held does not count against the retry
-		 * deadline.
-		 */
-		io->deadline_ms += worker->clock.now_ms - io->at_ms;
+		deadline_on_resume(worker, io);
 		io_requeue(worker, io);
 	}
 }
@@ -205,14 +201,14 @@ void order_drained(struct worker *worker, struct engine_map *map, uint32_t sessi
 	order_run(worker, map);
 }
 
-void order_fail(struct worker *worker, struct engine_map *map, int error)
+static void fail_held(struct worker *worker, struct engine_map *map, int error, bool only_overdue)
 {
 	struct list failed;
 	struct io *io, *after;
 
 	list_init(&failed);
 	list_for_each_safe(io, after, &map->ordered, order_node) {
-		if (io->state != IO_HELD)
+		if (io->state != IO_HELD || (only_overdue && !deadline_has_passed(worker, io)))
 			continue;
 		/*
 		 * If the record cannot be allocated, keep holding the write so that later writes
@@ -229,4 +225,14 @@ void order_fail(struct worker *worker, struct engine_map *map, int error)
 		list_remove(&io->node);
 		io_finish(worker, io, error);
 	}
+}
+
+void order_fail(struct worker *worker, struct engine_map *map, int error)
+{
+	fail_held(worker, map, error, false);
+}
+
+void order_fail_overdue(struct worker *worker, struct engine_map *map)
+{
+	fail_held(worker, map, EIO, true);
 }

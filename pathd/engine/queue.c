@@ -23,9 +23,21 @@ static void expire(struct worker *worker, struct engine_map *map)
 	io_resume_conflicted(worker, map); /* it then fails for lack of a path */
 }
 
+static void fail_overdue(struct worker *worker, struct engine_map *map);
+
 static void on_no_path_timer(void *context, struct timer *timer)
 {
-	expire(context, container_of(timer, struct engine_map, no_path.timer));
+	struct engine_map *map = container_of(timer, struct engine_map, no_path.timer);
+	struct worker *worker = context;
+
+	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT &&
+	    worker->clock.now_ns <
+		    map->no_path.since_ns + map->spec.no_path_timeout_ms * NS_PER_MS) {
+		fail_overdue(worker, map);
+		map_on_no_path(worker, map);
+	} else {
+		expire(worker, map);
+	}
 }
 
 /*
@@ -77,6 +89,7 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 		break;
 	case PLANE_NO_PATH_TIMEOUT:
 		arm_no_path_timer(worker, no_path, map->spec.no_path_timeout_ms);
+		deadline_arm(worker, map);
 		break;
 	}
 }
@@ -87,6 +100,7 @@ void map_on_usable_path(struct worker *worker, struct engine_map *map)
 
 	timer_disarm(&worker->timers, &no_path->timer);
 	if (no_path->all_paths_down) {
+		no_path->earlier_ms = map_no_path_total_ms(worker, map);
 		no_path->all_paths_down = false;
 		no_path->expired = false;
 		clients_schedule_resume(worker);
@@ -124,7 +138,7 @@ void map_wait(struct worker *worker, struct io *io)
 		return;
 	}
 	io->state = IO_WAITING;
-	io->at_ms = worker->clock.now_ms;
+	deadline_on_wait(worker, io);
 	if (list_empty(&map->waiting))
 		map_watch_windows(worker, map);
 	insert_by_sequence(&map->waiting, io);
@@ -137,11 +151,7 @@ static void dequeue(struct worker *worker, struct io *io)
 {
 	list_remove(&io->node);
 	set_queued(io->map, io->map->counters.queued - 1);
-	/*
-	 * No time in this queue counts against the retry deadline, whatever the I/O waited for.
-	 * Time without a path is limited by no_path_timeout_ms instead.
-	 */
-	io->deadline_ms += worker->clock.now_ms - io->at_ms;
+	deadline_on_resume(worker, io);
 }
 
 /** Start waiting I/O. Returns true if some is still waiting for a free slot. */
@@ -199,6 +209,32 @@ void map_fail_waiting(struct worker *worker, struct engine_map *map, int error)
 	}
 }
 
+static void finish_all(struct worker *worker, struct list *ios, int error)
+{
+	while (!list_empty(ios)) {
+		struct io *io = list_first(ios, struct io, node);
+
+		list_remove(&io->node);
+		io_finish(worker, io, error);
+	}
+}
+
+static void fail_overdue(struct worker *worker, struct engine_map *map)
+{
+	struct io *io, *after;
+	struct list overdue;
+
+	list_init(&overdue);
+	list_for_each_safe(io, after, &map->waiting, node) {
+		if (!deadline_has_passed(worker, io))
+			continue;
+		dequeue(worker, io);
+		list_append(&overdue, &io->node);
+	}
+	finish_all(worker, &overdue, EIO);
+	order_fail_overdue(worker, map);
+}
+
 void map_cancel(struct worker *worker, struct engine_map *map, const void *owner)
 {
 	struct io *io, *after;
@@ -211,9 +247,5 @@ void map_cancel(struct worker *worker, struct engine_map *map, const void *owner
 		dequeue(worker, io);
 		list_append(&cancelled, &io->node);
 	}
-	while (!list_empty(&cancelled)) {
-		io = list_first(&cancelled, struct io, node);
-		list_remove(&io->node);
-		io_finish(worker, io, ECANCELED);
-	}
+	finish_all(worker, &cancelled, ECANCELED);
 }

@@ -12,12 +12,9 @@
 #include "link.h"
 #include "map.h"
 
-#define RETRY_MAX_MS 180000 /* our limit: total retry time of an I/O while it has a path */
+#define CONFLICT_WAIT_MS 180000 /* our limit: how long I/O waits for the keys to be reread */
 /* our limit: identical results on a path are reported once per interval */
 #define REPORT_INTERVAL_MS 10
-
-_Static_assert(DSM_RETRIES_MAX *DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
-	       "the retries must leave time to try another path");
 
 static enum dsm_command_class class_of(const struct io *io)
 {
@@ -35,7 +32,8 @@ static enum dsm_command_class class_of(const struct io *io)
 	return DSM_COMMAND_WRITE;
 }
 
-static void report_result(struct worker *worker, struct io *io, const struct dsm_rule *rule)
+static void report_result(struct worker *worker, struct io *io, const struct dsm_rule *rule,
+			  bool path_failed)
 {
 	struct engine_path *path = io->path;
 
@@ -44,26 +42,27 @@ static void report_result(struct worker *worker, struct io *io, const struct dsm
 		return;
 	path->reported_rule = rule;
 	path->reported_ms = worker->clock.now_ms;
-	engine_notify_io_result(worker, io->map->map_id, &path->config, rule);
+	engine_notify_io_result(worker, io->map->map_id, &path->config, rule, path_failed);
 }
 
 static struct dsm_step decide(struct worker *worker, struct io *io, const struct dsm_rule *rule)
 {
-	const struct map_choice *choice = &io->map->choice;
-	struct dsm_retry_context retry_context = {
+	const struct engine_map *map = io->map;
+	const struct dsm_retry_context retry_context = {
 		.now_ms = worker->clock.now_ms,
-		.has_deadline = true,
-		.can_check_resv = io->map->spec.protected,
-		.other_paths = choice->count > 1 ? (unsigned int)choice->count - 1 : 0,
-		.retries = io->map->spec.options.retries,
+		.can_check_resv = map->spec.protected,
+		.other_paths = map->choice.count > 1 ? (unsigned int)map->choice.count - 1 : 0,
+		.may_fail_over = map->spec.no_path != PLANE_NO_PATH_FAIL ||
+				 map_has_other_path(worker, map, io->path),
+		.retries = map->spec.options.retries,
 	};
+	struct dsm_step step;
 
-	if (!io->retried) {
-		io->retried = true;
-		io->deadline_ms = worker->clock.now_ms + RETRY_MAX_MS;
-	}
-	retry_context.deadline_ms = io->deadline_ms;
-	return dsm_decide(rule, class_of(io), &io->attempts, &retry_context);
+	io->retried = true;
+	step = dsm_decide(rule, class_of(io), &io->attempts, &retry_context);
+	if (step.kind == DSM_STEP_FAIL_PATH && deadline_on_path_failure(worker, io))
+		io->pending_error = EIO;
+	return step;
 }
 
 static void delay_until(struct worker *worker, struct io *io, enum io_state state, uint64_t at_ms)
@@ -91,6 +90,8 @@ void io_on_delay_timer(void *context, struct timer *timer)
 			break;
 		}
 		list_remove(&io->node);
+		if (io->path->failed)
+			dsm_attempts_restart(&io->attempts);
 		if (io->state == IO_CONFLICT_WAIT) /* the keys could not be read in time */
 			io_finish(worker, io, EBADE);
 		else
@@ -161,7 +162,7 @@ static void execute_step(struct worker *worker, struct io *io, const struct dsm_
 	struct engine_map *map = io->map;
 
 	io->same_path = step->kind == DSM_STEP_SAME;
-	io->other_path = step->kind == DSM_STEP_OTHER;
+	io->other_path = step->kind == DSM_STEP_OTHER || step->kind == DSM_STEP_FAIL_PATH;
 	switch (step->kind) {
 	case DSM_STEP_DONE:
 		io_finish_good(worker, io);
@@ -172,7 +173,8 @@ static void execute_step(struct worker *worker, struct io *io, const struct dsm_
 		break;
 	case DSM_STEP_HOLD:
 		if (prepare_retry(worker, io))
-			delay_until(worker, io, IO_CONFLICT_WAIT, io->deadline_ms);
+			delay_until(worker, io, IO_CONFLICT_WAIT,
+				    worker->clock.now_ms + CONFLICT_WAIT_MS);
 		break;
 	case DSM_STEP_FAIL_PATH:
 		map_fail_path(worker, map, io->path);
@@ -209,7 +211,7 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 	if (rule->action == DSM_ACTION_OK && !response->complete) {
 		/* Still report the events in the sense data. */
 		if (rule->events)
-			report_result(worker, io, rule);
+			report_result(worker, io, rule, false);
 		outcome.transport = DSM_TRANSPORT_CORRUPT;
 		rule = dsm_classify(&outcome);
 	}
@@ -225,7 +227,7 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 	if (fails_path && !io->path->failed)
 		io->path->reported_rule = NULL;
 	link_on_lun_events(worker, worker->links[io->path->config.session_id], rule);
-	report_result(worker, io, rule);
+	report_result(worker, io, rule, step.kind == DSM_STEP_FAIL_PATH && !io->path->failed);
 	/*
 	 * This nexus may have lost its key while other nexuses still have theirs. Check its key
 	 * before further I/O.
@@ -259,14 +261,6 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 	io_account_error(io);
 	step = decide(worker, io, dsm_classify(&outcome));
 	if (held) {
-		/*
-		 * Delay the error until the write drain is complete. Otherwise the original write
-		 * could overwrite what the client writes after the error.
-		 */
-		if (step.kind == DSM_STEP_FAIL) {
-			io->pending_error = step.error;
-			step = (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH };
-		}
 		io->drain = (struct io_drain){
 			.pending = true,
 			.session_id = io->path->config.session_id,

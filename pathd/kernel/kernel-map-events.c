@@ -96,7 +96,7 @@ static const struct dsm_rule *path_failed_rule(void)
 static void report_path_failed(struct plane *plane, uint32_t map_id, const struct kernel_path *path)
 {
 	plane->events->path_io_result(plane->owner, map_id, path->path.path_id, path->path.nexus,
-				      path_failed_rule());
+				      path_failed_rule(), true);
 }
 
 void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun)

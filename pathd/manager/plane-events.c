@@ -83,15 +83,13 @@ static void on_nexus_luns(void *owner, uint32_t session_id)
 /* ---- paths ---- */
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			      const struct dsm_rule *rule)
+			      const struct dsm_rule *rule, bool path_failed)
 {
 	const struct map *map = map_by_id(owner, map_id);
 	struct path *path = map ? map_path(map, path_id) : NULL;
 
 	if (path)
-		path_on_rule(path, nexus, rule,
-			     rule->action == DSM_ACTION_FAIL_PATH ||
-				     rule->action == DSM_ACTION_LUN_GONE);
+		path_on_rule(path, nexus, rule, path_failed);
 }
 
 /*

@@ -307,7 +307,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			      const struct dsm_rule *rule)
+			      const struct dsm_rule *rule, bool path_failed)
 {
 	/*
 	 * This is usually a unit attention on a new I_T nexus. Real errors are reported to

@@ -236,7 +236,7 @@ static void on_luns_suspect(void *owner, uint32_t id, uint64_t revalidation_seq)
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			      const struct dsm_rule *rule)
+			      const struct dsm_rule *rule, bool path_failed)
 {
 	struct harness *harness = owner;
 	const uint32_t lun = map_id - MAP;

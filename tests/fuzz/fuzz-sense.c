@@ -23,11 +23,11 @@ static void retry_until_final(const struct dsm_rule *rule, enum dsm_command_clas
 		step = dsm_decide(rule, command, &attempts, &choices);
 		if (step.at_ms > choices.now_ms)
 			choices.now_ms = step.at_ms;
-		assert(++steps <= DSM_ATTEMPTS_MAX + DSM_LOSSES_MAX + 1);
-	} while (step.kind == DSM_STEP_SAME || step.kind == DSM_STEP_OTHER ||
-		 step.kind == DSM_STEP_FAIL_PATH);
+		assert(++steps <= DSM_ATTEMPTS_MAX + 1);
+	} while (step.kind == DSM_STEP_SAME || step.kind == DSM_STEP_OTHER);
 	assert(step.kind != DSM_STEP_HOLD);
-	assert((step.kind == DSM_STEP_DONE) == (step.error == 0));
+	assert((step.kind == DSM_STEP_DONE || step.kind == DSM_STEP_FAIL_PATH) ==
+	       (step.error == 0));
 	assert(choices.now_ms < 1000000);
 }
 

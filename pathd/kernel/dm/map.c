@@ -72,6 +72,36 @@ static void note_expired(struct dm_map *map)
 	callbacks_schedule(map);
 }
 
+/* The kernel fails a path only for a request, which it then requeues. */
+static bool has_requeued_request(const struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].history.report_failure)
+			return true;
+	return false;
+}
+
+/*
+ * A path that returns and fails again must not restart the timeout. The kernel does not show the age
+ * of a request. But if requests were open at the previous failure and none has completed since,
+ * they are still waiting.
+ */
+static void start_outage(struct dm_map *map)
+{
+	struct dm_map_outage *outage = &map->outage;
+	struct block_stats stats;
+	uint64_t completed;
+
+	block_stats_read(map->kernel.device.device, &stats);
+	completed = stats.reads + stats.writes + stats.others;
+	/* With queue/iostats off, the counters stay zero. udev reads every new map. */
+	if (outage->had_requests && completed == outage->completed && completed > 0)
+		return;
+	outage->since_ms = dm_maps_now_ms(map->maps);
+	outage->had_requests = stats.inflight > 0 || has_requeued_request(map);
+	outage->completed = completed;
+}
+
 static void update_outage(struct dm_map *map)
 {
 	struct dm_map_outage *outage = &map->outage;
@@ -80,7 +110,8 @@ static void update_outage(struct dm_map *map)
 	if (starved != outage->no_path) {
 		outage->no_path = starved;
 		outage->expired = false;
-		outage->since_ms = dm_maps_now_ms(map->maps);
+		if (starved)
+			start_outage(map);
 		map->callbacks.no_path = true;
 		callbacks_schedule(map);
 	}

@@ -60,7 +60,9 @@ struct dm_map_work {
 struct dm_map_outage {
 	bool no_path;
 	bool expired;
-	uint64_t since_ms;
+	uint64_t since_ms;            /* the no-path timeout runs from this time */
+	bool had_requests;            /* requests were open when the last path failed */
+	uint64_t completed;           /* number of completed requests at that time */
 	struct dm_message_job *alarm; /* the pending fail_if_no_path, or NULL */
 	uint64_t alarm_ms;            /* when it is due */
 };

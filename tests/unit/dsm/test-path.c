@@ -27,6 +27,7 @@ enum feed {
 	CHECK_OTHER, /* the check did not confirm the same LUN */
 	CHECK_NOW,
 	IO_RESULT, /* number: SENSE() */
+	IO_FAILED, /* likewise, and the data plane has failed the path */
 	IO_LOST,   /* a command lost with its connection */
 	IO_TIMEOUT,
 	IO_KERNEL_FAIL, /* the kernel failed the path without details */
@@ -142,13 +143,6 @@ static const struct row rows[] = {
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 1, PROBE_DONE, LUN_BIGGER, DO(ADMIT) | DO(RESIZE) | DO(LOG), S(USABLE), Y(NONE) } } },
-	{ "check that returns BUSY after an I/O error is repeated soon",
-	  1,
-	  { START,
-	    { 10, IO_RESULT, SENSE(2, 4, 0), DO(CHECK), S(USABLE), Y(NONE) },
-	    { 1, CHECK, SENSE(0xff, 0, 0), 0, S(USABLE), Y(NONE) },
-	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(USABLE), Y(NONE) },
-	    { 1, CHECK_GOOD, 0, DO(UPDATE), S(USABLE), Y(NONE) } } },
 	{ "REPORTED LUNS DATA HAS CHANGED triggers a scan; an unchanged LUN stays usable",
 	  1,
 	  { START,
@@ -246,12 +240,12 @@ static const struct row rows[] = {
 	  { START,
 	    { 10, IO_LOST, 0, 0, S(USABLE), Y(NONE) },
 	    { 0, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) } } },
-	{ "retryable error triggers an immediate check and an update",
+	{ "retryable error fails the path only if the data plane has failed it",
 	  1,
 	  { START,
-	    { 10, IO_RESULT, SENSE(2, 8, 0), DO(CHECK), S(USABLE), Y(NONE) },
-	    { 1, IO_RESULT, SENSE(2, 8, 0), 0, S(USABLE), Y(NONE) },
-	    { 1, CHECK_GOOD, 0, DO(UPDATE), S(USABLE), Y(NONE) } } },
+	    { 10, IO_RESULT, SENSE(0xff, 0, 0), 0, S(USABLE), Y(NONE) },
+	    { 10, IO_FAILED, SENSE(0xff, 0, 0), DO(WITHDRAW) | DO(LOG), S(FAILED),
+	      Y(IO_FAILED) } } },
 	{ "MEDIUM ERROR does not fail the path",
 	  1,
 	  { START, { 10, IO_RESULT, SENSE(3, 0x11, 0), 0, S(USABLE), Y(NONE) } } },
@@ -469,6 +463,7 @@ static const enum dsm_path_event_kind kinds[] = {
 	[CHECK_OTHER] = DSM_PATH_CHECK_RESULT,
 	[CHECK_NOW] = DSM_PATH_CHECK_NOW,
 	[IO_RESULT] = DSM_PATH_IO_RESULT,
+	[IO_FAILED] = DSM_PATH_IO_RESULT,
 	[IO_LOST] = DSM_PATH_IO_RESULT,
 	[IO_TIMEOUT] = DSM_PATH_IO_RESULT,
 	[IO_KERNEL_FAIL] = DSM_PATH_IO_RESULT,
@@ -492,8 +487,8 @@ struct fixture {
 static uint32_t feed(struct fixture *fixture, const struct step *step)
 {
 	const bool has_rule = step->feed == CHECK || step->feed == IO_RESULT ||
-			      step->feed == IO_LOST || step->feed == IO_TIMEOUT ||
-			      step->feed == IO_KERNEL_FAIL;
+			      step->feed == IO_FAILED || step->feed == IO_LOST ||
+			      step->feed == IO_TIMEOUT || step->feed == IO_KERNEL_FAIL;
 	const struct dsm_lun lun = sample_lun((enum sample)step->number);
 	const struct dsm_port port = { .alua = true, .state = (enum dsm_alua_state)step->number };
 	struct dsm_path_event event = {
@@ -505,6 +500,7 @@ static uint32_t feed(struct fixture *fixture, const struct step *step)
 		.port = &port,
 		.rule = has_rule ? rule_of(step->feed, step->number) : NULL,
 		.error = step->number,
+		.path_failed = step->feed == IO_FAILED,
 		.before_io = step->feed == HINT && step->number,
 		.other_lun = step->feed == CHECK_OTHER,
 	};

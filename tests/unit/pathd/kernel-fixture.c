@@ -610,7 +610,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
-			      const struct dsm_rule *rule)
+			      const struct dsm_rule *rule, bool path_failed)
 {
 	the_fixture->rule = rule;
 	note("verdict %u/%u on %u; ", map_id, path_id, nexus);

@@ -68,7 +68,8 @@ static void set_alua_states(struct fixture *fixture, uint8_t first, uint8_t seco
 	fixture->alua_states[2] = second;
 	fixture->events->path_io_result(fixture->manager, map->id, map->paths[0].path_id,
 					map->paths[0].nexus,
-					dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, 0x2a, 0x06));
+					dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, 0x2a, 0x06),
+					false);
 }
 
 /* ---- write cache and FUA ---- */

@@ -381,7 +381,7 @@ static void report_sense(struct fixture *fixture, uint32_t session_id, uint8_t k
 	const struct plane_path *path = fixture_map_path(map, session_id);
 
 	fixture->events->path_io_result(fixture->manager, map->id, path->path_id, path->nexus,
-					dsm_classify_sense(key, asc, ascq));
+					dsm_classify_sense(key, asc, ascq), false);
 }
 
 static void report_unit_attention(struct fixture *fixture, uint32_t session_id, uint8_t asc,
@@ -669,7 +669,7 @@ static void path_failure_without_cause_triggers_test_read(void **state)
 		const struct plane_path *path = fixture_map_path(map, id);
 
 		fixture->events->path_io_result(fixture->manager, map->id, path->path_id,
-						path->nexus, dsm_classify(&outcome));
+						path->nexus, dsm_classify(&outcome), true);
 	}
 	fixture_run(fixture, map_is_ok_after_read);
 	assert_true(last_two_are_active(fixture));

@@ -202,9 +202,11 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 	return 0;
 }
 
+static struct block_stats counters; /* of every device */
+
 void block_stats_read(dev_t device, struct block_stats *out)
 {
-	*out = (struct block_stats){ .reads = kernel.reads };
+	*out = counters;
 }
 
 uint32_t block_stats_writes_inflight(dev_t device)
@@ -358,6 +360,7 @@ static int set_up(void **state)
 	kernel.used = 0;
 	kernel.mapped = 0;
 	memset(kernel.disks, 0, sizeof(kernel.disks));
+	counters = (struct block_stats){ 0 };
 	last_failed_path = 0;
 	load_error[0] = '\0';
 	vanished = 0;
@@ -901,6 +904,40 @@ static void queueing_stops_exactly_at_no_path_timeout(void **state)
 	assert_false(is_queueing());
 }
 
+/* The only path fails for 20 ms, works for 10 ms, and fails again. */
+static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t completed, uint32_t ms)
+{
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	publish("A");
+	expect("create a; ", "A");
+	counters = (struct block_stats){ .reads = 7, .inflight = inflight };
+	publish("F");
+	run(20);
+	publish("A");
+	run(10);
+	counters.writes += completed;
+	publish("F");
+	run(ms - 1);
+	assert_true(is_queueing());
+	run(1);
+	assert_false(is_queueing());
+}
+
+static void returning_path_does_not_restart_timeout(void **state)
+{
+	expect_timeout_after_second_failure(1, 0, 20);
+}
+
+static void completed_request_restarts_timeout(void **state)
+{
+	expect_timeout_after_second_failure(1, 1, 50);
+}
+
+static void outage_of_idle_map_does_not_shorten_next_timeout(void **state)
+{
+	expect_timeout_after_second_failure(0, 0, 50);
+}
+
 /* Calls dm_maps_may_write() with these sysfs values for the map on top of disk 8:1. */
 static bool may_write(const char *inflight, const char *iostats)
 {
@@ -938,7 +975,7 @@ static void map_reports_io_only_if_it_has_completed_requests(void **state)
 	expect("create ab; ", "AB");
 	io_reports = 0;
 	for (unsigned int i = 0; i < 6; i++) {
-		kernel.reads += i == 3;
+		counters.reads += i == 3;
 		dm_maps_sample_soon(maps);
 		assert_true(dm_maps_path_stats(maps, 1, 1, &stats));
 		run(1000);
@@ -979,6 +1016,9 @@ int main(void)
 		TEST(hung_load_does_not_block_other_maps),
 		TEST(returning_lun_waits_for_removal_of_old_map),
 		TEST(queueing_stops_exactly_at_no_path_timeout),
+		TEST(returning_path_does_not_restart_timeout),
+		TEST(completed_request_restarts_timeout),
+		TEST(outage_of_idle_map_does_not_shorten_next_timeout),
 		TEST(path_recovery_during_timeout_restores_queueing),
 		TEST(path_recovery_right_after_timeout_restores_queueing),
 		TEST(timeout_extended_right_after_expiry_restores_queueing),

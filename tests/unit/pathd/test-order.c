@@ -12,8 +12,6 @@
 #include "engine/io.h"
 #include "engine/map.h"
 
-#define RETRY_MS 180000
-
 static struct worker worker;
 static struct engine_map map;
 
@@ -37,32 +35,13 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* The retry deadline restarts, so that a BUSY status after a long drain does not fail the write. */
-static void retry_deadline_restarts_after_drain(void **state)
-{
-	struct io unacked = {
-		.map = &map,
-		.spec = { .kind = IO_WRITE, .blocks = 8 },
-		.retried = true,
-		.deadline_ms = worker.clock.now_ms + RETRY_MS,
-		.drain = { .pending = true, .session_id = 1, .nexus = 1 },
-	};
-
-	order_add(&unacked);
-	order_hold(&worker, &unacked);
-	worker.clock.now_ms += 2 * RETRY_MS;
-	order_drained(&worker, &map, 1, 1, NULL);
-	assert_int_equal(unacked.state, IO_FRESH);
-	assert_int_equal(unacked.deadline_ms, worker.clock.now_ms + RETRY_MS);
-}
-
 static void on_done(struct worker *of, struct io *io, int error)
 {
 	*(int *)io->owner = error;
 }
 
 /*
- * A write that breaks every connection eventually fails. The target may still execute its last
+ * With no-path = fail, a write that breaks every connection fails. The target may still execute its last
  * copy, so the error must wait for the drain.
  */
 static void write_error_is_reported_only_after_drain(void **state)
@@ -71,6 +50,7 @@ static void write_error_is_reported_only_after_drain(void **state)
 	struct engine_path path = {
 		.config = { .session_id = 1, .nexus = 1 },
 		.counters = &counters,
+		.listed = true,
 		.failed = true,
 	};
 	int error = 0;
@@ -82,8 +62,10 @@ static void write_error_is_reported_only_after_drain(void **state)
 	};
 
 	list_init(&unacked.node);
+	list_init(&map.paths);
+	list_append(&map.paths, &path.node);
 	path_hold(&unacked, &path);
-	for (unsigned int losses = 0; losses <= DSM_LOSSES_MAX; losses++) {
+	for (unsigned int losses = 0; losses < 2; losses++) {
 		list_remove(&unacked.node); /* simulate sending it */
 		assert_true(io_on_lost(&worker, &unacked, true));
 		io_run_fresh(&worker);
@@ -171,8 +153,6 @@ static void writes_fail_immediately_after_the_no_path_timeout(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(retry_deadline_restarts_after_drain, set_up,
-						tear_down),
 		cmocka_unit_test_setup_teardown(write_error_is_reported_only_after_drain, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(new_writes_wait_for_the_drain_of_a_failed_write,

@@ -411,6 +411,7 @@ static void check_queueing_time(enum plane_no_path action, uint32_t timeout_ms, 
 		map_on_no_path(&worker, &map);
 		timers_run(&worker.timers, end_ns - 1, &worker);
 		assert_false(map.no_path.expired);
+		worker.clock.now_ns = end_ns;
 		timers_run(&worker.timers, end_ns, &worker);
 	}
 	assert_true(map.no_path.expired);

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Applies the no-path policy to each I/O. The map's timer restarts whenever a path returns, so
+ * paths that return and then fail again would keep an I/O open indefinitely.
+ *
+ * An I/O uses up no-path-timeout while it waits without a usable path, and during all attempts
+ * after its first path failure. A wait for a free slot or a write drain does not count while the
+ * map has a usable path.
+ */
+#include "io.h"
+#include "map.h"
+
+static uint64_t spent_while_waiting_ms(const struct worker *worker, const struct io *io)
+{
+	return io->deadline.spent_ms + map_no_path_total_ms(worker, io->map) - io->deadline.mark_ms;
+}
+
+static bool is_timed(const struct engine_map *map)
+{
+	return map->spec.no_path == PLANE_NO_PATH_TIMEOUT && map->no_path.all_paths_down &&
+	       !map->no_path.expired;
+}
+
+bool deadline_has_passed(const struct worker *worker, const struct io *io)
+{
+	return spent_while_waiting_ms(worker, io) >= io->map->spec.no_path_timeout_ms;
+}
+
+static void arm_for(struct worker *worker, const struct io *io)
+{
+	const uint64_t timeout_ms = io->map->spec.no_path_timeout_ms;
+	const uint64_t left_ms = timeout_ms -
+				 MIN_OF(spent_while_waiting_ms(worker, io), timeout_ms);
+
+	/* For all other I/O, the map's own timeout expires first. */
+	if (io->deadline.spent_ms > 0 || io->deadline.mark_ms < io->map->no_path.earlier_ms)
+		timer_arm_sooner(&worker->timers, &io->map->no_path.timer,
+				 (worker->clock.now_ms + MAX_OF(left_ms, UINT64_C(1))) * NS_PER_MS);
+}
+
+void deadline_arm(struct worker *worker, struct engine_map *map)
+{
+	const struct io *io;
+
+	list_for_each(io, &map->waiting, node)
+		arm_for(worker, io);
+	list_for_each(io, &map->ordered, order_node) {
+		if (io->state == IO_HELD)
+			arm_for(worker, io);
+	}
+}
+
+void deadline_on_wait(struct worker *worker, struct io *io)
+{
+	if (io->attempts.path_failures > 0)
+		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
+	io->deadline.mark_ms = map_no_path_total_ms(worker, io->map);
+	if (is_timed(io->map))
+		arm_for(worker, io);
+}
+
+void deadline_on_resume(struct worker *worker, struct io *io)
+{
+	io->deadline.spent_ms = spent_while_waiting_ms(worker, io);
+	io->deadline.mark_ms = worker->clock.now_ms;
+}
+
+static unsigned int count_paths(const struct engine_map *map)
+{
+	const struct engine_path *path;
+	unsigned int count = 0;
+
+	list_for_each(path, &map->paths, node)
+		count += path->listed;
+	return count;
+}
+
+/*
+ * If paths return faster than the I/O fails on them, the map is never without a path. The I/O is
+ * treated as having none once it has failed more often than the map has paths.
+ */
+bool deadline_on_path_failure(struct worker *worker, struct io *io)
+{
+	const struct plane_map_spec *spec = &io->map->spec;
+
+	if (io->attempts.path_failures > 1)
+		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
+	io->deadline.mark_ms = worker->clock.now_ms;
+	if (spec->no_path == PLANE_NO_PATH_QUEUE ||
+	    io->attempts.path_failures <= count_paths(io->map))
+		return false;
+	return spec->no_path == PLANE_NO_PATH_FAIL ||
+	       io->deadline.spent_ms >= spec->no_path_timeout_ms;
+}

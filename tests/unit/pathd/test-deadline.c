@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests when the no-path policy fails an I/O in the engine, in virtual time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <errno.h>
+
+#include "engine/io.h"
+#include "engine/map.h"
+
+#define TIMEOUT_MS 10000
+
+struct request {
+	struct io io;
+	int error;
+};
+
+static struct worker worker;
+static struct mailbox outbox;
+static struct engine_map map;
+static struct path_counters counters;
+/* It has no link, so the tests decide when the map has a usable path. */
+static struct engine_path path;
+
+static void pass(uint64_t ms)
+{
+	while (ms-- > 0) {
+		worker.clock.now_ns = ++worker.clock.now_ms * NS_PER_MS;
+		timers_run(&worker.timers, worker.clock.now_ns, &worker);
+	}
+}
+
+static int set_up(void **state)
+{
+	worker = (struct worker){ .outbox = &outbox, .stall_timer.fire = stall_on_timer };
+	list_init(&worker.maps);
+	list_init(&worker.fresh);
+	list_init(&worker.retries);
+	list_init(&worker.delayed);
+	list_init(&worker.waiting_maps);
+	map = (struct engine_map){
+		.spec = { .no_path = PLANE_NO_PATH_TIMEOUT, .no_path_timeout_ms = TIMEOUT_MS },
+	};
+	list_init(&map.paths);
+	list_init(&map.ordered);
+	list_init(&map.undrained);
+	list_init(&map.waiting);
+	list_init(&map.waiting_node);
+	path = (struct engine_path){
+		.config = { .session_id = 1, .nexus = 1 },
+		.counters = &counters,
+		.listed = true,
+		.failed = true,
+	};
+	list_append(&map.paths, &path.node);
+	pass(1000);
+	return mailbox_open(&outbox) < 0 || timers_reserve(&worker.timers, 4) < 0;
+}
+
+static int tear_down(void **state)
+{
+	order_clear(&map);
+	mailbox_close(&outbox);
+	timers_close(&worker.timers);
+	return 0;
+}
+
+static void on_done(struct worker *of, struct io *io, int error)
+{
+	container_of(io, struct request, io)->error = error;
+}
+
+static void submit(struct request *request, enum io_kind kind)
+{
+	*request = (struct request){ .io = { .spec = { .kind = kind, .blocks = 8 },
+					     .done = on_done } };
+	io_start(&worker, &map, &request->io);
+}
+
+/* Simulates an attempt that loses its connection after @ms. */
+static void fail_attempt(struct request *request, uint64_t ms)
+{
+	struct io *io = &request->io;
+
+	if (io->state == IO_WAITING)
+		deadline_on_resume(&worker, io);
+	list_remove(&io->node);
+	path_hold(io, &path);
+	io->state = IO_SENT;
+	pass(ms);
+	io_on_lost(&worker, io, true);
+	io_run_fresh(&worker);
+}
+
+static void outage(uint64_t ms)
+{
+	map_on_no_path(&worker, &map);
+	pass(ms);
+	map_on_usable_path(&worker, &map);
+}
+
+static void expect_failure_after(const struct request *request, uint64_t ms)
+{
+	map_on_no_path(&worker, &map);
+	pass(ms - 1);
+	assert_int_equal(request->error, 0);
+	pass(1);
+	assert_int_equal(request->error, EIO);
+}
+
+static void slow_first_attempt_leaves_whole_timeout(void **state)
+{
+	struct request read;
+
+	submit(&read, IO_READ);
+	fail_attempt(&read, 3 * TIMEOUT_MS);
+	expect_failure_after(&read, TIMEOUT_MS);
+	assert_true(map.no_path.expired);
+}
+
+static void returning_path_does_not_restart_timeout(void **state)
+{
+	struct request read, later;
+
+	submit(&read, IO_READ);
+	fail_attempt(&read, 10);
+	outage(3000);
+	fail_attempt(&read, 2000);
+	submit(&later, IO_READ);
+	io_run_fresh(&worker);
+	expect_failure_after(&read, TIMEOUT_MS - 5000);
+	assert_int_equal(later.error, 0);
+	expect_failure_after(&later, 5000);
+}
+
+static void held_write_fails_although_logins_succeed(void **state)
+{
+	struct request write;
+
+	submit(&write, IO_WRITE);
+	fail_attempt(&write, 10);
+	assert_int_equal(write.io.state, IO_HELD);
+	outage(4000);
+	outage(4000);
+	expect_failure_after(&write, TIMEOUT_MS - 8000);
+	assert_false(list_empty(&map.undrained));
+}
+
+static void write_drain_with_usable_path_does_not_count(void **state)
+{
+	struct request write;
+
+	submit(&write, IO_WRITE);
+	fail_attempt(&write, 10);
+	pass(3 * TIMEOUT_MS);
+	expect_failure_after(&write, TIMEOUT_MS);
+}
+
+static void io_fails_at_timeout_if_a_path_is_always_usable(void **state)
+{
+	struct request read;
+
+	submit(&read, IO_READ);
+	for (unsigned int i = 0; i < TIMEOUT_MS / 10; i++) {
+		fail_attempt(&read, 10);
+		assert_int_equal(read.error, 0);
+	}
+	fail_attempt(&read, 10);
+	assert_int_equal(read.error, EIO);
+}
+
+static void io_never_fails_with_no_path_queue(void **state)
+{
+	struct request read;
+
+	map.spec.no_path = PLANE_NO_PATH_QUEUE;
+	submit(&read, IO_READ);
+	for (unsigned int i = 0; i < 1000; i++) {
+		fail_attempt(&read, 200);
+		outage(100);
+	}
+	assert_int_equal(read.error, 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(slow_first_attempt_leaves_whole_timeout),
+		TEST(returning_path_does_not_restart_timeout),
+		TEST(held_write_fails_although_logins_succeed),
+		TEST(write_drain_with_usable_path_does_not_count),
+		TEST(io_fails_at_timeout_if_a_path_is_always_usable),
+		TEST(io_never_fails_with_no_path_queue),
+	};
+
+	return cmocka_run_group_tests_name("deadline", tests, NULL, NULL);
+}
