@@ -22,6 +22,8 @@ void path_timer_retry(struct dsm_path *path, uint64_t now_ms);
 
 /** Record that the path dropped out of service. */
 void path_flap_record(struct dsm_path *path, uint64_t now_ms);
+/** Return the number of failures within marginal_window_ms. */
+unsigned int path_flap_count(const struct dsm_path *path, uint64_t now_ms);
 /** Whether the path has reached marginal_failures within marginal_window_ms. */
 bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms);
 /** Count an error. Returns true once marginal_errors is reached within the window. */
@@ -38,6 +40,10 @@ void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
 void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
 /** Enter FAILED and schedule the next check. */
 void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
+/** Like path_fail(), for the I/O result in @event. The path then needs a transfer test. */
+void path_fail_under_io(struct dsm_path *path, const struct dsm_path_event *event);
+/** Keep the path out of service, unless it is the last one and is due for a retry with I/O. */
+void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event);
 /** Set the state of a verified, responding path from the ALUA state of its port group. */
 void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms);
 /** Another controller owns the LUN: put the path in STANDBY until a read succeeds. */

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Path state transitions, and the timers that they start and stop. */
+#include "base/array.h"
+
 #include "path-internal.h"
 
 void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
@@ -11,7 +13,8 @@ void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 	path->reason = reason;
 	if (reason != DSM_PATH_REASON_PROBE_FAILED && reason != DSM_PATH_REASON_LUN_GONE)
 		path->error = 0;
-	if (reason != DSM_PATH_REASON_IO_FAILED && reason != DSM_PATH_REASON_CHECK_FAILED)
+	if (reason != DSM_PATH_REASON_IO_FAILED && reason != DSM_PATH_REASON_CHECK_FAILED &&
+	    reason != DSM_PATH_REASON_TEST_FAILED)
 		path->rule = NULL;
 	if (state != DSM_PATH_USABLE && state != DSM_PATH_STANDBY && state != DSM_PATH_MARGINAL)
 		path_timer_clear(path, PATH_TIMER_VERIFY);
@@ -26,6 +29,8 @@ void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
 {
 	path_enter(path, state, reason, now_ms);
 	path->retry_ms = path->config->retry_first_ms;
+	if (state == DSM_PATH_STANDBY) /* this explains the failure, and reads are refused */
+		path->needs_test = false;
 	if (path->config->verify && !(path->timers & PATH_TIMER_VERIFY))
 		path_timer_set(path, PATH_TIMER_VERIFY, now_ms + path->config->verify_period_ms);
 }
@@ -44,11 +49,42 @@ void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_
 	path_timer_retry(path, now_ms);
 }
 
+void path_fail_under_io(struct dsm_path *path, const struct dsm_path_event *event)
+{
+	const struct dsm_path_config *config = path->config;
+	const bool gone = event->rule->action == DSM_ACTION_LUN_GONE;
+
+	/* The test does not detect every fault, so a path that keeps failing returns later each time. */
+	if (event->other_usable > 0)
+		path->retry_ms = MIN_OF(config->retry_first_ms
+						<< path_flap_count(path, event->now_ms),
+					config->retry_max_ms);
+	path->needs_test = !gone && path->state != DSM_PATH_STANDBY;
+	path_fail(path, gone ? DSM_PATH_REASON_LUN_GONE : DSM_PATH_REASON_IO_FAILED, event->now_ms);
+	path->rule = event->rule;
+}
+
+/* The test can fail while other I/O works: LIO reports an unreadable block as NOT READY. */
+void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event)
+{
+	const bool due = path->failure_count == 0 ||
+			 event->now_ms - path->failures_ms[path->failure_count - 1] >=
+				 DSM_FAILOVER_MS;
+
+	if (event->other_usable == 0 && due)
+		path_set_marginal(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
+	else
+		path_fail(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
+	path->rule = event->rule;
+}
+
 static void enable_path(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->state == DSM_PATH_USABLE || path->state == DSM_PATH_MARGINAL)
 		return;
-	if (path_flap_exceeded(path, now_ms))
+	if (path->needs_test)
+		path_enter(path, DSM_PATH_VERIFYING, DSM_PATH_REASON_IO_FAILED, now_ms);
+	else if (path_flap_exceeded(path, now_ms))
 		path_set_marginal(path, DSM_PATH_REASON_FLAPPING, now_ms);
 	else
 		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);

@@ -26,6 +26,7 @@ const char *dsm_path_reason_text(enum dsm_path_reason reason)
 		[DSM_PATH_REASON_PROBE_FAILED] = "path initialization failed",
 		[DSM_PATH_REASON_IO_FAILED] = "I/O failed",
 		[DSM_PATH_REASON_CHECK_FAILED] = "path check failed",
+		[DSM_PATH_REASON_TEST_FAILED] = "transfer test failed",
 		[DSM_PATH_REASON_LUN_GONE] = "target no longer presents the LUN",
 		[DSM_PATH_REASON_GROUP_STANDBY] = "target port group is standby",
 		[DSM_PATH_REASON_GROUP_UNAVAILABLE] = "target port group is unavailable",

@@ -97,7 +97,7 @@ void path_flap_record(struct dsm_path *path, uint64_t now_ms)
 	path->failures_ms[path->failure_count++] = now_ms;
 }
 
-bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms)
+unsigned int path_flap_count(const struct dsm_path *path, uint64_t now_ms)
 {
 	unsigned int recent = 0;
 
@@ -105,7 +105,13 @@ bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms)
 		if (now_ms - path->failures_ms[i] < path->config->marginal_window_ms)
 			recent++;
 	}
-	return path->config->marginal && recent >= path->config->marginal_failures;
+	return recent;
+}
+
+bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms)
+{
+	return path->config->marginal &&
+	       path_flap_count(path, now_ms) >= path->config->marginal_failures;
 }
 
 bool path_flap_error(struct dsm_path *path, uint64_t now_ms)

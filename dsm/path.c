@@ -90,6 +90,9 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	path->verified = false;
 	path->probe_outstanding = false;
 	path->check_outstanding = false;
+	/* The last path is retried after each login. The manager tests the new connection. */
+	if (event->other_usable == 0)
+		path->needs_test = false;
 	path->retry_ms = path->config->retry_first_ms;
 	/*
 	 * Probe an admin-failed path too: it may have unacknowledged writes that only it can drain.
@@ -203,11 +206,7 @@ static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event 
 	if (rule->events & DSM_EVENT_NOT_OWNER) {
 		path_set_not_owner(path, event->now_ms);
 	} else if (path_io_result_fails(event) && dsm_path_in_service(path)) {
-		path_fail(path,
-			  rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE
-							      : DSM_PATH_REASON_IO_FAILED,
-			  event->now_ms);
-		path->rule = rule;
+		path_fail_under_io(path, event);
 	}
 	if ((rule->events & DSM_EVENT_PATH_ERROR) && path_flap_error(path, event->now_ms) &&
 	    path->state == DSM_PATH_USABLE)
@@ -217,6 +216,12 @@ static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event 
 
 static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 {
+	if (path->needs_test) {
+		if (path->state == DSM_PATH_FAILED) /* the check began before the failure */
+			return 0;
+		path->needs_test = false;
+		path_enter(path, DSM_PATH_VERIFYING, path->reason, now_ms);
+	}
 	path->not_owner = false;
 	if (!path->lun.port.alua)
 		path->lun.port.state = DSM_ALUA_OPTIMIZED;
@@ -252,7 +257,13 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 		path_set_not_owner(path, event->now_ms);
 		return on_flags(path, rule->events, event->now_ms);
 	}
-	if (rule->events & DSM_EVENT_ATTENTION) /* reported only once; the LUN is reachable */
+	if (event->test_failed && rule->action != DSM_ACTION_PG_REFRESH &&
+	    rule->action != DSM_ACTION_LUN_GONE) {
+		path_on_failed_test(path, event);
+		return on_flags(path, rule->events, event->now_ms);
+	}
+	if ((rule->events & DSM_EVENT_ATTENTION) &&
+	    !path->needs_test) /* reported only once; the LUN is reachable */
 		return on_good_check(path, event->now_ms) |
 		       on_flags(path, rule->events, event->now_ms);
 	if (rule->action == DSM_ACTION_PG_REFRESH)
@@ -322,6 +333,7 @@ static uint32_t on_admin_fail(struct dsm_path *path, uint64_t now_ms)
 static uint32_t on_admin_reinstate(struct dsm_path *path, uint64_t now_ms)
 {
 	path_flap_reset(path);
+	path->needs_test = false;
 	path->admin_failed = false;
 	if (path->state == DSM_PATH_MARGINAL) {
 		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
@@ -356,7 +368,7 @@ static uint32_t retry(struct dsm_path *path, uint64_t now_ms)
 		return request_probe(path, now_ms);
 	}
 	path_enter(path, DSM_PATH_VERIFYING, reason, now_ms);
-	return request_check(path);
+	return 0;
 }
 
 static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
@@ -364,7 +376,10 @@ static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
 	const unsigned int due = path_timer_pop_due(path, now_ms);
 	uint32_t todo = 0;
 
-	if (due & PATH_TIMER_RELEASE) {
+	if ((due & PATH_TIMER_RELEASE) && path->needs_test) {
+		path_set_marginal(path, path->reason, now_ms);
+		todo |= request_check(path);
+	} else if (due & PATH_TIMER_RELEASE) {
 		path_flap_reset(path);
 		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 	}
@@ -464,6 +479,8 @@ uint32_t dsm_path_handle(struct dsm_path *path, const struct dsm_path_event *eve
 	if (path->state == DSM_PATH_REMOVED || is_stale(path, event))
 		return 0;
 	todo = on_event(path, event);
+	if (path->state == DSM_PATH_VERIFYING)
+		todo |= request_check(path);
 	path->last_resort = path->state == DSM_PATH_MARGINAL && event->other_usable == 0;
 	path_poll_ownership(path, event);
 	path_timer_arm(path);

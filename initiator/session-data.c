@@ -148,6 +148,31 @@ static void append_data_out(struct iscsi_session *session, struct burst *burst)
 	burst->left_bytes -= bytes;
 }
 
+/* RFC 7143, 11.18. If the ring is full of Data-Out PDUs, those serve the same purpose. */
+void session_send_ping_data(struct iscsi_session *session, struct slot *slot)
+{
+	struct ring *ring = &session->ring;
+	struct cursor cursor = { 0 };
+	uint32_t left = slot->transfer.expected_bytes;
+
+	while (left > 0 && ring->entries[ENTRY_DATA] < ring->data_entries_max) {
+		struct entry *entry = ring_append(ring, ENTRY_DATA, slot_index(session, slot),
+						  ISCSI_BHS_BYTES);
+		const struct iscsi_nop_out pdu = {
+			.immediate = true,
+			.itt = ISCSI_TAG_NONE,
+			.ttt = ISCSI_TAG_NONE,
+			.cmd_sn = slot->cmd_sn,
+			.data_bytes = MIN_OF(left, session->negotiated_params.max_send_bytes),
+		};
+
+		iscsi_nop_out_encode(entry->header, &pdu);
+		ring_set_payload(session, entry, slot, cursor, pdu.data_bytes);
+		cursor_advance(&slot->buffers, &cursor, pdu.data_bytes);
+		left -= pdu.data_bytes;
+	}
+}
+
 void bursts_to_ring(struct iscsi_session *session)
 {
 	struct burst_queue *queue = &session->bursts;

@@ -451,6 +451,9 @@ void burst_append(struct iscsi_session *session, struct slot *slot, uint32_t ttt
 /** Discard the task's write data that is not yet in the ring. */
 void bursts_cancel(struct iscsi_session *session, struct slot *slot);
 
+/** Queue the NOP-Outs of iscsi_command.ping_data. Call before the command is queued. */
+void session_send_ping_data(struct iscsi_session *session, struct slot *slot);
+
 /** Convert bursts to Data-Out entries while the ring has space. */
 void bursts_to_ring(struct iscsi_session *session);
 

@@ -332,6 +332,8 @@ int iscsi_session_submit(struct iscsi_session *session, const struct iscsi_comma
 	fill_slot(session, slot, command);
 	if (command->direction == ISCSI_DIRECTION_WRITE)
 		immediate = queue_unsolicited(session, slot);
+	else if (UNLIKELY(command->ping_data))
+		session_send_ping_data(session, slot);
 	encode_command(session, slot, command, immediate);
 	session->counters.commands++;
 	if (task)

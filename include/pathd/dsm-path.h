@@ -37,6 +37,7 @@ enum dsm_path_reason {
 	DSM_PATH_REASON_PROBE_FAILED,   /* see ->error */
 	DSM_PATH_REASON_IO_FAILED,      /* an I/O command failed, see ->rule */
 	DSM_PATH_REASON_CHECK_FAILED,   /* periodic or recovery check failed, see ->rule */
+	DSM_PATH_REASON_TEST_FAILED,    /* the transfer test failed, see ->rule */
 	DSM_PATH_REASON_LUN_GONE,       /* the LUN is no longer mapped on this path */
 	DSM_PATH_REASON_GROUP_STANDBY,
 	DSM_PATH_REASON_GROUP_UNAVAILABLE, /* ALUA unavailable or offline */
@@ -85,6 +86,7 @@ struct dsm_path {
 	bool probe_again;                          /* the LUN may have changed during the probe */
 	bool admin_failed;
 	bool not_owner;    /* another controller owns the LUN; cleared by a successful read */
+	bool needs_test;   /* failed under I/O, and has not passed a transfer test since */
 	bool last_resort;  /* MARGINAL, but in service as no other path is usable */
 	uint32_t retry_ms; /* backoff before the next check */
 	enum dsm_path_state logged_state;   /* private: as of the last DO_LOG */
@@ -104,7 +106,7 @@ enum dsm_path_event_kind {
 	DSM_PATH_NEXUS_DOWN,
 	DSM_PATH_PROBE_DONE,   /* ->lun, ->nexus */
 	DSM_PATH_PROBE_FAILED, /* ->error, ->nexus */
-	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_lun, ->nexus */
+	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_lun, ->test_failed, ->nexus */
 	DSM_PATH_CHECK_RESULT,
 	DSM_PATH_IO_RESULT,     /* a command completed: ->rule, ->path_failed, ->nexus */
 	DSM_PATH_ALUA,          /* new RTPG data: ->port */
@@ -128,7 +130,8 @@ struct dsm_path_event {
 	int error;        /* positive errno */
 	bool path_failed; /* IO_RESULT: the data plane has already failed the path */
 	bool before_io;
-	bool other_lun; /* the check did not confirm the WWID of the path's LUN */
+	bool other_lun;   /* the check did not confirm the WWID of the path's LUN */
+	bool test_failed; /* the LUN is ready, and ->rule is the result of the transfer test */
 };
 
 /** Actions for the caller, as bits. If several are set, perform them in this order. */
@@ -137,7 +140,7 @@ enum dsm_path_todo {
 	DSM_PATH_DO_PROBE = 1 << 1,    /* run dsm_probe on ->nexus; send PROBE_DONE or _FAILED */
 	/*
 	 * Check that the LUN is ready and still matches ->lun, and, if ->not_owner, that reads
-	 * work. Send CHECK_RESULT.
+	 * work. If ->needs_test, also run a transfer test. Send CHECK_RESULT.
 	 */
 	DSM_PATH_DO_CHECK = 1 << 2,
 	DSM_PATH_DO_ADMIT = 1 << 3,  /* add it to the published table, with state and ->lun.port */

@@ -116,7 +116,12 @@ struct iscsi_command {
 	 */
 	uint64_t deadline_ms;
 	uint8_t timeout_class; /* 0 .. ISCSI_TIMEOUT_CLASSES - 1 */
-	void *cookie;          /* opaque; returned in events */
+	/**
+	 * For a read: first send the content of its buffers in NOP-Outs that request no response. TCP
+	 * delivers in order, so any response to the command shows that they have arrived.
+	 */
+	bool ping_data;
+	void *cookie; /* opaque; returned in events */
 };
 
 /**

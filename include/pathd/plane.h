@@ -219,6 +219,8 @@ struct plane_command {
 	bool is_probe;      /* part of a probe: a LUN change report starts no revalidation */
 	bool no_new_disk;   /* kernel: do not send it if that requires creating the disk */
 	bool through_sg;    /* kernel: send even a READ through sg, not through the block device */
+	bool ping_data;     /* engine: precede this read with NOP-Outs that carry as much data */
+	bool interrupted;   /* engine: an earlier attempt timed out with its connection */
 	void *data;
 	uint32_t data_length; /* bytes; 0 .. 1 MiB */
 	uint32_t timeout_ms;  /* 100 .. 600000 */

@@ -86,6 +86,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_PREVIOUS_NAME] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,
 		.emit = CONDITION_EMIT_NEVER, .unlisted = true,
 		.variant_of = CONDITION_PREVIOUS_SETTINGS),
+	[CONDITION_TRANSFER_BLOCKED] = ROW(LARGE_TRANSFERS_FAIL, WARNING,
+		.hint = "check that the MTU is the same on this host, the target and every switch "
+			"port between them; `pathctl ping` tests this"),
 
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
 		.hint = "restore a path to that LUN, run `pathctl lun attach` if it is detached, "

@@ -247,6 +247,12 @@ static const struct event_row rows[] = {
 	  "Session @PATHD_OBJECT@ repeatedly fails soon after login",
 	  "pathd reconnects with increasing delays. The message includes the last error. Check "
 	  "the network, including its MTU, and the log of the target." },
+	{ EVENT_LARGE_TRANSFERS_FAIL, NULL, NULL, "large-transfers-fail",
+	  "5d0c7be1a3f64e0b9c28d4f7716a90e3",
+	  "Session @PATHD_OBJECT@ completes small commands, but no large transfers",
+	  "The usual cause is an MTU mismatch: a switch port or a router drops large frames. A "
+	  "disk that hangs can have the same effect. pathd uses the session only for maps that "
+	  "have no other working path, and repeats the test with increasing delays." },
 	{ EVENT_INITIATOR_NAME_CONFLICT, NULL, NULL, "initiator-name-conflict",
 	  "a902546bf0974846b7dc3f3bb95e62f1",
 	  "Another host may be using the initiator name of session @PATHD_OBJECT@",

@@ -155,12 +155,14 @@ static void submit_command(struct worker *worker, struct link *link, struct call
 		.data_count = from->data_length ? 1 : 0,
 		.deadline_ms = call->deadline_ms,
 		.timeout_class = TIMEOUT_CLASS_CALL,
+		.ping_data = from->ping_data,
 	};
 
 	call->task = (struct link_task){
 		.done = on_done,
 		.lost = on_lost,
 		.bytes = from->data_length,
+		.interrupted = from->interrupted,
 	};
 	link_submit(worker, link, &call->task, &command);
 }

@@ -14,6 +14,7 @@
 #include "commands/internal.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
+#include "maps/transfer-test.h"
 
 /* ---- end of an event loop iteration ---- */
 
@@ -36,6 +37,7 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	lun_revalidate_run(manager);
 	map_settle_check(manager);
 	for (struct map *map; (map = maps_next_touched(manager));) {
+		transfer_test_start(map);
 		write_drains_reconcile_map(map);
 		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);

@@ -187,7 +187,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 
 /*
  * Returns whether the map has no usable path only because WWIDs or keys are being reread, as
- * happens after a LUN is added to the target.
+ * happens after a LUN is added to the target, or because a path awaits its first transfer test.
  */
 static bool awaits_revalidation(const struct map *map)
 {
@@ -199,6 +199,7 @@ static bool awaits_revalidation(const struct map *map)
 			return false;
 		found |= path->dsm.state == DSM_PATH_PROBING &&
 			 path->dsm.reason == DSM_PATH_REASON_IDENTITY_CHECK;
+		found |= !path_allows(path, PATH_HOLD_UNTESTED);
 		/* A port that has just become active may still have the attributes of standby. */
 		found |= path_allows(path, PATH_HOLDS_ACCESS) &&
 			 dsm_path_probe_pending(&path->dsm) &&

@@ -7,13 +7,26 @@
 #include "port-switch.h"
 #include "util/timer.h"
 
-/* A standby path counts as healthy, because the target has chosen that state. */
+/*
+ * A standby path counts as healthy, because the target has chosen that state. A new path does not
+ * degrade the map during its first transfer test.
+ */
+static bool is_healthy(const struct path *path)
+{
+	const enum manager_map_state state = path->map->status.state;
+	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
+
+	if (holds == PATH_HOLD_UNTESTED && path->nexus->transfer.state == TRANSFER_PENDING)
+		return state == MANAGER_MAP_NEW || state == MANAGER_MAP_OK;
+	return (!holds && !path->dsm.needs_test) || path->dsm.state == DSM_PATH_STANDBY;
+}
+
 static bool all_paths_healthy(const struct map *map)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (!path_allows(path, PATH_HOLDS_IO) && path->dsm.state != DSM_PATH_STANDBY)
+		if (!is_healthy(path))
 			return false;
 	return true;
 }

@@ -16,8 +16,8 @@ static bool is_probing(const struct manager *manager)
 
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus->number != 0 &&
-		    (nexus->state == MANAGER_SESSION_PROBING || !list_empty(&nexus->waiting) ||
-		     nexus->probes_running > 0))
+		    (nexus->state == MANAGER_SESSION_PROBING ||
+		     !list_empty(&nexus->probes.waiting) || nexus->probes.running > 0))
 			return true;
 	return false;
 }

@@ -325,13 +325,15 @@ bool path_event(struct path *path, struct dsm_path_event *event);
  */
 void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lun *lun,
 		   uint32_t events, const struct fault *fault);
-/**
- * Handles the result of a path check.
- * @rule: NULL for GOOD status
- * @different_lun: the LUN did not confirm the identity that the path has recorded
- */
+enum check_finding {
+	CHECK_SAME_LUN,    /* or there was no response */
+	CHECK_OTHER_LUN,   /* the WWID was not confirmed */
+	CHECK_TEST_FAILED, /* the LUN is ready, but the transfer test has failed */
+};
+
+/** Applies the result of a path check. @rule is NULL if all commands succeeded. */
 void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
-		   bool different_lun);
+		   enum check_finding finding);
 /** Checks the path now, if it is in service. */
 void path_check_now(struct path *path);
 /** Recomputes the path's timer after its configuration has changed. */

@@ -50,6 +50,7 @@ maps_lib = static_library(
     'task-check.c',
     'task-probe.c',
     'task.c',
+    'transfer-test.c',
   ),
   include_directories : daemon_includes,
   dependencies : manager_needs,

@@ -86,7 +86,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	nexus->since_us = wall_clock_us();
 	list_init(&nexus->node);
 	list_init(&nexus->paths);
-	list_init(&nexus->waiting);
+	list_init(&nexus->probes.waiting);
 	list_init(&nexus->checks.waiting);
 	list_init(&nexus->rechecks.waiting);
 	list_init(&nexus->skipped);
@@ -99,6 +99,12 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	list_append(&manager->maps->nexuses, &nexus->node);
 	manager->maps->nexuses_by_id[nexus->id] = nexus;
 	return 0;
+}
+
+static void stop_transfer_test(struct nexus *nexus)
+{
+	if (nexus->transfer.task)
+		task_orphan(take(nexus->transfer.task));
 }
 
 static void free_paths(struct nexus *nexus)
@@ -136,6 +142,7 @@ void nexus_clear(struct nexus *nexus)
 	nexus_adoption_end(nexus);
 	nexus_clear_missing(nexus);
 	skipped_luns_free(nexus);
+	stop_transfer_test(nexus);
 	free_paths(nexus);
 	lun_scan_stop(nexus);
 	lun_records_delete_transient(nexus);
@@ -216,6 +223,7 @@ void nexus_take_down(struct nexus *nexus)
 	struct path *after;
 
 	lun_scan_stop(nexus);
+	stop_transfer_test(nexus);
 	skipped_luns_stop(nexus);
 	lun_revalidate_stop(nexus);
 	list_for_each_safe(path, after, &nexus->paths, node) {
@@ -232,7 +240,7 @@ void nexus_take_down(struct nexus *nexus)
 		path_event(path, &event);
 	}
 	list_remove(&nexus->settled);
-	nexus->probes_running = 0;
+	nexus->probes.running = 0;
 	nexus->checks.outstanding = nexus->checks.timeouts = 0;
 	nexus->rechecks.outstanding = nexus->rechecks.timeouts = 0;
 	complete_rescan(nexus, NULL,
@@ -251,14 +259,26 @@ void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])
 		 count == 1 ? "" : "s", usable);
 }
 
+static bool awaits_transfer_test(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	if (nexus->state != MANAGER_SESSION_PROBING || nexus->transfer.state != TRANSFER_PENDING)
+		return false;
+	list_for_each(path, &nexus->paths, node)
+		if (path_is_testable(path))
+			return true;
+	return false;
+}
+
 void nexus_settle(struct nexus *nexus)
 {
 	char text[NEXUS_SUMMARY_SIZE];
 
 	nexus_place_skipped(nexus);
 	if (nexus->number == 0 || nexus->scan.task || nexus->scan.state == SCAN_NOT_DONE ||
-	    nexus->probes_running > 0 || nexus->skipped_luns.inquiries_pending > 0 ||
-	    !list_empty(&nexus->waiting))
+	    nexus->probes.running > 0 || nexus->skipped_luns.inquiries_pending > 0 ||
+	    !list_empty(&nexus->probes.waiting) || awaits_transfer_test(nexus))
 		return;
 	nexus_summarize(nexus, text);
 	nexus_clear_duplicates(nexus);

@@ -73,6 +73,36 @@ struct check_queue {
 	uint64_t responses; /* checks whose commands all got a response */
 };
 
+/** Limits the number of concurrent probes on a nexus; see task-probe.c. */
+struct probe_queue {
+	struct list waiting; /* paths that wait for a free slot */
+	unsigned int running;
+};
+
+enum transfer_state {
+	TRANSFER_PASSED,   /* or the connection is not the result of a login by this daemon */
+	TRANSFER_PENDING,  /* its active paths wait for the first result */
+	TRANSFER_UNPROVEN, /* they handle I/O only if no other path of their map has passed */
+};
+
+/** Whether a transfer test sends NOP-Outs with data, which a target might not tolerate. */
+enum ping_data {
+	PING_DATA_ON,
+	PING_DATA_PAUSED,  /* the target closed the previous connection during such a test */
+	PING_DATA_RETRIED, /* on again after the pause */
+	PING_DATA_OFF,     /* it happened again */
+};
+
+/** The transfer test of a connection. Only transfer-test.c changes this, except to stop it. */
+struct nexus_transfer {
+	enum transfer_state state;
+	enum ping_data ping_data;
+	struct task *task; /* NULL: no test is running */
+	uint32_t path_id;  /* the path that was tested last */
+	bool unanswered;   /* the last read on this connection has got no response */
+	uint32_t pause_ms; /* delay of the test after earlier ones have blocked the connection */
+};
+
 enum lun_scan_state {
 	SCAN_NOT_DONE, /* no scan has finished on this connection */
 	SCAN_UNLISTED, /* all scans on this connection have failed, or REPORT LUNS cannot be used */
@@ -152,11 +182,11 @@ struct nexus {
 	bool logout_exempt;      /* exempt from a logout of all sessions; valid inside logout.c */
 	struct list paths;
 	struct hash paths_by_lun;
-	struct list waiting; /* paths that wait for a free probe slot */
 	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */
 	struct list
 		settled; /* in manager->maps->settled_nexuses: probing finished in this iteration */
-	unsigned int probes_running;
+	struct probe_queue probes;
+	struct nexus_transfer transfer;
 	struct check_queue checks;
 	struct check_queue rechecks; /* for paths that have failed with a timeout */
 	uint64_t revalidation_seq;   /* latest revalidation generation of its target; see plane.h */
@@ -233,7 +263,7 @@ struct path {
 	struct list node; /* in nexus->paths */
 	struct event_origin origin;
 	struct hash_node by_lun;
-	struct list in_probe_queue; /* in nexus->waiting, or unlinked */
+	struct list in_probe_queue; /* in nexus->probes, or unlinked */
 	struct list in_map;         /* in map->paths; unlinked if ->map is NULL */
 	struct list skipped;        /* in nexus->skipped, or unlinked */
 	struct list probed; /* in manager->maps->probed_paths: probed in this loop iteration */

@@ -20,7 +20,7 @@ static unsigned int map_holds(const struct path *path)
 	return holds;
 }
 
-unsigned int path_holds(const struct path *path)
+static unsigned int own_holds(const struct path *path)
 {
 	const struct nexus *nexus = path->nexus;
 	const struct dsm_path *dsm = &path->dsm;
@@ -43,4 +43,33 @@ unsigned int path_holds(const struct path *path)
 	if (path->revalidation_seq < nexus->revalidation_seq)
 		holds |= PATH_HOLD_REVALIDATION;
 	return holds;
+}
+
+bool path_is_testable(const struct path *path)
+{
+	return (path->dsm.state == DSM_PATH_USABLE || path->dsm.state == DSM_PATH_MARGINAL) &&
+	       !(own_holds(path) & (PATH_HOLD_NO_MAP | PATH_HOLD_LOGOUT | PATH_HOLDS_COMMAND |
+				    PATH_HOLD_INACTIVE | PATH_HOLD_NO_SIZE));
+}
+
+unsigned int path_count_tested_siblings(const struct path *path)
+{
+	const struct path *other;
+	unsigned int count = 0;
+
+	if (!path->map)
+		return 0;
+	list_for_each(other, &path->map->paths, in_map)
+		count += other != path && other->nexus->transfer.state == TRANSFER_PASSED &&
+			 !(own_holds(other) & PATH_HOLDS_IO);
+	return count;
+}
+
+unsigned int path_holds(const struct path *path)
+{
+	const enum transfer_state state = path->nexus->transfer.state;
+	const bool untested = state != TRANSFER_PASSED && path_is_testable(path) &&
+			      (state == TRANSFER_PENDING || path_count_tested_siblings(path) > 0);
+
+	return own_holds(path) | (untested ? PATH_HOLD_UNTESTED : 0);
 }

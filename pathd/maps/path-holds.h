@@ -20,16 +20,17 @@ enum path_hold {
 	PATH_HOLD_NO_KEY = 1 << 9,
 	PATH_HOLD_REVALIDATION = 1 << 10, /* the data plane enforces this one; see plane.h */
 	PATH_HOLD_WRITE_DRAIN = 1 << 11,
+	PATH_HOLD_UNTESTED = 1 << 12, /* see enum transfer_state */
 
 	/* Any command, such as a pass-through command or a reservation command. */
 	PATH_HOLDS_COMMAND = PATH_HOLD_NO_SESSION | PATH_HOLD_UNVERIFIED,
 	/* Being reported as working. A standby path works. */
-	PATH_HOLDS_SERVICE = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_MISMATCH,
+	PATH_HOLDS_SERVICE = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_MISMATCH | PATH_HOLD_UNTESTED,
 	/* Reads and writes, as far as the target is concerned. */
 	PATH_HOLDS_ACCESS = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER,
 	/* Reads and writes of its map. A map without such a path has an outage. */
 	PATH_HOLDS_IO = PATH_HOLDS_ACCESS | PATH_HOLD_NO_SIZE | PATH_HOLD_MISMATCH |
-			PATH_HOLD_NO_KEY,
+			PATH_HOLD_NO_KEY | PATH_HOLD_UNTESTED,
 	/* Being enabled in the map's table. map-plan.c adds the rules for inactive port groups. */
 	PATH_HOLDS_TABLE = PATH_HOLDS_SERVICE | PATH_HOLD_NO_SESSION | PATH_HOLD_NOT_OWNER |
 			   PATH_HOLD_NO_KEY | PATH_HOLD_WRITE_DRAIN,
@@ -41,6 +42,12 @@ enum path_hold {
 
 /** Returns the mask of all reasons why @path handles no I/O. They are computed, never stored. */
 unsigned int path_holds(const struct path *path);
+
+/** Returns whether a transfer test can use @path: it is in a map and should accept reads. */
+bool path_is_testable(const struct path *path);
+
+/** Returns the number of other paths of its map that handle I/O and have passed the test. */
+unsigned int path_count_tested_siblings(const struct path *path);
 
 /** Returns whether none of the reasons in @mask applies to @path. */
 static inline bool path_allows(const struct path *path, unsigned int mask)

@@ -80,6 +80,8 @@ enum manager_path_state path_state(const struct path *path)
 {
 	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
 
+	if (holds == PATH_HOLD_UNTESTED)
+		return MANAGER_PATH_CHECKING;
 	if (holds && !(holds & PATH_HOLDS_ACCESS))
 		return holds & PATH_HOLD_MISMATCH ? MANAGER_PATH_FAILED : MANAGER_PATH_AWAITING_KEY;
 	if (path->dsm.state == DSM_PATH_USABLE && path_is_slow(path))
@@ -188,7 +190,7 @@ static bool handle(struct path *path, struct dsm_path_event *event)
 	uint32_t actions;
 
 	event->now_ms = manager_now_ms(path->nexus->manager);
-	event->other_usable = path->map ? (unsigned int)map_count_usable(path->map, path) : 0;
+	event->other_usable = path_count_tested_siblings(path);
 	actions = dsm_path_handle(&path->dsm, event);
 	if (path->map)
 		path->map->in_service += (size_t)dsm_path_in_service(&path->dsm) - was_in_service;
@@ -273,7 +275,7 @@ void path_free(struct path *path)
 {
 	if (path->probe) {
 		task_orphan(take(path->probe));
-		path->nexus->probes_running--;
+		path->nexus->probes.running--;
 	}
 	if (path->check)
 		task_orphan(take(path->check));
@@ -294,12 +296,12 @@ void path_free(struct path *path)
 
 void path_start_probes(struct nexus *nexus)
 {
-	size_t waiting = nexus->probes_running < PROBES_PER_NEXUS
-				 ? PROBES_PER_NEXUS - nexus->probes_running
+	size_t waiting = nexus->probes.running < PROBES_PER_NEXUS
+				 ? PROBES_PER_NEXUS - nexus->probes.running
 				 : 0;
 
-	for (; waiting > 0 && !list_empty(&nexus->waiting); waiting--)
-		task_probe(list_first(&nexus->waiting, struct path, in_probe_queue));
+	for (; waiting > 0 && !list_empty(&nexus->probes.waiting); waiting--)
+		task_probe(list_first(&nexus->probes.waiting, struct path, in_probe_queue));
 }
 
 /*
@@ -397,14 +399,16 @@ static bool triggers_revalidation(const struct path *path, const struct dsm_rule
 }
 
 void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
-		   bool different_lun)
+		   enum check_finding finding)
 {
+	const bool different_lun = finding == CHECK_OTHER_LUN;
 	const struct manager *manager = path->nexus->manager;
 	struct dsm_path_event event = {
 		.kind = DSM_PATH_CHECK_RESULT,
 		.nexus = nexus_number,
 		.rule = rule,
 		.other_lun = different_lun,
+		.test_failed = finding == CHECK_TEST_FAILED,
 	};
 	struct dsm_path_event reprobe = { .kind = DSM_PATH_IDENTITY_HINT, .nexus = nexus_number };
 

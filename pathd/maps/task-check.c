@@ -30,6 +30,7 @@ struct check_commands {
 	struct check_command page_83, page_80; /* sent only if the LUN provided them before */
 	size_t outstanding;                    /* outstanding commands */
 	bool is_recheck;                       /* queued in nexus->rechecks, not ->checks */
+	bool is_test;                          /* the read is a transfer test */
 	uint64_t sent_us;
 	uint64_t completions; /* count_completions() when the commands were sent */
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
@@ -242,7 +243,7 @@ static bool was_overtaken(const struct task *task, const struct dsm_rule *rule)
 	       count_completions(task) != task->check_commands->completions;
 }
 
-static void finish_check(struct task *task, const struct dsm_rule *rule, bool different_lun)
+static void finish_check(struct task *task, const struct dsm_rule *rule, enum check_finding finding)
 {
 	struct path *path = task->path;
 	const uint32_t nexus_number = task->number;
@@ -253,7 +254,7 @@ static void finish_check(struct task *task, const struct dsm_rule *rule, bool di
 	}
 	path->check = NULL;
 	task_free(task);
-	path_on_check(path, nexus_number, rule, different_lun);
+	path_on_check(path, nexus_number, rule, finding);
 }
 
 /* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
@@ -281,19 +282,19 @@ static void evaluate_check(struct task *task, const struct dsm_rule *rule)
 
 	if (rule &&
 	    (rule->transport != DSM_TRANSPORT_DELIVERED || rule->action == DSM_ACTION_LUN_GONE)) {
-		finish_check(task, rule, false);
+		finish_check(task, rule, CHECK_SAME_LUN);
 	} else if (was_lost(&check_commands->page_83)) {
-		finish_check(task, dsm_classify(&check_commands->page_83.outcome), false);
+		finish_check(task, dsm_classify(&check_commands->page_83.outcome), CHECK_SAME_LUN);
 	} else if (was_lost(&check_commands->page_80)) {
-		finish_check(task, dsm_classify(&check_commands->page_80.outcome), false);
+		finish_check(task, dsm_classify(&check_commands->page_80.outcome), CHECK_SAME_LUN);
 	} else if (!is_same_lun(task)) {
-		finish_check(task, rule, true);
+		finish_check(task, rule, CHECK_OTHER_LUN);
 	} else if (task->revalidation_seq != task->nexus->revalidation_seq &&
 		   ++task->rounds < ROUNDS_MAX) {
 		enqueue_check(task);
 	} else {
 		path_confirm_wwid(task->path, task->revalidation_seq, task->wwid_check_seq);
-		finish_check(task, rule, false);
+		finish_check(task, rule, CHECK_SAME_LUN);
 	}
 }
 
@@ -303,26 +304,20 @@ static bool apply_rule(struct task *task, const struct dsm_rule *rule)
 	return !path_on_rule(task->path, task->number, rule, false);
 }
 
-/*
- * A controller that does not own the LUN accepts all commands except reads and writes. The kernel
- * does not report why it failed a path, so that may have been the cause.
- */
-static bool may_be_non_owner(const struct dsm_path *dsm)
-{
-	return dsm->not_owner || (dsm->state == DSM_PATH_VERIFYING && dsm->rule &&
-				  dsm->rule->transport == DSM_TRANSPORT_PATH_FAILED);
-}
-
 /* A READ needs a block that fits the buffer, and normally an active ALUA state. */
 static bool wants_read(const struct path *path)
 {
 	const struct dsm_geometry *geometry = &path->dsm.lun.geometry;
 	const enum policy_access access = path_access(path);
 
-	if (!path->map || geometry->capacity_blocks == 0 ||
-	    geometry->block_bytes > DSM_PROBE_DATA_MAX)
+	if (!path->map || geometry->capacity_blocks == 0)
 		return false;
-	return may_be_non_owner(&path->dsm) ||
+	if (path->dsm.needs_test)
+		return true;
+	if (geometry->block_bytes > DSM_PROBE_DATA_MAX)
+		return false;
+	/* A controller that does not own the LUN accepts all commands except reads and writes. */
+	return path->dsm.not_owner ||
 	       (path->map->config->verify_with == CONFIG_VERIFY_READ &&
 		(access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED));
 }
@@ -333,12 +328,19 @@ static void send_read(struct task *task)
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
 
-	if (!task->buffer)
-		task->buffer = task_buffer_new(DSM_PROBE_DATA_MAX);
+	task->check_commands->is_test = task->path->dsm.needs_test;
+	free(task->buffer);
+	task->buffer = task_buffer_new(task->check_commands->is_test ? TRANSFER_BUFFER_BYTES
+								     : DSM_PROBE_DATA_MAX);
 	if (!task->buffer) {
 		evaluate_check(task, NULL);
 		return;
 	}
+	if (task->check_commands->is_test) {
+		task_send_transfer_test(task, task->path);
+		return;
+	}
+	task->command.ping_data = false;
 	task_execute(task, task->path->lun, cdb, (uint8_t)length, geometry->block_bytes,
 		     task_timeout_ms(task));
 }
@@ -355,17 +357,28 @@ static bool is_lun_response(const struct dsm_outcome *outcome, const struct dsm_
 	       rule->action == DSM_ACTION_RETRY_OTHER;
 }
 
+/* An error about the request itself, such as a medium error, shows that the path works. */
+static void on_test(struct task *task, const struct dsm_rule *rule)
+{
+	if (rule->action == DSM_ACTION_OK || rule->then == DSM_ACTION_CALLER)
+		evaluate_check(task, NULL);
+	else if ((rule->events & DSM_EVENT_ATTENTION) && apply_rule(task, rule))
+		return;
+	else
+		finish_check(task, rule, CHECK_TEST_FAILED);
+}
+
 static void on_read(struct task *task, const struct plane_result *result)
 {
 	const struct dsm_rule *rule;
 	struct dsm_outcome outcome;
 
-	task_read_outcome(result, &outcome);
-	if (outcome.transport == DSM_TRANSPORT_DELIVERED && result->status == SCSI_GOOD &&
-	    result->transferred < task->command.data_length)
-		outcome.transport = DSM_TRANSPORT_CORRUPT;
+	task_read_transfer_outcome(task, result, &outcome);
 	rule = dsm_classify(&outcome);
-	evaluate_check(task, is_lun_response(&outcome, rule) ? NULL : rule);
+	if (task->check_commands->is_test)
+		on_test(task, rule);
+	else
+		evaluate_check(task, is_lun_response(&outcome, rule) ? NULL : rule);
 }
 
 /* A status such as BUSY or TASK SET FULL neither confirms nor contradicts the WWID. */
@@ -418,7 +431,7 @@ static void on_all_completed(struct task *task)
 	else if (step.at_ms <= retry_context.now_ms)
 		enqueue_check(task);
 	else if (!task_sleep_until(task, step.at_ms))
-		finish_check(task, rule, false);
+		finish_check(task, rule, CHECK_SAME_LUN);
 }
 
 static const struct task_ops check_ops = { .step = on_read, .tick = enqueue_check };
@@ -432,7 +445,7 @@ void task_check(struct path *path)
 	if (path->membership == PATH_UNMANAGED) { /* a local disk of the host: do not wake it up */
 		path_confirm_wwid(path, path->nexus->revalidation_seq,
 				  path->nexus->manager->maps->wwid_check_seq);
-		path_on_check(path, path->nexus->number, NULL, false);
+		path_on_check(path, path->nexus->number, NULL, CHECK_SAME_LUN);
 		return;
 	}
 	task = task_new(path->nexus, &check_ops);

@@ -24,7 +24,7 @@ static void finish_probe(struct task *task, const struct fault *fault)
 	path->probe = NULL;
 	if (!fault)
 		path_confirm_wwid(path, task->revalidation_seq, task->wwid_check_seq);
-	nexus->probes_running--;
+	nexus->probes.running--;
 	task_orphan(task); /* commands that were sent ahead may still be outstanding */
 	path_on_probe(path, nexus_number, &lun, events, fault);
 	path_start_probes(nexus);
@@ -189,13 +189,13 @@ void task_probe(struct path *path)
 
 	if (path->probe) {
 		task_orphan(take(path->probe));
-		nexus->probes_running--;
+		nexus->probes.running--;
 	}
 	list_remove(&path->in_probe_queue);
-	list_append(&nexus->waiting, &path->in_probe_queue);
+	list_append(&nexus->probes.waiting, &path->in_probe_queue);
 	if (nexus->number == 0)
 		return;
-	if (nexus->probes_running >= PROBES_PER_NEXUS) {
+	if (nexus->probes.running >= PROBES_PER_NEXUS) {
 		map_settle_begin(nexus->manager);
 		return;
 	}
@@ -205,7 +205,7 @@ void task_probe(struct path *path)
 	list_remove(&path->in_probe_queue);
 	path->probe = task;
 	task->path = path;
-	nexus->probes_running++;
+	nexus->probes.running++;
 	config.register_first = nexus->manager->setup.config->reservation.use;
 	config.management_luns = nexus->manager->setup.config->claim.management_luns;
 	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;

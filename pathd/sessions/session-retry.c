@@ -13,6 +13,7 @@
 #include "pathd/cause.h"
 #include "sessions.h"
 #include "util/timer.h"
+#include "maps/transfer-test.h"
 
 /* our limit for the flapping delay while I/O waits for the session */
 #define LAST_PATH_DELAY_MAX_MS 500
@@ -270,6 +271,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->link.interface[0] = '\0';
 	/* Even a logout may have interrupted slow writes. */
 	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
+	transfer_test_on_down(&session->nexus, reason);
 	nexus_take_down(&session->nexus);
 	/*
 	 * If a drain is possible, the session logs in once more to drain its writes before it is

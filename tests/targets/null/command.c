@@ -151,8 +151,10 @@ static void on_nop(struct target *target, struct connection *connection, const u
 {
 	uint8_t *bhs;
 
-	if (get32(request + AT_ITT) == UNUSED_TAG)
+	if (get32(request + AT_ITT) == UNUSED_TAG) {
+		connection->text.in_bytes = 0;
 		return;
+	}
 	bhs = response(target, connection, NOP_IN, request);
 	memcpy(bhs + AT_LUN, request + AT_LUN, 8);
 	put32(bhs + AT_TTT, UNUSED_TAG);

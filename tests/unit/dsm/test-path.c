@@ -25,6 +25,7 @@ enum feed {
 	CHECK_GOOD,
 	CHECK,       /* number: SENSE() */
 	CHECK_OTHER, /* the check did not confirm the same LUN */
+	TEST_FAILED, /* the transfer test of a check failed; number: SENSE() */
 	CHECK_NOW,
 	IO_RESULT, /* number: SENSE() */
 	IO_FAILED, /* likewise, and the data plane has failed the path */
@@ -235,6 +236,35 @@ static const struct row rows[] = {
 	    { 0, TICK_AT_WAKE, 500, DO(CHECK), S(VERIFYING), Y(CHECK_FAILED) },
 	    { 3, CHECK, SENSE(2, 4, 0), 0, S(FAILED), Y(CHECK_FAILED) },
 	    { 0, TICK_AT_WAKE, 1000, DO(CHECK), S(VERIFYING), Y(CHECK_FAILED) } } },
+	{ "neither an earlier check nor a new login replaces the transfer test",
+	  1,
+	  { START,
+	    { 0, CHECK_NOW, 0, DO(CHECK), S(USABLE), Y(NONE) },
+	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 1, CHECK_GOOD, 0, 0, S(FAILED), Y(IO_FAILED) },
+	    { 10, NEXUS_DOWN, 0, DO(LOG), S(DOWN), Y(NEXUS_LOST) },
+	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
+	    { 1, PROBE_DONE, LUN, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
+	    { 9000, TEST_FAILED, SENSE(2, 8, 0), DO(LOG), S(FAILED), Y(TEST_FAILED) } } },
+	{ "path that keeps failing under I/O returns later each time",
+	  1,
+	  { START,
+	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
+	    { 1, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
+	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 0, TICK_AT_WAKE, 500, DO(CHECK), S(VERIFYING), Y(IO_FAILED) } } },
+	{ "last path is retried 3 s after its failure, even if the transfer test fails",
+	  0,
+	  { START,
+	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
+	    { 2749, TEST_FAILED, SENSE(2, 8, 0), DO(LOG), S(FAILED), Y(TEST_FAILED) },
+	    { 0, TICK_AT_WAKE, 500, DO(CHECK), S(VERIFYING), Y(TEST_FAILED) },
+	    { 0, TEST_FAILED, SENSE(2, 8, 0), DO(ADMIT) | DO(LOG), S(MARGINAL), Y(TEST_FAILED) },
+	    { 10, OTHERS, 1, DO(WITHDRAW), S(MARGINAL), Y(TEST_FAILED) },
+	    { 60000, TICK, 0, DO(CHECK), S(MARGINAL), Y(TEST_FAILED) },
+	    { 1, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "lost command changes nothing until the nexus loss is reported",
 	  1,
 	  { START,
@@ -461,6 +491,7 @@ static const enum dsm_path_event_kind kinds[] = {
 	[CHECK_GOOD] = DSM_PATH_CHECK_RESULT,
 	[CHECK] = DSM_PATH_CHECK_RESULT,
 	[CHECK_OTHER] = DSM_PATH_CHECK_RESULT,
+	[TEST_FAILED] = DSM_PATH_CHECK_RESULT,
 	[CHECK_NOW] = DSM_PATH_CHECK_NOW,
 	[IO_RESULT] = DSM_PATH_IO_RESULT,
 	[IO_FAILED] = DSM_PATH_IO_RESULT,
@@ -486,9 +517,10 @@ struct fixture {
 
 static uint32_t feed(struct fixture *fixture, const struct step *step)
 {
-	const bool has_rule = step->feed == CHECK || step->feed == IO_RESULT ||
-			      step->feed == IO_FAILED || step->feed == IO_LOST ||
-			      step->feed == IO_TIMEOUT || step->feed == IO_KERNEL_FAIL;
+	const bool has_rule = step->feed == CHECK || step->feed == TEST_FAILED ||
+			      step->feed == IO_RESULT || step->feed == IO_FAILED ||
+			      step->feed == IO_LOST || step->feed == IO_TIMEOUT ||
+			      step->feed == IO_KERNEL_FAIL;
 	const struct dsm_lun lun = sample_lun((enum sample)step->number);
 	const struct dsm_port port = { .alua = true, .state = (enum dsm_alua_state)step->number };
 	struct dsm_path_event event = {
@@ -501,6 +533,7 @@ static uint32_t feed(struct fixture *fixture, const struct step *step)
 		.rule = has_rule ? rule_of(step->feed, step->number) : NULL,
 		.error = step->number,
 		.path_failed = step->feed == IO_FAILED,
+		.test_failed = step->feed == TEST_FAILED,
 		.before_io = step->feed == HINT && step->number,
 		.other_lun = step->feed == CHECK_OTHER,
 	};

@@ -363,6 +363,38 @@ static void ahs_from_target_is_skipped(void **state)
 		}
 }
 
+static void ping_data_precedes_read_in_immediate_nop_outs(void **state)
+{
+	struct peer *peer = peer_with(true, true);
+	const uint32_t bytes = peer_negotiated().parameters.max_send_data_segment_length + 512;
+	const struct iovec iov = { buffer, bytes };
+	const struct iscsi_command command = {
+		.cdb = (const uint8_t[16]){ 0x88 },
+		.cdb_bytes = 16,
+		.direction = ISCSI_DIRECTION_READ,
+		.expected_bytes = bytes,
+		.data = &iov,
+		.data_count = 1,
+		.ping_data = true,
+	};
+	uint32_t task;
+
+	assert_int_equal(iscsi_session_submit(peer->session, &command, &task), 0);
+	peer_flush(peer);
+	assert_int_equal(peer->pdu_count, 3);
+	assert_int_equal(peer->pdus[0].data_bytes + peer->pdus[1].data_bytes, bytes);
+	for (size_t i = 0; i < 2; i++) {
+		assert_int_equal(peer->pdus[i].bhs[0], 0x40 | ISCSI_OPCODE_NOP_OUT);
+		assert_int_equal(get_be32(peer->pdus[i].bhs + 16), ISCSI_TAG_NONE);
+		assert_memory_equal(peer->pdus[i].bhs + 24, peer->pdus[2].bhs + 24, 4); /* CmdSN */
+	}
+	peer_response(peer, (struct peer_response){
+				    .itt = task, .status = 8, .flags = 2, .residual = bytes });
+	assert_int_equal(peer_deliver(peer), 0);
+	assert_int_equal(iscsi_session_outstanding(peer->session), 0);
+	peer_free(peer);
+}
+
 int main(void)
 {
 	struct CMUnitTest tests[64] = {
@@ -375,8 +407,9 @@ int main(void)
 		cmocka_unit_test(long_sense_is_truncated),
 		cmocka_unit_test(target_failure_has_separate_outcome),
 		cmocka_unit_test(ahs_from_target_is_skipped),
+		cmocka_unit_test(ping_data_precedes_read_in_immediate_nop_outs),
 	};
-	size_t count = 9;
+	size_t count = 10;
 
 	for (size_t i = 0; i < ARRAY_SIZE(damages); i++)
 		tests[count++] = (struct CMUnitTest){ .name = damages[i].name,

@@ -278,7 +278,16 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 	} else if (command->cdb[0] == SCSI_MODE_SENSE_6 || command->cdb[0] == SCSI_MODE_SENSE_10) {
 		length = mode_sense(view, data);
 	} else if (command->cdb[0] == SCSI_READ_16) {
-		fixture->reads += !command->ordered;
+		const bool tests_login = command->through_sg && command->data_length > 9216;
+
+		fixture->reads += !command->ordered && !tests_login;
+		if (view->offline_luns >> (command->lun >> 48 & 31) & 1) {
+			sense(result, 2, 0x08, 0);
+			return;
+		}
+		result->status = view->read_status;
+		if (result->status != SCSI_GOOD)
+			return;
 		if (fixture->foreign & 1U << command->session_id) {
 			sense(result, 5, 0x94, 1);
 			return;
@@ -293,7 +302,8 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 			sense(result, 3, 0x11, 0);
 			return;
 		}
-		length = 512;
+		result->transferred = command->data_length;
+		return;
 	} else if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10) {
 		if (fixture->foreign & 1U << command->session_id)
 			sense(result, 5, 0x94, 1);
@@ -484,6 +494,14 @@ static void execute(struct plane *plane, struct plane_command *command)
 	    (plane->fixture->flushes_hang & 1U << command->session_id)) {
 		plane->fixture->flushes_out |= 1U << command->session_id;
 		return;
+	}
+	if (command->cdb[0] == SCSI_READ_16 && command->data_length > 9216) {
+		struct fixture_view *view = &plane->fixture->views[command->session_id];
+
+		view->transfer_tests++;
+		view->ping_data = command->ping_data;
+		if (view->drops_large_frames)
+			return;
 	}
 	if (plane->fixture->reads_wait && command->cdb[0] == SCSI_READ_16)
 		return;

@@ -185,6 +185,7 @@ foreach name : [
   'manager-arrays',
   'manager-slow-paths',
   'manager-switch',
+  'manager-transfer',
   'manager-luns',
   'manager-routes',
   'manager-config',

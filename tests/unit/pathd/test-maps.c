@@ -47,7 +47,6 @@ static struct {
 	unsigned int used;             /* minor that is used directly, bypassing the map, or 0 */
 	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;           /* minor that another program's map holds, or 0 */
-	atomic_uint reads;             /* completed by each device */
 	atomic_bool busy;              /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };

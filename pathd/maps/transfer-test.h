@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The transfer test of a new connection. PATH_HOLD_UNTESTED keeps I/O off its paths. */
+#pragma once
+
+#include "maps.h"
+
+/** Requires a test of the connection that has just logged in. Call before nexus_bring_up(). */
+void transfer_test_on_login(struct nexus *nexus);
+
+/** Starts the test for each connection that needs one and has a testable path in @map. */
+void transfer_test_start(struct map *map);
+
+/** Records whether the test may have caused the connection's failure. */
+void transfer_test_on_down(struct nexus *nexus, enum plane_down reason);

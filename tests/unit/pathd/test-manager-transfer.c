@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests the transfer test after a login and after an I/O failure, with both data planes. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "pathd/scsi-cdb.h"
+
+#include "manager-fixture-planes.h"
+
+static void run_for(struct fixture *fixture, uint64_t ms)
+{
+	const uint64_t end_us = now_us(fixture) + ms * 1000;
+
+	RUN_UNTIL(fixture, now_us(fixture) >= end_us);
+}
+
+static bool is_enabled(struct fixture *fixture, uint32_t session_id)
+{
+	return fixture_map_path(fixture_map(fixture, NULL), session_id) != NULL;
+}
+
+static void add_luns(struct fixture *fixture, uint8_t count)
+{
+	for (uint8_t i = 1; i < count; i++)
+		fixture->luns[i] =
+			(struct fixture_lun){ .present = true, .naa = 100 + i, .blocks = 2048 };
+}
+
+static void fail_under_io(struct fixture *fixture, uint32_t session_id)
+{
+	const struct fixture_map *map = fixture_map(fixture, NULL);
+	const struct plane_path *path = fixture_map_path(map, session_id);
+
+	fixture->events->path_io_result(fixture->manager, map->id, path->path_id, path->nexus,
+					dsm_classify_sense(2, 0x08, 0), true);
+	RUN_UNTIL(fixture, !is_enabled(fixture, session_id));
+}
+
+/* Loses the connection, and waits until the next one has sent its test. */
+static void reconnect(struct fixture *fixture, uint32_t session_id, enum plane_down reason)
+{
+	const unsigned int tests = fixture->views[session_id].transfer_tests;
+
+	fixture->no_unacked_writes = true;
+	fixture_lose(fixture, session_id, reason);
+	RUN_UNTIL(fixture, fixture->views[session_id].transfer_tests > tests);
+}
+
+static void login_sends_one_test_per_session(void **state)
+{
+	struct fixture *fixture = *state;
+
+	add_luns(fixture, 16);
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(status_of(fixture).paths_usable, 16 * FIXTURE_PORTALS);
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++) {
+		assert_int_equal(fixture->views[id].transfer_tests, 1);
+		assert_true(fixture->views[id].ping_data);
+	}
+}
+
+static void blocked_connection_gets_no_io_until_it_passes(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[2].drops_large_frames = true;
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(published_paths(fixture), 3);
+	for (int i = 0; i < 2; i++) {
+		reconnect(fixture, 2, PLANE_DOWN_TIMEOUT);
+		run_for(fixture, 2000);
+		assert_false(is_enabled(fixture, 2));
+	}
+	assert_int_equal(events_named(fixture, "large-transfers-fail"), 1);
+	assert_int_equal(status_of(fixture).conditions[EVENT_LARGE_TRANSFERS_FAIL], 1);
+	fixture->views[2].drops_large_frames = false;
+	reconnect(fixture, 2, PLANE_DOWN_TIMEOUT);
+	RUN_UNTIL(fixture, is_enabled(fixture, 2));
+	assert_int_equal(status_of(fixture).conditions[EVENT_LARGE_TRANSFERS_FAIL], 0);
+}
+
+static void untested_path_is_used_while_no_other_has_passed(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[1].drops_large_frames = true;
+	fixture->no_unacked_writes = true;
+	fixture_log_in(fixture, NULL);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		take_down(fixture, id);
+	assert_true(is_enabled(fixture, 1));
+	bring_up(fixture, 2);
+	assert_false(is_enabled(fixture, 1));
+}
+
+static void refused_read_passes(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[1].read_status = SCSI_RESERVATION_CONFLICT;
+	fixture->reads_fail = true;
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(published_paths(fixture), 4);
+	for (uint32_t id = 1; id <= 2; id++) {
+		fail_under_io(fixture, id);
+		RUN_UNTIL(fixture, is_enabled(fixture, id));
+		assert_int_equal(fixture->views[id].transfer_tests, 2);
+	}
+}
+
+static void standby_path_is_not_tested(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->alua = true;
+	fixture->alua_states[4] = 2;
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(fixture->views[4].transfer_tests, 0);
+	assert_string_equal(fixture_map_field(fixture, "state"), "ok");
+}
+
+static void failing_lun_does_not_disable_other_luns(void **state)
+{
+	struct fixture *fixture = *state;
+
+	add_luns(fixture, 3);
+	fixture_log_in(fixture, NULL);
+	fixture->views[1].offline_luns = 1 << 0 | 1 << 1;
+	reconnect(fixture, 1, PLANE_DOWN_RESET);
+	run_for(fixture, 10000);
+	assert_int_equal(status_of(fixture).paths_usable, 3 * FIXTURE_PORTALS - 2);
+}
+
+static void ping_data_is_omitted_if_the_target_closes_the_connection(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_view *view = &fixture->views[1];
+
+	fixture_log_in(fixture, NULL);
+	for (int i = 0; i < 2; i++) {
+		view->drops_large_frames = true;
+		reconnect(fixture, 1, PLANE_DOWN_RESET);
+		assert_true(view->ping_data);
+		view->drops_large_frames = false;
+		reconnect(fixture, 1, PLANE_DOWN_RESET);
+		assert_false(view->ping_data);
+		RUN_UNTIL(fixture, is_enabled(fixture, 1));
+	}
+	reconnect(fixture, 1, PLANE_DOWN_RESET);
+	assert_false(view->ping_data);
+	assert_int_equal(events_named(fixture, "large-transfers-fail"), 0);
+}
+
+static void failed_path_returns_only_when_reads_work(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	fixture->views[1].read_status = SCSI_BUSY;
+	fail_under_io(fixture, 1);
+	run_for(fixture, 20000);
+	assert_false(is_enabled(fixture, 1));
+	assert_in_range(fixture->views[1].transfer_tests, 5, 10);
+	fixture->views[1].read_status = SCSI_GOOD;
+	RUN_UNTIL(fixture, is_enabled(fixture, 1));
+}
+
+static void last_path_is_retried_although_its_test_fails(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++) {
+		fixture->views[id].offline_luns = 1;
+		fail_under_io(fixture, id);
+	}
+	run_for(fixture, 2000);
+	assert_string_equal(fixture_map_field(fixture, "state"), "queueing");
+	RUN_UNTIL(fixture, published_paths(fixture) > 0);
+	run_for(fixture, 10000);
+	assert_int_equal(published_paths(fixture), 1);
+	assert_string_equal(fixture_map_field(fixture, "state"), "degraded");
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		fixture->views[id].offline_luns = 0;
+	fixture_run(fixture, has_four_live_paths);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		BOTH_PLANES(login_sends_one_test_per_session),
+		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
+		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
+		BOTH_PLANES(refused_read_passes),
+		BOTH_PLANES(standby_path_is_not_tested),
+		BOTH_PLANES(failing_lun_does_not_disable_other_luns),
+		ENGINE_ROW(ping_data_is_omitted_if_the_target_closes_the_connection),
+		BOTH_PLANES(failed_path_returns_only_when_reads_work),
+		BOTH_PLANES(last_path_is_retried_although_its_test_fails),
+	};
+
+	return cmocka_run_group_tests_name("manager: transfer test", tests, NULL, NULL);
+}
