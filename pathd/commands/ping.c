@@ -11,13 +11,23 @@
 #include <time.h>
 
 #include "base/cleanup.h"
+#include "connect/mtu-probe.h"
 #include "host/interface.h"
 #include "internal.h"
 
 struct ping {
 	struct list node; /* in manager->operations->pings */
-	struct login_driver *driver;
+	struct sd_event *event;
+	struct login_driver *driver; /* NULL after the login */
+	struct mtu_probe *probe;     /* follows the login */
 	uint64_t begun_us;
+	char from[PLANE_INTERFACE_SIZE];
+	/* The result of the login. */
+	uint64_t time_us;
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	char local[LOGIN_LOCAL_SIZE];
+	char interface[IF_NAMESIZE];
+	struct fault refusal;
 	manager_ping_fn done;
 	void *owner;
 };
@@ -38,6 +48,7 @@ void pings_free(struct manager *manager)
 
 	list_for_each_safe(ping, after, &manager->operations->pings, node) {
 		login_driver_cancel(ping->driver);
+		mtu_probe_cancel(ping->probe);
 		list_remove(&ping->node);
 		free(ping);
 	}
@@ -51,25 +62,54 @@ static bool is_refusal(const struct fault *fault)
 	       fault->cause == CAUSE_DIGEST_NEGOTIATION_FAILED;
 }
 
-static void on_login(void *owner, const struct login_result *result)
+static void on_probed(void *owner, uint32_t lost_bytes)
 {
 	cleanup(freep) struct ping *ping = owner;
-	char portal[ISCSI_ADDRESS_TEXT_SIZE];
-	const struct manager_ping_result outcome = {
-		.portal = iscsi_address_format(&result->address, false, portal),
-		.time_us = now_us() - ping->begun_us,
-		.local = result->local,
-		.interface = result->interface,
-		.refusal = result->fault ? result->fault->text : "",
+	const struct manager_ping_result result = {
+		.portal = ping->portal,
+		.time_us = ping->time_us,
+		.local = ping->local,
+		.interface = ping->interface,
+		.refusal = ping->refusal.text,
+		.lost_segment_bytes = lost_bytes,
 	};
 
 	list_remove(&ping->node);
+	ping->done(ping->owner, &result, NULL);
+}
+
+static bool is_local(const union resolve_address *peer)
+{
+	char interface[IF_NAMESIZE];
+
+	interface_to(peer, interface);
+	return strcmp(interface, "lo") == 0;
+}
+
+static void on_login(void *owner, const struct login_result *result)
+{
+	struct ping *ping = owner;
+
+	ping->driver = NULL;
+	ping->time_us = now_us() - ping->begun_us;
 	if (result->fd >= 0)
 		close(result->fd);
-	if (result->fault && !is_refusal(result->fault))
+	if (result->fault && !is_refusal(result->fault)) {
+		list_remove(&ping->node);
 		ping->done(ping->owner, NULL, result->fault);
-	else
-		ping->done(ping->owner, &outcome, NULL);
+		free(ping);
+		return;
+	}
+	if (result->fault)
+		ping->refusal = *result->fault;
+	iscsi_address_format(&result->address, false, ping->portal);
+	memcpy(ping->local, result->local, sizeof(ping->local));
+	memcpy(ping->interface, result->interface, sizeof(ping->interface));
+	if (!is_local(&result->peer))
+		ping->probe = mtu_probe_start(ping->event, &result->peer, ping->from, on_probed,
+					      ping);
+	if (!ping->probe)
+		on_probed(ping, 0);
 }
 
 static int make_plan(struct manager *manager, const char *portal, const char *from,
@@ -104,7 +144,13 @@ int manager_ping(struct manager *manager, const char *portal, const char *from,
 
 	if (!ping)
 		return fault_set(fault, -ENOMEM, "cannot start the ping: out of memory");
-	*ping = (struct ping){ .begun_us = now_us(), .done = done, .owner = owner };
+	*ping = (struct ping){
+		.event = manager->setup.event,
+		.begun_us = now_us(),
+		.done = done,
+		.owner = owner,
+	};
+	snprintf(ping->from, sizeof(ping->from), "%s", from ? from : "");
 	if (make_plan(manager, portal, from, &plan, fault) < 0 ||
 	    login_driver_start(manager->setup.event, manager->setup.pool, &plan, on_login, ping,
 			       &ping->driver, fault) < 0)

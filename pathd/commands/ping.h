@@ -8,11 +8,12 @@
 #include "commands.h"
 
 struct manager_ping_result {
-	const char *portal;    /* the portal that responded; differs after a redirect */
-	uint64_t time_us;      /* for name lookup, connect and login */
-	const char *local;     /* local address; "" if the login was rejected */
-	const char *interface; /* outgoing interface; "" if rejected or unknown */
-	const char *refusal;   /* why the login was rejected; "": accepted */
+	const char *portal;          /* the portal that responded; differs after a redirect */
+	uint64_t time_us;            /* for name lookup, connect and login */
+	const char *local;           /* local address; "" if the login was rejected */
+	const char *interface;       /* outgoing interface; "" if rejected or unknown */
+	const char *refusal;         /* why the login was rejected; "": accepted */
+	uint32_t lost_segment_bytes; /* TCP segments of this size do not arrive; 0: they do */
 };
 
 /** @fault is set if there was no iSCSI response. Otherwise @result is valid during the call. */

@@ -140,6 +140,8 @@ static void report(struct login_driver *driver)
 	TRACE_6(login_end, &driver->plan.target_name[0], &driver->address.host[0],
 		driver->address.port, driver->began_ms, -driver->fault.code,
 		&driver->fault.text[0]);
+	if (driver->link.address_next > 0)
+		result.peer = *current_address(driver);
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
 		result.no_response = !driver->tcp_connected && is_no_response(driver->fault.code);
@@ -147,7 +149,6 @@ static void report(struct login_driver *driver)
 		result.unanswered = driver->slow && driver->fault.code == -ETIMEDOUT;
 	} else {
 		cache_host_address(driver);
-		result.peer = *current_address(driver);
 		describe_local(driver->link.fd, result.local);
 		interface_of(driver->link.fd, result.interface);
 		result.negotiated = iscsi_login_negotiated(driver->login);

@@ -80,7 +80,7 @@ struct login_result {
 	bool connected;   /* failed after a TCP connection was established */
 	bool unanswered;  /* failed because the login timed out on that connection */
 	struct iscsi_address address; /* final address, after redirects */
-	union resolve_address peer;   /* final address, numeric; zeroed on failure */
+	union resolve_address peer; /* the address that was tried last; zeroed if there was none */
 	bool redirected;
 	bool ipsec; /* the socket is pinned to IPsec */
 	bool moved; /* permanent redirect (status 0102): use moved_to next time */

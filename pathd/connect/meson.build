@@ -14,6 +14,7 @@ connect_lib = static_library(
     'login-driver.c',
     'login-pdus.c',
     'sharing-check.c',
+    'mtu-probe.c',
     'vici.c',
   ),
   include_directories : daemon_includes,

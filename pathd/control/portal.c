@@ -83,6 +83,8 @@ static void on_pinged(void *owner, const struct manager_ping_result *result,
 	put_text_if(parameters, "local", result->local);
 	put_text_if(parameters, "interface", result->interface);
 	put_text_if(parameters, "login_error", result->refusal);
+	if (result->lost_segment_bytes > 0)
+		put_number(parameters, "lost_segment_bytes", result->lost_segment_bytes);
 	call_reply(owner, parameters);
 }
 

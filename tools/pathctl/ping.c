@@ -29,24 +29,37 @@ static void print_reply(const struct screen *screen, struct json_object *reply)
 	print_if(screen,
 		 "; it rejected discovery without credentials: ", text_of(reply, "login_error"));
 	fputc('\n', screen->out);
+	if (has(reply, "lost_segment_bytes"))
+		fprintf(screen->out,
+			"MTU mismatch: TCP segments of %lld bytes do not reach the portal; set the same "
+			"MTU on this host, the target and every switch port between them\n",
+			(long long)number_of(reply, "lost_segment_bytes"));
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
 {
 	const char *given = arguments_value(arguments, "count");
 	long long count = 1, responded = 0;
+	bool mismatch = false;
 
 	if (given && number_parse(context, "--count", given, 1, COUNT_MAX, &count) != STATUS_DONE)
 		return STATUS_USAGE;
 	for (long long i = 0; i < count; i++) {
 		struct json_object *parameters = json_object_new_object();
+		struct json_object *reply = NULL;
 		enum status status;
 
 		if (i > 0)
 			sleep(1);
 		json_add_text(parameters, "portal", arguments_word(arguments, 0));
 		json_add_text(parameters, "from", arguments_value(arguments, "from"));
-		status = show(context, "PingPortal", parameters, print_reply);
+		status = call_method(context, "PingPortal", parameters, &reply);
+		if (status == STATUS_DONE && context->json)
+			print_json(context->screen.out, reply);
+		else if (status == STATUS_DONE)
+			print_reply(&context->screen, reply);
+		mismatch |= status == STATUS_DONE && has(reply, "lost_segment_bytes");
+		json_object_put(reply);
 		if (status == STATUS_NO_DAEMON)
 			return status;
 		responded += status == STATUS_DONE;
@@ -60,7 +73,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	if (count > 1 && !context->json)
 		fprintf(context->screen.out, "%lld of %lld pings got a response\n", responded,
 			count);
-	return responded == count ? STATUS_DONE : STATUS_FAILED;
+	return responded == count && !mismatch ? STATUS_DONE : STATUS_FAILED;
 }
 
 static const struct option_spec options[] = {
@@ -72,7 +85,8 @@ static const struct option_spec options[] = {
 static const struct verb verbs[] = {
 	{ "", "ADDRESS[:PORT]", 1, 1, "Test whether a portal responds to iSCSI",
 	  "pathd starts a discovery login without credentials, measures the response time and "
-	  "disconnects. A rejected login is also a response. The portal does not have to be "
+	  "disconnects. A rejected login is also a response. pathd then tests whether full-sized TCP "
+	  "segments arrive, to detect an MTU mismatch. The portal does not have to be "
 	  "configured, and nothing is stored.",
 	  options, run },
 	{ 0 },

@@ -165,7 +165,7 @@ int manager_ping(struct manager *manager, const char *portal, const char *from,
 		 manager_ping_fn done, void *owner, struct fault *fault)
 {
 	note(manager, "ping %s from=%s", portal, or_none(from));
-	done(owner, &(struct manager_ping_result){ portal, 250, "10.0.0.9:4000", "eth1", "" },
+	done(owner, &(struct manager_ping_result){ portal, 250, "10.0.0.9:4000", "eth1", "", 0 },
 	     NULL);
 	return 0;
 }

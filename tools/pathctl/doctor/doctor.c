@@ -70,18 +70,20 @@ static void print(const struct screen *screen, struct json_object *findings)
 	}
 }
 
-/* Returns NULL if the call fails. Prints no error, because a check reports that as a finding. */
-static struct json_object *call_quietly(struct context *context, const char *method)
+struct json_object *call_quietly(struct context *context, const char *method,
+				 struct json_object *parameters)
 {
 	struct context quiet = *context;
 	struct json_object *reply = NULL;
 	FILE *dev_null = fopen("/dev/null", "we");
 
-	if (!dev_null)
+	if (!dev_null) {
+		json_object_put(parameters);
 		return NULL;
+	}
 	quiet.errors = dev_null;
 	quiet.json = false;
-	if (call_method(&quiet, method, NULL, &reply) != STATUS_DONE) {
+	if (call_method(&quiet, method, parameters, &reply) != STATUS_DONE) {
 		json_object_put(reply);
 		reply = NULL;
 	}
@@ -130,12 +132,12 @@ static enum status run(struct context *context, const struct arguments *argument
 
 	settings_read(&doctor);
 	conflict_detect(doctor.root, &doctor.conflict);
-	doctor.status = call_quietly(context, "GetStatus");
+	doctor.status = call_quietly(context, "GetStatus", NULL);
 	if (doctor.status && is_live_host(&doctor))
 		detect_run_dir(&doctor);
-	doctor.maps = doctor.status ? call_quietly(context, "ListMaps") : NULL;
-	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions") : NULL;
-	doctor.paths = doctor.sessions ? call_quietly(context, "ListPaths") : NULL;
+	doctor.maps = doctor.status ? call_quietly(context, "ListMaps", NULL) : NULL;
+	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions", NULL) : NULL;
+	doctor.paths = doctor.sessions ? call_quietly(context, "ListPaths", NULL) : NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
 		for (const struct check *check = check_groups[i]; check->run; check++)
 			check->run(&doctor);

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Checks of the network: paths that share one NIC, and interfaces in the same subnet that receive
- * each other's packets.
+ * Checks of the network: paths that share one NIC, interfaces in the same subnet that receive each
+ * other's packets, and MTU mismatches.
  */
 #include <json-c/json.h>
 #include <net/if.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "pathctl/context.h"
 #include "doctor.h"
 #include "lib/json.h"
+#include "lib/varlink-client.h"
 
 #define DEPTH_MAX 4       /* a VLAN on a bridge on a VLAN of a bond */
 #define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY in linux/route.h */
@@ -225,8 +228,60 @@ static void check_subnets(struct doctor *doctor)
 	}
 }
 
+/* ---- MTU ---- */
+
+/* Skips sessions without a connection, because a ping of a dead portal takes long. */
+static bool has_remote_peer(struct json_object *session)
+{
+	return *text_of(session, "address") && strcmp(text_of(session, "interface"), "lo") != 0;
+}
+
+static bool is_first_on_route(const struct doctor *doctor, size_t index)
+{
+	struct json_object *session = element_of(doctor->sessions, "sessions", index);
+
+	for (size_t i = 0; i < index; i++) {
+		struct json_object *other = element_of(doctor->sessions, "sessions", i);
+
+		if (strcmp(text_of(other, "address"), text_of(session, "address")) == 0 &&
+		    strcmp(text_of(other, "from"), text_of(session, "from")) == 0)
+			return false;
+	}
+	return true;
+}
+
+static void check_mtu(struct doctor *doctor)
+{
+	const size_t count = is_live_host(doctor) ? length_of(doctor->sessions, "sessions") : 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *session = element_of(doctor->sessions, "sessions", i);
+		struct json_object *parameters, *reply;
+
+		if (!has_remote_peer(session) || !is_first_on_route(doctor, i))
+			continue;
+		parameters = json_object_new_object();
+		json_add_text(parameters, "portal", text_of(session, "address"));
+		if (*text_of(session, "from"))
+			json_add_text(parameters, "from", text_of(session, "from"));
+		reply = call_quietly(doctor->context, "PingPortal", parameters);
+		if (!reply) /* a late reply would be mistaken for that of the next portal */
+			client_close(take(doctor->context->client));
+		else if (has(reply, "lost_segment_bytes"))
+			add_finding(
+				doctor, LEVEL_PROBLEM, text_of(session, "address"),
+				"set the same MTU on this host, the target and every switch port "
+				"between them",
+				"MTU mismatch: TCP segments of %lld bytes from %s do not reach this portal",
+				(long long)number_of(reply, "lost_segment_bytes"),
+				text_of(session, "interface"));
+		json_object_put(reply);
+	}
+}
+
 const struct check network_checks[] = {
 	{ check_nic_redundancy },
 	{ check_subnets },
+	{ check_mtu },
 	{ 0 },
 };
