@@ -152,6 +152,8 @@ def execute(session, lun, cdb):
     move = transfer(cdb)
     if move and session.portal_script("foreign", False):
         return CHECK, sense(5, 0x94, 1), b""
+    if move and session.portal_script("io_result", None):
+        return int(str(session.portal_script("io_result", None)), 16), b"", b""
     if move and not move[0]:
         start = move[1] * lu.block
         end = start + move[2] * lu.block
@@ -181,6 +183,8 @@ def write(session, lun, cdb, data):
         return CHECK, sense(*groups.refusal(session))
     if session.portal_script("foreign", False):
         return CHECK, sense(5, 0x94, 1)
+    if session.portal_script("io_result", None):
+        return int(str(session.portal_script("io_result", None)), 16), b""
     if lu.read_only:
         return CHECK, sense(7, 0x27, 0)
     start = move[1] * lu.block
