@@ -258,7 +258,8 @@ struct plane_path {
 	bool usable;     /* may handle I/O; if false, it is kept ready when that costs nothing */
 	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
 	bool standby;    /* it works, but its port is not active for the LUN */
-	uint32_t nexus;  /* see "Nexus numbers" above; 0 while not usable */
+	bool untested;  /* it is usable only as a last resort, without a successful transfer test */
+	uint32_t nexus; /* see "Nexus numbers" above; 0 while not usable */
 	uint32_t reinstate_seq;    /* increases after a good probe or check; clears a failure */
 	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
 	uint64_t lun;

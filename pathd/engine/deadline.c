@@ -65,30 +65,53 @@ void deadline_on_resume(struct worker *worker, struct io *io)
 	io->deadline.mark_ms = worker->clock.now_ms;
 }
 
+static bool has_no_time_left(const struct io *io)
+{
+	const struct plane_map_spec *spec = &io->map->spec;
+
+	return spec->no_path == PLANE_NO_PATH_FAIL ||
+	       (spec->no_path == PLANE_NO_PATH_TIMEOUT &&
+		io->deadline.spent_ms >= spec->no_path_timeout_ms);
+}
+
+void deadline_on_path_failure(struct worker *worker, struct io *io)
+{
+	if (io->attempts.path_failures == 1)
+		io->deadline.late_failures = 0;
+	else
+		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
+	io->deadline.mark_ms = worker->clock.now_ms;
+	io->deadline.late_failures += has_no_time_left(io);
+}
+
+/* Failed paths count too, although the table no longer lists them. */
 static unsigned int count_paths(const struct engine_map *map)
 {
 	const struct engine_path *path;
 	unsigned int count = 0;
 
 	list_for_each(path, &map->paths, node)
-		count += path->listed;
+		count++;
 	return count;
+}
+
+static bool has_tested_path(const struct engine_map *map)
+{
+	for (size_t i = 0; i < map->choice.count; i++)
+		if (!map->choice.paths[i]->config.untested)
+			return true;
+	return false;
 }
 
 /*
  * If paths return faster than the I/O fails on them, the map is never without a path. The I/O is
- * treated as having none once it has failed more often than the map has paths.
+ * treated as having none once it has failed more often than the map has paths. A path that has
+ * passed its transfer test may have recovered, so failures before the timeout do not count then.
  */
-bool deadline_on_path_failure(struct worker *worker, struct io *io)
+bool deadline_forbids_retry(const struct io *io)
 {
-	const struct plane_map_spec *spec = &io->map->spec;
-
-	if (io->attempts.path_failures > 1)
-		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
-	io->deadline.mark_ms = worker->clock.now_ms;
-	if (spec->no_path == PLANE_NO_PATH_QUEUE ||
-	    io->attempts.path_failures <= count_paths(io->map))
+	if (io->deadline.late_failures == 0 || !has_no_time_left(io))
 		return false;
-	return spec->no_path == PLANE_NO_PATH_FAIL ||
-	       io->deadline.spent_ms >= spec->no_path_timeout_ms;
+	return (has_tested_path(io->map) ? io->deadline.late_failures
+					 : io->attempts.path_failures) > count_paths(io->map);
 }

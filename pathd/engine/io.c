@@ -20,7 +20,6 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->task.interrupted = false;
 	io->same_path = false;
 	io->other_path = false;
-	io->pending_error = 0;
 	io->deadline.spent_ms = 0;
 	counter_add(map->counters.inflight, 1);
 	counter_add(map->counters.ios, 1);
@@ -176,8 +175,8 @@ static void start(struct worker *worker, struct io *io)
 	 * The error of an unacknowledged write has waited for the write drain. Otherwise the
 	 * original write could overwrite what the client writes after the error.
 	 */
-	if (io->pending_error) {
-		io_finish(worker, io, io->pending_error);
+	if (io->attempts.path_failures > 0 && deadline_forbids_retry(io)) {
+		io_finish(worker, io, EIO);
 		return;
 	}
 	if (map->quiesced || map->choice.count == 0 || has_older_waiting(map, io) ||

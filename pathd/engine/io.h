@@ -52,8 +52,9 @@ struct io_drain {
 
 /** The part of no-path-timeout that an I/O has used. Only deadline.c uses this. */
 struct io_deadline {
-	uint64_t spent_ms; /* until ->mark_ms */
-	uint64_t mark_ms;  /* waiting or held: map_no_path_total_ms(); otherwise the clock */
+	uint32_t late_failures; /* path failures since the timeout was used up */
+	uint64_t spent_ms;      /* until ->mark_ms */
+	uint64_t mark_ms;       /* waiting or held: map_no_path_total_ms(); otherwise the clock */
 };
 
 /** The operation to perform. The owner sets it before io_start(). */
@@ -91,7 +92,6 @@ struct io {
 	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
 	uint64_t following_blocks;
 	struct io_drain drain;
-	int pending_error;      /* errno to report once the write drain is complete; 0: none */
 	uint8_t parameters[24]; /* UNMAP parameter list */
 };
 
@@ -170,8 +170,10 @@ void io_fail_delayed(struct worker *worker, struct engine_map *map, int error);
 void deadline_on_wait(struct worker *worker, struct io *io);
 /** Call when @io leaves IO_WAITING or IO_HELD. */
 void deadline_on_resume(struct worker *worker, struct io *io);
-/** Account for an attempt that has failed its path. Returns true if @io must now fail. */
-bool deadline_on_path_failure(struct worker *worker, struct io *io);
+/** Account for an attempt that has failed its path. */
+void deadline_on_path_failure(struct worker *worker, struct io *io);
+/** Return whether @io, which has failed a path, must fail although the map may have a usable one. */
+bool deadline_forbids_retry(const struct io *io);
 /** Return whether a waiting or held I/O has used up no-path-timeout. */
 bool deadline_has_passed(const struct worker *worker, const struct io *io);
 /** Move the no-path timer of @map forward to the first deadline of its waiting and held I/O. */

@@ -60,8 +60,8 @@ static struct dsm_step decide(struct worker *worker, struct io *io, const struct
 
 	io->retried = true;
 	step = dsm_decide(rule, class_of(io), &io->attempts, &retry_context);
-	if (step.kind == DSM_STEP_FAIL_PATH && deadline_on_path_failure(worker, io))
-		io->pending_error = EIO;
+	if (step.kind == DSM_STEP_FAIL_PATH)
+		deadline_on_path_failure(worker, io);
 	return step;
 }
 

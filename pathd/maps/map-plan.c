@@ -175,6 +175,8 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.usable = usable,
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
 			.standby = is_standby(path),
+			.untested = usable && (path->dsm.needs_test ||
+					       path->nexus->transfer.state != TRANSFER_PASSED),
 			.nexus = usable ? path->dsm.nexus : 0,
 			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,

@@ -173,6 +173,32 @@ static void io_fails_at_timeout_if_a_path_is_always_usable(void **state)
 	assert_int_equal(read.error, EIO);
 }
 
+static void recovered_path_is_tried_after_the_timeout(void **state)
+{
+	struct engine_path recovered = { .listed = true };
+	struct request first, read;
+
+	submit(&first, IO_READ); /* only the first waiting I/O needs the links of the paths */
+	io_run_fresh(&worker);
+	list_append(&map.paths, &recovered.node);
+	path.listed = false;
+	map.choice.paths[0] = &recovered;
+	map.choice.count = 1;
+	map.quiesced = true; /* so that the engine does not send the read */
+	submit(&read, IO_READ);
+	for (unsigned int i = 0; i < 10; i++)
+		fail_attempt(&read, 10);
+	for (unsigned int i = 0; i < 2; i++) {
+		fail_attempt(&read, TIMEOUT_MS);
+		assert_int_equal(read.error, 0);
+	}
+	recovered.config.untested = true;
+	assert_true(deadline_forbids_retry(&read.io));
+	recovered.config.untested = false;
+	fail_attempt(&read, 10);
+	assert_int_equal(read.error, EIO);
+}
+
 static void io_never_fails_with_no_path_queue(void **state)
 {
 	struct request read;
@@ -196,6 +222,7 @@ int main(void)
 		TEST(held_write_fails_although_logins_succeed),
 		TEST(write_drain_with_usable_path_does_not_count),
 		TEST(io_fails_at_timeout_if_a_path_is_always_usable),
+		TEST(recovered_path_is_tried_after_the_timeout),
 		TEST(io_never_fails_with_no_path_queue),
 	};
 
