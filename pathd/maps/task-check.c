@@ -23,6 +23,7 @@ struct check_command {
 	struct dsm_outcome outcome;
 	uint32_t transferred;
 	bool requested;
+	bool due; /* it has not been sent, or has got TASK SET FULL */
 };
 
 struct check_commands {
@@ -54,6 +55,8 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 
 	task_read_outcome(result, &check_command->outcome);
 	check_command->transferred = result->transferred;
+	check_command->due = result->outcome == PLANE_OUTCOME_RESPONSE &&
+			     result->status == SCSI_TASK_SET_FULL;
 	if (!task->orphan && check_command == &task->check_commands->ready &&
 	    result->outcome == PLANE_OUTCOME_RESPONSE)
 		latency_add(&task->path->latency.check, took_us(task) * 1000);
@@ -72,6 +75,7 @@ static void prepare(struct task *task, struct check_command *check_command, void
 {
 	*check_command = (struct check_command){
 		.requested = true,
+		.due = true,
 		.command = {
 			.session_id = task->command.session_id,
 			.lun = task->path->lun,
@@ -82,7 +86,6 @@ static void prepare(struct task *task, struct check_command *check_command, void
 			.owner = task,
 		},
 	};
-	task->check_commands->outstanding++;
 }
 
 static void prepare_page(struct task *task, struct check_command *check_command, uint8_t page,
@@ -95,8 +98,9 @@ static void prepare_page(struct task *task, struct check_command *check_command,
 
 static void submit(struct task *task, struct check_command *check_command, bool more)
 {
-	if (!check_command->requested)
+	if (!check_command->due)
 		return;
+	check_command->due = false;
 	check_command->command.more = more;
 	lun_send_command(task->manager, &check_command->command);
 }
@@ -119,15 +123,14 @@ static uint64_t count_completions(const struct task *task)
 	return task->nexus->checks.responses + stats.reads + stats.writes;
 }
 
-static void send_commands(struct task *task)
+static void prepare_commands(struct task *task)
 {
 	const struct dsm_identity *known = &task->path->dsm.lun.identity;
 	struct check_commands *check_commands = task->check_commands;
 
 	task->revalidation_seq = task->nexus->revalidation_seq;
 	task->wwid_check_seq = task->manager->maps->wwid_check_seq;
-	check_commands->page_83.requested = false;
-	check_commands->page_80.requested = false;
+	check_commands->page_83 = check_commands->page_80 = (struct check_command){ 0 };
 	prepare(task, &check_commands->ready, NULL, 0);
 	/*
 	 * During a revalidation, each LUN repeats the same unit attention. That must not start a
@@ -142,12 +145,28 @@ static void send_commands(struct task *task)
 	if (known->serial[0])
 		prepare_page(task, &check_commands->page_80, 0x80, check_commands->data_80,
 			     sizeof(check_commands->data_80));
+}
+
+static size_t count_due(const struct check_commands *check_commands)
+{
+	return (size_t)check_commands->ready.due + check_commands->page_83.due +
+	       check_commands->page_80.due;
+}
+
+/* The LUN's queue may never have room for the whole batch, so repeat only what it has rejected. */
+static void send_commands(struct task *task)
+{
+	struct check_commands *check_commands = task->check_commands;
+
+	if (count_due(check_commands) == 0 ||
+	    task->revalidation_seq != task->nexus->revalidation_seq)
+		prepare_commands(task);
 	task->busy = true;
+	check_commands->outstanding = count_due(check_commands);
 	check_commands->completions = count_completions(task);
 	check_commands->sent_us = loop_now_us(task->manager->setup.event);
-	submit(task, &check_commands->ready,
-	       check_commands->page_83.requested || check_commands->page_80.requested);
-	submit(task, &check_commands->page_83, check_commands->page_80.requested);
+	submit(task, &check_commands->ready, count_due(check_commands) > 1);
+	submit(task, &check_commands->page_83, count_due(check_commands) > 1);
 	submit(task, &check_commands->page_80, false);
 }
 
