@@ -12,9 +12,9 @@
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
 #include "commands/internal.h"
+#include "maps/transfer-test.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
-#include "maps/transfer-test.h"
 
 /* ---- end of an event loop iteration ---- */
 

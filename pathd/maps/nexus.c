@@ -259,11 +259,13 @@ void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])
 		 count == 1 ? "" : "s", usable);
 }
 
+/* A deferred test waits for the write drain, which after a crash waits for the nexus to settle. */
 static bool awaits_transfer_test(const struct nexus *nexus)
 {
 	const struct path *path;
 
-	if (nexus->state != MANAGER_SESSION_PROBING || nexus->transfer.state != TRANSFER_PENDING)
+	if (nexus->state != MANAGER_SESSION_PROBING || nexus->transfer.state != TRANSFER_PENDING ||
+	    nexus->transfer.deferred)
 		return false;
 	list_for_each(path, &nexus->paths, node)
 		if (path_is_testable(path))

@@ -100,6 +100,7 @@ struct nexus_transfer {
 	struct task *task; /* NULL: no test is running */
 	uint32_t path_id;  /* the path that was tested last */
 	bool unanswered;   /* the last read on this connection has got no response */
+	bool deferred;     /* a write drain is using the connection */
 	uint32_t pause_ms; /* delay of the test after earlier ones have blocked the connection */
 };
 

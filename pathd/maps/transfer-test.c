@@ -65,6 +65,8 @@ static void send_read(struct task *task)
 		finish(task->nexus, TRANSFER_UNPROVEN);
 		return;
 	}
+	if (transfer->deferred)
+		return;
 	if (path->id != transfer->path_id)
 		dsm_attempts_restart(&task->attempts);
 	transfer->path_id = path->id;
@@ -179,10 +181,21 @@ void transfer_test_start(struct map *map)
 }
 
 /* A test that blocks the connection also blocks small I/O, so repeat it with a backoff. */
-void transfer_test_on_login(struct nexus *nexus)
+void transfer_test_on_login(struct nexus *nexus, bool draining)
 {
+	nexus->transfer.deferred = draining;
 	nexus->transfer.state = nexus->transfer.pause_ms ? TRANSFER_UNPROVEN : TRANSFER_PENDING;
 	nexus->transfer.unanswered = false;
+}
+
+void transfer_test_on_drained(struct nexus *nexus)
+{
+	struct nexus_transfer *transfer = &nexus->transfer;
+	const bool waits = transfer->deferred && transfer->task;
+
+	transfer->deferred = false;
+	if (waits)
+		send_at(transfer->task, manager_now_ms(nexus->manager) + transfer->pause_ms);
 }
 
 static enum ping_data next_ping_data(enum ping_data now, bool closed_during_test)

@@ -4,8 +4,15 @@
 
 #include "maps.h"
 
-/** Requires a test of the connection that has just logged in. Call before nexus_bring_up(). */
-void transfer_test_on_login(struct nexus *nexus);
+/**
+ * Requires a test of the connection that has just logged in. Call before nexus_bring_up().
+ * @draining: the test waits for transfer_test_on_drained(), because it could block the connection
+ *            and with it the barrier of the write drain
+ */
+void transfer_test_on_login(struct nexus *nexus, bool draining);
+
+/** Starts a test that has waited for the write drain of its session. */
+void transfer_test_on_drained(struct nexus *nexus);
 
 /** Starts the test for each connection that needs one and has a testable path in @map. */
 void transfer_test_start(struct map *map);

@@ -11,9 +11,9 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
+#include "maps/transfer-test.h"
 #include "sessions.h"
 #include "util/timer.h"
-#include "maps/transfer-test.h"
 
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
@@ -272,7 +272,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	session->retry.fault.code = 0;
 	session->retry.fault.text[0] = '\0';
 	portal_checks_on_login(session);
-	transfer_test_on_login(&session->nexus);
+	transfer_test_on_login(&session->nexus, session->drain != NULL);
 	nexus_bring_up(&session->nexus);
 }
 

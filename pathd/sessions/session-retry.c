@@ -10,10 +10,10 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "maps/transfer-test.h"
 #include "pathd/cause.h"
 #include "sessions.h"
 #include "util/timer.h"
-#include "maps/transfer-test.h"
 
 /* our limit for the flapping delay while I/O waits for the session */
 #define LAST_PATH_DELAY_MAX_MS 500

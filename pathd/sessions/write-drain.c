@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "maps/transfer-test.h"
 #include "pathd/dsm-quirks.h"
 #include "util/log.h"
 #include "util/timer.h"
@@ -148,6 +149,8 @@ bool write_drain_check_done(struct write_drain *drain)
 		return true;
 	if (drain->nexus != 0)
 		release_writes(drain, NULL);
+	if (drain->session)
+		transfer_test_on_drained(&drain->session->nexus);
 	free_drain(drain);
 	return false;
 }

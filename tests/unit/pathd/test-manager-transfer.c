@@ -190,6 +190,54 @@ static void last_path_is_retried_although_its_test_fails(void **state)
 	fixture_run(fixture, has_four_live_paths);
 }
 
+static void test_waits_for_the_write_drain(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->portals[0].tag = 9; /* only session 1 can drain its writes */
+	fixture_log_in(fixture, NULL);
+	fixture->luns[0].stuck = true;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	RUN_UNTIL(fixture, fixture->sessions[1].barrier);
+	run_for(fixture, 2000);
+	assert_int_equal(fixture->views[1].transfer_tests, 1);
+	fixture->luns[0].stuck = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_live_paths);
+	assert_int_equal(fixture->views[1].transfer_tests, 2);
+}
+
+static void crash_recovery_does_not_wait_for_the_test(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t began_us;
+
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	fixture->killed = true;
+	fixture_restart(fixture);
+	fixture->killed = false;
+	began_us = now_us(fixture);
+	fixture_run(fixture, has_four_live_paths);
+	assert_in_range(now_us(fixture) - began_us, 0, 900000);
+}
+
+static void check_repeats_only_commands_that_got_task_set_full(void **state)
+{
+	struct fixture *fixture = *state;
+	unsigned int commands[2];
+
+	fixture_log_in(fixture, NULL);
+	for (unsigned int rejected = 0; rejected < 2; rejected++) {
+		const unsigned int before = fixture->commands;
+
+		fixture->luns[0].busy_pages = rejected;
+		fail_under_io(fixture, 1);
+		RUN_UNTIL(fixture, is_enabled(fixture, 1));
+		commands[rejected] = fixture->commands - before;
+	}
+	assert_int_equal(commands[1], commands[0] + 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -202,6 +250,9 @@ int main(void)
 		ENGINE_ROW(ping_data_is_omitted_if_the_target_closes_the_connection),
 		BOTH_PLANES(failed_path_returns_only_when_reads_work),
 		BOTH_PLANES(last_path_is_retried_although_its_test_fails),
+		BOTH_PLANES(test_waits_for_the_write_drain),
+		ENGINE_ROW(crash_recovery_does_not_wait_for_the_test),
+		ENGINE_ROW(check_repeats_only_commands_that_got_task_set_full),
 	};
 
 	return cmocka_run_group_tests_name("manager: transfer test", tests, NULL, NULL);
