@@ -129,8 +129,10 @@ static void on_result(struct task *task, const struct plane_result *result)
 	}
 }
 
+/* A slow barrier on one LUN must not keep the other LUNs of the session out of use. */
 static void on_tick(struct task *task)
 {
+	task->nexus->transfer.deferred = false;
 	set_state(task->nexus, TRANSFER_UNPROVEN);
 	if (!task->busy)
 		send_read(task);

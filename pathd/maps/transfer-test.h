@@ -6,8 +6,8 @@
 
 /**
  * Requires a test of the connection that has just logged in. Call before nexus_bring_up().
- * @draining: the test waits for transfer_test_on_drained(), because it could block the connection
- *            and with it the barrier of the write drain
+ * @draining: the test could block the connection and with it the barrier of the write drain, so it
+ *            waits for transfer_test_on_drained(), but at most 1 s or its current backoff
  */
 void transfer_test_on_login(struct nexus *nexus, bool draining);
 

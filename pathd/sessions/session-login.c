@@ -14,6 +14,7 @@
 #include "maps/transfer-test.h"
 #include "sessions.h"
 #include "util/timer.h"
+#include "write-drain.h"
 
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
@@ -272,7 +273,8 @@ static void on_success(struct session *session, const struct login_result *resul
 	session->retry.fault.code = 0;
 	session->retry.fault.text[0] = '\0';
 	portal_checks_on_login(session);
-	transfer_test_on_login(&session->nexus, session->drain != NULL);
+	transfer_test_on_login(&session->nexus,
+			       session->drain && write_drain_is_reinstated(session->drain));
 	nexus_bring_up(&session->nexus);
 }
 

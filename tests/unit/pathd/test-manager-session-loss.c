@@ -632,6 +632,7 @@ static void replaced_lun_never_joins_the_old_map(void **state)
 	fixture_log_in(fixture, NULL);
 	old_id = fixture_map(fixture, NULL)->id;
 	fixture->luns[0].naa = 9;
+	fixture->no_unacked_writes = true; /* a write drain would check the other paths */
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, map_has_three_paths);
 	fixture_run(fixture, second_map_is_published);

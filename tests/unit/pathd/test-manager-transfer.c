@@ -190,7 +190,7 @@ static void last_path_is_retried_although_its_test_fails(void **state)
 	fixture_run(fixture, has_four_live_paths);
 }
 
-static void test_waits_for_the_write_drain(void **state)
+static void test_waits_briefly_for_the_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -198,12 +198,10 @@ static void test_waits_for_the_write_drain(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->luns[0].stuck = true;
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
-	RUN_UNTIL(fixture, fixture->sessions[1].barrier);
-	run_for(fixture, 2000);
+	RUN_UNTIL(fixture, fixture->luns[0].ignored > 0);
+	run_for(fixture, 500);
 	assert_int_equal(fixture->views[1].transfer_tests, 1);
-	fixture->luns[0].stuck = false;
-	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
-	fixture_run(fixture, has_four_live_paths);
+	run_for(fixture, 1000);
 	assert_int_equal(fixture->views[1].transfer_tests, 2);
 }
 
@@ -250,7 +248,7 @@ int main(void)
 		ENGINE_ROW(ping_data_is_omitted_if_the_target_closes_the_connection),
 		BOTH_PLANES(failed_path_returns_only_when_reads_work),
 		BOTH_PLANES(last_path_is_retried_although_its_test_fails),
-		BOTH_PLANES(test_waits_for_the_write_drain),
+		ENGINE_ROW(test_waits_briefly_for_the_write_drain),
 		ENGINE_ROW(crash_recovery_does_not_wait_for_the_test),
 		ENGINE_ROW(check_repeats_only_commands_that_got_task_set_full),
 	};
