@@ -601,6 +601,7 @@ static void lun_that_was_left_can_be_detached_attached_and_joined(void **state)
 	start_cluster(peers);
 	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
 	detach(2);
+	assert_int_equal(reserve->fixture->flushes, 0); /* it would fail until the timeout */
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_lun_attach(manager, &which, 0, 1000, &reply, NULL), 0);
 	fixture_wait(reserve->fixture, &result);
