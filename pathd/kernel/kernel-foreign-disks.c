@@ -40,9 +40,11 @@ static size_t find_foreign(struct plane *plane, struct dm_map *map,
 
 void kernel_foreign_disks_find(struct plane *plane, struct dm_map *map)
 {
-	map->other_count = map->spec.options.allow_direct_use
-				   ? 0
-				   : find_foreign(plane, map, map->others);
+	dev_t others[DM_OTHER_DISKS_MAX];
+	const size_t count = map->spec.options.allow_direct_use ? 0
+								: find_foreign(plane, map, others);
+
+	dm_map_set_others(map, others, count);
 }
 
 /* Finds the foreign disks even if the map no longer has any paths. */

@@ -20,8 +20,7 @@ static inline int publish_map(struct dm_maps *maps, const struct plane_map_confi
 		map->paths[i].usable = entries[i].usable;
 		map->paths[i].disconnected = entries[i].disconnected;
 	}
-	for (map->other_count = 0; map->other_count < other_count; map->other_count++)
-		map->others[map->other_count] = others[map->other_count];
+	dm_map_set_others(map, others, other_count);
 	map->holds_io = holds_io;
 	if (dm_map_publish(map, size_sectors, fault) == 0)
 		return 0;

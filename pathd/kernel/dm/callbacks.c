@@ -5,6 +5,8 @@
  */
 #include "map.h"
 
+#include <errno.h>
+
 #include "base/cleanup.h"
 #include "util/time-slice.h"
 
@@ -72,19 +74,17 @@ static void run_callbacks(struct dm_map *map)
 		events->loaded(owner, map->map_id);
 	if (test_and_clear(&callbacks->users))
 		events->open_count_changed(owner, map->map_id, map->kernel.users);
-	if (test_and_clear(&callbacks->shared))
-		events->used_outside_map(owner, map->map_id, &map->kernel.shared);
-	if (callbacks->load_error.code < 0) {
-		const struct fault load_error = callbacks->load_error;
+	if (test_and_clear(&callbacks->shared)) {
+		struct fault user = { 0 };
 
-		callbacks->load_error.code = 0;
-		events->load_failed(owner, map->map_id, &load_error);
+		if (map->kernel.other_user)
+			fault_set(&user, -EBUSY, "%s", map->kernel.other_user);
+		events->used_outside_map(owner, map->map_id, &user);
 	}
-	if (test_and_clear(&callbacks->remove_failed)) {
-		const struct fault why = callbacks->remove_error;
-
-		events->remove_failed(owner, map->map_id, &why);
-	}
+	if (test_and_clear(&callbacks->load_failed))
+		events->load_failed(owner, map->map_id, &callbacks->error);
+	if (test_and_clear(&callbacks->remove_failed))
+		events->remove_failed(owner, map->map_id, &callbacks->error);
 }
 
 static int on_callbacks_pending(sd_event_source *source, int fd, uint32_t events, void *userdata)

@@ -62,7 +62,8 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
 				void (*dropped)(void *owner, struct kernel_path *path),
 				struct fault *fault)
 {
-	cleanup(freep) struct kernel_path *paths = calloc(config->path_count + 1, sizeof(*paths));
+	cleanup(freep) struct kernel_path *paths = calloc(MAX_OF(config->path_count, (size_t)1),
+							  sizeof(*paths));
 	struct dm_map *map = dm_map_by_id(maps, config->map_id);
 
 	if (check_config(config, fault) < 0)

@@ -33,18 +33,23 @@ void dm_job_free(struct job *job)
 	free(job->request.table);
 	free(job->request.others);
 	free(job->result.table);
+	free(job->result.skip_reason);
+	free(job->result.other_user);
 	free(job->result.list);
 	free(job->result.path_stats);
 	free(job);
 }
 
-dev_t *dm_copy_devices(const dev_t *devices, size_t count)
+const char *dm_job_skip_reason(const struct job *job)
 {
-	dev_t *copy = count > 0 ? malloc(count * sizeof(*copy)) : NULL;
+	return job->result.skip_reason ? job->result.skip_reason : "a disk is in use or gone";
+}
 
-	if (copy)
-		memcpy(copy, devices, count * sizeof(*copy));
-	return copy;
+/* Replace an allocated text. If out of memory, it becomes NULL. */
+static void set_text(char **text, const char *value)
+{
+	free(*text);
+	*text = strdup(value);
 }
 
 /* ---- reading ---- */
@@ -147,7 +152,7 @@ static bool skip_paths(struct job *job, const struct dm_table *present,
 		if (!had && should_skip(&path, why, sizeof(why))) {
 			job->result.skipped_count++;
 			if (kept == i)
-				fault_set(&job->result.skip_reason, -EBUSY, "%s", why);
+				set_text(&job->result.skip_reason, why);
 			continue;
 		}
 		table->paths[kept++] = path;
@@ -179,8 +184,8 @@ static int no_usable_path_error(struct job *job)
 {
 	struct job_result *result = &job->result;
 
-	return fault_set(&result->fault, result->skip_reason.code, "map %s has no usable path: %s",
-			 job->request.name, result->skip_reason.text);
+	return fault_set(&result->fault, -EBUSY, "map %s has no usable path: %s", job->request.name,
+			 dm_job_skip_reason(job));
 }
 
 static int load_once(struct job *job, const struct dm_table *present)
@@ -272,9 +277,9 @@ static int skip_held_paths(struct job *job, const struct dm_table *present)
 	if (!skip_paths(job, present, is_held))
 		return some_gone;
 	if (!result->device.exists && !job->request.shared)
-		return refuse_second_user(job, result->skip_reason.text, "",
+		return refuse_second_user(job, dm_job_skip_reason(job), "",
 					  "allow-second-user = yes in [map] disables this check");
-	result->shared = result->skip_reason;
+	set_text(&result->other_user, dm_job_skip_reason(job));
 	return 1;
 }
 
@@ -308,13 +313,13 @@ static int find_other_users(struct job *job, const struct dm_table *present)
 		if (!result->device.exists)
 			return refuse_second_user(job, why, ", and is a path to the same LUN",
 						  second_user_hint(device));
-		fault_set(&result->shared, -EBUSY, "%s", why);
+		set_text(&result->other_user, why);
 	}
 	for (size_t i = 0; present && !job->request.shared && i < present->path_count; i++)
 		if (holder_find_map(present->paths[i].device, is_foreign_holder, NULL, why,
 				    sizeof(why)))
-			fault_set(&result->shared, -EBUSY, "%s", why);
-	result->shared_valid = true;
+			set_text(&result->other_user, why);
+	result->users_checked = true;
 	return 0;
 }
 

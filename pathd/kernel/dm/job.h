@@ -36,17 +36,17 @@ struct job_request {
 
 /** Output of a job. */
 struct job_result {
-	struct fault fault;       /* ->code 0: success, possibly with skipped paths */
-	struct device device;     /* state after the job */
-	struct dm_table *table;   /* including its status; NULL if none is readable */
-	uint32_t users;           /* open count, with each partition replaced by its users */
-	bool loaded;              /* APPLY: a table was created or loaded */
-	bool created;             /* APPLY: the device was newly created */
-	size_t skipped_count;     /* APPLY: number of paths skipped as in use or gone */
-	struct fault skip_reason; /* APPLY: the reason for one of the skipped paths */
-	struct fault shared;      /* user of the LUN that bypasses the map; ->code 0: none */
-	bool shared_valid;        /* ->shared is valid */
-	struct device *list;      /* LIST */
+	struct fault fault;     /* ->code 0: success, possibly with skipped paths */
+	struct device device;   /* state after the job */
+	struct dm_table *table; /* including its status; NULL if none is readable */
+	uint32_t users;         /* open count, with each partition replaced by its users */
+	bool loaded;            /* APPLY: a table was created or loaded */
+	bool created;           /* APPLY: the device was newly created */
+	size_t skipped_count;   /* APPLY: number of paths skipped as in use or gone */
+	char *skip_reason;      /* APPLY: see dm_job_skip_reason() */
+	char *other_user;       /* describes a user of the LUN that bypasses the map, or NULL */
+	bool users_checked;     /* ->other_user is valid */
+	struct device *list;    /* LIST */
 	size_t list_count;
 	/* Set with with_stats: the counters of the map, and of each path of ->table. */
 	struct block_stats stats;
@@ -69,8 +69,8 @@ struct job {
 /** Allocate a job. The caller fills in ->request and ->pool.done. Returns NULL if out of memory. */
 struct job *dm_job_new(enum job_kind kind, int control_fd);
 void dm_job_free(struct job *job);
-/** Duplicate an array of device numbers. Returns NULL if @count is 0 or if out of memory. */
-dev_t *dm_copy_devices(const dev_t *devices, size_t count);
+/** Return the reason why the job skipped one of the paths. The text is valid as long as @job. */
+const char *dm_job_skip_reason(const struct job *job);
 
 /**
  * Execute a job. This is the pool's run() callback; it may be called directly before threads exist.

@@ -149,6 +149,22 @@ void dm_map_set_uuid(struct dm_map *map, const char *uuid, uint32_t handle)
 	hash_put(&map->maps->by_handle, &map->by_handle, hash_number(handle));
 }
 
+dev_t *dm_copy_devices(const dev_t *devices, size_t count)
+{
+	dev_t *copy = devices && count > 0 ? malloc(count * sizeof(*copy)) : NULL;
+
+	if (copy)
+		memcpy(copy, devices, count * sizeof(*copy));
+	return copy;
+}
+
+void dm_map_set_others(struct dm_map *map, const dev_t *devices, size_t count)
+{
+	free(map->others);
+	map->others = dm_copy_devices(devices, count);
+	map->other_count = count;
+}
+
 void dm_map_set_device(struct dm_map *map, const struct device *device)
 {
 	map->kernel.device = *device;
@@ -181,6 +197,9 @@ void dm_map_free(struct dm_map *map)
 	list_remove(&map->callbacks.node);
 	sd_event_source_disable_unref(map->work.timer);
 	free(map->paths);
+	free(map->others);
+	free(map->kernel.found_name);
+	free(map->kernel.other_user);
 	free(map->kernel.table);
 	free(map->work.loading);
 	free(map);

@@ -85,14 +85,15 @@ static void store_job_result(struct dm_map *map, struct job *job, const struct d
 	dm_map_set_device(map, &result->device);
 }
 
-static void note_other_user(struct dm_map *map, const struct job_result *result)
+static void note_other_user(struct dm_map *map, struct job_result *result)
 {
-	struct fault *shared = &map->kernel.shared;
+	const char *before = map->kernel.other_user ? map->kernel.other_user : "";
 
-	if (!result->shared_valid ||
-	    (shared->code == result->shared.code && strcmp(shared->text, result->shared.text) == 0))
+	if (!result->users_checked ||
+	    strcmp(before, result->other_user ? result->other_user : "") == 0)
 		return;
-	*shared = result->shared;
+	free(map->kernel.other_user);
+	map->kernel.other_user = take(result->other_user);
 	map->callbacks.shared = true;
 	callbacks_schedule(map);
 }
@@ -176,7 +177,7 @@ static struct dm_table *copy_table(const struct dm_table *table)
 static void request_user_check(struct dm_map *map, struct job_request *request)
 {
 	request->shared = map->spec.options.allow_direct_use;
-	request->had_other_user = map->kernel.shared.code < 0;
+	request->had_other_user = map->kernel.other_user != NULL;
 	if (!map->work.want_user_check || map->work.failures > 0)
 		return;
 	map->work.want_user_check = false;
@@ -215,11 +216,10 @@ static void note_load_error(struct dm_map *map, const struct fault *fault)
 
 	map->work.failures++;
 	map->work.retry_ms = dm_maps_now_ms(map->maps) + pause;
-	if (strcmp(map->callbacks.reported_error, fault->text) == 0)
+	if (map->callbacks.remove_failed || strcmp(map->callbacks.error.text, fault->text) == 0)
 		return;
-	snprintf(map->callbacks.reported_error, sizeof(map->callbacks.reported_error), "%s",
-		 fault->text);
-	map->callbacks.load_error = *fault;
+	map->callbacks.load_failed = true;
+	map->callbacks.error = *fault;
 	callbacks_schedule(map);
 }
 
@@ -244,13 +244,15 @@ static void on_applied(struct pool_job *pool_job)
 	if (job->result.fault.code < 0) {
 		note_load_error(map, &job->result.fault);
 	} else if (job->result.skipped_count > 0) {
-		fault_prefix(&job->result.skip_reason, "skipped a path of map %s",
-			     job->request.name);
-		note_load_error(map, &job->result.skip_reason);
+		fault_set(&job->result.fault, -EBUSY, "skipped a path of map %s: %s",
+			  job->request.name, dm_job_skip_reason(job));
+		note_load_error(map, &job->result.fault);
 	} else {
 		map->work.failures = 0;
 		map->work.retry_ms = 0;
-		map->callbacks.reported_error[0] = '\0';
+		map->callbacks.load_failed = false;
+		if (!map->callbacks.remove_failed)
+			map->callbacks.error = (struct fault){ 0 };
 	}
 	dm_map_update(map);
 }
@@ -295,7 +297,8 @@ static void report_remove_failed(struct dm_map *map, const struct fault *fault)
 {
 	map->removal.requested = false;
 	map->callbacks.remove_failed = true;
-	map->callbacks.remove_error = *fault;
+	map->callbacks.load_failed = false;
+	map->callbacks.error = *fault;
 	callbacks_schedule(map);
 	dm_map_update(map);
 }

@@ -260,7 +260,7 @@ static bool waits_for_users(const struct dm_map *map)
 /* Another disk of the LUN is in use. This must be polled too, because its release has no event. */
 static bool has_other_user(const struct dm_map *map)
 {
-	return map->kernel.shared.code < 0 && map->kernel.device.exists;
+	return map->kernel.other_user && map->kernel.device.exists;
 }
 
 void dm_map_on_timer(struct dm_map *map)

@@ -26,11 +26,11 @@ struct dm_map_kernel {
 	struct dm_table *table;   /* NULL if there is no map or its table is unreadable */
 	uint64_t create_start_ms; /* when pathd began to create the device; 0 if pre-existing */
 	uint32_t users;
-	struct fault shared; /* user of the LUN that bypasses the map; ->code 0: none */
-	bool locked;         /* pre-existing: no table changes while dm_maps_hold() applies */
-	bool abandoned;      /* its sessions were logged out before it was published */
-	char found_name[DM_NAME_MAX]; /* name at startup; "" if this daemon created it */
-	bool listed;                  /* present in the latest list of all devices */
+	char *other_user; /* describes a user of the LUN that bypasses the map, or NULL */
+	bool locked;      /* pre-existing: no table changes while dm_maps_hold() applies */
+	bool abandoned;   /* its sessions were logged out before it was published */
+	char *found_name; /* name at startup; NULL if this daemon created it */
+	bool listed;      /* present in the latest list of all devices */
 	struct block_stats stats;
 	uint64_t stats_at_ms;
 };
@@ -85,12 +85,11 @@ struct dm_map_callbacks {
 	bool users;
 	bool loaded;
 	bool shared;
+	bool load_failed;
 	bool remove_failed;
 	bool removed;
 	bool vanished;
-	struct fault load_error; /* load error to report; ->code 0: none */
-	struct fault remove_error;
-	char reported_error[FAULT_TEXT_MAX]; /* last reported load error; "" once resolved */
+	struct fault error; /* of the last failed load or removal; cleared by a successful load */
 };
 
 /** The claim on the other disks of a map's LUN; see kernel-foreign-disks.c. */
@@ -129,7 +128,7 @@ struct dm_map {
 	struct kernel_path *paths;
 	size_t path_count;
 	/* Unless ->spec allows direct use, the map is not created while one of these is in use. */
-	dev_t others[DM_OTHER_DISKS_MAX]; /* disks of the same LUN that are not paths */
+	dev_t *others; /* disks of the same LUN that are not paths; see dm_map_set_others() */
 	size_t other_count;
 	/*
 	 * The kernel is holding I/O of a failed session that has paths in this map. A table load
@@ -220,6 +219,13 @@ struct dm_map *dm_map_new(struct dm_maps *maps);
 void dm_map_set_uuid(struct dm_map *map, const char *uuid, uint32_t handle);
 /** Replace and free the map's array of paths. The map takes ownership of @paths. */
 void dm_map_set_paths(struct dm_map *map, struct kernel_path *paths, size_t count);
+/** Duplicate an array of device numbers. Returns NULL if there are none or if out of memory. */
+dev_t *dm_copy_devices(const dev_t *devices, size_t count);
+/**
+ * Copy @devices to ->others. If out of memory, ->others is NULL although ->other_count is not 0, and
+ * no table is loaded until a later call succeeds.
+ */
+void dm_map_set_others(struct dm_map *map, const dev_t *devices, size_t count);
 /** Record the current state of the map's dm device. */
 void dm_map_set_device(struct dm_map *map, const struct device *device);
 /** Remove the map from all lookup lists. */

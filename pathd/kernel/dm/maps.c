@@ -53,10 +53,11 @@ static int add_preexisting_map(struct dm_maps *maps, const struct device *device
 	struct device found;
 	int result;
 
-	if (!map || attach(map, device->uuid, NULL) < 0)
+	if (map)
+		map->kernel.found_name = strdup(device->name);
+	if (!map || !map->kernel.found_name || attach(map, device->uuid, NULL) < 0)
 		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
 	map->kernel.locked = true;
-	snprintf(map->kernel.found_name, sizeof(map->kernel.found_name), "%s", device->name);
 	result = dm_read(map->uuid, &found, &map->kernel.table, fault);
 	if (result == 0)
 		dm_map_set_device(map, &found);
@@ -85,7 +86,7 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if (map->kernel.found_name[0] &&
+		if (map->kernel.found_name &&
 		    (dm_map_is_published(map) ||
 		     (map->kernel.device.exists && !map->removal.requested)))
 			visit(owner, map->kernel.found_name, dm_uuid_wwid(map->uuid));
@@ -361,7 +362,7 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if (map->kernel.found_name[0] && table_has_device(map->kernel.table, device))
+		if (map->kernel.found_name && table_has_device(map->kernel.table, device))
 			return dm_uuid_wwid(map->uuid);
 	return NULL;
 }
