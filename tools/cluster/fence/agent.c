@@ -246,8 +246,8 @@ static int check_node_list(struct agent *agent, uint16_t victim, uint16_t own, s
 
 static int switch_on(struct agent *agent, struct fault *fault)
 {
-	uint16_t node;
-	uint16_t own;
+	uint16_t node = 0;
+	uint16_t own = 0;
 	int result;
 
 	if (resolve(agent, &node, &own, fault) < 0)
@@ -269,8 +269,8 @@ static int switch_on(struct agent *agent, struct fault *fault)
 
 static int switch_off(struct agent *agent, struct fault *fault)
 {
-	uint16_t node;
-	uint16_t own;
+	uint16_t node = 0;
+	uint16_t own = 0;
 	int result;
 
 	if (resolve(agent, &node, &own, fault) < 0)
@@ -390,8 +390,8 @@ static int list(struct agent *agent, struct fault *fault)
 /* Ignores the "plug" option, because Pacemaker passes a made-up name for this action. */
 static int validate(struct agent *agent, struct fault *fault)
 {
-	uint16_t node;
-	uint16_t own;
+	uint16_t node = 0;
+	uint16_t own = 0;
 
 	if (check_keys(agent, &own, fault) < 0 ||
 	    nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
