@@ -557,10 +557,16 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	driver->slow = driver->phase == LOGIN_PHASE_LOGGING_IN;
+	if (driver->slow && now_ms >= driver->deadline_ms) {
+		fault_set(&driver->fault, -ETIMEDOUT,
+			  "the target accepted the connection, but did not respond to the login "
+			  "within %u ms (login-timeout)",
+			  driver->plan.login_timeout_ms);
+		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
+		return 0;
+	}
 	if (now_ms >= driver->deadline_ms) {
-		login_fail(driver, ETIMEDOUT,
-			   driver->phase == LOGIN_PHASE_LOGGING_IN ? "cannot complete the login at"
-								   : "cannot connect to");
+		login_fail(driver, ETIMEDOUT, "cannot connect to");
 		return 0;
 	}
 	if (driver->phase == LOGIN_PHASE_RESOLVING) {
