@@ -526,6 +526,7 @@ static void read_with_residual_overflow_fails_with_eio(void **state)
 	/* Publish a wrong block size, as if the LUN had been reformatted since it was probed. */
 	plane_engine.map_remove(fixture.plane, FIXTURE_MAP, true);
 	fixture.lun.block_size = BLOCK;
+	fixture.options.no_path = PLANE_NO_PATH_FAIL; /* a corrupt transfer fails the path */
 	assert_true(fixture_publish(&fixture));
 	client = connect_client();
 	send_request(client, NBD_READ, 0, 1, 0);
