@@ -2,7 +2,7 @@
 # Reads tests/schedule and prints each row as: NAME TIER QUEUE SECONDS COMMAND...
 # The name is the script's path without ".sh". In the long tier it is long/PART/ and the script's
 # file name, or its leading arguments if the script is a runner called "run" or "smoke.sh".
-# In the other tiers, an argument that is a plain word is appended.
+# A first argument that is a plain word is appended.
 /^(#|$)/ { next }
 {
 	for (script = 4; $script ~ /=/; script++)
@@ -17,7 +17,7 @@
 		name = "long/" substr($1, 6) "/" name
 	}
 	sub(/\.sh$/, "", name)
-	if ($1 !~ /^long-/ && $(script + 1) ~ /^[a-z]+$/)
+	if ($(script + 1) ~ /^[a-z]+$/)
 		name = name "-" $(script + 1)
 	$1 = $1
 	print name, $0
