@@ -224,10 +224,40 @@ static void apply_port_groups(struct map *map, const struct scsi_port_group *gro
 	}
 }
 
+static bool is_responsive(const struct manager *manager, uint32_t session_id)
+{
+	struct plane_session_stats stats = { 0 };
+
+	manager->setup.plane_ops->session_stats(manager->plane, session_id, &stats);
+	return !stats.unresponsive;
+}
+
+static void start_port_groups(struct map *map, const struct path *through);
+
+/* Each call continues after the path that the previous one chose, so the attempts are finite. */
+static void try_next_path(struct map *map, uint32_t failed_session_id, unsigned int skipped)
+{
+	const struct path *path;
+	unsigned int position = 0;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (++position <= skipped || path->nexus->id == failed_session_id ||
+		    !path_allows(path, PATH_HOLDS_COMMAND) ||
+		    !is_responsive(map->manager, path->nexus->id))
+			continue;
+		start_port_groups(map, path);
+		if (map->port_groups)
+			map->port_groups->rounds = position;
+		return;
+	}
+}
+
 static void step_port_groups(struct task *task, const struct plane_result *result)
 {
 	struct scsi_port_group groups[GROUPS_MAX];
 	struct map *map = task->owner;
+	const uint32_t session_id = task->command.session_id;
+	const unsigned int skipped = task->rounds;
 	uint32_t transition_ms = 0;
 	int count = -EIO;
 	bool again;
@@ -246,6 +276,8 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 	if (count > 0) {
 		apply_port_groups(map, groups, (size_t)count, transition_ms);
 		port_switch_on_groups(map, groups, (size_t)count);
+	} else {
+		try_next_path(map, session_id, skipped);
 	}
 	if (again)
 		task_port_groups(map);
@@ -256,26 +288,47 @@ static const struct task_ops port_groups_ops = {
 	.step = step_port_groups,
 };
 
-void task_port_groups(struct map *map)
+static void start_port_groups(struct map *map, const struct path *through)
 {
-	struct path *through = NULL;
-	struct path *path;
-	struct task *task;
+	struct task *task = task_new(through->nexus, &port_groups_ops);
 
-	if (map->port_groups) {
-		map->port_groups->again = true;
-		return;
-	}
-	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_COMMAND) &&
-		    (!through || dsm_path_in_service(&path->dsm)))
-			through = path;
-	task = through ? task_new(through->nexus, &port_groups_ops) : NULL;
 	if (!task)
 		return;
 	task->owner = map;
 	map->port_groups = task;
 	send_port_groups(task, through->lun);
+}
+
+/* Prefers a path that is in service. Returns NULL if no path accepts commands. */
+static struct path *choose_path(struct map *map, bool only_responsive)
+{
+	struct path *chosen = NULL;
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, PATH_HOLDS_COMMAND) &&
+		    (!chosen || dsm_path_in_service(&path->dsm)) &&
+		    (!only_responsive || is_responsive(map->manager, path->nexus->id)))
+			chosen = path;
+	return chosen;
+}
+
+/* An inactive path returns only through this report, so a blocked connection must not delay it. */
+void task_port_groups(struct map *map)
+{
+	struct path *through = choose_path(map, true);
+	struct task *task = map->port_groups;
+
+	if (task && (!through || is_responsive(map->manager, task->command.session_id))) {
+		task->again = true;
+		return;
+	}
+	if (task)
+		task_orphan(take(map->port_groups));
+	if (!through)
+		through = choose_path(map, false);
+	if (through)
+		start_port_groups(map, through);
 }
 
 void task_fill_reservation(struct task *task, uint64_t lun,

@@ -71,7 +71,8 @@ struct task {
 	uint64_t wwid_check_seq; /* likewise, manager->maps->wwid_check_seq */
 	sd_event_source *timer;  /* created on first use */
 	struct dsm_attempts attempts;
-	unsigned int rounds; /* for a check: repetitions due to further LUN changes */
+	/* for a check: repetitions due to further LUN changes; for a report: paths already tried */
+	unsigned int rounds;
 	struct check_commands *check_commands; /* for a check: its commands */
 	struct list in_check_queue; /* for a check: in a check_queue of its nexus, or unlinked */
 	struct plane_command command;

@@ -267,6 +267,9 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 		return;
 	} else if (command->cdb[0] == SCSI_INQUIRY) {
 		length = inquiry(fixture, lun, command, data);
+	} else if (command->cdb[0] == SCSI_MAINTENANCE_IN &&
+		   fixture->views[command->session_id].port_groups_busy) {
+		result->status = SCSI_BUSY;
 	} else if (command->cdb[0] == SCSI_MAINTENANCE_IN && fixture->alua &&
 		   (command->cdb[1] & 0xe0) == 0) {
 		length = report_groups(fixture, data);
@@ -503,6 +506,9 @@ static void execute(struct plane *plane, struct plane_command *command)
 		if (view->drops_large_frames)
 			return;
 	}
+	if (command->cdb[0] == SCSI_MAINTENANCE_IN &&
+	    plane->fixture->views[command->session_id].ignores_port_groups)
+		return;
 	if (plane->fixture->reads_wait && command->cdb[0] == SCSI_READ_16)
 		return;
 	pending = calloc(1, sizeof(*pending));

@@ -90,6 +90,8 @@ struct fixture_view {
 	uint32_t offline_luns;   /* a bit for each of the first 32 LUNs whose reads get NOT READY */
 	uint8_t read_status;     /* if not GOOD, the status of every read */
 	bool drops_large_frames; /* transfer tests get no response until the connection is lost */
+	bool ignores_port_groups;    /* REPORT TARGET PORT GROUPS gets no response */
+	bool port_groups_busy;       /* it gets BUSY */
 	unsigned int transfer_tests; /* counts those that were sent */
 	bool ping_data;              /* the last one had NOP-Out data */
 	uint32_t hidden_luns;        /* a bit for each of the first 32 LUNs that is not presented */

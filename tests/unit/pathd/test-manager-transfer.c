@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "pathd/dsm-lun.h"
 #include "pathd/scsi-cdb.h"
 
 #include "manager-fixture-planes.h"
@@ -122,6 +123,37 @@ static void standby_path_is_not_tested(void **state)
 	fixture_log_in(fixture, NULL);
 	assert_int_equal(fixture->views[4].transfer_tests, 0);
 	assert_string_equal(fixture_map_field(fixture, "state"), "ok");
+}
+
+static void transition_ends_although_the_active_path_is_blocked(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->alua = true;
+	fixture->alua_states[1] = DSM_ALUA_TRANSITIONING;
+	fixture_log_in(fixture, NULL);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		fixture->views[id].ignores_port_groups = true;
+	run_for(fixture, 3000);
+	fixture->alua_states[1] = DSM_ALUA_OPTIMIZED;
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		fixture->sessions[id].unresponsive = true;
+	assert_false(is_enabled(fixture, 1));
+	RUN_UNTIL(fixture, is_enabled(fixture, 1));
+}
+
+static void transition_ends_although_the_active_path_is_busy(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->alua = true;
+	fixture->alua_states[1] = DSM_ALUA_TRANSITIONING;
+	fixture_log_in(fixture, NULL);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		fixture->views[id].port_groups_busy = true;
+	fixture->alua_states[1] = DSM_ALUA_OPTIMIZED;
+	assert_false(is_enabled(fixture, 1));
+	RUN_UNTIL(fixture, is_enabled(fixture, 1));
 }
 
 static void failing_lun_does_not_disable_other_luns(void **state)
@@ -244,6 +276,8 @@ int main(void)
 		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
 		BOTH_PLANES(refused_read_passes),
 		BOTH_PLANES(standby_path_is_not_tested),
+		BOTH_PLANES(transition_ends_although_the_active_path_is_blocked),
+		BOTH_PLANES(transition_ends_although_the_active_path_is_busy),
 		BOTH_PLANES(failing_lun_does_not_disable_other_luns),
 		ENGINE_ROW(ping_data_is_omitted_if_the_target_closes_the_connection),
 		BOTH_PLANES(failed_path_returns_only_when_reads_work),
