@@ -16,6 +16,7 @@
 
 #define SERIAL_BYTES 252
 #define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */
+#define DEFER_MS 1000   /* the check is repeated after this time while its test is deferred */
 #define ROUNDS_MAX 8    /* our limit: repetitions of a check due to further LUN changes */
 
 struct check_command {
@@ -341,12 +342,22 @@ static bool wants_read(const struct path *path)
 		(access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED));
 }
 
+/* The test could block the connection, and with it the barrier of a write drain. */
+static bool must_defer_test(const struct path *path)
+{
+	return path->dsm.needs_test && path->nexus->transfer.deferred &&
+	       path_count_tested_siblings(path) > 0;
+}
+
 static void send_read(struct task *task)
 {
 	const struct dsm_geometry *geometry = &task->path->dsm.lun.geometry;
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
 
+	if (must_defer_test(task->path) &&
+	    task_sleep_until(task, manager_now_ms(task->manager) + DEFER_MS))
+		return;
 	task->check_commands->is_test = task->path->dsm.needs_test;
 	free(task->buffer);
 	task->buffer = task_buffer_new(task->check_commands->is_test ? TRANSFER_BUFFER_BYTES

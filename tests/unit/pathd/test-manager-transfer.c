@@ -237,6 +237,28 @@ static void test_waits_briefly_for_the_write_drain(void **state)
 	assert_int_equal(fixture->views[1].transfer_tests, 2);
 }
 
+static void test_of_failed_path_waits_for_the_write_drain(void **state)
+{
+	struct fixture *fixture = *state;
+	unsigned int tests;
+
+	fixture->portals[0].tag = 9;
+	add_luns(fixture, 2);
+	fixture_log_in(fixture, NULL);
+	fixture->views[1].read_status = SCSI_BUSY;
+	fail_under_io(fixture, 1);
+	fixture->views[1].read_status = SCSI_GOOD;
+	fixture->luns[0].stuck = true;
+	tests = fixture->views[1].transfer_tests;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	RUN_UNTIL(fixture, fixture->sessions[1].barrier);
+	run_for(fixture, 500);
+	assert_int_equal(fixture->views[1].transfer_tests, tests);
+	fixture->luns[0].stuck = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	RUN_UNTIL(fixture, is_enabled(fixture, 1));
+}
+
 static void crash_recovery_does_not_wait_for_the_test(void **state)
 {
 	struct fixture *fixture = *state;
@@ -283,6 +305,7 @@ int main(void)
 		BOTH_PLANES(failed_path_returns_only_when_reads_work),
 		BOTH_PLANES(last_path_is_retried_although_its_test_fails),
 		ENGINE_ROW(test_waits_briefly_for_the_write_drain),
+		ENGINE_ROW(test_of_failed_path_waits_for_the_write_drain),
 		ENGINE_ROW(crash_recovery_does_not_wait_for_the_test),
 		ENGINE_ROW(check_repeats_only_commands_that_got_task_set_full),
 	};
