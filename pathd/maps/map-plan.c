@@ -187,6 +187,18 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	}
 }
 
+/* Such a path is enabled only after the data plane has lost the tested ones. */
+static bool has_untested_reserve(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->nexus->transfer.state == TRANSFER_UNPROVEN &&
+		    (path_holds(path) & PATH_HOLDS_IO) == PATH_HOLD_UNTESTED)
+			return true;
+	return false;
+}
+
 /*
  * Returns whether the map has no usable path only because WWIDs or keys are being reread, as
  * happens after a LUN is added to the target, or because a path awaits its first transfer test.
@@ -232,7 +244,7 @@ static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 	input.unmapped = map->members.count == 0 && map->members.last_unmapped;
 	input.may_switch = port_switch_may_provide_path(map);
 	input.has_reservation = map->reservation != NULL;
-	input.revalidating = awaits_revalidation(map);
+	input.revalidating = awaits_revalidation(map) || has_untested_reserve(map);
 	input.extra_ms = map->outage.extra_ms;
 	no_path = no_path_policy(&input);
 	spec->no_path = no_path.action;

@@ -24,7 +24,7 @@ struct no_path_input {
 	bool unmapped;        /* the target has unmapped the LUN on a working session */
 	bool may_switch;      /* a port group switch can provide a path */
 	bool has_reservation; /* persistent reservations are in use */
-	bool revalidating;    /* no path is usable only because WWIDs or keys are being reread */
+	bool revalidating;    /* a path needs only a check or a new table to become usable */
 	uint32_t extra_ms;    /* added to the timeout; see no_path_restart_timeout() */
 };
 

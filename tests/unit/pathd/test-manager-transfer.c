@@ -99,6 +99,22 @@ static void untested_path_is_used_while_no_other_has_passed(void **state)
 	assert_false(is_enabled(fixture, 1));
 }
 
+static void no_path_fail_waits_for_an_untested_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.no_path = PLANE_NO_PATH_FAIL;
+	fixture->views[1].drops_large_frames = true;
+	fixture->no_unacked_writes = true;
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_HOLD_CHECK_MS);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		take_down(fixture, id);
+	assert_true(is_enabled(fixture, 1));
+	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_FAIL);
+}
+
 static void refused_read_passes(void **state)
 {
 	struct fixture *fixture = *state;
@@ -296,6 +312,7 @@ int main(void)
 		BOTH_PLANES(login_sends_one_test_per_session),
 		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
 		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
+		BOTH_PLANES(no_path_fail_waits_for_an_untested_path),
 		BOTH_PLANES(refused_read_passes),
 		BOTH_PLANES(standby_path_is_not_tested),
 		BOTH_PLANES(transition_ends_although_the_active_path_is_blocked),
